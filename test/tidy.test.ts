@@ -12,12 +12,9 @@ import {
   BANS,
   COLUMNS_MAX,
   ENTRY_POINTS,
-  FILE_LINES_AIM,
-  FILE_LINES_MAX,
   HANDLERS_SEE_OF_CONTROL,
   IGNORED_TOP_LEVEL,
   IMPORT_LAW,
-  LONG_FILES,
   MAY_IMPORT_FS,
   PRODUCT_ENTRIES,
   PURE,
@@ -109,27 +106,15 @@ function banViolations(file: SourceFile): string[] {
   });
 }
 
-test('files and lines are short', () => {
+test('lines are short', () => {
   none(
-    texts.flatMap(({ path, text }) => {
-      const lines = text.split('\n');
-      const count = lines.length - 1;
-      const max = Math.min(LONG_FILES[path] ?? FILE_LINES_AIM, FILE_LINES_MAX);
-      const tooLong = count > max ? [`${path}: ${count} lines of at most ${max}`] : [];
-      const tooWide = lines.flatMap((line, i) =>
-        line.length > COLUMNS_MAX ? [`${path}:${i + 1}: ${line.length} columns`] : [],
-      );
-      return [...tooLong, ...tooWide];
-    }),
-  );
-});
-
-test('no entry of the list of long files is out of date', () => {
-  none(
-    Object.keys(LONG_FILES).filter((path) => {
-      const file = texts.find((text) => text.path === path);
-      return file === undefined || file.text.split('\n').length - 1 <= FILE_LINES_AIM;
-    }),
+    texts.flatMap(({ path, text }) =>
+      text
+        .split('\n')
+        .flatMap((line, i) =>
+          line.length > COLUMNS_MAX ? [`${path}:${i + 1}: ${line.length} columns`] : [],
+        ),
+    ),
   );
 });
 

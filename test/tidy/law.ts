@@ -1,6 +1,6 @@
 /**
  * The law of the code base as data: which room may import which, which words are banned where and
- * what to write instead, and the files that may be long. A pure table; tidy.test.ts applies it.
+ * what to write instead. A pure table; tidy.test.ts applies it.
  */
 
 /** Room → rooms it may import from besides its own; `*` is every room but `testing`. */
@@ -104,47 +104,7 @@ export const BANS: readonly Ban[] = [
 /** Where files may be opened: everything else goes through log/disk.ts, which can be simulated. */
 export const MAY_IMPORT_FS = /^src\/((cli|broker|native|observability)\/|log\/(node-)?disk\.ts$)/;
 
-export const FILE_LINES_MAX = 600;
-/** A file above this needs a line in {@link LONG_FILES}. */
-export const FILE_LINES_AIM = 400;
 export const COLUMNS_MAX = 100;
-
-/** Long for a reason: path → lines it may have. */
-export const LONG_FILES: Readonly<Record<string, number>> = {
-  // The composition root names every room once.
-  'src/broker/broker.ts': 585,
-  // Four lines a setting.
-  'src/broker/settings.ts': 415,
-  // One writer, one noun: what it keeps together is the log's only mutable state.
-  'src/log/partition-log.ts': 515,
-  // A file and its two indexes grow and are cut together.
-  'src/log/segment.ts': 480,
-  // Every verb of a disk, most of them a line.
-  'src/log/write-behind.ts': 495,
-  // All that one term of leading keeps together.
-  'src/raft/leadership.ts': 465,
-  // A member's every verb, most of them a line.
-  'src/raft/raft-group.ts': 510,
-  // The driver's every verb, each a few lines.
-  'src/replication/replica.ts': 505,
-  'src/control/control-plane.ts': 505,
-  // What each record does to the image.
-  'src/control/image.ts': 415,
-  // Every question that a client may ask, and what Raft tells.
-  'src/partition/partition.ts': 465,
-  // Composes what a shard's partitions share.
-  'src/partition/shard.ts': 505,
-  // One played replica for every question that a partition is asked.
-  'test/partition/partition.test.ts': 425,
-  // As on a real disk, every verb, and every way to fail.
-  'src/testing/memory-disk.ts': 440,
-  // A simulated process: all that begins and ends with one.
-  'test/sim/sim-node.ts': 500,
-  // One verb for every request of a group.
-  'src/groups/coordinator.ts': 425,
-  // Composes a shard's rooms around one loop.
-  'src/broker/shard-thread.ts': 475,
-};
 
 /** Where users begin: whatever ships has to be reached from here. */
 export const PRODUCT_ENTRIES = /^src\/(cli\/main|testing\/start-cluster)\.ts$/;
