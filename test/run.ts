@@ -6,7 +6,8 @@
  * that all of at least one test passed, names the reason of each skip, and leaves no process
  * behind. The last line is `N passed, N failed` (and `, N skipped` when there are any).
  *
- *     npm test [-- WORD …]     only files whose path contains one of the words
+ *     npm test [-- WORD …]              only files whose path contains one of the words
+ *     npm run conformance [-- WORD …]   the same for *.conformance.js: slow tests, outside programs
  *
  * Files that start a whole cluster (they import support/cluster.js) mostly wait, the others mostly
  * compute. So two lanes take those first, never more than two clusters run at once, and a third
@@ -22,8 +23,10 @@ import { type FileResult, TestFile } from './support/test-file.js';
 const TEST_ROOT = fileURLToPath(new URL('.', import.meta.url));
 const SLOWEST_SHOWN = 8;
 
-async function main(words: readonly string[]): Promise<number> {
-  const paths = listTests(TEST_ROOT).filter(
+async function main(args: readonly string[]): Promise<number> {
+  const isConformance = args[0] === '--conformance';
+  const words = isConformance ? args.slice(1) : args;
+  const paths = listTests(TEST_ROOT, isConformance ? '.conformance.js' : '.test.js').filter(
     (path) => words.length === 0 || words.some((word) => path.includes(word)),
   );
   if (paths.length === 0) {
@@ -73,9 +76,9 @@ function leftOver(scratch: string): string | null {
   }
 }
 
-function listTests(root: string): string[] {
+function listTests(root: string, suffix: string): string[] {
   return readdirSync(root, { recursive: true, encoding: 'utf8' })
-    .filter((path) => path.endsWith('.test.js'))
+    .filter((path) => path.endsWith(suffix))
     .sort();
 }
 

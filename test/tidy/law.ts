@@ -110,7 +110,8 @@ export const COLUMNS_MAX = 100;
 export const PRODUCT_ENTRIES = /^src\/(cli\/main|testing\/start-cluster)\.ts$/;
 
 /** Files that something other than an import starts. */
-export const ENTRY_POINTS = /^src\/cli\/main\.ts$|\.test\.ts$|^test\/run\.ts$|\/main\.ts$/;
+export const ENTRY_POINTS =
+  /^src\/cli\/main\.ts$|\.(test|conformance)\.ts$|^test\/run\.ts$|\/main\.ts$/;
 
 /** What may lie at the top of the repository, besides dot files and what git ignores. */
 export const TOP_LEVEL = new Set([
