@@ -1,111 +1,114 @@
 /**
- * Turns the payload of a compressed batch into plain records. Bounded: a small batch that claims to
- * unfold into gigabytes is refused, while it unfolds or before.
+ * Decompresses the payload of a record batch, whole or in chunks. The output is bounded: a small
+ * batch that expands to gigabytes is refused. Runs on the calling thread.
+ *
+ * Every function throws LograftError: INVALID_REQUEST for an unknown codec, CORRUPT for invalid or
+ * oversized data (see {@link isOversized}). Codecs are numbered as in a batch's attributes.
  */
-import * as zlib from 'node:zlib';
-import { Decompress as ZstdStream } from 'fzstd';
-import { decompressFrameSync } from 'lz4-napi';
-import { uncompressSync } from 'snappy';
+import { createGunzip, gunzipSync } from 'node:zlib';
 import { asBuffer } from '../base/as-buffer.js';
 import { LograftError } from '../base/errors.js';
-import type { Decompress } from '../records/records.js';
-import { zstdWindowBytes } from './zstd-frames.js';
+import { decodeLz4 } from './lz4.js';
+import { SizeLimitError } from './size-limit.js';
+import { decodeSnappy } from './snappy.js';
+import { decodeZstd, loadZstd } from './zstd.js';
 
+/** Limit on the decompressed records of one batch. */
 const PLAIN_BYTES_MAX = 256 * 1024 * 1024;
-/** What zstd's own decoders set aside at most unless told otherwise. */
-const WINDOW_BYTES_MAX = 128 * 1024 * 1024;
-const NAMES = ['none', 'gzip', 'snappy', 'lz4', 'zstd'];
+const CHUNK_BYTES_MAX = 128 * 1024;
 
-/** By the codec's number in a batch's attributes. */
-const UNPACKERS: readonly (((bytes: Uint8Array) => Buffer) | null)[] = [
-  null,
-  (bytes) => zlib.gunzipSync(bytes, { maxOutputLength: PLAIN_BYTES_MAX }),
-  unpackSnappy,
-  // LZ4 unfolds 255 times at most, and a fetch is bounded already.
-  (bytes) => decompressFrameSync(asBuffer(bytes)),
-  unpackZstd,
-];
-
-/** Throws LograftError INVALID_REQUEST for a codec nobody knows, CORRUPT for bad bytes. */
-export const decompress: Decompress = (codec, payload) => {
-  const unpack = UNPACKERS[codec] ?? null;
-  if (unpack === null) {
-    throw new LograftError(
-      'INVALID_REQUEST',
-      `these records are compressed with codec ${codec}, which Kafka does not define`,
-      'the producer wrote a reserved value; the broker should have refused it',
-    );
-  }
-  try {
-    return unpack(payload);
-  } catch (cause) {
-    const text = `a ${NAMES[codec]} batch cannot be unpacked: ${(cause as Error).message}`;
-    throw new LograftError('CORRUPT', text, undefined, { cause });
-  }
+type Codec = {
+  readonly name: string;
+  /** Yields blocks. The caller counts them; `bytesMax` only stops a large allocation early. */
+  decode(payload: Uint8Array, bytesMax: number): Iterable<Uint8Array>;
+  /** For a codec whose synchronous decoder cannot stream. */
+  stream?(payload: Uint8Array): AsyncIterable<Uint8Array>;
+  load?(): Promise<unknown>;
 };
 
+const CODECS: readonly Codec[] = [
+  { name: 'plain', decode: (payload) => [payload] },
+  {
+    name: 'gzip',
+    decode: decodeGzip,
+    stream: (payload) => createGunzip({ chunkSize: CHUNK_BYTES_MAX }).end(payload),
+  },
+  { name: 'snappy', decode: decodeSnappy },
+  { name: 'lz4', decode: decodeLz4 },
+  { name: 'zstd', decode: decodeZstd, load: loadZstd },
+];
+
+/** Loads the fastest decoder of a codec, so that {@link decompress} can use it. */
+export async function loadCodec(codec: number): Promise<void> {
+  await codecAt(codec).load?.();
+}
+
+/** All records in one buffer. */
+export function decompress(codec: number, payload: Uint8Array, bytesMax = PLAIN_BYTES_MAX): Buffer {
+  const { name, decode } = codecAt(codec);
+  const blocks: Uint8Array[] = [];
+  let plainBytes = 0;
+  try {
+    for (const block of decode(payload, bytesMax)) {
+      plainBytes += block.length;
+      if (plainBytes > bytesMax) throw new SizeLimitError(bytesMax);
+      blocks.push(block);
+    }
+  } catch (cause) {
+    throw corrupt(name, cause);
+  }
+  return blocks.length === 1 ? asBuffer(blocks[0] as Uint8Array) : Buffer.concat(blocks);
+}
+
 /**
- * librdkafka writes one raw block. Java writes xerial's stream: eight magic bytes and two int32
- * versions, then blocks, each behind its int32 length.
+ * The records in chunks of at most 128 KiB, decoded one block at a time as the caller asks for
+ * them. A chunk stays valid and may be a view of a larger block. The caller may stop early.
  */
-export const XERIAL_MAGIC = Buffer.from([0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0]);
-const XERIAL_HEADER_BYTES = 16;
-
-function unpackSnappy(bytes: Uint8Array): Buffer {
-  const whole = asBuffer(bytes);
-  if (!whole.subarray(0, XERIAL_MAGIC.length).equals(XERIAL_MAGIC)) return unpackBlock(whole, 0);
-  const blocks: Buffer[] = [];
+export async function* decompressChunks(
+  codec: number,
+  payload: Uint8Array,
+): AsyncGenerator<Uint8Array, void> {
+  const { name, decode, stream } = codecAt(codec);
+  await loadCodec(codec);
   let plainBytes = 0;
-  for (let at = XERIAL_HEADER_BYTES; at < whole.length; ) {
-    const length = whole.readInt32BE(at);
-    const start = at + 4;
-    if (length < 0 || start + length > whole.length) throw new Error(`block of ${length} bytes`);
-    const block = unpackBlock(whole.subarray(start, start + length), plainBytes);
-    plainBytes += block.length;
-    blocks.push(block);
-    at = start + length;
+  try {
+    for await (const block of stream?.(payload) ?? decode(payload, PLAIN_BYTES_MAX)) {
+      plainBytes += block.length;
+      if (plainBytes > PLAIN_BYTES_MAX) throw new SizeLimitError(PLAIN_BYTES_MAX);
+      for (let at = 0; at < block.length; at += CHUNK_BYTES_MAX) {
+        yield block.subarray(at, at + CHUNK_BYTES_MAX);
+      }
+    }
+  } catch (cause) {
+    throw corrupt(name, cause);
   }
-  return Buffer.concat(blocks);
 }
 
-/** A block begins with its plain length, which is what the library would allocate. */
-function unpackBlock(block: Buffer, bytesBefore: number): Buffer {
-  refuseAbove(bytesBefore + plainLengthOf(block));
-  // A string only for who asks for one.
-  return uncompressSync(block) as Buffer;
+/** Whether decompression failed only because the output exceeded its limit. */
+export function isOversized(error: unknown): boolean {
+  return error instanceof LograftError && error.cause instanceof SizeLimitError;
 }
 
-function plainLengthOf(block: Buffer): number {
-  let length = 0;
-  for (let i = 0; i < 5; i++) {
-    const byte = block.readUInt8(i);
-    length += (byte & 0x7f) * 2 ** (7 * i);
-    if (byte < 0x80) return length;
+function codecAt(codec: number): Codec {
+  const found = CODECS[codec];
+  if (found !== undefined) return found;
+  throw new LograftError(
+    'INVALID_REQUEST',
+    `these records are compressed with codec ${codec}, which Kafka does not define`,
+    'the producer wrote a reserved value; the broker should have refused it',
+  );
+}
+
+function corrupt(name: string, cause: unknown): LograftError {
+  const text = `the ${name} batch cannot be decompressed: ${(cause as Error).message}`;
+  return new LograftError('CORRUPT', text, undefined, { cause });
+}
+
+function decodeGzip(payload: Uint8Array, bytesMax: number): Uint8Array[] {
+  try {
+    return [gunzipSync(payload, { maxOutputLength: bytesMax })];
+  } catch (error) {
+    const isTooLarge = (error as NodeJS.ErrnoException).code === 'ERR_BUFFER_TOO_LARGE';
+    throw isTooLarge ? new SizeLimitError(bytesMax) : error;
   }
-  throw new Error('no plain length');
-}
-
-function unpackZstd(bytes: Uint8Array): Buffer {
-  // Node has it from 22.15 on; the other one is several times slower.
-  const { zstdDecompressSync } = zlib as {
-    zstdDecompressSync?: (bytes: Uint8Array, options: { maxOutputLength: number }) => Buffer;
-  };
-  if (zstdDecompressSync !== undefined) {
-    return zstdDecompressSync(bytes, { maxOutputLength: PLAIN_BYTES_MAX });
-  }
-  const windowBytes = zstdWindowBytes(asBuffer(bytes));
-  if (windowBytes > WINDOW_BYTES_MAX) throw new Error(`a window of ${windowBytes} bytes`);
-  const pieces: Uint8Array[] = [];
-  let plainBytes = 0;
-  const stream = new ZstdStream((piece) => {
-    plainBytes += piece.length;
-    refuseAbove(plainBytes);
-    pieces.push(piece);
-  });
-  stream.push(bytes, true);
-  return Buffer.concat(pieces);
-}
-
-function refuseAbove(plainBytes: number): void {
-  if (plainBytes > PLAIN_BYTES_MAX) throw new Error(`more than ${PLAIN_BYTES_MAX} bytes`);
 }

@@ -4,7 +4,8 @@ import * as zlib from 'node:zlib';
 import { compressFrameSync } from 'lz4-napi';
 import { compressSync } from 'snappy';
 import { assert } from '../base/assert.js';
-import { XERIAL_MAGIC } from './codecs.js';
+import { XERIAL_MAGIC } from './snappy.js';
+import { loadZstd } from './zstd.js';
 
 type Pack = (plain: Uint8Array) => Uint8Array | Promise<Uint8Array>;
 
@@ -14,9 +15,6 @@ const ZSTD_LEVEL = 3;
 const XERIAL_BLOCK_BYTES = 32 * 1024;
 /** Version 1, readable by version 1. */
 const XERIAL_VERSIONS = Buffer.from([0, 0, 0, 1, 0, 0, 0, 1]);
-
-type Zstd = typeof import('@bokuweb/zstd-wasm');
-let zstd: Promise<Zstd> | null = null;
 
 /** By the codec's number in a batch's attributes. */
 const PACKERS: readonly (Pack | null)[] = [
@@ -48,13 +46,5 @@ async function packZstd(plain: Uint8Array): Promise<Uint8Array> {
   // Node has it from 22.15 on.
   const { zstdCompressSync } = zlib as { zstdCompressSync?: (bytes: Uint8Array) => Buffer };
   if (zstdCompressSync !== undefined) return zstdCompressSync(plain);
-  zstd ??= loadZstd();
-  return (await zstd).compress(plain, ZSTD_LEVEL);
-}
-
-/** Once: a second `init` says that it is ready before it is. */
-async function loadZstd(): Promise<Zstd> {
-  const { default: module } = await import('@bokuweb/zstd-wasm');
-  await module.init();
-  return module;
+  return (await loadZstd()).compress(plain, ZSTD_LEVEL);
 }

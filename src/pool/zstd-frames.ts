@@ -1,7 +1,6 @@
 /**
- * Looks at the frames of zstd bytes before they are unpacked: a header of a few bytes says how much
- * memory a decoder has to set aside, and the one in JavaScript believes up to 2 GiB of it. Only the
- * lengths are looked at, so it is quick. Pure. (RFC 8878, section 3.1)
+ * Splits zstd data into frames and blocks without decoding it, to learn how much memory a decoder
+ * would need. Pure. (RFC 8878, section 3.1)
  *
  *   magic 4 | descriptor 1 | window 0..1 | dictionary 0..4 | content size 0..8 | blocks | checksum
  *   descriptor: bits 7–6 content size, 5 single segment, 2 checksum, 1–0 dictionary
@@ -16,41 +15,90 @@ const CHECKSUM_BIT = 0x04;
 const CHECKSUM_BYTES = 4;
 const BLOCK_HEADER_BYTES = 3;
 const BLOCK_RLE = 1;
+const BLOCK_COMPRESSED = 2;
+const BLOCK_BYTES_MAX = 128 * 1024;
 const DICTIONARY_BYTES = [0, 1, 2, 4] as const;
 const CONTENT_SIZE_BYTES = [0, 2, 4, 8] as const;
 
-/** The most that any frame wants set aside. Throws when the bytes are not whole frames. */
-export function zstdWindowBytes(bytes: Buffer): number {
-  let most = 0;
+export type ZstdFrame = {
+  readonly bytes: Buffer;
+  readonly headerBytes: number;
+  readonly windowBytes: number;
+  /** The decoded size, if the header declares it. */
+  readonly contentBytes: number | null;
+  /** An upper bound on the decoded size. */
+  readonly contentBytesMax: number;
+  readonly blockCount: number;
+};
+
+type ZstdBlock = { readonly end: number; readonly bytesMax: number; readonly isLast: boolean };
+
+/** Throws when the bytes are not whole frames. */
+export function* zstdFrames(bytes: Buffer): Generator<ZstdFrame> {
   for (let at = 0; at < bytes.length; ) {
     const magic = bytes.readUInt32LE(at);
     if ((magic & ~0x0f) >>> 0 === SKIPPABLE_MAGIC) {
       at += 8 + bytes.readUInt32LE(at + 4);
+      if (at > bytes.length) throw new Error('truncated frame');
       continue;
     }
     if (magic !== MAGIC) throw new Error('no zstd frame');
-    const descriptor = bytes.readUInt8(at + 4);
-    const header = readHeader(bytes, at + 5, descriptor);
-    most = Math.max(most, header.windowBytes);
-    at = endOfBlocks(bytes, header.end);
-    if ((descriptor & CHECKSUM_BIT) !== 0) at += CHECKSUM_BYTES;
+    const frame = readFrame(bytes.subarray(at));
+    at += frame.bytes.length;
+    yield frame;
   }
-  return most;
+}
+
+/** The blocks of a frame whose header ends at `start`. */
+export function* zstdBlocks(bytes: Buffer, start: number): Generator<ZstdBlock> {
+  for (let end = start, isLast = false; !isLast; ) {
+    const header = bytes.readUIntLE(end, BLOCK_HEADER_BYTES);
+    const type = (header >> 1) & 3;
+    const size = header >> 3;
+    if (size > BLOCK_BYTES_MAX) throw new Error(`a block of ${size} bytes`);
+    isLast = (header & 1) !== 0;
+    end += BLOCK_HEADER_BYTES + (type === BLOCK_RLE ? 1 : size);
+    yield { end, isLast, bytesMax: type === BLOCK_COMPRESSED ? BLOCK_BYTES_MAX : size };
+  }
+}
+
+function readFrame(bytes: Buffer): ZstdFrame {
+  const descriptor = bytes.readUInt8(4);
+  const { headerBytes, windowBytes, contentBytes } = readHeader(bytes, 5, descriptor);
+  let end = headerBytes;
+  let blockCount = 0;
+  let bytesMax = 0;
+  for (const block of zstdBlocks(bytes, headerBytes)) {
+    end = block.end;
+    blockCount += 1;
+    bytesMax += block.bytesMax;
+  }
+  if ((descriptor & CHECKSUM_BIT) !== 0) end += CHECKSUM_BYTES;
+  if (end > bytes.length) throw new Error('truncated frame');
+  const contentBytesMax = contentBytes ?? bytesMax;
+  if (contentBytesMax > bytesMax) throw new Error('wrong content size');
+  return {
+    bytes: bytes.subarray(0, end),
+    headerBytes,
+    windowBytes,
+    contentBytes,
+    contentBytesMax,
+    blockCount,
+  };
 }
 
 function readHeader(
   bytes: Buffer,
   start: number,
   descriptor: number,
-): { readonly windowBytes: number; readonly end: number } {
+): Pick<ZstdFrame, 'headerBytes' | 'windowBytes' | 'contentBytes'> {
   const isSingle = (descriptor & SINGLE_SEGMENT_BIT) !== 0;
   const sizeFlag = descriptor >> 6;
   const sizeBytes = isSingle && sizeFlag === 0 ? 1 : (CONTENT_SIZE_BYTES[sizeFlag] as number);
   const sizeAt = start + (isSingle ? 0 : 1) + (DICTIONARY_BYTES[descriptor & 3] as number);
-  const windowBytes = isSingle
-    ? readSize(bytes, sizeAt, sizeBytes)
-    : windowOf(bytes.readUInt8(start));
-  return { windowBytes, end: sizeAt + sizeBytes };
+  const contentBytes = sizeBytes === 0 ? null : readSize(bytes, sizeAt, sizeBytes);
+  const windowBytes = isSingle ? (contentBytes ?? 0) : windowOf(bytes.readUInt8(start));
+  return { headerBytes: sizeAt + sizeBytes, windowBytes, contentBytes };
 }
 
 function readSize(bytes: Buffer, at: number, size: number): number {
@@ -63,13 +111,4 @@ function readSize(bytes: Buffer, at: number, size: number): number {
 function windowOf(byte: number): number {
   const base = 2 ** (10 + (byte >> 3));
   return base + (base / 8) * (byte & 7);
-}
-
-function endOfBlocks(bytes: Buffer, start: number): number {
-  for (let at = start; ; ) {
-    const header = bytes.readUIntLE(at, BLOCK_HEADER_BYTES);
-    const type = (header >> 1) & 3;
-    at += BLOCK_HEADER_BYTES + (type === BLOCK_RLE ? 1 : header >> 3);
-    if ((header & 1) !== 0) return at;
-  }
 }
