@@ -1,5 +1,7 @@
-/** What a listen address means: loopback, wildcard, or open to others. Pure text, no look-up. */
+/** The addresses of a node: which one it binds, which one peers dial, and who can reach it. */
 import { isIP, isIPv4, isIPv6 } from 'node:net';
+import { LograftError } from '../base/errors.js';
+import { systemLookup } from '../replication/host-resolver.js';
 import type { PeerAddress } from '../replication/link-ports.js';
 import type { BrokerConfig } from './config.js';
 
@@ -22,10 +24,28 @@ export function formatAddress(host: string, port: number): string {
   return isIPv6(host) ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
-/** Where other nodes connect: to what clients are told only if that is an address. */
+/**
+ * The host that other nodes dial. An advertised name may resolve for clients only, so a specific
+ * listen address takes precedence over it.
+ */
 export function peerHost(node: { readonly host: string; readonly advertisedHost: string }): string {
-  const told = normalHost(node.advertisedHost);
-  return isIP(told) === 0 ? node.host : told;
+  const advertised = normalHost(node.advertisedHost);
+  return isIP(advertised) !== 0 || isWildcard(node.host) ? advertised : node.host;
+}
+
+/** The IP address to bind for `host`. Throws CONFIG_INVALID if it does not resolve. */
+export async function listenAddress(host: string): Promise<string> {
+  if (isIP(host) !== 0) return host;
+  try {
+    return (await systemLookup(host))[0] as string;
+  } catch (cause) {
+    throw new LograftError(
+      'CONFIG_INVALID',
+      `cannot resolve the listen host ${host}: ${(cause as NodeJS.ErrnoException).code}`,
+      'set host to an address of this machine or to 0.0.0.0, and advertisedHost to the name',
+      { cause },
+    );
+  }
 }
 
 /** The other nodes of the cluster file: with as many shards as this one, as far as is known. */

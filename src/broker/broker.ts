@@ -25,11 +25,12 @@ import { ShardCounters } from '../observability/shard-counters.js';
 import { isForwardMessage } from '../partition/forward-messages.js';
 import type { Forwarding } from '../partition/forwarding.js';
 import { type PeerHello, MAIN_SHARD, type RefusalReason } from '../replication/peer-frame.js';
+import { HostResolver } from '../replication/host-resolver.js';
 import { DEFAULT_PEER_KNOBS } from '../replication/link-ports.js';
 import { PeerLinks } from '../replication/peer-links.js';
 import { PEER_VERSIONS } from '../replication/peer-version.js';
 import { type CommandedNode, obey } from './admin-commands.js';
-import { peersOf } from './addresses.js';
+import { listenAddress, peersOf } from './addresses.js';
 import type { BrokerConfig } from './config.js';
 import { decide } from './decisions.js';
 import { DiskRoom, isDiskRoomMessage } from './disk-room.js';
@@ -92,9 +93,10 @@ export async function startBroker(
   config: BrokerConfig,
   parts: BrokerParts = REAL_PARTS,
 ): Promise<RunningBroker> {
+  const node = { ...config.node, host: await listenAddress(config.node.host) };
   const directory = parts.openDirectory(config.nodeDir);
   try {
-    return new Broker(config, directory, parts);
+    return new Broker({ ...config, node }, directory, parts);
   } catch (error) {
     // No partition was opened yet: what was closed cleanly still is.
     if (directory.isCleanStop) directory.markClean();
@@ -328,6 +330,7 @@ class Broker implements RunningBroker {
       self: this.#hello(),
       sockets: this.#sockets,
       random: this.#random.fork(),
+      resolver: new HostResolver(this.#logger),
       knobs: DEFAULT_PEER_KNOBS,
       wantTurn: () => this.#turn.want(),
       handler: {

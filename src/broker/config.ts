@@ -226,16 +226,18 @@ function checkNodes(
     ids.add(node.id);
     const hasOwnHost = parsed.value.nodes?.[index]?.host !== undefined;
     checkHosts(node, hasOwnHost ? where('host') : parsed.where(['host']), isInsecure);
+    // Nodes that listen on every address are told apart by the host they advertise.
+    const machine = (isWildcard(node.host) ? peerHost(node) : node.host).toLowerCase();
     for (const key of ['kafkaPort', 'peerPort', 'httpPort'] as const) {
       const owner = `${key} of node ${node.id}`;
       if (node[key] > 65_535) {
         throw invalid(`${where(key)}: ${owner} would be ${node[key]}, above 65535`, PORT_HINT);
       }
-      const other = used.get(`${node.host}:${node[key]}`);
+      const other = used.get(`${machine}:${node[key]}`);
       if (other !== undefined) {
         throw invalid(`${where(key)}: ${node[key]} is both ${other} and ${owner}`, PORT_HINT);
       }
-      used.set(`${node.host}:${node[key]}`, owner);
+      used.set(`${machine}:${node[key]}`, owner);
     }
   }
 }
@@ -245,12 +247,6 @@ function checkHosts(node: NodeConfig, where: string, isInsecure: boolean): void 
     throw invalid(
       `${where}: node ${node.id} listens on every address (${node.host}) and needs an ` +
         'advertisedHost that clients and other nodes can reach',
-    );
-  }
-  if (isWildcard(node.host) && isWildcard(peerHost(node))) {
-    throw invalid(
-      `${where}: node ${node.id} listens on every address (${node.host}), and its advertisedHost ` +
-        `${node.advertisedHost} is a name; other nodes need an address`,
     );
   }
   if (isLoopback(node.host) || isInsecure) return;

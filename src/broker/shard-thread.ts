@@ -27,6 +27,7 @@ import { produceFailure, type ProduceOutcome } from '../partition/access.js';
 import { PartitionRouter } from '../partition/router.js';
 import { type Heirs, Shard } from '../partition/shard.js';
 import { ThreadLink } from '../partition/thread-link.js';
+import { HostResolver } from '../replication/host-resolver.js';
 import { DEFAULT_PEER_KNOBS } from '../replication/link-ports.js';
 import { PeerLinks } from '../replication/peer-links.js';
 import { PEER_VERSIONS } from '../replication/peer-version.js';
@@ -271,6 +272,7 @@ export class ShardThread {
       self: { versions: PEER_VERSIONS, ...self },
       sockets: this.#sockets,
       random: new Prng(randomSeed()),
+      resolver: new HostResolver(this.#logger),
       knobs: DEFAULT_PEER_KNOBS,
       wantTurn: () => this.#turn.want(),
       handler: {

@@ -8,13 +8,14 @@ import type { Prng } from '../base/prng.js';
 import type { NodeId } from '../base/units.js';
 import type { Sockets } from '../native/sockets.js';
 import type { RaftMessage } from '../raft/messages.js';
+import type { HostResolver } from './host-resolver.js';
 import { DEFAULT_PULSE_KNOBS, type PulseKnobs } from './link-pulse.js';
 import type { Beat, PeerHello, RefusalReason } from './peer-frame.js';
 
 /** Another node: where it listens for peers, and how many shards it has. */
 export type PeerAddress = {
   readonly nodeId: NodeId;
-  /** A numeric address. */
+  /** An IP address or a host name. */
   readonly host: string;
   readonly port: number;
   readonly shards: number;
@@ -65,6 +66,7 @@ export type PeerLinksHandler = {
 export type PeerLinksOptions = {
   readonly self: PeerHello;
   readonly sockets: Sockets;
+  readonly resolver: HostResolver;
   readonly random: Prng;
   readonly knobs: PeerKnobs;
   readonly handler: PeerLinksHandler;

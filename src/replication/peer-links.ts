@@ -258,7 +258,7 @@ export class PeerLinks implements PeerTransport {
   }
 
   #maybeDial(link: PeerLink): void {
-    const { sockets, knobs, random } = this.#options;
+    const { sockets, knobs, random, resolver } = this.#options;
     const peer = this.#peers.get(link.nodeId);
     const isOurs = this.#self.nodeId > link.nodeId && peer !== undefined;
     if (!isOurs || this.#isClosed || --link.waitTicks > 0) return;
@@ -269,9 +269,11 @@ export class PeerLinks implements PeerTransport {
     link.attempts++;
     const pause = Math.min(knobs.redialTicksMax, 2 ** Math.min(link.attempts, 10));
     link.waitTicks = random.int(1, pause + 1);
+    const address = resolver.addressOf(peer.host, link.attempts);
+    if (address === null) return;
     link.state = 'connecting';
     link.greetTicks = 0;
-    link.connId = sockets.connect(peer.host, peer.port);
+    link.connId = sockets.connect(address, peer.port);
     this.#byConnection.set(link.connId, link);
   }
 

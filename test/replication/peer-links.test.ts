@@ -8,6 +8,8 @@ import { SocketLayer } from '#src/native/sockets.js';
 import type { Append, RaftMessage } from '#src/raft/messages.js';
 import { PeerDoor } from '#src/replication/peer-door.js';
 import type { PeerHello } from '#src/replication/peer-frame.js';
+import { silentLogger } from '#src/observability/logger.js';
+import { HostResolver } from '#src/replication/host-resolver.js';
 import { DEFAULT_PEER_KNOBS } from '#src/replication/link-ports.js';
 import { PeerLinks } from '#src/replication/peer-links.js';
 import { PEER_VERSIONS, type VersionRange } from '#src/replication/peer-version.js';
@@ -62,6 +64,7 @@ class TestNode {
       self: this.hello,
       sockets: this.sockets,
       random: new Prng(nodeId),
+      resolver: new HostResolver(silentLogger),
       knobs: DEFAULT_PEER_KNOBS,
       wantTurn: () => {
         this.wantedTurns += 1;

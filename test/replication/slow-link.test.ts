@@ -3,6 +3,8 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { Prng } from '#src/base/prng.js';
 import { SocketLayer } from '#src/native/sockets.js';
+import { silentLogger } from '#src/observability/logger.js';
+import { HostResolver } from '#src/replication/host-resolver.js';
 import { DEFAULT_PEER_KNOBS } from '#src/replication/link-ports.js';
 import { encodeWelcome, MAIN_SHARD, type PeerHello } from '#src/replication/peer-frame.js';
 import { PeerLinks } from '#src/replication/peer-links.js';
@@ -38,6 +40,7 @@ function openLinks(log: string[]): { sockets: SocketLayer; links: PeerLinks } {
     self: helloOf(2),
     sockets,
     random: new Prng(2),
+    resolver: new HostResolver(silentLogger),
     knobs: DEFAULT_PEER_KNOBS,
     wantTurn: () => undefined,
     handler: {
