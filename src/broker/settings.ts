@@ -329,6 +329,10 @@ const GROUP_SETTINGS = {
     { min: 0, max: MIB },
     'Greatest note that a client may store beside a committed offset.',
   ),
+  'http.v2.commit.plus.one': flag(
+    false,
+    'An explicit offset commit over HTTP v2 stores offset + 1, as Confluent REST Proxy does.',
+  ),
   'group.initial.rebalance.delay.ms': whole(
     'ms',
     3_000,

@@ -78,6 +78,7 @@ export function handlerSettings({ cluster }: BrokerConfig): HandlerSettings {
     offsetsPartitions: settings['offsets.topic.num.partitions'],
     offsetsReplicationFactor: settings['offsets.topic.replication.factor'],
     fetchBytesMax: settings['fetch.max.bytes'],
+    isV2CommitPlusOne: settings['http.v2.commit.plus.one'],
     featureLevelMax: FEATURE_LEVEL_MAX,
   };
 }

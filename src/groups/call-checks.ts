@@ -10,13 +10,16 @@ import {
   isInteger,
   isText,
   listOf,
+  optional,
   orNull,
   shape,
 } from '../base/checks.js';
+import { isUuidText } from '../base/uuid.js';
 
 const error = orNull(isText);
 const text = orNull(isText);
 const member = shape({ memberId: isText, groupInstanceId: text });
+const identity = optional(shape({ topicId: isUuidText, createdAt: isCount }));
 const generation = { groupId: isText, generationId: isInteger, memberId: isText };
 
 const REQUESTS: Readonly<Record<string, Check>> = {
@@ -49,6 +52,7 @@ const REQUESTS: Readonly<Record<string, Check>> = {
     topics: listOf(
       shape({
         name: isText,
+        identity,
         partitions: listOf(
           shape({
             partitionIndex: isCount,
@@ -62,7 +66,7 @@ const REQUESTS: Readonly<Record<string, Check>> = {
   }),
   fetchOffsets: shape({
     groupId: isText,
-    topics: orNull(listOf(shape({ name: isText, partitionIndexes: listOf(isCount) }))),
+    topics: orNull(listOf(shape({ name: isText, identity, partitionIndexes: listOf(isCount) }))),
   }),
   deleteOffsets: shape({
     groupId: isText,

@@ -4,6 +4,7 @@
  * rename `error` to `errorCode`. Buffers in a request may be views of a frame: what is kept is
  * copied. Buffers in an answer belong to the coordinator and must not be written to.
  */
+import type { TopicIdentity } from './topic-identity.js';
 
 /** Closed set; every name is one of Kafka's own, so a handler maps it by name. */
 export type GroupError =
@@ -23,6 +24,7 @@ export type GroupError =
   | 'MESSAGE_TOO_LARGE'
   | 'OFFSET_METADATA_TOO_LARGE'
   | 'INVALID_COMMIT_OFFSET_SIZE'
+  | 'UNKNOWN_TOPIC_ID'
   | 'GROUP_ID_NOT_FOUND'
   | 'NON_EMPTY_GROUP'
   | 'GROUP_SUBSCRIBED_TO_TOPIC';
@@ -136,6 +138,8 @@ export type OffsetCommitRequest = {
   readonly retentionTimeMs: number;
   readonly topics: readonly {
     readonly name: string;
+    /** The topic that the offsets were read from. Default: the one that has the name now. */
+    readonly identity?: TopicIdentity;
     readonly partitions: readonly {
       readonly partitionIndex: number;
       readonly committedOffset: number;
@@ -160,7 +164,12 @@ export type OffsetFetchRequest = {
   readonly groupId: string;
   /** Null asks for every offset of the group. */
   readonly topics:
-    | readonly { readonly name: string; readonly partitionIndexes: readonly number[] }[]
+    | readonly {
+        readonly name: string;
+        /** If present, offsets of any other topic with this name are reported as missing. */
+        readonly identity?: TopicIdentity;
+        readonly partitionIndexes: readonly number[];
+      }[]
     | null;
 };
 

@@ -46,6 +46,8 @@ export type HandlerSettings = {
   readonly offsetsReplicationFactor: number;
   /** fetch.max.bytes */
   readonly fetchBytesMax: number;
+  /** http.v2.commit.plus.one */
+  readonly isV2CommitPlusOne: boolean;
   /** Highest feature level that this program understands; no setting of anybody's. */
   readonly featureLevelMax: number;
 };

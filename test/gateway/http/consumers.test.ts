@@ -237,7 +237,7 @@ test('what is wrong has its number', async () => {
     ['/consumers/g/instances/none/subscription', '{"topics":["orders"]}', 404, 40403],
     ['/consumers/g/instances/a/subscription', '{"topics":["none"]}', 404, 40401],
     ['/consumers/g/instances/a/subscription', '{"topics":[]}', 400, 400],
-    ['/consumers/g/instances/a/subscription', '{"topic_pattern":".*"}', 422, 422],
+    ['/consumers/g/instances/a/subscription', '{"topic_pattern":"("}', 422, 422],
     ['/consumers/g/instances/a/offsets', '{"offsets":[{"topic":"orders"}]}', 422, 422],
   ];
   for (const [path, body, status, code] of cases) {
@@ -247,6 +247,139 @@ test('what is wrong has its number', async () => {
   }
   assert.is((await http.ask(2, '/consumers/g/instances/a/assignments')).status, 404);
   assert.is((await http.ask(1, '/consumers/g/instances/a', { method: 'DELETE' })).status, 204);
+});
+
+async function write(topic: string, values: readonly string[], partition = 0): Promise<void> {
+  const body = JSON.stringify({ records: values.map((value) => ({ value, partition })) });
+  assert.is((await http.post(1, `/topics/${topic}`, body, JSON_V2)).status, 200);
+}
+
+async function readValues(instance: Instance, count: number): Promise<unknown[]> {
+  const values: unknown[] = [];
+  await waitFor(`${count} records`, async () => {
+    values.push(...(await instance.records()).map(({ value }) => value));
+    return values.length >= count;
+  });
+  return values.sort();
+}
+
+async function recreate(topic: string, partitions: number): Promise<void> {
+  assert.is((await http.ask(1, `/topics/${topic}`, { method: 'DELETE' })).status, 204);
+  await cluster.createTopic(topic, partitions);
+}
+
+test('topic_pattern matches whole names and picks up new topics', async () => {
+  for (const topic of ['logs.a', 'old-logs.a']) await cluster.createTopic(topic, 1);
+  await write('logs.a', ['a']);
+  const instance = await Instance.make(2, 'pattern');
+  await instance.post('subscription', { topic_pattern: 'logs[.].*|__.*', topics: null });
+  assert.equal(await readValues(instance, 1), ['a']);
+  await cluster.createTopic('logs.b', 1);
+  await write('logs.b', ['b']);
+  assert.equal(await readValues(instance, 1), ['b']);
+  for (const [body, code, message] of [
+    [{}, 422, /topics or topic_pattern/],
+    [{ topic_pattern: '*' }, 422, /RE2 syntax/],
+    [{ topic_pattern: '(?!a).*' }, 422, /lookaround/],
+    [{ topic_pattern: '((a{999}){999}){999}' }, 422, /repeat/],
+    [{ topic_pattern: 'a{999}b{999}c{999}' }, 422, /too complex/],
+    [{ topic_pattern: 'a'.repeat(1_001) }, 422, /1000/],
+    [{ topic_pattern: 'a', topics: ['plain'] }, 40903, /not both/],
+  ] as const) {
+    const { json } = await instance.post('subscription', body);
+    assert.is(json['error_code'], code);
+    assert.match(String(json['message']), message);
+  }
+  assert.equal((await instance.get('subscription')).json, { topics: ['logs.a', 'logs.b'] });
+  // A backtracking engine would need 2^100 steps for this name.
+  await cluster.createTopic('a'.repeat(100), 1);
+  assert.is((await instance.post('subscription', { topic_pattern: '(a+)+[bc]' })).status, 204);
+  assert.equal((await instance.get('subscription')).json, { topics: [] });
+  assert.equal(await instance.records(0), []);
+  await instance.delete();
+});
+
+test('records carry their headers, and enable.auto.commit=false commits nothing', async () => {
+  await cluster.createTopic('headers', 1);
+  const kafka = new Kafka({ brokers: [...cluster.bootstrap], logLevel: logLevel.NOTHING });
+  const producer = kafka.producer();
+  await producer.connect();
+  const headers = { 'a"ä': [Buffer.of(0xff), ''] };
+  await producer.send({ topic: 'headers', messages: [{ value: '1', headers }] });
+  await producer.disconnect();
+  const place = { topic: 'headers', partition: 0 };
+  const encoded = ['/w==', ''].map((value) => ({ key: 'a"ä', value }));
+  for (const flag of [false, 'false', true]) {
+    const instance = await Instance.make(1, 'headers', { 'enable.auto.commit': flag });
+    await instance.post('assignments', { partitions: [place] });
+    const expected = { ...place, key: null, value: 1, offset: 0, headers: encoded };
+    assert.equal(await instance.records(5_000), [expected]);
+    await instance.delete();
+  }
+  const both = JSON.stringify({ 'enable.auto.commit': true, 'auto.commit.enable': 'false' });
+  assert.is((await http.post(1, '/consumers/headers', both, V2)).json['error_code'], 42204);
+});
+
+test('a subscriber reads a re-created topic from 0, and its successor resumes', async () => {
+  await cluster.createTopic('again', 1);
+  await write('again', ['old0', 'old1', 'old2']);
+  const first = await Instance.make(1, 'again');
+  await first.post('subscription', { topics: ['again'] });
+  await readValues(first, 3);
+  await first.post('offsets', null);
+  await recreate('again', 2);
+  await write('again', ['new0']);
+  await write('again', ['added'], 1);
+  assert.equal(await readValues(first, 2), ['added', 'new0']);
+  await write('again', ['new1', 'new2', 'new3']);
+  await first.delete();
+  const second = await Instance.make(2, 'again');
+  await second.post('subscription', { topics: ['again'] });
+  assert.equal(await readValues(second, 1), ['new1', 'new2', 'new3']);
+  await second.delete();
+});
+
+test('offsets read from a deleted topic are not committed for its replacement', async () => {
+  await cluster.createTopic('stale', 1);
+  await write('stale', ['old0', 'old1']);
+  const place = { topic: 'stale', partition: 0 };
+  const commit = { offsets: [{ ...place, offset: 2 }] };
+  const instance = await Instance.make(1, 'stale');
+  await instance.post('assignments', { partitions: [place] });
+  await readValues(instance, 2);
+  await recreate('stale', 1);
+  await write('stale', ['new0', 'new1', 'new2']);
+  assert.is((await instance.post('offsets', null)).status, 204);
+  const refused = await instance.post('offsets', commit);
+  assert.is(refused.status, 409);
+  assert.match(String(refused.json['message']), /re-created/);
+  assert.equal((await instance.get('offsets')).json, { offsets: [] });
+  assert.equal(await readValues(instance, 1), ['new0', 'new1', 'new2']);
+  assert.is((await instance.post('offsets', commit)).status, 204);
+  await instance.delete();
+});
+
+test('http.v2.commit.plus.one adds one to explicit offsets only', async () => {
+  const settings = ['http.v2.commit.plus.one=true', 'offsets.topic.num.partitions=1'];
+  const single = await TestCluster.start({ nodes: 1, settings });
+  await single.createTopic('t', 1);
+  const client = new HttpClient(single);
+  const path = '/consumers/g/instances/c';
+  const post = (what: string, body: object) =>
+    client.post(1, `${path}/${what}`, JSON.stringify(body), V2);
+  const stored = async () => (await client.ask(1, `${path}/offsets`)).json;
+  const at = (offset: number) => ({
+    offsets: [{ topic: 't', partition: 0, offset, metadata: '' }],
+  });
+  await client.post(1, '/consumers/g', '{"name":"c"}', V2);
+  await post('assignments', { partitions: [{ topic: 't', partition: 0 }] });
+  await post('offsets', at(4));
+  assert.equal(await stored(), at(5));
+  await post('positions', at(2));
+  await post('offsets', {});
+  assert.equal(await stored(), at(2));
+  assert.is((await post('offsets', at(Number.MAX_SAFE_INTEGER))).status, 422);
+  await single.down();
 });
 
 /** Node by partition of the coordinators' topic. */

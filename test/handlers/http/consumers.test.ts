@@ -24,7 +24,12 @@ const NEW = {
   isAutoCommit: true,
   waitMs: 0,
 } as const;
-const TOPIC = { name: 't', topicId: 'id', partitions: [{ partition: 0, replicas: [] }] };
+const TOPIC = {
+  name: 't',
+  topicId: 'A'.repeat(22),
+  createdAt: 0,
+  partitions: [{ partition: 0, replicas: [] }],
+};
 
 type Call = { readonly method: string; readonly request: Record<string, unknown> };
 

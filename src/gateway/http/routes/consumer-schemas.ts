@@ -5,6 +5,7 @@ import {
   HTTP_CONSUMER_PARTITIONS_MAX,
   HTTP_WAIT_MS_MAX,
 } from '../../../base/limits.js';
+import { PATTERN_LENGTH_MAX } from '../../../handlers/http/consumer/subscription.js';
 
 export const GroupParams = Type.Object({ group: Type.String({ description: 'the group id' }) });
 export const InstanceParams = Type.Object({
@@ -29,6 +30,7 @@ export const NewConsumer = Type.Object(
       Type.Enum(['earliest', 'latest', 'none'], { description: 'default: latest' }),
     ),
     'auto.commit.enable': Type.Optional(Flag),
+    'enable.auto.commit': Type.Optional(Flag),
     'consumer.request.timeout.ms': Type.Optional(Milliseconds),
     'fetch.min.bytes': Type.Optional(Type.Unknown({ description: 'is not looked at' })),
   },
@@ -38,6 +40,19 @@ export const Made = Type.Object({ instance_id: Type.String(), base_uri: Type.Str
 
 const Topics = Type.Array(Type.String(), { maxItems: HTTP_CONSUMER_PARTITIONS_MAX });
 export const Subscription = Type.Object({ topics: Topics }, { additionalProperties: false });
+const TopicPattern = Type.String({
+  minLength: 1,
+  maxLength: PATTERN_LENGTH_MAX,
+  description: 'instead of topics: an RE2 regular expression that the whole name must match',
+});
+/** Generated clients send the unused field as null. */
+export const NewSubscription = Type.Object(
+  {
+    topics: Type.Optional(Type.Union([Topics, Type.Null()])),
+    topic_pattern: Type.Optional(Type.Union([TopicPattern, Type.Null()])),
+  },
+  { additionalProperties: false },
+);
 
 const topicPartition = {
   topic: Type.String(),
@@ -98,5 +113,11 @@ export const ConsumedRecords = Type.Array(
     value: Type.Unknown(),
     partition: Type.Integer(),
     offset: Type.Integer(),
+    headers: Type.Optional(
+      Type.Array(
+        Type.Object({ key: Type.String(), value: Type.Union([Type.String(), Type.Null()]) }),
+        { description: 'values as base64; absent if the record has no headers' },
+      ),
+    ),
   }),
 );

@@ -7,6 +7,8 @@ import type { Static } from 'typebox';
 import { HTTP_WAIT_MS_MAX } from '../../../base/limits.js';
 import type { Consumer } from '../../../handlers/http/consumer/consumer.js';
 import { Consumers } from '../../../handlers/http/consumer/consumers.js';
+import type { TopicPartitionOffset } from '../../../handlers/http/consumer/owned.js';
+import type { SubscriptionRequest } from '../../../handlers/http/consumer/subscription.js';
 import type { HttpContext } from '../../../handlers/http/context.js';
 import { Problem } from '../../../handlers/http/problem.js';
 import { readBody } from '../body.js';
@@ -38,7 +40,7 @@ export function consumerRoutes(app: FastifyInstance, context: HttpContext): void
   instanceRoutes(app, context, consumers);
   subscriptionRoutes(app, consumers);
   recordRoutes(app, consumers);
-  offsetRoutes(app, consumers);
+  offsetRoutes(app, context, consumers);
 }
 
 function instanceRoutes(app: FastifyInstance, context: HttpContext, consumers: Consumers): void {
@@ -58,7 +60,7 @@ function instanceRoutes(app: FastifyInstance, context: HttpContext, consumers: C
       clientHost: request.ip,
       format: body.format ?? 'binary',
       reset: body['auto.offset.reset'] ?? 'latest',
-      isAutoCommit: String(body['auto.commit.enable'] ?? true) === 'true',
+      isAutoCommit: isAutoCommit(body),
       waitMs: Math.min(waitMs, HTTP_WAIT_MS_MAX),
     });
     const { instanceId } = options;
@@ -84,11 +86,11 @@ function subscriptionRoutes(app: FastifyInstance, consumers: Consumers): void {
   const subscribe = {
     summary: 'Subscribe to topics, instead of those before: the group shares out partitions (v2).',
     params,
-    requestBody: { [V2_TYPE]: Subscription },
+    requestBody: { [V2_TYPE]: Shape.NewSubscription },
     response: done,
   };
   app.post<Instance>(`${INSTANCE}/subscription`, { schema: subscribe }, (request, reply) => {
-    const { topics } = checkedBody(request, Subscription);
+    const topics = subscriptionOf(checkedBody(request, Shape.NewSubscription));
     return act(request, reply, (consumer) => consumer.subscribe(topics));
   });
 
@@ -153,18 +155,21 @@ function recordRoutes(app: FastifyInstance, consumers: Consumers): void {
   });
 }
 
-function offsetRoutes(app: FastifyInstance, consumers: Consumers): void {
+function offsetRoutes(app: FastifyInstance, context: HttpContext, consumers: Consumers): void {
   const { InstanceParams: params } = Shape;
   const act = actor(consumers);
   const commit = {
     summary: 'Store offsets (the next to read), or with no body those of all records read (v2).',
+    description: 'With the setting http.v2.commit.plus.one, give the last consumed offsets.',
     params,
     requestBody: { [V2_TYPE]: Shape.MaybeOffsets },
     response: done,
   };
   app.post<Instance>(`${INSTANCE}/offsets`, { schema: commit }, (request, reply) => {
     const { offsets = null } = checkedBody(request, Shape.MaybeOffsets);
-    return act(request, reply, (consumer) => consumer.commit(offsets));
+    const { isV2CommitPlusOne } = context.settings;
+    const next = offsets !== null && isV2CommitPlusOne ? offsets.map(plusOne) : offsets;
+    return act(request, reply, (consumer) => consumer.commit(next));
   });
 
   const committed = {
@@ -208,6 +213,35 @@ function offsetRoutes(app: FastifyInstance, consumers: Consumers): void {
       return act(request, reply, (consumer) => consumer.seekTo(kind, partitions));
     });
   }
+}
+
+/** REST proxies differ in the name of this setting, so both are accepted. Throws Problem 422. */
+function isAutoCommit(body: Static<typeof Shape.NewConsumer>): boolean {
+  const values = [body['auto.commit.enable'], body['enable.auto.commit']].map(String);
+  if (values.includes('true') && values.includes('false')) {
+    const text =
+      'auto.commit.enable and enable.auto.commit are one setting, but their values differ';
+    throw new Problem(422, 'INVALID_CONSUMER_CONFIG', text);
+  }
+  return !values.includes('false');
+}
+
+/** Throws Problem 409 and 422. */
+function subscriptionOf(body: Static<typeof Shape.NewSubscription>): SubscriptionRequest {
+  const { topics = null, topic_pattern: pattern = null } = body;
+  if (pattern === null) {
+    if (topics !== null) return topics;
+    throw new Problem(422, 'INVALID_BODY', 'the body must have topics or topic_pattern');
+  }
+  if (topics === null || topics.length === 0) return { pattern };
+  throw new Problem(409, 'SUBSCRIPTION_CONFLICT', 'give either topics or topic_pattern, not both');
+}
+
+/** Throws Problem 422. */
+function plusOne(consumed: TopicPartitionOffset): TopicPartitionOffset {
+  const offset = consumed.offset + 1;
+  if (Number.isSafeInteger(offset)) return { ...consumed, offset };
+  throw new Problem(422, 'INVALID_BODY', `offset ${consumed.offset} is too large`);
 }
 
 /** Throws Problem 404. */

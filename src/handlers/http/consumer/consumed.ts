@@ -14,15 +14,24 @@ const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 export function consumedText(
   format: EmbeddedFormat,
   { topic, partition }: TopicPartition,
-  { key, value, offset }: LogRecord,
+  { key, value, offset, headers }: LogRecord,
 ): string {
   const where = `${topic}-${partition} at offset ${offset}`;
   const embed = format === 'json' ? jsonOf : base64Of;
   return (
     `{"topic":${JSON.stringify(topic)},"key":${embed(key, `the key of ${where}`)},` +
     `"value":${embed(value, `the value of ${where}`)},` +
-    `"partition":${partition},"offset":${offset}}`
+    `"partition":${partition},"offset":${offset}${headersText(headers)}}`
   );
+}
+
+/** Header values are base64 in every format. A record without headers has no such field. */
+function headersText(headers: LogRecord['headers']): string {
+  if (headers.length === 0) return '';
+  const entries = headers.map(
+    ({ key, value }) => `{"key":${JSON.stringify(key)},"value":${base64Of(value)}}`,
+  );
+  return `,"headers":[${entries.join(',')}]`;
 }
 
 function base64Of(bytes: Uint8Array | null): string {

@@ -6,6 +6,7 @@
  */
 import { HTTP_CONSUMER_PARTITIONS_MAX, HTTP_CONSUMER_REQUESTS_MAX } from '../../../base/limits.js';
 import type { MonotonicMs } from '../../../base/units.js';
+import { identityOf } from '../../../groups/topic-identity.js';
 import type { Assignment } from '../../../protocol/consumer-protocol.js';
 import type { HttpContext } from '../context.js';
 import { badRequest, Problem } from '../problem.js';
@@ -21,7 +22,9 @@ import {
   positionsOf,
 } from './group-offsets.js';
 import { Membership } from './membership.js';
+import { OffsetOrigins } from './offset-origins.js';
 import {
+  isSameOwned,
   mustExist,
   type Owned,
   ownedKey,
@@ -38,6 +41,7 @@ import {
   type Reset,
   watchNews,
 } from './reader.js';
+import { createSubscription, type Subscription, type SubscriptionRequest } from './subscription.js';
 
 export type ConsumerOptions = {
   readonly groupId: string;
@@ -55,15 +59,20 @@ const AUTO_COMMIT_MS = 5_000;
 const PAUSE_MS = 20;
 /** How long a request that needs an assignment waits for the group. */
 const ASSIGNMENT_MS = 15_000;
+/** A waiting read notices a re-created topic within this time. */
+const TOPIC_CHECK_MS = 1_000;
 const NOTHING: OwnedMap = new Map();
 
 export class Consumer {
   readonly options: ConsumerOptions;
   readonly #context: HttpContext;
   readonly #over = new AbortController();
+  readonly #origins = new OffsetOrigins();
   #membership: Membership | null = null;
-  #topics: readonly string[] = [];
+  #subscription: Subscription | null = null;
   #isAssigned = false;
+  /** Assigned by name, including partitions that do not exist at the moment. */
+  #partitions: readonly TopicPartition[] = [];
   /** Null while the group has not said yet. */
   #owned: OwnedMap | null = null;
   /** What was owned before the rebalance that goes on. */
@@ -109,31 +118,29 @@ export class Consumer {
   }
 
   get subscription(): readonly string[] {
-    return this.#topics;
+    return this.#subscription?.topics ?? [];
   }
 
   get assignments(): TopicPartition[] {
-    return [...(this.#owned ?? NOTHING).values()].map(({ topic, partition }) => ({
+    return [...this.#refreshOwned().values()].map(({ topic, partition }) => ({
       topic,
       partition,
     }));
   }
 
-  async subscribe(topics: readonly string[]): Promise<void> {
+  async subscribe(request: SubscriptionRequest): Promise<void> {
     if (this.#isAssigned) throw conflict('it has assigned itself partitions');
-    if (topics.length === 0) throw badRequest('a subscription names at least one topic');
-    if (topics.length > HTTP_CONSUMER_PARTITIONS_MAX) throw tooMany('topics');
-    for (const topic of topics) topicNamed(this.#context, topic);
+    const subscription = await createSubscription(this.#context, request);
     await this.unsubscribe();
     if (this.#over.signal.aborted) return;
-    this.#topics = [...new Set(topics)];
+    this.#subscription = subscription;
     const { groupId, instanceId: clientId, clientHost } = this.options;
     this.#membership = new Membership({
       context: this.#context,
       groupId,
       clientId,
       clientHost,
-      topics: this.#topics,
+      subscription,
       onAssigned: (assignment, isNext) => this.#onAssigned(assignment, isNext),
       onRevoked: () => this.#onRevoked(),
     });
@@ -143,7 +150,7 @@ export class Consumer {
     await this.#maybeCommit();
     const membership = this.#membership;
     this.#membership = null;
-    this.#topics = [];
+    this.#subscription = null;
     this.#isAssigned = false;
     this.#setOwned(null);
     this.#former = NOTHING;
@@ -151,10 +158,13 @@ export class Consumer {
   }
 
   async assign(partitions: readonly TopicPartition[]): Promise<void> {
-    if (this.#topics.length > 0) throw conflict('it subscribes to topics');
-    if (partitions.length > HTTP_CONSUMER_PARTITIONS_MAX) throw tooMany('partitions');
+    if (this.#subscription !== null) throw conflict('it subscribes to topics');
+    if (partitions.length > HTTP_CONSUMER_PARTITIONS_MAX) {
+      throw badRequest(`more than ${HTTP_CONSUMER_PARTITIONS_MAX} partitions`);
+    }
     mustExist(this.#context, partitions);
     this.#isAssigned = true;
+    this.#partitions = partitions;
     this.#setOwned(ownedOf(this.#context, partitions, this.#owned ?? NOTHING));
   }
 
@@ -172,7 +182,7 @@ export class Consumer {
     }
     for (;;) {
       this.#mustRead();
-      const owned = this.#owned ?? NOTHING;
+      const owned = this.#refreshOwned();
       await findPositions(this.#context, groupId, owned, reset);
       const found = await findRecords(this.#context, owned, { reset, bytesMax }, gone);
       // What was read for partitions that have gone to another member is the other one's, and
@@ -188,7 +198,11 @@ export class Consumer {
   /** Stores positions; null for those of all records that were given out. Throws Problem. */
   async commit(offsets: readonly TopicPartitionOffset[] | null): Promise<void> {
     if (offsets !== null) mustExist(this.#context, offsets);
-    const all = offsets ?? positionsOf((this.#owned ?? NOTHING).values(), 'position');
+    const explicit = offsets?.map((one) => ({
+      ...one,
+      identity: this.#origins.get(one) ?? identityOf(topicNamed(this.#context, one.topic)),
+    }));
+    const all = explicit ?? positionsOf(this.#refreshOwned().values(), 'position');
     await commitOffsets(this.#context, this.options.groupId, this.#identity, all);
     this.#committedAtMs = this.#context.clock.monotonicMs();
   }
@@ -203,7 +217,10 @@ export class Consumer {
   async seek(offsets: readonly TopicPartitionOffset[]): Promise<void> {
     const assigned = await this.#assigned();
     const places = offsets.map((one) => ({ owned: ownedAmong(assigned, one), offset: one.offset }));
-    for (const { owned, offset } of places) owned.position = offset;
+    for (const { owned, offset } of places) {
+      owned.position = offset;
+      this.#origins.record(owned);
+    }
   }
 
   async seekTo(kind: 'earliest' | 'latest', partitions: readonly TopicPartition[]): Promise<void> {
@@ -248,6 +265,7 @@ export class Consumer {
           if (texts.length === 0) throw error;
           return texts;
         }
+        if (record === records[0]) this.#origins.record(owned);
         bytes += bytesOf(record);
         owned.position = record.offset + 1;
       }
@@ -277,22 +295,29 @@ export class Consumer {
       gone.addEventListener('abort', end);
       const watch = watchNews(this.#context, owned, wake);
       const leftMs = Math.max(0, deadlineMs - this.#context.clock.monotonicMs());
-      const timer = setTimeout(end, Math.min(leftMs, watch.withinMs));
+      const timer = setTimeout(end, Math.min(leftMs, watch.withinMs, TOPIC_CHECK_MS));
     });
   }
 
   #onAssigned(assignment: Assignment, isNext: boolean): void {
-    const partitions = [...assignment].flatMap(([topic, numbers]) =>
+    this.#partitions = [...assignment].flatMap(([topic, numbers]) =>
       numbers.map((partition) => ({ topic, partition })),
     );
-    this.#setOwned(ownedOf(this.#context, partitions, isNext ? this.#former : NOTHING));
+    this.#setOwned(ownedOf(this.#context, this.#partitions, isNext ? this.#former : NOTHING));
   }
 
   async #onRevoked(): Promise<void> {
-    const owned = this.#owned ?? NOTHING;
     await this.#maybeCommit();
-    this.#former = owned;
+    this.#former = this.#owned ?? NOTHING;
     this.#setOwned(null);
+  }
+
+  /** Drops the partitions of deleted topics. Those of a re-created topic have no position yet. */
+  #refreshOwned(): OwnedMap {
+    if (this.#owned === null) return NOTHING;
+    const owned = ownedOf(this.#context, this.#partitions, this.#owned);
+    if (!isSameOwned(owned, this.#owned)) this.#setOwned(owned);
+    return this.#owned;
   }
 
   #setOwned(owned: OwnedMap | null): void {
@@ -310,7 +335,7 @@ export class Consumer {
   }
 
   async #maybeCommit(): Promise<void> {
-    const offsets = positionsOf((this.#owned ?? NOTHING).values(), 'processed');
+    const offsets = positionsOf(this.#refreshOwned().values(), 'processed');
     if (!this.options.isAutoCommit || offsets.length === 0) return;
     this.#committedAtMs = this.#context.clock.monotonicMs();
     try {
@@ -327,7 +352,7 @@ export class Consumer {
     const gone = this.#over.signal;
     for (;;) {
       this.#mustRead();
-      if (this.#owned !== null) return [...this.#owned.values()];
+      if (this.#owned !== null) return [...this.#refreshOwned().values()];
       if (gone.aborted || this.#context.clock.monotonicMs() >= deadlineMs) {
         throw new Problem(503, 'REBALANCING', 'the group has not assigned partitions yet');
       }
@@ -346,8 +371,4 @@ function ownedAmong(assigned: readonly Owned[], wanted: TopicPartition): Owned {
 
 function conflict(why: string): Problem {
   return new Problem(409, 'SUBSCRIPTION_CONFLICT', `this consumer cannot do both: ${why}`);
-}
-
-function tooMany(what: string): Problem {
-  return badRequest(`more than ${HTTP_CONSUMER_PARTITIONS_MAX} ${what}`);
 }

@@ -1,12 +1,22 @@
 /** Positions that a group has stored, and storing them. */
 import type { Offset } from '../../../base/units.js';
+import { isTopicDeleted } from '../../../groups/topic-identity.js';
 import type { HttpContext } from '../context.js';
 import { Problem } from '../problem.js';
 import { askCoordinator, errorsOf, GENERATION_OVER, noCoordinator } from './ask-coordinator.js';
 import type { Identity } from './membership.js';
-import { byTopic, ownedKey, type TopicPartition, type TopicPartitionOffset } from './owned.js';
+import {
+  byTopic,
+  type IdentifiedPartition,
+  type Owned,
+  ownedKey,
+  type TopicPartition,
+  type TopicPartitionOffset,
+} from './owned.js';
 
 export type Committed = TopicPartitionOffset & { readonly metadata: string };
+
+type Position = IdentifiedPartition & { readonly offset: Offset };
 
 /** As nobody's member. */
 export const NO_MEMBER: Identity = { memberId: '', generationId: -1 };
@@ -16,11 +26,18 @@ export async function commitOffsets(
   context: HttpContext,
   groupId: string,
   identity: Identity,
-  offsets: readonly TopicPartitionOffset[],
+  offsets: readonly Position[],
 ): Promise<void> {
   if (offsets.length === 0) return;
-  const topics = byTopic(offsets).map(({ name, partitions }) => ({
-    name,
+  const deleted = offsets.find((one) => isTopicDeleted(context.image(), one.topic, one.identity));
+  if (deleted !== undefined) {
+    const text =
+      `topic ${deleted.topic} was re-created after this consumer read it: ` +
+      `read or seek in partition ${deleted.partition} before committing an offset for it`;
+    throw new Problem(409, 'UNKNOWN_TOPIC_ID', text);
+  }
+  const topics = byTopic(offsets).map(({ partitions, ...topic }) => ({
+    ...topic,
     partitions: partitions.map(({ partition, offset }) => ({
       partitionIndex: partition,
       committedOffset: offset,
@@ -50,9 +67,9 @@ export async function committedOffsets(
   if (partitions?.length === 0) return found;
   const named = partitions === null ? null : byTopic(partitions);
   const topics =
-    named?.map((topic) => ({
-      name: topic.name,
-      partitionIndexes: topic.partitions.map(({ partition }) => partition),
+    named?.map(({ partitions: ofTopic, ...topic }) => ({
+      ...topic,
+      partitionIndexes: ofTopic.map(({ partition }) => partition),
     })) ?? null;
   const request = { groupId, topics };
   const response = await askCoordinator(context, 'fetchOffsets', request);
@@ -70,13 +87,10 @@ export async function committedOffsets(
 }
 
 /** Of records that were given out: those the client is done with, or all. */
-export function positionsOf(
-  owned: Iterable<TopicPartition & Readonly<Record<'position' | 'processed', Offset | null>>>,
-  which: 'position' | 'processed',
-): TopicPartitionOffset[] {
-  const offsets: TopicPartitionOffset[] = [];
-  for (const { topic, partition, [which]: offset } of owned) {
-    if (offset !== null) offsets.push({ topic, partition, offset });
+export function positionsOf(owned: Iterable<Owned>, which: 'position' | 'processed'): Position[] {
+  const offsets: Position[] = [];
+  for (const { topic, partition, identity, [which]: offset } of owned) {
+    if (offset !== null) offsets.push({ topic, partition, identity, offset });
   }
   return offsets;
 }

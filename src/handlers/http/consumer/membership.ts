@@ -5,6 +5,7 @@
  *
  *     joining ──assigned──▶ beating ──rebalance──▶ joining … ──leave──▶ over
  */
+import { isDeepStrictEqual } from 'node:util';
 import type { GroupError } from '../../../groups/group-types.js';
 import {
   type Assignment,
@@ -19,6 +20,7 @@ import type { GroupCalls } from '../../context.js';
 import type { HttpContext } from '../context.js';
 import { Problem } from '../problem.js';
 import { askCoordinator, GENERATION_OVER } from './ask-coordinator.js';
+import type { Subscription } from './subscription.js';
 
 /** A node that dies is missed after so long; its instances die with it. */
 const SESSION_MS = 10_000;
@@ -43,7 +45,7 @@ export type MembershipOptions = {
   /** For people who look at the group. */
   readonly clientId: string;
   readonly clientHost: string;
-  readonly topics: readonly string[];
+  readonly subscription: Subscription;
   /** `isNext`: no generation lies between this one and the last, so nobody else read meanwhile. */
   readonly onAssigned: (assignment: Assignment, isNext: boolean) => void;
   /** The generation ends: the last chance to commit in it. */
@@ -54,6 +56,10 @@ export class Membership {
   readonly #options: MembershipOptions;
   #memberId = '';
   #generationId = -1;
+  /** The subscription as sent in the last join. */
+  #joinedTopics: readonly string[] = [];
+  /** Partition counts that the assignment is based on. Empty unless this member is the leader. */
+  #assignedCounts: ReadonlyMap<string, number> = new Map();
   #isOver = false;
   #wake: () => void = () => {};
   /** Why this member is not let in; null while it is, or may be. */
@@ -96,8 +102,10 @@ export class Membership {
 
   /** Joins and syncs once; null when that has to be done again. */
   async #enter(): Promise<Assignment | null> {
-    const { groupId, clientId, clientHost, topics } = this.#options;
-    const metadata = encodeSubscription(topics);
+    const { groupId, clientId, clientHost, subscription } = this.#options;
+    this.#joinedTopics = subscription.topics;
+    this.#assignedCounts = new Map();
+    const metadata = encodeSubscription(this.#joinedTopics);
     const joined = await this.#ask('join', {
       groupId,
       sessionTimeoutMs: SESSION_MS,
@@ -141,19 +149,32 @@ export class Membership {
   }
 
   #assign({ members }: GroupCalls['join'][1]) {
-    const { topics } = this.#options.context.image();
     const subscribers = members.map(({ memberId, metadata }) => ({
       memberId,
       topics: readable(() => decodeSubscription(metadata)) ?? [],
     }));
     const names = new Set(subscribers.flatMap((subscriber) => subscriber.topics));
-    const counts = [...names].map(
-      (name) => [name, topics.get(name)?.partitions.length ?? 0] as const,
-    );
-    return [...assignRanges(subscribers, new Map(counts))].map(([memberId, assignment]) => ({
+    this.#assignedCounts = this.#partitionCounts(names);
+    return [...assignRanges(subscribers, this.#assignedCounts)].map(([memberId, assignment]) => ({
       memberId,
       assignment: encodeAssignment(assignment),
     }));
+  }
+
+  #partitionCounts(names: Iterable<string>): Map<string, number> {
+    const { topics } = this.#options.context.image();
+    return new Map(Array.from(names, (name) => [name, topics.get(name)?.partitions.length ?? 0]));
+  }
+
+  /** In the classic protocol the members, not the coordinator, react to topic changes. */
+  async #needsRebalance(): Promise<boolean> {
+    const { subscription } = this.#options;
+    await subscription.refresh?.();
+    const counts = this.#partitionCounts(this.#assignedCounts.keys());
+    return (
+      !isDeepStrictEqual(subscription.topics, this.#joinedTopics) ||
+      !isDeepStrictEqual(counts, this.#assignedCounts)
+    );
   }
 
   #refused(error: GroupError): null {
@@ -174,7 +195,7 @@ export class Membership {
       const error = response?.error ?? null;
       if (error === 'UNKNOWN_MEMBER_ID') this.#memberId = '';
       // No answer is no news: the session decides.
-      if (error !== null) return;
+      if (error !== null || (await this.#needsRebalance())) return;
     }
   }
 

@@ -1,13 +1,17 @@
 /** The partitions that a consumer instance reads now, and how far it is in each. */
 import type { GroupKey } from '../../../base/group.js';
 import type { Offset } from '../../../base/units.js';
+import { identityOf, type TopicIdentity } from '../../../groups/topic-identity.js';
 import type { HttpContext } from '../context.js';
 import { partitionOf, topicNamed } from '../topics.js';
 
 export type TopicPartition = { readonly topic: string; readonly partition: number };
 export type TopicPartitionOffset = TopicPartition & { readonly offset: Offset };
 
-export type Owned = TopicPartition & {
+/** A partition of one specific topic, whichever topic has the name later. */
+export type IdentifiedPartition = TopicPartition & { readonly identity: TopicIdentity };
+
+export type Owned = IdentifiedPartition & {
   readonly group: GroupKey;
   /** Next record to give out; null before it is known. */
   position: Offset | null;
@@ -36,9 +40,14 @@ export function ownedOf(
     const key = ownedKey({ topic, partition });
     const former = kept.get(key);
     const isSame = former?.group.topicId === image.topicId;
-    owned.set(key, isSame ? former : { topic, partition, group, position: null, processed: null });
+    const place = { topic, partition, group, identity: identityOf(image) };
+    owned.set(key, isSame ? former : { ...place, position: null, processed: null });
   }
   return owned;
+}
+
+export function isSameOwned(a: OwnedMap, b: OwnedMap): boolean {
+  return a.size === b.size && [...a].every(([key, owned]) => b.get(key) === owned);
 }
 
 /** Throws Problem 404. */
@@ -46,15 +55,18 @@ export function mustExist(context: HttpContext, partitions: readonly TopicPartit
   for (const { topic, partition } of partitions) partitionOf(topicNamed(context, topic), partition);
 }
 
+type TopicEntry<T> = { name: string; identity?: TopicIdentity; partitions: T[] };
+
 /** By topic, as the coordinator wants them. */
-export function byTopic<T extends TopicPartition>(
+export function byTopic<T extends TopicPartition & Partial<IdentifiedPartition>>(
   partitions: Iterable<T>,
-): { name: string; partitions: T[] }[] {
-  const topics = new Map<string, T[]>();
+): TopicEntry<T>[] {
+  const topics = new Map<string, TopicEntry<T>>();
   for (const partition of partitions) {
-    const list = topics.get(partition.topic) ?? [];
-    topics.set(partition.topic, list);
-    list.push(partition);
+    const { topic: name, identity } = partition;
+    const entry = topics.get(name) ?? { name, ...(identity && { identity }), partitions: [] };
+    topics.set(name, entry);
+    entry.partitions.push(partition);
   }
-  return [...topics].map(([name, list]) => ({ name, partitions: list }));
+  return [...topics.values()];
 }

@@ -57,8 +57,10 @@ export async function findRecords(
   return found;
 }
 
-export function bytesOf({ key, value }: LogRecord): number {
-  return (key?.length ?? 0) + (value?.length ?? 0);
+export function bytesOf({ key, value, headers }: LogRecord): number {
+  let bytes = (key?.length ?? 0) + (value?.length ?? 0);
+  for (const header of headers) bytes += header.key.length + (header.value?.length ?? 0);
+  return bytes;
 }
 
 /** Null when nobody leads it now. */
@@ -76,7 +78,7 @@ async function readOne(
     return { owned, records, nextOffset };
   } catch (error) {
     if (!(error instanceof Problem)) throw error;
-    if (error.status === 503) return null;
+    if (isUnavailable(error)) return null;
     if (error.code !== 'OFFSET_OUT_OF_RANGE' || reset === 'none') throw error;
     return {
       owned,
@@ -117,9 +119,14 @@ async function resetOffset(
     return (await askOffset(context, group, { kind })).offset;
   } catch (error) {
     // Nobody leads it: the next request asks again, the other partitions are read.
-    if (error instanceof Problem && error.status === 503) return null;
+    if (error instanceof Problem && isUnavailable(error)) return null;
     throw error;
   }
+}
+
+/** The partition has no leader, or its topic was deleted during the request. */
+function isUnavailable({ status, code }: Problem): boolean {
+  return status === 503 || code === 'UNKNOWN_PARTITION';
 }
 
 function noOffset({ topic, partition }: Owned, groupId: string): Problem {
