@@ -49,6 +49,7 @@ const LOCK = '.lock';
 const CLEAN = '.clean-shutdown';
 const PAGE_CACHE = '.page-cache';
 const BATCHES_LOST = '.batches-lost';
+const UNKNOWN_BOOT = 'unknown-boot';
 
 /**
  * Takes the directory for this process, making it when it does not exist.
@@ -63,7 +64,7 @@ export function openNodeDirectory(path: string): NodeDirectory {
   const isPageCacheLost = before !== null && !isSamePageCache(before, now) && !isCleanStop;
   rmSync(join(path, CLEAN), { force: true });
   // Written only when it changed: a restart on a full disk needs no space.
-  let isSettled = before === now;
+  let isSettled = before === now && !isPageCacheLost;
   if (!isSettled && !isPageCacheLost) isSettled = tryReplace(join(path, PAGE_CACHE), now);
   let areBatchesLost = readOptional(join(path, BATCHES_LOST)) !== null;
   // The marker must be gone before anything is written that a crash could leave half done.
@@ -117,10 +118,23 @@ function tryReplace(path: string, text: string): boolean {
 
 /** Names the page cache a write goes to: `boot device namespace mount`. */
 function pageCacheIdentity(path: string): string {
-  const bootId =
-    process.env.LOGRAFT_BOOT_ID ?? readOptional('/proc/sys/kernel/random/boot_id')?.trim();
   const namespace = readlinkOptional('/proc/self/ns/mnt');
-  return `${bootId ?? 'unknown-boot'} ${statSync(path).dev} ${namespace} ${mountId(path)}`;
+  return `${bootId()} ${statSync(path).dev} ${namespace} ${mountId(path)}`;
+}
+
+function bootId(): string {
+  const id = process.env.LOGRAFT_BOOT_ID ?? readProc('sys/kernel/random/boot_id');
+  // Spaces separate the fields of the identity.
+  return id.trim().replaceAll(' ', '_') || UNKNOWN_BOOT;
+}
+
+/** Empty if /proc is missing, masked or not readable. */
+function readProc(name: string): string {
+  try {
+    return readFileSync(`/proc/${name}`, 'utf8');
+  } catch {
+    return '';
+  }
 }
 
 /**
@@ -131,7 +145,8 @@ function pageCacheIdentity(path: string): string {
 function isSamePageCache(before: string, now: string): boolean {
   const [boot, device, namespace, mount] = before.split(' ');
   const [bootNow, deviceNow, namespaceNow, mountNow] = now.split(' ');
-  if (boot !== bootNow || device !== deviceNow) return false;
+  // Without a boot id, a reboot cannot be ruled out.
+  if (bootNow === UNKNOWN_BOOT || boot !== bootNow || device !== deviceNow) return false;
   return namespace !== namespaceNow || mount === mountNow;
 }
 
@@ -144,7 +159,7 @@ function mountId(path: string): string {
   if (unique !== null) return unique;
   const fd = openSync(path, 'r');
   try {
-    return /mnt_id:\s*(\d+)/.exec(readOptional(`/proc/self/fdinfo/${fd}`) ?? '')?.[1] ?? 'unknown';
+    return /mnt_id:\s*(\d+)/.exec(readProc(`self/fdinfo/${fd}`))?.[1] ?? 'unknown';
   } finally {
     closeSync(fd);
   }

@@ -62,6 +62,21 @@ test('another boot has another page cache, unless the stop was a clean one', () 
   );
 });
 
+test('an unknown boot id counts as a reboot, unless the stop was clean', () => {
+  const path = join(folder, 'unknown');
+  withBoot('', () => {
+    assert.not.ok(live(path), 'a new directory');
+    assert.ok(live(path, (directory) => directory.settleLosses()));
+    assert.ok(live(path, (directory) => directory.markClean()));
+    const isLost = live(path, (directory) => {
+      directory.settleLosses();
+      directory.markClean();
+    });
+    assert.ok(isLost, 'stopped before every replica was opened');
+    assert.not.ok(live(path));
+  });
+});
+
 test('what was lost stays lost until every replica knows', () => {
   const path = join(folder, 'settle');
   const start = (use?: (directory: NodeDirectory) => void): boolean =>
