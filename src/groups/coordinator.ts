@@ -29,7 +29,7 @@ import {
   type CoordinatorKnobs,
   DEFAULT_KNOBS,
   GROUPS_MAX,
-  TEXT_BYTES_MAX,
+  GROUP_ID_BYTES_MAX,
   TIME_STEP_MS_MAX,
 } from './limits.js';
 import { Loader } from './loader.js';
@@ -372,7 +372,7 @@ export class GroupCoordinator {
     if (!leadership.isActive) return 'COORDINATOR_LOAD_IN_PROGRESS';
     // Old consumers without a group may commit under the empty name, nothing else may use it.
     if (needsName && groupId === '') return 'INVALID_GROUP_ID';
-    if (Buffer.byteLength(groupId) > TEXT_BYTES_MAX) return 'INVALID_GROUP_ID';
+    if (Buffer.byteLength(groupId) > GROUP_ID_BYTES_MAX) return 'INVALID_GROUP_ID';
     this.#advance(this.#clock.monotonicMs());
     return null;
   }

@@ -36,6 +36,9 @@ export const MEMBER_PROTOCOLS_MAX = 64;
 /** UTF-8 bytes of a client-given id or name; records count them in 16 bits. */
 export const TEXT_BYTES_MAX = 32_000;
 
+/** The longest string of the Kafka protocol. Unlike a client id, a group id gets no suffix. */
+export const GROUP_ID_BYTES_MAX = 32_767;
+
 /** Groups looked at in one tick of the offset expiry. */
 export const EXPIRY_STEP_GROUPS = 500;
 
