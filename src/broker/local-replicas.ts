@@ -6,13 +6,16 @@
  *     orders-0                          open, or waiting for the image to name it
  *     orders-0.<topicId>-delete         being removed; finished at the next start
  *     orders-0.<topicId>-stray          aside; shown in status, never deleted by guess
+ *
+ * In the last two forms, a long topic name is shortened to fit the file system's limit.
  */
 import { type GroupKey, groupText, METADATA_GROUP } from '../base/group.js';
 import { shardOf } from '../base/hash.js';
 import { isShortage } from '../base/shortage.js';
 import type { TopicId } from '../base/units.js';
 import type { LocalReplica } from '../control/reconcile.js';
-import type { Disk } from '../log/disk.js';
+import type { Disk, DiskFile, SyncDone } from '../log/disk.js';
+import { withFolderSuffix } from '../log/folder-name.js';
 import { folderOwner, moveAside } from '../log/recovery-state.js';
 import type { Logger } from '../observability/logger.js';
 
@@ -30,6 +33,8 @@ export class LocalReplicas {
   readonly #leaving = new Map<string, string>();
   /** Were being removed when the node ended. */
   readonly unfinished: LocalReplica[] = [];
+  /** Folders whose topic id the scan could not read. */
+  readonly unreadable: { readonly partition: number; readonly error: Error }[] = [];
   /** As of the last look. */
   #strays: string[] = [];
 
@@ -53,12 +58,25 @@ export class LocalReplicas {
       }
       const match = FOLDER.exec(name);
       if (match === null) continue;
-      const topicId = this.#ownerOf(path);
       const partition = Number(match[2]);
+      const topicId = this.#scanOwner(path, partition);
       // The metadata group's own folder belongs to the main thread.
       if (topicId === null || topicId === METADATA_GROUP.topicId) continue;
       if (shardOf(topicId, partition, shards) !== index) continue;
       this.add({ topicId, topic: match[1] as string, partition });
+    }
+  }
+
+  /** An unreadable folder is skipped: its replica fails to open later, and the others run. */
+  #scanOwner(path: string, partition: number): TopicId | null {
+    try {
+      return this.#ownerOf(path);
+    } catch (error) {
+      // A shortage affects every folder, not this one.
+      if (isShortage(error)) throw error;
+      this.unreadable.push({ partition, error: error as Error });
+      this.#logger.error({ path, error: (error as Error).message }, 'folder cannot be read');
+      return null;
     }
   }
 
@@ -99,47 +117,57 @@ export class LocalReplicas {
   /**
    * After a committed deletion. The folder is renamed first, so that a crash leaves no half of it;
    * `done` runs when that is durable, to be followed by {@link finish}. A busy disk takes long for
-   * it, so nobody waits.
+   * it, so nobody waits. If it throws a file error, it can be called again.
    */
-  remove(replica: LocalReplica, done: () => void): void {
+  remove(replica: LocalReplica, done: SyncDone): void {
     const disk = this.#disk;
     const from = this.#folderOf(replica);
     if (this.#ownerOf(from) !== replica.topicId) {
       this.#forget(replica);
-      return done();
+      return done(null);
     }
-    const aside = `${from}.${replica.topicId}-delete`;
+    const aside = withFolderSuffix(from, `.${replica.topicId}-delete`);
     if (disk.exists(aside)) disk.removeTree(aside);
     const names = disk.openFile(this.#directory, 'read');
-    disk.rename(from, aside);
+    try {
+      disk.rename(from, aside);
+    } catch (error) {
+      disk.close(names);
+      throw error;
+    }
     this.#forget(replica);
     this.#leaving.set(groupText(replica), aside);
-    this.#syncNames(done, names);
+    this.#syncNames(names, done);
   }
 
   /**
    * Nothing else on the disk speaks of the replica any more: its renamed folder goes, too. `done`
    * runs when it is gone for good: found later, it would speak of whoever has come here since.
    */
-  finish(group: GroupKey, done: () => void): void {
+  finish(group: GroupKey, done: SyncDone): void {
     const key = groupText(group);
     const aside = this.#leaving.get(key);
-    if (aside === undefined) return done();
+    if (aside === undefined) return done(null);
     this.#disk.removeTreeLater(aside, () => {
-      this.#syncNames(() => {
-        this.#leaving.delete(key);
-        done();
+      let names: DiskFile;
+      try {
+        if (this.#disk.exists(aside)) throw new Error(`cannot delete all files in ${aside}`);
+        names = this.#disk.openFile(this.#directory, 'read');
+      } catch (error) {
+        return done(error as Error);
+      }
+      this.#syncNames(names, (error) => {
+        if (error === null) this.#leaving.delete(key);
+        done(error);
       });
     });
   }
 
-  /** Makes renames and removals of folders durable. */
-  #syncNames(done: () => void, names = this.#disk.openFile(this.#directory, 'read')): void {
+  /** Makes renames and removals of folders durable, and closes `names`. */
+  #syncNames(names: DiskFile, done: SyncDone): void {
     this.#disk.syncLater(names, (error) => {
       this.#disk.close(names);
-      // The disk may hold one name or the other: only a start can tell, so the node ends.
-      if (error !== null) throw error;
-      done();
+      done(error);
     });
   }
 
@@ -150,15 +178,16 @@ export class LocalReplicas {
 
   /** What the image does not know is kept for people to look at. */
   moveStray(replica: LocalReplica): void {
-    this.#forget(replica);
     const from = this.#folderOf(replica);
     if (this.#ownerOf(from) === replica.topicId) this.#moveAside(from);
+    this.#forget(replica);
   }
 
   /** Makes room for a replica whose folder is there, but belongs to somebody else or to nobody. */
   clearPlaceOf(replica: LocalReplica): void {
-    const place = this.#folderOf(replica);
-    if (this.#disk.exists(place)) this.#moveAside(place);
+    // On a case-insensitive file system, the path may lead to the live folder of another topic.
+    const name = `${replica.topic}-${replica.partition}`;
+    if (this.#disk.list(this.#directory).includes(name)) this.#moveAside(this.#folderOf(replica));
   }
 
   #moveAside(from: string): void {

@@ -2,18 +2,20 @@
  * Makes the replicas on this shard's disk what the image wants: opens, reconfigures, deletes, sets
  * aside. Promises: nothing is made or removed but by a committed record; topics are worked on in
  * the order of the records that touched them, in slices, so that thousands of them do not stop the
- * shard; a replica that cannot be opened is tried again and hinders no other. Shard thread.
+ * shard; a file error takes only that replica offline, and the step is retried. Shard thread.
  */
 import type { Clock } from '../base/clock.js';
 import { LograftError } from '../base/errors.js';
 import { type GroupKey, groupText, type VoterId } from '../base/group.js';
 import { shardOf } from '../base/hash.js';
+import { isShortage } from '../base/shortage.js';
 import { LEADER_NONE, type MonotonicMs, type Offset, type TopicId } from '../base/units.js';
 import type { ClusterImage, TopicImage } from '../control/image.js';
 import { isFounder, votersOf } from '../control/moves.js';
-import { type LocalReplica, reconcile } from '../control/reconcile.js';
+import { type LocalReplica, type ReconcileAction, reconcile } from '../control/reconcile.js';
 import { effectiveConfigs, type TopicDefaults } from '../control/topic-config.js';
 import type { BatchWal } from '../log/batch-wal.js';
+import { asStorageError } from '../log/storage-error.js';
 import type { Wal } from '../log/wal.js';
 import type { Logger } from '../observability/logger.js';
 import type { PartitionFacts } from '../partition/access.js';
@@ -41,9 +43,9 @@ export type ReplicaKeeperOptions = {
   readonly onSettled: () => void;
 };
 
-/** A replica that could not be opened. */
+/** A replica that could not be opened or removed. */
 type Failure = {
-  readonly spec: PartitionSpec;
+  readonly replica: LocalReplica;
   readonly message: string;
   readonly sinceMs: MonotonicMs;
   /** Its folder is there, but says that it belongs to somebody else, or nothing. */
@@ -60,6 +62,8 @@ export class ReplicaKeeper {
   readonly #options: ReplicaKeeperOptions;
   readonly #queue = new Set<TopicId>();
   readonly #failures = new Map<string, Failure>();
+  /** Removals whose last step lacked a file descriptor or disk space. */
+  readonly #postponed: LocalReplica[] = [];
   /** Replicas to be opened without belief from an offset on. */
   readonly #suspects = new Map<string, Offset>();
   /** Of the last process, until their topics are looked at: the power took their empty folders. */
@@ -112,7 +116,8 @@ export class ReplicaKeeper {
   tick(nowMs: MonotonicMs): void {
     if (this.#failures.size === 0 || nowMs < this.#retryAtMs) return;
     this.#retryAtMs = nowMs + RETRY_MS;
-    this.look([...this.#failures.values()].map(({ spec }) => spec.group.topicId));
+    for (const replica of this.#postponed.splice(0)) this.#finish(replica);
+    this.look([...this.#failures.values()].map(({ replica }) => replica.topicId));
   }
 
   /** The logs are closed: the next start does what is left. */
@@ -120,11 +125,11 @@ export class ReplicaKeeper {
     this.#isClosed = true;
   }
 
-  /** Replicas that could not be opened, as status shows them. */
+  /** Replicas that could not be opened or removed, as status shows them. */
   failures(): PartitionFacts[] {
-    return [...this.#failures.values()].map(({ spec, message }) => ({
-      group: spec.group,
-      topic: spec.topic,
+    return [...this.#failures.values()].map(({ replica, message }) => ({
+      group: { topicId: replica.topicId, partition: replica.partition },
+      topic: replica.topic,
       role: 'failed',
       leaderId: LEADER_NONE,
       leaderEpoch: -1,
@@ -188,14 +193,16 @@ export class ReplicaKeeper {
     if (topic !== undefined) this.#takeFolderless(topic);
     const known = local.ofTopic(topicId);
     const topicIds = new Set([topicId]);
+    const unwanted = new Set<number>();
     for (const action of reconcile({ image, self, local: known, isCurrent, topicIds })) {
-      if (action.kind === 'delete') this.#delete(action);
-      else if (action.kind === 'stray') this.#setAside(action);
-      else if (action.kind === 'create' && this.#hasRoomFor(action)) local.add(action);
+      if (action.kind === 'delete' || action.kind === 'stray') {
+        unwanted.add(action.partition);
+        this.#remove(action);
+      } else if (action.kind === 'create' && this.#hasRoomFor(action)) local.add(action);
       else continue;
       yield;
     }
-    if (topic !== undefined) yield* this.#openAll(topic);
+    if (topic !== undefined) yield* this.#openAll(topic, unwanted);
   }
 
   /** Their votes and marks are in the write-ahead log, and others may count on them. */
@@ -207,14 +214,14 @@ export class ReplicaKeeper {
   }
 
   /** Opens what has its place on disk and is not open, and applies new configs to the rest. */
-  *#openAll(topic: TopicImage): Generator<void> {
+  *#openAll(topic: TopicImage, unwanted: ReadonlySet<number>): Generator<void> {
     const { shard, local, defaults, self } = this.#options;
     const { topicId, name, isInternal, partitions } = topic;
     const configs = effectiveConfigs(topic.configs, defaults);
     for (const image of partitions) {
       const { partition, replicas, move } = image;
       const group = { topicId, partition };
-      if (!this.#isMine(group) || !local.has(group)) continue;
+      if (!this.#isMine(group) || !local.has(group) || unwanted.has(partition)) continue;
       const wish = move === null ? null : { voters: replicas, number: move.wish };
       const about = { group, topic: name, isInternal, configs, wish, voters: votersOf(image) };
       if (shard.find(group) !== undefined) shard.reconfigure(about);
@@ -232,29 +239,52 @@ export class ReplicaKeeper {
       this.#suspects.delete(key);
       this.#failures.delete(key);
     } catch (error) {
-      const { message } = error as Error;
-      const { topic, group } = spec;
-      if (before?.message !== message) {
-        this.#options.logger.error({ topic, ...group, error: message }, 'replica cannot be opened');
-      }
-      const sinceMs = before?.sinceMs ?? this.#options.clock.monotonicMs();
-      const isForeign = error instanceof LograftError && error.code === 'DIRECTORY_FOREIGN';
-      this.#failures.set(key, { spec, message, sinceMs, isForeign });
+      this.#fail({ ...spec.group, topic: spec.topic }, error as Error, 'opened');
     }
   }
 
+  #fail(replica: LocalReplica, error: Error, step: 'opened' | 'removed'): void {
+    const { clock, logger } = this.#options;
+    const { topic, topicId, partition } = replica;
+    const { message } = error;
+    const key = groupText(replica);
+    const before = this.#failures.get(key);
+    if (before?.message !== message) {
+      logger.error({ topic, topicId, partition, error: message }, `replica cannot be ${step}`);
+    }
+    const sinceMs = before?.sinceMs ?? clock.monotonicMs();
+    const isForeign = error instanceof LograftError && error.code === 'DIRECTORY_FOREIGN';
+    this.#failures.set(key, { replica, message, sinceMs, isForeign });
+  }
+
   /** Nobody came for a folder that stands in the way: it is kept under another name. */
-  #maybeClearPlace({ spec, sinceMs, isForeign }: Failure): void {
+  #maybeClearPlace({ replica, sinceMs, isForeign }: Failure): void {
     const { clock, local } = this.#options;
     if (!isForeign || clock.monotonicMs() - sinceMs < FOREIGN_MS_MAX) return;
-    local.clearPlaceOf({ ...spec.group, topic: spec.topic });
+    local.clearPlaceOf(replica);
+  }
+
+  /** After a file error the replica stays closed, and {@link tick} retries. */
+  #remove(action: ReconcileAction): void {
+    try {
+      this.#options.shard.close(action);
+      if (action.kind === 'delete') this.#delete(action);
+      else this.#setAside(action);
+      this.#failures.delete(groupText(action));
+    } catch (error) {
+      const failure = asStorageError(error, `remove ${action.topic}-${action.partition}`);
+      if (!(failure instanceof LograftError)) throw error;
+      this.#fail(action, failure, 'removed');
+    }
   }
 
   #delete(replica: LocalReplica): void {
-    this.#failures.delete(groupText(replica));
-    this.#options.shard.close(replica);
-    // Not before: a folder that came back with a power cut would have forgotten its votes.
-    this.#options.local.remove(replica, () => this.#forget(replica));
+    // The WAL keeps the votes until the rename is durable: a power cut could bring the folder back.
+    // A failed sync is never retried, so the next start completes that removal.
+    this.#options.local.remove(replica, (error) => {
+      if (error === null) this.#forget(replica);
+      else this.#fail(replica, error, 'removed');
+    });
   }
 
   /**
@@ -264,16 +294,12 @@ export class ReplicaKeeper {
    */
   #forget(replica: LocalReplica): void {
     if (this.#isClosed) return;
-    const { wal, batches, local, logger, later } = this.#options;
-    const { topic, topicId, partition } = replica;
+    const { wal, batches } = this.#options;
     wal.remove(replica);
     batches?.remove(replica);
     const finish = (error: Error | null): void => {
       // Whoever rests on these logs hears of it, too.
-      if (error !== null || this.#isClosed) return;
-      // It may have been given to this node again meanwhile.
-      local.finish(replica, () => later(() => this.look([topicId])));
-      logger.info({ topic, topicId, partition }, 'replica removed');
+      if (error === null && !this.#isClosed) this.#finish(replica);
     };
     wal.flush((error) => {
       if (error === null && batches !== undefined) batches.commit(finish);
@@ -281,10 +307,23 @@ export class ReplicaKeeper {
     });
   }
 
+  #finish(replica: LocalReplica): void {
+    const { local, logger, later } = this.#options;
+    const { topic, topicId, partition } = replica;
+    local.finish(replica, (error) => {
+      if (error !== null) {
+        if (isShortage(error)) this.#postponed.push(replica);
+        return this.#fail(replica, error, 'removed');
+      }
+      this.#failures.delete(groupText(replica));
+      logger.info({ topic, topicId, partition }, 'replica removed');
+      // It may have been given to this node again meanwhile.
+      later(() => this.look([topicId]));
+    });
+  }
+
   #setAside(replica: LocalReplica): void {
-    const { shard, wal, batches, local } = this.#options;
-    this.#failures.delete(groupText(replica));
-    shard.close(replica);
+    const { wal, batches, local } = this.#options;
     local.moveStray(replica);
     wal.remove(replica);
     batches?.remove(replica);

@@ -3,6 +3,7 @@
  * any shard looks for it: batches into their segments, words of groups to the shard that owns them
  * now. Main thread, at start, blocking.
  */
+import { LograftError } from '../base/errors.js';
 import type { GroupKey } from '../base/group.js';
 import { shardOf } from '../base/hash.js';
 import type { Disk } from '../log/disk.js';
@@ -45,7 +46,15 @@ function drainBatches({ disk, nodeDir, logger }: SettleOptions): boolean {
       local = new LocalReplicas(disk, nodeDir, logger);
       local.scan(0, 1);
     }
-    return local.folderOf(group);
+    const folder = local.folderOf(group);
+    const unreadable = local.unreadable.find(({ partition }) => partition === group.partition);
+    if (folder !== null || unreadable === undefined) return folder;
+    // The WAL is reused after this replay, so skipping the folder would lose acknowledged records.
+    throw new LograftError(
+      'STORAGE_FAILED',
+      `cannot replay the write-ahead log in ${nodeDir}: ${unreadable.error.message}`,
+      'make the folder readable, or move it away to restore it from other replicas',
+    );
   };
   const { batches, bytes, isDamaged } = drainBatchWals(disk, `${nodeDir}/wal`, folderOf);
   if (batches > 0) logger.info({ batches, bytes }, 'write-ahead log replayed');

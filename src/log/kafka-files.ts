@@ -136,8 +136,11 @@ export function readPartitionTopicId(disk: Disk, directory: string): TopicId | n
   if (size <= 0) return null;
   const bytes = Buffer.alloc(size);
   const file = disk.openFile(path, 'read');
-  disk.readAt(file, 0, bytes, 0, size);
-  disk.close(file);
+  try {
+    disk.readAt(file, 0, bytes, 0, size);
+  } finally {
+    disk.close(file);
+  }
   return TOPIC_ID_LINE.exec(bytes.toString('utf8'))?.[1] ?? null;
 }
 

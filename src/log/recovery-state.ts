@@ -7,6 +7,7 @@ import { type GroupKey, METADATA_GROUP } from '../base/group.js';
 import { ORIGIN, isSamePosition } from '../base/position.js';
 import type { Offset, TopicId } from '../base/units.js';
 import { type Disk, parentOf } from './disk.js';
+import { withFolderSuffix } from './folder-name.js';
 import {
   readPartitionTopicId,
   syncPartitionMetadata,
@@ -107,8 +108,10 @@ function lastReset(before: Offset | null, { op }: SequencedOp): Offset | null {
 /** The name under which a folder that belongs to somebody else is kept. */
 export function moveAside(disk: Disk, directory: string): string {
   const owner = folderOwner(disk, directory) ?? 'unknown';
-  let target = `${directory}.${owner}-stray`;
-  for (let i = 2; disk.exists(target); i++) target = `${directory}.${owner}.${i}-stray`;
+  let target = withFolderSuffix(directory, `.${owner}-stray`);
+  for (let i = 2; disk.exists(target); i++) {
+    target = withFolderSuffix(directory, `.${owner}.${i}-stray`);
+  }
   disk.rename(directory, target);
   disk.syncDirectory(parentOf(directory));
   return target;

@@ -23,7 +23,7 @@ import {
   newDirectory,
   newFile,
 } from './memory-node.js';
-import { errnoError, nameOf, PathNames } from './memory-paths.js';
+import { errnoError, nameOf, newNameOf, PathNames } from './memory-paths.js';
 
 export type { Keep };
 
@@ -303,7 +303,7 @@ export class MemoryDisk extends WriteThrough implements ThreadedDisk {
     if (this.#isDead) return;
     if (node === null || parent === null) throw errnoError('ENOENT', from);
     if (parentOf(to) !== parentOf(from)) throw errnoError('EXDEV', to);
-    const [fromName, toName] = [nameOf(from), nameOf(to)];
+    const [fromName, toName] = [nameOf(from), newNameOf(to)];
     parent.entries.delete(fromName);
     parent.entries.set(toName, node);
     parent.ops.push({ kind: 'rename', from: fromName, to: toName, node });
@@ -407,7 +407,7 @@ export class MemoryDisk extends WriteThrough implements ThreadedDisk {
   #link(path: string, node: Node): void {
     const parent = this.#directory(parentOf(path));
     if (parent === null) throw errnoError('ENOENT', path);
-    parent.entries.set(nameOf(path), node);
+    parent.entries.set(newNameOf(path), node);
     parent.ops.push({ kind: 'link', name: nameOf(path), node });
   }
 

@@ -2,6 +2,7 @@
  * Paths on a disk in memory: taken apart once, since the same few are asked for again and again,
  * and named in the errors that a system gives. No state but what was taken apart.
  */
+import { FILE_NAME_BYTES_MAX } from '../log/folder-name.js';
 
 export class PathNames {
   readonly #known = new Map<string, readonly string[]>();
@@ -19,6 +20,13 @@ export class PathNames {
 
 export function nameOf(path: string): string {
   return path.slice(path.lastIndexOf('/') + 1);
+}
+
+/** The name of a new directory entry. Throws ENAMETOOLONG as a real file system does. */
+export function newNameOf(path: string): string {
+  const name = nameOf(path);
+  if (Buffer.byteLength(name) > FILE_NAME_BYTES_MAX) throw errnoError('ENAMETOOLONG', path);
+  return name;
 }
 
 export function errnoError(code: string, path: string): NodeJS.ErrnoException {

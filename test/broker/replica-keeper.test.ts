@@ -8,6 +8,8 @@ import { ReplicaKeeper } from '#src/broker/replica-keeper.js';
 import { defaultSettings } from '#src/broker/settings.js';
 import { applyRecord, type ClusterImage } from '#src/control/image.js';
 import type { MetadataRecord } from '#src/control/records.js';
+import { writePartitionMetadata } from '#src/log/kafka-files.js';
+import { moveAside } from '#src/log/recovery-state.js';
 import { Wal } from '#src/log/wal.js';
 import type { Logger } from '#src/observability/logger.js';
 import { Shard } from '#src/partition/shard.js';
@@ -15,6 +17,7 @@ import { DEFAULT_RAFT_KNOBS } from '#src/raft/raft-config.js';
 import { createRecord, directoryOf, idOf, imageWithBrokers } from '../control/fixtures.js';
 import { MemoryDisk } from '#src/testing/memory-disk.js';
 import { HandClock } from '../log/support.js';
+import { BOUNDARY_TOPICS, LONGEST_TOPIC } from '../support/topic-names.js';
 
 const SELF = { nodeId: 1, directoryId: directoryOf(1) };
 const TOPIC = idOf('large', 1);
@@ -36,12 +39,14 @@ class Bench {
   readonly shard: Shard;
   readonly wal: Wal;
   readonly keeper: ReplicaKeeper;
-  readonly #syncs: (() => void)[] = [];
+  readonly #syncs: (() => void)[];
   readonly #later: (() => void)[] = [];
   #image: ClusterImage = imageWithBrokers(3);
 
   /** A new node, or one that starts again with what an earlier process has left and heard. */
   constructor(before?: Bench) {
+    this.#syncs = before === undefined ? [] : before.#syncs;
+    before?.disk.crash('all', new Prng(1));
     const schedule = (run: () => void): void => void this.#syncs.push(run);
     const disk = before?.disk ?? new MemoryDisk({ schedule });
     this.disk = disk;
@@ -63,10 +68,12 @@ class Bench {
       random: new Prng(1),
       knobs: { raft: DEFAULT_RAFT_KNOBS, tickMs: 50, replicaLagMsMax: 500 },
     });
+    const local = new LocalReplicas(disk, '/node', logger);
+    local.scan(0, 1);
     this.keeper = new ReplicaKeeper({
       ...{ index: 0, shards: 1, self: SELF, wal, logger, shard: this.shard },
       clock: new SlowClock(),
-      local: new LocalReplicas(disk, '/node', logger),
+      local,
       defaults: { defaults: defaultSettings(), explicit: {} },
       wish: () => ({ image: this.#image, isCurrent: true }),
       later: (run) => void this.#later.push(run),
@@ -172,6 +179,103 @@ test('a replica goes without waiting for the disk, and comes back when it is gon
   assert.is(bench.open, 1);
   assert.equal(bench.disk.list('/node'), ['large-0', 'wal']);
   assert.is(bench.wal.hardState(group), null);
+});
+
+function benchWith(topic: string, partitions: number): Bench {
+  const bench = new Bench();
+  bench.record(createRecord(topic, TOPIC, partitions, [1, 2, 3]));
+  bench.work();
+  return bench;
+}
+
+function restarted(before: Bench): Bench {
+  const bench = new Bench(before);
+  bench.keeper.lookAtAll();
+  bench.work();
+  return bench;
+}
+
+function failedPartitions(bench: Bench): number[] {
+  return bench.keeper.failures().map(({ group }) => group.partition);
+}
+
+function assertRemoved(bench: Bench): void {
+  assert.equal(bench.keeper.failures(), []);
+  assert.equal(bench.disk.list('/node'), ['wal']);
+}
+
+test('a restart completes an interrupted deletion, for every boundary name', () => {
+  for (const name of BOUNDARY_TOPICS) {
+    const bench = restarted(benchWith(name, 11));
+    assert.is(bench.open, 11, name);
+    bench.isDiskBusy = true;
+    bench.record({ kind: 'delete-topic', topicId: TOPIC });
+    bench.work();
+    assert.is(bench.disk.list('/node').filter((folder) => folder.endsWith('-delete')).length, 11);
+    assertRemoved(restarted(bench));
+  }
+});
+
+test('the longest folder name can be moved aside repeatedly', () => {
+  const disk = new MemoryDisk();
+  const folder = `/data/${LONGEST_TOPIC}-9999`;
+  for (let i = 0; i < 11; i++) {
+    disk.makeDirectory(folder);
+    writePartitionMetadata(disk, folder, TOPIC);
+    assert.throws(() => disk.rename(folder, `${folder}xx`), /ENAMETOOLONG/);
+    assert.match(moveAside(disk, folder), `n-9999.${TOPIC}`);
+  }
+  assert.is(disk.list('/data').length, 11);
+});
+
+test('a file error in a deletion fails only that replica, and is retried', () => {
+  const bench = benchWith('t', 3);
+  bench.disk.failRead = /t-1/;
+  bench.record({ kind: 'delete-topic', topicId: TOPIC });
+  bench.work();
+  assert.equal(failedPartitions(bench), [1]);
+  assert.equal(bench.disk.list('/node'), ['t-1', 'wal']);
+  bench.disk.failRead = null;
+  bench.keeper.tick(0);
+  bench.work();
+  assertRemoved(bench);
+});
+
+test('the last step of a deletion waits for a free file descriptor', () => {
+  const bench = benchWith('t', 1);
+  bench.record({ kind: 'delete-topic', topicId: TOPIC });
+  bench.disk.failOpen = /^\/node$/;
+  bench.work();
+  assert.equal(failedPartitions(bench), [0]);
+  bench.disk.failOpen = null;
+  bench.keeper.tick(0);
+  bench.work();
+  assertRemoved(bench);
+});
+
+test('after a failed sync of the rename, votes are kept and a restart deletes the replica', () => {
+  const bench = benchWith(LONGEST_TOPIC, 1);
+  const group = { topicId: TOPIC, partition: 0 };
+  bench.wal.setHardState(group, { term: 7, votedFor: SELF });
+  bench.disk.failSync = /^\/node$/;
+  bench.record({ kind: 'delete-topic', topicId: TOPIC });
+  bench.work();
+  assert.equal(failedPartitions(bench), [0]);
+  assert.is(bench.wal.hardState(group)?.term, 7);
+  bench.disk.failSync = null;
+  assertRemoved(restarted(bench));
+});
+
+test('a folder that is unreadable at startup fails only its replica', () => {
+  const first = benchWith('t', 3);
+  first.disk.failRead = /t-1/;
+  const bench = restarted(first);
+  assert.is(bench.open, 2);
+  assert.equal(failedPartitions(bench), [1]);
+  bench.disk.failRead = null;
+  bench.keeper.tick(0);
+  bench.work();
+  assert.is(bench.open, 3);
 });
 
 test.run();

@@ -7,6 +7,7 @@ import { LograftError } from '#src/base/errors.js';
 import { METADATA_TOPIC } from '#src/base/group.js';
 import type { Prng } from '#src/base/prng.js';
 import type { ControlOp, ControlResult } from '#src/control/operations.js';
+import { BOUNDARY_TOPICS } from '../../support/topic-names.js';
 import type { World } from '../world.js';
 import { judgeAnswer } from './admin-judge.js';
 import type { AdminOperation } from './admin-load.js';
@@ -174,5 +175,5 @@ export class AdminClients {
 }
 
 export function nameOf(name: number): string {
-  return `topic-${name}`;
+  return BOUNDARY_TOPICS[name] ?? `topic-${name}`;
 }

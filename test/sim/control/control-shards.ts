@@ -19,6 +19,8 @@ export class ControlShards {
   }
 
   get hasDiskFailed(): boolean {
+    // A failed sync of the node's directory is not retried either, so it needs a restart.
+    if (this.failures().some(({ failure }) => failure === 'EIO: /data')) return true;
     return this.all.some(({ wal, hasDiskFailed }) => wal.failure !== null || hasDiskFailed);
   }
 

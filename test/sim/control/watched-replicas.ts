@@ -5,7 +5,7 @@
 import type { VoterId } from '#src/base/group.js';
 import { LocalReplicas } from '#src/broker/local-replicas.js';
 import type { LocalReplica } from '#src/control/reconcile.js';
-import type { Disk } from '#src/log/disk.js';
+import type { Disk, SyncDone } from '#src/log/disk.js';
 import { folderOwner } from '#src/log/recovery-state.js';
 import type { Logger } from '#src/observability/logger.js';
 import { Violation } from '../world.js';
@@ -28,7 +28,7 @@ export class WatchedReplicas extends LocalReplicas {
     this.#o = options;
   }
 
-  override remove(replica: LocalReplica, done: () => void): void {
+  override remove(replica: LocalReplica, done: SyncDone): void {
     this.#mustBeDeleted(replica, 'removes');
     super.remove(replica, done);
   }
