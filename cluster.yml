@@ -19,14 +19,29 @@ host: 127.0.0.1
 basePort: 9092
 
 # A majority of the nodes must be up: three survive the loss of one, five the loss of two. On
-# several hosts give each node its own addresses and run `lograft broker --id N` on each:
+# several hosts, put a file like this on each, and run `lograft broker --id N --insecure` there
+# (docs/deployment.md):
 #
-#   - id: 1
-#     host: 0.0.0.0                 # listen address
-#     advertisedHost: 10.0.0.1      # what clients and other nodes connect to
-#     kafkaPort: 9092
-#     peerPort: 9192
-#     rack: a                       # replicas are spread over racks
+#   host: 0.0.0.0                               # listen address
+#   nodes:
+#     - id: 1
+#       advertisedHost: node1.example.internal  # name or address that clients and nodes connect to
+#       kafkaPort: 9092
+#       peerPort: 9192
+#       httpPort: 9292
+#       rack: a                                 # optional: replicas are spread over racks
+#     - id: 2
+#       advertisedHost: node2.example.internal
+#       kafkaPort: 9092
+#       peerPort: 9192
+#       httpPort: 9292
+#       rack: b
+#     - id: 3
+#       advertisedHost: node3.example.internal
+#       kafkaPort: 9092
+#       peerPort: 9192
+#       httpPort: 9292
+#       rack: c
 nodes:
   - id: 1
   - id: 2
