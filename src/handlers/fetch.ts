@@ -1,7 +1,7 @@
 /**
- * Fetch with long poll: answers at once when `minBytes` are there or something is wrong, else when
- * a watermark moves, `maxWaitMs` is over or the client is in a hurry. Record bytes leave as
- * external parts, mostly by sendfile.
+ * Fetch with long poll: responds at once if it has `minBytes`, a backlog or an error, else when a
+ * watermark moves, `maxWaitMs` is over or the client is in a hurry. Record bytes leave as external
+ * parts, mostly by sendfile.
  */
 import type { CallOff } from '../base/clock.js';
 import type { GroupKey } from '../base/group.js';
@@ -10,7 +10,11 @@ import {
   FETCH_RANGE_BYTES_MIN,
   FETCH_RANGES_MAX,
 } from '../base/limits.js';
-import type { FetchOutcome, FetchRequest as PartitionFetch } from '../partition/access.js';
+import type {
+  FetchData,
+  FetchOutcome,
+  FetchRequest as PartitionFetch,
+} from '../partition/access.js';
 import { fetchFailure } from '../partition/access.js';
 import {
   FETCH_BY_TOPIC_ID_FROM,
@@ -157,7 +161,7 @@ class FetchPoll {
       ({ error }) => error !== null && error !== 'OFFSET_NOT_AVAILABLE',
     );
     // A full answer does not grow by waiting, however many bytes the client would like.
-    const isEnough = bytes >= this.#request.minBytes || bytesLeft === 0;
+    const isEnough = bytes >= this.#request.minBytes || bytesLeft === 0 || found.hasBacklog;
     if (this.#isOver || hasError || isEnough || outcomes.length === 0) {
       this.#end();
       this.#whenLeadersNamed(found, () => this.#answer(found));
@@ -239,9 +243,8 @@ class FetchPoll {
     outcomes.forEach(({ data }, i) => {
       const { group, partition } = this.#wanted[i] as Wanted;
       if (data === null || group === null) return;
-      const { nextOffset } = data.kind === 'range' ? data.range : data;
       const bytes = data.kind === 'range' ? data.range.length : data.bytes.length;
-      this.#context.sent(group.topicId, bytes, nextOffset - partition.fetchOffset);
+      this.#context.sent(group.topicId, bytes, nextOffsetOf(data) - partition.fetchOffset);
     });
   }
 
@@ -288,6 +291,18 @@ class Found {
     return Math.max(0, this.#bytesMax - this.bytes);
   }
 
+  /**
+   * Whether a size limit or the end of a segment left committed records out. Responses hold whole
+   * batches, so they can stay below `minBytes` however large the backlog is.
+   */
+  get hasBacklog(): boolean {
+    if (this.isEmpty) return false;
+    return this.outcomes.some(({ data, highWatermark }, i) => {
+      const nextOffset = data === null ? this.asked[i]?.offset : nextOffsetOf(data);
+      return nextOffset !== undefined && nextOffset < highWatermark;
+    });
+  }
+
   add(outcome: FetchOutcome): void {
     const bytes = dataBytes(outcome);
     this.outcomes.push(outcome);
@@ -317,6 +332,10 @@ function recordsOf({ data }: FetchOutcome): PartitionResponse['records'] {
   if (data === null) return NO_RECORDS;
   if (data.kind === 'range') return { external: data.range, length: data.range.length };
   return { bytes: data.bytes, start: 0, length: data.bytes.length };
+}
+
+function nextOffsetOf(data: FetchData): number {
+  return data.kind === 'range' ? data.range.nextOffset : data.nextOffset;
 }
 
 function dataBytes({ data }: FetchOutcome): number {

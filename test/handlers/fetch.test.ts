@@ -20,9 +20,9 @@ const EMPTY: FetchOutcome = {
   ...{ error: null, highWatermark: 5, lastStableOffset: 5, logStartOffset: 0, data: null },
 };
 
-function rangeAt(fd: number, length = 10): FetchOutcome['data'] {
+function rangeAt(fd: number, length = 10, nextOffset = 5): FetchOutcome['data'] {
   const place = { fd, path: '', readWaiting: () => null, filePosition: 0, length };
-  const range = { ...place, baseOffset: 0, nextOffset: 1 };
+  const range = { ...place, baseOffset: 0, nextOffset };
   return { kind: 'range', range };
 }
 
@@ -144,6 +144,19 @@ test('a poll that wants more than one record brings does not look at each of the
   });
   assert.ok(played.asked.length < 60, `${played.asked.length} looks for 500 wakes`);
   assert.is(played.waiting.size, 0);
+});
+
+test('a response below minBytes is sent at once only if it leaves a backlog', () => {
+  const isImmediate = (...found: FetchOutcome['data'][]): boolean => {
+    const played = new Played(found.map((data) => (_asked, done) => done({ ...EMPTY, data })));
+    played.fetch({ maxWaitMs: 60_000, minBytes: 1_000 });
+    for (const disconnect of [...played.onGone]) disconnect();
+    return played.responses.length > 0;
+  };
+  assert.ok(isImmediate(rangeAt(1, 990, 4)), 'the next batch does not fit');
+  assert.ok(isImmediate({ kind: 'bytes', bytes: Buffer.alloc(9), nextOffset: 4 }), 'other shard');
+  assert.ok(isImmediate(rangeAt(1, 990), null), 'no batch of the second partition fits');
+  assert.not(isImmediate(rangeAt(1, 490), rangeAt(2, 490)), 'both are read to the end');
 });
 
 test('when the client goes, nothing of its poll stays', async () => {
