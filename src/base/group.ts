@@ -25,3 +25,10 @@ export const METADATA_TOPIC = '__cluster_metadata';
 
 /** Where group coordinators keep their words; its partitions elect the coordinators. */
 export const OFFSETS_TOPIC = '__consumer_offsets';
+
+const INTERNAL_TOPICS = new Set([OFFSETS_TOPIC, '__transaction_state']);
+
+/** Only these names are internal. Other names that start with `__` are user topics, as in Kafka. */
+export function isInternalTopic(name: string): boolean {
+  return INTERNAL_TOPICS.has(name);
+}

@@ -8,14 +8,13 @@
  */
 import { Packr } from 'msgpackr/pack';
 import { LograftError } from '../base/errors.js';
-import type { VoterId } from '../base/group.js';
+import { isInternalTopic, type VoterId } from '../base/group.js';
 import type { NodeId, Offset, TopicId } from '../base/units.js';
 import {
   type BrokerImage,
   checkFeatureLevel,
   type ClusterImage,
   type DeletedTopic,
-  isInternalTopic,
   type Quorum,
   type TopicImage,
 } from './image.js';

@@ -6,7 +6,7 @@
  */
 import { assert, unreachable } from '../base/assert.js';
 import { LograftError } from '../base/errors.js';
-import type { VoterId } from '../base/group.js';
+import { isInternalTopic, type VoterId } from '../base/group.js';
 import type { NodeId, Offset, TopicId } from '../base/units.js';
 import {
   DELETED_TOPICS_MAX,
@@ -121,8 +121,6 @@ export type ClusterImage = {
   readonly outcomes: RecentOutcomes;
 };
 
-const INTERNAL_TOPICS: ReadonlySet<string> = new Set(['__consumer_offsets', '__transaction_state']);
-
 export const EMPTY_IMAGE: ClusterImage = Object.freeze({
   clusterId: null,
   featureLevel: 0,
@@ -142,10 +140,6 @@ export const EMPTY_IMAGE: ClusterImage = Object.freeze({
     previous: PersistentMap.empty<Uint8Array>(),
   },
 });
-
-export function isInternalTopic(name: string): boolean {
-  return INTERNAL_TOPICS.has(name);
-}
 
 /** Brokers that clients may be sent to, by ascending node id. */
 export function liveBrokers(image: ClusterImage): BrokerImage[] {

@@ -3,7 +3,8 @@
  * partition of `__consumer_offsets` that their name hashes to, so its partitions and replicas are
  * for ever those that it began with. Kafka lets any client choose them.
  */
-import { type ClusterImage, isInternalTopic } from '../control/image.js';
+import { isInternalTopic } from '../base/group.js';
+import type { ClusterImage } from '../control/image.js';
 import type { Refusal } from '../control/operations.js';
 
 /** Why a client may not create a topic of this name; null when the controller is to decide. */

@@ -2,10 +2,11 @@
  * Metadata: brokers, topics, leaders. A topic that has no leaders yet is answered after a bounded
  * wait with LEADER_NOT_AVAILABLE, never as unknown: kafkajs retries only the former.
  */
+import { isInternalTopic } from '../base/group.js';
 import { LograftError } from '../base/errors.js';
 import { ZERO_UUID } from '../base/uuid.js';
 import type { ClusterImage, TopicImage } from '../control/image.js';
-import { isInternalTopic, liveBrokers } from '../control/image.js';
+import { liveBrokers } from '../control/image.js';
 import type {
   MetadataRequest,
   MetadataResponse,

@@ -2,12 +2,15 @@
  * The settings of a topic that its log obeys, from Kafka's own names. Bounds are checked where a
  * topic is created; here unknown names are ignored and absent ones take Kafka's defaults.
  */
+import { isInternalTopic, METADATA_TOPIC } from '../base/group.js';
 
 export type LogConfig = {
   /** segment.bytes: a segment is closed before it would grow beyond this. int32. */
   readonly segmentBytes: number;
   /** segment.ms: a segment whose first batch is older than this is closed by the next append. */
   readonly segmentMs: number;
+  /** segment.jitter.ms: each segment is closed up to this much earlier than segment.ms. */
+  readonly segmentJitterMs: number;
   /** segment.index.bytes: a segment is closed when an index would grow beyond this. */
   readonly indexBytesMax: number;
   /** index.interval.bytes: log bytes between two index entries. */
@@ -23,6 +26,7 @@ export type LogConfig = {
 export const DEFAULT_LOG_CONFIG: LogConfig = Object.freeze({
   segmentBytes: 1_073_741_824,
   segmentMs: 604_800_000,
+  segmentJitterMs: 0,
   indexBytesMax: 10_485_760,
   indexIntervalBytes: 4_096,
   retentionBytes: -1,
@@ -30,25 +34,32 @@ export const DEFAULT_LOG_CONFIG: LogConfig = Object.freeze({
   durability: 'synced',
 });
 
-/**
- * The configuration of a topic's log. Topics whose name starts with "__" hold the cluster's own
- * words: always synced, never shortened by time or size.
- */
+/** The configuration of a topic's log. Internal topics are always synced and have no retention. */
 export function logConfigOf(
   topic: string,
   configs: Readonly<Record<string, string>>,
   defaults: LogConfig = DEFAULT_LOG_CONFIG,
 ): LogConfig {
-  const isInternal = topic.startsWith('__');
+  const isInternal = topic === METADATA_TOPIC || isInternalTopic(topic);
+  const mustSync = isInternal || hasFlushBound(configs);
   return {
     segmentBytes: numberOf(configs['segment.bytes'], defaults.segmentBytes),
     segmentMs: numberOf(configs['segment.ms'], defaults.segmentMs),
+    segmentJitterMs: numberOf(configs['segment.jitter.ms'], defaults.segmentJitterMs),
     indexBytesMax: numberOf(configs['segment.index.bytes'], defaults.indexBytesMax),
     indexIntervalBytes: numberOf(configs['index.interval.bytes'], defaults.indexIntervalBytes),
     retentionBytes: isInternal ? -1 : numberOf(configs['retention.bytes'], defaults.retentionBytes),
     retentionMs: isInternal ? -1 : numberOf(configs['retention.ms'], defaults.retentionMs),
-    durability: isInternal ? 'synced' : durabilityOf(configs['durability'], defaults.durability),
+    durability: mustSync ? 'synced' : durabilityOf(configs['durability'], defaults.durability),
   };
+}
+
+/** Syncing before every acknowledgement satisfies any flush.messages or flush.ms. */
+function hasFlushBound(configs: Readonly<Record<string, string>>): boolean {
+  const unbounded = Number.MAX_SAFE_INTEGER;
+  return ['flush.messages', 'flush.ms'].some(
+    (name) => numberOf(configs[name], unbounded) < unbounded,
+  );
 }
 
 function numberOf(text: string | undefined, otherwise: number): number {

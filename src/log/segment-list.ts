@@ -4,6 +4,7 @@
  * shard's.
  */
 import { assert } from '../base/assert.js';
+import { fnv1a } from '../base/hash.js';
 import type { MonotonicMs, Offset, WallMs } from '../base/units.js';
 import { type DiskFile, parentOf } from './disk.js';
 import type { LogConfig } from './log-config.js';
@@ -87,8 +88,15 @@ export class SegmentList {
       nextOffset - 1 - active.baseOffset > INT32_MAX ||
       active.offsetIndex.sizeBytes + INDEX_ENTRY_BYTES > config.indexBytesMax ||
       active.timeIndex.sizeBytes + 2 * TIME_ENTRY_BYTES > config.indexBytesMax ||
-      (active.firstTimestamp >= 0 && maxTimestamp - active.firstTimestamp > config.segmentMs)
+      (active.firstTimestamp >= 0 && maxTimestamp - active.firstTimestamp > this.#ageMsMax(config))
     );
+  }
+
+  /** The jitter is a hash, so it differs between partitions and survives a restart. */
+  #ageMsMax({ segmentMs, segmentJitterMs }: LogConfig): number {
+    if (segmentJitterMs === 0) return segmentMs;
+    const hash = fnv1a(`${this.active.baseOffset}:${this.#home.directory}`);
+    return segmentMs - Math.floor((hash / 2 ** 32) * Math.min(segmentJitterMs, segmentMs));
   }
 
   /**

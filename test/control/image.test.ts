@@ -2,6 +2,7 @@
 import { Packr } from 'msgpackr';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { isInternalTopic } from '#src/base/group.js';
 import { Prng } from '#src/base/prng.js';
 import { applyDelta, type ImageDelta, touchedTopics } from '#src/control/delta.js';
 import {
@@ -9,7 +10,6 @@ import {
   applyRecord,
   type ClusterImage,
   EMPTY_IMAGE,
-  isInternalTopic,
   liveBrokers,
   rememberedOutcome,
 } from '#src/control/image.js';

@@ -4,7 +4,7 @@
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { METADATA_TOPIC } from '../../base/group.js';
+import { isInternalTopic, METADATA_TOPIC } from '../../base/group.js';
 import type { NodeId } from '../../base/units.js';
 import { nodeDirectory } from '../../broker/node-config.js';
 import type { PartitionStatus, TopicStatus } from './node-status.js';
@@ -33,7 +33,7 @@ export function topicsOnDisk(dataDir: string, nodeIds: readonly NodeId[]): Topic
       name,
       topicId,
       configs: {},
-      isInternal: name.startsWith('__'),
+      isInternal: isInternalTopic(name),
       partitions: [...replicas].sort(([a], [b]) => a - b).map(leaderless),
     }));
 }

@@ -1,0 +1,47 @@
+/** How topic configs become the configuration of a log, and what they do there. */
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { logConfigOf } from '#src/log/log-config.js';
+import { MemoryDisk } from '#src/testing/memory-disk.js';
+import { Bench, DIRECTORY } from './support.js';
+
+test('only internal topics ignore retention and durability', () => {
+  const configs = { 'retention.ms': '5', 'retention.bytes': '7', durability: 'cached' };
+  const applied = (topic: string): unknown[] => {
+    const { retentionMs, retentionBytes, durability } = logConfigOf(topic, configs);
+    return [retentionMs, retentionBytes, durability];
+  };
+  for (const topic of ['orders', '__', '__debezium-heartbeat.db', '__consumer_offsets2']) {
+    assert.equal(applied(topic), [5, 7, 'cached'], topic);
+  }
+  for (const topic of ['__consumer_offsets', '__cluster_metadata']) {
+    assert.equal(applied(topic), [-1, -1, 'synced'], topic);
+  }
+});
+
+test('a flush bound makes a cached topic sync', () => {
+  for (const name of ['flush.messages', 'flush.ms']) {
+    const durability = (value: number): string =>
+      logConfigOf('orders', { durability: 'cached', [name]: String(value) }).durability;
+    assert.is(durability(1), 'synced');
+    assert.is(durability(Number.MAX_SAFE_INTEGER), 'cached');
+  }
+});
+
+test('segment.jitter.ms rolls each segment earlier, by at most the jitter', () => {
+  const disk = new MemoryDisk();
+  const config = logConfigOf('orders', { 'segment.ms': '100', 'segment.jitter.ms': '50' });
+  const bench = new Bench(disk).open({ config });
+  bench.startEpoch(1);
+  for (let timestamp = 0; timestamp < 1_000; timestamp++) bench.append({ timestamp });
+  const starts = disk
+    .list(DIRECTORY)
+    .filter((name) => name.endsWith('.log'))
+    .sort()
+    .map((name) => Number.parseInt(name, 10));
+  const ages = starts.slice(1).map((start, i) => start - 1 - (starts[i] as number));
+  assert.ok(Math.min(...ages) >= 50 && Math.max(...ages) <= 100, ages.join());
+  assert.ok(new Set(ages).size > 3, ages.join());
+});
+
+test.run();
