@@ -9,26 +9,13 @@ import type { NodeId } from '../base/units.js';
 import type { BrokerConfig, ClusterConfig, NodeConfig } from '../broker/config.js';
 import { type Logger, silentLogger } from '../observability/logger.js';
 import { ClusterClock } from './cluster-clock.js';
+import { completeOptions } from './cluster-options.js';
 import { type ChosenSettings, settingsFor } from './cluster-settings.js';
 import { PeerWires } from './peer-wires.js';
+import type { ClusterOptions, LogLine } from './start-cluster.js';
 import { TestNode } from './test-node.js';
 
-type LogLine = {
-  readonly level: 'debug' | 'info' | 'warn' | 'error';
-  readonly node: number;
-  readonly message: string;
-};
-
-export type Options = {
-  readonly nodes?: number;
-  readonly port?: number;
-  readonly settings?: Readonly<Record<string, string | number | boolean>>;
-  readonly onLog?: (line: LogLine) => void;
-};
-
 const HOST = '127.0.0.1';
-const NODES_MAX = 9;
-const PORT_MAX = 65_535;
 /** How far the clock is put forward at a time while something is waited for. */
 const LOOK_MS = 50;
 const SETTLE_MS_MAX = 60_000;
@@ -57,13 +44,8 @@ export class Cluster {
     };
   }
 
-  static async start({ nodes = 3, port = 0, settings = {}, onLog }: Options): Promise<Cluster> {
-    if (!Number.isInteger(nodes) || nodes < 1 || nodes > NODES_MAX) {
-      throw refused(`nodes is ${nodes}`, `a test's cluster has 1 to ${NODES_MAX} nodes`);
-    }
-    if (!Number.isInteger(port) || port < 0 || port + nodes - 1 > PORT_MAX) {
-      throw refused(`port is ${port}`, `give 0 for any free ports, or one up to ${PORT_MAX}`);
-    }
+  static async start(options: ClusterOptions): Promise<Cluster> {
+    const { nodes, port, settings, onLog } = completeOptions(options);
     const cluster = new Cluster(settingsFor(nodes, settings));
     try {
       for (let i = 0; i < nodes; i++) cluster.#add(i + 1, port === 0 ? 0 : port + i, onLog);
@@ -102,15 +84,15 @@ export class Cluster {
     return running.find(({ nodeId }) => nodeId === newest?.leaderId)?.nodeId ?? null;
   }
 
-  kill(nodeId: number): void {
+  kill(nodeId: number | null): void {
     this.#runningNode(nodeId).kill();
   }
 
-  async stop(nodeId: number): Promise<void> {
+  async stop(nodeId: number | null): Promise<void> {
     await this.#runningNode(nodeId).stop();
   }
 
-  async start(nodeId: number): Promise<void> {
+  async start(nodeId: number | null): Promise<void> {
     const node = this.#node(nodeId);
     if (node.isUp) {
       throw new LograftError('ALREADY_RUNNING', `node ${nodeId} runs`, 'kill or stop it before');
@@ -118,21 +100,21 @@ export class Cluster {
     await node.start(this.#configOf(node));
   }
 
-  cut(nodeId: number, otherId?: number): void {
+  cut(nodeId: number | null, otherId?: number | null): void {
     const node = this.#node(nodeId);
     const others = otherId === undefined ? this.#nodes : [this.#node(otherId)];
     if (otherId === nodeId) {
       throw refused(`node ${nodeId} can not be cut off from itself`, 'name another node, or none');
     }
-    for (const other of others) if (other !== node) this.#wires.cut(nodeId, other.nodeId);
+    for (const other of others) if (other !== node) this.#wires.cut(node.nodeId, other.nodeId);
   }
 
-  slowDisk(nodeId: number, syncMs: number): void {
+  slowDisk(nodeId: number | null, syncMs: number): void {
     if (!(syncMs >= 0)) throw refused(`syncMs is ${syncMs}`, 'give milliseconds, 0 or more');
     this.#node(nodeId).syncMs = syncMs;
   }
 
-  fillDisk(nodeId: number): void {
+  fillDisk(nodeId: number | null): void {
     this.#node(nodeId).freeBytes = this.#chosen.settings['log.free.bytes.min'] / 2;
   }
 
@@ -160,7 +142,7 @@ export class Cluster {
     await nextTurn();
   }
 
-  #add(nodeId: NodeId, port: number, onLog: Options['onLog']): void {
+  #add(nodeId: NodeId, port: number, onLog: ClusterOptions['onLog']): void {
     const node = new TestNode({
       nodeId,
       host: HOST,
@@ -189,15 +171,19 @@ export class Cluster {
     return { nodeId, node: nodeConfig(node), nodeDir, cluster };
   }
 
-  #node(nodeId: number): TestNode {
+  #node(nodeId: number | null): TestNode {
     if (this.#isClosed) throw new LograftError('CLOSED', 'this cluster is closed');
+    if (nodeId === null) {
+      const message = 'the node id is null: leaderOf() returns null while there is no leader';
+      throw new LograftError('NOT_FOUND', message, 'await settle() first');
+    }
     const node = this.#nodes.find((other) => other.nodeId === nodeId);
     if (node !== undefined) return node;
     const ids = this.nodeIds.join(', ');
     throw new LograftError('NOT_FOUND', `there is no node ${nodeId}`, `the nodes are ${ids}`);
   }
 
-  #runningNode(nodeId: number): TestNode {
+  #runningNode(nodeId: number | null): TestNode {
     const node = this.#node(nodeId);
     if (node.isUp) return node;
     throw new LograftError('NOT_RUNNING', `node ${nodeId} is down`, `start(${nodeId}) starts it`);

@@ -40,7 +40,10 @@ export type TestClock = {
   advance(ms: number): Promise<void>;
 };
 
-/** Every call that names a node throws a LograftError (`code`, `hint`) when there is none. */
+/**
+ * Every call that takes a node id accepts the result of `leaderOf`. It throws a LograftError
+ * (`code` NOT_FOUND, `hint`) for null and for an unknown id.
+ */
 export type TestCluster = {
   /** `host:port` of every node, those that are down included: a client's list of brokers. */
   readonly brokers: string[];
@@ -49,20 +52,20 @@ export type TestCluster = {
   /** Who leads a partition, or null while nobody does. Throws NOT_FOUND for an unknown one. */
   leaderOf(topic: string, partition: number): number | null;
   /** Ends a node as `kill -9` does; its disk stays. Throws NOT_RUNNING when it is down. */
-  kill(nodeId: number): void;
+  kill(nodeId: number | null): void;
   /** Ends a node in good order: its partitions are led elsewhere before. */
-  stop(nodeId: number): Promise<void>;
+  stop(nodeId: number | null): Promise<void>;
   /**
    * Starts a node that is down, on the disk and the port that it had. It takes part by itself,
    * which {@link settle} waits for. Throws ALREADY_RUNNING, ADDRESS_IN_USE.
    */
-  start(nodeId: number): Promise<void>;
+  start(nodeId: number | null): Promise<void>;
   /** Cuts two nodes off from each other, or one from all; clients still reach them. */
-  cut(nodeId: number, otherId?: number): void;
+  cut(nodeId: number | null, otherId?: number | null): void;
   /** From now on the disk of a node takes so long to make something durable. */
-  slowDisk(nodeId: number, syncMs: number): void;
+  slowDisk(nodeId: number | null, syncMs: number): void;
   /** Leaves too little room on the disk of a node for it to take records. */
-  fillDisk(nodeId: number): void;
+  fillDisk(nodeId: number | null): void;
   /** Ends every cut, and makes all disks fast and roomy again. Nodes that are down stay down. */
   heal(): void;
   /**
@@ -80,7 +83,7 @@ export type TestCluster = {
  *     const cluster = await startCluster({ nodes: 3 });
  *     const kafka = new Kafka({ brokers: cluster.brokers });
  *
- * @throws LograftError CONFIG_INVALID, ADDRESS_IN_USE
+ * @throws LograftError CONFIG_INVALID (also for an unknown option), ADDRESS_IN_USE
  */
 export function startCluster(options: ClusterOptions = {}): Promise<TestCluster> {
   return Cluster.start(options);

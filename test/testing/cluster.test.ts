@@ -141,6 +141,17 @@ test('what a test gets wrong is named, with the way out', async () => {
     assert.unreachable(`no ${code}`);
   };
   await fails(() => startCluster({ nodes: 0 }), 'CONFIG_INVALID', /nodes is 0; .* 1 to 9 nodes/);
+  for (const [options, message] of [
+    [{ brokers: 3 }, /no option 'brokers'; the options are nodes, port, settings, onLog/],
+    [3, /options is 3/],
+    [null, /options is null/],
+    [{ nodes: '3' }, /nodes is '3'/],
+    [{ settings: new Map() }, /settings is Map/],
+    [{ onLog: true }, /onLog is true/],
+  ] as const) {
+    await fails(() => startCluster(options as never), 'CONFIG_INVALID', message);
+  }
+  await fails(() => cluster.kill(null), 'NOT_FOUND', /no leader; await settle/);
   const settings = { 'num.partitons': 3 };
   await fails(() => startCluster({ settings }), 'CONFIG_INVALID', /num\.partitons/);
   const wrong = { 'num.partitions': 0 };
