@@ -7,7 +7,7 @@
  * Modules that look for files beside them (`import.meta.url`) lie in a folder of `dist`, and so
  * does the bundle: `../../package.json` is the same file from both.
  */
-import { chmodSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, copyFileSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { build } from 'esbuild';
 
@@ -52,6 +52,11 @@ export async function bundle(dist) {
     logLevel: 'warning',
   });
   chmodSync(join(outdir, 'main.js'), 0o755);
+  // The entry point of `lograft/testing` is CommonJS, so its types must be too.
+  copyFileSync(join(dist, 'testing/start-cluster.d.ts'), join(outdir, 'testing.d.cts'));
+  // `npm ci` runs `node-gyp rebuild`, which deletes the prebuilt addon, in any package with a
+  // binding.gyp at its root, despite `"gypfile": false`. native/build.mjs takes it from here.
+  copyFileSync(join(root, 'binding.gyp'), join(outdir, 'binding.gyp'));
   writeFileSync(join(outdir, 'licenses.txt'), licensesOf(root, Object.keys(metafile.inputs)));
 }
 

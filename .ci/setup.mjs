@@ -104,6 +104,8 @@ function readPackages(file) {
 function installPackages() {
   const verb = existsSync(join(root, 'package-lock.json')) ? 'ci' : 'install';
   const args = [verb, '--ignore-scripts', '--include=dev', '--no-audit', '--no-fund'];
+  // The npm that runs this script passes its own flags down through the environment.
+  args.push('--global=false', '--location=project', '--dry-run=false');
   step(`installing packages (npm ${verb})`, () => {
     const npm = process.env.npm_execpath;
     const [command, first] =

@@ -39,12 +39,9 @@ export class InstalledCopy {
 
   private constructor(root: string) {
     this.folder = join(root, 'app');
-    const tools = join(root, 'bin');
-    for (const name of ['app', 'bin', 'home', 'tmp']) mkdirSync(join(root, name));
-    symlinkSync(process.execPath, join(tools, 'node'));
-    for (const name of TOOLS) symlinkSync(findCommand(name), join(tools, name));
+    for (const name of ['app', 'home', 'tmp']) mkdirSync(join(root, name));
     this.#environment = {
-      PATH: tools,
+      PATH: pathWithoutCompiler(),
       HOME: join(root, 'home'),
       TMPDIR: join(root, 'tmp'),
       TEST_FILE_MARK: process.env['TEST_FILE_MARK'],
@@ -96,6 +93,14 @@ export class InstalledCopy {
     const env = { ...this.#environment, ...options.env };
     return runCommand(path, args, { ...options, cwd: this.folder, env });
   }
+}
+
+/** A folder for the PATH with Node, npm and a shell only. */
+export function pathWithoutCompiler(): string {
+  const folder = tempDir('bin');
+  symlinkSync(process.execPath, join(folder, 'node'));
+  for (const name of TOOLS) symlinkSync(findCommand(name), join(folder, name));
+  return folder;
 }
 
 function findCommand(name: string): string {

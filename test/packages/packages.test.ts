@@ -4,7 +4,7 @@
  * fits, the error says what is missing and how to build it. On a busy machine this takes a while,
  * time limit: 240 s.
  */
-import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -93,6 +93,18 @@ testWith(unsupported, 'tool')('a test of another project starts a cluster in it'
   const options = ['--strict', '--module', 'nodenext', '--target', 'es2023', '--types', ''];
   await copy.mustRunNode([compiler, ...options, '--lib', 'es2023,dom', 'cluster.mts']);
   assert.is(await copy.mustRunNode(['cluster.mjs']), '1\n');
+});
+
+testWith(unsupported, 'tool')('lograft/testing loads with require', async () => {
+  const program = `require('lograft/testing').startCluster({ nodes: 1 }).then((cluster) => {
+    console.log(cluster.brokers.length);
+    return cluster.close();
+  });`;
+  assert.is(await copy.mustRunNode(['--eval', program]), '1\n');
+});
+
+testWith(unsupported, 'tool')('npm ci finds no binding.gyp to rebuild the addon from', () => {
+  assert.not.ok(existsSync(join(copy.folder, 'node_modules/lograft/binding.gyp')));
 });
 
 testWith(unsupported ?? missingCompiler(), 'tool')(
