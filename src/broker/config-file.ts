@@ -3,15 +3,24 @@
  * finding is reported with file, line and column, or with the override that caused it. Pure but for
  * the yaml parser; any thread.
  */
-import { type Document, isMap, isScalar, LineCounter, type Node, parseDocument } from 'yaml';
+import { type Document, isMap, isScalar, LineCounter, type Node, parseDocument, visit } from 'yaml';
 import { LograftError } from '../base/errors.js';
-import type { Override } from './config-overrides.js';
-import { type ClusterFile, checkClusterFile, type SchemaFinding } from './config-schema.js';
+import type { Override, Warn } from './config-overrides.js';
+import {
+  type ClusterFile,
+  checkClusterFile,
+  NODES_MAX,
+  type SchemaFinding,
+  shapeAt,
+} from './config-schema.js';
+import { foldAliases } from './setting-aliases.js';
+import { canonicalValue } from './setting-values.js';
 
 type Path = readonly (string | number)[];
 /** YAML that grows by aliases is an attack or an accident; ours has none. */
 const ALIASES_MAX = 100;
 const FINDINGS_MAX = 10;
+const NAME_KEYS = new Set<unknown>(['clusterName', 'dataDir', 'rack']);
 
 export type ParsedClusterFile = {
   readonly value: ClusterFile;
@@ -24,6 +33,7 @@ export function parseClusterFile(
   file: string,
   text: string,
   overrides: readonly Override[],
+  warn?: Warn,
 ): ParsedClusterFile {
   const lines = new LineCounter();
   const document = parseDocument(text, {
@@ -37,7 +47,9 @@ export function parseClusterFile(
   if (fault !== undefined) {
     throw invalid([`${file}:${place(lines, fault.pos[0])}: ${fault.message}`]);
   }
+  keepNumericNames(document);
   const value = toValue(file, document);
+  if ('nodes' in value) value['nodes'] = expandNodes(value['nodes']);
   const applied = new Map<string, Override>();
   for (const override of overrides) {
     const at = applyOverride(value, override);
@@ -48,6 +60,7 @@ export function parseClusterFile(
     if (override !== undefined) return override.label;
     return `${file}:${place(lines, positionOf(document, path, isAboutKey))}`;
   };
+  canonicalize(value, []);
   const findings = checkClusterFile(value);
   if (findings.length > 0) {
     const sentences = findings.map((finding) => {
@@ -56,7 +69,48 @@ export function parseClusterFile(
     });
     throw invalid(sentences.slice(0, FINDINGS_MAX));
   }
-  return { value: value as ClusterFile, where };
+  const precedenceOf = (name: string): number =>
+    applied.get(JSON.stringify(['settings', name]))?.precedence ?? 0;
+  const checked = value as ClusterFile;
+  for (const { name, winner } of foldAliases(checked.settings ?? {}, precedenceOf)) {
+    warn?.(`${where(['settings', name], true)}: ${name} is ignored because ${winner} is also set`);
+  }
+  return { value: checked, where };
+}
+
+/** `rack: 01` is the name "01", although YAML reads it as the number 1. */
+function keepNumericNames(document: Document.Parsed): void {
+  visit(document, {
+    Pair(_, { key, value }) {
+      if (!isScalar(key) || !isScalar(value) || typeof value.value !== 'number') return;
+      if (NAME_KEYS.has(key.value)) value.value = value.source;
+    },
+  });
+}
+
+/** Expands the short forms `nodes: 3` and `nodes: [1, 2, 3]`. */
+function expandNodes(nodes: unknown): unknown {
+  if (Array.isArray(nodes)) return nodes.map((node) => (isMapping(node) ? node : { id: node }));
+  const count = canonicalValue({ type: 'integer' }, nodes);
+  if (typeof count !== 'number' || !Number.isInteger(count)) return nodes;
+  if (count < 1 || count > NODES_MAX) return nodes;
+  return Array.from({ length: count }, (_, i) => ({ id: i + 1 }));
+}
+
+/** Converts the values of known keys at and below `path` to their canonical form, in place. */
+function canonicalize(mapping: unknown, path: Path): void {
+  if (!isMapping(mapping)) return;
+  for (const [key, value] of Object.entries(mapping)) {
+    const at = [...path, key];
+    const shape = shapeAt(at);
+    if (shape === undefined) continue;
+    mapping[key] = canonicalValue(shape, value);
+    if (path.length === 0) for (const child of [value].flat()) canonicalize(child, at);
+  }
+}
+
+function isMapping(value: unknown): value is Record<string, unknown> {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
 function toValue(file: string, document: Document.Parsed): Record<string, unknown> {
@@ -83,12 +137,15 @@ function applyOverride(value: Record<string, unknown>, override: Override): Path
     return [head];
   }
   if (head === 'settings') {
-    const settings = (value['settings'] ??= {}) as Record<string, unknown>;
-    settings[second] = override.value;
+    const settings = (value['settings'] ??= {});
+    // The schema reports anything else.
+    if (isMapping(settings)) settings[second] = override.value;
     return ['settings', second];
   }
   const nodes = (value['nodes'] ??= [{ id: 1 }, { id: 2 }, { id: 3 }]) as Record<string, unknown>[];
-  const index = Array.isArray(nodes) ? nodes.findIndex((n) => n?.['id'] === Number(second)) : -1;
+  const index = Array.isArray(nodes)
+    ? nodes.findIndex((n) => Number(n['id']) === Number(second))
+    : -1;
   const node = nodes[index];
   if (node === undefined) throw invalid([`${override.label}: there is no node ${second}`]);
   node[third as string] = override.value;

@@ -1,34 +1,43 @@
 /**
- * `--set k=v` and LOGRAFT_… variables as typed values at a path of cluster.yml. A key is a setting
- * (`num.partitions`), a key of the file (`dataDir`) or one of a node (`nodes.2.rack`). Its one
- * promise: a slip in a key is an error with the nearest right one, never silently without effect.
+ * `--set k=v` and LOGRAFT_… variables as values at a path of cluster.yml. A key is a setting
+ * (`num.partitions`), a key of the file (`dataDir`) or one of a node (`nodes.2.rack`). A
+ * misspelled key is an error that names the right one. Other unknown variables cause a warning.
  *
  *     num.partitions = LOGRAFT_NUM_PARTITIONS     basePort = LOGRAFT_BASE_PORT
  *     nodes.2.advertisedHost = LOGRAFT_NODES_2_ADVERTISED_HOST
  */
 import { LograftError } from '../base/errors.js';
-import { allowedKeys, nearestName, wantedType } from './config-schema.js';
+import { allowedKeys, nearestName } from './config-schema.js';
 
 export type Override = {
   /** How the user gave it: `--set num.partitions=6`. */
   readonly label: string;
   /** `nodes` paths carry the node's id, not its index in the list. */
   readonly path: readonly string[];
-  readonly value: string | number | boolean;
+  readonly value: string;
+  /** Higher wins; cluster.yml has 0. */
+  readonly precedence: number;
 };
 
+export type Warn = (message: string) => void;
+
+const PRECEDENCE = { environment: 1, commandLine: 2 } as const;
+
 const ENV_PREFIX = 'LOGRAFT_';
-/** Variables that are no settings: see cli/cluster and the replica's forgetful state. */
-const RESERVED = new Set(['LOGRAFT_SUPERVISOR_PID', 'LOGRAFT_SUPERVISOR_START', 'LOGRAFT_BOOT_ID']);
-const SLIP_DISTANCE_MAX = 3;
+/** Variables of the supervisor, the build and the tests, which are not settings. */
+const RESERVED = /^LOGRAFT_(BOOT_ID$|CACHE$|(SUPERVISOR|BUILD|GLIBC|TEST|FUZZ)_)/;
+const TYPO_DISTANCE_MAX = 3;
+/** Short names resemble each other by chance: PORT is not a misspelling of HOST. */
+const LETTERS_PER_TYPO = 6;
 const PLAIN_KEYS = ['clusterName', 'dataDir', 'host', 'basePort'];
 
 /** In rising precedence: the environment first, then `sets` in their order. */
 export function overridesOf(
   env: Readonly<Record<string, string | undefined>>,
   sets: readonly string[],
+  warn?: Warn,
 ): readonly Override[] {
-  return [...environmentOverrides(env), ...sets.map(setOverride)];
+  return [...environmentOverrides(env, warn), ...sets.map(setOverride)];
 }
 
 /** The variable that sets `key`. */
@@ -47,28 +56,46 @@ function setOverride(text: string): Override {
     const advice = nearest === undefined ? '' : `; did you mean "${nearest}"?`;
     throw invalid(`--set ${text}: there is no setting "${key}"${advice}`);
   }
-  return { label: `--set ${text}`, path, value: typed(path, text.slice(equals + 1).trim()) };
+  const value = text.slice(equals + 1).trim();
+  return { label: `--set ${text}`, path, value, precedence: PRECEDENCE.commandLine };
 }
 
-function environmentOverrides(env: Readonly<Record<string, string | undefined>>): Override[] {
+function environmentOverrides(
+  env: Readonly<Record<string, string | undefined>>,
+  warn?: Warn,
+): Override[] {
   const keys = new Map(knownKeys().map((key) => [environmentName(key), key]));
   const found: Override[] = [];
   for (const [name, text] of Object.entries(env)) {
-    if (!name.startsWith(ENV_PREFIX) || RESERVED.has(name) || text === undefined) continue;
+    if (!name.startsWith(ENV_PREFIX) || RESERVED.test(name) || text === undefined) continue;
+    if (isServiceLink(name, text)) continue;
     const key = keys.get(name) ?? nodeKey(name) ?? '';
     const path = pathOf(key);
     if (path !== undefined) {
-      const value = typed(path, text.trim());
-      found.push({ label: `${name}=${text}`, path, value });
+      const precedence = PRECEDENCE.environment;
+      found.push({ label: `${name}=${text}`, path, value: text.trim(), precedence });
       continue;
     }
-    // Other programs may use the prefix, so only what looks like a slip is refused.
-    const nearest = nearestName(name, [...keys.keys()], SLIP_DISTANCE_MAX);
+    // Other programs may use the prefix, so only what looks like a typo is refused.
+    const typos = Math.floor((name.length - ENV_PREFIX.length) / LETTERS_PER_TYPO);
+    const nearest = nearestName(name, [...keys.keys()], Math.min(typos, TYPO_DISTANCE_MAX));
     if (nearest !== undefined) {
       throw invalid(`${name}: there is no such setting; did you mean ${nearest}?`);
     }
+    warn?.(`${name} is not a setting and is ignored; see \`lograft broker --list-settings\``);
   }
   return found;
+}
+
+/**
+ * Kubernetes gives every pod these variables for each service named `lograft` or `lograft-…`.
+ * Only the value tells the service `lograft-base` from the setting LOGRAFT_BASE_PORT.
+ */
+function isServiceLink(name: string, value: string): boolean {
+  return (
+    /_SERVICE_(HOST|PORT(_.+)?)$|_PORT_\d+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?$/.test(name) ||
+    (name.endsWith('_PORT') && /^(tcp|udp|sctp):\/\//.test(value))
+  );
 }
 
 function nodeKey(name: string): string | undefined {
@@ -93,14 +120,10 @@ function pathOf(key: string): readonly string[] | undefined {
   return allowedKeys(['nodes']).includes(field) ? ['nodes', id as string, field] : undefined;
 }
 
-/** What does not look like the wanted type stays text, so that the schema refuses it by name. */
-function typed(path: readonly string[], text: string): string | number | boolean {
-  const wanted = wantedType(path);
-  if (wanted === 'integer' && /^[+-]?\d+$/.test(text)) return Number(text);
-  if (wanted === 'boolean' && (text === 'true' || text === 'false')) return text === 'true';
-  return text;
-}
-
 function invalid(message: string): LograftError {
-  return new LograftError('CONFIG_INVALID', message, 'cluster.yml documents every setting');
+  return new LograftError(
+    'CONFIG_INVALID',
+    message,
+    '`lograft broker --list-settings` lists them all',
+  );
 }

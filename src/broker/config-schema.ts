@@ -3,9 +3,14 @@
  * the translation of ajv's findings into sentences that name the key, the bad value and what is
  * allowed. Its one promise: what passes here needs no second look at types or bounds. Any thread.
  */
-import { Ajv, type ErrorObject, type ValidateFunction } from 'ajv';
+import { Ajv, type ErrorObject } from 'ajv';
 import Type, { type Static } from 'typebox';
-import { type BrokerSettings, SETTING_SHAPES } from './settings.js';
+import { type Unit, unitAdvice } from '../base/quantities.js';
+import { INPUT_SHAPES } from './setting-aliases.js';
+import type { ValueShape } from './setting-values.js';
+import type { BrokerSettings } from './settings.js';
+
+export const NODES_MAX = 99;
 
 const Port = Type.Integer({ minimum: 1, maximum: 65_535 });
 const Host = Type.String({ minLength: 1, maxLength: 255, pattern: '^[A-Za-z0-9._:-]+$' });
@@ -30,7 +35,7 @@ const DocumentSchema = Type.Object(
     dataDir: Type.Optional(Type.String({ minLength: 1, maxLength: 4096 })),
     host: Type.Optional(Host),
     basePort: Type.Optional(Port),
-    nodes: Type.Optional(Type.Array(NodeSchema, { minItems: 1, maxItems: 99 })),
+    nodes: Type.Optional(Type.Array(NodeSchema, { minItems: 1, maxItems: NODES_MAX })),
     /** What is in it is held to the registry's shapes, each by itself. */
     settings: Type.Optional(Type.Unsafe<Partial<BrokerSettings>>({ type: 'object' })),
   },
@@ -54,29 +59,22 @@ const ajv = new Ajv({
 });
 ajv.addVocabulary(['unit']);
 
-type SettingName = keyof typeof SETTING_SHAPES;
-
-/** Compiled when first needed: of a hundred settings a file has a dozen. */
-const compiled = new Map<SettingName | 'document', ValidateFunction>();
-
-function errorsOf(name: SettingName | 'document', value: unknown): readonly ErrorObject[] {
-  let validate = compiled.get(name);
-  if (validate === undefined) {
-    validate = ajv.compile(name === 'document' ? DocumentSchema : SETTING_SHAPES[name]);
-    compiled.set(name, validate);
-  }
+/** ajv compiles a schema on first use and caches it, so unused settings cost nothing. */
+function errorsOf(schema: object, value: unknown): readonly ErrorObject[] {
+  const validate = ajv.compile(schema);
   return validate(value) ? [] : (validate.errors ?? []);
 }
 
 /** In document order of the schema, settings last; empty when it is a {@link ClusterFile}. */
 export function checkClusterFile(value: unknown): readonly SchemaFinding[] {
-  const findings = errorsOf('document', value).map((error) => finding(error, value));
+  const findings = errorsOf(DocumentSchema, value).map((error) => finding(error, value));
   const settings = (value as { readonly settings?: unknown } | null)?.settings;
   if (typeof settings !== 'object' || settings === null) return findings;
   for (const [name, setting] of Object.entries(settings)) {
-    if (!Object.hasOwn(SETTING_SHAPES, name)) findings.push(unknownKey(['settings'], name));
+    const shape = shapeAt(['settings', name]);
+    if (shape === undefined) findings.push(unknownKey(['settings'], name));
     else {
-      for (const error of errorsOf(name as SettingName, setting)) {
+      for (const error of errorsOf(shape, setting)) {
         const inner = finding(error, setting);
         findings.push({ ...inner, path: ['settings', name, ...inner.path] });
       }
@@ -86,7 +84,7 @@ export function checkClusterFile(value: unknown): readonly SchemaFinding[] {
 }
 
 const PARENTS: Readonly<Record<string, { properties: object }>> = {
-  settings: { properties: SETTING_SHAPES },
+  settings: { properties: INPUT_SHAPES },
   nodes: NodeSchema,
 };
 
@@ -96,12 +94,12 @@ export function allowedKeys(path: readonly (string | number)[]): readonly string
   return Object.keys(parent?.properties ?? {});
 }
 
-/** The JSON type that the schema wants at `path`; undefined where nothing may stand. */
-export function wantedType(path: readonly (string | number)[]): string | undefined {
+/** The schema of the value at `path`; undefined for an unknown key. */
+export function shapeAt(path: readonly (string | number)[]): ValueShape | undefined {
   const parent = path.length === 1 ? DocumentSchema : PARENTS[String(path[0])];
-  const shapes = (parent?.properties ?? {}) as Record<string, { type?: string }>;
-  const shape = shapes[String(path.at(-1))];
-  return shape === undefined ? undefined : (shape.type ?? 'string');
+  const shapes = (parent?.properties ?? {}) as Record<string, ValueShape>;
+  const key = String(path.at(-1));
+  return Object.hasOwn(shapes, key) ? shapes[key] : undefined;
 }
 
 /** The member of `names` closest to `name`, if it is close enough to be a slip of the hand. */
@@ -152,8 +150,10 @@ function allowed(error: ErrorObject): string {
     return `one of ${(shape['enum'] as unknown[]).map((v) => JSON.stringify(v)).join(', ')}`;
   }
   switch (shape['type']) {
-    case 'integer':
-      return `a whole number${range(shape['minimum'], shape['maximum'])}`;
+    case 'integer': {
+      const advice = unitAdvice((shape['unit'] as Unit | undefined) ?? 'none');
+      return `a whole number${range(shape['minimum'], shape['maximum'])}${advice}`;
+    }
     case 'boolean':
       return 'true or false';
     case 'string':
@@ -161,7 +161,7 @@ function allowed(error: ErrorObject): string {
         ? 'a host name or an IP address'
         : 'a text that is not empty';
     case 'array':
-      return 'a list of 1 to 99 nodes';
+      return `a list of 1 to ${NODES_MAX} nodes, or their number`;
     default:
       return 'a mapping of keys to values';
   }

@@ -6,16 +6,18 @@
  *     --set k=v   >   LOGRAFT_K=v   >   cluster.yml   >   the default in the registry
  */
 import { existsSync, readFileSync } from 'node:fs';
-import { dirname, join, resolve, sep } from 'node:path';
+import { dirname, join, sep } from 'node:path';
 import { LograftError } from '../base/errors.js';
+import { detectEncoding } from '../base/text-encoding.js';
 import type { NodeId } from '../base/units.js';
 import { isLoopback, isWildcard, normalHost, peerHost } from './addresses.js';
 import { type ParsedClusterFile, parseClusterFile } from './config-file.js';
-import type { Override } from './config-overrides.js';
+import type { Override, Warn } from './config-overrides.js';
 import { overridesOf } from './config-overrides.js';
 import type { ClusterFile, NodeEntry } from './config-schema.js';
 import { DEFAULT_BASE_PORT, packagedConfigFile } from './node-config.js';
 import { type BrokerSettings, defaultSettings, type SettingName } from './settings.js';
+import { resolveUserPath } from './user-path.js';
 
 const DEFAULT_HOST = '127.0.0.1';
 const DEFAULT_DATA_DIR = 'data';
@@ -75,13 +77,15 @@ export type LoadOptions = {
   readonly basePort?: number | undefined;
   /** Allow listening on addresses other than loopback although there is no authentication yet. */
   readonly isInsecure?: boolean | undefined;
+  /** Called for input that is ignored, such as an unknown variable. */
+  readonly warn?: Warn;
 };
 
 /** Reads, overlays, validates and completes. Throws LograftError CONFIG_INVALID. */
 export function loadClusterConfig(options: LoadOptions): ClusterConfig {
   const configFile = findConfigFile(options.cwd, options.file);
-  const overrides = overridesOf(options.env, options.sets ?? []);
-  const parsed = parseClusterFile(configFile, readConfigText(configFile), overrides);
+  const overrides = overridesOf(options.env, options.sets ?? [], options.warn);
+  const parsed = parseClusterFile(configFile, readConfigText(configFile), overrides, options.warn);
   const file = parsed.value;
   const nodes = completeNodes(file, options);
   const settings: BrokerSettings = { ...defaultSettings(), ...file.settings };
@@ -102,7 +106,7 @@ export function loadClusterConfig(options: LoadOptions): ClusterConfig {
 /** Absolute path of the cluster.yml to use. Throws CONFIG_INVALID when a named one is missing. */
 function findConfigFile(cwd: string, named?: string): string {
   if (named !== undefined) {
-    const path = resolve(cwd, named);
+    const path = resolveUserPath(cwd, named);
     if (!existsSync(path)) throw invalid(`there is no config file ${path}`);
     return path;
   }
@@ -115,16 +119,17 @@ function findConfigFile(cwd: string, named?: string): string {
  * in the working directory, because npm owns, and empties, everything inside node_modules.
  */
 function dataDirectory(file: ClusterFile, configFile: string, options: LoadOptions): string {
-  if (options.dataDir !== undefined) return resolve(options.cwd, options.dataDir);
+  if (options.dataDir !== undefined) return resolveUserPath(options.cwd, options.dataDir);
   const isInstalledCopy =
     configFile === packagedConfigFile() && configFile.includes(`${sep}node_modules${sep}`);
   const beside = isInstalledCopy ? options.cwd : dirname(configFile);
-  return resolve(beside, file.dataDir ?? DEFAULT_DATA_DIR);
+  return resolveUserPath(beside, file.dataDir ?? DEFAULT_DATA_DIR);
 }
 
 function readConfigText(path: string): string {
   try {
-    return readFileSync(path, 'utf8');
+    const bytes = readFileSync(path);
+    return new TextDecoder(detectEncoding(bytes)?.encoding).decode(bytes);
   } catch (cause) {
     const reason = (cause as NodeJS.ErrnoException).code ?? String(cause);
     throw new LograftError('CONFIG_INVALID', `cannot read ${path}: ${reason}`, undefined, {

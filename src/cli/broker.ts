@@ -25,7 +25,7 @@ export type BrokerOptions = LaunchOptions & {
 export async function broker(output: Output, options: BrokerOptions): Promise<number> {
   if (options.listSettings === true) return listSettings(output);
   if (options.id === undefined) throw usage('broker: which node? --id N');
-  const config = brokerConfig(await clusterConfig(options), options.id);
+  const config = brokerConfig(await clusterConfig(output, options), options.id);
   const ending = endRequest();
   process.once('uncaughtException', endWithReason);
   const { startBroker } = await import('../broker/broker.js');
@@ -36,11 +36,11 @@ export async function broker(output: Output, options: BrokerOptions): Promise<nu
   return EXIT.done;
 }
 
-async function clusterConfig(options: BrokerOptions): Promise<ClusterConfig> {
+async function clusterConfig(output: Output, options: BrokerOptions): Promise<ClusterConfig> {
   if (options.resolved !== undefined) return readResolvedConfig(options.resolved);
   const { loadClusterConfig } = await import('../broker/config.js');
   const { loadOptionsOf } = await import('./cluster/launch.js');
-  return loadClusterConfig(loadOptionsOf(options));
+  return loadClusterConfig({ ...loadOptionsOf(options), warn: (text) => output.warn(text) });
 }
 
 /** A thread died or an invariant broke: nothing here can be trusted, the others take over. */

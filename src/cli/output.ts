@@ -35,6 +35,10 @@ export class Output {
     if (!this.isJson) process.stderr.write(`${text}\n`);
   }
 
+  warn(text: string): void {
+    this.note(`warning: ${text}`);
+  }
+
   /** Shows `text()` on one line of a terminal once the work has taken over a second. */
   async progress<T>(text: () => string, work: Promise<T>): Promise<T> {
     if (this.isJson || !process.stderr.isTTY) return work;

@@ -4,6 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LograftError } from '../base/errors.js';
+import { canonicalTopicConfigs } from '../broker/setting-values.js';
 import { statusByAddress, topicDocument } from './cluster/cluster-status.js';
 import type { WhereOptions } from './cluster/locate.js';
 import type { TopicStatus } from './cluster/node-status.js';
@@ -135,7 +136,7 @@ function topicConfigs({ config = '', topicConfig = [] }: CreateOptions): Record<
   if (/^[a-z.]+=/.test(config)) {
     throw usage(`--config ${config}: expected a cluster.yml`, `for the topic say -c ${config}`);
   }
-  return keyValues('-c', topicConfig);
+  return canonicalTopicConfigs(keyValues('-c', topicConfig));
 }
 
 async function gather(client: KafkaClient): Promise<readonly TopicStatus[]> {

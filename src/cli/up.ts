@@ -14,6 +14,7 @@ export type UpOptions = LaunchOptions & { readonly detach?: boolean };
 
 export async function up(output: Output, options: UpOptions): Promise<number> {
   const plan = planLaunch(options);
+  for (const warning of plan.warnings) output.warn(warning);
   const isDetached = options.detach ?? false;
   const supervisor = new Supervisor(plan, isDetached);
   const ending = endOnSignal(supervisor);
@@ -52,14 +53,16 @@ function announce(output: Output, plan: ReturnType<typeof planLaunch>): void {
   const http = plan.config.nodes.map(
     ({ advertisedHost, httpPort }) => `http://${formatAddress(advertisedHost, httpPort)}`,
   );
+  const { dataDir, warnings } = plan;
   const nodes = plan.config.nodes.length;
   // From the start of this process, which is what the user waited for.
   const ms = Math.round(performance.now());
   output.result(
-    { nodes, bootstrap, http, ms, dataDir: plan.dataDir },
+    { nodes, bootstrap, http, ms, dataDir, ...(warnings.length > 0 ? { warnings } : {}) },
     `lograft started: ${nodes} nodes, bootstrap ${bootstrap}, ${ms} ms`,
   );
   output.note(`HTTP on ${http.join(' ')}`);
+  output.note(`data in ${dataDir}`);
 }
 
 /** Resolves when a signal came and everything has ended. A second signal does not wait. */

@@ -1,11 +1,13 @@
 /** The settings of a test's cluster: the product's, but for what only makes tests wait. */
 import { LograftError } from '../base/errors.js';
+import { unitAdvice } from '../base/quantities.js';
+import { foldAliases, INPUT_SHAPES } from '../broker/setting-aliases.js';
+import { canonicalValue } from '../broker/setting-values.js';
 import {
   type BrokerSettings,
   defaultSettings,
-  type SettingInfo,
   type SettingName,
-  SETTINGS,
+  type SettingShape,
 } from '../broker/settings.js';
 
 const FOR_TESTS: Partial<BrokerSettings> = {
@@ -34,31 +36,36 @@ export function settingsFor(
   for (const name of ['default.replication.factor', 'offsets.topic.replication.factor'] as const) {
     settings[name] = Math.min(settings[name], nodes);
   }
+  const given: Record<string, unknown> = {};
   for (const [name, value] of Object.entries(wanted)) {
-    const info = SETTINGS.find((setting) => setting.name === name);
-    if (info === undefined || FIXED.has(name)) {
+    const shape = Object.hasOwn(INPUT_SHAPES, name) ? INPUT_SHAPES[name] : undefined;
+    if (shape === undefined || FIXED.has(name)) {
       throw new LograftError(
         'CONFIG_INVALID',
         `settings: a test's cluster has no setting ${name}`,
         '"lograft broker --list-settings" lists what there is',
       );
     }
-    checkValue(info, value);
-    Object.assign(settings, { [name]: value });
+    given[name] = canonicalValue(shape, value);
+    checkValue(name, shape, given[name]);
   }
-  return { settings, setNames: new Set(Object.keys(wanted) as SettingName[]) };
+  foldAliases(given);
+  return {
+    settings: { ...settings, ...given },
+    setNames: new Set(Object.keys(given) as SettingName[]),
+  };
 }
 
-function checkValue(info: SettingInfo, value: string | number | boolean): void {
-  const { name, type, choices, minimum, maximum } = info;
+function checkValue(name: string, shape: SettingShape, value: unknown): void {
+  const { type, unit, enum: choices, minimum = 0, maximum = Number.MAX_SAFE_INTEGER } = shape;
   const isGood = (): boolean => {
     if (type === 'boolean') return typeof value === 'boolean';
-    if (choices !== null) return choices.includes(String(value));
+    if (choices !== undefined) return choices.includes(String(value));
     if (!Number.isSafeInteger(value)) return false;
-    return Number(value) >= (minimum ?? 0) && Number(value) <= (maximum ?? Number.MAX_SAFE_INTEGER);
+    return Number(value) >= minimum && Number(value) <= maximum;
   };
   if (isGood()) return;
-  const range = `a whole number from ${minimum ?? 0}${maximum === null ? '' : ` to ${maximum}`}`;
+  const range = `a whole number from ${minimum} to ${maximum}${unitAdvice(unit)}`;
   const wanted = type === 'boolean' ? 'true or false' : (choices?.join(' or ') ?? range);
   throw new LograftError(
     'CONFIG_INVALID',

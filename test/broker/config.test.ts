@@ -1,6 +1,6 @@
 /** cluster.yml and its overrides: what is understood, what is refused and how it is said. */
-import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { LograftError } from '#src/base/errors.js';
 import { type LoadOptions, loadClusterConfig } from '#src/broker/config.js';
@@ -13,6 +13,8 @@ import {
   writeResolvedConfig,
 } from '#src/broker/node-config.js';
 import { SETTING_SHAPES, SETTINGS } from '#src/broker/settings.js';
+import { canonicalTopicConfigs } from '#src/broker/setting-values.js';
+import { settingsFor } from '#src/testing/cluster-settings.js';
 import { Ajv } from 'ajv';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -21,7 +23,7 @@ const directory = mkdtempSync(join(tmpdir(), 'lograft-config-'));
 const file = join(directory, 'cluster.yml');
 test.after(() => rmSync(directory, { recursive: true, force: true }));
 
-function load(text: string, options: Partial<LoadOptions> = {}) {
+function load(text: string | Buffer, options: Partial<LoadOptions> = {}) {
   writeFileSync(file, text);
   return loadClusterConfig({ cwd: directory, env: {}, ...options });
 }
@@ -100,7 +102,7 @@ test('a bad value names its place, itself and what is allowed', () => {
     /2:15: settings.durability: "fast" is not allowed; expected one of "synced", "cached"/,
   );
   assert.match(
-    refusal('settings:\n  auto.create.topics.enable: yes\n') ?? '',
+    refusal('settings:\n  auto.create.topics.enable: maybe\n') ?? '',
     /expected true or false/,
   );
   assert.match(
@@ -166,9 +168,127 @@ test('a bad value in the file that is overridden does no harm', () => {
   );
 });
 
-test('variables of other programs and reserved ones are left alone', () => {
-  const env = { LOGRAFT_SUPERVISOR_PID: '1', LOGRAFT_BOOT_ID: 'x', LOGRAFT_SOMETHING_ELSE: 'y' };
-  assert.is(refusal('', { env }), undefined);
+function warningsOf(text: string, env: LoadOptions['env']): string[] {
+  const warnings: string[] = [];
+  load(text, { env, warn: (warning) => warnings.push(warning) });
+  return warnings;
+}
+
+test('unknown variables cause a warning, reserved ones do not', () => {
+  const env = {
+    LOGRAFT_SUPERVISOR_PID: '1',
+    LOGRAFT_BOOT_ID: 'x',
+    LOGRAFT_SOMETHING_ELSE: 'y',
+    LOGRAFT_PORT: '9092',
+  };
+  assert.equal(
+    warningsOf('', env).map((warning) => warning.split(' ')[0]),
+    ['LOGRAFT_SOMETHING_ELSE', 'LOGRAFT_PORT'],
+  );
+});
+
+test('the variables that Kubernetes sets for a service are ignored', () => {
+  const links = {
+    SERVICE_HOST: '10.0.0.7',
+    SERVICE_PORT: '9092',
+    SERVICE_PORT_KAFKA_PLAIN: '9092',
+    PORT: 'tcp://10.0.0.7:9092',
+    PORT_9092_TCP: 'tcp://10.0.0.7:9092',
+    PORT_9092_TCP_PROTO: 'tcp',
+    PORT_9092_TCP_PORT: '9092',
+    PORT_9092_TCP_ADDR: '10.0.0.7',
+  };
+  for (const service of ['', '0_', 'HTTP_', 'BASE_', 'NODES_1_KAFKA_']) {
+    const env = Object.fromEntries(
+      Object.entries(links).map(([name, value]) => [`LOGRAFT_${service}${name}`, value]),
+    );
+    assert.equal(warningsOf('', env), []);
+    assert.equal(load('', { env }), load(''));
+  }
+});
+
+test('every source accepts units, quoted numbers and any letter case', () => {
+  for (const [name, text, expected] of [
+    ['log.segment.bytes', '1GB', 1e9],
+    ['log.segment.bytes', '1.5 GiB', 1_610_612_736],
+    ['log.segment.bytes', '512Mi', 536_870_912],
+    ['log.segment.bytes', '8.2mb', 8_200_000],
+    ['log.retention.ms', '7d', 604_800_000],
+    ['log.retention.ms', '1h 30m', 5_400_000],
+    ['log.retention.ms', '2 Weeks', 1_209_600_000],
+    ['log.retention.ms', '-1', -1],
+    ['log.retention.ms', '9223372036854775807', Number.MAX_SAFE_INTEGER],
+    ['offsets.retention.minutes', '2d', 2_880],
+    ['num.partitions', '1_000', 1_000],
+    ['auto.create.topics.enable', 'FaLsE', false],
+    ['auto.create.topics.enable', 'no', false],
+    ['log.message.timestamp.type', 'logappendtime', 'LogAppendTime'],
+  ] as const) {
+    for (const { settings } of [
+      load(`settings:\n  ${name}: ${text}\n`),
+      load(`settings:\n  ${name}: "${text}"\n`),
+      load('', { sets: [`${name}=${text}`] }),
+      load('', { env: { [environmentName(name)]: text } }),
+      settingsFor(3, { [name]: text }),
+    ]) {
+      assert.is(settings[name], expected, `${name}=${text}`);
+    }
+  }
+});
+
+test('ambiguous, inexact and mismatched quantities are refused', () => {
+  const sets = ['6M', '1GB', '1,5h', '1h30', '-1d', '0.5ms', 'd', ''].map(
+    (text) => `log.retention.ms=${text}`,
+  );
+  for (const set of [...sets, 'offsets.retention.minutes=90s']) {
+    assert.match(refusal('', { sets: [set] }) ?? '', /a duration such as/, set);
+  }
+  assert.match(refusal('', { sets: ['log.segment.bytes=2GiB'] }) ?? '', /to 2147483647/);
+});
+
+test('topic configs are converted to the form of the protocol', () => {
+  const unchanged = { 'segment.ms': '9223372036854775807', 'unknown.ms': '7d' };
+  assert.equal(
+    canonicalTopicConfigs({
+      ...unchanged,
+      'retention.ms': '7d',
+      'segment.bytes': '1MiB',
+      durability: 'Cached',
+    }),
+    { ...unchanged, 'retention.ms': '604800000', 'segment.bytes': '1048576', durability: 'cached' },
+  );
+});
+
+test('among retention aliases the higher source wins, then the finer unit', () => {
+  const retention = (text: string, ...sets: string[]) =>
+    load(`settings: {${text}}`, { sets }).settings['log.retention.ms'];
+  const both = 'log.retention.hours: 1, log.retention.minutes: 5';
+  assert.is(retention('log.retention.hours: -1'), -1);
+  assert.is(retention(both), 300_000);
+  assert.is(retention('log.retention.ms: 9', 'log.retention.hours=2'), 7_200_000);
+  assert.is(retention(both, 'log.retention.ms=9'), 9);
+  assert.match(warningsOf(`settings: {${both}}`, {}).join(), /hours is ignored because .*minutes/);
+  assert.equal([...load('settings: {log.roll.hours: 1}').setNames], ['log.roll.ms']);
+  assert.is(settingsFor(1, { 'log.retention.minutes': 1 }).settings['log.retention.ms'], 60_000);
+});
+
+test('the file may be UTF-16, as PowerShell writes it', () => {
+  assert.is(load(Buffer.from('\ufeffclusterName: Zürich\r\n', 'utf16le')).clusterName, 'Zürich');
+});
+
+test('nodes may be a count or a list of ids', () => {
+  assert.equal(load('nodes: 5').voters, [1, 2, 3, 4, 5]);
+  assert.equal(load('nodes: [4, "5"]').voters, [4, 5]);
+  assert.is(load('nodes: "2"', { sets: ['nodes.2.rack=b'] }).nodes[1]?.rack, 'b');
+  assert.is(load('nodes: [{id: "1", rack: 01}]').nodes[0]?.rack, '01');
+  assert.match(refusal('nodes: 1000000000') ?? '', /1 to 99 nodes, or their number/);
+});
+
+test('~ is the home directory, unless an earlier version put data under that name', () => {
+  assert.is(load('dataDir: ~/logs').dataDir, join(homedir(), 'logs'));
+  const literal = join(directory, '~', 'old');
+  mkdirSync(literal, { recursive: true });
+  assert.is(load('dataDir: ~/old').dataDir, literal);
 });
 
 test('the shape of each setting is a schema by all of its rules', () => {

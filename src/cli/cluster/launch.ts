@@ -3,9 +3,9 @@
  * with. Its one promise: a directory is only ever continued with the nodes it was made with.
  */
 import { existsSync } from 'node:fs';
-import { resolve } from 'node:path';
 import { LograftError } from '../../base/errors.js';
 import { type ClusterConfig, type LoadOptions, loadClusterConfig } from '../../broker/config.js';
+import { resolveUserPath } from '../../broker/user-path.js';
 import { clusterIdOnDisk } from './disk-topics.js';
 import { type ClusterNode, type ClusterState, type Launch, readCluster } from './cluster-file.js';
 
@@ -22,6 +22,7 @@ export type LaunchPlan = {
   readonly dataDir: string;
   readonly config: ClusterConfig;
   readonly launch: Launch;
+  readonly warnings: readonly string[];
 };
 
 export function loadOptionsOf(options: LaunchOptions): LoadOptions {
@@ -41,10 +42,13 @@ export function loadOptionsOf(options: LaunchOptions): LoadOptions {
 export function planLaunch(options: LaunchOptions): LaunchPlan {
   const given = loadOptionsOf(options);
   const dataDir =
-    options.data === undefined ? loadClusterConfig(given).dataDir : resolve(options.data);
+    options.data === undefined
+      ? loadClusterConfig(given).dataDir
+      : resolveUserPath(process.cwd(), options.data);
   const before = readCluster(dataDir);
   const load = before === null ? given : continued(given, before.launch);
-  const config = loadClusterConfig({ ...load, dataDir });
+  const warnings: string[] = [];
+  const config = loadClusterConfig({ ...load, dataDir, warn: (text) => warnings.push(text) });
   if (before !== null) refuseOtherNodes(dataDir, before, config);
   const launch: Launch = {
     configFile: config.configFile,
@@ -52,7 +56,7 @@ export function planLaunch(options: LaunchOptions): LaunchPlan {
     basePort: load.basePort ?? null,
     isInsecure: load.isInsecure ?? false,
   };
-  return { dataDir, config, launch };
+  return { dataDir, config, launch, warnings };
 }
 
 /** Nodes of a fresh cluster.json. */

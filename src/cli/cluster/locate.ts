@@ -2,11 +2,11 @@
  * Which cluster a command means: `--data`, else the `dataDir` of cluster.yml, or the brokers of
  * `--bootstrap`. The one place that turns these options into a directory or addresses.
  */
-import { resolve } from 'node:path';
 import { LograftError } from '../../base/errors.js';
 import type { NodeId } from '../../base/units.js';
 import { DEFAULT_BASE_PORT } from '../../broker/node-config.js';
 import { stateOf } from '../../broker/processes.js';
+import { resolveUserPath } from '../../broker/user-path.js';
 import { type Address, addresses } from '../options.js';
 import { type ClusterNode, type ClusterState, livingNodes, readCluster } from './cluster-file.js';
 
@@ -17,7 +17,7 @@ export type WhereOptions = {
 };
 
 export async function dataDirectoryOf(options: WhereOptions): Promise<string> {
-  if (options.data !== undefined) return resolve(options.data);
+  if (options.data !== undefined) return resolveUserPath(process.cwd(), options.data);
   // The parser and the schema are half of what a command loads, so only when they are needed.
   const { loadClusterConfig } = await import('../../broker/config.js');
   return loadClusterConfig({

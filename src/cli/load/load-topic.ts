@@ -6,6 +6,7 @@
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LograftError } from '../../base/errors.js';
+import { canonicalTopicConfigs } from '../../broker/setting-values.js';
 import { ERROR } from '../../protocol/errors.js';
 import { describeConfigsApi } from '../../protocol/messages/describe-configs.js';
 import { createTopic, deleteTopic } from '../kafka/admin.js';
@@ -153,7 +154,7 @@ async function makeTopic(
   const configs = {
     ...defaults.configs(partitions),
     ...(durability === undefined ? {} : { durability }),
-    ...keyValues('-c', options.topicConfig ?? []),
+    ...canonicalTopicConfigs(keyValues('-c', options.topicConfig ?? [])),
   };
   try {
     await createTopic(client, { name, partitions, replicationFactor: replicas, configs });
