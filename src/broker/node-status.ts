@@ -5,10 +5,10 @@
 import type { NodeId } from '../base/units.js';
 import type { ControlPlane } from '../control/control-plane.js';
 import type { TopicImage } from '../control/image.js';
-import { FEATURE_LEVEL_MAX } from '../control/records.js';
+import { type Endpoint, FEATURE_LEVEL_MAX } from '../control/records.js';
 import type { NotedRepair } from '../observability/repairs.js';
 import type { PartitionFacts } from '../partition/access.js';
-import type { BrokerConfig } from './config.js';
+import type { BrokerConfig, NodeConfig } from './config.js';
 import type { ShardFacts } from './thread-messages.js';
 
 export type NodeState = 'starting' | 'running' | 'stranger' | 'failed';
@@ -24,6 +24,24 @@ export type NodeStatusInput = {
   readonly isDiskLow: boolean;
   readonly shards: readonly ShardFacts[];
 };
+
+export type NodeAddresses = {
+  readonly id: NodeId;
+  readonly kafka: Endpoint;
+  readonly peer: Endpoint;
+  /** Port 0 when unknown: the cluster image does not hold HTTP ports. */
+  readonly http: Endpoint;
+};
+
+export function nodeAddresses(node: NodeConfig): NodeAddresses {
+  const host = node.advertisedHost;
+  return {
+    id: node.id,
+    kafka: { host, port: node.advertisedPort },
+    peer: { host, port: node.peerPort },
+    http: { host, port: node.httpPort },
+  };
+}
 
 /** Why a node is not ready, in words. */
 export function whyUnready(state: NodeState): string[] {
@@ -58,6 +76,7 @@ export function nodeStatus(input: NodeStatusInput): string {
     featureLevelMax: FEATURE_LEVEL_MAX,
     uptimeMs: Math.round(process.uptime() * 1_000),
     brokers: control === null ? [] : brokersOf(control),
+    members: membersOf(config, control),
     topics: topics.map((topic) => describeTopic(topic, control as ControlPlane, nodeId, facts)),
     replicas: [...facts.values()].map(describeReplica),
     isDiskLow: input.isDiskLow,
@@ -73,6 +92,19 @@ function brokersOf(control: ControlPlane): object[] {
     isFenced,
     directoryId,
   }));
+}
+
+/** This node, the metadata voters and all registered brokers; cluster.yml until those are known. */
+function membersOf(config: BrokerConfig, control: ControlPlane | null): NodeAddresses[] {
+  const configured = config.cluster.nodes.map(nodeAddresses);
+  if (control === null || control.image.brokers.size === 0) return configured;
+  const voters = configured.filter(({ id }) => control.quorum.some(({ nodeId }) => nodeId === id));
+  const registered = [...control.image.brokers.values()].map(({ nodeId: id, kafka, peer }) => {
+    const port = configured.find((node) => node.id === id)?.http.port ?? 0;
+    return { id, kafka, peer, http: { host: kafka.host, port } };
+  });
+  const members = [...voters, ...registered, nodeAddresses(config.node)];
+  return [...new Map(members.map((node) => [node.id, node])).values()];
 }
 
 function describeTopic(

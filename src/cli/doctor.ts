@@ -4,11 +4,11 @@
  */
 import { describeCluster, observeAll } from './cluster/cluster-status.js';
 import { type Diagnosis, diagnose } from './cluster/diagnosis.js';
-import { locateCluster, type WhereOptions } from './cluster/locate.js';
+import { findCluster, type WhereOptions } from './cluster/locate.js';
 import { EXIT, type Output, table } from './output.js';
 
 export async function doctor(output: Output, options: WhereOptions): Promise<number> {
-  const { dataDir, state } = await locateCluster(options);
+  const { dataDir, state } = await findCluster(options);
   const observed = await output.progress(() => 'asking the nodes', observeAll(state));
   const diagnosis = diagnose(dataDir, describeCluster(dataDir, state, observed), observed);
   output.result(diagnosis, diagnosisText(diagnosis));

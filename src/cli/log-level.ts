@@ -4,7 +4,7 @@
  */
 import { isLogLevel, LOG_LEVELS, type LogLevel } from '../base/log-levels.js';
 import type { ClusterNode } from './cluster/cluster-file.js';
-import { locateCluster, runningNodes } from './cluster/locate.js';
+import { availableNodes, findCluster } from './cluster/locate.js';
 import { commandNode } from './cluster/node-command.js';
 import { usage } from './options.js';
 import { EXIT, type Output } from './output.js';
@@ -18,8 +18,9 @@ export async function logLevel(
   if (text !== undefined && !isLogLevel(text)) {
     throw usage(`level ${text}: expected ${LOG_LEVELS.join(', ')}`);
   }
-  const cluster = await locateCluster(options);
-  const nodes = node === 'all' ? runningNodes(cluster) : [await findTarget(cluster, node, options)];
+  const cluster = await findCluster(options);
+  const nodes =
+    node === 'all' ? await availableNodes(cluster) : [await findTarget(cluster, node, options)];
   const levels = await Promise.all(
     nodes.map(async (one) => ({ node: one.id, level: await ask(one, text) })),
   );

@@ -49,12 +49,12 @@ function defineCluster(): void {
   command('down', 'stop the cluster of the directory').action(
     action(async (output, options) => (await import('./down.js')).down(output, options)),
   );
-  command('status', 'nodes, leaders, epochs and offsets')
+  kafka(command('status', 'nodes, leaders, epochs and offsets'))
     .option('--internal', 'internal topics too')
     .action(
       action(async (output, options) => (await import('./status.js')).status(output, options)),
     );
-  command('doctor', 'what is wrong, what helps, and what was mended').action(
+  kafka(command('doctor', 'what is wrong, what helps, and what was mended')).action(
     action(async (output, options) => (await import('./doctor.js')).doctor(output, options)),
   );
   withLaunch(command('broker', 'run one node in the foreground'))
@@ -112,7 +112,9 @@ function defineRestarts(): void {
 }
 
 function defineLogs(): void {
-  withTarget(command('log-level [node] [level]', 'show or change what nodes log while they run'))
+  withTarget(
+    kafka(command('log-level [node] [level]', 'show or change what nodes log while they run')),
+  )
     .addHelpText('after', '\nnode: an id, "leader", "controller" or "all"; levels: trace to error')
     .action(
       action(async (output, options, args) =>
@@ -211,8 +213,7 @@ function defineMembers(): void {
     .action(
       action(async (output, options) => (await import('./node-add.js')).add(output, options)),
     );
-  node
-    .command('replace <node>')
+  kafka(node.command('replace <node>'))
     .description('let a node in that came back with an empty disk')
     .option('--no-wait', 'return when it is decided, not when it is done')
     .action(
@@ -233,8 +234,7 @@ function defineMembers(): void {
         (await import('./node-remove.js')).removeCommand(output, id as string, options),
       ),
     );
-  node
-    .command('quorum <ids>')
+  kafka(node.command('quorum <ids>'))
     .description('who votes in the metadata group, such as 1,2,3: three, or five')
     .action(
       action(async (output, options, [ids]) =>
@@ -244,10 +244,8 @@ function defineMembers(): void {
 }
 
 function defineRecovery(): void {
-  program
-    .command('cluster')
-    .description('when a majority of the nodes is lost')
-    .command('recover')
+  const cluster = program.command('cluster').description('when a majority of the nodes is lost');
+  kafka(cluster.command('recover'))
     .description('go on without nodes that never come back, and without what only they had')
     .requiredOption('--lost <ids>', 'nodes whose disks are gone, such as 2,3')
     .option('--accept-loss', 'do it; else it only says what would be lost')

@@ -44,7 +44,7 @@ export async function removeCommand(
   const [nodeId = 0] = nodeIds('remove', text);
   const cluster = await locateCluster(options);
   mustBeLast(cluster, nodeId);
-  const other = anotherNode(cluster, nodeId);
+  const other = await anotherNode(cluster, nodeId);
   await mustNotVote(other, nodeId);
   await withClient(options, async (client) => {
     await client.refresh(null);

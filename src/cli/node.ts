@@ -8,9 +8,8 @@ import type { NodeId } from '../base/units.js';
 import { clusterStatus, type ClusterStatus } from './cluster/cluster-status.js';
 import {
   anotherNode,
-  type LocatedCluster,
-  locateCluster,
-  runningNodes,
+  type FoundCluster,
+  findCluster,
   type WhereOptions,
 } from './cluster/locate.js';
 import { commandNode } from './cluster/node-command.js';
@@ -32,7 +31,7 @@ export async function replaceCommand(
 ): Promise<number> {
   if (!/^\d+$/.test(text)) throw usage(`${text}: expected the id of a node`);
   const nodeId = Number(text);
-  const cluster = await locateCluster(options);
+  const cluster = await findCluster(options);
   const directory = await newDirectoryOf(cluster, nodeId);
   const partitions = await output.progress(
     () => 'waiting for the controller',
@@ -46,7 +45,7 @@ export async function replaceCommand(
   let left = partitions;
   const work = (async () => {
     for (;;) {
-      const { nodes, topics } = await statusWhileItRuns(cluster.dataDir, nodeId);
+      const { nodes, topics } = await statusWhileItRuns(options, nodeId);
       left = outOfSync(topics, nodeId);
       const isMember = nodes.some(({ id, state }) => id === nodeId && state === 'running');
       if (isMember && left === 0) return;
@@ -59,11 +58,10 @@ export async function replaceCommand(
 }
 
 /** @throws LograftError NOT_RUNNING when the node, or all of them, ended meanwhile */
-async function statusWhileItRuns(data: string, nodeId: NodeId): Promise<ClusterStatus> {
-  const cluster = await locateCluster({ data });
-  if (runningNodes(cluster).some(({ id }) => id === nodeId)) {
-    return clusterStatus(cluster.dataDir, cluster.state, TIMEOUT_MS);
-  }
+async function statusWhileItRuns(options: WhereOptions, nodeId: NodeId): Promise<ClusterStatus> {
+  const cluster = await findCluster(options);
+  const status = await clusterStatus(cluster.dataDir, cluster.state, TIMEOUT_MS);
+  if (status.nodes.some(({ id, pid }) => id === nodeId && pid !== null)) return status;
   throw new LograftError(
     'NOT_RUNNING',
     `node ${nodeId} ended before it held everything`,
@@ -72,7 +70,7 @@ async function statusWhileItRuns(data: string, nodeId: NodeId): Promise<ClusterS
 }
 
 /** @throws LograftError NOT_FOUND, NOT_RUNNING, INVALID_REQUEST when it is no stranger */
-async function newDirectoryOf({ state }: LocatedCluster, nodeId: NodeId): Promise<string> {
+async function newDirectoryOf({ state }: FoundCluster, nodeId: NodeId): Promise<string> {
   const node = state.nodes.find(({ id }) => id === nodeId);
   if (node === undefined) {
     const known = state.nodes.map(({ id }) => id).join(', ');
@@ -95,8 +93,8 @@ async function newDirectoryOf({ state }: LocatedCluster, nodeId: NodeId): Promis
 }
 
 /** Any other node passes it on to the controller. Returns how many partitions it is about. */
-async function order(cluster: LocatedCluster, node: NodeId, directory: string): Promise<number> {
-  const asked = anotherNode(cluster, node);
+async function order(cluster: FoundCluster, node: NodeId, directory: string): Promise<number> {
+  const asked = await anotherNode(cluster, node);
   const command = { op: 'replace-node', node, directory };
   const limits = { timeoutMs: ORDER_TIMEOUT_MS };
   return (await commandNode<{ partitions: number }>(asked.kafka, command, limits)).partitions;

@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { METADATA_TOPIC } from '../base/group.js';
 import type { NodeId } from '../base/units.js';
 import type { ClusterNode } from './cluster/cluster-file.js';
-import { locateCluster, runningNodes, type WhereOptions } from './cluster/locate.js';
+import { availableNodes, findCluster, type WhereOptions } from './cluster/locate.js';
 import { askStatus } from './cluster/node-status.js';
 import { orderMoves } from './kafka/moves.js';
 import { nodeIds } from './options.js';
@@ -22,10 +22,9 @@ export async function quorumCommand(
   options: WhereOptions,
 ): Promise<number> {
   const wanted = nodeIds('quorum', text);
-  const { dataDir } = await locateCluster(options);
   return withClient(options, async (client) => {
     await orderMoves(client, [{ topic: METADATA_TOPIC, partition: 0, replicas: wanted }]);
-    await output.progress(() => 'nodes take up the metadata', agreement(dataDir, wanted));
+    await output.progress(() => 'nodes take up the metadata', agreement(options, wanted));
     output.result({ quorum: wanted }, `nodes ${wanted.join(', ')} vote in the metadata group`);
     return EXIT.done;
   });
@@ -35,7 +34,7 @@ export async function quorumCommand(
  * Ends when every running voter says so.
  * @throws LograftError NOT_RUNNING when no node runs any more
  */
-async function agreement(data: string, wanted: readonly NodeId[]): Promise<void> {
+async function agreement(options: WhereOptions, wanted: readonly NodeId[]): Promise<void> {
   const isSame = (ids: readonly NodeId[]): boolean =>
     ids.length === wanted.length && ids.every((id) => wanted.includes(id));
   const hasAgreed = async ({ kafka }: ClusterNode): Promise<boolean> => {
@@ -43,9 +42,8 @@ async function agreement(data: string, wanted: readonly NodeId[]): Promise<void>
     return isSame(status?.quorum ?? []);
   };
   for (;;) {
-    const voters = runningNodes(await locateCluster({ data })).filter(({ id }) =>
-      wanted.includes(id),
-    );
+    const nodes = await availableNodes(await findCluster(options));
+    const voters = nodes.filter(({ id }) => wanted.includes(id));
     const answers = await Promise.all(voters.map(hasAgreed));
     if (answers.every((isAgreed) => isAgreed)) return;
     await sleep(LOOK_MS);

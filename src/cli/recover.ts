@@ -8,7 +8,7 @@ import { LograftError } from '../base/errors.js';
 import type { NodeId } from '../base/units.js';
 import type { ClusterNode } from './cluster/cluster-file.js';
 import { observeAll, type Observed } from './cluster/cluster-status.js';
-import { locateCluster, type WhereOptions } from './cluster/locate.js';
+import { findCluster, type WhereOptions } from './cluster/locate.js';
 import { commandNode } from './cluster/node-command.js';
 import type { NodeStatus, TopicStatus } from './cluster/node-status.js';
 import { nodeIds } from './options.js';
@@ -35,7 +35,7 @@ type Loss = {
 
 export async function recover(output: Output, options: RecoverOptions): Promise<number> {
   const lost = nodeIds('--lost', options.lost);
-  const cluster = await locateCluster(options);
+  const cluster = await findCluster(options);
   const survivors = survivorsOf(await observeAll(cluster.state, TIMEOUT_MS), lost);
   const losses = lossesOf(survivors, lost);
   const isMetadataLost = survivors.every(({ quorum }) => hasNoMajority(quorum ?? [], lost));
@@ -79,6 +79,11 @@ function survivorsOf(observed: readonly Observed[], lost: readonly NodeId[]): No
       throw new LograftError('NOT_FOUND', message);
     }
     if (state === 'stopped' || state === 'failed' || state === 'stranger') continue;
+    if (state === 'unreachable') {
+      if (!observed.some(({ answer }) => answer !== null && seesAlive(answer, id))) continue;
+      const message = `node ${id} is unreachable from here, but alive for the other nodes`;
+      throw new LograftError('INVALID_REQUEST', message);
+    }
     const hint = 'only a node that never comes back is given up';
     throw new LograftError('INVALID_REQUEST', `node ${id} is ${state}`, hint);
   }
@@ -92,6 +97,11 @@ function survivorsOf(observed: readonly Observed[], lost: readonly NodeId[]): No
     const message = `node ${summary.id} is ${summary.state}, and it may have what others have lost`;
     throw new LograftError('NOT_RUNNING', message, `lograft start ${summary.id}, then again`);
   });
+}
+
+/** Only a working controller fences brokers, so the flag means nothing without one. */
+function seesAlive({ controllerId, brokers }: NodeStatus, id: NodeId): boolean {
+  return controllerId >= 0 && brokers.some(({ nodeId, isFenced }) => nodeId === id && !isFenced);
 }
 
 function hasNoMajority(voters: readonly NodeId[], lost: readonly NodeId[]): boolean {

@@ -6,10 +6,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { LograftError } from '../base/errors.js';
 import { type ProcessState, signal } from '../broker/processes.js';
 import { waitForState } from './cluster/wait.js';
-import type { ClusterNode, ClusterState } from './cluster/cluster-file.js';
+import type { ClusterNode, ClusterMembers } from './cluster/cluster-file.js';
 import { type ClusterStatus, clusterStatus } from './cluster/cluster-status.js';
 import {
-  type LocatedCluster,
+  type FoundCluster,
   locateCluster,
   runningNodes,
   type WhereOptions,
@@ -70,7 +70,7 @@ export async function applyFault(node: ClusterNode, fault: Fault): Promise<numbe
 
 /** The node that `target` names. Throws USAGE, NOT_FOUND, or TIMED_OUT when nobody has the role. */
 export async function findTarget(
-  cluster: LocatedCluster,
+  cluster: FoundCluster,
   target: string,
   options: TargetOptions,
 ): Promise<ClusterNode> {
@@ -116,7 +116,7 @@ function roleText(target: string, { topic, partition = 0 }: TargetOptions): stri
   return target === 'leader' ? `leader of ${topic}-${partition}` : target;
 }
 
-function nodeById(state: ClusterState, id: number): ClusterNode {
+function nodeById(state: ClusterMembers, id: number): ClusterNode {
   const node = state.nodes.find((candidate) => candidate.id === id);
   if (node !== undefined) return node;
   const known = state.nodes.map((candidate) => candidate.id).join(', ');

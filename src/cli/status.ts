@@ -5,14 +5,14 @@ import {
   type FeatureLevel,
   topicDocument,
 } from './cluster/cluster-status.js';
-import { locateCluster, type WhereOptions } from './cluster/locate.js';
+import { findCluster, type WhereOptions } from './cluster/locate.js';
 import type { TopicStatus } from './cluster/node-status.js';
 import { EXIT, formatBytes, type Output, table } from './output.js';
 
 export type StatusOptions = WhereOptions & { readonly internal?: boolean };
 
 export async function status(output: Output, options: StatusOptions): Promise<number> {
-  const { dataDir, state } = await locateCluster(options);
+  const { dataDir, state } = await findCluster(options);
   const all = await output.progress(() => 'asking the nodes', clusterStatus(dataDir, state));
   const shown = {
     ...all,
@@ -48,7 +48,7 @@ export function partitionTable(topics: readonly TopicStatus[]): string {
   );
 }
 
-function statusText(status: ClusterStatus, dataDir: string): string {
+function statusText(status: ClusterStatus, dataDir: string | null): string {
   const nodes = table(
     ['NODE', 'STATE', 'PID', 'KAFKA', 'PEER', 'MEMORY'],
     status.nodes.map((node) => [
@@ -60,8 +60,9 @@ function statusText(status: ClusterStatus, dataDir: string): string {
       node.pid === null ? '-' : formatBytes(node.rssBytes),
     ]),
   );
+  const place = dataDir === null ? '' : ` in ${dataDir}`;
   const blocks = [
-    `cluster ${status.clusterId ?? '(not formed yet)'} in ${dataDir}; * is the controller`,
+    `cluster ${status.clusterId ?? '(not formed yet)'}${place}; * is the controller`,
     nodes,
   ];
   if (status.topics.length > 0) blocks.push(partitionTable(status.topics));

@@ -148,7 +148,7 @@ export class NodeNetwork {
 }
 
 /** A network namespace without a name: it is gone when its last process is. */
-class Namespace {
+export class Namespace {
   readonly #holder: ChildProcess;
   /** Command in front of one that shall run in it. */
   readonly enter: readonly string[];

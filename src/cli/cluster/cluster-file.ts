@@ -24,6 +24,8 @@ export type ClusterNode = {
   readonly process: ProcessId | null;
   /** That process ended by itself with an error; nobody has started another one since. */
   readonly hasFailed: boolean;
+  /** Known by address only, so `process` is null even while it runs. Never in cluster.json. */
+  readonly isExternal?: true;
 };
 
 /** How the cluster was started; a later `up` repeats it. */
@@ -40,6 +42,8 @@ export type ClusterState = {
   readonly supervisor: ProcessId | null;
   readonly nodes: readonly ClusterNode[];
 };
+
+export type ClusterMembers = Pick<ClusterState, 'nodes'>;
 
 export function clusterFilePath(dataDir: string): string {
   return join(dataDir, 'cluster.json');

@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeId } from '../../base/units.js';
 import { formatAddress } from '../../broker/addresses.js';
 import type { Address } from '../options.js';
-import type { ClusterNode, ClusterState } from './cluster-file.js';
+import type { ClusterNode, ClusterMembers } from './cluster-file.js';
 import { clusterIdOnDisk, topicsOnDisk } from './disk-topics.js';
 import {
   askStatus,
@@ -21,7 +21,14 @@ const ASK_TIMEOUT_MS = 2_000;
 /** A node that takes this much longer than the first is paused or gone. */
 const STRAGGLER_MS = 500;
 
-export type NodeState = 'starting' | 'running' | 'paused' | 'stopped' | 'stranger' | 'failed';
+export type NodeState =
+  | 'starting'
+  | 'running'
+  | 'paused'
+  | 'stopped'
+  | 'stranger'
+  | 'failed'
+  | 'unreachable';
 
 export type NodeSummary = {
   readonly id: NodeId;
@@ -53,8 +60,8 @@ export type FeatureLevel = {
 
 /** Asks every node that could answer; the others count as silent. */
 export async function clusterStatus(
-  dataDir: string,
-  state: ClusterState,
+  dataDir: string | null,
+  state: ClusterMembers,
   timeoutMs = ASK_TIMEOUT_MS,
 ): Promise<ClusterStatus> {
   return describeCluster(dataDir, state, await observeAll(state, timeoutMs));
@@ -64,15 +71,15 @@ export async function clusterStatus(
 export type Observed = { readonly summary: NodeSummary; readonly answer: NodeStatus | null };
 
 export function observeAll(
-  state: ClusterState,
+  state: ClusterMembers,
   timeoutMs = ASK_TIMEOUT_MS,
 ): Promise<readonly Observed[]> {
   return Promise.all(state.nodes.map((node) => observe(node, timeoutMs)));
 }
 
 export function describeCluster(
-  dataDir: string,
-  state: ClusterState,
+  dataDir: string | null,
+  state: ClusterMembers,
   asked: readonly Observed[],
 ): ClusterStatus {
   const ids = state.nodes.map((node) => node.id);
@@ -82,10 +89,10 @@ export function describeCluster(
   );
   const view = mergeAnswers(answers, reachable);
   return {
-    clusterId: view.clusterId ?? clusterIdOnDisk(dataDir, ids),
+    clusterId: view.clusterId ?? (dataDir === null ? null : clusterIdOnDisk(dataDir, ids)),
     controllerId: view.controllerId,
     nodes: asked.map(({ summary }) => summary),
-    topics: answers.length > 0 ? view.topics : topicsOnDisk(dataDir, ids),
+    topics: answers.length > 0 || dataDir === null ? view.topics : topicsOnDisk(dataDir, ids),
     ...(view.strays.length > 0 ? { strays: view.strays } : {}),
     ...featureLevelOf(answers, ids),
   };
@@ -197,15 +204,14 @@ function isAlive(summary: NodeSummary): boolean {
 }
 
 async function observe(node: ClusterNode, timeoutMs: number): Promise<Observed> {
+  if (node.isExternal) return observeExternal(node, timeoutMs);
   const processState = node.process === null ? 'gone' : stateOf(node.process);
   const pid = processState === 'gone' ? null : (node.process?.pid ?? null);
   const summarize = (state: NodeState): NodeSummary => ({
     id: node.id,
     pid,
     state,
-    kafka: formatAddress(node.kafka.host, node.kafka.port),
-    peer: formatAddress(node.peer.host, node.peer.port),
-    http: formatAddress(node.http.host, node.http.port),
+    ...addressesOf(node),
     rssBytes: pid === null ? 0 : residentBytes(pid),
   });
   if (processState === 'gone') {
@@ -217,7 +223,31 @@ async function observe(node: ClusterNode, timeoutMs: number): Promise<Observed> 
     return { summary: summarize(answer.state), answer };
   } catch (error) {
     // It does not listen yet, or it listens and is too busy to answer.
-    const isRefused = (error as Error).message.includes('ECONNREFUSED');
-    return { summary: summarize(isRefused ? 'starting' : 'running'), answer: null };
+    return { summary: summarize(isRefused(error) ? 'starting' : 'running'), answer: null };
   }
+}
+
+async function observeExternal(node: ClusterNode, timeoutMs: number): Promise<Observed> {
+  const { id } = node;
+  try {
+    const answer = await askStatus(node.kafka, timeoutMs);
+    const { pid, state, rssBytes } = answer;
+    const addresses = addressesOf(answer.members?.find((member) => member.id === id) ?? node);
+    return { summary: { id, pid, state, ...addresses, rssBytes }, answer };
+  } catch (error) {
+    const state = isRefused(error) ? 'stopped' : 'unreachable';
+    return { summary: { id, pid: null, state, ...addressesOf(node), rssBytes: 0 }, answer: null };
+  }
+}
+
+function addressesOf({ kafka, peer, http }: Pick<ClusterNode, 'kafka' | 'peer' | 'http'>) {
+  return {
+    kafka: formatAddress(kafka.host, kafka.port),
+    peer: formatAddress(peer.host, peer.port),
+    http: formatAddress(http.host, http.port),
+  };
+}
+
+function isRefused(error: unknown): boolean {
+  return (error as Error).message.includes('ECONNREFUSED');
 }

@@ -34,16 +34,19 @@ export type Diagnosis = {
   readonly repairs: readonly NodeRepair[];
 };
 
-/** `dataDir` is the cluster's; `topics` of the status are to have the internal ones, too. */
+/** Stands for the data directory of another host in a suggested command. */
+const REMOTE_DIR = 'DATA_DIR';
+
+/** `dataDir` is null for an external cluster. `status` must include the internal topics. */
 export function diagnose(
-  dataDir: string,
+  dataDir: string | null,
   status: ClusterStatus,
   observed: readonly Observed[],
 ): Diagnosis {
   const problems = [
     ...observed.flatMap((one) => nodeProblems(dataDir, one, status.topics)),
     ...status.topics.flatMap(topicProblems),
-    ...(status.strays ?? []).map((name) => strayProblem(dataDir, name)),
+    ...(status.strays ?? []).map((name) => strayProblem(dataDir ?? REMOTE_DIR, name)),
   ];
   const repairs = observed
     .flatMap(({ summary, answer }) =>
@@ -56,6 +59,7 @@ export function diagnose(
 const STATE_HELP: Readonly<Record<Exclude<NodeState, 'running'>, (node: NodeId) => string>> = {
   stopped: (node) => `lograft start ${node}`,
   failed: (node) => `read the end of node-${node}/lograft.log, then: lograft start ${node}`,
+  unreachable: () => 'check its host, its DNS name and the firewall for its Kafka port',
   paused: (node) => `lograft resume ${node}`,
   starting: () => 'wait; it is not a member yet: lograft status',
   stranger: (node) =>
@@ -63,14 +67,18 @@ const STATE_HELP: Readonly<Record<Exclude<NodeState, 'running'>, (node: NodeId) 
 };
 
 function nodeProblems(
-  dataDir: string,
+  dataDir: string | null,
   { summary, answer }: Observed,
   topics: readonly TopicStatus[],
 ): Problem[] {
   const { id: node, state } = summary;
   const problems: Problem[] = [];
   if (state !== 'running') {
-    problems.push({ kind: 'node', node, what: `is ${state}`, help: STATE_HELP[state](node) });
+    const isDownElsewhere = dataDir === null && (state === 'stopped' || state === 'failed');
+    const help = isDownElsewhere
+      ? `on its host, read its log, then: lograft broker --id ${node}`
+      : STATE_HELP[state](node);
+    problems.push({ kind: 'node', node, what: `is ${state}`, help });
   } else if (answer === null) {
     const help = `lograft log-level ${node} debug, and read node-${node}/lograft.log`;
     problems.push({ kind: 'node', node, what: 'runs, but does not answer', help });
@@ -83,11 +91,13 @@ function nodeProblems(
     const { topic, partition, failure, damagedFrom } = replica;
     const name = `${topic}-${partition}`;
     if (failure !== null) {
-      const help = `check the disk, then: lograft kill ${node} && lograft start ${node}`;
+      const restart =
+        dataDir === null ? 'restart the node' : `lograft kill ${node} && lograft start ${node}`;
+      const help = `check the disk, then: ${restart}`;
       problems.push({ kind: 'replica-failed', node, what: `${name} stopped: ${failure}`, help });
     } else if (damagedFrom >= 0) {
       const what = `${name} is damaged from offset ${damagedFrom} on`;
-      const verify = `lograft log verify ${dataDir}/node-${node}/${name}`;
+      const verify = `lograft log verify ${dataDir ?? REMOTE_DIR}/node-${node}/${name}`;
       const help = hasPeers(replica, topics)
         ? `wait, another replica mends it; if it stays: ${verify}`
         : `no other replica has it; what is left: ${verify}`;

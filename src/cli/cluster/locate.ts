@@ -4,11 +4,21 @@
  */
 import { LograftError } from '../../base/errors.js';
 import type { NodeId } from '../../base/units.js';
+import type { ClusterConfig } from '../../broker/config.js';
 import { DEFAULT_BASE_PORT } from '../../broker/node-config.js';
+import type { NodeAddresses } from '../../broker/node-status.js';
 import { stateOf } from '../../broker/processes.js';
 import { resolveUserPath } from '../../broker/user-path.js';
 import { type Address, addresses } from '../options.js';
-import { type ClusterNode, type ClusterState, livingNodes, readCluster } from './cluster-file.js';
+import {
+  type ClusterMembers,
+  type ClusterNode,
+  type ClusterState,
+  livingNodes,
+  readCluster,
+} from './cluster-file.js';
+import { observeAll } from './cluster-status.js';
+import { configuredNodes, discoverNodes } from './external-cluster.js';
 
 export type WhereOptions = {
   readonly data?: string;
@@ -18,31 +28,64 @@ export type WhereOptions = {
 
 export async function dataDirectoryOf(options: WhereOptions): Promise<string> {
   if (options.data !== undefined) return resolveUserPath(process.cwd(), options.data);
+  return (await configOf(options)).dataDir;
+}
+
+async function configOf(options: WhereOptions): Promise<ClusterConfig> {
   // The parser and the schema are half of what a command loads, so only when they are needed.
   const { loadClusterConfig } = await import('../../broker/config.js');
   return loadClusterConfig({
     cwd: process.cwd(),
     env: process.env,
     file: options.config,
-    // The file is only asked for a directory; who may listen where is not the question.
+    // Nothing is started, so the listen addresses do not matter.
     isInsecure: true,
-  }).dataDir;
+  });
 }
 
 export type LocatedCluster = { readonly dataDir: string; readonly state: ClusterState };
 
-/** Throws LograftError NOT_RUNNING when the directory never held a cluster. */
+/** An external cluster, which `lograft up` did not start, has no data directory. */
+export type FoundCluster =
+  | LocatedCluster
+  | { readonly dataDir: null; readonly state: ClusterMembers };
+
+/** For commands that manage processes. Throws NOT_RUNNING unless `lograft up` used the directory. */
 export async function locateCluster(options: WhereOptions): Promise<LocatedCluster> {
+  const found = await readLocation(options);
+  if (!Array.isArray(found)) return found;
+  throw new LograftError(
+    'NOT_RUNNING',
+    'this command needs a cluster that `lograft up` started on this machine',
+    'start and stop `lograft broker` processes on their own hosts',
+  );
+}
+
+/** For commands that only send requests to nodes, and so work on an external cluster too. */
+export async function findCluster(options: WhereOptions): Promise<FoundCluster> {
+  const found = options.bootstrap === undefined ? await readLocation(options) : [];
+  if (!Array.isArray(found)) return found;
+  return {
+    dataDir: null,
+    state: { nodes: await discoverNodes(await bootstrapOf(options), found) },
+  };
+}
+
+/** The cluster of `lograft up`, or else the nodes of an external cluster in cluster.yml. */
+async function readLocation(options: WhereOptions): Promise<LocatedCluster | NodeAddresses[]> {
   const dataDir = await dataDirectoryOf(options);
   const state = readCluster(dataDir);
-  if (state === null) {
-    throw new LograftError(
-      'NOT_RUNNING',
-      `there is no cluster in ${dataDir}`,
-      'start one with `lograft up`, or name its directory with --data',
-    );
+  if (state !== null) return { dataDir, state };
+  // With only --data, a cluster.yml in the working directory may describe another cluster.
+  if (options.data === undefined || options.config !== undefined) {
+    const nodes = configuredNodes(await configOf(options), dataDir);
+    if (nodes.length > 0) return nodes;
   }
-  return { dataDir, state };
+  throw new LograftError(
+    'NOT_RUNNING',
+    `there is no cluster in ${dataDir}`,
+    'start one with `lograft up`, or name its directory with --data',
+  );
 }
 
 const HOW_TO_START = 'start it with `lograft up`, or one node with `lograft start`';
@@ -57,9 +100,18 @@ export function runningNodes(
   throw new LograftError('NOT_RUNNING', `no node of the cluster in ${dataDir} is running`, hint);
 }
 
+/** Like {@link runningNodes}; of an external cluster, the nodes that respond. */
+export async function availableNodes(cluster: FoundCluster): Promise<ClusterNode[]> {
+  if (cluster.dataDir !== null) return runningNodes(cluster);
+  const observed = await observeAll(cluster.state);
+  const nodes = cluster.state.nodes.filter((_, i) => observed[i]?.answer !== null);
+  if (nodes.length > 0) return nodes;
+  throw new LograftError('NOT_RUNNING', 'no node responds at its advertised address');
+}
+
 /** Any running node but this one. Throws LograftError NOT_RUNNING when there is none. */
-export function anotherNode(cluster: LocatedCluster, nodeId: NodeId): ClusterNode {
-  const other = runningNodes(cluster).find(({ id }) => id !== nodeId);
+export async function anotherNode(cluster: FoundCluster, nodeId: NodeId): Promise<ClusterNode> {
+  const other = (await availableNodes(cluster)).find(({ id }) => id !== nodeId);
   if (other === undefined) throw new LograftError('NOT_RUNNING', 'no other node is running');
   return other;
 }
@@ -67,8 +119,10 @@ export function anotherNode(cluster: LocatedCluster, nodeId: NodeId): ClusterNod
 /** Kafka addresses to try. Throws LograftError NOT_RUNNING when the directory holds no cluster. */
 export async function bootstrapOf(options: WhereOptions): Promise<Address[]> {
   if (options.bootstrap !== undefined) return addresses(options.bootstrap, DEFAULT_BASE_PORT);
+  const found = await readLocation(options);
+  if (Array.isArray(found)) return found.map((node) => node.kafka);
   // Nodes that cannot answer come last: asking a paused one costs a time-out.
-  const { nodes } = (await locateCluster(options)).state;
+  const { nodes } = found.state;
   const rank = ({ process: id }: ClusterNode) => Number(id === null || stateOf(id) !== 'running');
   return [...nodes].sort((a, b) => rank(a) - rank(b)).map((node) => node.kafka);
 }

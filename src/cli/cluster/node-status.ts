@@ -3,6 +3,7 @@
  * question; merging the answers is `cluster-status.ts`.
  */
 import type { NodeId } from '../../base/units.js';
+import type { NodeAddresses } from '../../broker/node-status.js';
 import { lograftStatusApi } from '../../protocol/messages/lograft-status.js';
 import { Connection } from '../kafka/connection.js';
 import { throwIfError } from '../kafka/errors.js';
@@ -48,6 +49,8 @@ export type NodeStatus = {
   readonly featureLevel?: number;
   readonly featureLevelMax?: number;
   readonly brokers: readonly { readonly nodeId: NodeId; readonly isFenced: boolean }[];
+  /** Missing in older versions. */
+  readonly members?: readonly NodeAddresses[];
   readonly topics: readonly TopicStatus[];
   /** Replicas of this node. */
   readonly replicas?: readonly ReplicaStatus[];

@@ -1,0 +1,46 @@
+/**
+ * Describes a cluster whose nodes were started with `lograft broker`, usually on other hosts. It
+ * has no cluster.json, so its members come from cluster.yml and from the nodes themselves.
+ */
+import { existsSync } from 'node:fs';
+import { LograftError } from '../../base/errors.js';
+import { isLoopback } from '../../broker/addresses.js';
+import type { ClusterConfig } from '../../broker/config.js';
+import { nodeDirectory } from '../../broker/node-config.js';
+import { type NodeAddresses, nodeAddresses } from '../../broker/node-status.js';
+import type { Address } from '../options.js';
+import type { ClusterNode } from './cluster-file.js';
+import { statusByAddress } from './cluster-status.js';
+
+/** Empty for a loopback cluster that never ran here: its ports may belong to another cluster. */
+export function configuredNodes({ nodes }: ClusterConfig, dataDir: string): NodeAddresses[] {
+  const isDeployed = nodes.some(
+    (node) => !isLoopback(node.advertisedHost) || existsSync(nodeDirectory(dataDir, node.id)),
+  );
+  return isDeployed ? nodes.map(nodeAddresses) : [];
+}
+
+/**
+ * Returns all members, ascending by id, including those that are down.
+ * @throws ConnectionError when no bootstrap address responds
+ */
+export async function discoverNodes(
+  bootstrap: readonly Address[],
+  configured: readonly NodeAddresses[] = [],
+): Promise<ClusterNode[]> {
+  const { answers } = await statusByAddress(bootstrap);
+  const members = new Map(configured.map((node) => [node.id, node]));
+  for (const answer of answers) {
+    for (const node of answer.members ?? []) {
+      // A node's own report of its addresses is the most recent.
+      if (node.id === answer.nodeId || !members.has(node.id)) members.set(node.id, node);
+    }
+  }
+  if (members.size === 0) {
+    const message = 'these nodes run an older version, which does not list its members';
+    throw new LograftError('INVALID_REQUEST', message, 'name their cluster.yml with --config');
+  }
+  return [...members.values()]
+    .sort((a, b) => a.id - b.id)
+    .map((node) => ({ ...node, process: null, hasFailed: false, isExternal: true }));
+}
