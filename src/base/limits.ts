@@ -85,8 +85,17 @@ export const SHUTDOWN_SUCCESSORS_MS = 500;
  */
 export const SHUTDOWN_FAREWELL_MS = 400;
 
-/** Body of one HTTP request. */
+/** Body of one HTTP request, before and after decompression and conversion to UTF-8. */
 export const HTTP_BODY_BYTES_MAX = 16 * MiB;
+
+/** Body of a request that carries no records. JSON.parse can need 30 times as much memory. */
+export const HTTP_CONTROL_BODY_BYTES_MAX = 1 * MiB;
+
+/** While running requests hold this many decompressed bytes, other compressed bodies wait. */
+export const HTTP_DECOMPRESSED_BYTES_MAX = 8 * MiB;
+
+/** JSON fields of all records and headers in one request. Fields inside values do not count. */
+export const HTTP_JSON_FIELDS_MAX = 250_000;
 
 /** Headers of one HTTP request. */
 export const HTTP_HEADER_BYTES_MAX = 16 * KiB;

@@ -139,7 +139,8 @@ export class BatchSealer {
   }
 }
 
-function sealedBytesMax(blocks: readonly Uint8Array[], records: number): number {
+/** An upper bound on the size of the batch that {@link sealBatch} returns. */
+export function sealedBytesMax(blocks: readonly Uint8Array[], records: number): number {
   const size = blocks.reduce((sum, { length }) => sum + length, BATCH_HEADER_BYTES);
   return size + records * NATIVE_CONSTANTS.RECORD_GROWTH_MAX;
 }

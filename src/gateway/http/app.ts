@@ -16,10 +16,12 @@ import type { HttpApp } from './http-door.js';
 import { lazyValidator } from './checked.js';
 import { describeRoutes } from './openapi.js';
 import { PROBLEM_TYPE, problemText, RETRY_AFTER_S } from './problem-json.js';
+import { ProduceQueue } from './produce-queue.js';
 import { restVersionOf, sendRestError } from './rest-shape.js';
 import { consumerRoutes } from './routes/consumers.js';
 import { eventRoutes } from './routes/events.js';
 import { nodeRoutes } from './routes/node.js';
+import { produceRoutes } from './routes/produce.js';
 import { recordRoutes } from './routes/records.js';
 import { streamRoutes } from './routes/stream.js';
 import { restProduceRoutes } from './routes/rest-produce.js';
@@ -90,10 +92,12 @@ export async function addRoutes(
   await describeRoutes(app, context.version);
   nodeRoutes(app, context);
   topicRoutes(app, context);
+  const produceQueue = new ProduceQueue();
+  produceRoutes(app, context, produceQueue);
   recordRoutes(app, context);
   streamRoutes(app, context);
   eventRoutes(app, context, logger);
-  restProduceRoutes(app, context);
+  restProduceRoutes(app, context, produceQueue);
   consumerRoutes(app, context);
   v3Routes(app, context);
 }

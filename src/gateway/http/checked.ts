@@ -6,7 +6,7 @@ import { Ajv, type ErrorObject, type ValidateFunction } from 'ajv';
 import type { FastifyRequest } from 'fastify';
 import type { Static, TSchema } from 'typebox';
 import { Problem } from '../../handlers/http/problem.js';
-import { bodyBytes, parseJson } from './body.js';
+import { bodyBytes, decodeControlBody, parseJson } from './body.js';
 
 type Validator = { (data: unknown): boolean; errors?: ErrorObject[] | null };
 
@@ -35,7 +35,7 @@ export function checkedBody<S extends TSchema>(
   schema: S,
   refusal?: Refusal,
 ): Static<S> {
-  return checked(bodyBytes(request), schema, refusal);
+  return checked(decodeControlBody(bodyBytes(request), request.headers), schema, refusal);
 }
 
 /** An empty body is an empty object. Throws Problem 400 for no JSON, `refusal` for other JSON. */
@@ -44,7 +44,7 @@ export function checked<S extends TSchema>(
   schema: S,
   refusal: Refusal = unprocessable,
 ): Static<S> {
-  const json = bytes.length === 0 ? {} : parseJson(bytes, 'the body');
+  const json = bytes.length === 0 ? {} : parseJson(bytes);
   const validate = compiled.get(schema) ?? ajv.compile(schema);
   compiled.set(schema, validate);
   if (validate(json)) return json as Static<S>;
@@ -61,7 +61,7 @@ function textOf(error: ErrorObject | undefined): string {
   const where = instancePath === '' ? 'the body' : instancePath.slice(1).replaceAll('/', '.');
   if (error?.keyword === 'additionalProperties') {
     const known = Object.keys((error.parentSchema as { properties?: object }).properties ?? {});
-    const name = JSON.stringify(params?.['additionalProperty']);
+    const name = shorten(params?.['additionalProperty']);
     return `${where} has the unknown field ${name}; known fields: ${known.join(', ')}`;
   }
   const shown = error?.keyword === 'required' ? '' : ` (it is ${shorten(data)})`;

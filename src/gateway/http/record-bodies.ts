@@ -1,58 +1,85 @@
 /**
- * Bodies of many records, lines of JSON or an array of JSON, and what is wrong with them: the one
- * place that says so. Native code cuts the same bodies (cut-bodies.ts); what it does not take is
- * read here. Pure.
+ * Interprets the body of `POST /topics/{topic}/records` by its media type. The native parser
+ * (cut-bodies.ts) handles the common cases; this one handles all, and reports every error. Pure.
  */
-import { lazily } from '../../base/lazily.js';
 import { HTTP_RECORDS_MAX } from '../../base/limits.js';
-import { JsonSlice } from '../../handlers/http/json-slices.js';
-import { badRequest } from '../../handlers/http/problem.js';
-import { type RecordDraft, recordFromJson } from '../../handlers/http/record-json.js';
-import { JSON_TYPE, linesOf, mediaType, NDJSON_TYPE, parseJson, textOf } from './body.js';
+import { JsonReader, quoteName } from '../../handlers/http/json-reader.js';
+import { badRequest, Problem } from '../../handlers/http/problem.js';
+import { readRecord, type RecordDraft } from '../../handlers/http/record-input.js';
+import { JSON_TYPE, mediaType, NDJSON_TYPE } from './body.js';
+import { charsetOf, toUtf8 } from './charset.js';
 
 export type ManyFormat = 'lines' | 'array';
 
-/** White space that may stand before an array. */
-const LEADING_MAX = 64;
+export type RecordBody =
+  | { readonly format: ManyFormat; readonly bytes: Buffer }
+  | { readonly format: 'single'; readonly bytes: Buffer; readonly contentType: string | null };
 
-/** Null: the body is one record. */
-export function formatOf(contentType: string, body: Buffer): ManyFormat | null {
+const JSON_TYPES = /^(application|text)\/(x-)?json$/;
+const LINES_TYPES =
+  /^(application|text)\/(x-)?([nl]d-?json|jsonl|json-?lines?|json-stream|stream\+json)$/;
+/** Containers whose framing would end up inside a single record. */
+const CONTAINER_TYPES = /^multipart\/|[/+]json-seq$|^application\/vnd\.kafka\./;
+
+export function bodyKindOf(contentType: string): 'lines' | 'json' | 'container' | 'opaque' {
   const type = mediaType(contentType);
-  if (type === NDJSON_TYPE) return 'lines';
-  if (type !== JSON_TYPE) return null;
-  return body.toString('utf8', 0, LEADING_MAX).trimStart().startsWith('[') ? 'array' : null;
+  if (LINES_TYPES.test(type)) return 'lines';
+  if (JSON_TYPES.test(type)) return 'json';
+  return CONTAINER_TYPES.test(type) ? 'container' : 'opaque';
 }
 
-/** Throws Problem 400, which names the first line or record that is wrong. */
-export function draftsOfMany(body: Buffer, format: ManyFormat): RecordDraft[] {
-  return format === 'lines' ? draftsOfLines(body) : draftsOfArray(body);
+/** Returns null if a UTF-8 body is not a list of records. */
+export function formatOf(contentType: string, body: Buffer): ManyFormat | null {
+  const kind = bodyKindOf(contentType);
+  if (kind === 'lines') return 'lines';
+  return kind === 'json' && new JsonReader(body).isAtArray ? 'array' : null;
 }
 
-function draftsOfLines(body: Buffer): RecordDraft[] {
+/** Converts JSON to UTF-8, and leaves opaque bodies alone. Throws Problem 400, 413 or 415. */
+export function decodeRecordBody(contentType: string | null, body: Buffer): RecordBody {
+  const type = contentType ?? '';
+  const kind = bodyKindOf(type);
+  if (kind === 'container') throw unsupportedContainer(mediaType(type));
+  if (kind === 'opaque') return { format: 'single', bytes: body, contentType };
+  const bytes = toUtf8(body, type);
+  const format = formatOf(type, bytes);
+  if (format !== null) return { format, bytes };
+  if (bytes.length > 0) checkSingleDocument(bytes);
+  // The stored header must not name a charset that the value no longer has.
+  const isConverted = bytes !== body && charsetOf(type) !== 'utf-8';
+  return { format: 'single', bytes, contentType: isConverted ? JSON_TYPE : contentType };
+}
+
+/** Throws Problem 400, which names the first invalid line or record. */
+export function draftsOfMany(utf8: Buffer, format: ManyFormat): RecordDraft[] {
+  const reader = new JsonReader(utf8);
   const drafts: RecordDraft[] = [];
-  for (const { line, number } of linesOf(body)) {
-    if (drafts.length === HTTP_RECORDS_MAX) throw tooMany();
-    const where = `line ${number}`;
-    drafts.push(recordFromJson(parseJson(line, where), sliceOf(line), where));
-  }
+  const read = (where: string): void => {
+    if (drafts.length === HTTP_RECORDS_MAX) {
+      throw badRequest(`more than ${HTTP_RECORDS_MAX} records in one request`);
+    }
+    drafts.push(readRecord(reader, where));
+  };
+  if (format === 'lines') reader.lines(read);
+  else reader.array((index) => read(`record ${index}`));
+  reader.finish();
   return drafts;
 }
 
-function draftsOfArray(body: Buffer): RecordDraft[] {
-  const text = textOf(body, 'the body');
-  const records = parseJson(text, 'the body') as unknown[];
-  if (records.length > HTTP_RECORDS_MAX) throw tooMany();
-  const whole = sliceOf(text);
-  return records.map((record, i) =>
-    recordFromJson(record, () => whole().element(i), `record ${i}`),
-  );
+/** A malformed array or mislabelled NDJSON must not be stored as one record. */
+function checkSingleDocument(utf8: Buffer): void {
+  const reader = new JsonReader(utf8);
+  reader.value();
+  if (reader.isAtObject) {
+    throw badRequest(`the body has several JSON documents: send them as ${NDJSON_TYPE}`);
+  }
+  reader.finish();
 }
 
-/** Most texts are not looked at again. */
-function sliceOf(text: string): () => JsonSlice {
-  return lazily(() => new JsonSlice(text));
-}
-
-function tooMany() {
-  return badRequest(`more than ${HTTP_RECORDS_MAX} records in one request`);
+function unsupportedContainer(type: string): Problem {
+  const advice = type.includes('vnd.kafka')
+    ? 'v2 requests go to POST /topics/{topic}'
+    : `send one value as the whole body (curl --data-binary @file), or many as ${NDJSON_TYPE}`;
+  const text = `the content type ${quoteName(type)} is not supported here: ${advice}`;
+  return new Problem(415, 'UNSUPPORTED_MEDIA_TYPE', text);
 }

@@ -5,6 +5,7 @@ import type { TopicImage } from '../../control/image.js';
 import type { Acks } from '../../partition/access.js';
 import { partitionOfKey } from '../../records/partitioner.js';
 import type { HandlerContext } from '../context.js';
+import { batchBytesMaxOf } from './split-batches.js';
 import type { RecordDone, TurnBatches } from './turn-batches.js';
 
 export type RecordRequest = {
@@ -45,6 +46,7 @@ export function choosePartition(
 export type TopicToWrite = {
   readonly topicId: TopicId;
   readonly partitions: number;
+  readonly batchBytesMax: number;
   /** For records without a key: one that is led here; null when none is. */
   readonly anyPartition: number | null;
 };
@@ -55,7 +57,8 @@ export function topicToWrite(context: HandlerContext, name: string): TopicToWrit
   if (topic === undefined || topic.isInternal) return null;
   const { topicId, partitions } = topic;
   const anywhere = anyPartition(context, topic)?.partition ?? null;
-  return { topicId, partitions: partitions.length, anyPartition: anywhere };
+  const batchBytesMax = batchBytesMaxOf(context.configs, topic);
+  return { topicId, partitions: partitions.length, batchBytesMax, anyPartition: anywhere };
 }
 
 /** The value as it is, and its content type as a header. */

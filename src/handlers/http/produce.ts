@@ -1,17 +1,19 @@
 /**
- * Writes records that came by HTTP: keys choose the partition as Kafka's clients choose it, records
- * of one partition go into one batch, and the answer tells the place of each once as many as `acks`
- * says have it.
+ * Writes records received over HTTP. Keys choose the partition as in Kafka's clients. The records
+ * of a partition are written in order, in as few batches as max.message.bytes allows. A failed
+ * batch stops its partition, so what is stored is always a prefix of that partition's records.
  */
-import { LEADER_NONE, type Offset, type WallMs } from '../../base/units.js';
+import type { GroupKey } from '../../base/group.js';
+import { LEADER_NONE, type MonotonicMs, type Offset, type WallMs } from '../../base/units.js';
 import type { TopicImage } from '../../control/image.js';
 import type { Acks, ProduceOutcome } from '../../partition/access.js';
 import { encodeBatch, type RecordInput } from '../../records/batch.js';
 import { partitionOfKey } from '../../records/partitioner.js';
 import type { HttpContext } from './context.js';
 import { untilLed } from './leader-retry.js';
-import { badRequest, partitionProblem, type Problem } from './problem.js';
-import type { RecordDraft } from './record-json.js';
+import { badRequest, partitionProblem, Problem } from './problem.js';
+import type { RecordDraft } from './record-input.js';
+import { batchBytesMaxOf, splitBatches } from './split-batches.js';
 import { partitionOf, writable } from './topics.js';
 
 export type ProduceQuery = {
@@ -19,6 +21,8 @@ export type ProduceQuery = {
   readonly partition: number | null;
   readonly acks: Acks;
   readonly timeoutMs: number;
+  /** Called before the acknowledgements arrive, if all batches could be submitted at once. */
+  readonly onSubmitted: () => void;
 };
 
 /** Where a record is now; offset -1 with acks=0, for nobody knows. */
@@ -43,12 +47,13 @@ export type ShareRule = {
   readonly nowMs: WallMs;
 };
 
-export type ProduceResult = {
-  /** In the order of the records; null where the record's partition failed. */
-  readonly placed: readonly (Placed | null)[];
-  /** Of the partitions that failed, the first one's. */
-  readonly problem: Problem | null;
-};
+/** One entry for each record, in request order. */
+export type ProduceResult = readonly (Placed | Problem)[];
+
+/** Batches are encoded on demand, so that a partition holds only one in memory. */
+type PendingBatch = { readonly count: number; readonly encode: () => Uint8Array };
+
+type PartitionWrite = Omit<Share, 'records'> & { readonly batches: PendingBatch[] | Problem };
 
 /** Throws Problem when nothing was written. */
 export async function produceRecords(
@@ -61,10 +66,11 @@ export async function produceRecords(
   if (drafts.length === 0) throw badRequest('there is no record in the request');
   const any = anyPartition(context, topic);
   const rule = { partition: query.partition, any, nowMs: context.clock.wallMs() };
-  const batches = sharesOf(topic, drafts, rule).map(({ partition, places, records }) => {
-    return { partition, places, bytes: encodeBatch({ records }, context.checksum) };
+  const batchBytesMax = batchBytesMaxOf(context.configs, topic);
+  const writes = sharesOf(topic, drafts, rule).map((share) => {
+    return { ...share, batches: planBatches(context, share, batchBytesMax) };
   });
-  return produceBatches(context, topic, batches, query);
+  return writePartitions(context, topic, writes, query);
 }
 
 /** Every record of the request is in one of the batches. */
@@ -75,34 +81,88 @@ export async function produceBatches(
   query: ProduceQuery,
 ): Promise<ProduceResult> {
   writable(topic);
-  const count = batches.reduce((sum, { places }) => sum + places.length, 0);
-  const placed = new Array<Placed | null>(count).fill(null);
-  let problem: Problem | null = null;
-  await Promise.all(
-    batches.map(async (batch) => {
-      const { partition, places } = batch;
-      const outcome = await produceBatch(context, topic, batch, query);
-      if (outcome.error !== null) {
-        problem ??= partitionProblem(outcome.error, outcome.message, { partition });
-        return;
-      }
-      places.forEach((place, i) => {
-        const offset = outcome.baseOffset < 0 ? -1 : outcome.baseOffset + i;
-        placed[place] = { partition, offset };
-      });
-    }),
-  );
-  return { placed, problem };
+  const writes = batches.map(({ partition, places, bytes }) => {
+    return { partition, places, batches: [{ count: places.length, encode: () => bytes }] };
+  });
+  return writePartitions(context, topic, writes, query);
+}
+
+/**
+ * The problem that decides the response status. A 503 takes precedence, because every other status
+ * tells the client that the failed records were not written.
+ */
+export function mainProblem(result: ProduceResult): Problem | null {
+  const problems = result.filter((outcome) => outcome instanceof Problem);
+  return problems.find(({ status }) => status === 503) ?? problems[0] ?? null;
+}
+
+function planBatches(
+  { checksum }: HttpContext,
+  { partition, places, records }: Share,
+  batchBytesMax: number,
+): PendingBatch[] | Problem {
+  const split = splitBatches(records, batchBytesMax);
+  if (Array.isArray(split)) {
+    return split.map((batch) => {
+      return { count: batch.length, encode: () => encodeBatch({ records: batch }, checksum) };
+    });
+  }
+  const subject = records.length === 1 ? 'the record batch' : `record ${places[split.index]} alone`;
+  const text = `${subject} has ${split.batchBytes} bytes, max.message.bytes is ${batchBytesMax}`;
+  return partitionProblem('MESSAGE_TOO_LARGE', text, { partition });
+}
+
+async function writePartitions(
+  context: HttpContext,
+  topic: TopicImage,
+  writes: readonly PartitionWrite[],
+  { acks, timeoutMs, onSubmitted }: ProduceQuery,
+): Promise<ProduceResult> {
+  const deadlineMs = context.clock.monotonicMs() + timeoutMs;
+  const count = writes.reduce((sum, { places }) => sum + places.length, 0);
+  const result = new Array<Placed | Problem>(count);
+  const running = writes.map(async (write) => {
+    const group = partitionOf(topic, write.partition);
+    const outcomes = await writePartition(write, (bytes) =>
+      produceBatch(context, group, bytes, acks, deadlineMs),
+    );
+    for (const [i, place] of write.places.entries())
+      result[place] = outcomes[i] as Placed | Problem;
+  });
+  if (writes.every(({ batches }) => batches instanceof Problem || batches.length === 1)) {
+    onSubmitted();
+  }
+  await Promise.all(running);
+  return result;
+}
+
+/** Waits for each batch before sending the next, so that a failure leaves no gap. */
+async function writePartition(
+  { partition, places, batches }: PartitionWrite,
+  send: (bytes: Uint8Array) => Promise<ProduceOutcome>,
+): Promise<ProduceResult> {
+  if (batches instanceof Problem) return places.map(() => batches);
+  const placed: Placed[] = [];
+  for (const { count, encode } of batches) {
+    const { error, message, baseOffset } = await send(encode());
+    if (error !== null) {
+      const problem = partitionProblem(error, message, { partition });
+      return places.map((_, i) => placed[i] ?? problem);
+    }
+    for (let i = 0; i < count; i++) {
+      placed.push({ partition, offset: baseOffset < 0 ? -1 : baseOffset + i });
+    }
+  }
+  return placed;
 }
 
 function produceBatch(
   context: HttpContext,
-  topic: TopicImage,
-  { partition, bytes }: ShareBatch,
-  { acks, timeoutMs }: ProduceQuery,
+  group: GroupKey,
+  bytes: Uint8Array,
+  acks: Acks,
+  deadlineMs: MonotonicMs,
 ): Promise<ProduceOutcome> {
-  const group = partitionOf(topic, partition);
-  const deadlineMs = context.clock.monotonicMs() + timeoutMs;
   return untilLed<ProduceOutcome>(context, deadlineMs, (done) => {
     const leftMs = Math.max(1, Math.round(deadlineMs - context.clock.monotonicMs()));
     const options = { acks, timeoutMs: leftMs };

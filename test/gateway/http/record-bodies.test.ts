@@ -62,7 +62,7 @@ test('every kind of fault, and its line', () => {
   assert.is(verdict('{"value":1}\n{"value":1,"partition":3}\n'), 'UNKNOWN_PARTITION');
   assert.is(verdict('{"value":1,"partition":3}\n{"valeu":1}'), 'NOT_RECORD');
   assert.is(verdict('{"value":1}\n\n{"value":'), 'NOT_JSON');
-  assert.is(verdict('{"value":1}\n \n'), 'NOT_RECORD');
+  assert.is(verdict('{"value":1}\n5\n'), 'NOT_RECORD');
   assert.is(verdict('{"value":1}\n{"value":1} 2'), 'NOT_JSON');
   assert.is(verdict('{"value":"a"}', 'lines', { partitions: 3, partition: 2 ** 40 }), unknown);
   for (const bytes of ['ff', 'c080', 'eda080', 'f4908080', 'e282', 'c3']) {
@@ -114,7 +114,7 @@ test('blocks that wait are not written over until they are released', () => {
 
 test('an array is told from one record by its first character', () => {
   const json = 'application/json; charset=utf-8';
-  assert.is(formatOf(json, Buffer.from('\ufeff \n[1]')), 'array');
+  assert.is(formatOf(json, Buffer.from(`${' '.repeat(100)}\n[1]`)), 'array');
   assert.is(formatOf(json, Buffer.from('{"a":[1]}')), null);
   assert.is(formatOf(' Application/X-NDJSON ;x', Buffer.from('anything')), 'lines');
   assert.is(formatOf('text/plain', Buffer.from('[]')), null);

@@ -5,8 +5,10 @@
  */
 import fc from 'fast-check';
 import * as assert from 'uvu/assert';
+import { detectEncoding } from '#src/base/text-encoding.js';
 import type { TopicImage } from '#src/control/image.js';
 import { JSON_TYPE, NDJSON_TYPE } from '#src/gateway/http/body.js';
+import { toUtf8 } from '#src/gateway/http/charset.js';
 import { draftsOfMany, formatOf, type ManyFormat } from '#src/gateway/http/record-bodies.js';
 import { Problem } from '#src/handlers/http/problem.js';
 import { type Share, sharesOf } from '#src/handlers/http/produce.js';
@@ -201,7 +203,7 @@ type Read = { readonly shares: Share[] } | { readonly problem: Problem };
 
 function readAsDoor(format: ManyFormat, body: Buffer, { partitions, partition }: Asked): Read {
   try {
-    const drafts = draftsOfMany(body, format);
+    const drafts = draftsOfMany(toUtf8(body, ''), format);
     const topic = { name: 't', topicId: 'id', partitions: Array(partitions).fill(null) };
     const rule = { partition, any: ANY, nowMs: NOW_MS };
     return { shares: sharesOf(topic as unknown as TopicImage, drafts, rule) };
@@ -224,6 +226,7 @@ export function mustCutAlike(format: ManyFormat, body: Buffer, question: Asked):
   const cut = cutRecords(surrounded, 2, body.length, request);
   if (cut.fault === 'UNUSUAL') return cut.fault;
   if (cut.fault !== 'NONE') {
+    if (cut.fault !== 'EMPTY' && needsGeneralParser(format, body)) return 'UNUSUAL';
     if (cut.fault === 'EMPTY') assert.equal('shares' in expected && expected.shares, []);
     else mustNameThePlace(format, expected, cut);
     return cut.fault;
@@ -247,6 +250,14 @@ export function mustCutAlike(format: ManyFormat, body: Buffer, question: Asked):
     assert.is(validateBatch(batch, 0, batch.length, BatchRules.CLIENT), 0);
   });
   return 'NONE';
+}
+
+/** Forms that the native parser reports as faults, after which the general parser decides. */
+function needsGeneralParser(format: ManyFormat, body: Buffer): boolean {
+  if ((detectEncoding(body)?.encoding ?? 'utf-8') !== 'utf-8') return true;
+  const text = body.toString().replace(/^\ufeff/, '');
+  if (/"timestamp"\s*:\s*null/.test(text)) return true;
+  return format === 'lines' && text.split(/\r?\n/).some((line) => /^[ \t\r]+$/.test(line));
 }
 
 function mustNameThePlace(format: ManyFormat, expected: Read, { fault, place }: CutFailure): void {

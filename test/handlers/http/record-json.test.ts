@@ -3,17 +3,18 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { HTTP_JSON_DEPTH_MAX } from '#src/base/limits.js';
 import { Problem } from '#src/handlers/http/problem.js';
-import { JsonSlice } from '#src/handlers/http/json-slices.js';
-import { type RecordDraft, recordFromJson, recordToJson } from '#src/handlers/http/record-json.js';
+import { JsonReader } from '#src/handlers/http/json-reader.js';
+import { readRecord, type RecordDraft } from '#src/handlers/http/record-input.js';
+import { recordToJson } from '#src/handlers/http/record-json.js';
 
 const BINARY = Buffer.from([0xff, 0, 0xfe]);
 
-function draftOf(json: unknown, text = JSON.stringify(json)): RecordDraft {
-  return recordFromJson(json, () => new JsonSlice(text), 'line 3');
+function draftOf(json: unknown): RecordDraft {
+  return written(JSON.stringify(json));
 }
 
 function written(text: string): RecordDraft {
-  return draftOf(JSON.parse(text), text);
+  return readRecord(new JsonReader(Buffer.from(text)), 'line 3');
 }
 
 function refused(json: unknown): string {
@@ -85,7 +86,7 @@ test('a value has as many levels as the bound says, and no more', () => {
   const deep = (levels: number): string =>
     `{"value":${'[{"a":'.repeat(levels / 2)}"[["${'}]'.repeat(levels / 2)}}`;
   assert.is(written(deep(HTTP_JSON_DEPTH_MAX)).input.value?.length, HTTP_JSON_DEPTH_MAX * 4 + 4);
-  assert.throws(() => written(deep(HTTP_JSON_DEPTH_MAX + 2)), /the value of line 3 is nested too/);
+  assert.throws(() => written(deep(HTTP_JSON_DEPTH_MAX + 2)), /nested too deeply/);
 });
 
 test('what is not a record is refused by name', () => {

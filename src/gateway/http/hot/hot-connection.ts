@@ -30,6 +30,8 @@ export class HotConnection {
   activeMs: MonotonicMs;
   /** Waits for its answers to be sent, then goes to the framework. */
   isLeaving = false;
+  /** A request had `Connection: close`, so all later input is discarded (RFC 9112, 9.6). */
+  hasFinalRequest = false;
   /** Its last answer is on the way. */
   isClosing = false;
   /** Its client has gone: what was under way may never be over. */

@@ -95,7 +95,7 @@ export class HotDoor {
   /** Whatever arrived; good until the turn is over. */
   onBytes(id: ConnectionId, bytes: Buffer, start: number, length: number): void {
     const connection = this.#connections.get(id);
-    if (connection === undefined) return;
+    if (connection === undefined || connection.hasFinalRequest) return;
     connection.activeMs = this.#nowMs();
     const { isLeaving, isHeld, task, unread } = connection;
     if (!isLeaving && !isHeld && task === null && unread === null) {
@@ -181,6 +181,10 @@ export class HotDoor {
       const hot = { head, request, body, whole: bytes.subarray(at, bodyEnd) };
       if (!this.#serve(connection, group, hot)) {
         this.#leaveWith(connection, bytes.subarray(at, end));
+        return;
+      }
+      if (!head.isKeepAlive) {
+        connection.hasFinalRequest = true;
         return;
       }
       at = bodyEnd;

@@ -6,6 +6,7 @@
 import type { Offset } from '../../../base/units.js';
 import { PRODUCE_MS_DEFAULT, topicToWrite } from '../../../handlers/http/place-record.js';
 import { partitionProblem, Problem } from '../../../handlers/http/problem.js';
+import { mainProblem } from '../../../handlers/http/produce.js';
 import { type CutBody, releaseBlocks } from '../../../native/record-cutter.js';
 import { cutBody } from '../cut-bodies.js';
 import { formatOf } from '../record-bodies.js';
@@ -18,7 +19,7 @@ import type { HotProduceMany } from './hot-request.js';
 type Placing = {
   readonly cut: CutBody;
   readonly offsets: (Offset | null)[];
-  problem: Problem | null;
+  readonly problems: Problem[];
   open: number;
 };
 
@@ -37,15 +38,15 @@ export function answerMany(
   const topic = topicToWrite(context, name);
   const format = formatOf(contentType ?? '', body);
   if (topic === null || format === null) return false;
-  const { topicId, partitions, anyPartition } = topic;
+  const { topicId, partitions, batchBytesMax, anyPartition } = topic;
   const nowMs = context.clock.wallMs();
-  const cut = cutBody(body, { format, partition, partitions, anyPartition, nowMs });
+  const cut = cutBody(body, { format, partition, partitions, batchBytesMax, anyPartition, nowMs });
   if (cut === null) return false;
   const slot = connection.answers.reserve();
   const startMs = connection.activeMs;
   const { shares } = cut;
   const offsets = shares.map(() => null);
-  const placing: Placing = { cut, offsets, problem: null, open: shares.length };
+  const placing: Placing = { cut, offsets, problems: [], open: shares.length };
   const wish = { acks, timeoutMs: timeoutMs ?? PRODUCE_MS_DEFAULT };
   shares.forEach((share, i) => {
     batches.addBlocks(
@@ -54,7 +55,7 @@ export function answerMany(
       wish,
       (error, text, offset) => {
         if (error === null) placing.offsets[i] = offset;
-        else placing.problem ??= partitionProblem(error, text, { partition: share.partition });
+        else placing.problems.push(partitionProblem(error, text, { partition: share.partition }));
         placing.open -= 1;
         if (placing.open > 0) return;
         releaseBlocks(cut);
@@ -68,7 +69,7 @@ export function answerMany(
 }
 
 function answerOf(placing: Placing, isLast: boolean): Buffer | string {
-  const { problem } = placing;
+  const problem = mainProblem(placing.problems);
   const records = placesText(placing);
   if (problem === null) return okText(`{"records":${records}}`, isLast);
   const { status, code, message, details } = problem;

@@ -6,7 +6,9 @@
 import { HTTP_RECORDS_MAX, HTTP_WAIT_MS_MAX } from '../../../base/limits.js';
 import type { Offset } from '../../../base/units.js';
 import { READ_RECORDS_DEFAULT } from '../../../handlers/http/read.js';
-import { JSON_TYPE, mediaType, NDJSON_TYPE } from '../body.js';
+import { NDJSON_TYPE } from '../body.js';
+import { charsetOf } from '../charset.js';
+import { bodyKindOf } from '../record-bodies.js';
 import { isV2 } from '../rest-shape.js';
 import type { RequestHead } from '../request-head.js';
 
@@ -20,7 +22,7 @@ export type HotProduce = {
   readonly timeoutMs: number | null;
 };
 
-/** The body says how many, and perhaps where to; a key in the query says nothing. */
+/** The body holds the records, and may name their partitions. */
 export type HotProduceMany = Omit<HotProduce, 'kind'> & { readonly kind: 'produce-many' };
 
 export type HotStreamRequest = {
@@ -53,9 +55,6 @@ const STREAM_PATH = /^\/topics\/([A-Za-z0-9._-]{1,249})\/partitions\/(\d{1,9})\/
 const READ_PATH = /^\/topics\/([A-Za-z0-9._-]{1,249})\/partitions\/(\d{1,9})\/records$/;
 const PLAIN = /^[A-Za-z0-9._~-]*$/;
 const WHOLE = /^\d{1,15}$/;
-/** Bodies of these kinds are records to be parsed, or another API's. */
-const PARSED = /^application\/(json|x-ndjson|vnd\.)/i;
-const MANY: ReadonlySet<string> = new Set([JSON_TYPE, NDJSON_TYPE]);
 const ACKS: ReadonlyMap<string, 0 | 1 | -1> = new Map([
   ['0', 0],
   ['1', 1],
@@ -78,8 +77,11 @@ function produceOf(
 ): HotProduce | HotProduceMany | null {
   const [, topic] = PRODUCE_PATH.exec(head.path) ?? [];
   const contentType = head.contentType ?? '';
-  const isMany = MANY.has(mediaType(contentType));
-  if (topic === undefined || (!isMany && PARSED.test(contentType))) return null;
+  const bodyKind = bodyKindOf(contentType);
+  if (topic === undefined || bodyKind === 'container') return null;
+  const isMany = bodyKind !== 'opaque';
+  // The native parser reads only UTF-8 and has no default key.
+  if (isMany && (charsetOf(contentType) !== 'utf-8' || query.has('key'))) return null;
   const partition = takeWhole(query, 'partition', null);
   const timeoutMs = takeWhole(query, 'timeout', null);
   const acks = ACKS.get(take(query, 'acks') ?? 'all');

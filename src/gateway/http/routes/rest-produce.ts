@@ -1,21 +1,28 @@
 /** Producing as the known Kafka REST proxies take it (v2): `POST /topics/{t}`. */
-import type { FastifyInstance, FastifyRequest } from 'fastify';
-import Type, { type Static } from 'typebox';
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import Type from 'typebox';
 import { HTTP_RECORDS_MAX } from '../../../base/limits.js';
 import type { HttpContext } from '../../../handlers/http/context.js';
 import { Problem } from '../../../handlers/http/problem.js';
 import { type EmbeddedFormat, produceRest } from '../../../handlers/http/rest-produce.js';
+import { readRestRecords } from '../../../handlers/http/rest-records.js';
 import { partitionOf, topicNamed } from '../../../handlers/http/topics.js';
-import { bodyText, mediaTypeOf } from '../body.js';
-import { checkedBody } from '../checked.js';
+import { mediaTypeOf } from '../body.js';
+import { toUtf8 } from '../charset.js';
 import { restAnswers } from '../openapi.js';
+import { RETRY_AFTER_S } from '../problem-json.js';
+import type { ProduceQueue } from '../produce-queue.js';
 import { V2_BINARY_TYPE, V2_JSON_TYPE, V2_TYPE } from '../rest-shape.js';
 import { PartitionParams, TopicParams } from '../parameters.js';
 
 const Embedded = Type.Optional(
   Type.Unknown({ description: 'any JSON, or base64 text; null and nothing are null' }),
 );
-const fields = { key: Embedded, value: Embedded };
+const Header = Type.Object({
+  key: Type.String(),
+  value: Type.Optional(Type.Union([Type.String({ description: 'base64' }), Type.Null()])),
+});
+const fields = { key: Embedded, value: Embedded, headers: Type.Optional(Type.Array(Header)) };
 const SchemaField = Type.Optional(Type.Null({ description: 'there are no schemas here' }));
 
 function bodyOf<S extends typeof fields>(properties: S) {
@@ -71,31 +78,27 @@ const toPartition = {
   response,
 };
 
-export function restProduceRoutes(app: FastifyInstance, context: HttpContext): void {
-  app.post<{ Params: Static<typeof TopicParams> }>(
-    '/topics/:topic',
-    { schema: toTopic },
-    async (request, reply) => {
-      const format = formatOf(request);
-      const topic = topicNamed(context, request.params.topic);
-      const { records } = checkedBody(request, TopicBody);
-      const body = { format, records, text: bodyText(request) };
-      return reply.type(V2_TYPE).send(await produceRest(context, topic, null, body));
-    },
-  );
+type Produce = { Params: { topic: string; partition?: number } };
 
-  app.post<{ Params: Static<typeof PartitionParams> }>(
-    '/topics/:topic/partitions/:partition',
-    { schema: toPartition },
-    async (request, reply) => {
-      const format = formatOf(request);
-      const topic = topicNamed(context, request.params.topic);
-      const { partition } = partitionOf(topic, request.params.partition);
-      const { records } = checkedBody(request, PartitionBody);
-      const body = { format, records, text: bodyText(request) };
-      return reply.type(V2_TYPE).send(await produceRest(context, topic, partition, body));
-    },
-  );
+export function restProduceRoutes(
+  app: FastifyInstance,
+  context: HttpContext,
+  queue: ProduceQueue,
+): void {
+  const handler = async (request: FastifyRequest<Produce>, reply: FastifyReply) => {
+    const format = formatOf(request);
+    const { topic: name, partition = null } = request.params;
+    const { status, body } = await queue.run(request, (bytes, onSubmitted) => {
+      const topic = topicNamed(context, name);
+      if (partition !== null) partitionOf(topic, partition);
+      const json = toUtf8(bytes, request.headers['content-type'] ?? '');
+      return produceRest(context, topic, readRestRecords(json, format, partition), onSubmitted);
+    });
+    if (status === 503) reply.header('retry-after', RETRY_AFTER_S);
+    return reply.code(status).type(V2_TYPE).send(body);
+  };
+  app.post<Produce>('/topics/:topic', { schema: toTopic }, handler);
+  app.post<Produce>('/topics/:topic/partitions/:partition', { schema: toPartition }, handler);
 }
 
 /** By the content type; schema formats have no registry here. */
