@@ -5,7 +5,7 @@
  * Main thread.
  */
 import { once } from 'node:events';
-import type { ServerResponse } from 'node:http';
+import type { IncomingMessage, ServerResponse } from 'node:http';
 import {
   HTTP_EVENT_BYTES_MAX,
   HTTP_EVENT_HEARTBEAT_MS,
@@ -22,6 +22,25 @@ const HEAD = {
 const RECONNECT_MS = 1_000;
 /** What a closing stream may take to leave. */
 const FLUSH_MS_MAX = 1_000;
+
+const EVENTS_URL = /^\/topics\/[^/?]+\/partitions\/[^/?]+\/events(\?|$)/;
+
+/** Whether an EventSource asks for a partition's events. It always sends this Accept header. */
+export function isEventSource({ method, url = '', headers }: IncomingMessage): boolean {
+  const isAccepted = headers.accept?.toLowerCase().includes('text/event-stream') ?? false;
+  return method === 'GET' && isAccepted && EVENTS_URL.test(url);
+}
+
+/**
+ * Replaces a 503. An EventSource closes for good on any status but 200, and reconnects when a
+ * stream ends, so it gets a stream without events that names the cause in a comment.
+ */
+export function sendReconnect(response: ServerResponse, code: string): void {
+  const lastId = response.req.headers['last-event-id'];
+  // A block without an id may reset the client's position.
+  const id = lastId === undefined ? '' : `id: ${lastId}\n`;
+  response.writeHead(200, HEAD).end(`: 503 ${code}\n${id}retry: ${RECONNECT_MS}\n\n`);
+}
 
 export class EventStream {
   readonly #response: ServerResponse;

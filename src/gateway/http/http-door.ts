@@ -13,6 +13,7 @@ import {
 } from '../../base/limits.js';
 import type { HttpContext } from '../../handlers/http/context.js';
 import type { Logger } from '../../observability/logger.js';
+import { isEventSource, sendReconnect } from './event-stream.js';
 import { PROBLEM_TYPE, problemText, RETRY_AFTER_S } from './problem-json.js';
 
 /** How often requests that take too long to arrive are looked for. */
@@ -124,6 +125,7 @@ async function loadApp(context: HttpContext, logger: Logger): Promise<HttpApp | 
 }
 
 function refuseForNow(response: ServerResponse, code: string, text: string): void {
+  if (isEventSource(response.req)) return sendReconnect(response, code);
   const headers = { 'content-type': PROBLEM_TYPE, 'retry-after': RETRY_AFTER_S };
   response.writeHead(503, headers).end(problemText(503, code, text, {}));
 }

@@ -174,4 +174,17 @@ test('a node that stops ends its streams', async () => {
   assert.equal(await take(events, 1), []);
 });
 
+test('without a leader an EventSource is told to reconnect, and other clients get 503', async () => {
+  cluster.signal(2, 'SIGKILL');
+  const accept = 'text/event-stream';
+  const [source, other] = await Promise.all([
+    http.ask(1, PATH, { headers: { accept } }),
+    http.ask(1, PATH),
+  ]);
+  assert.equal([source.status, source.type, other.status], [200, accept, 503]);
+  assert.match(String(source.json['text']), /^: 503 \w+\nretry: 1000\n\n$/);
+  const unknown = await http.ask(1, '/topics/orders/partitions/9/events', { headers: { accept } });
+  assert.is(unknown.status, 404);
+});
+
 test.run();

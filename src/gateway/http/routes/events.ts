@@ -7,7 +7,7 @@
  *
  * Whoever reads slowly is not read for: see event-stream.ts. Main thread.
  */
-import type { FastifyInstance } from 'fastify';
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import Type, { type Static } from 'typebox';
 import { HTTP_EVENT_STREAMS_MAX } from '../../../base/limits.js';
 import type { Offset } from '../../../base/units.js';
@@ -18,7 +18,7 @@ import type { ReadResult } from '../../../handlers/http/read.js';
 import { recordToJson } from '../../../handlers/http/record-json.js';
 import { partitionOf, topicNamed } from '../../../handlers/http/topics.js';
 import type { Logger } from '../../../observability/logger.js';
-import { EventStream } from '../event-stream.js';
+import { EventStream, isEventSource, sendReconnect } from '../event-stream.js';
 import { answers } from '../openapi.js';
 import { OFFSET, PartitionParams, offsetOf } from '../parameters.js';
 
@@ -59,7 +59,7 @@ export function eventRoutes(app: FastifyInstance, context: HttpContext, logger: 
   app.get<Events>(
     '/topics/:topic/partitions/:partition/events',
     // A HEAD of what never ends would never be answered.
-    { exposeHeadRoute: false, schema },
+    { exposeHeadRoute: false, schema, errorHandler: reconnectIfTransient },
     async ({ params, query, headers }, reply) => {
       const { topic } = params;
       const group = partitionOf(topicNamed(context, topic), params.partition);
@@ -86,6 +86,13 @@ export function eventRoutes(app: FastifyInstance, context: HttpContext, logger: 
       await stream.close();
     },
   );
+}
+
+/** Other errors go on to the application's handler. */
+function reconnectIfTransient(error: Error, request: FastifyRequest, reply: FastifyReply): void {
+  const isTransient = error instanceof Problem && error.status === 503;
+  if (!isTransient || !isEventSource(request.raw)) throw error;
+  sendReconnect(reply.hijack().raw, error.code);
 }
 
 function problemOf(error: unknown, logger: Logger): object {
