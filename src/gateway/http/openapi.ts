@@ -5,6 +5,7 @@
 import swagger from '@fastify/swagger';
 import type { FastifyInstance, FastifySchema } from 'fastify';
 import Type, { type TSchema } from 'typebox';
+import { baseUriOf } from './base-uri.js';
 import { JSON_TYPE } from './body.js';
 import { PROBLEM_TYPE } from './problem-json.js';
 import { V2_JSON_TYPE, V2_TYPE } from './rest-shape.js';
@@ -94,7 +95,10 @@ export async function describeRoutes(app: FastifyInstance, version: string): Pro
   });
   const summary = 'This document.';
   const schema = { summary, response: answers(200, 'OpenAPI 3.1.', Type.Object({})) };
-  app.get('/openapi.json', { schema }, () => app.swagger());
+  app.get('/openapi.json', { schema }, ({ headers }) => ({
+    ...app.swagger(),
+    servers: [{ url: baseUriOf(headers, '/') }],
+  }));
 }
 
 function withBody(schema: FastifySchema): FastifySchema {

@@ -98,6 +98,33 @@ test('groups and lag, wherever the coordinators are', async () => {
   }
 });
 
+test('every link names the address that the client used, and resolves', async () => {
+  const headers = { 'x-forwarded-host': 'localhost:18082' };
+  const origin = 'http://localhost:18082';
+  const links = new Set([`${origin}/v3/clusters`]);
+  for (const link of links) {
+    assert.ok(link.startsWith(origin), link);
+    const { status, json } = await http.ask(1, link.slice(origin.length), { headers });
+    assert.is(status, 200, link);
+    for (const [found] of JSON.stringify(json).matchAll(/http:[^"]+/g)) links.add(found);
+  }
+  assert.ok(links.has(`${origin}${base}/consumer-groups/a/lags/orders-1`));
+  assert.ok(links.has(`${origin}${base}/topics/orders/configs/retention.ms`));
+  const { json } = await http.ask(1, '/openapi.json', { headers });
+  assert.equal(json['servers'], [{ url: origin }]);
+});
+
+test('v2 lists the brokers and the offsets of a partition', async () => {
+  const init = { headers: { accept: V2 } };
+  for (const node of NODES) {
+    assert.equal((await http.ask(node, '/brokers', init)).json, { brokers: NODES });
+    const { type, json } = await http.ask(node, '/topics/orders/partitions/1/offsets', init);
+    assert.equal([type, json], [V2, { beginning_offset: 0, end_offset: 5 }]);
+  }
+  const unknown = await http.ask(1, '/topics/orders/partitions/9/offsets', init);
+  assert.is(unknown.json['error_code'], 40402);
+});
+
 test('errors have their numbers', async () => {
   const cases: [string, number, number, RegExp][] = [
     ['/v3/clusters/other', 404, 404, /not "other"/],

@@ -2,6 +2,7 @@
 import type { FastifyInstance } from 'fastify';
 import Type, { type Static } from 'typebox';
 import type { HttpContext } from '../../../handlers/http/context.js';
+import { placeOf } from '../../../handlers/http/leader-reads.js';
 import { badRequest } from '../../../handlers/http/problem.js';
 import {
   createTopic,
@@ -10,6 +11,7 @@ import {
   describeTopic,
 } from '../../../handlers/http/topic-admin.js';
 import { partitionOf, topicNamed } from '../../../handlers/http/topics.js';
+import { pathPrefixOf } from '../base-uri.js';
 import { JSON_TYPE } from '../body.js';
 import { checkedBody } from '../checked.js';
 import { answers } from '../openapi.js';
@@ -73,6 +75,20 @@ const onePartition = {
   params: PartitionParams,
   response: answers(200, 'The partition.', Partition, TYPES),
 };
+const Offsets = Type.Object({
+  beginning_offset: Type.Integer({ description: 'the log start offset' }),
+  end_offset: Type.Integer({ description: 'the high watermark' }),
+});
+const offsets = {
+  summary: 'The first offset of a partition, and the offset after its last record.',
+  params: PartitionParams,
+  response: answers(200, 'The offsets.', Offsets, TYPES),
+};
+const Brokers = Type.Object({ brokers: Type.Array(Type.Integer()) });
+const brokers = {
+  summary: 'Ids of the live brokers.',
+  response: answers(200, 'The ids.', Brokers, TYPES),
+};
 const create = {
   summary: 'Create a topic.',
   requestBody: { [JSON_TYPE]: NewTopic },
@@ -118,10 +134,30 @@ export function topicRoutes(app: FastifyInstance, context: HttpContext): void {
     },
   );
 
+  app.get<{ Params: Static<typeof PartitionParams> }>(
+    '/topics/:topic/partitions/:partition/offsets',
+    { schema: offsets },
+    async (request, reply) => {
+      const { topic, partition } = request.params;
+      const key = partitionOf(topicNamed(context, topic), partition);
+      // In this order, a concurrent trim cannot put the beginning after the end.
+      const start = await placeOf(context, key, 'earliest');
+      const end = await placeOf(context, key, 'latest');
+      return reply.type(jsonTypeFor(request)).send({ beginning_offset: start, end_offset: end });
+    },
+  );
+
+  app.get('/brokers', { schema: brokers }, (request, reply) => {
+    const live = [...context.image().brokers.values()].filter(({ isFenced }) => !isFenced);
+    const ids = live.map(({ nodeId }) => nodeId).sort((a, b) => a - b);
+    return reply.type(jsonTypeFor(request)).send({ brokers: ids });
+  });
+
   app.post('/topics', { schema: create }, async (request, reply) => {
     const body = checkedBody(request, NewTopic, badRequest);
     const created = await createTopic(context, body);
-    return reply.code(201).header('location', `/topics/${created.name}`).send(created);
+    const location = `${pathPrefixOf(request.headers)}/topics/${created.name}`;
+    return reply.code(201).header('location', location).send(created);
   });
 
   app.delete<{ Params: Static<typeof TopicParams> }>(

@@ -22,6 +22,14 @@ export const GroupParams = Type.Object({
   ...inCluster,
   group: Type.String({ description: 'the id of a consumer group' }),
 });
+export const ConfigParams = Type.Object({
+  ...TopicParams.properties,
+  name: Type.String({ description: 'name of a topic setting' }),
+});
+export const LagParams = Type.Object({
+  ...GroupParams.properties,
+  name: Type.String({ description: 'topic and partition, as in orders-0' }),
+});
 
 const Link = Type.Object({ related: Type.String() });
 const LinkOrNull = Type.Union([Link, Type.Null()]);
