@@ -21,6 +21,7 @@ import { Forwarding } from '../partition/forwarding.js';
 import { type HandOverCall, PartitionRouter } from '../partition/router.js';
 import type { ThreadLink } from '../partition/thread-link.js';
 import { Decompressor } from '../pool/decompressor.js';
+import { formatAddress } from './addresses.js';
 import { recordChecksum } from './checksum.js';
 import type { BrokerConfig } from './config.js';
 import { configReader } from './config-reader.js';
@@ -140,7 +141,13 @@ function httpContext(
     controllerId: () => control()?.controllerId ?? LEADER_NONE,
     configs: configReader(config),
     visitors: visitorsOf(config),
-    baseUri: `http://${node.advertisedHost}:${node.httpPort}`,
+    baseUri: `http://${formatAddress(node.advertisedHost, node.httpPort)}`,
+    wasTopicDeleted: (name) =>
+      new Promise((resolve) => {
+        // Every shard sees every deletion.
+        const link = shards.links[0] as ThreadLink;
+        link.call('was-topic-deleted', name, [], (_error, result) => resolve(result !== false));
+      }),
     settings: handlerSettings(config),
     clock,
     image,

@@ -29,11 +29,14 @@ export type ShardContextOptions = {
 
 export function shardHandlerContext(options: ShardContextOptions): HandlerContext {
   const { config, clock, main, view, news, router, groups, configs, counters } = options;
+  // The main thread's HTTP routes use this shard's record of deletions.
+  main.onCall('was-topic-deleted', (name, answer) => answer(view.wasTopicDeleted(name as string)));
   return {
     nodeId: config.nodeId,
     clock,
     settings: handlerSettings(config),
     image: () => view.image,
+    wasTopicDeleted: (name) => view.wasTopicDeleted(name),
     isCurrent: () => view.isCurrent,
     leaders: () => view.leaders,
     isLost: (nodeId) => view.isLost(nodeId),

@@ -10,6 +10,9 @@ import { LeaderTable } from '../control/leader-table.js';
 import type { ReplicaKeeper } from './replica-keeper.js';
 import type { ShardNotices } from './thread-messages.js';
 
+/** Names of deleted topics that are remembered; the oldest is dropped first. */
+const DELETED_NAMES_MAX = 10_000;
+
 export type ShardViewOptions = {
   readonly keeper: ReplicaKeeper;
   /** Something that clients wait for may have come. */
@@ -22,6 +25,7 @@ export class ShardView {
   controllerId: NodeId = LEADER_NONE;
   readonly #options: ShardViewOptions;
   readonly #lost = new Set<NodeId>();
+  readonly #deletedNames = new Set<string>();
   #image: ClusterImage = EMPTY_IMAGE;
   #isCurrent = false;
 
@@ -45,6 +49,7 @@ export class ShardView {
     this.#image = applyDelta(before, delta);
     this.#isCurrent = isCurrent;
     const names = this.#forgetDeleted(before, delta);
+    this.#rememberDeleted(names);
     // What is replayed at a start is history: another topic may have had the name ever since.
     if (names.size > 0 && wasCurrent) onTopicsDeleted(names);
     const touched = touchedTopics(delta);
@@ -72,6 +77,22 @@ export class ShardView {
 
   linkDown(nodeId: NodeId): void {
     this.#lost.add(nodeId);
+  }
+
+  /** Whether this process has seen a topic of this name deleted. */
+  wasTopicDeleted(name: string): boolean {
+    return this.#deletedNames.has(name);
+  }
+
+  #rememberDeleted(names: ReadonlySet<string>): void {
+    for (const name of names) {
+      this.#deletedNames.delete(name);
+      this.#deletedNames.add(name);
+    }
+    for (const oldest of this.#deletedNames) {
+      if (this.#deletedNames.size <= DELETED_NAMES_MAX) return;
+      this.#deletedNames.delete(oldest);
+    }
   }
 
   /** Names of topics that are gone, be it that another one has the name now. */

@@ -81,6 +81,8 @@ export type HandlerContext = {
   readonly clock: AlarmClock;
   readonly settings: HandlerSettings;
   image(): ClusterImage;
+  /** Whether this process has seen a topic of this name deleted. */
+  wasTopicDeleted(name: string): boolean;
   /** False while this broker starts: what the image lacks may well exist. */
   isCurrent(): boolean;
   leaders(): LeaderTable;

@@ -25,6 +25,7 @@ export type RequestHead = {
   readonly contentType: string | null;
   readonly accept: string | null;
   readonly range: string | null;
+  readonly ifRange: string | null;
   /** Whether the client may send another request on this connection. */
   readonly isKeepAlive: boolean;
 };
@@ -58,7 +59,8 @@ const CONTENT_TYPE = 4;
 const ACCEPT = 8;
 const RANGE = 16;
 const CONNECTION = 32;
-const UNWELCOME = 64;
+const IF_RANGE = 64;
+const UNWELCOME = 128;
 const NO_MATTER = 0;
 const NAMES_BY_LENGTH = namesByLength([
   ['host', HOST],
@@ -66,6 +68,7 @@ const NAMES_BY_LENGTH = namesByLength([
   ['content-type', CONTENT_TYPE],
   ['accept', ACCEPT],
   ['range', RANGE],
+  ['if-range', IF_RANGE],
   ['connection', CONNECTION],
   ['authorization', UNWELCOME],
   ['content-encoding', UNWELCOME],
@@ -134,6 +137,7 @@ function newHead(isPost: boolean, target: string): HeadInWork {
     contentType: null,
     accept: null,
     range: null,
+    ifRange: null,
     isKeepAlive: true,
   };
 }
@@ -259,6 +263,9 @@ function take(name: number, bytes: Buffer, from: number, to: number, head: HeadI
       return true;
     case RANGE:
       head.range = textOf(bytes, start, end);
+      return true;
+    case IF_RANGE:
+      head.ifRange = textOf(bytes, start, end);
       return true;
     default: {
       const wish = textOf(bytes, start, end).toLowerCase();

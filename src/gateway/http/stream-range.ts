@@ -38,13 +38,14 @@ export function streamHeaders(
   extent: Extent,
   range: ByteRange | null,
   isFollowing: boolean,
+  etag: string,
 ): Record<string, string | number> {
   const { firstOffset, nextOffset, bytes, leaderEpoch, highWatermark, logStartOffset } = extent;
   return {
     'content-type': BATCHES_TYPE,
     'cache-control': 'no-store',
     'lograft-first-offset': firstOffset,
-    ...(isFollowing ? {} : { 'lograft-next-offset': nextOffset }),
+    ...(isFollowing ? {} : { etag, 'lograft-next-offset': nextOffset }),
     'lograft-leader-epoch': leaderEpoch,
     'lograft-high-watermark': highWatermark,
     'lograft-log-start-offset': logStartOffset,

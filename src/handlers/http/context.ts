@@ -25,8 +25,10 @@ export type HttpContext = Pick<
 > & {
   /** Of lograft. */
   readonly version: string;
-  /** Of this node, as clients reach it: http://host:port */
+  /** Prefix of the URLs in responses: the advertised address, unless a request names another. */
   readonly baseUri: string;
+  /** Whether this process has seen a topic of this name deleted; true if it cannot tell. */
+  wasTopicDeleted(name: string): Promise<boolean>;
   newId(): string;
   /** The partition as its leader serves it; one that nobody leads answers NOT_LEADER. */
   leader(group: GroupKey): PartitionAccess;

@@ -13,7 +13,14 @@ import * as assert from 'uvu/assert';
 import { nodeReads } from './node-reading.js';
 import { heads, mustBeReadRight, read, spliced, splices } from './plain-heads.js';
 
-const PLAIN = { contentLength: 0, contentType: null, accept: null, range: null, isKeepAlive: true };
+const PLAIN = {
+  contentLength: 0,
+  contentType: null,
+  accept: null,
+  range: null,
+  ifRange: null,
+  isKeepAlive: true,
+};
 
 const text = (...lines: readonly string[]): string => `${lines.join('\r\n')}\r\n\r\n`;
 const get = (...lines: readonly string[]): string => text('GET / HTTP/1.1', 'Host: a', ...lines);

@@ -148,6 +148,70 @@ test('who says no more is served to the end, but for a follower, who has none', 
   await waitFor('its end', () => reader.isEnded);
 });
 
+/** On new connections, so that the leader uses the fast path and the other nodes use Fastify. */
+function fromAllNodes(query: string, ...headers: string[]) {
+  const line = `GET /topics/resumed/partitions/0/stream${query} HTTP/1.1`;
+  return Promise.all(
+    [1, 2, 3].map(async (node) => {
+      const client = new RawClient(Number(new URL(url(node, '/')).port));
+      client.write([line, 'Host: localhost', ...headers, '\r\n'].join('\r\n'));
+      const response = await client.answer();
+      client.close();
+      assert.ok(response);
+      const { status, body } = response;
+      return { status, etag: response.headers.get('etag'), body: body.toString('latin1') };
+    }),
+  );
+}
+
+async function download(query = '', ...headers: string[]) {
+  const [first, ...others] = await fromAllNodes(query, ...headers);
+  assert.ok(first);
+  assert.equal(others, [first, first]);
+  return first;
+}
+
+test('a resumed download is never spliced after appends, a trim or re-creation', async () => {
+  const append = async (...values: string[]): Promise<void> => {
+    for (const body of values) {
+      const response = await fetch(url(1, '/topics/resumed/records'), { method: 'POST', body });
+      assert.is(response.status, 200, await response.text());
+    }
+  };
+  const range = 'Range: bytes=10-';
+  await cluster.createTopic('resumed', 1);
+  await append('a', 'b');
+  const first = await download();
+  const resume = (etag = first.etag) => download('', range, `If-Range: ${etag}`);
+  const rest = { status: 206, etag: first.etag, body: first.body.slice(10) };
+  assert.equal(await resume(), rest);
+
+  await append('c');
+  const grown = await download();
+  assert.is.not(grown.etag, first.etag);
+  assert.equal(await resume(), rest);
+  assert.is((await download('', range)).body, grown.body.slice(10));
+  assert.equal(await resume(`W/${first.etag}`), grown);
+  assert.equal(await resume('Fri, 01 Jan 2100 00:00:00 GMT'), grown);
+
+  await cluster.mustRun(['topic', 'trim', 'resumed', '--before', '1']);
+  const trimmed = await download();
+  assert.equal(await resume(), trimmed);
+  assert.is((await resume(trimmed.etag)).body, trimmed.body.slice(10));
+  assert.is((await download('', range)).status, 428);
+  assert.is((await download('', 'Range: bytes=99999-')).status, 428);
+  assert.is((await download('?offset=1', range)).body, trimmed.body.slice(10));
+  assert.is((await download('', 'Range: bytes=5-9')).body, trimmed.body.slice(5, 10));
+
+  await fetch(url(1, '/topics/resumed'), { method: 'DELETE' });
+  await cluster.createTopic('resumed', 1);
+  await append('x', 'y');
+  const recreated = await download();
+  assert.equal(await resume(), recreated);
+  assert.is((await resume(recreated.etag)).status, 206);
+  assert.is((await download('?offset=0', range)).status, 428);
+});
+
 test('a follower of the log gets what is written later, also when the leader dies', async () => {
   const { topics } = await cluster.status();
   const leader = topics.find(({ name }) => name === 'logs')?.partitions[0]?.leader as number;

@@ -12,11 +12,12 @@ import type { GroupKey } from '../../../base/group.js';
 import type { MonotonicMs, Offset } from '../../../base/units.js';
 import type { HandlerContext } from '../../../handlers/context.js';
 import { onNews } from '../../../handlers/http/leader-reads.js';
-import { outOfRange, partitionProblem } from '../../../handlers/http/problem.js';
+import { outOfRange, partitionProblem, Problem } from '../../../handlers/http/problem.js';
 import type { Extent } from '../../../handlers/http/stream.js';
 import { HTTP_KINDS, type ShardCounters } from '../../../observability/shard-counters.js';
 import type { RequestHead } from '../request-head.js';
-import { type ByteRange, byteRange, rangeProblem, streamHeaders } from '../stream-range.js';
+import { type ByteRange, streamHeaders } from '../stream-range.js';
+import { earlierEndOf, etagOf, selectBytes, type StreamSelection } from '../stream-resume.js';
 import type { HotConnection } from './hot-connection.js';
 import { problemBytes } from './hot-produce.js';
 import type { HotStreamRequest } from './hot-request.js';
@@ -94,32 +95,42 @@ export class HotStream {
   }
 
   #begin(offset: Offset): void {
-    const { request, head, connection } = this.#options;
-    this.#partition().extent({ offset, endOffset: request.end }, (extent) => {
-      if (this.#isOver) return;
-      if (extent.error === 'OFFSET_OUT_OF_RANGE') {
-        return this.#conclude(problemBytes(outOfRange(extent, offset), false));
-      }
-      if (extent.error !== null) {
-        return this.#conclude(problemBytes(partitionProblem(extent.error, null), false));
-      }
-      const { isFollowing } = request;
-      const range = isFollowing ? null : byteRange(head.range, extent.bytes);
-      if (range === 'unsatisfiable') {
-        return this.#conclude(problemBytes(rangeProblem(extent.bytes), false));
-      }
-      connection.sockets.write(connection.id, this.#headBytes(extent, range));
-      this.#offset = extent.firstOffset;
-      this.#endOffset = isFollowing ? Infinity : extent.nextOffset;
-      this.#range = range ?? { start: 0, end: isFollowing ? Infinity : extent.bytes };
-      this.#hasBegun = true;
-      this.pump();
+    const { context, group, request, head } = this.#options;
+    const isNameReused = context.wasTopicDeleted(request.topic);
+    const wanted = { ...request, group, range: head.range, ifRange: head.ifRange, isNameReused };
+    this.#withExtent(offset, request.end, (current) => {
+      const respond = (tagged: Extent): void => this.#respond(selectBytes(wanted, current, tagged));
+      const end = earlierEndOf(wanted, current);
+      if (end === null) respond(current);
+      else this.#withExtent(offset, end, respond);
     });
+  }
+
+  #withExtent(offset: Offset, endOffset: Offset | null, then: (extent: Extent) => void): void {
+    this.#partition().extent({ offset, endOffset }, (extent) => {
+      if (this.#isOver) return;
+      if (extent.error === null) then(extent);
+      else if (extent.error === 'OFFSET_OUT_OF_RANGE') this.#respond(outOfRange(extent, offset));
+      else this.#respond(partitionProblem(extent.error, null));
+    });
+  }
+
+  #respond(selection: StreamSelection | Problem): void {
+    if (selection instanceof Problem) return this.#conclude(problemBytes(selection, false));
+    const { connection, request } = this.#options;
+    const { extent, range } = selection;
+    connection.sockets.write(connection.id, this.#headBytes(extent, range));
+    this.#offset = extent.firstOffset;
+    this.#endOffset = request.isFollowing ? Infinity : extent.nextOffset;
+    this.#range = range ?? { start: 0, end: request.isFollowing ? Infinity : extent.bytes };
+    this.#hasBegun = true;
+    this.pump();
   }
 
   #headBytes(extent: Extent, range: ByteRange | null): Buffer {
     const { isFollowing } = this.#options.request;
-    const headers = Object.entries(streamHeaders(extent, range, isFollowing));
+    const etag = etagOf(this.#options.group, extent);
+    const headers = Object.entries(streamHeaders(extent, range, isFollowing, etag));
     const status = range === null ? '200 OK' : '206 Partial Content';
     // Without a length the end of the connection is the end of the body.
     const last = isFollowing ? 'connection: close\r\n' : '';

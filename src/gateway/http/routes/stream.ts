@@ -2,23 +2,17 @@
  * The stream of a partition's bytes, for partitions that another thread or node has. The answer's
  * headers say what it holds; `Range` and a later `offset` both go on where a client was cut off.
  */
-import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import type { FastifyInstance } from 'fastify';
 import Type, { type Static } from 'typebox';
 import type { HttpContext } from '../../../handlers/http/context.js';
+import { Problem } from '../../../handlers/http/problem.js';
 import { extentOf, streamPieces } from '../../../handlers/http/stream.js';
 import { partitionOf, topicNamed } from '../../../handlers/http/topics.js';
 import { answers } from '../openapi.js';
 import { OFFSET, offsetOf, PartitionParams } from '../parameters.js';
-import {
-  BATCHES_TYPE,
-  byteRange,
-  rangeProblem,
-  readAhead,
-  skipBytes,
-  streamHeaders,
-} from '../stream-range.js';
+import { BATCHES_TYPE, readAhead, skipBytes, streamHeaders } from '../stream-range.js';
+import { earlierEndOf, etagOf, selectBytes, type StreamRequest } from '../stream-resume.js';
 
 const StreamQuery = Type.Object(
   {
@@ -33,6 +27,13 @@ const StreamQuery = Type.Object(
   { additionalProperties: false },
 );
 
+const StreamHeaders = Type.Object({
+  range: Type.Optional(Type.String({ description: 'is one range of bytes' })),
+  'if-range': Type.Optional(
+    Type.String({ description: 'is the ETag of the response that the range continues' }),
+  ),
+});
+
 const part = answers(206, 'The part that the header Range asks for.', Type.String(), [
   BATCHES_TYPE,
 ]);
@@ -40,13 +41,18 @@ const schema = {
   summary: "A partition's own bytes: whole record batches as they lie in the log.",
   params: PartitionParams,
   querystring: StreamQuery,
+  headers: StreamHeaders,
   response: {
     ...part,
     ...answers(200, 'The batches; headers say which offsets.', Type.String(), [BATCHES_TYPE]),
   },
 };
 
-type Stream = { Params: Static<typeof PartitionParams>; Querystring: Static<typeof StreamQuery> };
+type Stream = {
+  Params: Static<typeof PartitionParams>;
+  Querystring: Static<typeof StreamQuery>;
+  Headers: Static<typeof StreamHeaders>;
+};
 
 export function streamRoutes(app: FastifyInstance, context: HttpContext): void {
   app.get<Stream>(
@@ -55,11 +61,18 @@ export function streamRoutes(app: FastifyInstance, context: HttpContext): void {
     async ({ method, params, query, headers }, reply) => {
       const group = partitionOf(topicNamed(context, params.topic), params.partition);
       const { offset = 'earliest', end = null, follow: isFollowing = false } = query;
-      const extent = await extentOf(context, group, { offset: offsetOf(offset), end, isFollowing });
-      const range = isFollowing ? null : byteRange(headers.range, extent.bytes);
-      if (range === 'unsatisfiable') throw rangeProblem(extent.bytes);
+      const { extent, range } = await select(context, {
+        group,
+        offset: offsetOf(offset),
+        end,
+        isFollowing,
+        range: headers.range ?? null,
+        ifRange: headers['if-range'] ?? null,
+        isNameReused: headers.range !== undefined && (await context.wasTopicDeleted(params.topic)),
+      });
       reply.hijack();
-      reply.raw.writeHead(range === null ? 200 : 206, streamHeaders(extent, range, isFollowing));
+      const head = streamHeaders(extent, range, isFollowing, etagOf(group, extent));
+      reply.raw.writeHead(range === null ? 200 : 206, head);
       if (method === 'HEAD') return void reply.raw.end();
       // The head leaves at once: a follower may have nothing to read for hours.
       reply.raw.flushHeaders();
@@ -68,7 +81,18 @@ export function streamRoutes(app: FastifyInstance, context: HttpContext): void {
       const pieces = readAhead(streamPieces(context, group, extent, isFollowing, gone.signal));
       const body = range === null ? pieces : skipBytes(pieces, range);
       // Too late for another answer: who is cut off sees that bytes are missing.
-      await pipeline(Readable.from(body), reply.raw).catch(() => reply.raw.destroy());
+      await pipeline(body, reply.raw).catch(() => reply.raw.destroy());
     },
   );
+}
+
+/** Throws Problem. */
+async function select(context: HttpContext, request: StreamRequest) {
+  const { group } = request;
+  const current = await extentOf(context, group, request);
+  const end = earlierEndOf(request, current);
+  const tagged = end === null ? current : await extentOf(context, group, { ...request, end });
+  const selection = selectBytes(request, current, tagged);
+  if (selection instanceof Problem) throw selection;
+  return selection;
 }
