@@ -60,6 +60,9 @@ function facts({ cluster, node }: BrokerConfig): ConfigEntry[] {
       'Where clients are told to find this node.',
     ),
     fixed('process.roles', 'broker,controller', 'Every node is both.'),
+    ...(cluster.clusterName === null
+      ? []
+      : [fixed('cluster.name', cluster.clusterName, 'The clusterName of cluster.yml.')]),
   ];
 }
 

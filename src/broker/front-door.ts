@@ -46,7 +46,8 @@ export class FrontDoor {
   #clientListener = -1;
   #httpListener = -1;
   #peerListener = -1;
-  #nextShard = 0;
+  /** Per listener, because each shard takes only its share of max.connections from each. */
+  readonly #nextShard = { kafka: 0, http: 0 };
   #backoffs = 0;
   #ticks = 0;
 
@@ -78,9 +79,10 @@ export class FrontDoor {
 
   onAccepted(fd: number, listenerId: number): void {
     const { shards, clientToShard, httpToShard } = this.#options;
-    const isHttp = listenerId === this.#httpListener;
-    (isHttp ? httpToShard : clientToShard)(this.#nextShard, fd);
-    this.#nextShard = (this.#nextShard + 1) % shards;
+    const kind = listenerId === this.#httpListener ? 'http' : 'kafka';
+    const shard = this.#nextShard[kind];
+    this.#nextShard[kind] = (shard + 1) % shards;
+    (kind === 'http' ? httpToShard : clientToShard)(shard, fd);
   }
 
   tick(): void {

@@ -62,7 +62,8 @@ function announce(output: Output, plan: ReturnType<typeof planLaunch>): void {
     `lograft started: ${nodes} nodes, bootstrap ${bootstrap}, ${ms} ms`,
   );
   output.note(`HTTP on ${http.join(' ')}`);
-  output.note(`data in ${dataDir}`);
+  const { clusterName } = plan.config;
+  output.note(`data${clusterName === null ? '' : ` of ${clusterName}`} in ${dataDir}`);
 }
 
 /** Resolves when a signal came and everything has ended. A second signal does not wait. */

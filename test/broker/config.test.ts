@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { LograftError } from '#src/base/errors.js';
 import { type LoadOptions, loadClusterConfig } from '#src/broker/config.js';
 import { environmentName } from '#src/broker/config-overrides.js';
+import { configReader } from '#src/broker/config-reader.js';
 import {
   brokerConfig,
   packagedConfigFile,
@@ -274,6 +275,11 @@ test('among retention aliases the higher source wins, then the finer unit', () =
 
 test('the file may be UTF-16, as PowerShell writes it', () => {
   assert.is(load(Buffer.from('\ufeffclusterName: Zürich\r\n', 'utf16le')).clusterName, 'Zürich');
+});
+
+test('DescribeConfigs reports the name of the cluster', () => {
+  const reader = configReader(brokerConfig(load('clusterName: staging'), 1));
+  assert.is(reader.broker(['cluster.name'])[0]?.value, 'staging');
 });
 
 test('nodes may be a count or a list of ids', () => {
