@@ -1,6 +1,6 @@
 /** The options and help of `lograft bench …`; what they do is loaded when one of them runs. */
 import { type Command, Option } from 'commander';
-import { collect, parseAcks, usage, wholeNumber } from './options.js';
+import { collect, parseAcks, quantity, usage, wholeNumber } from './options.js';
 import type { Output } from './output.js';
 
 type Run = (output: Output, options: never, args: readonly string[]) => Promise<number>;
@@ -96,8 +96,8 @@ function defineHttp(bench: Command, { action }: Shared): void {
     .option('--url <http://host:port,…>', 'doors to write through instead of all of --data')
     .option('--connections <count>', 'connections', wholeNumber('--connections', 1, 10_000), 100)
     .option('--pipelining <count>', 'requests ahead', wholeNumber('--pipelining', 1, 1_000), 1)
-    .option('--seconds <count>', 'how long', wholeNumber('--seconds', 1, SECONDS_MAX), 10)
-    .option('--size <bytes>', "of a record's value", wholeNumber('--size', 1, 1_000_000), 200)
+    .option('--seconds <count>', 'how long', quantity('--seconds', 'seconds', 1, SECONDS_MAX), 10)
+    .option('--size <bytes>', "of a record's value", quantity('--size', 'bytes', 1, 1_000_000), 200)
     .option('--records <count>', 'records a request', wholeNumber('--records', 1, 10_000), 1)
     .option('--rate <count>', 'requests a second, all together', wholeNumber('--rate', 1))
     .action(
@@ -109,7 +109,8 @@ function defineHttp(bench: Command, { action }: Shared): void {
 
 /** What every load has: the topic that is made, and how long. */
 function onTopic(command: Command, { kafka }: Shared, partitions: number): Command {
-  const seconds = (name: string, minimum: number) => wholeNumber(name, minimum, SECONDS_MAX);
+  const seconds = (name: string, minimum: number) =>
+    quantity(name, 'seconds', minimum, SECONDS_MAX);
   return kafka(command)
     .option(
       '-p, --partitions <count>',
@@ -141,7 +142,7 @@ type Usual = {
 };
 
 function writing(command: Command, usual: Usual): Command {
-  const bytes = (name: string) => wholeNumber(name, 1, BATCH_BYTES_MAX);
+  const bytes = (name: string) => quantity(name, 'bytes', 1, BATCH_BYTES_MAX);
   const batches = 'records of a request, at most; one record at least';
   return command
     .option(
@@ -166,7 +167,7 @@ function writing(command: Command, usual: Usual): Command {
 }
 
 function reading(command: Command): Command {
-  const fetch = wholeNumber('--fetch-bytes', 1, FETCH_BYTES_MAX);
+  const fetch = quantity('--fetch-bytes', 'bytes', 1, FETCH_BYTES_MAX);
   return command
     .option(
       '--records <count>',
@@ -177,12 +178,12 @@ function reading(command: Command): Command {
     .option(
       '--fill-bytes <n>',
       'written to the topic that is made (default: 256 MiB)',
-      wholeNumber('--fill-bytes', 1),
+      quantity('--fill-bytes', 'bytes', 1),
     )
     .option(
       '--record-bytes <n>',
       'value of such a record (default: 1024)',
-      wholeNumber('--record-bytes', 1, 1_000_000),
+      quantity('--record-bytes', 'bytes', 1, 1_000_000),
     );
 }
 

@@ -3,18 +3,21 @@
  * promise: a group's offset is stored only after the record has been written out.
  */
 import type { LogRecord } from '../records/records.js';
-import { bootstrapOf, type WhereOptions } from './cluster/locate.js';
-import { KafkaClient, retrying } from './kafka/client.js';
+import type { WhereOptions } from './cluster/locate.js';
+import { type KafkaClient, retrying } from './kafka/client.js';
 import { KafkaError } from './kafka/errors.js';
 import { Fetcher } from './kafka/fetcher.js';
 import { GroupMember } from './kafka/group-member.js';
 import { listOffsets, resolveOffsets } from './kafka/offsets.js';
 import { type StartOffset, usage } from './options.js';
 import { EXIT, type Output } from './output.js';
-import { compileFormat, formatJson, type RecordFormatter } from './record-format.js';
+import { compileFormat, formatJson, type Pieces, type RecordFormatter } from './record-format.js';
+import { withClient } from './with-client.js';
 
 const COMMIT_EVERY_MS = 1_000;
 const OFFSETS_TIMEOUT_MS = 15_000;
+const WRITE_BYTES = 256 * 1024;
+const UTF8_BYTES_PER_UNIT_MAX = 3;
 const DEFAULT_FORMAT = '%v\\n';
 
 export type ConsumeOptions = WhereOptions & {
@@ -36,20 +39,20 @@ export async function consume(
   if (group !== undefined && options.partition !== undefined) {
     throw usage('-g and -p exclude each other: the group decides who reads which partition');
   }
-  const client = new KafkaClient({ bootstrap: await bootstrapOf(options) });
-  const run = new ConsumeRun(client, topic, options, output);
-  const onSignal = () => run.interrupt();
-  process.on('SIGINT', onSignal);
-  process.on('SIGTERM', onSignal);
-  try {
-    if (group === undefined) await run.readPartitions();
-    else await run.readAsMember(group);
-  } finally {
-    process.off('SIGINT', onSignal);
-    process.off('SIGTERM', onSignal);
-    client.close();
-  }
-  return EXIT.done;
+  return withClient(options, async (client) => {
+    const run = new ConsumeRun(client, topic, options, output);
+    const onSignal = () => run.interrupt();
+    process.on('SIGINT', onSignal);
+    process.on('SIGTERM', onSignal);
+    try {
+      if (group === undefined) await run.readPartitions();
+      else await run.readAsMember(group);
+    } finally {
+      process.off('SIGINT', onSignal);
+      process.off('SIGTERM', onSignal);
+    }
+    return EXIT.done;
+  });
 }
 
 class ConsumeRun {
@@ -61,14 +64,17 @@ class ConsumeRun {
   #left: number;
   #isInterrupted = false;
   #fetcher: Fetcher | null = null;
-  #waiting: Uint8Array[] = [];
+  readonly #waiting: Pieces[] = [];
+  readonly #buffer = Buffer.allocUnsafe(WRITE_BYTES);
 
   constructor(client: KafkaClient, topic: string, options: ConsumeOptions, output: Output) {
     this.#client = client;
     this.#topic = topic;
     this.#options = options;
     this.#output = output;
-    this.#format = output.isJson ? formatJson : compileFormat(options.f ?? DEFAULT_FORMAT);
+    this.#format = output.isJson
+      ? formatJson
+      : compileFormat(options.f ?? DEFAULT_FORMAT, process.stdout.isTTY);
     this.#left = options.number ?? Infinity;
   }
 
@@ -141,7 +147,7 @@ class ConsumeRun {
     if (this.#isDone()) return;
     const fetcher = new Fetcher(this.#client, this.#topic, positions, ends, {
       deliver: (partition, record) => this.#deliver(partition, record),
-      afterAnswer: async () => {
+      flush: async () => {
         await this.#flush();
         await onWritten(fetcher.positions);
       },
@@ -153,16 +159,31 @@ class ConsumeRun {
   }
 
   #deliver(partition: number, record: LogRecord): boolean {
-    this.#format(record, { topic: this.#topic, partition }, this.#waiting);
+    this.#waiting.push(this.#format(record, { topic: this.#topic, partition }));
     this.#left -= 1;
     return this.#left > 0;
   }
 
+  /** Formats while it writes: as JSON a record can be six times its own size. */
   async #flush(): Promise<void> {
-    const bytes = Buffer.concat(this.#waiting);
-    this.#waiting = [];
-    if (process.stdout.write(bytes)) return;
-    await new Promise((resolve) => process.stdout.once('drain', resolve));
+    const buffer = this.#buffer;
+    let length = 0;
+    for (const pieces of this.#waiting.splice(0)) {
+      for (const piece of pieces) {
+        const bytesMax = piece.length * (typeof piece === 'string' ? UTF8_BYTES_PER_UNIT_MAX : 1);
+        if (length + bytesMax > buffer.length) {
+          await writeOut(buffer.subarray(0, length));
+          length = 0;
+        }
+        if (bytesMax > buffer.length) await writeOut(piece);
+        else if (typeof piece === 'string') length += buffer.write(piece, length);
+        else {
+          buffer.set(piece, length);
+          length += piece.length;
+        }
+      }
+    }
+    await writeOut(buffer.subarray(0, length));
   }
 
   #isDone(): boolean {
@@ -190,4 +211,13 @@ class ConsumeRun {
     const deadline = performance.now() + OFFSETS_TIMEOUT_MS;
     return listOffsets(this.#client, this.#topic, partitions, at, deadline);
   }
+}
+
+/** Never resolves after a failure, so nothing is committed: main.ts ends the process then. */
+function writeOut(piece: string | Uint8Array): Promise<void> {
+  return new Promise((resolve) => {
+    process.stdout.write(piece, (error) => {
+      if (error == null) resolve();
+    });
+  });
 }

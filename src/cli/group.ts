@@ -2,21 +2,19 @@
 import { LograftError } from '../base/errors.js';
 import { ERROR } from '../protocol/errors.js';
 import { deleteGroupsApi } from '../protocol/messages/delete-groups.js';
-import { describeGroupsApi } from '../protocol/messages/describe-groups.js';
 import { listGroupsApi } from '../protocol/messages/list-groups.js';
-import { offsetFetchApi } from '../protocol/messages/offset-fetch.js';
-import type { DecodedFields } from '../protocol/schema.js';
+import { describeOutage } from './cluster/outage.js';
 import type { WhereOptions } from './cluster/locate.js';
 import { type KafkaClient, retrying } from './kafka/client.js';
 import { type Assignment, decodeAssignment } from '../protocol/consumer-protocol.js';
 import { throwIfError } from './kafka/errors.js';
+import { type DescribedGroup, groupNotEmpty, inspectGroup } from './kafka/group-admin.js';
 import { listOffsets } from './kafka/offsets.js';
 import { EXIT, type Output, table } from './output.js';
+import { printable } from './printable.js';
 import { withClient } from './with-client.js';
 
 const TIMEOUT_MS = 15_000;
-
-type DescribedGroup = DecodedFields<typeof describeGroupsApi.response.fields>['groups'][number];
 
 type Lag = {
   readonly topic: string;
@@ -31,7 +29,9 @@ export async function listGroups(output: Output, options: WhereOptions): Promise
   return withClient(options, async (client) => {
     await client.refresh([]);
     const lists = await Promise.all([...client.brokers.keys()].map((id) => groupsOf(client, id)));
-    const groups = lists.flat().sort((a, b) => (a.group < b.group ? -1 : 1));
+    const outage = lists.includes(null) ? await describeOutage(client) : null;
+    if (outage !== null) output.warn(`the list may be incomplete: ${outage}`);
+    const groups = lists.flatMap((list) => list ?? []).sort((a, b) => (a.group < b.group ? -1 : 1));
     const rows = groups.map((g) => [g.group, g.state, g.protocolType, String(g.coordinator)]);
     output.result(groups, table(['GROUP', 'STATE', 'TYPE', 'COORDINATOR'], rows));
     return EXIT.done;
@@ -75,7 +75,7 @@ export async function deleteGroup(
   return withClient(options, async (client) => {
     await mustFind(client, group);
     await output.progress(() => `deleting ${group}`, removeGroup(client, group));
-    output.result({ group }, `deleted ${group}`);
+    output.result({ group }, `deleted ${printable(group)}`);
     return EXIT.done;
   });
 }
@@ -86,13 +86,12 @@ async function removeGroup(client: KafkaClient, group: string): Promise<void> {
     const connection = await client.toAddress(await client.coordinatorOf(group));
     const { results } = await connection.request(deleteGroupsApi, { groupsNames: [group] });
     const code = results[0]?.errorCode ?? -1;
-    if (code === ERROR.NON_EMPTY_GROUP) {
-      throw new LograftError('INVALID_REQUEST', `group ${group} has members: end them first`);
-    }
+    if (code === ERROR.NON_EMPTY_GROUP) throw groupNotEmpty(group);
     if (code !== ERROR.GROUP_ID_NOT_FOUND) throwIfError(code, `group ${group}`);
   });
 }
 
+/** Null if the node does not respond. */
 async function groupsOf(client: KafkaClient, nodeId: number) {
   try {
     const connection = await client.toNode(nodeId);
@@ -106,37 +105,16 @@ async function groupsOf(client: KafkaClient, nodeId: number) {
     }));
   } catch (error) {
     // The groups of a node that is down are coordinated by another one.
-    if ((error as Error).name === 'ConnectionError') return [];
+    if ((error as Error).name === 'ConnectionError') return null;
     throw error;
   }
 }
 
 async function mustFind(client: KafkaClient, group: string) {
-  const found = await askCoordinator(client, group);
+  const found = await inspectGroup(client, group);
   const isUnknown = found.described.groupState === 'Dead' && found.offsets.length === 0;
-  if (isUnknown) throw new LograftError('NOT_FOUND', `there is no group ${group}`);
+  if (isUnknown) throw new LograftError('NOT_FOUND', `there is no group ${printable(group)}`);
   return found;
-}
-
-async function askCoordinator(client: KafkaClient, group: string) {
-  return retrying(performance.now() + TIMEOUT_MS, async () => {
-    const address = await client.coordinatorOf(group);
-    const connection = await client.toAddress(address);
-    const descriptions = await connection.request(describeGroupsApi, { groups: [group] });
-    const described = descriptions.groups[0] as DescribedGroup;
-    // It may have positions all the same.
-    const code = described.errorCode;
-    if (code !== ERROR.GROUP_ID_NOT_FOUND) throwIfError(code, `group ${group}`);
-    const body = await connection.request(offsetFetchApi, {
-      groupId: group,
-      topics: null,
-      groups: [{ groupId: group, topics: null }],
-    });
-    const answer = body.groups[0] ?? body;
-    throwIfError(answer.errorCode, `offsets of group ${group}`);
-    const coordinator = `${address.host}:${address.port}`;
-    return { described, offsets: answer.topics, coordinator };
-  });
 }
 
 /** Only consumers use the format that the assignment is read with. */
@@ -211,5 +189,5 @@ function describeText(group: {
     p.memberId ?? '-',
   ]);
   const titles = ['TOPIC', 'PARTITION', 'COMMITTED', 'HIGH', 'LAG', 'MEMBER'];
-  return `${head}\ncoordinator ${group.coordinator}\n\n${table(titles, rows)}`;
+  return `${printable(head)}\ncoordinator ${group.coordinator}\n\n${table(titles, rows)}`;
 }

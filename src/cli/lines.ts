@@ -1,24 +1,39 @@
 /**
- * Lines of a byte stream as views of what was read, without decoding. A last line without its
- * newline counts; the newline itself does not belong to a line.
+ * Splits a byte stream into lines, without decoding. A last line without a newline counts. The
+ * newline does not belong to a line. Memory is bounded by the longest line allowed.
  */
 
 const NEWLINE = 0x0a;
 
-/** Groups of lines, one group for each chunk that completes a line. */
-export async function* readLines(input: AsyncIterable<Buffer>): AsyncGenerator<Buffer[]> {
-  let open: Buffer[] = [];
+/**
+ * Yields the lines that each chunk completes. A line longer than `lineBytesMax` is yielded as null
+ * as soon as it passes the limit, and the rest of it is skipped.
+ */
+export async function* readLines(
+  input: AsyncIterable<Buffer>,
+  lineBytesMax: number,
+): AsyncGenerator<(Buffer | null)[]> {
+  /** The unfinished line; null while it is being skipped. */
+  let pieces: Buffer[] | null = [];
+  let lineBytes = 0;
   for await (const chunk of input) {
-    const lines: Buffer[] = [];
-    let start = 0;
-    for (let at = chunk.indexOf(NEWLINE); at !== -1; at = chunk.indexOf(NEWLINE, start)) {
-      const piece = chunk.subarray(start, at);
-      lines.push(open.length === 0 ? piece : Buffer.concat([...open, piece]));
-      open = [];
-      start = at + 1;
+    const lines: (Buffer | null)[] = [];
+    for (let start = 0; start < chunk.length; ) {
+      const newline = chunk.indexOf(NEWLINE, start);
+      const piece = chunk.subarray(start, newline === -1 ? chunk.length : newline);
+      lineBytes += piece.length;
+      if (pieces !== null && lineBytes > lineBytesMax) {
+        lines.push(null);
+        pieces = null;
+      }
+      pieces?.push(piece);
+      if (newline === -1) break;
+      if (pieces !== null) lines.push(pieces.length === 1 ? piece : Buffer.concat(pieces));
+      pieces = [];
+      lineBytes = 0;
+      start = newline + 1;
     }
-    if (start < chunk.length) open.push(chunk.subarray(start));
     if (lines.length > 0) yield lines;
   }
-  if (open.length > 0) yield [Buffer.concat(open)];
+  if (pieces !== null && lineBytes > 0) yield [Buffer.concat(pieces)];
 }

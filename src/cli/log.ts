@@ -43,17 +43,17 @@ export async function dumpLog(
   let separator = '{"contents":[';
   const onBatch = (batch: BatchReport): void => {
     if (output.isJson) {
-      process.stdout.write(`${separator}${JSON.stringify(batch)}`);
+      output.write(`${separator}${JSON.stringify(batch)}`);
       separator = ',\n';
     } else {
-      process.stdout.write(`${batchText(batch)}\n`);
+      output.write(`${batchText(batch)}\n`);
     }
   };
   const hasRecords = options.records ?? false;
   const report = await inspect(target, { onBatch, hasRecords, decompress });
   if (output.isJson) {
     const opening = separator === ',\n' ? '' : separator;
-    process.stdout.write(`${opening}],${JSON.stringify(report).slice(1)}\n`);
+    output.write(`${opening}],${JSON.stringify(report).slice(1)}\n`);
   } else {
     output.result(report, `\n${reportText(report)}`);
   }

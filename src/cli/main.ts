@@ -7,7 +7,16 @@ import { type Command, Option } from 'commander';
 import { packageVersion } from '../broker/package-version.js';
 import { defineBench } from './bench-commands.js';
 import { endWith, newCommand } from './command-line.js';
-import { collect, parseAcks, parseStartOffset, usage, wholeNumber } from './options.js';
+import {
+  collect,
+  collectHeader,
+  parseAcks,
+  parseCodec,
+  parseStartOffset,
+  quantity,
+  usage,
+  wholeNumber,
+} from './options.js';
 import { EXIT, type Format, Output } from './output.js';
 
 /**
@@ -19,6 +28,9 @@ type Run = (output: Output, options: never, args: readonly string[]) => Promise<
 const PORT_MAX = 65_535;
 /** Beyond this node ids would meet the ports of the peers. */
 const NODES_MAX = 99;
+const POSITIONS = 'beginning, end, N, -N (before the end), a date, -2h (ago) or @ms';
+
+const parseTimeout = quantity('--timeout', 'seconds', 1);
 
 const program = newCommand('lograft', 'A Raft-replicated log store that speaks Kafka')
   .option('--format <format>', 'text, or json: one document on standard output', 'text')
@@ -88,7 +100,7 @@ function defineFaults(): void {
   }
   withTarget(command('start <node>', 'start a node that was killed or ended'))
     .option('--wait-in-sync', 'return when it has caught up with every leader')
-    .option('--timeout <seconds>', 'how long to wait', wholeNumber('--timeout', 1), 60)
+    .option('--timeout <seconds>', 'how long to wait', parseTimeout, 60)
     .action(
       action(async (output, options, [node]) =>
         (await import('./start.js')).start(output, node as string, options),
@@ -103,7 +115,7 @@ function defineRestarts(): void {
     ),
   );
   withTarget(command('restart [node]', 'stop and start a node, or all, one after another'))
-    .option('--timeout <seconds>', 'how long to wait for each', wholeNumber('--timeout', 1), 60)
+    .option('--timeout <seconds>', 'how long to wait for each', parseTimeout, 60)
     .action(
       action(async (output, options, [node]) =>
         (await import('./restart.js')).restart(output, node, options),
@@ -169,7 +181,7 @@ function defineTopics(): void {
     );
   kafka(topic.command('trim <topic>').description('give up its oldest records for good'))
     .addOption(
-      new Option('--before <where>', 'end, N, -N (all but the last N) or @ms')
+      new Option('--before <where>', 'end, N, -N (all but the last N), a date, -7d (ago) or @ms')
         .argParser((text) => parseStartOffset(text, '--before'))
         .makeOptionMandatory(),
     )
@@ -187,7 +199,9 @@ function defineTopics(): void {
 }
 
 function defineGroups(): void {
-  const group = program.command('group').description('list, describe, delete consumer groups');
+  const group = program
+    .command('group')
+    .description('list, describe, seek, delete consumer groups');
   kafka(group.command('list').description('all groups')).action(
     action(async (output, options) => (await import('./group.js')).listGroups(output, options)),
   );
@@ -196,6 +210,16 @@ function defineGroups(): void {
       (await import('./group.js')).describeGroup(output, name as string, options),
     ),
   );
+  kafka(group.command('seek <group> [topics...]'))
+    .description('set the offsets of an empty group (default: in all topics that it has read)')
+    .requiredOption('--to <where>', POSITIONS, (text) => parseStartOffset(text, '--to'))
+    .option('-p, --partition <number>', 'this partition only', wholeNumber('-p', 0))
+    .option('--dry-run', 'show the new offsets without committing them')
+    .action(
+      action(async (output, options, [name, ...topics]) =>
+        (await import('./group-seek.js')).seekGroup(output, name as string, topics, options),
+      ),
+    );
   kafka(
     group.command('delete <group>').description('delete an empty group and its offsets'),
   ).action(
@@ -258,13 +282,12 @@ function defineClients(): void {
   kafka(command('produce <topic>', 'every line of standard input becomes a record'))
     .option('-p, --partition <number>', 'to this partition only', wholeNumber('-p', 0))
     .option('-K, --key-delimiter <text>', 'what stands before this text in a line is the key')
+    .option('-H, --header <name=value>', 'add a header to every record; repeatable', collectHeader)
+    .option('-Z, --tombstones', 'send empty values as null')
+    .option('-z, --compression <codec>', 'none, gzip, snappy, lz4 or zstd', parseCodec)
+    .option('--encoding <name>', 'convert text from utf-8, utf-16le, latin1, …; binary: never')
     .addOption(new Option('--acks <acks>', 'all, 1 or 0').argParser(parseAcks).default(-1, 'all'))
-    .option(
-      '--timeout <seconds>',
-      'give a batch up after this long',
-      wholeNumber('--timeout', 1),
-      30,
-    )
+    .option('--timeout <seconds>', 'give a batch up after this long', parseTimeout, 30)
     .action(
       action(async (output, options, [topic]) =>
         (await import('./produce.js')).produce(output, topic as string, options),
@@ -272,7 +295,7 @@ function defineClients(): void {
     );
   kafka(command('consume <topic>', 'print records'))
     .addOption(
-      new Option('-o, --offset <where>', 'beginning, end, N, -N (before the end) or @ms')
+      new Option('-o, --offset <where>', POSITIONS)
         .argParser((text) => parseStartOffset(text))
         .default({ kind: 'earliest' }, 'beginning'),
     )
@@ -323,7 +346,10 @@ function command(nameAndArguments: string, description: string): Command {
 
 /** A command that only speaks Kafka finds its cluster by address, too. */
 function kafka(target: Command): Command {
-  return target.option('--bootstrap <host:port,…>', 'brokers to ask instead of --data');
+  return target
+    .option('-b, --bootstrap <host:port,…>', 'brokers to ask instead of --data')
+    .option('--bootstrap-server <host:port,…>', "the same, as in Kafka's tools")
+    .on('option:bootstrap-server', (text) => target.setOptionValue('bootstrap', text));
 }
 
 function withTarget(target: Command): Command {
@@ -351,7 +377,8 @@ function action(run: Run) {
 }
 
 function parseFormat(text: string): Format {
-  if (text === 'text' || text === 'json') return text;
+  const format = text.toLowerCase();
+  if (format === 'text' || format === 'json') return format;
   throw usage(`--format ${text}: expected text or json`);
 }
 
@@ -361,7 +388,7 @@ async function main(args: readonly string[]): Promise<void> {
     process.exit(error.code === 'EPIPE' ? EXIT.done : EXIT.failed);
   });
   // Needed before the options are parsed, and when they cannot be.
-  const format: Format = /(^| )--format[ =]json( |$)/.test(args.join(' ')) ? 'json' : 'text';
+  const format: Format = /(^| )--format[ =]json( |$)/i.test(args.join(' ')) ? 'json' : 'text';
   try {
     await program.parseAsync(args as string[], { from: 'user' });
     // Through a pipe or a socket a long document may still be on its way.

@@ -1,16 +1,32 @@
-/** Option texts as values; a text that cannot be one is a usage error that names it. Pure. */
+/** Option texts as values; a text that cannot be one is a usage error that names it. */
 import { LograftError } from '../base/errors.js';
+import { parseQuantity, type Unit, unitAdvice } from '../base/quantities.js';
+import type { RecordHeader } from '../records/batch.js';
 import type { Acks } from './kafka/producer.js';
+import { parseTime } from './time-option.js';
 
 export type Address = { readonly host: string; readonly port: number };
 
-export function wholeNumber(name: string, minimum: number, maximum = Number.MAX_SAFE_INTEGER) {
+/** Indexed by the codec's number in a batch's attributes. */
+const CODEC_NAMES = ['none', 'gzip', 'snappy', 'lz4', 'zstd'];
+
+export function wholeNumber(name: string, minimum: number, maximum?: number) {
+  return quantity(name, 'count', minimum, maximum);
+}
+
+/** A size or duration: a bare number of `unit`, or text such as `64KiB` or `2m`. */
+export function quantity(
+  name: string,
+  unit: Unit,
+  minimum: number,
+  maximum = Number.MAX_SAFE_INTEGER,
+) {
   return (text: string): number => {
-    const value = /^-?\d+$/.test(text) ? Number(text) : Number.NaN;
+    const value = parseQuantity(text, unit) ?? Number.NaN;
     if (value >= minimum && value <= maximum) return value;
     const range =
       maximum === Number.MAX_SAFE_INTEGER ? `at least ${minimum}` : `${minimum} to ${maximum}`;
-    throw usage(`${name} ${text}: expected a whole number, ${range}`);
+    throw usage(`${name} ${text}: expected a whole number, ${range}${unitAdvice(unit)}`);
   };
 }
 
@@ -33,7 +49,7 @@ export function keyValues(option: string, texts: readonly string[]): Record<stri
     const equals = text.indexOf('=');
     if (equals < 1)
       throw usage(`${option} ${text}: expected KEY=VALUE, such as retention.ms=60000`);
-    pairs[text.slice(0, equals)] = text.slice(equals + 1);
+    pairs[text.slice(0, equals).trim()] = text.slice(equals + 1);
   }
   return pairs;
 }
@@ -42,7 +58,7 @@ export function keyValues(option: string, texts: readonly string[]): Record<stri
 export function addresses(text: string, defaultPort: number): Address[] {
   const parts = text
     .split(',')
-    .map((part) => part.trim())
+    .map((part) => part.trim().replace(/^(plaintext|kafka|tcp):\/\//i, ''))
     .filter((part) => part !== '');
   if (parts.length === 0) throw usage('--bootstrap: expected HOST:PORT,…');
   return parts.map((part) => {
@@ -56,10 +72,27 @@ export function addresses(text: string, defaultPort: number): Address[] {
 }
 
 export function parseAcks(text: string): Acks {
-  if (text === 'all' || text === '-1') return -1;
+  if (text.toLowerCase() === 'all' || text === '-1') return -1;
   if (text === '1') return 1;
   if (text === '0') return 0;
   throw usage(`--acks ${text}: expected all, 1 or 0`);
+}
+
+export function parseCodec(text: string): number {
+  const codec = CODEC_NAMES.indexOf(text.toLowerCase());
+  if (codec === -1) throw usage(`-z ${text}: expected one of ${CODEC_NAMES.join(', ')}`);
+  return codec;
+}
+
+/** `name=value`, or `name` alone for a null value. Names may repeat. */
+export function collectHeader(text: string, before: readonly RecordHeader[] = []): RecordHeader[] {
+  const equals = text.indexOf('=');
+  const key = equals === -1 ? text : text.slice(0, equals);
+  // curl's `Name: value` would otherwise become a name without a value.
+  if (key === '' || key.includes(equals === -1 ? ':' : ': ')) {
+    throw usage(`-H ${text}: expected NAME=VALUE`);
+  }
+  return [...before, { key, value: equals === -1 ? null : Buffer.from(text.slice(equals + 1)) }];
 }
 
 export type StartOffset =
@@ -69,17 +102,20 @@ export type StartOffset =
   | { readonly kind: 'time'; readonly timestamp: number };
 
 export function parseStartOffset(text: string, option = '-o'): StartOffset {
-  if (text === 'beginning' || text === 'earliest') return { kind: 'earliest' };
-  if (text === 'end' || text === 'latest') return { kind: 'latest' };
-  const value = Number(/^@?-?\d+$/.test(text) ? text.replace('@', '') : Number.NaN);
-  if (!Number.isSafeInteger(value) || (text.startsWith('@') && value < 0)) {
-    throw usage(
-      `${option} ${text}: expected beginning, end, an offset, -N (before the end) or @ms`,
-    );
-  }
-  return text.startsWith('@')
-    ? { kind: 'time', timestamp: value }
-    : { kind: 'offset', offset: value };
+  if (/^(beginning|earliest|start)$/i.test(text)) return { kind: 'earliest' };
+  if (/^(end|latest)$/i.test(text)) return { kind: 'latest' };
+  const offset = Number(/^-?\d+$/.exec(text)?.[0]);
+  if (Number.isSafeInteger(offset)) return { kind: 'offset', offset };
+  // kcat writes s@MS.
+  const timestamp = Number(
+    /^s?@(\d+)$/.exec(text)?.[1] ?? parseTime(text.replace(/^@/, ''), Date.now()),
+  );
+  // ListOffsets gives negative timestamps other meanings.
+  if (Number.isSafeInteger(timestamp)) return { kind: 'time', timestamp: Math.max(0, timestamp) };
+  throw usage(
+    `${option} ${text}: expected beginning, end, an offset, -N (before the end) or a time`,
+    'times look like 2026-01-31, 2026-01-31T14:30Z, -2h (two hours ago) or @MS (since 1970)',
+  );
 }
 
 /**

@@ -1,9 +1,11 @@
 /**
  * What a command says and where: the result on stdout, everything else on stderr. Its one promise:
  * with `--format json` stdout holds exactly one document (or one a line, for streams) and an error
- * on stderr is one JSON object, so that scripts never parse prose.
+ * on stderr is one JSON object, so that scripts never parse prose. Control characters are escaped
+ * here, because names come from any client of the cluster.
  */
 import { LograftError } from '../base/errors.js';
+import { printable, printableLines } from './printable.js';
 
 export type Format = 'text' | 'json';
 
@@ -26,13 +28,18 @@ export class Output {
 
   /** The result: `document` in JSON mode, else `text` (a trailing newline is added). */
   result(document: unknown, text: string): void {
-    if (this.isJson) process.stdout.write(`${JSON.stringify(document)}\n`);
-    else if (text !== '') process.stdout.write(`${text}\n`);
+    if (this.isJson) this.write(`${JSON.stringify(document)}\n`);
+    else if (text !== '') this.write(`${text}\n`);
+  }
+
+  /** Part of a result that is printed as it is produced. */
+  write(text: string): void {
+    process.stdout.write(printableLines(text));
   }
 
   /** A remark for people; scripts that asked for JSON are spared. */
   note(text: string): void {
-    if (!this.isJson) process.stderr.write(`${text}\n`);
+    if (!this.isJson) process.stderr.write(`${printableLines(text)}\n`);
   }
 
   warn(text: string): void {
@@ -48,7 +55,7 @@ export class Output {
       const elapsedMs = performance.now() - begin;
       if (elapsedMs < PROGRESS_AFTER_MS) return;
       isShown = true;
-      process.stderr.write(`\r\x1b[2K${text()} (${Math.round(elapsedMs / 1000)} s)`);
+      process.stderr.write(`\r\x1b[2K${printable(text())} (${Math.round(elapsedMs / 1000)} s)`);
     }, PROGRESS_EVERY_MS);
     try {
       return await work;
@@ -68,11 +75,13 @@ export function errorText(error: unknown, format: Format): string {
   const code = codeOf(error);
   const hint = error instanceof LograftError ? error.hint : undefined;
   if (format === 'json') {
-    return JSON.stringify({ error: { code: code ?? 'FAILED', message, hint: hint ?? null } });
+    return printable(
+      JSON.stringify({ error: { code: code ?? 'FAILED', message, hint: hint ?? null } }),
+    );
   }
   // An error without a code was foreseen by nobody: whoever reports it needs the stack.
   const body = code === undefined && error instanceof Error ? (error.stack ?? message) : message;
-  return hint === undefined ? `lograft: ${body}` : `lograft: ${body}\n  ${hint}`;
+  return printableLines(hint === undefined ? `lograft: ${body}` : `lograft: ${body}\n  ${hint}`);
 }
 
 export function exitCodeOf(error: unknown): number {
@@ -93,9 +102,10 @@ export function exitCodeOf(error: unknown): number {
 }
 
 /** A table of plain text: columns aligned, numbers to the right, two spaces between. */
-export function table(header: readonly string[], rows: readonly (readonly string[])[]): string {
+export function table(header: readonly string[], data: readonly (readonly string[])[]): string {
+  const rows = data.map((row) => row.map(printable));
   const widths = header.map((title, i) =>
-    Math.max(title.length, ...rows.map((row) => (row[i] ?? '').length)),
+    rows.reduce((width, row) => Math.max(width, row[i]?.length ?? 0), title.length),
   );
   const isNumeric = header.map((_, i) => rows.every((row) => /^-?[\d.]*$/.test(row[i] ?? '')));
   const line = (cells: readonly string[]): string =>

@@ -4,15 +4,19 @@
  *     %v %s value   %k key   %t topic   %p partition   %o offset   %T timestamp (ms)   %h headers
  *     %S %V bytes of the value, %K of the key (-1 for null)   %R value's as int32   %% percent
  */
+import { isUtf8 } from 'node:buffer';
+import { StringDecoder } from 'node:string_decoder';
+import { asBuffer } from '../base/as-buffer.js';
 import type { LogRecord } from '../records/records.js';
 import { unescape, usage } from './options.js';
+import { printable, printableLines } from './printable.js';
+
+const SLICE_BYTES = 8 * 1024;
 
 export type RecordContext = { readonly topic: string; readonly partition: number };
-export type RecordFormatter = (
-  record: LogRecord,
-  context: RecordContext,
-  out: Uint8Array[],
-) => void;
+/** Produced lazily, so that the text of a large record is never in memory whole. */
+export type Pieces = Iterable<string | Uint8Array>;
+export type RecordFormatter = (record: LogRecord, context: RecordContext) => Pieces;
 
 type Part = (record: LogRecord, context: RecordContext) => string | Uint8Array | null;
 
@@ -32,8 +36,11 @@ const LETTERS: Readonly<Record<string, Part>> = {
   '%': () => '%',
 };
 
-/** Throws LograftError USAGE for a letter that means nothing. */
-export function compileFormat(format: string): RecordFormatter {
+/**
+ * For a terminal, control characters in records are escaped; pipes and files get the exact bytes.
+ * Throws LograftError USAGE for an unknown letter.
+ */
+export function compileFormat(format: string, isTerminal = false): RecordFormatter {
   const parts: (Part | Buffer)[] = [];
   let rest = format;
   while (rest !== '') {
@@ -52,44 +59,65 @@ export function compileFormat(format: string): RecordFormatter {
     parts.push(part);
     rest = rest.slice(percent + 2);
   }
-  return (record, context, out) => {
+  return function* (record, context) {
     for (const part of parts) {
       const piece = typeof part === 'function' ? part(record, context) : part;
-      if (piece === null || piece.length === 0) continue;
-      out.push(typeof piece === 'string' ? Buffer.from(piece) : piece);
+      if (piece === null) continue;
+      if (isTerminal && piece !== part && typeof piece !== 'string') {
+        for (const text of textSlices(piece, 'utf8')) yield printableLines(text);
+      } else {
+        yield piece;
+      }
     }
   };
 }
 
-/** One JSON document a record; bytes that are no UTF-8 text appear under `…Base64`. */
-export const formatJson: RecordFormatter = (record, context, out) => {
-  const document = {
-    topic: context.topic,
-    partition: context.partition,
-    offset: record.offset,
-    timestamp: record.timestamp,
-    ...textOrBase64('key', record.key),
-    ...textOrBase64('value', record.value),
-    headers: record.headers.map(({ key, value }) => ({ key, ...textOrBase64('value', value) })),
-  };
-  out.push(Buffer.from(`${JSON.stringify(document)}\n`));
-};
-
-function textOrBase64(name: string, bytes: Uint8Array | null): Record<string, string | null> {
-  if (bytes === null) return { [name]: null };
-  try {
-    return { [name]: utf8.decode(bytes) };
-  } catch {
-    return { [name]: null, [`${name}Base64`]: Buffer.from(bytes).toString('base64') };
+/** One JSON document per record. Bytes that are not UTF-8 appear under `…Base64`. */
+export function* formatJson(record: LogRecord, { topic, partition }: RecordContext): Pieces {
+  const { offset, timestamp } = record;
+  yield JSON.stringify({ topic, partition, offset, timestamp }).slice(0, -1);
+  yield* jsonField(',', 'key', record.key);
+  yield* jsonField(',', 'value', record.value);
+  yield ',"headers":[';
+  for (const [i, { key, value }] of record.headers.entries()) {
+    yield* jsonField(i === 0 ? '{' : ',{', 'key', Buffer.from(key));
+    yield* jsonField(',', 'value', value);
+    yield '}';
   }
+  yield ']}\n';
 }
 
-const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
+function* jsonField(prefix: string, name: string, bytes: Uint8Array | null): Pieces {
+  if (bytes === null) {
+    yield `${prefix}"${name}":null`;
+    return;
+  }
+  const isText = isUtf8(bytes);
+  yield isText ? `${prefix}"${name}":"` : `${prefix}"${name}":null,"${name}Base64":"`;
+  for (const text of textSlices(bytes, isText ? 'utf8' : 'base64')) {
+    yield printable(JSON.stringify(text).slice(1, -1));
+  }
+  yield '"';
+}
 
-function headerText(record: LogRecord): string {
-  return record.headers
-    .map(({ key, value }) => `${key}=${value === null ? 'NULL' : Buffer.from(value).toString()}`)
-    .join(',');
+function* textSlices(bytes: Uint8Array, encoding: 'utf8' | 'base64'): Generator<string> {
+  const buffer = asBuffer(bytes);
+  if (buffer.length <= SLICE_BYTES) {
+    yield buffer.toString(encoding);
+    return;
+  }
+  const decoder = new StringDecoder(encoding);
+  for (let at = 0; at < buffer.length; at += SLICE_BYTES) {
+    yield decoder.write(buffer.subarray(at, at + SLICE_BYTES));
+  }
+  yield decoder.end();
+}
+
+function headerText(record: LogRecord): Buffer {
+  const pairs = record.headers.map(
+    ({ key, value }) => `${key}=${value === null ? 'NULL' : asBuffer(value).toString()}`,
+  );
+  return Buffer.from(pairs.join(','));
 }
 
 function lengthBytes(length: number): Buffer {

@@ -12,6 +12,7 @@ import { alterConfigs, createPartitions, createTopic, deleteTopic } from './kafk
 import type { KafkaClient } from './kafka/client.js';
 import { keyValues, usage } from './options.js';
 import { EXIT, type Output, table } from './output.js';
+import { printable } from './printable.js';
 import { partitionTable, visibleTopics } from './status.js';
 import { withClient } from './with-client.js';
 
@@ -175,6 +176,7 @@ export async function settledTopic(
 function describeText(topic: TopicStatus): string {
   const configs = Object.entries(topic.configs).map(([key, value]) => `${key}=${value}`);
   const head = `${topic.name}, id ${topic.topicId}`;
-  const settings = configs.length === 0 ? 'every config at its default' : configs.join('  ');
+  const settings =
+    configs.length === 0 ? 'every config at its default' : printable(configs.join('  '));
   return `${head}\n${settings}\n\n${partitionTable([topic])}`;
 }

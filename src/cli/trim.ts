@@ -2,7 +2,6 @@
  * `lograft topic trim`: gives up the oldest records of a topic for good, before an offset or a time
  * (DeleteRecords, asked of each partition's leader, through failovers).
  */
-import { LograftError } from '../base/errors.js';
 import { ERROR } from '../protocol/errors.js';
 import { deleteRecordsApi } from '../protocol/messages/delete-records.js';
 import type { WhereOptions } from './cluster/locate.js';
@@ -32,13 +31,7 @@ export async function trimCommand(
     throw usage('topic trim: nothing lies before the beginning', 'say --before end for everything');
   }
   return withClient(where, async (client) => {
-    const { partitions } = await client.topic(name);
-    const chosen = partitions
-      .map((found) => found.partition)
-      .filter((number) => partition === undefined || number === partition);
-    if (chosen.length === 0) {
-      throw new LograftError('NOT_FOUND', `${name} has no partition ${partition}`);
-    }
+    const chosen = await client.selectPartitions(name, partition);
     const deadline = performance.now() + DEADLINE_MS;
     const offsets =
       before.kind === 'latest'

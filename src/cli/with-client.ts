@@ -1,5 +1,6 @@
 /** A client of the cluster that the options name, for one command; it is closed when that ends. */
 import { bootstrapOf, type WhereOptions } from './cluster/locate.js';
+import { explainOutage } from './cluster/outage.js';
 import { KafkaClient } from './kafka/client.js';
 
 export async function withClient<T>(
@@ -9,6 +10,9 @@ export async function withClient<T>(
   const client = new KafkaClient({ bootstrap: await bootstrapOf(options) });
   try {
     return await use(client);
+  } catch (error) {
+    await explainOutage(client, error);
+    throw error;
   } finally {
     client.close();
   }

@@ -14,7 +14,7 @@ import { decodeSnappy } from './snappy.js';
 import { decodeZstd, loadZstd } from './zstd.js';
 
 /** Limit on the decompressed records of one batch. */
-const PLAIN_BYTES_MAX = 256 * 1024 * 1024;
+export const PLAIN_BYTES_MAX = 256 * 1024 * 1024;
 const CHUNK_BYTES_MAX = 128 * 1024;
 
 type Codec = {

@@ -58,7 +58,12 @@ export function* iterateRecords(
   for (let i = 0; i < header.recordCount; i++) yield readRecord(reader, header);
 }
 
-function readRecord(reader: VarintReader, header: BatchHeader): LogRecord {
+/** Reads the next record. Throws INVALID_REQUEST if it has more than `headersMax` headers. */
+export function readRecord(
+  reader: VarintReader,
+  header: BatchHeader,
+  headersMax = Infinity,
+): LogRecord {
   const length = reader.next();
   const end = reader.at + length;
   if (length < 0 || end > reader.end) {
@@ -70,7 +75,12 @@ function readRecord(reader: VarintReader, header: BatchHeader): LogRecord {
   const key = reader.take(reader.next());
   const value = reader.take(reader.next());
   const headers: RecordHeader[] = [];
-  for (let left = reader.next(); left > 0; left--) {
+  const headerCount = reader.next();
+  if (headerCount > headersMax) {
+    const message = `the record at offset ${offset} has more than ${headersMax} headers`;
+    throw new LograftError('INVALID_REQUEST', message);
+  }
+  for (let left = headerCount; left > 0; left--) {
     const name = Buffer.from(reader.take(reader.next()) ?? []).toString();
     headers.push({ key: name, value: reader.take(reader.next()) });
   }

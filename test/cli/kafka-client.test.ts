@@ -209,11 +209,12 @@ test('a reader follows the leader and sees every record once', async () => {
   const seen: number[] = [];
   const fetcher = new Fetcher(client, TOPIC, new Map([[0, 1]]), new Map([[0, 5]]), {
     deliver: (_, record) => seen.push(record.offset) > 0,
-    afterAnswer: () => undefined,
+    flush: () => undefined,
     onSkip: () => assert.unreachable('nothing is skipped'),
   });
   await fetcher.run();
   assert.equal(seen, [1, 2, 3, 4]);
+  assert.is(fetcher.positions.get(0), 5, 'the position does not pass an undelivered record');
   close();
 });
 

@@ -8,6 +8,8 @@ import {
   encodeAssignment,
   encodeSubscription,
 } from '#src/protocol/consumer-protocol.js';
+import { decodeInput } from '#src/cli/input-encoding.js';
+import { readBatch } from '#src/cli/kafka/batch-reader.js';
 import { readLines } from '#src/cli/lines.js';
 import {
   addresses,
@@ -19,7 +21,9 @@ import {
 } from '#src/cli/options.js';
 import { errorText, exitCodeOf, formatBytes, table } from '#src/cli/output.js';
 import { compileFormat, formatJson, type RecordFormatter } from '#src/cli/record-format.js';
-import type { LogRecord } from '#src/records/records.js';
+import { parseTime } from '#src/cli/time-option.js';
+import { encodeBatch } from '#src/records/batch.js';
+import { iterateRecords, type LogRecord } from '#src/records/records.js';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 
@@ -36,9 +40,8 @@ const RECORD: LogRecord = {
 const NULLS: LogRecord = { ...RECORD, key: null, value: null, headers: [] };
 
 function formatted(format: RecordFormatter, record: LogRecord): string {
-  const out: Uint8Array[] = [];
-  format(record, { topic: 'orders', partition: 3 }, out);
-  return Buffer.concat(out).toString();
+  const pieces = [...format(record, { topic: 'orders', partition: 3 })];
+  return Buffer.concat(pieces.map((piece) => Buffer.from(piece))).toString();
 }
 
 test("kcat's letters", () => {
@@ -50,6 +53,34 @@ test("kcat's letters", () => {
   assert.is(formatted(compileFormat('plain\\t\\x41'), RECORD), 'plain\tA');
   assert.throws(() => compileFormat('%q'), /%q means nothing/);
   assert.throws(() => compileFormat('100%'), /means nothing/);
+});
+
+test('records are escaped for a terminal only', () => {
+  const record = { ...NULLS, value: Buffer.from('\x1b[2J') };
+  assert.is(formatted(compileFormat('\\x1b[1m%v', true), record), '\x1b[1m\\u001b[2J');
+  assert.is(formatted(compileFormat('%v'), record), '\x1b[2J');
+});
+
+test('a large record becomes JSON in small pieces', () => {
+  const text = '\0😀ü'.repeat(50_000);
+  const record = { ...NULLS, key: Buffer.alloc(100_001, 0xff), value: Buffer.from(text) };
+  const pieces = [...formatJson(record, { topic: 't', partition: 0 })];
+  assert.ok(pieces.every((piece) => piece.length < 65_536));
+  const { keyBase64, value } = JSON.parse(pieces.join(''));
+  assert.ok(value === text);
+  assert.ok(keyBase64 === record.key.toString('base64'));
+});
+
+test('a batch reads the same wherever a chunk ends in a record', async () => {
+  const texts = (records: LogRecord[]) => records.map((r) => formatted(formatJson, r)).join();
+  for (let short = 0; short < 24; short++) {
+    const records = [128 * 1024 - short, 300_000, 0].map((n) => ({
+      value: Buffer.alloc(n, 'abc'),
+    }));
+    const batch = encodeBatch({ records }, () => 0);
+    const groups = await Readable.from(readBatch(batch)).toArray();
+    assert.ok(texts(groups.flat()) === texts([...iterateRecords(batch, 0)]), `${short}`);
+  }
 });
 
 test('records as JSON, bytes that are no text as base64', () => {
@@ -131,8 +162,73 @@ test('errors have an exit code and a shape', () => {
 test('lines are found across chunks, the last one without its newline too', async () => {
   const chunks = ['a\nbc', 'd', 'e\n\nf', 'g'].map((text) => Buffer.from(text));
   const lines: string[] = [];
-  for await (const group of readLines(Readable.from(chunks))) lines.push(...group.map(String));
+  for await (const group of readLines(Readable.from(chunks), 4)) lines.push(...group.map(String));
   assert.equal(lines, ['a', 'bcde', '', 'fg']);
+});
+
+test('a long line is refused before its end arrives, and the next one is read', async () => {
+  const chunks = ['a\nbcd', 'ef', 'ghijk', 'l\nm\n12345'].map((text) => Buffer.from(text));
+  const groups: string[][] = [];
+  for await (const group of readLines(Readable.from(chunks), 4)) groups.push(group.map(String));
+  assert.equal(groups, [['a'], ['null'], ['m', 'null']]);
+});
+
+async function decoded(chunks: readonly Buffer[], encoding?: string): Promise<Buffer> {
+  const output = decodeInput(Readable.from(chunks), encoding, () => undefined);
+  return Buffer.concat(await Readable.from(output).toArray());
+}
+
+test('declared text becomes UTF-8 with LF, however it is split into chunks', async () => {
+  const text = '\ufeff上 ü\r\n😀\r\n\r\nz';
+  const utf16 = Buffer.from(text, 'utf16le');
+  for (const bytes of [Buffer.from(text), utf16, Buffer.from(utf16).swap16()]) {
+    for (const chunks of [[bytes], [...bytes].map((byte) => Buffer.of(byte))]) {
+      assert.is(String(await decoded(chunks)), '上 ü\n😀\n\nz');
+      assert.equal(await decoded(chunks, 'binary'), bytes);
+    }
+  }
+  assert.is(String(await decoded([Buffer.of(0x80, 0xfc)], 'windows-1252')), '€ü');
+});
+
+test('other input passes unchanged, unless splitting would garble it', async () => {
+  for (const bytes of [Buffer.from('a\r\n'), Buffer.of(1, 0, 2, 0, 0xff), Buffer.of(0xfc)]) {
+    assert.equal(await decoded([bytes]), bytes);
+  }
+  for (const [bytes, message] of [
+    [Buffer.from('ab', 'utf16le'), /looks like utf-16le/],
+    [Buffer.from('上海\n', 'utf16le').swap16(), /looks like utf-16be/],
+    [Buffer.of(0xff, 0xfe, 0x61, 0, 0x62), /not valid utf-16le at its end/],
+    [Buffer.of(0xff, 0xfe, 0, 0), /utf-32le is not supported/],
+    [Buffer.of(0x1f, 0x8b, 8, 0), /gzip/],
+  ] as const) {
+    assert.match(await decoded([bytes]).then(() => 'accepted', String), message);
+  }
+});
+
+test('times are ISO dates or durations before now', () => {
+  const noon = Date.UTC(2026, 0, 31, 12);
+  for (const text of [
+    '2026-01-31T12:00:00.000Z',
+    '2026-01-31 12:00 utc',
+    '2026-01-31 17:30:00 +0530',
+    '2026-01-31T04:00-08',
+    '-2h',
+    '120 min ago',
+  ]) {
+    assert.is(parseTime(text, noon + 7_200_000), noon, text);
+  }
+  assert.is(parseTime('2026-01-31', 0), new Date(2026, 0, 31).getTime());
+  for (const text of ['2026-02-30', '2026-13-01', '2026-01-31T25:00', '01/02/2026', '-1M']) {
+    assert.is(parseTime(text, 0), undefined, text);
+  }
+  assert.equal(parseStartOffset('1969-12-31T23:59:59.999Z'), { kind: 'time', timestamp: 0 });
+});
+
+test('tables and errors escape control characters', () => {
+  assert.is(table(['G'], [['ü\n\x1b[2J\x9b\u202e']]), 'G\nü\\n\\u001b[2J\\u009b\\u202e');
+  const error = new LograftError('NOT_FOUND', 'a\r\x9b');
+  assert.is(errorText(error, 'text'), 'lograft: a\\r\\u009b');
+  assert.is(JSON.parse(errorText(error, 'json')).error.message, error.message);
 });
 
 test('the consumer protocol, and ranges as the Java client assigns them', () => {

@@ -7,6 +7,7 @@ import { ERROR, type ErrorName } from '../../protocol/errors.js';
 import { createPartitionsApi } from '../../protocol/messages/create-partitions.js';
 import { createTopicsApi } from '../../protocol/messages/create-topics.js';
 import { deleteTopicsApi } from '../../protocol/messages/delete-topics.js';
+import { describeConfigsApi } from '../../protocol/messages/describe-configs.js';
 import { incrementalAlterConfigsApi } from '../../protocol/messages/incremental-alter-configs.js';
 import type { Api, DecodedFields, EncodableFields, Fields } from '../../protocol/schema.js';
 import { type KafkaClient, retrying } from './client.js';
@@ -77,6 +78,22 @@ export async function createPartitions(
     const answer = body.results[0];
     throwIfError(answer?.errorCode ?? -1, `topic ${name}`, answer?.errorMessage);
   });
+}
+
+/** The values in force. Empty if the cluster does not serve DescribeConfigs to this client. */
+export async function readTopicConfigs(
+  client: KafkaClient,
+  name: string,
+  configurationKeys: string[],
+): Promise<Map<string, string | null>> {
+  const resource = { resourceType: RESOURCE_TOPIC, resourceName: name, configurationKeys };
+  try {
+    const { results } = await client.any(describeConfigsApi, { resources: [resource] });
+    return new Map(results[0]?.configs.map((config) => [config.name, config.value]));
+  } catch (error) {
+    if (error instanceof KafkaError) return new Map();
+    throw error;
+  }
 }
 
 /** Sets configs, and takes those in `unset` back to their defaults. Throws KafkaError. */

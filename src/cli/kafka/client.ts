@@ -110,6 +110,14 @@ export class KafkaClient {
     return topic;
   }
 
+  /** All partition numbers of a topic, or `only`. Throws LograftError NOT_FOUND if it has none. */
+  async selectPartitions(name: string, only: number | undefined): Promise<number[]> {
+    const all = (await this.topic(name)).partitions.map(({ partition }) => partition);
+    if (only === undefined) return all;
+    if (all.includes(only)) return [only];
+    throw new LograftError('NOT_FOUND', `${name} has no partition ${only}`);
+  }
+
   /** Node that leads a partition, as last heard. Throws KafkaError LEADER_NOT_AVAILABLE. */
   async leaderOf(name: string, partition: number): Promise<NodeId> {
     const topic = await this.topic(name);
@@ -176,7 +184,7 @@ export class KafkaClient {
     body: EncodableFields<Q>,
   ): Promise<DecodedFields<S>> {
     const errors: string[] = [];
-    for (const address of this.#candidates()) {
+    for (const address of this.knownAddresses()) {
       try {
         const connection = await this.toAddress(address);
         return await connection.request(api, body);
@@ -243,7 +251,8 @@ export class KafkaClient {
     return new Promise<never>(() => undefined);
   }
 
-  #candidates(): Address[] {
+  /** Brokers and bootstrap addresses, the most likely to respond first. */
+  knownAddresses(): Address[] {
     const unique = new Map<string, Address>();
     for (const address of [...this.brokers.values(), ...this.#bootstrap]) {
       unique.set(addressKey(address), address);

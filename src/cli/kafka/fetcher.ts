@@ -14,16 +14,18 @@ import {
   nextOffsetOf,
   readBatchHeader,
 } from '../../records/batch.js';
-import { iterateRecords, type LogRecord } from '../../records/records.js';
+import type { LogRecord } from '../../records/records.js';
+import { readBatch } from './batch-reader.js';
 import type { KafkaClient } from './client.js';
-import { decompress } from '../../pool/codecs.js';
 import { isRetriable, throwIfError } from './errors.js';
 import { listOffsets } from './offsets.js';
+import { recordBytes } from './producer.js';
 
 const POLL_MS = 500;
 const RETRY_FIRST_MS = 10;
 const PARTITION_BYTES_MAX = 1024 * 1024;
 const RESPONSE_BYTES_MAX = 16 * 1024 * 1024;
+const UNFLUSHED_BYTES_MAX = 256 * 1024;
 /** Without a single good answer for this long the reader gives up. */
 const TROUBLE_MS_MAX = 30_000;
 
@@ -32,8 +34,8 @@ export type Deliver = (partition: number, record: LogRecord) => boolean;
 
 export type FetcherEvents = {
   readonly deliver: Deliver;
-  /** After each answer that delivered something: a good moment to write and to wait. */
-  readonly afterAnswer: () => Promise<void> | void;
+  /** Called after a bounded amount of records. Nothing is delivered until it resolves. */
+  readonly flush: () => Promise<void> | void;
   /** Records were removed by retention before they were read. */
   readonly onSkip: (partition: number, from: number, to: number) => void;
 };
@@ -48,6 +50,9 @@ export class Fetcher {
   readonly positions: Map<number, number>;
   /** Partition → offset to stop at; a partition without one is read for ever. */
   readonly #ends: ReadonlyMap<number, number>;
+  /** Responses from several leaders are delivered one after another. */
+  #delivery: Promise<unknown> = Promise.resolve();
+  #unflushedBytes = 0;
   #isStopped = false;
   #round: Round = { isOver: false };
 
@@ -138,7 +143,6 @@ export class Fetcher {
         connection.request(fetchApi, this.#request(topicId, inTurn)),
       );
       throwIfError(body.errorCode, `fetch from node ${leader}`);
-      let isDelivered = false;
       for (const answer of body.responses[0]?.partitions ?? []) {
         const partition = answer.partitionIndex;
         if (answer.errorCode === ERROR.OFFSET_OUT_OF_RANGE) {
@@ -147,10 +151,12 @@ export class Fetcher {
         }
         throwIfError(answer.errorCode, `${this.#topic}-${partition}`);
         onGood();
-        if (answer.records === null || this.#isStopped) continue;
-        isDelivered = this.#deliverAll(partition, answer.records) || isDelivered;
+        const { records } = answer;
+        if (records === null) continue;
+        const delivery = this.#delivery.then(() => this.#deliverAll(partition, records));
+        this.#delivery = Promise.allSettled([delivery]);
+        await delivery;
       }
-      if (isDelivered) await this.#events.afterAnswer();
     }
   }
 
@@ -173,31 +179,50 @@ export class Fetcher {
     };
   }
 
-  /** Says whether anything was delivered. The last batch may be cut short and comes again. */
-  #deliverAll(partition: number, view: RecordsView): boolean {
+  /** The last batch may be cut short, and is fetched again. */
+  async #deliverAll(partition: number, view: RecordsView): Promise<void> {
     const end = view.start + view.length;
-    let isDelivered = false;
-    for (let at = view.start; at + BATCH_HEADER_BYTES <= end; ) {
-      const header = readBatchHeader(view.bytes, at);
-      if (header.sizeBytes < BATCH_HEADER_BYTES || at + header.sizeBytes > end) break;
-      if ((header.attributes & CONTROL_BIT) === 0) {
-        for (const record of iterateRecords(view.bytes, at, decompress)) {
-          // A batch is served whole, even when the position lies in its middle.
-          if (record.offset < (this.positions.get(partition) as number)) continue;
-          if (record.offset >= (this.#ends.get(partition) ?? Infinity)) break;
-          this.positions.set(partition, record.offset + 1);
-          isDelivered = true;
-          if (!this.#events.deliver(partition, record)) {
-            this.stop();
-            return true;
-          }
-        }
+    try {
+      for (let at = view.start; at + BATCH_HEADER_BYTES <= end; ) {
+        const header = readBatchHeader(view.bytes, at);
+        if (header.sizeBytes < BATCH_HEADER_BYTES || at + header.sizeBytes > end) break;
+        const batch = view.bytes.subarray(at, at + header.sizeBytes);
+        const isControl = (header.attributes & CONTROL_BIT) !== 0;
+        if (!isControl && !(await this.#deliverBatch(partition, batch))) break;
+        const next = nextOffsetOf(header);
+        if (next > (this.positions.get(partition) as number)) this.positions.set(partition, next);
+        at += header.sizeBytes;
       }
-      const next = nextOffsetOf(header);
-      if (next > (this.positions.get(partition) as number)) this.positions.set(partition, next);
-      at += header.sizeBytes;
+    } finally {
+      await this.#flush();
     }
-    return isDelivered;
+  }
+
+  /** Returns false if reading ended inside the batch. */
+  async #deliverBatch(partition: number, batch: Uint8Array): Promise<boolean> {
+    const endOffset = this.#ends.get(partition) ?? Infinity;
+    for await (const records of readBatch(batch)) {
+      for (const record of records) {
+        if (this.#isStopped) return false;
+        // A batch is served whole, even when the position lies in its middle.
+        if (record.offset < (this.positions.get(partition) as number)) continue;
+        if (record.offset >= endOffset) {
+          this.positions.set(partition, record.offset);
+          return false;
+        }
+        this.positions.set(partition, record.offset + 1);
+        if (!this.#events.deliver(partition, record)) this.stop();
+        this.#unflushedBytes += recordBytes(record);
+        if (this.#unflushedBytes >= UNFLUSHED_BYTES_MAX) await this.#flush();
+      }
+    }
+    return true;
+  }
+
+  async #flush(): Promise<void> {
+    if (this.#unflushedBytes === 0) return;
+    this.#unflushedBytes = 0;
+    await this.#events.flush();
   }
 
   async #reposition(partition: number): Promise<void> {

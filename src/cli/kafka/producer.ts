@@ -8,12 +8,18 @@ import { recordChecksum } from '../../broker/checksum.js';
 import { ERROR } from '../../protocol/errors.js';
 import { initProducerIdApi } from '../../protocol/messages/init-producer-id.js';
 import { produceApi } from '../../protocol/messages/produce.js';
-import { encodeBatch, type RecordInput } from '../../records/batch.js';
+import {
+  BATCH_HEADER_BYTES,
+  encodeBatch,
+  type RecordInput,
+  repackBatch,
+} from '../../records/batch.js';
 import { type KafkaClient, retrying } from './client.js';
 import { KafkaError, throwIfError } from './errors.js';
 
 /** Estimated size of a record beside its key and value. */
 const RECORD_OVERHEAD_BYTES = 32;
+const HEADER_OVERHEAD_BYTES = 4;
 
 export type Acks = 0 | 1 | -1;
 
@@ -25,6 +31,8 @@ export type ProducerOptions = {
   /** One attempt: the broker's time to replicate, then as much again for the answer. */
   readonly requestTimeoutMs: number;
   readonly batchBytesMax: number;
+  /** Compression, numbered as in a batch's attributes. Default: none. */
+  readonly codec?: number;
   /** Called once for every batch, in order for each partition. */
   readonly onOutcome: (outcome: BatchOutcome) => void;
 };
@@ -139,7 +147,8 @@ export class Producer {
     if (isIdempotent && lane.identity === null) await this.#identify(lane);
     const { producerId, producerEpoch } = lane.identity ?? { producerId: -1, producerEpoch: -1 };
     const baseSequence = isIdempotent ? lane.nextSequence : -1;
-    const batch = encodeBatch({ records, producerId, producerEpoch, baseSequence }, recordChecksum);
+    const plain = encodeBatch({ records, producerId, producerEpoch, baseSequence }, recordChecksum);
+    const batch = await compressBatch(plain, this.#options.codec ?? 0);
     const body = {
       acks,
       timeoutMs: requestTimeoutMs,
@@ -186,7 +195,19 @@ export class Producer {
 
 /** What a record counts against bounds. */
 export function recordBytes(record: RecordInput): number {
-  return RECORD_OVERHEAD_BYTES + (record.key?.length ?? 0) + (record.value?.length ?? 0);
+  let bytes = RECORD_OVERHEAD_BYTES + (record.key?.length ?? 0) + (record.value?.length ?? 0);
+  for (const { key, value } of record.headers ?? []) {
+    bytes += HEADER_OVERHEAD_BYTES + key.length + (value?.length ?? 0);
+  }
+  return bytes;
+}
+
+async function compressBatch(batch: Buffer, codec: number): Promise<Buffer> {
+  if (codec === 0) return batch;
+  // The codecs load native addons, which most runs do not need.
+  const { compress } = await import('../../pool/packers.js');
+  const payload = await compress(codec, batch.subarray(BATCH_HEADER_BYTES));
+  return repackBatch(batch, codec, payload, recordChecksum);
 }
 
 function takeBatch(queue: RecordInput[], bytesMax: number): RecordInput[] {

@@ -8,8 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { LograftError } from '../../base/errors.js';
 import { canonicalTopicConfigs } from '../../broker/setting-values.js';
 import { ERROR } from '../../protocol/errors.js';
-import { describeConfigsApi } from '../../protocol/messages/describe-configs.js';
-import { createTopic, deleteTopic } from '../kafka/admin.js';
+import { createTopic, deleteTopic, readTopicConfigs } from '../kafka/admin.js';
 import { type KafkaClient, retrying } from '../kafka/client.js';
 import { isRetriable, KafkaError } from '../kafka/errors.js';
 import { listOffsets, type OffsetBound } from '../kafka/offsets.js';
@@ -21,7 +20,6 @@ const READY_TIMEOUT_MS = 30_000;
 /** Longer than lograft takes until it moves the leaders of a new topic; Kafka takes minutes. */
 const SETTLE_TIMEOUT_MS = 8_000;
 const SETTLE_CHECK_MS = 100;
-const RESOURCE_TOPIC = 2;
 /** A count of records with more digits than this is never reached. */
 const NEVER_DIGITS = 12;
 
@@ -91,13 +89,7 @@ export async function lookUp(client: KafkaClient, name: string): Promise<LoadTop
  */
 export async function durabilityOf(client: KafkaClient, name: string): Promise<string> {
   const configurationKeys = ['durability', 'flush.messages'];
-  const resource = { resourceType: RESOURCE_TOPIC, resourceName: name, configurationKeys };
-  const answer = await client.any(describeConfigsApi, { resources: [resource] }).catch((error) => {
-    // A cluster that has no such request, or does not let everybody ask.
-    if (error instanceof KafkaError) return { results: [] };
-    throw error;
-  });
-  const configs = new Map(answer.results[0]?.configs.map(({ name: key, value }) => [key, value]));
+  const configs = await readTopicConfigs(client, name, configurationKeys);
   const [own, flush] = configurationKeys.map((key) => configs.get(key) ?? null);
   if (own != null) return own;
   // Apache Kafka's, where the default is never.
