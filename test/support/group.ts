@@ -1,12 +1,14 @@
 /** What conformance tests ask about consumer groups, through this project's own protocol tables. */
 import { ERROR } from '#src/protocol/errors.js';
 import { findCoordinatorApi } from '#src/protocol/messages/find-coordinator.js';
+import { offsetCommitApi } from '#src/protocol/messages/offset-commit.js';
 import { offsetFetchApi } from '#src/protocol/messages/offset-fetch.js';
 import { KafkaClient, parseAddress } from './kafka-client.js';
 import { KafkaConnection } from './kafka-connection.js';
 import { waitFor } from './wait-for.js';
 
 const FIND_COORDINATOR_VERSION = 2;
+const OFFSET_COMMIT_VERSION = 5;
 const OFFSET_FETCH_VERSION = 5;
 const GROUP_KEY_TYPE = 0;
 
@@ -59,4 +61,27 @@ export async function lagOf(
   } finally {
     await client.close();
   }
+}
+
+/** Commits an offset for partition 0 without joining the group; retries until it is stored. */
+export async function commitOffset(
+  bootstrap: readonly string[],
+  groupId: string,
+  topic: string,
+  committedOffset: number,
+): Promise<void> {
+  const partitions = [{ partitionIndex: 0, committedOffset, committedMetadata: '' }];
+  const topics = [{ name: topic, partitions }];
+  const body = { groupId, generationIdOrMemberEpoch: -1, memberId: '', topics };
+  await waitFor(`an offset commit of ${groupId}`, async () => {
+    const client = new KafkaClient(bootstrap, [topic], 'commit');
+    try {
+      await client.refresh();
+      const connection = await client.connectionTo(await coordinatorOf(bootstrap, groupId));
+      const response = await connection.request(offsetCommitApi, OFFSET_COMMIT_VERSION, body);
+      return response.topics[0]?.partitions[0]?.errorCode === ERROR.NONE;
+    } finally {
+      await client.close();
+    }
+  });
 }

@@ -12,14 +12,17 @@ import { mustRun } from './command.js';
 import { tempDir } from './temp-dir.js';
 
 /** The newest build that users may run. Moves on with each release. */
-const COMMIT = 'b3d94d96656dfc41f955caebde9f53594237cb2c';
+const COMMIT = 'd6bfa7a1c9a28858a95a327137349240ed2594a1';
+/** The highest feature level that this commit supports. */
+export const PREVIOUS_FEATURE_LEVEL: number = 2;
 
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
 const SOURCES = ['src', 'native', 'binding.gyp', 'package.json', 'cluster.yml', 'tsconfig.json'];
 /** Output → source, as `.ci/bundle.mjs` has them. */
 const ENTRIES = {
   main: 'src/cli/main.ts',
-  'shard-thread': 'src/broker/shard-thread.ts',
+  'shard-worker': 'src/broker/shard-worker.ts',
+  'recode-worker': 'src/pool/recode-worker.ts',
   'decompress-worker': 'src/pool/decompress-worker.ts',
 };
 const COMPILE_MS = 180_000;
