@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { describeCluster, observeAll } from '#src/cli/cluster/cluster-status.js';
 import { diagnose } from '#src/cli/cluster/diagnosis.js';
 import { anotherNode, bootstrapOf, findCluster, locateCluster } from '#src/cli/cluster/locate.js';
+import { checkPorts } from '#src/cli/cluster/ports.js';
 import { startCluster } from '#src/testing/start-cluster.js';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -23,6 +24,12 @@ test('the multi-host example of cluster.yml loads and names its brokers', async 
     [1, 2, 3].map((id) => ({ host: `node${id}.example.internal`, port: 9092 })),
   );
   assert.match(await locateCluster({ config }).then(String, String), 'needs a cluster that');
+});
+
+test('nodes with equal ports are not started on one machine', async () => {
+  const listeners = { host: '127.0.0.1', kafkaPort: 9092, peerPort: 9192, httpPort: 9292 };
+  const checked = checkPorts([1, 2].map((id) => ({ id, ...listeners })));
+  assert.match(await checked.then(String, String), 'cannot share this machine');
 });
 
 test('a loopback cluster that never ran is not looked for on its ports', async () => {

@@ -5,13 +5,23 @@ import type { NodeConfig } from '../../broker/config.js';
 
 export type Listeners = Pick<NodeConfig, 'id' | 'host' | 'kafkaPort' | 'peerPort' | 'httpPort'>;
 
-/** Throws LograftError ADDRESS_IN_USE that names every port in use, what for, and the flag. */
+/**
+ * @throws LograftError ADDRESS_IN_USE naming every port in use; CONFIG_INVALID when the nodes are
+ *   configured for separate hosts
+ */
 export async function checkPorts(nodes: readonly Listeners[]): Promise<void> {
   const wanted = nodes.flatMap((node) => [
     { host: node.host, port: node.kafkaPort, purpose: `Kafka of node ${node.id}` },
     { host: node.host, port: node.peerPort, purpose: `peers of node ${node.id}` },
     { host: node.host, port: node.httpPort, purpose: `HTTP of node ${node.id}` },
   ]);
+  if (new Set(wanted.map(({ host, port }) => `${host}:${port}`)).size < wanted.length) {
+    throw new LograftError(
+      'CONFIG_INVALID',
+      'several nodes have the same listen address and port, so they cannot share this machine',
+      'run `lograft broker --id N` on the host of each node',
+    );
+  }
   const faults = await Promise.all(wanted.map(({ host, port }) => listenFault(host, port)));
   const taken = wanted.flatMap(({ host, port, purpose }, i) => {
     const fault = faults[i];
