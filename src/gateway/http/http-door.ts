@@ -14,6 +14,7 @@ import {
 import type { HttpContext } from '../../handlers/http/context.js';
 import type { Logger } from '../../observability/logger.js';
 import { isEventSource, sendReconnect } from './event-stream.js';
+import { PipelineGuard } from './pipeline-guard.js';
 import { PROBLEM_TYPE, problemText, RETRY_AFTER_S } from './problem-json.js';
 
 /** How often requests that take too long to arrive are looked for. */
@@ -77,6 +78,7 @@ export class HttpDoor {
   }
 
   #makeServer(): Server {
+    const pipeline = new PipelineGuard();
     const server = createServer(
       {
         maxHeaderSize: HTTP_HEADER_BYTES_MAX,
@@ -87,9 +89,13 @@ export class HttpDoor {
         // Answers wait for a majority, not for more of the answer.
         noDelay: true,
       },
-      (request, response) => void this.#onRequest(request, response),
+      (request, response) => {
+        if (pipeline.admit(response)) void this.#onRequest(request, response);
+      },
     );
-    server.on('clientError', (error, socket) => refuse(error, socket as Socket));
+    server.on('clientError', (error, socket) => {
+      pipeline.onClientError(socket, () => refuse(error, socket as Socket));
+    });
     // It never listens, shards bring its connections; this is what starts its time-outs.
     server.emit('listening');
     return server;
