@@ -44,7 +44,8 @@ export function decodeRecordBody(contentType: string | null, body: Buffer): Reco
   const bytes = toUtf8(body, type);
   const format = formatOf(type, bytes);
   if (format !== null) return { format, bytes };
-  if (bytes.length > 0) checkSingleDocument(bytes);
+  if (bytes.length === 0) throw badRequest('the body is empty, which is not JSON');
+  checkSingleDocument(bytes);
   // The stored header must not name a charset that the value no longer has.
   const isConverted = bytes !== body && charsetOf(type) !== 'utf-8';
   return { format: 'single', bytes, contentType: isConverted ? JSON_TYPE : contentType };
@@ -60,6 +61,9 @@ export function draftsOfMany(utf8: Buffer, format: ManyFormat): RecordDraft[] {
     }
     drafts.push(readRecord(reader, where));
   };
+  if (format === 'lines' && reader.isAtArray) {
+    throw badRequest(`the body starts with an array, not a record: send it as ${JSON_TYPE}`);
+  }
   if (format === 'lines') reader.lines(read);
   else reader.array((index) => read(`record ${index}`));
   reader.finish();

@@ -33,6 +33,7 @@ const CLOSE_OBJECT = 0x7d;
 const IS_ESCAPE = byteSet('"\\/bfnrt');
 const IS_HEX = byteSet('0123456789abcdefABCDEF');
 const EXCERPT_BYTES_MAX = 60;
+const UNESCAPE_CHUNK_BYTES = 16 << 10;
 
 /** One valid JSON value. */
 export class JsonValue {
@@ -52,16 +53,17 @@ export class JsonValue {
     return this.source[0] === QUOTE ? (JSON.parse(this.source.toString()) as string) : null;
   }
 
-  /** NaN unless the value is a number. */
+  /** NaN unless the value is a number or quoted digits, as many encoders write 64-bit integers. */
   asNumber(): number {
-    return Number(this.source.toString('latin1'));
+    return Number(this.source.toString('latin1').replace(/^"(\d{1,16})"$/, '$1'));
   }
 
   /** The content of a string, or the source of any other value. */
   asBytes(): Buffer {
     const { source } = this;
     if (source[0] !== QUOTE) return source;
-    return source.includes(BACKSLASH) ? Buffer.from(this.asString() ?? '') : source.subarray(1, -1);
+    const content = source.subarray(1, -1);
+    return content.includes(BACKSLASH) ? unescapeString(content) : content;
   }
 
   /** The start of the source, for error messages. */
@@ -108,7 +110,7 @@ export class JsonReader {
       this.#end = lineFeed < 0 ? bytes.length : lineFeed;
       this.#subject = `line ${line}`;
       read(this.#subject);
-      this.finish();
+      if (this.#peek() !== END) throw this.#unexpected('a line ending (LF or CRLF)');
       at = this.#end;
     }
   }
@@ -267,6 +269,27 @@ export class JsonReader {
 export function quoteName(name: string): string {
   const isLong = name.length > EXCERPT_BYTES_MAX;
   return JSON.stringify(isLong ? `${name.slice(0, EXCERPT_BYTES_MAX)}…` : name);
+}
+
+/** Works in chunks, because JSON.parse of the whole would need four times its size in strings. */
+function unescapeString(content: Buffer): Buffer {
+  const output = Buffer.allocUnsafe(content.length);
+  let length = 0;
+  for (let start = 0, end = 0; start < content.length; start = end) {
+    const minimumEnd = Math.min(start + UNESCAPE_CHUNK_BYTES, content.length);
+    while (end < minimumEnd || isContinuationByte(content[end] ?? 0)) {
+      if (content[end] !== BACKSLASH) end += 1;
+      else end += content[end + 1] === LOWER_U ? 6 : 2;
+    }
+    // Keep the second half of a surrogate pair with the first.
+    if (/^\\ud[c-f]/i.test(content.toString('latin1', end, end + 4))) end += 6;
+    length += output.write(JSON.parse(`"${content.toString('utf8', start, end)}"`), length);
+  }
+  return output.subarray(0, length);
+}
+
+function isContinuationByte(byte: number): boolean {
+  return (byte & 0xc0) === 0x80;
 }
 
 /** Characters outside printable ASCII may be invisible, so they are shown as code points. */

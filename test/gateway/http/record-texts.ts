@@ -256,7 +256,7 @@ export function mustCutAlike(format: ManyFormat, body: Buffer, question: Asked):
 function needsGeneralParser(format: ManyFormat, body: Buffer): boolean {
   if ((detectEncoding(body)?.encoding ?? 'utf-8') !== 'utf-8') return true;
   const text = body.toString().replace(/^\ufeff/, '');
-  if (/"timestamp"\s*:\s*null/.test(text)) return true;
+  if (/"timestamp"\s*:\s*null|"(timestamp|partition)"\s*:\s*"\d+"/.test(text)) return true;
   return format === 'lines' && text.split(/\r?\n/).some((line) => /^[ \t\r]+$/.test(line));
 }
 

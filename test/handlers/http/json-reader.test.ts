@@ -54,6 +54,15 @@ test('accepts the same documents as JSON.parse, with the same values', () => {
   );
 });
 
+test('unescapes long strings wherever the chunks end', () => {
+  const unit = '€\\ud83d\\uDE00\\\\udc00\\n😀';
+  for (let shift = 0; shift < Buffer.byteLength(unit); shift++) {
+    const json = `"${'x'.repeat(shift)}${unit.repeat(2_000)}"`;
+    const bytes = new JsonReader(Buffer.from(json)).value().asBytes();
+    assert.ok(bytes.equals(Buffer.from(JSON.parse(json))), `shift ${shift}`);
+  }
+});
+
 test('an error names the line, the byte and an invisible character', () => {
   const reader = new JsonReader(Buffer.from('1\n \r\n[\u00a0]'));
   assert.throws(() => reader.lines(() => reader.value()), /line 3 .* U\+00A0 at byte 6/);
