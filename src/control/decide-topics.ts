@@ -141,13 +141,13 @@ function placeNew(
   const partitions = topic.partitions === -1 ? context.partitionsDefault : topic.partitions;
   const replicationFactor =
     topic.replicationFactor === -1 ? context.replicationFactorDefault : topic.replicationFactor;
-  if (partitions < 1) {
-    const message = 'Number of partitions was set to an invalid non-positive value.';
-    return { error: 'INVALID_PARTITIONS', message };
-  }
   if (replicationFactor < 1) {
     const message = 'Replication factor must be larger than 0, or -1 to use the default value.';
     return { error: 'INVALID_REPLICATION_FACTOR', message };
+  }
+  if (partitions < 1) {
+    const message = 'Number of partitions was set to an invalid non-positive value.';
+    return { error: 'INVALID_PARTITIONS', message };
   }
   return (
     refusePartitionCount(image, partitions, partitions) ??

@@ -12,14 +12,16 @@ import { answerControl } from './control-call.js';
 import { kafkaCode } from './error-code.js';
 
 type TopicResult = DeleteTopicsResponse['responses'][number];
-
-const BOTH = 'a topic is deleted by its name or by its id, not by both';
+type RequestedTopic = DeleteTopicsRequest['topics'][number];
 
 export const deleteTopics: Handler<typeof deleteTopicsApi> = (context, request, _info, respond) => {
-  const refused = request.topics.filter(isNamedTwice).map(({ name, topicId }): TopicResult => {
-    return { name, topicId, errorCode: kafkaCode('INVALID_REQUEST'), errorMessage: BOTH };
-  });
-  const topics = askedTopics(request);
+  const refused: TopicResult[] = [];
+  const topics: TopicRef[] = [];
+  for (const { name, topicId, isRepeated } of distinctTopics(request)) {
+    const errorMessage = isRepeated ? 'Duplicate topic name or id.' : problemOf({ name, topicId });
+    if (errorMessage === null) topics.push(name === null ? { topicId } : { name });
+    else refused.push({ name, topicId, errorCode: kafkaCode('INVALID_REQUEST'), errorMessage });
+  }
   const timeoutMs = clientWaitMs(request.timeoutMs);
   answerControl(
     context.control({ kind: 'deleteTopics', topics }, timeoutMs),
@@ -44,15 +46,18 @@ export const deleteTopics: Handler<typeof deleteTopicsApi> = (context, request, 
   );
 };
 
-/** Which of the two is meant? The name may belong to another topic by now. */
-function isNamedTwice({ name, topicId }: DeleteTopicsRequest['topics'][number]): boolean {
-  return name !== null && topicId !== ZERO_UUID;
+/** Versions up to 5 carry names, later ones names or ids. */
+function distinctTopics({ topicNames, topics }: DeleteTopicsRequest) {
+  const distinct = new Map<string, RequestedTopic & { readonly isRepeated: boolean }>();
+  for (const topic of [...topicNames.map((name) => ({ name, topicId: ZERO_UUID })), ...topics]) {
+    const key = JSON.stringify([topic.name, topic.topicId]);
+    distinct.set(key, { ...topic, isRepeated: distinct.has(key) });
+  }
+  return distinct.values();
 }
 
-/** Versions up to 5 carry names, later ones names or ids. */
-function askedTopics(request: DeleteTopicsRequest): TopicRef[] {
-  const refs = request.topics
-    .filter((topic) => !isNamedTwice(topic))
-    .map(({ name, topicId }) => (name === null ? { topicId } : { name }));
-  return [...request.topicNames.map((name) => ({ name })), ...refs];
+function problemOf({ name, topicId }: RequestedTopic): string | null {
+  if (topicId === ZERO_UUID) return name === null ? 'a topic name or id is required' : null;
+  // The name may belong to another topic by now.
+  return name === null ? null : 'a topic is deleted by its name or by its id, not by both';
 }

@@ -62,6 +62,10 @@ export function produceOne(
     done(produceFailure('INVALID_ACKS', `acks is ${request.acks}, it must be -1, 0 or 1`));
     return;
   }
+  if (topic.isInternal) {
+    done(produceFailure('INTERNAL_TOPIC', `only brokers write to ${topicName}`));
+    return;
+  }
   if (records === null) {
     done(produceFailure('INVALID_RECORD', 'a produce carries one record batch a partition'));
     return;

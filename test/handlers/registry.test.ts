@@ -57,6 +57,7 @@ const PROVES: Readonly<Record<PartitionError, ErrorOutcome>> = {
   CORRUPT_MESSAGE: 'definite',
   INVALID_RECORD: 'definite',
   INVALID_TIMESTAMP: 'definite',
+  INTERNAL_TOPIC: 'definite',
   INVALID_ACKS: 'definite',
   MESSAGE_TOO_LARGE: 'definite',
   UNSUPPORTED_FOR_MESSAGE_FORMAT: 'definite',

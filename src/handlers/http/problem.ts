@@ -40,6 +40,7 @@ const PARTITION_PROBLEMS: Readonly<Record<PartitionError, readonly [number, stri
   CORRUPT_MESSAGE: [400, 'the record batch is damaged'],
   INVALID_RECORD: [400, 'a record is not valid'],
   INVALID_TIMESTAMP: [400, 'a timestamp is too far from the time of the broker'],
+  INTERNAL_TOPIC: [400, 'only brokers write to internal topics'],
   INVALID_ACKS: [400, 'acks is 0, 1 or all'],
   MESSAGE_TOO_LARGE: [413, 'the records are larger than the topic takes (max.message.bytes)'],
   UNSUPPORTED_FOR_MESSAGE_FORMAT: [400, 'the topic does not take such records'],
