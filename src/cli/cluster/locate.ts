@@ -50,7 +50,7 @@ export type FoundCluster =
   | LocatedCluster
   | { readonly dataDir: null; readonly state: ClusterMembers };
 
-/** For commands that manage processes. Throws NOT_RUNNING unless `lograft up` used the directory. */
+/** For commands that manage processes. Throws NOT_RUNNING without a cluster of `lograft up`. */
 export async function locateCluster(options: WhereOptions): Promise<LocatedCluster> {
   const found = await readLocation(options);
   if (!Array.isArray(found)) return found;
