@@ -83,8 +83,13 @@ function levelWithOld(nodeIds: readonly number[]) {
  * and coordinates the group. The consumer must resume where the one of the last call committed.
  */
 async function roundTrip(cluster: TestCluster, { via, leader }: { via: number; leader: number }) {
-  for (const topic of [HTTP_TOPIC, OFFSETS_TOPIC]) await transferLeader(cluster, topic, leader);
   const http = new HttpClient(cluster);
+  // A node loads its HTTP routes on the first request, which can drop its peer links on a busy
+  // machine. A read can be retried across that; the write below cannot.
+  const read = `/topics/${HTTP_TOPIC}/partitions/0/records?offset=0`;
+  await http.ask(via, '/topics');
+  for (const topic of [HTTP_TOPIC, OFFSETS_TOPIC]) await transferLeader(cluster, topic, leader);
+  await waitFor('a forwarded read', async () => (await http.ask(via, read)).status === 200);
   const value = { via, leader };
   const written = await http.post(via, `/topics/${HTTP_TOPIC}/records`, JSON.stringify(value));
   assert.ok(written.status < 300, `${JSON.stringify(written.json)}${cluster.lastLogLines()}`);
