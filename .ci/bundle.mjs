@@ -14,7 +14,6 @@ import { build } from 'esbuild';
 const ENTRIES = {
   main: 'cli/main.js',
   'shard-worker': 'broker/shard-worker.js',
-  'decompress-worker': 'pool/decompress-worker.js',
   'recode-worker': 'pool/recode-worker.js',
   testing: 'testing/start-cluster.js',
   'demo-judge/main': 'cli/demo-judge/main.js',

@@ -20,7 +20,6 @@ import type { ForwardMessage } from '../partition/forward-messages.js';
 import { Forwarding } from '../partition/forwarding.js';
 import { type HandOverCall, PartitionRouter } from '../partition/router.js';
 import type { ThreadLink } from '../partition/thread-link.js';
-import { Decompressor } from '../pool/decompressor.js';
 import { formatAddress } from './addresses.js';
 import { recordChecksum } from './checksum.js';
 import type { BrokerConfig } from './config.js';
@@ -134,7 +133,6 @@ function httpContext(
   const { settings } = config.cluster;
   const parts = { nodeId, settings, pool: shards, counters, loop, door, forwarding };
   const metrics = new Metrics({ ...parts, image, leaders, leader });
-  const decompressor = new Decompressor();
   return {
     version: packageVersion(),
     nodeId,
@@ -163,11 +161,17 @@ function httpContext(
     unready,
     metrics: () => metrics.page(),
     sent: (topicId, bytes, records) => counters.topic(topicId).out(bytes, records),
-    decompress: (codec, payload) => decompressor.run(codec, payload),
+    decompress,
     checksum: recordChecksum,
     newId: randomUuid,
     callGroup: (method, groupId, request, timeoutMs) =>
       groups.call(method, groupId, request, timeoutMs),
     listGroups: () => groups.list(),
   };
+}
+
+/** The codecs load native addons, so a node imports them on first use. */
+async function* decompress(codec: number, payload: Uint8Array): AsyncGenerator<Uint8Array> {
+  const { decompressChunks } = await import('../pool/codecs.js');
+  yield* decompressChunks(codec, payload);
 }

@@ -72,6 +72,22 @@ export function readRecord(
   reader.at += 1;
   const timestampDelta = reader.next();
   const offset = header.baseOffset + reader.next();
+  return readFields(reader, end, offset, timestampOf(header, timestampDelta), headersMax);
+}
+
+export function timestampOf(header: BatchHeader, timestampDelta: number): WallMs {
+  const isAppendTime = (header.attributes & LOG_APPEND_TIME_BIT) !== 0;
+  return isAppendTime ? header.maxTimestamp : header.baseTimestamp + timestampDelta;
+}
+
+/** Reads a record from its key length to `end`. Throws CORRUPT. */
+export function readFields(
+  reader: VarintReader,
+  end: number,
+  offset: Offset,
+  timestamp: WallMs,
+  headersMax = Infinity,
+): LogRecord {
   const key = reader.take(reader.next());
   const value = reader.take(reader.next());
   const headers: RecordHeader[] = [];
@@ -85,7 +101,5 @@ export function readRecord(
     headers.push({ key: name, value: reader.take(reader.next()) });
   }
   if (reader.at !== end) throw new LograftError('CORRUPT', 'a record is longer than its fields');
-  const isAppendTime = (header.attributes & LOG_APPEND_TIME_BIT) !== 0;
-  const timestamp = isAppendTime ? header.maxTimestamp : header.baseTimestamp + timestampDelta;
   return { offset, timestamp, key, value, headers };
 }

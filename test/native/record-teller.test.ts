@@ -1,10 +1,12 @@
 /** Batches told by native code read as the HTTP door reads the same bytes, or they are left. */
+import { Readable } from 'node:stream';
+import { text as readText } from 'node:stream/consumers';
 import fc from 'fast-check';
 import { gzipSync, gunzipSync } from 'node:zlib';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { recordsIn } from '#src/handlers/http/read.js';
-import { recordToJson } from '#src/handlers/http/record-json.js';
+import { type RecordPage, recordPages } from '#src/handlers/http/record-pages.js';
+import { recordText } from '#src/handlers/http/record-text.js';
 import { crc32c } from '#src/native/crc32c.js';
 import { takeText, tellRecords, type Told } from '#src/native/record-teller.js';
 import {
@@ -17,8 +19,9 @@ import {
 import { damaged, edits } from '../fuzz/mutate.js';
 
 const RUNS = 1_500;
-const decompress = (_codec: number, payload: Uint8Array): Promise<Uint8Array> =>
-  Promise.resolve(gunzipSync(payload));
+async function* decompress(_codec: number, payload: Uint8Array): AsyncGenerator<Uint8Array> {
+  yield gunzipSync(payload);
+}
 
 const text = fc.oneof(
   fc.string({ unit: 'binary', maxLength: 60 }),
@@ -70,8 +73,9 @@ function textOf(told: Told): string {
 /** What the other reading gives; null where it fails. */
 async function wanted(bytes: Buffer, { from, max, isLines }: Asked) {
   try {
-    const { records, nextOffset } = await recordsIn({ decompress }, bytes, from, max);
-    const texts = records.map((one) => JSON.stringify(recordToJson(one)));
+    const { value } = await recordPages({ decompress }, bytes, from, max).next();
+    const { records, nextOffset } = value as RecordPage;
+    const texts = await Promise.all(records.map((one) => readText(Readable.from(recordText(one)))));
     return {
       text: isLines ? texts.map((one) => `${one}\n`).join('') : texts.join(','),
       nextOffset,

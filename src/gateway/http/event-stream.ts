@@ -11,6 +11,8 @@ import {
   HTTP_EVENT_HEARTBEAT_MS,
   HTTP_EVENT_STALL_MS_MAX,
 } from '../../base/limits.js';
+import type { BodyText } from '../../handlers/http/record-text.js';
+import { textChunks } from './text-body.js';
 
 const HEAD = {
   'content-type': 'text/event-stream; charset=utf-8',
@@ -42,10 +44,14 @@ export function sendReconnect(response: ServerResponse, code: string): void {
   response.writeHead(200, HEAD).end(`: 503 ${code}\n${id}retry: ${RECONNECT_MS}\n\n`);
 }
 
+export type ServerEvent = { readonly event: string; readonly data: BodyText; readonly id?: number };
+
 export class EventStream {
   readonly #response: ServerResponse;
   readonly #gone = new AbortController();
   #heartbeat: NodeJS.Timeout | null = null;
+  /** Part of an event has been written: nothing else may follow it. */
+  #isMidEvent = false;
 
   constructor(response: ServerResponse) {
     this.#response = response;
@@ -65,13 +71,18 @@ export class EventStream {
     this.#heartbeat = setInterval(() => this.#beat(), HTTP_EVENT_HEARTBEAT_MS);
   }
 
-  /** Resolves when there is room for another one, or nobody to send it to. */
-  async send(event: string, data: string, id?: number): Promise<void> {
+  /** Resolves when the client can take more, or has gone. */
+  async send(events: Iterable<ServerEvent>): Promise<void> {
     const response = this.#response;
-    if (response.destroyed || response.writableEnded) return;
-    this.#heartbeat?.refresh();
-    response.write(`${id === undefined ? '' : `id: ${id}\n`}event: ${event}\ndata: ${data}\n\n`);
-    if (response.writableLength > HTTP_EVENT_BYTES_MAX) await this.#drained();
+    // An earlier event failed halfway. Clients discard an event that the stream ends in.
+    if (this.#isMidEvent) return;
+    for await (const chunk of textChunks(eventTexts(events))) {
+      if (response.destroyed || response.writableEnded) return;
+      this.#heartbeat?.refresh();
+      this.#isMidEvent = !chunk.endsWith('\n\n');
+      response.write(chunk);
+      if (response.writableLength > HTTP_EVENT_BYTES_MAX) await this.#drained();
+    }
   }
 
   /** Lets what was written leave, for a moment, and ends. */
@@ -86,6 +97,7 @@ export class EventStream {
   }
 
   #beat(): void {
+    if (this.#isMidEvent) return;
     if (this.#response.writableLength <= HTTP_EVENT_BYTES_MAX) this.#response.write(':\n\n');
   }
 
@@ -110,5 +122,13 @@ export class EventStream {
     if (this.#heartbeat !== null) clearInterval(this.#heartbeat);
     this.#heartbeat = null;
     this.#gone.abort();
+  }
+}
+
+function* eventTexts(events: Iterable<ServerEvent>): Generator<BodyText> {
+  for (const { id, event, data } of events) {
+    const start = `${id === undefined ? '' : `id: ${id}\n`}event: ${event}\ndata: `;
+    if (typeof data === 'string') yield `${start}${data}\n\n`;
+    else yield* [start, data, '\n\n'];
   }
 }

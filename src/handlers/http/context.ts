@@ -36,8 +36,8 @@ export type HttpContext = Pick<
   unready(): readonly string[];
   /** This node's numbers in Prometheus' text format. */
   metrics(): Promise<string>;
-  /** The payload of a compressed batch, off this thread. */
-  decompress(codec: number, payload: Uint8Array): Promise<Uint8Array>;
+  /** The payload of a compressed batch, in bounded chunks. */
+  decompress(codec: number, payload: Uint8Array): AsyncGenerator<Uint8Array>;
   readonly checksum: Checksum;
   /** Asks the coordinator of a group, wherever it is; null when nobody answers. */
   callGroup<M extends keyof GroupCalls>(

@@ -8,7 +8,7 @@ import type { GroupKey } from '../../base/group.js';
 import type { Place } from './leader-reads.js';
 import type { HttpContext } from './context.js';
 import { Problem } from './problem.js';
-import { readRecords, type ReadResult } from './read.js';
+import { readPages, type ReadQuery, type ReadResult } from './read.js';
 import { topicNamed } from './topics.js';
 
 export type EventSource = {
@@ -30,27 +30,20 @@ export async function* recordsFrom(
   source: EventSource,
   gone: AbortSignal,
 ): AsyncGenerator<ReadResult, void> {
-  const { group, from: offset } = source;
-  let found = await readRecords(context, group, { offset, max: HTTP_RECORDS_MAX, waitMs: 0 }, gone);
+  const { topic, group } = source;
+  let offset = source.from;
+  let hasBegun = false;
   while (!gone.aborted) {
-    yield found;
-    found = await readOn(context, source, found, gone);
-  }
-}
-
-async function readOn(
-  context: HttpContext,
-  { topic, group }: EventSource,
-  last: ReadResult,
-  gone: AbortSignal,
-): Promise<ReadResult> {
-  const query = { offset: last.nextOffset, max: HTTP_RECORDS_MAX, waitMs: WAIT_MS };
-  for (;;) {
+    const query: ReadQuery = { offset, max: HTTP_RECORDS_MAX, waitMs: hasBegun ? WAIT_MS : 0 };
     try {
-      return await readRecords(context, group, query, gone);
+      for await (const page of readPages(context, group, query, gone)) {
+        if (gone.aborted) return;
+        hasBegun = true;
+        offset = page.nextOffset;
+        yield page;
+      }
     } catch (error) {
-      if (!(error instanceof Problem) || error.status !== 503) throw error;
-      if (gone.aborted) return { ...last, records: [] };
+      if (!hasBegun || !(error instanceof Problem) || error.status !== 503) throw error;
       mustExist(context, topic, group);
       await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
     }

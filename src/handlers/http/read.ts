@@ -4,16 +4,9 @@
  */
 import type { Offset } from '../../base/units.js';
 import type { GroupKey } from '../../base/group.js';
-import {
-  BATCH_HEADER_BYTES,
-  CODEC_MASK,
-  CONTROL_BIT,
-  nextOffsetOf,
-  readBatchHeader,
-} from '../../records/batch.js';
-import { iterateRecords, type LogRecord } from '../../records/records.js';
 import type { HttpContext } from './context.js';
 import { fetchFrom, LEADER_MS_MAX, newsOf, type Place, placeOf } from './leader-reads.js';
+import { type RecordPage, recordPages } from './record-pages.js';
 
 /** Records of one answer, when nobody says how many. */
 export const READ_RECORDS_DEFAULT = 500;
@@ -27,23 +20,33 @@ export type ReadQuery = {
   readonly leaderMs?: number;
 };
 
-export type ReadResult = {
-  readonly records: readonly LogRecord[];
-  /** Where to read on. */
-  readonly nextOffset: Offset;
+export type ReadResult = RecordPage & {
   readonly highWatermark: Offset;
   readonly logStartOffset: Offset;
 };
 
 const NOTHING = new Uint8Array();
 
-/** `gone` ends a wait early. Throws Problem. */
+/** One page of records. `gone` ends a wait early. Throws Problem. */
 export async function readRecords(
+  context: HttpContext,
+  group: GroupKey,
+  query: ReadQuery,
+  gone: AbortSignal,
+): Promise<ReadResult> {
+  const pages = readPages(context, group, query, gone);
+  const { value } = await pages.next();
+  await pages.return();
+  return value as ReadResult;
+}
+
+/** All pages of the first fetch that has records, or one empty page when the wait is over. */
+export async function* readPages(
   context: HttpContext,
   group: GroupKey,
   { offset, max, waitMs, leaderMs = LEADER_MS_MAX }: ReadQuery,
   gone: AbortSignal,
-): Promise<ReadResult> {
+): AsyncGenerator<ReadResult, void> {
   const { clock } = context;
   const deadlineMs = clock.monotonicMs() + waitMs;
   let from = await placeOf(context, group, offset);
@@ -51,46 +54,19 @@ export async function readRecords(
     const outcome = await fetchFrom(context, group, from, leaderMs);
     const { highWatermark, logStartOffset } = outcome;
     const bytes = outcome.data?.kind === 'bytes' ? outcome.data.bytes : NOTHING;
-    const found = await recordsIn(context, bytes, from, max);
-    const isOver = gone.aborted || clock.monotonicMs() >= deadlineMs;
-    if (found.records.length > 0 || isOver) {
-      if (bytes.length > 0) context.sent(group.topicId, bytes.length, found.records.length);
-      return { highWatermark, logStartOffset, ...found };
+    const fetchedFrom = from;
+    let hasYielded = false;
+    for await (const page of recordPages(context, bytes, from, max)) {
+      from = page.nextOffset;
+      const count = page.records.length;
+      if (count === 0 && !gone.aborted && clock.monotonicMs() < deadlineMs) break;
+      if (count > 0) context.sent(group.topicId, hasYielded ? 0 : bytes.length, count);
+      hasYielded = true;
+      yield { highWatermark, logStartOffset, ...page };
     }
+    if (hasYielded) return;
     // Batches that hold nothing for a reader are passed over, not read again.
-    const isPassing = found.nextOffset > from;
-    from = found.nextOffset;
-    if (isPassing) continue;
+    if (from > fetchedFrom) continue;
     await newsOf(context, group, Math.max(highWatermark, from), deadlineMs, gone);
   }
-}
-
-/** At most `max` records of whole batches, from an offset on; a part of one at the end is left. */
-export async function recordsIn(
-  { decompress }: Pick<HttpContext, 'decompress'>,
-  bytes: Uint8Array,
-  from: Offset,
-  max: number,
-): Promise<{ records: LogRecord[]; nextOffset: Offset }> {
-  const records: LogRecord[] = [];
-  let nextOffset = from;
-  for (let at = 0; at + BATCH_HEADER_BYTES <= bytes.length && records.length < max; ) {
-    const header = readBatchHeader(bytes, at);
-    if (at + header.sizeBytes > bytes.length) break;
-    const { attributes, sizeBytes } = header;
-    if ((attributes & CONTROL_BIT) === 0) {
-      const codec = attributes & CODEC_MASK;
-      const payload = bytes.subarray(at + BATCH_HEADER_BYTES, at + sizeBytes);
-      const plain = codec === 0 ? payload : await decompress(codec, payload);
-      for (const record of iterateRecords(bytes, at, () => plain)) {
-        if (record.offset < from) continue;
-        if (records.length >= max) return { records, nextOffset };
-        records.push(record);
-        nextOffset = record.offset + 1;
-      }
-    }
-    nextOffset = Math.max(nextOffset, nextOffsetOf(header));
-    at += sizeBytes;
-  }
-  return { records, nextOffset };
 }

@@ -1,15 +1,15 @@
 /**
  * Where in a compressed batch a time begins. A shard does not unpack batches, so it asks the main
- * thread, whose worker does. Main thread.
+ * thread. Main thread.
  */
-import { LograftError } from '../../base/errors.js';
 import type { GroupKey } from '../../base/group.js';
+import { HTTP_RECORDS_MAX } from '../../base/limits.js';
 import type { Offset, WallMs } from '../../base/units.js';
 import { readBatchHeader } from '../../records/batch.js';
 import type { HttpContext } from './context.js';
 import { fetchFrom } from './leader-reads.js';
 import { Problem } from './problem.js';
-import { recordsIn } from './read.js';
+import { recordPages } from './record-pages.js';
 
 export type RecordAtQuestion = {
   readonly group: GroupKey;
@@ -29,11 +29,13 @@ export async function recordAt(
     const { data } = await fetchFrom(context, group, offset);
     if (data?.kind !== 'bytes') return null;
     const batch = data.bytes.subarray(0, readBatchHeader(data.bytes, 0).sizeBytes);
-    const { records } = await recordsIn(context, batch, offset, Number.POSITIVE_INFINITY);
-    const found = records.find(({ timestamp }) => timestamp >= timestampMs);
-    return found === undefined ? null : { offset: found.offset, timestampMs: found.timestamp };
+    for await (const { records } of recordPages(context, batch, offset, HTTP_RECORDS_MAX)) {
+      const found = records.find(({ timestamp }) => timestamp >= timestampMs);
+      if (found !== undefined) return { offset: found.offset, timestampMs: found.timestamp };
+    }
+    return null;
   } catch (error) {
-    if (error instanceof Problem || error instanceof LograftError) return null;
+    if (error instanceof Problem) return null;
     throw error;
   }
 }

@@ -174,7 +174,7 @@ test('a node that stops ends its streams', async () => {
   assert.equal(await take(events, 1), []);
 });
 
-test('without a leader an EventSource is told to reconnect, and other clients get 503', async () => {
+test('without a leader an EventSource is told to reconnect, and others get 503', async () => {
   cluster.signal(2, 'SIGKILL');
   const accept = 'text/event-stream';
   const [source, other] = await Promise.all([

@@ -112,6 +112,13 @@ test('every link names the address that the client used, and resolves', async ()
   assert.ok(links.has(`${origin}${base}/topics/orders/configs/retention.ms`));
   const { json } = await http.ask(1, '/openapi.json', { headers });
   assert.equal(json['servers'], [{ url: origin }]);
+  const init = {
+    method: 'POST',
+    headers: { ...headers, 'content-type': V2 },
+    body: '{"name":"j"}',
+  };
+  const made = await http.ask(1, '/consumers/a', init);
+  assert.is(made.json['base_uri'], `${origin}/consumers/a/instances/j`);
 });
 
 test('v2 lists the brokers and the offsets of a partition', async () => {

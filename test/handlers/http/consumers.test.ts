@@ -199,7 +199,7 @@ test('a rebalance commits what the client is done with, and no more', async () =
   const consumer = consumers.create({ ...NEW, name: 'a' });
   await consumer.subscribe(['t']);
   await waitFor('an assignment', () => consumer.assignments.length === 1);
-  const next = (): Promise<string[]> => consumer.records({ waitMs: 0, bytesMax: 1 }, gone);
+  const next = async () => (await consumer.records({ waitMs: 0, bytesMax: 1 }, gone)).map(String);
   const offsetOf = (text = ''): number => (JSON.parse(text) as { offset: number }).offset;
   assert.equal((await next()).map(offsetOf), [0]);
   assert.equal((await next()).map(offsetOf), [1]);
@@ -221,7 +221,7 @@ test('a group that does not take the consumer is said to its client', async () =
   const consumers = world.consumers();
   const consumer = consumers.create({ ...NEW, name: 'a' });
   await consumer.subscribe(['t']);
-  const read = (): Promise<string[]> => consumer.records({ waitMs: 0, bytesMax: 1 }, gone);
+  const read = async () => (await consumer.records({ waitMs: 0, bytesMax: 1 }, gone)).map(String);
   await waitFor('a refusal', async () => {
     const found = await read().catch((error: Problem) => error.code);
     return found === 'INCONSISTENT_GROUP_PROTOCOL';

@@ -11,10 +11,12 @@ import type { TopicPartitionOffset } from '../../../handlers/http/consumer/owned
 import type { SubscriptionRequest } from '../../../handlers/http/consumer/subscription.js';
 import type { HttpContext } from '../../../handlers/http/context.js';
 import { Problem } from '../../../handlers/http/problem.js';
+import { baseUriOf } from '../base-uri.js';
 import { readBody } from '../body.js';
 import { checked, checkedBody } from '../checked.js';
 import { restAnswers } from '../openapi.js';
 import { V2_BINARY_TYPE, V2_JSON_TYPE, V2_TYPE } from '../rest-shape.js';
+import { jsonArray, sendText } from '../text-body.js';
 import * as Shape from './consumer-schemas.js';
 
 const EXPIRE_EVERY_MS = 5_000;
@@ -65,7 +67,8 @@ function instanceRoutes(app: FastifyInstance, context: HttpContext, consumers: C
     });
     const { instanceId } = options;
     const path = `/consumers/${encodeURIComponent(groupId)}/instances/${instanceId}`;
-    const made = { instance_id: instanceId, base_uri: `${context.baseUri}${path}` };
+    const baseUri = baseUriOf(request.headers, context.baseUri);
+    const made = { instance_id: instanceId, base_uri: `${baseUri}${path}` };
     return reply.type(V2_TYPE).send(made);
   });
 
@@ -151,7 +154,8 @@ function recordRoutes(app: FastifyInstance, consumers: Consumers): void {
     const asked = { waitMs: timeout, bytesMax };
     const records = await consumer.inTurn(() => consumer.records(asked, gone.signal));
     // Text already: embedded JSON stays as it was written.
-    return reply.type(EMBEDDED_TYPES[format]).send(`[${records.join(',')}]`);
+    const body = jsonArray(records, (text) => text);
+    return sendText(reply, EMBEDDED_TYPES[format], body);
   });
 }
 

@@ -15,10 +15,10 @@ import type { HttpContext } from '../../../handlers/http/context.js';
 import { recordsFrom } from '../../../handlers/http/events.js';
 import { Problem } from '../../../handlers/http/problem.js';
 import type { ReadResult } from '../../../handlers/http/read.js';
-import { recordToJson } from '../../../handlers/http/record-json.js';
+import { recordText } from '../../../handlers/http/record-text.js';
 import { partitionOf, topicNamed } from '../../../handlers/http/topics.js';
 import type { Logger } from '../../../observability/logger.js';
-import { EventStream, isEventSource, sendReconnect } from '../event-stream.js';
+import { EventStream, isEventSource, sendReconnect, type ServerEvent } from '../event-stream.js';
 import { answers } from '../openapi.js';
 import { OFFSET, PartitionParams, offsetOf } from '../parameters.js';
 
@@ -75,17 +75,20 @@ export function eventRoutes(app: FastifyInstance, context: HttpContext, logger: 
       if (next.done !== true) stream.begin(positionOf(next.value) - 1);
       try {
         for (; next.done !== true; next = await batches.next()) {
-          for (const record of next.value.records) {
-            await stream.send('record', JSON.stringify(recordToJson(record)), record.offset);
-            if (stream.gone.aborted) break;
-          }
+          await stream.send(eventsOf(next.value));
         }
       } catch (error) {
-        await stream.send('problem', JSON.stringify(problemOf(error, logger)));
+        await batches.return();
+        await stream.send([{ event: 'problem', data: JSON.stringify(problemOf(error, logger)) }]);
       }
       await stream.close();
     },
   );
+}
+
+function* eventsOf({ records }: ReadResult): Generator<ServerEvent> {
+  for (const record of records)
+    yield { id: record.offset, event: 'record', data: recordText(record) };
 }
 
 /** Other errors go on to the application's handler. */

@@ -1,14 +1,14 @@
 /** Reads the records of a partition as JSON or NDJSON, with an optional long poll. */
-import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import type { FastifyInstance } from 'fastify';
 import Type, { type Static } from 'typebox';
 import { HTTP_RECORDS_MAX, HTTP_WAIT_MS_MAX } from '../../../base/limits.js';
 import type { HttpContext } from '../../../handlers/http/context.js';
-import { READ_RECORDS_DEFAULT, readRecords, type ReadResult } from '../../../handlers/http/read.js';
-import { recordToJson } from '../../../handlers/http/record-json.js';
+import { READ_RECORDS_DEFAULT, readRecords } from '../../../handlers/http/read.js';
 import { partitionOf, topicNamed } from '../../../handlers/http/topics.js';
 import { JSON_TYPE, NDJSON_TYPE } from '../body.js';
 import { answers } from '../openapi.js';
 import { OFFSET, PartitionParams, offsetOf } from '../parameters.js';
+import { sendRecords } from '../records-response.js';
 
 const ReadQuery = Type.Object(
   {
@@ -76,19 +76,4 @@ export function recordRoutes(app: FastifyInstance, context: HttpContext): void {
       return sendRecords(request, reply, found);
     },
   );
-}
-
-function sendRecords(request: FastifyRequest, reply: FastifyReply, found: ReadResult) {
-  const { nextOffset, highWatermark, logStartOffset } = found;
-  const records = found.records.map(recordToJson);
-  reply.header('lograft-next-offset', nextOffset);
-  reply.header('lograft-high-watermark', highWatermark);
-  reply.header('lograft-log-start-offset', logStartOffset);
-  const { accept = '' } = request.headers;
-  if (accept.includes(NDJSON_TYPE)) {
-    return reply
-      .type(NDJSON_TYPE)
-      .send(records.map((record) => `${JSON.stringify(record)}\n`).join(''));
-  }
-  return reply.send({ records, nextOffset, highWatermark, logStartOffset });
 }

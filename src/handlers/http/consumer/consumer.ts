@@ -13,7 +13,8 @@ import { badRequest, Problem } from '../problem.js';
 import { askOffset } from '../leader-reads.js';
 import type { EmbeddedFormat } from '../rest-produce.js';
 import { partitionOf, topicNamed } from '../topics.js';
-import { consumedText } from './consumed.js';
+import type { BodyText } from '../record-text.js';
+import { bytesOf, consumedText } from './consumed.js';
 import {
   type Committed,
   commitOffsets,
@@ -33,14 +34,7 @@ import {
   type TopicPartition,
   type TopicPartitionOffset,
 } from './owned.js';
-import {
-  bytesOf,
-  findPositions,
-  findRecords,
-  type Found,
-  type Reset,
-  watchNews,
-} from './reader.js';
+import { findPositions, findRecords, type Found, type Reset, watchNews } from './reader.js';
 import { createSubscription, type Subscription, type SubscriptionRequest } from './subscription.js';
 
 export type ConsumerOptions = {
@@ -172,9 +166,9 @@ export class Consumer {
   async records(
     { waitMs, bytesMax }: { waitMs: number; bytesMax: number },
     gone: AbortSignal,
-  ): Promise<string[]> {
+  ): Promise<BodyText[]> {
     const { clock } = this.#context;
-    const { groupId, reset } = this.options;
+    const { groupId, reset, format } = this.options;
     const deadlineMs = clock.monotonicMs() + waitMs;
     this.#markProcessed();
     if (clock.monotonicMs() - this.#committedAtMs >= AUTO_COMMIT_MS) {
@@ -184,7 +178,7 @@ export class Consumer {
       this.#mustRead();
       const owned = this.#refreshOwned();
       await findPositions(this.#context, groupId, owned, reset);
-      const found = await findRecords(this.#context, owned, { reset, bytesMax }, gone);
+      const found = await findRecords(this.#context, owned, { reset, format, bytesMax }, gone);
       // What was read for partitions that have gone to another member is the other one's, and
       // what nobody waits for any more was not given out.
       const isMine = owned === this.#owned && !gone.aborted;
@@ -253,20 +247,20 @@ export class Consumer {
   }
 
   /** Advances positions over what fits into one answer. Throws Problem only when nothing does. */
-  #take(found: readonly Found[], bytesMax: number): string[] {
-    const texts: string[] = [];
+  #take(found: readonly Found[], bytesMax: number): BodyText[] {
+    const texts: BodyText[] = [];
     let bytes = 0;
     for (const { owned, records, nextOffset } of found) {
       for (const record of records) {
-        if (texts.length > 0 && bytes + bytesOf(record) > bytesMax) return texts;
         try {
+          bytes += bytesOf(record);
+          if (texts.length > 0 && bytes > bytesMax) return texts;
           texts.push(consumedText(this.options.format, owned, record));
         } catch (error) {
           if (texts.length === 0) throw error;
           return texts;
         }
         if (record === records[0]) this.#origins.record(owned);
-        bytes += bytesOf(record);
         owned.position = record.offset + 1;
       }
       owned.position = nextOffset;

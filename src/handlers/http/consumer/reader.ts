@@ -4,11 +4,12 @@
  */
 import { HTTP_RECORDS_MAX } from '../../../base/limits.js';
 import { LEADER_NONE, type Offset } from '../../../base/units.js';
-import type { LogRecord } from '../../../records/records.js';
 import type { HttpContext } from '../context.js';
 import { Problem } from '../problem.js';
 import { askOffset } from '../leader-reads.js';
 import { readRecords } from '../read.js';
+import type { EmbeddedFormat } from '../rest-produce.js';
+import { type CheckedRecord, checkLargeRecords } from './consumed.js';
 import { committedOffsets } from './group-offsets.js';
 import type { Owned, OwnedMap } from './owned.js';
 import { ownedKey } from './owned.js';
@@ -17,7 +18,7 @@ export type Reset = 'earliest' | 'latest' | 'none';
 
 export type Found = {
   readonly owned: Owned;
-  readonly records: readonly LogRecord[];
+  readonly records: readonly CheckedRecord[];
   /** Where to read on when all of them were taken. */
   readonly nextOffset: Offset;
 };
@@ -36,7 +37,7 @@ let turns = 0;
 export async function findRecords(
   context: HttpContext,
   owned: OwnedMap,
-  { reset, bytesMax }: { reset: Reset; bytesMax: number },
+  { reset, format, bytesMax }: { reset: Reset; format: EmbeddedFormat; bytesMax: number },
   gone: AbortSignal,
 ): Promise<Found[]> {
   const all = [...owned.values()].filter((one) => isLed(context, one));
@@ -44,23 +45,21 @@ export async function findRecords(
   const first = all.length === 0 ? 0 : turns % all.length;
   const order = [...all.slice(first), ...all.slice(0, first)];
   const found: Found[] = [];
+  let count = 0;
   for (let at = 0, bytes = 0; at < order.length && bytes < bytesMax && !gone.aborted; ) {
     const some = order.slice(at, at + AT_ONCE);
     at += some.length;
     const reads = await Promise.all(some.map((one) => readOne(context, one, reset, gone)));
     for (const read of reads) {
       if (read === null) continue;
-      found.push(read);
-      bytes += read.records.reduce((sum, record) => sum + bytesOf(record), 0);
+      found.push({ ...read, records: await checkLargeRecords(format, read.records) });
+      count += read.records.length;
+      bytes += read.records.reduce((sum, record) => sum + record.sizeBytes, 0);
     }
+    // Empty records take memory, too.
+    if (count >= HTTP_RECORDS_MAX) break;
   }
   return found;
-}
-
-export function bytesOf({ key, value, headers }: LogRecord): number {
-  let bytes = (key?.length ?? 0) + (value?.length ?? 0);
-  for (const header of headers) bytes += header.key.length + (header.value?.length ?? 0);
-  return bytes;
 }
 
 /** Null when nobody leads it now. */
