@@ -36,7 +36,7 @@ export function parseClusterFile(
   warn?: Warn,
 ): ParsedClusterFile {
   const lines = new LineCounter();
-  const document = parseDocument(text, {
+  const document = parseDocument(normalizeWhitespace(text), {
     lineCounter: lines,
     uniqueKeys: true,
     prettyErrors: false,
@@ -47,7 +47,7 @@ export function parseClusterFile(
   if (fault !== undefined) {
     throw invalid([`${file}:${place(lines, fault.pos[0])}: ${fault.message}`]);
   }
-  keepNumericNames(document);
+  keepNumberSources(document);
   const value = toValue(file, document);
   if ('nodes' in value) value['nodes'] = expandNodes(value['nodes']);
   const applied = new Map<string, Override>();
@@ -78,12 +78,26 @@ export function parseClusterFile(
   return { value: checked, where };
 }
 
-/** `rack: 01` is the name "01", although YAML reads it as the number 1. */
-function keepNumericNames(document: Document.Parsed): void {
+/**
+ * The parser does not end a line at a lone CR, so a leading comment would swallow the whole file.
+ * Text copied from a web page has no-break spaces in its indentation and after keys.
+ */
+function normalizeWhitespace(text: string): string {
+  return text
+    .replaceAll(/\r\n?/g, '\n')
+    .replaceAll(/^[ \u00a0-]*(?:[\w.]+:[ \u00a0]*)?/gm, (start) => start.replaceAll('\u00a0', ' '));
+}
+
+/**
+ * Keeps as text what YAML would misread as a number: the name in `rack: 01`, and `60.000`, which
+ * may mean sixty thousand and is then refused.
+ */
+function keepNumberSources(document: Document.Parsed): void {
   visit(document, {
     Pair(_, { key, value }) {
       if (!isScalar(key) || !isScalar(value) || typeof value.value !== 'number') return;
-      if (NAME_KEYS.has(key.value)) value.value = value.source;
+      const isAmbiguous = /^\d{1,3}\.\d{3}$/.test(value.source ?? '');
+      if (isAmbiguous || NAME_KEYS.has(key.value)) value.value = value.source;
     },
   });
 }

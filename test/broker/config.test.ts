@@ -245,6 +245,7 @@ test('ambiguous, inexact and mismatched quantities are refused', () => {
     assert.match(refusal('', { sets: [set] }) ?? '', /a duration such as/, set);
   }
   assert.match(refusal('', { sets: ['log.segment.bytes=2GiB'] }) ?? '', /to 2147483647/);
+  assert.match(refusal('settings: {log.retention.ms: 60.000}') ?? '', /"60.000" is not allowed/);
 });
 
 test('topic configs are converted to the form of the protocol', () => {
@@ -280,6 +281,11 @@ test('the file may be UTF-16, as PowerShell writes it', () => {
 test('DescribeConfigs reports the name of the cluster', () => {
   const reader = configReader(brokerConfig(load('clusterName: staging'), 1));
   assert.is(reader.broker(['cluster.name'])[0]?.value, 'staging');
+});
+
+test('CR line endings and no-break spaces do not change the meaning', () => {
+  const text = '# comment\rsettings:\r\u00a0\u00a0num.partitions:\u00a06\r';
+  assert.is(load(text).settings['num.partitions'], 6);
 });
 
 test('nodes may be a count or a list of ids', () => {
