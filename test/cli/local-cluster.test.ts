@@ -22,6 +22,7 @@ import { endProcesses } from '#src/cli/cluster/shutdown.js';
 import { waitForState } from '#src/cli/cluster/wait.js';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { freeBasePort } from '../support/ports.js';
 
 const root = mkdtempSync(join(tmpdir(), 'lograft-cli-'));
 test.after(() => rmSync(root, { recursive: true, force: true }));
@@ -146,10 +147,11 @@ test('a used directory is continued with its nodes and ports', async () => {
 });
 
 test('a port in use is named with its purpose and the flag', async () => {
-  const server = createServer();
+  const server = createServer().unref();
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const { port } = server.address() as AddressInfo;
-  const ports = { kafkaPort: port, peerPort: port, httpPort: port };
+  const free = await freeBasePort();
+  const ports = { kafkaPort: port, peerPort: free, httpPort: free + 1 };
   const node = { id: 2, host: '127.0.0.1', ...ports };
   let caught: { code?: string; message?: string; hint?: string } = {};
   await checkPorts([node]).catch((error: typeof caught) => {
