@@ -5,6 +5,7 @@
       'sources': [
         'native/addon.cc',
         'native/bind/args.cc',
+        'native/bind/beacon_bind.cc',
         'native/bind/bytes_bind.cc',
         'native/bind/env_state.cc',
         'native/bind/files_bind.cc',
@@ -25,6 +26,7 @@
         'native/core/socket_io.cc',
         'native/core/socket_layer.cc',
         'native/core/socket_open.cc',
+        'native/core/stall_beacon.cc',
         'native/core/sync_queue.cc',
         'native/platform/generic.cc',
         'native/platform/linux.cc',

@@ -55,6 +55,7 @@ Napi::Object Init(Napi::Env env, Napi::Object exports) {
   bind::RegisterFiles(env, exports);
   bind::RegisterSync(env, exports);
   bind::RegisterSockets(env, exports);
+  bind::RegisterBeacon(env, exports);
   return exports;
 }
 

@@ -10,6 +10,7 @@ void RegisterRecords(Napi::Env env, Napi::Object exports);  // bodies of many re
 void RegisterFiles(Napi::Env env, Napi::Object exports);    // positioned file access
 void RegisterSync(Napi::Env env, Napi::Object exports);     // sync threads
 void RegisterSockets(Napi::Env env, Napi::Object exports);  // socket layers
+void RegisterBeacon(Napi::Env env, Napi::Object exports);   // stall beacons
 
 template <Napi::Value (*function)(const Napi::CallbackInfo&)>
 void Export(Napi::Env env, Napi::Object exports, const char* name) {

@@ -39,7 +39,7 @@ import { FrontDoor } from './front-door.js';
 import { Handover, isClosingMessage } from './handover.js';
 import { serveHttp } from './http-service.js';
 import { joinCluster, takeIdentity } from './identity.js';
-import { replicationKnobs, TICK_MS } from './knobs.js';
+import { peerKnobs, replicationKnobs, TICK_MS } from './knobs.js';
 import { LeaderBalancer } from './leader-balancer.js';
 import { describeLogDir } from './log-dir.js';
 import { type Machine, thisMachine } from './machine.js';
@@ -161,7 +161,7 @@ class Broker implements RunningBroker {
     this.#turn = new TurnLoop({
       clock,
       gapMs: knobs.raft.electionTicksMin * TICK_MS,
-      onGap: () => this.#metadata?.replica.resumedAfterGap(),
+      onGap: (elapsedMs) => this.#onGap(elapsedMs),
       onEnd: () => this.#drain(),
     });
     this.#producerIds = new ProducerIds(nodeId);
@@ -302,6 +302,11 @@ class Broker implements RunningBroker {
     };
   }
 
+  #onGap(elapsedMs: number): void {
+    if (!this.#links.wasStallAnnounced(elapsedMs, TICK_MS))
+      this.#metadata?.replica.resumedAfterGap();
+  }
+
   #drain(): void {
     this.#metadata?.turn();
     this.#disk.endTurn();
@@ -331,7 +336,8 @@ class Broker implements RunningBroker {
       sockets: this.#sockets,
       random: this.#random.fork(),
       resolver: new HostResolver(this.#logger),
-      knobs: DEFAULT_PEER_KNOBS,
+      beacon: this.#parts.machine.stallBeacon?.(),
+      knobs: peerKnobs(this.#config.cluster.settings),
       wantTurn: () => this.#turn.want(),
       handler: {
         onMessage: (_group, message, bytes, start) => {
@@ -356,6 +362,10 @@ class Broker implements RunningBroker {
         onLinkSilent: (peer, ticks) => {
           this.#logger.info({ peer, ticks }, 'peer silent');
           this.#metadata?.replica.onLinkSilent(peer, ticks);
+        },
+        onPeerStalled: (peer) => {
+          this.#metadata?.replica.onPeerStalled(peer);
+          this.#control?.onPeerStalled(peer);
         },
         onLinkReady: (peer) => this.#metadata?.replica.onLinkUp(peer),
         onRefused: (peer, reason) => this.#onRefused(peer, reason),

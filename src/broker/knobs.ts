@@ -1,6 +1,7 @@
 /** From settings to the numbers that replication wants. */
 import type { GroupSettings } from '../groups/group-types.js';
 import { DEFAULT_RAFT_KNOBS } from '../raft/raft-config.js';
+import { DEFAULT_PEER_KNOBS, type PeerKnobs } from '../replication/link-ports.js';
 import type { ReplicationKnobs } from '../replication/replica.js';
 import type { BrokerSettings } from './settings.js';
 
@@ -20,6 +21,7 @@ export function replicationKnobs(settings: BrokerSettings): ReplicationKnobs {
       heartbeatTicks,
       electionTicksMin,
       electionTicksMax: electionTicksMin * 2,
+      stallTicksMax: Math.max(ticks(settings['raft.stall.timeout.ms']), electionTicksMin),
     },
     tickMs: TICK_MS,
     replicaLagMsMax: settings['replica.lag.time.max.ms'],
@@ -30,6 +32,23 @@ export function replicationKnobs(settings: BrokerSettings): ReplicationKnobs {
 export function metadataKnobs(settings: BrokerSettings): ReplicationKnobs {
   const knobs = replicationKnobs(settings);
   return { ...knobs, raft: { ...knobs.raft, isCommitAnnounced: true } };
+}
+
+/** A longer election timeout makes the links more patient by the same amount. */
+export function peerKnobs(settings: BrokerSettings): PeerKnobs {
+  const { electionTicksMin, stallTicksMax } = replicationKnobs(settings).raft;
+  const extraTicks = Math.max(0, electionTicksMin - DEFAULT_RAFT_KNOBS.electionTicksMin);
+  const { pulse, greetTicksMax } = DEFAULT_PEER_KNOBS;
+  return {
+    ...DEFAULT_PEER_KNOBS,
+    greetTicksMax: greetTicksMax + extraTicks,
+    pulse: {
+      ...pulse,
+      suspectTicks: pulse.suspectTicks + extraTicks,
+      closeTicks: pulse.closeTicks + extraTicks,
+      stallTicksMax,
+    },
+  };
 }
 
 function ticks(ms: number): number {

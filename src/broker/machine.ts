@@ -6,10 +6,12 @@ import { type AlarmClock, systemClock } from '../base/clock.js';
 import type { LogLevel } from '../base/log-levels.js';
 import { readAt } from '../native/files.js';
 import { SocketLayer, type SocketLayerOptions, type Sockets } from '../native/sockets.js';
+import { StallBeacon } from '../native/stall-beacon.js';
 import { createLogger, type Logger, type ThreadLogger } from '../observability/logger.js';
 import type { ShardCounters } from '../observability/shard-counters.js';
 import type { Recode } from '../records/records.js';
 import { Recoder } from '../pool/recoder.js';
+import { STALL_NOTICE } from '../replication/peer-frame.js';
 import { mountAdvice } from './mount.js';
 import { meteredDisk, type MeteredDisk } from './sync-meter.js';
 
@@ -19,6 +21,8 @@ export type Machine = {
   logger(fields: Record<string, unknown>, level: LogLevel): ThreadLogger;
   disk(counters: ShardCounters, logger: Logger): MeteredDisk;
   sockets(options: SocketLayerOptions): Sockets;
+  /** Absent where peers are not reached through real sockets. */
+  stallBeacon?(): StallBeacon;
   /** Packs records with another codec, beside this thread. */
   readonly recode: Recode;
   /** Something to be said about where a directory lies, or null. */
@@ -34,6 +38,7 @@ export const thisMachine: Machine = {
   logger: createLogger,
   disk: (counters, logger) => meteredDisk(systemClock, counters, logger),
   sockets: (options) => new SocketLayer(options),
+  stallBeacon: () => new StallBeacon(STALL_NOTICE),
   recode: recoder.run.bind(recoder),
   adviceOn: mountAdvice,
   readRange: (fd, filePosition, length) => {

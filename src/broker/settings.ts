@@ -232,7 +232,15 @@ const NODE_SETTINGS = {
     'ms',
     600,
     { min: 20, max: 600_000 },
-    'A follower that hears nothing of its leader for once to twice this stands for election.',
+    'A follower campaigns after one to two times this long without a message from its leader. ' +
+      'If the whole node is silent, it campaigns 200 ms sooner (after 400 ms at the earliest), ' +
+      'and at once if the connection closes.',
+  ),
+  'raft.stall.timeout.ms': whole(
+    'ms',
+    8_000,
+    { min: 500, max: 600_000 },
+    'How long a live node may wait for its disk before it loses its leaderships.',
   ),
   'metrics.topics.max': whole(
     'count',

@@ -28,14 +28,13 @@ import { PartitionRouter } from '../partition/router.js';
 import { type Heirs, Shard } from '../partition/shard.js';
 import { ThreadLink } from '../partition/thread-link.js';
 import { HostResolver } from '../replication/host-resolver.js';
-import { DEFAULT_PEER_KNOBS } from '../replication/link-ports.js';
 import { PeerLinks } from '../replication/peer-links.js';
 import { PEER_VERSIONS } from '../replication/peer-version.js';
 import { recordChecksum } from './checksum.js';
 import { configReader, topicDefaults } from './config-reader.js';
 import { ClusterNews } from './cluster-news.js';
 import { GroupRouter, groupHostOf } from './group-calls.js';
-import { replicationKnobs, TICK_MS } from './knobs.js';
+import { peerKnobs, replicationKnobs, TICK_MS } from './knobs.js';
 import { LeadershipReporter } from './leadership-reporter.js';
 import { LocalReplicas } from './local-replicas.js';
 import type { Machine } from './machine.js';
@@ -107,7 +106,7 @@ export class ShardThread {
     this.#turn = new TurnLoop({
       clock,
       gapMs: replicationKnobs(settings).raft.electionTicksMin * TICK_MS,
-      onGap: () => this.#onGap(),
+      onGap: (elapsedMs) => this.#onGap(elapsedMs),
       onEnd: () => this.#drain(),
     });
     this.#sockets = machine.sockets({
@@ -196,7 +195,11 @@ export class ShardThread {
     else this.#links.onClosed(connId, reason);
   }
 
-  #onGap(): void {
+  #onGap(elapsedMs: number): void {
+    if (this.#links.wasStallAnnounced(elapsedMs, TICK_MS)) {
+      this.#logger.warn({ ms: Math.round(elapsedMs) }, 'shard thread was blocked');
+      return;
+    }
     this.#logger.warn({}, 'the process stood still: leading nothing until a quorum confirms');
     this.#shard.resumedAfterGap();
   }
@@ -211,6 +214,10 @@ export class ShardThread {
   #tick(): void {
     this.#ticks++;
     this.#links.tick();
+    const stalledMs = (this.#metered.countStalledTicks?.() ?? 0) * TICK_MS;
+    this.#shard.setDiskHung(
+      stalledMs > this.#init.config.cluster.settings['raft.stall.timeout.ms'],
+    );
     this.#shard.tick();
     if (this.#ticks % HOUSEKEEPING_TICKS === 0) this.#keepHouse();
   }
@@ -273,7 +280,8 @@ export class ShardThread {
       sockets: this.#sockets,
       random: new Prng(randomSeed()),
       resolver: new HostResolver(this.#logger),
-      knobs: DEFAULT_PEER_KNOBS,
+      beacon: this.#machine.stallBeacon?.(),
+      knobs: peerKnobs(config.cluster.settings),
       wantTurn: () => this.#turn.want(),
       handler: {
         onMessage: (group, message, bytes, start) => {
@@ -293,6 +301,7 @@ export class ShardThread {
           this.#logger.info({ peer, ticks }, 'link silent');
           this.#shard.linkSilent(peer, ticks);
         },
+        onPeerStalled: (peer, shard) => this.#shard.peerStalled(peer, shard),
         beatFor: (peer, shard) => this.#shard.beatFor(peer, shard),
         onBeat: (peer, shard, beat) => this.#shard.onBeat(peer, shard, beat),
         onLinkReady: (peer) => this.#shard.linkUp(peer),

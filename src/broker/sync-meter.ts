@@ -17,6 +17,8 @@ export type MeteredDisk = {
   readonly disk: WriteBehind;
   /** How often its threads made a file durable. */
   readonly syncCount: () => number;
+  /** See {@link NodeDisk.countStalledTicks}. A disk that cannot hang has none. */
+  readonly countStalledTicks?: () => number;
   /** Finishes what is under way and ends the threads. */
   readonly shutDown: () => Promise<void>;
 };
@@ -33,7 +35,12 @@ export function meteredDisk(clock: Clock, counters: ShardCounters, logger: Logge
     disk.finish();
     return node.shutDown();
   };
-  return { disk, syncCount: () => node.syncCount, shutDown };
+  return {
+    disk,
+    syncCount: () => node.syncCount,
+    countStalledTicks: () => node.countStalledTicks(),
+    shutDown,
+  };
 }
 
 /** Says nothing of a sync that began before the last line: it waited for the same disk. */

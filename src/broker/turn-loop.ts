@@ -10,7 +10,7 @@ export type TurnLoopOptions = {
   readonly clock: AlarmClock;
   /** A silence longer than this is a gap: the shortest election timeout. */
   readonly gapMs: number;
-  readonly onGap: () => void;
+  readonly onGap: (elapsedMs: number) => void;
   /** Drains what changed. */
   readonly onEnd: () => void;
 };
@@ -35,7 +35,7 @@ export class TurnLoop {
 
   /** For what is worked on outside a turn: timers of requests, and calls of other threads. */
   look(): void {
-    if (this.#gap.look(this.#options.clock.monotonicMs())) this.#options.onGap();
+    if (this.#gap.look(this.#options.clock.monotonicMs())) this.#options.onGap(this.#gap.elapsedMs);
   }
 
   end(): void {

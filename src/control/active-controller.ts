@@ -136,6 +136,10 @@ export class ActiveController {
     this.#judge();
   }
 
+  onBrokerStalled(nodeId: NodeId): void {
+    this.#liveness.extendSession(nodeId, this.#options.clock.monotonicMs());
+  }
+
   /** Leaders tell who votes in their partitions; what cannot be recorded now is looked at again. */
   onLeaders(entries: Iterable<LeaderEntry>): void {
     if (this.#options.clock.monotonicMs() < this.#restUntilMs) return;

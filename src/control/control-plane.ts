@@ -314,6 +314,11 @@ export class ControlPlane {
     this.#settle.onLinkDown(nodeId);
   }
 
+  /** The main thread of a live node is blocked, within its grace period. */
+  onPeerStalled(nodeId: NodeId): void {
+    this.#active?.controller.onBrokerStalled(nodeId);
+  }
+
   /** Call every 50 ms or so. */
   tick(): void {
     if (this.#isFailed) return;

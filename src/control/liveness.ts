@@ -38,6 +38,13 @@ export class Liveness {
     });
   }
 
+  /** The broker is alive, but the thread that sends its heartbeats is blocked. */
+  extendSession(nodeId: NodeId, nowMs: MonotonicMs): void {
+    const session = this.#sessions.get(nodeId);
+    if (session === undefined || nowMs - session.heardAtMs > this.#sessionTimeoutMs) return;
+    this.#sessions.set(nodeId, { ...session, heardAtMs: nowMs });
+  }
+
   /** This process did not run for a while, so it could not hear: everyone starts afresh. */
   forgive(nowMs: MonotonicMs): void {
     this.#judgedSinceMs = nowMs;

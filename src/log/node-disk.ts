@@ -23,6 +23,7 @@ import { allocate, freeBytes, readAt, syncDirectory, syncFile, writeAt } from '.
 import { SyncThread } from '../native/sync-thread.js';
 import type { DiskFile, FileToMake, OpenMode, SyncDone, ThreadedDisk, WriteDone } from './disk.js';
 import { parentOf, WriteThrough } from './disk.js';
+import { IoWatchdog } from './io-watchdog.js';
 import { NameThread } from './name-thread.js';
 
 const FLAGS: Readonly<Record<OpenMode, string | number>> = {
@@ -46,6 +47,8 @@ export class NodeDisk extends WriteThrough implements ThreadedDisk {
   #writer: SyncThread | null = null;
   #apart: SyncThread | null = null;
   readonly #names = new NameThread();
+  readonly #syncWatchdog = new IoWatchdog();
+  readonly #writeWatchdog = new IoWatchdog();
   #stalledWrites = 0;
   /** Made when first needed: most disks of small clusters never need it. */
   #background: SyncThread | null = null;
@@ -82,16 +85,22 @@ export class NodeDisk extends WriteThrough implements ThreadedDisk {
   writeLater(file: DiskFile, position: number, bytes: Uint8Array, done: WriteDone): void {
     const writer = (this.#writer ??= new SyncThread());
     writer.write(file.fd, position, bytes, (error) => {
+      this.#writeWatchdog.completed();
       const { stalledWrites } = writer.counters();
       const hasStalled = stalledWrites > this.#stalledWrites;
       this.#stalledWrites = stalledWrites;
       done(error, hasStalled);
     });
+    this.#writeWatchdog.started();
   }
 
   writeApart(file: DiskFile, position: number, bytes: Uint8Array, done: WriteDone): void {
     this.#apart ??= new SyncThread();
-    this.#apart.write(file.fd, position, bytes, (error) => done(error, false));
+    this.#apart.write(file.fd, position, bytes, (error) => {
+      this.#writeWatchdog.completed();
+      done(error, false);
+    });
+    this.#writeWatchdog.started();
   }
 
   finishWrites(): void {
@@ -137,9 +146,16 @@ export class NodeDisk extends WriteThrough implements ThreadedDisk {
     const { clock, onSync } = options;
     const startMs = clock.monotonicMs();
     this.#urgent.sync(file.fd, (error) => {
+      this.#syncWatchdog.completed();
       onSync(clock.monotonicMs() - startMs);
       done(error);
     });
+    this.#syncWatchdog.started();
+  }
+
+  /** Call on every tick. Returns for how many ticks writes or urgent syncs have not progressed. */
+  countStalledTicks(): number {
+    return Math.max(this.#syncWatchdog.tick(), this.#writeWatchdog.tick());
   }
 
   get #beside(): SyncThread {

@@ -119,6 +119,12 @@ export type NativeAddon = {
   syncThreadCounters(handle: NativeHandle, into: Float64Array): void;
   syncThreadClose(handle: NativeHandle, onClosed: () => void): void;
 
+  beaconOpen(frame: Uint8Array, overdueMs: number, intervalMs: number): object;
+  beaconAdd(beacon: object, fd: number): number;
+  beaconRemove(beacon: object, key: number): void;
+  beaconTouch(beacon: object): number;
+  beaconClose(beacon: object): void;
+
   socketsOpen(
     slab: Uint8Array,
     events: Int32Array,

@@ -144,6 +144,7 @@ export class Shard {
   readonly #doubts = new Doubts();
   readonly #retention: RetentionRounds;
   #isDiskFull = false;
+  #isDiskHung = false;
   #lowDisks: ReadonlySet<NodeId> = new Set();
   #nextDiskCheckMs: MonotonicMs = 0;
   #nextCheckpointMs: MonotonicMs;
@@ -151,6 +152,7 @@ export class Shard {
   // One function for all partitions, not one for each.
   readonly #isCrowded = () => this.#awake.size >= (this.#options.knobs.crowdMin ?? CROWD_MIN);
   readonly #hasRoom = (nodeId: NodeId) => !this.#lowDisks.has(nodeId);
+  readonly #hasHungDisk = () => this.#isDiskHung;
   readonly #mayNotTake = () => this.#isDiskFull;
   readonly #ears: ShardEars = {
     roleChanged: (partition) => this.#roleChanged(partition),
@@ -231,6 +233,7 @@ export class Shard {
       random: this.#options.random.fork(),
       knobs: this.#options.knobs,
       hasRoom: this.#hasRoom,
+      isDiskHung: this.#hasHungDisk,
       durability: () => log.config.durability,
       mutant: this.#options.mutant,
       events: words,
@@ -305,6 +308,22 @@ export class Shard {
   /** A link stands, but nothing came over it for so long: its node may be gone. */
   linkSilent(nodeId: NodeId, ticks: number): void {
     for (const { replica } of this.#partitions.values()) replica.onLinkSilent(nodeId, ticks);
+  }
+
+  /** A shard of a live node is blocked. Quiescent partitions have no timeout to extend. */
+  peerStalled(nodeId: NodeId, shard: number): void {
+    for (const { replica, group } of this.#awake) {
+      if (this.#options.liveness?.shardAt(nodeId, group) === shard) replica.onPeerStalled(nodeId);
+    }
+  }
+
+  /** While its disk is hung, a shard transfers its leaderships and does not campaign. */
+  setDiskHung(isHung: boolean): void {
+    if (isHung === this.#isDiskHung) return;
+    this.#isDiskHung = isHung;
+    this.#nextDiskCheckMs = Number.NEGATIVE_INFINITY;
+    if (isHung) this.#options.logger.error({}, 'disk is hung: transferring leaderships');
+    else this.#options.logger.info({}, 'disk responds again');
   }
 
   /** What the next beat to a shard of another node says. */
@@ -455,7 +474,7 @@ export class Shard {
     this.#nextDiskCheckMs = nowMs + DISK_CHECK_MS;
     const freeBytes = disk.freeBytes(directory);
     const isFull = freeBytes < freeBytesMin;
-    if (isFull) this.#handOver();
+    if (isFull || this.#isDiskHung) this.#handOver();
     if (isFull === this.#isDiskFull) return;
     this.#isDiskFull = isFull;
     if (isFull) logger.error({ freeBytes, freeBytesMin }, 'disk almost full: produce is refused');

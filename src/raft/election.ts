@@ -53,6 +53,10 @@ export class Election {
   /** Stand when this tick comes and no leader was heard. */
   #standTick: number;
   #heardLeaderTick = Number.NEGATIVE_INFINITY;
+  /** Like `#heardLeaderTick`, but stall notices do not advance it. */
+  #leaderMessageTick = Number.NEGATIVE_INFINITY;
+  /** When this replica cast a vote that is not durable yet; else null. */
+  #unsyncedVoteTick: number | null = null;
   #quickRetries = 0;
   #hasYielded = false;
   /** The last question that was refused for a leader's sake. */
@@ -76,17 +80,26 @@ export class Election {
   }
 
   get isDue(): boolean {
-    return this.#core.nowTick >= this.#standTick;
+    return this.#core.nowTick >= this.#standTick && this.#unsyncedVoteTick === null;
   }
 
   /** A message of the current leader: patience starts anew. */
   onLeaderHeard(): void {
     this.#ballot = null;
     this.#heardLeaderTick = this.#core.nowTick;
+    this.#leaderMessageTick = this.#core.nowTick;
+    this.#unsyncedVoteTick = null;
     this.#standTick = this.#core.nowTick + this.#randomTimeout();
     this.#quickRetries = 0;
     this.#hasYielded = false;
     this.#reason = 'timeout';
+  }
+
+  onLeaderStalled(): void {
+    const { nowTick, config } = this.#core;
+    if (nowTick - this.#leaderMessageTick >= config.knobs.stallTicksMax) return;
+    this.#heardLeaderTick = nowTick;
+    this.#standTick = nowTick + this.#randomTimeout();
   }
 
   /**
@@ -161,7 +174,7 @@ export class Election {
     else if (isRecovery) this.#reason = 'recovery';
     const isRepeated = core.config.mutant === 'same-term-after-restart' && core.isOwnTermOfOld;
     if (!isRepeated) core.enterTerm(core.term + 1);
-    core.voteFor(core.self);
+    this.#castVote(core.self);
     this.#open('vote', isRecovery);
     core.emit({ kind: 'campaign', term: core.term });
     for (const voter of core.voters) {
@@ -173,6 +186,7 @@ export class Election {
 
   /** The disk has caught up: the own vote may count now. */
   onDurable(): ElectionOutcome {
+    this.#allowForSlowSync();
     if (this.#ballot === null || this.#ballot.hasOwnVote) return 'none';
     if (!this.#core.isHardStateDurable) return 'none';
     this.#ballot.hasOwnVote = true;
@@ -231,11 +245,30 @@ export class Election {
       (!isForgetful || message.isRecovery) &&
       this.#isLogEnough(message.lastEpoch, message.lastPosition);
     if (isGranted) {
-      this.#core.voteFor(message.from);
+      this.#castVote(message.from);
       this.#ballot = null;
       this.#standTick = this.#core.nowTick + this.#randomTimeout();
     }
     this.#core.send(message.from, { type: 'voted', isGranted });
+  }
+
+  #castVote(candidate: VoterId): void {
+    const core = this.#core;
+    core.voteFor(candidate);
+    if (!core.isHardStateDurable) this.#unsyncedVoteTick ??= core.nowTick;
+  }
+
+  /**
+   * An election takes two syncs in a row: the candidate's and a voter's. If they outlasted the
+   * timeout, no election would ever finish, so the timeout grows by twice the local sync.
+   */
+  #allowForSlowSync(): void {
+    const { nowTick, isHardStateDurable, config } = this.#core;
+    if (this.#unsyncedVoteTick === null || !isHardStateDurable) return;
+    const syncTicks = nowTick - this.#unsyncedVoteTick;
+    this.#unsyncedVoteTick = null;
+    if (2 * syncTicks < config.knobs.electionTicksMin) return;
+    this.#standTick += syncTicks + Math.min(syncTicks, config.knobs.stallTicksMax);
   }
 
   #isLogEnough(epoch: LeaderEpoch, end: Position): boolean {

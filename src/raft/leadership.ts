@@ -165,8 +165,8 @@ export class Leadership {
     const ticksMax = (electionTicksMin + electionTicksMax) / 2;
     const heard = this.#peers.voters.map((progress) => {
       if (progress === null) return nowTick;
-      const { lastHeardTick, isSilent } = progress;
-      return isSilent ? lastHeardTick - (ticksMax - electionTicksMin) : lastHeardTick;
+      const aliveTick = Math.max(progress.lastHeardTick, progress.lastStalledTick);
+      return progress.isSilent ? aliveTick - (ticksMax - electionTicksMin) : aliveTick;
     });
     return nowTick - quorumNumber(heard) < ticksMax;
   }
@@ -270,6 +270,15 @@ export class Leadership {
     if (progress === undefined) return;
     this.wake();
     progress.onSilence(this.#core.nowTick - ticks);
+  }
+
+  peerStalled(nodeId: NodeId): void {
+    const { nowTick, config } = this.#core;
+    const progress = this.#peers.byNode.get(nodeId);
+    if (progress === undefined) return;
+    if (nowTick - progress.lastHeardTick < config.knobs.stallTicksMax) {
+      progress.lastStalledTick = nowTick;
+    }
   }
 
   peerUp(nodeId: NodeId): void {

@@ -52,6 +52,8 @@ export class Progress {
   /** Newest round begun when `match` last rose: only a later refusal can contradict it. */
   #matchRound = 0;
   lastHeardTick: number;
+  /** When its node last reported a stall that was within the grace period. */
+  lastStalledTick = Number.NEGATIVE_INFINITY;
   /** Nothing at all came over the link to its node, and nothing of its own has come since. */
   isSilent = false;
   /** It has said something in this term; before that `lastHeardTick` is only when it began. */
@@ -197,6 +199,7 @@ export class Progress {
 
   unheardSince(tick: number): void {
     this.lastHeardTick = Math.min(this.lastHeardTick, tick);
+    this.lastStalledTick = Math.min(this.lastStalledTick, tick);
   }
 
   /** An answer of heartbeat round `round`, while the leader is in round `leaderRound`. */

@@ -14,6 +14,8 @@ export type RaftKnobs = {
   readonly electionTicksMin: number;
   /** Election timeouts lie in [min, max); a leader without a majority for max steps down. */
   readonly electionTicksMax: number;
+  /** How long a live member that waits for its disk may hold off an election. */
+  readonly stallTicksMax: number;
   /** Ticks between the candidacies of neighbours in voter order after a leader was lost. */
   readonly standTicks: number;
   /** At the start, too, voters stand one after the other in their order and not after a timeout. */
@@ -37,6 +39,7 @@ export const DEFAULT_RAFT_KNOBS: RaftKnobs = {
   heartbeatTicks: 2,
   electionTicksMin: 12,
   electionTicksMax: 24,
+  stallTicksMax: 160,
   standTicks: 3,
   isEager: false,
   inflightMessagesMax: 64,

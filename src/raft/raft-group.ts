@@ -255,6 +255,16 @@ export class RaftGroup {
     if (this.#loseLeader(nodeId, 'link-silent')) this.#maybeStand();
   }
 
+  /**
+   * A node is alive, but the thread that runs its replica is blocked. This holds off the election
+   * timeout and check-quorum, for at most `stallTicksMax` after its last message. It confirms no
+   * leadership and commits nothing, so safety does not depend on it.
+   */
+  peerStalled(nodeId: NodeId): void {
+    if (this.#leadership !== null) this.#leadership.peerStalled(nodeId);
+    else if (this.leaderId === nodeId) this.#election.onLeaderStalled();
+  }
+
   /** The link to a node is up, or takes bytes again. */
   peerUp(nodeId: NodeId): void {
     this.#leadership?.peerUp(nodeId);

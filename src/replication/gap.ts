@@ -7,6 +7,8 @@ import type { MonotonicMs } from '../base/units.js';
 export class GapDetector {
   readonly #gapMs: number;
   #lastMs: MonotonicMs;
+  /** Time between the last two calls of {@link look}. */
+  elapsedMs = 0;
 
   /** `gapMs`: the shortest election timeout; a longer silence is a gap. */
   constructor(gapMs: number, nowMs: MonotonicMs) {
@@ -16,8 +18,8 @@ export class GapDetector {
 
   /** True when more than the gap has passed since the last call. */
   look(nowMs: MonotonicMs): boolean {
-    const isGap = nowMs - this.#lastMs > this.#gapMs;
+    this.elapsedMs = nowMs - this.#lastMs;
     this.#lastMs = nowMs;
-    return isGap;
+    return this.elapsedMs > this.#gapMs;
   }
 }

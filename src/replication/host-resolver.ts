@@ -1,7 +1,7 @@
 /**
  * Resolves the host names of peers without blocking a dial. Every dial starts a new lookup and uses
- * the result of the last successful one, so a peer that moved is found on the next attempt and a DNS
- * outage does not keep nodes apart. Runs on the thread that owns the links.
+ * the result of the last successful one, so a peer that moved is found on the next attempt and a
+ * DNS outage does not keep nodes apart. Runs on the thread that owns the links.
  */
 import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';

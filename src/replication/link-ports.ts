@@ -7,6 +7,7 @@ import { PEER_FRAME_BYTES_MAX } from '../base/limits.js';
 import type { Prng } from '../base/prng.js';
 import type { NodeId } from '../base/units.js';
 import type { Sockets } from '../native/sockets.js';
+import type { StallBeacon } from '../native/stall-beacon.js';
 import type { RaftMessage } from '../raft/messages.js';
 import type { HostResolver } from './host-resolver.js';
 import { DEFAULT_PULSE_KNOBS, type PulseKnobs } from './link-pulse.js';
@@ -54,6 +55,8 @@ export type PeerLinksHandler = {
    * gone. Told once until something is heard again.
    */
   onLinkSilent(nodeId: NodeId, ticks: number): void;
+  /** A thread of the peer is blocked, within its grace period. Repeats while that lasts. */
+  onPeerStalled?(nodeId: NodeId, shard: number): void;
   /** What the next beat to a shard of another node says of quiet groups; without it: nothing. */
   beatFor?(nodeId: NodeId, shard: number): Beat;
   onBeat?(nodeId: NodeId, shard: number, beat: Beat): void;
@@ -66,6 +69,8 @@ export type PeerLinksHandler = {
 export type PeerLinksOptions = {
   readonly self: PeerHello;
   readonly sockets: Sockets;
+  /** Closed with the links. Without one, stall notices are neither sent nor received. */
+  readonly beacon?: StallBeacon | undefined;
   readonly resolver: HostResolver;
   readonly random: Prng;
   readonly knobs: PeerKnobs;

@@ -19,6 +19,8 @@ export type PulseKnobs = {
   readonly suspectTicks: number;
   /** A link over which nothing came for longer is closed. */
   readonly closeTicks: number;
+  /** Stall notices excuse a peer's silence for this long after its last frame. */
+  readonly stallTicksMax: number;
 };
 
 /**
@@ -32,6 +34,7 @@ export const DEFAULT_PULSE_KNOBS: PulseKnobs = {
   beatTicksMax: 8,
   suspectTicks: 8,
   closeTicks: 36,
+  stallTicksMax: 160,
 };
 
 /** What a tick asks of the owner: each silence is told once. */
@@ -40,6 +43,8 @@ export type Pulse = 'calm' | 'beat' | 'suspect' | 'close';
 export class LinkPulse {
   readonly #knobs: PulseKnobs;
   #silentTicks = 0;
+  /** Like `#silentTicks`, but stall notices do not reset it. */
+  #ticksSinceFrame = 0;
   #idleTicks = 0;
   #beatTicks = 0;
 
@@ -61,6 +66,14 @@ export class LinkPulse {
   /** A frame came, or more of one. */
   heard(): void {
     this.#silentTicks = 0;
+    this.#ticksSinceFrame = 0;
+  }
+
+  /** The peer is alive, but its thread is blocked. Returns false once the grace period is over. */
+  excuseStall(): boolean {
+    if (this.#ticksSinceFrame >= this.#knobs.stallTicksMax) return false;
+    this.#silentTicks = 0;
+    return true;
   }
 
   /** A frame left. */
@@ -76,7 +89,7 @@ export class LinkPulse {
 
   /** A new connection. */
   reset(): void {
-    this.#silentTicks = 0;
+    this.heard();
     this.#idleTicks = 0;
     this.#beatTicks = 0;
   }
@@ -84,6 +97,7 @@ export class LinkPulse {
   tick(): Pulse {
     const { beatTicks, beatTicksMax, suspectTicks, closeTicks } = this.#knobs;
     this.#silentTicks++;
+    this.#ticksSinceFrame++;
     this.#idleTicks++;
     this.#beatTicks++;
     if (this.#silentTicks > closeTicks) return 'close';

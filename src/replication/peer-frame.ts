@@ -27,6 +27,12 @@ export const FRAME_WELCOME = 2;
 export const FRAME_REFUSAL = 3;
 export const FRAME_TURN = 4;
 export const FRAME_BEAT = 5;
+export const FRAME_STALL = 6;
+const FRAME_KEEPALIVE = 7;
+
+/** The frames of a stall channel are a length and a kind, with no body. */
+export const STALL_NOTICE = Uint8Array.of(0, 0, 0, 1, FRAME_STALL);
+export const KEEPALIVE = Uint8Array.of(0, 0, 0, 1, FRAME_KEEPALIVE);
 
 /** kind and header length. */
 export const FRAME_PREFIX_BYTES = 5;
@@ -58,7 +64,12 @@ export type PeerHello = {
 };
 
 /** A hello, and whom it is meant for. */
-export type Greeting = PeerHello & { readonly toNode: NodeId; readonly toShard: number };
+export type Greeting = PeerHello & {
+  readonly toNode: NodeId;
+  readonly toShard: number;
+  /** Absent on the link itself. */
+  readonly channel?: 'stall';
+};
 
 export type RefusalReason =
   | 'not-a-peer'
@@ -175,9 +186,10 @@ export function acceptHello(
   if (frame === null || frame.kind !== FRAME_HELLO) return 'not-a-peer';
   const hello = toHello(frame.value);
   if (typeof hello === 'string') return hello;
-  const { toNode, toShard } = frame.value as Record<string, unknown>;
+  const { toNode, toShard, channel } = frame.value as Record<string, unknown>;
   if (!isCount(toNode) || !isShard(toShard)) return 'not-a-peer';
-  return { ...hello, toNode, toShard };
+  if (channel === undefined) return { ...hello, toNode, toShard };
+  return channel === 'stall' ? { ...hello, toNode, toShard, channel } : 'other-version';
 }
 
 /** The hello in a welcome's header, or why it is none. */

@@ -33,6 +33,8 @@ export class PeerLink {
   readonly shard: number;
   state: LinkState = 'idle';
   connId = -1;
+  /** Where the connection was dialed; null on the accepting side. */
+  dialed: { readonly address: string; readonly port: number } | null = null;
   /** Who answered; null before that. */
   peer: PeerHello | null = null;
   /** Of the protocol, as both ends know it; good while the link is up. */

@@ -35,6 +35,7 @@ import { type LinkState, linkKey, PeerLink } from './peer-link.js';
 import { readTurn, type TurnFrame } from './peer-turn.js';
 import { commonVersion } from './peer-version.js';
 import type { PeerTransport } from './replica-ports.js';
+import { StallChannels } from './stall-channels.js';
 
 /** Main threads have one group, and it speaks all the time. */
 const NO_GROUPS: Beat = { groups: 0, sum: 0, isLost: false };
@@ -55,11 +56,22 @@ export class PeerLinks implements PeerTransport {
   readonly #peers = new Map<NodeId, PeerAddress>();
   readonly #links = new Map<string, PeerLink>();
   readonly #byConnection = new Map<ConnectionId, PeerLink>();
+  readonly #stalls: StallChannels | undefined;
   #isClosed = false;
 
   constructor(options: PeerLinksOptions) {
     this.#options = options;
     this.#self = options.self;
+    const { sockets, beacon, handler } = options;
+    if (beacon === undefined) return;
+    this.#stalls = new StallChannels({
+      sockets,
+      beacon,
+      greetingFor: (link) => encodeGreeting({ ...this.#greetingFor(link), channel: 'stall' }),
+      onNotice: (link) => {
+        if (link.pulse.excuseStall()) handler.onPeerStalled?.(link.nodeId, link.shard);
+      },
+    });
   }
 
   /** The cluster got its id, or this node adopted it: from now on other clusters are refused. */
@@ -129,6 +141,19 @@ export class PeerLinks implements PeerTransport {
     return link !== undefined && link.state === 'up' && !link.pulse.isSuspected;
   }
 
+  /**
+   * Whether every linked peer was sent stall notices throughout a gap that has just ended, and so
+   * had no reason to elect another leader. False if the whole process was paused.
+   */
+  wasStallAnnounced(gapMs: number, tickMs: number): boolean {
+    const stalls = this.#stalls;
+    const { stallTicksMax, suspectTicks } = this.#options.knobs.pulse;
+    if (stalls === undefined || gapMs >= stallTicksMax * tickMs) return false;
+    if (stalls.recentSilenceMs() >= suspectTicks * tickMs) return false;
+    const up = [...this.#links.values()].filter(({ state }) => state === 'up');
+    return up.every((link) => stalls.covers(link));
+  }
+
   /** Which shard of another node has a group. */
   shardAt(nodeId: NodeId, { topicId, partition }: GroupKey): number {
     return shardOf(topicId, partition, Math.max(1, this.#peers.get(nodeId)?.shards ?? 1));
@@ -148,7 +173,7 @@ export class PeerLinks implements PeerTransport {
 
   /** Whether an event of the socket layer is one of these links'. */
   owns(connId: ConnectionId): boolean {
-    return this.#byConnection.has(connId);
+    return this.#byConnection.has(connId) || this.#stalls?.owns(connId) === true;
   }
 
   /** A greeted connection from another thread of this process (or of this one, see below). */
@@ -165,6 +190,7 @@ export class PeerLinks implements PeerTransport {
       sockets.close(connId);
       return;
     }
+    if (greeting.channel === 'stall') return this.#acceptStallChannel(connId, greeting);
     const link = this.#link(greeting.nodeId, greeting.shard);
     this.#drop(link, 'a newer connection');
     sockets.setFrameBytesMax(connId, knobs.frameBytesMax);
@@ -176,18 +202,17 @@ export class PeerLinks implements PeerTransport {
 
   onOpened(connId: ConnectionId): void {
     const link = this.#byConnection.get(connId);
-    if (link === undefined) return;
+    if (link === undefined) return this.#stalls?.onOpened(connId);
     assert(link.state === 'connecting', 'a dialed connection opens once', { state: link.state });
     const { sockets, knobs } = this.#options;
     link.state = 'greeting';
     sockets.setFrameBytesMax(connId, knobs.frameBytesMax);
-    const toward = { toNode: link.nodeId, toShard: link.shard };
-    sockets.write(connId, encodeGreeting({ ...this.#self, ...toward }));
+    sockets.write(connId, encodeGreeting(this.#greetingFor(link)));
   }
 
   onFrame(connId: ConnectionId, bytes: Uint8Array, start: number, length: number): void {
     const link = this.#byConnection.get(connId);
-    if (link === undefined) return;
+    if (link === undefined) return this.#stalls?.onFrame(connId, bytes[start]);
     link.pulse.heard();
     const beat = link.state === 'up' ? decodeBeat(bytes, start, length) : null;
     if (beat !== null) return this.#options.handler.onBeat?.(link.nodeId, link.shard, beat);
@@ -204,7 +229,8 @@ export class PeerLinks implements PeerTransport {
 
   onClosed(connId: ConnectionId, reason: string): void {
     const link = this.#byConnection.get(connId);
-    if (link !== undefined) this.#forget(link, reason);
+    if (link === undefined) this.#stalls?.onClosed(connId);
+    else this.#forget(link, reason);
   }
 
   onDrained(connId: ConnectionId): void {
@@ -214,6 +240,7 @@ export class PeerLinks implements PeerTransport {
 
   /** Every tick of the thread: dials, beats, and gives up what is silent. */
   tick(): void {
+    this.#stalls?.tick(this.#links.values());
     for (const link of [...this.#links.values()]) {
       if (link.state === 'idle') this.#maybeDial(link);
       else if (link.state === 'up') this.#tickUp(link);
@@ -244,6 +271,18 @@ export class PeerLinks implements PeerTransport {
     this.#isClosed = true;
     for (const link of [...this.#byConnection.values()]) this.#drop(link, 'closed here');
     this.#links.clear();
+    this.#options.beacon?.close();
+  }
+
+  #greetingFor(link: PeerLink): Greeting {
+    return { ...this.#self, toNode: link.nodeId, toShard: link.shard };
+  }
+
+  #acceptStallChannel(connId: ConnectionId, { nodeId, shard, incarnation }: Greeting): void {
+    const link = this.#links.get(linkKey(nodeId, shard));
+    const isCurrent = link?.peer?.incarnation === incarnation;
+    if (isCurrent && this.#stalls !== undefined) this.#stalls.accept(link, connId);
+    else this.#options.sockets.close(connId);
   }
 
   /** The larger id dials. Two shard counts need links only between shards that share partitions. */
@@ -273,6 +312,7 @@ export class PeerLinks implements PeerTransport {
     if (address === null) return;
     link.state = 'connecting';
     link.greetTicks = 0;
+    link.dialed = { address, port: peer.port };
     link.connId = sockets.connect(address, peer.port);
     this.#byConnection.set(link.connId, link);
   }
@@ -317,6 +357,7 @@ export class PeerLinks implements PeerTransport {
     link.refusal = null;
     link.attempts = 0;
     link.pulse.reset();
+    this.#stalls?.maybeDial(link);
     this.#noteShards(nodeId, shards);
     this.#options.handler.onLinkUp(nodeId, link.peer);
   }
@@ -395,6 +436,7 @@ export class PeerLinks implements PeerTransport {
     const wasUp = link.state === 'up';
     const { silentTicks } = link.pulse;
     this.#byConnection.delete(link.connId);
+    this.#stalls?.close(link);
     link.forget();
     if (wasUp) link.waitTicks = 1;
     if (wasUp) this.#options.handler.onLinkDown(link.nodeId, reason, silentTicks);

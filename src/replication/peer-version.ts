@@ -5,6 +5,7 @@
  *
  *     3   groups that go quiet, and beats that name them
  *     4   voters in appends and in snapshots
+ *     5   further connections beside a link, named by `channel` in the greeting
  *
  * In a hello `version` is the lowest one and `versionMax` the highest. Builds that know version 3
  * only look at the first, and write no second.
@@ -15,9 +16,11 @@ export type VersionRange = { readonly lowest: number; readonly highest: number }
 
 /** From this version of a link on, appends and snapshots may name voters. */
 export const VERSION_WITH_VOTERS = 4;
+/** From this version on, a greeting may name a channel. */
+export const VERSION_WITH_CHANNELS = 5;
 
 /** What this build speaks. The lowest one goes up when nobody upgrades from its builds any more. */
-export const PEER_VERSIONS: VersionRange = { lowest: 3, highest: VERSION_WITH_VOTERS };
+export const PEER_VERSIONS: VersionRange = { lowest: 3, highest: VERSION_WITH_CHANNELS };
 
 /** What a link between two ends speaks; null when they have no version in common. */
 export function commonVersion(a: VersionRange, b: VersionRange): number | null {

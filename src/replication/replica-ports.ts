@@ -113,6 +113,8 @@ export type ReplicaOptions = {
   readonly events: ReplicaEvents;
   /** Whether another node's disk has room, as far as is known; true where nobody says. */
   readonly hasRoom?: ((nodeId: NodeId) => boolean) | undefined;
+  /** While true, this replica does not campaign. */
+  readonly isDiskHung?: (() => boolean) | undefined;
   readonly snapshots?: StateSnapshots | undefined;
   /** Tests only: a classical mistake in the core. */
   readonly mutant?: Mutant | undefined;

@@ -293,6 +293,11 @@ export class Replica {
     this.#linksChanged();
   }
 
+  /** See {@link RaftGroup.peerStalled}. */
+  onPeerStalled(nodeId: NodeId): void {
+    this.#raft.peerStalled(nodeId);
+  }
+
   /** The link is up, or takes bytes again after it refused some. */
   onLinkUp(nodeId: NodeId): void {
     this.#raft.peerUp(nodeId);
@@ -465,7 +470,8 @@ export class Replica {
   #lookWhetherToStand(): void {
     const nowMs = this.#options.clock.monotonicMs();
     const isNew = this.#raft.term === 0 && isLeftToFirst(this.#options, nowMs - this.#openedMs);
-    this.#raft.setMayStand(nowMs >= this.#fullUntilMs && !this.#isRetiring && !isNew);
+    const isDiskUsable = nowMs >= this.#fullUntilMs && this.#options.isDiskHung?.() !== true;
+    this.#raft.setMayStand(isDiskUsable && !this.#isRetiring && !isNew);
   }
 
   #tellQuiet(): void {

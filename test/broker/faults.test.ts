@@ -25,7 +25,7 @@ const FOR_EVER_MS = 120_000;
 const missing = DiskShim.missing();
 const launch = missing === null ? await ClusterLaunch.make() : null;
 if (launch !== null) prepareShim(launch);
-const settings = ['replica.lag.time.max.ms=2000'];
+const settings = ['replica.lag.time.max.ms=2000', 'raft.stall.timeout.ms=1000'];
 const cluster = await TestCluster.start({ settings, ...(launch === null ? {} : { launch }) });
 await cluster.createTopic(TOPIC, 3);
 const recorder = new Recorder(cluster, [TOPIC]);

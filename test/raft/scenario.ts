@@ -19,6 +19,7 @@
  *   kill ID | power ID | restart ID [forgetful] | wipe ID
  *   down A B [TICKS]                A notices that its link to B closed, long after B was heard
  *   silent A B [TICKS]              … or that nothing comes over it
+ *   stalled A B                     A gets a stall notice from B
  *   up A B                          A notices that its link to B stands
  *   rest ID [without B …]           a driver's offer to be quiet, with all links up but those to B
  *   wake ID                         the nodes do not agree on who is quiet
@@ -145,6 +146,9 @@ export class Scenario {
         return node.work();
       case 'silent':
         raft.peerSilent(Number(words[0]), Number(words[1] ?? 8));
+        return node.work();
+      case 'stalled':
+        raft.peerStalled(Number(words[0]));
         return node.work();
       case 'trim':
         node.written.state = words[1] ?? '';

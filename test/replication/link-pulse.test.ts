@@ -3,7 +3,7 @@ import { DEFAULT_PULSE_KNOBS, LinkPulse, type Pulse } from '#src/replication/lin
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 
-const KNOBS = { beatTicks: 2, beatTicksMax: 7, suspectTicks: 5, closeTicks: 9 };
+const KNOBS = { beatTicks: 2, beatTicksMax: 7, suspectTicks: 5, closeTicks: 9, stallTicksMax: 20 };
 
 function ticks(pulse: LinkPulse, count: number): Pulse[] {
   return Array.from({ length: count }, () => {
@@ -44,6 +44,18 @@ test('two beats may be late, and a third, before anybody doubts', () => {
   const { beatTicks, suspectTicks, closeTicks } = DEFAULT_PULSE_KNOBS;
   assert.ok(suspectTicks >= 4 * beatTicks);
   assert.ok(closeTicks >= 4 * suspectTicks);
+});
+
+test('stall notices excuse silence until the grace period ends', () => {
+  const pulse = new LinkPulse(KNOBS);
+  let elapsed = 0;
+  for (; !pulse.isSuspected; elapsed++) {
+    assert.is(pulse.excuseStall(), elapsed < KNOBS.stallTicksMax);
+    pulse.tick();
+  }
+  assert.is(elapsed, KNOBS.stallTicksMax - 1 + KNOBS.suspectTicks);
+  pulse.heard();
+  assert.ok(pulse.excuseStall(), 'a frame starts a new grace period');
 });
 
 test.run();
