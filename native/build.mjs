@@ -9,6 +9,7 @@
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import {
+  copyFileSync,
   existsSync,
   mkdirSync,
   readdirSync,
@@ -30,7 +31,13 @@ const OUTPUT = join(ROOT, 'build', 'Release', 'lograft.node');
 const ADDON = join(ROOT, 'build', 'Release', `lograft.${PLATFORM}.node`);
 const STAMP = join(ROOT, 'build', 'Release', 'lograft.stamp');
 const TOOLS = ['python3', 'make', process.env.CXX || 'g++'];
+const GYP_FILE = join(ROOT, 'binding.gyp');
 
+// An installed package keeps binding.gyp away from its root, where npm would rebuild from it.
+if (!existsSync(GYP_FILE)) {
+  copyFileSync(join(ROOT, 'dist/bundle/binding.gyp'), GYP_FILE);
+  process.on('exit', () => rmSync(GYP_FILE));
+}
 process.exitCode = main();
 
 function main() {
@@ -67,7 +74,7 @@ function main() {
 function sourceStamp() {
   const hash = createHash('sha256');
   hash.update(`${process.version} ${PLATFORM}\n`);
-  const files = [join(ROOT, 'binding.gyp'), fileURLToPath(import.meta.url)];
+  const files = [GYP_FILE, fileURLToPath(import.meta.url)];
   for (const folder of ['native', 'native/bind', 'native/core', 'native/platform']) {
     for (const name of readdirSync(join(ROOT, folder)).sort()) {
       if (/\.(cc|h|map)$/.test(name)) files.push(join(ROOT, folder, name));

@@ -1,6 +1,6 @@
 /** native/build.mjs: quick when nothing changed, and plain about missing tools. */
 import { spawnSync } from 'node:child_process';
-import { cpSync, mkdirSync, symlinkSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
@@ -30,10 +30,12 @@ test('missing tools are one line that says what to install', () => {
   const root = tempDir('build');
   mkdirSync(join(root, 'empty'));
   cpSync(join(ROOT, 'native'), join(root, 'native'), { recursive: true });
-  cpSync(join(ROOT, 'binding.gyp'), join(root, 'binding.gyp'));
+  // The layout of an installed package.
+  cpSync(join(ROOT, 'binding.gyp'), join(root, 'dist/bundle/binding.gyp'));
   symlinkSync(join(ROOT, 'node_modules'), join(root, 'node_modules'));
   const { status, stdout, stderr } = run(root, { PATH: join(root, 'empty') });
   assert.is(status, 1);
+  assert.not.ok(existsSync(join(root, 'binding.gyp')));
   assert.is(stdout, '');
   assert.is(
     stderr,
