@@ -5,6 +5,7 @@
  * Pure data without a library, because every thread of every node loads it.
  */
 import { LOG_LEVELS } from '../base/log-levels.js';
+import type { Unit } from '../base/quantities.js';
 
 const INT32_MAX = 2 ** 31 - 1;
 const KIB = 1024;
@@ -12,8 +13,6 @@ const MIB = 1024 * KIB;
 const GIB = 1024 * MIB;
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
-
-export type Unit = 'bytes' | 'ms' | 'minutes' | 'seconds' | 'count' | 'none';
 
 type Bounds = { readonly min: number; readonly max?: number };
 
@@ -62,7 +61,7 @@ const TOPIC_SETTINGS = {
   ),
   'auto.create.topics.enable': flag(
     true,
-    'Create a topic when a client asks for its metadata and it does not exist.',
+    'Create a topic when a Kafka client asks for its metadata and it does not exist.',
   ),
   'min.insync.replicas': whole(
     'count',
@@ -102,7 +101,7 @@ const TOPIC_SETTINGS = {
     'ms',
     7 * DAY_MS,
     { min: 1 },
-    'A segment is closed when its first record is this old, even if it is small.',
+    'A segment is closed when a record arrives that is this much newer than its first one.',
   ),
   'log.index.interval.bytes': whole(
     'bytes',
@@ -196,7 +195,7 @@ const NODE_SETTINGS = {
     'bytes',
     20 * MIB,
     { min: 1 * KIB },
-    'After so many bytes of records the metadata log is replaced by a snapshot.',
+    'The metadata log is replaced by a snapshot after this many bytes, or 10,000 records.',
   ),
   'log.free.bytes.min': whole(
     'bytes',
@@ -262,7 +261,7 @@ const NODE_SETTINGS = {
     'seconds',
     5,
     { min: 1 },
-    'How often the controller looks for partitions whose first replica does not lead.',
+    'How often a node checks whether it leads partitions in place of their first replica.',
   ),
 };
 
@@ -271,7 +270,7 @@ const CLIENT_SETTINGS = {
     'bytes',
     100 * MIB,
     { min: 1 * KIB, max: INT32_MAX },
-    'A request larger than this closes its connection.',
+    'A Kafka request larger than this closes its connection.',
   ),
   'socket.send.buffer.bytes': whole(
     'bytes',
@@ -284,31 +283,32 @@ const CLIENT_SETTINGS = {
     'ms',
     60_000,
     { min: 0 },
-    'A request that has begun must be complete within this time; 0 waits for ever.',
+    'A Kafka request that has begun must be complete within this time; 0 waits for ever.',
   ),
   'max.connections': whole(
     'count',
     10_000,
     { min: 1 },
-    'Client connections that a node accepts at the same time.',
+    'Connections that a node accepts on each of its Kafka and HTTP ports. Each shard takes an ' +
+      'equal share, at most 30,000.',
   ),
   'connections.max.idle.ms': whole(
     'ms',
     600_000,
     { min: 0 },
-    'A client connection without a request for this long is closed; 0 keeps it.',
+    'A Kafka connection without a request for this long is closed; 0 keeps it.',
   ),
   'fetch.max.bytes': whole(
     'bytes',
     55 * MIB,
     { min: 1 * KIB, max: INT32_MAX },
-    'Greatest answer to one fetch, whatever the client asks for.',
+    'Size limit of a Kafka Fetch response; its first batch is returned even if it is larger.',
   ),
   'producer.id.expiration.ms': whole(
     'ms',
     DAY_MS,
     { min: 1 },
-    'The state of an idempotent producer is forgotten after this long without a batch.',
+    'An idempotent producer is forgotten after this long without a batch; checked every minute.',
   ),
 };
 
@@ -329,7 +329,7 @@ const GROUP_SETTINGS = {
     'minutes',
     7 * 24 * 60,
     { min: 1 },
-    'Offsets of a group without members are dropped after this long.',
+    'Offsets of a group without members are dropped at the first check after this long.',
   ),
   'offset.metadata.max.bytes': whole(
     'bytes',
