@@ -42,6 +42,7 @@ import { joinCluster, takeIdentity } from './identity.js';
 import { peerKnobs, replicationKnobs, TICK_MS } from './knobs.js';
 import { LeaderBalancer } from './leader-balancer.js';
 import { describeLogDir } from './log-dir.js';
+import { directoriesOf, isLostDirectoriesMessage, LostDirectories } from './lost-directories.js';
 import { type Machine, thisMachine } from './machine.js';
 import { MetadataGroup } from './metadata-group.js';
 import { type NodeDirectory, openNodeDirectory } from './node-directory.js';
@@ -130,6 +131,7 @@ class Broker implements RunningBroker {
   readonly #forwarding: Forwarding;
   readonly #shards: ShardPool;
   readonly #handover: Handover;
+  readonly #lost: LostDirectories;
   readonly #founding: Founding;
   readonly #producerIds: ProducerIds;
   readonly #steady: SteadyNodes;
@@ -158,6 +160,7 @@ class Broker implements RunningBroker {
     this.#http = new HttpDoor(cluster.settings['max.connections'], this.#logger);
     this.#repairs = new Repairs(clock, this.#logger, this.#counters);
     this.#meta = takeIdentity(this.#disk, config, this.#noteIdentity);
+    this.#lost = this.#openLostDirectories();
     this.#turn = new TurnLoop({
       clock,
       gapMs: knobs.raft.electionTicksMin * TICK_MS,
@@ -180,6 +183,7 @@ class Broker implements RunningBroker {
     this.#door.listenForClients(node);
     this.#door.listenForHttp(node);
     this.#shards = this.#startShards(shards, this.#settleWals(shards));
+    this.#fenceLostDirectories();
     this.#forwarding = this.#serveHttp();
     this.#diskRoom = this.#makeDiskRoom();
     this.#steady = new SteadyNodes(clock);
@@ -214,7 +218,11 @@ class Broker implements RunningBroker {
       ...{ clock, turn: this.#turn, meter: this.#loop, onTick: () => this.#tick() },
       isCalm: () => this.isReady && this.#links.isWhole,
     });
-    const { kafkaPort, peerPort } = node;
+    this.#logListening();
+  }
+
+  #logListening(): void {
+    const { kafkaPort, peerPort } = this.#config.node;
     this.#logger.info({ directoryId: this.#meta.directoryId, kafkaPort, peerPort }, 'listening');
     const advice = this.#parts.machine.adviceOn(this.#config.nodeDir);
     if (advice !== null) this.#logger.warn({ directory: this.#config.nodeDir }, advice);
@@ -226,6 +234,23 @@ class Broker implements RunningBroker {
     const wal = Wal.open({ disk: this.#disk, directory: `${nodeDir}/wal/main`, fileBytes });
     noteWal(wal, this.#repairs);
     return wal;
+  }
+
+  #openLostDirectories(): LostDirectories {
+    return new LostDirectories({
+      disk: this.#disk,
+      config: this.#config,
+      directoryId: this.#meta.directoryId,
+      send: (to, message) => this.#links.sendControl(to, message),
+      onChange: () => this.#fenceLostDirectories(),
+    });
+  }
+
+  #fenceLostDirectories(): void {
+    const { ids } = this.#lost;
+    this.#links.setLostDirectories(ids);
+    this.#tellAll('lost-directories', ids);
+    for (const nodeId of this.#links.linked()) this.#lost.sendTo(nodeId);
   }
 
   #makeDiskRoom(): DiskRoom {
@@ -346,6 +371,7 @@ class Broker implements RunningBroker {
         onControl: (from, message) => this.#onControl(from, message),
         onLinkUp: (peer) => {
           this.#logger.info({ peer }, 'peer up');
+          this.#lost.sendTo(peer);
           this.#founding.onLinkUp(peer);
           this.#diskRoom.onLinkUp(peer);
           this.#metadata?.replica.onLinkUp(peer);
@@ -408,6 +434,7 @@ class Broker implements RunningBroker {
   #onRefused(peer: NodeId, reason: RefusalReason): void {
     this.#logger.warn({ peer, reason }, 'link refused');
     if (reason === 'other-cluster') this.#founding.onOtherCluster(peer);
+    if (reason === 'lost-directory') this.#lost.onRefused();
     if (reason === 'copied-directory') {
       const { directoryId } = this.#meta;
       this.#logger.error({ directoryId }, 'another process runs on a copy of this directory');
@@ -486,7 +513,12 @@ class Broker implements RunningBroker {
       control: this.#control,
       tellShards: (name, notice) => this.#tellAll(name, notice),
       giveUp: (nodeIds) => {
-        this.#metadata?.replica.giveUp(nodeIds);
+        if (this.#metadata === null) return;
+        const { control, replica } = this.#metadata;
+        const voters = [...this.#founding.voters, ...replica.voters];
+        // Durable before any group elects a leader without them.
+        this.#lost.add(directoriesOf(nodeIds, control.image, voters));
+        replica.giveUp(nodeIds);
         this.#turn.want();
       },
     };
@@ -560,6 +592,7 @@ class Broker implements RunningBroker {
     if (isClosingMessage(message)) this.#handover.onClosing(from);
     else if (isDiskRoomMessage(message)) this.#diskRoom.onMessage(from, message);
     else if (isFoundingMessage(message)) this.#founding.onMessage(from, message);
+    else if (isLostDirectoriesMessage(message)) this.#lost.onMessage(message);
     else if (isForwardMessage(message)) this.#forwarding.onMessage(from, message);
     else if (isControlMessage(message)) this.#control?.onControl(from, message);
     // A newer node may say more than this one understands, and anybody may say nonsense.

@@ -408,6 +408,7 @@ export class ShardThread {
     this.#on('log-level', (level) => {
       this.#logger.level = level;
     });
+    this.#on('lost-directories', (ids) => this.#links.setLostDirectories(ids));
     this.#on('give-up', (nodeIds) => this.#shard.giveUp(nodeIds));
     this.#on('transfer', ({ topicId, partition, to }) => {
       this.#shard.find({ topicId, partition })?.replica.transferLeadership(to);

@@ -48,6 +48,7 @@ export type ShardNotices = {
   'http-client': { readonly fd: number };
   peer: { readonly fd: number; readonly greeting: Greeting; readonly leftover: Uint8Array };
   'log-level': LogLevel;
+  'lost-directories': readonly DirectoryId[];
   'give-up': readonly NodeId[];
   transfer: { readonly topicId: TopicId; readonly partition: number; readonly to: NodeId };
 };

@@ -80,6 +80,8 @@ export type RefusalReason =
   /** Another process of this node is linked and is heard: one of them runs on a copy. */
   | 'copied-directory'
   | 'no-such-shard'
+  /** A forced recovery declared the refused node's directory lost. */
+  | 'lost-directory'
   | 'closing';
 
 export type Refusal = {

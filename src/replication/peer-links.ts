@@ -7,7 +7,7 @@
 import { assert } from '../base/assert.js';
 import { type GroupKey, METADATA_GROUP } from '../base/group.js';
 import { shardStride, shardOf } from '../base/hash.js';
-import type { NodeId } from '../base/units.js';
+import type { DirectoryId, NodeId } from '../base/units.js';
 import type { LogRange } from '../log/log-types.js';
 import type { ConnectionId } from '../native/sockets.js';
 import type { RaftMessage } from '../raft/messages.js';
@@ -57,6 +57,7 @@ export class PeerLinks implements PeerTransport {
   readonly #links = new Map<string, PeerLink>();
   readonly #byConnection = new Map<ConnectionId, PeerLink>();
   readonly #stalls: StallChannels | undefined;
+  #lostDirectories: ReadonlySet<DirectoryId> = new Set();
   #isClosed = false;
 
   constructor(options: PeerLinksOptions) {
@@ -81,6 +82,14 @@ export class PeerLinks implements PeerTransport {
       if (link.peer === null || !isOtherCluster(link.peer.clusterId, clusterId)) continue;
       link.refusal = 'other-cluster';
       this.#drop(link, 'another cluster');
+    }
+  }
+
+  /** Closes and refuses links to peers that run on these directories. */
+  setLostDirectories(ids: readonly DirectoryId[]): void {
+    this.#lostDirectories = new Set(ids);
+    for (const link of this.#links.values()) {
+      if (link.peer !== null && ids.includes(link.peer.directoryId)) this.#refuseLost(link);
     }
   }
 
@@ -216,7 +225,8 @@ export class PeerLinks implements PeerTransport {
     link.pulse.heard();
     const beat = link.state === 'up' ? decodeBeat(bytes, start, length) : null;
     if (beat !== null) return this.#options.handler.onBeat?.(link.nodeId, link.shard, beat);
-    if (link.state === 'greeting') {
+    // The dialing side can refuse too, after it has read our welcome.
+    if (link.state === 'greeting' || bytes[start] === FRAME_REFUSAL) {
       const frame = decodeFrame(bytes, start, length);
       if (frame === null) this.#drop(link, 'malformed frame');
       else this.#onAnswer(link, frame.kind, frame.value);
@@ -336,7 +346,14 @@ export class PeerLinks implements PeerTransport {
     if (isOtherCluster(hello.clusterId, this.#self.clusterId)) {
       return this.#onRefused(link, 'other-cluster', 0);
     }
+    if (this.#lostDirectories.has(hello.directoryId)) return this.#refuseLost(link);
     this.#welcome(link, hello);
+  }
+
+  #refuseLost(link: PeerLink): void {
+    const refusal = encodeRefusal({ reason: 'lost-directory', shards: this.#self.shards });
+    this.#options.sockets.write(link.connId, refusal);
+    this.#drop(link, 'its directory was declared lost');
   }
 
   #onRefused(link: PeerLink, reason: RefusalReason, shards: number): void {
@@ -393,6 +410,7 @@ export class PeerLinks implements PeerTransport {
   #refusalOf(greeting: Greeting): RefusalReason | null {
     const reason = refusalOf(greeting, this.#self);
     if (reason !== null) return reason;
+    if (this.#lostDirectories.has(greeting.directoryId)) return 'lost-directory';
     if (greeting.toShard !== this.#self.shard) return 'no-such-shard';
     // Only one side dials, or two connections would push each other out for ever.
     if (greeting.nodeId < this.#self.nodeId) return 'other-node';

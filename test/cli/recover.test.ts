@@ -1,11 +1,12 @@
 /** A cluster that has lost two of its three disks goes on with the third, and has three again. */
-import { rmSync } from 'node:fs';
+import { cpSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { killNode } from '../broker/admin.js';
-import { TestCluster } from '../support/cluster.js';
+import { lograft, TestCluster } from '../support/cluster.js';
 import { waitInSync } from '../support/in-sync.js';
+import { tempDir } from '../support/temp-dir.js';
 
 const TOPIC = 'kept';
 const VALUES = Array.from({ length: 50 }, (_, i) => `value-${i}`);
@@ -18,6 +19,17 @@ await waitInSync(cluster, 'all');
 
 function recover(...args: readonly string[]): ReturnType<TestCluster['run']> {
   return cluster.run(['cluster', 'recover', ...args]);
+}
+
+/** Holds the old disks as another host would: without the survivor's directory beside them. */
+const otherHost = tempDir('other-host');
+const backup = tempDir('backup');
+
+async function assertRefusedOnOtherHost(id: number, dataDir = otherHost): Promise<void> {
+  const where = ['--data', dataDir, '--nodes', '3', '--base-port', String(cluster.basePort)];
+  const { status, stderr } = await lograft(['broker', '--id', String(id), ...where]);
+  assert.is(status, 1, stderr);
+  assert.match(stderr, /was declared lost/);
 }
 
 test('nobody who runs, or is not known, is given up', async () => {
@@ -37,7 +49,6 @@ test('nothing is given up where a majority is left', async () => {
 
 test('it says what may be lost, and does nothing before that is accepted', async () => {
   await killNode(cluster, 2);
-  for (const id of LOST) rmSync(join(cluster.dataDir, `node-${id}`), { recursive: true });
   const { status, stdout } = await recover('--lost', '2,3');
   assert.is(status, 0);
   assert.match(stdout, /the metadata log/);
@@ -52,10 +63,26 @@ test('the node that is left leads, keeps what it has, and takes records', async 
   await cluster.mustRun(['produce', TOPIC], { input: 'afterwards\n' });
 });
 
+test('`start` refuses the old disks', async () => {
+  for (const id of LOST) {
+    const { status, stderr } = await cluster.run(['start', String(id)]);
+    assert.is(status, 1);
+    assert.match(stderr, /was declared lost/);
+    assert.match(stderr, `lograft node replace ${id}`);
+    renameSync(join(cluster.dataDir, `node-${id}`), join(otherHost, `node-${id}`));
+  }
+  cpSync(join(otherHost, 'node-3'), join(backup, 'node-3'), { recursive: true });
+});
+
 test('it is the same after a restart, which remembers nobody else', async () => {
   await killNode(cluster, 1);
   await cluster.startNode(1);
   assert.is((await cluster.consumed(TOPIC)).length, VALUES.length + 1);
+});
+
+test('old disks that are started on another host stop, and the new records stay', async () => {
+  await Promise.all(LOST.map((id) => assertRefusedOnOtherHost(id)));
+  assert.ok((await cluster.consumed(TOPIC)).includes('afterwards'));
 });
 
 test('the others come back with new disks, and count', async () => {
@@ -75,6 +102,16 @@ test('they start again without the one that founded the cluster with others', as
   await Promise.all(LOST.map((id) => cluster.startNode(id)));
   await cluster.mustRun(['produce', TOPIC], { input: 'without a founder\n' });
   assert.is((await cluster.consumed(TOPIC)).length, VALUES.length + 3);
+});
+
+test('a node that joined after the recovery refuses an old disk too', async () => {
+  await killNode(cluster, 3);
+  await assertRefusedOnOtherHost(3, backup);
+});
+
+test('an old disk that was refused once does not start while no peer runs', async () => {
+  await killNode(cluster, 2);
+  await assertRefusedOnOtherHost(3, backup);
 });
 
 test.after(() => cluster.down());

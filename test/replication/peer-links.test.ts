@@ -398,4 +398,17 @@ test('a link over its bound refuses batches and says when it takes them again', 
   rmSync(folder, { recursive: true });
 });
 
+test('a lost directory is refused and told why, whichever side dials', async () => {
+  const nodes = [new TestNode(1), new TestNode(2), new TestNode(3)] as const;
+  const [dialed, survivor, dialing] = nodes;
+  await withNodes([...nodes], async () => {
+    survivor.links.setLostDirectories(['directory-1', 'directory-3']);
+    for (const node of nodes) node.meet(...nodes);
+    for (const { log } of [dialed, dialing]) {
+      await until(() => log.includes('refused 2 lost-directory'), 'the refusal');
+    }
+    assert.equal(survivor.log, []);
+  });
+});
+
 test.run();
