@@ -167,17 +167,11 @@ BatchFault WalkRecords(const uint8_t* bytes, const Header& h, int64_t* max_times
 
 void RewriteCrc(uint8_t* bytes, size_t size) { WriteU32(bytes + kCrcAt, ComputeCrc(bytes, size)); }
 
-// Compressed records are not looked at: what their producer says is believed, unless it lies before
-// the first of them. Old sarama says -1, and such a segment would never be too old for retention.
-BatchFault FindMaxTimestamp(const uint8_t* bytes, const Header& h, int64_t* max_timestamp) {
-  if ((h.attributes & kCodecMask) == 0) return WalkRecords(bytes, h, max_timestamp);
-  *max_timestamp = std::max(h.max_timestamp, h.base_timestamp);
-  return IsSafe(h.max_timestamp) ? BatchFault::kNone : BatchFault::kBadTimestamp;
-}
-
 BatchFault CheckClientRecords(uint8_t* bytes, const Header& h, double* fields) {
+  // Compressed records are validated by src/records/record-scanner.ts.
+  if ((h.attributes & kCodecMask) != 0) return BatchFault::kNone;
   int64_t max_timestamp;
-  const BatchFault fault = FindMaxTimestamp(bytes, h, &max_timestamp);
+  const BatchFault fault = WalkRecords(bytes, h, &max_timestamp);
   if (fault != BatchFault::kNone || max_timestamp == h.max_timestamp) return fault;
   WriteU64(bytes + kMaxTimestampAt, static_cast<uint64_t>(max_timestamp));
   RewriteCrc(bytes, h.size);

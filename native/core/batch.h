@@ -71,8 +71,8 @@ enum BatchRules : uint32_t {
 // or kBadMagic. The batch itself may be longer than `length`.
 BatchFault ReadBatchHeader(const uint8_t* bytes, size_t length, double* fields);
 
-// Checks a whole batch. With kRulesClient a maxTimestamp that differs from the records' own (of
-// compressed ones: that lies before the first) is corrected in place, the CRC with it.
+// Checks a whole batch. With kRulesClient a maxTimestamp that differs from that of uncompressed
+// records is corrected in place, the CRC with it.
 BatchFault ValidateBatch(uint8_t* bytes, size_t length, uint32_t rules, double* fields);
 
 // Checks whole batches as a broker wrote them, one behind the other, from `base_offset` on, all of

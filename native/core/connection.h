@@ -36,6 +36,7 @@ struct Connection {
 
   FrameReader reader;
   OutboundQueue outbound;
+  size_t largest_write = 0;  // since `outbound` last held nothing in memory
 
   // Bytes read by an earlier owner of the socket, to be looked at before the socket's own.
   PoolBuffer preload;

@@ -123,7 +123,9 @@ void SocketLayer::NoteFrameProgress(Connection* c, bool completed) {
 void SocketLayer::Write(ConnectionId id, const uint8_t* bytes, size_t length) {
   Connection* c = Find(id);
   if (c == nullptr || c->is_close_requested || length == 0) return;
-  const size_t bound = options_.outbound_bytes_max + kOutboundOvershootMax;
+  // The largest write is exempt: one record batch may exceed the whole bound.
+  if (c->outbound.memory_bytes() == 0 || length > c->largest_write) c->largest_write = length;
+  const size_t bound = options_.outbound_bytes_max + kOutboundOvershootMax + c->largest_write;
   if (c->outbound.memory_bytes() + length > bound) {
     return CutOff(c, CloseReason::kOutboundOverflow);
   }

@@ -29,14 +29,14 @@ export const CLIENT_REQUESTS_MAX = 1_000;
 /** Bytes a peer link may have waiting to be sent; Raft sends the rest later from the log. */
 export const PEER_OUTBOUND_BYTES_MAX = 16 * MiB;
 
-/** Largest frame between peers: a slice of the log with its header. */
-export const PEER_FRAME_BYTES_MAX = 32 * MiB;
+/** Largest record batch, whatever its topic allows. Every replica holds it in memory at once. */
+export const BATCH_BYTES_MAX = 256 * MiB;
 
-/**
- * No follower ever gets a larger batch, so no leader takes one, whatever its topic allows: the rest
- * of a frame is for what a turn gathered before it (see replication/peer-link.ts), and the header.
- */
-export const BATCH_BYTES_MAX = PEER_FRAME_BYTES_MAX - 4 * MiB;
+/** Largest record batch below feature level 3: older nodes refuse peer frames above 32 MiB. */
+export const LEGACY_BATCH_BYTES_MAX = 28 * MiB;
+
+/** Largest frame between peers: one batch and the messages queued before it in the same turn. */
+export const PEER_FRAME_BYTES_MAX = BATCH_BYTES_MAX + 4 * MiB;
 
 /** Calls of one node that wait for the leaders of partitions on another one, and back. */
 export const FORWARDED_CALLS_MAX = 4_096;
@@ -58,8 +58,9 @@ export const FETCH_SESSION_PARTITIONS_MAX = 200_000;
 /** Produce requests of one partition that wait for their acknowledgement. */
 export const PARTITION_PRODUCES_MAX = 100_000;
 
-/** Batches of one partition that wait to be packed with the codec of their topic. */
-export const RECODE_BYTES_MAX = 32 * MiB;
+/** Batches of one shard that wait for validation or recompression, and how long each may wait. */
+export const CODEC_QUEUE_BYTES_MAX = 128 * MiB;
+export const CODEC_QUEUE_MS_MAX = 30_000;
 
 /** Long polls that wait at one partition. */
 export const PARTITION_POLLS_MAX = 10_000;

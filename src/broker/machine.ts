@@ -9,10 +9,12 @@ import { SocketLayer, type SocketLayerOptions, type Sockets } from '../native/so
 import { StallBeacon } from '../native/stall-beacon.js';
 import { createLogger, type Logger, type ThreadLogger } from '../observability/logger.js';
 import type { ShardCounters } from '../observability/shard-counters.js';
-import type { Recode } from '../records/records.js';
-import { Recoder } from '../pool/recoder.js';
+import type { SegmentAge } from '../partition/expiry-check.js';
+import { CodecPool } from '../pool/codec-pool.js';
+import type { BatchCodecs } from '../records/batch-codecs.js';
 import { STALL_NOTICE } from '../replication/peer-frame.js';
 import { mountAdvice } from './mount.js';
+import { segmentAgeOnDisk } from './segment-age.js';
 import { meteredDisk, type MeteredDisk } from './sync-meter.js';
 
 export type Machine = {
@@ -23,15 +25,16 @@ export type Machine = {
   sockets(options: SocketLayerOptions): Sockets;
   /** Absent where peers are not reached through real sockets. */
   stallBeacon?(): StallBeacon;
-  /** Packs records with another codec, beside this thread. */
-  readonly recode: Recode;
+  readonly codecs: BatchCodecs;
+  /** Absent for a disk that cannot hold data of an earlier release. */
+  readonly segmentAge?: SegmentAge;
   /** Something to be said about where a directory lies, or null. */
   adviceOn(directory: string): string | null;
   /** A copy of a part of a file that this thread holds open. */
   readRange(fd: number, filePosition: number, length: number): Uint8Array<ArrayBuffer>;
 };
 
-const recoder = new Recoder();
+const codecs = new CodecPool();
 
 export const thisMachine: Machine = {
   clock: systemClock,
@@ -39,7 +42,8 @@ export const thisMachine: Machine = {
   disk: (counters, logger) => meteredDisk(systemClock, counters, logger),
   sockets: (options) => new SocketLayer(options),
   stallBeacon: () => new StallBeacon(STALL_NOTICE),
-  recode: recoder.run.bind(recoder),
+  codecs,
+  segmentAge: segmentAgeOnDisk(codecs),
   adviceOn: mountAdvice,
   readRange: (fd, filePosition, length) => {
     const bytes = new Uint8Array(length);

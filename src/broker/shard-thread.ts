@@ -7,6 +7,7 @@ import type { AlarmClock, CallOff } from '../base/clock.js';
 import { copyBytes } from '../base/copy-bytes.js';
 import type { VoterId } from '../base/group.js';
 import { PEER_OUTBOUND_BYTES_MAX, shardConnectionsMax } from '../base/limits.js';
+import { FEATURE_LEVEL_LARGE_BATCHES } from '../control/records.js';
 import { Prng } from '../base/prng.js';
 import { HotDoor } from '../gateway/http/hot/hot-door.js';
 import { KafkaGateway } from '../gateway/kafka/kafka-gateway.js';
@@ -243,7 +244,9 @@ export class ShardThread {
       wal: this.#wal,
       batches: this.#batchWal,
       areBatchesLost,
-      recode: this.#machine.recode,
+      codecs: this.#machine.codecs,
+      segmentAge: this.#machine.segmentAge,
+      hasLargeBatches: () => this.#view.image.featureLevel >= FEATURE_LEVEL_LARGE_BATCHES,
       transport: this.#links,
       liveness: this.#links,
       clock: this.#clock,

@@ -156,14 +156,18 @@ export type MetadataRecord =
 /** From this feature level on, the voters of a partition may change. */
 export const FEATURE_LEVEL_VOTERS = 2;
 
+/** From this feature level on, every node can receive record batches above 28 MiB. */
+export const FEATURE_LEVEL_LARGE_BATCHES = 3;
+
 /** What each feature level allows that the one before it does not. */
 export const FEATURES: Readonly<Record<number, string>> = {
   1: 'everything of the first release',
   [FEATURE_LEVEL_VOTERS]: 'voters of a partition may change',
+  [FEATURE_LEVEL_LARGE_BATCHES]: 'record batches may exceed 28 MiB',
 };
 
 /** Highest feature level this program understands, and the one a new cluster starts with. */
-export const FEATURE_LEVEL_MAX = FEATURE_LEVEL_VOTERS;
+export const FEATURE_LEVEL_MAX = FEATURE_LEVEL_LARGE_BATCHES;
 
 /** Highest version of each kind that this program reads; it writes exactly this one. */
 const VERSIONS: Readonly<Record<MetadataRecord['kind'], number>> = {

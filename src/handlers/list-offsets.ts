@@ -1,4 +1,5 @@
 /** ListOffsets: earliest, latest (a quorum confirms after the request), by time, newest time. */
+import type { GroupKey } from '../base/group.js';
 import type { OffsetAnswer, OffsetQuestion } from '../partition/access.js';
 import {
   type ListOffsetsRequest,
@@ -84,6 +85,17 @@ function askOne(
     return;
   }
   const group = { topicId: topic.topicId, partition: partitionIndex };
+  lookUp(context, group, question, asked, done);
+}
+
+function lookUp(
+  context: HandlerContext,
+  group: GroupKey,
+  question: OffsetQuestion,
+  asked: Asked,
+  done: (answer: Answered) => void,
+): void {
+  const { partitionIndex } = asked;
   context.partition(group).offsetFor(question, asked.currentLeaderEpoch, (answer) => {
     // The leader only had to say that it leads.
     const isNowhere = answer.error === null && OF_REMOTE_STORAGE.has(asked.timestamp);
@@ -92,9 +104,13 @@ function askOne(
     const { offset } = answer;
     const timestampMs = question.kind === 'timestamp' ? question.timestampMs : answer.timestampMs;
     // Where nobody can unpack it now, its consumer begins a little early.
-    context.recordAt({ group, offset, timestampMs }, (found) =>
-      done(describe(partitionIndex, { ...answer, ...found })),
-    );
+    context.recordAt({ group, offset, timestampMs }, (found) => {
+      if (found !== null && 'nextOffset' in found && question.kind === 'timestamp') {
+        lookUp(context, group, { ...question, fromOffset: found.nextOffset }, asked, done);
+      } else {
+        done(describe(partitionIndex, { ...answer, ...found }));
+      }
+    });
   });
 }
 

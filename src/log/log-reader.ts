@@ -117,12 +117,13 @@ export class LogReader {
     return this.#boundaryOf(this.#segmentOf(offset), offset).offset;
   }
 
-  offsetForTimestamp(timestamp: WallMs, endOffset: Offset): TimestampOffset | null {
+  offsetForTimestamp(timestamp: WallMs, endOffset: Offset, from: Offset): TimestampOffset | null {
     const { segments, state } = this.#view;
+    const startOffset = Math.max(from, state.logStartOffset);
     for (const segment of segments) {
-      if (segment.nextOffset <= state.logStartOffset || segment.baseOffset >= endOffset) continue;
+      if (segment.nextOffset <= startOffset || segment.baseOffset >= endOffset) continue;
       if (segment.maxTimestamp < timestamp) continue;
-      const found = this.#searchTimestamp(segment, timestamp, endOffset);
+      const found = this.#searchTimestamp(segment, timestamp, startOffset, endOffset);
       if (found !== null) return found;
     }
     return null;
@@ -163,15 +164,19 @@ export class LogReader {
   }
 
   /** First record at or after `timestamp` in a segment that has one, if it is visible. */
-  #searchTimestamp(segment: Segment, timestamp: WallMs, endOffset: Offset): TimestampOffset | null {
+  #searchTimestamp(
+    segment: Segment,
+    timestamp: WallMs,
+    startOffset: Offset,
+    endOffset: Offset,
+  ): TimestampOffset | null {
     this.#warmUp(segment);
     segment.load(this.#view.indexIntervalBytes);
-    const { logStartOffset } = this.#view.state;
     let found: TimestampOffset | null = null;
     const from = this.#positionBelow(segment, timestamp);
     this.#walk(segment, from, (header, filePosition) => {
       if (header.baseOffset >= endOffset) return false;
-      if (header.maxTimestamp < timestamp || nextOffsetOf(header) <= logStartOffset) return true;
+      if (header.maxTimestamp < timestamp || nextOffsetOf(header) <= startOffset) return true;
       found = this.#recordFrom(segment, filePosition, timestamp, endOffset);
       return found === null;
     });
@@ -353,11 +358,16 @@ function limitOf(from: FilePosition, maxBytes: number, writtenTo: FilePosition):
 
 /** What the header alone says of the first record at or after a time, sought from `offset` on. */
 function timeInside(
-  { attributes, baseOffset, baseTimestamp, maxTimestamp }: BatchHeader,
+  { attributes, baseOffset, baseTimestamp, maxTimestamp, recordCount }: BatchHeader,
   offset: Offset,
   timestamp: WallMs,
 ): Pick<TimestampOffset, 'timestamp' | 'isRough'> {
-  if ((attributes & LOG_APPEND_TIME_BIT) !== 0) return { timestamp: maxTimestamp };
+  const hasOneTimestamp = (attributes & LOG_APPEND_TIME_BIT) !== 0 || recordCount === 1;
+  if (hasOneTimestamp) return { timestamp: maxTimestamp };
+  // Only an estimate: the first record may have a timestamp delta too.
   const isFirst = offset === baseOffset && baseTimestamp >= timestamp;
-  return isFirst ? { timestamp: baseTimestamp } : { timestamp: maxTimestamp, isRough: true };
+  return {
+    timestamp: isFirst ? Math.min(baseTimestamp, maxTimestamp) : maxTimestamp,
+    isRough: true,
+  };
 }

@@ -45,7 +45,7 @@ import { RecentBatches } from './recent-batches.js';
 import { recoverReplica } from './recovery.js';
 import { ReplicaFolder } from './replica-folder.js';
 import { type ReplicaState, applyOp, cachedWord, placeBefore, votersOf } from './replica-state.js';
-import { proposeLogStart } from './retention.js';
+import { proposeLogStart, type SegmentFile } from './retention.js';
 import type { Segment } from './segment.js';
 import type { SegmentHome } from './segment-home.js';
 import { SegmentList } from './segment-list.js';
@@ -377,12 +377,15 @@ export class PartitionLog {
     return this.#health.read(() => this.#reader.slicesBetween(from, to, maxBytes));
   }
 
-  /** The first record at or after a time, below `endOffset`. */
+  /** The first record at or after a time, in the batches from `fromOffset` to `endOffset`. */
   offsetForTimestamp(
     timestamp: WallMs,
     endOffset: Offset = this.#logEnd.offset,
+    fromOffset: Offset = 0,
   ): TimestampOffset | null {
-    return this.#health.read(() => this.#reader.offsetForTimestamp(timestamp, endOffset));
+    return this.#health.read(() =>
+      this.#reader.offsetForTimestamp(timestamp, endOffset, fromOffset),
+    );
   }
 
   /** The record with the largest timestamp, below `endOffset`. */
@@ -395,6 +398,13 @@ export class PartitionLog {
     const { logStartOffset } = this.#state;
     const segments = this.#segments.all.filter(({ nextOffset }) => nextOffset > logStartOffset);
     return proposeLogStart(segments, this.#config, nowMs, highWatermark);
+  }
+
+  /** The segments that moving the log start to `offset` would delete, as they are now. */
+  segmentsBelow(offset: Offset): SegmentFile[] {
+    return this.#segments.all
+      .filter((it) => it.baseOffset < offset && it.nextOffset > this.#state.logStartOffset)
+      .map(({ path, sizeBytes, nextOffset }) => ({ path, sizeBytes, nextOffset }));
   }
 
   /** Below `offset` everything is gone for clients; whole segments go when that is durable. */

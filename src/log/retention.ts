@@ -13,6 +13,12 @@ export type RetainedSegment = {
   readonly maxTimestamp: WallMs;
 };
 
+export type SegmentFile = {
+  readonly path: string;
+  readonly sizeBytes: number;
+  readonly nextOffset: Offset;
+};
+
 export type RetentionRules = {
   /** -1 for no bound. */
   readonly retentionBytes: number;

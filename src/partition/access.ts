@@ -97,7 +97,7 @@ export type OffsetQuestion =
   | { readonly kind: 'earliest' }
   | { readonly kind: 'latest' }
   | { readonly kind: 'max-timestamp' }
-  | { readonly kind: 'timestamp'; readonly timestampMs: WallMs };
+  | { readonly kind: 'timestamp'; readonly timestampMs: WallMs; readonly fromOffset?: Offset };
 
 export type OffsetAnswer = {
   readonly error: PartitionError | null;

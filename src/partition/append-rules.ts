@@ -1,6 +1,5 @@
 /** From a topic's configs in force to what its partitions enforce. Pure. */
 import { assert } from '../base/assert.js';
-import { BATCH_BYTES_MAX } from '../base/limits.js';
 import type { AppendRules } from './incoming-batch.js';
 
 /** Values of compression.type, each at its number in a batch's attributes. */
@@ -8,7 +7,7 @@ const CODECS = ['uncompressed', 'gzip', 'snappy', 'lz4', 'zstd'];
 
 export function appendRulesOf(configs: Readonly<Record<string, string>>): AppendRules {
   return {
-    batchBytesMax: Math.min(numberOf(configs, 'max.message.bytes'), BATCH_BYTES_MAX),
+    batchBytesMax: numberOf(configs, 'max.message.bytes'),
     isLogAppendTime: configs['message.timestamp.type'] === 'LogAppendTime',
     timestampBeforeMsMax: numberOf(configs, 'message.timestamp.before.max.ms'),
     timestampAfterMsMax: numberOf(configs, 'message.timestamp.after.max.ms'),

@@ -18,7 +18,11 @@ import {
   validateBatch,
 } from '../native/batch.js';
 import type { WallMs } from '../base/units.js';
-import { BATCH_HEADER_BYTES } from '../records/batch.js';
+import { assert } from '../base/assert.js';
+import { BATCH_BYTES_MAX, LEGACY_BATCH_BYTES_MAX } from '../base/limits.js';
+import { crc32c } from '../native/crc32c.js';
+import { BATCH_HEADER_BYTES, codecOf, readBatchHeader, setMaxTimestamp } from '../records/batch.js';
+import { scanRecords, type TimestampRange } from '../records/record-scanner.js';
 import type { PartitionError } from './access.js';
 
 /** The topic settings that decide whether a batch is welcome; Kafka's names in comments. */
@@ -47,23 +51,19 @@ export type IncomingBatch = {
 
 export type Rejection = { readonly error: PartitionError; readonly message: string };
 
-/**
- * Checks one batch of a produce request in place; with LogAppendTime it also stamps the time.
- * Returns the fields, or why it is refused (always definite: nothing was appended).
- */
-export function checkIncoming(
+/** Checks size, header, CRC and uncompressed records. Leaves the header in `batchFields`. */
+export function checkFormat(
   bytes: Uint8Array,
   start: number,
   length: number,
-  rules: AppendRules,
-  nowMs: WallMs,
-): IncomingBatch | Rejection {
+  bytesMax: number,
+): Rejection | null {
   // Nothing, or a part of a batch, was sent like this: as in Kafka, sending it again is no use.
   if (length < BATCH_HEADER_BYTES) {
     return reject('INVALID_RECORD', `a record batch has ${BATCH_HEADER_BYTES} bytes at least`);
   }
-  if (length > rules.batchBytesMax) {
-    const bound = `max.message.bytes is ${rules.batchBytesMax}`;
+  if (length > bytesMax) {
+    const bound = `max.message.bytes is ${bytesMax}`;
     return reject('MESSAGE_TOO_LARGE', `the record batch has ${length} bytes, ${bound}`);
   }
   const fault = validateBatch(bytes, start, length, BatchRules.CLIENT);
@@ -73,44 +73,75 @@ export function checkIncoming(
     const text = `expected one record batch of ${length} bytes, the first has ${size}`;
     return reject('INVALID_RECORD', text);
   }
+  return null;
+}
+
+/**
+ * Checks one batch of a produce request in place, and sets its maxTimestamp from its records or,
+ * with LogAppendTime, from the clock. A compressed batch needs the `scanned` timestamps of its
+ * records. Returns the fields, or why it is refused (always definite: nothing was appended).
+ */
+export function checkIncoming(
+  bytes: Uint8Array,
+  start: number,
+  length: number,
+  rules: AppendRules,
+  nowMs: WallMs,
+  scanned: TimestampRange | null = null,
+): IncomingBatch | Rejection {
+  const malformed = checkFormat(bytes, start, length, rules.batchBytesMax);
+  if (malformed !== null) return malformed;
+  assert(scanned !== null || codecOf(bytes, start) === 0, 'compressed records are scanned first');
+  const maxTimestamp = scanned?.maxTimestamp ?? field(BATCH_MAX_TIMESTAMP);
   const batch: IncomingBatch = {
     recordCount: field(BATCH_RECORD_COUNT),
     producerId: field(BATCH_PRODUCER_ID),
     producerEpoch: field(BATCH_PRODUCER_EPOCH),
     baseSequence: field(BATCH_BASE_SEQUENCE),
     lastOffsetDelta: field(BATCH_LAST_OFFSET_DELTA),
-    maxTimestamp: rules.isLogAppendTime ? nowMs : field(BATCH_MAX_TIMESTAMP),
+    maxTimestamp: rules.isLogAppendTime ? nowMs : maxTimestamp,
   };
   if (rules.isLogAppendTime) {
     stampAppendTime(bytes, start, nowMs);
     return batch;
   }
-  return checkTimestamps(batch, rules, nowMs) ?? batch;
+  if (maxTimestamp !== field(BATCH_MAX_TIMESTAMP)) {
+    setMaxTimestamp(bytes.subarray(start, start + length), maxTimestamp, crc32c);
+  }
+  const ahead = checkNewest(maxTimestamp, rules, nowMs);
+  if (ahead !== null) return ahead;
+  // Few topics bound the past, so only they pay for a second pass over uncompressed records.
+  if (scanned === null && rules.timestampBeforeMsMax >= nowMs) return batch;
+  const records = bytes.subarray(start + BATCH_HEADER_BYTES, start + length);
+  const scan = scanned ?? scanRecords(readBatchHeader(bytes, start), records);
+  return 'error' in scan ? scan : (checkOldest(scan.minTimestamp, rules, nowMs) ?? batch);
+}
+
+/** Refuses a batch that a follower could not receive, whatever its topic allows. */
+export function checkReplicable(length: number, hasLargeBatches: () => boolean): Rejection | null {
+  if (length <= LEGACY_BATCH_BYTES_MAX) return null;
+  const isUpgraded = hasLargeBatches();
+  if (isUpgraded && length <= BATCH_BYTES_MAX) return null;
+  const limit = isUpgraded
+    ? `${BATCH_BYTES_MAX} regardless of max.message.bytes`
+    : `${LEGACY_BATCH_BYTES_MAX} until every node is upgraded`;
+  return reject('MESSAGE_TOO_LARGE', `the record batch has ${length} bytes, the limit is ${limit}`);
 }
 
 export function isRejection(result: IncomingBatch | Rejection): result is Rejection {
   return 'error' in result;
 }
 
-function checkTimestamps(
-  batch: IncomingBatch,
-  rules: AppendRules,
-  nowMs: WallMs,
-): Rejection | null {
-  // -1 means the records carry no time.
-  if (batch.maxTimestamp < 0) return null;
-  if (batch.maxTimestamp - nowMs > rules.timestampAfterMsMax) {
-    const bound = `message.timestamp.after.max.ms (${rules.timestampAfterMsMax})`;
-    return reject(
-      'INVALID_TIMESTAMP',
-      `timestamp ${batch.maxTimestamp} is more than ${bound} ahead`,
-    );
-  }
-  if (nowMs - batch.maxTimestamp > rules.timestampBeforeMsMax) {
-    const bound = `message.timestamp.before.max.ms (${rules.timestampBeforeMsMax})`;
-    return reject('INVALID_TIMESTAMP', `timestamp ${batch.maxTimestamp} is more than ${bound} old`);
-  }
-  return null;
+function checkNewest(timestamp: WallMs, rules: AppendRules, nowMs: WallMs): Rejection | null {
+  if (timestamp - nowMs <= rules.timestampAfterMsMax) return null;
+  const bound = `message.timestamp.after.max.ms (${rules.timestampAfterMsMax})`;
+  return reject('INVALID_TIMESTAMP', `timestamp ${timestamp} is more than ${bound} ahead`);
+}
+
+function checkOldest(timestamp: WallMs, rules: AppendRules, nowMs: WallMs): Rejection | null {
+  if (nowMs - timestamp <= rules.timestampBeforeMsMax) return null;
+  const bound = `message.timestamp.before.max.ms (${rules.timestampBeforeMsMax})`;
+  return reject('INVALID_TIMESTAMP', `timestamp ${timestamp} is more than ${bound} old`);
 }
 
 function describeFault(fault: number): Rejection {

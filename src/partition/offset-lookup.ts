@@ -45,7 +45,7 @@ function lookUp(
   const found =
     question.kind === 'max-timestamp'
       ? log.maxTimestamp(highWatermark)
-      : log.offsetForTimestamp(question.timestampMs, highWatermark);
+      : log.offsetForTimestamp(question.timestampMs, highWatermark, question.fromOffset);
   if (found === null) return offsetAnswer(-1, -1, leaderEpoch);
   const answer = offsetAnswer(found.offset, found.timestamp, found.leaderEpoch);
   return found.isRough === undefined ? answer : { ...answer, isRough: true };

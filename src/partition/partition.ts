@@ -13,7 +13,8 @@ import type { Mutant } from '../base/mutant.js';
 import type { LeaderEpoch, MonotonicMs, NodeId, Offset, WallMs } from '../base/units.js';
 import type { Disk } from '../log/disk.js';
 import type { PartitionLog } from '../log/partition-log.js';
-import type { BatchHeader } from '../records/batch.js';
+import { BATCH_HEADER_BYTES, type BatchHeader, codecOf } from '../records/batch.js';
+import type { TimestampRange } from '../records/record-scanner.js';
 import type { Replica } from '../replication/replica.js';
 import {
   type DeleteOutcome,
@@ -36,7 +37,9 @@ import {
 import { AckWaiters } from './ack-waiters.js';
 import {
   type AppendRules,
+  checkFormat,
   checkIncoming,
+  checkReplicable,
   type IncomingBatch,
   isRejection,
 } from './incoming-batch.js';
@@ -44,8 +47,7 @@ import { LogStart } from './log-start.js';
 import type { PartitionMeter } from './partition-meter.js';
 import { replayProducers } from './producer-recovery.js';
 import { type DamageEvents, PartitionReads } from './partition-reads.js';
-import type { Recode } from '../records/records.js';
-import { recodeFailure, RecodeQueue } from './recode-queue.js';
+import { CodecQueue, type CodecQueueContext } from './codec-queue.js';
 import type { ProducerState } from './producer-state.js';
 import { appendErrorOf } from './storage-code.js';
 import { Waiters } from './waiters.js';
@@ -64,7 +66,9 @@ export type PartitionOptions = {
   readonly minInSync: number;
   /** True while the disk is below its low-water mark: nothing new is taken. */
   readonly isDiskFull: () => boolean;
-  readonly recode: Recode;
+  readonly codecContext: CodecQueueContext;
+  /** Whether every node can receive batches above LEGACY_BATCH_BYTES_MAX. */
+  readonly hasLargeBatches: () => boolean;
   /** Hears of damage that a reader came upon. */
   readonly events: DamageEvents;
   /** Tests only. */
@@ -93,9 +97,8 @@ export class Partition implements OwnPartition {
   readonly #isDiskFull: () => boolean;
   readonly #mutant: Mutant | undefined;
   readonly #acks: AckWaiters;
-  readonly #recode: Recode;
-  /** Null as long as the topic never had a codec of its own. */
-  #recodes: RecodeQueue | null = null;
+  readonly #codecQueue: CodecQueue;
+  readonly #hasLargeBatches: () => boolean;
   readonly #polls = new Waiters();
   readonly #reads: PartitionReads;
   readonly #logStart: LogStart;
@@ -120,7 +123,8 @@ export class Partition implements OwnPartition {
     this.#mutant = options.mutant;
     const { log, replica, mutant } = options;
     this.#acks = new AckWaiters(replica, mutant);
-    this.#recode = options.recode;
+    this.#codecQueue = new CodecQueue(options.codecContext);
+    this.#hasLargeBatches = options.hasLargeBatches;
     this.#logStart = new LogStart({
       log,
       replica,
@@ -150,18 +154,31 @@ export class Partition implements OwnPartition {
     options: ProduceOptions,
     done: Done,
   ): void {
-    const hasCodec = this.#rules.codec !== null || this.#recodes !== null;
-    if (hasCodec && this.#isRecoded(bytes.subarray(start, start + length), options, done)) return;
-    this.#admit(bytes, start, length, options, done);
+    const codec = length < BATCH_HEADER_BYTES ? 0 : codecOf(bytes, start);
+    const targetCodec = this.isInternal || this.#rules.codec === codec ? null : this.#rules.codec;
+    if (codec === 0 && targetCodec === null && this.#codecQueue.isEmpty) {
+      this.#admit(bytes, start, length, null, options, done);
+    } else {
+      this.#enqueue(bytes.subarray(start, start + length), targetCodec, options, done);
+    }
   }
 
-  /** False: the topic's codec, if it has one, gives no reason to wait. */
-  #isRecoded(batch: Uint8Array, options: ProduceOptions, done: Done): boolean {
-    if (this.isInternal || this.#refusal(options) !== null) return false;
-    this.#recodes ??= new RecodeQueue(this.#recode);
-    return this.#recodes.take(batch, this.#rules.codec, (recoded) => {
-      if (recoded instanceof Error) done(recodeFailure(recoded));
-      else this.#admit(recoded, 0, recoded.length, options, done);
+  /** For a batch that has to be decompressed or recompressed, or that follows such a batch. */
+  #enqueue(
+    batch: Uint8Array,
+    targetCodec: number | null,
+    options: ProduceOptions,
+    done: Done,
+  ): void {
+    const refusal = this.#refusal(options);
+    if (refusal !== null) return done(refusal);
+    // max.message.bytes applies to the batch as it will be stored.
+    const bytesMax = targetCodec === null ? this.#rules.batchBytesMax : batch.length;
+    const malformed = checkFormat(batch, 0, batch.length, bytesMax);
+    if (malformed !== null) return done(produceFailure(malformed.error, malformed.message));
+    this.#codecQueue.add(batch, targetCodec, (checked) => {
+      if ('error' in checked) done(produceFailure(checked.error, checked.message));
+      else this.#admit(checked.batch, 0, checked.batch.length, checked.timestamps, options, done);
     });
   }
 
@@ -169,6 +186,7 @@ export class Partition implements OwnPartition {
     bytes: Uint8Array,
     start: number,
     length: number,
+    timestamps: TimestampRange | null,
     options: ProduceOptions,
     done: Done,
   ): void {
@@ -178,7 +196,9 @@ export class Partition implements OwnPartition {
       return;
     }
     const nowMs = this.#clock.wallMs();
-    const batch = checkIncoming(bytes, start, length, this.#rules, nowMs);
+    const batch =
+      checkReplicable(length, this.#hasLargeBatches) ??
+      checkIncoming(bytes, start, length, this.#rules, nowMs, timestamps);
     if (isRejection(batch)) {
       done(produceFailure(batch.error, batch.message));
       return;

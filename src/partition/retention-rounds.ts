@@ -4,14 +4,13 @@
  * large, for a fast producer fills a disk between two rounds. Only a leader asks its group for a
  * new log start. Shard thread.
  */
-import type { Clock } from '../base/clock.js';
 import type { Mutant } from '../base/mutant.js';
 import type { MonotonicMs } from '../base/units.js';
 import type { PartitionLog } from '../log/partition-log.js';
+import { ExpiryCheck, type ExpiryCheckOptions } from './expiry-check.js';
 import type { Partition } from './partition.js';
 
-export type RetentionRoundsOptions = {
-  readonly clock: Clock;
+export type RetentionRoundsOptions = ExpiryCheckOptions & {
   /** log.retention.check.interval.ms */
   readonly retentionCheckMs: number;
   /** Tests only. */
@@ -22,11 +21,13 @@ const SIZE_CHECK_MS = 500;
 
 export class RetentionRounds {
   readonly #options: RetentionRoundsOptions;
+  readonly #expiry: ExpiryCheck;
   #nextRoundMs: MonotonicMs;
   #nextSizeCheckMs: MonotonicMs;
 
   constructor(options: RetentionRoundsOptions) {
     this.#options = options;
+    this.#expiry = new ExpiryCheck(options);
     const nowMs = options.clock.monotonicMs();
     this.#nextRoundMs = nowMs + options.retentionCheckMs;
     this.#nextSizeCheckMs = nowMs + SIZE_CHECK_MS;
@@ -43,12 +44,13 @@ export class RetentionRounds {
     }
   }
 
-  #look({ replica, log, failure }: Partition): void {
+  #look(partition: Partition): void {
+    const { replica, log, failure } = partition;
     if (!replica.isServing || failure !== null) return;
     const isBlind = this.#options.mutant === 'retention-above-watermark';
     const below = isBlind ? log.logEnd.offset : replica.highWatermark;
     const offset = log.applyRetention(this.#options.clock.wallMs(), below);
-    if (offset !== null) replica.proposeLogStart(offset);
+    if (offset !== null) this.#expiry.propose(partition, offset);
   }
 }
 

@@ -41,7 +41,9 @@ import { Partition } from './partition.js';
 import { PartitionMeter } from './partition-meter.js';
 import { openLog } from './open-log.js';
 import { saveProducers } from './producer-recovery.js';
-import type { Recode } from '../records/records.js';
+import type { BatchCodecs } from '../records/batch-codecs.js';
+import type { CodecQueueContext } from './codec-queue.js';
+import type { SegmentAge } from './expiry-check.js';
 import { ReplicaSeed } from './replica-seed.js';
 import { ReplicaWords, type ShardEars } from './replica-words.js';
 import { RetentionRounds } from './retention-rounds.js';
@@ -77,7 +79,10 @@ export type ShardOptions = {
   /** Part of what it held was damaged at the start. */
   readonly areBatchesLost?: boolean | undefined;
   /** For topics that have a codec of their own. */
-  readonly recode: Recode;
+  readonly codecs: BatchCodecs;
+  readonly segmentAge?: SegmentAge | undefined;
+  /** Whether every node can receive batches above LEGACY_BATCH_BYTES_MAX; by default not. */
+  readonly hasLargeBatches?: () => boolean;
   readonly transport: PeerTransport;
   /** What is known of the links to the other nodes: without it no partition goes quiet. */
   readonly liveness?: PeerLiveness | undefined;
@@ -142,6 +147,7 @@ export class Shard {
   readonly #copies: CopyBudget;
   readonly #spares: SpareRounds;
   readonly #doubts = new Doubts();
+  readonly #codecContext: CodecQueueContext;
   readonly #retention: RetentionRounds;
   #isDiskFull = false;
   #isDiskHung = false;
@@ -173,6 +179,7 @@ export class Shard {
     this.#spares = new SpareRounds(options);
     this.repairs = new Repairs(options.clock, options.logger, this.#counters);
     this.#scrubber = new Scrubber({ ...options, repairs: this.repairs });
+    this.#codecContext = { codecs: options.codecs, clock: options.clock, queuedBytes: 0 };
     this.#retention = new RetentionRounds(options);
     this.#quiet = new QuietGroups({
       self: options.self.nodeId,
@@ -251,7 +258,8 @@ export class Shard {
       rules: appendRulesOf(spec.configs),
       minInSync: minInSyncOf(spec.configs),
       isDiskFull: this.#mayNotTake,
-      recode: this.#options.recode,
+      codecContext: this.#codecContext,
+      hasLargeBatches: this.#options.hasLargeBatches ?? (() => false),
       events: words,
       mutant: this.#options.mutant,
     });

@@ -192,8 +192,8 @@ export function encodeBatch(
 }
 
 /** By its number in the attributes; 0 is none. */
-export function codecOf(batch: Uint8Array): number {
-  return readInt16(batch, AT_ATTRIBUTES) & CODEC_MASK;
+export function codecOf(bytes: Uint8Array, start = 0): number {
+  return readInt16(bytes, start + AT_ATTRIBUTES) & CODEC_MASK;
 }
 
 /** The batch with its records packed by another codec: only length and checksum are new. */
@@ -210,6 +210,12 @@ export function repackBatch(
   bytes.writeInt16BE((readInt16(batch, AT_ATTRIBUTES) & ~CODEC_MASK) | codec, AT_ATTRIBUTES);
   writeUint32(bytes, crc(bytes, BATCH_CRC_START, bytes.length - BATCH_CRC_START), AT_CRC);
   return bytes;
+}
+
+/** Overwrites the header's maxTimestamp and updates the checksum. */
+export function setMaxTimestamp(batch: Uint8Array, timestamp: WallMs, crc: Checksum): void {
+  writeInt64(batch, timestamp, AT_MAX_TIMESTAMP);
+  writeUint32(batch, crc(batch, BATCH_CRC_START, batch.length - BATCH_CRC_START), AT_CRC);
 }
 
 function readInt16(bytes: Uint8Array, at: number): number {

@@ -28,14 +28,6 @@ export type LogRecord = {
 /** Turns the payload of a compressed batch into plain records; codec is attributes & 7. */
 export type Decompress = (codec: number, payload: Uint8Array) => Uint8Array;
 
-/** Packs the records of a batch with another codec, elsewhere; numbers as above, 0 is none. */
-export type RecodeTask = {
-  readonly from: number;
-  readonly to: number;
-  readonly payload: Uint8Array;
-};
-export type Recode = (task: RecodeTask, done: (outcome: Uint8Array | Error) => void) => void;
-
 /**
  * The records of the batch at `start`, in order. Throws CORRUPT when they do not fit their batch,
  * and INVALID_REQUEST for a compressed batch when no `decompress` is given.

@@ -141,7 +141,7 @@ export class TestNode {
         return made;
       },
       readRange,
-      recode: thisMachine.recode,
+      codecs: thisMachine.codecs,
       adviceOn: () => null,
     };
   }

@@ -13,6 +13,7 @@ import { moveAside } from '#src/log/recovery-state.js';
 import { Wal } from '#src/log/wal.js';
 import type { Logger } from '#src/observability/logger.js';
 import { Shard } from '#src/partition/shard.js';
+import { CodecPool } from '#src/pool/codec-pool.js';
 import { DEFAULT_RAFT_KNOBS } from '#src/raft/raft-config.js';
 import { createRecord, directoryOf, idOf, imageWithBrokers } from '../control/fixtures.js';
 import { MemoryDisk } from '#src/testing/memory-disk.js';
@@ -62,7 +63,7 @@ class Bench {
       scrubBytesPerSecond: 16 << 20,
       copyBytesPerSecond: 1 << 20,
       ...{ onLeadership: nothing, onDamaged: nothing, wantTurn: nothing },
-      recode: () => undefined,
+      codecs: new CodecPool(),
       transport: { send: () => true },
       clock: new HandClock(),
       random: new Prng(1),

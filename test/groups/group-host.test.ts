@@ -15,6 +15,7 @@ import { Wal } from '#src/log/wal.js';
 import { crc32c } from '#src/native/crc32c.js';
 import type { Logger } from '#src/observability/logger.js';
 import { Shard } from '#src/partition/shard.js';
+import { CodecPool } from '#src/pool/codec-pool.js';
 import { DEFAULT_RAFT_KNOBS } from '#src/raft/raft-config.js';
 import { MemoryDisk } from '#src/testing/memory-disk.js';
 import { HandClock } from '../log/support.js';
@@ -64,7 +65,7 @@ class Bench {
       directory: '/node',
       disk,
       wal: Wal.open({ disk, directory: '/node/wal', fileBytes: 65_536 }),
-      recode: () => undefined,
+      codecs: new CodecPool(),
       transport: { send: () => true },
       clock,
       random: new Prng(1),

@@ -202,24 +202,6 @@ test('a maxTimestamp that is not the records own is corrected, as Kafka does', (
   assert.is(batchFields[BATCH_CRC], batch.readUInt32BE(17));
 });
 
-test('of compressed records a maxTimestamp before the first of them is corrected', () => {
-  const compressed = (maxTimestamp: number): Buffer =>
-    sealBatch(4, Buffer.alloc(50, 0xff), (b) => {
-      b.writeInt16BE(1, 21);
-      b.writeBigInt64BE(BigInt(maxTimestamp), 35);
-    });
-  // Sarama said nothing else before February 2025.
-  const batch = compressed(-1);
-  assert.is(verdict(batch), 'NONE');
-  assert.is(batchFields[BATCH_MAX_TIMESTAMP], SAMPLE_BASE_TIMESTAMP);
-  assert.equal(batch, compressed(SAMPLE_BASE_TIMESTAMP));
-  assert.is(batchFields[BATCH_CRC], batch.readUInt32BE(17));
-  const later = compressed(SAMPLE_BASE_TIMESTAMP + 9_000);
-  assert.is(verdict(later), 'NONE');
-  assert.equal(later, compressed(SAMPLE_BASE_TIMESTAMP + 9_000));
-  assert.is(verdict(compressed(-2)), 'BAD_TIMESTAMP');
-});
-
 test('what a broker stored may have holes and control batches, never impossible numbers', () => {
   const asFile = (change: (b: Buffer) => void): BatchFaultName =>
     verdict(sampleBatch(3, change), BatchRules.FILE);

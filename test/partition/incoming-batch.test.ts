@@ -7,6 +7,7 @@ import {
   type IncomingBatch,
   type Rejection,
   checkIncoming,
+  checkReplicable,
   isRejection,
 } from '#src/partition/incoming-batch.js';
 import { makeBatch, spoilt } from '../handlers/kit.js';
@@ -102,6 +103,15 @@ test('LogAppendTime: the broker stamps its time, whatever the client said', () =
   assert.is(Number(batch.readBigInt64BE(35)), NOW_MS);
   assert.is(batch.readUInt16BE(21) & 8, 8);
   assert.is(batch.readUInt32BE(17), crc32c(batch, 21, batch.length - 21));
+});
+
+test('a batch that a follower could not receive is refused with the limit', () => {
+  const refusal = (length: number, isUpgraded: boolean) =>
+    checkReplicable(length, () => isUpgraded)?.message ?? '';
+  assert.is(refusal(28 << 20, false), '');
+  assert.match(refusal((28 << 20) + 1, false), '29360128 until every node is upgraded');
+  assert.is(refusal(256 << 20, true), '');
+  assert.match(refusal((256 << 20) + 1, true), '268435456 regardless of max.message.bytes');
 });
 
 test.run();

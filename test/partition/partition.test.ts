@@ -15,6 +15,7 @@ import type {
 import { PartitionMeter } from '#src/partition/partition-meter.js';
 import { ShardCounters } from '#src/observability/shard-counters.js';
 import { Partition, type PartitionOptions } from '#src/partition/partition.js';
+import { CodecPool } from '#src/pool/codec-pool.js';
 import { ProducerState } from '#src/partition/producer-state.js';
 import { readBatchHeader } from '#src/records/batch.js';
 import { type BatchShape, makeBatch } from '../handlers/kit.js';
@@ -94,7 +95,8 @@ function bench(changes: Partial<PartitionOptions> = {}): Bench {
     },
     minInSync: 1,
     isDiskFull: () => false,
-    recode: () => undefined,
+    codecContext: { codecs: new CodecPool(), clock, queuedBytes: 0 },
+    hasLargeBatches: () => true,
     events: { onDamaged: () => {} },
     ...changes,
   });

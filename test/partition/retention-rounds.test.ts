@@ -1,6 +1,7 @@
 /** When a log is looked at for what retention may remove. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { silentLogger } from '#src/observability/logger.js';
 import type { Partition } from '#src/partition/partition.js';
 import { RetentionRounds } from '#src/partition/retention-rounds.js';
 import { HandClock } from '../log/support.js';
@@ -24,7 +25,7 @@ function partitionOf(retentionBytes: number, sizeBytes: number) {
 
 test('a log that is a segment too large does not wait for the next round', () => {
   const clock = new HandClock();
-  const rounds = new RetentionRounds({ clock, retentionCheckMs: CHECK_MS });
+  const rounds = new RetentionRounds({ clock, logger: silentLogger, retentionCheckMs: CHECK_MS });
   const grown = partitionOf(1_000, 1_100);
   const others = [partitionOf(1_000, 1_099), partitionOf(-1, 1e9)];
   const all = [grown, ...others].map(({ partition }) => partition);

@@ -11,6 +11,7 @@ import { effectiveConfigs } from '#src/control/topic-config.js';
 import { Wal } from '#src/log/wal.js';
 import type { Logger } from '#src/observability/logger.js';
 import { Shard, type PartitionSpec } from '#src/partition/shard.js';
+import { CodecPool } from '#src/pool/codec-pool.js';
 import type { Append, Slice } from '#src/raft/messages.js';
 import { DEFAULT_RAFT_KNOBS } from '#src/raft/raft-config.js';
 import { stampLeader } from '#src/records/batch.js';
@@ -40,7 +41,7 @@ class Bench {
       directory: '/node',
       disk: this.disk,
       wal: Wal.open({ disk: this.disk, directory: '/node/wal', fileBytes: 65_536 }),
-      recode: () => undefined,
+      codecs: new CodecPool(),
       transport: { send: () => true },
       clock: new HandClock(),
       random: new Prng(1),

@@ -12,6 +12,7 @@ import { Wal } from '#src/log/wal.js';
 import { WriteBehind } from '#src/log/write-behind.js';
 import type { Partition } from '#src/partition/partition.js';
 import { Shard } from '#src/partition/shard.js';
+import { CodecPool } from '#src/pool/codec-pool.js';
 import type { RaftMessage } from '#src/raft/messages.js';
 import { GapDetector } from '#src/replication/gap.js';
 import type { Keep, MemoryDisk } from '#src/testing/memory-disk.js';
@@ -215,7 +216,7 @@ export class SimNode implements Station {
       disk,
       wal,
       batches: this.#batches ?? undefined,
-      ...{ areBatchesLost, recode: () => undefined },
+      ...{ areBatchesLost, codecs: new CodecPool() },
       transport: {
         send: (_to, group, message, ranges) => this.#send(group, message, ranges),
       },

@@ -48,8 +48,10 @@ type Connection = {
   readonly waiting: Buffer[];
   /** True while `waiting` is worked off: an answer within that loop must not begin another. */
   isAdvancing: boolean;
-  /** Of requests that are worked on, but for Produce, of which nothing is kept. */
+  /** Of requests that are worked on, except Produce. */
   requestBytes: number;
+  /** Of unanswered Produce requests, whose batches may wait in memory for validation. */
+  produceBytes: number;
   /** Of answers that wait for an earlier one. */
   answerBytes: number;
   lastRequestMs: MonotonicMs;
@@ -66,6 +68,8 @@ const PRODUCE_INDEX = apiIndex(produceApi);
 const HURRIED: ReadonlySet<number> = new Set([findCoordinatorApi.key, metadataApi.key]);
 /** Requests of one connection that are worked on at once have this many bytes, or are one. */
 const REQUEST_BYTES_MAX = 4 << 20;
+/** Above this, a producer is slowed down by TCP instead of overflowing the codec queue. */
+const PRODUCE_BYTES_MAX = 16 << 20;
 /** How soon a connection whose outbound queue was too long is looked at again. */
 const CONGESTED_MS = 10;
 
@@ -127,6 +131,7 @@ export class KafkaGateway {
       waiting: [],
       isAdvancing: false,
       requestBytes: 0,
+      produceBytes: 0,
       answerBytes: 0,
       lastRequestMs: this.#nowMs(),
       repeated: null,
@@ -197,6 +202,7 @@ export class KafkaGateway {
       return false;
     }
     if (queue.size === 0) return true;
+    if (connection.produceBytes > PRODUCE_BYTES_MAX) return false;
     if (queue.size >= CLIENT_REQUESTS_MAX || requestBytes + length > REQUEST_BYTES_MAX)
       return false;
     if (length < 2) return true;
@@ -276,15 +282,15 @@ export class KafkaGateway {
     const startMs = this.#nowMs();
     connection.lastRequestMs = startMs;
     const slot = connection.queue.reserve();
-    const heldBytes = api.key === produceApi.key ? 0 : end - start;
-    connection.requestBytes += heldBytes;
+    const counter = api.key === produceApi.key ? 'produceBytes' : 'requestBytes';
+    connection[counter] += end - start;
     connection.order.begin(api.key);
     if (HURRIED.has(api.key)) for (const hurry of [...onHurry]) hurry();
     handler(this.#options.context, request, info, (response) => {
       this.#options.counters.observe('kafkaRequests', apiIndex(api), this.#nowMs() - startMs);
       // The client may have gone meanwhile; its id could belong to nobody now.
       if (!this.#isThere(connection)) return;
-      connection.requestBytes -= heldBytes;
+      connection[counter] -= end - start;
       connection.order.end(api.key);
       this.#respond(connection, slot, api, head, response);
       this.#advance(connection);
@@ -304,11 +310,13 @@ export class KafkaGateway {
     const startMs = this.#nowMs();
     connection.lastRequestMs = startMs;
     const slot = connection.queue.reserve();
+    connection.produceBytes += length;
     connection.order.begin(produceApi.key);
     const data = { index: partition, records: { bytes, start, length } };
     produceOne(context, repeated, topicName, data, (outcome) => {
       counters.observe('kafkaRequests', PRODUCE_INDEX, this.#nowMs() - startMs);
       if (!this.#isThere(connection)) return;
+      connection.produceBytes -= length;
       connection.order.end(produceApi.key);
       if (outcome.error === null) {
         const ready = repeated.acknowledge(batch, outcome);

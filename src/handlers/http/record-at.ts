@@ -5,7 +5,7 @@
 import type { GroupKey } from '../../base/group.js';
 import { HTTP_RECORDS_MAX } from '../../base/limits.js';
 import type { Offset, WallMs } from '../../base/units.js';
-import { readBatchHeader } from '../../records/batch.js';
+import { nextOffsetOf, readBatchHeader } from '../../records/batch.js';
 import type { HttpContext } from './context.js';
 import { fetchFrom } from './leader-reads.js';
 import { Problem } from './problem.js';
@@ -18,7 +18,10 @@ export type RecordAtQuestion = {
   readonly timestampMs: WallMs;
 };
 
-export type RecordPlace = { readonly offset: Offset; readonly timestampMs: WallMs };
+export type RecordPlace =
+  | { readonly offset: Offset; readonly timestampMs: WallMs }
+  /** No record matches: the search continues after the batch. */
+  | { readonly nextOffset: Offset };
 
 /** The first record that is not older; null when the batch can not be had or unpacked now. */
 export async function recordAt(
@@ -33,7 +36,7 @@ export async function recordAt(
       const found = records.find(({ timestamp }) => timestamp >= timestampMs);
       if (found !== undefined) return { offset: found.offset, timestampMs: found.timestamp };
     }
-    return null;
+    return { nextOffset: nextOffsetOf(readBatchHeader(batch, 0)) };
   } catch (error) {
     if (error instanceof Problem) return null;
     throw error;

@@ -4,8 +4,11 @@
  */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { crc32c } from '#src/native/crc32c.js';
+import { compress } from '#src/pool/packers.js';
 import { ERROR, errorInfo } from '#src/protocol/errors.js';
 import { produceApi } from '#src/protocol/messages/produce.js';
+import { BATCH_HEADER_BYTES, repackBatch } from '#src/records/batch.js';
 import {
   Door,
   TIMESTAMP_LATEST,
@@ -175,11 +178,15 @@ test('one lie of several partitions does not touch the others', async () => {
   assert.equal(codes, [ERROR.NONE, ERROR.UNSUPPORTED_FOR_MESSAGE_FORMAT]);
 });
 
-test('trap 8: compressed batches are kept byte by byte, whatever is inside', async () => {
+test('valid compressed batches are stored byte for byte, mislabelled ones are refused', async () => {
   await door.createTopic('compressed');
   const sent: string[] = [];
   for (const codec of [1, 2, 3, 4]) {
-    const batch = spoilt(makeBatch({ count: 2 }), (bytes) => bytes.writeInt16BE(codec, 21));
+    const plain = makeBatch({ count: 2 });
+    const records = plain.subarray(BATCH_HEADER_BYTES);
+    const mislabelled = repackBatch(plain, codec, records, crc32c);
+    await refuses(`codec ${codec}`, mislabelled, ERROR.INVALID_RECORD);
+    const batch = repackBatch(plain, codec, await compress(codec, records), crc32c);
     const { errorCode } = await door.produce('compressed', 0, batch, { version: 7 });
     assert.is(errorCode, ERROR.NONE, `codec ${codec}`);
     sent.push(ownBytes(batch));

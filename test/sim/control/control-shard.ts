@@ -17,6 +17,7 @@ import { walDirectory } from '#src/log/wal-shards.js';
 import type { Logger } from '#src/observability/logger.js';
 import type { Partition } from '#src/partition/partition.js';
 import { Shard } from '#src/partition/shard.js';
+import { CodecPool } from '#src/pool/codec-pool.js';
 import type { PeerTransport, Replica } from '#src/replication/replica.js';
 import { isDiskTrouble } from '../node-parts.js';
 import { Violation } from '../world.js';
@@ -129,7 +130,7 @@ export class ControlShard {
       directory,
       disk,
       wal: this.wal,
-      recode: () => undefined,
+      codecs: new CodecPool(),
       transport: peers,
       clock,
       random,

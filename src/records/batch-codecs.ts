@@ -1,0 +1,24 @@
+/**
+ * The compression work that a partition needs for incoming batches; pool/codec-pool.ts does it.
+ * Every batch passed here is whole and has a valid header and CRC.
+ */
+import type { RecordScan } from './record-scanner.js';
+
+export type CodecTask = {
+  readonly batch: Uint8Array;
+  /** The codec to recompress with, 0 for none; null only validates. */
+  readonly targetCodec: number | null;
+};
+
+export type CodecResult = {
+  readonly scan: RecordScan;
+  /** The recompressed records, if they were asked for and are valid. */
+  readonly payload?: Uint8Array;
+};
+
+export type BatchCodecs = {
+  /** Validates a compressed batch on this thread; null when that would take too long. */
+  scanInline(batch: Uint8Array): RecordScan | null;
+  /** Rejects only when the pool is overloaded or fails, never because of the batch. */
+  run(task: CodecTask): Promise<CodecResult>;
+};
