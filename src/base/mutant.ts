@@ -61,6 +61,7 @@ export const GROUP_MUTANTS = [
   'generation-told-before-commit',
   'old-generation-commits',
   'offset-fetch-unconfirmed',
+  'offset-of-deleted-topic',
 ] as const;
 
 /** In the control plane. */

@@ -16,6 +16,7 @@ import { recordChecksum } from './checksum.js';
 import { groupSettings } from './knobs.js';
 import type { Machine } from './machine.js';
 import type { BrokerSettings } from './settings.js';
+import type { ShardView } from './shard-view.js';
 
 export type GroupRouterOptions = {
   readonly host: GroupHost;
@@ -32,9 +33,11 @@ export function groupHostOf(
   { clock, readRange }: Machine,
   settings: BrokerSettings,
   logger: Logger,
+  view: () => ShardView,
 ): GroupHost {
   return new GroupHost({
     clock,
+    catalog: () => (view().isCurrent ? view().image : null),
     settings: groupSettings(settings),
     newId: randomUuid,
     readRange,

@@ -124,7 +124,7 @@ export class ShardThread {
     this.#wal = Wal.open(wal);
     this.#batchWal = BatchWal.open({ ...wal, filesMax: settings['log.wal.batch.files.max'] });
     this.#reporter = new LeadershipReporter((facts) => this.#tell('leadership', facts));
-    this.#groups = groupHostOf(machine, settings, this.#logger);
+    this.#groups = groupHostOf(machine, settings, this.#logger, () => this.#view);
     this.#shard = this.#makeShard(self);
     this.#local = new LocalReplicas(this.#disk, nodeDir, this.#logger);
     this.#local.scan(index, shards);

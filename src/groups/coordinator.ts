@@ -20,7 +20,7 @@ import { CoordinatorSnapshot } from './coordinator-snapshot.js';
 import { Deadlines } from './deadlines.js';
 import { deadGroup, listGroups } from './group-description.js';
 import { type GroupLog, groupErrorOf } from './group-log.js';
-import { decodeGroupValue, encodeGroupValue } from './group-records.js';
+import { type CommittedOffset, decodeGroupValue, encodeGroupValue } from './group-records.js';
 import type * as api from './group-types.js';
 import { joinFailure, syncFailure } from './group-types.js';
 import { joinRefusal } from './group-rules.js';
@@ -40,13 +40,16 @@ import {
   deleteOffsets,
   fetchOffsets,
   planCommit,
-  planTopicRemoval,
 } from './offset-requests.js';
 import type { GroupEnvironment } from './group-environment.js';
+import { OffsetSweep } from './offset-sweep.js';
+import type { TopicCatalog } from './topic-identity.js';
 
 export type CoordinatorOptions = {
   readonly log: GroupLog;
   readonly clock: Clock;
+  /** Null until this node has caught up with the cluster metadata after its start. */
+  readonly catalog: () => TopicCatalog | null;
   /** Read at each use, so that it may be replaced while groups live. */
   readonly settings: () => api.GroupSettings;
   /** Unique and hard to guess: the end of a member id (a UUID). */
@@ -65,17 +68,17 @@ type Leadership = {
   readonly loader: Loader;
   readonly snapshot: CoordinatorSnapshot;
   readonly expiry: OffsetExpiry;
+  readonly sweep: OffsetSweep;
   readonly groups: Map<string, ClassicGroup>;
   /** Groups whose record is read and that are not alive yet; null before all is read. */
   toRestore: IterableIterator<string> | null;
-  /** Those that went while it was loading. */
-  deletedTopics: ReadonlySet<string>;
   isActive: boolean;
 };
 
 export class GroupCoordinator {
   readonly #log: GroupLog;
   readonly #clock: Clock;
+  readonly #catalog: () => TopicCatalog | null;
   readonly #newId: () => string;
   readonly #knobs: CoordinatorKnobs;
   readonly #deadlines = new Deadlines();
@@ -89,6 +92,7 @@ export class GroupCoordinator {
   constructor(options: CoordinatorOptions) {
     this.#log = options.log;
     this.#clock = options.clock;
+    this.#catalog = options.catalog;
     this.#newId = options.newId;
     this.#knobs = { ...DEFAULT_KNOBS, ...options.knobs };
     this.#lastMs = options.clock.monotonicMs();
@@ -139,9 +143,9 @@ export class GroupCoordinator {
       loader: new Loader(this.#log, ledger),
       snapshot: new CoordinatorSnapshot(this.#log, ledger, this.#knobs),
       expiry: new OffsetExpiry(ledger, this.#expiryTimes, takeBack),
+      sweep: new OffsetSweep(ledger),
       groups: new Map(),
       toRestore: null,
-      deletedTopics: new Set(),
       isActive: false,
     };
   }
@@ -173,7 +177,7 @@ export class GroupCoordinator {
         leadership.isActive = true;
         // Group time stood still while loading: sessions begin now.
         this.#lastMs = this.#clock.monotonicMs();
-        this.topicsDeleted(leadership.deletedTopics);
+        this.#sweep();
         return true;
       }
       this.#restore(leadership, groupId);
@@ -190,6 +194,7 @@ export class GroupCoordinator {
     leadership.snapshot.step(this.#now);
     const { offsetsRetentionMs } = this.#env.settings;
     leadership.expiry.step(this.#now, this.#clock.wallMs(), offsetsRetentionMs, leadership.groups);
+    this.#sweep();
   }
 
   /** For metrics; null while it does not serve. */
@@ -263,6 +268,8 @@ export class GroupCoordinator {
   /** Answered when a quorum has the offsets. */
   commitOffsets(request: api.OffsetCommitRequest, done: Done<api.OffsetCommitResponse>): void {
     const { groupId } = request;
+    const catalog = this.#catalog();
+    if (catalog === null) return done(allPartitions(request, 'COORDINATOR_LOAD_IN_PROGRESS'));
     let refusal = this.#refusal(groupId, false);
     let group = this.#group(groupId);
     if (refusal === null) {
@@ -276,7 +283,7 @@ export class GroupCoordinator {
       return;
     }
     const { ledger } = this.#mustLead();
-    const plan = planCommit(request, ledger, this.#env.settings, this.#clock.wallMs());
+    const plan = planCommit(request, ledger, catalog, this.#env.settings, this.#clock.wallMs());
     if (plan.changes.length === 0) {
       done(plan.answer(null));
       return;
@@ -297,11 +304,17 @@ export class GroupCoordinator {
       done({ groupId, error: refusal, topics: [] });
       return;
     }
-    const leadership = this.#mustLead();
+    const { ledger, sweep } = this.#mustLead();
     const question = { groupId, topics: copyTopics(request.topics) };
     this.#env.confirm((isCoordinator) => {
-      if (isCoordinator) done(fetchOffsets(question, leadership.ledger.offsets));
-      else done({ groupId, error: 'NOT_COORDINATOR', topics: [] });
+      const catalog = this.#catalog();
+      if (!isCoordinator || catalog === null) {
+        const error = isCoordinator ? 'COORDINATOR_LOAD_IN_PROGRESS' : 'NOT_COORDINATOR';
+        return done({ groupId, error, topics: [] });
+      }
+      const isStale = (topic: string, committed: CommittedOffset): boolean =>
+        this.#env.mutant !== 'offset-of-deleted-topic' && sweep.isStale(catalog, topic, committed);
+      done(fetchOffsets(question, ledger.offsets, isStale));
     });
   }
 
@@ -316,14 +329,8 @@ export class GroupCoordinator {
 
   /** Topics that are gone take their offsets along. */
   topicsDeleted(names: ReadonlySet<string>): void {
-    const leadership = this.#leadership;
-    if (leadership === null) return;
-    if (!leadership.isActive) {
-      leadership.deletedTopics = new Set([...leadership.deletedTopics, ...names]);
-      return;
-    }
-    const changes = planTopicRemoval(names, leadership.ledger);
-    if (changes.length > 0) leadership.ledger.write(changes, null);
+    this.#leadership?.sweep.topicsDeleted(names);
+    this.#sweep();
   }
 
   // --- views and administration ------------------------------------------------------------
@@ -375,6 +382,11 @@ export class GroupCoordinator {
     if (Buffer.byteLength(groupId) > GROUP_ID_BYTES_MAX) return 'INVALID_GROUP_ID';
     this.#advance(this.#clock.monotonicMs());
     return null;
+  }
+
+  #sweep(): void {
+    const catalog = this.#catalog();
+    if (catalog !== null && this.#leadership?.isActive) this.#leadership.sweep.step(catalog);
   }
 
   #advance(nowMs: MonotonicMs): void {

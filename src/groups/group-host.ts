@@ -18,9 +18,12 @@ import { type GroupsFacts, groupFacts } from './group-facts.js';
 import type { GroupLog } from './group-log.js';
 import type { GroupSettings, ListGroupsRequest, ListGroupsResponse } from './group-types.js';
 import type { CoordinatorKnobs } from './limits.js';
+import type { TopicCatalog } from './topic-identity.js';
 
 export type GroupHostOptions = {
   readonly clock: Clock;
+  /** Null until this node has caught up with the cluster metadata after its start. */
+  readonly catalog: () => TopicCatalog | null;
   readonly settings: GroupSettings;
   readonly newId: () => string;
   /** Bytes of a range of a segment. */
@@ -126,10 +129,11 @@ export class GroupHost {
   }
 
   #make(partition: Partition): GroupCoordinator {
-    const { clock, settings, newId, knobs = {}, mutant } = this.#options;
+    const { clock, catalog, settings, newId, knobs = {}, mutant } = this.#options;
     return new GroupCoordinator({
       log: this.#logOf(partition),
       clock,
+      catalog,
       settings: () => settings,
       newId,
       knobs,

@@ -1,6 +1,6 @@
 /**
- * Records of __consumer_offsets, byte for byte as Kafka's coordinator writes them, so that
- * Kafka's own dump tool reads ours. Pure.
+ * Records of __consumer_offsets, in the formats of Kafka's coordinator, so that Kafka's own dump
+ * tool reads ours. Pure.
  *
  *     OffsetCommitKey v0, v1    int16 version | string group | string topic | int32 partition
  *     GroupMetadataKey v2       int16 version | string group
@@ -17,8 +17,16 @@
  *
  * string = int16 length + UTF-8 (-1: null), bytes = int32 length + bytes. A record with a null
  * value (tombstone) removes its key. v1 carries what v3 cannot: an expiry the client asked for.
+ *
+ * An offset value may be followed by the identity of its topic:
+ *
+ *     topic trailer             16 bytes topicId | int64 createdAt
+ *
+ * Older releases ignore trailing bytes but reject an unknown version, so a trailer needs no
+ * feature level.
  */
 import { LograftError } from '../base/errors.js';
+import type { TopicIdentity } from './topic-identity.js';
 
 const OFFSET_KEY_V0 = 0;
 const OFFSET_KEY = 1;
@@ -26,6 +34,8 @@ const GROUP_KEY = 2;
 const OFFSET_VALUE_WITH_EXPIRY = 1;
 const OFFSET_VALUE = 3;
 const GROUP_VALUE = 3;
+const UUID_BYTES = 16;
+const TOPIC_TRAILER_BYTES = UUID_BYTES + 8;
 
 /** Length prefix of a string is an int16. */
 const STRING_BYTES_MAX = 32_767;
@@ -51,6 +61,8 @@ export type CommittedOffset = {
   readonly commitTimestamp: number;
   /** Wall time at which it may go, as an old client asked; -1: by the broker's retention. */
   readonly expireTimestamp: number;
+  /** The topic that the offset belongs to. Absent if an older release stored the offset. */
+  readonly identity?: TopicIdentity;
 };
 
 export type MemberMetadata = {
@@ -102,12 +114,17 @@ export function encodeOffsetValue(value: CommittedOffset): Buffer {
   out.text(value.metadata);
   out.int64(value.commitTimestamp);
   if (hasExpiry) out.int64(value.expireTimestamp);
+  if (value.identity !== undefined) {
+    out.uuid(value.identity.topicId);
+    out.int64(value.identity.createdAt);
+  }
   return out.bytes;
 }
 
 /** Size of {@link encodeOffsetValue}'s result. */
 export function offsetValueBytes(value: CommittedOffset): number {
-  return (value.expireTimestamp === -1 ? 24 : 28) + textBytes(value.metadata);
+  const trailerBytes = value.identity === undefined ? 0 : TOPIC_TRAILER_BYTES;
+  return (value.expireTimestamp === -1 ? 24 : 28) + textBytes(value.metadata) + trailerBytes;
 }
 
 export function encodeGroupValue(group: GroupMetadata): Buffer {
@@ -181,7 +198,9 @@ export function decodeOffsetValue(bytes: Buffer): CommittedOffset {
   const metadata = input.text();
   const commitTimestamp = input.int64();
   const expireTimestamp = version === OFFSET_VALUE_WITH_EXPIRY ? input.int64() : -1;
-  return { offset, leaderEpoch, metadata, commitTimestamp, expireTimestamp };
+  const value = { offset, leaderEpoch, metadata, commitTimestamp, expireTimestamp };
+  if (input.isAtEnd) return value;
+  return { ...value, identity: { topicId: input.uuid(), createdAt: input.int64() } };
 }
 
 export function decodeGroupValue(bytes: Buffer): GroupMetadata {
@@ -246,6 +265,10 @@ class Writer {
     this.#at = this.bytes.writeBigInt64BE(BigInt(value), this.#at);
   }
 
+  uuid(value: string): void {
+    this.#at += this.bytes.write(value, this.#at, UUID_BYTES, 'base64url');
+  }
+
   text(value: string | null): void {
     if (value === null) {
       this.int16(-1);
@@ -274,6 +297,10 @@ class Reader {
     this.#what = what;
   }
 
+  get isAtEnd(): boolean {
+    return this.#at === this.#bytes.length;
+  }
+
   int16(): number {
     return this.#bytes.readInt16BE(this.#take(2));
   }
@@ -286,6 +313,11 @@ class Reader {
   int64(): number {
     const value = Number(this.#bytes.readBigInt64BE(this.#take(8)));
     return Math.max(Number.MIN_SAFE_INTEGER, Math.min(value, Number.MAX_SAFE_INTEGER));
+  }
+
+  uuid(): string {
+    const start = this.#take(UUID_BYTES);
+    return this.#bytes.toString('base64url', start, start + UUID_BYTES);
   }
 
   text(): string {

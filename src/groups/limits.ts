@@ -42,6 +42,9 @@ export const GROUP_ID_BYTES_MAX = 32_767;
 /** Groups looked at in one tick of the offset expiry. */
 export const EXPIRY_STEP_GROUPS = 500;
 
+/** Offsets checked against the cluster's topics in one step. */
+export const SWEEP_STEP_OFFSETS = 2_000;
+
 /** Pause between two rounds of the offset expiry (Kafka's offsets.retention.check.interval.ms). */
 export const EXPIRY_INTERVAL_MS = 10 * 60_000;
 

@@ -17,6 +17,12 @@ import type {
 import type { Change, Ledger } from './ledger.js';
 import { OFFSETS_MAX, TEXT_BYTES_MAX } from './limits.js';
 import type { OffsetKey, OffsetStore } from './offset-store.js';
+import {
+  identityOf,
+  isTopicDeleted,
+  type TopicCatalog,
+  type TopicIdentity,
+} from './topic-identity.js';
 
 type RequestedPartition = OffsetCommitRequest['topics'][number]['partitions'][number];
 
@@ -30,20 +36,24 @@ export type CommitPlan = {
 export function planCommit(
   request: OffsetCommitRequest,
   ledger: Ledger,
+  catalog: TopicCatalog,
   settings: GroupSettings,
   nowMs: WallMs,
 ): CommitPlan {
   const { groupId, retentionTimeMs } = request;
   const expireTimestamp = expiryOf(retentionTimeMs, nowMs);
   const changes: Change[] = [];
-  const refused = request.topics.map(({ name, partitions }) => ({
+  const refused = request.topics.map(({ name, identity: requested, partitions }) => ({
     name,
     partitions: partitions.map((partition) => {
       const { partitionIndex } = partition;
       const key = { groupId, topic: name, partition: partitionIndex };
+      const stored = ledger.offsets.newest(key)?.identity;
+      const identity = topicOfCommit(catalog, name, requested, stored);
+      if (typeof identity === 'string') return { partitionIndex, error: identity };
       const error = offsetRefusal(key, partition, ledger, changes.length, settings);
       if (error === null) {
-        const value = committedOffset(partition, nowMs, expireTimestamp);
+        const value = committedOffset(partition, identity, nowMs, expireTimestamp);
         changes.push({ kind: 'offset', key, value });
       }
       return { partitionIndex, error };
@@ -59,6 +69,24 @@ export function planCommit(
     };
   };
   return { changes, answer };
+}
+
+/** The topic that a commit belongs to, or why the commit is refused. */
+function topicOfCommit(
+  catalog: TopicCatalog,
+  name: string,
+  requested: TopicIdentity | undefined,
+  stored: TopicIdentity | undefined,
+): TopicIdentity | GroupError {
+  // The stored offset may come from a node whose metadata is ahead of ours.
+  const isStoredLive = stored !== undefined && !isTopicDeleted(catalog, name, stored);
+  const newest = isStoredLive ? stored : catalog.topics.get(name);
+  if (requested === undefined) {
+    // The caller found the topic in its own metadata, so one of us lags and a retry resolves it.
+    return newest === undefined ? 'COORDINATOR_LOAD_IN_PROGRESS' : identityOf(newest);
+  }
+  const isReplaced = newest !== undefined && newest.createdAt > requested.createdAt;
+  return isReplaced || isTopicDeleted(catalog, name, requested) ? 'UNKNOWN_TOPIC_ID' : requested;
 }
 
 /** Clients say Long.MAX_VALUE for "never". */
@@ -102,6 +130,7 @@ function offsetRefusal(
 
 function committedOffset(
   partition: RequestedPartition,
+  identity: TopicIdentity,
   nowMs: WallMs,
   expireTimestamp: number,
 ): CommittedOffset {
@@ -111,6 +140,7 @@ function committedOffset(
     metadata: partition.committedMetadata ?? '',
     commitTimestamp: nowMs,
     expireTimestamp,
+    identity,
   };
 }
 
@@ -118,22 +148,33 @@ function committedOffset(
 export function fetchOffsets(
   request: OffsetFetchRequest,
   offsets: OffsetStore,
+  isStale: (topic: string, committed: CommittedOffset) => boolean,
 ): OffsetFetchResponse {
   const { groupId } = request;
   if (request.topics === null) {
     const topics = Array.from(offsets.committedOf(groupId), ([name, partitions]) => ({
       name,
-      partitions: partitions.map(([partition, committed]) => fetched(partition, committed)),
-    }));
+      partitions: partitions
+        .filter(([, committed]) => !isStale(name, committed))
+        .map(([partition, committed]) => fetched(partition, committed)),
+    })).filter(({ partitions }) => partitions.length > 0);
     return { groupId, error: null, topics };
   }
-  const topics = request.topics.map(({ name, partitionIndexes }) => ({
+  const topics = request.topics.map(({ name, identity, partitionIndexes }) => ({
     name,
-    partitions: partitionIndexes.map((partition) =>
-      fetched(partition, offsets.committed({ groupId, topic: name, partition })),
-    ),
+    partitions: partitionIndexes.map((partition) => {
+      const committed = offsets.committed({ groupId, topic: name, partition });
+      const isValid =
+        committed !== null && !isStale(name, committed) && belongsTo(committed, identity);
+      return fetched(partition, isValid ? committed : null);
+    }),
   }));
   return { groupId, error: null, topics };
+}
+
+/** Where either id is unknown, the topic's name has to suffice. */
+function belongsTo({ identity }: CommittedOffset, topic: TopicIdentity | undefined): boolean {
+  return identity === undefined || topic === undefined || identity.topicId === topic.topicId;
 }
 
 type FetchedPartition = OffsetFetchResponse['topics'][number]['partitions'][number];
@@ -151,8 +192,8 @@ function fetched(partitionIndex: number, committed: CommittedOffset | null): Fet
 /** The answer comes later: nothing of the request may be looked at by then. */
 export function copyTopics(topics: OffsetFetchRequest['topics']): OffsetFetchRequest['topics'] {
   if (topics === null) return null;
-  return topics.map(({ name, partitionIndexes }) => ({
-    name,
+  return topics.map(({ partitionIndexes, ...topic }) => ({
+    ...topic,
     partitionIndexes: [...partitionIndexes],
   }));
 }
@@ -191,16 +232,4 @@ export function deleteOffsets(
     if (error === null) done({ error: null, topics });
     else done({ error: groupErrorOf(error), topics: [] });
   });
-}
-
-/** Every offset of these topics, in all groups. */
-export function planTopicRemoval(names: ReadonlySet<string>, ledger: Ledger): Change[] {
-  const changes: Change[] = [];
-  for (const groupId of ledger.offsets.groupIds()) {
-    for (const key of ledger.offsets.keysOf(groupId)) {
-      if (!names.has(key.topic) || ledger.offsets.newest(key) === null) continue;
-      changes.push({ kind: 'offset', key, value: null });
-    }
-  }
-  return changes;
 }

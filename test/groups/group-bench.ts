@@ -11,7 +11,9 @@ import type {
   SyncResponse,
 } from '#src/groups/group-types.js';
 import type { CoordinatorKnobs } from '#src/groups/limits.js';
+import type { TopicCatalog, TopicIdentity } from '#src/groups/topic-identity.js';
 import { FakePartition } from './fake-group-log.js';
+import { catalogAt } from './topic-catalog.js';
 
 export const GROUP = 'readers';
 const TICK_MS = 500;
@@ -41,6 +43,7 @@ export class GroupBench {
     offsetMetadataMaxBytes: 100,
     offsetsRetentionMs: 86_400_000,
   };
+  catalog: TopicCatalog | null = catalogAt(0);
   coordinator: GroupCoordinator;
   readonly #knobs: Partial<CoordinatorKnobs>;
   #monotonicMs = 5_000;
@@ -62,6 +65,7 @@ export class GroupBench {
     this.coordinator = new GroupCoordinator({
       log: this.partition.elect(),
       clock: { monotonicMs: () => this.#monotonicMs, wallMs: () => this.wallMs },
+      catalog: () => this.catalog,
       settings: () => this.settings,
       newId: () => `id${this.#ids++}`,
       knobs: this.#knobs,
@@ -191,6 +195,7 @@ export class GroupBench {
       partition?: number;
       groupId?: string;
       retentionTimeMs?: number;
+      identity?: TopicIdentity;
     } = {},
   ): Answer<OffsetCommitResponse> {
     const answer: Answer<OffsetCommitResponse> = { value: null };
@@ -204,6 +209,7 @@ export class GroupBench {
         topics: [
           {
             name: 't',
+            ...(as.identity && { identity: as.identity }),
             partitions: [
               {
                 partitionIndex: as.partition ?? 0,

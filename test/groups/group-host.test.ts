@@ -19,6 +19,7 @@ import { CodecPool } from '#src/pool/codec-pool.js';
 import { DEFAULT_RAFT_KNOBS } from '#src/raft/raft-config.js';
 import { MemoryDisk } from '#src/testing/memory-disk.js';
 import { HandClock } from '../log/support.js';
+import { catalogAt } from './topic-catalog.js';
 
 const SELF = { nodeId: 1, directoryId: 'directory-1' };
 const GROUP = { topicId: 'Z3JvdXBob3N0Z3JvdXBob3', partition: 0 };
@@ -48,6 +49,7 @@ class Bench {
     const { clock, disk } = this;
     return new GroupHost({
       clock,
+      catalog: () => catalogAt(0),
       settings: groupSettings(defaultSettings()),
       newId: () => 'id',
       readRange: (fd, position, length) => new Uint8Array(disk.readFd(fd, position, length)),

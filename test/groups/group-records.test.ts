@@ -47,6 +47,17 @@ test("an offset has Kafka's version 3, and version 1 when the client asked for a
   assert.is(expireTimestamp, Number.MAX_SAFE_INTEGER, 'Long.MAX_VALUE is as good as for ever');
 });
 
+test('the topic of an offset follows the bytes that older releases read', () => {
+  const identity = { topicId: Buffer.alloc(16, 0xfe).toString('base64url'), createdAt: 7 };
+  for (const expireTimestamp of [-1, 32]) {
+    const value = { offset: 5, leaderEpoch: -1, metadata: '', commitTimestamp: 1, expireTimestamp };
+    const bytes = encodeOffsetValue({ ...value, identity });
+    const trailer = `${'fe'.repeat(16)}0000000000000007`;
+    assert.is(bytes.toString('hex'), encodeOffsetValue(value).toString('hex') + trailer);
+    assert.equal(decodeOffsetValue(bytes), { ...value, identity });
+  }
+});
+
 test("a group has Kafka's version 3", () => {
   const value = {
     protocolType: 'consumer',

@@ -202,25 +202,4 @@ test('positions under the empty name can be deleted, as their group', () => {
   assert.is(bench.committed(0, ''), -1);
 });
 
-test('offsets go with their topic', () => {
-  const bench = new GroupBench();
-  bench.commit(3, { groupId: 'a' });
-  bench.commit(4, { groupId: 'b' });
-  bench.coordinator.topicsDeleted(new Set(['t']));
-  assert.is(bench.committed(0, 'a'), -1);
-  assert.is(bench.committed(0, 'b'), -1);
-});
-
-test('offsets go with a topic that goes while they are loaded', () => {
-  const bench = new GroupBench();
-  const { coordinator } = bench;
-  bench.commit(3);
-  coordinator.onNotLeader();
-  coordinator.onLeader(2);
-  coordinator.topicsDeleted(new Set(['other', 't']));
-  assert.is(coordinator.state, 'loading');
-  while (!coordinator.loadSome());
-  assert.is(bench.committed(), -1);
-});
-
 test.run();

@@ -145,4 +145,5 @@ export const BRANCHES: readonly string[] = [
   'group-fetch-COORDINATOR_LOAD_IN_PROGRESS',
   'group-fetch-NOT_COORDINATOR',
   'group-elsewhere',
+  'group-offset-ahead-of-metadata',
 ];

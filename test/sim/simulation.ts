@@ -136,8 +136,8 @@ class Simulation {
     const { coordinator = null } = this.#plan;
     const key = this.#groups.at(-1)?.key;
     if (this.#consumers === null || coordinator === null || key === undefined) return null;
-    const { judge, batches, observer } = this.#consumers;
-    return { plan: coordinator, key, judge, batches, observer, world: this.world };
+    const { judge, batches, observer, churn } = this.#consumers;
+    return { plan: coordinator, key, judge, batches, observer, churn, world: this.world };
   }
 
   get acked(): number {

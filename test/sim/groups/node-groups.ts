@@ -22,8 +22,10 @@ import type {
   SyncRequest,
   SyncResponse,
 } from '#src/groups/group-types.js';
+import type { TopicCatalog } from '#src/groups/topic-identity.js';
 import { crc32c } from '#src/native/crc32c.js';
 import type { Partition } from '#src/partition/partition.js';
+import { catalogAt } from '../../groups/topic-catalog.js';
 import { branchLogger } from '../node-parts.js';
 import type { SimNode } from '../sim-node.js';
 import type { World } from '../world.js';
@@ -31,6 +33,7 @@ import type { GroupJudge, Verdict } from './group-judge.js';
 import type { CoordinatorPlan } from './group-plan.js';
 import type { InternalBatches } from './internal-batches.js';
 import type { Observer } from './observer.js';
+import { CHURN_GROUP, CHURN_TOPIC, type TopicChurn } from './topic-churn.js';
 
 /** What members may call, with what they say and hear. */
 export type GroupCalls = {
@@ -50,6 +53,7 @@ export type Coordination = {
   readonly judge: GroupJudge;
   readonly batches: InternalBatches;
   readonly observer: Observer;
+  readonly churn: TopicChurn;
   readonly world: World;
 };
 
@@ -63,6 +67,7 @@ export class NodeGroups {
   readonly #clock: Clock;
   readonly #host: GroupHost;
   readonly #life: number;
+  #catalog: TopicCatalog;
   #ticks = 0;
   #ids = 0;
   #lives = 0;
@@ -73,8 +78,10 @@ export class NodeGroups {
     this.#node = node;
     this.#clock = clock;
     this.#life = node.life;
+    this.#catalog = catalogAt(shared.churn.version, CHURN_TOPIC);
     this.#host = new GroupHost({
       clock,
+      catalog: () => this.#catalog,
       settings: {
         groupMinSessionTimeoutMs: 1,
         groupMaxSessionTimeoutMs: DAY_MS,
@@ -119,6 +126,17 @@ export class NodeGroups {
     if (after?.state === 'loading' && before?.state !== 'loading') this.#noteLoad(partition);
   }
 
+  /** Catches up with the topic deletions and creations so far. */
+  applyMetadata(): void {
+    this.#later(() => {
+      const before = this.#catalog.topics.get(CHURN_TOPIC);
+      const { version } = this.#o.churn;
+      this.#catalog = catalogAt(version, CHURN_TOPIC);
+      if (before === undefined || before.createdAt === version) return;
+      this.#host.topicsDeleted(new Set([CHURN_TOPIC]));
+    });
+  }
+
   /** As the shard thread does when it keeps house. */
   tick(): void {
     if (++this.#ticks % HOUSEKEEPING_TICKS !== 0) return;
@@ -159,7 +177,9 @@ export class NodeGroups {
     call: C,
     request: GroupCalls[C][0],
   ): Verdict<GroupCalls[C][1]> | null {
-    const { judge } = this.#o;
+    const { judge, churn } = this.#o;
+    const offsetJudge = request.groupId === CHURN_GROUP ? churn : judge;
+    const applied = this.#catalog.appliedOffset - 1;
     type AnyVerdict = Verdict<GroupCalls[C][1]>;
     switch (call) {
       case 'join':
@@ -167,9 +187,9 @@ export class NodeGroups {
       case 'sync':
         return judge.syncs(request as SyncRequest) as AnyVerdict;
       case 'commitOffsets':
-        return judge.commits(request as OffsetCommitRequest) as AnyVerdict;
+        return offsetJudge.commits(request as OffsetCommitRequest, applied) as AnyVerdict;
       case 'fetchOffsets':
-        return judge.fetches(request as OffsetFetchRequest) as AnyVerdict;
+        return offsetJudge.fetches(request as OffsetFetchRequest, applied) as AnyVerdict;
       default:
         return null;
     }

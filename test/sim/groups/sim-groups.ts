@@ -13,6 +13,7 @@ import type { CoordinatorPlan, MemberOperation, MemberPlan } from './group-plan.
 import { InternalBatches } from './internal-batches.js';
 import { Member } from './member.js';
 import { Observer } from './observer.js';
+import { TopicChurn } from './topic-churn.js';
 
 export type SimGroupsOptions = {
   readonly plan: Plan;
@@ -43,6 +44,8 @@ export class SimGroups {
   readonly judge: GroupJudge;
   readonly batches: InternalBatches;
   readonly observer: Observer;
+  readonly churn: TopicChurn;
+  readonly #hasChurn: boolean;
   readonly #o: SimGroupsOptions;
   readonly #seats: readonly Seat[];
   #isHealed = false;
@@ -67,6 +70,8 @@ export class SimGroups {
       const client = new GroupClient({ world, random: ofClient, knobs: plan.clients, find });
       return { index, plan: member, client, random: random.fork(), life: null, outlived: [] };
     });
+    this.churn = new TopicChurn(world, random.fork());
+    this.#hasChurn = random.chance(0.5);
   }
 
   start(): void {
@@ -77,6 +82,7 @@ export class SimGroups {
     const seat = this.#seats[member];
     const life = seat?.life;
     if (seat === undefined || life == null || this.#isHealed) return;
+    if (this.#hasChurn) this.churn.act(this.#o.claimants());
     switch (action.kind) {
       case 'commit':
         return life.commit(action.records);
