@@ -178,7 +178,7 @@ test('one lie of several partitions does not touch the others', async () => {
   assert.equal(codes, [ERROR.NONE, ERROR.UNSUPPORTED_FOR_MESSAGE_FORMAT]);
 });
 
-test('valid compressed batches are stored byte for byte, mislabelled ones are refused', async () => {
+test('valid compressed batches are stored as sent, mislabelled ones are refused', async () => {
   await door.createTopic('compressed');
   const sent: string[] = [];
   for (const codec of [1, 2, 3, 4]) {
