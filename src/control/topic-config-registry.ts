@@ -43,11 +43,30 @@ function throttled(whose: string): TopicConfigInfo {
   return config(`${whose}.replication.throttled.replicas`, 'list', doc, { fixedDefault: '' });
 }
 
+/** Kafka ignores these too unless remote.storage.enable is true, which lograft refuses. */
+function tiered(name: string, type: 'boolean' | 'long'): TopicConfigInfo {
+  const part =
+    type === 'long'
+      ? { fixedDefault: '-2', min: -2 }
+      : { fixedDefault: 'false', choices: ['true', 'false'] };
+  return config(name, type, 'Applies only with remote.storage.enable=true.', part);
+}
+
 export const TOPIC_CONFIGS: readonly TopicConfigInfo[] = [
   config('cleanup.policy', 'list', 'What happens to old segments.', {
     brokerSetting: 'log.cleanup.policy',
     choices: ['delete'],
     refusal: 'log compaction is not supported yet, only cleanup.policy=delete',
+  }),
+  config('compression.gzip.level', 'int', 'Level at which the broker compresses with gzip.', {
+    fixedDefault: '-1',
+    choices: ['-1', '1', '2', '3', '4', '5', '6', '7', '8', '9'],
+    refusal: 'Value must be from 1 to 9, or -1 for the default',
+  }),
+  config('compression.lz4.level', 'int', "Kafka's default level, which selects fast LZ4.", {
+    fixedDefault: '9',
+    choices: ['9'],
+    refusal: 'high-compression LZ4 is not supported, only the default level 9',
   }),
   config(
     'compression.type',
@@ -58,6 +77,11 @@ export const TOPIC_CONFIGS: readonly TopicConfigInfo[] = [
       choices: ['producer', 'uncompressed', 'gzip', 'snappy', 'lz4', 'zstd'],
     },
   ),
+  config('compression.zstd.level', 'int', 'Level at which the broker compresses with zstd.', {
+    fixedDefault: '3',
+    min: -131_072,
+    max: 22,
+  }),
   compaction('delete.retention.ms', 'How long tombstones of a compacted topic are kept.', {
     fixedDefault: '86400000',
     min: 0,
@@ -80,11 +104,11 @@ export const TOPIC_CONFIGS: readonly TopicConfigInfo[] = [
       min: 0,
     },
   ),
-  config('flush.messages', 'long', 'Without effect: durability says when records are on disk.', {
+  config('flush.messages', 'long', 'Any value below the default implies durability=synced.', {
     fixedDefault: '9223372036854775807',
     min: 1,
   }),
-  config('flush.ms', 'long', 'Without effect: durability says when records are on disk.', {
+  config('flush.ms', 'long', 'Any value below the default implies durability=synced.', {
     fixedDefault: '9223372036854775807',
     min: 0,
   }),
@@ -99,6 +123,8 @@ export const TOPIC_CONFIGS: readonly TopicConfigInfo[] = [
     },
   ),
   throttled('leader'),
+  tiered('local.retention.bytes', 'long'),
+  tiered('local.retention.ms', 'long'),
   compaction('max.compaction.lag.ms', 'Longest time a record may stay uncompacted.', {
     fixedDefault: '9223372036854775807',
     min: 1,
@@ -167,13 +193,19 @@ export const TOPIC_CONFIGS: readonly TopicConfigInfo[] = [
     choices: ['false'],
     refusal: 'segments are never preallocated, only preallocate=false is supported',
   }),
+  tiered('remote.log.copy.disable', 'boolean'),
+  tiered('remote.log.delete.on.disable', 'boolean'),
+  config('remote.storage.enable', 'boolean', "All segments stay on the brokers' disks.", {
+    fixedDefault: 'false',
+    choices: ['false'],
+    refusal: 'tiered storage is not supported, only remote.storage.enable=false',
+  }),
   config(
     'retention.bytes',
     'long',
-    'A partition larger than this loses its oldest segments; -1 is no limit.',
+    'A partition larger than this loses its oldest segments; negative is no limit.',
     {
       brokerSetting: 'log.retention.bytes',
-      min: -1,
     },
   ),
   config(
@@ -203,7 +235,7 @@ export const TOPIC_CONFIGS: readonly TopicConfigInfo[] = [
       min: 1024,
     },
   ),
-  config('segment.jitter.ms', 'long', 'Without effect: segments roll exactly at segment.ms.', {
+  config('segment.jitter.ms', 'long', 'Each segment rolls up to this much before segment.ms.', {
     fixedDefault: '0',
     min: 0,
   }),

@@ -114,7 +114,7 @@ function describeOne(
   const [first] = synonyms as [ConfigSynonym];
   return {
     name: info.name,
-    value: first.value,
+    value: canonical(info, first.value),
     type: info.type,
     source: first.source,
     isDefault: first.source === 'DEFAULT_CONFIG',
@@ -193,10 +193,10 @@ function problemOf(info: TopicConfigInfo, value: string): string | null {
   }
   if (type === 'int' || type === 'long' || type === 'double') {
     const problem = numberProblem(info, value.trim());
-    return problem === null ? null : invalid(problem);
+    if (problem !== null) return invalid(problem);
   }
   if (choices === null) return null;
-  const elements = type === 'list' ? elementsOf(value) : [value.trim()];
+  const elements = type === 'list' ? elementsOf(value) : [canonical(info, value)];
   const isKnown = elements.length > 0 && elements.every((element) => choices.includes(element));
   if (isKnown) return null;
   return invalid(info.refusal ?? `String must be one of: ${choices.join(', ')}`);
@@ -218,6 +218,23 @@ function numberProblem({ type, min, max }: TopicConfigInfo, text: string): strin
   if (min !== null && number < min) return `Value must be at least ${min}`;
   if (max !== null && number > max) return `Value must be no more than ${max}`;
   return null;
+}
+
+/** A valid value as Kafka reports it: parsed by its type and printed again. */
+function canonical({ type }: TopicConfigInfo, value: string): string {
+  switch (type) {
+    case 'int':
+    case 'long':
+      return String(BigInt(value));
+    case 'double':
+      return Number.isInteger(Number(value)) ? Number(value).toFixed(1) : String(Number(value));
+    case 'boolean':
+      return value.trim().toLowerCase();
+    case 'list':
+      return [...new Set(elementsOf(value))].join(',');
+    case 'string':
+      return value.trim();
+  }
 }
 
 function cutToSafe({ type }: TopicConfigInfo, value: string): string {

@@ -96,7 +96,8 @@ function describe(
 function configsOf(context: HandlerContext, asked: TopicAsked): TopicResult['configs'] {
   return context.configs.topic(newTopic(asked).configs, null).map((entry) => ({
     name: entry.name,
-    value: entry.value,
+    // Kafka echoes the text that was sent here, and the parsed value in DescribeConfigs.
+    value: entry.synonyms[0]?.value ?? entry.value,
     readOnly: entry.isReadOnly,
     configSource: CONFIG_SOURCES[entry.source],
     isSensitive: entry.isSensitive,

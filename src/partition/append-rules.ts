@@ -6,12 +6,14 @@ import type { AppendRules } from './incoming-batch.js';
 const CODECS = ['uncompressed', 'gzip', 'snappy', 'lz4', 'zstd'];
 
 export function appendRulesOf(configs: Readonly<Record<string, string>>): AppendRules {
+  const levelName = `compression.${configs['compression.type']}.level`;
   return {
     batchBytesMax: numberOf(configs, 'max.message.bytes'),
     isLogAppendTime: configs['message.timestamp.type'] === 'LogAppendTime',
     timestampBeforeMsMax: numberOf(configs, 'message.timestamp.before.max.ms'),
     timestampAfterMsMax: numberOf(configs, 'message.timestamp.after.max.ms'),
     codec: codecNamed(configs['compression.type']),
+    level: levelName in configs ? numberOf(configs, levelName) : undefined,
   };
 }
 

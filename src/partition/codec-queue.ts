@@ -29,6 +29,7 @@ type Outcome = CheckedBatch | Rejection;
 type Entry = {
   readonly batch: Uint8Array;
   readonly targetCodec: number | null;
+  readonly level: number | undefined;
   readonly deadlineMs: MonotonicMs;
   readonly done: (outcome: Outcome) => void;
   outcome: Outcome | null;
@@ -58,7 +59,12 @@ export class CodecQueue {
    * Takes a batch with a valid header and CRC, and copies it if it has to wait. `done` runs once,
    * possibly before this returns.
    */
-  add(bytes: Uint8Array, targetCodec: number | null, done: (outcome: Outcome) => void): void {
+  add(
+    bytes: Uint8Array,
+    targetCodec: number | null,
+    done: (outcome: Outcome) => void,
+    level?: number,
+  ): void {
     const context = this.#context;
     // An empty queue takes any batch, so that every partition makes progress.
     if (!this.isEmpty && context.queuedBytes + bytes.length > CODEC_QUEUE_BYTES_MAX) {
@@ -73,6 +79,7 @@ export class CodecQueue {
     this.#entries.push({
       batch: batch === bytes ? copyBytes(bytes) : batch,
       targetCodec,
+      level,
       deadlineMs: context.clock.monotonicMs() + CODEC_QUEUE_MS_MAX,
       done,
       outcome,
@@ -99,7 +106,7 @@ export class CodecQueue {
     }
   }
 
-  async #run({ batch, targetCodec, deadlineMs }: Entry): Promise<Outcome> {
+  async #run({ batch, targetCodec, level, deadlineMs }: Entry): Promise<Outcome> {
     const { codecs, clock } = this.#context;
     if (clock.monotonicMs() > deadlineMs) {
       return retriable(
@@ -107,7 +114,7 @@ export class CodecQueue {
       );
     }
     try {
-      const { scan, payload } = await codecs.run({ batch, targetCodec });
+      const { scan, payload } = await codecs.run({ batch, targetCodec, level });
       if ('error' in scan) return scan;
       if (targetCodec === null || payload === undefined) return { batch, timestamps: scan };
       return { batch: repackBatch(batch, targetCodec, payload, crc32c), timestamps: scan };

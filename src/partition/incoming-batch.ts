@@ -37,6 +37,8 @@ export type AppendRules = {
   readonly timestampAfterMsMax: number;
   /** compression.type, by its number in a batch; null: as the producer packed it */
   readonly codec: number | null;
+  /** compression.<codec>.level, for the codecs that have one */
+  readonly level?: number | undefined;
 };
 
 /** Header fields the partition needs after validation. */

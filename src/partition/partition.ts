@@ -176,10 +176,15 @@ export class Partition implements OwnPartition {
     const bytesMax = targetCodec === null ? this.#rules.batchBytesMax : batch.length;
     const malformed = checkFormat(batch, 0, batch.length, bytesMax);
     if (malformed !== null) return done(produceFailure(malformed.error, malformed.message));
-    this.#codecQueue.add(batch, targetCodec, (checked) => {
-      if ('error' in checked) done(produceFailure(checked.error, checked.message));
-      else this.#admit(checked.batch, 0, checked.batch.length, checked.timestamps, options, done);
-    });
+    this.#codecQueue.add(
+      batch,
+      targetCodec,
+      (checked) => {
+        if ('error' in checked) done(produceFailure(checked.error, checked.message));
+        else this.#admit(checked.batch, 0, checked.batch.length, checked.timestamps, options, done);
+      },
+      this.#rules.level,
+    );
   }
 
   #admit(

@@ -7,10 +7,12 @@ import { assert } from '../base/assert.js';
 import { XERIAL_MAGIC } from './snappy.js';
 import { loadZstd } from './zstd.js';
 
-type Pack = (plain: Uint8Array) => Uint8Array | Promise<Uint8Array>;
+type Pack = (plain: Uint8Array, level?: number) => Uint8Array | Promise<Uint8Array>;
 
-/** As the defaults of compression.gzip.level and compression.zstd.level are in Kafka. */
+/** Kafka's default for compression.zstd.level. */
 const ZSTD_LEVEL = 3;
+/** ZSTD_c_compressionLevel, which Node 20 has no constant for. */
+const ZSTD_LEVEL_PARAMETER = 100;
 /** Of Java's stream; larger ones would pack a little better, and cost every reader a buffer. */
 const XERIAL_BLOCK_BYTES = 32 * 1024;
 /** Version 1, readable by version 1. */
@@ -19,16 +21,21 @@ const XERIAL_VERSIONS = Buffer.from([0, 0, 0, 1, 0, 0, 0, 1]);
 /** By the codec's number in a batch's attributes. */
 const PACKERS: readonly (Pack | null)[] = [
   null,
-  (plain) => zlib.gzipSync(plain),
+  (plain, level) => zlib.gzipSync(plain, { level }),
   packSnappy,
   (plain) => compressFrameSync(asBuffer(plain)),
   packZstd,
 ];
 
-export async function compress(codec: number, plain: Uint8Array): Promise<Uint8Array> {
+/** `level` applies to gzip and zstd; without it, each uses Kafka's default. */
+export async function compress(
+  codec: number,
+  plain: Uint8Array,
+  level?: number,
+): Promise<Uint8Array> {
   const pack = PACKERS[codec] ?? null;
   assert(pack !== null, 'a codec that packs', { codec });
-  return await pack(plain);
+  return await pack(plain, level);
 }
 
 function packSnappy(plain: Uint8Array): Buffer {
@@ -42,9 +49,13 @@ function packSnappy(plain: Uint8Array): Buffer {
   return Buffer.concat(parts);
 }
 
-async function packZstd(plain: Uint8Array): Promise<Uint8Array> {
+async function packZstd(plain: Uint8Array, level = ZSTD_LEVEL): Promise<Uint8Array> {
   // Node has it from 22.15 on.
-  const { zstdCompressSync } = zlib as { zstdCompressSync?: (bytes: Uint8Array) => Buffer };
-  if (zstdCompressSync !== undefined) return zstdCompressSync(plain);
-  return (await loadZstd()).compress(plain, ZSTD_LEVEL);
+  const { zstdCompressSync } = zlib as {
+    zstdCompressSync?: (bytes: Uint8Array, options: object) => Buffer;
+  };
+  if (zstdCompressSync !== undefined) {
+    return zstdCompressSync(plain, { params: { [ZSTD_LEVEL_PARAMETER]: level } });
+  }
+  return (await loadZstd()).compress(plain, level);
 }

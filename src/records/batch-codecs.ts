@@ -8,6 +8,8 @@ export type CodecTask = {
   readonly batch: Uint8Array;
   /** The codec to recompress with, 0 for none; null only validates. */
   readonly targetCodec: number | null;
+  /** The compression level for `targetCodec`, if not its default. */
+  readonly level?: number | undefined;
 };
 
 export type CodecResult = {

@@ -49,6 +49,17 @@ test('values are checked by type, bounds and choices', () => {
   assert.is(refusal('constructor', '1'), 'Unknown topic config name: constructor');
 });
 
+test('compression levels and tiered storage are accepted where lograft can honour them', () => {
+  assert.is(refusal('compression.zstd.level', '3'), null);
+  assert.is(refusal('compression.gzip.level', '+9'), null);
+  assert.is(refusal('remote.storage.enable', 'False'), null);
+  assert.is(refusal('local.retention.ms', '-2'), null);
+  assert.match(refusal('compression.zstd.level', '23') ?? '', /no more than 22/);
+  assert.match(refusal('compression.gzip.level', '0') ?? '', /from 1 to 9/);
+  assert.match(refusal('compression.lz4.level', '17') ?? '', /only the default level 9/);
+  assert.match(refusal('remote.storage.enable', 'true') ?? '', /tiered storage is not supported/);
+});
+
 test('describe is honest about where a value comes from', () => {
   const explicit = { 'log.retention.ms': 1000 };
   const configs = { 'retention.ms': '5' };

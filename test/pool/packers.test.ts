@@ -23,4 +23,19 @@ test('lz4: blocks that do not lean on each other, for Java refuses others', asyn
   assert.is(packed.readUInt8(4) & 0x20, 0x20);
 });
 
+test('a higher level compresses better', async () => {
+  const plain = Buffer.from(
+    Array.from({ length: 9_000 }, (_, i) => `user-${(i * i) % 9_973}`).join(),
+  );
+  for (const [codec, low, high] of [
+    [1, 1, 9],
+    [4, -131_072, 1],
+    [4, 1, 22],
+  ] as const) {
+    const [fast, small] = [await compress(codec, plain, low), await compress(codec, plain, high)];
+    assert.ok(small.length < fast.length, `codec ${codec}: ${small.length}, ${fast.length}`);
+    for (const bytes of [fast, small]) assert.ok(plain.equals(decompress(codec, bytes)));
+  }
+});
+
 test.run();

@@ -88,10 +88,11 @@ export async function lookUp(client: KafkaClient, name: string): Promise<LoadTop
  * promise has to be known before their numbers are compared.
  */
 export async function durabilityOf(client: KafkaClient, name: string): Promise<string> {
-  const configurationKeys = ['durability', 'flush.messages'];
+  const configurationKeys = ['durability', 'flush.messages', 'flush.ms'];
   const configs = await readTopicConfigs(client, name, configurationKeys);
-  const [own, flush] = configurationKeys.map((key) => configs.get(key) ?? null);
-  if (own != null) return own;
+  const [own, flush, flushMs] = configurationKeys.map((key) => configs.get(key) ?? null);
+  const hasFlushBound = [flush, flushMs].some((it) => it != null && it.length <= NEVER_DIGITS);
+  if (own != null) return hasFlushBound ? 'synced' : own;
   // Apache Kafka's, where the default is never.
   if (flush == null) return 'durability unknown';
   return flush.length > NEVER_DIGITS ? 'not synced' : `flush.messages=${flush}`;
