@@ -4,7 +4,7 @@ import type { ControlOp, ControlResult } from '../control/operations.js';
 import { FEATURE_LEVEL_MAX } from '../control/records.js';
 import type { ConfigReader, HandlerContext, HandlerSettings, LogDir } from '../handlers/context.js';
 import { FetchSessions } from '../handlers/fetch-sessions.js';
-import type { RecordPlace } from '../handlers/http/record-at.js';
+import type { BatchSearch } from '../handlers/http/record-at.js';
 import type { ShardCounters } from '../observability/shard-counters.js';
 import type { HandOverCall, PartitionRouter } from '../partition/router.js';
 import type { ThreadLink } from '../partition/thread-link.js';
@@ -51,7 +51,7 @@ export function shardHandlerContext(options: ShardContextOptions): HandlerContex
     },
     recordAt: (question, done) => {
       main.call('record-at', question, [], (error, found) => {
-        done(error === null ? (found as RecordPlace | null) : null);
+        done(error === null ? (found as BatchSearch | null) : null);
       });
     },
     fetchSessions: new FetchSessions(clock),

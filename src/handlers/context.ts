@@ -33,7 +33,7 @@ import type {
 } from '../groups/group-types.js';
 import type { OwnPartition } from '../partition/access.js';
 import type { FetchSessions } from './fetch-sessions.js';
-import type { RecordAtQuestion, RecordPlace } from './http/record-at.js';
+import type { RecordAtQuestion, BatchSearch } from './http/record-at.js';
 import type { Api, Decoded, Encodable } from '../protocol/schema.js';
 
 /** Settings that handlers look at; Kafka's names in comments. */
@@ -96,7 +96,7 @@ export type HandlerContext = {
   /** Asks the leader of a partition, wherever it is, to have another replica lead. */
   handOver(group: GroupKey, to: NodeId, done: (isGiving: boolean) => void): void;
   /** The first record of a compressed batch that is not older than a time; null: not known now. */
-  recordAt(question: RecordAtQuestion, done: (found: RecordPlace | null) => void): void;
+  recordAt(question: RecordAtQuestion, done: (found: BatchSearch | null) => void): void;
   readonly fetchSessions: FetchSessions;
   /** Records of a topic left for a client. */
   sent(topicId: TopicId, bytes: number, records: number): void;

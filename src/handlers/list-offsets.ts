@@ -85,31 +85,40 @@ function askOne(
     return;
   }
   const group = { topicId: topic.topicId, partition: partitionIndex };
-  lookUp(context, group, question, asked, done);
-}
-
-function lookUp(
-  context: HandlerContext,
-  group: GroupKey,
-  question: OffsetQuestion,
-  asked: Asked,
-  done: (answer: Answered) => void,
-): void {
-  const { partitionIndex } = asked;
-  context.partition(group).offsetFor(question, asked.currentLeaderEpoch, (answer) => {
+  findOffset(context, group, question, asked.currentLeaderEpoch, (answer) => {
     // The leader only had to say that it leads.
     const isNowhere = answer.error === null && OF_REMOTE_STORAGE.has(asked.timestamp);
     if (isNowhere) return done({ partitionIndex, errorCode: kafkaCode('NONE') });
-    if (answer.isRough === undefined) return done(describe(partitionIndex, answer));
-    const { offset } = answer;
+    done(describe(partitionIndex, answer));
+  });
+}
+
+/**
+ * The log finds a batch by its header. If the matching record has been trimmed from that batch, the
+ * search continues behind it.
+ */
+function findOffset(
+  context: HandlerContext,
+  group: GroupKey,
+  question: OffsetQuestion,
+  leaderEpoch: number,
+  done: (answer: OffsetAnswer) => void,
+): void {
+  context.partition(group).offsetFor(question, leaderEpoch, (answer) => {
+    if (answer.isRough === undefined) return done(answer);
     const timestampMs = question.kind === 'timestamp' ? question.timestampMs : answer.timestampMs;
-    // Where nobody can unpack it now, its consumer begins a little early.
-    context.recordAt({ group, offset, timestampMs }, (found) => {
-      if (found !== null && 'nextOffset' in found && question.kind === 'timestamp') {
-        lookUp(context, group, { ...question, fromOffset: found.nextOffset }, asked, done);
-      } else {
-        done(describe(partitionIndex, { ...answer, ...found }));
-      }
+    context.recordAt({ group, offset: answer.offset, timestampMs }, (search) => {
+      // If the batch cannot be read now, the consumer starts a little early.
+      if (search === null || 'match' in search) return done({ ...answer, ...search?.match });
+      const rest = { ...question, fromOffset: search.nextOffset };
+      findOffset(context, group, rest, leaderEpoch, (later) => {
+        const { newest } = search;
+        const isMax =
+          question.kind === 'max-timestamp' &&
+          later.error === null &&
+          newest.timestampMs >= Math.max(later.timestampMs, 0);
+        done(isMax ? { ...answer, ...newest } : later);
+      });
     });
   });
 }

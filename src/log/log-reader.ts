@@ -33,6 +33,8 @@ const SLICES_MAX = 1_024;
 const WAITING_BYTES_MAX = 1 << 20;
 const NOTHING_WAITS: ReadWaiting = () => null;
 
+type OffsetRange = { readonly startOffset: Offset; readonly endOffset: Offset };
+
 /** One reading at a time is looked at. */
 let scratch = Buffer.alloc(0);
 
@@ -117,41 +119,40 @@ export class LogReader {
     return this.#boundaryOf(this.#segmentOf(offset), offset).offset;
   }
 
-  offsetForTimestamp(timestamp: WallMs, endOffset: Offset, from: Offset): TimestampOffset | null {
-    const { segments, state } = this.#view;
-    const startOffset = Math.max(from, state.logStartOffset);
-    for (const segment of segments) {
+  offsetForTimestamp(timestamp: WallMs, range: OffsetRange): TimestampOffset | null {
+    const { startOffset, endOffset } = range;
+    for (const segment of this.#view.segments) {
       if (segment.nextOffset <= startOffset || segment.baseOffset >= endOffset) continue;
       if (segment.maxTimestamp < timestamp) continue;
-      const found = this.#searchTimestamp(segment, timestamp, startOffset, endOffset);
+      const found = this.#searchTimestamp(segment, timestamp, range);
       if (found !== null) return found;
     }
     return null;
   }
 
-  maxTimestamp(endOffset: Offset): TimestampOffset | null {
+  maxTimestamp(range: OffsetRange): TimestampOffset | null {
     let best: TimestampOffset | null = null;
     for (const segment of this.#view.segments) {
-      if (segment.baseOffset >= endOffset) break;
-      const max = this.#maxTimestampIn(segment, endOffset);
+      if (segment.baseOffset >= range.endOffset) break;
+      const max = this.#maxTimestampIn(segment, range);
       if (max !== null && (best === null || max.timestamp > best.timestamp)) best = max;
     }
     return best;
   }
 
-  #maxTimestampIn(segment: Segment, endOffset: Offset): TimestampOffset | null {
-    const { logStartOffset } = this.#view.state;
+  #maxTimestampIn(segment: Segment, range: OffsetRange): TimestampOffset | null {
+    const { startOffset, endOffset } = range;
     let timestamp = segment.maxTimestamp;
-    if (timestamp < 0 || segment.nextOffset <= logStartOffset) return null;
+    if (timestamp < 0 || segment.nextOffset <= startOffset) return null;
     this.#warmUp(segment);
     segment.load(this.#view.indexIntervalBytes);
     let lastOffset = segment.maxTimestampOffset;
-    if (lastOffset >= endOffset || lastOffset < logStartOffset) {
+    if (lastOffset >= endOffset || lastOffset < startOffset) {
       // Rare: the largest one is not visible (yet, or any more), so all headers have to be read.
       timestamp = -1;
       this.#walk(segment, 0, (header) => {
         if (nextOffsetOf(header) > endOffset) return false;
-        if (header.maxTimestamp > timestamp && nextOffsetOf(header) > logStartOffset) {
+        if (header.maxTimestamp > timestamp && nextOffsetOf(header) > startOffset) {
           timestamp = header.maxTimestamp;
           lastOffset = nextOffsetOf(header) - 1;
         }
@@ -160,24 +161,28 @@ export class LogReader {
       if (timestamp < 0) return null;
     }
     const { filePosition } = this.#boundaryOf(segment, lastOffset);
-    return this.#recordFrom(segment, filePosition, timestamp, endOffset);
+    const found = this.#recordFrom(segment, filePosition, timestamp, range);
+    if (found !== null || startOffset >= endOffset) return found;
+    // The record was trimmed from the first batch, whose header still has its timestamp.
+    const leaderEpoch = epochOfOffset(this.#view.state.epochs, startOffset);
+    return { offset: startOffset, timestamp, leaderEpoch, isRough: true };
   }
 
   /** First record at or after `timestamp` in a segment that has one, if it is visible. */
   #searchTimestamp(
     segment: Segment,
     timestamp: WallMs,
-    startOffset: Offset,
-    endOffset: Offset,
+    range: OffsetRange,
   ): TimestampOffset | null {
     this.#warmUp(segment);
     segment.load(this.#view.indexIntervalBytes);
+    const { startOffset, endOffset } = range;
     let found: TimestampOffset | null = null;
     const from = this.#positionBelow(segment, timestamp);
     this.#walk(segment, from, (header, filePosition) => {
       if (header.baseOffset >= endOffset) return false;
       if (header.maxTimestamp < timestamp || nextOffsetOf(header) <= startOffset) return true;
-      found = this.#recordFrom(segment, filePosition, timestamp, endOffset);
+      found = this.#recordFrom(segment, filePosition, timestamp, range);
       return found === null;
     });
     return found;
@@ -203,10 +208,11 @@ export class LogReader {
     segment: Segment,
     filePosition: FilePosition,
     timestamp: WallMs,
-    endOffset: Offset,
+    range: OffsetRange,
   ): TimestampOffset | null {
     const { disk } = this.#view.home;
-    const { logStartOffset, epochs } = this.#view.state;
+    const { startOffset, endOffset } = range;
+    const { epochs } = this.#view.state;
     let header: BatchHeader | null = null;
     this.#walk(segment, filePosition, (first) => {
       header = { ...first };
@@ -216,14 +222,14 @@ export class LogReader {
     const { baseOffset, sizeBytes, attributes } = header as BatchHeader;
     const leaderEpoch = epochOfOffset(epochs, baseOffset);
     if ((attributes & CODEC_MASK) !== 0 && this.#decompress === undefined) {
-      const offset = Math.max(baseOffset, logStartOffset);
+      const offset = Math.max(baseOffset, startOffset);
       if (offset >= endOffset) return null;
       return { offset, leaderEpoch, ...timeInside(header, offset, timestamp) };
     }
     const bytes = Buffer.allocUnsafe(sizeBytes);
     disk.readAt(segment.file, filePosition, bytes, 0, sizeBytes);
     for (const record of iterateRecords(bytes, 0, this.#decompress)) {
-      if (record.timestamp < timestamp || record.offset < logStartOffset) continue;
+      if (record.timestamp < timestamp || record.offset < startOffset) continue;
       if (record.offset >= endOffset) return null;
       return { offset: record.offset, timestamp: record.timestamp, leaderEpoch };
     }

@@ -383,21 +383,29 @@ export class PartitionLog {
     endOffset: Offset = this.#logEnd.offset,
     fromOffset: Offset = 0,
   ): TimestampOffset | null {
-    return this.#health.read(() =>
-      this.#reader.offsetForTimestamp(timestamp, endOffset, fromOffset),
-    );
+    const range = { startOffset: Math.max(fromOffset, this.logStartOffset), endOffset };
+    return this.#health.read(() => this.#reader.offsetForTimestamp(timestamp, range));
   }
 
   /** The record with the largest timestamp, below `endOffset`. */
-  maxTimestamp(endOffset: Offset = this.#logEnd.offset): TimestampOffset | null {
-    return this.#health.read(() => this.#reader.maxTimestamp(endOffset));
+  maxTimestamp(
+    endOffset: Offset = this.#logEnd.offset,
+    fromOffset: Offset = 0,
+  ): TimestampOffset | null {
+    const range = { startOffset: Math.max(fromOffset, this.logStartOffset), endOffset };
+    return this.#health.read(() => this.#reader.maxTimestamp(range));
   }
 
-  /** The log start that retention would like, or null. Changes nothing. */
+  /** The log start that retention would like, or null. Deletes nothing. */
   applyRetention(nowMs: WallMs, highWatermark: Offset): Offset | null {
     const { logStartOffset } = this.#state;
     const segments = this.#segments.all.filter(({ nextOffset }) => nextOffset > logStartOffset);
-    return proposeLogStart(segments, this.#config, nowMs, highWatermark);
+    return proposeLogStart(
+      segments.map((segment) => segment.forRetention()),
+      this.#config,
+      nowMs,
+      highWatermark,
+    );
   }
 
   /** The segments that moving the log start to `offset` would delete, as they are now. */

@@ -9,7 +9,7 @@ export type RetainedSegment = {
   /** Offset behind the segment's last record. */
   readonly nextOffset: Offset;
   readonly sizeBytes: number;
-  /** Largest timestamp of its records; -1 when they carry none. */
+  /** Largest timestamp of its records, or the time of its last append if they have none. */
   readonly maxTimestamp: WallMs;
 };
 
@@ -51,7 +51,5 @@ function totalBytes(segments: readonly RetainedSegment[]): number {
 
 function isTooOld(segment: RetainedSegment, retentionMs: number, nowMs: WallMs): boolean {
   if (retentionMs < 0) return false;
-  // Records without a time never grow old; their bytes are bounded by retention.bytes alone. Later
-  // segments do not tell their age: old records may have been copied there a minute ago.
-  return segment.maxTimestamp >= 0 && nowMs - segment.maxTimestamp > retentionMs;
+  return nowMs - segment.maxTimestamp > retentionMs;
 }

@@ -14,6 +14,7 @@ import { type OffsetEntry, OffsetIndex, TimeIndex } from './index-file.js';
 import { segmentPath } from './names.js';
 import type { SegmentSummary } from './replica-state.js';
 import { makeSegmentFiles, nameFolderFirst } from './segment-files.js';
+import type { RetainedSegment } from './retention.js';
 import type { Boundary, ResumedIndexes, SegmentHome } from './segment-home.js';
 import { storageError } from './storage-error.js';
 
@@ -40,6 +41,8 @@ export class Segment {
   /** How often the segment was cut; a sync that was begun before a cut proves nothing after it. */
   cuts = 0;
   readonly #home: SegmentHome;
+  /** When retention first looked at the segment after its last append. */
+  #unchangedSinceMs: WallMs | null = null;
   /** Put together when somebody asks: most partitions of a large cluster were never written to. */
   #path: string | null = null;
   #cutsSynced = 0;
@@ -173,6 +176,7 @@ export class Segment {
     maxTimestamp: WallMs,
     indexIntervalBytes: number,
   ): void {
+    this.#unchangedSinceMs = null;
     if (this.sizeBytes === 0) this.firstTimestamp = maxTimestamp;
     if (maxTimestamp > this.maxTimestamp) {
       this.maxTimestamp = maxTimestamp;
@@ -287,6 +291,17 @@ export class Segment {
       if (!(error instanceof LograftError && error.code === 'CORRUPT')) throw error;
       return { offset: this.baseOffset, filePosition: 0 };
     }
+  }
+
+  /**
+   * A segment without timestamps ages from its last append, as in Kafka. The file's modification
+   * time would be too early while writes wait for a slow disk.
+   */
+  forRetention(): RetainedSegment {
+    if (this.maxTimestamp >= 0) return this;
+    this.#unchangedSinceMs ??= this.#home.clock.wallMs();
+    const { nextOffset, sizeBytes } = this;
+    return { nextOffset, sizeBytes, maxTimestamp: this.#unchangedSinceMs };
   }
 
   acceptHeader(header: BatchHeader, indexIntervalBytes: number): void {

@@ -96,7 +96,8 @@ export type Extent = {
 export type OffsetQuestion =
   | { readonly kind: 'earliest' }
   | { readonly kind: 'latest' }
-  | { readonly kind: 'max-timestamp' }
+  // `fromOffset` continues a search behind a batch that held no match.
+  | { readonly kind: 'max-timestamp'; readonly fromOffset?: Offset }
   | { readonly kind: 'timestamp'; readonly timestampMs: WallMs; readonly fromOffset?: Offset };
 
 export type OffsetAnswer = {
@@ -104,7 +105,7 @@ export type OffsetAnswer = {
   readonly offset: Offset;
   readonly timestampMs: WallMs;
   readonly leaderEpoch: LeaderEpoch | -1;
-  /** The batch is compressed: the record lies here or further on in it. */
+  /** Only the batch header was used: the records from `offset` on have to be searched. */
   readonly isRough?: true;
 };
 

@@ -51,11 +51,12 @@ const isErrorName: Check = (value) => value === null || typeof value === 'string
 const isOptionalText: Check = (value) => value === null || typeof value === 'string';
 
 const group = shape({ topicId: isText, partition: isCount });
+const fromOffset: Check = (value) => value === undefined || isInteger(value);
 const question = oneOf({
   earliest: isAnything,
   latest: isAnything,
-  'max-timestamp': isAnything,
-  timestamp: shape({ timestampMs: isInteger }),
+  'max-timestamp': shape({ fromOffset }),
+  timestamp: shape({ timestampMs: isInteger, fromOffset }),
 });
 const ask = oneOf({
   // Only a broker's own coordinator writes to internal topics, and never through another node.

@@ -44,7 +44,7 @@ function lookUp(
   if (question.kind === 'earliest') return offsetAnswer(log.logStartOffset, -1, leaderEpoch);
   const found =
     question.kind === 'max-timestamp'
-      ? log.maxTimestamp(highWatermark)
+      ? log.maxTimestamp(highWatermark, question.fromOffset)
       : log.offsetForTimestamp(question.timestampMs, highWatermark, question.fromOffset);
   if (found === null) return offsetAnswer(-1, -1, leaderEpoch);
   const answer = offsetAnswer(found.offset, found.timestamp, found.leaderEpoch);

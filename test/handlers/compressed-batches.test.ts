@@ -145,6 +145,7 @@ for (const [name, codec, encode] of FORMATS) {
     await client.connection.request(deleteRecordsApi, 2, { topics, timeoutMs: 5_000 });
     assert.equal(await lookUp(name, now - 5), [3, now - 1]);
     assert.equal(await lookUp(name, now), [-1, -1]);
+    assert.equal(await lookUp(name, TIMESTAMP_NEWEST), [3, now - 1]);
   });
 
   test(`${name}: pipelined idempotent batches keep their order`, async () => {

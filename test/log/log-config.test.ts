@@ -3,7 +3,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { logConfigOf } from '#src/log/log-config.js';
 import { MemoryDisk } from '#src/testing/memory-disk.js';
-import { Bench, DIRECTORY } from './support.js';
+import { Bench, DIRECTORY, HandClock } from './support.js';
 
 test('only internal topics ignore retention and durability', () => {
   const configs = { 'retention.ms': '5', 'retention.bytes': '7', durability: 'cached' };
@@ -42,6 +42,20 @@ test('segment.jitter.ms rolls each segment earlier, by at most the jitter', () =
   const ages = starts.slice(1).map((start, i) => start - 1 - (starts[i] as number));
   assert.ok(Math.min(...ages) >= 50 && Math.max(...ages) <= 100, ages.join());
   assert.ok(new Set(ages).size > 3, ages.join());
+});
+
+test('records without timestamps expire retention.ms after the last append', () => {
+  const clock = new HandClock();
+  const bench = new Bench(new MemoryDisk()).open({ config: { retentionMs: 100 }, clock });
+  const logStartAfter = (ms: number): number | null => {
+    clock.nowMs += ms;
+    return bench.log.applyRetention(clock.nowMs, bench.log.logEnd.offset);
+  };
+  bench.startEpoch(1);
+  bench.append({ timestamp: -1 });
+  assert.equal([0, 100].map(logStartAfter), [null, null]);
+  bench.append({ timestamp: -1 });
+  assert.equal([0, 100, 1].map(logStartAfter), [null, null, 2]);
 });
 
 test.run();

@@ -18,25 +18,32 @@ export type RecordAtQuestion = {
   readonly timestampMs: WallMs;
 };
 
-export type RecordPlace =
-  | { readonly offset: Offset; readonly timestampMs: WallMs }
-  /** No record matches: the search continues after the batch. */
-  | { readonly nextOffset: Offset };
+type RecordPlace = { readonly offset: Offset; readonly timestampMs: WallMs };
 
-/** The first record that is not older; null when the batch can not be had or unpacked now. */
+/** The first record at or after the time; else the newest record and the end of the batch. */
+export type BatchSearch =
+  | { readonly match: RecordPlace }
+  | { readonly newest: RecordPlace; readonly nextOffset: Offset };
+
+/** Null when the batch cannot be read or decompressed now. */
 export async function recordAt(
   context: HttpContext,
   { group, offset, timestampMs }: RecordAtQuestion,
-): Promise<RecordPlace | null> {
+): Promise<BatchSearch | null> {
   try {
     const { data } = await fetchFrom(context, group, offset);
     if (data?.kind !== 'bytes') return null;
-    const batch = data.bytes.subarray(0, readBatchHeader(data.bytes, 0).sizeBytes);
+    const header = readBatchHeader(data.bytes, 0);
+    const batch = data.bytes.subarray(0, header.sizeBytes);
+    let newest: RecordPlace = { offset: -1, timestampMs: -1 };
     for await (const { records } of recordPages(context, batch, offset, HTTP_RECORDS_MAX)) {
-      const found = records.find(({ timestamp }) => timestamp >= timestampMs);
-      if (found !== undefined) return { offset: found.offset, timestampMs: found.timestamp };
+      for (const record of records) {
+        if (record.timestamp <= newest.timestampMs) continue;
+        newest = { offset: record.offset, timestampMs: record.timestamp };
+        if (record.timestamp >= timestampMs) return { match: newest };
+      }
     }
-    return { nextOffset: nextOffsetOf(readBatchHeader(batch, 0)) };
+    return { newest, nextOffset: nextOffsetOf(header) };
   } catch (error) {
     if (error instanceof Problem) return null;
     throw error;

@@ -13,7 +13,7 @@ import { target } from '../fuzz-target.js';
 const segment = fc.record({
   records: fc.integer({ min: 1, max: 9 }),
   sizeBytes: fc.oneof(fc.integer({ min: 1, max: 100 }), fc.constant(0)),
-  maxTimestamp: fc.integer({ min: -1, max: 100 }),
+  maxTimestamp: fc.integer({ min: 0, max: 100 }),
 });
 const bound = fc.oneof(fc.constant(-1), fc.nat(300));
 
@@ -34,7 +34,7 @@ function retainedFrom(
     const isCommitted = first.nextOffset <= highWatermark;
     const isEnough = rules.retentionBytes >= 0 && restBytes >= rules.retentionBytes;
     const age = nowMs - first.maxTimestamp;
-    const isOld = rules.retentionMs >= 0 && first.maxTimestamp >= 0 && age > rules.retentionMs;
+    const isOld = rules.retentionMs >= 0 && age > rules.retentionMs;
     if (first.sizeBytes === 0 || !isCommitted || !(isEnough || isOld)) break;
     start = first.nextOffset;
     left = rest;
