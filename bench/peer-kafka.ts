@@ -51,7 +51,7 @@ export const kafkaPeer: Peer = {
     durability === 'synced'
       ? 'flush.messages=1: on the disk of all in-sync replicas'
       : 'in the page cache of all in-sync replicas',
-  launch,
+  launch: launchKafka,
 };
 
 function install(): Promise<void> {
@@ -64,10 +64,24 @@ function install(): Promise<void> {
   return Promise.reject(new Error('It could not be fetched (see above).'));
 }
 
-async function launch(directory: string): Promise<Cluster> {
+type Layout = {
+  readonly nodeIds: readonly number[];
+  /** Broker settings in addition to those of the benchmarks. */
+  readonly settings: Readonly<Record<string, string>>;
+};
+
+export async function launchKafka(
+  directory: string,
+  layout: Layout = { nodeIds: NODE_IDS, settings: {} },
+): Promise<Cluster> {
+  const { nodeIds } = layout;
   const basePort = await freeBasePort(PORT_OFFSETS);
   const clusterId = randomUuid();
-  await Promise.all(NODE_IDS.map((id) => format(directory, id, basePort, clusterId)));
+  await Promise.all(
+    nodeIds.map((id) =>
+      format(directory, id, propertiesText(directory, id, basePort, layout), clusterId),
+    ),
+  );
   const nodes = new Map<number, ChildProcess>();
   const pids = (): number[] => [...nodes.values()].map(({ pid }) => pid as number);
   const start = async (id: number): Promise<void> => {
@@ -82,9 +96,9 @@ async function launch(directory: string): Promise<Cluster> {
   const commandMs = performance.now();
   return track(directory, {
     directory,
-    bootstrap: NODE_IDS.map((id) => ({ host: '127.0.0.1', port: basePort + id - 1 })),
+    bootstrap: nodeIds.map((id) => ({ host: '127.0.0.1', port: basePort + id - 1 })),
     commandMs,
-    ready: Promise.all(NODE_IDS.map(start)).then(() => undefined),
+    ready: Promise.all(nodeIds.map(start)).then(() => undefined),
     pids,
     elections: () => Promise.resolve(null),
     kill: stop,
@@ -92,7 +106,7 @@ async function launch(directory: string): Promise<Cluster> {
     restart: start,
     stop: async () => {
       const ends = [...nodes.values()].map((node) => new Promise((end) => node.once('exit', end)));
-      NODE_IDS.filter((id) => nodes.has(id)).forEach(stop);
+      nodeIds.filter((id) => nodes.has(id)).forEach(stop);
       await Promise.all(ends);
     },
     abandon: () => {
@@ -104,12 +118,12 @@ async function launch(directory: string): Promise<Cluster> {
 async function format(
   directory: string,
   id: number,
-  basePort: number,
+  properties: string,
   clusterId: string,
 ): Promise<void> {
   mkdirSync(directory, { recursive: true });
   const file = propertiesFile(directory, id);
-  writeFileSync(file, propertiesText(directory, id, basePort));
+  writeFileSync(file, properties);
   await run('java', [
     ...classPath(),
     'kafka.tools.StorageTool',
@@ -125,14 +139,19 @@ function propertiesFile(directory: string, id: number): string {
   return join(directory, `${id}.properties`);
 }
 
-function propertiesText(directory: string, id: number, basePort: number): string {
+function propertiesText(
+  directory: string,
+  id: number,
+  basePort: number,
+  { nodeIds, settings }: Layout,
+): string {
   const address = (listener: string, port: number): string => `${listener}://127.0.0.1:${port}`;
   const broker = address('PLAINTEXT', basePort + id - 1);
   const controllerPort = (node: number): number => basePort + CONTROLLER_OFFSET + node - 1;
   const properties = {
     'process.roles': 'broker,controller',
     'node.id': String(id),
-    'controller.quorum.voters': NODE_IDS.map((n) => `${n}@127.0.0.1:${controllerPort(n)}`).join(),
+    'controller.quorum.voters': nodeIds.map((n) => `${n}@127.0.0.1:${controllerPort(n)}`).join(),
     listeners: `${broker},${address('CONTROLLER', controllerPort(id))}`,
     'advertised.listeners': broker,
     'controller.listener.names': 'CONTROLLER',
@@ -143,6 +162,7 @@ function propertiesText(directory: string, id: number, basePort: number): string
     'log.initial.task.delay.ms': '500',
     // Of deleted topics, whose own setting is gone with them.
     'log.segment.delete.delay.ms': '100',
+    ...settings,
   };
   return Object.entries(properties)
     .map(([name, value]) => `${name}=${value}\n`)
