@@ -6,7 +6,6 @@ import { collect, usage, wholeNumber } from '#src/cli/options.js';
 import { CLIENT_NAMES, type ClientName, isClientName, missingClient } from './clients/clients.js';
 import { KIND_NAMES, allKinds, choose, kindsNamed } from './faults/registry.js';
 import { runChaos, startChaosCluster } from './harness.js';
-import { addToLedger } from '../support/ledger.js';
 import { longCommand, namesOf, optionsOf } from '../support/long-command.js';
 
 type Options = {
@@ -20,7 +19,6 @@ type Options = {
   readonly everyMs: number;
   readonly set: readonly string[];
   readonly config: readonly string[];
-  readonly ledger: boolean;
 };
 
 const ALL = 'all';
@@ -40,8 +38,7 @@ const values: Options = optionsOf(
     .option('--partitions <n>', 'of each topic', wholeNumber('--partitions', 1), 6)
     .option('--every-ms <n>', "a writer's pause between batches", wholeNumber('--every-ms', 0), 5)
     .option('--set <key=value>', 'broker setting; repeatable', collect, [])
-    .option('--config <key=value>', 'topic config; repeatable', collect, [])
-    .option('--ledger', 'adds the result to docs/ledger.jsonl', false),
+    .option('--config <key=value>', 'topic config; repeatable', collect, []),
 );
 
 const { clients } = values;
@@ -85,7 +82,6 @@ const result = await runChaos(cluster, {
   log: (line) => process.stderr.write(`${line}\n`),
 });
 process.stdout.write(`${JSON.stringify(result)}\n`);
-if (values.ledger) addToLedger('chaos', result.ok, result);
 process.exitCode = result.ok ? 0 : 1;
 
 function parseClients(text: string): ClientName[] {

@@ -3,7 +3,7 @@
 export type DrillResult = {
   /** Why it is not ok; empty when it is. */
   readonly failures: readonly string[];
-  /** What was seen, for the ledger and docs/reliability.md. */
+  /** Measurements for the drill's JSON result. */
   readonly seen: Readonly<Record<string, unknown>>;
 };
 

@@ -3,7 +3,6 @@
  * one JSON document, stderr the story; exit code 0 only when every goal of the drill was met.
  */
 import { wholeNumber } from '#src/cli/options.js';
-import { addToLedger } from '../support/ledger.js';
 import { longCommand, optionsOf } from '../support/long-command.js';
 import { missingCommand } from '../support/requires.js';
 import type { DrillResult, Log } from './drill.js';
@@ -19,7 +18,6 @@ const command = longCommand(
   'drill',
   'What operators do to a cluster, under load and at full size.',
 );
-command.option('--ledger', 'adds the result to docs/ledger.jsonl', false);
 command
   .command('replace')
   .description('a node loses its disk and is let in again')
@@ -43,7 +41,7 @@ command
     chosen = { missing, run: (log) => soak(minutes, log) };
   });
 
-const { ledger } = optionsOf<{ readonly ledger: boolean }>(command);
+optionsOf(command);
 const { missing, run } = chosen as unknown as Chosen;
 if (missing !== null) {
   process.stderr.write(`can not run here: ${missing}\n`);
@@ -57,5 +55,4 @@ const { failures, seen } = await run((line) => {
 for (const failure of failures) process.stderr.write(`FAILED ${failure}\n`);
 const result = { ...seen, failures, ok: failures.length === 0 };
 process.stdout.write(`${JSON.stringify(result)}\n`);
-if (ledger) addToLedger('drill', result.ok, result);
 process.exitCode = result.ok ? 0 : 1;

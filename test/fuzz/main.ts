@@ -5,7 +5,6 @@
  */
 import { rmSync } from 'node:fs';
 import { wholeNumber } from '#src/cli/options.js';
-import { addToLedger } from '../support/ledger.js';
 import { longCommand, namesOf, optionsOf } from '../support/long-command.js';
 import { tempDir } from '../support/temp-dir.js';
 import type { FuzzReport } from './fuzz-target.js';
@@ -26,7 +25,6 @@ type Options = {
   readonly path?: string;
   readonly input?: string;
   readonly list: boolean;
-  readonly ledger: boolean;
 };
 
 const properties = TARGETS.map(({ name }) => name);
@@ -47,8 +45,7 @@ const values: Options = optionsOf(
     .option('--runs <n>', 'inputs per target at most', wholeNumber('--runs', 1))
     .option('--path <p>', 'one input of a TypeScript target, as printed with a finding')
     .option('--input <base64>', 'one input of a C++ target, as printed with a finding')
-    .option('--list', 'names of all targets', false)
-    .option('--ledger', 'adds the result to docs/ledger.jsonl', false),
+    .option('--list', 'names of all targets', false),
 );
 
 if (values.list) {
@@ -139,7 +136,6 @@ function summarise(): void {
   ]);
   const result = { seed, ...Object.fromEntries(sums), findings };
   say(JSON.stringify(result));
-  if (values.ledger) addToLedger('fuzz', findings === 0, result);
   if (findings > 0) process.exitCode = 1;
 }
 

@@ -5,7 +5,6 @@
 import { readFileSync } from 'node:fs';
 import { Option } from 'commander';
 import { wholeNumber } from '#src/cli/options.js';
-import { addToLedger } from '../support/ledger.js';
 import { longCommand, optionsOf } from '../support/long-command.js';
 import { runCampaign, type Totals } from './campaign.js';
 import { tuneEngine } from './engine.js';
@@ -27,7 +26,6 @@ type Options = {
   readonly trace: boolean;
   readonly format: 'text' | 'json';
   readonly shrink: boolean;
-  readonly ledger: boolean;
 };
 
 const values: Options = optionsOf(
@@ -40,8 +38,7 @@ const values: Options = optionsOf(
     .option('--plan <file>', 'runs a plan that a failing seed has printed')
     .option('--trace', 'says what happens', false)
     .option('--no-shrink', 'does not look for a smaller plan that fails alike')
-    .addOption(new Option('--format <format>').choices(['text', 'json']).default('text'))
-    .option('--ledger', 'adds the sums to docs/ledger.jsonl', false),
+    .addOption(new Option('--format <format>').choices(['text', 'json']).default('text')),
 );
 
 const mutant = values.mutant === undefined ? undefined : mutantOf(values.mutant);
@@ -79,23 +76,6 @@ function runSeeds(): void {
   else reportText(totals, shrunk);
   const isOk = failure === null && unstableSeed === null;
   if (!isOk) process.exitCode = 1;
-  if (values.ledger) addTotals(totals, isOk);
-}
-
-function addTotals(
-  { runs, simulatedMs, events, acked, hash, failure }: Totals,
-  isOk: boolean,
-): void {
-  addToLedger('sim', isOk, {
-    firstSeed: values.seed,
-    runs,
-    hours: Number(hours(simulatedMs)),
-    minutes: Math.round((performance.now() - startedMs) / 6_000) / 10,
-    events,
-    acked,
-    hash: hash.toString(16),
-    failedSeed: failure?.seed ?? null,
-  });
 }
 
 function* seedsFrom(first: number): Generator<number> {

@@ -4,7 +4,6 @@
  */
 import { Option } from 'commander';
 import { wholeNumber } from '#src/cli/options.js';
-import { addToLedger } from '../../support/ledger.js';
 import { longCommand, optionsOf } from '../../support/long-command.js';
 import { tuneEngine } from '../engine.js';
 import { MUTANT_NAMES, mutantOf, SIM_MUTANTS } from '../mutant.js';
@@ -16,7 +15,6 @@ type Options = {
   readonly seconds: number;
   readonly only?: string;
   readonly format: 'text' | 'json';
-  readonly ledger: boolean;
 };
 
 const values: Options = optionsOf(
@@ -25,8 +23,7 @@ const values: Options = optionsOf(
     .option('--seeds <n>', 'at most, for one mutant', wholeNumber('--seeds', 1), 20_000)
     .option('--seconds <n>', 'at most, for one mutant', wholeNumber('--seconds', 1), 600)
     .addOption(new Option('--only <name>', 'this mutant').choices(MUTANT_NAMES))
-    .addOption(new Option('--format <format>').choices(['text', 'json']).default('text'))
-    .option('--ledger', 'adds the result to docs/ledger.jsonl', false),
+    .addOption(new Option('--format <format>').choices(['text', 'json']).default('text')),
 );
 
 const NAME_WIDTH = 32;
@@ -55,10 +52,6 @@ if (values.format === 'json') {
   process.stdout.write(`${killed} of ${results.length} killed, median ${median} seeds\n`);
 }
 if (survivors > 0) process.exitCode = 1;
-if (values.ledger) {
-  const took = results.map(({ name, kill }) => [name, kill?.seeds ?? null]);
-  addToLedger('mutants', survivors === 0, { firstSeed, median, took: Object.fromEntries(took) });
-}
 
 function lineOf(name: string, kill: Kill | null): string {
   if (kill === null) return `${name.padEnd(NAME_WIDTH)} SURVIVED`;

@@ -1,7 +1,7 @@
 /**
  * `npm run swarm`: seeds that nobody has seen, on every core, until it is told to end. One that
  * breaks an invariant is filed under test/sim/found/ as a small plan that does the same; it is
- * part of `npm test` from then on. The sums go to docs/ledger.jsonl every hour and at the end.
+ * part of `npm test` from then on.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
@@ -9,7 +9,6 @@ import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { wholeNumber } from '#src/cli/options.js';
-import { addToLedger } from '../../support/ledger.js';
 import { longCommand, optionsOf } from '../../support/long-command.js';
 import type { AnyPlan } from '../scenario.js';
 
@@ -24,7 +23,6 @@ type Outcome = {
   readonly firstSeed: number;
   readonly runs: number;
   readonly hoursSimulated: number;
-  readonly acked: number;
   readonly unstableSeed: number | null;
   readonly failed: {
     readonly seed: number;
@@ -38,7 +36,6 @@ const SIM = fileURLToPath(new URL('../main.js', import.meta.url));
 const FOUND = fileURLToPath(new URL('../../../../test/sim/found/', import.meta.url));
 /** Of one process, which starts with fresh memory. */
 const PIECE_SECONDS = 300;
-const LEDGER_MS = 3_600_000;
 /** One piece in so many is of days, which are drawn only when they are asked for. */
 const DAYS_EVERY = 3;
 /** More than a core gets through in a piece. */
@@ -60,16 +57,12 @@ class Swarm {
   #nextSeed = values.seed;
   #pieces = 0;
   #isEnding = false;
-  /** Since the last line of the ledger. */
-  #sums = { runs: 0, hours: 0, acked: 0, found: [] as number[] };
-  #ledgerMs = performance.now();
   #hasFailed = false;
 
   /** True when no seed broke anything. */
   async run(): Promise<boolean> {
     const cores = Array.from({ length: values.cores }, () => this.#core());
     await Promise.all(cores);
-    this.#toLedger();
     return !this.#hasFailed;
   }
 
@@ -86,7 +79,6 @@ class Swarm {
       this.#nextSeed = (seed + SEEDS_A_PIECE) % SEED_MAX;
       const outcome = await this.#piece(seed, Math.min(leftSeconds, PIECE_SECONDS));
       if (outcome !== null) this.#note(outcome);
-      if (performance.now() - this.#ledgerMs >= LEDGER_MS) this.#toLedger();
     }
   }
 
@@ -106,10 +98,7 @@ class Swarm {
     return JSON.parse(Buffer.concat(pieces).toString('utf8')) as Outcome;
   }
 
-  #note({ firstSeed, runs, hoursSimulated, acked, failed, unstableSeed }: Outcome): void {
-    this.#sums.runs += runs;
-    this.#sums.hours += hoursSimulated;
-    this.#sums.acked += acked;
+  #note({ firstSeed, runs, hoursSimulated, failed, unstableSeed }: Outcome): void {
     say(`seeds ${firstSeed} to ${firstSeed + runs - 1}: ${hoursSimulated.toFixed(1)} hours`);
     if (unstableSeed !== null) this.#found(unstableSeed, 'two runs differ');
     if (failed === null) return;
@@ -123,18 +112,7 @@ class Swarm {
 
   #found(seed: number, what: string): void {
     this.#hasFailed = true;
-    this.#sums.found.push(seed);
     say(`FAILED seed ${seed}: ${what}`);
-  }
-
-  #toLedger(): void {
-    const { runs, hours, acked, found } = this.#sums;
-    if (runs === 0) return;
-    const minutes = Math.round((performance.now() - this.#ledgerMs) / 60_000);
-    const result = { runs, hours: Math.round(hours), minutes, cores: values.cores, acked, found };
-    addToLedger('swarm', found.length === 0, result);
-    this.#sums = { runs: 0, hours: 0, acked: 0, found: [] };
-    this.#ledgerMs = performance.now();
   }
 }
 
