@@ -13,7 +13,7 @@ import { build } from 'esbuild';
 
 const ENTRIES = {
   main: 'cli/main.js',
-  'shard-worker': 'broker/shard-worker.js',
+  'shard-worker': 'broker/shard/shard-worker.js',
   'codec-worker': 'pool/codec-worker.js',
   testing: 'testing/start-cluster.js',
   'demo-judge/main': 'cli/demo-judge/main.js',

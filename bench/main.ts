@@ -8,21 +8,27 @@ import { spawnSync } from 'node:child_process';
 import { endWith } from '#src/cli/command-line.js';
 import { usage } from '#src/cli/options.js';
 import { EXIT } from '#src/cli/output.js';
-import { resultsOf } from './document.js';
-import { GOALS } from './goals.js';
-import { runHttpBench } from './http/http-bench.js';
-import { formatHttpReport } from './http/http-report.js';
-import { describeMachine, settingsOf, touchMemory } from './machine.js';
+import { resultsOf } from './reporting/document.js';
+import { GOALS } from './reporting/goals.js';
+import { runHttpBench } from './workloads/http/http-bench.js';
+import { formatHttpReport } from './workloads/http/http-report.js';
+import { describeMachine, settingsOf, touchMemory } from './machine/machine.js';
 import { type Options, readOptions } from './options.js';
-import { isNatsBuilt, natsPeer } from './nats/peer-nats.js';
-import { kafkaPeer } from './peer-kafka.js';
-import { lograftPeer } from './peer-lograft.js';
-import { idleShare } from './proc.js';
-import { type Report, type Run, type WorkloadReport, judge, reportWorkload } from './report.js';
-import { keepResults, writeDocument } from './results.js';
-import { type Peer, System, openWorkRoot } from './system.js';
-import { formatNumber, formatReport } from './table.js';
-import type { Prepared, RunOutcome, Size, Workload } from './workload.js';
+import { isNatsBuilt, natsPeer } from './peers/nats.js';
+import { kafkaPeer } from './peers/kafka.js';
+import { lograftPeer } from './peers/lograft.js';
+import { idleShare } from './machine/proc.js';
+import {
+  type Report,
+  type Run,
+  type WorkloadReport,
+  judge,
+  reportWorkload,
+} from './reporting/report.js';
+import { keepResults, writeDocument } from './reporting/results.js';
+import { type Peer, System, openWorkRoot } from './peers/system.js';
+import { formatNumber, formatReport } from './reporting/table.js';
+import type { Prepared, RunOutcome, Size, Workload } from './workloads/workload.js';
 
 /** Of what is done around the runs: only its faults are kept, as of round 0. */
 const NOTHING: RunOutcome = { values: {}, faults: [] };

@@ -2,8 +2,8 @@
 import { type Command, Option } from 'commander';
 import { newCommand } from '#src/cli/command-line.js';
 import { collect, usage, wholeNumber } from '#src/cli/options.js';
-import { FULL, SMOKE, type Size, type Workload } from './workload.js';
-import { WORKLOADS } from './workloads.js';
+import { FULL, SMOKE, type Size, type Workload } from './workloads/workload.js';
+import { WORKLOADS } from './workloads/workloads.js';
 
 const HTTP = 'W10';
 const MS_PER_SECOND = 1e3;

@@ -63,7 +63,7 @@ function importViolations(file: SourceFile): string[] {
       const isImpure = specifier.startsWith('node:') && !PURE_MODULES.has(specifier);
       if (isImpure && PURE.test(file.path)) return [`${file.path}: a pure file uses ${specifier}`];
       if (/^node:fs\b/.test(specifier) && !MAY_IMPORT_FS.test(file.path)) {
-        return [`${file.path}: opens files itself; go through log/disk.ts`];
+        return [`${file.path}: opens files itself; go through log/disk/disk.ts`];
       }
       return [];
     }

@@ -3,7 +3,7 @@
  * rename, sync the directory. Through a disk that is given, so that the simulator can own it.
  */
 
-/** The part of a disk that small files need; `log/disk.ts` has it all. */
+/** The part of a disk that small files need; `log/disk/disk.ts` has it all. */
 export type SmallFileDisk<F> = {
   openFile(path: string, mode: 'read' | 'create'): F;
   close(file: F): void;

@@ -14,55 +14,63 @@ import { randomUuid } from '../base/uuid.js';
 import type { ControlEvents, ControlPlane } from '../control/control-plane.js';
 import { isControlMessage } from '../control/message-check.js';
 import type { MetaProperties } from '../control/meta-properties.js';
-import { HttpDoor } from '../gateway/http/http-door.js';
-import { Wal } from '../log/wal.js';
-import type { WriteBehind } from '../log/write-behind.js';
+import { HttpDoor } from '../frontend/http/http-door.js';
+import { Wal } from '../log/wal/state/wal.js';
+import type { WriteBehind } from '../log/disk/write-behind.js';
 import type { SocketHandler, Sockets } from '../native/sockets.js';
 import type { ThreadLogger } from '../observability/logger.js';
 import { LoopMeter } from '../observability/loop-meter.js';
 import { Repairs } from '../observability/repairs.js';
 import { ShardCounters } from '../observability/shard-counters.js';
-import { isForwardMessage } from '../partition/forward-messages.js';
-import type { Forwarding } from '../partition/forwarding.js';
-import { type PeerHello, MAIN_SHARD, type RefusalReason } from '../replication/peer-frame.js';
-import { HostResolver } from '../replication/host-resolver.js';
-import { DEFAULT_PEER_KNOBS } from '../replication/link-ports.js';
-import { PeerLinks } from '../replication/peer-links.js';
-import { PEER_VERSIONS } from '../replication/peer-version.js';
-import { type CommandedNode, obey } from './admin-commands.js';
-import { listenAddress, peersOf } from './addresses.js';
-import type { BrokerConfig } from './config.js';
-import { decide } from './decisions.js';
-import { DiskRoom, isDiskRoomMessage } from './disk-room.js';
-import { Founding, isFoundingMessage } from './founding.js';
-import { FrontDoor } from './front-door.js';
-import { Handover, isClosingMessage } from './handover.js';
-import { serveHttp } from './http-service.js';
-import { joinCluster, takeIdentity } from './identity.js';
-import { peerKnobs, replicationKnobs, TICK_MS } from './knobs.js';
-import { LeaderBalancer } from './leader-balancer.js';
-import { describeLogDir } from './log-dir.js';
-import { directoriesOf, isLostDirectoriesMessage, LostDirectories } from './lost-directories.js';
-import { type Machine, thisMachine } from './machine.js';
-import { MetadataGroup } from './metadata-group.js';
-import { type NodeDirectory, openNodeDirectory } from './node-directory.js';
-import { type NodeState, nodeStatus, whyUnready } from './node-status.js';
-import { ProducerIds } from './producer-ids.js';
-import { Readiness } from './readiness.js';
-import { noteWal } from './repair-calls.js';
-import { settleWals } from './settle-wals.js';
-import { type ShardPool, startShards } from './shard-pool.js';
-import { SteadyNodes } from './steady-nodes.js';
-import type { MeteredDisk } from './sync-meter.js';
+import { isForwardMessage } from '../partition/routing/forward-messages.js';
+import type { Forwarding } from '../partition/routing/forwarding.js';
+import {
+  type PeerHello,
+  MAIN_SHARD,
+  type RefusalReason,
+} from '../replication/transport/peer-frame.js';
+import { HostResolver } from '../replication/transport/host-resolver.js';
+import { DEFAULT_PEER_KNOBS } from '../replication/transport/link-ports.js';
+import { PeerLinks } from '../replication/transport/peer-links.js';
+import { PEER_VERSIONS } from '../replication/transport/peer-version.js';
+import { type CommandedNode, obey } from './admin/admin-commands.js';
+import { listenAddress, peersOf } from '../config/addresses.js';
+import type { BrokerConfig } from '../config/config.js';
+import { decide } from './metadata/decisions.js';
+import { DiskRoom, isDiskRoomMessage } from './node/disk-room.js';
+import { Founding, isFoundingMessage } from './metadata/founding.js';
+import { FrontDoor } from './routing/front-door.js';
+import { Handover, isClosingMessage } from './node/handover.js';
+import { serveHttp } from './routing/http-service.js';
+import { joinCluster, takeIdentity } from './node/identity.js';
+import { peerKnobs, replicationKnobs, TICK_MS } from './runtime/knobs.js';
+import { LeaderBalancer } from './node/leader-balancer.js';
+import { describeLogDir } from './admin/log-dir.js';
+import {
+  directoriesOf,
+  isLostDirectoriesMessage,
+  LostDirectories,
+} from './node/lost-directories.js';
+import { type Machine, thisMachine } from './runtime/machine.js';
+import { MetadataGroup } from './metadata/metadata-group.js';
+import { type NodeDirectory, openNodeDirectory } from './node/node-directory.js';
+import { type NodeState, nodeStatus, whyUnready } from './admin/node-status.js';
+import { ProducerIds } from './metadata/producer-ids.js';
+import { Readiness } from './node/readiness.js';
+import { noteWal } from './shard/repair-calls.js';
+import { settleWals } from './node/settle-wals.js';
+import { type ShardPool, startShards } from './shard/shard-pool.js';
+import { SteadyNodes } from './node/steady-nodes.js';
+import type { MeteredDisk } from './runtime/sync-meter.js';
 import type {
   ControlCall,
   FactsCall,
   MainNotices,
   ShardFacts,
   ShardNotices,
-} from './thread-messages.js';
-import { startTicks } from './ticker.js';
-import { TurnLoop } from './turn-loop.js';
+} from './runtime/thread-messages.js';
+import { startTicks } from './runtime/ticker.js';
+import { TurnLoop } from './runtime/turn-loop.js';
 
 export type RunningBroker = {
   /** Registered, and every partition that it holds has a leader. */

@@ -4,8 +4,8 @@
  * so that `--help` costs nothing. The one place that turns errors into exit codes.
  */
 import { type Command, Option } from 'commander';
-import { packageVersion } from '../broker/package-version.js';
-import { defineBench } from './bench-commands.js';
+import { packageVersion } from '../base/package-version.js';
+import { defineBench } from './commands/bench-commands.js';
 import { endWith, newCommand } from './command-line.js';
 import {
   collect,
@@ -57,24 +57,32 @@ await main(process.argv.slice(2));
 function defineCluster(): void {
   withLaunch(command('up', 'start a cluster on this machine and stay until told to end'))
     .option('--detach', 'return once it runs and leave it running')
-    .action(action(async (output, options) => (await import('./up.js')).up(output, options)));
+    .action(
+      action(async (output, options) => (await import('./commands/up.js')).up(output, options)),
+    );
   command('down', 'stop the cluster of the directory').action(
-    action(async (output, options) => (await import('./down.js')).down(output, options)),
+    action(async (output, options) => (await import('./commands/down.js')).down(output, options)),
   );
   kafka(command('status', 'nodes, leaders, epochs and offsets'))
     .option('--internal', 'internal topics too')
     .action(
-      action(async (output, options) => (await import('./status.js')).status(output, options)),
+      action(async (output, options) =>
+        (await import('./commands/status.js')).status(output, options),
+      ),
     );
   kafka(command('doctor', 'what is wrong, what helps, and what was mended')).action(
-    action(async (output, options) => (await import('./doctor.js')).doctor(output, options)),
+    action(async (output, options) =>
+      (await import('./commands/doctor.js')).doctor(output, options),
+    ),
   );
   withLaunch(command('broker', 'run one node in the foreground'))
     .option('--id <id>', 'which node of cluster.yml', wholeNumber('--id', 0, 9999))
     .addOption(new Option('--resolved <file>').hideHelp())
     .option('--list-settings', 'print every setting with its default, unit and meaning')
     .action(
-      action(async (output, options) => (await import('./broker.js')).broker(output, options)),
+      action(async (output, options) =>
+        (await import('./commands/broker.js')).broker(output, options),
+      ),
     );
 }
 
@@ -89,7 +97,7 @@ function defineFaults(): void {
       command(`${fault} <node>`, `${description}: an id, "leader" or "controller"`),
     ).action(
       action(async (output, options, [node]) =>
-        (await import('./signal.js')).sendFault(
+        (await import('./commands/signal.js')).sendFault(
           output,
           fault as keyof typeof faults,
           node as string,
@@ -103,7 +111,7 @@ function defineFaults(): void {
     .option('--timeout <seconds>', 'how long to wait', parseTimeout, 60)
     .action(
       action(async (output, options, [node]) =>
-        (await import('./start.js')).start(output, node as string, options),
+        (await import('./commands/start.js')).start(output, node as string, options),
       ),
     );
 }
@@ -111,14 +119,14 @@ function defineFaults(): void {
 function defineRestarts(): void {
   withTarget(command('stop <node>', 'end a node politely: its leaders move first')).action(
     action(async (output, options, [node]) =>
-      (await import('./restart.js')).stop(output, node as string, options),
+      (await import('./commands/restart.js')).stop(output, node as string, options),
     ),
   );
   withTarget(command('restart [node]', 'stop and start a node, or all, one after another'))
     .option('--timeout <seconds>', 'how long to wait for each', parseTimeout, 60)
     .action(
       action(async (output, options, [node]) =>
-        (await import('./restart.js')).restart(output, node, options),
+        (await import('./commands/restart.js')).restart(output, node, options),
       ),
     );
 }
@@ -130,7 +138,7 @@ function defineLogs(): void {
     .addHelpText('after', '\nnode: an id, "leader", "controller" or "all"; levels: trace to error')
     .action(
       action(async (output, options, args) =>
-        (await import('./log-level.js')).logLevel(output, args, options),
+        (await import('./commands/log-level.js')).logLevel(output, args, options),
       ),
     );
 }
@@ -147,17 +155,19 @@ function defineTopics(): void {
     .option(...config)
     .action(
       action(async (output, options, [name]) =>
-        (await import('./topic.js')).createCommand(output, name as string, options),
+        (await import('./commands/topic.js')).createCommand(output, name as string, options),
       ),
     );
   kafka(topic.command('list').description('all topics'))
     .option('--internal', 'internal topics too')
     .action(
-      action(async (output, options) => (await import('./topic.js')).listCommand(output, options)),
+      action(async (output, options) =>
+        (await import('./commands/topic.js')).listCommand(output, options),
+      ),
     );
   kafka(topic.command('describe <topic>').description('configs, leaders and offsets')).action(
     action(async (output, options, [name]) =>
-      (await import('./topic.js')).describeCommand(output, name as string, options),
+      (await import('./commands/topic.js')).describeCommand(output, name as string, options),
     ),
   );
   kafka(topic.command('alter <topic>').description('change configs, add partitions'))
@@ -166,7 +176,7 @@ function defineTopics(): void {
     .option('--unset <key>', 'take a config back to its default; repeatable', collect)
     .action(
       action(async (output, options, [name]) =>
-        (await import('./topic.js')).alterCommand(output, name as string, options),
+        (await import('./commands/topic.js')).alterCommand(output, name as string, options),
       ),
     );
   kafka(topic.command('move <topic>').description('other nodes for its replicas, while it serves'))
@@ -176,7 +186,7 @@ function defineTopics(): void {
     .option('--no-wait', 'return when it is decided, not when it is done')
     .action(
       action(async (output, options, [name]) =>
-        (await import('./move.js')).moveCommand(output, name as string, options),
+        (await import('./commands/move.js')).moveCommand(output, name as string, options),
       ),
     );
   kafka(topic.command('trim <topic>').description('give up its oldest records for good'))
@@ -188,12 +198,12 @@ function defineTopics(): void {
     .option('-p, --partition <number>', 'this partition only', wholeNumber('-p', 0))
     .action(
       action(async (output, options, [name]) =>
-        (await import('./trim.js')).trimCommand(output, name as string, options),
+        (await import('./commands/trim.js')).trimCommand(output, name as string, options),
       ),
     );
   kafka(topic.command('delete <topic>').description('delete a topic and its records')).action(
     action(async (output, options, [name]) =>
-      (await import('./topic.js')).deleteCommand(output, name as string, options),
+      (await import('./commands/topic.js')).deleteCommand(output, name as string, options),
     ),
   );
 }
@@ -203,11 +213,13 @@ function defineGroups(): void {
     .command('group')
     .description('list, describe, seek, delete consumer groups');
   kafka(group.command('list').description('all groups')).action(
-    action(async (output, options) => (await import('./group.js')).listGroups(output, options)),
+    action(async (output, options) =>
+      (await import('./commands/group.js')).listGroups(output, options),
+    ),
   );
   kafka(group.command('describe <group>').description('members, offsets and lag')).action(
     action(async (output, options, [name]) =>
-      (await import('./group.js')).describeGroup(output, name as string, options),
+      (await import('./commands/group.js')).describeGroup(output, name as string, options),
     ),
   );
   kafka(group.command('seek <group> [topics...]'))
@@ -217,14 +229,19 @@ function defineGroups(): void {
     .option('--dry-run', 'show the new offsets without committing them')
     .action(
       action(async (output, options, [name, ...topics]) =>
-        (await import('./group-seek.js')).seekGroup(output, name as string, topics, options),
+        (await import('./commands/group-seek.js')).seekGroup(
+          output,
+          name as string,
+          topics,
+          options,
+        ),
       ),
     );
   kafka(
     group.command('delete <group>').description('delete an empty group and its offsets'),
   ).action(
     action(async (output, options, [name]) =>
-      (await import('./group.js')).deleteGroup(output, name as string, options),
+      (await import('./commands/group.js')).deleteGroup(output, name as string, options),
     ),
   );
 }
@@ -235,19 +252,21 @@ function defineMembers(): void {
     .command('add')
     .description('start one more node in a cluster of `lograft up`')
     .action(
-      action(async (output, options) => (await import('./node-add.js')).add(output, options)),
+      action(async (output, options) =>
+        (await import('./commands/node-add.js')).add(output, options),
+      ),
     );
   kafka(node.command('replace <node>'))
     .description('let a node in that came back with an empty disk')
     .option('--no-wait', 'return when it is decided, not when it is done')
     .action(
       action(async (output, options, [id]) =>
-        (await import('./node.js')).replaceCommand(output, id as string, options),
+        (await import('./commands/node.js')).replaceCommand(output, id as string, options),
       ),
     );
   kafka(node.command('drain <node>').description('move all replicas of a node to others')).action(
     action(async (output, options, [id]) =>
-      (await import('./node-drain.js')).drainCommand(output, id as string, options),
+      (await import('./commands/node-drain.js')).drainCommand(output, id as string, options),
     ),
   );
   node
@@ -255,14 +274,14 @@ function defineMembers(): void {
     .description('the last node leaves the cluster for good, once it holds nothing')
     .action(
       action(async (output, options, [id]) =>
-        (await import('./node-remove.js')).removeCommand(output, id as string, options),
+        (await import('./commands/node-remove.js')).removeCommand(output, id as string, options),
       ),
     );
   kafka(node.command('quorum <ids>'))
     .description('who votes in the metadata group, such as 1,2,3: three, or five')
     .action(
       action(async (output, options, [ids]) =>
-        (await import('./quorum.js')).quorumCommand(output, ids as string, options),
+        (await import('./commands/quorum.js')).quorumCommand(output, ids as string, options),
       ),
     );
 }
@@ -274,7 +293,9 @@ function defineRecovery(): void {
     .requiredOption('--lost <ids>', 'nodes whose disks are gone, such as 2,3')
     .option('--accept-loss', 'do it; else it only says what would be lost')
     .action(
-      action(async (output, options) => (await import('./recover.js')).recover(output, options)),
+      action(async (output, options) =>
+        (await import('./commands/recover.js')).recover(output, options),
+      ),
     );
 }
 
@@ -290,7 +311,7 @@ function defineClients(): void {
     .option('--timeout <seconds>', 'give a batch up after this long', parseTimeout, 30)
     .action(
       action(async (output, options, [topic]) =>
-        (await import('./produce.js')).produce(output, topic as string, options),
+        (await import('./commands/produce.js')).produce(output, topic as string, options),
       ),
     );
   kafka(command('consume <topic>', 'print records'))
@@ -306,7 +327,7 @@ function defineClients(): void {
     .option('-f <format>', "how to print a record, in kcat's letters (default: %v\\n)")
     .action(
       action(async (output, options, [topic]) =>
-        (await import('./consume.js')).consume(output, topic as string, options),
+        (await import('./commands/consume.js')).consume(output, topic as string, options),
       ),
     );
 }
@@ -318,7 +339,7 @@ function defineTools(): void {
     .description('check every batch of a segment file or of a partition')
     .action(
       action(async (output, _, [path]) =>
-        (await import('./log.js')).verifyLog(output, path as string),
+        (await import('./commands/log.js')).verifyLog(output, path as string),
       ),
     );
   log
@@ -327,7 +348,7 @@ function defineTools(): void {
     .option('--records', 'records too')
     .action(
       action(async (output, options, [path]) =>
-        (await import('./log.js')).dumpLog(output, path as string, options),
+        (await import('./commands/log.js')).dumpLog(output, path as string, options),
       ),
     );
   command('demo', 'the whole story unattended: write, kill leaders, check every record')
@@ -336,7 +357,7 @@ function defineTools(): void {
     .addOption(new Option('--break-promise').hideHelp())
     .action(action(async (output, options) => (await import('./demo.js')).demo(output, options)));
   command('version', 'of lograft and of Node').action(
-    action(async (output) => (await import('./version.js')).version(output)),
+    action(async (output) => (await import('./commands/version.js')).version(output)),
   );
 }
 

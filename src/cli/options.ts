@@ -2,7 +2,7 @@
 import { LograftError } from '../base/errors.js';
 import { parseQuantity, type Unit, unitAdvice } from '../base/quantities.js';
 import type { RecordHeader } from '../records/batch.js';
-import type { Acks } from './kafka/producer.js';
+import type { Acks } from '../client/producer.js';
 import { parseTime } from './time-option.js';
 
 export type Address = { readonly host: string; readonly port: number };

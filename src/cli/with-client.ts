@@ -1,7 +1,7 @@
 /** A client of the cluster that the options name, for one command; it is closed when that ends. */
 import { bootstrapOf, type WhereOptions } from './cluster/locate.js';
 import { explainOutage } from './cluster/outage.js';
-import { KafkaClient } from './kafka/client.js';
+import { KafkaClient } from '../client/client.js';
 
 export async function withClient<T>(
   options: WhereOptions,

@@ -5,7 +5,7 @@
  */
 import { groupText } from '../base/group.js';
 import type { MonotonicMs, NodeId, TopicId } from '../base/units.js';
-import { LeaderTable } from './leader-table.js';
+import { LeaderTable } from './image/leader-table.js';
 import { ANNOUNCE_ENTRIES_MAX, REFRESH_ENTRIES_MAX, REFRESH_INTERVAL_MS } from './limits.js';
 import type { LeaderEntry, LeadersMessage } from './messages.js';
 

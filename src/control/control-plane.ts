@@ -18,12 +18,12 @@ import {
   type TopicId,
 } from '../base/units.js';
 import type { Logger } from '../observability/logger.js';
-import { ActiveController, type Answer } from './active-controller.js';
+import { ActiveController, type Answer } from './controller/active-controller.js';
 import { Announcer, type LeaderFact } from './announcer.js';
-import type { TopicDecisionContext } from './decide-topics.js';
-import type { FullDelta, ImageDelta } from './delta.js';
-import type { ClusterImage } from './image.js';
-import { LeaderTable } from './leader-table.js';
+import type { TopicDecisionContext } from './controller/decide-topics.js';
+import type { FullDelta, ImageDelta } from './image/delta.js';
+import type { ClusterImage } from './image/image.js';
+import { LeaderTable } from './image/leader-table.js';
 import { REGISTRATION_TIMEOUT_MS } from './limits.js';
 import { Membership, type Registration } from './membership.js';
 import type { ControlMessage, HeartbeatMessage, LeaderEntry } from './messages.js';

@@ -5,8 +5,8 @@
  */
 import type { GroupKey } from '../base/group.js';
 import type { NodeId } from '../base/units.js';
-import type { ClusterImage } from './image.js';
-import type { LeaderTable } from './leader-table.js';
+import type { ClusterImage } from './image/image.js';
+import type { LeaderTable } from './image/leader-table.js';
 
 export type LeaderTransfer = GroupKey & { readonly to: NodeId };
 

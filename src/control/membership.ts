@@ -8,7 +8,7 @@ import { LograftError } from '../base/errors.js';
 import type { VoterId } from '../base/group.js';
 import { LEADER_NONE, type MonotonicMs, type NodeId, type Offset } from '../base/units.js';
 import type { Logger } from '../observability/logger.js';
-import type { ClusterImage } from './image.js';
+import type { ClusterImage } from './image/image.js';
 import { REGISTRATION_RETRY_MS, STRANGER_RETRY_MS } from './limits.js';
 import type { HeartbeatMessage } from './messages.js';
 import type { ControlResult, RegisterBrokerOp } from './operations.js';

@@ -5,7 +5,7 @@
  */
 import type { VoterId } from '../base/group.js';
 import type { DirectoryId, LeaderEpoch, NodeId, Offset, TopicId, WallMs } from '../base/units.js';
-import type { Endpoint } from './records.js';
+import type { Endpoint } from './image/records.js';
 
 /** The closed set of errors the controller answers with, under Kafka's names. */
 export type ControlError =

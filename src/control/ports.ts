@@ -7,7 +7,7 @@ import type { VoterId } from '../base/group.js';
 import type { Position } from '../base/position.js';
 import type { LeaderEpoch, NodeId, Offset, WallMs } from '../base/units.js';
 import type { FollowerStatus } from '../raft/ready.js';
-import type { Quorum } from './image.js';
+import type { Quorum } from './image/image.js';
 import type { ControlMessage } from './messages.js';
 
 /** The part of `replication/replica.ts` that the control plane uses of the metadata group. */
@@ -55,7 +55,7 @@ export type MetadataLog = {
 
 export type ControlFile = { readonly fd: number; readonly path: string };
 
-/** The part of `log/disk.ts` that snapshots and `meta.properties` are written through. */
+/** The part of `log/disk/disk.ts` that snapshots and `meta.properties` are written through. */
 export type ControlDisk = {
   openFile(path: string, mode: 'read' | 'create'): ControlFile;
   close(file: ControlFile): void;

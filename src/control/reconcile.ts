@@ -20,8 +20,8 @@
 import type { VoterId } from '../base/group.js';
 import { isAmong } from '../base/group.js';
 import type { TopicId } from '../base/units.js';
-import type { ClusterImage, TopicImage } from './image.js';
-import { holdersOf, isNeededAt } from './moves.js';
+import type { ClusterImage, TopicImage } from './image/image.js';
+import { holdersOf, isNeededAt } from './image/moves.js';
 
 /** A replica that has a folder on this node, whether it is open or not. */
 export type LocalReplica = {

@@ -7,7 +7,7 @@ import { Packr } from 'msgpackr/pack';
 import type { Clock } from '../base/clock.js';
 import { LograftError } from '../base/errors.js';
 import type { MonotonicMs, NodeId } from '../base/units.js';
-import type { Answer } from './active-controller.js';
+import type { Answer } from './controller/active-controller.js';
 import { METADATA_BATCH_BYTES_MAX, REQUEST_RETRY_MS, REQUESTS_PENDING_MAX } from './limits.js';
 import type { ControlOp, ControlResult } from './operations.js';
 

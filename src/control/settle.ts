@@ -9,8 +9,8 @@
  */
 import type { Clock } from '../base/clock.js';
 import type { MonotonicMs, NodeId, Offset, TopicId } from '../base/units.js';
-import { type ClusterImage, liveBrokers } from './image.js';
-import { hasLeaders, type LeaderTable } from './leader-table.js';
+import { type ClusterImage, liveBrokers } from './image/image.js';
+import { hasLeaders, type LeaderTable } from './image/leader-table.js';
 import { REQUEST_RETRY_MS, REQUESTS_PENDING_MAX, SETTLE_WAIT_MS_MAX } from './limits.js';
 import type { ControlMessage, SettleMessage } from './messages.js';
 

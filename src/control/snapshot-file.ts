@@ -18,8 +18,8 @@ import { assert } from '../base/assert.js';
 import { LograftError } from '../base/errors.js';
 import type { Position } from '../base/position.js';
 import type { LeaderEpoch } from '../base/units.js';
-import type { ClusterImage } from './image.js';
-import { decodeImage, encodeImage } from './image-codec.js';
+import type { ClusterImage } from './image/image.js';
+import { decodeImage, encodeImage } from './image/image-codec.js';
 
 export type Snapshot = {
   /** Everything below is in the image: `position.offset === image.appliedOffset`. */

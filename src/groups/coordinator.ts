@@ -15,15 +15,15 @@ import { assert } from '../base/assert.js';
 import type { Clock } from '../base/clock.js';
 import type { Mutant } from '../base/mutant.js';
 import type { LeaderEpoch, MonotonicMs } from '../base/units.js';
-import { ClassicGroup } from './classic-group.js';
-import { CoordinatorSnapshot } from './coordinator-snapshot.js';
-import { Deadlines } from './deadlines.js';
+import { ClassicGroup } from './classic/classic-group.js';
+import { CoordinatorSnapshot } from '../coordinator/coordinator-snapshot.js';
+import { Deadlines } from '../base/deadlines.js';
 import { deadGroup, listGroups } from './group-description.js';
-import { type GroupLog, groupErrorOf } from './group-log.js';
+import { type GroupLog, groupErrorOf } from '../coordinator/group-log.js';
 import { type CommittedOffset, decodeGroupValue, encodeGroupValue } from './group-records.js';
 import type * as api from './group-types.js';
 import { joinFailure, syncFailure } from './group-types.js';
-import { joinRefusal } from './group-rules.js';
+import { joinRefusal } from './classic/group-rules.js';
 import { Ledger } from './ledger.js';
 import {
   type CoordinatorKnobs,
@@ -32,18 +32,18 @@ import {
   GROUP_ID_BYTES_MAX,
   TIME_STEP_MS_MAX,
 } from './limits.js';
-import { Loader } from './loader.js';
-import { ExpiryTimes, OffsetExpiry } from './offset-expiry.js';
+import { Loader } from '../coordinator/loader.js';
+import { ExpiryTimes, OffsetExpiry } from './offsets/offset-expiry.js';
 import {
   allPartitions,
   copyTopics,
   deleteOffsets,
   fetchOffsets,
   planCommit,
-} from './offset-requests.js';
+} from './offsets/offset-requests.js';
 import type { GroupEnvironment } from './group-environment.js';
-import { OffsetSweep } from './offset-sweep.js';
-import type { TopicCatalog } from './topic-identity.js';
+import { OffsetSweep } from './offsets/offset-sweep.js';
+import type { TopicCatalog } from './offsets/topic-identity.js';
 
 export type CoordinatorOptions = {
   readonly log: GroupLog;

@@ -1,5 +1,5 @@
 /** Groups as ListGroups and DescribeGroups show them. Pure. */
-import type { ClassicGroup } from './classic-group.js';
+import type { ClassicGroup } from './classic/classic-group.js';
 import {
   type DescribedGroup,
   EMPTY_BYTES,
@@ -7,7 +7,7 @@ import {
   type ListGroupsRequest,
   type ListGroupsResponse,
 } from './group-types.js';
-import type { Rebalance } from './rebalance.js';
+import type { Rebalance } from './classic/rebalance.js';
 
 /** A group as DescribeGroups shows it. */
 export function describeGroup(round: Rebalance): DescribedGroup {

@@ -1,6 +1,6 @@
 /** What a group needs of its coordinator: time, deadlines, settings and its place in the log. */
 import type { Mutant } from '../base/mutant.js';
-import type { Deadlines } from './deadlines.js';
+import type { Deadlines } from '../base/deadlines.js';
 import type { GroupMetadata } from './group-records.js';
 import type { GroupError, GroupSettings } from './group-types.js';
 

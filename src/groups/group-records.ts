@@ -26,7 +26,7 @@
  * feature level.
  */
 import { LograftError } from '../base/errors.js';
-import type { TopicIdentity } from './topic-identity.js';
+import type { TopicIdentity } from './offsets/topic-identity.js';
 
 const OFFSET_KEY_V0 = 0;
 const OFFSET_KEY = 1;

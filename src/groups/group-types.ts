@@ -4,7 +4,7 @@
  * rename `error` to `errorCode`. Buffers in a request may be views of a frame: what is kept is
  * copied. Buffers in an answer belong to the coordinator and must not be written to.
  */
-import type { TopicIdentity } from './topic-identity.js';
+import type { TopicIdentity } from './offsets/topic-identity.js';
 
 /** Closed set; every name is one of Kafka's own, so a handler maps it by name. */
 export type GroupError =

@@ -6,7 +6,7 @@
  */
 import { asBuffer } from '../base/as-buffer.js';
 import type { Offset } from '../base/units.js';
-import type { GroupLog } from './group-log.js';
+import type { GroupLog } from '../coordinator/group-log.js';
 import {
   type CommittedOffset,
   type CoordinatorRecord,
@@ -17,7 +17,7 @@ import {
   encodeOffsetValue,
 } from './group-records.js';
 import type { CoordinatorKnobs } from './limits.js';
-import { type OffsetKey, OffsetStore } from './offset-store.js';
+import { type OffsetKey, OffsetStore } from './offsets/offset-store.js';
 
 /** One record to write; a null value removes the key. */
 export type Change =

@@ -6,7 +6,7 @@ import type { EpochEntry, Position } from '../base/position.js';
 import { comparePositions } from '../base/position.js';
 import type { LeaderEpoch, Offset } from '../base/units.js';
 import { type BatchHeader, nextOffsetOf } from '../records/batch.js';
-import type { DamageKind } from './batch-scan.js';
+import type { DamageKind } from './segment/batch-scan.js';
 
 /** Epoch of the entry that ends at `p`: the last one that starts before `p`; -1 when none does. */
 export function epochEndingAt(epochs: readonly EpochEntry[], p: Position): LeaderEpoch {

@@ -6,8 +6,8 @@
  * while it was busy: up to four seconds, in which the shard said nothing). Thread: the shard's.
  */
 import type { Mutant } from '../base/mutant.js';
-import type { Disk, DiskFile, LetGo } from './disk.js';
-import type { Wal } from './wal.js';
+import type { Disk, DiskFile, LetGo } from './disk/disk.js';
+import type { Wal } from './wal/state/wal.js';
 
 export type HiddenMarksOptions = {
   readonly disk: Disk;

@@ -4,7 +4,7 @@
  * inside the program passes through as the bug it is.
  */
 import { LograftError } from '../base/errors.js';
-import { asStorageError, storageError } from './storage-error.js';
+import { asStorageError, storageError } from './disk/storage-error.js';
 
 export class LogHealth {
   readonly #name: string;

@@ -16,14 +16,14 @@ import {
   nextOffsetOf,
 } from '../records/batch.js';
 import { type Decompress, iterateRecords } from '../records/records.js';
-import { walkBatches } from './batch-walk.js';
-import type { DiskFile } from './disk.js';
+import { walkBatches } from './segment/batch-walk.js';
+import type { DiskFile } from './disk/disk.js';
 import { epochOfOffset } from './epoch-history.js';
 import type { LogExtent, LogRange, LogSlice, ReadWaiting, TimestampOffset } from './log-types.js';
 import type { LogView } from './log-view.js';
-import type { Segment } from './segment.js';
-import type { Boundary } from './segment-home.js';
-import { DamagedLogError } from './storage-error.js';
+import type { Segment } from './segment/segment.js';
+import type { Boundary } from './segment/segment-home.js';
+import { DamagedLogError } from './disk/storage-error.js';
 
 /** Sealed segments whose indexes stay in memory: one for each of a few consumers that lag. */
 const WARM_SEGMENTS_MAX = 4;

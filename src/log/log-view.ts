@@ -4,10 +4,10 @@
  */
 import type { Position } from '../base/position.js';
 import type { LogConfig } from './log-config.js';
-import type { RecentBatches } from './recent-batches.js';
-import type { ReplicaState } from './replica-state.js';
-import type { Segment } from './segment.js';
-import type { SegmentHome } from './segment-home.js';
+import type { RecentBatches } from './segment/recent-batches.js';
+import type { ReplicaState } from './checkpoint/replica-state.js';
+import type { Segment } from './segment/segment.js';
+import type { SegmentHome } from './segment/segment-home.js';
 
 type Log = { readonly logEnd: Position; readonly config: LogConfig };
 

@@ -3,11 +3,11 @@ import type { Mutant } from '../base/mutant.js';
 import type { Clock } from '../base/clock.js';
 import type { Offset, TopicId } from '../base/units.js';
 import type { Decompress } from '../records/records.js';
-import type { BatchWal } from './batch-wal.js';
-import type { Disk } from './disk.js';
-import type { FileCache } from './file-cache.js';
+import type { BatchWal } from './wal/data/batch-wal.js';
+import type { Disk } from './disk/disk.js';
+import type { FileCache } from './disk/file-cache.js';
 import type { LogConfig } from './log-config.js';
-import type { Wal } from './wal.js';
+import type { Wal } from './wal/state/wal.js';
 
 export type PartitionLogOptions = {
   readonly disk: Disk;

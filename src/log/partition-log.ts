@@ -21,14 +21,14 @@ import {
   isSamePosition,
 } from '../base/position.js';
 import type { LeaderEpoch, Offset, TopicId, WallMs } from '../base/units.js';
-import { BatchCover } from './batch-cover.js';
+import { BatchCover } from './wal/data/batch-cover.js';
 import { epochEnd, epochEndingAt } from './epoch-history.js';
-import { FileCache } from './file-cache.js';
+import { FileCache } from './disk/file-cache.js';
 import type { LogConfig } from './log-config.js';
 import { HiddenMarks } from './hidden-marks.js';
 import { LogHealth } from './log-health.js';
 import { LogReader } from './log-reader.js';
-import { LogScrub } from './log-scrub.js';
+import { LogScrub } from './scrub/log-scrub.js';
 import type {
   AppendHeader,
   LogExtent,
@@ -41,17 +41,23 @@ import type {
 } from './log-types.js';
 import { LogView } from './log-view.js';
 import type { PartitionLogOptions } from './partition-log-options.js';
-import { RecentBatches } from './recent-batches.js';
-import { recoverReplica } from './recovery.js';
-import { ReplicaFolder } from './replica-folder.js';
-import { type ReplicaState, applyOp, cachedWord, placeBefore, votersOf } from './replica-state.js';
+import { RecentBatches } from './segment/recent-batches.js';
+import { recoverReplica } from './recovery/recovery.js';
+import { ReplicaFolder } from './checkpoint/replica-folder.js';
+import {
+  type ReplicaState,
+  applyOp,
+  cachedWord,
+  placeBefore,
+  votersOf,
+} from './checkpoint/replica-state.js';
 import { proposeLogStart, type SegmentFile } from './retention.js';
-import type { Segment } from './segment.js';
-import type { SegmentHome } from './segment-home.js';
-import { SegmentList } from './segment-list.js';
-import { asStorageError } from './storage-error.js';
+import type { Segment } from './segment/segment.js';
+import type { SegmentHome } from './segment/segment-home.js';
+import { SegmentList } from './segment/segment-list.js';
+import { asStorageError } from './disk/storage-error.js';
 import { type SyncDone, SyncLedger } from './sync-ledger.js';
-import type { Wal } from './wal.js';
+import type { Wal } from './wal/state/wal.js';
 
 export class PartitionLog {
   readonly topicId: TopicId;

@@ -9,14 +9,14 @@ import type { GroupKey } from '../base/group.js';
 import { type Position, maxPosition, minPosition } from '../base/position.js';
 import { isShortage } from '../base/shortage.js';
 import type { MonotonicMs } from '../base/units.js';
-import type { BatchCover } from './batch-cover.js';
-import type { BatchWal } from './batch-wal.js';
-import type { Disk, DiskFile } from './disk.js';
-import type { FileCache } from './file-cache.js';
-import type { ReplicaState } from './replica-state.js';
-import type { Segment } from './segment.js';
-import { type SegmentList, type SyncItem, itemOf } from './segment-list.js';
-import type { Wal } from './wal.js';
+import type { BatchCover } from './wal/data/batch-cover.js';
+import type { BatchWal } from './wal/data/batch-wal.js';
+import type { Disk, DiskFile } from './disk/disk.js';
+import type { FileCache } from './disk/file-cache.js';
+import type { ReplicaState } from './checkpoint/replica-state.js';
+import type { Segment } from './segment/segment.js';
+import { type SegmentList, type SyncItem, itemOf } from './segment/segment-list.js';
+import type { Wal } from './wal/state/wal.js';
 
 /**
  * A sealed segment is left alone for so long: what retention removes before never costs the disk

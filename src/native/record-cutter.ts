@@ -1,7 +1,7 @@
 /**
  * Cuts a body of many records into finished blocks, and makes batches of blocks, each in one native
  * call. Promise: what is cut here is what the HTTP door's own reading of the same bytes gives
- * (gateway/http/record-bodies.ts); whatever that would refuse, and a little more, is a fault, and
+ * (frontend/http/body/record-bodies.ts); whatever that would refuse, and a little more, is a fault, and
  * the words for it are that reading's. Runs on the calling thread; the rules stand in
  * `native/core/record_cutter.h`, the form of a block in `native/core/record_blocks.h`.
  */

@@ -1,6 +1,6 @@
 /**
  * Tells the records of batches as JSON in one native call. Promise: the text is what
- * handlers/http/record-json.ts makes of the same bytes, byte for byte; what takes more than that is
+ * frontend/http/handlers/produce/record-json.ts makes of the same bytes, byte for byte; what takes more than that is
  * null, and left to it. Runs on the calling thread; the rules stand in
  * `native/core/record_teller.h`.
  */

@@ -7,7 +7,7 @@ import type { LogRange } from '../log/log-types.js';
 import type { GroupKey } from '../base/group.js';
 import type { LeaderEpoch, NodeId, Offset, WallMs } from '../base/units.js';
 
-/** Closed set; `handlers/error-code.ts` maps each to Kafka's code. */
+/** Closed set; `frontend/kafka/handlers/error-code.ts` maps each to Kafka's code. */
 export type PartitionError =
   | 'UNKNOWN_PARTITION'
   /** Nothing was done: another replica leads, or none. */

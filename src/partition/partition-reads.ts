@@ -8,7 +8,7 @@ import type { Mutant } from '../base/mutant.js';
 import type { LeaderEpoch, Offset } from '../base/units.js';
 import type { LogRange } from '../log/log-types.js';
 import type { PartitionLog } from '../log/partition-log.js';
-import { DamagedLogError } from '../log/storage-error.js';
+import { DamagedLogError } from '../log/disk/storage-error.js';
 import type { Replica } from '../replication/replica.js';
 import {
   type EpochEndAnswer,

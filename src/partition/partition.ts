@@ -11,7 +11,7 @@ import type { Mark } from '../base/mark.js';
 import { PARTITION_POLLS_MAX, PARTITION_PRODUCES_MAX } from '../base/limits.js';
 import type { Mutant } from '../base/mutant.js';
 import type { LeaderEpoch, MonotonicMs, NodeId, Offset, WallMs } from '../base/units.js';
-import type { Disk } from '../log/disk.js';
+import type { Disk } from '../log/disk/disk.js';
 import type { PartitionLog } from '../log/partition-log.js';
 import { BATCH_HEADER_BYTES, type BatchHeader, codecOf } from '../records/batch.js';
 import type { TimestampRange } from '../records/record-scanner.js';
@@ -45,10 +45,10 @@ import {
 } from './incoming-batch.js';
 import { LogStart } from './log-start.js';
 import type { PartitionMeter } from './partition-meter.js';
-import { replayProducers } from './producer-recovery.js';
+import { replayProducers } from './producers/producer-recovery.js';
 import { type DamageEvents, PartitionReads } from './partition-reads.js';
 import { CodecQueue, type CodecQueueContext } from './codec-queue.js';
-import type { ProducerState } from './producer-state.js';
+import type { ProducerState } from './producers/producer-state.js';
 import { appendErrorOf } from './storage-code.js';
 import { Waiters } from './waiters.js';
 

@@ -6,7 +6,7 @@
 import { copyBytes } from '../base/copy-bytes.js';
 import { LograftError } from '../base/errors.js';
 import type { LogRange } from '../log/log-types.js';
-import { asStorageError } from '../log/storage-error.js';
+import { asStorageError } from '../log/disk/storage-error.js';
 import {
   BATCH_HEADER_BYTES,
   type Checksum,

@@ -12,7 +12,7 @@ import type { PartitionLog } from '../log/partition-log.js';
 import type { Slice } from '../raft/messages.js';
 import type { RaftGroup } from '../raft/raft-group.js';
 import type { Need, Order } from '../raft/ready.js';
-import { DamagedLogError } from '../log/storage-error.js';
+import { DamagedLogError } from '../log/disk/storage-error.js';
 import { isDiskFull } from './storage-errors.js';
 import type { CopyBudget } from './copy-budget.js';
 import type { PeerTransport, ReplicaEvents, StateSnapshots } from './replica-ports.js';

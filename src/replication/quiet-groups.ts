@@ -16,7 +16,7 @@ import type { GroupKey } from '../base/group.js';
 import { groupText } from '../base/group.js';
 import type { Mutant } from '../base/mutant.js';
 import type { LeaderEpoch, NodeId } from '../base/units.js';
-import type { Beat } from './peer-frame.js';
+import type { Beat } from './transport/peer-frame.js';
 
 /** One or two may cross with what they speak of. */
 const DIFFERENCES_MAX = 3;

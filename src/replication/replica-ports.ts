@@ -11,7 +11,7 @@ import type { Prng } from '../base/prng.js';
 import type { NodeId, Offset } from '../base/units.js';
 import type { LogRange } from '../log/log-types.js';
 import type { PartitionLog } from '../log/partition-log.js';
-import type { Wal } from '../log/wal.js';
+import type { Wal } from '../log/wal/state/wal.js';
 import type { RaftMessage } from '../raft/messages.js';
 import type { RaftKnobs } from '../raft/raft-config.js';
 import type { RaftEvent } from '../raft/ready.js';

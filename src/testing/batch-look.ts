@@ -1,9 +1,9 @@
 /**
  * What `native/core/batch_check.cc` does, for disks that are not files: a second implementation of
- * the same look, slow and plain. `test/log/batch-check.test.ts` holds one against the other.
+ * the same look, slow and plain. `test/log/scrub/batch-check.test.ts` holds one against the other.
  */
-import { scanBatches } from '../log/batch-scan.js';
-import type { Disk, DiskFile } from '../log/disk.js';
+import { scanBatches } from '../log/segment/batch-scan.js';
+import type { Disk, DiskFile } from '../log/disk/disk.js';
 import {
   BATCH_DAMAGES,
   type BatchCheck,

@@ -1,14 +1,14 @@
 /** The settings of a test's cluster: the product's, but for what only makes tests wait. */
 import { LograftError } from '../base/errors.js';
 import { unitAdvice } from '../base/quantities.js';
-import { foldAliases, INPUT_SHAPES } from '../broker/setting-aliases.js';
-import { canonicalValue } from '../broker/setting-values.js';
+import { foldAliases, INPUT_SHAPES } from '../config/setting-aliases.js';
+import { canonicalValue } from '../config/setting-values.js';
 import {
   type BrokerSettings,
   defaultSettings,
   type SettingName,
   type SettingShape,
-} from '../broker/settings.js';
+} from '../config/settings.js';
 
 const FOR_TESTS: Partial<BrokerSettings> = {
   // Nobody else joins a test's group later by chance.

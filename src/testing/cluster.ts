@@ -6,7 +6,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { LograftError } from '../base/errors.js';
 import { Prng } from '../base/prng.js';
 import type { NodeId } from '../base/units.js';
-import type { BrokerConfig, ClusterConfig, NodeConfig } from '../broker/config.js';
+import type { BrokerConfig, ClusterConfig, NodeConfig } from '../config/config.js';
 import { type Logger, silentLogger } from '../observability/logger.js';
 import { ClusterClock } from './cluster-clock.js';
 import { completeOptions } from './cluster-options.js';

@@ -4,11 +4,11 @@
  */
 import type { TransferListItem } from 'node:worker_threads';
 import { assert } from '../base/assert.js';
-import type { Machine } from '../broker/machine.js';
-import type { ShardPool, startShards } from '../broker/shard-pool.js';
-import { ShardThread } from '../broker/shard-thread.js';
+import type { Machine } from '../broker/runtime/machine.js';
+import type { ShardPool, startShards } from '../broker/shard/shard-pool.js';
+import { ShardThread } from '../broker/shard/shard-thread.js';
 import { ShardCounters } from '../observability/shard-counters.js';
-import { ThreadLink, type ThreadPort } from '../partition/thread-link.js';
+import { ThreadLink, type ThreadPort } from '../partition/routing/thread-link.js';
 
 export function localShards(machine: Machine): typeof startShards {
   return (count, common): ShardPool => {

@@ -6,8 +6,8 @@
  */
 import type { Prng } from '../base/prng.js';
 import type { BatchCheck, BatchCheckDone } from '../native/batch-check.js';
-import type { DiskFile, OpenMode, SyncDone, ThreadedDisk, WriteDone } from '../log/disk.js';
-import { parentOf, WriteThrough } from '../log/disk.js';
+import type { DiskFile, OpenMode, SyncDone, ThreadedDisk, WriteDone } from '../log/disk/disk.js';
+import { parentOf, WriteThrough } from '../log/disk/disk.js';
 import { lookAtBatches } from './batch-look.js';
 import {
   type DirectoryNode,

@@ -2,7 +2,7 @@
  * Paths on a disk in memory: taken apart once, since the same few are asked for again and again,
  * and named in the errors that a system gives. No state but what was taken apart.
  */
-import { FILE_NAME_BYTES_MAX } from '../log/folder-name.js';
+import { FILE_NAME_BYTES_MAX } from '../log/checkpoint/folder-name.js';
 
 export class PathNames {
   readonly #known = new Map<string, readonly string[]>();

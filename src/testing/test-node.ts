@@ -5,11 +5,11 @@
 import type { Prng } from '../base/prng.js';
 import type { NodeId } from '../base/units.js';
 import { type RunningBroker, startBroker } from '../broker/broker.js';
-import type { BrokerConfig } from '../broker/config.js';
-import { type Machine, thisMachine } from '../broker/machine.js';
-import type { NodeDirectory } from '../broker/node-directory.js';
-import { slowWritesNote } from '../broker/sync-meter.js';
-import { WriteBehind } from '../log/write-behind.js';
+import type { BrokerConfig } from '../config/config.js';
+import { type Machine, thisMachine } from '../broker/runtime/machine.js';
+import type { NodeDirectory } from '../broker/node/node-directory.js';
+import { slowWritesNote } from '../broker/runtime/sync-meter.js';
+import { WriteBehind } from '../log/disk/write-behind.js';
 import type { Logger } from '../observability/logger.js';
 import { ClientPort } from './client-port.js';
 import { type ClusterClock, NodeClock } from './cluster-clock.js';

@@ -9,12 +9,12 @@ import * as assert from 'uvu/assert';
 // The bench is a TypeScript project of its own, which the tests do not compile against.
 const load = (file: string): Promise<unknown> =>
   import(new URL(`../../bench/${file}`, import.meta.url).href);
-const { bytesWrittenIn, deviceBytesWritten } = (await load('block-device.js')) as {
+const { bytesWrittenIn, deviceBytesWritten } = (await load('machine/block-device.js')) as {
   bytesWrittenIn(diskstats: string, major: number, minor: number): number | null;
   deviceBytesWritten(directory: string): number | null;
 };
 type Switches = ReadonlyMap<string, number>;
-const { switchesBetween, switchesOf } = (await load('proc.js')) as {
+const { switchesBetween, switchesOf } = (await load('machine/proc.js')) as {
   switchesBetween(before: Switches, after: Switches): number;
   switchesOf(pids: readonly number[]): Switches;
 };

@@ -9,11 +9,11 @@ const DOCUMENT = fileURLToPath(new URL('../../../docs/benchmarks.md', import.met
 // The bench is a TypeScript project of its own, which the tests do not compile against.
 const load = (file: string): Promise<unknown> =>
   import(new URL(`../../bench/${file}`, import.meta.url).href);
-const { formatDocument, resultsOf } = (await load('document.js')) as {
+const { formatDocument, resultsOf } = (await load('reporting/document.js')) as {
   formatDocument(results: readonly object[], notes: ReadonlyMap<string, string>): string;
   resultsOf(report: object): { id: string; workloads: object[]; goals: object[] }[];
 };
-const { makeDocument } = (await load('results.js')) as { makeDocument(): string };
+const { makeDocument } = (await load('reporting/results.js')) as { makeDocument(): string };
 
 const spread = (median: number) => ({ median, min: median - 1, max: median + 1 });
 const throughput = { name: 'throughput', unit: 'MB/s', better: 'higher' };

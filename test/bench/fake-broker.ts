@@ -4,13 +4,13 @@
  */
 import { once } from 'node:events';
 import { type AddressInfo, type Server, type Socket, createServer } from 'node:net';
-import { decodeMessage } from '#src/protocol/decode.js';
-import { encodeResponse } from '#src/protocol/frame.js';
-import { readRequestHeader } from '#src/protocol/header.js';
-import { type FetchRequest, fetchApi } from '#src/protocol/messages/fetch.js';
-import { metadataApi } from '#src/protocol/messages/metadata.js';
-import { type ProduceRequest, produceApi } from '#src/protocol/messages/produce.js';
-import type { Api, EncodableFields, Fields } from '#src/protocol/schema.js';
+import { decodeMessage } from '#src/protocol/kafka/decode.js';
+import { encodeResponse } from '#src/protocol/kafka/frame.js';
+import { readRequestHeader } from '#src/protocol/kafka/header.js';
+import { type FetchRequest, fetchApi } from '#src/protocol/kafka/messages/fetch.js';
+import { metadataApi } from '#src/protocol/kafka/messages/metadata.js';
+import { type ProduceRequest, produceApi } from '#src/protocol/kafka/messages/produce.js';
+import type { Api, EncodableFields, Fields } from '#src/protocol/kafka/schema.js';
 import { nextOffsetOf, readBatchHeader, stampLeader } from '#src/records/batch.js';
 
 export const TOPIC = 'bench';

@@ -7,7 +7,7 @@ import { fork } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { ended } from '../support/command.js';
 
-const GENERATOR = fileURLToPath(new URL('../../bench/generator.js', import.meta.url));
+const GENERATOR = fileURLToPath(new URL('../../bench/generator/generator.js', import.meta.url));
 
 export type Result = {
   readonly elapsedMs: number;

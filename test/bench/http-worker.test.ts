@@ -7,7 +7,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { ended } from '../support/command.js';
 
-const WORKER = fileURLToPath(new URL('../../bench/http/http-worker.js', import.meta.url));
+const WORKER = fileURLToPath(new URL('../../bench/workloads/http/http-worker.js', import.meta.url));
 const WINDOW = { warmupMs: 50, measureMs: 200 };
 const REQUESTS_SEEN = 40;
 const BYTES = 300_000;

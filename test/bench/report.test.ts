@@ -34,23 +34,23 @@ type Goal = {
 // The bench is a TypeScript project of its own, which the tests do not compile against.
 const load = (file: string): Promise<unknown> =>
   import(new URL(`../../bench/${file}`, import.meta.url).href);
-const { GOALS } = (await load('goals.js')) as { GOALS: readonly Goal[] };
-const { WORKLOADS } = (await load('workloads.js')) as {
+const { GOALS } = (await load('reporting/goals.js')) as { GOALS: readonly Goal[] };
+const { WORKLOADS } = (await load('workloads/workloads.js')) as {
   WORKLOADS: readonly { key: string; metrics: readonly { name: string }[] }[];
 };
-const { judge, median, reportWorkload } = (await load('report.js')) as {
+const { judge, median, reportWorkload } = (await load('reporting/report.js')) as {
   judge(goals: readonly object[], reports: readonly WorkloadReport[]): Verdict[];
   median(values: readonly number[]): number;
   reportWorkload(workload: object, acknowledged: object, runs: readonly Run[]): WorkloadReport;
 };
-const { formatNumber, formatReport } = (await load('table.js')) as {
+const { formatNumber, formatReport } = (await load('reporting/table.js')) as {
   formatNumber(value: number): string;
   formatReport(report: object): string;
 };
-const { syncFaults } = (await load('produce-workloads.js')) as {
+const { syncFaults } = (await load('workloads/produce.js')) as {
   syncFaults(values: Readonly<Record<string, number>>, acknowledgedBytes: number): string[];
 };
-const { countFaults } = (await load('workload.js')) as {
+const { countFaults } = (await load('workloads/workload.js')) as {
   countFaults(before: number[], after: number[], acknowledged: number[]): string[];
 };
 

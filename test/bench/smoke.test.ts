@@ -16,13 +16,13 @@ import { runCommand } from '../support/command.js';
 const BENCH = fileURLToPath(new URL('../../bench/main.js', import.meta.url));
 // The bench is a TypeScript project of its own, which the tests do not compile against.
 const { deviceBytesWritten } = (await import(
-  new URL('../../bench/block-device.js', import.meta.url).href
+  new URL('../../bench/machine/block-device.js', import.meta.url).href
 )) as { deviceBytesWritten(directory: string): number | null };
 const { missingRdkafka } = (await import(
-  new URL('../../bench/rdkafka-program.js', import.meta.url).href
+  new URL('../../bench/generator/rdkafka-program.js', import.meta.url).href
 )) as { missingRdkafka(): string | null };
 const { isNatsBuilt } = (await import(
-  new URL('../../bench/nats/peer-nats.js', import.meta.url).href
+  new URL('../../bench/peers/nats.js', import.meta.url).href
 )) as { isNatsBuilt(): boolean };
 const NATS = 'NATS JetStream 2.11.4';
 const WORKLOADS = [

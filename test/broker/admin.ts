@@ -1,7 +1,7 @@
 /** What tests ask of a cluster beside records: many topics at once, and nodes that die and stay. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { createTopicsApi } from '#src/protocol/messages/create-topics.js';
+import { createTopicsApi } from '#src/protocol/kafka/messages/create-topics.js';
 import type { TestCluster } from '../support/cluster.js';
 import { isAlive } from '../support/command.js';
 import { parseAddress } from '../support/kafka-client.js';

@@ -4,7 +4,7 @@
  */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { deleteTopic } from '#src/cli/kafka/admin.js';
+import { deleteTopic } from '#src/client/admin.js';
 import { withClient } from '#src/cli/with-client.js';
 import { TestCluster } from '../support/cluster.js';
 import { openFiles, residentBytes } from '../support/process-facts.js';

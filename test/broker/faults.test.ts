@@ -4,9 +4,9 @@
  */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { ERROR, errorInfo } from '#src/protocol/errors.js';
-import { fetchApi } from '#src/protocol/messages/fetch.js';
-import { listOffsetsApi } from '#src/protocol/messages/list-offsets.js';
+import { ERROR, errorInfo } from '#src/protocol/kafka/errors.js';
+import { fetchApi } from '#src/protocol/kafka/messages/fetch.js';
+import { listOffsetsApi } from '#src/protocol/kafka/messages/list-offsets.js';
 import { DiskShim } from '../chaos/faults/disk-shim.js';
 import { prepareShim, shimOf } from '../chaos/faults/node-disks.js';
 import { TestCluster } from '../support/cluster.js';

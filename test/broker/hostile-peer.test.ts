@@ -10,8 +10,8 @@ import {
   FRAME_HELLO,
   FRAME_TURN,
   MAIN_SHARD,
-} from '#src/replication/peer-frame.js';
-import { PEER_VERSIONS } from '#src/replication/peer-version.js';
+} from '#src/replication/transport/peer-frame.js';
+import { PEER_VERSIONS } from '#src/replication/transport/peer-version.js';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { TestCluster } from '../support/cluster.js';

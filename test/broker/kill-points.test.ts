@@ -8,7 +8,7 @@
  */
 import * as assert from 'uvu/assert';
 import { test } from 'uvu';
-import { stateOf } from '#src/broker/processes.js';
+import { stateOf } from '#src/broker/node/processes.js';
 import { DiskShim, type KillPoint } from '../chaos/faults/disk-shim.js';
 import { cutPower, powerCounters } from '../chaos/faults/disk-power.js';
 import { missingDisks, prepareDisks, prepareShim, shimOf } from '../chaos/faults/node-disks.js';

@@ -1,9 +1,9 @@
 /** Records far above the default limit are replicated, recovered after a crash, and fetched. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { stateOf } from '#src/broker/processes.js';
-import { ERROR } from '#src/protocol/errors.js';
-import { bytesOf, Door, leaderDoor, makeBatch } from '../handlers/kit.js';
+import { stateOf } from '#src/broker/node/processes.js';
+import { ERROR } from '#src/protocol/kafka/errors.js';
+import { bytesOf, Door, leaderDoor, makeBatch } from '../frontend/kafka/handlers/kit.js';
 import { TestCluster } from '../support/cluster.js';
 import { waitFor } from '../support/wait-for.js';
 

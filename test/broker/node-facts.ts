@@ -1,7 +1,7 @@
 /** What one node says of itself, asked over its Kafka port as the CLI does, and its log lines. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { lograftStatusApi } from '#src/protocol/messages/lograft-status.js';
+import { lograftStatusApi } from '#src/protocol/kafka/messages/lograft-status.js';
 import type { TestCluster } from '../support/cluster.js';
 import { parseAddress } from '../support/kafka-client.js';
 import { KafkaConnection } from '../support/kafka-connection.js';

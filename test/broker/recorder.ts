@@ -2,7 +2,7 @@
  * Writes records whose fate is noted by the history checker, and judges at the end: everything that
  * was acknowledged is read back through Kafka, and the files of all nodes hold the same bytes.
  */
-import { ERROR, errorInfo } from '#src/protocol/errors.js';
+import { ERROR, errorInfo } from '#src/protocol/kafka/errors.js';
 import * as assert from 'uvu/assert';
 import type { Readable } from '../chaos/history/copies.js';
 import { History } from '../chaos/history/history.js';

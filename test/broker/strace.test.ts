@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import * as assert from 'uvu/assert';
 import { test } from 'uvu';
 import { crc32c } from '#src/native/crc32c.js';
-import { fetchApi } from '#src/protocol/messages/fetch.js';
+import { fetchApi } from '#src/protocol/kafka/messages/fetch.js';
 import { encodeBatch } from '#src/records/batch.js';
 import { TestCluster } from '../support/cluster.js';
 import { ended } from '../support/command.js';

@@ -2,11 +2,11 @@
 import { createHash } from 'node:crypto';
 import kafkajs, { type Admin } from 'kafkajs';
 import * as assert from 'uvu/assert';
-import { recordChecksum } from '#src/broker/checksum.js';
-import { ERROR } from '#src/protocol/errors.js';
-import { initProducerIdApi } from '#src/protocol/messages/init-producer-id.js';
+import { recordChecksum } from '#src/native/checksum.js';
+import { ERROR } from '#src/protocol/kafka/errors.js';
+import { initProducerIdApi } from '#src/protocol/kafka/messages/init-producer-id.js';
 import { encodeBatch } from '#src/records/batch.js';
-import { HttpClient } from '../gateway/http/http-client.js';
+import { HttpClient } from '../frontend/http/http-client.js';
 import { storedCodecs } from '../support/batch-codecs.js';
 import type { TestCluster } from '../support/cluster.js';
 import { commitOffset } from '../support/group.js';

@@ -7,9 +7,9 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { OFFSETS_TOPIC } from '#src/base/group.js';
-import { stateOf } from '#src/broker/processes.js';
-import { FEATURE_LEVEL_MAX } from '#src/control/records.js';
-import { HttpClient } from '../gateway/http/http-client.js';
+import { stateOf } from '#src/broker/node/processes.js';
+import { FEATURE_LEVEL_MAX } from '#src/control/image/records.js';
+import { HttpClient } from '../frontend/http/http-client.js';
 import { lograft, TestCluster } from '../support/cluster.js';
 import { type CommandResult, runCommand } from '../support/command.js';
 import { coordinatorOf } from '../support/group.js';

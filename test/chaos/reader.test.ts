@@ -2,7 +2,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { crc32c } from '#src/native/crc32c.js';
-import { ERROR } from '#src/protocol/errors.js';
+import { ERROR } from '#src/protocol/kafka/errors.js';
 import { encodeBatch } from '#src/records/batch.js';
 import { History } from './history/history.js';
 import { noteFetchAnswer } from './reader.js';

@@ -5,9 +5,9 @@
  */
 import { createHash } from 'node:crypto';
 import { crc32c } from '#src/native/crc32c.js';
-import { ERROR, errorInfo } from '#src/protocol/errors.js';
-import { fetchApi } from '#src/protocol/messages/fetch.js';
-import type { Decoded } from '#src/protocol/schema.js';
+import { ERROR, errorInfo } from '#src/protocol/kafka/errors.js';
+import { fetchApi } from '#src/protocol/kafka/messages/fetch.js';
+import type { Decoded } from '#src/protocol/kafka/schema.js';
 import {
   BATCH_HEADER_BYTES,
   type BatchHeader,

@@ -7,8 +7,8 @@
  *                  over a failover must find the original; one batch in flight per partition.
  *                  Now and then a batch is sent again although it was acknowledged
  */
-import { ERROR, errorInfo } from '#src/protocol/errors.js';
-import { initProducerIdApi } from '#src/protocol/messages/init-producer-id.js';
+import { ERROR, errorInfo } from '#src/protocol/kafka/errors.js';
+import { initProducerIdApi } from '#src/protocol/kafka/messages/init-producer-id.js';
 import { ConnectionLost, type KafkaConnection } from '../support/kafka-connection.js';
 import type { KafkaClient } from '../support/kafka-client.js';
 import { type ProduceAnswer, produceBytes } from '../support/produce.js';

@@ -3,11 +3,11 @@
  * with what the test's function returns. Speaks through the same tables as the real one.
  */
 import { createServer, type AddressInfo, type Socket } from 'node:net';
-import { advertisedApis } from '#src/protocol/api-keys.js';
-import { decodeMessage } from '#src/protocol/decode.js';
-import { encodeResponse } from '#src/protocol/frame.js';
-import { readRequestHeader } from '#src/protocol/header.js';
-import { apiVersionsApi } from '#src/protocol/messages/api-versions.js';
+import { advertisedApis } from '#src/protocol/kafka/api-keys.js';
+import { decodeMessage } from '#src/protocol/kafka/decode.js';
+import { encodeResponse } from '#src/protocol/kafka/frame.js';
+import { readRequestHeader } from '#src/protocol/kafka/header.js';
+import { apiVersionsApi } from '#src/protocol/kafka/messages/api-versions.js';
 
 const API_RANGES = advertisedApis().map(({ key, advertised }) => ({
   apiKey: key,

@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { identify, signal, stateOf } from '#src/broker/processes.js';
+import { identify, signal, stateOf } from '#src/broker/node/processes.js';
 import {
   type ClusterState,
   clusterFilePath,

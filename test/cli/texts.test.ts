@@ -7,9 +7,9 @@ import {
   decodeSubscription,
   encodeAssignment,
   encodeSubscription,
-} from '#src/protocol/consumer-protocol.js';
+} from '#src/protocol/kafka/consumer-protocol.js';
 import { decodeInput } from '#src/cli/input-encoding.js';
-import { readBatch } from '#src/cli/kafka/batch-reader.js';
+import { readBatch } from '#src/client/batch-reader.js';
 import { readLines } from '#src/cli/lines.js';
 import {
   addresses,

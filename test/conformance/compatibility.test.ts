@@ -1,8 +1,8 @@
 /** docs/compatibility.md matches the code, and its list of differences is enforced. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { TOPIC_CONFIGS } from '#src/control/topic-config-registry.js';
-import { advertisedApis } from '#src/protocol/api-keys.js';
+import { TOPIC_CONFIGS } from '#src/control/image/topic-config-registry.js';
+import { advertisedApis } from '#src/protocol/kafka/api-keys.js';
 import { codeSpans, compare, tableUnder } from './differential/listed-differences.js';
 
 test('the page lists every advertised API with its versions', () => {

@@ -25,7 +25,7 @@ import { READ_SCENARIOS } from './differential/read-scenarios.js';
 type Kafka = { bootstrap: [Address]; ready: Promise<void>; stop(): Promise<void> };
 
 const { launchKafka } = (await import(
-  new URL('../../bench/peer-kafka.js', import.meta.url).href
+  new URL('../../bench/peers/kafka.js', import.meta.url).href
 )) as { launchKafka(directory: string, layout: object): Promise<Kafka> };
 
 const SEED = Number(process.env['DIFFERENTIAL_SEED'] ?? 1);

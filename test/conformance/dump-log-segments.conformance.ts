@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { NodeDisk } from '#src/log/node-disk.js';
+import { NodeDisk } from '#src/log/disk/node-disk.js';
 import { crc32c } from '#src/native/crc32c.js';
 import { BATCH_CRC_START, BATCH_HEADER_BYTES, readBatchHeader } from '#src/records/batch.js';
 import { Prng } from '#src/base/prng.js';

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { Kafka, type KafkaJSDeleteGroupsError, type KafkaMessage, logLevel } from 'kafkajs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { ERROR } from '#src/protocol/errors.js';
+import { ERROR } from '#src/protocol/kafka/errors.js';
 import { storedCodecs } from '../support/batch-codecs.js';
 import { Child } from '../support/child.js';
 import { TestCluster } from '../support/cluster.js';

@@ -4,9 +4,9 @@
  * both sides have. The definitions are JSON files in the client jar, read here and not copied. time
  * limit: 180 s
  */
-import { API_BY_KEY, advertisedApis } from '#src/protocol/api-keys.js';
-import type { Api, Field, Fields, Message, VersionRange } from '#src/protocol/schema.js';
-import { parseVersions } from '#src/protocol/schema.js';
+import { API_BY_KEY, advertisedApis } from '#src/protocol/kafka/api-keys.js';
+import type { Api, Field, Fields, Message, VersionRange } from '#src/protocol/kafka/schema.js';
+import { parseVersions } from '#src/protocol/kafka/schema.js';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { testWith } from '../support/requires.js';

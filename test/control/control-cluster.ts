@@ -6,12 +6,12 @@
  */
 import { LograftError } from '#src/base/errors.js';
 import { ControlPlane } from '#src/control/control-plane.js';
-import { applyDelta } from '#src/control/delta.js';
-import { type ClusterImage, EMPTY_IMAGE } from '#src/control/image.js';
-import { LeaderTable } from '#src/control/leader-table.js';
+import { applyDelta } from '#src/control/image/delta.js';
+import { type ClusterImage, EMPTY_IMAGE } from '#src/control/image/image.js';
+import { LeaderTable } from '#src/control/image/leader-table.js';
 import type { ControlMessage } from '#src/control/messages.js';
 import type { MetadataReplica } from '#src/control/ports.js';
-import { FEATURE_LEVEL_MAX } from '#src/control/records.js';
+import { FEATURE_LEVEL_MAX } from '#src/control/image/records.js';
 import { reconcile } from '#src/control/reconcile.js';
 import { silentLogger } from '#src/observability/logger.js';
 import { decodeFakeBatch, FakeMetadataLog } from './fake-metadata-log.js';

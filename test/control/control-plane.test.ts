@@ -5,10 +5,10 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { LograftError } from '#src/base/errors.js';
 import type { ControlPlane } from '#src/control/control-plane.js';
-import { liveBrokers } from '#src/control/image.js';
-import { hasLeaders } from '#src/control/leader-table.js';
+import { liveBrokers } from '#src/control/image/image.js';
+import { hasLeaders } from '#src/control/image/leader-table.js';
 import type { ControlResult, NewTopic } from '#src/control/operations.js';
-import { FEATURE_LEVEL_MAX } from '#src/control/records.js';
+import { FEATURE_LEVEL_MAX } from '#src/control/image/records.js';
 import { ControlCluster, type NodeOptions } from './control-cluster.js';
 import { directoryOf, imageHash } from './fixtures.js';
 

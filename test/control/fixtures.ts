@@ -1,10 +1,10 @@
 /** Small builders shared by the control-plane tests. */
 import { createHash } from 'node:crypto';
-import { defaultSettings } from '#src/broker/settings.js';
-import type { MoveContext } from '#src/control/decide-moves.js';
-import { applyRecord, type ClusterImage, EMPTY_IMAGE } from '#src/control/image.js';
-import { encodeImage } from '#src/control/image-codec.js';
-import type { MetadataRecord } from '#src/control/records.js';
+import { defaultSettings } from '#src/config/settings.js';
+import type { MoveContext } from '#src/control/controller/decide-moves.js';
+import { applyRecord, type ClusterImage, EMPTY_IMAGE } from '#src/control/image/image.js';
+import { encodeImage } from '#src/control/image/image-codec.js';
+import type { MetadataRecord } from '#src/control/image/records.js';
 
 /** A stable 22-character id for a small number and a purpose. */
 export function idOf(purpose: string, n: number): string {

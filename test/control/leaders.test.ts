@@ -3,14 +3,14 @@ import fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { Announcer } from '#src/control/announcer.js';
-import { applyRecord } from '#src/control/image.js';
+import { applyRecord } from '#src/control/image/image.js';
 import { balanceLeaders } from '#src/control/leader-balance.js';
 import {
   hasLeaders,
   inSyncSeenByClients,
   LeaderTable,
   leaderSeenByClients,
-} from '#src/control/leader-table.js';
+} from '#src/control/image/leader-table.js';
 import { ANNOUNCE_ENTRIES_MAX, REFRESH_INTERVAL_MS } from '#src/control/limits.js';
 import type { LeaderEntry, LeadersMessage } from '#src/control/messages.js';
 import { createRecord, idOf, imageWithBrokers } from './fixtures.js';

@@ -1,7 +1,7 @@
 /** What a node does with its folders: create, keep, delete, set aside or wait. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { applyRecord, type ClusterImage } from '#src/control/image.js';
+import { applyRecord, type ClusterImage } from '#src/control/image/image.js';
 import { type LocalReplica, reconcile } from '#src/control/reconcile.js';
 import { createRecord, directoryOf, idOf, imageWithBrokers } from './fixtures.js';
 

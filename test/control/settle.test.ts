@@ -1,8 +1,8 @@
 /** Who may be told that everybody knows, and what an answer is good for. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { EMPTY_IMAGE } from '#src/control/image.js';
-import { LeaderTable } from '#src/control/leader-table.js';
+import { EMPTY_IMAGE } from '#src/control/image/image.js';
+import { LeaderTable } from '#src/control/image/leader-table.js';
 import type { ControlMessage } from '#src/control/messages.js';
 import { Settle } from '#src/control/settle.js';
 import { HandClock } from '../log/support.js';

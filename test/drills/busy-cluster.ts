@@ -1,5 +1,5 @@
 /** A new cluster with a topic for load: old data goes soon, so that hours of it fill no disk. */
-import { boundedConfigs } from '#src/cli/load/bounded-configs.js';
+import { boundedConfigs } from '#src/loadgen/bounded-configs.js';
 import { TestCluster } from '../support/cluster.js';
 import { PARTITIONS } from './load.js';
 

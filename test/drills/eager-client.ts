@@ -3,8 +3,8 @@
  * leads it now. What is left of a gap is the cluster's, and not a client's back-off.
  */
 import type { NodeId } from '#src/base/units.js';
-import { ERROR } from '#src/protocol/errors.js';
-import { recordBatch } from '#src/cli/load/requests.js';
+import { ERROR } from '#src/protocol/kafka/errors.js';
+import { recordBatch } from '#src/loadgen/requests.js';
 import type { TestCluster } from '../support/cluster.js';
 import { KafkaClient } from '../support/kafka-client.js';
 import { ConnectionLost } from '../support/kafka-connection.js';

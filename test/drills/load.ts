@@ -15,7 +15,7 @@ const CAPACITY_MS = 10_000;
 
 // The bench is a TypeScript project of its own, which the tests do not compile against.
 const { missingRdkafka, rdkafkaProgram } = (await import(
-  new URL('../../bench/rdkafka-program.js', import.meta.url).href
+  new URL('../../bench/generator/rdkafka-program.js', import.meta.url).href
 )) as { missingRdkafka(): string | null; rdkafkaProgram(): string };
 export { missingRdkafka as missingLoad };
 

@@ -4,7 +4,7 @@
  */
 import { encodeBatch, nextOffsetOf, readBatchHeader } from '#src/records/batch.js';
 import { iterateRecords } from '#src/records/records.js';
-import type { AppendDone, GroupLog } from '#src/groups/group-log.js';
+import type { AppendDone, GroupLog } from '#src/coordinator/group-log.js';
 import type { CoordinatorRecord } from '#src/groups/group-records.js';
 
 type Waiting = { readonly end: number; readonly baseOffset: number; readonly done: AppendDone };

@@ -11,7 +11,7 @@ import type {
   SyncResponse,
 } from '#src/groups/group-types.js';
 import type { CoordinatorKnobs } from '#src/groups/limits.js';
-import type { TopicCatalog, TopicIdentity } from '#src/groups/topic-identity.js';
+import type { TopicCatalog, TopicIdentity } from '#src/groups/offsets/topic-identity.js';
 import { FakePartition } from './fake-group-log.js';
 import { catalogAt } from './topic-catalog.js';
 

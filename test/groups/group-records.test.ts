@@ -2,8 +2,8 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import fc from 'fast-check';
-import { partitionFor } from '#src/groups/coordinator-of.js';
-import { subscribedTopics } from '#src/groups/consumer-subscription.js';
+import { partitionFor } from '#src/coordinator/coordinator-of.js';
+import { subscribedTopics } from '#src/groups/classic/consumer-subscription.js';
 import {
   decodeGroupValue,
   decodeKey,

@@ -1,5 +1,5 @@
 /** Cluster metadata for coordinator tests, in which a topic is deleted and re-created in turn. */
-import type { TopicCatalog, TopicIdentity } from '#src/groups/topic-identity.js';
+import type { TopicCatalog, TopicIdentity } from '#src/groups/offsets/topic-identity.js';
 
 /** The topic that the metadata record at this offset created. */
 export function topicCreatedAt(createdAt: number): TopicIdentity {

@@ -6,7 +6,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Position } from '#src/base/position.js';
 import { Prng } from '#src/base/prng.js';
-import { Wal } from '#src/log/wal.js';
+import { Wal } from '#src/log/wal/state/wal.js';
 import { MemoryDisk } from '#src/testing/memory-disk.js';
 import { Bench, GROUP } from './support.js';
 

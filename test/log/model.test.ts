@@ -10,7 +10,7 @@ import type { Mark } from '#src/base/mark.js';
 import { type Position, ORIGIN, comparePositions, formatPosition } from '#src/base/position.js';
 import { Prng } from '#src/base/prng.js';
 import type { LogConfig } from '#src/log/log-config.js';
-import { moveAside } from '#src/log/recovery-state.js';
+import { moveAside } from '#src/log/recovery/recovery-state.js';
 import { readBatchHeader } from '#src/records/batch.js';
 import { type Keep, MemoryDisk } from '#src/testing/memory-disk.js';
 import { Bench } from './support.js';

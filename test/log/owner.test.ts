@@ -1,7 +1,7 @@
 /** Whose folder it is: the checkpoint has a checksum, the file that names the topic has none. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { folderOwner } from '#src/log/recovery-state.js';
+import { folderOwner } from '#src/log/recovery/recovery-state.js';
 import { MemoryDisk } from '#src/testing/memory-disk.js';
 import { Bench, DIRECTORY, TOPIC_ID } from './support.js';
 

@@ -2,8 +2,13 @@
  * Bytes whose checksum holds and whose content is nonsense all the same: one chance in four billion
  * for rot, a certainty for a bug of another version. They are refused as a whole.
  */
-import { decodeCheckpoint, encodeCheckpoint, newState } from '#src/log/replica-state.js';
-import { decodeFrame, encodeFrame, sealFrame, type WalFrame } from '#src/log/wal-frame.js';
+import { decodeCheckpoint, encodeCheckpoint, newState } from '#src/log/checkpoint/replica-state.js';
+import {
+  decodeFrame,
+  encodeFrame,
+  sealFrame,
+  type WalFrame,
+} from '#src/log/wal/state/wal-frame.js';
 import { writeInt64 } from '#src/base/int64.js';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';

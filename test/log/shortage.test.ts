@@ -2,7 +2,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { Prng } from '#src/base/prng.js';
-import { FileCache } from '#src/log/file-cache.js';
+import { FileCache } from '#src/log/disk/file-cache.js';
 import { MemoryDisk } from '#src/testing/memory-disk.js';
 import { Bench, DIRECTORY } from './support.js';
 

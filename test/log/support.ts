@@ -2,15 +2,15 @@
 import * as assert from 'uvu/assert';
 import type { Clock } from '#src/base/clock.js';
 import type { EpochEntry } from '#src/base/position.js';
-import type { FileCache } from '#src/log/file-cache.js';
+import type { FileCache } from '#src/log/disk/file-cache.js';
 import { DEFAULT_LOG_CONFIG, type LogConfig } from '#src/log/log-config.js';
 import { PartitionLog } from '#src/log/partition-log.js';
-import { drainBatchWal, type Drained } from '#src/log/batch-drain.js';
-import { BatchWal, type BatchWalOptions } from '#src/log/batch-wal.js';
-import { Wal } from '#src/log/wal.js';
+import { drainBatchWal, type Drained } from '#src/log/wal/data/batch-drain.js';
+import { BatchWal, type BatchWalOptions } from '#src/log/wal/data/batch-wal.js';
+import { Wal } from '#src/log/wal/state/wal.js';
 import { crc32c } from '#src/native/crc32c.js';
 import { encodeBatch, readBatchHeader } from '#src/records/batch.js';
-import type { Disk } from '#src/log/disk.js';
+import type { Disk } from '#src/log/disk/disk.js';
 import type { MemoryDisk } from '#src/testing/memory-disk.js';
 
 export const TOPIC_ID = 'abcdefghijklmnopqrstuv';

@@ -5,8 +5,8 @@ import fc from 'fast-check';
 import { gzipSync, gunzipSync } from 'node:zlib';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { type RecordPage, recordPages } from '#src/handlers/http/record-pages.js';
-import { recordText } from '#src/handlers/http/record-text.js';
+import { type RecordPage, recordPages } from '#src/frontend/http/handlers/read/record-pages.js';
+import { recordText } from '#src/frontend/http/handlers/read/record-text.js';
 import { crc32c } from '#src/native/crc32c.js';
 import { takeText, tellRecords, type Told } from '#src/native/record-teller.js';
 import {

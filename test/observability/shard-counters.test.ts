@@ -96,7 +96,7 @@ test('a reader on another thread sees whole numbers that only grow', async () =>
 test('a node that nobody scrapes pays with little memory and no library', () => {
   assert.ok(new ShardCounters(1_000).memory.byteLength < 64 << 10);
   const seen = new Set<string>();
-  const queue = ['broker/broker.js', 'broker/shard-worker.js'].map(
+  const queue = ['broker/broker.js', 'broker/shard/shard-worker.js'].map(
     (path) => new URL(`../../${path}`, import.meta.url).href,
   );
   for (let file = queue.pop(); file !== undefined; file = queue.pop()) {

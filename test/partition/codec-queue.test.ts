@@ -6,7 +6,7 @@ import { CODEC_QUEUE_BYTES_MAX, CODEC_QUEUE_MS_MAX } from '#src/base/limits.js';
 import { CodecQueue } from '#src/partition/codec-queue.js';
 import type { BatchCodecs, CodecResult } from '#src/records/batch-codecs.js';
 import { readBatchHeader } from '#src/records/batch.js';
-import { makeBatch, spoilt } from '../handlers/kit.js';
+import { makeBatch, spoilt } from '../frontend/kafka/handlers/kit.js';
 import { HandClock } from '../log/support.js';
 
 const GZIP = 1;

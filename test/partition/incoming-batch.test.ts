@@ -10,7 +10,7 @@ import {
   checkReplicable,
   isRejection,
 } from '#src/partition/incoming-batch.js';
-import { makeBatch, spoilt } from '../handlers/kit.js';
+import { makeBatch, spoilt } from '../frontend/kafka/handlers/kit.js';
 
 const NOW_MS = 1_700_000_000_000;
 const RULES: AppendRules = {

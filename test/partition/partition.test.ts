@@ -16,9 +16,9 @@ import { PartitionMeter } from '#src/partition/partition-meter.js';
 import { ShardCounters } from '#src/observability/shard-counters.js';
 import { Partition, type PartitionOptions } from '#src/partition/partition.js';
 import { CodecPool } from '#src/pool/codec-pool.js';
-import { ProducerState } from '#src/partition/producer-state.js';
+import { ProducerState } from '#src/partition/producers/producer-state.js';
 import { readBatchHeader } from '#src/records/batch.js';
-import { type BatchShape, makeBatch } from '../handlers/kit.js';
+import { type BatchShape, makeBatch } from '../frontend/kafka/handlers/kit.js';
 import { HandClock } from '../log/support.js';
 
 /** What a partition asks of its replica and its log, set by hand. */

@@ -1,6 +1,6 @@
 /** Digests of two shards: alike while they see the same groups as quiet; what follows if not. */
 import type { GroupKey } from '#src/base/group.js';
-import type { Beat } from '#src/replication/peer-frame.js';
+import type { Beat } from '#src/replication/transport/peer-frame.js';
 import { type Quiet, QuietGroups, type QuietMember } from '#src/replication/quiet-groups.js';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';

@@ -6,8 +6,8 @@ import type { VoterId } from '#src/base/group.js';
 import type { VotersMark } from '#src/base/mark.js';
 import type { Position } from '#src/base/position.js';
 import type { RaftMessage, Slice } from '#src/raft/messages.js';
-import type { Greeting } from '#src/replication/peer-frame.js';
-import { PEER_VERSIONS } from '#src/replication/peer-version.js';
+import type { Greeting } from '#src/replication/transport/peer-frame.js';
+import { PEER_VERSIONS } from '#src/replication/transport/peer-version.js';
 import fc from 'fast-check';
 
 export const FROM: VoterId = { nodeId: 1, directoryId: 'a' };

@@ -3,7 +3,7 @@ import { Prng } from '#src/base/prng.js';
 import { crc32c } from '#src/native/crc32c.js';
 import { DEFAULT_LOG_CONFIG } from '#src/log/log-config.js';
 import { PartitionLog } from '#src/log/partition-log.js';
-import { Wal } from '#src/log/wal.js';
+import { Wal } from '#src/log/wal/state/wal.js';
 import type { RaftMessage } from '#src/raft/messages.js';
 import { DEFAULT_RAFT_KNOBS } from '#src/raft/raft-config.js';
 import { encodeBatch } from '#src/records/batch.js';

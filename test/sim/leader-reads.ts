@@ -5,7 +5,7 @@
  */
 import { groupText } from '#src/base/group.js';
 import type { Prng } from '#src/base/prng.js';
-import type { ReadFromLeader } from '#src/partition/mender.js';
+import type { ReadFromLeader } from '#src/partition/shard/mender.js';
 import { readRanges } from './node-parts.js';
 import type { SimNode } from './sim-node.js';
 import type { World } from './world.js';

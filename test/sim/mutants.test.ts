@@ -55,7 +55,7 @@ for (const [name, firstSeed] of QUICK) {
 }
 
 test('no mutant can be switched on in production', () => {
-  for (const room of ['broker', 'cli', 'gateway', 'handlers']) {
+  for (const room of ['broker', 'cli', 'frontend']) {
     const folder = join(REPOSITORY, 'src', room);
     for (const name of readdirSync(folder, { recursive: true, encoding: 'utf8' })) {
       if (!name.endsWith('.ts')) continue;

@@ -7,10 +7,10 @@
 import type { GroupKey, VoterId } from '#src/base/group.js';
 import { Prng } from '#src/base/prng.js';
 import type { RaftMessage } from '#src/raft/messages.js';
-import { PEER_VERSIONS } from '#src/replication/peer-version.js';
-import { readMessage, writeMessage } from '#src/replication/raft-wire.js';
-import { WireReader } from '#src/replication/wire-reader.js';
-import { WireWriter } from '#src/replication/wire-writer.js';
+import { PEER_VERSIONS } from '#src/replication/transport/peer-version.js';
+import { readMessage, writeMessage } from '#src/replication/transport/raft-wire.js';
+import { WireReader } from '#src/replication/transport/wire-reader.js';
+import { WireWriter } from '#src/replication/transport/wire-writer.js';
 import { Violation, type World } from './world.js';
 
 export type NetworkKnobs = {

@@ -1,6 +1,6 @@
 /** The topics of a simulated cluster: their names, their ids and their configs in force. */
 import { type GroupKey, OFFSETS_TOPIC, type VoterId } from '#src/base/group.js';
-import type { PartitionSpec } from '#src/partition/shard.js';
+import type { PartitionSpec } from '#src/partition/shard/shard.js';
 import type { LogKnobs, Plan } from './plan.js';
 
 export const TOPIC = 'sim';

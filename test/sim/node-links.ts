@@ -3,8 +3,8 @@
  * as over sockets, and its beats carry the shard's digests through the production codec. The wire
  * itself is the network's.
  */
-import { DEFAULT_PULSE_KNOBS, LinkPulse } from '#src/replication/link-pulse.js';
-import { type Beat, decodeBeat, encodeBeat } from '#src/replication/peer-frame.js';
+import { DEFAULT_PULSE_KNOBS, LinkPulse } from '#src/replication/transport/link-pulse.js';
+import { type Beat, decodeBeat, encodeBeat } from '#src/replication/transport/peer-frame.js';
 import type { PeerLiveness } from '#src/replication/replica.js';
 import { Violation, type World } from './world.js';
 

@@ -2,12 +2,12 @@
 import type { Clock } from '#src/base/clock.js';
 import { type GroupKey, groupText } from '#src/base/group.js';
 import { Prng } from '#src/base/prng.js';
-import { type Drained, drainBatchWal } from '#src/log/batch-drain.js';
-import { BatchWal, type BatchWalOptions } from '#src/log/batch-wal.js';
-import type { Disk } from '#src/log/disk.js';
+import { type Drained, drainBatchWal } from '#src/log/wal/data/batch-drain.js';
+import { BatchWal, type BatchWalOptions } from '#src/log/wal/data/batch-wal.js';
+import type { Disk } from '#src/log/disk/disk.js';
 import type { LogRange } from '#src/log/log-types.js';
-import { folderOwner } from '#src/log/recovery-state.js';
-import { WriteBehind } from '#src/log/write-behind.js';
+import { folderOwner } from '#src/log/recovery/recovery-state.js';
+import { WriteBehind } from '#src/log/disk/write-behind.js';
 import type { Logger } from '#src/observability/logger.js';
 import type { ProduceOutcome } from '#src/partition/access.js';
 import { MemoryDisk } from '#src/testing/memory-disk.js';

@@ -6,12 +6,12 @@
 import type { GroupKey, VoterId } from '#src/base/group.js';
 import { Prng } from '#src/base/prng.js';
 import type { LogRange } from '#src/log/log-types.js';
-import { moveAside } from '#src/log/recovery-state.js';
-import type { BatchWal } from '#src/log/batch-wal.js';
-import { Wal } from '#src/log/wal.js';
-import { WriteBehind } from '#src/log/write-behind.js';
+import { moveAside } from '#src/log/recovery/recovery-state.js';
+import type { BatchWal } from '#src/log/wal/data/batch-wal.js';
+import { Wal } from '#src/log/wal/state/wal.js';
+import { WriteBehind } from '#src/log/disk/write-behind.js';
 import type { Partition } from '#src/partition/partition.js';
-import { Shard } from '#src/partition/shard.js';
+import { Shard } from '#src/partition/shard/shard.js';
 import { CodecPool } from '#src/pool/codec-pool.js';
 import type { RaftMessage } from '#src/raft/messages.js';
 import { GapDetector } from '#src/replication/gap.js';

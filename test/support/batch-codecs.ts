@@ -1,5 +1,5 @@
 /** Which compression codecs the batches of a topic were stored with, as a broker serves them. */
-import { fetchApi } from '#src/protocol/messages/fetch.js';
+import { fetchApi } from '#src/protocol/kafka/messages/fetch.js';
 import { BATCH_HEADER_BYTES, CODEC_MASK, readBatchHeader } from '#src/records/batch.js';
 import { KafkaClient } from './kafka-client.js';
 

@@ -8,15 +8,15 @@
 import { spawn } from 'node:child_process';
 import { closeSync, fstatSync, mkdirSync, openSync, readFileSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
-import { type ClusterConfig, loadClusterConfig } from '#src/broker/config.js';
+import { type ClusterConfig, loadClusterConfig } from '#src/config/config.js';
 import {
   nodeDirectory,
   packagedConfigFile,
   resolvedConfigFile,
   writeResolvedConfig,
-} from '#src/broker/node-config.js';
-import { type ProcessId, identify, stateOf } from '#src/broker/processes.js';
-import { SUPERVISOR_PID, SUPERVISOR_START } from '#src/broker/supervision.js';
+} from '#src/config/node-config.js';
+import { type ProcessId, identify, stateOf } from '#src/broker/node/processes.js';
+import { SUPERVISOR_PID, SUPERVISOR_START } from '#src/broker/node/supervision.js';
 import { readCluster, updateCluster, withNode } from '#src/cli/cluster/cluster-file.js';
 import { plannedNodes } from '#src/cli/cluster/launch.js';
 import { askStatus } from '#src/cli/cluster/node-status.js';

@@ -3,7 +3,7 @@
  * overstays its time is killed together with everything it started.
  */
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process';
-import { identify } from '#src/broker/processes.js';
+import { identify } from '#src/broker/node/processes.js';
 
 export type CommandResult = {
   /** Exit code, or null when a signal ended it. */

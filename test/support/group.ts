@@ -1,8 +1,8 @@
 /** What conformance tests ask about consumer groups, through this project's own protocol tables. */
-import { ERROR } from '#src/protocol/errors.js';
-import { findCoordinatorApi } from '#src/protocol/messages/find-coordinator.js';
-import { offsetCommitApi } from '#src/protocol/messages/offset-commit.js';
-import { offsetFetchApi } from '#src/protocol/messages/offset-fetch.js';
+import { ERROR } from '#src/protocol/kafka/errors.js';
+import { findCoordinatorApi } from '#src/protocol/kafka/messages/find-coordinator.js';
+import { offsetCommitApi } from '#src/protocol/kafka/messages/offset-commit.js';
+import { offsetFetchApi } from '#src/protocol/kafka/messages/offset-fetch.js';
 import { KafkaClient, parseAddress } from './kafka-client.js';
 import { KafkaConnection } from './kafka-connection.js';
 import { waitFor } from './wait-for.js';

@@ -4,9 +4,9 @@
  * are shared by all who ask at the same time. It never retries a write: what an answer, or none,
  * means is for the caller to record.
  */
-import { ERROR } from '#src/protocol/errors.js';
-import { listOffsetsApi } from '#src/protocol/messages/list-offsets.js';
-import { metadataApi } from '#src/protocol/messages/metadata.js';
+import { ERROR } from '#src/protocol/kafka/errors.js';
+import { listOffsetsApi } from '#src/protocol/kafka/messages/list-offsets.js';
+import { metadataApi } from '#src/protocol/kafka/messages/metadata.js';
 import { type Address, ConnectionLost, KafkaConnection } from './kafka-connection.js';
 import { sleep } from './wait-for.js';
 

@@ -4,8 +4,8 @@
  * can no longer come fails with ConnectionLost, which proves nothing about what the broker did.
  */
 import { type Socket, connect } from 'node:net';
-import { decodeResponse, encodeRequestFrame } from '#src/protocol/frame.js';
-import type { Api, DecodedFields, EncodableFields, Fields } from '#src/protocol/schema.js';
+import { decodeResponse, encodeRequestFrame } from '#src/protocol/kafka/frame.js';
+import type { Api, DecodedFields, EncodableFields, Fields } from '#src/protocol/kafka/schema.js';
 
 export class ConnectionLost extends Error {
   override readonly name = 'ConnectionLost';

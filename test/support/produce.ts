@@ -1,5 +1,5 @@
 /** One produce request of one batch, and its answer as it came. */
-import { produceApi } from '#src/protocol/messages/produce.js';
+import { produceApi } from '#src/protocol/kafka/messages/produce.js';
 import type { KafkaConnection } from './kafka-connection.js';
 
 const PRODUCE_VERSION = 10;

@@ -1,6 +1,6 @@
 /** Moves the leadership of a topic's first partition, and waits until everybody knows. */
-import { lograftAdminApi } from '#src/protocol/messages/lograft-admin.js';
-import { metadataApi } from '#src/protocol/messages/metadata.js';
+import { lograftAdminApi } from '#src/protocol/kafka/messages/lograft-admin.js';
+import { metadataApi } from '#src/protocol/kafka/messages/metadata.js';
 import type { TestCluster } from './cluster.js';
 import { parseAddress } from './kafka-client.js';
 import { KafkaConnection } from './kafka-connection.js';

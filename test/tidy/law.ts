@@ -81,7 +81,7 @@ export const BANS: readonly Ban[] = [
     pattern: /\bprocess\.env\b/g,
     within: /^src\//,
     except: /^src\/(cli|broker|observability)\//,
-    instead: 'a setting (broker/settings.ts)',
+    instead: 'a setting (config/settings.ts)',
   },
   {
     pattern: /\beval\(|\bnew Function\(/g,
@@ -101,7 +101,7 @@ export const BANS: readonly Ban[] = [
   },
 ];
 
-/** Where files may be opened: everything else goes through log/disk.ts, which can be simulated. */
+/** Where files may be opened: everything else goes through log/disk/disk.ts, which can be simulated. */
 export const MAY_IMPORT_FS = /^src\/((cli|broker|native|observability)\/|log\/(node-)?disk\.ts$)/;
 
 export const COLUMNS_MAX = 100;

@@ -9,7 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { LograftError } from '../../base/errors.js';
 import type { NodeId } from '../../base/units.js';
 import type { Address } from '../options.js';
-import { identify, type ProcessId, stateOf } from '../../broker/processes.js';
+import { identify, type ProcessId, stateOf } from '../../broker/node/processes.js';
 
 const FORMAT_VERSION = 1;
 const LOCK_WAIT_MS = 10_000;

@@ -5,7 +5,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeId } from '../../base/units.js';
-import { formatAddress } from '../../broker/addresses.js';
+import { formatAddress } from '../../config/addresses.js';
 import type { Address } from '../options.js';
 import type { ClusterNode, ClusterMembers } from './cluster-file.js';
 import { clusterIdOnDisk, topicsOnDisk } from './disk-topics.js';
@@ -15,7 +15,7 @@ import {
   type PartitionStatus,
   type TopicStatus,
 } from './node-status.js';
-import { residentBytes, stateOf } from '../../broker/processes.js';
+import { residentBytes, stateOf } from '../../broker/node/processes.js';
 
 const ASK_TIMEOUT_MS = 2_000;
 /** A node that takes this much longer than the first is paused or gone. */

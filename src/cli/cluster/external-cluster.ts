@@ -4,10 +4,10 @@
  */
 import { existsSync } from 'node:fs';
 import { LograftError } from '../../base/errors.js';
-import { isLoopback } from '../../broker/addresses.js';
-import type { ClusterConfig } from '../../broker/config.js';
-import { nodeDirectory } from '../../broker/node-config.js';
-import { type NodeAddresses, nodeAddresses } from '../../broker/node-status.js';
+import { isLoopback } from '../../config/addresses.js';
+import type { ClusterConfig } from '../../config/config.js';
+import { nodeDirectory } from '../../config/node-config.js';
+import { type NodeAddresses, nodeAddresses } from '../../broker/admin/node-status.js';
 import type { Address } from '../options.js';
 import type { ClusterNode } from './cluster-file.js';
 import { statusByAddress } from './cluster-status.js';

@@ -4,8 +4,8 @@
  */
 import { existsSync } from 'node:fs';
 import { LograftError } from '../../base/errors.js';
-import { type ClusterConfig, type LoadOptions, loadClusterConfig } from '../../broker/config.js';
-import { resolveUserPath } from '../../broker/user-path.js';
+import { type ClusterConfig, type LoadOptions, loadClusterConfig } from '../../config/config.js';
+import { resolveUserPath } from '../../config/user-path.js';
 import { clusterIdOnDisk } from './disk-topics.js';
 import { type ClusterNode, type ClusterState, type Launch, readCluster } from './cluster-file.js';
 

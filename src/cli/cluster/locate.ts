@@ -4,11 +4,11 @@
  */
 import { LograftError } from '../../base/errors.js';
 import type { NodeId } from '../../base/units.js';
-import type { ClusterConfig } from '../../broker/config.js';
-import { DEFAULT_BASE_PORT } from '../../broker/node-config.js';
-import type { NodeAddresses } from '../../broker/node-status.js';
-import { stateOf } from '../../broker/processes.js';
-import { resolveUserPath } from '../../broker/user-path.js';
+import type { ClusterConfig } from '../../config/config.js';
+import { DEFAULT_BASE_PORT } from '../../config/node-config.js';
+import type { NodeAddresses } from '../../broker/admin/node-status.js';
+import { stateOf } from '../../broker/node/processes.js';
+import { resolveUserPath } from '../../config/user-path.js';
 import { type Address, addresses } from '../options.js';
 import {
   type ClusterMembers,
@@ -33,7 +33,7 @@ export async function dataDirectoryOf(options: WhereOptions): Promise<string> {
 
 async function configOf(options: WhereOptions): Promise<ClusterConfig> {
   // The parser and the schema are half of what a command loads, so only when they are needed.
-  const { loadClusterConfig } = await import('../../broker/config.js');
+  const { loadClusterConfig } = await import('../../config/config.js');
   return loadClusterConfig({
     cwd: process.cwd(),
     env: process.env,

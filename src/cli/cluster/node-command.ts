@@ -1,10 +1,10 @@
 /**
  * Orders to one node as a whole (LograftAdmin, a private request on its Kafka port). What there is:
- * `src/broker/admin-commands.ts`.
+ * `src/broker/admin/admin-commands.ts`.
  */
 import { LograftError } from '../../base/errors.js';
-import { lograftAdminApi } from '../../protocol/messages/lograft-admin.js';
-import { Connection } from '../kafka/connection.js';
+import { lograftAdminApi } from '../../protocol/kafka/messages/lograft-admin.js';
+import { Connection } from '../../client/connection.js';
 import type { Address } from '../options.js';
 
 const CONNECT_TIMEOUT_MS = 5_000;

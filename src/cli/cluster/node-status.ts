@@ -3,10 +3,10 @@
  * question; merging the answers is `cluster-status.ts`.
  */
 import type { NodeId } from '../../base/units.js';
-import type { NodeAddresses } from '../../broker/node-status.js';
-import { lograftStatusApi } from '../../protocol/messages/lograft-status.js';
-import { Connection } from '../kafka/connection.js';
-import { throwIfError } from '../kafka/errors.js';
+import type { NodeAddresses } from '../../broker/admin/node-status.js';
+import { lograftStatusApi } from '../../protocol/kafka/messages/lograft-status.js';
+import { Connection } from '../../client/connection.js';
+import { throwIfError } from '../../client/errors.js';
 import type { Address } from '../options.js';
 
 export type PartitionStatus = {

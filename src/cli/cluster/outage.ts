@@ -3,8 +3,8 @@
  * only see transient codes, such as COORDINATOR_LOAD_IN_PROGRESS, until they time out.
  */
 import type { NodeId } from '../../base/units.js';
-import type { KafkaClient } from '../kafka/client.js';
-import { isRetriable, KafkaError } from '../kafka/errors.js';
+import type { KafkaClient } from '../../client/client.js';
+import { isRetriable, KafkaError } from '../../client/errors.js';
 import { askStatus } from './node-status.js';
 
 const STATUS_TIMEOUT_MS = 2_000;

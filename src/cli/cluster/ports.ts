@@ -1,7 +1,7 @@
 /** Whether the ports of a cluster are free, asked before anything is started on them. */
 import { createServer } from 'node:net';
 import { LograftError } from '../../base/errors.js';
-import type { NodeConfig } from '../../broker/config.js';
+import type { NodeConfig } from '../../config/config.js';
 
 export type Listeners = Pick<NodeConfig, 'id' | 'host' | 'kafkaPort' | 'peerPort' | 'httpPort'>;
 

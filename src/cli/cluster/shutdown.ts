@@ -3,7 +3,7 @@
  * given is gone, within ten seconds however they behave.
  */
 import { LograftError } from '../../base/errors.js';
-import { type ProcessId, signal, stateOf } from '../../broker/processes.js';
+import { type ProcessId, signal, stateOf } from '../../broker/node/processes.js';
 import { waitForState } from './wait.js';
 
 const POLITE_MS = 8_000;

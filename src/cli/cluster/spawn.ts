@@ -7,9 +7,9 @@ import { closeSync, fstatSync, mkdirSync, openSync, readSync } from 'node:fs';
 import { join } from 'node:path';
 import { LograftError } from '../../base/errors.js';
 import type { NodeId } from '../../base/units.js';
-import { nodeDirectory, resolvedConfigFile } from '../../broker/node-config.js';
-import { SUPERVISOR_PID, SUPERVISOR_START } from '../../broker/supervision.js';
-import { identify, type ProcessId } from '../../broker/processes.js';
+import { nodeDirectory, resolvedConfigFile } from '../../config/node-config.js';
+import { SUPERVISOR_PID, SUPERVISOR_START } from '../../broker/node/supervision.js';
+import { identify, type ProcessId } from '../../broker/node/processes.js';
 import { PROGRAM } from '../program.js';
 
 const LOG_LINES_SHOWN = 5;

@@ -6,8 +6,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LograftError } from '../../base/errors.js';
 import type { NodeId } from '../../base/units.js';
-import { writeResolvedConfig } from '../../broker/node-config.js';
-import { identify, type ProcessId } from '../../broker/processes.js';
+import { writeResolvedConfig } from '../../config/node-config.js';
+import { identify, type ProcessId } from '../../broker/node/processes.js';
 import {
   type ClusterState,
   isSupervised,

@@ -1,6 +1,6 @@
 /** Waiting for what the system does to a process. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type ProcessId, type ProcessState, stateOf } from '../../broker/processes.js';
+import { type ProcessId, type ProcessState, stateOf } from '../../broker/node/processes.js';
 
 const POLL_MS = 10;
 

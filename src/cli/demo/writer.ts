@@ -2,8 +2,8 @@
  * Writes to every partition of the demo's topic without a pause, as an idempotent producer with
  * acks=all, and notes each acknowledgement and the longest silence of each partition.
  */
-import type { KafkaClient } from '../kafka/client.js';
-import { type BatchOutcome, Producer } from '../kafka/producer.js';
+import type { KafkaClient } from '../../client/client.js';
+import { type BatchOutcome, Producer } from '../../client/producer.js';
 import { type JournalEntry, valueOf } from './journal.js';
 
 const TICK_MS = 5;

@@ -2,7 +2,7 @@
  * SIGKILL: of one node, of a majority, of everybody at once. The proof is the system's own word
  * that the process is gone.
  */
-import { type ProcessId, stateOf } from '#src/broker/processes.js';
+import { type ProcessId, stateOf } from '#src/broker/node/processes.js';
 import type { TestCluster } from '../../support/cluster.js';
 import { sleep, waitFor } from '../../support/wait-for.js';
 import { type Fault, type FaultKind, planNodes } from './fault.js';

@@ -9,7 +9,7 @@
  *     slowdisk   one node's syncs, or its writes, take long (L4)
  */
 import type { Prng } from '#src/base/prng.js';
-import { stateOf } from '#src/broker/processes.js';
+import { stateOf } from '#src/broker/node/processes.js';
 import type { TestCluster } from '../../support/cluster.js';
 import { sleep, waitFor } from '../../support/wait-for.js';
 import { cutPower } from './disk-power.js';

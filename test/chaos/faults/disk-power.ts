@@ -7,7 +7,7 @@
  *                    with durability=cached
  *     powercut-two, powercut-all   a majority, whatever the state: with durability=synced only
  */
-import { stateOf } from '#src/broker/processes.js';
+import { stateOf } from '#src/broker/node/processes.js';
 import type { TestCluster } from '../../support/cluster.js';
 import { waitInSync } from '../../support/in-sync.js';
 import { LoopDisk, type Vanished } from '../../support/loop-disk.js';

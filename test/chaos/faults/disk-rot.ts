@@ -19,8 +19,8 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { Prng } from '#src/base/prng.js';
-import { stateOf } from '#src/broker/processes.js';
-import { defaultSettings } from '#src/broker/settings.js';
+import { stateOf } from '#src/broker/node/processes.js';
+import { defaultSettings } from '#src/config/settings.js';
 import type { TestCluster } from '../../support/cluster.js';
 import { signalQuietly } from '../../support/command.js';
 import { waitInSync } from '../../support/in-sync.js';

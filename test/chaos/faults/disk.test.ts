@@ -4,7 +4,7 @@
  */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { stateOf } from '#src/broker/processes.js';
+import { stateOf } from '#src/broker/node/processes.js';
 import { Recorder } from '../../broker/recorder.js';
 import type { TestCluster } from '../../support/cluster.js';
 import { testWith } from '../../support/requires.js';

@@ -2,7 +2,7 @@
  * SIGSTOP: of one node, and of two at once. The proof is the system's own word that the process was
  * stopped at the end of the hold, too.
  */
-import { stateOf } from '#src/broker/processes.js';
+import { stateOf } from '#src/broker/node/processes.js';
 import type { TestCluster } from '../../support/cluster.js';
 import { sleep } from '../../support/wait-for.js';
 import { type Fault, type FaultKind, planNodes } from './fault.js';

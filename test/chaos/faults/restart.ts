@@ -3,7 +3,7 @@
  * The proof is its own word that it closed everything. A node that an upgrade left with the
  * previous release is believed without: what that one did wrong is mended in this one.
  */
-import { stateOf } from '#src/broker/processes.js';
+import { stateOf } from '#src/broker/node/processes.js';
 import type { TestCluster } from '../../support/cluster.js';
 import { sleep, waitFor } from '../../support/wait-for.js';
 import { type FaultKind, planNodes } from './fault.js';

@@ -22,8 +22,8 @@ const LINE = 'eight by';
 
 /** Writes lines, syncs, and tells what it saw of the disk: slow after which line. */
 const PROGRAM = `
-  const { NodeDisk } = await import('${import.meta.resolve('#src/log/node-disk.js')}');
-  const { WriteBehind } = await import('${import.meta.resolve('#src/log/write-behind.js')}');
+  const { NodeDisk } = await import('${import.meta.resolve('#src/log/disk/node-disk.js')}');
+  const { WriteBehind } = await import('${import.meta.resolve('#src/log/disk/write-behind.js')}');
   const clock = { monotonicMs: () => performance.now(), wallMs: () => Date.now() };
   const node = new NodeDisk();
   const disk = new WriteBehind({ disk: node, clock });

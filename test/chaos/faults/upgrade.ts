@@ -4,7 +4,7 @@
  * and there is always a way back. The proof is the system's own word which file the process runs.
  */
 import { readFileSync } from 'node:fs';
-import { stateOf } from '#src/broker/processes.js';
+import { stateOf } from '#src/broker/node/processes.js';
 import type { TestCluster } from '../../support/cluster.js';
 import type { ClusterLaunch } from '../../support/cluster-launch.js';
 import { buildPrevious, missingPreviousBuild } from '../../support/previous-build.js';

@@ -8,7 +8,7 @@ import { parseTag, tagValue } from '../tag.js';
 import type { BatchKey, EventOf } from './events.js';
 import type { Report } from './violation.js';
 
-/** What the answer to a produce proves; the marks are those of src/protocol/errors.ts. */
+/** What the answer to a produce proves; the marks are those of src/protocol/kafka/errors.ts. */
 export type Outcome = 'pending' | 'acked' | 'refused' | 'unknown';
 
 /** Records of a batch are bits of one number. */

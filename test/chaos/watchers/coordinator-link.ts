@@ -2,9 +2,9 @@
  * A connection of one's own to the coordinator of a group, looked for again when it was lost or
  * turned out to be elsewhere. It retries nothing.
  */
-import { ERROR } from '#src/protocol/errors.js';
-import { findCoordinatorApi } from '#src/protocol/messages/find-coordinator.js';
-import type { Api, DecodedFields, EncodableFields, Fields } from '#src/protocol/schema.js';
+import { ERROR } from '#src/protocol/kafka/errors.js';
+import { findCoordinatorApi } from '#src/protocol/kafka/messages/find-coordinator.js';
+import type { Api, DecodedFields, EncodableFields, Fields } from '#src/protocol/kafka/schema.js';
 import { parseAddress } from '../../support/kafka-client.js';
 import { ConnectionLost, KafkaConnection } from '../../support/kafka-connection.js';
 import { askQuietly } from './prober.js';

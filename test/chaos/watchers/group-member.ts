@@ -3,13 +3,13 @@
  * commits, and notes everything the coordinator tells it. Each commit carries a token of its own
  * as metadata, so that a position read later names the commit it comes from.
  */
-import { ERROR, errorInfo } from '#src/protocol/errors.js';
-import { heartbeatApi } from '#src/protocol/messages/heartbeat.js';
-import { joinGroupApi } from '#src/protocol/messages/join-group.js';
-import { leaveGroupApi } from '#src/protocol/messages/leave-group.js';
-import { offsetCommitApi } from '#src/protocol/messages/offset-commit.js';
-import { syncGroupApi } from '#src/protocol/messages/sync-group.js';
-import type { Api, DecodedFields, EncodableFields, Fields } from '#src/protocol/schema.js';
+import { ERROR, errorInfo } from '#src/protocol/kafka/errors.js';
+import { heartbeatApi } from '#src/protocol/kafka/messages/heartbeat.js';
+import { joinGroupApi } from '#src/protocol/kafka/messages/join-group.js';
+import { leaveGroupApi } from '#src/protocol/kafka/messages/leave-group.js';
+import { offsetCommitApi } from '#src/protocol/kafka/messages/offset-commit.js';
+import { syncGroupApi } from '#src/protocol/kafka/messages/sync-group.js';
+import type { Api, DecodedFields, EncodableFields, Fields } from '#src/protocol/kafka/schema.js';
 import {
   type Assignment,
   assignRanges,
@@ -17,7 +17,7 @@ import {
   decodeSubscription,
   encodeAssignment,
   encodeSubscription,
-} from '#src/protocol/consumer-protocol.js';
+} from '#src/protocol/kafka/consumer-protocol.js';
 import type { KafkaClient } from '../../support/kafka-client.js';
 import { sleep } from '../../support/wait-for.js';
 import type { History } from '../history/history.js';

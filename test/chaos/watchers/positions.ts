@@ -1,6 +1,6 @@
 /** OffsetFetch, noted: what the answer says of each partition is held against the commits. */
-import { ERROR } from '#src/protocol/errors.js';
-import { offsetFetchApi } from '#src/protocol/messages/offset-fetch.js';
+import { ERROR } from '#src/protocol/kafka/errors.js';
+import { offsetFetchApi } from '#src/protocol/kafka/messages/offset-fetch.js';
 import type { KafkaConnection } from '../../support/kafka-connection.js';
 import type { History } from '../history/history.js';
 import { askQuietly } from './prober.js';

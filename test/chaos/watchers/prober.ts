@@ -4,15 +4,15 @@
  * that stood still, or was cut off, finds questions in its sockets that were asked after others had
  * moved on: what it answers then must not be wrong.
  */
-import { ERROR } from '#src/protocol/errors.js';
-import { fetchApi } from '#src/protocol/messages/fetch.js';
+import { ERROR } from '#src/protocol/kafka/errors.js';
+import { fetchApi } from '#src/protocol/kafka/messages/fetch.js';
 import {
   TIMESTAMP_EARLIEST,
   TIMESTAMP_LATEST,
   listOffsetsApi,
-} from '#src/protocol/messages/list-offsets.js';
-import { metadataApi } from '#src/protocol/messages/metadata.js';
-import type { Api, DecodedFields, EncodableFields, Fields } from '#src/protocol/schema.js';
+} from '#src/protocol/kafka/messages/list-offsets.js';
+import { metadataApi } from '#src/protocol/kafka/messages/metadata.js';
+import type { Api, DecodedFields, EncodableFields, Fields } from '#src/protocol/kafka/schema.js';
 import { parseAddress } from '../../support/kafka-client.js';
 import { ConnectionLost, KafkaConnection } from '../../support/kafka-connection.js';
 import { sleep } from '../../support/wait-for.js';

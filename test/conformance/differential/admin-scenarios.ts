@@ -1,11 +1,11 @@
 /** Differential scenarios for the errors of topic and partition administration. */
 import { ZERO_UUID } from '#src/base/uuid.js';
-import { alterReassignmentsApi } from '#src/protocol/messages/alter-reassignments.js';
-import { createPartitionsApi } from '#src/protocol/messages/create-partitions.js';
-import { createTopicsApi } from '#src/protocol/messages/create-topics.js';
-import { deleteTopicsApi } from '#src/protocol/messages/delete-topics.js';
-import { electLeadersApi } from '#src/protocol/messages/elect-leaders.js';
-import { metadataApi } from '#src/protocol/messages/metadata.js';
+import { alterReassignmentsApi } from '#src/protocol/kafka/messages/alter-reassignments.js';
+import { createPartitionsApi } from '#src/protocol/kafka/messages/create-partitions.js';
+import { createTopicsApi } from '#src/protocol/kafka/messages/create-topics.js';
+import { deleteTopicsApi } from '#src/protocol/kafka/messages/delete-topics.js';
+import { electLeadersApi } from '#src/protocol/kafka/messages/elect-leaders.js';
+import { metadataApi } from '#src/protocol/kafka/messages/metadata.js';
 import { errorsOf, type NewTopic, newTopic, type Probe, TIMEOUT_MS as timeoutMs } from './probe.js';
 
 export const ADMIN_SCENARIOS = { create, delete: deletion, partitions };

@@ -1,10 +1,13 @@
 /** Differential scenarios for topic configs. Each broker supplies its own list of names. */
-import { CONFIG_TYPES } from '#src/handlers/config-codes.js';
-import { RESOURCE_BROKER, RESOURCE_TOPIC } from '#src/handlers/resource-types.js';
-import { alterConfigsApi } from '#src/protocol/messages/alter-configs.js';
-import { createTopicsApi } from '#src/protocol/messages/create-topics.js';
-import { describeConfigsApi } from '#src/protocol/messages/describe-configs.js';
-import { incrementalAlterConfigsApi } from '#src/protocol/messages/incremental-alter-configs.js';
+import { CONFIG_TYPES } from '#src/frontend/kafka/handlers/configs/config-codes.js';
+import {
+  RESOURCE_BROKER,
+  RESOURCE_TOPIC,
+} from '#src/frontend/kafka/handlers/configs/resource-types.js';
+import { alterConfigsApi } from '#src/protocol/kafka/messages/alter-configs.js';
+import { createTopicsApi } from '#src/protocol/kafka/messages/create-topics.js';
+import { describeConfigsApi } from '#src/protocol/kafka/messages/describe-configs.js';
+import { incrementalAlterConfigsApi } from '#src/protocol/kafka/messages/incremental-alter-configs.js';
 import { errorsOf, newTopic, type Probe } from './probe.js';
 
 export const CONFIG_SCENARIOS = { configs, alter };

@@ -1,13 +1,13 @@
 /** Differential scenarios for offset commits and the errors of the classic group protocol. */
 import { OFFSETS_TOPIC } from '#src/base/group.js';
-import { deleteGroupsApi } from '#src/protocol/messages/delete-groups.js';
-import { describeGroupsApi } from '#src/protocol/messages/describe-groups.js';
-import { findCoordinatorApi } from '#src/protocol/messages/find-coordinator.js';
-import { heartbeatApi } from '#src/protocol/messages/heartbeat.js';
-import { joinGroupApi } from '#src/protocol/messages/join-group.js';
-import { offsetCommitApi } from '#src/protocol/messages/offset-commit.js';
-import { offsetDeleteApi } from '#src/protocol/messages/offset-delete.js';
-import { offsetFetchApi } from '#src/protocol/messages/offset-fetch.js';
+import { deleteGroupsApi } from '#src/protocol/kafka/messages/delete-groups.js';
+import { describeGroupsApi } from '#src/protocol/kafka/messages/describe-groups.js';
+import { findCoordinatorApi } from '#src/protocol/kafka/messages/find-coordinator.js';
+import { heartbeatApi } from '#src/protocol/kafka/messages/heartbeat.js';
+import { joinGroupApi } from '#src/protocol/kafka/messages/join-group.js';
+import { offsetCommitApi } from '#src/protocol/kafka/messages/offset-commit.js';
+import { offsetDeleteApi } from '#src/protocol/kafka/messages/offset-delete.js';
+import { offsetFetchApi } from '#src/protocol/kafka/messages/offset-fetch.js';
 import { waitFor } from '../../support/wait-for.js';
 import { timedBatch } from './batches.js';
 import { errorsOf, type Probe, TIMEOUT_MS } from './probe.js';

@@ -3,14 +3,17 @@
  * and records named results that hold nothing specific to the broker (ids, epochs, message texts).
  */
 import { Prng } from '#src/base/prng.js';
-import { errorInfo } from '#src/protocol/errors.js';
-import { type CreateTopicsRequest, createTopicsApi } from '#src/protocol/messages/create-topics.js';
-import { deleteRecordsApi } from '#src/protocol/messages/delete-records.js';
-import { deleteTopicsApi } from '#src/protocol/messages/delete-topics.js';
-import { fetchApi } from '#src/protocol/messages/fetch.js';
-import { listOffsetsApi, TIMESTAMP_LATEST } from '#src/protocol/messages/list-offsets.js';
-import { produceApi } from '#src/protocol/messages/produce.js';
-import type { Api, DecodedFields, EncodableFields, Fields } from '#src/protocol/schema.js';
+import { errorInfo } from '#src/protocol/kafka/errors.js';
+import {
+  type CreateTopicsRequest,
+  createTopicsApi,
+} from '#src/protocol/kafka/messages/create-topics.js';
+import { deleteRecordsApi } from '#src/protocol/kafka/messages/delete-records.js';
+import { deleteTopicsApi } from '#src/protocol/kafka/messages/delete-topics.js';
+import { fetchApi } from '#src/protocol/kafka/messages/fetch.js';
+import { listOffsetsApi, TIMESTAMP_LATEST } from '#src/protocol/kafka/messages/list-offsets.js';
+import { produceApi } from '#src/protocol/kafka/messages/produce.js';
+import type { Api, DecodedFields, EncodableFields, Fields } from '#src/protocol/kafka/schema.js';
 import type { KafkaConnection } from '../../support/kafka-connection.js';
 import { waitFor } from '../../support/wait-for.js';
 import { summarise } from './batches.js';

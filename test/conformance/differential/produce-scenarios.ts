@@ -1,6 +1,6 @@
 /** Differential scenarios for Produce: timestamps, malformed batches, sizes, codecs, sequences. */
-import { initProducerIdApi } from '#src/protocol/messages/init-producer-id.js';
-import { TIMESTAMP_MAX } from '#src/protocol/messages/list-offsets.js';
+import { initProducerIdApi } from '#src/protocol/kafka/messages/init-producer-id.js';
+import { TIMESTAMP_MAX } from '#src/protocol/kafka/messages/list-offsets.js';
 import { BATCH_HEADER_BYTES, CONTROL_BIT, LOG_APPEND_TIME_BIT } from '#src/records/batch.js';
 import { waitFor } from '../../support/wait-for.js';
 import {

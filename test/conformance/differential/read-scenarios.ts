@@ -1,5 +1,5 @@
 /** Differential scenarios for Fetch, ListOffsets, DeleteRecords and retention. */
-import { TIMESTAMP_EARLIEST, TIMESTAMP_MAX } from '#src/protocol/messages/list-offsets.js';
+import { TIMESTAMP_EARLIEST, TIMESTAMP_MAX } from '#src/protocol/kafka/messages/list-offsets.js';
 import { waitFor } from '../../support/wait-for.js';
 import { CODECS, timedBatch, withCodec, withMaxTimestamp } from './batches.js';
 import { DAY_MS, HOUR_MS, MiB, type Probe, TIMEOUT_MS } from './probe.js';

@@ -2,9 +2,9 @@
  * Random control messages, and as much of the control plane as takes them without a cluster: the
  * controller's decisions, liveness, the leader table, requests and settling.
  */
-import { decide } from '#src/control/decide.js';
-import { LeaderTable } from '#src/control/leader-table.js';
-import { Liveness } from '#src/control/liveness.js';
+import { decide } from '#src/control/controller/decide.js';
+import { LeaderTable } from '#src/control/image/leader-table.js';
+import { Liveness } from '#src/control/controller/liveness.js';
 import { isControlMessage } from '#src/control/message-check.js';
 import type { ControlMessage } from '#src/control/messages.js';
 import type { ControlOp } from '#src/control/operations.js';

@@ -3,8 +3,8 @@
  * CORRUPT or a damage in words, and a snapshot with something missing is never an image.
  */
 import { LograftError } from '#src/base/errors.js';
-import { applyRecord, type ClusterImage } from '#src/control/image.js';
-import { decodeRecord, encodeRecord, type MetadataRecord } from '#src/control/records.js';
+import { applyRecord, type ClusterImage } from '#src/control/image/image.js';
+import { decodeRecord, encodeRecord, type MetadataRecord } from '#src/control/image/records.js';
 import { decodeSnapshot, encodeSnapshot } from '#src/control/snapshot-file.js';
 import fc from 'fast-check';
 import * as assert from 'uvu/assert';

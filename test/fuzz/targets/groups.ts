@@ -1,8 +1,8 @@
 /** Records of __consumer_offsets and what members say of themselves: CORRUPT, null or a value. */
 import { LograftError } from '#src/base/errors.js';
-import { decodeAssignment, decodeSubscription } from '#src/protocol/consumer-protocol.js';
-import { encodeAssignment, encodeSubscription } from '#src/protocol/consumer-protocol.js';
-import { subscribedTopics } from '#src/groups/consumer-subscription.js';
+import { decodeAssignment, decodeSubscription } from '#src/protocol/kafka/consumer-protocol.js';
+import { encodeAssignment, encodeSubscription } from '#src/protocol/kafka/consumer-protocol.js';
+import { subscribedTopics } from '#src/groups/classic/consumer-subscription.js';
 import {
   decodeGroupValue,
   decodeKey,
@@ -12,7 +12,7 @@ import {
   encodeOffsetKey,
   encodeOffsetValue,
 } from '#src/groups/group-records.js';
-import { CodecError } from '#src/protocol/reader.js';
+import { CodecError } from '#src/protocol/kafka/reader.js';
 import fc from 'fast-check';
 import * as assert from 'uvu/assert';
 import { target } from '../fuzz-target.js';

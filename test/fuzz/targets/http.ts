@@ -3,12 +3,17 @@
  * Bodies of many records: native code says what the door's own reading says, or leaves it to that.
  */
 import fc from 'fast-check';
-import { heads, mustBeReadRight, spliced, splices } from '../../gateway/http/plain-heads.js';
-import { asked, bodies, mustCutAlike } from '../../gateway/http/record-texts.js';
+import {
+  heads,
+  mustBeReadRight,
+  spliced,
+  splices,
+} from '../../frontend/http/fast-path/plain-heads.js';
+import { asked, bodies, mustCutAlike } from '../../frontend/http/record-texts.js';
 import { target } from '../fuzz-target.js';
 import { guarded } from '../guard.js';
 import { damaged, edits, garbage } from '../mutate.js';
-import { readRequestHead } from '#src/gateway/http/request-head.js';
+import { readRequestHead } from '#src/frontend/http/fast-path/request-head.js';
 
 const never = (): boolean => false;
 

@@ -4,14 +4,14 @@
  * and never something that was not written.
  */
 import { LograftError } from '#src/base/errors.js';
-import { findSoundBatch, scanBatches } from '#src/log/batch-scan.js';
-import { headerAt, walkBatches } from '#src/log/batch-walk.js';
-import { OffsetIndex, TimeIndex } from '#src/log/index-file.js';
-import { segmentPath } from '#src/log/names.js';
+import { findSoundBatch, scanBatches } from '#src/log/segment/batch-scan.js';
+import { headerAt, walkBatches } from '#src/log/segment/batch-walk.js';
+import { OffsetIndex, TimeIndex } from '#src/log/segment/index-file.js';
+import { segmentPath } from '#src/log/segment/names.js';
 import type { ReplicaOp } from '#src/log/log-types.js';
-import { decodeFrame, encodeFrame, frameAt, sealFrame } from '#src/log/wal-frame.js';
-import type { WalFrame } from '#src/log/wal-frame.js';
-import { recoverWal } from '#src/log/wal-recovery.js';
+import { decodeFrame, encodeFrame, frameAt, sealFrame } from '#src/log/wal/state/wal-frame.js';
+import type { WalFrame } from '#src/log/wal/state/wal-frame.js';
+import { recoverWal } from '#src/log/wal/state/wal-recovery.js';
 import { nextOffsetOf } from '#src/records/batch.js';
 import fc from 'fast-check';
 import * as assert from 'uvu/assert';

@@ -2,12 +2,12 @@
  * State machines in random orders against naive models: idempotent producers, consumer groups,
  * retention, the order of a connection's answers.
  */
-import { ResponseQueue } from '#src/gateway/response-queue.js';
+import { ResponseQueue } from '#src/frontend/response-queue.js';
 import { proposeLogStart } from '#src/log/retention.js';
 import fc from 'fast-check';
 import * as assert from 'uvu/assert';
 import { groupActions, playGroup } from '../../groups/group-run.js';
-import { playProducers, producerSteps } from '../../partition/producer-run.js';
+import { playProducers, producerSteps } from '../../partition/producers/producer-run.js';
 import { target } from '../fuzz-target.js';
 
 const segment = fc.record({

@@ -3,19 +3,19 @@
  * to the peer port writes these bytes, so they become a value, null or a fault in words.
  */
 import { isControlMessage } from '#src/control/message-check.js';
-import { acceptHello, decodeBeat, decodeFrame } from '#src/replication/peer-frame.js';
-import { encodeBeat, encodeFrame, encodeGreeting } from '#src/replication/peer-frame.js';
-import { FRAME_TURN, toHello, toRefusal } from '#src/replication/peer-frame.js';
-import { HeardGroups } from '#src/replication/group-numbers.js';
-import { readTurn } from '#src/replication/peer-turn.js';
+import { acceptHello, decodeBeat, decodeFrame } from '#src/replication/transport/peer-frame.js';
+import { encodeBeat, encodeFrame, encodeGreeting } from '#src/replication/transport/peer-frame.js';
+import { FRAME_TURN, toHello, toRefusal } from '#src/replication/transport/peer-frame.js';
+import { HeardGroups } from '#src/replication/transport/group-numbers.js';
+import { readTurn } from '#src/replication/transport/peer-turn.js';
 import { appendFault } from '#src/replication/append-check.js';
-import { PEER_VERSIONS } from '#src/replication/peer-version.js';
-import { payloadBytes } from '#src/replication/raft-wire.js';
+import { PEER_VERSIONS } from '#src/replication/transport/peer-version.js';
+import { payloadBytes } from '#src/replication/transport/raft-wire.js';
 import fc from 'fast-check';
 import { Packr } from 'msgpackr';
 import * as assert from 'uvu/assert';
 import { FROM, GREETING, raftMessages, TO } from '../../replication/raft-values.js';
-import { messageIn, valuesOf } from '../../replication/wire-values.js';
+import { messageIn, valuesOf } from '../../replication/transport/wire-values.js';
 import { target } from '../fuzz-target.js';
 import { guarded } from '../guard.js';
 import { damaged, type Edit, edits, garbage } from '../mutate.js';

@@ -2,17 +2,21 @@
  * Kafka's wire format: every table, both directions, every version; then the same bytes damaged,
  * and bytes that never were a message. Decoding yields a value or a CodecError, within bounds.
  */
-import { API_BY_KEY } from '#src/protocol/api-keys.js';
-import { decodeMessage } from '#src/protocol/decode.js';
-import { encodeMessage } from '#src/protocol/encode.js';
-import { decodeResponse, encodeRequestFrame } from '#src/protocol/frame.js';
-import { readRequestHeader } from '#src/protocol/header.js';
-import { CodecError } from '#src/protocol/reader.js';
-import type { EncodableFields, Fields, Message } from '#src/protocol/schema.js';
-import { Writer } from '#src/protocol/writer.js';
+import { API_BY_KEY } from '#src/protocol/kafka/api-keys.js';
+import { decodeMessage } from '#src/protocol/kafka/decode.js';
+import { encodeMessage } from '#src/protocol/kafka/encode.js';
+import { decodeResponse, encodeRequestFrame } from '#src/protocol/kafka/frame.js';
+import { readRequestHeader } from '#src/protocol/kafka/header.js';
+import { CodecError } from '#src/protocol/kafka/reader.js';
+import type { EncodableFields, Fields, Message } from '#src/protocol/kafka/schema.js';
+import { Writer } from '#src/protocol/kafka/writer.js';
 import fc from 'fast-check';
 import * as assert from 'uvu/assert';
-import { canonical, everyMessageVersion, messageValues } from '../../protocol/table-values.js';
+import {
+  canonical,
+  everyMessageVersion,
+  messageValues,
+} from '../../protocol/kafka/table-values.js';
 import { target } from '../fuzz-target.js';
 import { guarded } from '../guard.js';
 import { damaged, edits, garbage } from '../mutate.js';

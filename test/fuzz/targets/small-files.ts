@@ -3,19 +3,23 @@
  * `meta.properties`, cluster.yml. Damaged ones are refused as a whole or read as they were written.
  */
 import { LograftError } from '#src/base/errors.js';
-import { parseClusterFile } from '#src/broker/config-file.js';
-import { overridesOf } from '#src/broker/config-overrides.js';
+import { parseClusterFile } from '#src/config/config-file.js';
+import { overridesOf } from '#src/config/config-overrides.js';
 import { readMetaProperties, writeMetaProperties } from '#src/control/meta-properties.js';
-import { readPartitionTopicId } from '#src/log/kafka-files.js';
-import { type Checkpoint, decodeCheckpoint, encodeCheckpoint } from '#src/log/replica-state.js';
-import { newState } from '#src/log/replica-state.js';
+import { readPartitionTopicId } from '#src/log/segment/kafka-files.js';
+import {
+  type Checkpoint,
+  decodeCheckpoint,
+  encodeCheckpoint,
+} from '#src/log/checkpoint/replica-state.js';
+import { newState } from '#src/log/checkpoint/replica-state.js';
 import { crc32c } from '#src/native/crc32c.js';
-import { parseProducers, serialiseProducers } from '#src/partition/producer-snapshot.js';
+import { parseProducers, serialiseProducers } from '#src/partition/producers/producer-snapshot.js';
 import fc from 'fast-check';
 import * as assert from 'uvu/assert';
 import { MemoryDisk as ControlDisk } from '../../control/memory-disk.js';
 import { MemoryDisk } from '#src/testing/memory-disk.js';
-import { batch, fresh } from '../../partition/producer-run.js';
+import { batch, fresh } from '../../partition/producers/producer-run.js';
 import { target } from '../fuzz-target.js';
 import { guarded } from '../guard.js';
 import { damaged, edits, firstDifference, garbage, oneEdit } from '../mutate.js';

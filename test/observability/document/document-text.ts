@@ -1,5 +1,5 @@
 /** The documentation of all metrics as Markdown, made of the table that the code itself uses. */
-import { SETTINGS } from '#src/broker/settings.js';
+import { SETTINGS } from '#src/config/settings.js';
 import { METRIC_CHAPTERS, type MetricShape } from '#src/observability/metric-table.js';
 import {
   BUCKETS_MS,

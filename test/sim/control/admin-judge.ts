@@ -4,9 +4,9 @@
  * before has gone.
  */
 import { METADATA_TOPIC } from '#src/base/group.js';
-import type { ClusterImage } from '#src/control/image.js';
+import type { ClusterImage } from '#src/control/image/image.js';
 import type { ControlOp, ControlResult, ControlResults, Outcome } from '#src/control/operations.js';
-import type { MetadataRecord } from '#src/control/records.js';
+import type { MetadataRecord } from '#src/control/image/records.js';
 import { Violation } from '../world.js';
 import type { Asked } from './admin-clients.js';
 import type { ControlHistory } from './control-history.js';

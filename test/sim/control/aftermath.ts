@@ -4,11 +4,11 @@
  */
 import { type GroupKey, isSameVoter, type VoterId } from '#src/base/group.js';
 import type { Prng } from '#src/base/prng.js';
-import { leaderSeenByClients } from '#src/control/leader-table.js';
-import type { PartitionImage, TopicImage } from '#src/control/image.js';
-import { isMoving, isNeededAt, votersOf } from '#src/control/moves.js';
+import { leaderSeenByClients } from '#src/control/image/leader-table.js';
+import type { PartitionImage, TopicImage } from '#src/control/image/image.js';
+import { isMoving, isNeededAt, votersOf } from '#src/control/image/moves.js';
 import { LograftError } from '#src/base/errors.js';
-import { folderOwner } from '#src/log/recovery-state.js';
+import { folderOwner } from '#src/log/recovery/recovery-state.js';
 import { Violation, type World } from '../world.js';
 import type { AdminClients, Fate } from './admin-clients.js';
 import type { ControlHistory } from './control-history.js';

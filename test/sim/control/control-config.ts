@@ -1,6 +1,6 @@
 /** What all nodes of the control profile share: the pace of ticks and the topics' settings. */
-import { defaultSettings } from '#src/broker/settings.js';
-import type { TopicDefaults } from '#src/control/topic-config.js';
+import { defaultSettings } from '#src/config/settings.js';
+import type { TopicDefaults } from '#src/control/image/topic-config.js';
 
 export const TICK_MS = 50;
 

@@ -5,12 +5,12 @@
  */
 import { type GroupKey, groupText, type VoterId } from '#src/base/group.js';
 import { comparePositions, formatPosition, type Position } from '#src/base/position.js';
-import type { ImageDelta } from '#src/control/delta.js';
-import { applyRecord, type ClusterImage, EMPTY_IMAGE } from '#src/control/image.js';
-import { encodeImage } from '#src/control/image-codec.js';
-import { isMoving, isNeededAt } from '#src/control/moves.js';
+import type { ImageDelta } from '#src/control/image/delta.js';
+import { applyRecord, type ClusterImage, EMPTY_IMAGE } from '#src/control/image/image.js';
+import { encodeImage } from '#src/control/image/image-codec.js';
+import { isMoving, isNeededAt } from '#src/control/image/moves.js';
 import type { ControlOp } from '#src/control/operations.js';
-import { encodeRecord, type MetadataRecord } from '#src/control/records.js';
+import { encodeRecord, type MetadataRecord } from '#src/control/image/records.js';
 import type { PartitionLog } from '#src/log/partition-log.js';
 import { Violation, type World } from '../world.js';
 

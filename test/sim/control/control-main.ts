@@ -6,21 +6,25 @@ import type { Clock } from '#src/base/clock.js';
 import { isAmong, METADATA_GROUP, METADATA_TOPIC, type VoterId } from '#src/base/group.js';
 import type { Mutant } from '#src/base/mutant.js';
 import type { Prng } from '#src/base/prng.js';
-import { Founding, type FoundingMessage, isFoundingMessage } from '#src/broker/founding.js';
-import { LeaderBalancer } from '#src/broker/leader-balancer.js';
-import { SteadyNodes } from '#src/broker/steady-nodes.js';
-import { metadataLog } from '#src/broker/metadata-log.js';
-import { Readiness } from '#src/broker/readiness.js';
-import { defaultSettings } from '#src/broker/settings.js';
+import {
+  Founding,
+  type FoundingMessage,
+  isFoundingMessage,
+} from '#src/broker/metadata/founding.js';
+import { LeaderBalancer } from '#src/broker/node/leader-balancer.js';
+import { SteadyNodes } from '#src/broker/node/steady-nodes.js';
+import { metadataLog } from '#src/broker/metadata/metadata-log.js';
+import { Readiness } from '#src/broker/node/readiness.js';
+import { defaultSettings } from '#src/config/settings.js';
 import { type ControlEvents, ControlPlane } from '#src/control/control-plane.js';
-import type { ImageDelta } from '#src/control/delta.js';
+import type { ImageDelta } from '#src/control/image/delta.js';
 import { isControlMessage } from '#src/control/message-check.js';
 import type { ControlMessage } from '#src/control/messages.js';
 import { writeMetaProperties } from '#src/control/meta-properties.js';
-import type { Disk } from '#src/log/disk.js';
+import type { Disk } from '#src/log/disk/disk.js';
 import { logConfigOf } from '#src/log/log-config.js';
 import { PartitionLog } from '#src/log/partition-log.js';
-import { Wal } from '#src/log/wal.js';
+import { Wal } from '#src/log/wal/state/wal.js';
 import type { Logger } from '#src/observability/logger.js';
 import type { RaftMessage } from '#src/raft/messages.js';
 import { type PeerTransport, Replica } from '#src/replication/replica.js';

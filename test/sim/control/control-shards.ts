@@ -1,7 +1,7 @@
 /** The shard threads of one simulated process, and which of them a partition belongs to. */
 import type { GroupKey } from '#src/base/group.js';
 import { shardOf } from '#src/base/hash.js';
-import type { ShardView } from '#src/broker/shard-view.js';
+import type { ShardView } from '#src/broker/shard/shard-view.js';
 import type { PartitionFacts } from '#src/partition/access.js';
 import type { Partition } from '#src/partition/partition.js';
 import type { ControlShard } from './control-shard.js';

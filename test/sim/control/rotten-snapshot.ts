@@ -4,7 +4,7 @@
  */
 import { METADATA_GROUP, METADATA_TOPIC } from '#src/base/group.js';
 import { snapshotNames, snapshotOffset } from '#src/control/snapshot-file.js';
-import { segmentOffsets } from '#src/log/names.js';
+import { segmentOffsets } from '#src/log/segment/names.js';
 import type { MemoryDisk } from '#src/testing/memory-disk.js';
 import { DIRECTORY } from './control-process.js';
 

@@ -6,7 +6,7 @@
  */
 import { type GroupKey, groupText } from '#src/base/group.js';
 import type { Prng } from '#src/base/prng.js';
-import { leaderSeenByClients } from '#src/control/leader-table.js';
+import { leaderSeenByClients } from '#src/control/image/leader-table.js';
 import { crc32c } from '#src/native/crc32c.js';
 import type { ProduceOutcome } from '#src/partition/access.js';
 import { encodeBatch } from '#src/records/batch.js';

@@ -3,10 +3,10 @@
  * its place, but by a committed deletion or move (M3).
  */
 import type { VoterId } from '#src/base/group.js';
-import { LocalReplicas } from '#src/broker/local-replicas.js';
+import { LocalReplicas } from '#src/broker/shard/local-replicas.js';
 import type { LocalReplica } from '#src/control/reconcile.js';
-import type { Disk, SyncDone } from '#src/log/disk.js';
-import { folderOwner } from '#src/log/recovery-state.js';
+import type { Disk, SyncDone } from '#src/log/disk/disk.js';
+import { folderOwner } from '#src/log/recovery/recovery-state.js';
 import type { Logger } from '#src/observability/logger.js';
 import { Violation } from '../world.js';
 import type { ControlHistory } from './control-history.js';

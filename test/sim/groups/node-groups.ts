@@ -6,7 +6,7 @@ import type { Clock } from '#src/base/clock.js';
 import { type GroupKey, OFFSETS_TOPIC } from '#src/base/group.js';
 import type { Mutant } from '#src/base/mutant.js';
 import type { GroupCoordinator } from '#src/groups/coordinator.js';
-import { GroupHost } from '#src/groups/group-host.js';
+import { GroupHost } from '#src/coordinator/group-host.js';
 import type {
   HeartbeatRequest,
   HeartbeatResponse,
@@ -22,7 +22,7 @@ import type {
   SyncRequest,
   SyncResponse,
 } from '#src/groups/group-types.js';
-import type { TopicCatalog } from '#src/groups/topic-identity.js';
+import type { TopicCatalog } from '#src/groups/offsets/topic-identity.js';
 import { crc32c } from '#src/native/crc32c.js';
 import type { Partition } from '#src/partition/partition.js';
 import { catalogAt } from '../../groups/topic-catalog.js';

@@ -1,0 +1,79 @@
+/**
+ * W7: what partitions cost that nobody uses. Each round measures the same load twice, without the
+ * idle partitions and with them, so that what is left of it is a ratio of neighbours in time; then
+ * the load stops, and what the nodes still take is what idle partitions cost.
+ */
+import {
+  CPU_PER_MILLION,
+  ELECTIONS,
+  P50,
+  P99,
+  RECORD_RATE,
+  RESIDENT,
+  SWITCHES_PER_REQUEST,
+  keptOf,
+} from './measured-run.js';
+import { coresTaken } from '../machine/proc.js';
+import { SIXTEEN, openLoad } from './produce.js';
+import { IDLE_CPU } from './start.js';
+import type { System } from '../peers/system.js';
+import { openTopic } from './topic.js';
+import type { Metric, Prepared, RunOutcome, Size, Workload } from './workload.js';
+
+const ID = 'W7';
+const PERCENT = 100;
+
+export const KEPT: Metric = { name: 'kept of the rate without them', unit: '%', better: 'higher' };
+const CREATED: Metric = { name: 'created, with all leaders', unit: 'ms', better: 'lower' };
+
+export const IDLE_PARTITIONS: readonly Workload[] = [
+  beside('W7', 1_000),
+  // Apache Kafka would take longer to make them than everything else here together.
+  { ...beside('W7-10000', 10_000), isAlone: true },
+];
+
+function beside(key: string, count: number): Workload {
+  const prepare = async (system: System, size: Size): Promise<Prepared> => {
+    const load = await openLoad(system, ID, 'cached', SIXTEEN, size);
+    const partitions = Math.min(count, size.partitionsMax);
+    return { run: () => runPair(system, load, partitions, size), close: load.close };
+  };
+  return {
+    id: ID,
+    key,
+    title: `one 1 KiB record a request, 16 x 1 in flight, beside ${count} idle partitions`,
+    durability: 'cached',
+    metrics: [
+      ...[KEPT, RECORD_RATE, P50, P99, CPU_PER_MILLION, SWITCHES_PER_REQUEST],
+      ...[IDLE_CPU, RESIDENT, ELECTIONS, CREATED],
+    ],
+    prepare,
+  };
+}
+
+async function runPair(
+  system: System,
+  load: Prepared,
+  partitions: number,
+  size: Size,
+): Promise<RunOutcome> {
+  const without = await load.run();
+  const startMs = performance.now();
+  const idle = await openTopic(system, ID, {
+    ...{ partitions, durability: 'cached', configs: {} },
+  });
+  const createdMs = performance.now() - startMs;
+  try {
+    const beside = await load.run();
+    const idleCores = await coresTaken(idle.cluster.pids(), size.idleMs);
+    const values = {
+      ...beside.values,
+      [KEPT.name]: keptOf(RECORD_RATE, without.values, beside.values),
+      [IDLE_CPU.name]: idleCores * PERCENT,
+      [CREATED.name]: createdMs,
+    };
+    return { values, faults: [...without.faults, ...beside.faults] };
+  } finally {
+    await idle.close();
+  }
+}

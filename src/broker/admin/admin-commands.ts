@@ -1,0 +1,142 @@
+/**
+ * Commands for one node as a whole, which the command line sends as JSON objects and gets JSON for:
+ *
+ *     {"op":"transfer-leader","topic":…,"partition":…,"to":…}
+ *     {"op":"log-level","level":…}            without a level it only asks
+ *     {"op":"replace-node","node":…,"directory":…}
+ *     {"op":"give-up","nodes":[…]}
+ *
+ * Main thread.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Clock } from '../../base/clock.js';
+import { LograftError } from '../../base/errors.js';
+import { isLogLevel, LOG_LEVELS, type LogLevel } from '../../base/log-levels.js';
+import type { DirectoryId, NodeId } from '../../base/units.js';
+import { isUuidText } from '../../base/uuid.js';
+import type { ControlPlane } from '../../control/control-plane.js';
+import type { ControlResults } from '../../control/operations.js';
+import type { ThreadLogger } from '../../observability/logger.js';
+import { decide } from '../metadata/decisions.js';
+import type { ShardNotices } from '../runtime/thread-messages.js';
+
+/** How long an order waits for the controller. */
+const ADMIN_WAIT_MS = 10_000;
+/** More than a broker's session. */
+const OLD_PROCESS_MS_MAX = 20_000;
+const ASK_AGAIN_MS = 250;
+
+type Command = Readonly<Record<string, unknown>>;
+
+/** The node that is commanded. */
+export type CommandedNode = {
+  readonly nodeId: NodeId;
+  readonly clock: Clock;
+  readonly logger: ThreadLogger;
+  /** Null while it starts. */
+  readonly control: ControlPlane | null;
+  readonly tellShards: <N extends keyof ShardNotices>(name: N, notice: ShardNotices[N]) => void;
+  /** These never come back; for the metadata group. */
+  readonly giveUp: (nodeIds: readonly NodeId[]) => void;
+};
+
+/** @throws LograftError INVALID_REQUEST, TIMED_OUT when no controller answered in time */
+export async function obey(node: CommandedNode, text: string): Promise<string> {
+  const command = parseObject(text);
+  switch (command['op']) {
+    case 'transfer-leader':
+      // Only the shard that owns the partition knows it; the others pass it by.
+      node.tellShards('transfer', parseTransfer(node.control, command));
+      return '{}';
+    case 'log-level':
+      return setLevel(node, parseLevel(command['level']));
+    case 'replace-node':
+      return replaceNode(node, parseReplacement(command));
+    case 'give-up':
+      return giveUp(node, parseNodes(command['nodes']));
+    default:
+      throw new LograftError('INVALID_REQUEST', `unknown admin command ${text}`);
+  }
+}
+
+function setLevel({ logger, tellShards }: CommandedNode, level: LogLevel | null): string {
+  if (level !== null) {
+    logger.info({ before: logger.level, level }, 'log level');
+    logger.level = level;
+    tellShards('log-level', level);
+  }
+  return JSON.stringify({ level: logger.level });
+}
+
+/** Not itself: whoever asks this node knows that it is there. */
+function giveUp(node: CommandedNode, nodeIds: readonly NodeId[]): string {
+  const lost = nodeIds.filter((nodeId) => nodeId !== node.nodeId);
+  node.logger.warn({ lost }, 'going on without nodes that are lost for ever');
+  node.giveUp(lost);
+  node.tellShards('give-up', lost);
+  return '{}';
+}
+
+type Replacement = { readonly nodeId: NodeId; readonly directoryId: DirectoryId };
+
+/** The process with the old disk may have ended a moment ago: asks until the controller knows. */
+async function replaceNode(
+  { control, clock }: CommandedNode,
+  { nodeId, directoryId }: Replacement,
+): Promise<string> {
+  const operation = { kind: 'replaceNode', nodeId, directoryId } as const;
+  const deadlineMs = clock.monotonicMs() + OLD_PROCESS_MS_MAX;
+  for (;;) {
+    const { value } = await decide(control, clock, { operation, timeoutMs: ADMIN_WAIT_MS });
+    const { error, message, partitions } = value as ControlResults['replaceNode'];
+    if (error === null) return JSON.stringify({ partitions });
+    const isWaiting = error === 'DUPLICATE_BROKER_REGISTRATION' && clock.monotonicMs() < deadlineMs;
+    if (!isWaiting) throw new LograftError('INVALID_REQUEST', message ?? error);
+    await sleep(ASK_AGAIN_MS);
+  }
+}
+
+function parseReplacement({ node: nodeId, directory: directoryId }: Command): Replacement {
+  if (isNode(nodeId) && isUuidText(directoryId)) return { nodeId, directoryId };
+  throw new LograftError('INVALID_REQUEST', 'replace-node needs a node and its new directory id');
+}
+
+function parseNodes(nodes: unknown): readonly NodeId[] {
+  if (Array.isArray(nodes) && nodes.length > 0 && nodes.every(isNode)) return nodes;
+  throw new LograftError('INVALID_REQUEST', 'give-up needs the ids of nodes');
+}
+
+function isNode(id: unknown): id is NodeId {
+  return Number.isSafeInteger(id);
+}
+
+function parseLevel(level: unknown): LogLevel | null {
+  if (level === undefined) return null;
+  if (isLogLevel(level)) return level;
+  const known = LOG_LEVELS.join(', ');
+  throw new LograftError('INVALID_REQUEST', `log level ${JSON.stringify(level)}: it is ${known}`);
+}
+
+function parseTransfer(
+  control: ControlPlane | null,
+  { topic: name, partition, to }: Command,
+): ShardNotices['transfer'] {
+  const topic = typeof name === 'string' ? control?.image.topics.get(name) : undefined;
+  if (topic === undefined) {
+    throw new LograftError('INVALID_REQUEST', `unknown topic ${JSON.stringify(name)}`);
+  }
+  if (!Number.isInteger(partition) || !Number.isInteger(to)) {
+    throw new LograftError('INVALID_REQUEST', 'transfer-leader needs a partition and a node');
+  }
+  return { topicId: topic.topicId, partition: partition as number, to: to as number };
+}
+
+function parseObject(text: string): Command {
+  try {
+    const value: unknown = JSON.parse(text);
+    if (typeof value === 'object' && value !== null) return value as Command;
+  } catch {
+    // Not JSON at all: the same answer as for JSON that is no object.
+  }
+  throw new LograftError('INVALID_REQUEST', `an admin command is a JSON object, not ${text}`);
+}

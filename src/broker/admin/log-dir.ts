@@ -1,0 +1,19 @@
+/** What the replicas of this node take of its disk, for DescribeLogDirs. Main thread. */
+import { statfs } from 'node:fs/promises';
+import type { LogDir } from '../../service/context.js';
+import { asStorageError } from '../../log/disk/storage-error.js';
+import type { ShardFacts } from '../runtime/thread-messages.js';
+
+export async function describeLogDir(path: string, shards: readonly ShardFacts[]): Promise<LogDir> {
+  const { blocks, bavail, bsize } = await statfs(path).catch((error: unknown) => {
+    throw asStorageError(error, `${path} cannot be looked at`);
+  });
+  const partitions = shards.flatMap((shard) => shard.partitions);
+  const replicas = partitions.map(({ group, topic, logBytes, highWatermark, logEndOffset }) => ({
+    topic,
+    partition: group.partition,
+    bytes: logBytes,
+    offsetLag: Math.max(0, highWatermark - logEndOffset),
+  }));
+  return { path, totalBytes: blocks * bsize, usableBytes: bavail * bsize, replicas };
+}

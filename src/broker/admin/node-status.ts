@@ -1,0 +1,155 @@
+/**
+ * This node's own facts as one JSON document, for the CLI: what it is, what it knows of the
+ * cluster, and offsets of the partitions it leads. Main thread; shards give their part on request.
+ */
+import type { NodeId } from '../../base/units.js';
+import type { ControlPlane } from '../../control/control-plane.js';
+import type { TopicImage } from '../../control/image/image.js';
+import { type Endpoint, FEATURE_LEVEL_MAX } from '../../control/image/records.js';
+import type { NotedRepair } from '../../observability/repairs.js';
+import type { PartitionFacts } from '../../partition/access.js';
+import type { BrokerConfig, NodeConfig } from '../../config/config.js';
+import type { ShardFacts } from '../runtime/thread-messages.js';
+
+export type NodeState = 'starting' | 'running' | 'stranger' | 'failed';
+
+export type NodeStatusInput = {
+  readonly config: BrokerConfig;
+  readonly directoryId: string;
+  readonly state: NodeState;
+  readonly isReady: boolean;
+  readonly control: ControlPlane | null;
+  /** Of the main thread; the shards bring their own. */
+  readonly repairs: readonly NotedRepair[];
+  readonly isDiskLow: boolean;
+  readonly shards: readonly ShardFacts[];
+};
+
+export type NodeAddresses = {
+  readonly id: NodeId;
+  readonly kafka: Endpoint;
+  readonly peer: Endpoint;
+  /** Port 0 when unknown: the cluster image does not hold HTTP ports. */
+  readonly http: Endpoint;
+};
+
+export function nodeAddresses(node: NodeConfig): NodeAddresses {
+  const host = node.advertisedHost;
+  return {
+    id: node.id,
+    kafka: { host, port: node.advertisedPort },
+    peer: { host, port: node.peerPort },
+    http: { host, port: node.httpPort },
+  };
+}
+
+/** Why a node is not ready, in words. */
+export function whyUnready(state: NodeState): string[] {
+  if (state === 'stranger') return ['a stranger: its disk is new here (lograft node replace)'];
+  if (state === 'starting') return ['not registered with the controller yet'];
+  return ['partitions of this node have no leader yet, or are not open yet'];
+}
+
+const UNKNOWN_OFFSETS = { logStartOffset: -1, highWatermark: -1, logEndOffset: -1 };
+
+export function nodeStatus(input: NodeStatusInput): string {
+  const { config, control, shards, state, isReady, directoryId } = input;
+  const { node, nodeId } = config;
+  const facts = new Map<string, PartitionFacts>();
+  for (const { partitions } of shards) {
+    for (const fact of partitions) facts.set(`${fact.group.topicId}:${fact.group.partition}`, fact);
+  }
+  const topics = control === null ? [] : [...control.image.topics.values()];
+  return JSON.stringify({
+    nodeId,
+    directoryId,
+    clusterId: control?.image.clusterId ?? null,
+    controllerId: control?.controllerId ?? -1,
+    quorum: control?.quorum.map((voter) => voter.nodeId) ?? [],
+    state,
+    isReady,
+    pid: process.pid,
+    rssBytes: process.memoryUsage.rss(),
+    kafka: `${node.advertisedHost}:${node.advertisedPort}`,
+    peer: `${node.advertisedHost}:${node.peerPort}`,
+    featureLevel: control?.image.featureLevel ?? 0,
+    featureLevelMax: FEATURE_LEVEL_MAX,
+    uptimeMs: Math.round(process.uptime() * 1_000),
+    brokers: control === null ? [] : brokersOf(control),
+    members: membersOf(config, control),
+    topics: topics.map((topic) => describeTopic(topic, control as ControlPlane, nodeId, facts)),
+    replicas: [...facts.values()].map(describeReplica),
+    isDiskLow: input.isDiskLow,
+    repairs: [...input.repairs, ...shards.flatMap(({ repairs }) => repairs)],
+    strays: [...new Set(shards.flatMap(({ strays }) => strays))],
+    counters: shards.map(({ counters }) => counters),
+  });
+}
+
+function brokersOf(control: ControlPlane): object[] {
+  return [...control.image.brokers.values()].map(({ nodeId, isFenced, directoryId }) => ({
+    nodeId,
+    isFenced,
+    directoryId,
+  }));
+}
+
+/** This node, the metadata voters and all registered brokers; cluster.yml until those are known. */
+function membersOf(config: BrokerConfig, control: ControlPlane | null): NodeAddresses[] {
+  const configured = config.cluster.nodes.map(nodeAddresses);
+  if (control === null || control.image.brokers.size === 0) return configured;
+  const voters = configured.filter(({ id }) => control.quorum.some(({ nodeId }) => nodeId === id));
+  const registered = [...control.image.brokers.values()].map(({ nodeId: id, kafka, peer }) => {
+    const port = configured.find((node) => node.id === id)?.http.port ?? 0;
+    return { id, kafka, peer, http: { host: kafka.host, port } };
+  });
+  const members = [...voters, ...registered, nodeAddresses(config.node)];
+  return [...new Map(members.map((node) => [node.id, node])).values()];
+}
+
+function describeTopic(
+  topic: TopicImage,
+  control: ControlPlane,
+  self: NodeId,
+  facts: ReadonlyMap<string, PartitionFacts>,
+): object {
+  const partitions = topic.partitions.map(({ partition, replicas }) => {
+    const entry = control.leaders.get(topic.topicId, partition);
+    const fact = facts.get(`${topic.topicId}:${partition}`);
+    const isLeader = fact?.isServing === true && fact.leaderId === self;
+    const offsets = isLeader
+      ? {
+          logStartOffset: fact.logStartOffset,
+          highWatermark: fact.highWatermark,
+          logEndOffset: fact.logEndOffset,
+        }
+      : UNKNOWN_OFFSETS;
+    return {
+      partition,
+      leader: isLeader ? self : (entry?.leaderId ?? -1),
+      leaderEpoch: isLeader ? fact.leaderEpoch : (entry?.leaderEpoch ?? -1),
+      replicas: replicas.map(({ nodeId }) => nodeId),
+      inSync: isLeader ? fact.inSync : (entry?.inSync ?? []),
+      ...offsets,
+    };
+  });
+  const { name, topicId, configs, isInternal } = topic;
+  return { name, topicId, isInternal, configs, partitions };
+}
+
+function describeReplica(fact: PartitionFacts): object {
+  const { group, topic, role, logEndOffset, highWatermark, leaderEpoch, failure } = fact;
+  const { damagedFrom } = fact;
+  return {
+    topic,
+    topicId: group.topicId,
+    partition: group.partition,
+    role,
+    logEndOffset,
+    highWatermark,
+    leaderEpoch,
+    state: failure === null ? 'running' : 'failed',
+    failure,
+    damagedFrom,
+  };
+}

@@ -1,0 +1,102 @@
+/**
+ * Looks now and then whether the metadata group's files still say what was written there. What they
+ * say is in memory, too, so nobody is asked: damage in the log is left behind by a new snapshot, in
+ * front of which the log goes, and a damaged snapshot is replaced by the new one. Promise: nothing
+ * is removed before the new snapshot is durable. Main thread.
+ */
+import type { Clock } from '../../base/clock.js';
+import { LograftError } from '../../base/errors.js';
+import { readWhole } from '../../base/small-file.js';
+import type { MonotonicMs } from '../../base/units.js';
+import type { ControlPlane } from '../../control/control-plane.js';
+import { decodeSnapshot, snapshotNames } from '../../control/snapshot-file.js';
+import type { Disk } from '../../log/disk/disk.js';
+import type { PartitionLog } from '../../log/partition-log.js';
+import type { Repairs } from '../../observability/repairs.js';
+
+export type MetadataScrubOptions = {
+  readonly clock: Clock;
+  readonly disk: Disk;
+  readonly log: PartitionLog;
+  readonly control: ControlPlane;
+  readonly repairs: Repairs;
+  /** log.scrub.interval.ms */
+  readonly intervalMs: number;
+};
+
+/** The log is short: a piece a tick looks through all of it in seconds. */
+const LOOK_BYTES = 256 << 10;
+/** While somebody writes there is no moment in which the snapshot holds all of the log. */
+const TRY_AGAIN_MS = 100;
+const LET_GO_MS = 1_000;
+
+export class MetadataScrub {
+  readonly #options: MetadataScrubOptions;
+  #nextPassMs: MonotonicMs;
+  #isLooking = false;
+  /** Damaged files that a new snapshot is to replace. */
+  #damaged: string[] = [];
+  #tryAtMs: MonotonicMs = 0;
+
+  constructor(options: MetadataScrubOptions) {
+    this.#options = options;
+    // Everything was looked through when the log was opened.
+    this.#nextPassMs = options.clock.monotonicMs() + options.intervalMs;
+  }
+
+  tick(): void {
+    if (this.#isLooking || this.#options.log.failure !== null) return;
+    const nowMs = this.#options.clock.monotonicMs();
+    try {
+      if (this.#damaged.length > 0) this.#maybeRenew(nowMs);
+      else if (!this.#options.log.scrub.isDone) this.#look();
+      else if (this.#options.intervalMs >= 0 && nowMs >= this.#nextPassMs) this.#beginPass(nowMs);
+    } catch (error) {
+      // A disk that cannot be read now is asked again with the next pass.
+      if (!(error instanceof LograftError)) throw error;
+    }
+  }
+
+  #beginPass(nowMs: MonotonicMs): void {
+    const { log, disk, repairs, intervalMs } = this.#options;
+    this.#nextPassMs = nowMs + intervalMs;
+    for (const detail of log.mendFolder()) repairs.note({ what: 'metadata', detail });
+    for (const name of snapshotNames(disk.list(log.directory))) {
+      const snapshot = decodeSnapshot(readWhole(disk, `${log.directory}/${name}`));
+      if ('damage' in snapshot) this.#damaged.push(name);
+    }
+    log.scrub.restart();
+  }
+
+  #look(): void {
+    const { scrub } = this.#options.log;
+    this.#isLooking = scrub.look(LOOK_BYTES, () => {
+      this.#isLooking = false;
+      const { finding } = scrub;
+      if (finding !== null) this.#damaged.push(`${finding.kind} at offset ${finding.offset}`);
+    });
+  }
+
+  #maybeRenew(nowMs: MonotonicMs): void {
+    const { log, control } = this.#options;
+    if (nowMs < this.#tryAtMs || control.image.appliedOffset !== log.logEnd.offset) return;
+    this.#tryAtMs = nowMs + TRY_AGAIN_MS;
+    this.#isLooking = control.renewSnapshot((offset) => {
+      this.#isLooking = false;
+      if (offset === log.logEnd.offset) this.#leaveBehind(offset);
+    });
+  }
+
+  #leaveBehind(offset: number): void {
+    const { clock, log, disk, repairs } = this.#options;
+    // The newest is the one that was just written.
+    const [, ...older] = snapshotNames(disk.list(log.directory));
+    if (log.scrub.finding !== null) log.setLogStart(offset);
+    for (const name of older) {
+      if (this.#damaged.includes(name)) disk.unlink(`${log.directory}/${name}`);
+    }
+    for (const detail of this.#damaged.splice(0)) repairs.note({ what: 'metadata', detail });
+    // The log lets go of its files when it is durable that they are not needed.
+    this.#nextPassMs = clock.monotonicMs() + LET_GO_MS;
+  }
+}

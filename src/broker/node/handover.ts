@@ -1,0 +1,118 @@
+/**
+ * Leaves in good order: before a node closes, its leaders move to nodes that stay. Nodes that close
+ * at the same time tell each other, so that leadership is not passed around among them. Main
+ * thread.
+ */
+import type { AlarmClock } from '../../base/clock.js';
+import {
+  SHUTDOWN_FAREWELL_MS,
+  SHUTDOWN_SUCCESSORS_MS,
+  SHUTDOWN_TRANSFER_MS,
+} from '../../base/limits.js';
+import { LEADER_NONE, type NodeId } from '../../base/units.js';
+import type { ControlPlane } from '../../control/control-plane.js';
+import type { Heirs } from '../../partition/shard/shard.js';
+import type { PeerLinks } from '../../replication/transport/peer-links.js';
+import type { MetadataGroup } from '../metadata/metadata-group.js';
+import type { ShardPool } from '../shard/shard-pool.js';
+import type { SteadyNodes } from './steady-nodes.js';
+
+/** Said to every peer when a node begins to close. */
+export type ClosingMessage = { readonly kind: 'closing' };
+
+export function isClosingMessage(value: unknown): value is ClosingMessage {
+  return ((value ?? {}) as Readonly<Record<string, unknown>>)['kind'] === 'closing';
+}
+
+export type HandoverOptions = {
+  readonly self: NodeId;
+  readonly clock: AlarmClock;
+  readonly links: PeerLinks;
+  readonly shards: ShardPool;
+  readonly steady: SteadyNodes;
+};
+
+const POLL_MS = 10;
+
+export class Handover {
+  readonly #options: HandoverOptions;
+  readonly #closing = new Set<NodeId>();
+
+  constructor(options: HandoverOptions) {
+    this.#options = options;
+  }
+
+  onClosing(from: NodeId): void {
+    this.#closing.add(from);
+  }
+
+  onLinkDown(from: NodeId): void {
+    this.#closing.delete(from);
+  }
+
+  /** Resolves when nothing here leads that could lead elsewhere; bounded. */
+  async run(metadata: MetadataGroup | null): Promise<void> {
+    const { clock, links, shards } = this.#options;
+    const deadlineMs = clock.monotonicMs() + SHUTDOWN_TRANSFER_MS;
+    const message: ClosingMessage = { kind: 'closing' };
+    metadata?.replica.retire();
+    for (const nodeId of links.linked()) links.sendControl(nodeId, message);
+    links.flush();
+    while (clock.monotonicMs() < deadlineMs) {
+      const successors = this.#successors(metadata);
+      // Alone, or everybody closes: there is nobody to hand over to.
+      if (successors.length === 0) return;
+      metadata?.replica.transferLeadership(undefined, (nodeId) => successors.includes(nodeId));
+      // Whoever did not take over in half of the time is not waited for.
+      const isEarly = deadlineMs - clock.monotonicMs() > SHUTDOWN_TRANSFER_MS / 2;
+      // In a restart of all nodes the one that is back already would be next.
+      const steady = isEarly ? this.#options.steady.among(successors) : [];
+      const heirs: Heirs = { all: successors, steady };
+      const leading = (await shards.requestAll('retire', heirs)) as number[];
+      const role = metadata?.replica.role;
+      const isController = role === 'leader' || role === 'candidate';
+      if (!isController && leading.every((count) => count === 0)) {
+        return this.#sayFarewell(metadata?.control ?? null);
+      }
+      await this.#sleep(POLL_MS);
+    }
+  }
+
+  /**
+   * A node that goes as soon as it leads nothing leaves clients with a dead connection and nobody
+   * who knows the new leader. It stays until it does, and for those who still ask here.
+   */
+  async #sayFarewell(control: ControlPlane | null): Promise<void> {
+    const { clock } = this.#options;
+    const deadlineMs = clock.monotonicMs() + SHUTDOWN_SUCCESSORS_MS;
+    while (control !== null && clock.monotonicMs() < deadlineMs) {
+      if (this.#areSuccessorsKnown(control)) break;
+      await this.#sleep(POLL_MS);
+    }
+    await this.#sleep(SHUTDOWN_FAREWELL_MS);
+  }
+
+  #areSuccessorsKnown({ image, leaders }: ControlPlane): boolean {
+    const { self } = this.#options;
+    for (const { topicId, partitions } of image.topics.values()) {
+      for (const { partition, replicas } of partitions) {
+        if (!replicas.some(({ nodeId }) => nodeId === self)) continue;
+        const leaderId = leaders.leaderOf(topicId, partition);
+        if (leaderId === self || leaderId === LEADER_NONE) return false;
+      }
+    }
+    return true;
+  }
+
+  /** Nodes that are linked, not fenced and not closing themselves. */
+  #successors(metadata: MetadataGroup | null): NodeId[] {
+    return [...(metadata?.control.image.brokers.values() ?? [])]
+      .filter(({ nodeId, isFenced }) => !isFenced && !this.#closing.has(nodeId))
+      .filter(({ nodeId }) => this.#options.links.isUp(nodeId))
+      .map(({ nodeId }) => nodeId);
+  }
+
+  #sleep(ms: number): Promise<void> {
+    return new Promise((resolve) => void this.#options.clock.after(ms, resolve));
+  }
+}

@@ -1,0 +1,184 @@
+/**
+ * A node's directory as a whole: who owns it, whether the last process closed it cleanly, and
+ * whether the page cache that held its unsynced bytes is still the same one. Main thread, start and
+ * stop only.
+ *
+ *     .lock             held while a broker runs on the directory
+ *     .clean-shutdown   exists between a clean stop and the next start
+ *     .page-cache       boot id and mount that the last process wrote through
+ *     .batches-lost     exists while some replica may not know that the write-ahead log was damaged
+ *
+ * After a loss its mark (or the old identity) stays until every replica has been opened and knows
+ * what it lost: a node that is killed before finds it lost again.
+ */
+import {
+  closeSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  readlinkSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
+import { join } from 'node:path';
+import { lockFile, syncDirectory, uniqueMountId } from '../../native/files.js';
+
+export type NodeDirectory = {
+  readonly path: string;
+  /** The last process closed every log: nothing needs a scan. */
+  readonly isCleanStop: boolean;
+  /** Bytes written but not synced by the last process are gone (reboot or new mount). */
+  readonly isPageCacheLost: boolean;
+  /** What had been synced in the write-ahead log is damaged, in this start or one before. */
+  readonly areBatchesLost: boolean;
+  /** Call before anything is written to the write-ahead log: its damage is not found again. */
+  noteBatchesLost(): void;
+  /**
+   * Every replica was opened and has made durable what the losses mean to it: they are over. Cheap
+   * when there were none; on a full disk it is to be said again. False until it is done.
+   */
+  settleLosses(): boolean;
+  /** Leaves the marker of a clean stop, if there is room for it; call when every log is closed. */
+  markClean(): void;
+  release(): void;
+};
+
+const LOCK = '.lock';
+const CLEAN = '.clean-shutdown';
+const PAGE_CACHE = '.page-cache';
+const BATCHES_LOST = '.batches-lost';
+const UNKNOWN_BOOT = 'unknown-boot';
+
+/**
+ * Takes the directory for this process, making it when it does not exist.
+ * @throws LograftError DIRECTORY_LOCKED when another broker runs on it
+ */
+export function openNodeDirectory(path: string): NodeDirectory {
+  mkdirSync(path, { recursive: true });
+  const lock = lockFile(join(path, LOCK));
+  const isCleanStop = readOptional(join(path, CLEAN)) !== null;
+  const before = readOptional(join(path, PAGE_CACHE));
+  const now = pageCacheIdentity(path);
+  const isPageCacheLost = before !== null && !isSamePageCache(before, now) && !isCleanStop;
+  rmSync(join(path, CLEAN), { force: true });
+  // Written only when it changed: a restart on a full disk needs no space.
+  let isSettled = before === now && !isPageCacheLost;
+  if (!isSettled && !isPageCacheLost) isSettled = tryReplace(join(path, PAGE_CACHE), now);
+  let areBatchesLost = readOptional(join(path, BATCHES_LOST)) !== null;
+  // The marker must be gone before anything is written that a crash could leave half done.
+  syncDirectory(path);
+  return {
+    path,
+    isCleanStop,
+    isPageCacheLost,
+    get areBatchesLost() {
+      return areBatchesLost;
+    },
+    noteBatchesLost: () => {
+      areBatchesLost = true;
+      writeMark(path, BATCHES_LOST);
+    },
+    settleLosses: () => {
+      isSettled ||= tryReplace(join(path, PAGE_CACHE), now);
+      if (areBatchesLost) rmSync(join(path, BATCHES_LOST), { force: true });
+      areBatchesLost = false;
+      return isSettled;
+    },
+    markClean: () => {
+      // A replica that was not opened would take this for its own clean stop.
+      if (!areBatchesLost && (isSettled || !isPageCacheLost)) writeMark(path, CLEAN);
+    },
+    release: () => lock.release(),
+  };
+}
+
+function writeMark(path: string, name: string): void {
+  try {
+    writeFileSync(join(path, name), '', { flush: true });
+    syncDirectory(path);
+  } catch (error) {
+    // On a full disk there is no mark: the next start looks at the logs itself.
+    if ((error as NodeJS.ErrnoException).code !== 'ENOSPC') throw error;
+  }
+}
+
+/** In one step: half of an identity would pass for another machine's. False on a full disk. */
+function tryReplace(path: string, text: string): boolean {
+  try {
+    writeFileSync(`${path}.tmp`, text, { flush: true });
+    renameSync(`${path}.tmp`, path);
+    return true;
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ENOSPC') throw error;
+    return false;
+  }
+}
+
+/** Names the page cache a write goes to: `boot device namespace mount`. */
+function pageCacheIdentity(path: string): string {
+  const namespace = readlinkOptional('/proc/self/ns/mnt');
+  return `${bootId()} ${statSync(path).dev} ${namespace} ${mountId(path)}`;
+}
+
+function bootId(): string {
+  const id = process.env.LOGRAFT_BOOT_ID ?? readProc('sys/kernel/random/boot_id');
+  // Spaces separate the fields of the identity.
+  return id.trim().replaceAll(' ', '_') || UNKNOWN_BOOT;
+}
+
+/** Empty if /proc is missing, masked or not readable. */
+function readProc(name: string): string {
+  try {
+    return readFileSync(`/proc/${name}`, 'utf8');
+  } catch {
+    return '';
+  }
+}
+
+/**
+ * Mount ids are only comparable inside one mount namespace: a broker that is restarted in another
+ * one (a container, `ip netns exec`) still writes through the same cache when boot and device
+ * agree.
+ */
+function isSamePageCache(before: string, now: string): boolean {
+  const [boot, device, namespace, mount] = before.split(' ');
+  const [bootNow, deviceNow, namespaceNow, mountNow] = now.split(' ');
+  // Without a boot id, a reboot cannot be ruled out.
+  if (bootNow === UNKNOWN_BOOT || boot !== bootNow || device !== deviceNow) return false;
+  return namespace !== namespaceNow || mount === mountNow;
+}
+
+/**
+ * Id of the mount that holds `path`: the kernel's unique one, else the one in the fdinfo of its
+ * open directory, which a disk that was unmounted and mounted again may have, too.
+ */
+function mountId(path: string): string {
+  const unique = uniqueMountId(path);
+  if (unique !== null) return unique;
+  const fd = openSync(path, 'r');
+  try {
+    return /mnt_id:\s*(\d+)/.exec(readProc(`self/fdinfo/${fd}`))?.[1] ?? 'unknown';
+  } finally {
+    closeSync(fd);
+  }
+}
+
+function readlinkOptional(path: string): string {
+  try {
+    return readlinkSync(path);
+  } catch {
+    // No /proc here: boot id and device decide alone.
+    return 'unknown';
+  }
+}
+
+function readOptional(path: string): string | null {
+  try {
+    return readFileSync(path, 'utf8');
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
+    throw error;
+  }
+}

@@ -1,0 +1,53 @@
+/**
+ * What a thread of a broker takes of the machine below it: time, a log, a disk and connections. The
+ * real one is here; `src/testing` puts one together in memory, under the same threads.
+ */
+import { type AlarmClock, systemClock } from '../../base/clock.js';
+import type { LogLevel } from '../../base/log-levels.js';
+import { readAt } from '../../native/files.js';
+import { SocketLayer, type SocketLayerOptions, type Sockets } from '../../native/sockets.js';
+import { StallBeacon } from '../../native/stall-beacon.js';
+import { createLogger, type Logger, type ThreadLogger } from '../../observability/logger.js';
+import type { ShardCounters } from '../../observability/shard-counters.js';
+import type { SegmentAge } from '../../partition/shard/expiry-check.js';
+import { CodecPool } from '../../pool/codec-pool.js';
+import type { BatchCodecs } from '../../records/batch-codecs.js';
+import { STALL_NOTICE } from '../../replication/transport/peer-frame.js';
+import { mountAdvice } from '../node/mount.js';
+import { segmentAgeOnDisk } from '../shard/segment-age.js';
+import { meteredDisk, type MeteredDisk } from './sync-meter.js';
+
+export type Machine = {
+  readonly clock: AlarmClock;
+  /** `fields` are on every line of the thread. */
+  logger(fields: Record<string, unknown>, level: LogLevel): ThreadLogger;
+  disk(counters: ShardCounters, logger: Logger): MeteredDisk;
+  sockets(options: SocketLayerOptions): Sockets;
+  /** Absent where peers are not reached through real sockets. */
+  stallBeacon?(): StallBeacon;
+  readonly codecs: BatchCodecs;
+  /** Absent for a disk that cannot hold data of an earlier release. */
+  readonly segmentAge?: SegmentAge;
+  /** Something to be said about where a directory lies, or null. */
+  adviceOn(directory: string): string | null;
+  /** A copy of a part of a file that this thread holds open. */
+  readRange(fd: number, filePosition: number, length: number): Uint8Array<ArrayBuffer>;
+};
+
+const codecs = new CodecPool();
+
+export const thisMachine: Machine = {
+  clock: systemClock,
+  logger: createLogger,
+  disk: (counters, logger) => meteredDisk(systemClock, counters, logger),
+  sockets: (options) => new SocketLayer(options),
+  stallBeacon: () => new StallBeacon(STALL_NOTICE),
+  codecs,
+  segmentAge: segmentAgeOnDisk(codecs),
+  adviceOn: mountAdvice,
+  readRange: (fd, filePosition, length) => {
+    const bytes = new Uint8Array(length);
+    readAt(fd, filePosition, bytes, 0, length);
+    return bytes;
+  },
+};

@@ -1,7 +1,0 @@
-/** Entry of a shard's worker thread: the shard, on the machine as it is. */
-import { workerData } from 'node:worker_threads';
-import { thisMachine } from './machine.js';
-import { ShardThread } from './shard-thread.js';
-import type { ShardInit } from './thread-messages.js';
-
-new ShardThread(workerData as ShardInit, thisMachine);

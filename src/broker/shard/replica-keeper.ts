@@ -1,0 +1,350 @@
+/**
+ * Makes the replicas on this shard's disk what the image wants: opens, reconfigures, deletes, sets
+ * aside. Promises: nothing is made or removed but by a committed record; topics are worked on in
+ * the order of the records that touched them, in slices, so that thousands of them do not stop the
+ * shard; a file error takes only that replica offline, and the step is retried. Shard thread.
+ */
+import type { Clock } from '../../base/clock.js';
+import { LograftError } from '../../base/errors.js';
+import { type GroupKey, groupText, type VoterId } from '../../base/group.js';
+import { shardOf } from '../../base/hash.js';
+import { isShortage } from '../../base/shortage.js';
+import { LEADER_NONE, type MonotonicMs, type Offset, type TopicId } from '../../base/units.js';
+import type { ClusterImage, TopicImage } from '../../control/image/image.js';
+import { isFounder, votersOf } from '../../control/image/moves.js';
+import { type LocalReplica, type ReconcileAction, reconcile } from '../../control/reconcile.js';
+import { effectiveConfigs, type TopicDefaults } from '../../control/image/topic-config.js';
+import type { BatchWal } from '../../log/wal/data/batch-wal.js';
+import { asStorageError } from '../../log/disk/storage-error.js';
+import type { Wal } from '../../log/wal/state/wal.js';
+import type { Logger } from '../../observability/logger.js';
+import type { PartitionFacts } from '../../partition/access.js';
+import type { PartitionSpec, Shard } from '../../partition/shard/shard.js';
+import type { LocalReplicas } from './local-replicas.js';
+
+/** What the image says now. `isCurrent`: it holds this process's own registration. */
+export type Wish = { readonly image: ClusterImage; readonly isCurrent: boolean };
+
+export type ReplicaKeeperOptions = {
+  readonly index: number;
+  readonly shards: number;
+  readonly self: VoterId;
+  readonly clock: Clock;
+  readonly shard: Shard;
+  readonly wal: Wal;
+  readonly batches?: BatchWal | undefined;
+  readonly local: LocalReplicas;
+  readonly defaults: TopicDefaults;
+  readonly logger: Logger;
+  readonly wish: () => Wish;
+  /** Runs something when the loop has been to its sockets: `setImmediate`. */
+  readonly later: (run: () => void) => void;
+  /** Everything that was to be done is done, but for what could not be opened. */
+  readonly onSettled: () => void;
+};
+
+/** A replica that could not be opened or removed. */
+type Failure = {
+  readonly replica: LocalReplica;
+  readonly message: string;
+  readonly sinceMs: MonotonicMs;
+  /** Its folder is there, but says that it belongs to somebody else, or nothing. */
+  readonly isForeign: boolean;
+};
+
+/** How long the shard may be kept from its sockets. */
+const SLICE_MS = 10;
+const RETRY_MS = 1_000;
+/** A former owner of the folder, on another shard, has this long to give it up. */
+const FOREIGN_MS_MAX = 5_000;
+
+export class ReplicaKeeper {
+  readonly #options: ReplicaKeeperOptions;
+  readonly #queue = new Set<TopicId>();
+  readonly #failures = new Map<string, Failure>();
+  /** Removals whose last step lacked a file descriptor or disk space. */
+  readonly #postponed: LocalReplica[] = [];
+  /** Replicas to be opened without belief from an offset on. */
+  readonly #suspects = new Map<string, Offset>();
+  /** Of the last process, until their topics are looked at: the power took their empty folders. */
+  readonly #folderless = new Map<TopicId, GroupKey[]>();
+  #steps: Iterator<void> | null = null;
+  #isScheduled = false;
+  #retryAtMs: MonotonicMs = 0;
+  #isClosed = false;
+
+  constructor(options: ReplicaKeeperOptions) {
+    this.#options = options;
+    const { local } = options;
+    for (const replica of local.unfinished) {
+      // An older version may have left a folder behind whose replica has come back since.
+      if (local.has(replica)) local.finish(replica, () => undefined);
+      else this.#forget(replica);
+    }
+    for (const group of options.wal.groups()) {
+      if (local.has(group) || local.isLeaving(group)) continue;
+      const ofTopic = this.#folderless.get(group.topicId);
+      if (ofTopic === undefined) this.#folderless.set(group.topicId, [group]);
+      else ofTopic.push(group);
+    }
+  }
+
+  /** Topics that a record touched, in the order of the records. */
+  look(topicIds: Iterable<TopicId>): void {
+    for (const topicId of topicIds) this.#queue.add(topicId);
+    if (!this.#isScheduled) this.#workSlice();
+  }
+
+  /** All topics; those that are only on disk first, for a new topic may want the folder's name. */
+  lookAtAll(): void {
+    const { local, wish } = this.#options;
+    const { image, isCurrent } = wish();
+    if (isCurrent) this.#forgetGone(image);
+    const { topicsById } = image;
+    const gone = [...local.topicIds()].filter((topicId) => !topicsById.has(topicId));
+    this.look([...gone, ...topicsById.keys()]);
+  }
+
+  /** Damage was found in a replica's batch at `from`: it is closed, and opened without belief. */
+  reopen(group: GroupKey, from: Offset): void {
+    this.#suspects.set(groupText(group), from);
+    this.#options.shard.close(group);
+    this.look([group.topicId]);
+  }
+
+  /** Now and then. */
+  tick(nowMs: MonotonicMs): void {
+    if (this.#failures.size === 0 || nowMs < this.#retryAtMs) return;
+    this.#retryAtMs = nowMs + RETRY_MS;
+    for (const replica of this.#postponed.splice(0)) this.#finish(replica);
+    this.look([...this.#failures.values()].map(({ replica }) => replica.topicId));
+  }
+
+  /** The logs are closed: the next start does what is left. */
+  close(): void {
+    this.#isClosed = true;
+  }
+
+  /** Replicas that could not be opened or removed, as status shows them. */
+  failures(): PartitionFacts[] {
+    return [...this.#failures.values()].map(({ replica, message }) => ({
+      group: { topicId: replica.topicId, partition: replica.partition },
+      topic: replica.topic,
+      role: 'failed',
+      leaderId: LEADER_NONE,
+      leaderEpoch: -1,
+      isServing: false,
+      inSync: [],
+      logStartOffset: -1,
+      highWatermark: -1,
+      logEndOffset: -1,
+      logBytes: 0,
+      openProduces: 0,
+      openPolls: 0,
+      isQuiet: false,
+      damagedFrom: -1,
+      failure: message,
+    }));
+  }
+
+  #workSlice(): void {
+    const { clock, later, onSettled } = this.#options;
+    const endMs = clock.monotonicMs() + SLICE_MS;
+    while (this.#takeStep()) {
+      if (clock.monotonicMs() < endMs) continue;
+      this.#isScheduled = true;
+      later(() => {
+        this.#isScheduled = false;
+        this.#workSlice();
+      });
+      return;
+    }
+    onSettled();
+  }
+
+  /** False when there is nothing left to do. */
+  #takeStep(): boolean {
+    if (this.#steps === null) {
+      const [topicId] = this.#queue;
+      if (topicId === undefined) return false;
+      this.#queue.delete(topicId);
+      this.#steps = this.#follow(topicId);
+    }
+    if (this.#steps.next().done === true) this.#steps = null;
+    return true;
+  }
+
+  /**
+   * A record that comes between two steps puts its topic into the queue again: what is left to do
+   * for an older one is given up, or a large topic would be made to its end after its deletion.
+   */
+  *#follow(topicId: TopicId): Generator<void> {
+    const topicNow = () => this.#options.wish().image.topicsById.get(topicId);
+    const topic = topicNow();
+    for (const _ of this.#makeTrue(topicId, topic)) {
+      yield;
+      if (topicNow() !== topic) return;
+    }
+  }
+
+  *#makeTrue(topicId: TopicId, topic: TopicImage | undefined): Generator<void> {
+    const { self, local, wish } = this.#options;
+    const { image, isCurrent } = wish();
+    if (topic !== undefined) this.#takeFolderless(topic);
+    const known = local.ofTopic(topicId);
+    const topicIds = new Set([topicId]);
+    const unwanted = new Set<number>();
+    for (const action of reconcile({ image, self, local: known, isCurrent, topicIds })) {
+      if (action.kind === 'delete' || action.kind === 'stray') {
+        unwanted.add(action.partition);
+        this.#remove(action);
+      } else if (action.kind === 'create' && this.#hasRoomFor(action)) local.add(action);
+      else continue;
+      yield;
+    }
+    if (topic !== undefined) yield* this.#openAll(topic, unwanted);
+  }
+
+  /** Their votes and marks are in the write-ahead log, and others may count on them. */
+  #takeFolderless({ topicId, name }: TopicImage): void {
+    for (const { partition } of this.#folderless.get(topicId) ?? []) {
+      this.#options.local.add({ topicId, topic: name, partition });
+    }
+    this.#folderless.delete(topicId);
+  }
+
+  /** Opens what has its place on disk and is not open, and applies new configs to the rest. */
+  *#openAll(topic: TopicImage, unwanted: ReadonlySet<number>): Generator<void> {
+    const { shard, local, defaults, self } = this.#options;
+    const { topicId, name, isInternal, partitions } = topic;
+    const configs = effectiveConfigs(topic.configs, defaults);
+    for (const image of partitions) {
+      const { partition, replicas, move } = image;
+      const group = { topicId, partition };
+      if (!this.#isMine(group) || !local.has(group) || unwanted.has(partition)) continue;
+      const wish = move === null ? null : { voters: replicas, number: move.wish };
+      const about = { group, topic: name, isInternal, configs, wish, voters: votersOf(image) };
+      if (shard.find(group) !== undefined) shard.reconfigure(about);
+      else this.#open({ ...about, isLate: !isFounder(image, self) });
+      yield;
+    }
+  }
+
+  #open(spec: PartitionSpec): void {
+    const key = groupText(spec.group);
+    const before = this.#failures.get(key);
+    try {
+      if (before !== undefined) this.#maybeClearPlace(before);
+      this.#options.shard.open({ ...spec, suspectFrom: this.#suspects.get(key) });
+      this.#suspects.delete(key);
+      this.#failures.delete(key);
+    } catch (error) {
+      this.#fail({ ...spec.group, topic: spec.topic }, error as Error, 'opened');
+    }
+  }
+
+  #fail(replica: LocalReplica, error: Error, step: 'opened' | 'removed'): void {
+    const { clock, logger } = this.#options;
+    const { topic, topicId, partition } = replica;
+    const { message } = error;
+    const key = groupText(replica);
+    const before = this.#failures.get(key);
+    if (before?.message !== message) {
+      logger.error({ topic, topicId, partition, error: message }, `replica cannot be ${step}`);
+    }
+    const sinceMs = before?.sinceMs ?? clock.monotonicMs();
+    const isForeign = error instanceof LograftError && error.code === 'DIRECTORY_FOREIGN';
+    this.#failures.set(key, { replica, message, sinceMs, isForeign });
+  }
+
+  /** Nobody came for a folder that stands in the way: it is kept under another name. */
+  #maybeClearPlace({ replica, sinceMs, isForeign }: Failure): void {
+    const { clock, local } = this.#options;
+    if (!isForeign || clock.monotonicMs() - sinceMs < FOREIGN_MS_MAX) return;
+    local.clearPlaceOf(replica);
+  }
+
+  /** After a file error the replica stays closed, and {@link tick} retries. */
+  #remove(action: ReconcileAction): void {
+    try {
+      this.#options.shard.close(action);
+      if (action.kind === 'delete') this.#delete(action);
+      else this.#setAside(action);
+      this.#failures.delete(groupText(action));
+    } catch (error) {
+      const failure = asStorageError(error, `remove ${action.topic}-${action.partition}`);
+      if (!(failure instanceof LograftError)) throw error;
+      this.#fail(action, failure, 'removed');
+    }
+  }
+
+  #delete(replica: LocalReplica): void {
+    // The WAL keeps the votes until the rename is durable: a power cut could bring the folder back.
+    // A failed sync is never retried, so the next start completes that removal.
+    this.#options.local.remove(replica, (error) => {
+      if (error === null) this.#forget(replica);
+      else this.#fail(replica, error, 'removed');
+    });
+  }
+
+  /**
+   * The write-ahead logs let go of a replica whose folder was set aside. The folder stays until
+   * that is durable, and tells the next start to do it again: a replica that is given back to this
+   * node would take up its old marks otherwise.
+   */
+  #forget(replica: LocalReplica): void {
+    if (this.#isClosed) return;
+    const { wal, batches } = this.#options;
+    wal.remove(replica);
+    batches?.remove(replica);
+    const finish = (error: Error | null): void => {
+      // Whoever rests on these logs hears of it, too.
+      if (error === null && !this.#isClosed) this.#finish(replica);
+    };
+    wal.flush((error) => {
+      if (error === null && batches !== undefined) batches.commit(finish);
+      else finish(error);
+    });
+  }
+
+  #finish(replica: LocalReplica): void {
+    const { local, logger, later } = this.#options;
+    const { topic, topicId, partition } = replica;
+    local.finish(replica, (error) => {
+      if (error !== null) {
+        if (isShortage(error)) this.#postponed.push(replica);
+        return this.#fail(replica, error, 'removed');
+      }
+      this.#failures.delete(groupText(replica));
+      logger.info({ topic, topicId, partition }, 'replica removed');
+      // It may have been given to this node again meanwhile.
+      later(() => this.look([topicId]));
+    });
+  }
+
+  #setAside(replica: LocalReplica): void {
+    const { wal, batches, local } = this.#options;
+    local.moveStray(replica);
+    wal.remove(replica);
+    batches?.remove(replica);
+  }
+
+  /** A crash between a folder's removal and the write-ahead log's word of it leaves that word. */
+  #forgetGone({ topicsById }: ClusterImage): void {
+    const { local, wal } = this.#options;
+    for (const group of wal.groups()) {
+      if (topicsById.has(group.topicId) || local.has(group) || local.isLeaving(group)) continue;
+      wal.remove(group);
+    }
+  }
+
+  /** Whoever was here before under the same name must be gone for good. */
+  #hasRoomFor(replica: LocalReplica): boolean {
+    return this.#isMine(replica) && !this.#options.local.isLeaving(replica);
+  }
+
+  #isMine({ topicId, partition }: GroupKey): boolean {
+    const { index, shards } = this.#options;
+    return shardOf(topicId, partition, shards) === index;
+  }
+}

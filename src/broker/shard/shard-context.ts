@@ -1,0 +1,92 @@
+/** What handlers of one shard see of the broker, put together from the rooms. Shard thread. */
+import type { AlarmClock } from '../../base/clock.js';
+import type { ControlOp, ControlResult } from '../../control/operations.js';
+import { FEATURE_LEVEL_MAX } from '../../control/image/records.js';
+import type {
+  ConfigReader,
+  HandlerContext,
+  HandlerSettings,
+  LogDir,
+} from '../../service/context.js';
+import { FetchSessions } from '../../frontend/kafka/handlers/data/fetch-sessions.js';
+import type { BatchSearch } from '../../frontend/http/handlers/read/record-at.js';
+import type { ShardCounters } from '../../observability/shard-counters.js';
+import type { HandOverCall, PartitionRouter } from '../../partition/routing/router.js';
+import type { ThreadLink } from '../../partition/routing/thread-link.js';
+import type { BrokerConfig } from '../../config/config.js';
+import type { ClusterNews } from './cluster-news.js';
+import type { GroupRouter } from '../routing/group-calls.js';
+import type { ShardView } from './shard-view.js';
+import { visitorsOf } from '../routing/visitors.js';
+import type { ControlCall } from '../runtime/thread-messages.js';
+
+export type ShardContextOptions = {
+  readonly config: BrokerConfig;
+  readonly clock: AlarmClock;
+  readonly main: ThreadLink;
+  readonly view: ShardView;
+  readonly news: ClusterNews;
+  readonly router: PartitionRouter;
+  readonly groups: GroupRouter;
+  readonly configs: ConfigReader;
+  readonly counters: ShardCounters;
+};
+
+export function shardHandlerContext(options: ShardContextOptions): HandlerContext {
+  const { config, clock, main, view, news, router, groups, configs, counters } = options;
+  // The main thread's HTTP routes use this shard's record of deletions.
+  main.onCall('was-topic-deleted', (name, answer) => answer(view.wasTopicDeleted(name as string)));
+  return {
+    nodeId: config.nodeId,
+    clock,
+    settings: handlerSettings(config),
+    image: () => view.image,
+    wasTopicDeleted: (name) => view.wasTopicDeleted(name),
+    isCurrent: () => view.isCurrent,
+    leaders: () => view.leaders,
+    isLost: (nodeId) => view.isLost(nodeId),
+    afterNews: (msMax, then) => news.next(msMax, then),
+    controllerId: () => view.controllerId,
+    partition: (group) => router.access(group),
+    handOver: (group, to, done) => {
+      const call: HandOverCall = { group, to };
+      main.call('hand-over-elsewhere', call, [], (error, isGiving) =>
+        done(error === null && isGiving === true),
+      );
+    },
+    recordAt: (question, done) => {
+      main.call('record-at', question, [], (error, found) => {
+        done(error === null ? (found as BatchSearch | null) : null);
+      });
+    },
+    fetchSessions: new FetchSessions(clock),
+    sent: (topicId, bytes, records) => counters.topic(topicId).out(bytes, records),
+    control: <K extends ControlOp['kind']>(
+      operation: Extract<ControlOp, { kind: K }>,
+      timeoutMs: number,
+    ): Promise<ControlResult<K>> => {
+      const call: ControlCall = { operation, timeoutMs };
+      return main.request('control', call) as Promise<ControlResult<K>>;
+    },
+    callGroup: groups.call,
+    listGroups: (request, done) => groups.list(request, done),
+    nextProducerId: () => main.request('producer-id', null) as Promise<number>,
+    status: () => main.request('status', null) as Promise<string>,
+    logDir: () => main.request('log-dir', null) as Promise<LogDir>,
+    admin: (command) => main.request('admin', command) as Promise<string>,
+    configs,
+    visitors: visitorsOf(config),
+  };
+}
+
+export function handlerSettings({ cluster }: BrokerConfig): HandlerSettings {
+  const { settings } = cluster;
+  return {
+    isAutoCreate: settings['auto.create.topics.enable'],
+    offsetsPartitions: settings['offsets.topic.num.partitions'],
+    offsetsReplicationFactor: settings['offsets.topic.replication.factor'],
+    fetchBytesMax: settings['fetch.max.bytes'],
+    isV2CommitPlusOne: settings['http.v2.commit.plus.one'],
+    featureLevelMax: FEATURE_LEVEL_MAX,
+  };
+}

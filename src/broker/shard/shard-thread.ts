@@ -1,0 +1,487 @@
+/**
+ * A shard thread: puts the rooms of the data plane together around one event loop.
+ * Promise: one turn of the loop reads every socket, decides in TypeScript, and then writes, syncs
+ * and sends once for all of it. What this thread owns is closed here and nowhere else.
+ */
+import type { AlarmClock, CallOff } from '../../base/clock.js';
+import { copyBytes } from '../../base/copy-bytes.js';
+import type { VoterId } from '../../base/group.js';
+import { PEER_OUTBOUND_BYTES_MAX, shardConnectionsMax } from '../../base/limits.js';
+import { FEATURE_LEVEL_LARGE_BATCHES } from '../../control/image/records.js';
+import { Prng } from '../../base/prng.js';
+import { HotDoor } from '../../frontend/http/fast-path/hot-door.js';
+import { KafkaGateway } from '../../frontend/kafka/kafka-gateway.js';
+import type { GroupHost } from '../../coordinator/group-host.js';
+import type { HandlerContext } from '../../service/context.js';
+import { BatchWal } from '../../log/wal/data/batch-wal.js';
+import { Wal } from '../../log/wal/state/wal.js';
+import type { WriteBehind } from '../../log/disk/write-behind.js';
+import { walDirectory } from '../../log/wal/state/wal-shards.js';
+import { fileCounters } from '../../native/files.js';
+import { BatchSealer } from '../../native/record-cutter.js';
+import type { ConnectionId, SocketHandler, Sockets } from '../../native/sockets.js';
+import type { ThreadLogger } from '../../observability/logger.js';
+import { LoopMeter } from '../../observability/loop-meter.js';
+import { ShardCounters } from '../../observability/shard-counters.js';
+import { TurnBatches } from '../../partition/turn-batches.js';
+import { produceFailure, type ProduceOutcome } from '../../partition/access.js';
+import { PartitionRouter } from '../../partition/routing/router.js';
+import { type Heirs, Shard } from '../../partition/shard/shard.js';
+import { ThreadLink } from '../../partition/routing/thread-link.js';
+import { HostResolver } from '../../replication/transport/host-resolver.js';
+import { PeerLinks } from '../../replication/transport/peer-links.js';
+import { PEER_VERSIONS } from '../../replication/transport/peer-version.js';
+import { recordChecksum } from '../../native/checksum.js';
+import { configReader, topicDefaults } from '../../config/config-reader.js';
+import { ClusterNews } from './cluster-news.js';
+import { GroupRouter, groupHostOf } from '../routing/group-calls.js';
+import { peerKnobs, replicationKnobs, TICK_MS } from '../runtime/knobs.js';
+import { LeadershipReporter } from './leadership-reporter.js';
+import { LocalReplicas } from './local-replicas.js';
+import type { Machine } from '../runtime/machine.js';
+import { shardHandlerContext } from './shard-context.js';
+import { noteWal, readElsewhere } from './repair-calls.js';
+import { ReplicaKeeper } from './replica-keeper.js';
+import { ShardView } from './shard-view.js';
+import { shardMetricFacts } from '../metrics/shard-metrics.js';
+import type { MeteredDisk } from '../runtime/sync-meter.js';
+import type {
+  FactsCall,
+  MainNotices,
+  ShardFacts,
+  ShardInit,
+  ShardNotices,
+  ForwardedProduce,
+} from '../runtime/thread-messages.js';
+import { startTicks } from '../runtime/ticker.js';
+import { TurnLoop } from '../runtime/turn-loop.js';
+
+/** Ticks between two looks at in-sync sets, idle connections and the like. */
+const HOUSEKEEPING_TICKS = 5;
+
+export class ShardThread {
+  readonly #init: ShardInit;
+  readonly #machine: Machine;
+  readonly #logger: ThreadLogger;
+  readonly #main: ThreadLink;
+  readonly #metered: MeteredDisk;
+  readonly #disk: WriteBehind;
+  readonly #counters: ShardCounters;
+  readonly #loop: LoopMeter;
+  readonly #others: readonly (ThreadLink | null)[];
+  readonly #wal: Wal;
+  readonly #batchWal: BatchWal;
+  readonly #sockets: Sockets;
+  readonly #links: PeerLinks;
+  readonly #shard: Shard;
+  readonly #groups: GroupHost;
+  readonly #view: ShardView;
+  readonly #news: ClusterNews;
+  readonly #keeper: ReplicaKeeper;
+  readonly #local: LocalReplicas;
+  readonly #gateway: KafkaGateway;
+  readonly #batches: TurnBatches;
+  readonly #http: HotDoor;
+  readonly #router: PartitionRouter;
+  readonly #reporter: LeadershipReporter;
+  readonly #turn: TurnLoop;
+  readonly #stopTicks: CallOff;
+  #ticks = 0;
+
+  constructor(init: ShardInit, machine: Machine) {
+    this.#init = init;
+    this.#machine = machine;
+    const { clock } = machine;
+    const { config, index } = init;
+    const { nodeId, nodeDir, cluster } = config;
+    const { settings } = cluster;
+    const shards = settings['num.shards'];
+    const self: VoterId = { nodeId, directoryId: init.directoryId };
+    this.#logger = machine.logger({ node: nodeId, shard: index }, settings['log.level']);
+    this.#counters = new ShardCounters(settings['metrics.topics.max'], init.counters);
+    this.#loop = new LoopMeter(this.#counters);
+    this.#metered = machine.disk(this.#counters, this.#logger);
+    this.#disk = this.#metered.disk;
+    this.#main = new ThreadLink(init.main);
+    this.#others = init.shards.map((port) => (port === null ? null : new ThreadLink(port)));
+    this.#turn = new TurnLoop({
+      clock,
+      gapMs: replicationKnobs(settings).raft.electionTicksMin * TICK_MS,
+      onGap: (elapsedMs) => this.#onGap(elapsedMs),
+      onEnd: () => this.#drain(),
+    });
+    this.#sockets = machine.sockets({
+      frameBytesMax: settings['socket.request.max.bytes'],
+      outboundBytesMax: PEER_OUTBOUND_BYTES_MAX,
+      handler: this.#socketHandler(),
+    });
+    this.#links = this.#makeLinks(shards);
+    const wal = {
+      disk: this.#disk,
+      directory: walDirectory(`${nodeDir}/wal`, index),
+      fileBytes: settings['log.wal.file.bytes'],
+    };
+    this.#wal = Wal.open(wal);
+    this.#batchWal = BatchWal.open({ ...wal, filesMax: settings['log.wal.batch.files.max'] });
+    this.#reporter = new LeadershipReporter((facts) => this.#tell('leadership', facts));
+    this.#groups = groupHostOf(machine, settings, this.#logger, () => this.#view);
+    this.#shard = this.#makeShard(self);
+    this.#local = new LocalReplicas(this.#disk, nodeDir, this.#logger);
+    this.#local.scan(index, shards);
+    this.#keeper = new ReplicaKeeper({
+      index,
+      shards,
+      self,
+      clock,
+      shard: this.#shard,
+      wal: this.#wal,
+      batches: this.#batchWal,
+      local: this.#local,
+      defaults: topicDefaults(cluster),
+      logger: this.#logger,
+      wish: () => this.#view,
+      later: clock.soon,
+      onSettled: () => this.#tellReconciled(),
+    });
+    this.#view = new ShardView({
+      keeper: this.#keeper,
+      onNews: () => this.#news.tell(),
+      onTopicsDeleted: (names) => {
+        this.#groups.topicsDeleted(names);
+        this.#counters.retain((topicId) => this.#view.image.topicsById.has(topicId));
+      },
+    });
+    this.#news = new ClusterNews(clock);
+    this.#router = this.#makeRouter(this.#others);
+    const handlers = this.#makeContext(this.#others);
+    this.#gateway = this.#makeGateway(handlers);
+    this.#batches = this.#makeBatches();
+    this.#http = this.#makeHttp(handlers);
+    this.#listenToMain();
+    this.#stopTicks = startTicks({
+      ...{ clock, turn: this.#turn, meter: this.#loop, onTick: () => this.#tick() },
+      isCalm: () => this.#shard.isCalm,
+    });
+  }
+
+  get #clock(): AlarmClock {
+    return this.#machine.clock;
+  }
+
+  // --- the turn ------------------------------------------------------------------------------
+
+  #socketHandler(): SocketHandler {
+    return {
+      onFrame: (connId, bytes, start, length) => {
+        this.#turn.begin();
+        if (this.#gateway.owns(connId)) this.#gateway.onFrame(connId, bytes, start, length);
+        else if (this.#http.owns(connId)) this.#http.onBytes(connId, bytes, start, length);
+        else this.#links.onFrame(connId, bytes, start, length);
+      },
+      onTurnEnd: () => this.#turn.end(),
+      onOpened: (connId) => this.#links.onOpened(connId),
+      onAccepted: () => {},
+      onClosed: (connId, reason) => this.#onClosed(connId, reason),
+      onReadEnded: (connId) => this.#http.onReadEnded(connId),
+      onDrained: (connId) => {
+        if (this.#http.owns(connId)) this.#http.onDrained(connId);
+        else this.#links.onDrained(connId);
+      },
+    };
+  }
+
+  #onClosed(connId: ConnectionId, reason: string): void {
+    if (this.#gateway.owns(connId)) this.#gateway.onClosed(connId, reason);
+    else if (this.#http.owns(connId)) this.#http.onClosed(connId);
+    else this.#links.onClosed(connId, reason);
+  }
+
+  #onGap(elapsedMs: number): void {
+    if (this.#links.wasStallAnnounced(elapsedMs, TICK_MS)) {
+      this.#logger.warn({ ms: Math.round(elapsedMs) }, 'shard thread was blocked');
+      return;
+    }
+    this.#logger.warn({}, 'the process stood still: leading nothing until a quorum confirms');
+    this.#shard.resumedAfterGap();
+  }
+
+  #drain(): void {
+    this.#batches.flush();
+    this.#shard.turn();
+    this.#links.flush();
+    this.#reporter.flush();
+  }
+
+  #tick(): void {
+    this.#ticks++;
+    this.#links.tick();
+    const stalledMs = (this.#metered.countStalledTicks?.() ?? 0) * TICK_MS;
+    this.#shard.setDiskHung(
+      stalledMs > this.#init.config.cluster.settings['raft.stall.timeout.ms'],
+    );
+    this.#shard.tick();
+    if (this.#ticks % HOUSEKEEPING_TICKS === 0) this.#keepHouse();
+  }
+
+  #keepHouse(): void {
+    const nowMs = this.#clock.monotonicMs();
+    this.#groups.tick(nowMs);
+    this.#keeper.tick(nowMs);
+    this.#shard.visit((partition) => this.#reporter.note(partition));
+    this.#gateway.closeIdle();
+    this.#http.keepHouse();
+  }
+
+  // --- wiring --------------------------------------------------------------------------------
+
+  #makeShard(self: VoterId): Shard {
+    const { config, isCleanStop, isPageCacheLost, areBatchesLost } = this.#init;
+    const { settings } = config.cluster;
+    const shard = new Shard({
+      self,
+      directory: config.nodeDir,
+      disk: this.#disk,
+      wal: this.#wal,
+      batches: this.#batchWal,
+      areBatchesLost,
+      codecs: this.#machine.codecs,
+      segmentAge: this.#machine.segmentAge,
+      hasLargeBatches: () => this.#view.image.featureLevel >= FEATURE_LEVEL_LARGE_BATCHES,
+      transport: this.#links,
+      liveness: this.#links,
+      clock: this.#clock,
+      random: new Prng(randomSeed()),
+      knobs: replicationKnobs(settings),
+      logger: this.#logger,
+      counters: this.#counters,
+      isCleanStop,
+      isPageCacheLost,
+      freeBytesMin: settings['log.free.bytes.min'],
+      producerExpirationMs: settings['producer.id.expiration.ms'],
+      retentionCheckMs: settings['log.retention.check.interval.ms'],
+      copyBytesPerSecond: settings['replica.move.bytes.per.second'] / settings['num.shards'],
+      scrubIntervalMs: settings['log.scrub.interval.ms'],
+      scrubBytesPerSecond: settings['log.scrub.bytes.per.second'] / settings['num.shards'],
+      readFromLeader: readElsewhere(this.#main),
+      onLeadership: (partition) => {
+        this.#reporter.note(partition);
+        this.#groups.leadershipChanged(partition);
+      },
+      onDamaged: (group, from) => this.#keeper.reopen(group, from),
+      wantTurn: (afterMs) => this.#turn.want(afterMs),
+    });
+    noteWal(this.#wal, shard.repairs);
+    return shard;
+  }
+
+  #makeLinks(shards: number): PeerLinks {
+    const { clusterId, directoryId, incarnation, index, config } = this.#init;
+    const { nodeId } = config;
+    const self = { clusterId, nodeId, directoryId, incarnation, shard: index, shards };
+    return new PeerLinks({
+      self: { versions: PEER_VERSIONS, ...self },
+      sockets: this.#sockets,
+      random: new Prng(randomSeed()),
+      resolver: new HostResolver(this.#logger),
+      beacon: this.#machine.stallBeacon?.(),
+      knobs: peerKnobs(config.cluster.settings),
+      wantTurn: () => this.#turn.want(),
+      handler: {
+        onMessage: (group, message, bytes, start) => {
+          this.#shard.receive(group, message, bytes, start);
+        },
+        onLinkUp: (peer) => {
+          this.#logger.info({ peer }, 'link up');
+          this.#view.linkUp(peer);
+          this.#shard.linkUp(peer);
+        },
+        onLinkDown: (peer, reason, silentTicks) => {
+          this.#logger.info({ peer, reason }, 'link down');
+          this.#view.linkDown(peer);
+          this.#shard.linkDown(peer, silentTicks);
+        },
+        onLinkSilent: (peer, ticks) => {
+          this.#logger.info({ peer, ticks }, 'link silent');
+          this.#shard.linkSilent(peer, ticks);
+        },
+        onPeerStalled: (peer, shard) => this.#shard.peerStalled(peer, shard),
+        beatFor: (peer, shard) => this.#shard.beatFor(peer, shard),
+        onBeat: (peer, shard, beat) => this.#shard.onBeat(peer, shard, beat),
+        onLinkReady: (peer) => this.#shard.linkUp(peer),
+        onRefused: (peer, reason) => this.#logger.warn({ peer, reason }, 'link refused'),
+      },
+    });
+  }
+
+  #makeGateway(context: HandlerContext): KafkaGateway {
+    const { settings } = this.#init.config.cluster;
+    return new KafkaGateway({
+      sockets: this.#sockets,
+      context,
+      logger: this.#logger,
+      counters: this.#counters,
+      requestBytesMax: settings['socket.request.max.bytes'],
+      sendBufferBytes: settings['socket.send.buffer.bytes'],
+      frameMsMax: settings['socket.frame.timeout.ms'],
+      connectionsMax: shardConnectionsMax(settings['max.connections'], settings['num.shards']),
+      idleMsMax: settings['connections.max.idle.ms'],
+    });
+  }
+
+  #makeBatches(): TurnBatches {
+    const sealer = new BatchSealer();
+    return new TurnBatches({
+      partition: (group) => this.#router.access(group),
+      checksum: recordChecksum,
+      seal: (blocks, records) => sealer.seal(blocks, records),
+      elsewhere: (group, bytes, options, done) => {
+        const call = { group, bytes: copyBytes(bytes), options } satisfies ForwardedProduce;
+        this.#main.call('produce-elsewhere', call, [call.bytes.buffer], (error, outcome) => {
+          if (error === null) done(outcome as ProduceOutcome);
+          else done(produceFailure('TIMED_OUT', error.message));
+        });
+      },
+    });
+  }
+
+  #makeHttp(context: HandlerContext): HotDoor {
+    const { config, index } = this.#init;
+    const { settings } = config.cluster;
+    return new HotDoor({
+      sockets: this.#sockets,
+      context,
+      batches: this.#batches,
+      logger: this.#logger,
+      counters: this.#counters,
+      sendBufferBytes: settings['socket.send.buffer.bytes'],
+      connectionsMax: shardConnectionsMax(settings['max.connections'], settings['num.shards']),
+      isHere: (group) => this.#router.ownerOf(group) === index,
+      handOver: (fd, unread) => this.#tell('http-client', { fd, unread }),
+    });
+  }
+
+  #makeRouter(others: readonly (ThreadLink | null)[]): PartitionRouter {
+    return new PartitionRouter({
+      links: others,
+      asker: this.#main,
+      local: (group) => {
+        // Requests also come from timers and from other shards, outside of a socket's turn.
+        this.#turn.look();
+        return this.#shard.find(group);
+      },
+      readRange: this.#machine.readRange,
+    });
+  }
+
+  #makeContext(others: readonly (ThreadLink | null)[]): HandlerContext {
+    const { config } = this.#init;
+    const router = this.#router;
+    const groups = new GroupRouter({
+      host: this.#groups,
+      image: () => this.#view.image,
+      ownerOf: (group) => router.ownerOf(group),
+      links: others,
+      asker: this.#main,
+    });
+    return shardHandlerContext({
+      config,
+      clock: this.#clock,
+      main: this.#main,
+      view: this.#view,
+      news: this.#news,
+      router,
+      groups,
+      counters: this.#counters,
+      configs: configReader(config),
+    });
+  }
+
+  #listenToMain(): void {
+    this.#on('image', (notice) => this.#view.follow(notice));
+    this.#on('leaders', (entries) => this.#view.hear(entries));
+    this.#on('controller', (nodeId) => {
+      this.#view.controllerId = nodeId;
+    });
+    this.#on('low-disks', (nodeIds) => this.#shard.setLowDisks(nodeIds));
+    this.#on('cluster-id', (clusterId) => this.#links.setClusterId(clusterId));
+    this.#on('peers', (peers) => this.#links.setPeers(peers));
+    this.#on('client', ({ fd }) => this.#gateway.adopt(fd));
+    this.#on('http-client', ({ fd }) => this.#http.adopt(fd));
+    this.#on('peer', ({ fd, greeting, leftover }) => this.#links.adopt(fd, greeting, leftover));
+    this.#on('log-level', (level) => {
+      this.#logger.level = level;
+    });
+    this.#on('lost-directories', (ids) => this.#links.setLostDirectories(ids));
+    this.#on('give-up', (nodeIds) => this.#shard.giveUp(nodeIds));
+    this.#on('transfer', ({ topicId, partition, to }) => {
+      this.#shard.find({ topicId, partition })?.replica.transferLeadership(to);
+    });
+    this.#main.onCall('barrier', (_payload, answer) => answer(null));
+    this.#main.onCall('facts', (use, answer) => answer(this.#facts(use as FactsCall)));
+    this.#main.onCall('retire', (heirs, answer) => {
+      answer(this.#shard.retire(heirs as Heirs));
+    });
+    this.#main.onCall('close', (_payload, answer) => void this.#close().then(answer));
+  }
+
+  #on<N extends keyof ShardNotices>(name: N, handler: (notice: ShardNotices[N]) => void): void {
+    this.#main.onNotice(name, (payload) => handler(payload as ShardNotices[N]));
+  }
+
+  #tell<N extends keyof MainNotices>(name: N, notice: MainNotices[N]): void {
+    this.#main.notify(name, notice);
+  }
+
+  #tellReconciled(): void {
+    const { appliedOffset } = this.#view.image;
+    const unopened = this.#keeper.failures().length;
+    this.#tell('reconciled', { shard: this.#init.index, offset: appliedOffset, unopened });
+  }
+
+  #facts(use: FactsCall): ShardFacts {
+    const sockets = this.#sockets.counters();
+    const syncCount = this.#metered.syncCount();
+    const clients = this.#gateway.connectionCount;
+    const { quietCount: quietReplicas } = this.#shard;
+    const counters = { ...sockets, ...fileCounters(), syncCount, clients, quietReplicas };
+    const strays = this.#init.index === 0 ? this.#local.strays() : [];
+    const partitions = [...this.#shard.facts(), ...this.#keeper.failures()];
+    const metrics =
+      use === 'metrics'
+        ? shardMetricFacts({
+            counters: this.#counters,
+            loop: this.#loop,
+            groups: this.#groups,
+            kafka: this.#gateway,
+            http: this.#http,
+            links: this.#others,
+            groupsMax: this.#init.config.cluster.settings['metrics.groups.max'],
+          })
+        : null;
+    return { partitions, strays, repairs: this.#shard.repairs.newest, counters, metrics };
+  }
+
+  /**
+   * Closes logs and files so that the next start finds everything in order. False: what could not
+   * be synced is in the write-ahead log, where the next start must look.
+   */
+  async #close(): Promise<boolean> {
+    this.#stopTicks();
+    this.#gateway.letGo();
+    this.#http.pauseAll();
+    this.#links.close();
+    // Connections end with the turn of the loop, and closing many logs is a long one.
+    await new Promise<void>((resolve) => this.#clock.soon(resolve));
+    const isWhole = this.#shard.closeAll() && this.#keeper.failures().length === 0;
+    this.#keeper.close();
+    this.#wal.closeCleanly();
+    this.#batchWal.closeAbruptly();
+    await this.#metered.shutDown();
+    this.#sockets.destroy();
+    return isWhole;
+  }
+}
+
+function randomSeed(): number {
+  return crypto.getRandomValues(new Uint32Array(1))[0] as number;
+}

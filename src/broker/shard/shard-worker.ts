@@ -1,0 +1,7 @@
+/** Entry of a shard's worker thread: the shard, on the machine as it is. */
+import { workerData } from 'node:worker_threads';
+import { thisMachine } from '../runtime/machine.js';
+import { ShardThread } from './shard-thread.js';
+import type { ShardInit } from '../runtime/thread-messages.js';
+
+new ShardThread(workerData as ShardInit, thisMachine);

@@ -1,0 +1,84 @@
+/**
+ * `lograft topic move`: other nodes for the replicas of a topic, or more or fewer of them, while it
+ * serves. What was ordered goes on when this command is interrupted.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { LograftError } from '../../base/errors.js';
+import type { NodeId } from '../../base/units.js';
+import type { WhereOptions } from '../cluster/locate.js';
+import type { KafkaClient } from '../../client/client.js';
+import { type Move, movesUnderWay, orderMoves } from '../../client/moves.js';
+import { nodeIds, usage } from '../options.js';
+import { EXIT, type Output } from '../output.js';
+import { withClient } from '../with-client.js';
+
+const LOOK_MS = 200;
+
+export type MoveOptions = WhereOptions & {
+  readonly to?: string;
+  readonly partition?: number;
+  readonly cancel?: boolean;
+  /** `--no-wait` makes it false. */
+  readonly wait?: boolean;
+};
+
+export async function moveCommand(
+  output: Output,
+  name: string,
+  options: MoveOptions,
+): Promise<number> {
+  const replicas = targetOf(options);
+  return withClient(options, async (client) => {
+    const { partitions } = await client.topic(name);
+    const { partition: only } = options;
+    if (only !== undefined && only >= partitions.length) {
+      throw new LograftError('NOT_FOUND', `topic ${name} has no partition ${only}`);
+    }
+    const wanted = partitions.filter(({ partition }) => only === undefined || partition === only);
+    const moves = wanted.map(({ partition }, i): Move => {
+      return { topic: name, partition, replicas: replicas === null ? null : turned(replicas, i) };
+    });
+    await orderMoves(client, moves);
+    const isOne = moves.length === 1;
+    const what = isOne ? `${name}-${moves[0]?.partition}` : `${moves.length} partitions of ${name}`;
+    if (options.wait === false) {
+      output.result({ topic: name, moving: moves.length }, `${what}: ordered`);
+      return EXIT.done;
+    }
+    await awaitMoves(output, client, new Set(moves.map((m) => `${m.topic}-${m.partition}`)));
+    const where = replicas === null ? 'back where it was' : `on ${replicas.join(', ')}`;
+    output.result({ topic: name, moved: moves.length, replicas }, `${what}: ${where}`);
+    return EXIT.done;
+  });
+}
+
+/** Ends when none of these partitions moves any more. */
+export async function awaitMoves(
+  output: Output,
+  client: KafkaClient,
+  keys: ReadonlySet<string>,
+): Promise<void> {
+  let left = keys.size;
+  const work = (async () => {
+    for (;;) {
+      const moving = await movesUnderWay(client);
+      left = moving.filter((key) => keys.has(key)).length;
+      if (left === 0) return;
+      await sleep(LOOK_MS);
+    }
+  })();
+  await output.progress(() => `${keys.size - left} of ${keys.size} partitions have moved`, work);
+}
+
+function targetOf({ to, cancel = false }: MoveOptions): readonly NodeId[] | null {
+  if (cancel !== (to === undefined)) {
+    throw usage('topic move: where to? --to 1,2,3, or --cancel to end a move');
+  }
+  return to === undefined ? null : nodeIds('--to', to);
+}
+
+/** The first replica is the preferred leader: each partition has another one. */
+function turned(replicas: readonly NodeId[], by: number): readonly NodeId[] {
+  const at = by % replicas.length;
+  return [...replicas.slice(at), ...replicas.slice(0, at)];
+}

@@ -1,0 +1,74 @@
+/**
+ * `lograft node add`: one more node for a cluster that `lograft up` started, on the next id and
+ * ports. It follows the metadata and takes replicas of new topics; it has no vote in the metadata
+ * group, and no replica of what is there, before somebody says so.
+ */
+import { LograftError } from '../../base/errors.js';
+import { loadClusterConfig, type NodeConfig } from '../../config/config.js';
+import {
+  readResolvedConfig,
+  resolvedConfigFile,
+  writeResolvedConfig,
+} from '../../config/node-config.js';
+import { type ClusterState, updateCluster } from '../cluster/cluster-file.js';
+import { plannedNodes } from '../cluster/launch.js';
+import { locateCluster, type WhereOptions } from '../cluster/locate.js';
+import { checkPorts } from '../cluster/ports.js';
+import { EXIT, type Output } from '../output.js';
+import { startNode } from './start.js';
+
+const START_TIMEOUT_MS = 60_000;
+
+export async function add(output: Output, options: WhereOptions): Promise<number> {
+  const cluster = await locateCluster(options);
+  const { dataDir } = cluster;
+  const id = cluster.state.nodes.length + 1;
+  // Before the cluster knows of it: a node that cannot start would be in everybody's way.
+  await checkPorts([nextNode(dataDir, cluster.state, id)]);
+  const state = await updateCluster(dataDir, (before) => withOneMore(dataDir, before, id));
+  const starting = startNode({ ...cluster, state }, id, {
+    timeoutMs: START_TIMEOUT_MS,
+    isWaitingForSync: false,
+    note: (text) => output.note(text),
+  });
+  const pid = await output.progress(() => `starting node ${id}`, starting);
+  output.result({ node: id, pid }, `node ${id}, pid ${pid}: takes replicas now`);
+  return EXIT.done;
+}
+
+function withOneMore(dataDir: string, before: ClusterState | null, id: number): ClusterState {
+  const added = nextNode(dataDir, before, id);
+  const { launch, nodes: known } = before as ClusterState;
+  const config = readResolvedConfig(resolvedConfigFile(dataDir));
+  const grown = { ...config, nodes: [...config.nodes, added] };
+  writeResolvedConfig(grown);
+  const planned = plannedNodes(grown).filter((node) => node.id === id);
+  return {
+    ...(before as ClusterState),
+    launch: { ...launch, nodeCount: id },
+    nodes: [...known, ...planned],
+  };
+}
+
+/** The nodes run with the settings that `up` checked; only the new one's place is worked out. */
+function nextNode(dataDir: string, before: ClusterState | null, id: number): NodeConfig {
+  const known = before?.nodes.map((node) => node.id) ?? [];
+  if (before === null || known.some((other, i) => other !== i + 1) || known.length + 1 !== id) {
+    throw new LograftError(
+      'CONFIG_INVALID',
+      `the nodes are ${known.join(', ')}: only a cluster of nodes 1 to N grows by a command`,
+      'name the node in cluster.yml and start it with `lograft broker`',
+    );
+  }
+  const { configFile, basePort, isInsecure } = before.launch;
+  const { nodes } = loadClusterConfig({
+    cwd: process.cwd(),
+    env: {},
+    file: configFile,
+    dataDir,
+    nodeCount: id,
+    basePort: basePort ?? undefined,
+    isInsecure,
+  });
+  return nodes.find((node) => node.id === id) as NodeConfig;
+}

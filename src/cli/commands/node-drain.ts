@@ -1,0 +1,70 @@
+/**
+ * `lograft node drain`: every replica of a node moves to others, so that it can be stopped for
+ * good, or for long. Leaders go with them; nothing is interrupted.
+ */
+import { LograftError } from '../../base/errors.js';
+import type { NodeId } from '../../base/units.js';
+import type { WhereOptions } from '../cluster/locate.js';
+import type { TopicMetadata } from '../../client/client.js';
+import { type Move, orderMoves } from '../../client/moves.js';
+import { awaitMoves } from './move.js';
+import { nodeIds } from '../options.js';
+import { EXIT, type Output } from '../output.js';
+import { withClient } from '../with-client.js';
+
+export async function drainCommand(
+  output: Output,
+  text: string,
+  options: WhereOptions,
+): Promise<number> {
+  const [nodeId = 0] = nodeIds('drain', text);
+  return withClient(options, async (client) => {
+    await client.refresh(null);
+    const others = [...client.brokers.keys()].filter((id) => id !== nodeId);
+    const moves = drainPlan([...client.topics.values()], nodeId, others);
+    if (moves.length > 0) {
+      await orderMoves(client, moves);
+      await awaitMoves(output, client, new Set(moves.map((m) => `${m.topic}-${m.partition}`)));
+    }
+    output.note('a vote in the metadata group moves by `lograft node quorum`');
+    const done = `node ${nodeId} holds no replica any more; ${moves.length} partitions moved`;
+    output.result({ node: nodeId, moved: moves.length }, done);
+    return EXIT.done;
+  });
+}
+
+/**
+ * Another holder for each replica of a node: who holds least so far, and not this partition yet.
+ * @throws LograftError INVALID_REQUEST when a partition is everywhere already
+ */
+export function drainPlan(
+  topics: readonly TopicMetadata[],
+  nodeId: NodeId,
+  others: readonly NodeId[],
+): Move[] {
+  const held = new Map(others.map((id) => [id, 0]));
+  const all = topics.flatMap(({ name, partitions }) => partitions.map((p) => ({ name, ...p })));
+  for (const id of all.flatMap(({ replicas }) => replicas)) {
+    const count = held.get(id);
+    if (count !== undefined) held.set(id, count + 1);
+  }
+  return all
+    .filter(({ replicas }) => replicas.includes(nodeId))
+    .map(({ name, partition, replicas }) => {
+      const free = others.filter((id) => !replicas.includes(id));
+      const [heir] = free.sort((a, b) => (held.get(a) ?? 0) - (held.get(b) ?? 0) || a - b);
+      if (heir === undefined) {
+        throw new LograftError(
+          'INVALID_REQUEST',
+          `${name}-${partition} has ${replicas.length} replicas, and no other node can take one`,
+          `add a node (lograft node add), or fewer replicas: lograft topic move ${name} --to …`,
+        );
+      }
+      held.set(heir, (held.get(heir) ?? 0) + 1);
+      return {
+        topic: name,
+        partition,
+        replicas: replicas.map((id) => (id === nodeId ? heir : id)),
+      };
+    });
+}

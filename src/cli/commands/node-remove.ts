@@ -1,0 +1,116 @@
+/**
+ * `lograft node remove`: a node that holds nothing leaves the cluster for good. It is stopped, the
+ * others forget it, and its directory stays where it is.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { LograftError } from '../../base/errors.js';
+import type { NodeId } from '../../base/units.js';
+import {
+  readResolvedConfig,
+  resolvedConfigFile,
+  writeResolvedConfig,
+} from '../../config/node-config.js';
+import {
+  type ClusterNode,
+  type ClusterState,
+  livingNodes,
+  updateCluster,
+} from '../cluster/cluster-file.js';
+import {
+  anotherNode,
+  type LocatedCluster,
+  locateCluster,
+  type WhereOptions,
+} from '../cluster/locate.js';
+import { askStatus } from '../cluster/node-status.js';
+import { endProcesses } from '../cluster/shutdown.js';
+import { unregisterBroker } from '../../client/admin.js';
+import type { KafkaClient } from '../../client/client.js';
+import { KafkaError } from '../../client/errors.js';
+import { nodeIds } from '../options.js';
+import { EXIT, type Output } from '../output.js';
+import { withClient } from '../with-client.js';
+
+/** More than a broker's session. */
+const FENCED_MS_MAX = 30_000;
+const ASK_AGAIN_MS = 250;
+const ASK_TIMEOUT_MS = 5_000;
+
+export async function removeCommand(
+  output: Output,
+  text: string,
+  options: WhereOptions,
+): Promise<number> {
+  const [nodeId = 0] = nodeIds('remove', text);
+  const cluster = await locateCluster(options);
+  mustBeLast(cluster, nodeId);
+  const other = await anotherNode(cluster, nodeId);
+  await mustNotVote(other, nodeId);
+  await withClient(options, async (client) => {
+    await client.refresh(null);
+    const held = [...client.topics.values()].find(({ partitions }) =>
+      partitions.some(({ replicas }) => replicas.includes(nodeId)),
+    );
+    if (held !== undefined) {
+      const message = `node ${nodeId} holds replicas of ${held.name}`;
+      throw new LograftError('INVALID_REQUEST', message, `lograft node drain ${nodeId}`);
+    }
+  });
+  const leaving = livingNodes(cluster.state).filter(({ id }) => id === nodeId);
+  await endProcesses(leaving.map((node) => node.process));
+  await output.progress(() => 'waiting for the controller', untilFenced(other, nodeId));
+  await withClient(options, (client) => forget(client, nodeId));
+  await updateCluster(cluster.dataDir, (before) => withoutLast(cluster.dataDir, before, nodeId));
+  const directory = `${cluster.dataDir}/node-${nodeId}`;
+  output.result({ node: nodeId, directory }, `node ${nodeId} has left; its files: ${directory}`);
+  return EXIT.done;
+}
+
+/** A node that never ran is not known to the others. */
+async function forget(client: KafkaClient, nodeId: NodeId): Promise<void> {
+  try {
+    await unregisterBroker(client, nodeId);
+  } catch (error) {
+    if (!(error instanceof KafkaError) || error.code !== 'BROKER_ID_NOT_REGISTERED') throw error;
+  }
+}
+
+/** `lograft up` starts nodes 1 to N. */
+function mustBeLast({ state }: LocatedCluster, nodeId: NodeId): void {
+  const last = Math.max(...state.nodes.map(({ id }) => id));
+  if (nodeId === last && state.nodes.length > 1) return;
+  throw new LograftError(
+    'INVALID_REQUEST',
+    `node ${nodeId} cannot leave: nodes are numbered without gaps, and the last is ${last}`,
+    `to have an empty node instead: lograft node drain ${nodeId}`,
+  );
+}
+
+async function mustNotVote({ kafka }: ClusterNode, nodeId: NodeId): Promise<void> {
+  const { quorum = [] } = await askStatus(kafka, ASK_TIMEOUT_MS);
+  if (!quorum.includes(nodeId)) return;
+  const others = quorum.filter((id) => id !== nodeId).join();
+  const message = `node ${nodeId} votes in the metadata group`;
+  throw new LograftError('INVALID_REQUEST', message, `lograft node quorum ${others}`);
+}
+
+/** Until its session is over the controller takes it that the node runs. */
+async function untilFenced({ kafka }: ClusterNode, nodeId: NodeId): Promise<void> {
+  const endMs = performance.now() + FENCED_MS_MAX;
+  for (;;) {
+    const { brokers } = await askStatus(kafka, ASK_TIMEOUT_MS);
+    if (brokers.find((broker) => broker.nodeId === nodeId)?.isFenced !== false) return;
+    if (performance.now() > endMs) {
+      throw new LograftError('TIMED_OUT', `node ${nodeId} still counts as running`, 'try again');
+    }
+    await sleep(ASK_AGAIN_MS);
+  }
+}
+
+function withoutLast(dataDir: string, before: ClusterState | null, nodeId: NodeId): ClusterState {
+  if (before === null) throw new LograftError('NOT_RUNNING', `there is no cluster in ${dataDir}`);
+  const config = readResolvedConfig(resolvedConfigFile(dataDir));
+  writeResolvedConfig({ ...config, nodes: config.nodes.filter(({ id }) => id !== nodeId) });
+  const nodes = before.nodes.filter(({ id }) => id !== nodeId);
+  return { ...before, launch: { ...before.launch, nodeCount: nodes.length }, nodes };
+}

@@ -1,0 +1,78 @@
+/**
+ * `lograft topic trim`: gives up the oldest records of a topic for good, before an offset or a time
+ * (DeleteRecords, asked of each partition's leader, through failovers).
+ */
+import { ERROR } from '../../protocol/kafka/errors.js';
+import { deleteRecordsApi } from '../../protocol/kafka/messages/delete-records.js';
+import type { WhereOptions } from '../cluster/locate.js';
+import { type KafkaClient, retrying } from '../../client/client.js';
+import { throwIfError } from '../../client/errors.js';
+import { listOffsets, resolveOffsets } from '../../client/offsets.js';
+import { type StartOffset, usage } from '../options.js';
+import { EXIT, type Output, table } from '../output.js';
+import { withClient } from '../with-client.js';
+
+export type TrimOptions = WhereOptions & {
+  readonly before: StartOffset;
+  readonly partition?: number;
+};
+
+const REQUEST_MS = 15_000;
+const DEADLINE_MS = 30_000;
+/** DeleteRecords' word for everything that is committed. */
+const ALL = -1;
+
+export async function trimCommand(
+  output: Output,
+  name: string,
+  { before, partition, ...where }: TrimOptions,
+): Promise<number> {
+  if (before.kind === 'earliest') {
+    throw usage('topic trim: nothing lies before the beginning', 'say --before end for everything');
+  }
+  return withClient(where, async (client) => {
+    const chosen = await client.selectPartitions(name, partition);
+    const deadline = performance.now() + DEADLINE_MS;
+    const offsets =
+      before.kind === 'latest'
+        ? new Map<number, number>()
+        : await resolveOffsets(chosen, before, (at) =>
+            listOffsets(client, name, chosen, at, deadline),
+          );
+    const trimmed = await Promise.all(
+      chosen.map(async (number) => {
+        const offset = offsets.get(number) ?? ALL;
+        return {
+          partition: number,
+          logStartOffset: await trimOne(client, name, number, offset, deadline),
+        };
+      }),
+    );
+    const rows = trimmed.map((row) => [String(row.partition), String(row.logStartOffset)]);
+    output.result({ topic: name, partitions: trimmed }, table(['PARTITION', 'BEGINS AT'], rows));
+    return EXIT.done;
+  });
+}
+
+/** Where the partition begins afterwards. */
+function trimOne(
+  client: KafkaClient,
+  name: string,
+  partition: number,
+  offset: number,
+  deadline: number,
+): Promise<number> {
+  return retrying(deadline, async (number) => {
+    if (number > 0) await client.refresh([name]);
+    const request = {
+      topics: [{ name, partitions: [{ partitionIndex: partition, offset }] }],
+      timeoutMs: REQUEST_MS,
+    };
+    const body = await client.toLeader(name, partition, (connection) =>
+      connection.request(deleteRecordsApi, request, 2 * REQUEST_MS),
+    );
+    const answer = body.topics[0]?.partitions[0];
+    throwIfError(answer?.errorCode ?? ERROR.UNKNOWN_SERVER_ERROR, `${name}-${partition}`);
+    return answer?.lowWatermark ?? -1;
+  });
+}

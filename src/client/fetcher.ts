@@ -1,0 +1,245 @@
+/**
+ * Reads partitions of one topic from their leaders, one long poll per leader at a time. Its one
+ * promise: records of a partition are delivered once each, in order of their offsets, through
+ * failovers too; positions move only after delivery.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { LograftError } from '../base/errors.js';
+import { ERROR } from '../protocol/kafka/errors.js';
+import { fetchApi } from '../protocol/kafka/messages/fetch.js';
+import type { RecordsView } from '../protocol/kafka/schema.js';
+import {
+  BATCH_HEADER_BYTES,
+  CONTROL_BIT,
+  nextOffsetOf,
+  readBatchHeader,
+} from '../records/batch.js';
+import type { LogRecord } from '../records/records.js';
+import { readBatch } from './batch-reader.js';
+import type { KafkaClient } from './client.js';
+import { isRetriable, throwIfError } from './errors.js';
+import { listOffsets } from './offsets.js';
+import { recordBytes } from './producer.js';
+
+const POLL_MS = 500;
+const RETRY_FIRST_MS = 10;
+const PARTITION_BYTES_MAX = 1024 * 1024;
+const RESPONSE_BYTES_MAX = 16 * 1024 * 1024;
+const UNFLUSHED_BYTES_MAX = 256 * 1024;
+/** Without a single good answer for this long the reader gives up. */
+const TROUBLE_MS_MAX = 30_000;
+
+/** `false` stops the whole reader; what follows in the same answer is not delivered. */
+export type Deliver = (partition: number, record: LogRecord) => boolean;
+
+export type FetcherEvents = {
+  readonly deliver: Deliver;
+  /** Called after a bounded amount of records. Nothing is delivered until it resolves. */
+  readonly flush: () => Promise<void> | void;
+  /** Records were removed by retention before they were read. */
+  readonly onSkip: (partition: number, from: number, to: number) => void;
+};
+
+type Round = { isOver: boolean };
+
+export class Fetcher {
+  readonly #client: KafkaClient;
+  readonly #topic: string;
+  readonly #events: FetcherEvents;
+  /** Partition → next offset to read. */
+  readonly positions: Map<number, number>;
+  /** Partition → offset to stop at; a partition without one is read for ever. */
+  readonly #ends: ReadonlyMap<number, number>;
+  /** Responses from several leaders are delivered one after another. */
+  #delivery: Promise<unknown> = Promise.resolve();
+  #unflushedBytes = 0;
+  #isStopped = false;
+  #round: Round = { isOver: false };
+
+  constructor(
+    client: KafkaClient,
+    topic: string,
+    positions: ReadonlyMap<number, number>,
+    ends: ReadonlyMap<number, number>,
+    events: FetcherEvents,
+  ) {
+    this.#client = client;
+    this.#topic = topic;
+    this.positions = new Map(positions);
+    this.#ends = ends;
+    this.#events = events;
+  }
+
+  /** Resolves when stopped, or when every partition has reached its end. */
+  async run(): Promise<void> {
+    let troubles = 0;
+    let lastGood = performance.now();
+    while (!this.#isStopped && this.#unfinished().length > 0) {
+      try {
+        if (troubles > 0) await this.#client.refresh([this.#topic]);
+        await this.#readRound(() => {
+          troubles = 0;
+          lastGood = performance.now();
+        });
+      } catch (error) {
+        if (!isRetriable(error) || performance.now() - lastGood > TROUBLE_MS_MAX) throw error;
+        troubles += 1;
+        await sleep(Math.min(RETRY_FIRST_MS * 2 ** troubles, POLL_MS));
+      }
+    }
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#round.isOver = true;
+  }
+
+  #unfinished(): number[] {
+    return [...this.positions]
+      .filter(([partition, next]) => next < (this.#ends.get(partition) ?? Infinity))
+      .map(([partition]) => partition);
+  }
+
+  /** Reads from the leaders as they are now, until one of them fails or all is read. */
+  async #readRound(onGood: () => void): Promise<void> {
+    const round: Round = { isOver: this.#isStopped };
+    this.#round = round;
+    const byLeader = new Map<number, number[]>();
+    for (const partition of this.#unfinished()) {
+      const leader = await this.#client.leaderOf(this.#topic, partition);
+      byLeader.set(leader, [...(byLeader.get(leader) ?? []), partition]);
+    }
+    const loops = [...byLeader].map(async ([leader, partitions]) => {
+      try {
+        await this.#readFrom(leader, partitions, round, onGood);
+      } finally {
+        // The others come back at the end of their poll, and all look at the metadata again.
+        if (this.#unfinished().some((partition) => partitions.includes(partition))) {
+          round.isOver = true;
+        }
+      }
+    });
+    const outcomes = await Promise.allSettled(loops);
+    const failed = outcomes.filter((o) => o.status === 'rejected').map((o) => o.reason as unknown);
+    const final = failed.find((error) => !isRetriable(error)) ?? failed[0];
+    if (final !== undefined) throw final;
+  }
+
+  async #readFrom(
+    leader: number,
+    partitions: readonly number[],
+    round: Round,
+    onGood: () => void,
+  ): Promise<void> {
+    let first = 0;
+    while (!round.isOver) {
+      const wanted = partitions.filter((p) => this.#unfinished().includes(p));
+      if (wanted.length === 0) return;
+      // Whoever stands first is served first, so take turns.
+      first = (first + 1) % wanted.length;
+      const inTurn = [...wanted.slice(first), ...wanted.slice(0, first)];
+      const { topicId } = await this.#client.topic(this.#topic);
+      const body = await this.#client.toLeader(this.#topic, inTurn[0] as number, (connection) =>
+        connection.request(fetchApi, this.#request(topicId, inTurn)),
+      );
+      throwIfError(body.errorCode, `fetch from node ${leader}`);
+      for (const answer of body.responses[0]?.partitions ?? []) {
+        const partition = answer.partitionIndex;
+        if (answer.errorCode === ERROR.OFFSET_OUT_OF_RANGE) {
+          await this.#reposition(partition);
+          continue;
+        }
+        throwIfError(answer.errorCode, `${this.#topic}-${partition}`);
+        onGood();
+        const { records } = answer;
+        if (records === null) continue;
+        const delivery = this.#delivery.then(() => this.#deliverAll(partition, records));
+        this.#delivery = Promise.allSettled([delivery]);
+        await delivery;
+      }
+    }
+  }
+
+  #request(topicId: string, partitions: readonly number[]) {
+    return {
+      maxWaitMs: POLL_MS,
+      minBytes: 1,
+      maxBytes: RESPONSE_BYTES_MAX,
+      topics: [
+        {
+          topic: this.#topic,
+          topicId,
+          partitions: partitions.map((partition) => ({
+            partition,
+            fetchOffset: this.positions.get(partition) as number,
+            partitionMaxBytes: PARTITION_BYTES_MAX,
+          })),
+        },
+      ],
+    };
+  }
+
+  /** The last batch may be cut short, and is fetched again. */
+  async #deliverAll(partition: number, view: RecordsView): Promise<void> {
+    const end = view.start + view.length;
+    try {
+      for (let at = view.start; at + BATCH_HEADER_BYTES <= end; ) {
+        const header = readBatchHeader(view.bytes, at);
+        if (header.sizeBytes < BATCH_HEADER_BYTES || at + header.sizeBytes > end) break;
+        const batch = view.bytes.subarray(at, at + header.sizeBytes);
+        const isControl = (header.attributes & CONTROL_BIT) !== 0;
+        if (!isControl && !(await this.#deliverBatch(partition, batch))) break;
+        const next = nextOffsetOf(header);
+        if (next > (this.positions.get(partition) as number)) this.positions.set(partition, next);
+        at += header.sizeBytes;
+      }
+    } finally {
+      await this.#flush();
+    }
+  }
+
+  /** Returns false if reading ended inside the batch. */
+  async #deliverBatch(partition: number, batch: Uint8Array): Promise<boolean> {
+    const endOffset = this.#ends.get(partition) ?? Infinity;
+    for await (const records of readBatch(batch)) {
+      for (const record of records) {
+        if (this.#isStopped) return false;
+        // A batch is served whole, even when the position lies in its middle.
+        if (record.offset < (this.positions.get(partition) as number)) continue;
+        if (record.offset >= endOffset) {
+          this.positions.set(partition, record.offset);
+          return false;
+        }
+        this.positions.set(partition, record.offset + 1);
+        if (!this.#events.deliver(partition, record)) this.stop();
+        this.#unflushedBytes += recordBytes(record);
+        if (this.#unflushedBytes >= UNFLUSHED_BYTES_MAX) await this.#flush();
+      }
+    }
+    return true;
+  }
+
+  async #flush(): Promise<void> {
+    if (this.#unflushedBytes === 0) return;
+    this.#unflushedBytes = 0;
+    await this.#events.flush();
+  }
+
+  async #reposition(partition: number): Promise<void> {
+    const deadline = performance.now() + TROUBLE_MS_MAX;
+    const from = this.positions.get(partition) as number;
+    const list = (at: 'earliest' | 'latest') =>
+      listOffsets(this.#client, this.#topic, [partition], at, deadline);
+    const start = (await list('earliest')).get(partition) as number;
+    if (from < start) {
+      this.#events.onSkip(partition, from, start);
+      this.positions.set(partition, start);
+      return;
+    }
+    const end = (await list('latest')).get(partition) as number;
+    throw new LograftError(
+      'INVALID_REQUEST',
+      `${this.#topic}-${partition} has no offset ${from}: its records are [${start}, ${end})`,
+    );
+  }
+}

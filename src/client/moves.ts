@@ -1,0 +1,48 @@
+/** Reassignments over Kafka's own requests: order one, end one, see what is still under way. */
+import { alterReassignmentsApi } from '../protocol/kafka/messages/alter-reassignments.js';
+import { listReassignmentsApi } from '../protocol/kafka/messages/list-reassignments.js';
+import type { NodeId } from '../base/units.js';
+import { onController } from './admin.js';
+import type { KafkaClient } from './client.js';
+import { throwIfError } from './errors.js';
+
+const REQUEST_TIMEOUT_MS = 15_000;
+
+export type Move = {
+  readonly topic: string;
+  readonly partition: number;
+  /** Preferred leader first; null ends a move that is under way. */
+  readonly replicas: readonly NodeId[] | null;
+};
+
+/** Returns once all of them are decided. Throws KafkaError for the first that is refused. */
+export async function orderMoves(client: KafkaClient, moves: readonly Move[]): Promise<void> {
+  const topics = [...new Set(moves.map(({ topic }) => topic))].map((name) => ({
+    name,
+    partitions: moves
+      .filter(({ topic }) => topic === name)
+      .map(({ partition: partitionIndex, replicas }) => ({ partitionIndex, replicas })),
+  }));
+  const request = { timeoutMs: REQUEST_TIMEOUT_MS, topics };
+  await onController(client, alterReassignmentsApi, request, null, (body) => {
+    throwIfError(body.errorCode, 'the move', body.errorMessage);
+    for (const { name, partitions } of body.responses) {
+      for (const { partitionIndex, errorCode, errorMessage } of partitions) {
+        throwIfError(errorCode, `${name}-${partitionIndex}`, errorMessage);
+      }
+    }
+  });
+}
+
+/** `topic-partition` of everything that moves; throws KafkaError. */
+export async function movesUnderWay(client: KafkaClient): Promise<string[]> {
+  let moving: string[] = [];
+  const request = { timeoutMs: REQUEST_TIMEOUT_MS, topics: null };
+  await onController(client, listReassignmentsApi, request, null, (body) => {
+    throwIfError(body.errorCode, 'moves', body.errorMessage);
+    moving = body.topics.flatMap(({ name, partitions }) => {
+      return partitions.map(({ partitionIndex }) => `${name}-${partitionIndex}`);
+    });
+  });
+  return moving;
+}

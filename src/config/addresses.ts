@@ -1,0 +1,56 @@
+/** The addresses of a node: which one it binds, which one peers dial, and who can reach it. */
+import { isIP, isIPv4, isIPv6 } from 'node:net';
+import { LograftError } from '../base/errors.js';
+import { systemLookup } from '../replication/transport/host-resolver.js';
+import type { PeerAddress } from '../replication/transport/link-ports.js';
+import type { BrokerConfig } from './config.js';
+
+/** `localhost` as the address it stands for; everything else unchanged. */
+export function normalHost(host: string): string {
+  return host.toLowerCase() === 'localhost' ? '127.0.0.1' : host;
+}
+
+export function isLoopback(host: string): boolean {
+  if (isIPv4(host)) return host.startsWith('127.');
+  return isIPv6(host) ? host === '::1' : normalHost(host) === '127.0.0.1';
+}
+
+export function isWildcard(host: string): boolean {
+  return host === '0.0.0.0' || host === '::';
+}
+
+/** `host:port`, with an IPv6 address in brackets. */
+export function formatAddress(host: string, port: number): string {
+  return isIPv6(host) ? `[${host}]:${port}` : `${host}:${port}`;
+}
+
+/**
+ * The host that other nodes dial. An advertised name may resolve for clients only, so a specific
+ * listen address takes precedence over it.
+ */
+export function peerHost(node: { readonly host: string; readonly advertisedHost: string }): string {
+  const advertised = normalHost(node.advertisedHost);
+  return isIP(advertised) !== 0 || isWildcard(node.host) ? advertised : node.host;
+}
+
+/** The IP address to bind for `host`. Throws CONFIG_INVALID if it does not resolve. */
+export async function listenAddress(host: string): Promise<string> {
+  if (isIP(host) !== 0) return host;
+  try {
+    return (await systemLookup(host))[0] as string;
+  } catch (cause) {
+    throw new LograftError(
+      'CONFIG_INVALID',
+      `cannot resolve the listen host ${host}: ${(cause as NodeJS.ErrnoException).code}`,
+      'set host to an address of this machine or to 0.0.0.0, and advertisedHost to the name',
+      { cause },
+    );
+  }
+}
+
+/** The other nodes of the cluster file: with as many shards as this one, as far as is known. */
+export function peersOf({ cluster, nodeId }: BrokerConfig, shards: number): PeerAddress[] {
+  return cluster.nodes
+    .filter(({ id }) => id !== nodeId)
+    .map((node) => ({ nodeId: node.id, host: peerHost(node), port: node.peerPort, shards }));
+}

@@ -1,0 +1,239 @@
+/**
+ * The metadata log's records: what the cluster has decided, in order. One record is the value of
+ * one Kafka record; one operation is one record batch, so it commits whole or not at all.
+ *
+ *   value = msgpack map { kind, version, ...fields }   (useRecords: false, self-contained)
+ *
+ * A kind or version this program does not know stops it: skipping a decision would make its image
+ * differ from the others' (invariant R5). Runs on any thread; pure.
+ */
+import { Packr } from 'msgpackr/pack';
+import { LograftError } from '../../base/errors.js';
+import type { VoterId } from '../../base/group.js';
+import { isPlainMsgpack } from '../../base/plain-msgpack.js';
+import type { DirectoryId, NodeId, Offset, TopicId } from '../../base/units.js';
+
+export type Endpoint = { readonly host: string; readonly port: number };
+
+/** The first leader of the metadata group names the cluster; committed once. */
+export type ClusterIdRecord = { readonly kind: 'cluster-id'; readonly clusterId: string };
+
+/** Which record kinds may be written from here on; a node that does not know the level stops. */
+export type FeatureLevelRecord = { readonly kind: 'feature-level'; readonly level: number };
+
+/** A broker process introduces itself; it stays fenced until it has caught up and is ready. */
+export type RegisterBrokerRecord = {
+  readonly kind: 'register-broker';
+  readonly nodeId: NodeId;
+  readonly directoryId: DirectoryId;
+  /** Random id of one process start. */
+  readonly incarnation: string;
+  readonly kafka: Endpoint;
+  readonly peer: Endpoint;
+  readonly rack: string | null;
+  readonly shards: number;
+};
+
+/** Fencing names the incarnation, so that a late fence never hits a restarted broker. */
+export type FenceBrokerRecord = {
+  readonly kind: 'fence-broker' | 'unfence-broker';
+  readonly nodeId: NodeId;
+  readonly incarnation: string;
+};
+
+/**
+ * Replica lists are indexes into `voters`, because a topic of a thousand partitions names the same
+ * few directories again and again. The first replica of a partition is its preferred leader.
+ */
+export type CreateTopicRecord = {
+  readonly kind: 'create-topic';
+  readonly name: string;
+  readonly topicId: TopicId;
+  readonly configs: Readonly<Record<string, string>>;
+  readonly voters: readonly VoterId[];
+  readonly partitions: readonly (readonly number[])[];
+};
+
+export type AddPartitionsRecord = {
+  readonly kind: 'add-partitions';
+  readonly topicId: TopicId;
+  /** Number of the first new partition: equals the partition count before this record. */
+  readonly firstPartition: number;
+  readonly voters: readonly VoterId[];
+  readonly partitions: readonly (readonly number[])[];
+};
+
+/**
+ * Who is to hold these partitions from now on: number of the partition, then its replicas as
+ * indexes into `voters`, preferred leader first.
+ */
+export type MovePartitionsRecord = {
+  readonly kind: 'move-partitions';
+  readonly topicId: TopicId;
+  readonly voters: readonly VoterId[];
+  readonly partitions: readonly (readonly [number, readonly number[]])[];
+};
+
+/** What a partition's leader told: these vote since a mark of its log that is committed. */
+export type PartitionVotersRecord = {
+  readonly kind: 'partition-voters';
+  readonly topicId: TopicId;
+  readonly partition: number;
+  readonly voters: readonly VoterId[];
+  /** Number of the wish that they follow. */
+  readonly followed: number;
+  /** Marks in the partition's log up to and with this one: a later change has more. */
+  readonly marks: number;
+};
+
+/**
+ * A node lost its disk and goes on with a new one, which is to hold what the old one held, and to
+ * vote in the metadata group if that did.
+ */
+export type ReplaceDirectoryRecord = {
+  readonly kind: 'replace-directory';
+  readonly nodeId: NodeId;
+  readonly from: DirectoryId;
+  readonly to: DirectoryId;
+  /** Who is to vote in the metadata group from now on. */
+  readonly quorum: readonly VoterId[];
+};
+
+/** Who is to vote in the metadata group from now on. */
+export type QuorumRecord = { readonly kind: 'quorum'; readonly voters: readonly VoterId[] };
+
+/** The node is gone for good, and holds nothing. */
+export type UnregisterBrokerRecord = {
+  readonly kind: 'unregister-broker';
+  readonly nodeId: NodeId;
+};
+
+export type DeleteTopicRecord = { readonly kind: 'delete-topic'; readonly topicId: TopicId };
+
+/** Every broker has removed what was deleted below `through`: its tombstones may go. */
+export type ForgetDeletedRecord = { readonly kind: 'forget-deleted'; readonly through: Offset };
+
+/** The topic's whole set of dynamic configs after the change. */
+export type TopicConfigsRecord = {
+  readonly kind: 'topic-configs';
+  readonly topicId: TopicId;
+  readonly configs: Readonly<Record<string, string>>;
+};
+
+export type ProducerIdBlockRecord = {
+  readonly kind: 'producer-id-block';
+  readonly nodeId: NodeId;
+  readonly firstProducerId: number;
+  readonly count: number;
+};
+
+/** Answer of an operation, beside its records, so that a retry hears the answer and not a lie. */
+export type OutcomeRecord = {
+  readonly kind: 'outcome';
+  readonly requestId: string;
+  /** The result as msgpack. */
+  readonly result: Uint8Array;
+};
+
+export type MetadataRecord =
+  | ClusterIdRecord
+  | FeatureLevelRecord
+  | RegisterBrokerRecord
+  | FenceBrokerRecord
+  | CreateTopicRecord
+  | AddPartitionsRecord
+  | MovePartitionsRecord
+  | PartitionVotersRecord
+  | ReplaceDirectoryRecord
+  | QuorumRecord
+  | UnregisterBrokerRecord
+  | DeleteTopicRecord
+  | ForgetDeletedRecord
+  | TopicConfigsRecord
+  | ProducerIdBlockRecord
+  | OutcomeRecord;
+
+/** From this feature level on, the voters of a partition may change. */
+export const FEATURE_LEVEL_VOTERS = 2;
+
+/** From this feature level on, every node can receive record batches above 28 MiB. */
+export const FEATURE_LEVEL_LARGE_BATCHES = 3;
+
+/** What each feature level allows that the one before it does not. */
+export const FEATURES: Readonly<Record<number, string>> = {
+  1: 'everything of the first release',
+  [FEATURE_LEVEL_VOTERS]: 'voters of a partition may change',
+  [FEATURE_LEVEL_LARGE_BATCHES]: 'record batches may exceed 28 MiB',
+};
+
+/** Highest feature level this program understands, and the one a new cluster starts with. */
+export const FEATURE_LEVEL_MAX = FEATURE_LEVEL_LARGE_BATCHES;
+
+/** Highest version of each kind that this program reads; it writes exactly this one. */
+const VERSIONS: Readonly<Record<MetadataRecord['kind'], number>> = {
+  'cluster-id': 0,
+  'feature-level': 0,
+  'register-broker': 0,
+  'fence-broker': 0,
+  'unfence-broker': 0,
+  'create-topic': 0,
+  'add-partitions': 0,
+  'move-partitions': 0,
+  'partition-voters': 0,
+  'replace-directory': 0,
+  quorum: 0,
+  'unregister-broker': 0,
+  'delete-topic': 0,
+  'forget-deleted': 0,
+  'topic-configs': 0,
+  'producer-id-block': 0,
+  outcome: 0,
+};
+
+/** Copies byte fields: a view would keep the whole read buffer of the log in memory. */
+const packr = new Packr({ useRecords: false, copyBuffers: true });
+
+/** Value bytes of one record. */
+export function encodeRecord(record: MetadataRecord): Buffer {
+  return packr.pack({ version: VERSIONS[record.kind], ...record });
+}
+
+/** Reads one record's value. Throws `CORRUPT` on bytes, kinds or versions it does not know. */
+export function decodeRecord(value: Uint8Array): MetadataRecord {
+  const { version, ...record } = unpackMap(value);
+  const { kind } = record;
+  if (typeof kind !== 'string' || !Object.hasOwn(VERSIONS, kind)) {
+    throw newerFormat(`metadata record of unknown kind ${JSON.stringify(kind)}`);
+  }
+  const known = VERSIONS[kind as MetadataRecord['kind']];
+  if (typeof version !== 'number' || version < 0 || version > known) {
+    throw newerFormat(`metadata record ${kind} of version ${String(version)} (known: ${known})`);
+  }
+  return record as unknown as MetadataRecord;
+}
+
+function unpackMap(value: Uint8Array): Record<string, unknown> {
+  if (!isPlainMsgpack(value, 0, value.length)) {
+    throw new LograftError('CORRUPT', 'metadata record is not plain msgpack');
+  }
+  let decoded: unknown;
+  try {
+    decoded = packr.unpack(value);
+  } catch (error) {
+    throw new LograftError('CORRUPT', 'metadata record is not msgpack', undefined, {
+      cause: error,
+    });
+  }
+  if (typeof decoded === 'object' && decoded !== null && !Array.isArray(decoded)) {
+    return decoded as Record<string, unknown>;
+  }
+  throw new LograftError('CORRUPT', `metadata record is not a map but ${typeof decoded}`);
+}
+
+function newerFormat(what: string): LograftError {
+  return new LograftError(
+    'CORRUPT',
+    `${what} in the metadata log`,
+    'a newer lograft wrote it: start this node with that version or newer',
+  );
+}

@@ -1,0 +1,93 @@
+/**
+ * The topics that a consumer instance subscribes to: a fixed list, or all that match a pattern.
+ * Patterns come from clients and run on the main thread, so they use RE2, which matches in linear
+ * time, and a scan of many topics yields to the event loop.
+ */
+import { setImmediate } from 'node:timers/promises';
+import type { RE2JS } from 're2js';
+import { HTTP_CONSUMER_PARTITIONS_MAX } from '../../../../base/limits.js';
+import type { Offset } from '../../../../base/units.js';
+import type { HttpContext } from '../context.js';
+import { badRequest, Problem } from '../problem.js';
+import { topicNamed } from '../topics.js';
+
+export const PATTERN_LENGTH_MAX = 1_000;
+/** Matching costs name length times program size, and counted repetitions multiply the latter. */
+const PATTERN_INSTRUCTIONS_MAX = 2_000;
+const SCAN_SLICE_MS = 5;
+
+export type SubscriptionRequest = readonly string[] | { readonly pattern: string };
+
+export type Subscription = {
+  readonly topics: readonly string[];
+  /** Brings `topics` up to date with the cluster image. Calls must not overlap. */
+  refresh?(): Promise<void>;
+};
+
+/** Throws Problem. */
+export async function createSubscription(
+  context: HttpContext,
+  request: SubscriptionRequest,
+): Promise<Subscription> {
+  if ('pattern' in request) {
+    const subscription = new PatternSubscription(context, await compile(request.pattern));
+    await subscription.refresh();
+    return subscription;
+  }
+  if (request.length === 0) throw badRequest('a subscription names at least one topic');
+  if (request.length > HTTP_CONSUMER_PARTITIONS_MAX) {
+    throw badRequest(`more than ${HTTP_CONSUMER_PARTITIONS_MAX} topics`);
+  }
+  for (const topic of request) topicNamed(context, topic);
+  return { topics: [...new Set(request)] };
+}
+
+/** As in Kafka's Java consumer, the whole name must match and internal topics are excluded. */
+class PatternSubscription implements Subscription {
+  topics: readonly string[] = [];
+  readonly #context: HttpContext;
+  readonly #pattern: RE2JS;
+  /** Topics created below this metadata offset have been matched already. */
+  #scannedOffset: Offset = 0;
+
+  constructor(context: HttpContext, pattern: RE2JS) {
+    this.#context = context;
+    this.#pattern = pattern;
+  }
+
+  async refresh(): Promise<void> {
+    const { clock } = this.#context;
+    const { topics, appliedOffset } = this.#context.image();
+    if (appliedOffset === this.#scannedOffset) return;
+    const matched = new Set(this.topics.filter((name) => topics.has(name)));
+    let sliceStartMs = clock.monotonicMs();
+    for (const { name, isInternal, createdAt } of topics.values()) {
+      if (isInternal || createdAt < this.#scannedOffset) continue;
+      if (this.#pattern.matcher(name).matches()) matched.add(name);
+      if (clock.monotonicMs() - sliceStartMs < SCAN_SLICE_MS) continue;
+      await setImmediate();
+      sliceStartMs = clock.monotonicMs();
+    }
+    this.topics = [...matched].sort();
+    this.#scannedOffset = appliedOffset;
+  }
+}
+
+async function compile(source: string): Promise<RE2JS> {
+  const re2 = await import('re2js');
+  let pattern: RE2JS;
+  try {
+    pattern = re2.RE2JS.compile(source);
+  } catch (error) {
+    if (!(error instanceof re2.RE2JSException)) throw error;
+    throw invalidPattern(
+      `is not in RE2 syntax (no lookaround or backreferences): ${error.message}`,
+    );
+  }
+  if (pattern.programSize() <= PATTERN_INSTRUCTIONS_MAX) return pattern;
+  throw invalidPattern('is too complex: use smaller repetition counts');
+}
+
+function invalidPattern(reason: string): Problem {
+  return new Problem(422, 'INVALID_BODY', `topic_pattern ${reason}`);
+}

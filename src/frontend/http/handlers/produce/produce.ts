@@ -1,0 +1,211 @@
+/**
+ * Writes records received over HTTP. Keys choose the partition as in Kafka's clients. The records
+ * of a partition are written in order, in as few batches as max.message.bytes allows. A failed
+ * batch stops its partition, so what is stored is always a prefix of that partition's records.
+ */
+import type { GroupKey } from '../../../../base/group.js';
+import { LEADER_NONE, type MonotonicMs, type Offset, type WallMs } from '../../../../base/units.js';
+import type { TopicImage } from '../../../../control/image/image.js';
+import type { Acks, ProduceOutcome } from '../../../../partition/access.js';
+import { encodeBatch, type RecordInput } from '../../../../records/batch.js';
+import { partitionOfKey } from '../../../../records/partitioner.js';
+import type { HttpContext } from '../context.js';
+import { untilLed } from '../leader-retry.js';
+import { badRequest, partitionProblem, Problem } from '../problem.js';
+import type { RecordDraft } from './record-input.js';
+import { batchBytesMaxOf, splitBatches } from './split-batches.js';
+import { partitionOf, writable } from '../topics.js';
+
+export type ProduceQuery = {
+  /** For records that do not name one themselves; null: by key, or any. */
+  readonly partition: number | null;
+  readonly acks: Acks;
+  readonly timeoutMs: number;
+  /** Called before the acknowledgements arrive, if all batches could be submitted at once. */
+  readonly onSubmitted: () => void;
+};
+
+/** Where a record is now; offset -1 with acks=0, for nobody knows. */
+export type Placed = { readonly partition: number; readonly offset: Offset };
+
+/** One partition's share of a request. */
+export type Share = {
+  readonly partition: number;
+  /** Which of the request's records they are. */
+  readonly places: number[];
+  readonly records: RecordInput[];
+};
+
+/** The same, written. */
+export type ShareBatch = Omit<Share, 'records'> & { readonly bytes: Uint8Array };
+
+export type ShareRule = {
+  /** For records that do not name one themselves; null: by key, or `any`. */
+  readonly partition: number | null;
+  readonly any: number;
+  /** For records without a timestamp. */
+  readonly nowMs: WallMs;
+};
+
+/** One entry for each record, in request order. */
+export type ProduceResult = readonly (Placed | Problem)[];
+
+/** Batches are encoded on demand, so that a partition holds only one in memory. */
+type PendingBatch = { readonly count: number; readonly encode: () => Uint8Array };
+
+type PartitionWrite = Omit<Share, 'records'> & { readonly batches: PendingBatch[] | Problem };
+
+/** Throws Problem when nothing was written. */
+export async function produceRecords(
+  context: HttpContext,
+  topic: TopicImage,
+  drafts: readonly RecordDraft[],
+  query: ProduceQuery,
+): Promise<ProduceResult> {
+  writable(topic);
+  if (drafts.length === 0) throw badRequest('there is no record in the request');
+  const any = anyPartition(context, topic);
+  const rule = { partition: query.partition, any, nowMs: context.clock.wallMs() };
+  const batchBytesMax = batchBytesMaxOf(context.configs, topic);
+  const writes = sharesOf(topic, drafts, rule).map((share) => {
+    return { ...share, batches: planBatches(context, share, batchBytesMax) };
+  });
+  return writePartitions(context, topic, writes, query);
+}
+
+/** Every record of the request is in one of the batches. */
+export async function produceBatches(
+  context: HttpContext,
+  topic: TopicImage,
+  batches: readonly ShareBatch[],
+  query: ProduceQuery,
+): Promise<ProduceResult> {
+  writable(topic);
+  const writes = batches.map(({ partition, places, bytes }) => {
+    return { partition, places, batches: [{ count: places.length, encode: () => bytes }] };
+  });
+  return writePartitions(context, topic, writes, query);
+}
+
+/**
+ * The problem that decides the response status. A 503 takes precedence, because every other status
+ * tells the client that the failed records were not written.
+ */
+export function mainProblem(result: ProduceResult): Problem | null {
+  const problems = result.filter((outcome) => outcome instanceof Problem);
+  return problems.find(({ status }) => status === 503) ?? problems[0] ?? null;
+}
+
+function planBatches(
+  { checksum }: HttpContext,
+  { partition, places, records }: Share,
+  batchBytesMax: number,
+): PendingBatch[] | Problem {
+  const split = splitBatches(records, batchBytesMax);
+  if (Array.isArray(split)) {
+    return split.map((batch) => {
+      return { count: batch.length, encode: () => encodeBatch({ records: batch }, checksum) };
+    });
+  }
+  const subject = records.length === 1 ? 'the record batch' : `record ${places[split.index]} alone`;
+  const text = `${subject} has ${split.batchBytes} bytes, max.message.bytes is ${batchBytesMax}`;
+  return partitionProblem('MESSAGE_TOO_LARGE', text, { partition });
+}
+
+async function writePartitions(
+  context: HttpContext,
+  topic: TopicImage,
+  writes: readonly PartitionWrite[],
+  { acks, timeoutMs, onSubmitted }: ProduceQuery,
+): Promise<ProduceResult> {
+  const deadlineMs = context.clock.monotonicMs() + timeoutMs;
+  const count = writes.reduce((sum, { places }) => sum + places.length, 0);
+  const result = new Array<Placed | Problem>(count);
+  const running = writes.map(async (write) => {
+    const group = partitionOf(topic, write.partition);
+    const outcomes = await writePartition(write, (bytes) =>
+      produceBatch(context, group, bytes, acks, deadlineMs),
+    );
+    for (const [i, place] of write.places.entries())
+      result[place] = outcomes[i] as Placed | Problem;
+  });
+  if (writes.every(({ batches }) => batches instanceof Problem || batches.length === 1)) {
+    onSubmitted();
+  }
+  await Promise.all(running);
+  return result;
+}
+
+/** Waits for each batch before sending the next, so that a failure leaves no gap. */
+async function writePartition(
+  { partition, places, batches }: PartitionWrite,
+  send: (bytes: Uint8Array) => Promise<ProduceOutcome>,
+): Promise<ProduceResult> {
+  if (batches instanceof Problem) return places.map(() => batches);
+  const placed: Placed[] = [];
+  for (const { count, encode } of batches) {
+    const { error, message, baseOffset } = await send(encode());
+    if (error !== null) {
+      const problem = partitionProblem(error, message, { partition });
+      return places.map((_, i) => placed[i] ?? problem);
+    }
+    for (let i = 0; i < count; i++) {
+      placed.push({ partition, offset: baseOffset < 0 ? -1 : baseOffset + i });
+    }
+  }
+  return placed;
+}
+
+function produceBatch(
+  context: HttpContext,
+  group: GroupKey,
+  bytes: Uint8Array,
+  acks: Acks,
+  deadlineMs: MonotonicMs,
+): Promise<ProduceOutcome> {
+  return untilLed<ProduceOutcome>(context, deadlineMs, (done) => {
+    const leftMs = Math.max(1, Math.round(deadlineMs - context.clock.monotonicMs()));
+    const options = { acks, timeoutMs: leftMs };
+    context.leader(group).produce(bytes, 0, bytes.length, options, done);
+  });
+}
+
+/** In the order in which their partitions appear. Throws Problem 404 for one that is not there. */
+export function sharesOf(
+  topic: TopicImage,
+  drafts: readonly RecordDraft[],
+  { partition, any, nowMs }: ShareRule,
+): Share[] {
+  const shares = new Map<number, Share>();
+  drafts.forEach((draft, place) => {
+    const chosen = draft.partition ?? partition ?? byKey(topic, draft.input.key) ?? any;
+    partitionOf(topic, chosen);
+    const share = shares.get(chosen) ?? { partition: chosen, places: [], records: [] };
+    shares.set(chosen, share);
+    share.places.push(place);
+    share.records.push({ timestamp: nowMs, ...draft.input });
+  });
+  return [...shares.values()];
+}
+
+function byKey(topic: TopicImage, key: RecordInput['key']): number | null {
+  if (key === undefined || key === null) return null;
+  const bytes = typeof key === 'string' ? Buffer.from(key) : key;
+  return partitionOfKey(bytes, topic.partitions.length);
+}
+
+let turns = 0;
+
+/** Requests take turns: over partitions that are led here, else over those that are led at all. */
+export function anyPartition(context: HttpContext, topic: TopicImage): number {
+  const count = topic.partitions.length;
+  turns = (turns + 1) % Number.MAX_SAFE_INTEGER;
+  let led: number | null = null;
+  for (let i = 0; i < count; i++) {
+    const partition = (turns + i) % count;
+    const leader = context.leaders().leaderOf(topic.topicId, partition);
+    if (leader === context.nodeId) return partition;
+    if (leader !== LEADER_NONE) led ??= partition;
+  }
+  return led ?? turns % count;
+}

@@ -1,0 +1,72 @@
+/**
+ * Reads records for HTTP: whole batches from the leader up to the high watermark, unpacked and cut
+ * to the records that were asked for. A read at the end waits for news as long as its client does.
+ */
+import type { Offset } from '../../../../base/units.js';
+import type { GroupKey } from '../../../../base/group.js';
+import type { HttpContext } from '../context.js';
+import { fetchFrom, LEADER_MS_MAX, newsOf, type Place, placeOf } from './leader-reads.js';
+import { type RecordPage, recordPages } from './record-pages.js';
+
+/** Records of one answer, when nobody says how many. */
+export const READ_RECORDS_DEFAULT = 500;
+
+export type ReadQuery = {
+  readonly offset: Place;
+  /** Records. */
+  readonly max: number;
+  readonly waitMs: number;
+  /** How long an election may keep the reader; a few seconds by default. */
+  readonly leaderMs?: number;
+};
+
+export type ReadResult = RecordPage & {
+  readonly highWatermark: Offset;
+  readonly logStartOffset: Offset;
+};
+
+const NOTHING = new Uint8Array();
+
+/** One page of records. `gone` ends a wait early. Throws Problem. */
+export async function readRecords(
+  context: HttpContext,
+  group: GroupKey,
+  query: ReadQuery,
+  gone: AbortSignal,
+): Promise<ReadResult> {
+  const pages = readPages(context, group, query, gone);
+  const { value } = await pages.next();
+  await pages.return();
+  return value as ReadResult;
+}
+
+/** All pages of the first fetch that has records, or one empty page when the wait is over. */
+export async function* readPages(
+  context: HttpContext,
+  group: GroupKey,
+  { offset, max, waitMs, leaderMs = LEADER_MS_MAX }: ReadQuery,
+  gone: AbortSignal,
+): AsyncGenerator<ReadResult, void> {
+  const { clock } = context;
+  const deadlineMs = clock.monotonicMs() + waitMs;
+  let from = await placeOf(context, group, offset);
+  for (;;) {
+    const outcome = await fetchFrom(context, group, from, leaderMs);
+    const { highWatermark, logStartOffset } = outcome;
+    const bytes = outcome.data?.kind === 'bytes' ? outcome.data.bytes : NOTHING;
+    const fetchedFrom = from;
+    let hasYielded = false;
+    for await (const page of recordPages(context, bytes, from, max)) {
+      from = page.nextOffset;
+      const count = page.records.length;
+      if (count === 0 && !gone.aborted && clock.monotonicMs() < deadlineMs) break;
+      if (count > 0) context.sent(group.topicId, hasYielded ? 0 : bytes.length, count);
+      hasYielded = true;
+      yield { highWatermark, logStartOffset, ...page };
+    }
+    if (hasYielded) return;
+    // Batches that hold nothing for a reader are passed over, not read again.
+    if (from > fetchedFrom) continue;
+    await newsOf(context, group, Math.max(highWatermark, from), deadlineMs, gone);
+  }
+}

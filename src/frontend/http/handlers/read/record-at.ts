@@ -1,0 +1,51 @@
+/**
+ * Where in a compressed batch a time begins. A shard does not unpack batches, so it asks the main
+ * thread. Main thread.
+ */
+import type { GroupKey } from '../../../../base/group.js';
+import { HTTP_RECORDS_MAX } from '../../../../base/limits.js';
+import type { Offset, WallMs } from '../../../../base/units.js';
+import { nextOffsetOf, readBatchHeader } from '../../../../records/batch.js';
+import type { HttpContext } from '../context.js';
+import { fetchFrom } from './leader-reads.js';
+import { Problem } from '../problem.js';
+import { recordPages } from './record-pages.js';
+
+export type RecordAtQuestion = {
+  readonly group: GroupKey;
+  /** In the batch that is to be unpacked; what lies before it does not count. */
+  readonly offset: Offset;
+  readonly timestampMs: WallMs;
+};
+
+type RecordPlace = { readonly offset: Offset; readonly timestampMs: WallMs };
+
+/** The first record at or after the time; else the newest record and the end of the batch. */
+export type BatchSearch =
+  | { readonly match: RecordPlace }
+  | { readonly newest: RecordPlace; readonly nextOffset: Offset };
+
+/** Null when the batch cannot be read or decompressed now. */
+export async function recordAt(
+  context: HttpContext,
+  { group, offset, timestampMs }: RecordAtQuestion,
+): Promise<BatchSearch | null> {
+  try {
+    const { data } = await fetchFrom(context, group, offset);
+    if (data?.kind !== 'bytes') return null;
+    const header = readBatchHeader(data.bytes, 0);
+    const batch = data.bytes.subarray(0, header.sizeBytes);
+    let newest: RecordPlace = { offset: -1, timestampMs: -1 };
+    for await (const { records } of recordPages(context, batch, offset, HTTP_RECORDS_MAX)) {
+      for (const record of records) {
+        if (record.timestamp <= newest.timestampMs) continue;
+        newest = { offset: record.offset, timestampMs: record.timestamp };
+        if (record.timestamp >= timestampMs) return { match: newest };
+      }
+    }
+    return { newest, nextOffset: nextOffsetOf(header) };
+  } catch (error) {
+    if (error instanceof Problem) return null;
+    throw error;
+  }
+}

@@ -1,0 +1,98 @@
+/**
+ * The stream of a partition's bytes, for partitions that another thread or node has. The answer's
+ * headers say what it holds; `Range` and a later `offset` both go on where a client was cut off.
+ */
+import { pipeline } from 'node:stream/promises';
+import type { FastifyInstance } from 'fastify';
+import Type, { type Static } from 'typebox';
+import type { HttpContext } from '../handlers/context.js';
+import { Problem } from '../handlers/problem.js';
+import { extentOf, streamPieces } from '../handlers/read/stream.js';
+import { partitionOf, topicNamed } from '../handlers/topics.js';
+import { answers } from '../openapi.js';
+import { OFFSET, offsetOf, PartitionParams } from '../parameters.js';
+import { BATCHES_TYPE, readAhead, skipBytes, streamHeaders } from '../stream-range.js';
+import { earlierEndOf, etagOf, selectBytes, type StreamRequest } from '../stream-resume.js';
+
+const StreamQuery = Type.Object(
+  {
+    offset: Type.Optional(OFFSET),
+    end: Type.Optional(
+      Type.Integer({ minimum: 0, description: 'must be the offset before which the stream ends' }),
+    ),
+    follow: Type.Optional(
+      Type.Boolean({ description: 'must be true, to go on with what is written later, or false' }),
+    ),
+  },
+  { additionalProperties: false },
+);
+
+const StreamHeaders = Type.Object({
+  range: Type.Optional(Type.String({ description: 'is one range of bytes' })),
+  'if-range': Type.Optional(
+    Type.String({ description: 'is the ETag of the response that the range continues' }),
+  ),
+});
+
+const part = answers(206, 'The part that the header Range asks for.', Type.String(), [
+  BATCHES_TYPE,
+]);
+const schema = {
+  summary: "A partition's own bytes: whole record batches as they lie in the log.",
+  params: PartitionParams,
+  querystring: StreamQuery,
+  headers: StreamHeaders,
+  response: {
+    ...part,
+    ...answers(200, 'The batches; headers say which offsets.', Type.String(), [BATCHES_TYPE]),
+  },
+};
+
+type Stream = {
+  Params: Static<typeof PartitionParams>;
+  Querystring: Static<typeof StreamQuery>;
+  Headers: Static<typeof StreamHeaders>;
+};
+
+export function streamRoutes(app: FastifyInstance, context: HttpContext): void {
+  app.get<Stream>(
+    '/topics/:topic/partitions/:partition/stream',
+    { schema },
+    async ({ method, params, query, headers }, reply) => {
+      const group = partitionOf(topicNamed(context, params.topic), params.partition);
+      const { offset = 'earliest', end = null, follow: isFollowing = false } = query;
+      const { extent, range } = await select(context, {
+        group,
+        offset: offsetOf(offset),
+        end,
+        isFollowing,
+        range: headers.range ?? null,
+        ifRange: headers['if-range'] ?? null,
+        isNameReused: headers.range !== undefined && (await context.wasTopicDeleted(params.topic)),
+      });
+      reply.hijack();
+      const head = streamHeaders(extent, range, isFollowing, etagOf(group, extent));
+      reply.raw.writeHead(range === null ? 200 : 206, head);
+      if (method === 'HEAD') return void reply.raw.end();
+      // The head leaves at once: a follower may have nothing to read for hours.
+      reply.raw.flushHeaders();
+      const gone = new AbortController();
+      reply.raw.once('close', () => gone.abort());
+      const pieces = readAhead(streamPieces(context, group, extent, isFollowing, gone.signal));
+      const body = range === null ? pieces : skipBytes(pieces, range);
+      // Too late for another answer: who is cut off sees that bytes are missing.
+      await pipeline(body, reply.raw).catch(() => reply.raw.destroy());
+    },
+  );
+}
+
+/** Throws Problem. */
+async function select(context: HttpContext, request: StreamRequest) {
+  const { group } = request;
+  const current = await extentOf(context, group, request);
+  const end = earlierEndOf(request, current);
+  const tagged = end === null ? current : await extentOf(context, group, { ...request, end });
+  const selection = selectBytes(request, current, tagged);
+  if (selection instanceof Problem) throw selection;
+  return selection;
+}

@@ -1,0 +1,171 @@
+/** Topics: list, describe, create, delete. The shapes are those of the known REST proxies' v2. */
+import type { FastifyInstance } from 'fastify';
+import Type, { type Static } from 'typebox';
+import type { HttpContext } from '../handlers/context.js';
+import { placeOf } from '../handlers/read/leader-reads.js';
+import { badRequest } from '../handlers/problem.js';
+import {
+  createTopic,
+  deleteTopic,
+  describePartition,
+  describeTopic,
+} from '../handlers/topic-admin.js';
+import { partitionOf, topicNamed } from '../handlers/topics.js';
+import { pathPrefixOf } from '../base-uri.js';
+import { JSON_TYPE } from '../body/body.js';
+import { checkedBody } from '../checked.js';
+import { answers } from '../openapi.js';
+import { jsonTypeFor, V2_TYPE } from '../rest-shape.js';
+import { COUNT_MAX, PartitionParams, TopicParams } from '../parameters.js';
+
+const Partition = Type.Object({
+  partition: Type.Integer(),
+  leader: Type.Integer({ description: '-1 while nobody leads' }),
+  replicas: Type.Array(
+    Type.Object({ broker: Type.Integer(), leader: Type.Boolean(), in_sync: Type.Boolean() }),
+  ),
+});
+const Configs = Type.Record(Type.String(), Type.String(), {
+  description: "settings of this topic's own, in Kafka's names",
+});
+const Topic = Type.Object({
+  name: Type.String(),
+  configs: Configs,
+  partitions: Type.Array(Partition),
+});
+const NewTopic = Type.Object(
+  {
+    name: Type.String(),
+    partitions: Type.Optional(countOr('num.partitions')),
+    replicationFactor: Type.Optional(countOr('default.replication.factor')),
+    configs: Type.Optional(
+      Type.Record(
+        Type.String(),
+        Type.Unsafe<string | number | boolean>({ type: ['string', 'number', 'boolean'] }),
+      ),
+    ),
+  },
+  { additionalProperties: false },
+);
+
+/** -1 as in Kafka's own requests. */
+function countOr(setting: string) {
+  const description = `default, and what -1 stands for: ${setting}`;
+  return Type.Integer({ minimum: -1, maximum: COUNT_MAX, description });
+}
+
+const TYPES = [JSON_TYPE, V2_TYPE];
+
+const list = {
+  summary: 'Names of all topics but the internal ones.',
+  response: answers(200, 'The names.', Type.Array(Type.String()), TYPES),
+};
+const describe = {
+  summary: 'A topic with its settings, leaders and replicas.',
+  params: TopicParams,
+  response: answers(200, 'The topic.', Topic, TYPES),
+};
+const allPartitions = {
+  summary: 'The partitions of a topic.',
+  params: TopicParams,
+  response: answers(200, 'The partitions.', Type.Array(Partition), TYPES),
+};
+const onePartition = {
+  summary: 'One partition of a topic.',
+  params: PartitionParams,
+  response: answers(200, 'The partition.', Partition, TYPES),
+};
+const Offsets = Type.Object({
+  beginning_offset: Type.Integer({ description: 'the log start offset' }),
+  end_offset: Type.Integer({ description: 'the high watermark' }),
+});
+const offsets = {
+  summary: 'The first offset of a partition, and the offset after its last record.',
+  params: PartitionParams,
+  response: answers(200, 'The offsets.', Offsets, TYPES),
+};
+const Brokers = Type.Object({ brokers: Type.Array(Type.Integer()) });
+const brokers = {
+  summary: 'Ids of the live brokers.',
+  response: answers(200, 'The ids.', Brokers, TYPES),
+};
+const create = {
+  summary: 'Create a topic.',
+  requestBody: { [JSON_TYPE]: NewTopic },
+  response: answers(201, 'The topic as it is now.', Topic),
+};
+const remove = {
+  summary: 'Delete a topic and its records.',
+  params: TopicParams,
+  response: answers(204, 'It is deleted.', null),
+};
+
+export function topicRoutes(app: FastifyInstance, context: HttpContext): void {
+  app.get('/topics', { schema: list }, (request, reply) => {
+    const topics = [...context.image().topics.values()].filter((t) => !t.isInternal);
+    return reply.type(jsonTypeFor(request)).send(topics.map(({ name }) => name));
+  });
+
+  app.get<{ Params: Static<typeof TopicParams> }>(
+    '/topics/:topic',
+    { schema: describe },
+    (request, reply) => {
+      const topic = topicNamed(context, request.params.topic);
+      return reply.type(jsonTypeFor(request)).send(describeTopic(context, topic));
+    },
+  );
+
+  app.get<{ Params: Static<typeof TopicParams> }>(
+    '/topics/:topic/partitions',
+    { schema: allPartitions },
+    (request, reply) => {
+      const { partitions } = describeTopic(context, topicNamed(context, request.params.topic));
+      return reply.type(jsonTypeFor(request)).send(partitions);
+    },
+  );
+
+  app.get<{ Params: Static<typeof PartitionParams> }>(
+    '/topics/:topic/partitions/:partition',
+    { schema: onePartition },
+    (request, reply) => {
+      const topic = topicNamed(context, request.params.topic);
+      const { partition } = partitionOf(topic, request.params.partition);
+      return reply.type(jsonTypeFor(request)).send(describePartition(context, topic, partition));
+    },
+  );
+
+  app.get<{ Params: Static<typeof PartitionParams> }>(
+    '/topics/:topic/partitions/:partition/offsets',
+    { schema: offsets },
+    async (request, reply) => {
+      const { topic, partition } = request.params;
+      const key = partitionOf(topicNamed(context, topic), partition);
+      // In this order, a concurrent trim cannot put the beginning after the end.
+      const start = await placeOf(context, key, 'earliest');
+      const end = await placeOf(context, key, 'latest');
+      return reply.type(jsonTypeFor(request)).send({ beginning_offset: start, end_offset: end });
+    },
+  );
+
+  app.get('/brokers', { schema: brokers }, (request, reply) => {
+    const live = [...context.image().brokers.values()].filter(({ isFenced }) => !isFenced);
+    const ids = live.map(({ nodeId }) => nodeId).sort((a, b) => a - b);
+    return reply.type(jsonTypeFor(request)).send({ brokers: ids });
+  });
+
+  app.post('/topics', { schema: create }, async (request, reply) => {
+    const body = checkedBody(request, NewTopic, badRequest);
+    const created = await createTopic(context, body);
+    const location = `${pathPrefixOf(request.headers)}/topics/${created.name}`;
+    return reply.code(201).header('location', location).send(created);
+  });
+
+  app.delete<{ Params: Static<typeof TopicParams> }>(
+    '/topics/:topic',
+    { schema: remove },
+    async ({ params }, reply) => {
+      await deleteTopic(context, params.topic);
+      return reply.code(204).send();
+    },
+  );
+}

@@ -1,0 +1,80 @@
+/**
+ * AlterPartitionReassignments: who is to hold partitions from now on. The answer says that it is
+ * decided; that it has come true, ListPartitionReassignments says.
+ */
+import type { MovedPartition } from '../../../../control/operations.js';
+import type {
+  AlterReassignmentsRequest,
+  alterReassignmentsApi,
+} from '../../../../protocol/kafka/messages/alter-reassignments.js';
+import { clientWaitMs } from '../client-wait.js';
+import type { Handler, HandlerContext } from '../../../../service/context.js';
+import { answerControl } from '../control-call.js';
+import { kafkaCode } from '../error-code.js';
+
+type Topics = AlterReassignmentsRequest['topics'];
+type Partition = Topics[number]['partitions'][number];
+
+const DONE = { errorCode: kafkaCode('NONE'), errorMessage: null };
+const OTHER_NUMBER = {
+  errorCode: kafkaCode('INVALID_REPLICATION_FACTOR'),
+  errorMessage: 'the number of replicas would change, which the request rules out',
+};
+
+export const alterReassignments: Handler<typeof alterReassignmentsApi> = (
+  context,
+  request,
+  _info,
+  respond,
+) => {
+  const { allowReplicationFactorChange, topics } = request;
+  const refused = allowReplicationFactorChange ? new Set<Partition>() : resized(context, topics);
+  const timeoutMs = clientWaitMs(request.timeoutMs);
+  answerControl(
+    context.control({ kind: 'movePartitions', topics: movesOf(topics, refused) }, timeoutMs),
+    (results) => {
+      const responses = byTopic(topics, refused, results);
+      respond({ ...DONE, allowReplicationFactorChange, responses });
+    },
+    (errorCode, errorMessage) => respond({ errorCode, errorMessage, responses: [] }),
+  );
+};
+
+/** Partitions that would have more replicas than now, or fewer. */
+function resized(context: HandlerContext, topics: Topics): ReadonlySet<Partition> {
+  const found = topics.flatMap(({ name, partitions }) => {
+    const held = context.image().topics.get(name)?.partitions;
+    return partitions.filter(({ partitionIndex, replicas }) => {
+      const count = held?.[partitionIndex]?.replicas.length;
+      return replicas !== null && count !== undefined && replicas.length !== count;
+    });
+  });
+  return new Set(found);
+}
+
+function movesOf(topics: Topics, refused: ReadonlySet<Partition>) {
+  return topics.map(({ name, partitions }) => ({
+    name,
+    partitions: partitions
+      .filter((partition) => !refused.has(partition))
+      .map(({ partitionIndex: partition, replicas }) => ({ partition, replicas })),
+  }));
+}
+
+/** The results lie in the order of the request, without what was refused here. */
+function byTopic(
+  topics: Topics,
+  refused: ReadonlySet<Partition>,
+  results: readonly MovedPartition[],
+) {
+  let at = 0;
+  return topics.map(({ name, partitions }) => ({
+    name,
+    partitions: partitions.map((partition) => {
+      const { partitionIndex } = partition;
+      if (refused.has(partition)) return { partitionIndex, ...OTHER_NUMBER };
+      const { error = null, message = null } = results[at++] ?? {};
+      return { partitionIndex, errorCode: kafkaCode(error ?? 'NONE'), errorMessage: message };
+    }),
+  }));
+}

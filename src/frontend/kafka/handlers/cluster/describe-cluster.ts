@@ -1,0 +1,31 @@
+/** DescribeCluster: the brokers and who controls. */
+import { liveBrokers } from '../../../../control/image/image.js';
+import type { describeClusterApi } from '../../../../protocol/kafka/messages/describe-cluster.js';
+import { authorizedOperations } from '../security/authorized-operations.js';
+import type { Handler } from '../../../../service/context.js';
+import { kafkaCode } from '../error-code.js';
+
+export const describeCluster: Handler<typeof describeClusterApi> = (
+  context,
+  request,
+  _info,
+  respond,
+) => {
+  const image = context.image();
+  const brokers = request.includeFencedBrokers
+    ? [...image.brokers.values()].sort((a, b) => a.nodeId - b.nodeId)
+    : liveBrokers(image);
+  respond({
+    errorCode: kafkaCode('NONE'),
+    errorMessage: null,
+    clusterId: image.clusterId ?? '',
+    controllerId: context.controllerId(),
+    brokers: brokers.map(({ nodeId, kafka, rack, isFenced }) => {
+      return { brokerId: nodeId, ...kafka, rack, isFenced };
+    }),
+    clusterAuthorizedOperations: authorizedOperations(
+      'cluster',
+      request.includeClusterAuthorizedOperations,
+    ),
+  });
+};

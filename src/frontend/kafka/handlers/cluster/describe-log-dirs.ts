@@ -1,0 +1,57 @@
+/** DescribeLogDirs: what the replicas of this broker take of its disk. */
+import { LograftError } from '../../../../base/errors.js';
+import type {
+  DescribeLogDirsRequest,
+  DescribeLogDirsResponse,
+  describeLogDirsApi,
+} from '../../../../protocol/kafka/messages/describe-log-dirs.js';
+import type { Handler, LogDir } from '../../../../service/context.js';
+import { kafkaCode } from '../error-code.js';
+
+type Result = DescribeLogDirsResponse['results'][number];
+type Topics = Result['topics'];
+
+export const describeLogDirs: Handler<typeof describeLogDirsApi> = (
+  context,
+  request,
+  _info,
+  respond,
+) => {
+  context.logDir().then(
+    ({ path, totalBytes, usableBytes, replicas }) => {
+      const topics = topicsOf(replicas.filter(wanted(request.topics)));
+      const result = {
+        errorCode: kafkaCode('NONE'),
+        logDir: path,
+        topics,
+        totalBytes,
+        usableBytes,
+      };
+      respond({ errorCode: kafkaCode('NONE'), results: [result] });
+    },
+    (error: unknown) => {
+      if (!(error instanceof LograftError)) throw error;
+      const failed = { errorCode: kafkaCode('KAFKA_STORAGE_ERROR'), logDir: '', topics: [] };
+      respond({ errorCode: kafkaCode('NONE'), results: [failed] });
+    },
+  );
+};
+
+/** No list of topics means all of them. */
+function wanted(topics: DescribeLogDirsRequest['topics']) {
+  if (topics === null) return () => true;
+  const partitions = new Map(topics.map(({ topic, partitions }) => [topic, new Set(partitions)]));
+  return ({ topic, partition }: LogDir['replicas'][number]): boolean =>
+    partitions.get(topic)?.has(partition) ?? false;
+}
+
+function topicsOf(replicas: LogDir['replicas']): Topics {
+  const topics = new Map<string, Topics[number]['partitions'][number][]>();
+  for (const { topic, partition, bytes, offsetLag } of replicas) {
+    const described = { partitionIndex: partition, partitionSize: bytes, offsetLag };
+    const partitions = topics.get(topic) ?? [];
+    partitions.push({ ...described, isFutureKey: false });
+    topics.set(topic, partitions);
+  }
+  return [...topics].map(([name, partitions]) => ({ name, partitions }));
+}

@@ -1,0 +1,100 @@
+/**
+ * DescribeQuorum: the metadata group as its leader sees it. The groups of topics are nobody's
+ * business here, as in Kafka, where they are none.
+ */
+import { METADATA_GROUP, METADATA_TOPIC } from '../../../../base/group.js';
+import type { ClusterImage } from '../../../../control/image/image.js';
+import type { QuorumFacts, QuorumReplica } from '../../../../control/operations.js';
+import type {
+  DescribeQuorumResponse,
+  describeQuorumApi,
+} from '../../../../protocol/kafka/messages/describe-quorum.js';
+import type { Handler } from '../../../../service/context.js';
+import { answerControl } from '../control-call.js';
+import { kafkaCode } from '../error-code.js';
+import { distinctPartitions } from '../gather.js';
+
+/** For the leader's answer: it is asked again when another one is elected meanwhile. */
+const ANSWER_WAIT_MS = 10_000;
+/** What Kafka calls a door by its name; nodes speak to each other through this one. */
+const LISTENER = 'PEER';
+
+type Partition = DescribeQuorumResponse['topics'][number]['partitions'][number];
+type Replicas = Partition['currentVoters'];
+
+export const describeQuorum: Handler<typeof describeQuorumApi> = (
+  context,
+  request,
+  _info,
+  respond,
+) => {
+  const asked = distinctPartitions(
+    request.topics.map(({ topicName, partitions }) => [
+      topicName,
+      partitions.map(({ partitionIndex }) => partitionIndex),
+    ]),
+  );
+  const answer = (known: Partition | null, nodes: DescribeQuorumResponse['nodes'] = []): void => {
+    const topics = asked.map(({ name, partitions }) => ({
+      topicName: name,
+      partitions: partitions.map((index) =>
+        known !== null && isMetadata(name, index) ? known : unknown(index),
+      ),
+    }));
+    respond({ errorCode: kafkaCode('NONE'), errorMessage: null, topics, nodes });
+  };
+  const isMetadataAsked = asked.some(({ name, partitions }) =>
+    partitions.some((index) => isMetadata(name, index)),
+  );
+  if (!isMetadataAsked) return answer(null);
+  answerControl(
+    context.control({ kind: 'describeQuorum' }, ANSWER_WAIT_MS),
+    (facts) => answer(describe(facts), nodesOf(context.image(), facts)),
+    (errorCode, errorMessage) => respond({ errorCode, errorMessage, topics: [] }),
+  );
+};
+
+function isMetadata(topic: string, partition: number): boolean {
+  return topic === METADATA_TOPIC && partition === METADATA_GROUP.partition;
+}
+
+function unknown(partitionIndex: number): Partition {
+  return {
+    partitionIndex,
+    errorCode: kafkaCode('UNKNOWN_TOPIC_OR_PARTITION'),
+    errorMessage: null,
+    leaderId: -1,
+    leaderEpoch: -1,
+    highWatermark: -1,
+    currentVoters: [],
+    observers: [],
+  };
+}
+
+function describe({ voters, observers, ...facts }: QuorumFacts): Partition {
+  return {
+    partitionIndex: METADATA_GROUP.partition,
+    errorCode: kafkaCode('NONE'),
+    errorMessage: null,
+    ...facts,
+    currentVoters: replicasOf(voters),
+    observers: replicasOf(observers),
+  };
+}
+
+function replicasOf(replicas: readonly QuorumReplica[]): Replicas {
+  return replicas.map((replica) => ({
+    replicaId: replica.nodeId,
+    replicaDirectoryId: replica.directoryId,
+    logEndOffset: replica.logEndOffset,
+    lastFetchTimestamp: replica.heardAtMs,
+    lastCaughtUpTimestamp: replica.caughtUpAtMs,
+  }));
+}
+
+function nodesOf({ brokers }: ClusterImage, { voters }: QuorumFacts) {
+  return voters.flatMap(({ nodeId }) => {
+    const peer = brokers.get(nodeId)?.peer;
+    return peer === undefined ? [] : [{ nodeId, listeners: [{ name: LISTENER, ...peer }] }];
+  });
+}

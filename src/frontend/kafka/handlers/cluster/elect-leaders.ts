@@ -1,0 +1,111 @@
+/**
+ * ElectLeaders: gives leadership back to the first replica of each partition, which the brokers
+ * also do by themselves after a while. Never uncleanly: whoever lacks an acknowledged record is not
+ * elected, whatever is asked.
+ */
+import { LEADER_NONE, type MonotonicMs, type NodeId } from '../../../../base/units.js';
+import type { TopicImage } from '../../../../control/image/image.js';
+import { leaderSeenByClients } from '../../../../control/image/leader-table.js';
+import type {
+  ElectLeadersRequest,
+  ElectLeadersResponse,
+  electLeadersApi,
+} from '../../../../protocol/kafka/messages/elect-leaders.js';
+import type { ErrorName } from '../../../../protocol/kafka/errors.js';
+import { clientWaitMs } from '../client-wait.js';
+import type { Handler, HandlerContext } from '../../../../service/context.js';
+import { codeOf, kafkaCode } from '../error-code.js';
+import { distinctPartitions, gatherPartitions } from '../gather.js';
+import { unknownPartition } from '../unknown-partition.js';
+
+type Results = ElectLeadersResponse['replicaElectionResults'];
+type Result = Results[number]['partitionResult'][number];
+
+const PREFERRED = 0;
+const UNCLEAN = 1;
+/** The first look for the new leader; each further one waits twice as long. */
+const LOOK_MS = 20;
+
+export const electLeaders: Handler<typeof electLeadersApi> = (
+  context,
+  { electionType, topicPartitions, timeoutMs },
+  _info,
+  respond,
+) => {
+  const answer = (name: ErrorName, results: Results): void =>
+    respond({ errorCode: kafkaCode(name), replicaElectionResults: results });
+  if (electionType !== PREFERRED && electionType !== UNCLEAN) return answer('INVALID_REQUEST', []);
+  const waitMs = clientWaitMs(timeoutMs);
+  const deadlineMs = context.clock.monotonicMs() + waitMs;
+  gatherPartitions<number, Result>(
+    topicsOf(context, topicPartitions),
+    (name, partition, done) => {
+      const settle = (errorCode: number, errorMessage: string | null = null): void =>
+        done({ partitionId: partition, errorCode, errorMessage });
+      const topic = context.image().topics.get(name);
+      if (topic?.partitions[partition] === undefined) settle(codeOf(unknownPartition(context)));
+      else if (electionType === UNCLEAN) settle(kafkaCode(uncleanly(context, topic, partition)));
+      else electPreferred(context, topic, partition, deadlineMs, settle);
+    },
+    (topics) => {
+      const results = topics.map(({ name, partitions }) => {
+        return { topic: name, partitionResult: partitions };
+      });
+      answer('NONE', topicPartitions === null ? newsOf(results) : results);
+    },
+  );
+};
+
+function topicsOf(context: HandlerContext, asked: ElectLeadersRequest['topicPartitions']) {
+  if (asked !== null) {
+    // One election is enough, however often somebody names the partition.
+    return distinctPartitions(asked.map(({ topic, partitions }) => [topic, partitions]));
+  }
+  return [...context.image().topics.values()].map(({ name, partitions }) => ({
+    name,
+    partitions: partitions.map(({ partition }) => partition),
+  }));
+}
+
+/** Who asks for all partitions hears of those for which there was something to do. */
+function newsOf(results: Results): Results {
+  const isNews = ({ errorCode }: Result): boolean => errorCode !== kafkaCode('ELECTION_NOT_NEEDED');
+  return results
+    .map(({ topic, partitionResult }) => {
+      return { topic, partitionResult: partitionResult.filter(isNews) };
+    })
+    .filter(({ partitionResult }) => partitionResult.length > 0);
+}
+
+function uncleanly(context: HandlerContext, topic: TopicImage, partition: number): ErrorName {
+  const isLed = leaderOf(context, topic, partition) !== LEADER_NONE;
+  return isLed ? 'ELECTION_NOT_NEEDED' : 'ELIGIBLE_LEADERS_NOT_AVAILABLE';
+}
+
+/** Has the leader hand over, and waits until everybody here knows of it. */
+function electPreferred(
+  context: HandlerContext,
+  topic: TopicImage,
+  partition: number,
+  deadlineMs: MonotonicMs,
+  settle: (errorCode: number, errorMessage?: string) => void,
+): void {
+  const preferred = topic.partitions[partition]?.replicas[0]?.nodeId ?? LEADER_NONE;
+  const isElected = (): boolean => leaderOf(context, topic, partition) === preferred;
+  if (isElected()) return settle(kafkaCode('ELECTION_NOT_NEEDED'));
+  const look = (pauseMs: number): void => {
+    const leftMs = deadlineMs - context.clock.monotonicMs();
+    if (isElected()) settle(kafkaCode('NONE'));
+    else if (leftMs <= 0) settle(kafkaCode('REQUEST_TIMED_OUT'));
+    else context.clock.after(Math.min(pauseMs, leftMs), () => look(pauseMs * 2));
+  };
+  context.handOver({ topicId: topic.topicId, partition }, preferred, (isGiving) => {
+    if (isGiving) return look(LOOK_MS);
+    const why = `broker ${preferred} is away, has not caught up, or nobody leads`;
+    settle(kafkaCode('PREFERRED_LEADER_NOT_AVAILABLE'), why);
+  });
+}
+
+function leaderOf(context: HandlerContext, topic: TopicImage, partition: number): NodeId {
+  return leaderSeenByClients(context.image(), context.leaders(), topic.topicId, partition);
+}

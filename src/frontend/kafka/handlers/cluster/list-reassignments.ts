@@ -1,0 +1,50 @@
+/** ListPartitionReassignments: partitions whose voters are not those that are wished for yet. */
+import type { PartitionImage, TopicImage } from '../../../../control/image/image.js';
+import { holdersOf, isMoving, votersOf } from '../../../../control/image/moves.js';
+import type {
+  ListReassignmentsResponse,
+  listReassignmentsApi,
+} from '../../../../protocol/kafka/messages/list-reassignments.js';
+import type { Handler } from '../../../../service/context.js';
+import { kafkaCode } from '../error-code.js';
+
+type TopicResponse = ListReassignmentsResponse['topics'][number];
+
+export const listReassignments: Handler<typeof listReassignmentsApi> = (
+  context,
+  request,
+  _info,
+  respond,
+) => {
+  const { topics } = context.image();
+  const asked =
+    request.topics === null
+      ? [...topics.values()].map((topic) => ({ topic, indexes: null }))
+      : request.topics.map(({ name, partitionIndexes }) => {
+          return { topic: topics.get(name), indexes: new Set(partitionIndexes) };
+        });
+  const moving = asked.flatMap(({ topic, indexes }) => {
+    return topic === undefined ? [] : movingOf(topic, indexes);
+  });
+  respond({ errorCode: kafkaCode('NONE'), errorMessage: null, topics: moving });
+};
+
+function movingOf(topic: TopicImage, indexes: ReadonlySet<number> | null): TopicResponse[] {
+  const partitions = topic.partitions.filter(
+    (partition) => isMoving(partition) && (indexes?.has(partition.partition) ?? true),
+  );
+  return partitions.length === 0
+    ? []
+    : [{ name: topic.name, partitions: partitions.map(describe) }];
+}
+
+function describe(image: PartitionImage): TopicResponse['partitions'][number] {
+  const wished = image.replicas.map(({ nodeId }) => nodeId);
+  const voting = votersOf(image).map(({ nodeId }) => nodeId);
+  return {
+    partitionIndex: image.partition,
+    replicas: holdersOf(image).map(({ nodeId }) => nodeId),
+    addingReplicas: wished.filter((id) => !voting.includes(id)),
+    removingReplicas: voting.filter((id) => !wished.includes(id)),
+  };
+}

@@ -1,0 +1,20 @@
+/** UnregisterBroker: the controller forgets a broker that is down and holds nothing. */
+import { CLIENT_WAIT_MS_MAX } from '../../../../base/limits.js';
+import type { unregisterBrokerApi } from '../../../../protocol/kafka/messages/unregister-broker.js';
+import type { Handler } from '../../../../service/context.js';
+import { answerControl } from '../control-call.js';
+import { kafkaCode } from '../error-code.js';
+
+export const unregisterBroker: Handler<typeof unregisterBrokerApi> = (
+  context,
+  { brokerId: nodeId },
+  _info,
+  respond,
+) => {
+  answerControl(
+    context.control({ kind: 'unregisterBroker', nodeId }, CLIENT_WAIT_MS_MAX),
+    ({ error, message }) =>
+      respond({ errorCode: kafkaCode(error ?? 'NONE'), errorMessage: message }),
+    (errorCode, errorMessage) => respond({ errorCode, errorMessage }),
+  );
+};

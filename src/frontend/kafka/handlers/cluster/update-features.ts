@@ -1,0 +1,29 @@
+/**
+ * UpdateFeatures: lograft has one feature, whose level it raises by itself. Nobody can order
+ * anything else than what is so already; one such wish and all are refused, as in Kafka.
+ */
+import type { updateFeaturesApi } from '../../../../protocol/kafka/messages/update-features.js';
+import { FEATURE } from './api-versions.js';
+import type { Handler } from '../../../../service/context.js';
+import { kafkaCode } from '../error-code.js';
+
+export const updateFeatures: Handler<typeof updateFeaturesApi> = (
+  context,
+  { featureUpdates },
+  _info,
+  respond,
+) => {
+  const { featureLevel } = context.image();
+  const refused = featureUpdates.find(
+    ({ feature, maxVersionLevel }) => feature !== FEATURE || maxVersionLevel !== featureLevel,
+  );
+  if (refused !== undefined) {
+    const errorMessage =
+      refused.feature === FEATURE
+        ? `${FEATURE} is ${featureLevel}; it rises by itself when every node knows the next level.`
+        : `There is no feature ${refused.feature} here.`;
+    return respond({ errorCode: kafkaCode('INVALID_UPDATE_VERSION'), errorMessage });
+  }
+  const done = { errorCode: kafkaCode('NONE'), errorMessage: null };
+  respond({ ...done, results: featureUpdates.map(({ feature }) => ({ ...done, feature })) });
+};

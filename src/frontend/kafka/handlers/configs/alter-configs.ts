@@ -1,0 +1,35 @@
+/**
+ * AlterConfigs, which older clients and kafkajs know alone: a topic has the configs that are named
+ * and no others afterwards. What it has now is what this broker knows; the controller, to which
+ * clients send this, knows it best.
+ */
+import type { ConfigChange } from '../../../../control/operations.js';
+import type {
+  AlterConfigsRequest,
+  alterConfigsApi,
+} from '../../../../protocol/kafka/messages/alter-configs.js';
+import { type Alteration, alterTopicConfigs } from './alter-topic-configs.js';
+import type { Handler, HandlerContext } from '../../../../service/context.js';
+
+type Resource = AlterConfigsRequest['resources'][number];
+
+export const alterConfigs: Handler<typeof alterConfigsApi> = (context, request, _info, respond) => {
+  const alterations = request.resources.map((resource) => alterationOf(context, resource));
+  alterTopicConfigs(context, alterations, request.validateOnly, respond);
+};
+
+function alterationOf(
+  context: HandlerContext,
+  { resourceType, resourceName, configs }: Resource,
+): Alteration {
+  const empty = configs.find(({ value }) => value === null);
+  const problem = empty === undefined ? null : `config ${empty.name} has no value`;
+  const named = new Set(configs.map(({ name }) => name));
+  const now = context.image().topics.get(resourceName)?.configs ?? {};
+  const others = Object.keys(now).filter((name) => !named.has(name));
+  const changes: readonly ConfigChange[] = [
+    ...others.map((name) => ({ name, operation: 'delete' as const, value: null })),
+    ...configs.map(({ name, value }) => ({ name, operation: 'set' as const, value })),
+  ];
+  return { resourceType, resourceName, changes, problem };
+}

@@ -1,0 +1,77 @@
+/**
+ * What both requests that change configs do alike: each resource is answered for itself, and only
+ * topics have configs that change at run time; broker settings are changed in cluster.yml. To take
+ * such changes back is no error, though: Kafka's tool for moves ends with it.
+ */
+import type { ConfigChange } from '../../../../control/operations.js';
+import type { HandlerContext } from '../../../../service/context.js';
+import { answerControl } from '../control-call.js';
+import { kafkaCode } from '../error-code.js';
+import { RESOURCE_BROKER, RESOURCE_TOPIC } from './resource-types.js';
+
+export type Alteration = {
+  readonly resourceType: number;
+  readonly resourceName: string;
+  readonly changes: readonly ConfigChange[];
+  /** Why the request makes no sense, in words. */
+  readonly problem: string | null;
+};
+
+type Result = {
+  readonly errorCode: number;
+  readonly errorMessage: string | null;
+  readonly resourceType: number;
+  readonly resourceName: string;
+};
+
+const ALTER_MS_MAX = 30_000;
+
+const BROKER_HINT =
+  'only topic configs can be changed at run time; broker settings stand in cluster.yml';
+
+/** What is settled without the controller is answered first. */
+export function alterTopicConfigs(
+  context: HandlerContext,
+  alterations: readonly Alteration[],
+  isValidateOnly: boolean,
+  respond: (response: { readonly responses: readonly Result[] }) => void,
+): void {
+  const settled: Result[] = [];
+  const accepted: Alteration[] = [];
+  for (const alteration of alterations) {
+    const isTopic = alteration.resourceType === RESOURCE_TOPIC;
+    const problem = alteration.problem ?? (isTopic || isNoChange(alteration) ? null : BROKER_HINT);
+    if (problem !== null) {
+      settled.push(resultOf(alteration, kafkaCode('INVALID_REQUEST'), problem));
+    } else if (isTopic) accepted.push(alteration);
+    else settled.push(resultOf(alteration, kafkaCode('NONE'), null));
+  }
+  if (accepted.length === 0) return respond({ responses: settled });
+  const topics = accepted.map(({ resourceName, changes }) => ({ name: resourceName, changes }));
+  answerControl(
+    context.control({ kind: 'alterConfigs', topics, isValidateOnly }, ALTER_MS_MAX),
+    (outcomes) => {
+      const results = outcomes.map(({ error, message }, i) =>
+        resultOf(accepted[i] as Alteration, kafkaCode(error ?? 'NONE'), message),
+      );
+      respond({ responses: [...settled, ...results] });
+    },
+    (errorCode, message) => {
+      const results = accepted.map((alteration) => resultOf(alteration, errorCode, message));
+      respond({ responses: [...settled, ...results] });
+    },
+  );
+}
+
+/** A broker has nothing that was set at run time. */
+function isNoChange({ resourceType, changes }: Alteration): boolean {
+  return resourceType === RESOURCE_BROKER && changes.every((c) => c.operation === 'delete');
+}
+
+function resultOf(
+  { resourceType, resourceName }: Alteration,
+  errorCode: number,
+  errorMessage: string | null,
+): Result {
+  return { errorCode, errorMessage, resourceType, resourceName };
+}

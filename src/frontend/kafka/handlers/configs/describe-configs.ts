@@ -1,0 +1,87 @@
+/** DescribeConfigs of topics and of this broker: values in force and where they come from. */
+import type { ConfigEntry } from '../../../../control/image/topic-config.js';
+import type {
+  DescribeConfigsRequest,
+  DescribeConfigsResponse,
+  describeConfigsApi,
+} from '../../../../protocol/kafka/messages/describe-configs.js';
+import { CONFIG_SOURCES, CONFIG_TYPES } from './config-codes.js';
+import type { Handler, HandlerContext } from '../../../../service/context.js';
+import { kafkaCode } from '../error-code.js';
+import { RESOURCE_BROKER, RESOURCE_TOPIC } from './resource-types.js';
+import { unknownTopic } from '../unknown-topic.js';
+
+type Resource = DescribeConfigsRequest['resources'][number];
+type Result = DescribeConfigsResponse['results'][number];
+
+export const describeConfigs: Handler<typeof describeConfigsApi> = (
+  context,
+  request,
+  _info,
+  respond,
+) => {
+  const results = distinct(request.resources).map((resource): Result => {
+    const { resourceType, resourceName } = resource;
+    const found = entriesOf(context, resource);
+    if ('error' in found) {
+      const { error: errorMessage, code } = found;
+      return { errorCode: code, errorMessage, resourceType, resourceName, configs: [] };
+    }
+    const configs = found.entries.map((entry) => ({
+      name: entry.name,
+      value: entry.value,
+      readOnly: entry.isReadOnly,
+      configSource: CONFIG_SOURCES[entry.source],
+      isSensitive: entry.isSensitive,
+      synonyms: request.includeSynonyms
+        ? entry.synonyms.map(({ name, value, source }) => ({
+            name,
+            value,
+            source: CONFIG_SOURCES[source],
+          }))
+        : [],
+      configType: CONFIG_TYPES[entry.type],
+      documentation: request.includeDocumentation ? entry.documentation : null,
+    }));
+    return {
+      errorCode: kafkaCode('NONE'),
+      errorMessage: null,
+      resourceType,
+      resourceName,
+      configs,
+    };
+  });
+  respond({ results });
+};
+
+/** A resource that is named again is described once, and then as a whole. */
+function distinct(resources: readonly Resource[]): Resource[] {
+  const found = new Map<string, Resource>();
+  for (const resource of resources) {
+    const key = `${resource.resourceType} ${resource.resourceName}`;
+    found.set(key, found.has(key) ? { ...resource, configurationKeys: null } : resource);
+  }
+  return [...found.values()];
+}
+
+type Found = { entries: readonly ConfigEntry[] } | { error: string | null; code: number };
+
+function entriesOf(context: HandlerContext, resource: Resource): Found {
+  const { resourceType, resourceName, configurationKeys } = resource;
+  // An empty list asks for all, too, as in Kafka.
+  const names = configurationKeys?.length === 0 ? null : configurationKeys;
+  if (resourceType === RESOURCE_TOPIC) {
+    const topic = context.image().topics.get(resourceName);
+    if (topic === undefined) return { error: null, code: unknownTopic(context, resourceName) };
+    return { entries: context.configs.topic(topic.configs, names) };
+  }
+  if (resourceType !== RESOURCE_BROKER) {
+    const error = `resource type ${resourceType} has no configs here`;
+    return { error, code: kafkaCode('INVALID_REQUEST') };
+  }
+  if (resourceName !== '' && resourceName !== String(context.nodeId)) {
+    const error = `Unexpected broker id, expected ${context.nodeId} or empty, got ${resourceName}`;
+    return { error, code: kafkaCode('INVALID_REQUEST') };
+  }
+  return { entries: context.configs.broker(names) };
+}

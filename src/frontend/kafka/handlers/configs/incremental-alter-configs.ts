@@ -1,0 +1,35 @@
+/** IncrementalAlterConfigs (KIP-339) of topics: what is not named stays as it is. */
+import type { ConfigChange } from '../../../../control/operations.js';
+import type {
+  IncrementalAlterConfigsRequest,
+  incrementalAlterConfigsApi,
+} from '../../../../protocol/kafka/messages/incremental-alter-configs.js';
+import { type Alteration, alterTopicConfigs } from './alter-topic-configs.js';
+import type { Handler } from '../../../../service/context.js';
+
+type Resource = IncrementalAlterConfigsRequest['resources'][number];
+
+/** By Kafka's number. */
+const OPERATIONS: readonly ConfigChange['operation'][] = ['set', 'delete', 'append', 'subtract'];
+
+export const incrementalAlterConfigs: Handler<typeof incrementalAlterConfigsApi> = (
+  context,
+  request,
+  _info,
+  respond,
+) => {
+  const alterations = request.resources.map(alterationOf);
+  alterTopicConfigs(context, alterations, request.validateOnly, respond);
+};
+
+function alterationOf({ resourceType, resourceName, configs }: Resource): Alteration {
+  const unknown = configs.find(({ configOperation }) => OPERATIONS[configOperation] === undefined);
+  const changes = configs.map(({ name, configOperation, value }) => ({
+    name,
+    operation: OPERATIONS[configOperation] as ConfigChange['operation'],
+    value,
+  }));
+  const problem =
+    unknown === undefined ? null : `unknown config operation ${unknown.configOperation}`;
+  return { resourceType, resourceName, changes, problem };
+}

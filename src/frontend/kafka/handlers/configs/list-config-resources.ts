@@ -1,0 +1,52 @@
+/** ListConfigResources: topics and brokers; groups and clients' metrics have no configs here. */
+import {
+  type ListConfigResourcesResponse,
+  type listConfigResourcesApi,
+  RESOURCE_CLIENT_METRICS,
+} from '../../../../protocol/kafka/messages/list-config-resources.js';
+import type { Handler, HandlerContext } from '../../../../service/context.js';
+import { kafkaCode } from '../error-code.js';
+import { RESOURCE_BROKER, RESOURCE_TOPIC } from './resource-types.js';
+
+type Resource = ListConfigResourcesResponse['configResources'][number];
+
+const RESOURCE_BROKER_LOGGER = 8;
+const RESOURCE_GROUP = 32;
+/** What Kafka knows, in its order; nothing asked for is all of it. */
+const KNOWN_TYPES: readonly number[] = [
+  RESOURCE_TOPIC,
+  RESOURCE_BROKER,
+  RESOURCE_BROKER_LOGGER,
+  RESOURCE_CLIENT_METRICS,
+  RESOURCE_GROUP,
+];
+
+export const listConfigResources: Handler<typeof listConfigResourcesApi> = (
+  context,
+  { resourceTypes },
+  { apiVersion },
+  respond,
+) => {
+  const asked = apiVersion === 0 ? [RESOURCE_CLIENT_METRICS] : resourceTypes;
+  if (asked.some((type) => !KNOWN_TYPES.includes(type))) {
+    respond({ errorCode: kafkaCode('UNSUPPORTED_VERSION'), configResources: [] });
+    return;
+  }
+  const types = asked.length === 0 ? KNOWN_TYPES : [...new Set(asked)];
+  const configResources = types.flatMap((resourceType): Resource[] =>
+    namesOf(context, resourceType).map((resourceName) => ({ resourceName, resourceType })),
+  );
+  respond({ errorCode: kafkaCode('NONE'), configResources });
+};
+
+function namesOf(context: HandlerContext, resourceType: number): string[] {
+  const { topics, brokers } = context.image();
+  switch (resourceType) {
+    case RESOURCE_TOPIC:
+      return [...topics.keys()];
+    case RESOURCE_BROKER:
+      return Array.from(brokers.keys(), String);
+    default:
+      return [];
+  }
+}

@@ -1,0 +1,56 @@
+/** DeleteRecords: a partition's log begins at an offset from now on. Its leader decides. */
+import type {
+  DeleteRecordsRequest,
+  DeleteRecordsResponse,
+  deleteRecordsApi,
+} from '../../../../protocol/kafka/messages/delete-records.js';
+import { clientWaitMs } from '../client-wait.js';
+import type { Handler, HandlerContext } from '../../../../service/context.js';
+import { codeOf, kafkaCode } from '../error-code.js';
+import { gatherPartitions } from '../gather.js';
+import { unknownPartition } from '../unknown-partition.js';
+
+/**
+ * Kafka cuts the leader's own log before it looks at the client's timeout, which is for followers:
+ * 0 does for a lone replica. Here the group decides, so that every cut gets time for a round.
+ */
+const DECISION_MS_MIN = 1_000;
+
+type Asked = DeleteRecordsRequest['topics'][number]['partitions'][number];
+type Answered = DeleteRecordsResponse['topics'][number]['partitions'][number];
+
+export const deleteRecords: Handler<typeof deleteRecordsApi> = (
+  context,
+  request,
+  _info,
+  respond,
+) => {
+  const timeoutMs = Math.max(clientWaitMs(request.timeoutMs), DECISION_MS_MIN);
+  gatherPartitions<Asked, Answered>(
+    request.topics,
+    (name, asked, done) => deleteOne(context, name, asked, timeoutMs, done),
+    (topics) => respond({ topics }),
+  );
+};
+
+function deleteOne(
+  context: HandlerContext,
+  name: string,
+  { partitionIndex, offset }: Asked,
+  timeoutMs: number,
+  done: (answer: Answered) => void,
+): void {
+  const topic = context.image().topics.get(name);
+  const refuse = (errorCode: number): void => done({ partitionIndex, lowWatermark: -1, errorCode });
+  if (topic?.partitions[partitionIndex] === undefined) {
+    return refuse(codeOf(unknownPartition(context)));
+  }
+  // What the brokers write for themselves they also delete themselves.
+  if (topic.isInternal) return refuse(kafkaCode('INVALID_TOPIC_EXCEPTION'));
+  context
+    .partition({ topicId: topic.topicId, partition: partitionIndex })
+    .deleteRecords(offset, timeoutMs, ({ error, logStartOffset }) => {
+      if (error !== null) refuse(codeOf(error));
+      else done({ partitionIndex, lowWatermark: logStartOffset, errorCode: kafkaCode('NONE') });
+    });
+}

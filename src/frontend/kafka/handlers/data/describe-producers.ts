@@ -1,0 +1,53 @@
+/**
+ * DescribeProducers: what a replica knows of a partition's idempotent producers. Any replica may be
+ * asked, as in Kafka; there are no transactions to tell of.
+ */
+import type {
+  DescribeProducersResponse,
+  describeProducersApi,
+} from '../../../../protocol/kafka/messages/describe-producers.js';
+import type { Handler, HandlerContext } from '../../../../service/context.js';
+import { codeOf, kafkaCode } from '../error-code.js';
+import { distinctPartitions, gatherPartitions } from '../gather.js';
+import { unknownPartition } from '../unknown-partition.js';
+
+type Answered = DescribeProducersResponse['topics'][number]['partitions'][number];
+
+/** Epoch of the coordinator that ended a producer's last transaction. */
+const NO_TRANSACTION = -1;
+
+export const describeProducers: Handler<typeof describeProducersApi> = (
+  context,
+  request,
+  _info,
+  respond,
+) => {
+  gatherPartitions<number, Answered>(
+    distinctPartitions(request.topics.map((topic) => [topic.name, topic.partitionIndexes])),
+    (name, partitionIndex, done) => describeOne(context, name, partitionIndex, done),
+    (topics) => respond({ topics }),
+  );
+};
+
+function describeOne(
+  context: HandlerContext,
+  name: string,
+  partitionIndex: number,
+  done: (answer: Answered) => void,
+): void {
+  const topic = context.image().topics.get(name);
+  if (topic?.partitions[partitionIndex] === undefined) {
+    const errorCode = codeOf(unknownPartition(context));
+    return done({ partitionIndex, errorCode, activeProducers: [] });
+  }
+  context
+    .partition({ topicId: topic.topicId, partition: partitionIndex })
+    .producersKnown(({ error, producers }) => {
+      const errorCode = error === null ? kafkaCode('NONE') : codeOf(error);
+      const activeProducers = producers.map((one) => ({
+        ...one,
+        coordinatorEpoch: NO_TRANSACTION,
+      }));
+      done({ partitionIndex, errorCode, activeProducers });
+    });
+}

@@ -1,0 +1,344 @@
+/**
+ * Fetch with long poll: responds at once if it has `minBytes`, a backlog or an error, else when a
+ * watermark moves, `maxWaitMs` is over or the client is in a hurry. Record bytes leave as external
+ * parts, mostly by sendfile.
+ */
+import type { CallOff } from '../../../../base/clock.js';
+import type { GroupKey } from '../../../../base/group.js';
+import {
+  CLIENT_OUTBOUND_BYTES_MAX,
+  FETCH_RANGE_BYTES_MIN,
+  FETCH_RANGES_MAX,
+} from '../../../../base/limits.js';
+import type {
+  FetchData,
+  FetchOutcome,
+  FetchRequest as PartitionFetch,
+} from '../../../../partition/access.js';
+import { fetchFailure } from '../../../../partition/access.js';
+import {
+  FETCH_BY_TOPIC_ID_FROM,
+  type FetchRequest,
+  type FetchResponse,
+  type fetchApi,
+} from '../../../../protocol/kafka/messages/fetch.js';
+import { clientWaitMs } from '../client-wait.js';
+import type { Handler, HandlerContext, RequestInfo } from '../../../../service/context.js';
+import { currentLeader, isLedElsewhere, nodeEndpoints } from '../current-leader.js';
+import { codeOf, kafkaCode } from '../error-code.js';
+import type { AskedPartition, FetchPlan } from './fetch-sessions.js';
+import { type LostLead, whenSucceeded } from '../topic-waits.js';
+import { unknownPartition } from '../unknown-partition.js';
+
+type Wanted = {
+  /** Null when the image has no such partition. */
+  readonly group: GroupKey | null;
+  readonly partition: AskedPartition;
+  /** The client gave an id that no topic has: it may have the topic's name under another one. */
+  readonly isUnknownId: boolean;
+};
+
+export const fetch: Handler<typeof fetchApi> = (context, request, info, respond) => {
+  const plan = context.fetchSessions.plan(request, isByTopicId(info));
+  if (typeof plan === 'string') respond({ errorCode: kafkaCode(plan), responses: [] });
+  else new FetchPoll(context, request, plan, info, respond).start();
+};
+
+function isByTopicId({ apiVersion }: RequestInfo): boolean {
+  return apiVersion >= FETCH_BY_TOPIC_ID_FROM;
+}
+
+/** A poll that found too few bytes looks again, however often watermarks move, only this often. */
+const RETRY_MS = 5;
+
+/** One Fetch request from its arrival to its answer. */
+class FetchPoll {
+  readonly #context: HandlerContext;
+  readonly #request: FetchRequest;
+  readonly #plan: FetchPlan;
+  readonly #info: RequestInfo;
+  readonly #respond: (response: FetchResponse) => void;
+  readonly #wanted: readonly Wanted[];
+  readonly #bytesMax: number;
+  #cancels: (() => void)[] = [];
+  #callOff: CallOff | null = null;
+  #attempts = 0;
+  #isAttempting = false;
+  /** The client waited as long as it wanted to, or is in a hurry now. */
+  #isOver = false;
+  /** Answered, or nobody is there to answer. */
+  #isEnded = false;
+
+  constructor(
+    context: HandlerContext,
+    request: FetchRequest,
+    plan: FetchPlan,
+    info: RequestInfo,
+    respond: (response: FetchResponse) => void,
+  ) {
+    this.#context = context;
+    this.#request = request;
+    this.#plan = plan;
+    this.#info = info;
+    this.#respond = respond;
+    this.#bytesMax = Math.min(Math.max(request.maxBytes, 1), context.settings.fetchBytesMax);
+    const image = context.image();
+    // As they are now: a session may go on before this poll has ended.
+    const isById = isByTopicId(info);
+    this.#wanted = plan.wishes.map(({ topic, topicId, partition }) => {
+      const known = isById ? image.topicsById.get(topicId) : image.topics.get(topic);
+      const isKnown = known?.partitions[partition.partition] !== undefined;
+      const group = isKnown ? { topicId: known.topicId, partition: partition.partition } : null;
+      return { partition, group, isUnknownId: isById && known === undefined };
+    });
+  }
+
+  start(): void {
+    const waitMs = clientWaitMs(this.#request.maxWaitMs);
+    this.#isOver = waitMs === 0;
+    this.#attempt();
+    if (this.#isEnded) return;
+    this.#info.onGone.add(this.#end);
+    this.#info.onHurry.add(this.#waitNoMore);
+    this.#callOff = this.#context.clock.after(waitMs, this.#waitNoMore);
+  }
+
+  readonly #waitNoMore = (): void => {
+    this.#isOver = true;
+    this.#attempt();
+  };
+
+  /** Asks every partition in the client's order, each with what is left of the byte budget. */
+  #attempt(): void {
+    if (this.#isEnded || this.#isAttempting) return;
+    this.#isAttempting = true;
+    this.#attempts++;
+    this.#cancelPolls();
+    const found = new Found(this.#bytesMax);
+    const next = (): void => {
+      while (found.outcomes.length < this.#wanted.length) {
+        let isPending = true;
+        let isLater = false;
+        this.#ask(this.#wanted[found.outcomes.length] as Wanted, found, (outcome) => {
+          found.add(outcome);
+          isPending = false;
+          if (isLater) next();
+        });
+        isLater = true;
+        if (isPending) {
+          found.hasWaited = true;
+          return;
+        }
+      }
+      this.#isAttempting = false;
+      this.#decide(found);
+    };
+    next();
+  }
+
+  #ask({ group, partition }: Wanted, found: Found, done: (outcome: FetchOutcome) => void): void {
+    if (group === null) {
+      found.asked.push(null);
+      done(fetchFailure(unknownPartition(this.#context)));
+      return;
+    }
+    const { bytesLeft, isEmpty } = found;
+    const request: PartitionFetch = {
+      offset: partition.fetchOffset,
+      // The first batch of an answer may exceed any budget, so that a reader gets on (KIP-74).
+      maxBytes: Math.min(Math.max(partition.partitionMaxBytes, isEmpty ? 1 : 0), bytesLeft),
+      isFirst: isEmpty,
+      currentLeaderEpoch: partition.currentLeaderEpoch,
+    };
+    found.asked.push(request);
+    this.#context.partition(group).fetch(request, done);
+  }
+
+  #decide(found: Found): void {
+    if (this.#isEnded) return;
+    const { outcomes, bytes, bytesLeft } = found;
+    const hasError = outcomes.some(
+      ({ error }) => error !== null && error !== 'OFFSET_NOT_AVAILABLE',
+    );
+    // A full answer does not grow by waiting, however many bytes the client would like.
+    const isEnough = bytes >= this.#request.minBytes || bytesLeft === 0 || found.hasBacklog;
+    if (this.#isOver || hasError || isEnough || outcomes.length === 0) {
+      this.#end();
+      this.#whenLeadersNamed(found, () => this.#answer(found));
+      return;
+    }
+    let isWoken = false;
+    const wake = (): void => {
+      if (isWoken) return;
+      isWoken = true;
+      // After the turn that moved the watermark: a round of commits wakes once, not once a batch.
+      const { clock } = this.#context;
+      if (this.#attempts === 1) clock.soon(() => this.#attempt());
+      else clock.after(RETRY_MS, () => this.#attempt());
+    };
+    outcomes.forEach((outcome, i) => {
+      const { group, partition } = this.#wanted[i] as Wanted;
+      if (group === null) return;
+      const seen =
+        outcome.error === null ? Math.max(outcome.highWatermark, partition.fetchOffset) : -1;
+      this.#cancels.push(this.#context.partition(group).onAdvance(seen, wake));
+    });
+  }
+
+  #whenLeadersNamed(found: Found, then: () => void): void {
+    const lost = found.outcomes.flatMap(({ error }, i): LostLead[] => {
+      const { group, partition } = this.#wanted[i] as Wanted;
+      const { currentLeaderEpoch: leaderEpoch } = partition;
+      return isLedElsewhere(error) && group !== null ? [{ ...group, leaderEpoch }] : [];
+    });
+    if (lost.length === 0) return then();
+    // Ranges may not outlive this turn.
+    found.hasWaited = true;
+    whenSucceeded(this.#context, lost, then);
+  }
+
+  #answer(found: Found): void {
+    const outcomes = found.hasWaited ? this.#refreshed(found) : found.outcomes;
+    this.#count(outcomes);
+    const answers = outcomes.map((outcome, i) =>
+      this.#describe(this.#wanted[i] as Wanted, outcome),
+    );
+    const leaders = answers.flatMap((answer) => answer.currentLeader?.leaderId ?? []);
+    this.#respond({
+      errorCode: kafkaCode('NONE'),
+      nodeEndpoints: nodeEndpoints(this.#context, leaders),
+      ...this.#plan.respond(answers),
+    });
+  }
+
+  #describe({ group, partition, isUnknownId }: Wanted, outcome: FetchOutcome): PartitionResponse {
+    const answer = describe(partition.partition, outcome);
+    if (isUnknownId && outcome.error === 'UNKNOWN_PARTITION') {
+      return { ...answer, errorCode: kafkaCode('UNKNOWN_TOPIC_ID') };
+    }
+    if (outcome.error === null || group === null) return answer;
+    const leader = currentLeader(this.#context, outcome.error, group.topicId, group.partition);
+    return { ...answer, currentLeader: leader };
+  }
+
+  /**
+   * A range of a file is good in the turn it was found in only. When another shard had to be waited
+   * for, partitions of this shard (they alone give ranges, and at once) are asked again.
+   */
+  #refreshed({ outcomes, asked }: Found): FetchOutcome[] {
+    return outcomes.map((outcome, i) => {
+      const { group } = this.#wanted[i] as Wanted;
+      const request = asked[i] ?? null;
+      if (group === null || request === null || outcome.data?.kind !== 'range') return outcome;
+      let again = outcome;
+      this.#context.partition(group).fetch(request, (fresh) => {
+        again = fresh;
+      });
+      return again;
+    });
+  }
+
+  /** Records are counted from the one that was asked for, as its client will see them. */
+  #count(outcomes: readonly FetchOutcome[]): void {
+    outcomes.forEach(({ data }, i) => {
+      const { group, partition } = this.#wanted[i] as Wanted;
+      if (data === null || group === null) return;
+      const bytes = data.kind === 'range' ? data.range.length : data.bytes.length;
+      this.#context.sent(group.topicId, bytes, nextOffsetOf(data) - partition.fetchOffset);
+    });
+  }
+
+  /** From here on nothing happens any more but an answer. */
+  readonly #end = (): void => {
+    this.#isEnded = true;
+    this.#cancelPolls();
+    this.#info.onGone.delete(this.#end);
+    this.#info.onHurry.delete(this.#waitNoMore);
+    this.#callOff?.();
+  };
+
+  #cancelPolls(): void {
+    for (const cancel of this.#cancels) cancel();
+    this.#cancels = [];
+  }
+}
+
+/** What one round of questions brought so far. */
+class Found {
+  readonly outcomes: FetchOutcome[] = [];
+  /** What was asked of each partition; null of one that is not known. */
+  readonly asked: (PartitionFetch | null)[] = [];
+  bytes = 0;
+  /** Whether time passed between the first answer and the last. */
+  hasWaited = false;
+  readonly #bytesMax: number;
+  /** Bytes that came from another shard lie in memory until the client has taken them. */
+  #copiedBytes = 0;
+  #largeRanges = 0;
+
+  constructor(bytesMax: number) {
+    this.#bytesMax = bytesMax;
+  }
+
+  get isEmpty(): boolean {
+    return this.bytes === 0;
+  }
+
+  get bytesLeft(): number {
+    const isFull =
+      this.#copiedBytes >= CLIENT_OUTBOUND_BYTES_MAX || this.#largeRanges >= FETCH_RANGES_MAX;
+    if (isFull) return 0;
+    return Math.max(0, this.#bytesMax - this.bytes);
+  }
+
+  /**
+   * Whether a size limit or the end of a segment left committed records out. Responses hold whole
+   * batches, so they can stay below `minBytes` however large the backlog is.
+   */
+  get hasBacklog(): boolean {
+    if (this.isEmpty) return false;
+    return this.outcomes.some(({ data, highWatermark }, i) => {
+      const nextOffset = data === null ? this.asked[i]?.offset : nextOffsetOf(data);
+      return nextOffset !== undefined && nextOffset < highWatermark;
+    });
+  }
+
+  add(outcome: FetchOutcome): void {
+    const bytes = dataBytes(outcome);
+    this.outcomes.push(outcome);
+    this.bytes += bytes;
+    if (outcome.data?.kind === 'bytes') this.#copiedBytes += bytes;
+    else if (bytes >= FETCH_RANGE_BYTES_MIN) this.#largeRanges++;
+  }
+}
+
+type PartitionResponse = FetchResponse['responses'][number]['partitions'][number];
+
+const NO_RECORDS = { bytes: Buffer.alloc(0), start: 0, length: 0 };
+
+function describe(partitionIndex: number, outcome: FetchOutcome): PartitionResponse {
+  return {
+    partitionIndex,
+    errorCode: outcome.error === null ? kafkaCode('NONE') : codeOf(outcome.error),
+    highWatermark: outcome.highWatermark,
+    lastStableOffset: outcome.lastStableOffset,
+    logStartOffset: outcome.logStartOffset,
+    abortedTransactions: null,
+    records: recordsOf(outcome),
+  };
+}
+
+function recordsOf({ data }: FetchOutcome): PartitionResponse['records'] {
+  if (data === null) return NO_RECORDS;
+  if (data.kind === 'range') return { external: data.range, length: data.range.length };
+  return { bytes: data.bytes, start: 0, length: data.bytes.length };
+}
+
+function nextOffsetOf(data: FetchData): number {
+  return data.kind === 'range' ? data.range.nextOffset : data.nextOffset;
+}
+
+function dataBytes({ data }: FetchOutcome): number {
+  if (data === null) return 0;
+  return data.kind === 'range' ? data.range.length : data.bytes.length;
+}

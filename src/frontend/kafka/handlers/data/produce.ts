@@ -1,0 +1,133 @@
+/** Produce: hands every batch to its partition and answers when all of them have decided. */
+import { LEADER_NONE } from '../../../../base/units.js';
+import type { Acks, ProduceOutcome } from '../../../../partition/access.js';
+import { produceFailure } from '../../../../partition/access.js';
+import type {
+  ProduceRequest,
+  ProduceResponse,
+  produceApi,
+} from '../../../../protocol/kafka/messages/produce.js';
+import { clientWaitMs } from '../client-wait.js';
+import { type Handler, type HandlerContext, HangUp } from '../../../../service/context.js';
+import { currentLeader, isLedElsewhere, nodeEndpoints } from '../current-leader.js';
+import { codeOf, kafkaCode } from '../error-code.js';
+import { whenSucceeded } from '../topic-waits.js';
+import { unknownPartition } from '../unknown-partition.js';
+
+type PartitionResponse = ProduceResponse['responses'][number]['partitionResponses'][number];
+
+export const produce: Handler<typeof produceApi> = (context, request, _info, respond) => {
+  const responses = request.topicData.map(({ name, partitionData }) => ({
+    name,
+    partitionResponses: new Array<PartitionResponse>(partitionData.length),
+  }));
+  let waiting = 1;
+  let error: string | null = null;
+  const settle = (): void => {
+    waiting--;
+    if (waiting > 0) return;
+    if (request.acks !== 0) respond(error === null ? { responses } : refer(context, responses));
+    // Without answers a closed connection is all that makes a producer look for the new leader.
+    else respond(error === null ? null : new HangUp(`produce with acks=0 failed: ${error}`));
+  };
+  request.topicData.forEach((topic, t) => {
+    topic.partitionData.forEach((data, p) => {
+      waiting++;
+      produceOne(context, request, topic.name, data, (outcome) => {
+        const { partitionResponses } = responses[t] as (typeof responses)[number];
+        partitionResponses[p] =
+          outcome.error === null
+            ? describe(data.index, outcome)
+            : describeError(context, topic.name, data.index, outcome);
+        error ??= outcome.error;
+        settle();
+      });
+    });
+  });
+  settle();
+};
+
+type PartitionData = ProduceRequest['topicData'][number]['partitionData'][number];
+
+/** Hands one partition its batch. */
+export function produceOne(
+  context: HandlerContext,
+  request: Pick<ProduceRequest, 'acks' | 'timeoutMs'>,
+  topicName: string,
+  { index, records }: PartitionData,
+  done: (outcome: ProduceOutcome) => void,
+): void {
+  const topic = context.image().topics.get(topicName);
+  if (topic === undefined || topic.partitions[index] === undefined) {
+    done(produceFailure(unknownPartition(context), null));
+    return;
+  }
+  if (request.acks < -1 || request.acks > 1) {
+    done(produceFailure('INVALID_ACKS', `acks is ${request.acks}, it must be -1, 0 or 1`));
+    return;
+  }
+  if (topic.isInternal) {
+    done(produceFailure('INTERNAL_TOPIC', `only brokers write to ${topicName}`));
+    return;
+  }
+  if (records === null) {
+    done(produceFailure('INVALID_RECORD', 'a produce carries one record batch a partition'));
+    return;
+  }
+  const timeoutMs = clientWaitMs(request.timeoutMs);
+  const group = { topicId: topic.topicId, partition: index };
+  context
+    .partition(group)
+    .produce(
+      records.bytes,
+      records.start,
+      records.length,
+      { acks: request.acks as Acks, timeoutMs },
+      (outcome) => {
+        const isLost = isLedElsewhere(outcome.error);
+        if (isLost) whenSucceeded(context, [{ ...group, leaderEpoch: -1 }], () => done(outcome));
+        else done(outcome);
+      },
+    );
+}
+
+/** The answer to a request with one batch, which was refused. */
+export function refuseOne(
+  context: HandlerContext,
+  name: string,
+  index: number,
+  outcome: ProduceOutcome,
+): ProduceResponse {
+  const partitionResponses = [describeError(context, name, index, outcome)];
+  return refer(context, [{ name, partitionResponses }]);
+}
+
+/** The answer with the addresses of the leaders that it names. */
+function refer(context: HandlerContext, responses: ProduceResponse['responses']): ProduceResponse {
+  const leaders = responses.flatMap(({ partitionResponses }) =>
+    partitionResponses.map((partition) => partition.currentLeader?.leaderId ?? LEADER_NONE),
+  );
+  return { responses, nodeEndpoints: nodeEndpoints(context, leaders) };
+}
+
+function describeError(
+  context: HandlerContext,
+  topicName: string,
+  index: number,
+  outcome: ProduceOutcome,
+): PartitionResponse {
+  const topicId = context.image().topics.get(topicName)?.topicId;
+  const leader = currentLeader(context, outcome.error, topicId, index);
+  return { ...describe(index, outcome), currentLeader: leader };
+}
+
+function describe(index: number, outcome: ProduceOutcome): PartitionResponse {
+  return {
+    index,
+    errorCode: outcome.error === null ? kafkaCode('NONE') : codeOf(outcome.error),
+    baseOffset: outcome.baseOffset,
+    logAppendTimeMs: outcome.logAppendTimeMs,
+    logStartOffset: outcome.logStartOffset,
+    errorMessage: outcome.message,
+  };
+}

@@ -1,0 +1,57 @@
+/** DescribeGroups: state, protocol and members of groups coordinated here. */
+import type { DescribedGroup } from '../../../../groups/group-types.js';
+import type {
+  DescribeGroupsResponse,
+  describeGroupsApi,
+} from '../../../../protocol/kafka/messages/describe-groups.js';
+import { authorizedOperations } from '../security/authorized-operations.js';
+import type { Handler } from '../../../../service/context.js';
+import { kafkaCode } from '../error-code.js';
+import { gather } from '../gather.js';
+
+type Group = DescribeGroupsResponse['groups'][number];
+
+export const describeGroups: Handler<typeof describeGroupsApi> = (
+  context,
+  request,
+  { apiVersion },
+  respond,
+) => {
+  const isAsked = request.includeAuthorizedOperations;
+  const orMissing = (group: Group): Group => (apiVersion < 6 ? group : missing(group));
+  gather<string, Group>(
+    // Who names a group twice hears of its members once.
+    [...new Set(request.groups)],
+    (groupId, done) =>
+      context.callGroup('describe', groupId, { groupId }, (response) =>
+        done(orMissing(describe(response ?? elsewhere(groupId), isAsked))),
+      ),
+    (groups) => respond({ groups }),
+  );
+};
+
+function describe({ error, ...group }: DescribedGroup, isAsked: boolean): Group {
+  return {
+    ...group,
+    errorCode: kafkaCode(error ?? 'NONE'),
+    authorizedOperations: authorizedOperations('group', isAsked && error === null),
+  };
+}
+
+/** KIP-1043: from version 6 on, a group that does not exist is an error and no longer a state. */
+function missing(group: Group): Group {
+  if (group.groupState !== 'Dead') return group;
+  const errorMessage = `Group ${group.groupId} not found.`;
+  return { ...group, errorCode: kafkaCode('GROUP_ID_NOT_FOUND'), errorMessage };
+}
+
+function elsewhere(groupId: string): DescribedGroup {
+  return {
+    error: 'NOT_COORDINATOR',
+    groupId,
+    groupState: '',
+    protocolType: '',
+    protocolData: '',
+    members: [],
+  };
+}

@@ -1,0 +1,20 @@
+/** ListGroups: the groups whose coordinator this broker is. */
+import type { listGroupsApi } from '../../../../protocol/kafka/messages/list-groups.js';
+import type { Handler } from '../../../../service/context.js';
+import { kafkaCode } from '../error-code.js';
+
+/** KIP-848's name for groups whose members share out the partitions themselves: all groups here. */
+const GROUP_TYPE = 'classic';
+
+export const listGroups: Handler<typeof listGroupsApi> = (context, request, _info, respond) => {
+  const { statesFilter, typesFilter } = request;
+  const isWanted =
+    typesFilter.length === 0 || typesFilter.some((type) => type.toLowerCase() === GROUP_TYPE);
+  context.listGroups({ statesFilter }, ({ error, groups }) => {
+    const listed = isWanted ? groups : [];
+    respond({
+      errorCode: kafkaCode(error ?? 'NONE'),
+      groups: listed.map((group) => ({ ...group, groupType: GROUP_TYPE })),
+    });
+  });
+};

@@ -1,0 +1,27 @@
+/**
+ * OffsetDelete: a group forgets its positions in topics that none of its members reads. Answered
+ * when a quorum has that.
+ */
+import type { OffsetDeleteResponse } from '../../../../groups/group-types.js';
+import type { offsetDeleteApi } from '../../../../protocol/kafka/messages/offset-delete.js';
+import type { Handler } from '../../../../service/context.js';
+import { kafkaCode } from '../error-code.js';
+import { codesOf, knownPartitions } from '../known-partitions.js';
+
+const ELSEWHERE: OffsetDeleteResponse = { error: 'NOT_COORDINATOR', topics: [] };
+
+export const offsetDelete: Handler<typeof offsetDeleteApi> = (context, request, _info, respond) => {
+  const { groupId, topics } = request;
+  const known = knownPartitions(context, topics);
+  const answer = ({ error, topics: deleted }: OffsetDeleteResponse): void => {
+    const isDone = error === null;
+    respond({
+      errorCode: kafkaCode(error ?? 'NONE'),
+      topics: isDone ? codesOf(topics, deleted, 'UNKNOWN_TOPIC_OR_PARTITION') : [],
+    });
+  };
+  // Also when nothing of it exists: that there is no such group is the answer then.
+  context.callGroup('deleteOffsets', groupId, { groupId, topics: known }, (response) =>
+    answer(response ?? ELSEWHERE),
+  );
+};

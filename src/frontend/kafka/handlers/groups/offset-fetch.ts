@@ -1,0 +1,101 @@
+/** OffsetFetch: the last acknowledged positions; several groups at once from version 8 on. */
+import type {
+  OffsetFetchResponse as GroupOffsets,
+  OffsetFetchRequest as GroupQuestion,
+} from '../../../../groups/group-types.js';
+import type {
+  OffsetFetchResponse,
+  offsetFetchApi,
+} from '../../../../protocol/kafka/messages/offset-fetch.js';
+import { type Handler, type HandlerContext, HangUp } from '../../../../service/context.js';
+import { kafkaCode } from '../error-code.js';
+import { distinctPartitions, gather } from '../gather.js';
+
+type Group = NonNullable<OffsetFetchResponse['groups']>[number];
+
+/**
+ * The group moved to another node while it was asked for. Told NOT_COORDINATOR, consumers of
+ * librdkafka hand that to their application and fetch nothing until the next rebalance; a closed
+ * connection all clients mend by themselves.
+ */
+const MOVED = new HangUp('its group has moved to another coordinator');
+
+export const offsetFetch: Handler<typeof offsetFetchApi> = (context, request, info, respond) => {
+  if (info.apiVersion < 8) {
+    const { groupId } = request;
+    const topics = distinctQuestions(request.topics);
+    ask(context, { groupId, topics }, (group) => {
+      if (group === null) respond(MOVED);
+      else respond(info.apiVersion < 2 ? spreadError(group, topics) : { ...group, groups: [] });
+    });
+    return;
+  }
+  gather<GroupQuestion, Group | null>(
+    distinctGroups(request.groups),
+    (question, done) => ask(context, question, done),
+    (answers) => {
+      const groups = answers.filter((group) => group !== null);
+      respond(groups.length < answers.length ? MOVED : { topics: [], groups });
+    },
+  );
+};
+
+/** A group that is named again is answered once, and then with all that it has stored. */
+function distinctGroups(questions: readonly GroupQuestion[]): GroupQuestion[] {
+  const found = new Map<string, GroupQuestion>();
+  for (const { groupId, topics } of questions) {
+    found.set(groupId, { groupId, topics: found.has(groupId) ? null : distinctQuestions(topics) });
+  }
+  return [...found.values()];
+}
+
+/** Each partition once: a number is short, and the metadata of its offset may be long. */
+function distinctQuestions(topics: GroupQuestion['topics']): GroupQuestion['topics'] {
+  if (topics === null) return null;
+  return distinctPartitions(
+    topics.map(({ name, partitionIndexes }) => [name, partitionIndexes]),
+  ).map(({ name, partitions }) => ({ name, partitionIndexes: partitions }));
+}
+
+/** Null: this node was the coordinator when it was asked, and is no more. */
+function ask(
+  context: HandlerContext,
+  question: GroupQuestion,
+  done: (group: Group | null) => void,
+): void {
+  const { groupId } = question;
+  context.callGroup('fetchOffsets', groupId, question, (response) => {
+    if (response?.error === 'NOT_COORDINATOR') done(null);
+    else done(describe(response ?? { groupId, error: 'NOT_COORDINATOR', topics: [] }));
+  });
+}
+
+function describe({ groupId, error, topics }: GroupOffsets): Group {
+  return {
+    groupId,
+    errorCode: kafkaCode(error ?? 'NONE'),
+    topics: topics.map(({ name, partitions }) => ({
+      name,
+      partitions: partitions.map(({ error: partitionError, ...partition }) => ({
+        errorCode: kafkaCode(partitionError ?? 'NONE'),
+        ...partition,
+      })),
+    })),
+  };
+}
+
+/** Version 1 has no error of its own: it stands at every partition, so nobody reads "no offset". */
+function spreadError(group: Group, asked: GroupQuestion['topics']): OffsetFetchResponse {
+  if (group.errorCode === kafkaCode('NONE')) return { topics: group.topics ?? [], groups: [] };
+  const errorCode = group.errorCode ?? kafkaCode('NONE');
+  const topics = (asked ?? []).map(({ name, partitionIndexes }) => ({
+    name,
+    partitions: partitionIndexes.map((partitionIndex) => ({
+      partitionIndex,
+      committedOffset: -1,
+      metadata: '',
+      errorCode,
+    })),
+  }));
+  return { topics, groups: [] };
+}

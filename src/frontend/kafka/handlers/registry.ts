@@ -1,0 +1,145 @@
+/**
+ * Which handler decides which API. A new API is a table in `protocol/messages/`, a handler beside
+ * this file and a line here.
+ */
+import { alterClientQuotasApi } from '../../../protocol/kafka/messages/alter-client-quotas.js';
+import { alterConfigsApi } from '../../../protocol/kafka/messages/alter-configs.js';
+import { alterReassignmentsApi } from '../../../protocol/kafka/messages/alter-reassignments.js';
+import { alterReplicaDirsApi } from '../../../protocol/kafka/messages/alter-replica-dirs.js';
+import { apiVersionsApi } from '../../../protocol/kafka/messages/api-versions.js';
+import { createPartitionsApi } from '../../../protocol/kafka/messages/create-partitions.js';
+import { createTopicsApi } from '../../../protocol/kafka/messages/create-topics.js';
+import { deleteGroupsApi } from '../../../protocol/kafka/messages/delete-groups.js';
+import { deleteRecordsApi } from '../../../protocol/kafka/messages/delete-records.js';
+import { deleteTopicsApi } from '../../../protocol/kafka/messages/delete-topics.js';
+import { describeAclsApi } from '../../../protocol/kafka/messages/describe-acls.js';
+import { describeClientQuotasApi } from '../../../protocol/kafka/messages/describe-client-quotas.js';
+import { describeClusterApi } from '../../../protocol/kafka/messages/describe-cluster.js';
+import { describeConfigsApi } from '../../../protocol/kafka/messages/describe-configs.js';
+import { describeGroupsApi } from '../../../protocol/kafka/messages/describe-groups.js';
+import { describeLogDirsApi } from '../../../protocol/kafka/messages/describe-log-dirs.js';
+import { describeProducersApi } from '../../../protocol/kafka/messages/describe-producers.js';
+import { describeQuorumApi } from '../../../protocol/kafka/messages/describe-quorum.js';
+import { describeCredentialsApi } from '../../../protocol/kafka/messages/describe-credentials.js';
+import { describeTopicPartitionsApi } from '../../../protocol/kafka/messages/describe-topic-partitions.js';
+import { electLeadersApi } from '../../../protocol/kafka/messages/elect-leaders.js';
+import { fetchApi } from '../../../protocol/kafka/messages/fetch.js';
+import { findCoordinatorApi } from '../../../protocol/kafka/messages/find-coordinator.js';
+import { heartbeatApi } from '../../../protocol/kafka/messages/heartbeat.js';
+import { incrementalAlterConfigsApi } from '../../../protocol/kafka/messages/incremental-alter-configs.js';
+import { initProducerIdApi } from '../../../protocol/kafka/messages/init-producer-id.js';
+import { joinGroupApi } from '../../../protocol/kafka/messages/join-group.js';
+import { leaveGroupApi } from '../../../protocol/kafka/messages/leave-group.js';
+import { listConfigResourcesApi } from '../../../protocol/kafka/messages/list-config-resources.js';
+import { listGroupsApi } from '../../../protocol/kafka/messages/list-groups.js';
+import { listOffsetsApi } from '../../../protocol/kafka/messages/list-offsets.js';
+import { listReassignmentsApi } from '../../../protocol/kafka/messages/list-reassignments.js';
+import { lograftAdminApi } from '../../../protocol/kafka/messages/lograft-admin.js';
+import { lograftStatusApi } from '../../../protocol/kafka/messages/lograft-status.js';
+import { metadataApi } from '../../../protocol/kafka/messages/metadata.js';
+import { offsetCommitApi } from '../../../protocol/kafka/messages/offset-commit.js';
+import { offsetDeleteApi } from '../../../protocol/kafka/messages/offset-delete.js';
+import { offsetFetchApi } from '../../../protocol/kafka/messages/offset-fetch.js';
+import { offsetForLeaderEpochApi } from '../../../protocol/kafka/messages/offset-for-leader-epoch.js';
+import { produceApi } from '../../../protocol/kafka/messages/produce.js';
+import { syncGroupApi } from '../../../protocol/kafka/messages/sync-group.js';
+import { unregisterBrokerApi } from '../../../protocol/kafka/messages/unregister-broker.js';
+import { updateFeaturesApi } from '../../../protocol/kafka/messages/update-features.js';
+import type { Api } from '../../../protocol/kafka/schema.js';
+import { alterClientQuotas } from './security/alter-client-quotas.js';
+import { alterConfigs } from './configs/alter-configs.js';
+import { alterReassignments } from './cluster/alter-reassignments.js';
+import { alterReplicaDirs } from './cluster/alter-replica-dirs.js';
+import { apiVersions } from './cluster/api-versions.js';
+import type { Handler } from '../../../service/context.js';
+import { createPartitions } from './topics/create-partitions.js';
+import { createTopics } from './topics/create-topics.js';
+import { deleteGroups } from './groups/delete-groups.js';
+import { deleteRecords } from './data/delete-records.js';
+import { deleteTopics } from './topics/delete-topics.js';
+import { describeAcls } from './security/describe-acls.js';
+import { describeClientQuotas } from './security/describe-client-quotas.js';
+import { describeCluster } from './cluster/describe-cluster.js';
+import { describeConfigs } from './configs/describe-configs.js';
+import { describeGroups } from './groups/describe-groups.js';
+import { describeLogDirs } from './cluster/describe-log-dirs.js';
+import { describeProducers } from './data/describe-producers.js';
+import { describeQuorum } from './cluster/describe-quorum.js';
+import { describeCredentials } from './security/describe-credentials.js';
+import { describeTopicPartitions } from './topics/describe-topic-partitions.js';
+import { electLeaders } from './cluster/elect-leaders.js';
+import { fetch } from './data/fetch.js';
+import { findCoordinator } from './groups/find-coordinator.js';
+import { heartbeat } from './groups/heartbeat.js';
+import { incrementalAlterConfigs } from './configs/incremental-alter-configs.js';
+import { initProducerId } from './data/init-producer-id.js';
+import { joinGroup } from './groups/join-group.js';
+import { leaveGroup } from './groups/leave-group.js';
+import { listConfigResources } from './configs/list-config-resources.js';
+import { listGroups } from './groups/list-groups.js';
+import { listOffsets } from './data/list-offsets.js';
+import { listReassignments } from './cluster/list-reassignments.js';
+import { lograftAdmin, lograftStatus } from './cluster/lograft-status.js';
+import { metadata } from './topics/metadata.js';
+import { offsetCommit } from './groups/offset-commit.js';
+import { offsetDelete } from './groups/offset-delete.js';
+import { offsetFetch } from './groups/offset-fetch.js';
+import { offsetForLeaderEpoch } from './data/offset-for-leader-epoch.js';
+import { produce } from './data/produce.js';
+import { syncGroup } from './groups/sync-group.js';
+import { unregisterBroker } from './cluster/unregister-broker.js';
+import { updateFeatures } from './cluster/update-features.js';
+
+/** A handler whose message types are forgotten: the table it stands with has checked them. */
+export type AnyHandler = Handler<Api>;
+
+export const HANDLERS: ReadonlyMap<number, AnyHandler> = new Map([
+  entry(alterClientQuotasApi, alterClientQuotas),
+  entry(alterConfigsApi, alterConfigs),
+  entry(alterReassignmentsApi, alterReassignments),
+  entry(alterReplicaDirsApi, alterReplicaDirs),
+  entry(apiVersionsApi, apiVersions),
+  entry(createPartitionsApi, createPartitions),
+  entry(createTopicsApi, createTopics),
+  entry(deleteGroupsApi, deleteGroups),
+  entry(deleteRecordsApi, deleteRecords),
+  entry(deleteTopicsApi, deleteTopics),
+  entry(describeAclsApi, describeAcls),
+  entry(describeClientQuotasApi, describeClientQuotas),
+  entry(describeClusterApi, describeCluster),
+  entry(describeConfigsApi, describeConfigs),
+  entry(describeGroupsApi, describeGroups),
+  entry(describeLogDirsApi, describeLogDirs),
+  entry(describeProducersApi, describeProducers),
+  entry(describeQuorumApi, describeQuorum),
+  entry(describeCredentialsApi, describeCredentials),
+  entry(describeTopicPartitionsApi, describeTopicPartitions),
+  entry(electLeadersApi, electLeaders),
+  entry(fetchApi, fetch),
+  entry(findCoordinatorApi, findCoordinator),
+  entry(heartbeatApi, heartbeat),
+  entry(incrementalAlterConfigsApi, incrementalAlterConfigs),
+  entry(initProducerIdApi, initProducerId),
+  entry(joinGroupApi, joinGroup),
+  entry(leaveGroupApi, leaveGroup),
+  entry(listConfigResourcesApi, listConfigResources),
+  entry(listGroupsApi, listGroups),
+  entry(listOffsetsApi, listOffsets),
+  entry(listReassignmentsApi, listReassignments),
+  entry(lograftAdminApi, lograftAdmin),
+  entry(lograftStatusApi, lograftStatus),
+  entry(metadataApi, metadata),
+  entry(offsetCommitApi, offsetCommit),
+  entry(offsetDeleteApi, offsetDelete),
+  entry(offsetFetchApi, offsetFetch),
+  entry(offsetForLeaderEpochApi, offsetForLeaderEpoch),
+  entry(produceApi, produce),
+  entry(syncGroupApi, syncGroup),
+  entry(unregisterBrokerApi, unregisterBroker),
+  entry(updateFeaturesApi, updateFeatures),
+]);
+
+/** Holds table and handler to the same types, then forgets them. */
+function entry<A extends Api>(api: A, handler: Handler<A>): [number, AnyHandler] {
+  return [api.key, handler as unknown as AnyHandler];
+}

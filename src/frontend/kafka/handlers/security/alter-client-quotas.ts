@@ -1,0 +1,15 @@
+/** AlterClientQuotas: refused, because nobody would keep to a quota that was accepted. */
+import type { alterClientQuotasApi } from '../../../../protocol/kafka/messages/alter-client-quotas.js';
+import type { Handler } from '../../../../service/context.js';
+import { kafkaCode } from '../error-code.js';
+
+export const alterClientQuotas: Handler<typeof alterClientQuotasApi> = (
+  _context,
+  request,
+  _info,
+  respond,
+) => {
+  const errorCode = kafkaCode('UNSUPPORTED_VERSION');
+  const errorMessage = 'Quotas are not supported yet.';
+  respond({ entries: request.entries.map(({ entity }) => ({ errorCode, errorMessage, entity })) });
+};

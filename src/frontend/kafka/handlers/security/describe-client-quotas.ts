@@ -1,0 +1,11 @@
+/** DescribeClientQuotas: every client may use what it can get, so there is nothing to list. */
+import type { describeClientQuotasApi } from '../../../../protocol/kafka/messages/describe-client-quotas.js';
+import type { Handler } from '../../../../service/context.js';
+import { kafkaCode } from '../error-code.js';
+
+export const describeClientQuotas: Handler<typeof describeClientQuotasApi> = (
+  _context,
+  _request,
+  _info,
+  respond,
+) => respond({ errorCode: kafkaCode('NONE'), errorMessage: null, entries: [] });

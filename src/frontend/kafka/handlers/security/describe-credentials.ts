@@ -1,0 +1,20 @@
+/** DescribeUserScramCredentials: there are no users, whoever is asked for. */
+import type { describeCredentialsApi } from '../../../../protocol/kafka/messages/describe-credentials.js';
+import type { Handler } from '../../../../service/context.js';
+import { kafkaCode } from '../error-code.js';
+
+export const describeCredentials: Handler<typeof describeCredentialsApi> = (
+  _context,
+  request,
+  _info,
+  respond,
+) => {
+  const names = new Set(request.users?.map(({ name }) => name));
+  const results = Array.from(names, (user) => ({
+    user,
+    errorCode: kafkaCode('RESOURCE_NOT_FOUND'),
+    errorMessage: `There is no user ${user}.`,
+    credentialInfos: [],
+  }));
+  respond({ errorCode: kafkaCode('NONE'), errorMessage: null, results });
+};

@@ -1,0 +1,34 @@
+/** A partition as clients see it: who leads, who holds it and who of those is behind or away. */
+import type { PartitionImage, TopicImage } from '../../../../control/image/image.js';
+import {
+  inSyncSeenByClients,
+  leaderSeenByClients,
+} from '../../../../control/image/leader-table.js';
+import { holdersOf } from '../../../../control/image/moves.js';
+import type { MetadataResponse } from '../../../../protocol/kafka/messages/metadata.js';
+import type { HandlerContext } from '../../../../service/context.js';
+import { kafkaCode } from '../error-code.js';
+
+type Described = Required<MetadataResponse['topics'][number]['partitions'][number]>;
+
+export function describePartition(
+  context: HandlerContext,
+  { topicId }: TopicImage,
+  partitionImage: PartitionImage,
+): Described {
+  const { partition } = partitionImage;
+  const image = context.image();
+  const leaders = context.leaders();
+  const entry = leaders.get(topicId, partition);
+  const leaderId = leaderSeenByClients(image, leaders, topicId, partition);
+  const replicaNodes = holdersOf(partitionImage).map(({ nodeId }) => nodeId);
+  return {
+    errorCode: kafkaCode(leaderId === -1 ? 'LEADER_NOT_AVAILABLE' : 'NONE'),
+    partitionIndex: partition,
+    leaderId,
+    leaderEpoch: entry?.leaderEpoch ?? -1,
+    replicaNodes,
+    isrNodes: inSyncSeenByClients(image, leaders, topicId, partition),
+    offlineReplicas: replicaNodes.filter((id) => image.brokers.get(id)?.isFenced !== false),
+  };
+}

@@ -1,0 +1,111 @@
+/**
+ * DescribeTopicPartitions: topics in the order of their names, so many partitions at a time, and
+ * where the next page begins.
+ */
+import { ZERO_UUID } from '../../../../base/uuid.js';
+import type { TopicImage } from '../../../../control/image/image.js';
+import type {
+  DescribeTopicPartitionsRequest,
+  DescribeTopicPartitionsResponse,
+  describeTopicPartitionsApi,
+} from '../../../../protocol/kafka/messages/describe-topic-partitions.js';
+import { authorizedOperations } from '../security/authorized-operations.js';
+import type { Handler, HandlerContext } from '../../../../service/context.js';
+import { describePartition } from './describe-partition.js';
+import { kafkaCode } from '../error-code.js';
+import { whenAllLed, whenCurrent, whenLed } from '../topic-waits.js';
+import { unknownTopic } from '../unknown-topic.js';
+
+/** Partitions of one answer, whatever the client would take: Kafka's default, too. */
+const PARTITIONS_MAX = 2_000;
+
+type Topic = DescribeTopicPartitionsResponse['topics'][number];
+type Cursor = DescribeTopicPartitionsRequest['cursor'];
+
+export const describeTopicPartitions: Handler<typeof describeTopicPartitionsApi> = (
+  context,
+  request,
+  _info,
+  respond,
+) => {
+  const { topics, cursor, responsePartitionLimit } = request;
+  const asked = [...new Set(topics.map(({ name }) => name))];
+  if (cursor !== null && !isWithin(cursor, asked)) {
+    const errorCode = kafkaCode('INVALID_REQUEST');
+    const names = asked.length === 0 ? [cursor.topicName] : asked;
+    return respond({ topics: names.map((name) => ({ ...NO_TOPIC, errorCode, name })) });
+  }
+  const limit = Math.min(Math.max(responsePartitionLimit, 1), PARTITIONS_MAX);
+  whenCurrent(context, () => {
+    const answer = (names: readonly string[]): void => {
+      const left = names.filter((name) => cursor === null || name >= cursor.topicName).sort();
+      respond(pageOf(context, left, cursor, limit));
+    };
+    if (asked.length === 0) {
+      whenAllLed(context, (all) => answer(all.map(({ name }) => name)));
+      return;
+    }
+    const waited = asked.map((name) => ({ name, topicId: ZERO_UUID }));
+    whenLed(context, waited, () => answer(asked));
+  });
+};
+
+/** A page goes on where one of the asked topics was left. */
+function isWithin(cursor: NonNullable<Cursor>, asked: readonly string[]): boolean {
+  const isAsked = asked.length === 0 || asked.includes(cursor.topicName);
+  return isAsked && cursor.partitionIndex >= 0;
+}
+
+function pageOf(
+  context: HandlerContext,
+  names: readonly string[],
+  cursor: Cursor,
+  limit: number,
+): DescribeTopicPartitionsResponse {
+  const topics: Topic[] = [];
+  let room = limit;
+  for (const topicName of names) {
+    if (room === 0) return { topics, nextCursor: { topicName, partitionIndex: 0 } };
+    const topic = context.image().topics.get(topicName);
+    if (topic === undefined) {
+      topics.push({ ...NO_TOPIC, errorCode: unknownTopic(context, topicName), name: topicName });
+      continue;
+    }
+    const from = topicName === cursor?.topicName ? cursor.partitionIndex : 0;
+    const end = Math.min(from + room, topic.partitions.length);
+    topics.push(describeTopic(context, topic, from, end));
+    if (end < topic.partitions.length) {
+      return { topics, nextCursor: { topicName, partitionIndex: end } };
+    }
+    room -= Math.max(end - from, 0);
+  }
+  return { topics };
+}
+
+const NO_TOPIC = {
+  topicId: ZERO_UUID,
+  partitions: [],
+  topicAuthorizedOperations: authorizedOperations('topic', true),
+};
+
+function describeTopic(
+  context: HandlerContext,
+  topic: TopicImage,
+  from: number,
+  end: number,
+): Topic {
+  return {
+    errorCode: kafkaCode('NONE'),
+    name: topic.name,
+    topicId: topic.topicId,
+    isInternal: topic.isInternal,
+    // Whoever leads holds what was committed: nobody is let in for want of a better one.
+    // Kafka's client fails on null.
+    partitions: topic.partitions.slice(from, end).map((partition) => ({
+      ...describePartition(context, topic, partition),
+      eligibleLeaderReplicas: [],
+      lastKnownElr: [],
+    })),
+    topicAuthorizedOperations: authorizedOperations('topic', true),
+  };
+}

@@ -1,0 +1,178 @@
+/**
+ * Metadata: brokers, topics, leaders. A topic that has no leaders yet is answered after a bounded
+ * wait with LEADER_NOT_AVAILABLE, never as unknown: kafkajs retries only the former.
+ */
+import { isInternalTopic } from '../../../../base/group.js';
+import { LograftError } from '../../../../base/errors.js';
+import { ZERO_UUID } from '../../../../base/uuid.js';
+import type { ClusterImage, TopicImage } from '../../../../control/image/image.js';
+import { liveBrokers } from '../../../../control/image/image.js';
+import type {
+  MetadataRequest,
+  MetadataResponse,
+  metadataApi,
+} from '../../../../protocol/kafka/messages/metadata.js';
+import { authorizedOperations } from '../security/authorized-operations.js';
+import type { Handler, HandlerContext } from '../../../../service/context.js';
+import { describePartition } from './describe-partition.js';
+import { kafkaCode } from '../error-code.js';
+import { whenAllLed, whenCurrent, whenLed } from '../topic-waits.js';
+import { unknownTopic } from '../unknown-topic.js';
+
+type TopicResponse = MetadataResponse['topics'][number];
+type TopicAsked = NonNullable<MetadataRequest['topics']>[number];
+
+/** How long a client waits for a topic that its own request created. */
+const AUTO_CREATE_WAIT_MS = 5_000;
+
+/** Versions 10 and 11 carry ids, but topics are not found by them. */
+const BY_TOPIC_ID_FROM = 12;
+
+export const metadata: Handler<typeof metadataApi> = (context, request, info, respond) => {
+  const asked = askedTopics(request, info.apiVersion);
+  if (info.apiVersion < BY_TOPIC_ID_FROM && asked?.some(({ name }) => name === null)) {
+    const errorCode = kafkaCode('INVALID_REQUEST');
+    const topics = asked.map(({ topicId }) => ({ ...NO_TOPIC, errorCode, name: '', topicId }));
+    respond(describe(context, request, topics));
+    return;
+  }
+  whenCurrent(context, () => answerAsked(context, request, asked, respond));
+};
+
+function answerAsked(
+  context: HandlerContext,
+  request: MetadataRequest,
+  asked: readonly TopicAsked[] | null,
+  respond: (response: MetadataResponse) => void,
+): void {
+  if (asked === null) {
+    whenAllLed(context, (all) => {
+      const topics = all.map((topic) => knownTopic(context, topic));
+      respond(describe(context, request, topics));
+    });
+    return;
+  }
+  const missing = missingNames(context.image(), asked);
+  const mayCreate =
+    missing.length > 0 && request.allowAutoTopicCreation && context.settings.isAutoCreate;
+  const answer = (refused: ReadonlyMap<string, number>): void => {
+    const topics = asked.map((topic) => describeAsked(context, topic, refused));
+    respond(describe(context, request, topics));
+  };
+  if (mayCreate) {
+    void autoCreate(context, missing).then((refused) =>
+      whenLed(context, asked, () => answer(refused)),
+    );
+  } else {
+    whenLed(context, asked, () => answer(NOBODY_REFUSED));
+  }
+}
+
+const NOBODY_REFUSED: ReadonlyMap<string, number> = new Map();
+
+/**
+ * Null for all topics: a null list, or an empty one in version 0. Each topic once, as in Kafka: a
+ * name is short, and what is told of its partitions may be long. Who gives an id means the id.
+ */
+function askedTopics({ topics }: MetadataRequest, apiVersion: number): TopicAsked[] | null {
+  if (topics === null || (apiVersion === 0 && topics.length === 0)) return null;
+  const byKey = new Map<string, TopicAsked>();
+  for (const { name, topicId } of topics) {
+    if (name === null || topicId !== ZERO_UUID) byKey.set(`id ${topicId}`, { name: null, topicId });
+    else byKey.set(`name ${name}`, { name, topicId });
+  }
+  return [...byKey.values()];
+}
+
+/** Internal topics are not missed: who needs them makes them, with their own settings. */
+function missingNames(image: ClusterImage, asked: readonly TopicAsked[]): string[] {
+  const names = asked.map(({ name }) => name).filter((name) => name !== null);
+  const isMissing = (name: string): boolean => image.topics.get(name) === undefined;
+  return [...new Set(names)].filter((name) => isMissing(name) && !isInternalTopic(name));
+}
+
+/** Creates what is missing; returns the code of each that the image still lacks then. */
+async function autoCreate(
+  context: HandlerContext,
+  names: readonly string[],
+): Promise<ReadonlyMap<string, number>> {
+  const topics = names.map((name) => ({
+    name,
+    partitions: -1,
+    replicationFactor: -1,
+    assignments: null,
+    configs: {},
+  }));
+  try {
+    const result = await context.control(
+      { kind: 'createTopics', topics, isValidateOnly: false },
+      AUTO_CREATE_WAIT_MS,
+    );
+    const codes = result.value.map(({ name, error }) => {
+      const isThere = error === null || error === 'TOPIC_ALREADY_EXISTS';
+      return [name, kafkaCode(isThere ? 'LEADER_NOT_AVAILABLE' : error)] as const;
+    });
+    return new Map(codes);
+  } catch (error) {
+    if (!(error instanceof LograftError)) throw error;
+    // Too much at once is refused for good. Else no controller was there: the client asks again.
+    const isTooMuch = error.code === 'INVALID_REQUEST';
+    const code = kafkaCode(isTooMuch ? 'INVALID_REQUEST' : 'LEADER_NOT_AVAILABLE');
+    return new Map(names.map((name) => [name, code]));
+  }
+}
+
+function describe(
+  context: HandlerContext,
+  request: MetadataRequest,
+  topics: TopicResponse[],
+): MetadataResponse {
+  const image = context.image();
+  const brokers = liveBrokers(image);
+  const controllerId = context.controllerId();
+  const topicAuthorizedOperations = authorizedOperations('topic', true);
+  const isLive = brokers.some(({ nodeId }) => nodeId === controllerId);
+  return {
+    brokers: brokers.map(({ nodeId, kafka, rack }) => ({ nodeId, ...kafka, rack })),
+    clusterId: image.clusterId,
+    // kafkajs cannot work without a controller that is in the list.
+    controllerId: isLive ? controllerId : (brokers[0]?.nodeId ?? -1),
+    topics: request.includeTopicAuthorizedOperations
+      ? topics.map((topic) => ({ ...topic, topicAuthorizedOperations }))
+      : topics,
+    clusterAuthorizedOperations: authorizedOperations(
+      'cluster',
+      request.includeClusterAuthorizedOperations,
+    ),
+  };
+}
+
+function describeAsked(
+  context: HandlerContext,
+  asked: TopicAsked,
+  refused: ReadonlyMap<string, number>,
+): TopicResponse {
+  const image = context.image();
+  const { name, topicId } = asked;
+  if (name === null) {
+    const topic = image.topicsById.get(topicId);
+    return topic === undefined
+      ? { ...NO_TOPIC, errorCode: kafkaCode('UNKNOWN_TOPIC_ID'), name: null, topicId }
+      : knownTopic(context, topic);
+  }
+  const topic = image.topics.get(name);
+  if (topic !== undefined) return knownTopic(context, topic);
+  return { ...NO_TOPIC, errorCode: refused.get(name) ?? unknownTopic(context, name), name };
+}
+
+const NO_TOPIC = { topicId: ZERO_UUID, isInternal: false, partitions: [] };
+
+function knownTopic(context: HandlerContext, topic: TopicImage): TopicResponse {
+  return {
+    errorCode: kafkaCode('NONE'),
+    name: topic.name,
+    topicId: topic.topicId,
+    isInternal: topic.isInternal,
+    partitions: topic.partitions.map((partition) => describePartition(context, topic, partition)),
+  };
+}

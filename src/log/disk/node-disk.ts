@@ -1,0 +1,267 @@
+/**
+ * The real disk: node:fs for names, the addon for bytes and syncs. Thread: its owner's; syncs run
+ * on one native thread of this disk, what nobody waits for on a second one, writes that nobody may
+ * wait for on a third, and files are made and removed on a fourth: a slow sync keeps none waiting.
+ */
+import {
+  close,
+  closeSync,
+  constants,
+  existsSync,
+  ftruncateSync,
+  mkdirSync,
+  openSync,
+  readdirSync,
+  renameSync,
+  rm,
+  rmSync,
+  statSync,
+} from 'node:fs';
+import type { Clock } from '../../base/clock.js';
+import type { BatchCheck, BatchCheckDone } from '../../native/batch-check.js';
+import {
+  allocate,
+  freeBytes,
+  readAt,
+  syncDirectory,
+  syncFile,
+  writeAt,
+} from '../../native/files.js';
+import { SyncThread } from '../../native/sync-thread.js';
+import type { DiskFile, FileToMake, OpenMode, SyncDone, ThreadedDisk, WriteDone } from './disk.js';
+import { parentOf, WriteThrough } from './disk.js';
+import { IoWatchdog } from './io-watchdog.js';
+import { NameThread } from './name-thread.js';
+
+const FLAGS: Readonly<Record<OpenMode, string | number>> = {
+  read: 'r',
+  existing: 'r+',
+  // Not truncated, which no flag string says.
+  create: constants.O_RDWR | constants.O_CREAT,
+};
+
+export type NodeDiskOptions = {
+  readonly clock: Clock;
+  /** A file that was waited for is durable after so long. */
+  readonly onSync: (ms: number) => void;
+};
+
+export class NodeDisk extends WriteThrough implements ThreadedDisk {
+  hasStalled = false;
+  readonly #options: NodeDiskOptions | undefined;
+  readonly #urgent = new SyncThread();
+  /** Made when first needed: a disk that is never slow does without. */
+  #writer: SyncThread | null = null;
+  #apart: SyncThread | null = null;
+  readonly #names = new NameThread();
+  readonly #syncWatchdog = new IoWatchdog();
+  readonly #writeWatchdog = new IoWatchdog();
+  #stalledWrites = 0;
+  /** Made when first needed: most disks of small clusters never need it. */
+  #background: SyncThread | null = null;
+
+  constructor(options?: NodeDiskOptions) {
+    super();
+    this.#options = options;
+  }
+
+  openFile(path: string, mode: OpenMode): DiskFile {
+    this.#names.settle(path);
+    return { fd: openSync(path, FLAGS[mode], 0o644), path };
+  }
+
+  close(file: DiskFile): void {
+    closeSync(file.fd);
+  }
+
+  closeLater(file: DiskFile): void {
+    // Nothing that could go wrong concerns a file without a name.
+    close(file.fd, () => {});
+  }
+
+  writeAt(
+    file: DiskFile,
+    position: number,
+    bytes: Uint8Array,
+    start: number,
+    length: number,
+  ): void {
+    this.hasStalled = writeAt(file.fd, position, bytes, start, length);
+  }
+
+  writeLater(file: DiskFile, position: number, bytes: Uint8Array, done: WriteDone): void {
+    const writer = (this.#writer ??= new SyncThread());
+    writer.write(file.fd, position, bytes, (error) => {
+      this.#writeWatchdog.completed();
+      const { stalledWrites } = writer.counters();
+      const hasStalled = stalledWrites > this.#stalledWrites;
+      this.#stalledWrites = stalledWrites;
+      done(error, hasStalled);
+    });
+    this.#writeWatchdog.started();
+  }
+
+  writeApart(file: DiskFile, position: number, bytes: Uint8Array, done: WriteDone): void {
+    this.#apart ??= new SyncThread();
+    this.#apart.write(file.fd, position, bytes, (error) => {
+      this.#writeWatchdog.completed();
+      done(error, false);
+    });
+    this.#writeWatchdog.started();
+  }
+
+  finishWrites(): void {
+    this.#writer?.finish();
+    this.#apart?.finish();
+  }
+
+  readAt(file: DiskFile, position: number, bytes: Uint8Array, start: number, length: number) {
+    return readAt(file.fd, position, bytes, start, length);
+  }
+
+  truncate(file: DiskFile, length: number): void {
+    ftruncateSync(file.fd, length);
+  }
+
+  reserve(file: DiskFile, from: number, length: number): void {
+    allocate(file.fd, from, length, true);
+  }
+
+  /** A file system that is busy with its journal, or reads its tables first, took two seconds. */
+  override makeFilesLater(files: readonly FileToMake[], done: (are: boolean) => void): void {
+    this.#names.make(files, done);
+  }
+
+  override unlinkLater(path: string, done: () => void): void {
+    this.#names.remove(path, done);
+  }
+
+  override isChangingNames(directory: string): boolean {
+    return this.#names.isChanging(directory);
+  }
+
+  fileSize(path: string): number {
+    return statSync(path, { throwIfNoEntry: false })?.size ?? -1;
+  }
+
+  sync(file: DiskFile, done: SyncDone): void {
+    const options = this.#options;
+    if (options === undefined) {
+      this.#urgent.sync(file.fd, done);
+      return;
+    }
+    const { clock, onSync } = options;
+    const startMs = clock.monotonicMs();
+    this.#urgent.sync(file.fd, (error) => {
+      this.#syncWatchdog.completed();
+      onSync(clock.monotonicMs() - startMs);
+      done(error);
+    });
+    this.#syncWatchdog.started();
+  }
+
+  /** Call on every tick. Returns for how many ticks writes or urgent syncs have not progressed. */
+  countStalledTicks(): number {
+    return Math.max(this.#syncWatchdog.tick(), this.#writeWatchdog.tick());
+  }
+
+  get #beside(): SyncThread {
+    return (this.#background ??= new SyncThread({ isApart: true }));
+  }
+
+  syncLater(file: DiskFile, done: SyncDone): void {
+    this.#beside.sync(file.fd, done);
+  }
+
+  checkBatches(file: DiskFile, check: BatchCheck, done: BatchCheckDone): void {
+    this.#beside.check(file.fd, check, done);
+  }
+
+  endTurn(): void {
+    // Every write goes to its file at once.
+  }
+
+  syncNow(file: DiskFile): void {
+    syncFile(file.fd);
+  }
+
+  syncDirectory(path: string): void {
+    syncDirectory(path);
+  }
+
+  rename(from: string, to: string): void {
+    this.#names.settle(to);
+    letGoOf(to, () => renameSync(from, to));
+  }
+
+  unlink(path: string): void {
+    letGoOf(path, () => rmSync(path, { force: true }));
+  }
+
+  makeDirectory(path: string): void {
+    mkdirSync(path, { recursive: true });
+  }
+
+  list(path: string): string[] {
+    try {
+      return readdirSync(path).sort();
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return [];
+      throw error;
+    }
+  }
+
+  exists(path: string): boolean {
+    return existsSync(path);
+  }
+
+  removeTree(path: string): void {
+    rmSync(path, { recursive: true, force: true });
+    if (this.exists(parentOf(path))) syncDirectory(parentOf(path));
+  }
+
+  removeTreeLater(path: string, done: () => void): void {
+    // What it leaves is found again at the next start.
+    rm(path, { recursive: true, force: true }, () => done());
+  }
+
+  freeBytes(path: string): number {
+    return freeBytes(path);
+  }
+
+  /** How often its threads made a file durable. */
+  get syncCount(): number {
+    return this.#urgent.counters().syncs + (this.#background?.counters().syncs ?? 0);
+  }
+
+  /** Finishes the syncs in flight and ends the threads. */
+  async shutDown(): Promise<void> {
+    await this.#writer?.close();
+    await this.#apart?.close();
+    await this.#names.close();
+    await this.#urgent.close();
+    await this.#background?.close();
+  }
+}
+
+/**
+ * Takes the name of a file away while it is open: what it held is given back when it is closed,
+ * beside this thread. On a busy disk that took a tenth of a second for each file.
+ */
+function letGoOf(path: string, takeAway: () => void): void {
+  const fd = openIfThere(path);
+  try {
+    takeAway();
+  } finally {
+    if (fd !== null) close(fd, () => {});
+  }
+}
+
+function openIfThere(path: string): number | null {
+  try {
+    return openSync(path, 'r');
+  } catch {
+    // Nothing has this name, or no descriptor is free: then it may take longer.
+    return null;
+  }
+}

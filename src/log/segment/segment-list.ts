@@ -1,0 +1,295 @@
+/**
+ * The segments of a log, oldest first; the last one is active. Owns rolling, cutting and unlinking,
+ * and knows which changes of names and lengths are not on disk yet. Never empty. Thread: the
+ * shard's.
+ */
+import { assert } from '../../base/assert.js';
+import { fnv1a } from '../../base/hash.js';
+import type { MonotonicMs, Offset, WallMs } from '../../base/units.js';
+import { type DiskFile, parentOf } from '../disk/disk.js';
+import type { LogConfig } from '../log-config.js';
+import { PARTITION_METADATA, segmentPath } from './names.js';
+import { spareFiles } from './segment-files.js';
+import type { SegmentSummary } from '../checkpoint/replica-state.js';
+import { Segment } from './segment.js';
+import type { SegmentHome } from './segment-home.js';
+
+/** Offsets in a segment's indexes, and positions in its file, are int32. */
+const INT32_MAX = 2 ** 31 - 1;
+const INDEX_ENTRY_BYTES = 8;
+const TIME_ENTRY_BYTES = 12;
+/** Smaller segments are rolled to the byte, larger ones grow by so much at most. */
+const PATIENT_BYTES_MIN = 1 << 20;
+const PATIENCE_BYTES = 256 << 20;
+/** A new segment has room from the start for what is written in so long a time. */
+const AHEAD_MS = 30_000;
+/** No room is kept where so many times as much is not free. */
+const ROOM_SHARE = 16;
+
+/** Something to be synced; `settle` takes the outcome and closes what was opened for it. */
+export type SyncItem = {
+  readonly file: DiskFile;
+  readonly settle: (error: Error | null) => void;
+};
+
+/** Throws errno errors, with nothing left open. */
+type Opener = () => SyncItem;
+
+export class SegmentList {
+  readonly all: Segment[];
+  readonly #home: SegmentHome;
+  /** Number of changes to the folder's names, and how many of them are on disk. */
+  #folderChanges = 0;
+  #folderSynced = 0;
+  /** Files for the next segment, asked for when the active one was full. */
+  #spares: { isAnswered: boolean; areThere: boolean } | null = null;
+  /** So many of the oldest segments, all sealed, are known to be on disk. */
+  #cleanSegments = 0;
+  /** When the active segment began, or was found. */
+  #activeSinceMs: MonotonicMs;
+
+  constructor(home: SegmentHome, segments: readonly Segment[]) {
+    assert(segments.length > 0, 'a log has a segment');
+    this.#home = home;
+    this.all = [...segments];
+    this.#activeSinceMs = home.clock.monotonicMs();
+    for (const sealed of segments.slice(0, -1)) sealed.seal();
+    // Files may have been made or removed by recovery.
+    this.#folderChanges = 1;
+  }
+
+  get active(): Segment {
+    return this.all[this.all.length - 1] as Segment;
+  }
+
+  get endOffset(): Offset {
+    return this.active.nextOffset;
+  }
+
+  /** There is no file: no batch was ever written, and nothing in the folder is relied on. */
+  get isBare(): boolean {
+    return this.all.length === 1 && !this.active.hasFiles;
+  }
+
+  get sizeBytes(): number {
+    let sum = 0;
+    for (const { sizeBytes } of this.all) sum += sizeBytes;
+    return sum;
+  }
+
+  /** Kafka's rules: by size, by time between first and next batch, by what the indexes can hold. */
+  mustRoll(length: number, nextOffset: Offset, maxTimestamp: WallMs, config: LogConfig): boolean {
+    const { active } = this;
+    active.load(config.indexIntervalBytes);
+    if (active.isEmpty) return false;
+    const sizeBytes = active.sizeBytes + length;
+    return (
+      sizeBytes > this.#limitOf(config, sizeBytes) ||
+      nextOffset - 1 - active.baseOffset > INT32_MAX ||
+      active.offsetIndex.sizeBytes + INDEX_ENTRY_BYTES > config.indexBytesMax ||
+      active.timeIndex.sizeBytes + 2 * TIME_ENTRY_BYTES > config.indexBytesMax ||
+      (active.firstTimestamp >= 0 && maxTimestamp - active.firstTimestamp > this.#ageMsMax(config))
+    );
+  }
+
+  /** The jitter is a hash, so it differs between partitions and survives a restart. */
+  #ageMsMax({ segmentMs, segmentJitterMs }: LogConfig): number {
+    if (segmentJitterMs === 0) return segmentMs;
+    const hash = fnv1a(`${this.active.baseOffset}:${this.#home.directory}`);
+    return segmentMs - Math.floor((hash / 2 ** 32) * Math.min(segmentJitterMs, segmentMs));
+  }
+
+  /**
+   * A large segment grows on, within bounds, until the next one can be made without a wait: the
+   * shard would stand still meanwhile.
+   */
+  #limitOf({ segmentBytes }: LogConfig, sizeBytes: number): number {
+    const { disk, directory } = this.#home;
+    const limit = Math.min(segmentBytes, INT32_MAX);
+    if (sizeBytes <= limit || segmentBytes < PATIENT_BYTES_MIN) return limit;
+    if (this.#spares === null) {
+      const spares = { isAnswered: false, areThere: false };
+      this.#spares = spares;
+      disk.makeFilesLater(spareFiles(directory, this.#bytesAhead(limit)), (areThere) => {
+        Object.assign(spares, { isAnswered: true, areThere });
+      });
+    }
+    const isReady = this.#spares.isAnswered && !disk.isChangingNames(directory);
+    return isReady ? limit : Math.min(segmentBytes + PATIENCE_BYTES, INT32_MAX);
+  }
+
+  #bytesAhead(limit: number): number {
+    const { disk, directory, clock } = this.#home;
+    const ageMs = Math.max(1, clock.monotonicMs() - this.#activeSinceMs);
+    const bytes = Math.min(limit, Math.floor((limit * AHEAD_MS) / ageMs));
+    return disk.freeBytes(directory) < bytes * ROOM_SHARE ? 0 : bytes;
+  }
+
+  /** Seals the active segment and starts the next one at `offset`. Returns the sealed one. */
+  roll(offset: Offset): Segment {
+    const sealed = this.active;
+    const hasSpares = this.#spares?.areThere === true;
+    this.#spares = null;
+    this.#activeSinceMs = this.#home.clock.monotonicMs();
+    sealed.endAhead();
+    const next = new Segment(this.#home, offset);
+    next.create(hasSpares);
+    this.#folderChanges += 1;
+    this.all.push(next);
+    sealed.seal();
+    return sealed;
+  }
+
+  /** Cuts at a batch boundary; the segment that holds it is the active one afterwards. */
+  truncateTo(offset: Offset, indexIntervalBytes: number): void {
+    this.#cleanSegments = 0;
+    const isAcross = this.active.baseOffset > offset && this.all.length > 1;
+    while (this.active.baseOffset > offset && this.all.length > 1) {
+      this.#unlink(this.all.pop() as Segment);
+    }
+    // A cut segment in front of one that came back would look like a hole.
+    if (isAcross) this.#home.disk.syncDirectory(this.#home.directory);
+    const { active } = this;
+    const boundary = active.boundaryOf(offset, indexIntervalBytes);
+    active.truncateTo(boundary, indexIntervalBytes);
+  }
+
+  /** Unlinks everything and starts over, empty, at `offset`. */
+  resetTo(offset: Offset): void {
+    this.#home.files.removeUnder(this.#home.directory);
+    const next = new Segment(this.#home, offset);
+    next.create();
+    const old = this.all.splice(0, this.all.length, next);
+    for (const segment of old) if (segment.baseOffset !== offset) this.#unlink(segment);
+    this.#folderChanges += 1;
+    this.#cleanSegments = 0;
+  }
+
+  /** Unlinks sealed segments that lie wholly below `offset`. */
+  dropBelow(offset: Offset): void {
+    this.#cleanSegments = 0;
+    while (this.all.length > 1 && (this.all[0] as Segment).nextOffset <= offset) {
+      for (const path of this.#pathsOf(this.all.shift() as Segment)) this.#home.files.remove(path);
+      this.#folderChanges += 1;
+    }
+  }
+
+  summary(): SegmentSummary[] {
+    return this.all.map(summaryOf);
+  }
+
+  /** What a checkpoint, which lets go of truncations, must find on disk. */
+  unsyncedCuts(): SyncItem[] {
+    const cut = this.all.filter((segment) => segment.hasUnsyncedCut);
+    return openAll([...cut.map(openerOf), ...this.#changedFolders()]);
+  }
+
+  /** What an acknowledgement of everything so far needs on disk besides marks. */
+  unsynced(): SyncItem[] {
+    return openAll([...this.#dirty().map(openerOf), ...this.#changedFolders()]);
+  }
+
+  get isBehind(): boolean {
+    return this.#behind().length > 0;
+  }
+
+  /** Segments that have not reached the page cache; `settle` only lets go of the file. */
+  waiting(): SyncItem[] {
+    return openAll(this.#behind().map((one) => () => ({ file: one.file, settle: one.hold() })));
+  }
+
+  /** What even an acknowledgement from the page cache needs: that the folder says whose it is. */
+  unnamed(): SyncItem[] {
+    return this.#folderSynced === 0 ? openAll(this.#changedFolders()) : [];
+  }
+
+  /** Folders whose names are not on disk. */
+  #changedFolders(): Opener[] {
+    if (this.#folderSynced === this.#folderChanges || this.isBare) return [];
+    const { disk, directory } = this.#home;
+    const changes = this.#folderChanges;
+    const paths = [directory];
+    // The folder and the name of its owner may be new; that is needed once.
+    if (this.#folderSynced === 0) {
+      paths.push(parentOf(directory), `${directory}/${PARTITION_METADATA}`);
+    }
+    let left = paths.length;
+    return paths.map((path) => () => {
+      const file = disk.openFile(path, 'read');
+      const settle = (error: Error | null) => {
+        disk.close(file);
+        if (error === null) left -= 1;
+        if (left === 0) this.#folderSynced = Math.max(this.#folderSynced, changes);
+      };
+      return { file, settle };
+    });
+  }
+
+  /** Other files of the disk may be behind at any time; they are none of this log's business. */
+  #behind(): Segment[] {
+    const { disk } = this.#home;
+    if (!disk.isBehind) return [];
+    return this.#dirty().filter(({ file, sizeBytes }) => disk.writtenTo(file) < sizeBytes);
+  }
+
+  #dirty(): Segment[] {
+    const { all } = this;
+    while (this.#cleanSegments < all.length - 1 && !(all[this.#cleanSegments] as Segment).isDirty) {
+      this.#cleanSegments += 1;
+    }
+    const dirty: Segment[] = [];
+    for (let i = this.#cleanSegments; i < all.length; i++) {
+      const segment = all[i] as Segment;
+      if (segment.isDirty) dirty.push(segment);
+    }
+    return dirty;
+  }
+
+  #unlink(segment: Segment): void {
+    const { disk, files } = this.#home;
+    files.forget(segment.path);
+    for (const path of this.#pathsOf(segment)) disk.unlink(path);
+    this.#folderChanges += 1;
+  }
+
+  /** The log first: an index without its log is left over and goes at the next open. */
+  #pathsOf({ baseOffset }: Segment): string[] {
+    const { directory } = this.#home;
+    return ['log', 'index', 'timeindex'].map((suffix) =>
+      segmentPath(directory, baseOffset, suffix),
+    );
+  }
+}
+
+export function summaryOf({ baseOffset, sizeBytes, maxTimestamp }: Segment): SegmentSummary {
+  return { baseOffset, sizeBytes, maxTimestamp };
+}
+
+/** All or none: when no descriptor is free for one, those before it are let go of. */
+function openAll(openers: readonly Opener[]): SyncItem[] {
+  const items: SyncItem[] = [];
+  try {
+    for (const open of openers) items.push(open());
+  } catch (error) {
+    for (const { settle } of items) settle(error as Error);
+    throw error;
+  }
+  return items;
+}
+
+function openerOf(segment: Segment): Opener {
+  return () => itemOf(segment);
+}
+
+/** A sync of the segment as it is now. */
+export function itemOf(segment: Segment): SyncItem {
+  const { file, sizeBytes, cuts } = segment;
+  const release = segment.hold();
+  return {
+    file,
+    settle: (error) => {
+      release();
+      if (error === null) segment.markSynced(sizeBytes, cuts);
+    },
+  };
+}

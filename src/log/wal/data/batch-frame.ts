@@ -1,0 +1,139 @@
+/**
+ * One frame of a batch log (see `batch-wal.ts`): bytes ⇄ values, nothing else. Pure; no thread.
+ *
+ *  0       4        8      16         24     25        26        28          32            40
+ *  | crc32c | length | place | syncedTo | kind | version | textLen | partition | segmentBase |
+ *  40             44          48
+ *  | filePosition | bodyBytes | topic id … | body: the batch as it lies in its segment …
+ *
+ * All integers are big-endian; frames begin at multiples of 8. `place` counts the bytes of all
+ * files ever written by this log and is never used twice, so that what a recycled file held before
+ * is never taken for news. `syncedTo`: everything before that place was on disk when the frame was
+ * made. `crc32c` covers what lies behind it up to the batch's own checksum, which covers the rest.
+ */
+import type { GroupKey } from '../../../base/group.js';
+import { readInt64, readUint32, writeInt64, writeUint32 } from '../../../base/int64.js';
+import type { FilePosition, Offset } from '../../../base/units.js';
+import { crc32c } from '../../../native/crc32c.js';
+
+export const FRAME_FIXED_BYTES = 48;
+/** A batch's bytes up to the end of its own checksum, which does not cover them. */
+export const COVERED_BODY_BYTES = 21;
+/** A topic id is a UUID in 22 characters; Kafka's own rules allow no longer one. */
+const TEXT_BYTES_MAX = 64;
+export const FRAME_HEADER_BYTES_MAX = FRAME_FIXED_BYTES + TEXT_BYTES_MAX;
+const FRAME_VERSION = 1;
+const ALIGNMENT = 8;
+
+export const KIND_FILE_START = 1;
+export const KIND_FILE_END = 2;
+/** Carries only its `syncedTo`. */
+export const KIND_NOTHING = 3;
+export const KIND_BATCH = 4;
+/** Batches of the group at or behind `segmentBase` that lie before this frame do not count. */
+export const KIND_VOID = 5;
+
+export type FrameKind =
+  | typeof KIND_FILE_START
+  | typeof KIND_FILE_END
+  | typeof KIND_NOTHING
+  | typeof KIND_BATCH
+  | typeof KIND_VOID;
+
+/** Counts bytes over all files. */
+export type Place = number;
+
+export type FrameHeader = {
+  readonly kind: number;
+  readonly place: Place;
+  readonly syncedTo: Place;
+  /** The frame with its body, not aligned. */
+  readonly length: number;
+  readonly bodyBytes: number;
+  /** Of a batch: its segment's base offset; of a void: the first offset; of a start: the run. */
+  readonly segmentBase: Offset;
+  readonly filePosition: FilePosition;
+  readonly group: GroupKey;
+};
+
+/** What a frame says besides its place. */
+export type FrameWords = {
+  readonly kind: FrameKind;
+  readonly group: GroupKey;
+  readonly segmentBase: number;
+  readonly filePosition: FilePosition;
+  readonly bodyBytes: number;
+};
+
+/** Bytes from one frame's start to the next one's. */
+export function frameBytes(group: GroupKey, bodyBytes: number): number {
+  return align(FRAME_FIXED_BYTES + group.topicId.length + bodyBytes);
+}
+
+export function align(length: number): number {
+  return Math.ceil(length / ALIGNMENT) * ALIGNMENT;
+}
+
+/**
+ * Writes a frame's header, with its checksum over the first bytes of `body`, to `into` and returns
+ * how long it is: the body belongs behind it, and is copied there as far as the checksum goes.
+ */
+export function writeFrameHeader(
+  into: Uint8Array,
+  at: number,
+  words: FrameWords,
+  place: Place,
+  syncedTo: Place,
+  body: Uint8Array,
+  bodyStart: number,
+): number {
+  const { topicId, partition } = words.group;
+  const headerBytes = FRAME_FIXED_BYTES + topicId.length;
+  writeUint32(into, headerBytes + words.bodyBytes, at + 4);
+  writeInt64(into, place, at + 8);
+  writeInt64(into, syncedTo, at + 16);
+  into[at + 24] = words.kind;
+  into[at + 25] = FRAME_VERSION;
+  into[at + 26] = 0;
+  into[at + 27] = topicId.length;
+  writeUint32(into, partition, at + 28);
+  writeInt64(into, words.segmentBase, at + 32);
+  writeUint32(into, words.filePosition, at + 40);
+  writeUint32(into, words.bodyBytes, at + 44);
+  for (let i = 0; i < topicId.length; i++) {
+    into[at + FRAME_FIXED_BYTES + i] = topicId.charCodeAt(i);
+  }
+  const covered = Math.min(COVERED_BODY_BYTES, words.bodyBytes);
+  for (let i = 0; i < covered; i++) into[at + headerBytes + i] = body[bodyStart + i] as number;
+  writeUint32(into, crc32c(into, at + 4, headerBytes - 4 + covered), at);
+  return headerBytes;
+}
+
+/**
+ * The header of the frame at `at`, whose place must be the one given; null when none is there or it
+ * is damaged. Of its body only the covered bytes need be in `bytes`.
+ */
+export function readFrameHeader(bytes: Uint8Array, at: number, place: Place): FrameHeader | null {
+  if (at + FRAME_FIXED_BYTES > bytes.length) return null;
+  if (readInt64(bytes, at + 8) !== place || bytes[at + 25] !== FRAME_VERSION) return null;
+  const textBytes = bytes[at + 27] as number;
+  const bodyBytes = readUint32(bytes, at + 44);
+  const headerBytes = FRAME_FIXED_BYTES + textBytes;
+  const length = readUint32(bytes, at + 4);
+  if (textBytes > TEXT_BYTES_MAX || length !== headerBytes + bodyBytes) return null;
+  const covered = headerBytes + Math.min(COVERED_BODY_BYTES, bodyBytes);
+  if (at + covered > bytes.length) return null;
+  if (crc32c(bytes, at + 4, covered - 4) !== readUint32(bytes, at)) return null;
+  const text = at + FRAME_FIXED_BYTES;
+  const topicId = Buffer.from(bytes.buffer, bytes.byteOffset + text, textBytes).toString('latin1');
+  return {
+    kind: bytes[at + 24] as number,
+    place,
+    syncedTo: readInt64(bytes, at + 16),
+    length,
+    bodyBytes,
+    segmentBase: readInt64(bytes, at + 32),
+    filePosition: readUint32(bytes, at + 40),
+    group: { topicId, partition: readUint32(bytes, at + 28) },
+  };
+}

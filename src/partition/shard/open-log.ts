@@ -1,0 +1,77 @@
+/**
+ * Opens the log of a replica and what its producers sent. Promise: whatever was damaged on the disk
+ * is said, once, by the name of the file or the first lost offset; damage that shows only when the
+ * log is read is left to the peers to repair, as the scrub's is. Shard thread.
+ */
+import type { FileCache } from '../../log/disk/file-cache.js';
+import { logConfigOf } from '../../log/log-config.js';
+import type { RecoveryCase } from '../../log/log-types.js';
+import { PartitionLog } from '../../log/partition-log.js';
+import { DamagedLogError } from '../../log/disk/storage-error.js';
+import type { RepairKind, Repairs } from '../../observability/repairs.js';
+import { openProducers } from '../producers/producer-recovery.js';
+import type { ProducerState } from '../producers/producer-state.js';
+import type { PartitionSpec, ShardOptions } from './shard.js';
+
+export type LogPlace = {
+  readonly directory: string;
+  readonly files: FileCache;
+  readonly repairs: Repairs;
+};
+
+/** No damage: what a kill or a power cut leaves behind. Indexes are written when there is time. */
+const ORDINARY: ReadonlySet<RecoveryCase> = new Set([
+  'clean-stop',
+  'offset-index-rebuilt',
+  'time-index-rebuilt',
+  'left-over-bytes',
+  'left-over-file',
+  'mark-beyond-end',
+  'truncate-replayed',
+  'page-cache-lost',
+  'unknown-marks',
+]);
+
+export function openLog(
+  options: ShardOptions,
+  place: LogPlace,
+  spec: PartitionSpec,
+): { log: PartitionLog; producers: ProducerState } {
+  const { disk, wal, batches, clock, logger, mutant } = options;
+  const { isCleanStop, isPageCacheLost, areBatchesLost } = options;
+  const { group, topic, suspectFrom, isLate } = spec;
+  const { directory, files, repairs } = place;
+  const name = { topic, partition: group.partition };
+  const onIndexRebuilt = (detail: string): void => repairs.note({ what: 'index', detail, ...name });
+  const log = PartitionLog.open({
+    ...{ disk, wal, batches, areBatchesLost, clock, directory, files, mutant },
+    ...{ isCleanStop, isPageCacheLost, suspectFrom, isLate, onIndexRebuilt },
+    topicId: group.topicId,
+    partition: group.partition,
+    config: logConfigOf(topic, spec.configs),
+  });
+  for (const finding of log.findings) {
+    const { kind, detail } = finding;
+    if (kind !== 'clean-stop') logger.warn({ topic, ...group, ...finding }, 'log recovered');
+    const what = repairOf(kind, log.isForgetful);
+    if (what !== null) repairs.note({ what, detail: `${kind}: ${detail}`, ...name });
+  }
+  const onDamaged = (detail: string): void => repairs.note({ what: 'producers', detail, ...name });
+  const expirationMs = options.producerExpirationMs;
+  try {
+    const recovery = { expirationMs, isCleanStop, mutant, onDamaged };
+    return { log, producers: openProducers(disk, log, recovery) };
+  } catch (error) {
+    log.closeAbruptly();
+    const isKnown = suspectFrom !== undefined;
+    if (isKnown || !(error instanceof DamagedLogError)) throw error;
+    const { offset } = error;
+    logger.error({ topic, ...group, offset }, 'damaged bytes in the log');
+    return openLog(options, place, { ...spec, suspectFrom: offset });
+  }
+}
+
+function repairOf(kind: RecoveryCase, isForgetful: boolean): RepairKind | null {
+  if (kind === 'name-restored') return 'folder';
+  return isForgetful && !ORDINARY.has(kind) ? 'replica' : null;
+}

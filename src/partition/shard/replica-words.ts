@@ -1,0 +1,94 @@
+/**
+ * What Raft says of one replica, passed on to its partition and its shard. One object a replica
+ * instead of a function for every word: thousands of replicas have nothing to say for days. Shard
+ * thread.
+ */
+import { assert } from '../../base/assert.js';
+import type { Mark } from '../../base/mark.js';
+import type { Offset } from '../../base/units.js';
+import type { RaftEvent } from '../../raft/ready.js';
+import type { BatchHeader } from '../../records/batch.js';
+import type { Quiet } from '../../replication/quiet-groups.js';
+import type { ReplicaEvent, ReplicaEvents } from '../../replication/replica.js';
+import type { Partition } from '../partition.js';
+import type { ReplicaSeed } from '../producers/replica-seed.js';
+
+/** What the shard does about it; the same for all of its partitions. */
+export type ShardEars = {
+  roleChanged(partition: Partition): void;
+  failed(partition: Partition, error: Error): void;
+  damaged(partition: Partition, from: Offset): void;
+  dirty(partition: Partition): void;
+  quiet(partition: Partition, quiet: Quiet | null): void;
+  noted(partition: Partition, event: RaftEvent | ReplicaEvent): void;
+};
+
+export class ReplicaWords implements ReplicaEvents {
+  readonly #ears: ShardEars;
+  readonly #seed: ReplicaSeed;
+  #partition: Partition | null = null;
+
+  constructor(ears: ShardEars, seed: ReplicaSeed) {
+    this.#ears = ears;
+    this.#seed = seed;
+  }
+
+  /** Raft's words reach the partition that is made from this very replica. */
+  reach(partition: Partition): void {
+    this.#partition = partition;
+  }
+
+  onRole(): void {
+    this.#ears.roleChanged(this.#told);
+  }
+
+  onCommitted(highWatermark: Offset): void {
+    this.#told.committed(highWatermark);
+  }
+
+  onSynced(): void {
+    this.#told.synced();
+  }
+
+  onAppended(batch: Readonly<BatchHeader>): void {
+    this.#told.appended(batch);
+  }
+
+  onTruncated(to: Offset): void {
+    this.#told.truncated(to);
+  }
+
+  onReset(): void {
+    this.#seed.plant();
+  }
+
+  onMarkCommitted(mark: Mark): void {
+    this.#told.markCommitted(mark);
+  }
+
+  onFailed(error: Error): void {
+    this.#ears.failed(this.#told, error);
+  }
+
+  onDamaged(from: Offset): void {
+    this.#ears.damaged(this.#told, from);
+  }
+
+  onDirty(): void {
+    // A replica is born dirty, before its partition is made: the shard says it again.
+    if (this.#partition !== null) this.#ears.dirty(this.#partition);
+  }
+
+  onQuiet(quiet: Quiet | null): void {
+    this.#ears.quiet(this.#told, quiet);
+  }
+
+  onEvent(event: RaftEvent | ReplicaEvent): void {
+    this.#ears.noted(this.#told, event);
+  }
+
+  get #told(): Partition {
+    assert(this.#partition !== null, 'Raft speaks after the partition was made');
+    return this.#partition;
+  }
+}

@@ -1,0 +1,60 @@
+/**
+ * When the logs of a shard are looked at for segments that retention may remove: all of them every
+ * `log.retention.check.interval.ms`, and one that is written to soon after it is a segment too
+ * large, for a fast producer fills a disk between two rounds. Only a leader asks its group for a
+ * new log start. Shard thread.
+ */
+import type { Mutant } from '../../base/mutant.js';
+import type { MonotonicMs } from '../../base/units.js';
+import type { PartitionLog } from '../../log/partition-log.js';
+import { ExpiryCheck, type ExpiryCheckOptions } from './expiry-check.js';
+import type { Partition } from '../partition.js';
+
+export type RetentionRoundsOptions = ExpiryCheckOptions & {
+  /** log.retention.check.interval.ms */
+  readonly retentionCheckMs: number;
+  /** Tests only. */
+  readonly mutant?: Mutant | undefined;
+};
+
+const SIZE_CHECK_MS = 500;
+
+export class RetentionRounds {
+  readonly #options: RetentionRoundsOptions;
+  readonly #expiry: ExpiryCheck;
+  #nextRoundMs: MonotonicMs;
+  #nextSizeCheckMs: MonotonicMs;
+
+  constructor(options: RetentionRoundsOptions) {
+    this.#options = options;
+    this.#expiry = new ExpiryCheck(options);
+    const nowMs = options.clock.monotonicMs();
+    this.#nextRoundMs = nowMs + options.retentionCheckMs;
+    this.#nextSizeCheckMs = nowMs + SIZE_CHECK_MS;
+  }
+
+  /** `awake`: those that may have grown. */
+  tick(nowMs: MonotonicMs, all: Iterable<Partition>, awake: Iterable<Partition>): void {
+    if (nowMs >= this.#nextRoundMs) {
+      this.#nextRoundMs = nowMs + this.#options.retentionCheckMs;
+      for (const partition of all) this.#look(partition);
+    } else if (nowMs >= this.#nextSizeCheckMs) {
+      this.#nextSizeCheckMs = nowMs + SIZE_CHECK_MS;
+      for (const partition of awake) if (isTooLarge(partition.log)) this.#look(partition);
+    }
+  }
+
+  #look(partition: Partition): void {
+    const { replica, log, failure } = partition;
+    if (!replica.isServing || failure !== null) return;
+    const isBlind = this.#options.mutant === 'retention-above-watermark';
+    const below = isBlind ? log.logEnd.offset : replica.highWatermark;
+    const offset = log.applyRetention(this.#options.clock.wallMs(), below);
+    if (offset !== null) this.#expiry.propose(partition, offset);
+  }
+}
+
+function isTooLarge({ config, sizeBytes }: PartitionLog): boolean {
+  const { retentionBytes, segmentBytes } = config;
+  return retentionBytes >= 0 && sizeBytes >= retentionBytes + segmentBytes;
+}

@@ -1,0 +1,216 @@
+/**
+ * Looks through the logs of a shard, so many bytes a second: once after they were opened, and all
+ * of them again now and then, for bytes also change under a node that runs for months. Promise: a
+ * replica whose bytes have changed is mended, but only while another replica leads, so that nothing
+ * is given up that nobody else could give back. Shard thread; another one reads.
+ */
+import type { Clock } from '../../base/clock.js';
+import { LograftError } from '../../base/errors.js';
+import type { GroupKey } from '../../base/group.js';
+import { LEADER_NONE, type MonotonicMs, type Offset } from '../../base/units.js';
+import type { ScrubFinding } from '../../log/scrub/log-scrub.js';
+import type { Logger } from '../../observability/logger.js';
+import type { Repairs } from '../../observability/repairs.js';
+import { Mender, type ReadFromLeader } from './mender.js';
+import type { Partition } from '../partition.js';
+
+export type ScrubberOptions = {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly repairs: Repairs;
+  /** log.scrub.interval.ms: from the begin of one pass to that of the next; -1 for one only. */
+  readonly scrubIntervalMs: number;
+  /** log.scrub.bytes.per.second, for all logs of the shard together. */
+  readonly scrubBytesPerSecond: number;
+  readonly readFromLeader?: ReadFromLeader | undefined;
+  /** The replica is to be opened again, and to believe nothing from the batch at `from` on. */
+  readonly onDamaged: (group: GroupKey, from: Offset) => void;
+};
+
+/** What a log counts for beside its bytes: thousands of small ones are looked at in turn, too. */
+const LOG_BYTES = 16 << 10;
+/** After a tick that came late this much is made up for. */
+const CATCH_UP_MS = 100;
+const HAND_OVER_MS = 1_000;
+/** After bytes that could not be read at all. */
+const READ_AGAIN_MS = 10_000;
+
+export class Scrubber {
+  readonly #options: ScrubberOptions;
+  readonly #mender: Mender;
+  readonly #all = new Set<Partition>();
+  readonly #waiting = new Set<Partition>();
+  readonly #damaged = new Map<Partition, Offset>();
+  /** Of those, leaders that have tried to hand over. */
+  readonly #asked = new Set<Partition>();
+  #isLooking = false;
+  /** Below zero after a batch that was larger than what a tick may look at. */
+  #bytesLeft = 0;
+  #tickedAtMs: MonotonicMs;
+  #handOverAtMs: MonotonicMs = Number.NEGATIVE_INFINITY;
+  #readAgainAtMs: MonotonicMs = Number.NEGATIVE_INFINITY;
+  #passBeganAtMs: MonotonicMs;
+
+  constructor(options: ScrubberOptions) {
+    this.#options = options;
+    this.#passBeganAtMs = options.clock.monotonicMs();
+    this.#tickedAtMs = this.#passBeganAtMs;
+    this.#mender = new Mender({
+      ...options,
+      onMended: (partition) => this.#mended(partition),
+      onGivenUp: (partition, from) => {
+        this.remove(partition);
+        options.onDamaged(partition.group, from);
+      },
+    });
+  }
+
+  add(partition: Partition): void {
+    this.#all.add(partition);
+    this.#waiting.add(partition);
+  }
+
+  remove(partition: Partition): void {
+    this.#all.delete(partition);
+    this.#waiting.delete(partition);
+    this.#damaged.delete(partition);
+    this.#asked.delete(partition);
+    this.#mender.forget(partition);
+  }
+
+  /** Somebody who read the log came upon a batch that is not what it was. */
+  found(partition: Partition, finding: ScrubFinding): void {
+    if (this.#damaged.has(partition)) return;
+    this.#note(partition, finding);
+    partition.log.scrub.search(finding.offset);
+    this.#waiting.add(partition);
+  }
+
+  tick(): void {
+    const nowMs = this.#options.clock.monotonicMs();
+    if (this.#waiting.size === 0) this.#maybeBeginPass(nowMs);
+    const bytesPerMs = this.#options.scrubBytesPerSecond / 1_000;
+    const elapsedMs = Math.min(nowMs - this.#tickedAtMs, CATCH_UP_MS);
+    this.#tickedAtMs = nowMs;
+    this.#bytesLeft = Math.min(this.#bytesLeft, 0) + Math.round(elapsedMs * bytesPerMs);
+    if (nowMs >= this.#readAgainAtMs) this.#lookFurther();
+    if (this.#damaged.size > 0) this.#repair(nowMs);
+  }
+
+  #maybeBeginPass(nowMs: MonotonicMs): void {
+    const { scrubIntervalMs } = this.#options;
+    if (scrubIntervalMs < 0 || nowMs < this.#passBeganAtMs + scrubIntervalMs) return;
+    this.#passBeganAtMs = nowMs;
+    for (const partition of this.#all) {
+      // What is damaged waits for its repair.
+      if (this.#damaged.has(partition)) continue;
+      partition.log.scrub.restart();
+      this.#waiting.add(partition);
+    }
+  }
+
+  /** One look is under way at a time; the next one begins when it has ended, or with a tick. */
+  #lookFurther(): void {
+    for (const partition of this.#inTurn()) {
+      if (this.#isLooking || this.#bytesLeft <= 0) return;
+      if (partition.failure !== null) this.remove(partition);
+      else this.#try(partition, () => this.#look(partition));
+    }
+  }
+
+  /** First those in which somebody came upon damage. */
+  *#inTurn(): Generator<Partition> {
+    for (const partition of this.#damaged.keys()) if (this.#waiting.has(partition)) yield partition;
+    yield* this.#waiting;
+  }
+
+  #look(partition: Partition): void {
+    const { log } = partition;
+    this.#bytesLeft -= LOG_BYTES;
+    const bytesMax = Math.max(LOG_BYTES, this.#bytesLeft);
+    this.#isLooking = log.scrub.look(bytesMax, (error, bytes) => {
+      this.#isLooking = false;
+      this.#bytesLeft -= bytes;
+      if (this.#all.has(partition)) this.#looked(partition, error);
+      this.#lookFurther();
+    });
+    if (this.#isLooking) return;
+    this.#waiting.delete(partition);
+    if (!this.#damaged.has(partition)) this.#mendFolder(partition);
+  }
+
+  #looked(partition: Partition, error: Error | null): void {
+    if (error !== null) return this.#unreadable(partition, error);
+    const { scrub } = partition.log;
+    const { finding } = scrub;
+    if (finding === null) return;
+    if (!this.#damaged.has(partition)) this.#note(partition, finding);
+    this.#damaged.set(partition, finding.offset);
+    this.#waiting.delete(partition);
+  }
+
+  #try(partition: Partition, work: () => void): void {
+    try {
+      work();
+    } catch (error) {
+      if (!(error instanceof LograftError)) throw error;
+      this.#unreadable(partition, error);
+    }
+  }
+
+  /** A disk that cannot be read now is asked again later: what it hides may be damage. */
+  #unreadable(partition: Partition, error: Error): void {
+    const { group, topic } = partition;
+    this.#options.logger.error({ topic, ...group, error: error.message }, 'log cannot be read');
+    // Behind the others, which may be readable.
+    this.#waiting.delete(partition);
+    this.#waiting.add(partition);
+    this.#readAgainAtMs = this.#options.clock.monotonicMs() + READ_AGAIN_MS;
+    this.#bytesLeft = 0;
+  }
+
+  #note(partition: Partition, finding: ScrubFinding): void {
+    const { group, topic } = partition;
+    this.#options.logger.error({ topic, ...group, ...finding }, 'damaged bytes in the log');
+    this.#damaged.set(partition, finding.offset);
+  }
+
+  #mendFolder({ log, topic, group }: Partition): void {
+    for (const detail of log.mendFolder()) {
+      this.#options.repairs.note({ what: 'folder', detail, topic, partition: group.partition });
+    }
+  }
+
+  #mended(partition: Partition): void {
+    this.#damaged.delete(partition);
+    this.#asked.delete(partition);
+    this.#waiting.add(partition);
+  }
+
+  #repair(nowMs: MonotonicMs): void {
+    const isHandOverDue = nowMs >= this.#handOverAtMs;
+    if (isHandOverDue) this.#handOverAtMs = nowMs + HAND_OVER_MS;
+    for (const [partition, from] of this.#damaged) {
+      const { replica, failure, log } = partition;
+      if (failure !== null) this.remove(partition);
+      // What somebody came upon is not there, or not any more.
+      else if (log.scrub.finding === null && !log.scrub.isSearching) this.#mended(partition);
+      else if (replica.role !== 'leader' && replica.leaderId !== LEADER_NONE) {
+        this.#mender.mend(partition, from);
+      } else {
+        this.#mender.forget(partition);
+        if (isHandOverDue) this.#endLeading(partition);
+      }
+    }
+  }
+
+  /** Followers refuse damaged bytes, so nobody may ever catch up: then without a successor. */
+  #endLeading(partition: Partition): void {
+    const { replica } = partition;
+    // Nobody else has the bytes: who steps aside only keeps clients from what is sound.
+    if (replica.role !== 'leader' || replica.followerProgress().length === 0) return;
+    if (this.#asked.has(partition)) replica.stepAside();
+    else replica.transferLeadership();
+    this.#asked.add(partition);
+  }
+}

@@ -1,0 +1,163 @@
+/**
+ * Producers repeat themselves: between two Produce requests of one connection hardly more changes
+ * than the records. Who has read one of them knows where everything lies in the next, and what its
+ * answer looks like. Promise: only what is, byte for byte, the known request around four fields is
+ * taken for it, and its answer is the very bytes that encoding would give. Pure.
+ *
+ *     key, version | correlation id | client … topic | partition | length | records | tags
+ *     as before    |                | as before      |           |        |         | as before
+ *
+ *     length | correlation id | … topic | partition | error 0 | base offset | time | log start | …
+ */
+import { assert } from '../../base/assert.js';
+import { readUint32, writeInt64, writeUint32 } from '../../base/int64.js';
+import type { Offset, WallMs } from '../../base/units.js';
+import { encodeResponse } from './frame.js';
+import { type ProduceRequest, produceApi } from './messages/produce.js';
+import { varintBytes } from './writer.js';
+
+/** What is new in a request: the batch lies in [start, start + length). */
+export type RepeatedBatch = {
+  readonly correlationId: number;
+  readonly partition: number;
+  readonly start: number;
+  readonly length: number;
+};
+
+/** What is new in the answer to one that went well. */
+export type RepeatedAck = {
+  readonly baseOffset: Offset;
+  readonly logAppendTimeMs: WallMs | -1;
+  readonly logStartOffset: Offset;
+};
+
+/** A request with more before its records is read anew each time. */
+const HEAD_BYTES_MAX = 512;
+const TAIL_BYTES_MAX = 16;
+/** Partition and length, or partition, a short length and three empty tag sections. */
+const FIELDS_BYTES_MIN = 8;
+const AT_CORRELATION_ID = 4;
+const AT_CLIENT_ID = 8;
+/** First version whose answer has the log's start. */
+const LOG_START_FROM = 5;
+/** Stands for the base offset while its place is looked for; no name has such bytes. */
+const MARK = 0x1f_fefd_fcfb_faf9;
+
+export class RepeatedProduce {
+  readonly apiVersion: number;
+  readonly acks: number;
+  readonly timeoutMs: number;
+  readonly topicName: string;
+  /** Up to the partition. */
+  readonly #head: Buffer;
+  readonly #tail: Buffer;
+  #answer: Buffer | null = null;
+  #atBaseOffset = 0;
+
+  /** Of a request that was decoded from [start, end); null when it has not just one batch. */
+  static of(
+    bytes: Buffer,
+    start: number,
+    end: number,
+    apiVersion: number,
+    request: ProduceRequest,
+  ): RepeatedProduce | null {
+    const [topic] = request.topicData;
+    const [data] = topic?.partitionData ?? [];
+    const isSingle = request.topicData.length === 1 && topic?.partitionData.length === 1;
+    if (!isSingle || data === undefined || data.records === null || request.acks === 0) return null;
+    const { start: recordsStart, length } = data.records;
+    const lengthBytes = isFlexible(apiVersion) ? varintBytes(length + 1) : 4;
+    const headEnd = recordsStart - lengthBytes - 4;
+    const tailStart = recordsStart + length;
+    // A varint may be longer than it has to.
+    if (headEnd < start || (readUint32(bytes, headEnd) | 0) !== data.index) return null;
+    if (headEnd - start > HEAD_BYTES_MAX || end - tailStart > TAIL_BYTES_MAX) return null;
+    const head = Buffer.from(bytes.subarray(start, headEnd));
+    const tail = Buffer.from(bytes.subarray(tailStart, end));
+    return new RepeatedProduce(apiVersion, request, topic.name, head, tail);
+  }
+
+  private constructor(
+    apiVersion: number,
+    { acks, timeoutMs }: ProduceRequest,
+    topicName: string,
+    head: Buffer,
+    tail: Buffer,
+  ) {
+    this.apiVersion = apiVersion;
+    this.acks = acks;
+    this.timeoutMs = timeoutMs;
+    this.topicName = topicName;
+    this.#head = head;
+    this.#tail = tail;
+  }
+
+  /** The batch of the request in [start, end), if it is the known one again. */
+  find(bytes: Buffer, start: number, end: number): RepeatedBatch | null {
+    const head = this.#head;
+    const tail = this.#tail;
+    const partitionAt = start + head.length;
+    if (partitionAt + FIELDS_BYTES_MIN > end) return null;
+    if (readUint32(bytes, start) !== readUint32(head, 0)) return null;
+    const isSame =
+      bytes.compare(head, AT_CLIENT_ID, head.length, start + AT_CLIENT_ID, partitionAt) === 0;
+    if (!isSame) return null;
+    const batch = this.#batchAt(bytes, start, partitionAt);
+    const tailStart = batch.start + batch.length;
+    if (batch.length < 0 || tailStart + tail.length !== end) return null;
+    for (let i = 0; i < tail.length; i++) if (bytes[tailStart + i] !== tail[i]) return null;
+    return batch;
+  }
+
+  /**
+   * The whole frame that says that a batch is where it was asked to be; its bytes are good until
+   * the next call.
+   */
+  acknowledge({ correlationId, partition }: RepeatedBatch, ack: RepeatedAck): Buffer {
+    this.#answer ??= this.#makeAnswer();
+    const bytes = this.#answer;
+    const at = this.#atBaseOffset;
+    writeUint32(bytes, correlationId, AT_CORRELATION_ID);
+    writeUint32(bytes, partition, at - 6);
+    writeInt64(bytes, ack.baseOffset, at);
+    writeInt64(bytes, ack.logAppendTimeMs, at + 8);
+    if (this.apiVersion >= LOG_START_FROM) writeInt64(bytes, ack.logStartOffset, at + 16);
+    return bytes;
+  }
+
+  #batchAt(bytes: Buffer, start: number, partitionAt: number): RepeatedBatch {
+    const correlationId = readUint32(bytes, start + AT_CORRELATION_ID) | 0;
+    const partition = readUint32(bytes, partitionAt) | 0;
+    let at = partitionAt + 4;
+    let length = readUint32(bytes, at) | 0;
+    if (!isFlexible(this.apiVersion)) at += 4;
+    else {
+      // One more than the length, for null is 0. What lies behind `end` is noticed by the caller.
+      length = -1;
+      for (let shift = 0; shift < 35; shift += 7) {
+        const byte = bytes[at++] as number;
+        length += (byte & 0x7f) * 2 ** shift;
+        if (byte < 0x80) break;
+      }
+    }
+    return { correlationId, partition, start: at, length };
+  }
+
+  #makeAnswer(): Buffer {
+    const outcome = { baseOffset: MARK, logAppendTimeMs: 0, logStartOffset: 0 };
+    const partitionResponses = [{ index: 0, errorCode: 0, ...outcome }];
+    const responses = [{ name: this.topicName, partitionResponses }];
+    const { chunks } = encodeResponse(produceApi, this.apiVersion, 0, { responses });
+    const mark = Buffer.alloc(8);
+    writeInt64(mark, MARK, 0);
+    const answer = chunks[0] as Buffer;
+    this.#atBaseOffset = answer.indexOf(mark);
+    assert(chunks.length === 1 && this.#atBaseOffset > 0, 'an answer to Produce is one buffer');
+    return Buffer.from(answer);
+  }
+}
+
+function isFlexible(apiVersion: number): boolean {
+  return apiVersion >= produceApi.flexibleFrom;
+}

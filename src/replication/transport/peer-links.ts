@@ -1,0 +1,462 @@
+/**
+ * All links of one thread. One promise: between this shard and a shard of another node stands at
+ * most one link, the node with the larger id dials it again and again, and nothing that an older
+ * connection of a peer said is heard after a newer one was welcomed. A closed socket is told at
+ * once: that is how a killed leader is noticed. Owner's thread.
+ */
+import { assert } from '../../base/assert.js';
+import { type GroupKey, METADATA_GROUP } from '../../base/group.js';
+import { shardStride, shardOf } from '../../base/hash.js';
+import type { DirectoryId, NodeId } from '../../base/units.js';
+import type { LogRange } from '../../log/log-types.js';
+import type { ConnectionId } from '../../native/sockets.js';
+import type { RaftMessage } from '../../raft/messages.js';
+import type { PeerAddress, PeerLinksOptions } from './link-ports.js';
+import {
+  type Beat,
+  decodeBeat,
+  decodeFrame,
+  encodeGreeting,
+  encodeRefusal,
+  encodeWelcome,
+  FRAME_REFUSAL,
+  FRAME_TURN,
+  FRAME_WELCOME,
+  type Greeting,
+  isOtherCluster,
+  MAIN_SHARD,
+  type PeerHello,
+  refusalOf,
+  type RefusalReason,
+  toHello,
+  toRefusal,
+} from './peer-frame.js';
+import { type LinkState, linkKey, PeerLink } from './peer-link.js';
+import { readTurn, type TurnFrame } from './peer-turn.js';
+import { commonVersion } from './peer-version.js';
+import type { PeerTransport } from '../replica-ports.js';
+import { StallChannels } from './stall-channels.js';
+
+/** Main threads have one group, and it speaks all the time. */
+const NO_GROUPS: Beat = { groups: 0, sum: 0, isLost: false };
+
+export type LinkStatus = {
+  readonly nodeId: NodeId;
+  readonly shard: number;
+  readonly state: LinkState;
+  readonly refusal: RefusalReason | null;
+  readonly peer: PeerHello | null;
+  /** Of the protocol, while the link is up. */
+  readonly version: number;
+};
+
+export class PeerLinks implements PeerTransport {
+  readonly #options: PeerLinksOptions;
+  #self: PeerHello;
+  readonly #peers = new Map<NodeId, PeerAddress>();
+  readonly #links = new Map<string, PeerLink>();
+  readonly #byConnection = new Map<ConnectionId, PeerLink>();
+  readonly #stalls: StallChannels | undefined;
+  #lostDirectories: ReadonlySet<DirectoryId> = new Set();
+  #isClosed = false;
+
+  constructor(options: PeerLinksOptions) {
+    this.#options = options;
+    this.#self = options.self;
+    const { sockets, beacon, handler } = options;
+    if (beacon === undefined) return;
+    this.#stalls = new StallChannels({
+      sockets,
+      beacon,
+      greetingFor: (link) => encodeGreeting({ ...this.#greetingFor(link), channel: 'stall' }),
+      onNotice: (link) => {
+        if (link.pulse.excuseStall()) handler.onPeerStalled?.(link.nodeId, link.shard);
+      },
+    });
+  }
+
+  /** The cluster got its id, or this node adopted it: from now on other clusters are refused. */
+  setClusterId(clusterId: string): void {
+    this.#self = { ...this.#self, clusterId };
+    for (const link of this.#links.values()) {
+      if (link.peer === null || !isOtherCluster(link.peer.clusterId, clusterId)) continue;
+      link.refusal = 'other-cluster';
+      this.#drop(link, 'another cluster');
+    }
+  }
+
+  /** Closes and refuses links to peers that run on these directories. */
+  setLostDirectories(ids: readonly DirectoryId[]): void {
+    this.#lostDirectories = new Set(ids);
+    for (const link of this.#links.values()) {
+      if (link.peer !== null && ids.includes(link.peer.directoryId)) this.#refuseLost(link);
+    }
+  }
+
+  /** Whom to keep links with; links to others are closed. */
+  setPeers(peers: readonly PeerAddress[]): void {
+    this.#peers.clear();
+    for (const peer of peers) {
+      if (peer.nodeId !== this.#self.nodeId) this.#peers.set(peer.nodeId, peer);
+    }
+    for (const peer of this.#peers.values()) this.#ensureLinks(peer);
+    for (const link of this.#links.values()) {
+      if (this.#peers.has(link.nodeId)) continue;
+      this.#drop(link, 'no longer a peer');
+      this.#links.delete(link.key);
+    }
+  }
+
+  send(to: NodeId, group: GroupKey, message: RaftMessage, ranges: readonly LogRange[]): boolean {
+    const link = this.#linkFor(to, group);
+    if (link === undefined || link.peer === null) return false;
+    // Another directory than the one that votes: a stranger gets nothing.
+    if (link.peer.directoryId !== message.to.directoryId) return false;
+    const { sockets, knobs } = this.#options;
+    return link.queueRaft(sockets, knobs.outboundBytesMax, group, message, ranges);
+  }
+
+  /**
+   * Any plain value; false when the link is down or over its bound. `bytes`: about how many the
+   * message takes where it is not small.
+   */
+  sendControl(to: NodeId, message: unknown, bytes = 0): boolean {
+    const { sockets, knobs, wantTurn } = this.#options;
+    const main = this.#links.get(linkKey(to, MAIN_SHARD));
+    const isQueued = main?.queueControl(sockets, knobs.outboundBytesMax, message, bytes) ?? false;
+    // A call of another thread comes outside of a turn: it is not to wait for a tick.
+    if (isQueued) wantTurn();
+    return isQueued;
+  }
+
+  isUp(nodeId: NodeId): boolean {
+    return this.linked().has(nodeId);
+  }
+
+  /** All links stand. */
+  get isWhole(): boolean {
+    return [...this.#links.values()].every(({ state }) => state === 'up');
+  }
+
+  /** Nodes that a link stands to. */
+  linked(): ReadonlySet<NodeId> {
+    const up = [...this.#links.values()].filter(({ state }) => state === 'up');
+    return new Set(up.map(({ nodeId }) => nodeId));
+  }
+
+  /** The link for a group stands and is not silent. */
+  isLive(nodeId: NodeId, group: GroupKey): boolean {
+    const link = this.#linkFor(nodeId, group);
+    return link !== undefined && link.state === 'up' && !link.pulse.isSuspected;
+  }
+
+  /**
+   * Whether every linked peer was sent stall notices throughout a gap that has just ended, and so
+   * had no reason to elect another leader. False if the whole process was paused.
+   */
+  wasStallAnnounced(gapMs: number, tickMs: number): boolean {
+    const stalls = this.#stalls;
+    const { stallTicksMax, suspectTicks } = this.#options.knobs.pulse;
+    if (stalls === undefined || gapMs >= stallTicksMax * tickMs) return false;
+    if (stalls.recentSilenceMs() >= suspectTicks * tickMs) return false;
+    const up = [...this.#links.values()].filter(({ state }) => state === 'up');
+    return up.every((link) => stalls.covers(link));
+  }
+
+  /** Which shard of another node has a group. */
+  shardAt(nodeId: NodeId, { topicId, partition }: GroupKey): number {
+    return shardOf(topicId, partition, Math.max(1, this.#peers.get(nodeId)?.shards ?? 1));
+  }
+
+  status(): LinkStatus[] {
+    return [...this.#links.values()].map((link) => {
+      const { nodeId, shard, state, refusal, peer, version } = link;
+      return { nodeId, shard, state, refusal, peer, version };
+    });
+  }
+
+  /** Ends a turn: one frame per link. Call it before anything closes files again. */
+  flush(): void {
+    for (const link of this.#byConnection.values()) link.flush(this.#options.sockets);
+  }
+
+  /** Whether an event of the socket layer is one of these links'. */
+  owns(connId: ConnectionId): boolean {
+    return this.#byConnection.has(connId) || this.#stalls?.owns(connId) === true;
+  }
+
+  /** A greeted connection from another thread of this process (or of this one, see below). */
+  adopt(fd: number, greeting: Greeting, leftover?: Uint8Array): void {
+    this.accept(this.#options.sockets.adopt(fd, leftover), greeting);
+  }
+
+  /** A connection of this layer whose hello was read: welcomes or refuses it. */
+  accept(connId: ConnectionId, greeting: Greeting): void {
+    const { sockets, knobs } = this.#options;
+    const reason = this.#isClosed ? 'closing' : this.#refusalOf(greeting);
+    if (reason !== null) {
+      sockets.write(connId, encodeRefusal({ reason, shards: this.#self.shards }));
+      sockets.close(connId);
+      return;
+    }
+    if (greeting.channel === 'stall') return this.#acceptStallChannel(connId, greeting);
+    const link = this.#link(greeting.nodeId, greeting.shard);
+    this.#drop(link, 'a newer connection');
+    sockets.setFrameBytesMax(connId, knobs.frameBytesMax);
+    sockets.write(connId, encodeWelcome(this.#self));
+    link.connId = connId;
+    this.#byConnection.set(connId, link);
+    this.#welcome(link, greeting);
+  }
+
+  onOpened(connId: ConnectionId): void {
+    const link = this.#byConnection.get(connId);
+    if (link === undefined) return this.#stalls?.onOpened(connId);
+    assert(link.state === 'connecting', 'a dialed connection opens once', { state: link.state });
+    const { sockets, knobs } = this.#options;
+    link.state = 'greeting';
+    sockets.setFrameBytesMax(connId, knobs.frameBytesMax);
+    sockets.write(connId, encodeGreeting(this.#greetingFor(link)));
+  }
+
+  onFrame(connId: ConnectionId, bytes: Uint8Array, start: number, length: number): void {
+    const link = this.#byConnection.get(connId);
+    if (link === undefined) return this.#stalls?.onFrame(connId, bytes[start]);
+    link.pulse.heard();
+    const beat = link.state === 'up' ? decodeBeat(bytes, start, length) : null;
+    if (beat !== null) return this.#options.handler.onBeat?.(link.nodeId, link.shard, beat);
+    // The dialing side can refuse too, after it has read our welcome.
+    if (link.state === 'greeting' || bytes[start] === FRAME_REFUSAL) {
+      const frame = decodeFrame(bytes, start, length);
+      if (frame === null) this.#drop(link, 'malformed frame');
+      else this.#onAnswer(link, frame.kind, frame.value);
+      return;
+    }
+    const isTurn = bytes[start] === FRAME_TURN;
+    const fault = isTurn ? this.#onTurn(link, { bytes, start, length }) : 'unexpected frame';
+    if (fault !== null) this.#drop(link, fault);
+  }
+
+  onClosed(connId: ConnectionId, reason: string): void {
+    const link = this.#byConnection.get(connId);
+    if (link === undefined) this.#stalls?.onClosed(connId);
+    else this.#forget(link, reason);
+  }
+
+  onDrained(connId: ConnectionId): void {
+    const link = this.#byConnection.get(connId);
+    if (link !== undefined) this.#maybeReady(link);
+  }
+
+  /** Every tick of the thread: dials, beats, and gives up what is silent. */
+  tick(): void {
+    this.#stalls?.tick(this.#links.values());
+    for (const link of [...this.#links.values()]) {
+      if (link.state === 'idle') this.#maybeDial(link);
+      else if (link.state === 'up') this.#tickUp(link);
+      else if (++link.greetTicks > this.#options.knobs.greetTicksMax) this.#drop(link, 'silent');
+    }
+  }
+
+  #tickUp(link: PeerLink): void {
+    const { sockets, handler } = this.#options;
+    link.hearPart(sockets);
+    switch (link.pulse.tick()) {
+      case 'close':
+        return this.#drop(link, 'silent');
+      case 'suspect':
+        handler.onLinkSilent(link.nodeId, link.pulse.silentTicks);
+        break;
+      case 'beat':
+        link.beat(sockets, handler.beatFor?.(link.nodeId, link.shard) ?? NO_GROUPS);
+        break;
+      case 'calm':
+    }
+    this.#maybeReady(link);
+  }
+
+  close(): void {
+    if (this.#isClosed) return;
+    this.flush();
+    this.#isClosed = true;
+    for (const link of [...this.#byConnection.values()]) this.#drop(link, 'closed here');
+    this.#links.clear();
+    this.#options.beacon?.close();
+  }
+
+  #greetingFor(link: PeerLink): Greeting {
+    return { ...this.#self, toNode: link.nodeId, toShard: link.shard };
+  }
+
+  #acceptStallChannel(connId: ConnectionId, { nodeId, shard, incarnation }: Greeting): void {
+    const link = this.#links.get(linkKey(nodeId, shard));
+    const isCurrent = link?.peer?.incarnation === incarnation;
+    if (isCurrent && this.#stalls !== undefined) this.#stalls.accept(link, connId);
+    else this.#options.sockets.close(connId);
+  }
+
+  /** The larger id dials. Two shard counts need links only between shards that share partitions. */
+  #ensureLinks(peer: PeerAddress): void {
+    const { nodeId, shard, shards } = this.#self;
+    if (shard === MAIN_SHARD) return void this.#link(peer.nodeId, MAIN_SHARD);
+    if (nodeId < peer.nodeId) return;
+    const common = shardStride(shards, peer.shards);
+    for (let other = shard % common; other < peer.shards; other += common) {
+      this.#link(peer.nodeId, other);
+    }
+  }
+
+  #maybeDial(link: PeerLink): void {
+    const { sockets, knobs, random, resolver } = this.#options;
+    const peer = this.#peers.get(link.nodeId);
+    const isOurs = this.#self.nodeId > link.nodeId && peer !== undefined;
+    if (!isOurs || this.#isClosed || --link.waitTicks > 0) return;
+    if (link.shard >= peer.shards) {
+      this.#links.delete(link.key);
+      return;
+    }
+    link.attempts++;
+    const pause = Math.min(knobs.redialTicksMax, 2 ** Math.min(link.attempts, 10));
+    link.waitTicks = random.int(1, pause + 1);
+    const address = resolver.addressOf(peer.host, link.attempts);
+    if (address === null) return;
+    link.state = 'connecting';
+    link.greetTicks = 0;
+    link.dialed = { address, port: peer.port };
+    link.connId = sockets.connect(address, peer.port);
+    this.#byConnection.set(link.connId, link);
+  }
+
+  #onAnswer(link: PeerLink, kind: number, value: unknown): void {
+    if (kind === FRAME_REFUSAL) {
+      const { reason, shards } = toRefusal(value);
+      this.#onRefused(link, reason, shards);
+      return;
+    }
+    const hello = kind === FRAME_WELCOME ? toHello(value) : 'not-a-peer';
+    if (typeof hello === 'string') {
+      this.#onRefused(link, hello, 0);
+      return;
+    }
+    const isRight = hello.nodeId === link.nodeId && hello.shard === link.shard;
+    if (!isRight) return this.#onRefused(link, 'other-node', 0);
+    if (commonVersion(hello.versions, this.#self.versions) === null) {
+      return this.#onRefused(link, 'other-version', 0);
+    }
+    if (isOtherCluster(hello.clusterId, this.#self.clusterId)) {
+      return this.#onRefused(link, 'other-cluster', 0);
+    }
+    if (this.#lostDirectories.has(hello.directoryId)) return this.#refuseLost(link);
+    this.#welcome(link, hello);
+  }
+
+  #refuseLost(link: PeerLink): void {
+    const refusal = encodeRefusal({ reason: 'lost-directory', shards: this.#self.shards });
+    this.#options.sockets.write(link.connId, refusal);
+    this.#drop(link, 'its directory was declared lost');
+  }
+
+  #onRefused(link: PeerLink, reason: RefusalReason, shards: number): void {
+    const isNews = link.refusal !== reason;
+    link.refusal = reason;
+    this.#drop(link, `refused: ${reason}`);
+    if (reason === 'no-such-shard' && shards > 0) this.#noteShards(link.nodeId, shards);
+    if (isNews) this.#options.handler.onRefused?.(link.nodeId, reason);
+  }
+
+  #welcome(link: PeerLink, peer: PeerHello): void {
+    const { versions, clusterId, nodeId, directoryId, incarnation, shard, shards } = peer;
+    const version = commonVersion(versions, this.#self.versions);
+    assert(version !== null, 'who is welcome speaks a version that this end knows', versions);
+    link.version = version;
+    link.peer = { versions, clusterId, nodeId, directoryId, incarnation, shard, shards };
+    link.state = 'up';
+    link.refusal = null;
+    link.attempts = 0;
+    link.pulse.reset();
+    this.#stalls?.maybeDial(link);
+    this.#noteShards(nodeId, shards);
+    this.#options.handler.onLinkUp(nodeId, link.peer);
+  }
+
+  /**
+   * A node came back with another number of shards, or came to the cluster after this one had
+   * started: the larger id dials, so its address is not needed here.
+   */
+  #noteShards(nodeId: NodeId, shards: number): void {
+    const known = this.#peers.get(nodeId) ?? { nodeId, host: '', port: 0, shards: 0 };
+    if (known.shards === shards) return;
+    const peer = { ...known, shards };
+    this.#peers.set(nodeId, peer);
+    this.#ensureLinks(peer);
+  }
+
+  #onTurn(link: PeerLink, turn: TurnFrame): string | null {
+    const { peer, version, heard } = link;
+    assert(peer !== null, 'a link that is up knows its peer');
+    // A handler may close the link, or a newer connection may replace it, in the middle of a turn.
+    const isCurrent = (): boolean => link.peer === peer;
+    const ends = { peer, self: this.#self, version, heard };
+    return readTurn(turn, ends, this.#options.handler, isCurrent);
+  }
+
+  #maybeReady(link: PeerLink): void {
+    const { sockets, knobs, handler } = this.#options;
+    if (!link.hasRoomAgain(sockets, knobs.outboundBytesMax)) return;
+    link.hasRefused = false;
+    handler.onLinkReady(link.nodeId);
+  }
+
+  #refusalOf(greeting: Greeting): RefusalReason | null {
+    const reason = refusalOf(greeting, this.#self);
+    if (reason !== null) return reason;
+    if (this.#lostDirectories.has(greeting.directoryId)) return 'lost-directory';
+    if (greeting.toShard !== this.#self.shard) return 'no-such-shard';
+    // Only one side dials, or two connections would push each other out for ever.
+    if (greeting.nodeId < this.#self.nodeId) return 'other-node';
+    return this.#isTwin(greeting) ? 'copied-directory' : null;
+  }
+
+  /**
+   * A process that has ended leaves a closed link, or a silent one. While it is heard, another one
+   * with its identity could vote a second time.
+   */
+  #isTwin({ nodeId, shard, incarnation }: Greeting): boolean {
+    const link = this.#links.get(linkKey(nodeId, shard));
+    if (link === undefined || link.state !== 'up' || link.pulse.isSuspected) return false;
+    return link.peer?.incarnation !== incarnation;
+  }
+
+  #linkFor(nodeId: NodeId, group: GroupKey): PeerLink | undefined {
+    if (this.#self.shard === MAIN_SHARD) return this.#links.get(linkKey(nodeId, MAIN_SHARD));
+    assert(group.topicId !== METADATA_GROUP.topicId, 'the metadata group speaks on main links');
+    const shards = this.#peers.get(nodeId)?.shards ?? 0;
+    if (shards === 0) return undefined;
+    return this.#links.get(linkKey(nodeId, shardOf(group.topicId, group.partition, shards)));
+  }
+
+  #link(nodeId: NodeId, shard: number): PeerLink {
+    const key = linkKey(nodeId, shard);
+    const link = this.#links.get(key) ?? new PeerLink(nodeId, shard, this.#options.knobs.pulse);
+    this.#links.set(key, link);
+    return link;
+  }
+
+  /** Closes a link's connection from this side. */
+  #drop(link: PeerLink, reason: string): void {
+    if (link.connId < 0) return;
+    const { connId } = link;
+    this.#forget(link, reason);
+    this.#options.sockets.close(connId);
+  }
+
+  #forget(link: PeerLink, reason: string): void {
+    const wasUp = link.state === 'up';
+    const { silentTicks } = link.pulse;
+    this.#byConnection.delete(link.connId);
+    this.#stalls?.close(link);
+    link.forget();
+    if (wasUp) link.waitTicks = 1;
+    if (wasUp) this.#options.handler.onLinkDown(link.nodeId, reason, silentTicks);
+  }
+}

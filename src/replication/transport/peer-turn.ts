@@ -1,0 +1,92 @@
+/**
+ * Takes a turn frame apart: the messages of one turn of the other side, each with the place of its
+ * batches in the payload. Foreign bytes become a fault in words. Pure but for the handler.
+ */
+import type { GroupKey, VoterId } from '../../base/group.js';
+import type { NodeId } from '../../base/units.js';
+import type { RaftMessage } from '../../raft/messages.js';
+import type { HeardGroups } from './group-numbers.js';
+import { FRAME_PREFIX_BYTES, type PeerHello, payloadStartOf } from './peer-frame.js';
+import { payloadBytes, readMessage } from './raft-wire.js';
+import { WireReader } from './wire-reader.js';
+
+/** A frame of kind turn, without the length in front. */
+export type TurnFrame = {
+  readonly bytes: Uint8Array;
+  readonly start: number;
+  readonly length: number;
+};
+
+export type TurnHandler = {
+  /** `bytes` are good for the call only; the payload of an append begins at `start`. */
+  onMessage(group: GroupKey, message: RaftMessage, bytes: Uint8Array, start: number): void;
+  onControl?(from: NodeId, message: unknown): void;
+};
+
+/** Both ends of a connection, its version, and what the other one has told of groups on it. */
+export type TurnEnds = {
+  readonly peer: PeerHello;
+  readonly self: PeerHello;
+  readonly version: number;
+  readonly heard: HeardGroups;
+};
+
+/** The same for all messages of a turn. */
+type Link = Pick<TurnEnds, 'version' | 'heard'> & { readonly from: VoterId; readonly to: VoterId };
+
+/** A message of Raft and what it is about. */
+type Said = { readonly group: GroupKey; readonly message: RaftMessage };
+
+/** Hands out what is in the turn as long as `isCurrent`; returns what is wrong with it, or null. */
+export function readTurn(
+  { bytes, start, length }: TurnFrame,
+  ends: TurnEnds,
+  handler: TurnHandler,
+  isCurrent: () => boolean,
+): string | null {
+  let at = payloadStartOf(bytes, start, length);
+  if (at === -1) return 'malformed frame';
+  const end = start + length;
+  const { peer, self, version, heard } = ends;
+  const link: Link = { from: voterOf(peer), to: voterOf(self), version, heard };
+  const from = new WireReader(bytes, start + FRAME_PREFIX_BYTES, at);
+  const outer = from.begin();
+  while (!from.isAtEnd) {
+    if (!isCurrent()) return null;
+    const item = from.begin();
+    const isControl = from.left === 1;
+    const said = isControl ? null : readSaid(from, link);
+    const control = isControl ? from.value() : null;
+    from.end(item);
+    if (from.isFaulty) break;
+    if (said === null) {
+      handler.onControl?.(peer.nodeId, control);
+      continue;
+    }
+    const byteLength = payloadBytes(said.message);
+    if (byteLength > end - at) return 'payload shorter than promised';
+    handler.onMessage(said.group, said.message, bytes, at);
+    at += byteLength;
+  }
+  from.end(outer);
+  if (!from.isWhole) return 'malformed message';
+  return at === end || !isCurrent() ? null : 'payload longer than promised';
+}
+
+/** `[number, message]`, or `[topicId, partition, message]` and perhaps the number from now on. */
+function readSaid(reader: WireReader, { from, to, version, heard }: Link): Said | null {
+  const isShort = reader.left === 2;
+  const group = isShort
+    ? heard.find(reader.integer(0))
+    : { topicId: reader.text(), partition: reader.integer(0) };
+  const message = readMessage(reader, from, to, version);
+  const isNumbered = !isShort && !reader.isAtEnd;
+  const isKnown = group !== null && (!isNumbered || heard.hear(reader.integer(0), group));
+  if (isKnown && message !== null && !reader.isFaulty) return { group, message };
+  reader.fail();
+  return null;
+}
+
+function voterOf({ nodeId, directoryId }: PeerHello): VoterId {
+  return { nodeId, directoryId };
+}

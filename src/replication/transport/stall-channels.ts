@@ -1,0 +1,142 @@
+/**
+ * Tells a blocked thread from a dead one. Beside each peer link runs a second connection, on which
+ * a native thread sends stall notices while the link's own thread is blocked. The link cannot
+ * carry them, because it may be blocked in the middle of a frame.
+ *
+ * A channel lives and dies with its link, is dialed by the same side, and affects liveness only.
+ * Runs on the thread that owns the links.
+ */
+import type { ConnectionId, Sockets } from '../../native/sockets.js';
+import type { StallBeacon } from '../../native/stall-beacon.js';
+import { FRAME_STALL, HELLO_BYTES_MAX, KEEPALIVE } from './peer-frame.js';
+import type { PeerLink } from './peer-link.js';
+import { VERSION_WITH_CHANNELS } from './peer-version.js';
+
+/** Keeps an idle channel in the tables of NAT gateways and firewalls. */
+const KEEPALIVE_TICKS = 200;
+const REDIAL_TICKS = 20;
+
+export type StallChannelsOptions = {
+  readonly sockets: Sockets;
+  readonly beacon: StallBeacon;
+  readonly greetingFor: (link: PeerLink) => Uint8Array;
+  readonly onNotice: (link: PeerLink) => void;
+};
+
+type Channel = {
+  readonly link: PeerLink;
+  readonly connId: ConnectionId;
+  /** Null while connecting. */
+  readonly beaconKey: number | null;
+};
+
+export class StallChannels {
+  readonly #options: StallChannelsOptions;
+  readonly #byLink = new Map<PeerLink, Channel>();
+  readonly #byConnection = new Map<ConnectionId, Channel>();
+  #ticks = 0;
+  /** What the beacon reported on the last two ticks, which may belong to one turn. */
+  readonly #silencesMs = [0, 0];
+
+  constructor(options: StallChannelsOptions) {
+    this.#options = options;
+  }
+
+  owns(connId: ConnectionId): boolean {
+    return this.#byConnection.has(connId);
+  }
+
+  /** Whether the peer of this link gets stall notices. */
+  covers(link: PeerLink): boolean {
+    return typeof this.#byLink.get(link)?.beaconKey === 'number';
+  }
+
+  /** The longest time, since the previous turn began, in which not even the beacon ran. */
+  recentSilenceMs(): number {
+    return Math.max(this.#options.beacon.touch(), ...this.#silencesMs);
+  }
+
+  maybeDial(link: PeerLink): void {
+    const { dialed, state, version } = link;
+    if (dialed === null || state !== 'up' || version < VERSION_WITH_CHANNELS) return;
+    if (this.covers(link)) return;
+    this.close(link);
+    const connId = this.#options.sockets.connect(dialed.address, dialed.port);
+    this.#add({ link, connId, beaconKey: null });
+  }
+
+  /** Takes a connection that the peer of `link` dialed. */
+  accept(link: PeerLink, connId: ConnectionId): void {
+    this.close(link);
+    this.#share(link, connId);
+  }
+
+  onOpened(connId: ConnectionId): void {
+    const channel = this.#byConnection.get(connId);
+    if (channel === undefined) return;
+    const { sockets, greetingFor } = this.#options;
+    this.#remove(channel);
+    const shared = this.#share(channel.link, connId);
+    if (shared !== null) sockets.write(shared, greetingFor(channel.link));
+  }
+
+  onFrame(connId: ConnectionId, kind: number | undefined): void {
+    const channel = this.#byConnection.get(connId);
+    if (channel !== undefined && kind === FRAME_STALL) this.#options.onNotice(channel.link);
+  }
+
+  onClosed(connId: ConnectionId): void {
+    const channel = this.#byConnection.get(connId);
+    if (channel !== undefined) this.#remove(channel);
+  }
+
+  tick(links: Iterable<PeerLink>): void {
+    const { beacon, sockets } = this.#options;
+    this.#silencesMs[this.#ticks % 2] = beacon.touch();
+    this.#ticks++;
+    if (this.#ticks % REDIAL_TICKS === 0) for (const link of links) this.maybeDial(link);
+    if (this.#ticks % KEEPALIVE_TICKS !== 0) return;
+    for (const { connId, beaconKey } of this.#byLink.values()) {
+      if (beaconKey !== null) sockets.write(connId, KEEPALIVE);
+    }
+  }
+
+  close(link: PeerLink): void {
+    const channel = this.#byLink.get(link);
+    if (channel === undefined) return;
+    this.#remove(channel);
+    this.#options.sockets.close(channel.connId);
+  }
+
+  /** Gives the beacon a duplicate of the socket. Returns the connection's new id, or null. */
+  #share(link: PeerLink, oldId: ConnectionId): ConnectionId | null {
+    const { sockets, beacon } = this.#options;
+    let detached: ReturnType<Sockets['detach']>;
+    try {
+      detached = sockets.detach(oldId);
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'ENOTCONN') throw error;
+      return null;
+    }
+    const beaconKey = beacon.add(detached.fd);
+    const connId = sockets.adopt(detached.fd, detached.leftover);
+    if (beaconKey === null) {
+      sockets.close(connId);
+      return null;
+    }
+    sockets.setFrameBytesMax(connId, HELLO_BYTES_MAX);
+    this.#add({ link, connId, beaconKey });
+    return connId;
+  }
+
+  #add(channel: Channel): void {
+    this.#byLink.set(channel.link, channel);
+    this.#byConnection.set(channel.connId, channel);
+  }
+
+  #remove({ link, connId, beaconKey }: Channel): void {
+    this.#byLink.delete(link);
+    this.#byConnection.delete(connId);
+    if (beaconKey !== null) this.#options.beacon.remove(beaconKey);
+  }
+}

@@ -1,0 +1,73 @@
+/**
+ * Puts a turn frame together (peer-frame.ts) while the turn goes on: what each message says is
+ * written at once, and its group is named as short as the other end knows it. Thread: its owner's.
+ */
+import type { GroupKey } from '../../base/group.js';
+import type { RaftMessage } from '../../raft/messages.js';
+import { ToldGroups } from './group-numbers.js';
+import { FRAME_HEAD_BYTES, FRAME_TURN, writeFrameHead } from './peer-frame.js';
+import { writeMessage } from './raft-wire.js';
+import { WireWriter } from './wire-writer.js';
+
+export class TurnWriter {
+  readonly #out = new WireWriter(FRAME_HEAD_BYTES);
+  readonly #told = new ToldGroups();
+  #isEmpty = true;
+
+  get isEmpty(): boolean {
+    return this.#isEmpty;
+  }
+
+  /** Written so far; 0 when there is nothing to say. */
+  get byteLength(): number {
+    return this.#isEmpty ? 0 : this.#out.length;
+  }
+
+  raft(group: GroupKey, message: RaftMessage, version: number): void {
+    const out = this.#beginItem();
+    const known = this.#told.find(group);
+    if (known !== null) {
+      out.integer(known);
+      writeMessage(out, message, version);
+    } else {
+      out.text(group.topicId);
+      out.integer(group.partition);
+      writeMessage(out, message, version);
+      const number = this.#told.tell(group);
+      if (number !== null) out.integer(number);
+    }
+    out.end();
+  }
+
+  control(message: unknown): void {
+    const out = this.#beginItem();
+    out.value(message);
+    out.end();
+  }
+
+  /** The frame but for its payload, length in front; good until the next turn begins. */
+  end(payloadBytes: number): Uint8Array {
+    this.#out.end();
+    const { bytes } = this.#out;
+    writeFrameHead(bytes, FRAME_TURN, payloadBytes);
+    this.#isEmpty = true;
+    return bytes;
+  }
+
+  /** The connection is gone, with what it was told. */
+  forget(): void {
+    this.#isEmpty = true;
+    this.#told.clear();
+  }
+
+  #beginItem(): WireWriter {
+    const out = this.#out;
+    if (this.#isEmpty) {
+      out.clear();
+      out.begin();
+      this.#isEmpty = false;
+    }
+    out.begin();
+    return out;
+  }
+}

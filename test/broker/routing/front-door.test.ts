@@ -1,0 +1,23 @@
+/** How accepted connections are spread over the shards. */
+import type { NodeConfig } from '#src/config/config.js';
+import { FrontDoor, type FrontDoorOptions } from '#src/broker/routing/front-door.js';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+
+test('alternating Kafka and HTTP connections each reach every shard', () => {
+  const kafka: number[] = [];
+  const http: number[] = [];
+  const listeners = new FrontDoor({
+    shards: 2,
+    sockets: { listen: (_: string, port: number) => ({ listenerId: port }) },
+    clientToShard: (shard: number) => kafka.push(shard),
+    httpToShard: (shard: number) => http.push(shard),
+  } as unknown as FrontDoorOptions);
+  const node = { host: '127.0.0.1', kafkaPort: 1, httpPort: 2 } as NodeConfig;
+  listeners.listenForClients(node);
+  listeners.listenForHttp(node);
+  for (const [fd, port] of [1, 2, 1, 2].entries()) listeners.onAccepted(fd, port);
+  assert.equal({ kafka, http }, { kafka: [0, 1], http: [0, 1] });
+});
+
+test.run();

@@ -1,0 +1,65 @@
+/** Who waits for news of the cluster is woken by them, or by the clock, and only once. */
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { AlarmClock } from '#src/base/clock.js';
+import { ClusterNews } from '#src/broker/shard/cluster-news.js';
+
+/** Rings, and goes to the sockets, when the test says so. */
+class Bench {
+  readonly alarms = new Set<() => void>();
+  readonly woken: string[] = [];
+  readonly news: ClusterNews;
+  #soon: (() => void)[] = [];
+
+  constructor() {
+    const after = (_ms: number, run: () => void) => {
+      this.alarms.add(run);
+      return () => void this.alarms.delete(run);
+    };
+    const soon = (run: () => void): void => void this.#soon.push(run);
+    this.news = new ClusterNews({ after, soon } as Partial<AlarmClock> as AlarmClock);
+  }
+
+  wait(name: string): void {
+    this.news.next(1_000, () => void this.woken.push(name));
+  }
+
+  endTurn(): void {
+    for (const run of this.#soon.splice(0)) run();
+  }
+}
+
+test('everybody is woken once by what comes in one turn, and nobody is left to the clock', () => {
+  const bench = new Bench();
+  for (const name of ['a', 'b']) bench.wait(name);
+  bench.news.tell();
+  bench.news.tell();
+  assert.equal(bench.woken, [], 'first everything is heard');
+  bench.endTurn();
+  bench.news.tell();
+  bench.endTurn();
+  assert.equal(bench.woken, ['a', 'b']);
+  assert.is(bench.alarms.size, 0);
+});
+
+test('who waits again while it is woken waits for other news', () => {
+  const bench = new Bench();
+  bench.news.next(1_000, () => bench.wait('again'));
+  bench.news.tell();
+  bench.endTurn();
+  assert.equal(bench.woken, []);
+  bench.news.tell();
+  bench.endTurn();
+  assert.equal(bench.woken, ['again']);
+});
+
+test('without news the clock wakes, and later news do not', () => {
+  const bench = new Bench();
+  bench.wait('a');
+  for (const ring of [...bench.alarms]) ring();
+  bench.news.tell();
+  bench.endTurn();
+  assert.equal(bench.woken, ['a']);
+});
+
+test.run();

@@ -1,0 +1,54 @@
+/** When a client that takes nothing has taken nothing for too long, and who is waited for. */
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { HTTP_STREAM_STALL_MS_MAX } from '#src/base/limits.js';
+import { HotConnection } from '#src/frontend/http/fast-path/hot-connection.js';
+import type { SocketLayer } from '#src/native/sockets.js';
+import { sleep, waitFor } from '../../../support/wait-for.js';
+
+function connection(): { readonly one: HotConnection; readonly queue: { bytes: number } } {
+  const queue = { bytes: 0 };
+  const sockets: Partial<SocketLayer> = { outboundBytes: () => queue.bytes };
+  return { one: new HotConnection(1, sockets as SocketLayer, 0), queue };
+}
+
+test('a client that takes a byte now and then is slow, not stalled', () => {
+  const { one, queue } = connection();
+  queue.bytes = 1_000;
+  for (let nowMs = 0; nowMs < 10 * HTTP_STREAM_STALL_MS_MAX; nowMs += HTTP_STREAM_STALL_MS_MAX) {
+    queue.bytes -= 1;
+    assert.not(one.isStalled(nowMs, HTTP_STREAM_STALL_MS_MAX), `${nowMs} ms`);
+  }
+});
+
+test('a client that takes nothing is stalled when its time is over, and not before', () => {
+  const { one, queue } = connection();
+  queue.bytes = 1_000;
+  assert.not(one.isStalled(5, HTTP_STREAM_STALL_MS_MAX));
+  assert.not(one.isStalled(5 + HTTP_STREAM_STALL_MS_MAX, HTTP_STREAM_STALL_MS_MAX));
+  assert.ok(one.isStalled(6 + HTTP_STREAM_STALL_MS_MAX, HTTP_STREAM_STALL_MS_MAX));
+});
+
+test('a client that is owed nothing is never stalled', () => {
+  const { one } = connection();
+  assert.not(one.isStalled(0, HTTP_STREAM_STALL_MS_MAX));
+  assert.not(one.isStalled(100 * HTTP_STREAM_STALL_MS_MAX, HTTP_STREAM_STALL_MS_MAX));
+});
+
+test('an answer is waited for until its client has gone', async () => {
+  let looks = 0;
+  const outboundBytes = (): number => {
+    looks += 1;
+    return 1_000;
+  };
+  const sockets: Partial<SocketLayer> = { outboundBytes };
+  const one = new HotConnection(1, sockets as SocketLayer, 0);
+  one.closeWhenQuiet();
+  await waitFor('another look', () => looks > 2, { everyMs: 1 });
+  one.isGone = true;
+  looks = 0;
+  await sleep(30);
+  assert.is(looks, 0);
+});
+
+test.run();

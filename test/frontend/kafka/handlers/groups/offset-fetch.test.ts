@@ -1,0 +1,51 @@
+/** Who is asked for a group's offsets while the group moves away, and after it has. */
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { OffsetFetchResponse as GroupOffsets } from '#src/groups/group-types.js';
+import { type HandlerContext, HangUp, type RequestInfo } from '#src/service/context.js';
+import { offsetFetch } from '#src/frontend/kafka/handlers/groups/offset-fetch.js';
+import { ERROR } from '#src/protocol/kafka/errors.js';
+
+const MOVING: GroupOffsets = { groupId: 'g', error: 'NOT_COORDINATOR', topics: [] };
+
+/** The answer in both shapes of the request: one group, and a list of them. */
+function answers(toGroup: (groupId: string) => GroupOffsets | null): unknown[] {
+  const callGroup = (
+    _method: string,
+    groupId: string,
+    _request: unknown,
+    done: (response: GroupOffsets | null) => void,
+  ): void => done(toGroup(groupId));
+  const context = { callGroup } as unknown as HandlerContext;
+  const found: unknown[] = [];
+  for (const apiVersion of [7, 9]) {
+    const topics = [{ name: 't', partitionIndexes: [0] }];
+    const groups = ['g', 'other'].map((groupId) => ({ groupId, topics }));
+    const request = { groupId: 'g', topics, groups, requireStable: false };
+    const info = { apiVersion } as RequestInfo;
+    offsetFetch(context, request as never, info, (response) => found.push(response));
+  }
+  return found;
+}
+
+test('a group that moves away while it is asked for closes the connection', () => {
+  const all = answers((groupId) =>
+    groupId === 'g' ? MOVING : { ...MOVING, groupId, error: null },
+  );
+  assert.is(all.length, 2);
+  assert.ok(all.every((answer) => answer instanceof HangUp));
+});
+
+test('whoever asks a node that is not the coordinator is told so', () => {
+  const [one, many] = answers(() => null) as [
+    { errorCode: number },
+    { groups: { errorCode: number }[] },
+  ];
+  assert.is(one.errorCode, ERROR.NOT_COORDINATOR);
+  assert.equal(
+    many.groups.map(({ errorCode }) => errorCode),
+    [ERROR.NOT_COORDINATOR, ERROR.NOT_COORDINATOR],
+  );
+});
+
+test.run();

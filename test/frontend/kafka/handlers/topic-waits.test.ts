@@ -1,0 +1,78 @@
+/** What a client waits for that asks who leads a topic, and for how long. */
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { applyRecord } from '#src/control/image/image.js';
+import { LeaderTable } from '#src/control/image/leader-table.js';
+import type { HandlerContext } from '#src/service/context.js';
+import { whenLed } from '#src/frontend/kafka/handlers/topic-waits.js';
+import { createRecord, idOf, imageWithBrokers } from '../../../control/fixtures.js';
+
+const TOPIC = idOf('topic', 1);
+
+/** Node 1 sees a topic whose only partition node 2 leads. */
+class Bench {
+  readonly lost = new Set<number>();
+  readonly #image = applyRecord(imageWithBrokers(3), createRecord('t', TOPIC, 1, [1, 2, 3]));
+  readonly #table = new LeaderTable();
+  #nowMs = 0;
+  #waiting: (() => void)[] = [];
+
+  constructor() {
+    this.lead(2, 1);
+  }
+
+  lead(leaderId: number, leaderEpoch: number): void {
+    const fact = { leaderId, leaderEpoch, version: 1, inSync: [1, 2, 3] };
+    this.#table.merge([{ topicId: TOPIC, partition: 0, ...fact }]);
+    this.wake();
+  }
+
+  /** Time passes, or there are news. */
+  wake(ms = 0): void {
+    this.#nowMs += ms;
+    for (const wake of this.#waiting.splice(0)) wake();
+  }
+
+  /** Says whether the client has its answer. */
+  ask(): () => boolean {
+    let isAnswered = false;
+    const context = {
+      clock: { monotonicMs: () => this.#nowMs },
+      image: () => this.#image,
+      leaders: () => this.#table,
+      isLost: (nodeId) => this.lost.has(nodeId),
+      afterNews: (_msMax, then) => void this.#waiting.push(then),
+    } as Partial<HandlerContext> as HandlerContext;
+    whenLed(context, [{ name: 't', topicId: TOPIC }], () => {
+      isAnswered = true;
+    });
+    return () => isAnswered;
+  }
+}
+
+test('a live leader is named at once', () => {
+  assert.ok(new Bench().ask()());
+});
+
+test('a leader whose link has closed is not: the client hears of its successor', () => {
+  const bench = new Bench();
+  bench.lost.add(2);
+  const isAnswered = bench.ask();
+  bench.wake(100);
+  assert.not(isAnswered());
+  bench.lead(3, 2);
+  assert.ok(isAnswered());
+});
+
+test('where nobody takes over one client waits half a second for it, and the next one not', () => {
+  const bench = new Bench();
+  bench.lost.add(2);
+  const isAnswered = bench.ask();
+  bench.wake(499);
+  assert.not(isAnswered());
+  bench.wake(1);
+  assert.ok(isAnswered());
+  assert.ok(bench.ask()());
+});
+
+test.run();

@@ -1,0 +1,130 @@
+/** A log whose writes wait for a slow disk: what an acknowledgement needs, and what readers see. */
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { Prng } from '#src/base/prng.js';
+import type { LogRange } from '#src/log/log-types.js';
+import { WriteBehind } from '#src/log/disk/write-behind.js';
+import { MemoryDisk } from '#src/testing/memory-disk.js';
+import { Bench, HandClock } from '../support.js';
+
+/** A log with one batch in its file; everything later waits. */
+function begin(durability: 'synced' | 'cached') {
+  const inner = new MemoryDisk();
+  const disk = new WriteBehind({ disk: inner, clock: new HandClock() });
+  const bench = new Bench(disk).open({ config: { durability } });
+  bench.startEpoch(1);
+  const first = bench.append({ valueBytes: 1_000 });
+  bench.log.syncTo(() => {});
+  inner.drain();
+  inner.hasStalled = true;
+  // The write that is slow itself reaches the file.
+  const second = bench.append({ valueBytes: 1_000 });
+  assert.ok(disk.isSlow);
+  return { inner, disk, bench, filed: Buffer.concat([first, second]) };
+}
+
+test('cached waits for the page cache, not for the disk', () => {
+  const { inner, bench } = begin('cached');
+  const { syncs } = inner.counters;
+  let isCached = false;
+  bench.append();
+  bench.log.syncTo((error) => {
+    assert.is(error, null);
+    isCached = true;
+  });
+  assert.not(isCached, 'the bytes would be gone with the process');
+  inner.drain();
+  assert.ok(isCached);
+  assert.is(inner.counters.syncs, syncs);
+});
+
+test('synced waits for the disk', () => {
+  const { inner, bench } = begin('synced');
+  const { syncs } = inner.counters;
+  let isSynced = false;
+  bench.append();
+  bench.log.syncTo(() => {
+    isSynced = true;
+  });
+  inner.drain();
+  assert.ok(isSynced);
+  assert.ok(inner.counters.syncs > syncs);
+});
+
+test('what can not be written fails its acknowledgement, also a cached one', () => {
+  const { inner, bench } = begin('cached');
+  let failure: Error | null = null;
+  bench.append();
+  bench.log.syncTo((error) => {
+    failure = error;
+  });
+  inner.capacityBytes = 0;
+  inner.drain();
+  assert.match(String(failure), /cannot be written/);
+  assert.throws(() => bench.append(), /STORAGE_FAILED|cannot be written/);
+});
+
+test('a batch behind a new log start waits for that to be durable, and nobody else does', () => {
+  const inner = new MemoryDisk();
+  const disk = new WriteBehind({ disk: inner, clock: new HandClock() });
+  const bench = new Bench(disk).open({ config: { durability: 'cached' } });
+  const { log } = bench;
+  bench.startEpoch(1);
+  const first = bench.append({ records: 5 });
+  log.syncTo(() => {});
+  inner.drain();
+  const path = log.locate(0, 1, 5)?.path as string;
+  const at = log.logEnd;
+  log.appendMark({ kind: 'log-start', epoch: 1, at, logStartOffset: 3 });
+  const { syncs } = inner.counters;
+  const second = bench.append();
+  assert.is(inner.counters.syncs, syncs, 'the turn does not wait');
+  assert.equal(inner.contents(path), first);
+  let isCached = false;
+  log.syncTo(() => {
+    isCached = true;
+  });
+  assert.not(isCached);
+  inner.drain();
+  assert.ok(isCached);
+  assert.equal(inner.contents(path), Buffer.concat([first, second]));
+});
+
+test('a range lies in the file, or waits, and is whole either way', () => {
+  const { inner, bench, filed } = begin('cached');
+  const waiting = Buffer.concat([bench.append(), bench.append()]);
+  const { log } = bench;
+  const locate = (offset: number): LogRange => log.locate(offset, 1 << 20, 4) as LogRange;
+  const inFile = locate(0);
+  assert.is(inFile.nextOffset, 2, 'the range ends where the waiting begins');
+  assert.is(inFile.readWaiting(), null);
+  assert.equal(inner.readFd(inFile.fd, inFile.filePosition, inFile.length), filed);
+  const behind = locate(2);
+  assert.is(behind.nextOffset, 4);
+  assert.equal(Buffer.from(behind.readWaiting() as Uint8Array), waiting);
+  inner.drain();
+  assert.is(behind.readWaiting(), null, 'it has reached the file');
+  assert.equal(inner.readFd(behind.fd, behind.filePosition, behind.length), waiting);
+  assert.is(locate(0).nextOffset, 4);
+});
+
+test('a log that is opened again removes nothing before the disk knows of its start', () => {
+  const inner = new MemoryDisk();
+  const disk = new WriteBehind({ disk: inner, clock: new HandClock() });
+  const config = { segmentBytes: 1_000 };
+  const bench = new Bench(disk).open({ config });
+  bench.startEpoch(1);
+  for (let i = 0; i < 4; i++) bench.append({ valueBytes: 900 });
+  bench.log.syncTo(() => {});
+  inner.drain();
+  inner.hasStalled = true;
+  bench.startEpoch(2);
+  bench.log.setLogStart(2);
+  bench.log.closeAbruptly();
+  bench.openLog({ config });
+  inner.crash('all', new Prng(1));
+  const after = new Bench(inner).open({ config });
+  assert.equal([after.log.isForgetful, after.log.logEnd.offset], [false, 4]);
+});
+
+test.run();

@@ -1,0 +1,46 @@
+/** Copies that wait: they stay as they are, and their memory comes again. */
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { WaitingBytes, type WaitingCopy } from '#src/log/disk/waiting-bytes.js';
+
+const KIB = 1 << 10;
+const textOf = ({ bytes }: WaitingCopy): string => bytes.toString('latin1', 0, 4);
+
+test('a copy stays as it is until it is given back, whatever comes after it', () => {
+  const waiting = new WaitingBytes();
+  const copies: { readonly copy: WaitingCopy; readonly text: string }[] = [];
+  const source = Buffer.alloc(100 * KIB);
+  for (let i = 0; i < 500; i++) {
+    const text = String(1000 + i);
+    source.write(text, 10, 'latin1');
+    copies.push({ copy: waiting.copy(source.subarray(10, ((i * 7) % 90) * KIB + 14)), text });
+    if (i % 3 > 0) waiting.giveBack((copies.shift() as (typeof copies)[0]).copy);
+    for (const { copy, text: expected } of copies) assert.is(textOf(copy), expected);
+  }
+});
+
+test('memory is used again, however much passes through it', () => {
+  const waiting = new WaitingBytes();
+  const blocks = new Set<ArrayBufferLike>();
+  const source = Buffer.alloc(64 * KIB, 'x');
+  const held: WaitingCopy[] = [];
+  for (let i = 0; i < 2_000; i++) {
+    const copy = waiting.copy(source);
+    blocks.add(copy.bytes.buffer);
+    held.push(copy);
+    if (held.length > 100) waiting.giveBack(held.shift() as WaitingCopy);
+  }
+  assert.ok(blocks.size <= 6, `${blocks.size} blocks for 6.4 MB at a time`);
+});
+
+test('what is larger than a block waits, too', () => {
+  const waiting = new WaitingBytes();
+  const small = waiting.copy(Buffer.from('smal'));
+  const large = waiting.copy(Buffer.alloc(5_000 * KIB, 'large'));
+  assert.is(large.bytes.length, 5_000 * KIB);
+  const next = waiting.copy(Buffer.from('next'));
+  assert.is(next.bytes.buffer, small.bytes.buffer);
+  assert.equal([small, large, next].map(textOf), ['smal', 'larg', 'next']);
+});
+
+test.run();

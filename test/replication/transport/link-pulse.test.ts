@@ -1,0 +1,65 @@
+/** When a link beats, doubts and gives up, in ticks. */
+import {
+  DEFAULT_PULSE_KNOBS,
+  LinkPulse,
+  type Pulse,
+} from '#src/replication/transport/link-pulse.js';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+
+const KNOBS = { beatTicks: 2, beatTicksMax: 7, suspectTicks: 5, closeTicks: 9, stallTicksMax: 20 };
+
+function ticks(pulse: LinkPulse, count: number): Pulse[] {
+  return Array.from({ length: count }, () => {
+    const what = pulse.tick();
+    if (what === 'beat') pulse.beaten();
+    return what;
+  });
+}
+
+test('an idle link beats, doubts once, beats on, and is given up', () => {
+  const pulse = new LinkPulse(KNOBS);
+  const first = ['calm', 'beat', 'calm', 'beat', 'suspect', 'beat', 'calm', 'beat', 'calm'];
+  assert.equal(ticks(pulse, 9), first);
+  assert.ok(pulse.isSuspected);
+  assert.equal(ticks(pulse, 1), ['close']);
+});
+
+test('a busy link beats now and then', () => {
+  const pulse = new LinkPulse(KNOBS);
+  for (let i = 1; i <= 21; i++) {
+    pulse.heard();
+    pulse.said();
+    assert.equal(ticks(pulse, 1), [i % 7 === 0 ? 'beat' : 'calm']);
+  }
+});
+
+test('who is heard again is suspected anew only after a whole silence', () => {
+  const pulse = new LinkPulse(KNOBS);
+  ticks(pulse, 6);
+  assert.ok(pulse.isSuspected);
+  pulse.heard();
+  assert.not.ok(pulse.isSuspected);
+  assert.not.ok(ticks(pulse, 4).includes('suspect'));
+  assert.equal(ticks(pulse, 1), ['suspect']);
+});
+
+test('two beats may be late, and a third, before anybody doubts', () => {
+  const { beatTicks, suspectTicks, closeTicks } = DEFAULT_PULSE_KNOBS;
+  assert.ok(suspectTicks >= 4 * beatTicks);
+  assert.ok(closeTicks >= 4 * suspectTicks);
+});
+
+test('stall notices excuse silence until the grace period ends', () => {
+  const pulse = new LinkPulse(KNOBS);
+  let elapsed = 0;
+  for (; !pulse.isSuspected; elapsed++) {
+    assert.is(pulse.excuseStall(), elapsed < KNOBS.stallTicksMax);
+    pulse.tick();
+  }
+  assert.is(elapsed, KNOBS.stallTicksMax - 1 + KNOBS.suspectTicks);
+  pulse.heard();
+  assert.ok(pulse.excuseStall(), 'a frame starts a new grace period');
+});
+
+test.run();
