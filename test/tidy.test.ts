@@ -72,7 +72,7 @@ function importViolations(file: SourceFile): string[] {
     const isAnyAllowed = allowed.includes('*') && other !== 'testing';
     const isAllowed = other === room || isAnyAllowed || allowed.includes(other);
     if (!isAllowed) return [`${file.path}: ${room} may not import ${target}`];
-    if (room === 'handlers' && other === 'control' && !HANDLERS_SEE_OF_CONTROL.test(target)) {
+    if (room === 'frontend' && other === 'control' && !HANDLERS_SEE_OF_CONTROL.test(target)) {
       return [`${file.path}: of control, handlers see the image only, not ${target}`];
     }
     return [];

@@ -1,38 +1,63 @@
 /**
- * The law of the code base as data: which room may import which, which words are banned where and
- * what to write instead. A pure table; tidy.test.ts applies it.
+ * The import rules and banned calls of the code base, as data. `tidy.test.ts` enforces them.
  */
 
-/** Room → rooms it may import from besides its own; `*` is every room but `testing`. */
+const ENGINE = ['log', 'native', 'records', 'base', 'observability'];
+
+/** What each top-level module of `src/` may import. `*` is every module but `testing`. */
 export const IMPORT_LAW: Readonly<Record<string, readonly string[]>> = {
   base: [],
   observability: ['base'],
   protocol: ['base'],
   raft: ['base'],
   records: ['base'],
-  native: ['base', 'observability'],
-  log: ['base', 'native', 'records', 'observability'],
-  replication: ['raft', 'log', 'native', 'records', 'base', 'observability'],
-  // native: one call looks at all bytes of a batch before it is appended.
-  partition: ['replication', 'raft', 'log', 'native', 'records', 'base', 'observability'],
-  control: ['raft', 'replication', 'partition', 'base', 'observability'],
-  groups: ['partition', 'records', 'base', 'observability'],
-  pool: ['log', 'records', 'base', 'observability'],
-  handlers: ['protocol', 'partition', 'control', 'groups', 'records', 'base', 'observability'],
-  gateway: ['protocol', 'handlers', 'native', 'base', 'observability'],
+  config: ['base'],
+  native: ['records', 'base', 'observability'],
+  pool: ['records', 'base', 'observability'],
+  log: ENGINE,
+  replication: ['raft', ...ENGINE],
+  partition: ['replication', 'raft', ...ENGINE],
+  control: ['partition', 'replication', 'raft', 'config', 'base', 'observability'],
+  coordinator: ['partition', 'records', 'base', 'observability'],
+  groups: ['coordinator', 'records', 'base', 'observability'],
+  service: [
+    'groups',
+    'coordinator',
+    'control',
+    'partition',
+    'pool',
+    'config',
+    'native',
+    'records',
+    'base',
+    'observability',
+  ],
+  frontend: [
+    'service',
+    'groups',
+    'control',
+    'partition',
+    'protocol',
+    'pool',
+    'config',
+    'native',
+    'records',
+    'base',
+    'observability',
+  ],
   broker: ['*'],
-  cli: ['broker', 'protocol', 'records', 'log', 'pool', 'base', 'observability'],
-  // Puts a broker on ground of its own. Nothing that runs in production knows of it.
-  testing: ['broker', 'partition', 'log', 'records', 'native', 'base', 'observability'],
+  client: ['protocol', 'pool', 'native', 'records', 'base'],
+  loadgen: ['client', 'protocol', 'native', 'records', 'base'],
+  cli: ['loadgen', 'client', 'broker', 'config', 'protocol', 'pool', ...ENGINE],
+  testing: ['broker', 'config', 'partition', ...ENGINE],
 };
 
-/** Of the control plane a handler sees the image and what goes with it, not the machinery. */
-export const HANDLERS_SEE_OF_CONTROL =
-  /^src\/control\/(image|leader-table|moves|operations|topic-config|topic-name|limits)/;
+/** Front ends see the cluster image and the operations on it, not the controller. */
+export const HANDLERS_SEE_OF_CONTROL = /^src\/control\/(image\/|operations|limits)/;
 
-/** Decisions only: the simulator owns their clock, their randomness and their disk. */
+/** Pure logic: the simulator supplies its clock, randomness and disk. */
 export const PURE =
-  /^src\/((raft|records|protocol)\/|control\/placement|log\/retention\.|groups\/.*state)/;
+  /^src\/((raft|records|protocol)\/|control\/controller\/placement|log\/retention\.|groups\/.*state)/;
 
 /** node: modules that do no I/O and know no time. */
 export const PURE_MODULES = new Set(['node:buffer', 'node:util']);
@@ -57,7 +82,7 @@ export const BANS: readonly Ban[] = [
   {
     pattern: /\bDate\.now\b|\bnew Date\(\)|\bperformance\.now\b|\bprocess\.hrtime\b/g,
     within: /^src\//,
-    except: /^src\/(cli|observability)\/|^src\/base\/clock\.ts$/,
+    except: /^src\/(cli|client|loadgen|observability)\/|^src\/base\/clock\.ts$/,
     instead: 'a Clock given from outside (base/clock.ts)',
   },
   {
@@ -80,7 +105,7 @@ export const BANS: readonly Ban[] = [
   {
     pattern: /\bprocess\.env\b/g,
     within: /^src\//,
-    except: /^src\/(cli|broker|observability)\//,
+    except: /^src\/(cli|broker|config|observability)\//,
     instead: 'a setting (config/settings.ts)',
   },
   {
@@ -102,7 +127,8 @@ export const BANS: readonly Ban[] = [
 ];
 
 /** Where files may be opened: everything else goes through log/disk/disk.ts, which can be simulated. */
-export const MAY_IMPORT_FS = /^src\/((cli|broker|native|observability)\/|log\/(node-)?disk\.ts$)/;
+export const MAY_IMPORT_FS =
+  /^src\/((cli|broker|config|native|observability)\/|log\/disk\/(node-)?disk\.ts$)/;
 
 export const COLUMNS_MAX = 100;
 
