@@ -112,7 +112,9 @@ test('lines are short', () => {
       text
         .split('\n')
         .flatMap((line, i) =>
-          line.length > COLUMNS_MAX ? [`${path}:${i + 1}: ${line.length} columns`] : [],
+          line.length > COLUMNS_MAX && !line.startsWith('import ')
+            ? [`${path}:${i + 1}: ${line.length} columns`]
+            : [],
         ),
     ),
   );

@@ -4,7 +4,7 @@
  * so that `--help` costs nothing. The one place that turns errors into exit codes.
  */
 import { type Command, Option } from 'commander';
-import { packageVersion } from '../base/package-version.js';
+import { packageVersion } from '../config/package-version.js';
 import { defineBench } from './commands/bench-commands.js';
 import { endWith, newCommand } from './command-line.js';
 import {

@@ -126,7 +126,7 @@ export const BANS: readonly Ban[] = [
   },
 ];
 
-/** Where files may be opened: everything else goes through log/disk/disk.ts, which can be simulated. */
+/** Modules that may open files. All others use the `Disk` interface, which can be simulated. */
 export const MAY_IMPORT_FS =
   /^src\/((cli|broker|config|native|observability)\/|log\/disk\/(node-)?disk\.ts$)/;
 

@@ -20,7 +20,7 @@ import {
   type ShardCounters,
 } from '../../observability/shard-counters.js';
 import { API_NAMES } from '../../protocol/kafka/api-keys.js';
-import { packageVersion } from '../../base/package-version.js';
+import { packageVersion } from '../../config/package-version.js';
 import type { ScrapeInput } from './scrape-input.js';
 
 export function requestSamples(page: MetricPage, { counters }: ScrapeInput): void {

@@ -29,7 +29,7 @@ import { decide } from '../metadata/decisions.js';
 import type { ForwardedFetch, ForwardedProduce } from '../runtime/thread-messages.js';
 import { handlerSettings } from '../shard/shard-context.js';
 import { Metrics } from '../metrics/metrics.js';
-import { packageVersion } from '../../base/package-version.js';
+import { packageVersion } from '../../config/package-version.js';
 import type { ShardPool } from '../shard/shard-pool.js';
 import { visitorsOf } from './visitors.js';
 

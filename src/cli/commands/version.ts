@@ -1,5 +1,5 @@
 /** `lograft version`: of the package, and of the Node it runs on. */
-import { packageVersion } from '../../base/package-version.js';
+import { packageVersion } from '../../config/package-version.js';
 import { EXIT, type Output } from '../output.js';
 
 export function version(output: Output): number {
