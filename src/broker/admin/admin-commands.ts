@@ -1,12 +1,10 @@
 /**
- * Commands for one node as a whole, which the command line sends as JSON objects and gets JSON for:
+ * Node-level admin commands, which the CLI sends as JSON. Runs on the main thread.
  *
  *     {"op":"transfer-leader","topic":…,"partition":…,"to":…}
- *     {"op":"log-level","level":…}            without a level it only asks
+ *     {"op":"log-level","level":…}            without a level, returns the current one
  *     {"op":"replace-node","node":…,"directory":…}
- *     {"op":"give-up","nodes":[…]}
- *
- * Main thread.
+ *     {"op":"give-up","nodes":[…]}            forced recovery without these nodes
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Clock } from '../../base/clock.js';
@@ -20,32 +18,32 @@ import type { ThreadLogger } from '../../observability/logger.js';
 import { decide } from '../metadata/decisions.js';
 import type { ShardNotices } from '../runtime/thread-messages.js';
 
-/** How long an order waits for the controller. */
+/** How long a command waits for the controller. */
 const ADMIN_WAIT_MS = 10_000;
-/** More than a broker's session. */
+/** Longer than a broker session. */
 const OLD_PROCESS_MS_MAX = 20_000;
 const ASK_AGAIN_MS = 250;
 
 type Command = Readonly<Record<string, unknown>>;
 
-/** The node that is commanded. */
+/** The parts of a node that commands act on. */
 export type CommandedNode = {
   readonly nodeId: NodeId;
   readonly clock: Clock;
   readonly logger: ThreadLogger;
-  /** Null while it starts. */
+  /** Null while the node starts. */
   readonly control: ControlPlane | null;
   readonly tellShards: <N extends keyof ShardNotices>(name: N, notice: ShardNotices[N]) => void;
-  /** These never come back; for the metadata group. */
+  /** Removes permanently lost nodes from the metadata group. */
   readonly giveUp: (nodeIds: readonly NodeId[]) => void;
 };
 
-/** @throws LograftError INVALID_REQUEST, TIMED_OUT when no controller answered in time */
+/** @throws LograftError INVALID_REQUEST, or TIMED_OUT if no controller responds in time */
 export async function obey(node: CommandedNode, text: string): Promise<string> {
   const command = parseObject(text);
   switch (command['op']) {
     case 'transfer-leader':
-      // Only the shard that owns the partition knows it; the others pass it by.
+      // Shards that do not own the partition ignore it.
       node.tellShards('transfer', parseTransfer(node.control, command));
       return '{}';
     case 'log-level':
@@ -68,10 +66,10 @@ function setLevel({ logger, tellShards }: CommandedNode, level: LogLevel | null)
   return JSON.stringify({ level: logger.level });
 }
 
-/** Not itself: whoever asks this node knows that it is there. */
+/** A node never declares itself lost. */
 function giveUp(node: CommandedNode, nodeIds: readonly NodeId[]): string {
   const lost = nodeIds.filter((nodeId) => nodeId !== node.nodeId);
-  node.logger.warn({ lost }, 'going on without nodes that are lost for ever');
+  node.logger.warn({ lost }, 'forced recovery: removing lost nodes');
   node.giveUp(lost);
   node.tellShards('give-up', lost);
   return '{}';
@@ -79,7 +77,7 @@ function giveUp(node: CommandedNode, nodeIds: readonly NodeId[]): string {
 
 type Replacement = { readonly nodeId: NodeId; readonly directoryId: DirectoryId };
 
-/** The process with the old disk may have ended a moment ago: asks until the controller knows. */
+/** Retries until the session of the process with the old disk has expired. */
 async function replaceNode(
   { control, clock }: CommandedNode,
   { nodeId, directoryId }: Replacement,
@@ -114,7 +112,7 @@ function parseLevel(level: unknown): LogLevel | null {
   if (level === undefined) return null;
   if (isLogLevel(level)) return level;
   const known = LOG_LEVELS.join(', ');
-  throw new LograftError('INVALID_REQUEST', `log level ${JSON.stringify(level)}: it is ${known}`);
+  throw new LograftError('INVALID_REQUEST', `log level ${JSON.stringify(level)}: use ${known}`);
 }
 
 function parseTransfer(
@@ -136,7 +134,7 @@ function parseObject(text: string): Command {
     const value: unknown = JSON.parse(text);
     if (typeof value === 'object' && value !== null) return value as Command;
   } catch {
-    // Not JSON at all: the same answer as for JSON that is no object.
+    // Reported below, like JSON that is not an object.
   }
-  throw new LograftError('INVALID_REQUEST', `an admin command is a JSON object, not ${text}`);
+  throw new LograftError('INVALID_REQUEST', `an admin command must be a JSON object, not ${text}`);
 }

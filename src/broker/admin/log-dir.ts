@@ -1,4 +1,4 @@
-/** What the replicas of this node take of its disk, for DescribeLogDirs. Main thread. */
+/** Disk usage of this node's replicas, for DescribeLogDirs. Runs on the main thread. */
 import { statfs } from 'node:fs/promises';
 import type { LogDir } from '../../service/context.js';
 import { asStorageError } from '../../log/disk/storage-error.js';
@@ -6,7 +6,7 @@ import type { ShardFacts } from '../runtime/thread-messages.js';
 
 export async function describeLogDir(path: string, shards: readonly ShardFacts[]): Promise<LogDir> {
   const { blocks, bavail, bsize } = await statfs(path).catch((error: unknown) => {
-    throw asStorageError(error, `${path} cannot be looked at`);
+    throw asStorageError(error, `cannot get the disk usage of ${path}`);
   });
   const partitions = shards.flatMap((shard) => shard.partitions);
   const replicas = partitions.map(({ group, topic, logBytes, highWatermark, logEndOffset }) => ({

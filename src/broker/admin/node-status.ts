@@ -1,6 +1,6 @@
 /**
- * This node's own facts as one JSON document, for the CLI: what it is, what it knows of the
- * cluster, and offsets of the partitions it leads. Main thread; shards give their part on request.
+ * Builds the node's status document for the CLI: its identity, its view of the cluster, and the
+ * offsets of the partitions it leads. The keys are a released format. Runs on the main thread.
  */
 import type { NodeId } from '../../base/units.js';
 import type { ControlPlane } from '../../control/control-plane.js';
@@ -19,7 +19,7 @@ export type NodeStatusInput = {
   readonly state: NodeState;
   readonly isReady: boolean;
   readonly control: ControlPlane | null;
-  /** Of the main thread; the shards bring their own. */
+  /** The main thread's repairs. Shards report their own. */
   readonly repairs: readonly NotedRepair[];
   readonly isDiskLow: boolean;
   readonly shards: readonly ShardFacts[];
@@ -43,9 +43,9 @@ export function nodeAddresses(node: NodeConfig): NodeAddresses {
   };
 }
 
-/** Why a node is not ready, in words. */
+/** The reasons that `/readyz` reports. */
 export function whyUnready(state: NodeState): string[] {
-  if (state === 'stranger') return ['a stranger: its disk is new here (lograft node replace)'];
+  if (state === 'stranger') return ['its new disk is not admitted (lograft node replace)'];
   if (state === 'starting') return ['not registered with the controller yet'];
   return ['partitions of this node have no leader yet, or are not open yet'];
 }

@@ -1,6 +1,6 @@
 /**
- * What shards ask of the main thread on behalf of clients: decisions of the controller, with the
- * wait until every broker knows them. Main thread.
+ * Sends a client's admin operation to the controller, and waits until every broker has applied it.
+ * Runs on the main thread.
  */
 import type { Clock } from '../../base/clock.js';
 import { LograftError } from '../../base/errors.js';
@@ -9,7 +9,7 @@ import type { ControlPlane } from '../../control/control-plane.js';
 import type { ControlOp, ControlResult } from '../../control/operations.js';
 import type { ControlCall } from '../runtime/thread-messages.js';
 
-/** @throws LograftError TIMED_OUT when no controller answered in time: indefinite */
+/** @throws LograftError TIMED_OUT if no controller responds in time; the outcome is then unknown */
 export async function decide(
   control: ControlPlane | null,
   clock: Clock,
@@ -20,7 +20,7 @@ export async function decide(
   const result = await control.request(operation, timeoutMs);
   const isDryRun = 'isValidateOnly' in operation && operation.isValidateOnly;
   if (isDryRun || operation.kind === 'describeQuorum') return result;
-  // When the client hears of it every broker should know it, with its leaders (CLIENTS trap 11).
+  // The client may use the topic on any broker next, and kafkajs does not retry an unknown topic.
   const leftMs = Math.max(0, deadlineMs - clock.monotonicMs());
   await control.awaitEverywhere(result.offset, topicsToLead(control, operation), leftMs);
   return result;

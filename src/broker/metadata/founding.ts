@@ -1,19 +1,16 @@
 /**
- * Who the first voters of the metadata group are. cluster.yml names node ids; a voter is a node and
- * its log directory, and directory ids are drawn when a directory is first used. So on its first
- * start every node tells the others its directory id, and when it has heard all of them it writes
- * the list down, once and for ever:
+ * Determines the initial voters of the metadata group. A voter is a node id and a directory id, but
+ * cluster.yml has only node ids. So at the first start the nodes exchange directory ids, and each
+ * stores the complete list once:
  *
  *     quorum-voters      1 <directory id>
  *                        2 <directory id>
  *                        3 <directory id>
  *                        # checksum <16 hex digits>
  *
- * A node whose disk was wiped is told the list by the others, does not find its new directory in it
- * and knows that it is a stranger: it neither votes nor counts, until `lograft node replace` lets
- * its new directory take the place of the old one. Then it writes the list down, too, as it is, so
- * that it can start without the others: who votes now, the metadata group's own log says. Main
- * thread.
+ * A node with a wiped disk receives the list from its peers, does not find its directory in it, and
+ * stays unadmitted (`stranger`) until `lograft node replace`. It then stores the list unchanged, so
+ * that it can start alone; the current voters are in the metadata log. Runs on the main thread.
  */
 import { assert } from '../../base/assert.js';
 import { LograftError } from '../../base/errors.js';
@@ -24,16 +21,16 @@ import { keepText, readKeptText } from '../../base/kept-text.js';
 import { isUuidText } from '../../base/uuid.js';
 import type { Disk } from '../../log/disk/disk.js';
 
-/** Said to a peer when a link to it comes up, and again when the list is known. */
+/** Sent when a link comes up, and again once the list is complete. */
 export type FoundingMessage = {
   readonly kind: 'founding';
   /** Directory of the sender. */
   readonly directoryId: DirectoryId;
-  /** The list the sender wrote down; null while it has none. */
+  /** The sender's stored list, or null if it has none yet. */
   readonly voters: readonly VoterId[] | null;
 };
 
-/** Ids that could not be read back from the file are no ids. */
+/** Rejects ids that could not be read back from the file. */
 export function isFoundingMessage(value: unknown): value is FoundingMessage {
   const { kind, directoryId, voters } = (value ?? {}) as Readonly<Record<string, unknown>>;
   if (kind !== 'founding' || !isUuidText(directoryId)) return false;
@@ -49,14 +46,14 @@ export type FoundingState = 'gathering' | 'founded' | 'stranger';
 
 export type FoundingOptions = {
   readonly self: VoterId;
-  /** Node ids of the first voters, ascending. */
+  /** Node ids of the initial voters, ascending. */
   readonly voterIds: readonly NodeId[];
   readonly disk: Disk;
   readonly directory: string;
   readonly send: (to: NodeId, message: FoundingMessage) => void;
-  /** The list had rotted and was taken from its copy. */
+  /** The list was corrupt and was restored from its copy. */
   readonly onMended?: (name: string) => void;
-  /** Called once, when this node knows whether it belongs. */
+  /** Called once, when it is known whether this directory is a member. */
   readonly onDecided: (state: 'founded' | 'stranger') => void;
 };
 
@@ -65,7 +62,7 @@ const FILE = 'quorum-voters';
 export class Founding {
   readonly #options: FoundingOptions;
   readonly #heard = new Map<NodeId, DirectoryId>();
-  /** Peers of another cluster; kept until one of this cluster has been met. */
+  /** Peers that reported a different cluster id. */
   readonly #strange = new Set<NodeId>();
   #isAmongFriends = false;
   #voters: readonly VoterId[] | null;
@@ -80,9 +77,9 @@ export class Founding {
     return this.#state;
   }
 
-  /** The first voters; only asked for once that is decided. */
+  /** The initial voters. Valid after `onDecided`. */
   get voters(): readonly VoterId[] {
-    assert(this.#voters !== null, 'the voters are known once it is decided');
+    assert(this.#voters !== null, 'bootstrap has completed');
     return this.#voters;
   }
 
@@ -92,18 +89,18 @@ export class Founding {
       this.#maybeFound();
       return;
     }
-    // Only who belongs has the list on its disk.
+    // Only a member has the list on disk.
     this.#found(this.#voters);
   }
 
-  /** The cluster knows this directory, also one that took the place of another. */
+  /** Called when the controller has registered this directory, which admits a replacement disk. */
   belongs(): void {
     if (this.#state !== 'stranger') return;
     try {
       this.#write(this.voters);
       this.#state = 'founded';
     } catch (error) {
-      // It is asked again with the next news of the cluster.
+      // Retried with the next cluster image.
       if (!isShortage(error)) throw error;
     }
   }
@@ -114,8 +111,8 @@ export class Founding {
   }
 
   /**
-   * This node and a peer have different cluster ids, and either may be the one that is wrong. When
-   * a majority disagrees with a node that nobody has agreed with, it is this one.
+   * A peer has a different cluster id. This node is the wrong one if a majority disagrees with it
+   * and no peer has agreed.
    * @throws LograftError DIRECTORY_FOREIGN
    */
   onOtherCluster(nodeId: NodeId): void {
@@ -132,7 +129,7 @@ export class Founding {
   onMessage(from: NodeId, message: FoundingMessage): void {
     if (this.#state !== 'gathering') return;
     if (message.voters !== null) {
-      // The others have founded: either with this very directory, or before this disk was wiped.
+      // The cluster is already bootstrapped, with this directory or with its predecessor.
       this.#decide(message.voters);
       return;
     }
@@ -154,7 +151,7 @@ export class Founding {
   #decide(voters: readonly VoterId[]): void {
     const { self, onDecided } = this.#options;
     const own = voters.find(({ nodeId }) => nodeId === self.nodeId);
-    // Who is not in the list came later, and follows without a vote.
+    // A node that is not listed was added later, and joins as a learner.
     if (own === undefined || own.directoryId === self.directoryId) {
       this.#write(voters);
       return this.#found(voters);
@@ -196,7 +193,7 @@ function readVoters(options: FoundingOptions): readonly VoterId[] | null {
     if (!isUuidText(directoryId)) {
       throw new LograftError(
         'CORRUPT',
-        `${path} has a line that names no voter: ${line}`,
+        `${path} has an invalid line: ${line}`,
         'copy the file from another node of the same cluster',
       );
     }

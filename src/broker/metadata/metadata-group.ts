@@ -1,7 +1,6 @@
 /**
- * The metadata group of one node: its log, its replica and the control plane on top, driven by the
- * main thread's turns. Promise: nothing is drained but in a turn, and the control plane hears of
- * commits and roles right after it.
+ * A node's member of the metadata Raft group: its log, its replica and the control plane. The
+ * replica is drained only at the end of an iteration of the main thread's event loop.
  */
 import type { Clock } from '../../base/clock.js';
 import { isAmong, METADATA_GROUP, METADATA_TOPIC, type VoterId } from '../../base/group.js';
@@ -59,7 +58,7 @@ export class MetadataGroup {
     const { config, directory, self, disk, clock, wal, transport, voters, events } = options;
     const { settings } = config.cluster;
     const snapshotBytesMax = settings['metadata.log.max.record.bytes.between.snapshots'];
-    // Whole segments go when a snapshot replaces them, so none may be larger than what it covers.
+    // The log is trimmed by whole segments, so one must not exceed the snapshot interval.
     const segmentBytes = Math.min(SEGMENT_BYTES_MAX, snapshotBytesMax);
     const folder = `${config.nodeDir}/${METADATA_TOPIC}-${METADATA_GROUP.partition}`;
     this.#files = new FileCache(disk, clock);
@@ -69,7 +68,7 @@ export class MetadataGroup {
       directory: folder,
       ...METADATA_GROUP,
       config: logConfigOf(METADATA_TOPIC, { 'segment.bytes': String(segmentBytes) }),
-      // Always looked through: it is short, and nobody may decide on damaged metadata.
+      // Always scan: the log is short, and the controller must not act on corrupt metadata.
       isCleanStop: false,
       isPageCacheLost: directory.isPageCacheLost,
       isLate: !isAmong(voters, self),
@@ -142,19 +141,19 @@ export class MetadataGroup {
   }
 
   /**
-   * No snapshot can be read, and the log does not reach back to where it would do without: the
-   * other nodes have both. A node that is alone keeps what it has, and {@link start} says so.
+   * Resets the log if no readable snapshot reaches its start, so that a peer sends both. A sole
+   * voter keeps its files, and {@link start} reports the gap.
    */
   #maybeStartOver({ voters, repairs }: MetadataGroupOptions): void {
     const { logStartOffset } = this.log;
     const { appliedOffset } = this.control.image;
     if (logStartOffset <= appliedOffset || voters.length === 1) return;
-    const detail = `no snapshot reaches the log's start ${logStartOffset}: taken from the peers`;
+    const detail = `no snapshot reaches the log's start ${logStartOffset}: restored from a peer`;
     repairs.note({ what: 'metadata', detail });
     this.log.startOver();
   }
 
-  /** Joins replica and control plane; images and roles are told from now on. */
+  /** Connects the replica to the control plane, which then starts to publish images. */
   start(disk: Disk): void {
     this.control.attach(this.replica, metadataLog(disk, this.log));
   }

@@ -1,6 +1,6 @@
 /**
- * The metadata group's log as the control plane wants to see it: batches of record values. An
- * ordinary partition log underneath, with ordinary record batches. Main thread.
+ * Presents an ordinary partition log to the control plane as batches of record values. Runs on the
+ * main thread.
  */
 import { assert } from '../../base/assert.js';
 import type { MetadataBatch, MetadataLog } from '../../control/ports.js';

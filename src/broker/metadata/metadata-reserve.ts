@@ -1,14 +1,12 @@
 /**
- * Keeps disk blocks reserved behind the end of the metadata log, so that topics can be changed and
- * nodes can register while the disk is full. Promise: as long as there was room once, the next
- * RESERVE_BYTES of metadata need none. Main thread.
+ * Preallocates disk space after the end of the metadata log, so that topics can be changed and
+ * nodes can register while the disk is full. Runs on the main thread.
  */
 import { isShortage } from '../../base/shortage.js';
 import type { Disk } from '../../log/disk/disk.js';
 import { segmentOffsets, segmentPath } from '../../log/segment/names.js';
 
 const RESERVE_BYTES = 1 << 20;
-/** Ticks between two looks at the file. */
 const LOOK_TICKS = 20;
 
 export class MetadataReserve {
@@ -19,7 +17,7 @@ export class MetadataReserve {
   #reservedTo = 0;
   #ticks = 0;
 
-  /** `directory`: the folder of the metadata log, which is open. */
+  /** `directory` is the folder of the open metadata log. */
   constructor(disk: Disk, directory: string) {
     this.#disk = disk;
     this.#directory = directory;
@@ -35,7 +33,7 @@ export class MetadataReserve {
     try {
       this.#look();
     } catch (error) {
-      // Too late: the disk is full, or no descriptor is free. The next look tries again.
+      // The disk is already full, or no descriptor is free. The next check retries.
       if (!isShortage(error)) throw error;
     }
   }
@@ -45,7 +43,7 @@ export class MetadataReserve {
     if (baseOffset === undefined) return;
     const path = segmentPath(this.#directory, baseOffset, 'log');
     const sizeBytes = this.#disk.fileSize(path);
-    // Cutting a file gives back what was reserved behind its end.
+    // Truncating a file releases its preallocation.
     const isOther = path !== this.#path || sizeBytes < this.#sizeBytes;
     const isLow = this.#reservedTo - sizeBytes < RESERVE_BYTES / 2;
     this.#path = path;

@@ -1,8 +1,7 @@
 /**
- * Looks now and then whether the metadata group's files still say what was written there. What they
- * say is in memory, too, so nobody is asked: damage in the log is left behind by a new snapshot, in
- * front of which the log goes, and a damaged snapshot is replaced by the new one. Promise: nothing
- * is removed before the new snapshot is durable. Main thread.
+ * Periodically verifies the metadata log and its snapshots. The image is in memory, so a repair
+ * needs no peer: it writes a new snapshot and, once that is durable, deletes the corrupt files.
+ * Runs on the main thread.
  */
 import type { Clock } from '../../base/clock.js';
 import { LograftError } from '../../base/errors.js';
@@ -24,9 +23,9 @@ export type MetadataScrubOptions = {
   readonly intervalMs: number;
 };
 
-/** The log is short: a piece a tick looks through all of it in seconds. */
+/** Per tick. The log is short, so a pass takes seconds. */
 const LOOK_BYTES = 256 << 10;
-/** While somebody writes there is no moment in which the snapshot holds all of the log. */
+/** A repair needs a snapshot of the whole log, so it retries while records are being appended. */
 const TRY_AGAIN_MS = 100;
 const LET_GO_MS = 1_000;
 
@@ -34,13 +33,13 @@ export class MetadataScrub {
   readonly #options: MetadataScrubOptions;
   #nextPassMs: MonotonicMs;
   #isLooking = false;
-  /** Damaged files that a new snapshot is to replace. */
+  /** Corruption that the next snapshot repairs. */
   #damaged: string[] = [];
   #tryAtMs: MonotonicMs = 0;
 
   constructor(options: MetadataScrubOptions) {
     this.#options = options;
-    // Everything was looked through when the log was opened.
+    // Opening the log has just verified it.
     this.#nextPassMs = options.clock.monotonicMs() + options.intervalMs;
   }
 
@@ -52,7 +51,7 @@ export class MetadataScrub {
       else if (!this.#options.log.scrub.isDone) this.#look();
       else if (this.#options.intervalMs >= 0 && nowMs >= this.#nextPassMs) this.#beginPass(nowMs);
     } catch (error) {
-      // A disk that cannot be read now is asked again with the next pass.
+      // The next pass retries a failed read.
       if (!(error instanceof LograftError)) throw error;
     }
   }
@@ -96,7 +95,7 @@ export class MetadataScrub {
       if (this.#damaged.includes(name)) disk.unlink(`${log.directory}/${name}`);
     }
     for (const detail of this.#damaged.splice(0)) repairs.note({ what: 'metadata', detail });
-    // The log lets go of its files when it is durable that they are not needed.
+    // Wait for the log to delete its old segments, which it does once the trim is durable.
     this.#nextPassMs = clock.monotonicMs() + LET_GO_MS;
   }
 }

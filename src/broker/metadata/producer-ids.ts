@@ -1,6 +1,6 @@
 /**
- * Hands out producer ids of this broker from blocks that the controller commits: an id is given to
- * one producer only (M4). Main thread.
+ * Allocates unique producer ids (M4) from blocks that the controller commits. Runs on the main
+ * thread.
  */
 import type { ControlPlane } from '../../control/control-plane.js';
 import { LograftError } from '../../base/errors.js';

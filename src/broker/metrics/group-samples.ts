@@ -1,6 +1,6 @@
 /**
- * Consumer groups coordinated here: what they committed and how far that is behind. Where a
- * partition's end is not known here its leader is asked, so many partitions a scrape. Main thread.
+ * Committed offsets and lag of the consumer groups that this node coordinates. End offsets of
+ * remote partitions are requested from their leaders. Runs on the main thread.
  */
 import type { GroupKey } from '../../base/group.js';
 import { groupText } from '../../base/group.js';
@@ -9,7 +9,7 @@ import type { GroupFacts } from '../../groups/group-facts.js';
 import type { MetricPage } from '../../observability/metric-page.js';
 import type { ScrapeInput } from './scrape-input.js';
 
-/** Partitions whose leaders on other nodes are asked for their ends in one scrape. */
+/** Bounds the requests to other nodes in one scrape. */
 const ASKED_MAX = 1_000;
 
 export async function groupSamples(page: MetricPage, input: ScrapeInput): Promise<void> {
@@ -30,7 +30,7 @@ export async function groupSamples(page: MetricPage, input: ScrapeInput): Promis
   }
 }
 
-/** Null: the topic is gone, or counted with the others. */
+/** Null if the topic is deleted or has no label of its own. */
 function keyOf({ image, names }: ScrapeInput, name: string, partition: number): GroupKey | null {
   const topic = image.topics.get(name);
   if (topic === undefined || names.of(topic.topicId) === null) return null;

@@ -1,6 +1,6 @@
 /**
- * This node's numbers for whoever scrapes them. Until somebody does, only counters in shared memory
- * are kept; what writes the page is loaded then. Scrapes at the same time share one. Main thread.
+ * Serves the node's metrics. Threads only update counters in shared memory; the formatting code
+ * loads on the first scrape. Concurrent scrapes share one result. Runs on the main thread.
  */
 import type { GroupKey } from '../../base/group.js';
 import type { NodeId, Offset } from '../../base/units.js';
@@ -20,7 +20,7 @@ export type MetricsOptions = {
   readonly nodeId: NodeId;
   readonly settings: BrokerSettings;
   readonly pool: ShardPool;
-  /** What the main thread counts itself. */
+  /** The main thread's counters. */
   readonly counters: ShardCounters;
   readonly loop: LoopMeter;
   readonly door: HttpDoor;
@@ -30,7 +30,7 @@ export type MetricsOptions = {
   readonly leader: (group: GroupKey) => PartitionAccess;
 };
 
-/** How long a leader on another node has to say where its partition ends. */
+/** Timeout for a remote leader's end offset. */
 const END_MS_MAX = 1_000;
 
 export class Metrics {
@@ -80,7 +80,7 @@ export class Metrics {
 
   #endOffset(group: GroupKey): Promise<Offset | null> {
     return new Promise((resolve) => {
-      // A leader that does not answer must not hold up the whole page.
+      // An unresponsive leader must not delay the whole scrape.
       const timer = setTimeout(() => resolve(null), END_MS_MAX);
       this.#options.leader(group).offsetFor({ kind: 'latest' }, -1, ({ error, offset }) => {
         clearTimeout(timer);

@@ -1,4 +1,4 @@
-/** What threads, doors, queues and the process say of themselves. Main thread. */
+/** Metrics of requests, connections, queues, threads and the process. Runs on the main thread. */
 import { readdirSync } from 'node:fs';
 import { type EventLoopUtilization, performance } from 'node:perf_hooks';
 import {
@@ -26,7 +26,7 @@ import type { ScrapeInput } from './scrape-input.js';
 export function requestSamples(page: MetricPage, { counters }: ScrapeInput): void {
   API_NAMES.forEach((api, i) => {
     const all = together(counters, 'kafkaRequests', i);
-    // A page need not list what nobody here has asked yet.
+    // Omit APIs that this node has never served.
     if (all.count > 0) page.histogram('lograft_kafka_request_duration_seconds', { api }, all);
   });
   HTTP_KINDS.forEach((kind, i) => {

@@ -1,4 +1,4 @@
-/** Partitions of the cluster as this node knows them, and of its own replicas. Main thread. */
+/** Metrics of the cluster's partitions and of local replicas. Runs on the main thread. */
 import { LEADER_NONE } from '../../base/units.js';
 import { leaderSeenByClients } from '../../control/image/leader-table.js';
 import type { MetricPage } from '../../observability/metric-page.js';
@@ -39,7 +39,7 @@ export function partitionSamples(page: MetricPage, input: ScrapeInput): void {
   sizeSamples(page, facts, input);
 }
 
-/** Serving, and of a topic that the cluster has. */
+/** Whether this node leads the partition and its topic still exists. */
 function isLed({ role, group }: PartitionFacts, { image }: ScrapeInput): boolean {
   return role === 'leader' && image.topicsById.has(group.topicId);
 }

@@ -1,4 +1,4 @@
-/** What one scrape is made of, gathered before anything is written down. Types only. */
+/** The data that one scrape collects before it formats any sample. */
 import type { Worker } from 'node:worker_threads';
 import type { GroupKey } from '../../base/group.js';
 import type { NodeId, Offset } from '../../base/units.js';
@@ -11,14 +11,14 @@ import type { TopicNames } from './topic-names.js';
 export type ScrapeInput = {
   readonly nodeId: NodeId;
   readonly shards: readonly ShardFacts[];
-  /** By shard, as `shards` and `workers` are. */
+  /** Indexed by shard, like `shards` and `workers`. */
   readonly counters: readonly ShardCounters[];
   readonly workers: readonly Worker[];
   readonly main: MainFacts;
   readonly image: ClusterImage;
   readonly leaders: LeaderTable;
   readonly names: TopicNames;
-  /** A partition's high watermark as its leader says it; null when nobody does in time. */
+  /** The leader's high watermark, or null if it does not respond in time. */
   readonly endOffset: (group: GroupKey) => Promise<Offset | null>;
 };
 

@@ -1,8 +1,6 @@
 /**
- * One scrape: facts of all shards, what they count in shared memory and what the main thread knows,
- * as samples of the table. Promise: series are bounded by settings, whatever clients do; topics
- * beyond the bound are counted together, so that sums stay whole. Main thread; loaded by the first
- * scrape.
+ * Turns the status and counters of all threads into a Prometheus page. Settings bound the number of
+ * series; topics beyond the bound share one label, so totals stay correct. Runs on the main thread.
  */
 import { MetricPage } from '../../observability/metric-page.js';
 import { groupSamples } from './group-samples.js';
@@ -11,10 +9,9 @@ import { partitionSamples } from './partition-samples.js';
 import type { ScrapeInput } from './scrape-input.js';
 import { topicSamples } from './topic-samples.js';
 
-/** The page of one scrape. */
 export async function scrape(input: ScrapeInput): Promise<string> {
   const page = new MetricPage();
-  // First: it settles which topics have names of their own.
+  // Must run first: it decides which topics get their own label.
   topicSamples(page, input);
   requestSamples(page, input);
   fillSamples(page, input);

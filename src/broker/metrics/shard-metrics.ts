@@ -1,6 +1,6 @@
 /**
- * What only the shard knows at the time of a scrape: who owns the slots of its counters, its
- * groups, how full its queues are. Asked for with its facts, once a scrape. Shard thread.
+ * The part of a scrape that is not in shared memory: counter slot owners, groups and queue lengths.
+ * Runs on the shard thread.
  */
 import type { TopicId } from '../../base/units.js';
 import type { HotDoor } from '../../frontend/http/fast-path/hot-door.js';
@@ -12,11 +12,11 @@ import type { ShardCounters } from '../../observability/shard-counters.js';
 import type { ThreadLink } from '../../partition/routing/thread-link.js';
 
 export type ShardMetricFacts = {
-  /** Topics by slot of the counters. */
+  /** The topic of each counter slot. */
   readonly owners: readonly (TopicId | null)[];
   readonly groups: GroupsFacts;
   readonly connections: { readonly kafka: number; readonly http: number };
-  /** Of the fullest of its links to other threads. */
+  /** Pending calls on the busiest link to another thread. */
   readonly threadCalls: number;
   readonly heapUsedBytes: number;
 };

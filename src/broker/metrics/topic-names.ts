@@ -1,7 +1,6 @@
 /**
- * Which topics have metrics of their own: the first ones up to metrics.topics.max, each until it is
- * deleted. Promise: a topic that was counted with the others stays with them, so that their sum
- * never goes back. Main thread.
+ * Gives the first `metrics.topics.max` topics their own label until they are deleted. A topic under
+ * the shared label stays there, so that its counter never decreases. Runs on the main thread.
  */
 import type { TopicId } from '../../base/units.js';
 import type { ClusterImage } from '../../control/image/image.js';
@@ -18,7 +17,7 @@ export class TopicNames {
     this.#topicsMax = topicsMax;
   }
 
-  /** `counted` topics come first: a thread keeps cells for them. */
+  /** `counted` topics take precedence, because they already have counter slots. */
   follow({ topicsById }: ClusterImage, counted: Iterable<TopicId>): void {
     for (const topicId of this.#own.keys()) {
       if (!topicsById.has(topicId)) this.#own.delete(topicId);
@@ -30,7 +29,7 @@ export class TopicNames {
     for (const { topicId, name } of topicsById.values()) this.#admit(topicId, name);
   }
 
-  /** Null: counted with the others, or unknown. */
+  /** Null if the topic is unknown or uses the shared label. */
   of(topicId: TopicId): string | null {
     return this.#own.get(topicId) ?? null;
   }

@@ -1,12 +1,11 @@
 /**
- * Whose disk has room. Each node looks at its own and tells its peers when that changes, so that a
- * node that must refuse produce hands its leaders to one that need not, and is given none back
- * before it has room. A peer that says nothing has room. Main thread.
+ * Tracks which nodes are low on disk space. Each node checks its own disk and notifies its peers,
+ * so that leadership moves only to nodes that can accept writes. Runs on the main thread.
  */
 import type { Clock } from '../../base/clock.js';
 import type { MonotonicMs, NodeId } from '../../base/units.js';
 
-/** Said to every peer when it changes, and to a new link. */
+/** Sent to every peer on a change, and on every new link. */
 export type DiskRoomMessage = { readonly kind: 'disk-room'; readonly isLow: boolean };
 
 export function isDiskRoomMessage(value: unknown): value is DiskRoomMessage {
@@ -20,9 +19,9 @@ export type DiskRoomOptions = {
   /** log.free.bytes.min */
   readonly freeBytesMin: number;
   readonly freeBytes: () => number;
-  /** False: it did not leave. */
+  /** Returns false if the message could not be queued. */
   readonly send: (to: NodeId, message: DiskRoomMessage) => boolean;
-  /** Nodes without room, this one included; called when they change. */
+  /** Receives all nodes that are low on space, including this one. */
   readonly onChange: (low: readonly NodeId[]) => void;
 };
 
@@ -32,7 +31,7 @@ export class DiskRoom {
   readonly #options: DiskRoomOptions;
   readonly #low = new Set<NodeId>();
   readonly #linked = new Set<NodeId>();
-  /** Peers that have not heard how it stands here. */
+  /** Peers that have not been sent the current state. */
   readonly #untold = new Set<NodeId>();
   #lookAtMs: MonotonicMs = Number.NEGATIVE_INFINITY;
 
@@ -73,7 +72,7 @@ export class DiskRoom {
     this.#set(from, isLow);
   }
 
-  /** False when that was known. */
+  /** Returns whether the state changed. */
   #set(nodeId: NodeId, isLow: boolean): boolean {
     if (isLow === this.#low.has(nodeId)) return false;
     if (isLow) this.#low.add(nodeId);

@@ -1,7 +1,6 @@
 /**
- * Leaves in good order: before a node closes, its leaders move to nodes that stay. Nodes that close
- * at the same time tell each other, so that leadership is not passed around among them. Main
- * thread.
+ * Transfers a node's leaderships before it stops. Stopping nodes announce themselves, so that they
+ * do not transfer leadership to each other. Runs on the main thread.
  */
 import type { AlarmClock } from '../../base/clock.js';
 import {
@@ -17,7 +16,7 @@ import type { MetadataGroup } from '../metadata/metadata-group.js';
 import type { ShardPool } from '../shard/shard-pool.js';
 import type { SteadyNodes } from './steady-nodes.js';
 
-/** Said to every peer when a node begins to close. */
+/** Sent to every peer when a node begins to stop. */
 export type ClosingMessage = { readonly kind: 'closing' };
 
 export function isClosingMessage(value: unknown): value is ClosingMessage {
@@ -50,7 +49,7 @@ export class Handover {
     this.#closing.delete(from);
   }
 
-  /** Resolves when nothing here leads that could lead elsewhere; bounded. */
+  /** Resolves when no transferable leadership is left, or at a deadline. */
   async run(metadata: MetadataGroup | null): Promise<void> {
     const { clock, links, shards } = this.#options;
     const deadlineMs = clock.monotonicMs() + SHUTDOWN_TRANSFER_MS;
@@ -60,12 +59,12 @@ export class Handover {
     links.flush();
     while (clock.monotonicMs() < deadlineMs) {
       const successors = this.#successors(metadata);
-      // Alone, or everybody closes: there is nobody to hand over to.
+      // No other node stays up.
       if (successors.length === 0) return;
       metadata?.replica.transferLeadership(undefined, (nodeId) => successors.includes(nodeId));
-      // Whoever did not take over in half of the time is not waited for.
+      // After half of the time, accept any target.
       const isEarly = deadlineMs - clock.monotonicMs() > SHUTDOWN_TRANSFER_MS / 2;
-      // In a restart of all nodes the one that is back already would be next.
+      // Avoid nodes that have just restarted: clients are not connected to them yet.
       const steady = isEarly ? this.#options.steady.among(successors) : [];
       const heirs: Heirs = { all: successors, steady };
       const leading = (await shards.requestAll('retire', heirs)) as number[];
@@ -79,8 +78,8 @@ export class Handover {
   }
 
   /**
-   * A node that goes as soon as it leads nothing leaves clients with a dead connection and nobody
-   * who knows the new leader. It stays until it does, and for those who still ask here.
+   * Stays up until the new leaders are known, and a little longer, so that connected clients can
+   * learn them before their connection closes.
    */
   async #sayFarewell(control: ControlPlane | null): Promise<void> {
     const { clock } = this.#options;

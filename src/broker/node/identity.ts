@@ -1,4 +1,4 @@
-/** Whose directory this is: read, checked and, the first time, written. Main thread, at start. */
+/** Reads and validates the identity of a data directory, or creates it at the first start. */
 import { LograftError } from '../../base/errors.js';
 import { randomUuid } from '../../base/uuid.js';
 import {
@@ -10,9 +10,9 @@ import {
 import type { Disk } from '../../log/disk/disk.js';
 import type { BrokerConfig } from '../../config/config.js';
 
-/** What lies in a node's directory before it has an identity: from a process, or a file system. */
+/** Entries that an unused directory may contain. */
 const NO_DATA = /^(\.|lograft\.log$|lost\+found$)/;
-/** Made together with an identity, before there is anything to remember. */
+/** Entries that are created with the identity, before any log. */
 const NO_LOG = /^(meta\.properties|wal$)/;
 
 /**
@@ -34,7 +34,7 @@ export function takeIdentity(
   return fresh;
 }
 
-/** The cluster has an id: from now on this directory belongs to it. */
+/** Binds the directory to a cluster id, permanently. */
 export function joinCluster(
   disk: Disk,
   { nodeDir }: BrokerConfig,
@@ -46,7 +46,7 @@ export function joinCluster(
   return joined;
 }
 
-/** A node that forgot whom it voted for could vote twice in one term. */
+/** A node that lost its votes could vote twice in one term. */
 function votesLost(nodeDir: string): LograftError {
   return new LograftError(
     'CORRUPT',

@@ -1,6 +1,6 @@
 /**
- * Gives leadership back to the first replica of a partition once its node has been steady for a
- * while. Each node moves only what it leads itself, a few at a time. Main thread.
+ * Returns leadership to a partition's preferred replica once that node has been up for a while.
+ * Each node transfers only its own leaderships, a few at a time. Runs on the main thread.
  */
 import type { Clock } from '../../base/clock.js';
 import { type GroupKey, groupText } from '../../base/group.js';
@@ -12,9 +12,9 @@ import type { BrokerSettings } from '../../config/settings.js';
 import type { SteadyNodes } from './steady-nodes.js';
 
 const TRANSFERS_MAX = 16;
-/** After so many at once the next ones wait no longer than this, or thousands would take hours. */
+/** The delay after a full round. At the normal interval, thousands would take hours. */
 const NEXT_MS = 500;
-/** A partition that is here again after it was given away is kept longer each time, up to this. */
+/** The longest backoff for a partition whose leadership keeps returning. */
 const REST_MS_MAX = 60_000;
 
 type Rest = { readonly ms: number; readonly untilMs: MonotonicMs };
@@ -24,7 +24,7 @@ export type LeaderBalancerOptions = {
   readonly clock: Clock;
   readonly settings: BrokerSettings;
   readonly steady: SteadyNodes;
-  /** False: the node would refuse what it leads. */
+  /** False if the node is low on disk space and would refuse writes. */
   readonly hasRoom: (nodeId: NodeId) => boolean;
   readonly transfer: (transfer: LeaderTransfer) => void;
 };
@@ -32,7 +32,7 @@ export type LeaderBalancerOptions = {
 export class LeaderBalancer {
   readonly #options: LeaderBalancerOptions;
   readonly #intervalMs: number;
-  /** Of partitions that were given away lately. Each attempt costs a moment without acks. */
+  /** Backoffs of recently transferred partitions. Each attempt briefly interrupts writes. */
   readonly #rests = new Map<string, Rest>();
   #nextMs: MonotonicMs = 0;
 
@@ -59,14 +59,14 @@ export class LeaderBalancer {
     }
   }
 
-  /** From now on: one look, then two, four … */
+  /** Starts at one interval and doubles. */
   #rest(key: string, nowMs: MonotonicMs): void {
     const before = this.#rests.get(key);
     const ms = before === undefined ? this.#intervalMs : Math.min(before.ms * 2, REST_MS_MAX);
     this.#rests.set(key, { ms, untilMs: nowMs + ms });
   }
 
-  /** What has not come back for a good while went well. */
+  /** A leadership that has not returned for this long was transferred successfully. */
   #forgetRests(nowMs: MonotonicMs): void {
     for (const [key, { ms, untilMs }] of this.#rests) {
       if (nowMs > untilMs + ms + REST_MS_MAX / 2) this.#rests.delete(key);

@@ -1,12 +1,9 @@
-/**
- * What the system says of the file system under a directory, as far as it slows a log down. Linux
- * only; main thread, at the start.
- */
+/** Detects mount options that slow a log down. Linux only; runs once at startup. */
 import { readFileSync, realpathSync } from 'node:fs';
 
 /**
- * ext4 with `discard` tells the device of every freed block before it takes changes of names again:
- * a node that deletes gigabytes of old segments stood still for up to 3.5 s (docs/operations.md).
+ * With `discard`, ext4 trims freed blocks before it allows further metadata changes, so deleting
+ * segments can block a node for seconds.
  */
 export function discardsAtOnce(mountinfo: string, path: string): boolean {
   const mounts = mountinfo.split('\n').flatMap((line) => {
@@ -17,7 +14,7 @@ export function discardsAtOnce(mountinfo: string, path: string): boolean {
   });
   const isOver = ({ mountPoint }: { readonly mountPoint: string }): boolean =>
     `${path}/`.startsWith(mountPoint === '/' ? '/' : `${mountPoint}/`);
-  // Of two mounts on one point the later one counts.
+  // The later of two mounts on the same point wins.
   const [mount] = mounts
     .filter(isOver)
     .reverse()
@@ -25,7 +22,7 @@ export function discardsAtOnce(mountinfo: string, path: string): boolean {
   return mount?.type === 'ext4' && mount.options.includes('discard');
 }
 
-/** Something worth a line of the node's log about where its data lies, or null. */
+/** A warning about the directory's file system, or null. */
 export function mountAdvice(directory: string): string | null {
   try {
     const mountinfo = readFileSync('/proc/self/mountinfo', 'utf8');

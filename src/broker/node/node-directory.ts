@@ -1,15 +1,14 @@
 /**
- * A node's directory as a whole: who owns it, whether the last process closed it cleanly, and
- * whether the page cache that held its unsynced bytes is still the same one. Main thread, start and
- * stop only.
+ * Locks a node's data directory, and detects whether the last process stopped cleanly and whether
+ * its page cache survived. Runs on the main thread, at startup and shutdown.
  *
  *     .lock             held while a broker runs on the directory
  *     .clean-shutdown   exists between a clean stop and the next start
- *     .page-cache       boot id and mount that the last process wrote through
- *     .batches-lost     exists while some replica may not know that the write-ahead log was damaged
+ *     .page-cache       boot id and mount of the last process
+ *     .batches-lost     the data WAL was corrupt, and some replica may not have recorded that
  *
- * After a loss its mark (or the old identity) stays until every replica has been opened and knows
- * what it lost: a node that is killed before finds it lost again.
+ * The evidence of a loss stays until every replica has recorded it, so a crash in between detects
+ * it again.
  */
 import {
   closeSync,
@@ -31,16 +30,16 @@ export type NodeDirectory = {
   readonly isCleanStop: boolean;
   /** Bytes written but not synced by the last process are gone (reboot or new mount). */
   readonly isPageCacheLost: boolean;
-  /** What had been synced in the write-ahead log is damaged, in this start or one before. */
+  /** Synced data in the data WAL was found corrupt, at this start or an earlier one. */
   readonly areBatchesLost: boolean;
-  /** Call before anything is written to the write-ahead log: its damage is not found again. */
+  /** Call before writing to the data WAL, which overwrites the evidence. */
   noteBatchesLost(): void;
   /**
-   * Every replica was opened and has made durable what the losses mean to it: they are over. Cheap
-   * when there were none; on a full disk it is to be said again. False until it is done.
+   * Clears the evidence of losses once every replica has durably recorded them. Returns false on a
+   * full disk; call it again then.
    */
   settleLosses(): boolean;
-  /** Leaves the marker of a clean stop, if there is room for it; call when every log is closed. */
+  /** Writes the clean-shutdown marker, unless the disk is full. Call after closing every log. */
   markClean(): void;
   release(): void;
 };
@@ -52,8 +51,8 @@ const BATCHES_LOST = '.batches-lost';
 const UNKNOWN_BOOT = 'unknown-boot';
 
 /**
- * Takes the directory for this process, making it when it does not exist.
- * @throws LograftError DIRECTORY_LOCKED when another broker runs on it
+ * Locks the directory, and creates it if needed.
+ * @throws LograftError DIRECTORY_LOCKED if another broker runs on it
  */
 export function openNodeDirectory(path: string): NodeDirectory {
   mkdirSync(path, { recursive: true });
@@ -87,7 +86,7 @@ export function openNodeDirectory(path: string): NodeDirectory {
       return isSettled;
     },
     markClean: () => {
-      // A replica that was not opened would take this for its own clean stop.
+      // The marker would hide the loss from a replica that has not been opened.
       if (!areBatchesLost && (isSettled || !isPageCacheLost)) writeMark(path, CLEAN);
     },
     release: () => lock.release(),
@@ -99,12 +98,12 @@ function writeMark(path: string, name: string): void {
     writeFileSync(join(path, name), '', { flush: true });
     syncDirectory(path);
   } catch (error) {
-    // On a full disk there is no mark: the next start looks at the logs itself.
+    // Without the marker, the next start scans the logs.
     if ((error as NodeJS.ErrnoException).code !== 'ENOSPC') throw error;
   }
 }
 
-/** In one step: half of an identity would pass for another machine's. False on a full disk. */
+/** Atomic, because a partial identity would look like a reboot. False on a full disk. */
 function tryReplace(path: string, text: string): boolean {
   try {
     writeFileSync(`${path}.tmp`, text, { flush: true });
@@ -151,8 +150,8 @@ function isSamePageCache(before: string, now: string): boolean {
 }
 
 /**
- * Id of the mount that holds `path`: the kernel's unique one, else the one in the fdinfo of its
- * open directory, which a disk that was unmounted and mounted again may have, too.
+ * The kernel's unique id of the mount that holds `path`. Older kernels have only the id in fdinfo,
+ * which a remount may reuse.
  */
 function mountId(path: string): string {
   const unique = uniqueMountId(path);

@@ -1,6 +1,6 @@
 /**
- * Processes by pid and start time. Its one promise: a signal never reaches a stranger that was
- * given the pid of a node that ended, because the start time that was noted is compared first.
+ * Identifies processes by pid and start time, so that a signal does not reach an unrelated process
+ * that reuses a pid.
  */
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -10,7 +10,7 @@ export type ProcessId = { readonly pid: number; readonly startTime: string };
 
 export type ProcessState = 'running' | 'paused' | 'gone';
 
-/** Who `pid` is now; null when there is no such process, or only its zombie. */
+/** Null if there is no such process, or it is a zombie. */
 export function identify(pid: number): ProcessId | null {
   const facts = readFacts(pid);
   return facts === null || facts.state === 'gone' ? null : { pid, startTime: facts.startTime };
@@ -22,7 +22,7 @@ export function stateOf(id: ProcessId): ProcessState {
   return facts.state;
 }
 
-/** Sends the signal if `id` still lives; says whether it did. */
+/** Returns false if the process has exited. */
 export function signal(id: ProcessId, name: NodeJS.Signals): boolean {
   if (stateOf(id) === 'gone') return false;
   try {
@@ -34,7 +34,7 @@ export function signal(id: ProcessId, name: NodeJS.Signals): boolean {
   }
 }
 
-/** Resident memory in bytes, from the outside (a paused process cannot tell); 0 when unknown. */
+/** Resident memory, read from /proc so that it works for a paused process. 0 if unknown. */
 export function residentBytes(pid: number): number {
   try {
     const match = /^VmRSS:\s+(\d+) kB$/m.exec(readFileSync(`/proc/${pid}/status`, 'latin1'));
@@ -51,9 +51,9 @@ function readFacts(pid: number): Facts | null {
 }
 
 /**
- * proc(5): `pid (name) state ppid …`, threads are field 20, start time is field 22; the name may
- * hold `)` and spaces. Of a killed process the first thread is a zombie at once, while one that
- * waits for a disk still holds files and ports.
+ * proc(5): `pid (name) state ppid …`; field 20 is the thread count and field 22 the start time. The
+ * name may contain `)` and spaces. The main thread of a killed process becomes a zombie at once,
+ * while a thread blocked on I/O still holds its files and ports.
  */
 function procFacts(pid: number): Facts | null {
   let text: string;
@@ -61,7 +61,7 @@ function procFacts(pid: number): Facts | null {
     text = readFileSync(`/proc/${pid}/stat`, 'latin1');
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
-    // Anything else (no descriptor left, for one) says nothing about the process.
+    // Other errors, such as EMFILE, do not mean that the process is gone.
     if (code === 'ENOENT' || code === 'ESRCH') return null;
     throw error;
   }
@@ -72,7 +72,7 @@ function procFacts(pid: number): Facts | null {
 }
 
 function psFacts(pid: number): Facts | null {
-  // Its times are texts in the language and the time zone of whoever asks.
+  // ps formats times by locale and time zone.
   const env = { ...process.env, LC_ALL: 'C', TZ: 'UTC' };
   const args = ['-o', 'state=,lstart=', '-p', String(pid)];
   const ps = spawnSync('ps', args, { encoding: 'latin1', env });
@@ -81,7 +81,7 @@ function psFacts(pid: number): Facts | null {
   return { state: stateFromLetter(line.charAt(0)), startTime: line.replace(/^\S+\s+/, '') };
 }
 
-/** A zombie has ended; that nobody has waited for it yet is its parent's affair. */
+/** A zombie counts as gone. */
 function stateFromLetter(letter: string): ProcessState {
   if (letter === 'Z' || letter === 'X' || letter === 'x') return 'gone';
   return letter === 'T' || letter === 't' ? 'paused' : 'running';

@@ -1,25 +1,24 @@
 /**
- * When a node is ready: registered, followed by its shards, unfenced by the controller, and with a
- * leader known for every partition it holds (or after a bounded wait for them). Main thread.
+ * A node is ready when it is registered and unfenced, its shards have applied the image, and its
+ * partitions have leaders. The wait for leaders is bounded. Runs on the main thread.
  */
 import type { Clock } from '../../base/clock.js';
 import type { MonotonicMs, NodeId } from '../../base/units.js';
 import type { ControlPlane } from '../../control/control-plane.js';
 import { LEADER_NONE } from '../../base/units.js';
 
-/** A start is over after this long even when some partition found no leader yet. */
 const LEADERS_WAIT_MS = 5_000;
 
 export class Readiness {
   readonly #nodeId: NodeId;
   readonly #clock: Clock;
   readonly #onReady: () => void;
-  /** By shard: the image offset up to which its folders follow. */
+  /** Per shard, the image offset up to which its replicas are reconciled. */
   readonly #followed: number[];
-  /** By shard: replicas that it could not open. */
+  /** Per shard, the number of replicas that failed to open. */
   readonly #unopened: number[];
   #registeredAtMs: MonotonicMs = Number.POSITIVE_INFINITY;
-  /** The controller was told that this node may lead and be sent clients. */
+  /** The controller has been asked to unfence this node. */
   #isAnnounced = false;
   #isReady = false;
   #isClosing = false;
@@ -41,23 +40,23 @@ export class Readiness {
     return this.#isReady && this.#unopened.every((count) => count === 0);
   }
 
-  /** A shard's folders follow the image up to here; returns how far all of them do. */
+  /** Records a shard's progress. Returns the offset that all shards have reached. */
   shardFollowed(shard: number, offset: number, unopened: number): number {
     this.#followed[shard] = offset;
     this.#unopened[shard] = unopened;
     return Math.min(...this.#followed);
   }
 
-  /** The node closes: clients and leaders are to go elsewhere. */
+  /** Asks the controller to fence this node, so that clients and leaderships move away. */
   close(control: ControlPlane | null): void {
     control?.setReady(false);
     this.#isReady = false;
     this.#isClosing = true;
   }
 
-  /** Every tick, and until the node is ready with every turn: clients wait for that. */
+  /** Called on every tick and, until the node is ready, on every event loop iteration. */
   follow(control: ControlPlane): void {
-    // The controller has not fenced it yet, perhaps, and the image still calls it live.
+    // The image may still show a stopping node as live.
     if (this.#isClosing) return;
     const broker = control.image.brokers.get(this.#nodeId);
     if (control.registration !== 'registered' || broker === undefined) {

@@ -1,7 +1,6 @@
 /**
- * What a former life of the node left in its write-ahead logs is brought where it belongs before
- * any shard looks for it: batches into their segments, words of groups to the shard that owns them
- * now. Main thread, at start, blocking.
+ * Processes the previous run's write-ahead logs before the shards start: replays data into
+ * segments, and moves Raft state to the shard that now owns each partition. Blocks the main thread.
  */
 import { LograftError } from '../../base/errors.js';
 import type { GroupKey } from '../../base/group.js';
@@ -13,17 +12,16 @@ import { LocalReplicas } from '../shard/local-replicas.js';
 
 export type SettleOptions = {
   readonly disk: Disk;
-  /** The node's directory. */
   readonly nodeDir: string;
   readonly shards: number;
-  /** Bytes of a file of a write-ahead log. */
+  /** Size of one WAL file. */
   readonly fileBytes: number;
-  /** Everything was brought to the segments when the node ended. */
+  /** After a clean stop, all data is already in the segments. */
   readonly isCleanStop: boolean;
   readonly logger: Logger;
 };
 
-/** True when a part of what had been synced is damaged. */
+/** Returns true if synced data is corrupt. */
 export function settleWals(options: SettleOptions): boolean {
   const { disk, nodeDir, shards, fileBytes, isCleanStop, logger } = options;
   const isDamaged = !isCleanStop && drainBatches(options);
@@ -40,7 +38,7 @@ export function settleWals(options: SettleOptions): boolean {
 
 function drainBatches({ disk, nodeDir, logger }: SettleOptions): boolean {
   let local: LocalReplicas | null = null;
-  // Folders are looked at only when there is something for them.
+  // Scan the folders only if there is something to replay.
   const folderOf = (group: GroupKey): string | null => {
     if (local === null) {
       local = new LocalReplicas(disk, nodeDir, logger);
@@ -58,6 +56,6 @@ function drainBatches({ disk, nodeDir, logger }: SettleOptions): boolean {
   };
   const { batches, bytes, isDamaged } = drainBatchWals(disk, `${nodeDir}/wal`, folderOf);
   if (batches > 0) logger.info({ batches, bytes }, 'write-ahead log replayed');
-  if (isDamaged) logger.error({}, 'the write-ahead log is damaged: replicas rely on their peers');
+  if (isDamaged) logger.error({}, 'the write-ahead log is corrupt: replicas recover from peers');
   return isDamaged;
 }

@@ -1,7 +1,6 @@
 /**
- * Since when each node has been there without a break: who has only just come back is not handed
- * leaders yet, since clients that lost their connection to it try it again ever more rarely. Main
- * thread.
+ * Tracks how long each node has been live. A node that has just returned gets no leaderships yet,
+ * because clients are still backing off from it. Runs on the main thread.
  */
 import type { Clock } from '../../base/clock.js';
 import type { MonotonicMs, NodeId } from '../../base/units.js';
@@ -17,7 +16,7 @@ export class SteadyNodes {
     this.#clock = clock;
   }
 
-  /** A node may have restarted so fast that nobody fenced it. */
+  /** Compares incarnations, because a node can restart without being fenced. */
   onImage(image: ClusterImage): void {
     const sinceMs = this.#clock.monotonicMs();
     for (const { nodeId, incarnation, isFenced } of image.brokers.values()) {
@@ -32,7 +31,7 @@ export class SteadyNodes {
     return this.#clock.monotonicMs() - this.#sinceMs(nodeId) >= STEADY_MS;
   }
 
-  /** Those that are steady, or else the one that has been there for longest. */
+  /** The stable nodes, or else the one that has been live longest. */
   among(nodeIds: readonly NodeId[]): NodeId[] {
     const steady = nodeIds.filter((nodeId) => this.isSteady(nodeId));
     if (steady.length > 0) return steady;

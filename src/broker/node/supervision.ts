@@ -1,6 +1,6 @@
 /**
- * A node that `lograft up` started must not outlive it: the broker looks now and then whether the
- * process named in its environment still lives, by pid and start time. Main thread.
+ * Stops a node that `lograft up` started when that supervisor exits. Polls the process named in the
+ * environment. Runs on the main thread.
  */
 import { type ProcessId, stateOf } from './processes.js';
 
@@ -29,7 +29,7 @@ export function watchSupervisor(
   return { stop: () => clearInterval(timer) };
 }
 
-/** A node that is out of descriptors can not look: the next look may tell. */
+/** A failed check, for example with EMFILE, counts as alive. */
 function isGone(supervisor: ProcessId): boolean {
   try {
     return stateOf(supervisor) === 'gone';

@@ -1,11 +1,11 @@
-/** From settings to the numbers that replication wants. */
+/** Derives the tuning of replication, peer links and groups from the broker settings. */
 import type { GroupSettings } from '../../groups/group-types.js';
 import { DEFAULT_RAFT_KNOBS } from '../../raft/raft-config.js';
 import { DEFAULT_PEER_KNOBS, type PeerKnobs } from '../../replication/transport/link-ports.js';
 import type { ReplicationKnobs } from '../../replication/replica.js';
 import type { BrokerSettings } from '../../config/settings.js';
 
-/** How often shards and the main thread look at the clock. */
+/** The tick interval of shards and the main thread. */
 export const TICK_MS = 50;
 
 export function replicationKnobs(settings: BrokerSettings): ReplicationKnobs {
@@ -28,13 +28,13 @@ export function replicationKnobs(settings: BrokerSettings): ReplicationKnobs {
   };
 }
 
-/** Followers hear of a metadata commit at once: every broker waits to know a new topic. */
+/** Metadata commits are announced at once, because admin requests wait for every broker. */
 export function metadataKnobs(settings: BrokerSettings): ReplicationKnobs {
   const knobs = replicationKnobs(settings);
   return { ...knobs, raft: { ...knobs.raft, isCommitAnnounced: true } };
 }
 
-/** A longer election timeout makes the links more patient by the same amount. */
+/** A longer election timeout lengthens the link timeouts by the same amount. */
 export function peerKnobs(settings: BrokerSettings): PeerKnobs {
   const { electionTicksMin, stallTicksMax } = replicationKnobs(settings).raft;
   const extraTicks = Math.max(0, electionTicksMin - DEFAULT_RAFT_KNOBS.electionTicksMin);
@@ -55,7 +55,6 @@ function ticks(ms: number): number {
   return Math.max(1, Math.round(ms / TICK_MS));
 }
 
-/** What group coordinators read of the settings. */
 export function groupSettings(settings: BrokerSettings): GroupSettings {
   return {
     groupMinSessionTimeoutMs: settings['group.min.session.timeout.ms'],

@@ -1,6 +1,6 @@
 /**
- * What a thread of a broker takes of the machine below it: time, a log, a disk and connections. The
- * real one is here; `src/testing` puts one together in memory, under the same threads.
+ * A broker thread's access to the host: clock, logger, disk and sockets. This file has the real
+ * implementation, and `src/testing` has one in memory.
  */
 import { type AlarmClock, systemClock } from '../../base/clock.js';
 import type { LogLevel } from '../../base/log-levels.js';
@@ -19,7 +19,7 @@ import { meteredDisk, type MeteredDisk } from './sync-meter.js';
 
 export type Machine = {
   readonly clock: AlarmClock;
-  /** `fields` are on every line of the thread. */
+  /** `fields` are added to every log line. */
   logger(fields: Record<string, unknown>, level: LogLevel): ThreadLogger;
   disk(counters: ShardCounters, logger: Logger): MeteredDisk;
   sockets(options: SocketLayerOptions): Sockets;
@@ -28,9 +28,9 @@ export type Machine = {
   readonly codecs: BatchCodecs;
   /** Absent for a disk that cannot hold data of an earlier release. */
   readonly segmentAge?: SegmentAge;
-  /** Something to be said about where a directory lies, or null. */
+  /** A warning about the directory's file system, or null. */
   adviceOn(directory: string): string | null;
-  /** A copy of a part of a file that this thread holds open. */
+  /** Copies a range of a file that this thread has open. */
   readRange(fd: number, filePosition: number, length: number): Uint8Array<ArrayBuffer>;
 };
 

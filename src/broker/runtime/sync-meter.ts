@@ -1,7 +1,6 @@
 /**
- * The disk of a thread: it counts how long its syncs take, and says so of a slow one; a stall that
- * holds up many files is one line. Slow writes do not hold up the thread. Any thread that owns a
- * disk.
+ * Creates a thread's disk, with write-behind buffering, sync latency metrics, and rate-limited
+ * warnings about slow I/O.
  */
 import type { Clock } from '../../base/clock.js';
 import { SLOW_SYNC_MS } from '../../base/limits.js';
@@ -13,13 +12,11 @@ import type { ShardCounters } from '../../observability/shard-counters.js';
 const SLOW_WRITES_NOTE_MS = 30_000;
 
 export type MeteredDisk = {
-  /** What the thread writes to. */
   readonly disk: WriteBehind;
-  /** How often its threads made a file durable. */
   readonly syncCount: () => number;
   /** See {@link NodeDisk.countStalledTicks}. A disk that cannot hang has none. */
   readonly countStalledTicks?: () => number;
-  /** Finishes what is under way and ends the threads. */
+  /** Completes pending I/O and stops the I/O threads. */
   readonly shutDown: () => Promise<void>;
 };
 
@@ -43,7 +40,7 @@ export function meteredDisk(clock: Clock, counters: ShardCounters, logger: Logge
   };
 }
 
-/** Says nothing of a sync that began before the last line: it waited for the same disk. */
+/** Logs once per stall: syncs that began before the last warning are skipped. */
 export function slowSyncNote(clock: Clock, logger: Logger): (ms: number) => void {
   let toldMs = Number.NEGATIVE_INFINITY;
   return (ms) => {
@@ -54,7 +51,7 @@ export function slowSyncNote(clock: Clock, logger: Logger): (ms: number) => void
   };
 }
 
-/** A disk that is slow now and then is worth a line now and then. */
+/** Logs when writes become slow and when they recover, rate-limited. */
 export function slowWritesNote(clock: Clock, logger: Logger): (isSlow: boolean) => void {
   let toldMs = Number.NEGATIVE_INFINITY;
   let isTold = false;

@@ -1,6 +1,6 @@
 /**
- * What the main thread and the shards of one broker say to each other. Plain data: everything here
- * survives structured clone. Calls have an answer, notices have none.
+ * Messages between a broker's main thread and its shards. All of them survive structured cloning.
+ * Calls have a response; notices have none.
  */
 import type { GroupKey } from '../../base/group.js';
 import type { LogLevel } from '../../base/log-levels.js';
@@ -17,7 +17,7 @@ import type { PeerAddress } from '../../replication/transport/link-ports.js';
 import type { BrokerConfig } from '../../config/config.js';
 import type { ShardMetricFacts } from '../metrics/shard-metrics.js';
 
-/** Everything a shard needs to begin; ports are transferred with it. */
+/** A shard's startup data. The ports are transferred. */
 export type ShardInit = {
   readonly index: number;
   readonly config: BrokerConfig;
@@ -28,9 +28,9 @@ export type ShardInit = {
   readonly isPageCacheLost: boolean;
   readonly areBatchesLost: boolean;
   readonly main: ThreadPort;
-  /** By shard index; null at this shard's own place. */
+  /** Indexed by shard; null at this shard's own index. */
   readonly shards: readonly (ThreadPort | null)[];
-  /** What it counts in, see ShardCounters. */
+  /** The memory of the shard's `ShardCounters`. */
   readonly counters: SharedArrayBuffer;
 };
 
@@ -41,7 +41,7 @@ export type ShardNotices = {
   leaders: readonly LeaderEntry[];
   controller: NodeId;
   'cluster-id': string;
-  /** Nodes whose disk has no room, this one's own included. */
+  /** Nodes that are low on disk space, including this one. */
   'low-disks': readonly NodeId[];
   peers: readonly PeerAddress[];
   client: { readonly fd: number };
@@ -87,14 +87,14 @@ export type ForwardedFetch = {
   readonly bytesMax: number;
 };
 
-/** main → shard, call 'facts': what for. */
+/** main → shard: the purpose of a status call. */
 export type FactsCall = 'status' | 'metrics';
 export type ShardFacts = {
   /** Null unless the call is for metrics. */
   readonly metrics: ShardMetricFacts | null;
   readonly partitions: readonly PartitionFacts[];
   readonly strays: readonly string[];
-  /** What was damaged and is right again, the newest. */
+  /** The most recent repairs. */
   readonly repairs: readonly NotedRepair[];
   readonly counters: Readonly<Record<string, number | boolean>>;
 };

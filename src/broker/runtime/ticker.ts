@@ -1,9 +1,10 @@
 /**
- * The ticks of a thread: one every {@link TICK_MS}, two together while all is calm. Calm threads
- * wake at the same moments of the wall clock: what each then says to the others finds them awake,
- * which takes a quarter less of the processor than to wake them one by one.
- * Promise: never more than two ticks at once, however long the thread stood still, so that it reads
- * its sockets before it judges anybody's silence. Any thread.
+ * Ticks a thread every {@link TICK_MS}, or twice per double interval while it is idle. Idle threads
+ * align their wake-ups to the wall clock, so that heartbeats find the receiver awake, which saves a
+ * quarter of the idle CPU time.
+ *
+ * Missed ticks are not made up, so a thread that was blocked reads its sockets before it times out
+ * a peer.
  */
 import type { AlarmClock, CallOff } from '../../base/clock.js';
 import type { WallMs } from '../../base/units.js';
@@ -14,9 +15,9 @@ import type { TurnLoop } from './turn-loop.js';
 export type TickerOptions = {
   readonly clock: AlarmClock;
   readonly onTick: () => void;
-  /** All ticks of a wake-up are one turn. */
+  /** The ticks of one wake-up share an iteration. */
   readonly turn: Pick<TurnLoop, 'begin' | 'end'>;
-  /** Nothing here needs the next tick in time. */
+  /** Whether ticks may be coalesced. */
   readonly isCalm: () => boolean;
   readonly meter: LoopMeter;
 };
@@ -42,7 +43,7 @@ export function startTicks({ clock, turn, onTick, isCalm, meter }: TickerOptions
   return () => callOff();
 }
 
-/** Half a period from now at least, and one and a half at most, whatever the wall clock does. */
+/** Between 0.5 and 1.5 periods from now, even if the wall clock jumps. */
 function toSharedMoment(nowMs: WallMs): number {
   const periodMs = 2 * TICK_MS;
   const leftMs = periodMs - (nowMs % periodMs);

@@ -1,17 +1,17 @@
 /**
- * The turn of one thread: whatever arrived is worked on first, then everything is written, synced
- * and sent once. Promise: `end` runs after every socket turn, and soon after something changed
- * outside one; a process that stood still is noticed before any message is worked on. Any thread.
+ * A turn is one iteration of a thread's event loop: it handles all input, then writes, syncs and
+ * sends once. `end` runs after every round of socket events, and soon after any change outside one.
+ * A pause of the thread is detected before any message is handled.
  */
 import type { AlarmClock } from '../../base/clock.js';
 import { GapDetector } from '../../replication/gap.js';
 
 export type TurnLoopOptions = {
   readonly clock: AlarmClock;
-  /** A silence longer than this is a gap: the shortest election timeout. */
+  /** A longer interval between turns is a pause. Equals the shortest election timeout. */
   readonly gapMs: number;
   readonly onGap: (elapsedMs: number) => void;
-  /** Drains what changed. */
+  /** Flushes the work of the turn. */
   readonly onEnd: () => void;
 };
 
@@ -26,14 +26,14 @@ export class TurnLoop {
     this.#gap = new GapDetector(options.gapMs, options.clock.monotonicMs());
   }
 
-  /** Before anything is worked on; further calls in the same turn cost nothing. */
+  /** Call before handling any input. Further calls in the same turn have no effect. */
   begin(): void {
     if (this.#isInTurn) return;
     this.#isInTurn = true;
     this.look();
   }
 
-  /** For what is worked on outside a turn: timers of requests, and calls of other threads. */
+  /** Also call before work outside a turn, such as timers and calls from other threads. */
   look(): void {
     if (this.#gap.look(this.#options.clock.monotonicMs())) this.#options.onGap(this.#gap.elapsedMs);
   }
@@ -43,10 +43,7 @@ export class TurnLoop {
     this.#options.onEnd();
   }
 
-  /**
-   * Something changed outside a turn: end one before the loop goes round again, or after so many
-   * milliseconds.
-   */
+  /** Schedules a turn for a change made outside one, immediately or after a delay. */
   want(afterMs = 0): void {
     if (afterMs > 0) return void this.#options.clock.after(afterMs, () => this.want());
     if (this.#isWanted || this.#isInTurn) return;
