@@ -15,7 +15,7 @@ import type { FailoverJob } from './jobs.js';
 import { describeTopic } from '../peers/kafka-calls.js';
 import { Meter } from '#src/loadgen/meter.js';
 import { PRODUCE_VERSION, PreparedProduce, recordBatch } from '#src/loadgen/requests.js';
-import type { Address } from '#src/cli/options.js';
+import type { Address } from '#src/client/address.js';
 
 /** Longer than any peer needs to give a dead replica up. */
 const PRODUCE_TIMEOUT_MS = 30_000;

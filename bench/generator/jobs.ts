@@ -3,7 +3,7 @@
  * processes as JSON. The jobs that users have, too, are in src/cli/load.
  */
 import type { ConsumeJob, JobResult, ProduceJob, Window } from '#src/loadgen/jobs.js';
-import type { Address } from '#src/cli/options.js';
+import type { Address } from '#src/client/address.js';
 
 /**
  * One record in flight per partition, whatever happens. Ends when `settleMs` have passed since it

@@ -14,7 +14,7 @@ import type { Api, DecodedFields, EncodableFields, Fields } from '#src/protocol/
 import { Connection } from '#src/loadgen/connection.js';
 import { groupByLeader } from '#src/loadgen/lanes.js';
 import { recordBatch } from '#src/loadgen/requests.js';
-import type { Address } from '#src/cli/options.js';
+import type { Address } from '#src/client/address.js';
 
 export type PartitionView = {
   readonly partition: number;

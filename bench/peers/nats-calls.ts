@@ -1,5 +1,5 @@
 /** The slow paths to JetStream, for set-up and checking: one connection per call. */
-import type { Address } from '#src/cli/options.js';
+import type { Address } from '#src/client/address.js';
 import { NatsConnection } from './nats-connection.js';
 
 const CALL_TIMEOUT_MS = 15_000;

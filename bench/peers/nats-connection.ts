@@ -3,7 +3,7 @@
  * the messages that come to its inbox. The same node:net as the connections to the other systems.
  */
 import { type Socket, connect } from 'node:net';
-import type { Address } from '#src/cli/options.js';
+import type { Address } from '#src/client/address.js';
 
 export type NatsEvents = {
   /** `token`: the last part of the subject; the body is valid until this returns. */

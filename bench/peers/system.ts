@@ -5,7 +5,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Address } from '#src/cli/options.js';
+import type { Address } from '#src/client/address.js';
 import type { SystemName } from '../reporting/report.js';
 
 export type Durability = 'cached' | 'synced';

@@ -4,7 +4,7 @@
  * its batches.
  */
 import { boundedConfigs } from '#src/loadgen/bounded-configs.js';
-import type { Address } from '#src/cli/options.js';
+import type { Address } from '#src/client/address.js';
 import type { NatsJob } from '../generator/jobs.js';
 import { retry } from '../peers/kafka-calls.js';
 import {

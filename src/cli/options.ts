@@ -2,10 +2,10 @@
 import { LograftError } from '../base/errors.js';
 import { parseQuantity, type Unit, unitAdvice } from '../base/quantities.js';
 import type { RecordHeader } from '../records/batch.js';
+import type { Address } from '../client/address.js';
+import type { StartOffset } from '../client/offsets.js';
 import type { Acks } from '../client/producer.js';
 import { parseTime } from './time-option.js';
-
-export type Address = { readonly host: string; readonly port: number };
 
 /** Indexed by the codec's number in a batch's attributes. */
 const CODEC_NAMES = ['none', 'gzip', 'snappy', 'lz4', 'zstd'];
@@ -94,12 +94,6 @@ export function collectHeader(text: string, before: readonly RecordHeader[] = []
   }
   return [...before, { key, value: equals === -1 ? null : Buffer.from(text.slice(equals + 1)) }];
 }
-
-export type StartOffset =
-  | { readonly kind: 'earliest' | 'latest' }
-  /** Negative: that many before the end. */
-  | { readonly kind: 'offset'; readonly offset: number }
-  | { readonly kind: 'time'; readonly timestamp: number };
 
 export function parseStartOffset(text: string, option = '-o'): StartOffset {
   if (/^(beginning|earliest|start)$/i.test(text)) return { kind: 'earliest' };

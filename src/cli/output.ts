@@ -5,7 +5,7 @@
  * here, because names come from any client of the cluster.
  */
 import { LograftError } from '../base/errors.js';
-import { printable, printableLines } from './printable.js';
+import { printable, printableLines } from '../base/printable.js';
 
 export type Format = 'text' | 'json';
 

@@ -9,7 +9,7 @@ import { StringDecoder } from 'node:string_decoder';
 import { asBuffer } from '../base/as-buffer.js';
 import type { LogRecord } from '../records/records.js';
 import { unescape, usage } from './options.js';
-import { printable, printableLines } from './printable.js';
+import { printable, printableLines } from '../base/printable.js';
 
 const SLICE_BYTES = 8 * 1024;
 

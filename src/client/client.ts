@@ -10,7 +10,7 @@ import { ERROR } from '../protocol/kafka/errors.js';
 import { findCoordinatorApi } from '../protocol/kafka/messages/find-coordinator.js';
 import { metadataApi } from '../protocol/kafka/messages/metadata.js';
 import type { Api, DecodedFields, EncodableFields, Fields } from '../protocol/kafka/schema.js';
-import type { Address } from '../cli/options.js';
+import { type Address, formatAddress } from './address.js';
 import { Connection } from './connection.js';
 import { ConnectionError, isRetriable, KafkaError, throwIfError } from './errors.js';
 
@@ -169,7 +169,7 @@ export class KafkaClient {
   /** The open connection to an address, or a new one. Throws ConnectionError. */
   toAddress(address: Address): Promise<Connection> {
     if (this.#isClosed) return Promise.reject(new ConnectionError(address, 'client is closed'));
-    const key = addressKey(address);
+    const key = formatAddress(address);
     const known = this.#slots.get(key);
     const isUsable = known !== undefined && (known.connection?.isOpen ?? true);
     return isUsable ? known.opening : this.#open(key, address);
@@ -190,7 +190,7 @@ export class KafkaClient {
         return await connection.request(api, body);
       } catch (error) {
         if (!(error instanceof ConnectionError)) throw error;
-        this.#suspects.add(addressKey(address));
+        this.#suspects.add(formatAddress(address));
         errors.push(error.message);
       }
     }
@@ -241,7 +241,7 @@ export class KafkaClient {
       await sleep(LEADER_LOOK_MS, undefined, { signal }).catch(() => undefined);
       if (signal.aborted) break;
       const address = this.brokers.get(leader);
-      if (address !== undefined) this.#suspects.add(addressKey(address));
+      if (address !== undefined) this.#suspects.add(formatAddress(address));
       // Nobody to ask is no news: the request's own timeout decides.
       await this.refresh([name]).catch(() => undefined);
       const now = this.topics.get(name)?.partitions[partition]?.leader ?? leader;
@@ -255,7 +255,7 @@ export class KafkaClient {
   knownAddresses(): Address[] {
     const unique = new Map<string, Address>();
     for (const address of [...this.brokers.values(), ...this.#bootstrap]) {
-      unique.set(addressKey(address), address);
+      unique.set(formatAddress(address), address);
     }
     // An open connection is the best recommendation, a failure just now the worst.
     const doubt = (key: string) => {
@@ -264,10 +264,6 @@ export class KafkaClient {
     };
     return [...unique].sort(([a], [b]) => doubt(a) - doubt(b)).map(([, address]) => address);
   }
-}
-
-function addressKey(address: Address): string {
-  return `${address.host}:${address.port}`;
 }
 
 /**

@@ -8,7 +8,7 @@ import { decodeResponse, encodeRequestFrame } from '../protocol/kafka/frame.js';
 import { apiVersionsApi } from '../protocol/kafka/messages/api-versions.js';
 import { ERROR } from '../protocol/kafka/errors.js';
 import type { Api, DecodedFields, EncodableFields, Fields } from '../protocol/kafka/schema.js';
-import type { Address } from '../cli/options.js';
+import type { Address } from './address.js';
 import { ConnectionError, KafkaError } from './errors.js';
 
 const LENGTH_BYTES = 4;

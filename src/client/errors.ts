@@ -1,6 +1,6 @@
 /** What can go wrong between this client and a broker: an answer with an error code, or none. */
 import { type ErrorInfo, errorInfo } from '../protocol/kafka/errors.js';
-import type { Address } from '../cli/options.js';
+import type { Address } from './address.js';
 
 /** A broker answered with an error code. `code` is Kafka's name for it. */
 export class KafkaError extends Error {

@@ -5,7 +5,7 @@ import { describeGroupsApi } from '../protocol/kafka/messages/describe-groups.js
 import { offsetCommitApi } from '../protocol/kafka/messages/offset-commit.js';
 import { offsetFetchApi } from '../protocol/kafka/messages/offset-fetch.js';
 import type { DecodedFields } from '../protocol/kafka/schema.js';
-import { printable } from '../cli/printable.js';
+import { printable } from '../base/printable.js';
 import { type KafkaClient, retrying } from './client.js';
 import { throwIfError } from './errors.js';
 

@@ -11,7 +11,7 @@ import { offsetCommitApi } from '../protocol/kafka/messages/offset-commit.js';
 import { offsetFetchApi } from '../protocol/kafka/messages/offset-fetch.js';
 import { syncGroupApi } from '../protocol/kafka/messages/sync-group.js';
 import type { Api, DecodedFields, EncodableFields, Fields } from '../protocol/kafka/schema.js';
-import type { Address } from '../cli/options.js';
+import type { Address } from './address.js';
 import { type KafkaClient, retrying } from './client.js';
 import {
   assignRanges,

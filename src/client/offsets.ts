@@ -5,9 +5,14 @@ import {
   TIMESTAMP_EARLIEST,
   TIMESTAMP_LATEST,
 } from '../protocol/kafka/messages/list-offsets.js';
-import type { StartOffset } from '../cli/options.js';
 import { type KafkaClient, retrying } from './client.js';
 import { throwIfError } from './errors.js';
+
+export type StartOffset =
+  | { readonly kind: 'earliest' | 'latest' }
+  /** Negative: that many before the end. */
+  | { readonly kind: 'offset'; readonly offset: number }
+  | { readonly kind: 'time'; readonly timestamp: number };
 
 export type OffsetBound = 'earliest' | 'latest';
 

@@ -5,7 +5,7 @@
  * measured must not also measure.
  */
 import { type Socket, connect } from 'node:net';
-import type { Address } from '../cli/options.js';
+import type { Address } from '../client/address.js';
 
 export type ConnectionEvents = {
   /** A response without its length prefix; the bytes are valid until this returns. */

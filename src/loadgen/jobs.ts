@@ -2,7 +2,7 @@
  * What the load generator is asked to do and what it answers: plain objects, so that they can
  * travel between processes as JSON.
  */
-import type { Address } from '../cli/options.js';
+import type { Address } from '../client/address.js';
 
 /** A partition and where its leader listens; each lane is a connection of its own. */
 export type Lane = { readonly partition: number; readonly address: Address };

@@ -1,5 +1,5 @@
 /** Which connection loads which partitions. Pure. */
-import type { Address } from '../cli/options.js';
+import type { Address } from '../client/address.js';
 import type { Lane, ProduceLane } from './jobs.js';
 
 /** `leader` is null while nobody leads. */

@@ -5,7 +5,7 @@
 import { KafkaClient } from '#src/client/client.js';
 import { runConsume } from '#src/loadgen/consume-job.js';
 import type { JobResult, ProduceJob, ProduceLane, Second } from '#src/loadgen/jobs.js';
-import { durabilityOf } from '#src/loadgen/load-topic.js';
+import { durabilityOf } from '#src/cli/bench/load-topic.js';
 import { runProduce } from '#src/loadgen/produce-job.js';
 import { batchBytesOf, recordBatch, recordsThatFit } from '#src/loadgen/requests.js';
 import { test } from 'uvu';

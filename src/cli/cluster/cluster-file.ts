@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LograftError } from '../../base/errors.js';
 import type { NodeId } from '../../base/units.js';
-import type { Address } from '../options.js';
+import type { Address } from '../../client/address.js';
 import { identify, type ProcessId, stateOf } from '../../broker/node/processes.js';
 
 const FORMAT_VERSION = 1;

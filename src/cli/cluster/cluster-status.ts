@@ -6,7 +6,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeId } from '../../base/units.js';
 import { formatAddress } from '../../config/addresses.js';
-import type { Address } from '../options.js';
+import type { Address } from '../../client/address.js';
 import type { ClusterNode, ClusterMembers } from './cluster-file.js';
 import { clusterIdOnDisk, topicsOnDisk } from './disk-topics.js';
 import {

@@ -8,7 +8,7 @@ import { isLoopback } from '../../config/addresses.js';
 import type { ClusterConfig } from '../../config/config.js';
 import { nodeDirectory } from '../../config/node-config.js';
 import { type NodeAddresses, nodeAddresses } from '../../broker/admin/node-status.js';
-import type { Address } from '../options.js';
+import type { Address } from '../../client/address.js';
 import type { ClusterNode } from './cluster-file.js';
 import { statusByAddress } from './cluster-status.js';
 

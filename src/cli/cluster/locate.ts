@@ -9,7 +9,8 @@ import { DEFAULT_BASE_PORT } from '../../config/node-config.js';
 import type { NodeAddresses } from '../../broker/admin/node-status.js';
 import { stateOf } from '../../broker/node/processes.js';
 import { resolveUserPath } from '../../config/user-path.js';
-import { type Address, addresses } from '../options.js';
+import type { Address } from '../../client/address.js';
+import { addresses } from '../options.js';
 import {
   type ClusterMembers,
   type ClusterNode,

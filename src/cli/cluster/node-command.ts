@@ -5,7 +5,7 @@
 import { LograftError } from '../../base/errors.js';
 import { lograftAdminApi } from '../../protocol/kafka/messages/lograft-admin.js';
 import { Connection } from '../../client/connection.js';
-import type { Address } from '../options.js';
+import type { Address } from '../../client/address.js';
 
 const CONNECT_TIMEOUT_MS = 5_000;
 

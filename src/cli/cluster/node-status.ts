@@ -7,7 +7,7 @@ import type { NodeAddresses } from '../../broker/admin/node-status.js';
 import { lograftStatusApi } from '../../protocol/kafka/messages/lograft-status.js';
 import { Connection } from '../../client/connection.js';
 import { throwIfError } from '../../client/errors.js';
-import type { Address } from '../options.js';
+import type { Address } from '../../client/address.js';
 
 export type PartitionStatus = {
   readonly partition: number;

@@ -9,14 +9,14 @@ import { LograftError } from '../../base/errors.js';
 import { runConsume } from '../../loadgen/consume-job.js';
 import type { ConsumeLane, ProduceJob } from '../../loadgen/jobs.js';
 import { lanePerPartition, producerPerPartition } from '../../loadgen/lanes.js';
-import { counted, reportLoad, shapeOf, untilSignal, watched } from '../../loadgen/load-report.js';
+import { counted, reportLoad, shapeOf, untilSignal, watched } from '../bench/load-report.js';
 import {
   lookUp,
   type LoadTopic,
   offsetsOf,
   type TopicOptions,
   withTopic,
-} from '../../loadgen/load-topic.js';
+} from '../bench/load-topic.js';
 import { runProduce } from '../../loadgen/produce-job.js';
 import { recordsThatFit } from '../../loadgen/requests.js';
 import { usage } from '../options.js';

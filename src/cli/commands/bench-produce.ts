@@ -9,7 +9,7 @@ import type { KafkaClient } from '../../client/client.js';
 import { boundedConfigs } from '../../loadgen/bounded-configs.js';
 import type { ProduceJob, ProduceLane } from '../../loadgen/jobs.js';
 import { producerPerPartition, spreadLanes } from '../../loadgen/lanes.js';
-import { counted, reportLoad, shapeOf, untilSignal, watched } from '../../loadgen/load-report.js';
+import { counted, reportLoad, shapeOf, untilSignal, watched } from '../bench/load-report.js';
 import {
   durabilityOf,
   lookUp,
@@ -18,7 +18,7 @@ import {
   type TopicDefaults,
   type TopicOptions,
   withTopic,
-} from '../../loadgen/load-topic.js';
+} from '../bench/load-topic.js';
 import { runProduce } from '../../loadgen/produce-job.js';
 import { batchBytesOf, recordsThatFit } from '../../loadgen/requests.js';
 import { usage } from '../options.js';

@@ -9,9 +9,9 @@ import {
   type PartitionOffset,
 } from '../../client/group-admin.js';
 import { listOffsets, type OffsetBound, resolveOffsets } from '../../client/offsets.js';
-import type { StartOffset } from '../options.js';
+import type { StartOffset } from '../../client/offsets.js';
 import { EXIT, type Output, table } from '../output.js';
-import { printable } from '../printable.js';
+import { printable } from '../../base/printable.js';
 import { withClient } from '../with-client.js';
 
 const TIMEOUT_MS = 15_000;

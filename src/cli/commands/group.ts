@@ -11,7 +11,7 @@ import { throwIfError } from '../../client/errors.js';
 import { type DescribedGroup, groupNotEmpty, inspectGroup } from '../../client/group-admin.js';
 import { listOffsets } from '../../client/offsets.js';
 import { EXIT, type Output, table } from '../output.js';
-import { printable } from '../printable.js';
+import { printable } from '../../base/printable.js';
 import { withClient } from '../with-client.js';
 
 const TIMEOUT_MS = 15_000;

@@ -19,7 +19,7 @@ import { type LocatedCluster, locateCluster } from '../cluster/locate.js';
 import { askStatus, type NodeStatus } from '../cluster/node-status.js';
 import { checkPorts } from '../cluster/ports.js';
 import { type SpawnedNode, spawnNode } from '../cluster/spawn.js';
-import type { Address } from '../options.js';
+import type { Address } from '../../client/address.js';
 import { EXIT, type Output } from '../output.js';
 import { findTarget, type TargetOptions } from './signal.js';
 

@@ -12,7 +12,7 @@ import { alterConfigs, createPartitions, createTopic, deleteTopic } from '../../
 import type { KafkaClient } from '../../client/client.js';
 import { keyValues, usage } from '../options.js';
 import { EXIT, type Output, table } from '../output.js';
-import { printable } from '../printable.js';
+import { printable } from '../../base/printable.js';
 import { partitionTable, visibleTopics } from './status.js';
 import { withClient } from '../with-client.js';
 

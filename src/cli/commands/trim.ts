@@ -8,7 +8,8 @@ import type { WhereOptions } from '../cluster/locate.js';
 import { type KafkaClient, retrying } from '../../client/client.js';
 import { throwIfError } from '../../client/errors.js';
 import { listOffsets, resolveOffsets } from '../../client/offsets.js';
-import { type StartOffset, usage } from '../options.js';
+import type { StartOffset } from '../../client/offsets.js';
+import { usage } from '../options.js';
 import { EXIT, type Output, table } from '../output.js';
 import { withClient } from '../with-client.js';
 

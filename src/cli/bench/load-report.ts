@@ -1,7 +1,7 @@
 /** What a load says of itself: a line a second to whoever watches, then one result. */
-import { EXIT, type Output, table } from '../cli/output.js';
+import { EXIT, type Output, table } from '../output.js';
 import type { LoadTopic } from './load-topic.js';
-import type { JobEvents, JobResult, Second } from './jobs.js';
+import type { JobEvents, JobResult, Second } from '../../loadgen/jobs.js';
 
 const MB = 1e6;
 const US_PER_MS = 1e3;

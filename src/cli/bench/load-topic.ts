@@ -5,16 +5,16 @@
  */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { LograftError } from '../base/errors.js';
-import { canonicalTopicConfigs } from '../config/setting-values.js';
-import { ERROR } from '../protocol/kafka/errors.js';
-import { createTopic, deleteTopic, readTopicConfigs } from '../client/admin.js';
-import { type KafkaClient, retrying } from '../client/client.js';
-import { isRetriable, KafkaError } from '../client/errors.js';
-import { listOffsets, type OffsetBound } from '../client/offsets.js';
-import { keyValues, usage } from '../cli/options.js';
-import type { Output } from '../cli/output.js';
-import type { Led } from './lanes.js';
+import { LograftError } from '../../base/errors.js';
+import { canonicalTopicConfigs } from '../../config/setting-values.js';
+import { ERROR } from '../../protocol/kafka/errors.js';
+import { createTopic, deleteTopic, readTopicConfigs } from '../../client/admin.js';
+import { type KafkaClient, retrying } from '../../client/client.js';
+import { isRetriable, KafkaError } from '../../client/errors.js';
+import { listOffsets, type OffsetBound } from '../../client/offsets.js';
+import { keyValues, usage } from '../options.js';
+import type { Output } from '../output.js';
+import type { Led } from '../../loadgen/lanes.js';
 
 const READY_TIMEOUT_MS = 30_000;
 /** Longer than lograft takes until it moves the leaders of a new topic; Kafka takes minutes. */
