@@ -8,7 +8,6 @@ import { assert } from '../base/assert.js';
 import type { Clock } from '../base/clock.js';
 import { LograftError } from '../base/errors.js';
 import { isAmong, type VoterId } from '../base/group.js';
-import type { Mutant } from '../base/mutant.js';
 import type { Position } from '../base/position.js';
 import {
   LEADER_NONE,
@@ -76,8 +75,6 @@ export type ControlPlaneOptions = {
   readonly logger: Logger;
   /** Runs something after what runs now and before anything else: `queueMicrotask`. */
   readonly soon: (run: () => void) => void;
-  /** Tests only: a classical mistake. */
-  readonly mutant?: Mutant | undefined;
 };
 
 export class ControlPlane {
@@ -106,13 +103,13 @@ export class ControlPlane {
   /** Reads the newest snapshot of the metadata folder. */
   constructor(options: ControlPlaneOptions) {
     const { self, clock, transport, events, newUuid, soon } = options;
-    const { disk, directory, logger, settings, mutant } = options;
+    const { disk, directory, logger, settings } = options;
     const { snapshotBytesMax } = settings;
     const sendControl = (to: NodeId, message: ControlMessage): boolean =>
       transport.sendControl(to, message);
     this.#options = options;
     const onDamaged = (name: string): void => events.onDamaged?.(name);
-    const files = { disk, directory, snapshotBytesMax, logger, onDamaged, mutant };
+    const files = { disk, directory, snapshotBytesMax, logger, onDamaged };
     this.#state = new MetadataState(files);
     this.#requests = new Requests({
       clock,
@@ -417,11 +414,10 @@ export class ControlPlane {
     const log = this.#log;
     if (replica === null || log === null) return;
     const { self, clock, topics, settings, clusterId, newUuid } = this.#options;
-    const { logger, mutant, soon } = this.#options;
-    const isHasty = mutant === 'controller-decides-before-applied';
-    const isServing = isHasty ? this.controllerId === self.nodeId : replica.isServing;
+    const { logger, soon } = this.#options;
+    const { isServing } = replica;
     // Decisions rest on the newest image, so nothing that was appended before may still be open.
-    const hasAll = isHasty || this.image.appliedOffset === replica.logEnd.offset;
+    const hasAll = this.image.appliedOffset === replica.logEnd.offset;
     const epoch = replica.leaderEpoch;
     if (this.#active !== null && (!isServing || this.#active.epoch !== epoch)) {
       const { controller } = this.#active;
@@ -440,7 +436,6 @@ export class ControlPlane {
       ...settings,
       newClusterId: () => clusterId ?? newUuid(),
       logger,
-      mutant,
     });
     this.#active = { controller, epoch };
     logger.info(

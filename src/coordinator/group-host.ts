@@ -7,7 +7,6 @@ import { assert } from '../base/assert.js';
 import type { Clock } from '../base/clock.js';
 import { LograftError } from '../base/errors.js';
 import { type GroupKey, groupText, OFFSETS_TOPIC } from '../base/group.js';
-import type { Mutant } from '../base/mutant.js';
 import type { MonotonicMs } from '../base/units.js';
 import type { Logger } from '../observability/logger.js';
 import type { Partition } from '../partition/partition.js';
@@ -37,8 +36,6 @@ export type GroupHostOptions = {
   /** Runs the next step of loading after other work had its turn. */
   readonly later: (run: () => void) => void;
   readonly knobs?: Partial<CoordinatorKnobs>;
-  /** Tests only: a classical mistake. */
-  readonly mutant?: Mutant | undefined;
 };
 
 /** offsets.commit.timeout.ms: how long a coordinator waits for a quorum to take its words. */
@@ -133,7 +130,7 @@ export class GroupHost {
   }
 
   #make(partition: Partition): GroupCoordinator {
-    const { clock, catalog, settings, newId, knobs = {}, mutant } = this.#options;
+    const { clock, catalog, settings, newId, knobs = {} } = this.#options;
     return new GroupCoordinator({
       log: this.#logOf(partition),
       clock,
@@ -141,19 +138,16 @@ export class GroupHost {
       settings: () => settings,
       newId,
       knobs,
-      mutant,
     });
   }
 
   #logOf(partition: Partition): GroupLog {
-    const { clock, crc, readRange, mutant } = this.#options;
-    const acks = mutant === 'offset-commit-acked-before-commit' ? 1 : -1;
-    const isTrusting = mutant === 'offset-fetch-unconfirmed';
+    const { clock, crc, readRange } = this.#options;
     return {
       append: (records, done) => {
         const timestamp = clock.wallMs();
         const bytes = encodeBatch({ records: records.map((r) => ({ ...r, timestamp })) }, crc);
-        const options = { acks, timeoutMs: COMMIT_MS_MAX, isInternal: true } as const;
+        const options = { acks: -1, timeoutMs: COMMIT_MS_MAX, isInternal: true } as const;
         partition.produce(bytes, 0, bytes.length, options, ({ error, baseOffset }) => {
           done(error, baseOffset);
         });
@@ -182,10 +176,7 @@ export class GroupHost {
       proposeLogStart: (offset) => {
         partition.replica.proposeLogStart(offset);
       },
-      confirmLeadership: (done) => {
-        if (isTrusting) done(true);
-        else partition.replica.confirmLeadership(done);
-      },
+      confirmLeadership: (done) => partition.replica.confirmLeadership(done),
     };
   }
 }

@@ -13,7 +13,6 @@
  */
 import { assert } from '../base/assert.js';
 import type { Clock } from '../base/clock.js';
-import type { Mutant } from '../base/mutant.js';
 import type { LeaderEpoch, MonotonicMs } from '../base/units.js';
 import { ClassicGroup } from './classic/classic-group.js';
 import { CoordinatorSnapshot } from '../coordinator/coordinator-snapshot.js';
@@ -55,8 +54,6 @@ export type CoordinatorOptions = {
   /** Unique and hard to guess: the end of a member id (a UUID). */
   readonly newId: () => string;
   readonly knobs?: Partial<CoordinatorKnobs>;
-  /** Tests only. */
-  readonly mutant?: Mutant | undefined;
 };
 
 type Done<T> = (response: T) => void;
@@ -96,13 +93,12 @@ export class GroupCoordinator {
     this.#newId = options.newId;
     this.#knobs = { ...DEFAULT_KNOBS, ...options.knobs };
     this.#lastMs = options.clock.monotonicMs();
-    const { settings, mutant } = options;
+    const { settings } = options;
     this.#env = {
       get settings(): api.GroupSettings {
         return settings();
       },
       deadlines: this.#deadlines,
-      mutant,
       now: () => this.#now,
       wallMs: () => this.#clock.wallMs(),
       store: (groupId, metadata, done) => {
@@ -299,8 +295,7 @@ export class GroupCoordinator {
   fetchOffsets(request: api.OffsetFetchRequest, done: Done<api.OffsetFetchResponse>): void {
     const { groupId } = request;
     const refusal = this.#refusal(groupId, false);
-    const isBlind = this.#env.mutant === 'empty-offset-while-loading' && this.#leadership !== null;
-    if (refusal !== null && !isBlind) {
+    if (refusal !== null) {
       done({ groupId, error: refusal, topics: [] });
       return;
     }
@@ -313,7 +308,7 @@ export class GroupCoordinator {
         return done({ groupId, error, topics: [] });
       }
       const isStale = (topic: string, committed: CommittedOffset): boolean =>
-        this.#env.mutant !== 'offset-of-deleted-topic' && sweep.isStale(catalog, topic, committed);
+        sweep.isStale(catalog, topic, committed);
       done(fetchOffsets(question, ledger.offsets, isStale));
     });
   }

@@ -5,14 +5,12 @@
  * be wrong. So batches that come meanwhile wait in memory, and nobody waits for the disk (measured
  * while it was busy: up to four seconds, in which the shard said nothing). Thread: the shard's.
  */
-import type { Mutant } from '../base/mutant.js';
 import type { Disk, DiskFile, LetGo } from './disk/disk.js';
 import type { Wal } from './wal/state/wal.js';
 
 export type HiddenMarksOptions = {
   readonly disk: Disk;
   readonly wal: Wal;
-  readonly mutant?: Mutant | undefined;
 };
 
 export class HiddenMarks {
@@ -47,7 +45,6 @@ export class HiddenMarks {
   /** A batch is about to be written to this file. */
   holdBack(file: DiskFile): void {
     if (this.isEmpty || this.#held.some(({ path }) => path === file.path)) return;
-    if (this.#o.mutant === 'batches-overtake-marks') return;
     const letGo = this.#o.disk.hold(file, () => {
       this.#o.wal.flushNow();
       this.#unkept = [];

@@ -1,5 +1,4 @@
 /** What a replica's log is opened with. */
-import type { Mutant } from '../base/mutant.js';
 import type { Clock } from '../base/clock.js';
 import type { Offset, TopicId } from '../base/units.js';
 import type { Decompress } from '../records/records.js';
@@ -36,8 +35,6 @@ export type PartitionLogOptions = {
   readonly suspectFrom?: Offset | undefined;
   /** An index file was not what the log says, and was made anew while the log is open. */
   readonly onIndexRebuilt?: (path: string) => void;
-  /** Tests only. */
-  readonly mutant?: Mutant | undefined;
   /** Shared by the logs of a shard, so that the bound on open files is theirs together. */
   readonly files?: FileCache | undefined;
   /** For searches by time in compressed batches; without it they answer with whole batches. */

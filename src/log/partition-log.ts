@@ -102,9 +102,9 @@ export class PartitionLog {
     this.#group = { topicId, partition };
     this.#wal = wal;
     this.#config = options.config;
-    const { mutant, onIndexRebuilt } = options;
-    this.#home = { disk, clock, files, directory, topicId, onIndexRebuilt, mutant };
-    this.#hiddenMarks = new HiddenMarks({ disk, wal, mutant });
+    const { onIndexRebuilt } = options;
+    this.#home = { disk, clock, files, directory, topicId, onIndexRebuilt };
+    this.#hiddenMarks = new HiddenMarks({ disk, wal });
     this.#health = new LogHealth(directory);
     const recovered = recoverReplica({ ...options, home: this.#home, group: this.#group });
     this.findings = recovered.findings;
@@ -114,7 +114,7 @@ export class PartitionLog {
     const view = new LogView(this, this.#home, this.#segments.all, this.#state, this.#recent);
     this.#reader = new LogReader(view, options.decompress);
     this.scrub = new LogScrub(view, this.#health);
-    this.#cover = new BatchCover({ batches, group: this.#group, state: this.#state, mutant });
+    this.#cover = new BatchCover({ batches, group: this.#group, state: this.#state });
     this.#ledger = new SyncLedger({
       disk,
       files,

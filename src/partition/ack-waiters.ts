@@ -4,7 +4,6 @@
  * that were appended here, and a deposed leader may hear of them in the message that deposes it.
  * Shard thread.
  */
-import type { Mutant } from '../base/mutant.js';
 import type { LeaderEpoch, MonotonicMs, Offset } from '../base/units.js';
 import type { Replica } from '../replication/replica.js';
 import { type WaiterEnd, Waiters } from './waiters.js';
@@ -18,15 +17,13 @@ export type AwaitedAck = {
 
 export class AckWaiters {
   readonly #replica: Pick<Replica, 'role' | 'leaderEpoch'>;
-  readonly #mutant: Mutant | undefined;
   readonly #committed = new Waiters();
   readonly #synced = new Waiters();
   /** In which everybody who waits began to. */
   #leaderEpoch: LeaderEpoch = -1;
 
-  constructor(replica: Pick<Replica, 'role' | 'leaderEpoch'>, mutant: Mutant | undefined) {
+  constructor(replica: Pick<Replica, 'role' | 'leaderEpoch'>) {
     this.#replica = replica;
-    this.#mutant = mutant;
   }
 
   get size(): number {
@@ -62,6 +59,6 @@ export class AckWaiters {
   #failOutlived(): void {
     const { role, leaderEpoch } = this.#replica;
     const isSame = role === 'leader' && leaderEpoch === this.#leaderEpoch;
-    if (!isSame && this.#mutant !== 'ack-outlives-leadership') this.fail();
+    if (!isSame) this.fail();
   }
 }

@@ -4,7 +4,6 @@
  */
 import { assert } from '../base/assert.js';
 import { LograftError } from '../base/errors.js';
-import type { Mutant } from '../base/mutant.js';
 import type { LeaderEpoch, Offset } from '../base/units.js';
 import type { LogRange } from '../log/log-types.js';
 import type { PartitionLog } from '../log/partition-log.js';
@@ -33,8 +32,6 @@ export type PartitionReadsOptions = {
   readonly hasFailed: () => boolean;
   /** Hears of batches that are not what was appended. */
   readonly events: DamageEvents;
-  /** Tests only. */
-  readonly mutant?: Mutant | undefined;
 };
 
 export class PartitionReads {
@@ -67,13 +64,13 @@ export class PartitionReads {
     currentLeaderEpoch: LeaderEpoch | -1,
     done: (answer: OffsetAnswer) => void,
   ): void {
-    const { replica, log, mutant } = this.#options;
+    const { replica, log } = this.#options;
     const error = this.#refusal(currentLeaderEpoch);
     if (error !== null) {
       done(offsetFailure(error));
       return;
     }
-    if (!replica.isServing && mutant !== 'latest-before-first-commit') {
+    if (!replica.isServing) {
       done(offsetFailure('OFFSET_NOT_AVAILABLE'));
       return;
     }

@@ -9,7 +9,6 @@ import { LograftError } from '../base/errors.js';
 import type { GroupKey } from '../base/group.js';
 import type { Mark } from '../base/mark.js';
 import { PARTITION_POLLS_MAX, PARTITION_PRODUCES_MAX } from '../base/limits.js';
-import type { Mutant } from '../base/mutant.js';
 import type { LeaderEpoch, MonotonicMs, NodeId, Offset, WallMs } from '../base/units.js';
 import type { Disk } from '../log/disk/disk.js';
 import type { PartitionLog } from '../log/partition-log.js';
@@ -71,8 +70,6 @@ export type PartitionOptions = {
   readonly hasLargeBatches: () => boolean;
   /** Hears of damage that a reader came upon. */
   readonly events: DamageEvents;
-  /** Tests only. */
-  readonly mutant?: Mutant | undefined;
 };
 
 type Done = (outcome: ProduceOutcome) => void;
@@ -95,7 +92,6 @@ export class Partition implements OwnPartition {
   readonly #clock: Clock;
   readonly #meter: PartitionMeter;
   readonly #isDiskFull: () => boolean;
-  readonly #mutant: Mutant | undefined;
   readonly #acks: AckWaiters;
   readonly #codecQueue: CodecQueue;
   readonly #hasLargeBatches: () => boolean;
@@ -120,9 +116,8 @@ export class Partition implements OwnPartition {
     this.#minInSync = options.minInSync;
     this.replica.isEverybodyNeeded = options.minInSync > 2;
     this.#isDiskFull = options.isDiskFull;
-    this.#mutant = options.mutant;
-    const { log, replica, mutant } = options;
-    this.#acks = new AckWaiters(replica, mutant);
+    const { log, replica } = options;
+    this.#acks = new AckWaiters(replica);
     this.#codecQueue = new CodecQueue(options.codecContext);
     this.#hasLargeBatches = options.hasLargeBatches;
     this.#logStart = new LogStart({
@@ -133,7 +128,6 @@ export class Partition implements OwnPartition {
     this.#reads = new PartitionReads({
       log,
       replica,
-      mutant,
       hasFailed: () => this.#failure !== null,
       events: options.events,
     });
@@ -211,9 +205,7 @@ export class Partition implements OwnPartition {
     const verdict = this.producers.check(batch);
     if (typeof verdict !== 'string') {
       const { duplicate: baseOffset, lastOffset } = verdict;
-      const isEarly = this.#mutant === 'duplicate-before-commit';
-      const wanted = isEarly ? { ...options, acks: 0 as const } : options;
-      this.#acknowledge({ baseOffset, lastOffset, logAppendTimeMs: -1 }, wanted, done);
+      this.#acknowledge({ baseOffset, lastOffset, logAppendTimeMs: -1 }, options, done);
       return;
     }
     if (verdict !== 'append') {

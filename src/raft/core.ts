@@ -142,13 +142,6 @@ export class Core {
     );
   }
 
-  /** The term is still the recovered one, in which this replica had voted for itself. */
-  get isOwnTermOfOld(): boolean {
-    const { hardState } = this.config;
-    const isOwn = hardState?.votedFor != null && isSameVoter(hardState.votedFor, this.self);
-    return isOwn && hardState.term === this.#hard.term;
-  }
-
   get votedFor(): VoterId | null {
     return this.#hard.votedFor;
   }
@@ -219,8 +212,7 @@ export class Core {
 
   /** {@link send} of a message that has its envelope. */
   post(message: RaftMessage): void {
-    const isEarly = this.config.mutant === 'vote-before-durable' && message.type === 'voted';
-    if (this.isHardStateDurable || isEarly) this.#outbox.push(message);
+    if (this.isHardStateDurable) this.#outbox.push(message);
     else this.#held.push({ message, walSequence: this.#hardSequence });
   }
 

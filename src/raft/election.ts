@@ -172,8 +172,7 @@ export class Election {
     assert(!core.isForgetful || isRecovery, 'who forgot stands only in a recovery');
     if (isTransfer) this.#reason = 'transfer';
     else if (isRecovery) this.#reason = 'recovery';
-    const isRepeated = core.config.mutant === 'same-term-after-restart' && core.isOwnTermOfOld;
-    if (!isRepeated) core.enterTerm(core.term + 1);
+    core.enterTerm(core.term + 1);
     this.#castVote(core.self);
     this.#open('vote', isRecovery);
     core.emit({ kind: 'campaign', term: core.term });
@@ -272,7 +271,6 @@ export class Election {
   }
 
   #isLogEnough(epoch: LeaderEpoch, end: Position): boolean {
-    if (this.#core.config.mutant === 'vote-without-log-check') return true;
     return this.#core.log.isAtMost(epoch, end);
   }
 
@@ -336,8 +334,8 @@ export class Election {
 
   /** All voters answered, too many forgot, nobody hears a leader, and this log is the longest. */
   #mayRecover(ballot: Ballot): boolean {
-    const { voters, log, self, isForgetful, isInPart, config } = this.#core;
-    if (isInPart && config.mutant !== 'old-voters-recover') return false;
+    const { voters, log, self, isForgetful, isInPart } = this.#core;
+    if (isInPart) return false;
     let kept = isForgetful ? 0 : 1;
     for (const voter of voters) {
       if (isSameVoter(voter, self)) continue;

@@ -61,16 +61,14 @@ export class Following {
   }
 
   onAppend(message: Append): void {
-    const { log, config } = this.#core;
+    const { log } = this.#core;
     this.#noteLeader(message);
     if (!isWellFormed(message)) {
       this.#core.emit({ kind: 'malformed', from: message.from, detail: 'append' });
       return;
     }
     const { prevEpoch, prevPosition } = message;
-    const isBlind =
-      config.mutant === 'no-prev-epoch-check' && comparePositions(prevPosition, log.end) <= 0;
-    if (!isBlind && !log.hasEntryAt(prevEpoch, prevPosition)) {
+    if (!log.hasEntryAt(prevEpoch, prevPosition)) {
       this.#answer(log.rejectionOf(prevEpoch, prevPosition));
       return;
     }
@@ -90,8 +88,7 @@ export class Following {
 
   /** Nothing is missing here, nothing is too much, and nothing awaits the disk. */
   #agrees(end: Position): boolean {
-    const { log, config, isForgetful, isHardStateDurable } = this.#core;
-    if (config.mutant === 'quiet-while-behind') return true;
+    const { log, isForgetful, isHardStateDurable } = this.#core;
     const all = [log.end, log.matched, log.synced, log.commit];
     return !isForgetful && isHardStateDurable && all.every((own) => isSamePosition(own, end));
   }
@@ -142,24 +139,22 @@ export class Following {
   }
 
   #learnCommit(commit: Position): void {
-    const { log, config } = this.#core;
-    const isBlind = config.mutant === 'watermark-without-min';
-    log.commitTo(minPosition(commit, isBlind ? log.end : log.matched));
+    const { log } = this.#core;
+    log.commitTo(minPosition(commit, log.matched));
   }
 
   /** At once when everything that matches is durable, else when the sync is done. */
   #acknowledge(): void {
     const { log } = this.#core;
     const isDurable = comparePositions(log.synced, log.matched) >= 0;
-    this.#isAckDue = !isDurable && this.#core.config.mutant !== 'ack-before-sync';
+    this.#isAckDue = !isDurable;
     if (!this.#isAckDue) this.#answer(null);
   }
 
   #answer(rejection: Rejection | null): void {
-    const { log, config, self, term } = this.#core;
+    const { log, self, term } = this.#core;
     assert(this.leader !== null, 'only a leader is answered');
-    const isEarly = config.mutant === 'ack-before-sync';
-    const match = isEarly ? log.matched : minPosition(log.synced, log.matched);
+    const match = minPosition(log.synced, log.matched);
     // Whole, and not a body for an envelope: this is said of every append.
     this.#core.post({
       type: 'appended',

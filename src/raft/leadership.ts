@@ -81,9 +81,7 @@ export class Leadership {
    * must not show less than leaders showed before.
    */
   isServingAt(commit: Position): boolean {
-    const { config, log } = this.#core;
-    const known = config.mutant === 'serving-before-told' ? log.commit : commit;
-    return comparePositions(known, this.#servingFrom) >= 0 && this.isConfirmedSinceGap;
+    return comparePositions(commit, this.#servingFrom) >= 0 && this.isConfirmedSinceGap;
   }
 
   get isConfirmedSinceGap(): boolean {
@@ -186,18 +184,14 @@ export class Leadership {
   /** Moves the commit position as far as durable positions of a majority allow. */
   maybeCommit(): void {
     const { log, term, config } = this.#core;
-    const isEarly = config.mutant === 'count-self-before-sync';
-    const own = isEarly ? log.end : log.synced;
-    const isBlind = config.mutant === 'learner-counts';
-    const counted = isBlind ? this.#peers.furthest() : this.#peers.voters;
-    const positions = counted.map((progress) => {
-      if (progress === null) return own;
+    const positions = this.#peers.voters.map((progress) => {
+      if (progress === null) return log.synced;
       return progress.forgetful === 0 ? progress.match : ORIGIN;
     });
     const reached = quorumPosition(positions);
     if (comparePositions(reached, log.commit) <= 0) return;
     const isOwnTerm = log.epochs.epochEndingAt(reached) === term;
-    if (!isOwnTerm && config.mutant !== 'commit-older-epoch') return;
+    if (!isOwnTerm) return;
     const hasMoved = log.commitTo(reached);
     assert(hasMoved, 'a commit position rises');
     if (config.knobs.isCommitAnnounced) this.#isCommitUntold = true;
@@ -206,7 +200,6 @@ export class Leadership {
   onAppended(message: Appended): void {
     const progress = this.#peers.of(message.from);
     if (progress === null || !this.#isSane(message)) return;
-    if (this.quietPeers !== null && this.#core.config.mutant === 'quiet-while-behind') return;
     // Whoever agreed to be quiet says nothing.
     this.wake();
     progress.onHeard(message.round, this.#core.nowTick);

@@ -8,7 +8,7 @@
  */
 import { assert } from '../base/assert.js';
 import { isSameVoter, type VoterId } from '../base/group.js';
-import { comparePositions, type Position } from '../base/position.js';
+import type { Position } from '../base/position.js';
 import type { NodeId } from '../base/units.js';
 import type { Core } from './core.js';
 import { Progress } from './progress.js';
@@ -80,12 +80,6 @@ export class Peers {
       if (voter?.isKeepingUp(config.knobs) === true) missing--;
     }
     return 'majority';
-  }
-
-  /** As many as there are voters, whoever they are: for the mutant `learner-counts`. */
-  furthest(): (Progress | null)[] {
-    const all = [...this.#byNode.values()].sort((a, b) => comparePositions(b.match, a.match));
-    return [null, ...all].slice(0, this.#voters.length);
   }
 
   #newProgress(id: VoterId, next: Position): Progress {

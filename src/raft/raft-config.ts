@@ -2,7 +2,6 @@
 import { assert } from '../base/assert.js';
 import type { VoterId } from '../base/group.js';
 import type { VotersMark } from '../base/mark.js';
-import type { Mutant } from '../base/mutant.js';
 import type { EpochEntry, Position } from '../base/position.js';
 import type { Prng } from '../base/prng.js';
 import type { HardState } from './ready.js';
@@ -78,8 +77,6 @@ export type RaftConfig = {
    * name this replica among voters of old, even as the only one.
    */
   readonly isLate: boolean;
-  /** Tests only. */
-  readonly mutant?: Mutant | undefined;
 };
 
 /** How much later a beat may be in a crowd, so that two of them fit in every election timeout. */

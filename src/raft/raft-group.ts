@@ -379,7 +379,6 @@ export class RaftGroup {
   #loseLeader(nodeId: NodeId, reason: ElectionReason): boolean {
     const leader = this.#following.leader;
     if (this.#leadership !== null || leader === null || leader.nodeId !== nodeId) return false;
-    if (this.isQuiet && this.#core.config.mutant === 'quiet-deaf') return false;
     this.#following.follow(null);
     this.#election.onLeaderLost(leader, reason);
     return true;
@@ -436,8 +435,7 @@ export class RaftGroup {
     const leader = this.#following.leader;
     // In a later term than the one it led: it does not lead any more, whatever its links say.
     const isLeaders = leader !== null && isSameVoter(leader, message.from);
-    const isDeaf = this.#core.config.mutant === 'quiet-forgotten';
-    if (isLeaders && message.term > this.#core.term && !isDeaf) {
+    if (isLeaders && message.term > this.#core.term) {
       this.#loseLeader(leader.nodeId, 'timeout');
     }
     this.#leadership?.wake();

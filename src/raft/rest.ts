@@ -104,8 +104,7 @@ export class Rest {
   }
 
   #isSettled(progress: Progress): boolean {
-    const { log, config } = this.#core;
-    if (config.mutant === 'quiet-while-behind') return true;
+    const { log } = this.#core;
     const isReached = isSamePosition(progress.match, log.end) && progress.state === 'replicate';
     const hasAnswered = progress.ackedRound >= (this.#settled?.round ?? 0);
     return isReached && hasAnswered && progress.forgetful === 0;

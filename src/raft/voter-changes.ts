@@ -57,12 +57,12 @@ export class VoterChanges {
   }
 
   #next(): VoterStep {
-    const { log, voters, self, wish, isWishMet, config } = this.#core;
+    const { log, voters, self, wish, isWishMet } = this.#core;
     if (wish === null || isWishMet) return null;
-    if (!this.#host.isOpen() && config.mutant !== 'voters-before-own-epoch') return null;
+    if (!this.#host.isOpen()) return null;
     const last = log.voters.newest;
     const isOpen = last !== null && comparePositions(log.commit, last.at) <= 0;
-    if (isOpen && config.mutant !== 'two-voter-changes') return null;
+    if (isOpen) return null;
     const isInSync = (id: VoterId): boolean => isSameVoter(id, self) || this.#isInSync(id);
     return nextVoters({ self, voters, wish: wish.voters, isInSync });
   }

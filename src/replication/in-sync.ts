@@ -8,12 +8,11 @@ import type { ReplicaOptions } from './replica-ports.js';
  * whose node went away is out at once, and in again when it has caught up.
  */
 export function inSyncOf(
-  { self, knobs, mutant }: Pick<ReplicaOptions, 'self' | 'knobs' | 'mutant'>,
+  { self, knobs }: Pick<ReplicaOptions, 'self' | 'knobs'>,
   followers: readonly FollowerStatus[],
 ): NodeId[] {
   const ticksMax = knobs.replicaLagMsMax / knobs.tickMs;
-  const isBack = (f: FollowerStatus): boolean => !f.hasLeft || mutant === 'absent-in-sync';
   const isIn = (f: FollowerStatus): boolean =>
-    f.isVoter && !f.isForgetful && isBack(f) && f.ticksBehind <= ticksMax;
+    f.isVoter && !f.isForgetful && !f.hasLeft && f.ticksBehind <= ticksMax;
   return [self.nodeId, ...followers.filter(isIn).map(({ id }) => id.nodeId)];
 }

@@ -14,7 +14,6 @@
 import { fnv1a } from '../base/hash.js';
 import type { GroupKey } from '../base/group.js';
 import { groupText } from '../base/group.js';
-import type { Mutant } from '../base/mutant.js';
 import type { LeaderEpoch, NodeId } from '../base/units.js';
 import type { Beat } from './transport/peer-frame.js';
 
@@ -42,8 +41,6 @@ export type QuietGroupsOptions = {
   readonly shardAt: (nodeId: NodeId, group: GroupKey) => number;
   /** For log lines and counters: groups that were woken because of a beat. */
   readonly onWoken: (nodeId: NodeId, groups: number, why: Cause) => void;
-  /** Tests only. */
-  readonly mutant?: Mutant | undefined;
 };
 
 /** What this shard and one of another node have in common. */
@@ -104,7 +101,6 @@ export class QuietGroups {
   }
 
   heard(nodeId: NodeId, shard: number, { groups, sum, isLost }: Beat): void {
-    if (this.#options.mutant === 'quiet-forgotten') return;
     const pair = this.#pair(nodeId, shard);
     const isSame = groups === pair.followed.size && sum === pair.followedSum;
     pair.differences = isSame ? 0 : pair.differences + 1;

@@ -7,7 +7,7 @@ import type { Surroundings } from '../raft/rest.js';
 import type { ReplicaOptions } from './replica-ports.js';
 
 export function raftConfigOf(options: ReplicaOptions): RaftConfig {
-  const { self, voters, knobs, random, log, mutant } = options;
+  const { self, voters, knobs, random, log } = options;
   return {
     self,
     voters,
@@ -17,7 +17,6 @@ export function raftConfigOf(options: ReplicaOptions): RaftConfig {
     log: { start: log.logStart, end: log.logEnd, epochs: log.epochs, voters: log.voters },
     isForgetful: log.isForgetful,
     isLate: log.isLate,
-    mutant,
   };
 }
 

@@ -5,7 +5,6 @@
 import type { Clock } from '../base/clock.js';
 import type { GroupKey, VoterId } from '../base/group.js';
 import type { Mark } from '../base/mark.js';
-import type { Mutant } from '../base/mutant.js';
 import type { Position } from '../base/position.js';
 import type { Prng } from '../base/prng.js';
 import type { NodeId, Offset } from '../base/units.js';
@@ -116,6 +115,4 @@ export type ReplicaOptions = {
   /** While true, this replica does not campaign. */
   readonly isDiskHung?: (() => boolean) | undefined;
   readonly snapshots?: StateSnapshots | undefined;
-  /** Tests only: a classical mistake in the core. */
-  readonly mutant?: Mutant | undefined;
 };

@@ -84,7 +84,6 @@ export class Replica {
     this.#syncs = new SyncPump({
       log: this.#log,
       durability: options.durability,
-      mutant: options.mutant,
       onSynced: (token) => this.#onSynced(token),
       onDone: (error, token) => this.#onSyncDone(error, token),
     });

@@ -5,7 +5,6 @@
  * with the first turn after {@link SPARE_MS}, for all leaders of the shard together. Shard thread.
  */
 import type { Clock } from '../base/clock.js';
-import type { Mutant } from '../base/mutant.js';
 import type { MonotonicMs } from '../base/units.js';
 
 /** So much longer than the others a follower that is slow or gone may hold up a commit. */
@@ -20,8 +19,6 @@ export type SpareRoundsOptions = {
   readonly clock: Clock;
   /** A turn is to end after so long, whether or not anything comes until then. */
   readonly wantTurn: (afterMs: number) => void;
-  /** Tests only. */
-  readonly mutant?: Mutant | undefined;
 };
 
 export class SpareRounds {
@@ -45,11 +42,10 @@ export class SpareRounds {
 
   /** At the end of a turn, before the leaders are drained. */
   sendDue(): void {
-    const { clock, mutant } = this.#options;
+    const { clock } = this.#options;
     if (this.#held.size === 0 || clock.monotonicMs() < this.#dueMs) return;
     const held = this.#held;
     this.#held = new Set();
-    if (mutant === 'spares-forgotten') return;
     for (const leader of held) leader.sendSpares();
   }
 }

@@ -4,7 +4,6 @@
  * batches alone is done as soon as it is wanted, unless they are not even in the page cache. Shard
  * thread.
  */
-import type { Mutant } from '../base/mutant.js';
 import type { PartitionLog } from '../log/partition-log.js';
 import type { SyncToken } from '../raft/ready.js';
 
@@ -18,8 +17,6 @@ export type SyncPumpOptions = {
    * or something waited for it: else it would cost a turn for each batch.
    */
   readonly onDone: (error: Error | null, token: SyncToken | null) => void;
-  /** Tests only. */
-  readonly mutant?: Mutant | undefined;
 };
 
 /** Syncs in flight of one replica: one runs, one gathers. */
@@ -42,9 +39,8 @@ export class SyncPump {
   start(): boolean {
     const token = this.#wanted;
     if (token === null) return false;
-    const { log, durability, onSynced, onDone, mutant } = this.#options;
-    const isInCache = !log.isBehind || mutant === 'memory-counts-as-cached';
-    const isCached = !token.needsWal && durability() === 'cached' && isInCache;
+    const { log, durability, onSynced, onDone } = this.#options;
+    const isCached = !token.needsWal && durability() === 'cached' && !log.isBehind;
     if (isCached) {
       // In the page cache is good enough: nobody waits, but the log still notes what was promised.
       this.#wanted = null;

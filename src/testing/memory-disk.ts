@@ -59,8 +59,6 @@ export class MemoryDisk extends WriteThrough implements ThreadedDisk {
   descriptorsMax = Number.MAX_SAFE_INTEGER;
   /** Just when one of these paths is opened there is no descriptor free. */
   failOpen: RegExp | null = null;
-  /** What whoever uses this disk forgets to do; the simulator's mutants. */
-  mistake: 'rename-without-directory-sync' | 'sync-retried-after-error' | null = null;
   /**
    * The process is killed in the middle of its next write: a prefix of it (drawn from here) reaches
    * the page cache, the write throws, and nothing changes any more until {@link MemoryDisk.crash}.
@@ -375,12 +373,9 @@ export class MemoryDisk extends WriteThrough implements ThreadedDisk {
       // The pages are gone and marked clean: a later sync succeeds without them.
       this.counters.failedSyncs += 1;
       if (node.kind === 'file') dropOps(node, upTo, () => undefined);
-      if (this.mistake === 'sync-retried-after-error') return null;
       return errnoError('EIO', path);
     }
     if (node.kind === 'directory') {
-      const isForgotten = this.mistake === 'rename-without-directory-sync';
-      if (isForgotten && node.ops.at(-1)?.kind === 'rename') return null;
       applyNames(node.durable, node.ops);
       node.ops = [];
       return null;

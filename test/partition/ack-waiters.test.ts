@@ -1,13 +1,12 @@
 /** Whoever waits for an ack hears of the leadership that took the record, and of no other. */
-import type { Mutant } from '#src/base/mutant.js';
 import { AckWaiters } from '#src/partition/ack-waiters.js';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 
 /** One message says that there is another leader, and what it has committed at their offsets. */
-function depose(mutant?: Mutant): string[] {
+function depose(): string[] {
   const replica = { role: 'leader' as 'leader' | 'follower', leaderEpoch: 3 };
-  const waiters = new AckWaiters(replica, mutant);
+  const waiters = new AckWaiters(replica);
   const ends: string[] = [];
   for (const acks of [-1, 1] as const) {
     waiters.add({ acks, target: 1, deadlineMs: 1_000 }, (how) => ends.push(how));
@@ -22,10 +21,6 @@ function depose(mutant?: Mutant): string[] {
 
 test('a deposed leader tells nobody that what its successor commits is theirs', () => {
   assert.equal(depose(), ['failed', 'failed']);
-});
-
-test('the mistake would show; random plans need a thousand seeds for it, or many more', () => {
-  assert.equal(depose('ack-outlives-leadership'), ['reached', 'reached']);
 });
 
 test.run();

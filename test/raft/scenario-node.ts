@@ -3,7 +3,6 @@
  * visible at once, what was synced survives a power cut; the scenario decides when a sync ends.
  */
 import { assert } from '#src/base/assert.js';
-import type { Mutant } from '#src/base/mutant.js';
 import { isAmong, type VoterId } from '#src/base/group.js';
 import { type Mark, positionAfterMark, type VotersMark } from '#src/base/mark.js';
 import {
@@ -48,7 +47,6 @@ export type NodeOptions = {
   readonly voters: readonly VoterId[];
   readonly knobs: RaftKnobs;
   readonly seed: number;
-  readonly mutant?: Mutant | undefined;
 };
 
 /** Batches of appends on their way; the network of a scenario carries values, not bytes. */
@@ -208,7 +206,6 @@ export class ScenarioNode {
       },
       isForgetful: written.isForgetful,
       isLate: written.isLate,
-      mutant: options.mutant,
     });
   }
 

@@ -32,7 +32,6 @@
  */
 import { assert } from '#src/base/assert.js';
 import { isSameVoter, type VoterId } from '#src/base/group.js';
-import type { Mutant } from '#src/base/mutant.js';
 import type { Position } from '#src/base/position.js';
 import type { RaftMessage } from '#src/raft/messages.js';
 import { DEFAULT_RAFT_KNOBS, type RaftKnobs } from '#src/raft/raft-config.js';
@@ -44,15 +43,10 @@ type Filter = { from: number | null; to: number | null; type: string | null; lim
 const DELIVERIES_MAX = 10_000;
 
 export class Scenario {
-  readonly #mutant: Mutant | undefined;
   readonly #nodes = new Map<number, ScenarioNode>();
   #waiting: RaftMessage[] = [];
   #cuts = new Set<string>();
   #out: string[] = [];
-
-  constructor(mutant?: Mutant) {
-    this.#mutant = mutant;
-  }
 
   /** Runs one command line and returns what it says. */
   run(line: string): string[] {
@@ -181,7 +175,7 @@ export class Scenario {
     }
     const ids = Array.from({ length: size }, (_, i) => voter(i + 1));
     for (const id of ids) {
-      const shared = { voters: ids, knobs: knobs as RaftKnobs, mutant: this.#mutant };
+      const shared = { voters: ids, knobs: knobs as RaftKnobs };
       const options = { ...shared, id, seed: id.nodeId };
       this.#nodes.set(id.nodeId, new ScenarioNode(options));
     }

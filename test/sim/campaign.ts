@@ -2,7 +2,6 @@
  * Many seeds one after the other, added up: what `npm run sim` and the fixed seeds of `npm test`
  * have in common. One seed in a hundred runs twice and must have the same hash.
  */
-import type { SimMutant } from './mutant.js';
 import { type AnyProfile, planOf, run } from './scenario.js';
 import type { SimResult } from './sim-result.js';
 import { addCounts, type Counts } from './world.js';
@@ -10,7 +9,6 @@ import { addCounts, type Counts } from './world.js';
 export type CampaignOptions = {
   readonly seeds: Iterable<number>;
   readonly profile?: AnyProfile | undefined;
-  readonly mutant?: SimMutant | undefined;
   readonly isTraced?: boolean;
   /** Asked after each seed. */
   readonly isOver?: (totals: Totals) => boolean;
@@ -38,17 +36,17 @@ export type Totals = {
 const REPEATED_EVERY = 100;
 
 export function runCampaign(options: CampaignOptions): Totals {
-  const { profile, mutant, isTraced = false, isOver } = options;
+  const { profile, isTraced = false, isOver } = options;
   const totals = newTotals();
   for (const seed of options.seeds) {
     const beforeMs = cpuMs();
     const plan = planOf(seed, profile);
-    const result = run(plan, { mutant, isTraced });
+    const result = run(plan, { isTraced });
     const spentMs = cpuMs() - beforeMs;
     add(totals, result, plan.profile, spentMs);
     if (seed % REPEATED_EVERY === 0) {
       totals.repeated++;
-      if (run(plan, { mutant }).hash !== result.hash) totals.unstableSeed = seed;
+      if (run(plan).hash !== result.hash) totals.unstableSeed = seed;
     }
     if (result.violation !== null) totals.failure = result;
     if (totals.failure !== null || totals.unstableSeed !== null) break;

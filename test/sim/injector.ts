@@ -58,8 +58,6 @@ export type InjectorOptions = {
   readonly onSpoilt: (nodeId: number) => void;
   /** Which file of a disk rots; null when there is none that may. */
   readonly rotten?: (disk: MemoryDisk, file: RottenFile) => string | null;
-  /** A wiped node comes back under its old directory id: a mutant. */
-  readonly keepsIdentity: boolean;
 };
 
 export class Injector {
@@ -280,7 +278,7 @@ export class Injector {
     node.crash('none', this.#o.random);
     this.#o.world.fault('wipe');
     const directoryId = `wiped-${node.nodeId}-${++this.#wipes}`;
-    node.wipe(this.#o.keepsIdentity ? node.id.directoryId : directoryId);
+    node.wipe(directoryId);
     this.#startLater(node, downMs);
   }
 

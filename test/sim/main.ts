@@ -8,7 +8,6 @@ import { wholeNumber } from '#src/cli/options.js';
 import { longCommand, optionsOf } from '../support/long-command.js';
 import { runCampaign, type Totals } from './campaign.js';
 import { tuneEngine } from './engine.js';
-import { MUTANT_NAMES, mutantOf, type SimMutant } from './mutant.js';
 import { ALL_PROFILES, type AnyPlan, type AnyProfile, planOf, run } from './scenario.js';
 import { type Shrunk, shrink } from './shrink.js';
 import type { SimResult } from './sim-result.js';
@@ -21,7 +20,6 @@ type Options = {
   readonly seed: number;
   readonly runs?: number;
   readonly profile?: AnyProfile;
-  readonly mutant?: string;
   readonly plan?: string;
   readonly trace: boolean;
   readonly format: 'text' | 'json';
@@ -34,14 +32,12 @@ const values: Options = optionsOf(
     .option('--seed <s>', 'the first one', wholeNumber('--seed', 0), 1)
     .option('--runs <n>', 'so many seeds, however long that takes', wholeNumber('--runs', 1))
     .addOption(new Option('--profile <name>', 'of this kind only').choices(ALL_PROFILES))
-    .addOption(new Option('--mutant <name>', 'with this mistake made').choices(MUTANT_NAMES))
     .option('--plan <file>', 'runs a plan that a failing seed has printed')
     .option('--trace', 'says what happens', false)
     .option('--no-shrink', 'does not look for a smaller plan that fails alike')
     .addOption(new Option('--format <format>').choices(['text', 'json']).default('text')),
 );
 
-const mutant = values.mutant === undefined ? undefined : mutantOf(values.mutant);
 const { profile } = values;
 const isJson = values.format === 'json';
 const startedMs = performance.now();
@@ -57,7 +53,6 @@ function runSeeds(): void {
   const totals = runCampaign({
     seeds: seedsFrom(values.seed),
     profile,
-    mutant,
     isTraced: values.trace,
     isOver: (sofar) => {
       const nowMs = performance.now();
@@ -71,7 +66,7 @@ function runSeeds(): void {
   });
   const { failure, unstableSeed } = totals;
   const isShrunk = failure !== null && values.shrink && !values.trace;
-  const shrunk = isShrunk ? shrinkFailure(failure, mutant) : null;
+  const shrunk = isShrunk ? shrinkFailure(failure) : null;
   if (isJson) reportJson(totals, shrunk);
   else reportText(totals, shrunk);
   const isOk = failure === null && unstableSeed === null;
@@ -82,11 +77,10 @@ function* seedsFrom(first: number): Generator<number> {
   for (let seed = first; ; seed++) yield seed;
 }
 
-function shrinkFailure(failure: SimResult, of: SimMutant | undefined): Shrunk {
+function shrinkFailure(failure: SimResult): Shrunk {
   process.stderr.write(`seed ${failure.seed}: ${failure.violation?.message.split('\n')[0]}\n`);
   const invariant = invariantOf(failure.violation as Error);
   return shrink(planOf(failure.seed, profile), invariant, {
-    mutant: of,
     onProgress: ({ faults, operations }, runs) => {
       const left = `${faults.length} faults, ${operations.length} operations`;
       process.stderr.write(`shrinking, run ${runs}: ${left}\n`);
@@ -95,7 +89,7 @@ function shrinkFailure(failure: SimResult, of: SimMutant | undefined): Shrunk {
 }
 
 function runPlan(plan: AnyPlan): void {
-  const result = run(plan, { mutant, isTraced: values.trace });
+  const result = run(plan, { isTraced: values.trace });
   say(`plan       seed ${plan.seed}, ${hours(result.simulatedMs)} hours, ${result.events} events`);
   say(`hash       ${result.hash.toString(16)}`);
   if (result.violation === null) return;
@@ -162,7 +156,6 @@ function repeatCommand(seed: number): string {
   const flags = [
     `--seed ${seed} --runs 1`,
     ...(profile === undefined ? [] : [`--profile ${profile}`]),
-    ...(mutant === undefined ? [] : [`--mutant ${mutant.name}`]),
   ];
   return `npm run sim -- ${flags.join(' ')} --trace`;
 }

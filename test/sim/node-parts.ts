@@ -12,7 +12,6 @@ import type { Logger } from '#src/observability/logger.js';
 import type { ProduceOutcome } from '#src/partition/access.js';
 import { MemoryDisk } from '#src/testing/memory-disk.js';
 import { topicOf } from './node-config.js';
-import type { SimMutant } from './mutant.js';
 import type { BatchKnobs } from './plan.js';
 import type { SyncPace } from './sync-pace.js';
 import type { World } from './world.js';
@@ -98,14 +97,9 @@ export function newDisk(owner: DiskOwner, root: string): MemoryDisk {
 }
 
 /** What stands between a process and its disk. */
-export function writeBehind(
-  disk: MemoryDisk,
-  clock: Clock,
-  world: World,
-  mutant: SimMutant | undefined,
-): WriteBehind {
+export function writeBehind(disk: MemoryDisk, clock: Clock, world: World): WriteBehind {
   const onSlow = (isSlow: boolean): void => world.branch(isSlow ? 'writes-behind' : 'writes-calm');
-  return new WriteBehind({ disk, clock, onSlow, mutant: mutant?.inSource });
+  return new WriteBehind({ disk, clock, onSlow });
 }
 
 const NO_BYTES = Buffer.alloc(0);
@@ -144,7 +138,7 @@ export function drainBatches(disk: Disk, root: string, groups: readonly GroupKey
 
 /** The log of all batches, which has no room now and then, as its contract allows. */
 export function openBatches(
-  options: Pick<BatchWalOptions, 'disk' | 'directory' | 'mutant'>,
+  options: Pick<BatchWalOptions, 'disk' | 'directory'>,
   { filesMax, fileBytes, refusal }: BatchKnobs,
   seed: number,
 ): BatchWal {

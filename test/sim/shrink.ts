@@ -3,14 +3,12 @@
  * as long as the same invariant breaks. What is left is what somebody has to understand. Bounded
  * by runs and by time.
  */
-import type { SimMutant } from './mutant.js';
 import { type AnyPlan, run } from './scenario.js';
 import { invariantOf } from './simulation.js';
 
 export type Shrunk = { readonly plan: AnyPlan; readonly runs: number };
 
 export type ShrinkOptions = {
-  readonly mutant?: SimMutant | undefined;
   readonly runsMax?: number;
   readonly msMax?: number;
   readonly onProgress?: (plan: AnyPlan, runs: number) => void;
@@ -87,7 +85,7 @@ class Shrinker {
 
   #try(plan: AnyPlan): boolean {
     this.#runs++;
-    const { violation } = run(plan, { mutant: this.#o.mutant });
+    const { violation } = run(plan);
     if (violation === null || invariantOf(violation) !== this.#invariant) return false;
     this.#best = plan;
     this.#o.onProgress?.(plan, this.#runs);

@@ -22,7 +22,6 @@ import { type Coordination, NodeGroups } from './groups/node-groups.js';
 import type { History } from './history.js';
 import { leaderReads } from './leader-reads.js';
 import { Majority } from './majority.js';
-import type { SimMutant } from './mutant.js';
 import type { Delivery, Network, Station } from './network.js';
 import { NodeClock } from './node-clock.js';
 import { NodeLinks } from './node-links.js';
@@ -61,7 +60,6 @@ export type SimNodeOptions = {
   readonly world: World;
   readonly network: Network;
   readonly random: Prng;
-  readonly mutant: SimMutant | undefined;
   /** Null in a plan without consumer groups. */
   readonly coordination: Coordination | null;
   readonly others: () => readonly SimNode[];
@@ -149,9 +147,8 @@ export class SimNode implements Station {
 
   /** False while the disk lets nobody start. No write may wait: it would be told of too early. */
   start(): boolean {
-    const { plan, world, network, random, mutant, coordination } = this.#o;
-    this.disk.mistake = mutant?.onDisk ?? null;
-    const files = writeBehind(this.disk, this.#clock, world, mutant);
+    const { plan, world, network, random, coordination } = this.#o;
+    const files = writeBehind(this.disk, this.#clock, world);
     let wal: Wal;
     let batches: BatchWal | undefined;
     let areBatchesLost = false;
@@ -159,7 +156,7 @@ export class SimNode implements Station {
       wal = Wal.open({ disk: files, directory: WAL, fileBytes: plan.log.walBytes });
       if (this.#lastEnd !== 'clean') areBatchesLost = this.#drainBatches(files);
       if (plan.log.batches !== null) {
-        const options = { disk: files, directory: WAL, mutant: mutant?.inSource };
+        const options = { disk: files, directory: WAL };
         batches = openBatches(options, plan.log.batches, plan.seed + this.life);
       }
       files.finish();
@@ -178,7 +175,7 @@ export class SimNode implements Station {
     this.#links = plan.network.kind === 'links' ? this.#makeLinks() : null;
     this.#shard = this.#makeShard(wal, files, areBatchesLost);
     if (coordination !== null) {
-      this.coordinators = new NodeGroups(coordination, this, this.#clock, mutant?.inSource);
+      this.coordinators = new NodeGroups(coordination, this, this.#clock);
     }
     this.#lastEnd = 'killed';
     for (const watch of this.watches) this.#open(watch, undefined);
@@ -209,7 +206,7 @@ export class SimNode implements Station {
   }
 
   #makeShard(wal: Wal, disk: WriteBehind, areBatchesLost: boolean): Shard {
-    const { plan, world, random, mutant } = this.#o;
+    const { plan, world, random } = this.#o;
     return new Shard({
       self: this.id,
       directory: DIRECTORY,
@@ -239,7 +236,6 @@ export class SimNode implements Station {
       onLeadership: (partition) => this.coordinators?.leadershipChanged(partition),
       onDamaged: (group, from) => this.#reopen(group, from),
       wantTurn: laterTurns(world, this.#clock, () => this.turn(nothing)),
-      mutant: mutant?.inSource,
     });
   }
 

@@ -8,11 +8,9 @@ import * as assert from 'uvu/assert';
 import { BRANCHES, FAULTS } from './branches.js';
 import { runCampaign } from './campaign.js';
 import { tuneEngine } from './engine.js';
-import { mutantOf } from './mutant.js';
 import { makePlan } from './plan.js';
 import { type AnyPlan, run } from './scenario.js';
-import { shrink } from './shrink.js';
-import { invariantOf, simulate } from './simulation.js';
+import { simulate } from './simulation.js';
 
 const SEEDS = 40;
 /** Found something once, in the code or in a checker. */
@@ -72,22 +70,6 @@ for (const name of existsSync(FOUND) ? readdirSync(FOUND) : []) {
   test(`what was found once: ${name}`, () => {
     const plan = JSON.parse(readFileSync(new URL(name, FOUND), 'utf8')) as AnyPlan;
     assert.is(run(plan).violation, null);
-  });
-}
-
-for (const name of ['duplicate-before-commit', 'generation-not-persisted']) {
-  test(`a failing plan shrinks to one with the same violation: ${name}`, () => {
-    const mutant = mutantOf(name);
-    const options = { mutant };
-    const failing = [1, 2, 3, 4, 5, 6, 7, 8].find(
-      (seed) => simulate(makePlan(seed, 'harsh'), options).violation !== null,
-    );
-    assert.ok(failing !== undefined, 'a seed finds the mutant');
-    const plan = makePlan(failing, 'harsh');
-    const invariant = invariantOf(simulate(plan, options).violation as Error);
-    const small = shrink(plan, invariant, { mutant, runsMax: 80, msMax: 8_000 }).plan;
-    assert.is(invariantOf(run(small, options).violation as Error), invariant);
-    assert.ok(small.faults.length + small.operations.length < plan.operations.length / 2);
   });
 }
 

@@ -12,7 +12,6 @@ import { History } from './history.js';
 import type { Coordination } from './groups/node-groups.js';
 import { SimGroups } from './groups/sim-groups.js';
 import { Injector } from './injector.js';
-import type { SimMutant } from './mutant.js';
 import { Network } from './network.js';
 import { OFFSETS_TOPIC_ID, TOPIC_ID } from './node-config.js';
 import type { Plan } from './plan.js';
@@ -23,7 +22,7 @@ import { resultOf, type SimResult } from './sim-result.js';
 import { type SimGroup, SimNode } from './sim-node.js';
 import { Violation, World } from './world.js';
 
-export type SimOptions = { readonly mutant?: SimMutant | undefined; readonly isTraced?: boolean };
+export type SimOptions = { readonly isTraced?: boolean };
 
 /** L1: acks flow again this long after a majority is connected, or after two slow elections. */
 const PROGRESS_MS = 10_000;
@@ -58,7 +57,7 @@ class Simulation {
   #isLoadOver = false;
   #healed: readonly SimNode[] = [];
 
-  constructor(plan: Plan, { mutant, isTraced }: SimOptions) {
+  constructor(plan: Plan, { isTraced }: SimOptions) {
     const world = new World(isTraced);
     this.#plan = plan;
     this.world = world;
@@ -83,13 +82,11 @@ class Simulation {
     this.#nodes = voters.map((id) => {
       const others = (): readonly SimNode[] => this.#nodes;
       const coordination = this.#coordination;
-      const shared = { voters, groups, plan, world, network, mutant, coordination, others, onSent };
+      const shared = { voters, groups, plan, world, network, coordination, others, onSent };
       return new SimNode({ ...shared, id, random: random.fork() });
     });
-    const keepsIdentity = mutant?.keepsIdentity ?? false;
     const nodes = this.#nodes;
     const hooks = {
-      keepsIdentity,
       transfer: () => this.#transfer(),
       reopen: (group: number) =>
         nodes.find((node) => node.isLeading(group))?.reopen(group) ?? false,

@@ -9,7 +9,6 @@ import { assert } from '../../base/assert.js';
 import type { Clock } from '../../base/clock.js';
 import { LograftError } from '../../base/errors.js';
 import type { VoterId } from '../../base/group.js';
-import type { Mutant } from '../../base/mutant.js';
 import type { MonotonicMs, NodeId, Offset } from '../../base/units.js';
 import type { Logger } from '../../observability/logger.js';
 import { type Decision, decide } from './decide.js';
@@ -50,8 +49,6 @@ export type ActiveControllerOptions = {
   /** Committed by the first leader of a cluster that has no id yet. */
   readonly newClusterId: () => string;
   readonly logger: Logger;
-  /** Tests only: a classical mistake. */
-  readonly mutant?: Mutant | undefined;
 };
 
 type OpenAnswer = {
@@ -120,12 +117,7 @@ export class ActiveController {
     }
     this.#inFlight.add(requestId);
     const open = { requestId, endOffset, value: decision.value, done };
-    const { mutant } = this.#options;
-    const isHasty =
-      mutant === 'answer-before-commit' ||
-      (mutant === 'producer-block-before-commit' && op.kind === 'allocateProducerIds');
-    if (isHasty) this.#answer(open);
-    else if (decision.values.length > 0) this.#open.push(open);
+    if (decision.values.length > 0) this.#open.push(open);
     else this.#answerConfirmed(open);
   }
 
@@ -188,12 +180,12 @@ export class ActiveController {
   }
 
   #decide(requestId: string, op: ControlOp): Decision {
-    const { self, context, mutant, replica, clock } = this.#options;
+    const { self, context, replica, clock } = this.#options;
     if (op.kind === 'describeQuorum') {
       return { values: [], image: this.#image, value: quorumFacts(replica, self, clock.wallMs()) };
     }
     const asked = { ...context, quorum: replica.voters };
-    return decide(this.#image, requestId, op, asked, mutant);
+    return decide(this.#image, requestId, op, asked);
   }
 
   /**
@@ -201,14 +193,13 @@ export class ActiveController {
    * from an old image (invariant R13), and what it rests on must be committed.
    */
   #answerConfirmed(open: OpenAnswer): void {
-    if (this.#options.mutant === 'answer-without-confirmation') return this.#answer(open);
     this.#options.replica.confirmLeadership((isConfirmed) => {
       if (this.#isClosed || !isConfirmed) {
         this.#inFlight.delete(open.requestId);
         open.done({ kind: 'not-controller', leaderId: this.#options.replica.leaderId });
         return;
       }
-      if (this.#options.mutant !== 'refusal-not-remembered') this.#told.add(open.requestId, open);
+      this.#told.add(open.requestId, open);
       this.#open.push(open);
       this.#open.sort((a, b) => a.endOffset - b.endOffset);
       this.onApplied(this.#appliedOffset);
@@ -241,10 +232,7 @@ export class ActiveController {
 
   #forgetDeleted(): void {
     if (this.#image.deletedTopics.size === 0) return;
-    const isEarly = this.#options.mutant === 'tombstones-forgotten-early';
-    const through = isEarly
-      ? this.#appliedOffset
-      : this.#liveness.reconciledEverywhere(this.#image);
+    const through = this.#liveness.reconciledEverywhere(this.#image);
     for (const { deletedAt } of this.#image.deletedTopics.values()) {
       if (deletedAt >= through) continue;
       this.#appendRecords([{ kind: 'forget-deleted', through }]);

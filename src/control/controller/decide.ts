@@ -5,7 +5,6 @@
  */
 import { Packr } from 'msgpackr/pack';
 import { assert, unreachable } from '../../base/assert.js';
-import type { Mutant } from '../../base/mutant.js';
 import {
   decideAlterConfigs,
   decideCreatePartitions,
@@ -45,7 +44,6 @@ export function decide(
   requestId: string,
   op: DecidedOp,
   context: MoveContext,
-  mutant?: Mutant,
 ): Decision {
   const remembered = rememberedOutcome(image, requestId);
   if (remembered !== undefined) return { values: [], image, value: packr.unpack(remembered) };
@@ -53,8 +51,7 @@ export function decide(
   const value = decideInto(draft, op, context);
   const isDry = 'isValidateOnly' in op && op.isValidateOnly;
   if (isDry || draft.values.length === 0) return { values: [], image, value };
-  const isForgotten = mutant === 'outcome-not-remembered';
-  if (isWrongOnRetry(op) && !isForgotten) draft.addOutcome(requestId, packr.pack(value));
+  if (isWrongOnRetry(op)) draft.addOutcome(requestId, packr.pack(value));
   return { values: draft.values, image: draft.image, value };
 }
 

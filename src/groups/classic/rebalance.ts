@@ -86,8 +86,7 @@ export class Rebalance {
   /** Takes up a group as its record describes it. */
   restore(metadata: GroupMetadata): void {
     const { protocol } = metadata;
-    const isForgotten = this.#env.mutant === 'generation-not-persisted';
-    this.generation = isForgotten ? 0 : metadata.generation;
+    this.generation = metadata.generation;
     this.protocolType = metadata.protocolType === '' ? null : metadata.protocolType;
     this.protocolName = protocol;
     this.leaderId = metadata.leader;
@@ -321,9 +320,7 @@ export class Rebalance {
       if (error === null) this.#expectSyncs();
       else this.prepare();
     };
-    const isEarly = this.#env.mutant === 'generation-told-before-commit';
-    this.#env.store(this.groupId, metadataOf(this, new Map(), -1), isEarly ? null : opened);
-    if (isEarly) opened(null);
+    this.#env.store(this.groupId, metadataOf(this, new Map(), -1), opened);
   }
 
   #expectSyncs(): void {

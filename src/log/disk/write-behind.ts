@@ -16,7 +16,6 @@
  */
 import type { Clock } from '../../base/clock.js';
 import { WRITE_BEHIND_BYTES_MAX } from '../../base/limits.js';
-import type { Mutant } from '../../base/mutant.js';
 import type { MonotonicMs } from '../../base/units.js';
 import type { BatchCheck, BatchCheckDone } from '../../native/batch-check.js';
 import type { Disk, DiskFile, LetGo, SyncDone, ThreadedDisk } from './disk.js';
@@ -43,8 +42,6 @@ export type WriteBehindOptions = {
   readonly clock: Clock;
   /** The disk became slow, or calm again. */
   readonly onSlow?: (isSlow: boolean) => void;
-  /** Tests only. */
-  readonly mutant?: Mutant | undefined;
 };
 
 export class WriteBehind extends DiskInFront<ThreadedDisk> implements Disk {
@@ -421,8 +418,7 @@ export class WriteBehind extends DiskInFront<ThreadedDisk> implements Disk {
       else done(error);
     };
     this.endTurn();
-    if (this.#o.mutant === 'sync-overtakes-append') then(null);
-    else this.#afterWrites(file, then);
+    this.#afterWrites(file, then);
   }
 
   /** At once when everything is in the file. */

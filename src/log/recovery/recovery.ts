@@ -230,7 +230,7 @@ class Repair {
     if (isPageCacheLost && isCached && hasLived) reasons.push('page-cache-lost');
     if (areBatchesLost === true && isSynced && hasLived) reasons.push('batches-lost');
     for (const reason of reasons) this.#find(reason as RecoveryFinding['kind'], 'forgetful');
-    if (cut === null || this.#o.home.mutant === 'truncate-on-any-damage') return reasons;
+    if (cut === null) return reasons;
     if (cut.offset < promisedOffset) reasons.push('promised');
     else if (!isExplained(cut, isPageCacheLost)) reasons.push('unexplained');
     return reasons;

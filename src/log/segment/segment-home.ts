@@ -1,6 +1,5 @@
 /** Shapes that a log's segments and those who walk over them share. */
 import type { Clock } from '../../base/clock.js';
-import type { Mutant } from '../../base/mutant.js';
 import type { FilePosition, Offset, TopicId } from '../../base/units.js';
 import type { Disk } from '../disk/disk.js';
 import type { FileCache } from '../disk/file-cache.js';
@@ -14,8 +13,6 @@ export type SegmentHome = {
   readonly topicId: TopicId;
   /** An index file was not what the log says, and was made anew. */
   readonly onIndexRebuilt?: ((path: string) => void) | undefined;
-  /** Tests only. */
-  readonly mutant?: Mutant | undefined;
 };
 
 /** A place between two batches: the batch that begins there, if any, begins with `offset`. */

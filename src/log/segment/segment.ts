@@ -387,16 +387,15 @@ export class Segment {
     this.#home.disk.truncate(this.file, boundary.filePosition);
     this.cuts += 1;
     if (!this.#isPinned) this.#pin();
-    const isCut = this.#home.mutant !== 'index-not-truncated';
-    if (isCut) this.offsetIndex.truncateTo(boundary.filePosition);
-    if (isCut) this.timeIndex.truncateTo(boundary.offset);
+    this.offsetIndex.truncateTo(boundary.filePosition);
+    this.timeIndex.truncateTo(boundary.offset);
     this.sizeBytes = boundary.filePosition;
     this.syncedBytes = Math.min(this.syncedBytes, this.sizeBytes);
     this.nextOffset = boundary.offset;
     this.#hint = { offset: this.baseOffset, filePosition: 0 };
     this.#bytesSinceIndexEntry = this.#bytesBehindIndex();
     const isMaxGone = this.maxTimestampOffset >= boundary.offset;
-    if (isMaxGone && isCut && !this.#reloadTimestamps()) this.rebuildIndexes(indexIntervalBytes);
+    if (isMaxGone && !this.#reloadTimestamps()) this.rebuildIndexes(indexIntervalBytes);
   }
 
   #pin(): void {
@@ -469,9 +468,7 @@ export class Segment {
   /** The boundary that an index entry names, if the entry tells the truth. */
   #batchAt({ lastOffset, filePosition }: OffsetEntry, fileBytes: number): Boundary | null {
     const header = headerAt(this.#home.disk, this.file, filePosition, fileBytes);
-    const isBelieved = this.#home.mutant === 'index-not-truncated';
-    assert(header !== null || !isBelieved, 'an index entry leads to a batch', { filePosition });
-    if (header === null || (nextOffsetOf(header) - 1 !== lastOffset && !isBelieved)) return null;
+    if (header === null || nextOffsetOf(header) - 1 !== lastOffset) return null;
     return { offset: header.baseOffset, filePosition };
   }
 

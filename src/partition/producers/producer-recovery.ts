@@ -4,7 +4,6 @@
  * and stop, and rarely after a deep truncation.
  */
 import { LograftError } from '../../base/errors.js';
-import type { Mutant } from '../../base/mutant.js';
 import { isShortage } from '../../base/shortage.js';
 import { readWhole } from '../../base/small-file.js';
 import { walkBatches } from '../../log/segment/batch-walk.js';
@@ -25,8 +24,6 @@ export type ProducerRecoveryOptions = {
   readonly isCleanStop: boolean;
   /** The file is there, and is not what was written. */
   readonly onDamaged?: (name: string) => void;
-  /** Tests only. */
-  readonly mutant?: Mutant | undefined;
 };
 
 /** The state that belongs to a log that was just opened. */
@@ -43,7 +40,7 @@ export function openProducers(
   if (isThere && snapshot === null) options.onDamaged?.(SNAPSHOT);
   if (snapshot !== null && snapshot.endOffset === log.logEnd.offset) {
     producers.restore(snapshot.endOffset, snapshot.producers);
-  } else if (options.mutant !== 'producers-not-rebuilt') {
+  } else {
     replayProducers(disk, log, producers);
   }
   disk.unlink(path);

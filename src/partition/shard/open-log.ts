@@ -37,14 +37,14 @@ export function openLog(
   place: LogPlace,
   spec: PartitionSpec,
 ): { log: PartitionLog; producers: ProducerState } {
-  const { disk, wal, batches, clock, logger, mutant } = options;
+  const { disk, wal, batches, clock, logger } = options;
   const { isCleanStop, isPageCacheLost, areBatchesLost } = options;
   const { group, topic, suspectFrom, isLate } = spec;
   const { directory, files, repairs } = place;
   const name = { topic, partition: group.partition };
   const onIndexRebuilt = (detail: string): void => repairs.note({ what: 'index', detail, ...name });
   const log = PartitionLog.open({
-    ...{ disk, wal, batches, areBatchesLost, clock, directory, files, mutant },
+    ...{ disk, wal, batches, areBatchesLost, clock, directory, files },
     ...{ isCleanStop, isPageCacheLost, suspectFrom, isLate, onIndexRebuilt },
     topicId: group.topicId,
     partition: group.partition,
@@ -59,7 +59,7 @@ export function openLog(
   const onDamaged = (detail: string): void => repairs.note({ what: 'producers', detail, ...name });
   const expirationMs = options.producerExpirationMs;
   try {
-    const recovery = { expirationMs, isCleanStop, mutant, onDamaged };
+    const recovery = { expirationMs, isCleanStop, onDamaged };
     return { log, producers: openProducers(disk, log, recovery) };
   } catch (error) {
     log.closeAbruptly();

@@ -4,7 +4,6 @@
  * large, for a fast producer fills a disk between two rounds. Only a leader asks its group for a
  * new log start. Shard thread.
  */
-import type { Mutant } from '../../base/mutant.js';
 import type { MonotonicMs } from '../../base/units.js';
 import type { PartitionLog } from '../../log/partition-log.js';
 import { ExpiryCheck, type ExpiryCheckOptions } from './expiry-check.js';
@@ -13,8 +12,6 @@ import type { Partition } from '../partition.js';
 export type RetentionRoundsOptions = ExpiryCheckOptions & {
   /** log.retention.check.interval.ms */
   readonly retentionCheckMs: number;
-  /** Tests only. */
-  readonly mutant?: Mutant | undefined;
 };
 
 const SIZE_CHECK_MS = 500;
@@ -47,9 +44,7 @@ export class RetentionRounds {
   #look(partition: Partition): void {
     const { replica, log, failure } = partition;
     if (!replica.isServing || failure !== null) return;
-    const isBlind = this.#options.mutant === 'retention-above-watermark';
-    const below = isBlind ? log.logEnd.offset : replica.highWatermark;
-    const offset = log.applyRetention(this.#options.clock.wallMs(), below);
+    const offset = log.applyRetention(this.#options.clock.wallMs(), replica.highWatermark);
     if (offset !== null) this.#expiry.propose(partition, offset);
   }
 }

@@ -8,7 +8,6 @@ import type { Clock } from '../../base/clock.js';
 import type { GroupKey, VoterId } from '../../base/group.js';
 import { GroupMap } from '../../base/group-map.js';
 import type { Prng } from '../../base/prng.js';
-import type { Mutant } from '../../base/mutant.js';
 import type { MonotonicMs, NodeId, Offset } from '../../base/units.js';
 import type { BatchWal } from '../../log/wal/data/batch-wal.js';
 import type { Disk } from '../../log/disk/disk.js';
@@ -114,8 +113,6 @@ export type ShardOptions = {
   readonly onDamaged: (group: GroupKey, from: Offset) => void;
   /** A turn is to end although no frame came (a sync, a timer, a port): soon, or after so long. */
   readonly wantTurn: (afterMs?: number) => void;
-  /** Tests only: a classical mistake. */
-  readonly mutant?: Mutant | undefined;
 };
 
 const DISK_CHECK_MS = 1_000;
@@ -185,7 +182,6 @@ export class Shard {
       self: options.self.nodeId,
       shardAt: (nodeId, group) => options.liveness?.shardAt(nodeId, group) ?? 0,
       onWoken: (peer, groups, why) => options.logger.info({ peer, groups }, `quiet groups ${why}`),
-      mutant: options.mutant,
     });
     const nowMs = options.clock.monotonicMs();
     this.#nextCheckpointMs = nowMs + CHECKPOINT_MS;
@@ -242,7 +238,6 @@ export class Shard {
       hasRoom: this.#hasRoom,
       isDiskHung: this.#hasHungDisk,
       durability: () => log.config.durability,
-      mutant: this.#options.mutant,
       events: words,
     });
     const partition = new Partition({
@@ -261,7 +256,6 @@ export class Shard {
       codecContext: this.#codecContext,
       hasLargeBatches: this.#options.hasLargeBatches ?? (() => false),
       events: words,
-      mutant: this.#options.mutant,
     });
     words.reach(partition);
     if (spec.wish != null) replica.setWish(spec.wish);

@@ -4,7 +4,6 @@
  */
 import type { Clock } from '#src/base/clock.js';
 import { isAmong, METADATA_GROUP, METADATA_TOPIC, type VoterId } from '#src/base/group.js';
-import type { Mutant } from '#src/base/mutant.js';
 import type { Prng } from '#src/base/prng.js';
 import {
   Founding,
@@ -47,7 +46,6 @@ export type MainOptions = {
   readonly logger: Logger;
   readonly history: ControlHistory;
   readonly branch: (name: string) => void;
-  readonly mutant: Mutant | undefined;
   readonly clusterId: string | null;
   readonly isPageCacheLost: boolean;
   readonly peers: PeerTransport;
@@ -189,7 +187,7 @@ export class ControlMain {
   }
 
   #makeMetadata(voters: readonly VoterId[]): Metadata {
-    const { plan, self, disk, clock, random, logger, mutant, peers, isPageCacheLost } = this.#o;
+    const { plan, self, disk, clock, random, logger, peers, isPageCacheLost } = this.#o;
     const { snapshotBytesMax } = plan.control;
     const folder = `${this.#o.directory}/${METADATA_TOPIC}-${METADATA_GROUP.partition}`;
     const segmentBytes = Math.min(16 << 20, snapshotBytesMax);
@@ -203,7 +201,6 @@ export class ControlMain {
       isCleanStop: false,
       isPageCacheLost,
       isLate: !isAmong(voters, self),
-      mutant,
     });
     for (const finding of log.findings) logger.warn({ ...finding }, 'metadata log recovered');
     const control = this.#makeControl(folder);
@@ -223,7 +220,6 @@ export class ControlMain {
       },
       durability: () => 'synced',
       snapshots: control.snapshots,
-      mutant,
       events: {
         onRole: () => control.onRole(),
         onCommitted: () => control.onCommitted(),
@@ -240,7 +236,7 @@ export class ControlMain {
   }
 
   #makeControl(directory: string): ControlPlane {
-    const { plan, self, disk, clock, logger, mutant, newUuid, soon, shards } = this.#o;
+    const { plan, self, disk, clock, logger, newUuid, soon, shards } = this.#o;
     const { sessionTimeoutMs, heartbeatIntervalMs, snapshotBytesMax } = plan.control;
     const { featureLevelMax } = this.#o;
     const { nodeId } = self;
@@ -282,7 +278,6 @@ export class ControlMain {
       },
       logger,
       soon,
-      mutant,
     });
   }
 

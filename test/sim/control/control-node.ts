@@ -17,7 +17,6 @@ import { GapDetector } from '#src/replication/gap.js';
 import { Packr } from 'msgpackr';
 import type { Keep, MemoryDisk } from '#src/testing/memory-disk.js';
 import type { Victim } from '../injector.js';
-import type { SimMutant } from '../mutant.js';
 import type { Delivery, Network, Station } from '../network.js';
 import { NodeClock } from '../node-clock.js';
 import { isDiskTrouble, newDisk, readRanges } from '../node-parts.js';
@@ -39,7 +38,6 @@ export type ControlNodeOptions = {
   readonly network: Network;
   readonly random: Prng;
   readonly history: ControlHistory;
-  readonly mutant: SimMutant | undefined;
   readonly onSent: (node: ControlNode, type: string) => void;
 };
 
@@ -116,8 +114,7 @@ export class ControlNode implements Station, Victim {
   }
 
   start(): boolean {
-    const { world, network, plan, mutant } = this.#o;
-    this.disk.mistake = mutant?.onDisk ?? null;
+    const { world, network, plan } = this.#o;
     this.life++;
     try {
       this.#process = this.#makeProcess();
@@ -138,9 +135,9 @@ export class ControlNode implements Station, Victim {
   }
 
   #makeProcess(): Process {
-    const { plan, history, random, mutant, voterIds, world } = this.#o;
+    const { plan, history, random, voterIds, world } = this.#o;
     const { disk, clock, id: self, life } = this;
-    const shared = { plan, history, random, mutant, voterIds, world, disk, clock, self };
+    const shared = { plan, history, random, voterIds, world, disk, clock, self };
     if (random.chance(plan.control.reshape)) this.#shardCount = random.int(1, 4);
     return makeProcess({
       ...shared,

@@ -14,7 +14,6 @@ import type { WriteBehind } from '#src/log/disk/write-behind.js';
 import type { Logger } from '#src/observability/logger.js';
 import type { PeerTransport } from '#src/replication/replica.js';
 import type { MemoryDisk } from '#src/testing/memory-disk.js';
-import type { SimMutant } from '../mutant.js';
 import { branchLogger, writeBehind } from '../node-parts.js';
 import { Violation, type World } from '../world.js';
 import type { ControlHistory } from './control-history.js';
@@ -43,7 +42,6 @@ export type ProcessOptions = {
   readonly clock: Clock;
   readonly random: Prng;
   readonly history: ControlHistory;
-  readonly mutant: SimMutant | undefined;
   /** How many shard threads this life has. */
   readonly shardCount: number;
   readonly featureLevelMax: number;
@@ -64,12 +62,12 @@ export type ProcessOptions = {
 const NAMED = new Set(['replica of a deleted topic removed']);
 
 export function makeProcess(options: ProcessOptions): Process {
-  const { self, plan, world, disk, clock, random, history, mutant, schedule } = options;
+  const { self, plan, world, disk, clock, random, history, schedule } = options;
   const { clusterId } = takeIdentity(disk, self);
   const ports = { random: random.fork(), delayMsMax: plan.control.threadMsMax, schedule, world };
-  const files = writeBehind(disk, clock, world, mutant);
+  const files = writeBehind(disk, clock, world);
   const common = {
-    ...{ plan, self, disk: files, clock, history, directory: DIRECTORY, mutant: mutant?.inSource },
+    ...{ plan, self, disk: files, clock, history, directory: DIRECTORY },
     logger: loggerOf(options),
     peers: options.peers,
     branch: (name: string) => world.branch(name),
@@ -86,7 +84,6 @@ export function makeProcess(options: ProcessOptions): Process {
   const makeShard = (index: number): ControlShard =>
     new ControlShard({
       ...{ ...common, index, shards: shardCount, random: random.fork() },
-      deletesOrphans: mutant?.deletesOrphans ?? false,
       isCleanStop: options.lastEnd === 'clean',
       later: (run) => schedule(0, run),
       onLeadership: (facts) => toMain[index]?.post(() => main.control?.announceLeaders(facts)),

@@ -4,7 +4,6 @@
  */
 import type { Clock } from '#src/base/clock.js';
 import { type GroupKey, groupText, type VoterId } from '#src/base/group.js';
-import type { Mutant } from '#src/base/mutant.js';
 import { ORIGIN, type Position } from '#src/base/position.js';
 import type { Prng } from '#src/base/prng.js';
 import { LeadershipReporter } from '#src/broker/shard/leadership-reporter.js';
@@ -39,9 +38,6 @@ export type ShardPartOptions = {
   readonly logger: Logger;
   readonly history: ControlHistory;
   readonly branch: (name: string) => void;
-  readonly mutant: Mutant | undefined;
-  /** What an image does not know, however old it is, is removed: a mutant. */
-  readonly deletesOrphans: boolean;
   readonly isCleanStop: boolean;
   readonly isPageCacheLost: boolean;
   readonly peers: PeerTransport;
@@ -78,8 +74,7 @@ export class ControlShard {
     });
     this.#reporter = new LeadershipReporter(options.onLeadership);
     this.shard = this.#makeShard();
-    const { deletesOrphans } = options;
-    this.local = new WatchedReplicas({ disk, directory, logger, self, history, deletesOrphans });
+    this.local = new WatchedReplicas({ disk, directory, logger, self, history });
     this.local.scan(index, shards);
     this.keeper = new ReplicaKeeper({
       index,
@@ -91,7 +86,7 @@ export class ControlShard {
       local: this.local,
       defaults: TOPIC_DEFAULTS,
       logger,
-      wish: () => (deletesOrphans ? { image: this.view.image, isCurrent: true } : this.view),
+      wish: () => this.view,
       later: options.later,
       onSettled: () => {
         const { appliedOffset } = this.view.image;
@@ -123,7 +118,7 @@ export class ControlShard {
   }
 
   #makeShard(): Shard {
-    const { plan, self, disk, directory, clock, random, logger, peers, mutant } = this.#o;
+    const { plan, self, disk, directory, clock, random, logger, peers } = this.#o;
     const { isCleanStop, isPageCacheLost } = this.#o;
     return new Shard({
       self,
@@ -147,7 +142,6 @@ export class ControlShard {
       onLeadership: (partition) => this.#onLeadership(partition),
       onDamaged: (group, from) => this.keeper.reopen(group, from),
       wantTurn: () => undefined,
-      mutant,
     });
   }
 

@@ -5,7 +5,6 @@
 import { isSameVoter, type VoterId } from '#src/base/group.js';
 import { Prng } from '#src/base/prng.js';
 import { Injector } from '../injector.js';
-import type { SimMutant } from '../mutant.js';
 import { Network } from '../network.js';
 import { resultOf, type SimResult } from '../sim-result.js';
 import { World } from '../world.js';
@@ -19,7 +18,6 @@ import type { ControlPlan } from './control-plan.js';
 import { TopicClients } from './topic-clients.js';
 
 export type ControlOptions = {
-  readonly mutant?: SimMutant | undefined;
   readonly isTraced?: boolean;
 };
 
@@ -40,7 +38,7 @@ class ControlSimulation {
   readonly #topics: TopicClients;
   #isLoadOver = false;
 
-  constructor(plan: ControlPlan, { mutant, isTraced }: ControlOptions) {
+  constructor(plan: ControlPlan, { isTraced }: ControlOptions) {
     const world = new World(isTraced);
     this.#plan = plan;
     this.world = world;
@@ -62,7 +60,7 @@ class ControlSimulation {
     const nodeIds = Array.from({ length: plan.nodes }, (_, i) => i + 1);
     const voterIds = nodeIds.slice(0, plan.founders);
     const onSent = (node: ControlNode, type: string): void => this.#injector.onSent(node, type);
-    const shared = { voterIds, plan, world, network, history, mutant, onSent };
+    const shared = { voterIds, plan, world, network, history, onSent };
     const nodes = nodeIds.map((nodeId) => {
       const id: VoterId = { nodeId, directoryId: `directory-${nodeId}`.padEnd(22, '_') };
       return new ControlNode({ ...shared, id, random: random.fork() });
@@ -73,7 +71,6 @@ class ControlSimulation {
       random: random.fork(),
       network,
       nodes,
-      keepsIdentity: mutant?.keepsIdentity ?? false,
       transfer: () => this.#transfer(),
       onSpoilt: () => undefined,
       rotten: rottenSnapshot,

@@ -17,7 +17,6 @@ export type WatchedReplicasOptions = {
   readonly logger: Logger;
   readonly self: VoterId;
   readonly history: ControlHistory;
-  readonly deletesOrphans: boolean;
 };
 
 export class WatchedReplicas extends LocalReplicas {
@@ -34,7 +33,6 @@ export class WatchedReplicas extends LocalReplicas {
   }
 
   override moveStray(replica: LocalReplica): void {
-    if (this.#o.deletesOrphans) return this.remove(replica, () => undefined);
     // Nothing else than replicas of topics that exist, or whose deletion is remembered, is there.
     throw this.#violation(replica, 'sets aside');
   }

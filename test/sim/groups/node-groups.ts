@@ -4,7 +4,6 @@
  */
 import type { Clock } from '#src/base/clock.js';
 import { type GroupKey, OFFSETS_TOPIC } from '#src/base/group.js';
-import type { Mutant } from '#src/base/mutant.js';
 import type { GroupCoordinator } from '#src/groups/coordinator.js';
 import { GroupHost } from '#src/coordinator/group-host.js';
 import type {
@@ -72,7 +71,7 @@ export class NodeGroups {
   #ids = 0;
   #lives = 0;
 
-  constructor(shared: Coordination, node: SimNode, clock: Clock, mutant: Mutant | undefined) {
+  constructor(shared: Coordination, node: SimNode, clock: Clock) {
     const { world, plan } = shared;
     this.#o = shared;
     this.#node = node;
@@ -98,7 +97,6 @@ export class NodeGroups {
       logger: branchLogger(world, node.nodeId),
       later: (run) => this.#later(run),
       knobs: plan.knobs,
-      mutant,
     });
   }
 

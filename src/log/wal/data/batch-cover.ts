@@ -6,7 +6,6 @@
 import type { LograftError } from '../../../base/errors.js';
 import type { GroupKey } from '../../../base/group.js';
 import { readInt64 } from '../../../base/int64.js';
-import type { Mutant } from '../../../base/mutant.js';
 import type { Offset } from '../../../base/units.js';
 import type { BatchOwner, BatchPlace, BatchWal } from './batch-wal.js';
 import type { ReplicaState } from '../../checkpoint/replica-state.js';
@@ -16,7 +15,6 @@ export type BatchCoverOptions = {
   readonly batches: BatchWal | undefined;
   readonly group: GroupKey;
   readonly state: ReplicaState;
-  readonly mutant?: Mutant | undefined;
 };
 
 export class BatchCover implements BatchOwner {
@@ -36,9 +34,9 @@ export class BatchCover implements BatchOwner {
 
   /** Every batch is where a commit of the batch log, or an earlier sync, makes it durable. */
   get isWhole(): boolean {
-    const { state, mutant } = this.#o;
+    const { state } = this.#o;
     if (this.#from === null) return false;
-    return this.#from <= state.syncedOffset || mutant === 'batches-trusted-in-part';
+    return this.#from <= state.syncedOffset;
   }
 
   /** The log was recovered and ends at `end`; `syncSegments` makes its segments durable. */
@@ -68,8 +66,8 @@ export class BatchCover implements BatchOwner {
 
   /** The log ends at `offset` now; durable with the next commit. */
   truncateTo(offset: Offset): void {
-    const { batches, group, mutant } = this.#o;
-    if (mutant !== 'batches-not-taken-back') batches?.takeBack(group, offset);
+    const { batches, group } = this.#o;
+    batches?.takeBack(group, offset);
     if (this.#from !== null && this.#from > offset) this.#from = null;
   }
 

@@ -7,7 +7,6 @@
 import type { GroupKey } from '../../../base/group.js';
 import type { GroupMap } from '../../../base/group-map.js';
 import { readInt64 } from '../../../base/int64.js';
-import type { Mutant } from '../../../base/mutant.js';
 import type { FilePosition, Offset } from '../../../base/units.js';
 import { FRAME_FIXED_BYTES, KIND_FILE_START, type Place, readFrameHeader } from './batch-frame.js';
 import type { BatchOwner } from './batch-wal.js';
@@ -190,10 +189,10 @@ export class BatchFiles {
   }
 
   /** Lets go of the oldest full files, as long as all their batches are in synced segments. */
-  release(owners: GroupMap<BatchOwner>, mutant: Mutant | undefined): void {
+  release(owners: GroupMap<BatchOwner>): void {
     while (this.live.length > 1) {
       const oldest = this.live[0] as BatchFile;
-      if (mutant !== 'batches-reclaimed-early' && isNeeded(oldest, owners)) return;
+      if (isNeeded(oldest, owners)) return;
       // Somebody may wait for its sync, which would then be said to be done without it.
       if (oldest.isUnsynced) return;
       this.live.shift();

@@ -15,7 +15,6 @@ import { LograftError } from '../../../base/errors.js';
 import type { GroupKey } from '../../../base/group.js';
 import { GroupMap } from '../../../base/group-map.js';
 import { readInt64, writeInt64 } from '../../../base/int64.js';
-import type { Mutant } from '../../../base/mutant.js';
 import type { FilePosition, Offset } from '../../../base/units.js';
 import { type BatchFile, BatchFiles, FILE_START_BYTES } from './batch-files.js';
 import {
@@ -45,8 +44,6 @@ export type BatchWalOptions = {
   readonly fileBytes?: number;
   /** So many files at most; when all are in use, segments are synced instead. */
   readonly filesMax?: number;
-  /** Tests only. */
-  readonly mutant?: Mutant | undefined;
 };
 
 /** A log whose batches are in here. */
@@ -82,7 +79,6 @@ const NO_BODY = Buffer.alloc(0);
 export class BatchWal {
   readonly #disk: Disk;
   readonly #files: BatchFiles;
-  readonly #mutant: Mutant | undefined;
   readonly #owners = new GroupMap<BatchOwner>();
   /** What a start after a crash may find of each group, in files that are free again too. */
   readonly #lastOffsets = new LastOffsets();
@@ -121,7 +117,6 @@ export class BatchWal {
   private constructor(options: BatchWalOptions) {
     const { disk, directory, fileBytes = FILE_BYTES, filesMax = FILES_MAX } = options;
     this.#disk = disk;
-    this.#mutant = options.mutant;
     this.#files = new BatchFiles({ disk, directory, fileBytes, filesMax });
     this.#place = this.#files.firstPlace;
     this.#wantedTo = this.#place;
@@ -204,7 +199,7 @@ export class BatchWal {
   /** Makes everything said so far durable; calls share syncs. May call back before it returns. */
   commit(done: CommitDone): void {
     if (this.#failure !== null) return done(this.#failure);
-    if (this.isCommitted || this.#mutant === 'batches-before-sync') return done(null);
+    if (this.isCommitted) return done(null);
     this.#waiting.push({ to: this.#wantedTo, done });
     if (!this.#isSyncing) this.#startSync();
   }
@@ -241,7 +236,7 @@ export class BatchWal {
   /** Now and then: bounds what a start after a crash has to look at. */
   reclaim(): void {
     if (this.#isReclaiming || this.#failure !== null || this.#isClosed) return;
-    this.#files.release(this.#owners, this.#mutant);
+    this.#files.release(this.#owners);
     const behind = this.#files.ownersBehind(this.#owners);
     let left = behind.length;
     this.#isReclaiming = left > 0;
@@ -252,7 +247,7 @@ export class BatchWal {
         if (this.#isClosed) return;
         if (left > 0) return next();
         this.#isReclaiming = false;
-        this.#files.release(this.#owners, this.#mutant);
+        this.#files.release(this.#owners);
       });
     };
     for (let i = Math.min(SYNCING_MAX, left); i > 0; i--) next();
