@@ -1,6 +1,6 @@
 /**
- * The registry of APIs: every table by its key, and what ApiVersions tells a client. Promise: what
- * is advertised has a handler; a table without one is here for decoding only. Pure; any thread.
+ * The registry of Kafka API schemas by key, and the list that ApiVersions advertises. Every
+ * advertised API has a handler. Schemas without one are only used for decoding.
  */
 import { alterClientQuotasApi } from './messages/alter-client-quotas.js';
 import { alterConfigsApi } from './messages/alter-configs.js';
@@ -105,7 +105,7 @@ const INDEXES: ReadonlyMap<Api, number> = new Map(ALL.map((api, i) => [api, i]))
 /** All APIs by name, in the order of {@link apiIndex}. */
 export const API_NAMES: readonly string[] = ALL.map(({ name }) => name);
 
-/** A small number for tables that have a row for each API. */
+/** A dense index, for arrays with one entry per API. */
 export function apiIndex(api: Api): number {
   return INDEXES.get(api) as number;
 }
@@ -114,7 +114,7 @@ const ADVERTISED = ALL.filter((api) => api.isServed && !api.isPrivate).sort(
   (a, b) => a.key - b.key,
 );
 
-/** What ApiVersions lists, in the order of keys. */
+/** The APIs that ApiVersions lists, sorted by key. */
 export function advertisedApis(): readonly Api[] {
   return ADVERTISED;
 }

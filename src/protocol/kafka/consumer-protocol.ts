@@ -1,7 +1,6 @@
 /**
- * What members of a consumer group tell each other through the broker, which does not look inside:
- * the subscription of each, the assignment of each (Kafka's "consumer" protocol, version 0), and
- * the range assignor. Pure.
+ * Version 0 of Kafka's "consumer" protocol, and the range assignor. Group members exchange these
+ * messages through the coordinator, which treats them as opaque bytes.
  *
  *     subscription   version int16 | topics [string] | user data bytes
  *     assignment     version int16 | [topic string, partitions [int32]] | user data bytes
@@ -10,7 +9,7 @@ import { CodecError, Reader } from './reader.js';
 import { Writer } from './writer.js';
 
 const VERSION = 0;
-/** Fewest bytes of one topic in either message. */
+/** Minimum encoded size of one topic in either message. */
 const TOPIC_BYTES_MIN = 2;
 const PARTITION_BYTES = 4;
 
@@ -26,7 +25,7 @@ export function encodeSubscription(topics: readonly string[]): Buffer {
   return finish(writer);
 }
 
-/** Later versions only add fields behind these. Throws CodecError. */
+/** Accepts later versions, which only append fields. Throws CodecError. */
 export function decodeSubscription(bytes: Buffer): string[] {
   const reader = new Reader(bytes, 0, bytes.length);
   reader.int16();
@@ -50,7 +49,7 @@ export function encodeAssignment(assignment: Assignment): Buffer {
   return finish(writer);
 }
 
-/** An empty assignment has no bytes at all. Throws CodecError. */
+/** Zero bytes decode to an empty assignment. Throws CodecError. */
 export function decodeAssignment(bytes: Buffer): Assignment {
   const assignment = new Map<string, number[]>();
   if (bytes.length === 0) return assignment;
@@ -65,7 +64,7 @@ export function decodeAssignment(bytes: Buffer): Assignment {
   return assignment;
 }
 
-/** Null for bytes of another form: clients wrote them, and the broker did not look inside. */
+/** Returns null for malformed bytes: clients supply them, and nothing has validated them. */
 export function readable<T>(decode: () => T): T | null {
   try {
     return decode();
@@ -78,8 +77,8 @@ export function readable<T>(decode: () => T): T | null {
 export type Subscriber = { readonly memberId: string; readonly topics: readonly string[] };
 
 /**
- * Range: of each topic every subscriber, in order of member ids, gets a run of neighbouring
- * partitions; the first ones get one more when it does not come out even.
+ * Gives each subscriber of a topic a contiguous range of its partitions, in member id order. If
+ * they do not divide evenly, the first members get one extra.
  */
 export function assignRanges(
   subscribers: readonly Subscriber[],

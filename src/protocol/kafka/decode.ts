@@ -1,8 +1,9 @@
 /**
- * Tables to readers: each (message, version) is compiled once, on first use, into closures that
- * know nothing of versions any more. Promise: only {@link CodecError} for bad bytes; unknown tags
- * are skipped; bytes after the body are ignored (librdkafka 2.12 to 2.15 send some); `records` stay
- * where they are. Pure; any thread.
+ * Decodes messages from their schemas. Each (message, version) is compiled on first use into
+ * closures without version checks.
+ *
+ * Malformed input throws only {@link CodecError}. Unknown tags are skipped, trailing bytes are
+ * ignored (librdkafka 2.12 to 2.15 send some), and `records` are not copied.
  */
 import { assert } from '../../base/assert.js';
 import { CodecError, Reader, TAG_BYTES_MIN } from './reader.js';
@@ -11,12 +12,11 @@ import { defaultsOf, isIn } from './schema.js';
 
 type Read = (reader: Reader) => unknown;
 
-/** What compilation needs to know of the version. */
 type Shape = { readonly version: number; readonly isFlexible: boolean };
 
 const compiled = new WeakMap<Message, (Read | undefined)[]>();
 
-/** Decodes the body that lies in [start, end) of `bytes`. `version` is one that the table holds. */
+/** Decodes the body in [start, end) of `bytes`. The schema must support `version`. */
 export function decodeMessage<F extends Fields>(
   message: Message<F>,
   version: number,
@@ -77,7 +77,7 @@ function readRecords(r: Reader, length: number): RecordsView {
   return { bytes: r.bytes, start: r.skip(length), length };
 }
 
-/** A value behind its length; a length of -1 is null where the version allows it. */
+/** Reads a length-prefixed value. A length of -1 means null if the version allows it. */
 function lengthReader(
   name: string,
   field: Field,
@@ -121,7 +121,7 @@ function arrayReader(name: string, field: Field, shape: Shape): Read {
   });
 }
 
-/** A struct that may be missing has a byte in front: negative when it is. */
+/** A nullable struct has a one-byte prefix, which is negative for null. */
 function presentReader(field: Field, shape: Shape): Read {
   const read = structReader(field, shape);
   return (r) => (r.int8() < 0 ? null : read(r));
@@ -135,7 +135,7 @@ function structReader(field: Field, shape: Shape): Read {
   const names = plain.map(([name]) => name);
   const reads = plain.map(([name, f]) => fieldReader(name, f, shape));
   const readTags = shape.isFlexible ? tagsReader(present, shape) : null;
-  // Copying the defaults gives every object of a table one shape, whatever the version lacks.
+  // Copying the defaults gives the objects of all versions the same V8 hidden class.
   const template = defaultsOf(field.fields as Fields);
   return (r) => {
     const struct = { ...template };
@@ -165,12 +165,12 @@ function tagsReader(
       r.position = start;
       struct[field.name] = field.read(r);
       if (r.position !== start + length)
-        throw new CodecError(`tagged ${field.name} differs from its size`);
+        throw new CodecError(`tagged ${field.name} does not match its declared size`);
     }
   };
 }
 
-/** The fewest bytes that a value of the field takes on the wire. */
+/** The minimum encoded size of the field. */
 function bytesMin(field: Field, shape: Shape): number {
   switch (field.kind) {
     case 'bool':

@@ -1,8 +1,7 @@
 /**
- * Tables to writers, the mirror of `decode.ts`: each (message, version) is compiled once, on first
- * use. Fields that a version lacks are left out, missing optional fields get their default, tagged
- * fields that equal their default stay off the wire. Throws {@link CodecError} for a value that the
- * version cannot carry. Pure; any thread.
+ * Encodes messages from their schemas. Each (message, version) is compiled on first use. Fields
+ * outside the version and tagged fields at their default are omitted. Missing optional fields get
+ * their default. Throws {@link CodecError} for a value that the version cannot represent.
  */
 import { assert } from '../../base/assert.js';
 import { CodecError } from './reader.js';
@@ -23,7 +22,7 @@ type Shape = { readonly version: number; readonly isFlexible: boolean };
 
 const compiled = new WeakMap<Message, (Write | undefined)[]>();
 
-/** Appends the body of a message. `version` is one that the table holds. */
+/** Appends the body of a message. The schema must support `version`. */
 export function encodeMessage<F extends Fields>(
   message: Message<F>,
   version: number,
@@ -85,7 +84,7 @@ function fieldWriter(name: string, field: Field, shape: Shape): Write {
   }
 }
 
-/** Wraps a writer of values with the rule for null (and for a required field that is missing). */
+/** Adds null handling to `write`, and rejects a missing required field. */
 function orNull(name: string, field: Field, { version, isFlexible }: Shape, write: Write): Write {
   const isNullable = field.nullable !== null && isIn(field.nullable, version);
   const isShort = field.kind === 'string' && !isFlexible;
@@ -134,7 +133,7 @@ function arrayWriter(name: string, field: Field, shape: Shape): Write {
   });
 }
 
-/** A struct that may be missing has a byte in front: negative when it is. */
+/** A nullable struct has a one-byte prefix, which is negative for null. */
 function presentWriter(field: Field, shape: Shape): Write {
   const write = structWriter(field, shape);
   return (w, value) => {
@@ -150,20 +149,20 @@ function structWriter(field: Field, shape: Shape): Write {
   const plain = present.filter(([, f]) => f.tag === null);
   const names = plain.map(([name]) => name);
   const writes = plain.map(([name, f]) => fieldWriter(name, f, shape));
-  // A required field has no stand-in: its writer refuses undefined.
-  const standIns = plain.map(([, f]) => (f.isOptional ? f.default : undefined));
+  // A required field has no fallback, so its writer throws on undefined.
+  const fallbacks = plain.map(([, f]) => (f.isOptional ? f.default : undefined));
   const writeTags = shape.isFlexible ? tagsWriter(present, shape) : null;
   return (w, value) => {
     const struct = value as Readonly<Record<string, unknown>>;
     for (let i = 0; i < names.length; i++) {
       const given = struct[names[i] as string];
-      (writes[i] as Write)(w, given === undefined ? standIns[i] : given);
+      (writes[i] as Write)(w, given === undefined ? fallbacks[i] : given);
     }
     if (writeTags !== null) writeTags(w, struct);
   };
 }
 
-/** Tags in ascending order, each with its size in front (KIP-482). */
+/** Writes tags in ascending order, each prefixed with its size (KIP-482). */
 function tagsWriter(
   present: readonly (readonly [string, Field])[],
   shape: Shape,

@@ -1,11 +1,10 @@
 /**
- * Kafka's error codes: the closed set that a response can carry. `ERROR.NAME` is the number that
- * handlers put on the wire, `errorInfo(code)` says what a client may do about it. Only the numbers
- * travel; texts are the handlers' own.
+ * Kafka's error codes. `ERROR.NAME` is the wire value, and `errorInfo(code)` classifies it.
  *
- * `outcome` is what the answer to a write proves. *Definite*: refused, it will never be seen.
- * *Indefinite*: it may still commit, because the answer was given after the append, or by somebody
- * who cannot know. The chaos checker counts an indefinite record neither as lost nor as duplicated.
+ * `outcome` is what an error implies for a write. *Definite*: the write was rejected and will never
+ * be visible. *Indefinite*: it may still commit, because the error followed the append or came from
+ * a node that cannot know. The chaos checker counts an indefinite write neither as lost nor as
+ * duplicated.
  */
 
 export type ErrorOutcome = 'none' | 'definite' | 'indefinite';
@@ -158,7 +157,7 @@ export const ERROR = {
 
 export type ErrorName = keyof typeof ERROR;
 
-/** What Kafka's own clients send again. */
+/** The errors that Kafka's own clients retry. */
 const RETRIABLE: ReadonlySet<ErrorName> = new Set<ErrorName>([
   'CORRUPT_MESSAGE',
   'UNKNOWN_TOPIC_OR_PARTITION',
@@ -194,7 +193,7 @@ const RETRIABLE: ReadonlySet<ErrorName> = new Set<ErrorName>([
   'SHARE_SESSION_LIMIT_REACHED',
 ]);
 
-/** The write may have been appended; everything else that is not NONE was refused before that. */
+/** The write may have been appended. All other errors reject it before the append. */
 const INDEFINITE: ReadonlySet<ErrorName> = new Set<ErrorName>([
   'UNKNOWN_SERVER_ERROR',
   // A leader that steps down has appended the record; the next leader may have it.
@@ -206,7 +205,7 @@ const INDEFINITE: ReadonlySet<ErrorName> = new Set<ErrorName>([
   'KAFKA_STORAGE_ERROR',
   // The record of an earlier attempt is in the log.
   'DUPLICATE_SEQUENCE_NUMBER',
-  // For offset commits and for topic changes these are what NOT_LEADER_OR_FOLLOWER is for records.
+  // The equivalents of NOT_LEADER_OR_FOLLOWER for offset commits and topic changes.
   'NOT_COORDINATOR',
   'COORDINATOR_NOT_AVAILABLE',
   'NOT_CONTROLLER',
@@ -219,7 +218,7 @@ const INFOS: ReadonlyMap<number, ErrorInfo> = new Map(
   ]),
 );
 
-/** A code that nobody defined is taken for UNKNOWN_SERVER_ERROR: final, and it proves nothing. */
+/** An unknown code is classified like UNKNOWN_SERVER_ERROR: not retriable, and indefinite. */
 export function errorInfo(code: number): ErrorInfo {
   return (
     INFOS.get(code) ?? { name: `ERROR_${code}`, code, isRetriable: false, outcome: 'indefinite' }

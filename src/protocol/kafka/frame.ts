@@ -1,6 +1,6 @@
 /**
- * Whole frames: int32 length, header, body. The broker reads requests and writes responses, the CLI
- * and the tests do the opposite, all on the same tables. Pure; any thread.
+ * Encodes and decodes complete frames: int32 length, header, body. The broker, the CLI and the
+ * tests share the same schemas.
  */
 import { assert } from '../../base/assert.js';
 import { decodeMessage } from './decode.js';

@@ -4,9 +4,8 @@
  *     request   apiKey int16 | apiVersion int16 | correlationId int32 | clientId string? | tags*
  *     response  correlationId int32 | tags*                                * flexible versions only
  *
- * The client id keeps its two-byte length in flexible versions too, and the response to ApiVersions
- * never has a tag section, because its reader does not know yet what the broker speaks (KIP-482,
- * KIP-511). Pure; any thread.
+ * The client id keeps its two-byte length in flexible versions. The ApiVersions response header
+ * never has tags, because the client does not yet know the broker's versions (KIP-482, KIP-511).
  */
 import { API_BY_KEY } from './api-keys.js';
 import { apiVersionsApi } from './messages/api-versions.js';
@@ -23,11 +22,9 @@ export type RequestHeader = {
 };
 
 export type RequestHead = RequestHeader & {
-  /** Null when nobody knows the key. */
+  /** Null for an unknown API key. */
   readonly api: Api | null;
-  /**
-   * Whether the table holds this version; if not, only the header's first three fields are read.
-   */
+  /** If the schema lacks this version, only the first three header fields are read. */
   readonly isKnownVersion: boolean;
   /** Where the body starts; -1 without a known version. */
   readonly bodyStart: number;

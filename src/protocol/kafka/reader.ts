@@ -1,22 +1,21 @@
 /**
- * A bounds-checked cursor over one frame. Promise: whatever the bytes are, a read either yields a
- * value from inside [start, end) or throws {@link CodecError}, and nothing is allocated because of
- * a promised length: counts and lengths are compared with the bytes that are there first. Pure; any
- * thread.
+ * A bounds-checked cursor over one frame. For any input, a read returns a value from within [start,
+ * end) or throws {@link CodecError}. Declared counts and lengths are checked against the remaining
+ * bytes before anything is allocated.
  */
 import { assert } from '../../base/assert.js';
 
-/** The bytes do not follow the protocol, or (encoding) a value does not fit it. */
+/** The input is malformed, or a value cannot be encoded. */
 export class CodecError extends Error {
   override readonly name = 'CodecError';
 }
 
-/** Kafka's limit for a string in both framings. */
+/** Kafka's limit for both plain and compact strings. */
 export const STRING_BYTES_MAX = 0x7fff;
 
 /**
- * Elements of all arrays of one message, int32 arrays excepted. An empty element is one or two
- * bytes on the wire and some fifty in memory, so a full frame of them must not become gigabytes.
+ * Limits the total array elements of a message, excluding int32 arrays. An empty element takes one
+ * or two bytes on the wire but about fifty in memory, so one frame could otherwise use gigabytes.
  */
 export const ELEMENTS_MAX = 2 ** 20;
 
@@ -55,8 +54,8 @@ export class Reader {
   }
 
   /**
-   * What a number cannot hold exactly is read as the nearest that it can: no offset, time or id of
-   * ours lies there, and `Long.MAX_VALUE` as "for ever" keeps its meaning.
+   * Clamps to the safe integer range. No valid offset, timestamp or id lies outside it, and
+   * `Long.MAX_VALUE` still means "unlimited".
    */
   int64(): number {
     const at = this.#take(8);
@@ -82,17 +81,17 @@ export class Reader {
     return (value | (last << 28)) >>> 0;
   }
 
-  /** Length or count, -1 for null, in front of a string of non-flexible versions. */
+  /** The length prefix of a string in non-flexible versions; -1 means null. */
   length16(): number {
     return this.#lengthOrNull(this.int16());
   }
 
-  /** The same in front of arrays, bytes and records of non-flexible versions. */
+  /** The length prefix of arrays, bytes and records in non-flexible versions; -1 means null. */
   length32(): number {
     return this.#lengthOrNull(this.int32());
   }
 
-  /** The same in flexible versions: plus one, as a varint (KIP-482). */
+  /** The length prefix in flexible versions, encoded as a varint of length + 1 (KIP-482). */
   compactLength(): number {
     return this.unsignedVarint() - 1;
   }
@@ -118,12 +117,11 @@ export class Reader {
     return Buffer.from(this.bytes.subarray(at, at + length));
   }
 
-  /** Steps over `length` bytes and returns where they start. */
+  /** Skips `length` bytes and returns their start position. */
   skip(length: number): number {
     return this.#take(length);
   }
 
-  /** Steps over a whole tag section. */
   skipTags(): void {
     const count = this.unsignedVarint();
     this.checkCount(count, TAG_BYTES_MIN);
@@ -133,7 +131,7 @@ export class Reader {
     }
   }
 
-  /** Checks a count against the bytes that are there, before anybody makes room for it. */
+  /** Checks a count against the remaining bytes. Call before allocating for it. */
   checkCount(count: number, elementBytesMin: number): void {
     if (count * elementBytesMin <= this.end - this.position) return;
     throw this.#error(

@@ -1,8 +1,8 @@
 /**
- * Producers repeat themselves: between two Produce requests of one connection hardly more changes
- * than the records. Who has read one of them knows where everything lies in the next, and what its
- * answer looks like. Promise: only what is, byte for byte, the known request around four fields is
- * taken for it, and its answer is the very bytes that encoding would give. Pure.
+ * Fast path for Produce. Consecutive requests on a connection usually differ only in four fields,
+ * so one decoded request serves as a template for parsing the next and for building its response. A
+ * request matches only if all other bytes are identical, and the response is byte for byte what the
+ * general encoder would produce.
  *
  *     key, version | correlation id | client … topic | partition | length | records | tags
  *     as before    |                | as before      |           |        |         | as before
@@ -16,7 +16,7 @@ import { encodeResponse } from './frame.js';
 import { type ProduceRequest, produceApi } from './messages/produce.js';
 import { varintBytes } from './writer.js';
 
-/** What is new in a request: the batch lies in [start, start + length). */
+/** The variable fields of a request. The batch is in [start, start + length). */
 export type RepeatedBatch = {
   readonly correlationId: number;
   readonly partition: number;
@@ -24,37 +24,37 @@ export type RepeatedBatch = {
   readonly length: number;
 };
 
-/** What is new in the answer to one that went well. */
+/** The variable fields of a successful response. */
 export type RepeatedAck = {
   readonly baseOffset: Offset;
   readonly logAppendTimeMs: WallMs | -1;
   readonly logStartOffset: Offset;
 };
 
-/** A request with more before its records is read anew each time. */
+/** A request with a longer prefix is always decoded in full. */
 const HEAD_BYTES_MAX = 512;
 const TAIL_BYTES_MAX = 16;
 /** Partition and length, or partition, a short length and three empty tag sections. */
 const FIELDS_BYTES_MIN = 8;
 const AT_CORRELATION_ID = 4;
 const AT_CLIENT_ID = 8;
-/** First version whose answer has the log's start. */
+/** First version whose response has the log start offset. */
 const LOG_START_FROM = 5;
-/** Stands for the base offset while its place is looked for; no name has such bytes. */
-const MARK = 0x1f_fefd_fcfb_faf9;
+/** Placeholder used to locate the base offset in a response. Its bytes are invalid in UTF-8. */
+const PLACEHOLDER = 0x1f_fefd_fcfb_faf9;
 
 export class RepeatedProduce {
   readonly apiVersion: number;
   readonly acks: number;
   readonly timeoutMs: number;
   readonly topicName: string;
-  /** Up to the partition. */
+  /** The request bytes before the partition index. */
   readonly #head: Buffer;
   readonly #tail: Buffer;
-  #answer: Buffer | null = null;
+  #response: Buffer | null = null;
   #atBaseOffset = 0;
 
-  /** Of a request that was decoded from [start, end); null when it has not just one batch. */
+  /** Builds a template from the request in [start, end). Null unless it has exactly one batch. */
   static of(
     bytes: Buffer,
     start: number,
@@ -70,7 +70,7 @@ export class RepeatedProduce {
     const lengthBytes = isFlexible(apiVersion) ? varintBytes(length + 1) : 4;
     const headEnd = recordsStart - lengthBytes - 4;
     const tailStart = recordsStart + length;
-    // A varint may be longer than it has to.
+    // The length varint may not be minimally encoded.
     if (headEnd < start || (readUint32(bytes, headEnd) | 0) !== data.index) return null;
     if (headEnd - start > HEAD_BYTES_MAX || end - tailStart > TAIL_BYTES_MAX) return null;
     const head = Buffer.from(bytes.subarray(start, headEnd));
@@ -93,7 +93,7 @@ export class RepeatedProduce {
     this.#tail = tail;
   }
 
-  /** The batch of the request in [start, end), if it is the known one again. */
+  /** Returns the batch of the request in [start, end) if the request matches the template. */
   find(bytes: Buffer, start: number, end: number): RepeatedBatch | null {
     const head = this.#head;
     const tail = this.#tail;
@@ -110,13 +110,10 @@ export class RepeatedProduce {
     return batch;
   }
 
-  /**
-   * The whole frame that says that a batch is where it was asked to be; its bytes are good until
-   * the next call.
-   */
+  /** Returns the success response frame. The buffer is valid until the next call. */
   acknowledge({ correlationId, partition }: RepeatedBatch, ack: RepeatedAck): Buffer {
-    this.#answer ??= this.#makeAnswer();
-    const bytes = this.#answer;
+    this.#response ??= this.#makeResponse();
+    const bytes = this.#response;
     const at = this.#atBaseOffset;
     writeUint32(bytes, correlationId, AT_CORRELATION_ID);
     writeUint32(bytes, partition, at - 6);
@@ -133,7 +130,7 @@ export class RepeatedProduce {
     let length = readUint32(bytes, at) | 0;
     if (!isFlexible(this.apiVersion)) at += 4;
     else {
-      // One more than the length, for null is 0. What lies behind `end` is noticed by the caller.
+      // A compact length is encoded as length + 1. The caller detects a read past `end`.
       length = -1;
       for (let shift = 0; shift < 35; shift += 7) {
         const byte = bytes[at++] as number;
@@ -144,17 +141,17 @@ export class RepeatedProduce {
     return { correlationId, partition, start: at, length };
   }
 
-  #makeAnswer(): Buffer {
-    const outcome = { baseOffset: MARK, logAppendTimeMs: 0, logStartOffset: 0 };
+  #makeResponse(): Buffer {
+    const outcome = { baseOffset: PLACEHOLDER, logAppendTimeMs: 0, logStartOffset: 0 };
     const partitionResponses = [{ index: 0, errorCode: 0, ...outcome }];
     const responses = [{ name: this.topicName, partitionResponses }];
     const { chunks } = encodeResponse(produceApi, this.apiVersion, 0, { responses });
-    const mark = Buffer.alloc(8);
-    writeInt64(mark, MARK, 0);
-    const answer = chunks[0] as Buffer;
-    this.#atBaseOffset = answer.indexOf(mark);
-    assert(chunks.length === 1 && this.#atBaseOffset > 0, 'an answer to Produce is one buffer');
-    return Buffer.from(answer);
+    const placeholder = Buffer.alloc(8);
+    writeInt64(placeholder, PLACEHOLDER, 0);
+    const response = chunks[0] as Buffer;
+    this.#atBaseOffset = response.indexOf(placeholder);
+    assert(chunks.length === 1 && this.#atBaseOffset > 0, 'a Produce response is one buffer');
+    return Buffer.from(response);
   }
 }
 

@@ -1,9 +1,8 @@
 /**
- * The language of the message tables: what a field is, in which versions it exists, and what
- * TypeScript type it has. A table is plain data in Kafka's own notation (`'3+'`, `'0-7'`);
- * `decode.ts` and `encode.ts` compile it, the property tests draw values from it, and the
- * conformance test compares it with Kafka's definitions. Promise: one table serves both directions
- * and every version. Pure; any thread.
+ * The schema language for Kafka messages: each field's wire type, versions and TypeScript type. A
+ * schema is plain data in Kafka's version notation (`'3+'`, `'0-7'`) and covers both directions and
+ * all versions. `decode.ts` and `encode.ts` compile it, property tests generate values from it, and
+ * the conformance test compares it with Kafka's definitions.
  */
 import { ZERO_UUID } from '../../base/uuid.js';
 
@@ -30,9 +29,9 @@ export type Kind =
   | 'struct';
 
 /**
- * One field of a table. `Read` is what decoding yields, `Write` what encoding takes. A field may be
- * left out of an encoded object when it has a default or a tag, or when some version lacks it; a
- * nullable field without a default is never optional, so that null is always somebody's decision.
+ * One field of a schema. `Read` is its decoded type and `Write` the type accepted for encoding. A
+ * field is optional for encoding if it has a default or a tag, or is absent from some version. A
+ * nullable field without a default is never optional, so null is always explicit.
  */
 export type Field<Read = unknown, Write = unknown, IsOptional extends boolean = boolean> = {
   readonly kind: Kind;
@@ -44,7 +43,7 @@ export type Field<Read = unknown, Write = unknown, IsOptional extends boolean = 
   readonly isOptional: boolean;
   /** Number in the tag section of flexible versions; null for an ordinary field. */
   readonly tag: number | null;
-  /** What an array holds; null for the other kinds. */
+  /** The element type of an array; null for other kinds. */
   readonly element: Field | null;
   /** Fields of a struct in wire order; null for the other kinds. */
   readonly fields: Fields | null;
@@ -65,18 +64,18 @@ export type Message<F extends Fields = Fields> = {
   readonly fields: F;
 };
 
-/** A Kafka API with both of its tables. */
+/** A Kafka API with its request and response schemas. */
 export type Api<Q extends Fields = Fields, S extends Fields = Fields> = {
   readonly key: number;
   readonly name: string;
-  /** What ApiVersions says. It may begin below what the tables hold (see Produce). */
+  /** The range that ApiVersions reports. It may start below `serveFrom` (see Produce). */
   readonly advertised: VersionRange;
-  /** First version that is answered; the last one is `advertised.max`. */
+  /** First supported version. The last is `advertised.max`. */
   readonly serveFrom: number;
   readonly flexibleFrom: number;
-  /** False: the table exists, no handler yet; neither advertised nor answered. */
+  /** False if the API has no handler, in which case it is not advertised. */
   readonly isServed: boolean;
-  /** Lograft's own: answered, never advertised. */
+  /** Specific to lograft: served but never advertised. */
   readonly isPrivate: boolean;
   readonly request: Message<Q>;
   readonly response: Message<S>;
@@ -141,7 +140,7 @@ export const uuid = scalar<string>('uuid', ZERO_UUID);
 export const string = scalar<string>('string', '');
 export const nullableString = nullableScalar<string>('string', '');
 export const text = scalar<string>('text', '');
-/** Copied on decode: the frame is gone when the handler returns. */
+/** Copied on decode, because the frame buffer is reused after the handler returns. */
 export const bytes = scalar<Buffer, Uint8Array>('bytes', Buffer.alloc(0));
 
 const NO_ELEMENTS: readonly never[] = Object.freeze([]);
@@ -207,7 +206,7 @@ export function nullableArray<
   return makeField('array', versions, NO_ELEMENTS, all, structField('0+', fields));
 }
 
-/** A struct of its own among the fields: one that may be missing, as it is by default. */
+/** A nested struct that defaults to null. */
 export function nullableStruct<V extends VersionText, F extends Fields>(
   versions: V,
   fields: F,
@@ -217,7 +216,7 @@ export function nullableStruct<V extends VersionText, F extends Fields>(
   return field as Field<DecodedFields<F> | null, EncodableFields<F> | null, true>;
 }
 
-/** Any other struct occurs only in tag sections. */
+/** Non-nullable nested structs occur only as tagged fields. */
 export function taggedStruct<V extends VersionText, F extends Fields>(
   versions: V,
   tag: number,

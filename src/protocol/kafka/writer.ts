@@ -1,8 +1,7 @@
 /**
- * A growing buffer that a message is encoded into. Parts that live elsewhere (a file range that
- * sendfile will fetch) are only remembered by place and length; `finish` yields the bytes around
- * them as chunks. Promise: a value that does not fit its field throws {@link CodecError}, it is
- * never cut or wrapped. Pure; any thread.
+ * A growable buffer for encoding a message. External parts, such as file ranges for sendfile, are
+ * recorded by position and length, and `finish` returns them between the encoded chunks. A value
+ * that does not fit its field throws {@link CodecError} instead of being truncated.
  */
 import { CodecError, STRING_BYTES_MAX } from './reader.js';
 import type { ExternalPart } from './schema.js';
@@ -12,50 +11,50 @@ export type Chunk = Uint8Array | ExternalPart;
 /** One chunk when everything is internal. `totalLength` counts the external parts too. */
 export type Encoded = { readonly chunks: readonly Chunk[]; readonly totalLength: number };
 
-const FIRST_BYTES = 512;
-/** Of one message, external parts not counted. No honest one comes near; a Buffer holds more. */
+const INITIAL_BYTES = 512;
+/** Limit for one message, excluding external parts. It is below the maximum Buffer size. */
 const BUFFER_BYTES_MAX = 2 ** 30;
 
 export class Writer {
-  #buffer = Buffer.allocUnsafe(FIRST_BYTES);
+  #buffer = Buffer.allocUnsafe(INITIAL_BYTES);
   #position = 0;
   #externalBytes = 0;
   readonly #externals: { readonly at: number; readonly part: ExternalPart }[] = [];
 
   bool(value: boolean): void {
-    if (typeof value !== 'boolean') throw misfit('bool', value);
+    if (typeof value !== 'boolean') throw invalidValue('bool', value);
     this.#putByte(value ? 1 : 0);
   }
 
   int8(value: number): void {
-    if ((value << 24) >> 24 !== value) throw misfit('int8', value);
+    if ((value << 24) >> 24 !== value) throw invalidValue('int8', value);
     this.#putByte(value);
   }
 
   int16(value: number): void {
-    if ((value << 16) >> 16 !== value) throw misfit('int16', value);
+    if ((value << 16) >> 16 !== value) throw invalidValue('int16', value);
     this.#putInt16(value);
   }
 
   uint16(value: number): void {
-    if ((value & 0xffff) !== value) throw misfit('uint16', value);
+    if ((value & 0xffff) !== value) throw invalidValue('uint16', value);
     this.#putInt16(value);
   }
 
   int32(value: number): void {
-    if ((value | 0) !== value) throw misfit('int32', value);
+    if ((value | 0) !== value) throw invalidValue('int32', value);
     this.#putInt32(this.#reserve(4), value);
   }
 
   int64(value: number): void {
-    if (!Number.isSafeInteger(value)) throw misfit('int64', value);
+    if (!Number.isSafeInteger(value)) throw invalidValue('int64', value);
     const at = this.#reserve(8);
     this.#putInt32(at, Math.floor(value / 2 ** 32));
     this.#putInt32(at + 4, value | 0);
   }
 
   float64(value: number): void {
-    if (typeof value !== 'number') throw misfit('float64', value);
+    if (typeof value !== 'number') throw invalidValue('float64', value);
     const at = this.#reserve(8);
     this.#buffer.writeDoubleBE(value, at);
   }
@@ -72,7 +71,7 @@ export class Writer {
 
   string(value: string, isCompact: boolean): void {
     const length = byteLength('string', value);
-    if (length > STRING_BYTES_MAX) throw misfit('string', `of ${length} bytes`);
+    if (length > STRING_BYTES_MAX) throw invalidValue('string', `of ${length} bytes`);
     if (isCompact) this.unsignedVarint(length + 1);
     else this.int16(length);
     this.#putText(value, length);
@@ -87,11 +86,11 @@ export class Writer {
   uuid(value: string): void {
     const at = this.#reserve(16);
     if (value.length !== 22 || this.#buffer.write(value, at, 16, 'base64url') !== 16) {
-      throw misfit('uuid', value);
+      throw invalidValue('uuid', value);
     }
   }
 
-  /** Length or count in front of arrays, bytes and records; -1 is null. */
+  /** Writes the length prefix of an array, bytes or records; -1 means null. */
   length(length: number, isCompact: boolean): void {
     if (isCompact) this.unsignedVarint(length + 1);
     else this.int32(length);
@@ -111,7 +110,7 @@ export class Writer {
     this.#externalBytes += part.length;
   }
 
-  /** Runs `write` and puts the number of bytes it wrote in front of them as a varint. */
+  /** Runs `write` and prefixes its output with its size as a varint. */
   sized(write: () => void): void {
     const at = this.#reserve(1);
     write();
@@ -132,12 +131,12 @@ export class Writer {
     return this.#position + this.#externalBytes;
   }
 
-  /** Sets the int32 that stands at `at`, once its value is known. */
+  /** Overwrites the int32 at position `at`. */
   patchInt32(at: number, value: number): void {
     this.#putInt32(at, value);
   }
 
-  /** The writer is used up afterwards: the chunks are views of its buffer. */
+  /** The chunks are views of the internal buffer, so the writer must not be used afterwards. */
   finish(): Encoded {
     const chunks: Chunk[] = [];
     let from = 0;
@@ -176,14 +175,16 @@ export class Writer {
     this.#buffer.write(value, at, length, 'utf8');
   }
 
-  /** Makes room and returns where it begins. It may replace the buffer: call it first. */
+  /**
+   * Reserves `length` bytes and returns their position. May replace `#buffer`, so call it first.
+   */
   #reserve(length: number): number {
     const at = this.#position;
     const end = at + length;
     if (end > this.#buffer.length) {
       if (end > BUFFER_BYTES_MAX) throw new CodecError(`message of over ${BUFFER_BYTES_MAX} bytes`);
-      const roomBytes = Math.max(end, 2 * this.#buffer.length);
-      const larger = Buffer.allocUnsafe(Math.min(roomBytes, BUFFER_BYTES_MAX));
+      const capacity = Math.max(end, 2 * this.#buffer.length);
+      const larger = Buffer.allocUnsafe(Math.min(capacity, BUFFER_BYTES_MAX));
       this.#buffer.copy(larger, 0, 0, at);
       this.#buffer = larger;
     }
@@ -193,15 +194,15 @@ export class Writer {
 }
 
 function byteLength(kind: string, value: string): number {
-  if (typeof value !== 'string') throw misfit(kind, value);
+  if (typeof value !== 'string') throw invalidValue(kind, value);
   return Buffer.byteLength(value);
 }
 
-/** Bytes that an unsigned varint takes; of values below 2^32. */
+/** The encoded size of an unsigned varint below 2^32. */
 export function varintBytes(value: number): number {
   return value < 2 ** 7 ? 1 : value < 2 ** 14 ? 2 : value < 2 ** 21 ? 3 : value < 2 ** 28 ? 4 : 5;
 }
 
-function misfit(kind: string, value: unknown): CodecError {
+function invalidValue(kind: string, value: unknown): CodecError {
   return new CodecError(`not a valid ${kind}: ${String(value)}`);
 }

@@ -1,4 +1,4 @@
-/** AlterClientQuotas (KIP-546): sets and removes what clients may use. */
+/** AlterClientQuotas (KIP-546): sets and removes client quotas. */
 import type { Decoded, Encodable } from '../schema.js';
 import {
   array,

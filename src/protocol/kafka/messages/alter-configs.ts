@@ -1,6 +1,4 @@
-/**
- * AlterConfigs: replaces all settings of a resource; what is not named goes back to its default.
- */
+/** AlterConfigs: replaces all configs of a resource. Omitted configs revert to their defaults. */
 import type { Decoded, Encodable } from '../schema.js';
 import { array, bool, defineApi, int8, int16, int32, nullableString, string } from '../schema.js';
 

@@ -1,6 +1,6 @@
 /**
- * AlterPartitionReassignments (KIP-455): other replicas for partitions, or an end of a change. From
- * version 1 on a client may rule out that their number changes (KIP-860).
+ * AlterPartitionReassignments (KIP-455): starts or cancels reassignments. Since version 1, a client
+ * can forbid changes to the replication factor (KIP-860).
  */
 import type { Decoded, Encodable } from '../schema.js';
 import {
@@ -27,7 +27,7 @@ export const alterReassignmentsApi = defineApi({
       name: string('0+'),
       partitions: array('0+', {
         partitionIndex: int32('0+'),
-        /** Null: no change any more. */
+        /** Null cancels the reassignment. */
         replicas: nullableInt32s('0+'),
       }),
     }),

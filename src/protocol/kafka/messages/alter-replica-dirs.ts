@@ -1,4 +1,4 @@
-/** AlterReplicaLogDirs (KIP-113): replicas move to another disk of the same broker. */
+/** AlterReplicaLogDirs (KIP-113): moves replicas between the log directories of a broker. */
 import type { Decoded, Encodable } from '../schema.js';
 import { array, defineApi, int16, int32, int32s, string } from '../schema.js';
 

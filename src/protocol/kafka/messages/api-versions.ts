@@ -1,6 +1,6 @@
 /**
- * ApiVersions (KIP-35, KIP-511): the first request of nearly every client. A version above ours is
- * answered with version 0 of the response, whose header never carries tags.
+ * ApiVersions (KIP-35, KIP-511): the first request of most clients. An unsupported version gets a
+ * version 0 response.
  */
 import type { Decoded, Encodable } from '../schema.js';
 import { array, bool, defineApi, int16, int32, int64, string } from '../schema.js';

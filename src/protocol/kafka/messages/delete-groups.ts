@@ -1,4 +1,4 @@
-/** DeleteGroups: forgets empty groups and their offsets. (The doubled plural is Kafka's own.) */
+/** DeleteGroups: deletes empty groups and their offsets. `groupsNames` is Kafka's spelling. */
 import type { Decoded, Encodable } from '../schema.js';
 import { array, defineApi, int16, int32, string, strings } from '../schema.js';
 

@@ -1,7 +1,7 @@
-/** DescribeAcls: who may do what. The filter is Kafka's; there is nothing to find yet. */
+/** DescribeAcls: lists the ACLs that match a filter. */
 import { array, defineApi, int16, int32, int8, nullableString, string } from '../schema.js';
 
-/** A name is meant as it is. */
+/** The pattern type that matches a resource name exactly. */
 const LITERAL = 3;
 
 export const describeAclsApi = defineApi({

@@ -1,4 +1,4 @@
-/** DescribeClientQuotas (KIP-546): what clients may use, by user, client id and address. */
+/** DescribeClientQuotas (KIP-546): lists quotas by user, client id and IP address. */
 import type { Decoded, Encodable } from '../schema.js';
 import {
   array,
@@ -13,7 +13,7 @@ import {
   string,
 } from '../schema.js';
 
-/** Whose quota it is: a user, a client id or an address, or several of them together. */
+/** A user, a client id, an IP address, or a combination of them. */
 export const quotaEntity = array('0+', {
   entityType: string('0+'),
   entityName: nullableString('0+'),

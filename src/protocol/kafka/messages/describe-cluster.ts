@@ -15,7 +15,7 @@ export const describeClusterApi = defineApi({
   request: {
     includeClusterAuthorizedOperations: bool('0+'),
     endpointType: int8('1+', { default: 1 }),
-    /** Those that are down, too (KIP-1073). */
+    /** KIP-1073. */
     includeFencedBrokers: bool('2+', { default: false }),
   },
   response: {

@@ -1,6 +1,4 @@
-/**
- * DescribeConfigs: effective settings of topics and brokers. No keys ask for all of a resource.
- */
+/** DescribeConfigs: the effective configs of topics and brokers. Null keys select all configs. */
 import type { Decoded, Encodable } from '../schema.js';
 import {
   array,

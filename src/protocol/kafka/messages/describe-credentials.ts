@@ -1,4 +1,4 @@
-/** DescribeUserScramCredentials (KIP-554): which users can log in by a password, and how. */
+/** DescribeUserScramCredentials (KIP-554): lists users and their SCRAM mechanisms. */
 import type { Decoded, Encodable } from '../schema.js';
 import {
   array,

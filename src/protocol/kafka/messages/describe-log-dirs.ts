@@ -1,4 +1,4 @@
-/** DescribeLogDirs: bytes on disk per replica. Null topics ask for all. */
+/** DescribeLogDirs: disk usage per replica. A null topic list selects all topics. */
 import type { Decoded, Encodable } from '../schema.js';
 import {
   array,

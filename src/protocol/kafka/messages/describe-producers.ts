@@ -1,4 +1,4 @@
-/** DescribeProducers (KIP-664): the idempotent producers that a partition remembers. */
+/** DescribeProducers (KIP-664): the idempotent producer state of partitions. */
 import type { Decoded, Encodable } from '../schema.js';
 import {
   array,

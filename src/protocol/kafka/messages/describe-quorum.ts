@@ -1,4 +1,4 @@
-/** DescribeQuorum (KIP-595, KIP-836, KIP-853): how the metadata group is doing. */
+/** DescribeQuorum (KIP-595, KIP-836, KIP-853): the replication state of the metadata quorum. */
 import type { Decoded, Encodable } from '../schema.js';
 import {
   array,

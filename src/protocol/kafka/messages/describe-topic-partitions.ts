@@ -1,7 +1,4 @@
-/**
- * DescribeTopicPartitions (KIP-966): topics with their partitions, a page at a time. Kafka's admin
- * client describes topics by it.
- */
+/** DescribeTopicPartitions (KIP-966): paginated topic metadata, used by Kafka's admin client. */
 import type { Decoded, Encodable } from '../schema.js';
 import {
   array,

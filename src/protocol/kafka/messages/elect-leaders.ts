@@ -1,4 +1,4 @@
-/** ElectLeaders (KIP-183, KIP-460): leadership back to where it is wished. */
+/** ElectLeaders (KIP-183, KIP-460): triggers preferred or unclean leader elections. */
 import type { Decoded, Encodable } from '../schema.js';
 import {
   array,
@@ -19,7 +19,7 @@ export const electLeadersApi = defineApi({
   flexibleFrom: 2,
   isServed: true,
   request: {
-    /** 0: the first replica; 1: anybody, where nobody who has everything is left. */
+    /** 0: preferred, 1: unclean. */
     electionType: int8('1+', { default: 0 }),
     /** Null: all partitions. */
     topicPartitions: nullableArray('0+', { topic: string('0+'), partitions: int32s('0+') }),

@@ -1,7 +1,6 @@
 /**
- * Fetch. Records of the response are usually external parts: ranges of segment files that follow
- * the encoded bytes by sendfile. Topics are named by id from 13 on (KIP-516): who fills in both the
- * name and the id can speak every version.
+ * Fetch. Response records are usually external parts: segment file ranges sent with sendfile. Since
+ * version 13, topics are identified by id (KIP-516). Set both name and id to support every version.
  */
 import type { Decoded, Encodable } from '../schema.js';
 import {
@@ -22,7 +21,7 @@ import {
 
 const INT32_MAX = 0x7fffffff;
 
-/** First version that knows a topic by its id only. */
+/** First version that identifies topics only by id. */
 export const FETCH_BY_TOPIC_ID_FROM = 13;
 
 export const fetchApi = defineApi({

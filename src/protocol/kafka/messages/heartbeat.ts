@@ -1,4 +1,4 @@
-/** Heartbeat: a group member is alive; the answer tells it when to rejoin. */
+/** Heartbeat: keeps a group member's session alive. The response signals a rebalance. */
 import type { Decoded, Encodable } from '../schema.js';
 import { defineApi, int16, int32, nullableString, string } from '../schema.js';
 

@@ -1,6 +1,4 @@
-/**
- * InitProducerId: every default Java producer asks for one, transactional or not.
- */
+/** InitProducerId: allocates a producer id. Java producers send it by default, for idempotence. */
 import type { Decoded, Encodable } from '../schema.js';
 import { defineApi, int16, int32, int64, nullableString } from '../schema.js';
 

@@ -1,7 +1,4 @@
-/**
- * JoinGroup: a member enters a rebalance; the answer waits until all have. Metadata is the members'
- * own affair.
- */
+/** JoinGroup: completes once all members have joined. Member metadata is opaque to the broker. */
 import type { Decoded, Encodable } from '../schema.js';
 import { array, bool, bytes, defineApi, int16, int32, nullableString, string } from '../schema.js';
 

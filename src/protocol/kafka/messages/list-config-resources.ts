@@ -1,8 +1,8 @@
-/** ListConfigResources: what has configs (KIP-1142); version 0 means metrics of clients alone. */
+/** ListConfigResources (KIP-1142): lists the resources that have configs. */
 import type { Decoded, Encodable } from '../schema.js';
 import { array, defineApi, int16, int32, int8, int8s, string } from '../schema.js';
 
-/** The resource type of version 0, which names none: subscriptions to clients' metrics. */
+/** Client metrics subscriptions, the only resource type that version 0 lists. */
 export const RESOURCE_CLIENT_METRICS = 16;
 
 export const listConfigResourcesApi = defineApi({

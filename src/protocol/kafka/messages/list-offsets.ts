@@ -10,7 +10,7 @@ export const TIMESTAMP_MAX = -3;
 export const TIMESTAMP_EARLIEST_LOCAL = -4;
 /** Last offset in remote storage, from version 9 on (KIP-1005). */
 export const TIMESTAMP_LATEST_TIERED = -5;
-/** First offset that remote storage is to get yet, from version 11 on (KIP-1023). */
+/** First offset not yet uploaded to remote storage, from version 11 on (KIP-1023). */
 export const TIMESTAMP_EARLIEST_PENDING = -6;
 
 export const listOffsetsApi = defineApi({

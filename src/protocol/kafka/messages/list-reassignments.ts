@@ -34,7 +34,7 @@ export const listReassignmentsApi = defineApi({
       name: string('0+'),
       partitions: array('0+', {
         partitionIndex: int32('0+'),
-        /** Those that are there and those that come. */
+        /** The current replicas and those being added. */
         replicas: int32s('0+'),
         addingReplicas: int32s('0+'),
         removingReplicas: int32s('0+'),

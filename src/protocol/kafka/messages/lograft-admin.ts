@@ -1,6 +1,6 @@
 /**
- * LograftAdmin, a private API: orders that Kafka has no request for, such as moving a partition's
- * leader. Command and answer are JSON documents. Never advertised.
+ * LograftAdmin: a private, unadvertised API for commands that Kafka lacks, such as leadership
+ * transfer. The command and the response are JSON documents.
  */
 import type { Decoded, Encodable } from '../schema.js';
 import { defineApi, int16, text } from '../schema.js';

@@ -1,7 +1,6 @@
 /**
- * LograftStatus, a private API: what one node knows of itself and of the cluster, as one JSON
- * document. It is answered on the Kafka port so that the CLI needs no second door, and it is never
- * advertised.
+ * LograftStatus: a private, unadvertised API that returns a node's status and its view of the
+ * cluster as JSON. It uses the Kafka port so that the CLI needs only one listener.
  */
 import type { Decoded, Encodable } from '../schema.js';
 import { defineApi, int16, text } from '../schema.js';

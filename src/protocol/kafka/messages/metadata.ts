@@ -16,7 +16,7 @@ import {
   uuid,
 } from '../schema.js';
 
-/** "Not asked for" in the fields that hold a bit set of authorised operations (KIP-430). */
+/** The value of an authorized operations bit set that was not requested (KIP-430). */
 export const OPERATIONS_UNKNOWN = -2147483648;
 
 export const metadataApi = defineApi({
@@ -65,7 +65,7 @@ export const metadataApi = defineApi({
       topicAuthorizedOperations: int32('8+', { default: OPERATIONS_UNKNOWN }),
     }),
     clusterAuthorizedOperations: int32('8-10', { default: OPERATIONS_UNKNOWN }),
-    // For clients that shall start from their bootstrap addresses again (KIP-1102): never here.
+    // Can make a client rebootstrap (KIP-1102). lograft never sets it.
     errorCode: int16('13+'),
   },
 });

@@ -1,4 +1,4 @@
-/** OffsetDelete: a group forgets positions (KIP-496). It never became flexible. */
+/** OffsetDelete (KIP-496): deletes committed offsets of a group. It has no flexible version. */
 import type { Decoded, Encodable } from '../schema.js';
 import { array, defineApi, int16, int32, string } from '../schema.js';
 

@@ -1,14 +1,8 @@
-/**
- * OffsetForLeaderEpoch (KIP-320): where an epoch ended, so that a consumer finds out whether its
- * log was cut.
- */
+/** OffsetForLeaderEpoch (KIP-320): the end offset of an epoch, used to detect log truncation. */
 import type { Decoded, Encodable } from '../schema.js';
 import { array, defineApi, int16, int32, int64, string } from '../schema.js';
 
-/**
- * Replica id of a reader that is no replica and does not say -1; what a version without the field
- * means.
- */
+/** Kafka's debugging replica id, the default in versions without the field. */
 const REPLICA_DEBUG = -2;
 
 export const offsetForLeaderEpochApi = defineApi({

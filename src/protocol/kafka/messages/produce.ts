@@ -1,7 +1,6 @@
 /**
- * Produce. Advertised from version 0 although nothing below 3 is served: librdkafka before 2.11.1
- * takes a higher minimum for a broker without gzip, snappy and lz4. With acks=0 there is no
- * response at all.
+ * Produce. Advertised from version 0 but served from 3, because librdkafka before 2.11.1 disables
+ * gzip, snappy and lz4 if the minimum is higher. A request with acks=0 gets no response.
  */
 import type { Decoded, Encodable } from '../schema.js';
 import {

@@ -1,4 +1,4 @@
-/** SyncGroup: the leader hands in the assignments, everybody gets theirs. */
+/** SyncGroup: the group leader submits the assignments, and each member receives its own. */
 import type { Decoded, Encodable } from '../schema.js';
 import { array, bytes, defineApi, int16, int32, nullableString, string } from '../schema.js';
 

@@ -1,4 +1,4 @@
-/** UnregisterBroker (KIP-631): a broker that is gone for good leaves the cluster's list. */
+/** UnregisterBroker (KIP-631): removes the registration of a decommissioned broker. */
 import { defineApi, int16, int32, nullableString } from '../schema.js';
 
 export const unregisterBrokerApi = defineApi({

@@ -1,4 +1,4 @@
-/** UpdateFeatures (KIP-584, KIP-778): orders which level of a feature the cluster is to have. */
+/** UpdateFeatures (KIP-584, KIP-778): sets the finalized feature levels of the cluster. */
 import type { Decoded, Encodable } from '../schema.js';
 import { array, bool, defineApi, int8, int16, int32, nullableString, string } from '../schema.js';
 
