@@ -1,18 +1,17 @@
 /**
- * What doors (Kafka now, queues later) and group coordinators see of a partition, whether it lives
- * on this shard or on another one. Results come through callbacks: a local answer is given before
- * the call returns, so that the hot path makes no promise and no hop.
+ * The interface of a partition for the service layer and coordinators, on this shard or another.
+ * Results use callbacks, so a local call completes synchronously and allocates no promise.
  */
 import type { LogRange } from '../log/log-types.js';
 import type { GroupKey } from '../base/group.js';
 import type { LeaderEpoch, NodeId, Offset, WallMs } from '../base/units.js';
 
-/** Closed set; `frontend/kafka/handlers/error-code.ts` maps each to Kafka's code. */
+/** Each front end maps these to its own error codes. */
 export type PartitionError =
   | 'UNKNOWN_PARTITION'
-  /** Nothing was done: another replica leads, or none. */
+  /** Definite: this replica is not the leader, and nothing was appended. */
   | 'NOT_LEADER'
-  /** Leadership went before a majority had the batch: nobody knows yet whether it stays. */
+  /** Indefinite: leadership was lost after the append, and the batch may still commit. */
   | 'LEADER_LOST'
   | 'FENCED_LEADER_EPOCH'
   | 'UNKNOWN_LEADER_EPOCH'
@@ -32,14 +31,14 @@ export type PartitionError =
   | 'STORAGE_FULL'
   | 'STORAGE_FAILED';
 
-/** How many must hold a batch before its producer is told: nobody, the leader, a majority. */
+/** What a produce waits for: nothing (0), the leader (1) or a majority (-1). */
 export type Acks = 0 | 1 | -1;
 
 export type ProduceOptions = {
   readonly acks: Acks;
-  /** How long to wait for the acknowledgement before answering TIMED_OUT (indefinite). */
+  /** After this the result is TIMED_OUT, which is indefinite. */
   readonly timeoutMs: number;
-  /** Written by the broker itself (group coordinators): may go to internal topics. */
+  /** Set by coordinators, which may write to internal topics. */
   readonly isInternal?: boolean;
 };
 
@@ -50,16 +49,16 @@ export type ProduceOutcome = {
   /** Broker's time when the topic uses LogAppendTime, else -1. */
   readonly logAppendTimeMs: WallMs;
   readonly logStartOffset: Offset;
-  /** For people; null when the code says all. */
+  /** Details for the user, if the code is not enough. */
   readonly message: string | null;
 };
 
 export type FetchRequest = {
   readonly offset: Offset;
   readonly maxBytes: number;
-  /** The first batch of an answer is sent even if it is larger than `maxBytes` (KIP-74). */
+  /** The first batch of a response is sent even if it exceeds `maxBytes` (KIP-74). */
   readonly isFirst: boolean;
-  /** The client's idea of the leader epoch; -1 when it has none. */
+  /** The leader epoch that the client knows, or -1. */
   readonly currentLeaderEpoch: LeaderEpoch | -1;
 };
 
@@ -80,10 +79,10 @@ export type FetchOutcome = {
 /** Whole batches from the one that holds `offset` up to `endOffset`; null: the high watermark. */
 export type ExtentRequest = { readonly offset: Offset; readonly endOffset: Offset | null };
 
-/** How much of the log that is, of all segments together. */
+/** The offsets and total size of the requested batches. */
 export type Extent = {
   readonly error: PartitionError | null;
-  /** First record of the first batch, and behind the last record of the last one. */
+  /** Base offset of the first batch. `nextOffset` is the exclusive end of the last one. */
   readonly firstOffset: Offset;
   readonly nextOffset: Offset;
   readonly bytes: number;
@@ -92,11 +91,11 @@ export type Extent = {
   readonly leaderEpoch: LeaderEpoch | -1;
 };
 
-/** A timestamp, or one of ListOffsets' special questions. */
+/** A ListOffsets lookup. */
 export type OffsetQuestion =
   | { readonly kind: 'earliest' }
   | { readonly kind: 'latest' }
-  // `fromOffset` continues a search behind a batch that held no match.
+  // `fromOffset` continues a search after a batch that held no match.
   | { readonly kind: 'max-timestamp'; readonly fromOffset?: Offset }
   | { readonly kind: 'timestamp'; readonly timestampMs: WallMs; readonly fromOffset?: Offset };
 
@@ -121,7 +120,7 @@ export type DeleteOutcome = {
   readonly logStartOffset: Offset;
 };
 
-/** An idempotent producer by its newest batch, committed or not. */
+/** An idempotent producer as of its newest batch, committed or not. */
 export type ProducerFacts = {
   readonly producerId: number;
   readonly producerEpoch: number;
@@ -134,7 +133,7 @@ export type ProducersAnswer = {
   readonly producers: readonly ProducerFacts[];
 };
 
-/** Facts for status and metadata; offsets are this replica's. */
+/** The state of the local replica, for status and metrics. */
 export type PartitionFacts = {
   readonly group: GroupKey;
   readonly topic: string;
@@ -146,20 +145,22 @@ export type PartitionFacts = {
   readonly logStartOffset: Offset;
   readonly highWatermark: Offset;
   readonly logEndOffset: Offset;
-  /** Of its segments, on this node. */
+  /** Size of the local segments. */
   readonly logBytes: number;
-  /** Who waits here: at most PARTITION_PRODUCES_MAX and PARTITION_POLLS_MAX. */
+  /** Pending requests, bounded by PARTITION_PRODUCES_MAX and PARTITION_POLLS_MAX. */
   readonly openProduces: number;
   readonly openPolls: number;
-  /** Nothing happens in its group, and it costs nothing. */
+  /** The Raft group is quiescent. */
   readonly isQuiet: boolean;
-  /** First offset of a batch that is damaged on this node's disk; -1 when none is known. */
+  /** Base offset of a batch known to be corrupt on this node, or -1. */
   readonly damagedFrom: Offset;
   readonly failure: string | null;
 };
 
 export type PartitionAccess = {
-  /** Validates, appends and answers as `acks` asks. The bytes are only good during the call. */
+  /**
+   * Validates and appends a batch, and responds per `acks`. `bytes` is valid during the call only.
+   */
   produce(
     bytes: Uint8Array,
     start: number,
@@ -170,8 +171,8 @@ export type PartitionAccess = {
   fetch(request: FetchRequest, done: (outcome: FetchOutcome) => void): void;
   extent(request: ExtentRequest, done: (extent: Extent) => void): void;
   /**
-   * Calls `wake` once when the high watermark is above `offset` (-1: as soon as the leader serves)
-   * or leadership changes; at once when that is so already. Returns how to cancel it.
+   * Calls `wake` once, possibly at once, when the high watermark exceeds `offset` or leadership
+   * changes. With -1 it waits for the leader to start serving. Returns a cancel function.
    */
   onAdvance(offset: Offset, wake: () => void): () => void;
   offsetFor(
@@ -184,22 +185,24 @@ export type PartitionAccess = {
     currentLeaderEpoch: LeaderEpoch | -1,
     done: (answer: EpochEndAnswer) => void,
   ): void;
-  /** Has another replica lead from now on; false if this one does not lead or that one cannot. */
+  /**
+   * Starts a leadership transfer. False if this replica is not the leader or `to` is ineligible.
+   */
   handOver(to: NodeId, done: (isGiving: boolean) => void): void;
 };
 
-/** A partition of this broker, as its own doors see it. */
+/** A partition with a replica on this node. */
 export type OwnPartition = PartitionAccess & {
   /**
-   * Gives up all records before an offset (-1: all that are committed). The leader alone can do it;
-   * a batch that reaches across stays, and clients see no more of it.
+   * Moves the log start to `before`, or to the high watermark for -1. Leader only. A batch that
+   * spans the offset stays on disk.
    */
   deleteRecords(
     before: Offset | -1,
     timeoutMs: number,
     done: (outcome: DeleteOutcome) => void,
   ): void;
-  /** The idempotent producers that this replica remembers, whether it leads or not. */
+  /** The idempotent producers that this replica knows. Works on followers too. */
   producersKnown(done: (answer: ProducersAnswer) => void): void;
 };
 
@@ -229,7 +232,7 @@ export function extentFailure(error: PartitionError): Extent {
   };
 }
 
-/** Said by whoever does not lead. */
+/** The result on a replica that is not the leader. */
 export const noOffset: OffsetAnswer = {
   error: 'NOT_LEADER',
   offset: -1,

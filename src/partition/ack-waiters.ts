@@ -1,14 +1,13 @@
 /**
- * Producers that wait for their acks. Promise: they are told of what this very leadership made
- * durable or committed, and of nothing else. Another leader's records have the offsets of those
- * that were appended here, and a deposed leader may hear of them in the message that deposes it.
- * Shard thread.
+ * Produce requests that wait for their acknowledgement. A waiter succeeds only in the leader epoch
+ * that appended its batch: a later leader may commit other records at the same offsets, and report
+ * that in the very message that deposes this one. Runs on the shard thread.
  */
 import type { LeaderEpoch, MonotonicMs, Offset } from '../base/units.js';
 import type { Replica } from '../replication/replica.js';
 import { type WaiterEnd, Waiters } from './waiters.js';
 
-/** What is waited for: everything behind `target` by a majority (-1), or on this disk (1). */
+/** Waits until all below `target` is committed (-1) or locally durable (1). */
 export type AwaitedAck = {
   readonly acks: -1 | 1;
   readonly target: Offset;
@@ -19,7 +18,7 @@ export class AckWaiters {
   readonly #replica: Pick<Replica, 'role' | 'leaderEpoch'>;
   readonly #committed = new Waiters();
   readonly #synced = new Waiters();
-  /** In which everybody who waits began to. */
+  /** The epoch in which all current waiters were added. */
   #leaderEpoch: LeaderEpoch = -1;
 
   constructor(replica: Pick<Replica, 'role' | 'leaderEpoch'>) {

@@ -1,8 +1,8 @@
-/** From a topic's configs in force to what its partitions enforce. Pure. */
+/** Derives a partition's append rules from its topic's effective configs. Pure. */
 import { assert } from '../base/assert.js';
 import type { AppendRules } from './incoming-batch.js';
 
-/** Values of compression.type, each at its number in a batch's attributes. */
+/** Values of compression.type, indexed by codec id. */
 const CODECS = ['uncompressed', 'gzip', 'snappy', 'lz4', 'zstd'];
 
 export function appendRulesOf(configs: Readonly<Record<string, string>>): AppendRules {
@@ -30,7 +30,7 @@ function codecNamed(name: string | undefined): number | null {
 
 function numberOf(configs: Readonly<Record<string, string>>, name: string): number {
   const value = Number(configs[name]);
-  // Configs in force always hold every name: the controller has checked them.
+  // Effective configs are complete, and the controller has validated them.
   assert(Number.isFinite(value), 'topic config in force', { name, value: configs[name] });
   return value;
 }

@@ -1,7 +1,6 @@
 /**
- * What a client may append. One native call looks at all bytes of the batch; here its verdict
- * becomes an error that names the value, and the topic's own rules are added. Nothing is kept of
- * the bytes.
+ * Validates a produced batch. One native call checks its format; this file turns the result into an
+ * error message and applies the topic's rules.
  */
 import {
   BATCH_BASE_SEQUENCE,
@@ -25,7 +24,7 @@ import { BATCH_HEADER_BYTES, codecOf, readBatchHeader, setMaxTimestamp } from '.
 import { scanRecords, type TimestampRange } from '../records/record-scanner.js';
 import type { PartitionError } from './access.js';
 
-/** The topic settings that decide whether a batch is welcome; Kafka's names in comments. */
+/** The topic configs that apply to a produced batch. */
 export type AppendRules = {
   /** max.message.bytes */
   readonly batchBytesMax: number;
@@ -35,7 +34,7 @@ export type AppendRules = {
   readonly timestampBeforeMsMax: number;
   /** message.timestamp.after.max.ms */
   readonly timestampAfterMsMax: number;
-  /** compression.type, by its number in a batch; null: as the producer packed it */
+  /** compression.type as a codec id; null keeps the producer's codec */
   readonly codec: number | null;
   /** compression.<codec>.level, for the codecs that have one */
   readonly level?: number | undefined;
@@ -60,7 +59,7 @@ export function checkFormat(
   length: number,
   bytesMax: number,
 ): Rejection | null {
-  // Nothing, or a part of a batch, was sent like this: as in Kafka, sending it again is no use.
+  // As in Kafka, this is not retriable: the client would send the same bytes again.
   if (length < BATCH_HEADER_BYTES) {
     return reject('INVALID_RECORD', `a record batch has ${BATCH_HEADER_BYTES} bytes at least`);
   }

@@ -1,7 +1,6 @@
 /**
- * Where a partition's log begins for clients. It moves by a mark that its group has committed, for
- * retention and for who deletes records. Promises: it never goes back, not even to another leader,
- * and who deleted records is told once, when nobody sees them any more. Shard thread.
+ * Advances a partition's log start offset, for retention and DeleteRecords. It moves only by a
+ * committed control entry, so it never decreases, even after a failover. Runs on the shard thread.
  */
 import { LograftError } from '../base/errors.js';
 import type { MonotonicMs, Offset } from '../base/units.js';
@@ -19,14 +18,14 @@ export type LogStartOptions = {
 export class LogStart {
   readonly #o: LogStartOptions;
   readonly #waiting = new Waiters();
-  /** Committed, but the disk had no room to say so. */
+  /** A committed log start that a full disk has prevented from being stored. */
   #due: Offset | null = null;
 
   constructor(options: LogStartOptions) {
     this.#o = options;
   }
 
-  /** {@link expire} has something to do, now or later. */
+  /** Whether {@link expire} has pending work. */
   get isAwaited(): boolean {
     return this.#due !== null || this.#waiting.size > 0;
   }
@@ -51,20 +50,20 @@ export class LogStart {
     });
   }
 
-  /** The group has decided it, on leader and follower alike. */
+  /** Applies a committed log start, on the leader and on followers. */
   decided(offset: Offset): void {
-    // Where an earlier decision still waits for room, the log start does not go back.
+    // An earlier, higher offset may still be pending.
     this.#due = Math.max(this.#due ?? offset, offset);
     this.#move();
   }
 
-  /** A decision is carried out on a full disk as soon as there is room. */
+  /** Times out waiters, and retries a move that failed on a full disk. */
   expire(nowMs: MonotonicMs): void {
     this.#waiting.expire(nowMs);
     this.#move();
   }
 
-  /** Another leader may go on with it: nobody here will know. */
+  /** Fails all waiters. The next leader may still commit their entries. */
   fail(): void {
     this.#waiting.fail();
   }

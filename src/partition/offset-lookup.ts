@@ -7,7 +7,7 @@ import type { PartitionLog } from '../log/partition-log.js';
 import type { OffsetAnswer, OffsetQuestion, PartitionError } from './access.js';
 import { readErrorOf } from './storage-code.js';
 
-/** What a leader knows when it is asked. */
+/** The leader's state at the time of a lookup. */
 export type LookupView = {
   readonly log: PartitionLog;
   readonly highWatermark: Offset;

@@ -1,7 +1,6 @@
 /**
- * What one partition counts: what was appended for producers, and how long a batch takes from its
- * append to its commit. One batch is timed at a time: a few additions a batch, a clock read a
- * round. Shard thread.
+ * A partition's metrics: appended bytes and records, and the latency from append to commit. It
+ * times one batch at a time, to limit clock reads. Runs on the shard thread.
  */
 import type { Clock } from '../base/clock.js';
 import type { MonotonicMs, Offset, TopicId } from '../base/units.js';
@@ -11,7 +10,7 @@ export class PartitionMeter {
   readonly #counters: ShardCounters;
   readonly #clock: Clock;
   readonly #traffic: TopicTraffic;
-  /** Behind the batch that is timed; -1 when none is. */
+  /** End offset of the batch being timed, or -1. */
   #timedOffset: Offset = -1;
   #startMs: MonotonicMs = 0;
 
@@ -34,7 +33,7 @@ export class PartitionMeter {
     this.#counters.observe('commits', 0, this.#clock.monotonicMs() - this.#startMs);
   }
 
-  /** Leadership went: another leader decides what becomes of the batch. */
+  /** Discards the measurement after a loss of leadership. */
   lost(): void {
     this.#timedOffset = -1;
   }

@@ -1,6 +1,6 @@
 /**
- * What may be read of a partition, and by whom: only the leader answers, only what a majority has,
- * and a question for "now" only after a quorum confirmed that it still leads. Shard thread.
+ * Fetches and offset lookups on a partition. Only the leader serves them, and only below the high
+ * watermark. The latest offset also needs a quorum to confirm leadership. Runs on the shard thread.
  */
 import { assert } from '../base/assert.js';
 import { LograftError } from '../base/errors.js';
@@ -30,7 +30,7 @@ export type PartitionReadsOptions = {
   readonly log: PartitionLog;
   readonly replica: Replica;
   readonly hasFailed: () => boolean;
-  /** Hears of batches that are not what was appended. */
+  /** Notified when a read finds corruption. */
   readonly events: DamageEvents;
 };
 
@@ -79,7 +79,7 @@ export class PartitionReads {
       done(lookUpOffset({ log, highWatermark, leaderEpoch }, question));
       return;
     }
-    // Recency: a deposed leader must not answer, so a quorum confirms after the request (R13).
+    // A deposed leader would return a stale offset (R13).
     replica.confirmLeadership((isConfirmed) => {
       const { highWatermark, leaderEpoch } = replica;
       done(
@@ -124,7 +124,7 @@ export class PartitionReads {
     };
   }
 
-  /** What is known to be damaged is not sent, but read from another replica in a moment. */
+  /** Stops before known corruption. The client reads the rest from the next leader. */
   #soundRange({ offset, maxBytes }: FetchRequest, highWatermark: Offset): LogRange | null {
     const { log } = this.#options;
     const damagedFrom = log.scrub.finding?.offset ?? Number.POSITIVE_INFINITY;
@@ -149,7 +149,7 @@ export class PartitionReads {
     return { error: null, ...log.extent(offset, Math.max(offset, end)), ...facts };
   }
 
-  /** Why this replica does not answer readers who think that it leads in an epoch. */
+  /** Why this replica cannot serve a reader with this leader epoch, or null. */
   #refusal(currentLeaderEpoch: LeaderEpoch | -1): PartitionError | null {
     const { replica, hasFailed } = this.#options;
     if (hasFailed()) return 'STORAGE_FAILED';

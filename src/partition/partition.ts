@@ -1,7 +1,8 @@
 /**
- * One partition on its shard: validates what clients send, appends it through Raft, and answers
- * from the watermarks. Promise: `logStartOffset <= highWatermark <= logEndOffset`, nothing above
- * the high watermark is served, and every waiter is answered exactly once. Shard thread, no locks.
+ * A partition on its shard: validates produced batches, appends them through Raft and serves reads.
+ * Every waiter completes exactly once. Runs on the shard thread.
+ *
+ * Invariant: `logStartOffset <= highWatermark <= logEndOffset`.
  */
 import { assert } from '../base/assert.js';
 import type { Clock } from '../base/clock.js';
@@ -63,18 +64,18 @@ export type PartitionOptions = {
   readonly meter: PartitionMeter;
   readonly rules: AppendRules;
   readonly minInSync: number;
-  /** True while the disk is below its low-water mark: nothing new is taken. */
+  /** While true, produce requests are refused. */
   readonly isDiskFull: () => boolean;
   readonly codecContext: CodecQueueContext;
   /** Whether every node can receive batches above LEGACY_BATCH_BYTES_MAX. */
   readonly hasLargeBatches: () => boolean;
-  /** Hears of damage that a reader came upon. */
+  /** Notified when a read finds corruption. */
   readonly events: DamageEvents;
 };
 
 type Done = (outcome: ProduceOutcome) => void;
 
-/** Where a batch is in the log. A duplicate's time of append is not remembered: -1. */
+/** Where a batch was appended. A duplicate's append time is unknown: -1. */
 type Appended = {
   readonly baseOffset: Offset;
   readonly lastOffset: Offset;
@@ -216,8 +217,8 @@ export class Partition implements OwnPartition {
   }
 
   /**
-   * A client takes these for final, so a deposed leader, who has not seen the newest batches, must
-   * not say them: a quorum confirms first that this replica led when it looked.
+   * Sequence errors are fatal to a client, and a deposed leader lacks the newest batches. So a
+   * quorum confirms leadership first.
    */
   #refuseSequence(error: PartitionError, batch: IncomingBatch, done: Done): void {
     const refusal = produceFailure(error, describeSequence(batch));
@@ -226,7 +227,7 @@ export class Partition implements OwnPartition {
     });
   }
 
-  /** Why nothing can be appended here now; always before an append, so always definite. */
+  /** Why an append is impossible now, or null. These errors are definite. */
   #refusal(options: ProduceOptions): ProduceOutcome | null {
     const { replica } = this;
     if (this.#failure !== null) return produceFailure('STORAGE_FAILED', this.#failure);
@@ -245,7 +246,7 @@ export class Partition implements OwnPartition {
     }
     if (options.acks === -1 && this.#minInSync > 1) {
       const inSync = replica.inSync().length;
-      // All replicas suffice, as in Kafka: a broker's default of two meets topics with one.
+      // As in Kafka, min.insync.replicas is capped at the replication factor.
       if (inSync < Math.min(this.#minInSync, replica.voters.length)) {
         const message = `${inSync} replicas in sync, min.insync.replicas is ${this.#minInSync}`;
         return produceFailure('NOT_ENOUGH_REPLICAS', message);
@@ -276,7 +277,7 @@ export class Partition implements OwnPartition {
     this.#acknowledge({ baseOffset, lastOffset, logAppendTimeMs }, options, done);
   }
 
-  /** Second stage: the batch has its place, now its durability decides when the client hears. */
+  /** Responds once the appended batch is as durable as `acks` requires. */
   #acknowledge(
     { baseOffset, lastOffset, logAppendTimeMs }: Appended,
     options: ProduceOptions,
@@ -322,7 +323,7 @@ export class Partition implements OwnPartition {
     done(this.#reads.fetch(request));
   }
 
-  /** {@link fetch} for callers on this shard: the answer is known at once. */
+  /** A synchronous {@link fetch} for callers on this shard. */
   fetchNow(request: FetchRequest): FetchOutcome {
     return this.#reads.fetch(request);
   }
@@ -333,12 +334,12 @@ export class Partition implements OwnPartition {
 
   onAdvance(offset: Offset, wake: () => void): () => void {
     const { role, isServing, highWatermark } = this.replica;
-    // Between the look and this call, on another shard for one, things may have moved.
+    // The state may have changed since the caller's fetch, which may have run on another shard.
     if (this.#failure !== null || role !== 'leader' || (isServing && highWatermark > offset)) {
       wake();
       return () => {};
     }
-    // Too many wait: this one hears nothing and looks again when its time is over.
+    // Above the limit, a long poll is not woken and runs into its timeout.
     if (this.#polls.size >= PARTITION_POLLS_MAX) return () => {};
     return this.#polls.add(offset + 1, Number.POSITIVE_INFINITY, wake);
   }
@@ -364,7 +365,7 @@ export class Partition implements OwnPartition {
     done({ error: null, producers: this.producers.facts() });
   }
 
-  // --- what Raft tells ---------------------------------------------------------------------
+  // --- Raft events -------------------------------------------------------------------------
 
   /** The high watermark rose, or an elected leader began to serve. */
   committed(highWatermark: Offset): void {
@@ -374,32 +375,32 @@ export class Partition implements OwnPartition {
     this.#polls.advance(highWatermark);
   }
 
-  /** Raft's turn ends; a replica beyond the majority may be what a producer waits for. */
+  /** With min.insync.replicas above a majority, acks can complete without a new commit. */
   drain(): void {
     this.replica.drain();
     if (this.#minInSync > 2 && this.#acks.size > 0) this.#acks.committed(this.#heldEnough);
   }
 
-  /** Committed, and held by as many replicas as min.insync.replicas asks for. */
+  /** The offset that is committed and held by min.insync.replicas replicas. */
   get #heldEnough(): Offset {
     const { highWatermark, voters } = this.replica;
     const wanted = Math.min(this.#minInSync, voters.length);
-    // Any majority of two or more.
+    // A majority already satisfies min.insync.replicas.
     if (this.#minInSync <= 2 || wanted * 2 <= voters.length + 1) return highWatermark;
     return Math.min(highWatermark, this.replica.offsetHeldBy(wanted));
   }
 
-  /** The leader's own disk came further. */
+  /** The local synced offset advanced. */
   synced(): void {
     this.#acks.synced(this.replica.localSyncedOffset);
   }
 
-  /** A batch is in the local log, on leader and follower alike. */
+  /** A batch was appended to the local log, as leader or follower. */
   appended(batch: Readonly<BatchHeader>): void {
     this.producers.applied(batch, batch.baseOffset);
   }
 
-  /** Batches at or behind `to` are gone; producers are what they were there. */
+  /** The log was truncated to `to`: rolls the producer state back. */
   truncated(to: Offset): void {
     if (!this.producers.truncated(to)) replayProducers(this.#disk, this.log, this.producers);
   }
@@ -410,7 +411,7 @@ export class Partition implements OwnPartition {
     this.#logStart.decided(mark.logStartOffset);
   }
 
-  /** Outside of the replica's own turn: what its disk cannot do stops the partition, no more. */
+  /** A storage error stops only this partition. */
   #expireLogStart(nowMs: MonotonicMs): void {
     try {
       this.#logStart.expire(nowMs);
@@ -420,7 +421,7 @@ export class Partition implements OwnPartition {
     }
   }
 
-  /** Leadership came or went: nobody may wait here for what another leader will decide. */
+  /** Completes the waiters that depended on the previous role. */
   roleChanged(): void {
     if (this.replica.role !== 'leader') {
       this.#meter.lost();
@@ -430,7 +431,7 @@ export class Partition implements OwnPartition {
     this.#polls.fail();
   }
 
-  /** Storage or an invariant failed: this partition stops, the shard serves on. */
+  /** Stops this partition after a storage error or a failed assertion. */
   failed(message: string): void {
     this.#failure ??= message;
     this.#acks.fail();
@@ -442,7 +443,7 @@ export class Partition implements OwnPartition {
     return this.#failure;
   }
 
-  /** Somebody waits for a deadline, or something for room on the disk: see {@link expire}. */
+  /** Whether {@link expire} has pending work. */
   get hasWaiters(): boolean {
     return this.#acks.size > 0 || this.#logStart.isAwaited;
   }

@@ -1,7 +1,6 @@
 /**
- * Bytes of a range of a log for those who are no socket: another shard, a coordinator. Promise:
- * what the disk refuses is an error of this one reading, in the log's own codes, never an accident
- * of the thread. Shard thread.
+ * Reads a log range into memory, for callers that cannot use sendfile. An I/O error fails only that
+ * read. Runs on the shard thread.
  */
 import { copyBytes } from '../base/copy-bytes.js';
 import { LograftError } from '../base/errors.js';
@@ -15,7 +14,7 @@ import {
   readBatchHeader,
 } from '../records/batch.js';
 
-/** Reads a range of a file into bytes of its own, which can be moved to another thread. */
+/** Reads a file range into a new buffer, which can be transferred to another thread. */
 export type ReadRange = (
   fd: number,
   filePosition: number,
@@ -33,7 +32,7 @@ export function readBytes(range: LogRange, readRange: ReadRange): Uint8Array<Arr
   }
 }
 
-/** As {@link readBytes}, and every batch is what was appended. */
+/** Like {@link readBytes}, and verifies the CRC of every batch. */
 export function readSoundBytes(range: LogRange, readRange: ReadRange, crc: Checksum): Uint8Array {
   const bytes = readBytes(range, readRange);
   for (let at = 0; at < bytes.length; ) {

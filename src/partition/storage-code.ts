@@ -1,11 +1,8 @@
-/** What a log's own errors mean to a client: one place for appends and reads. Pure. */
+/** Maps the log's errors to the partition errors that clients see. Pure. */
 import { LograftError } from '../base/errors.js';
 import type { PartitionError } from './access.js';
 
-/**
- * Why an append was refused; what is no error of the log is a bug and is thrown on. Damage that an
- * append comes upon, in the segment it is to go to, has stopped the partition: no more than that.
- */
+/** Rethrows any error that the log does not raise, because that is a bug. */
 export function appendErrorOf(error: LograftError): PartitionError {
   const { code } = error;
   if (code === 'CORRUPT') return 'STORAGE_FAILED';
@@ -13,10 +10,7 @@ export function appendErrorOf(error: LograftError): PartitionError {
   throw error;
 }
 
-/**
- * Why bytes that are there cannot be served. A sector that cannot be read, or bytes that are no
- * batch, are the trouble of one request: the client hears of it, the node serves on.
- */
+/** An I/O error or corrupt batch fails only the request that read it. */
 export function readErrorOf(error: unknown): PartitionError {
   if (!(error instanceof LograftError)) throw error;
   return error.code === 'STORAGE_FULL' ? 'STORAGE_FULL' : 'STORAGE_FAILED';

@@ -1,7 +1,6 @@
 /**
- * Records that arrive in one turn of the loop and go to one partition leave it as one batch: no
- * timer, no waiting, and one append for all of them. Some come alone, some as a request's share
- * that native code has cut already. Each caller hears of its own. Shard thread.
+ * Combines the records that arrive for a partition in one event loop iteration into one batch,
+ * without a linger timer. Each caller receives its own offset. Runs on the shard thread.
  */
 import type { GroupKey } from '../base/group.js';
 import { groupText } from '../base/group.js';
@@ -17,24 +16,24 @@ import type {
 import { type Checksum, encodeBatch, type RecordInput } from '../records/batch.js';
 import { blockOf } from '../records/record-blocks.js';
 
-/** What becomes of a record, or of several that came together: the offset is the first one's. */
+/** For several records that were added together, `offset` is that of the first. */
 export type RecordDone = (
   error: PartitionError | null,
   message: string | null,
   offset: Offset,
 ) => void;
 
-/** Records whose batch is still to come; records/record-blocks.ts says how they are written. */
+/** Encoded records without a batch header. See records/record-blocks.ts for the format. */
 export type WaitingBlocks = { readonly blocks: Uint8Array; readonly records: number };
 
 export type TurnBatchesOptions = {
   readonly partition: (group: GroupKey) => PartitionAccess;
   readonly checksum: Checksum;
-  /** One batch of so many records in blocks; good until the next call. */
+  /** Builds one batch from blocks. The result is valid until the next call. */
   readonly seal: (blocks: readonly Uint8Array[], records: number) => Uint8Array;
   /**
-   * Writes a batch wherever its leader is now, waiting for one as long as `timeoutMs` allows; its
-   * bytes are good for the call only.
+   * Forwards a batch to its leader, waiting up to `timeoutMs` for one. `bytes` is valid during the
+   * call only.
    */
   readonly elsewhere: (
     group: GroupKey,
@@ -46,7 +45,7 @@ export type TurnBatchesOptions = {
 
 type Wish = { readonly acks: Acks; readonly timeoutMs: number };
 
-/** What one caller brought. */
+/** One caller's records. */
 type Part = {
   readonly content: RecordInput | WaitingBlocks;
   readonly done: RecordDone;
@@ -60,15 +59,15 @@ type Gathered = {
   bytes: number;
 };
 
-/** About what a record takes beside its key, value and headers. */
+/** Estimated overhead of a record. */
 const RECORD_BYTES = 32;
 
 export class TurnBatches {
   readonly #options: TurnBatchesOptions;
   readonly #gathered = new Map<string, Gathered>();
-  /** The one that was added to last: the next record is most likely for it. */
+  /** Caches the last lookup, because consecutive records usually share a partition. */
   #last: Gathered | null = null;
-  /** At most about twice the bound of a turn's batch, or the longest body. */
+  /** At most twice the size of the largest batch so far. */
   #scratch: Buffer = Buffer.alloc(0);
 
   constructor(options: TurnBatchesOptions) {
@@ -76,8 +75,8 @@ export class TurnBatches {
   }
 
   /**
-   * `record` and what it refers to must stay as they are until the turn is over, and for another
-   * shard's partition until `done` is called.
+   * `record` and its buffers must not change until the iteration ends or, for a partition of
+   * another shard, until `done` is called.
    */
   add(
     group: GroupKey,
@@ -88,7 +87,7 @@ export class TurnBatches {
     this.#gather(group, wish, wish.bytes + RECORD_BYTES, { content: record, done });
   }
 
-  /** All of them go into one batch; the bytes are kept until `done` is called. */
+  /** Adds records that stay in one batch. The bytes are retained until `done` is called. */
   addBlocks(group: GroupKey, waiting: WaitingBlocks, wish: Wish, done: RecordDone): void {
     this.#gather(group, wish, waiting.blocks.length, { content: waiting, done });
   }
@@ -107,7 +106,7 @@ export class TurnBatches {
     gathered.timeoutMs = Math.max(gathered.timeoutMs, timeoutMs);
   }
 
-  /** The end of a turn. */
+  /** Call at the end of each event loop iteration. */
   flush(): void {
     if (this.#gathered.size === 0) return;
     const all = [...this.#gathered.values()];
@@ -119,7 +118,7 @@ export class TurnBatches {
   #send({ group, acks, parts, timeoutMs }: Gathered): void {
     const bytes = this.#batchOf(parts);
     const answer = ({ error, message, baseOffset }: ProduceOutcome, kept = parts): void => {
-      // Alone a part may be small enough for the topic.
+      // Each part may fit on its own.
       if (error === 'MESSAGE_TOO_LARGE' && kept.length > 1) {
         for (const part of kept) this.#send({ group, acks, timeoutMs, bytes: 0, parts: [part] });
         return;
@@ -133,9 +132,9 @@ export class TurnBatches {
     const { partition, elsewhere } = this.#options;
     const options = { acks, timeoutMs };
     partition(group).produce(bytes, 0, bytes.length, options, (outcome) => {
-      // Certainly not written here: the leader is another node, or has just moved.
+      // NOT_LEADER is definite, so forwarding cannot duplicate the batch.
       if (outcome.error !== 'NOT_LEADER') return answer(outcome);
-      // That answer comes when the turn is over, and the parts may have to be written again then.
+      // The response arrives after this iteration, and may require resending the parts one by one.
       const kept = parts.length > 1 ? parts.map(keptPart) : parts;
       elsewhere(group, this.#batchOf(parts), options, (later) => answer(later, kept));
     });
@@ -150,7 +149,7 @@ export class TurnBatches {
     return encodeBatch({ records }, this.#options.checksum, (bytes) => this.#take(bytes));
   }
 
-  /** What takes a batch writes or copies it at once, so that the next one may lie here, too. */
+  /** The buffer can be reused, because a batch is written or copied at once. */
   #take(bytes: number): Buffer {
     if (bytes > this.#scratch.length) this.#scratch = Buffer.allocUnsafeSlow(2 * bytes);
     return this.#scratch.subarray(0, bytes);
@@ -174,7 +173,7 @@ function isFor(gathered: Gathered, { topicId, partition }: GroupKey, acks: Acks)
   return group.partition === partition && group.topicId === topicId && gathered.acks === acks;
 }
 
-/** A part that does not refer to bytes of this turn any more. */
+/** Copies a value that points into this iteration's receive buffer. */
 function keptPart(part: Part): Part {
   const { content, done } = part;
   if ('blocks' in content || !(content.value instanceof Uint8Array)) return part;

@@ -1,7 +1,6 @@
 /**
- * Those who wait for a watermark: producers for their ack, long polls for data. Kept in offset
- * order, because producers arrive in offset order; a waiter ends exactly once, by the watermark, by
- * its deadline or by the partition's word. Shard thread.
+ * Requests that wait for a watermark: produces and long polls. A waiter completes exactly once,
+ * when the watermark reaches it, at its deadline, or on failure. Runs on the shard thread.
  */
 import type { MonotonicMs, Offset } from '../base/units.js';
 
@@ -17,13 +16,13 @@ type Waiter = {
   isWaiting: boolean;
 };
 
-/** A linked list, since nearly all come at its end and go at its front: thousands a second. */
+/** A linked list, because nearly all waiters are added at the end and removed from the front. */
 export class Waiters {
   /** Ascending by target. */
   #first: Waiter | null = null;
   #last: Waiter | null = null;
   #size = 0;
-  /** How often everybody was ended by {@link fail}. */
+  /** Counts the calls of {@link fail}. */
   #failures = 0;
 
   get size(): number {
@@ -50,23 +49,23 @@ export class Waiters {
   /** Ends every waiter whose target is at or below the watermark. */
   advance(watermark: Offset): void {
     const failures = this.#failures;
-    // An answer may make the partition fail: who comes after that waits for another watermark.
+    // A callback may fail the partition. This watermark does not apply to waiters added after that.
     while (this.#first !== null && failures === this.#failures) {
       if (this.#first.target > watermark) return;
       this.#end(this.#first, 'reached');
     }
   }
 
-  /** Ends those whose time is over. Called by the shard's tick. */
+  /** Times out overdue waiters. Called on the shard's tick. */
   expire(nowMs: MonotonicMs): void {
-    // A list of its own: an answer may add others here, or end them.
+    // Iterate over a copy, because callbacks may add or complete waiters.
     const late = this.#all().filter((waiter) => waiter.deadlineMs <= nowMs);
     for (const waiter of late) this.#end(waiter, 'timed-out');
   }
 
-  /** Ends everybody: leadership went or the log was cut. */
+  /** Fails all waiters, after a loss of leadership or a truncation. */
   fail(): void {
-    // Followers come by with every commit.
+    // Fast path: followers call this on every commit.
     if (this.#first === null) return;
     this.#failures++;
     for (const waiter of this.#all()) this.#end(waiter, 'failed');
@@ -82,7 +81,7 @@ export class Waiters {
     if (this.#leave(waiter)) waiter.end(how);
   }
 
-  /** False when it has ended before. */
+  /** Returns false if the waiter has already completed. */
   #leave(waiter: Waiter): boolean {
     if (!waiter.isWaiting) return false;
     waiter.isWaiting = false;
@@ -91,7 +90,7 @@ export class Waiters {
     else before.next = next;
     if (next === null) this.#last = before;
     else next.before = before;
-    // Whoever still holds this one must not hold all that came after it.
+    // A retained cancel function must not keep the rest of the list alive.
     waiter.before = null;
     waiter.next = null;
     this.#size--;

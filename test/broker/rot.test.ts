@@ -158,7 +158,7 @@ test('in a node that was stopped in good order: its votes and identity, too', as
   assert.match(details, /wal \d+ frames of .*main/);
   assert.match(details, /wal \d+ frames of .*shard-0/);
   assert.match(details, /metadata .*\.checkpoint/);
-  assert.match(details, /taken from the peers/, 'all of them had rotted');
+  assert.match(details, /restored from a peer/, 'all of them had rotted');
   await writeEverywhere(1);
 });
 

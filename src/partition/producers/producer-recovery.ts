@@ -1,7 +1,6 @@
 /**
- * Brings the state of idempotent producers back: from the file a clean stop left, or from the batch
- * headers of the log. The log is the truth; the file only saves the reading. Shard thread, start
- * and stop, and rarely after a deep truncation.
+ * Restores producer state from the snapshot of a clean stop, or else from the log's batch headers.
+ * Runs on the shard thread at startup and shutdown, and after a deep truncation.
  */
 import { LograftError } from '../../base/errors.js';
 import { isShortage } from '../../base/shortage.js';
@@ -22,11 +21,11 @@ const REPLAY_BYTES = 64 << 20;
 export type ProducerRecoveryOptions = {
   readonly expirationMs: number;
   readonly isCleanStop: boolean;
-  /** The file is there, and is not what was written. */
+  /** The snapshot exists but is corrupt. */
   readonly onDamaged?: (name: string) => void;
 };
 
-/** The state that belongs to a log that was just opened. */
+/** Loads the producer state of a newly opened log. */
 export function openProducers(
   disk: Disk,
   log: PartitionLog,
@@ -34,7 +33,7 @@ export function openProducers(
 ): ProducerState {
   const producers = new ProducerState({ expirationMs: options.expirationMs });
   const path = `${log.directory}/${SNAPSHOT}`;
-  // An empty one is what a power cut leaves of a file that was not synced.
+  // A power cut can leave the unsynced file empty.
   const isThere = options.isCleanStop && disk.fileSize(path) > 0;
   const snapshot = isThere ? parseProducers(readWhole(disk, path), crc32c) : null;
   if (isThere && snapshot === null) options.onDamaged?.(SNAPSHOT);
@@ -48,10 +47,10 @@ export function openProducers(
 }
 
 /**
- * Leaves the file for the next start, also where there are no producers: else that would read the
- * log to find none. Call it before the log is closed. Nothing is synced, because thousands of files
- * are written by one stop. A power cut after it may take the file or what is in it; it brings back
- * an older one only where the log is still the same, since closing a changed log syncs the folder.
+ * Writes the snapshot; call it before closing the log. An empty state is written too, to spare the
+ * next start a scan. The file is not synced, because a shutdown writes thousands. A power cut may
+ * lose it, but restores an older one only for an unchanged log: closing a changed log syncs the
+ * folder.
  */
 export function saveProducers(disk: Disk, log: PartitionLog, producers: ProducerState): void {
   if (producers.size === 0 && log.logStart.offset === log.logEnd.offset) return;
@@ -75,8 +74,8 @@ function writeWhole(disk: Disk, path: string, bytes: Uint8Array): void {
 }
 
 /**
- * Reads every batch header of the log into an empty state. Throws DamagedLogError where one batch
- * does not follow on the other: after a clean stop nobody has looked at them yet.
+ * Replays all batch headers into an empty state. Throws DamagedLogError if the offsets are not
+ * contiguous, which recovery does not check after a clean stop.
  */
 export function replayProducers(disk: Disk, log: PartitionLog, producers: ProducerState): void {
   const end = log.logEnd.offset;

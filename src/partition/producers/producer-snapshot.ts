@@ -1,13 +1,13 @@
 /**
- * A partition's producers as bytes, for a clean stop: the next start then need not read the log.
- * The file is only ever a shortcut; when it does not parse, the log is read again. Pure.
+ * The serialized form of a partition's producer state. If a snapshot does not parse, the state is
+ * rebuilt from the log. Pure.
  *
  *     int32 magic 'LGPS' | int16 version 1 | int64 endOffset | int32 n | n producers | uint32 CRC
  *     producer: int64 id | int16 epoch | int8 b (1..5) | b batches
  *     batch:    int32 firstSequence | int32 lastSequence | int64 baseOffset | int64 lastOffset
  *               | int64 timestamp
  *
- * All big-endian; the CRC covers everything in front of it.
+ * Integers are big-endian. The CRC covers all preceding bytes.
  */
 import { readInt64, readUint32, writeInt64, writeUint32 } from '../../base/int64.js';
 import type { Offset } from '../../base/units.js';
@@ -56,7 +56,7 @@ export function serialiseProducers(
   return bytes;
 }
 
-/** What {@link serialiseProducers} wrote, or null when these bytes are not that, all of it. */
+/** Returns null unless the bytes are exactly one valid snapshot. */
 export function parseProducers(bytes: Uint8Array, crc: Checksum): ProducerSnapshot | null {
   const end = bytes.length - CRC_BYTES;
   if (end < HEAD_BYTES || crc(bytes, 0, end) !== readUint32(bytes, end)) return null;

@@ -1,21 +1,18 @@
 /**
- * Idempotent producers of one partition: what they appended last, so that a retry is recognised
- * and a gap refused. Promises: the state follows from the batches in the log (P2) - it changes only
- * by `applied`, on leader and followers alike, when a batch is appended (not when it is committed),
- * and `truncated` takes it back exactly; it is bounded. Pure; belongs to its shard's thread.
+ * The last batches of each idempotent producer of a partition, used to detect retries and sequence
+ * gaps. The state is bounded and derived from the log: every replica updates it on append, not on
+ * commit, and rolls it back on truncation. Pure.
  *
- * `check` on the leader, against the producer's newest batch:
+ * The leader checks a batch against its producer's newest one:
  *
- *     producer unknown                        any sequence is welcome: its history may have expired
- *                                             or been deleted (KIP-360, Kafka 2.5 and up)
- *     epoch below                             INVALID_PRODUCER_EPOCH
- *     epoch above                             must begin at sequence 0
- *     same epoch, one of the last five        duplicate of that batch, whole or not at all
- *     same epoch, next sequence               append; after 2^31-1 comes 0
- *     same epoch, anything else               OUT_OF_ORDER_SEQUENCE_NUMBER
+ *     unknown producer                   any sequence: its state may have expired (KIP-360)
+ *     lower epoch                        INVALID_PRODUCER_EPOCH
+ *     higher epoch                       must begin at sequence 0
+ *     same epoch, one of the last five   duplicate
+ *     same epoch, next sequence          append; 2^31-1 wraps to 0
+ *     same epoch, any other              OUT_OF_ORDER_SEQUENCE_NUMBER
  *
- * A duplicate is told with the original's offsets at once; whoever confirms it to the client waits
- * until the original is committed (its last offset below the high watermark).
+ * The caller must not acknowledge a duplicate before the original is committed (P2).
  */
 import { assert } from '../../base/assert.js';
 import type { Offset, WallMs } from '../../base/units.js';
@@ -25,10 +22,10 @@ import type { ProducerFacts } from '../access.js';
 const WINDOW_BATCHES = 5;
 const SEQUENCE_MAX = 2 ** 31 - 1;
 
-/** Producers remembered for one partition; the one that has been quiet for longest goes first. */
+/** Per partition. The least recently active producer is evicted first. */
 const PRODUCERS_MAX = 10_000;
 
-/** Uncommitted batches that can be taken back without reading the log again. */
+/** Uncommitted batches that can be rolled back without replaying the log. */
 const UNDO_BATCHES_MAX = 4_096;
 
 /** Header fields of a batch; `producerId` -1 means that it is not an idempotent producer's. */
@@ -56,16 +53,16 @@ export type WindowBatch = {
   readonly timestamp: WallMs;
 };
 
-/** Never changed in place (but for `idleSinceMs`): truncation brings older versions back. */
+/** Immutable except for `idleSinceMs`, because truncation restores older versions. */
 export type ProducerEntry = {
   readonly producerEpoch: number;
   /** One to five, oldest first, all of `producerEpoch`. */
   readonly batches: readonly WindowBatch[];
-  /** Since when it is quiet, as far as is known; -1 until `expire` saw this version. */
+  /** -1 until `expire` has seen this version. */
   idleSinceMs: WallMs;
 };
 
-/** What the entry of a producer was before the batch at `baseOffset`. */
+/** A producer's entry before the batch at `baseOffset`. */
 type Undo = {
   readonly baseOffset: Offset;
   readonly producerId: number;
@@ -83,14 +80,13 @@ export class ProducerState {
   readonly #expirationMs: number;
   readonly #producersMax: number;
   readonly #undoMax: number;
-  /** In the order of their newest batch, so that the first is the one quiet for longest. */
+  /** Ordered by newest batch: the least recently active producer is first. */
   #producers = new Map<number, ProducerEntry>();
-  /** In the order of the log. `#undoStart` of them are forgotten and wait for removal. */
+  /** In log order. Entries before `#undoStart` are obsolete. */
   #undo: Undo[] = [];
   #undoStart = 0;
-  /** Truncation to this offset or above can be answered from `#undo`. Invariant: <= #end. */
+  /** `#undo` can roll back to this offset or above. Invariant: `#floor <= #end`. */
   #floor: Offset = 0;
-  /** Behind the last batch applied. */
   #end: Offset = 0;
 
   constructor(options: ProducerStateOptions) {
@@ -103,7 +99,7 @@ export class ProducerState {
     return this.#producers.size;
   }
 
-  /** Batches applied so far end here; 0 before the first. */
+  /** End offset of the last applied batch, or 0. */
   get endOffset(): Offset {
     return this.#end;
   }
@@ -112,7 +108,6 @@ export class ProducerState {
     return this.#producers.entries();
   }
 
-  /** Each producer by its newest batch. */
   facts(): ProducerFacts[] {
     return Array.from(this.#producers, ([producerId, entry]) => {
       const { lastSequence, timestamp: lastTimestamp } = newestOf(entry);
@@ -120,7 +115,7 @@ export class ProducerState {
     });
   }
 
-  /** What the state was at `offset`, as far as the last batches of each producer tell. */
+  /** The state at `offset`, as far as each producer's last five batches show it. */
   *below(offset: Offset): Generator<[number, ProducerEntry]> {
     for (const [producerId, entry] of this.#producers) {
       const batches = entry.batches.filter(({ lastOffset }) => lastOffset < offset);
@@ -182,7 +177,7 @@ export class ProducerState {
     if (this.#producers.size > this.#producersMax) this.#evictQuietest(baseOffset);
   }
 
-  /** Nothing below the high watermark is ever truncated: older states need not be kept. */
+  /** Drops undo entries below the high watermark, which is never truncated. */
   committed(highWatermark: Offset): void {
     if (highWatermark <= this.#floor) return;
     this.#floor = Math.min(highWatermark, this.#end);
@@ -194,9 +189,8 @@ export class ProducerState {
   }
 
   /**
-   * The log now ends at `toOffset`. True: the state is again what it was there. False: that lies
-   * too far back, the state is empty, and the caller gives the batches of the log to `replayed`,
-   * from its start (or from a parsed snapshot's offset) to `toOffset`, before the next batch.
+   * Rolls back to `toOffset`. Returns false and clears the state if the undo log does not reach
+   * that far; the caller must then pass the log's batches to `replayed`.
    */
   truncated(toOffset: Offset): boolean {
     if (toOffset >= this.#end) return true;
@@ -235,10 +229,9 @@ export class ProducerState {
   }
 
   /**
-   * Forgets producers that have been quiet for `producer.id.expiration.ms`. Of one that lives, the
-   * quiet is counted from the first call that sees it: the timestamps of its batches are its own
-   * word and may be years old when history is copied. Only for batches that were read again there
-   * is nothing but their timestamps. Returns how many went.
+   * Removes producers that have been idle for `producer.id.expiration.ms`, and returns their
+   * number. Idle time counts from the first call that sees an entry, because clients choose batch
+   * timestamps and may be copying old data. Only replayed batches use their timestamps.
    */
   expire(nowMs: WallMs): number {
     const { size } = this.#producers;
@@ -249,10 +242,7 @@ export class ProducerState {
     return size - this.#producers.size;
   }
 
-  /**
-   * Puts back what a clean stop saved. Batches from `endOffset` on have to be applied after it.
-   * Nothing before `endOffset` can be taken back, except where nobody is known: nobody was before.
-   */
+  /** Loads a snapshot. It cannot be rolled back below `endOffset`, unless it has no producers. */
   restore(endOffset: Offset, producers: Iterable<readonly [number, ProducerEntry]>): void {
     this.reset();
     for (const [producerId, entry] of producers) this.#producers.set(producerId, entry);
@@ -267,7 +257,7 @@ export class ProducerState {
     const dropped = this.#undo[this.#undoStart] as Undo;
     this.#undoStart += 1;
     this.#compactUndo();
-    // What came before the dropped batch is known no longer; what came after it still is.
+    // The state before the dropped batch can no longer be restored.
     this.#floor = Math.max(this.#floor, dropped.baseOffset + 1);
   }
 
@@ -286,7 +276,7 @@ export class ProducerState {
     }
   }
 
-  /** Undoing puts entries back at the end of the map; their place is that of their newest batch. */
+  /** Restores the order of `#producers` after a rollback. */
   #sortByNewestBatch(): void {
     const sorted = [...this.#producers].sort(
       ([, a], [, b]) => newestOf(a).lastOffset - newestOf(b).lastOffset,
@@ -295,7 +285,7 @@ export class ProducerState {
   }
 }
 
-/** The sequence `count` after `sequence`; sequences go round at 2^31 (they are never negative). */
+/** Sequence numbers wrap from 2^31-1 to 0. */
 function sequenceAfter(sequence: number, count: number): number {
   const next = sequence + count;
   return next > SEQUENCE_MAX ? next - SEQUENCE_MAX - 1 : next;

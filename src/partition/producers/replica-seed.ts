@@ -1,7 +1,6 @@
 /**
- * What a replica is given beside its log's new beginning: the producers whose batches retention has
- * removed there, so that a retry of theirs is known on every replica. What came later follows from
- * the log. Shard thread.
+ * The Raft snapshot of a data partition: the producer state at the log start. It lets a new replica
+ * recognize retries of batches that retention has deleted. Runs on the shard thread.
  */
 import type { Position } from '../../base/position.js';
 import type { PartitionLog } from '../../log/partition-log.js';
@@ -27,12 +26,12 @@ export class ReplicaSeed implements StateSnapshots {
     return { position, bytes: serialiseProducers(removed, crc32c) };
   }
 
-  /** Older nodes send nothing here, and bytes that are damaged say nothing. */
+  /** Empty bytes (from an older node) and corrupt bytes give an empty state. */
   install(_position: Position, bytes: Uint8Array): void {
     this.#received = parseProducers(bytes, crc32c);
   }
 
-  /** The log is empty, and begins where the leader's does. */
+  /** Applies the installed snapshot, after the log has been reset to the leader's start. */
   plant(): void {
     const received = this.#received;
     this.#received = null;

@@ -1,11 +1,11 @@
 /**
- * After a gap in time no leader is sure that it still leads. Those that were busy ask a quorum at
- * once, by themselves; those at rest serve nothing either, and are woken a few at a time: thousands
- * that speak at once would take so long that the next gap is found. Shard thread.
+ * After a process pause, every leader must have a quorum confirm it before it serves. Active
+ * leaders ask at once. Quiescent ones are woken gradually, because thousands at once would block
+ * the thread long enough to count as another pause. Runs on the shard thread.
  */
 import type { Replica } from '../../replication/replica.js';
 
-/** Of each tick; all that a small node has. */
+/** Per tick. */
 const WOKEN_MAX = 100;
 
 export class Doubts {

@@ -4,7 +4,7 @@ import type { ReplicaEvent } from '../../replication/replica.js';
 
 type Kind = (RaftEvent | ReplicaEvent)['kind'];
 
-/** Said by many groups at once whenever a node goes. */
+/** Many groups emit these at once when a node fails. */
 const QUIET: ReadonlySet<Kind> = new Set<Kind>(['pre-vote', 'campaign']);
 const LOUD: ReadonlySet<Kind> = new Set<Kind>([
   'possible-data-loss',

@@ -1,18 +1,11 @@
 /**
- * Brings a follower's damaged batches back from the leader, and nothing but them. Promises: what is
- * sound stays where it is; the replica keeps its vote and its place among those in sync, for it
- * knows exactly which bytes it lacks; only what cannot be mended so is given up from there on and
- * fetched again. Shard thread.
+ * Replaces a follower's corrupt batches with the leader's copies. The replica knows exactly which
+ * bytes it lacks, so it keeps its vote and stays in sync. Runs on the shard thread.
  *
- *  the leader's answer …                    | what is done
- *  -----------------------------------------|--------------------------------------------------
- *  holds the batches                        | written in place, and looked at again
- *  does not come, or is damaged at the      | asked again: a leader finds its own damage, too,
- *    same place                             |   and hands over
- *  holds something else, or has no such     |
- *    offset any more                        | given up from there on
- *  (is not asked for, since the batch was   |
- *    not committed, as far as known)        | after UNCOMMITTED_MS_MAX the same
+ *     the leader returns the batches           overwrite them in place, and verify again
+ *     no response, or corrupt there too        retry; a corrupt leader transfers leadership
+ *     other batches, or the offset is gone     truncate at the corruption
+ *     the batch is not known to be committed   truncate after UNCOMMITTED_MS_MAX
  */
 import type { Clock } from '../../base/clock.js';
 import { LograftError } from '../../base/errors.js';
@@ -22,8 +15,8 @@ import type { Repairs } from '../../observability/repairs.js';
 import type { Partition } from '../partition.js';
 
 /**
- * Asks the partition's leader, wherever it is, for committed batches: whole ones from `offset` on,
- * at least one. `done` gets null when there is no answer, and no bytes when the leader has none.
+ * Fetches at least one committed batch from the leader, starting at `offset`. `done` receives null
+ * without a response, and empty bytes if the leader lacks the offset.
  */
 export type ReadFromLeader = (
   group: GroupKey,
@@ -35,18 +28,17 @@ export type ReadFromLeader = (
 export type MenderOptions = {
   readonly clock: Clock;
   readonly repairs: Repairs;
-  /** Without it every damaged replica gives up what lies behind the damage. */
+  /** Without it, a corrupt replica is always truncated. */
   readonly readFromLeader?: ReadFromLeader | undefined;
-  /** The batches are as they were. */
   readonly onMended: (partition: Partition) => void;
-  /** Nothing from the batch at `from` on is to be believed. */
+  /** Repair in place is impossible: the log must be truncated at `from`. */
   readonly onGivenUp: (partition: Partition, from: Offset) => void;
 };
 
-/** More than one batch, since damage comes by sectors; few enough for one message. */
+/** A bad sector can span several batches. This still fits one message. */
 const MEND_BYTES = 256 << 10;
 const ASK_AGAIN_MS = 500;
-/** A replica that was just opened hears soon how far its log is committed. */
+/** Time for a newly opened replica to learn its high watermark. */
 const UNCOMMITTED_MS_MAX = 10_000;
 
 type Case = {
@@ -63,16 +55,16 @@ export class Mender {
     this.#options = options;
   }
 
-  /** The partition was closed, or leads: whatever comes for it is not wanted. */
+  /** Cancels a repair, because the partition was closed or became the leader. */
   forget(partition: Partition): void {
     this.#cases.delete(partition);
   }
 
-  /** Each tick, for a follower with damage in the batch at `from`. */
+  /** Call on every tick for a follower whose batch at `from` is corrupt. */
   mend(partition: Partition, from: Offset): void {
     const { clock, readFromLeader } = this.#options;
     const { log, replica, group } = partition;
-    // It is not known yet where the damage begins.
+    // The scrubber is still locating the start of the corruption.
     if (log.scrub.finding === null) return;
     const nowMs = clock.monotonicMs();
     const work = this.#cases.get(partition) ?? {
@@ -108,7 +100,7 @@ export class Mender {
         this.#options.onMended(partition);
       }
     } catch (error) {
-      // The disk takes nothing: the log has noted it, and this replica stops.
+      // The log has recorded the write failure, which stops this replica.
       if (!(error instanceof LograftError)) throw error;
     }
   }

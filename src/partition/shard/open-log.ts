@@ -1,7 +1,7 @@
 /**
- * Opens the log of a replica and what its producers sent. Promise: whatever was damaged on the disk
- * is said, once, by the name of the file or the first lost offset; damage that shows only when the
- * log is read is left to the peers to repair, as the scrub's is. Shard thread.
+ * Opens a replica's log and producer state, and reports each recovery finding once. If the replay
+ * finds corruption, the log is reopened truncated, and the leader restores the rest. Runs on the
+ * shard thread.
  */
 import type { FileCache } from '../../log/disk/file-cache.js';
 import { logConfigOf } from '../../log/log-config.js';
@@ -19,7 +19,7 @@ export type LogPlace = {
   readonly repairs: Repairs;
 };
 
-/** No damage: what a kill or a power cut leaves behind. Indexes are written when there is time. */
+/** Normal results of a crash or power cut, which do not count as corruption. */
 const ORDINARY: ReadonlySet<RecoveryCase> = new Set([
   'clean-stop',
   'offset-index-rebuilt',

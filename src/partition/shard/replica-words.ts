@@ -1,7 +1,6 @@
 /**
- * What Raft says of one replica, passed on to its partition and its shard. One object a replica
- * instead of a function for every word: thousands of replicas have nothing to say for days. Shard
- * thread.
+ * Dispatches a replica's events to its partition and its shard. One object per replica takes less
+ * memory than a closure per event. Runs on the shard thread.
  */
 import { assert } from '../../base/assert.js';
 import type { Mark } from '../../base/mark.js';
@@ -13,7 +12,7 @@ import type { ReplicaEvent, ReplicaEvents } from '../../replication/replica.js';
 import type { Partition } from '../partition.js';
 import type { ReplicaSeed } from '../producers/replica-seed.js';
 
-/** What the shard does about it; the same for all of its partitions. */
+/** The shard's handlers, shared by all of its partitions. */
 export type ShardEars = {
   roleChanged(partition: Partition): void;
   failed(partition: Partition, error: Error): void;
@@ -33,7 +32,7 @@ export class ReplicaWords implements ReplicaEvents {
     this.#seed = seed;
   }
 
-  /** Raft's words reach the partition that is made from this very replica. */
+  /** Call once the replica's partition exists. */
   reach(partition: Partition): void {
     this.#partition = partition;
   }
@@ -75,7 +74,7 @@ export class ReplicaWords implements ReplicaEvents {
   }
 
   onDirty(): void {
-    // A replica is born dirty, before its partition is made: the shard says it again.
+    // A new replica is dirty before its partition exists. The shard then marks it itself.
     if (this.#partition !== null) this.#ears.dirty(this.#partition);
   }
 

@@ -1,8 +1,7 @@
 /**
- * When the logs of a shard are looked at for segments that retention may remove: all of them every
- * `log.retention.check.interval.ms`, and one that is written to soon after it is a segment too
- * large, for a fast producer fills a disk between two rounds. Only a leader asks its group for a
- * new log start. Shard thread.
+ * Schedules retention for the partitions that a shard leads: all of them every
+ * `log.retention.check.interval.ms`, and an active one as soon as it is a segment over its size
+ * limit, because a fast producer could fill the disk in between. Runs on the shard thread.
  */
 import type { MonotonicMs } from '../../base/units.js';
 import type { PartitionLog } from '../../log/partition-log.js';
@@ -30,7 +29,7 @@ export class RetentionRounds {
     this.#nextSizeCheckMs = nowMs + SIZE_CHECK_MS;
   }
 
-  /** `awake`: those that may have grown. */
+  /** `awake` are the partitions that may have grown. */
   tick(nowMs: MonotonicMs, all: Iterable<Partition>, awake: Iterable<Partition>): void {
     if (nowMs >= this.#nextRoundMs) {
       this.#nextRoundMs = nowMs + this.#options.retentionCheckMs;

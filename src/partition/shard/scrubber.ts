@@ -1,8 +1,7 @@
 /**
- * Looks through the logs of a shard, so many bytes a second: once after they were opened, and all
- * of them again now and then, for bytes also change under a node that runs for months. Promise: a
- * replica whose bytes have changed is mended, but only while another replica leads, so that nothing
- * is given up that nobody else could give back. Shard thread; another one reads.
+ * Verifies a shard's logs at a limited rate, after opening them and then periodically. A corrupt
+ * replica is repaired only while another replica leads, so nothing is discarded that cannot be
+ * restored. Runs on the shard thread; a background thread does the reading.
  */
 import type { Clock } from '../../base/clock.js';
 import { LograftError } from '../../base/errors.js';
@@ -18,21 +17,21 @@ export type ScrubberOptions = {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly repairs: Repairs;
-  /** log.scrub.interval.ms: from the begin of one pass to that of the next; -1 for one only. */
+  /** log.scrub.interval.ms, from the start of one pass to the next; -1 for a single pass. */
   readonly scrubIntervalMs: number;
   /** log.scrub.bytes.per.second, for all logs of the shard together. */
   readonly scrubBytesPerSecond: number;
   readonly readFromLeader?: ReadFromLeader | undefined;
-  /** The replica is to be opened again, and to believe nothing from the batch at `from` on. */
+  /** The replica must be reopened and truncated at the batch at `from`. */
   readonly onDamaged: (group: GroupKey, from: Offset) => void;
 };
 
-/** What a log counts for beside its bytes: thousands of small ones are looked at in turn, too. */
+/** Charged per scan, so that thousands of small logs are rate-limited too. */
 const LOG_BYTES = 16 << 10;
-/** After a tick that came late this much is made up for. */
+/** The most budget that a late tick makes up. */
 const CATCH_UP_MS = 100;
 const HAND_OVER_MS = 1_000;
-/** After bytes that could not be read at all. */
+/** Backoff after a read error. */
 const READ_AGAIN_MS = 10_000;
 
 export class Scrubber {
@@ -41,10 +40,10 @@ export class Scrubber {
   readonly #all = new Set<Partition>();
   readonly #waiting = new Set<Partition>();
   readonly #damaged = new Map<Partition, Offset>();
-  /** Of those, leaders that have tried to hand over. */
+  /** Corrupt leaders that have already attempted a leadership transfer. */
   readonly #asked = new Set<Partition>();
   #isLooking = false;
-  /** Below zero after a batch that was larger than what a tick may look at. */
+  /** Negative after a batch that exceeded a tick's budget. */
   #bytesLeft = 0;
   #tickedAtMs: MonotonicMs;
   #handOverAtMs: MonotonicMs = Number.NEGATIVE_INFINITY;
@@ -78,7 +77,7 @@ export class Scrubber {
     this.#mender.forget(partition);
   }
 
-  /** Somebody who read the log came upon a batch that is not what it was. */
+  /** Reports corruption that a reader found. */
   found(partition: Partition, finding: ScrubFinding): void {
     if (this.#damaged.has(partition)) return;
     this.#note(partition, finding);
@@ -102,14 +101,14 @@ export class Scrubber {
     if (scrubIntervalMs < 0 || nowMs < this.#passBeganAtMs + scrubIntervalMs) return;
     this.#passBeganAtMs = nowMs;
     for (const partition of this.#all) {
-      // What is damaged waits for its repair.
+      // Already waiting for repair.
       if (this.#damaged.has(partition)) continue;
       partition.log.scrub.restart();
       this.#waiting.add(partition);
     }
   }
 
-  /** One look is under way at a time; the next one begins when it has ended, or with a tick. */
+  /** Runs one scan at a time. The next starts when it completes, or on a tick. */
   #lookFurther(): void {
     for (const partition of this.#inTurn()) {
       if (this.#isLooking || this.#bytesLeft <= 0) return;
@@ -118,7 +117,7 @@ export class Scrubber {
     }
   }
 
-  /** First those in which somebody came upon damage. */
+  /** Partitions with reported corruption come first. */
   *#inTurn(): Generator<Partition> {
     for (const partition of this.#damaged.keys()) if (this.#waiting.has(partition)) yield partition;
     yield* this.#waiting;
@@ -158,11 +157,11 @@ export class Scrubber {
     }
   }
 
-  /** A disk that cannot be read now is asked again later: what it hides may be damage. */
+  /** Retries later, because a read error may hide corruption. */
   #unreadable(partition: Partition, error: Error): void {
     const { group, topic } = partition;
     this.#options.logger.error({ topic, ...group, error: error.message }, 'log cannot be read');
-    // Behind the others, which may be readable.
+    // Move it to the end of the queue.
     this.#waiting.delete(partition);
     this.#waiting.add(partition);
     this.#readAgainAtMs = this.#options.clock.monotonicMs() + READ_AGAIN_MS;
@@ -193,7 +192,7 @@ export class Scrubber {
     for (const [partition, from] of this.#damaged) {
       const { replica, failure, log } = partition;
       if (failure !== null) this.remove(partition);
-      // What somebody came upon is not there, or not any more.
+      // The scan did not confirm the reported corruption.
       else if (log.scrub.finding === null && !log.scrub.isSearching) this.#mended(partition);
       else if (replica.role !== 'leader' && replica.leaderId !== LEADER_NONE) {
         this.#mender.mend(partition, from);
@@ -204,10 +203,10 @@ export class Scrubber {
     }
   }
 
-  /** Followers refuse damaged bytes, so nobody may ever catch up: then without a successor. */
+  /** Steps down if the transfer failed: followers reject corrupt batches and may never catch up. */
   #endLeading(partition: Partition): void {
     const { replica } = partition;
-    // Nobody else has the bytes: who steps aside only keeps clients from what is sound.
+    // A sole replica keeps serving its valid batches.
     if (replica.role !== 'leader' || replica.followerProgress().length === 0) return;
     if (this.#asked.has(partition)) replica.stepAside();
     else replica.transferLeadership();

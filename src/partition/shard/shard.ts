@@ -1,7 +1,7 @@
 /**
- * A shard: the partitions of one thread, their shared write-ahead log and their turn. Promise:
- * everything that arrived in one loop turn travels together, because Raft is drained once, at the
- * turn's end, for exactly the partitions that changed. Nothing here takes a lock. Shard thread.
+ * A shard: the partitions of one thread and the write-ahead logs they share. Changed partitions are
+ * drained once per event loop iteration, so its input is written, synced and sent together. Nothing
+ * here takes a lock.
  */
 import { assert } from '../../base/assert.js';
 import type { Clock } from '../../base/clock.js';
@@ -48,48 +48,48 @@ import { ReplicaWords, type ShardEars } from './replica-words.js';
 import { RetentionRounds } from './retention-rounds.js';
 import { Scrubber } from './scrubber.js';
 
-/** What the cluster image says of one partition that lives here; `configs` are those in force. */
+/** A local replica as the cluster image describes it. `configs` are the effective ones. */
 export type PartitionSpec = {
   readonly group: GroupKey;
   readonly topic: string;
   readonly isInternal: boolean;
   readonly configs: Readonly<Record<string, string>>;
-  /** Who votes, as long as the partition's own log does not say otherwise. */
+  /** The initial voters. Voter changes in the partition's log override them. */
   readonly voters: readonly VoterId[];
-  /** Who is to vote; null while nobody wishes for others than the founders. */
+  /** The target voters, or null if the partition was never reassigned. */
   readonly wish?: VoterWish | null | undefined;
-  /** This node was not among the founders: see `PartitionLogOptions`. */
+  /** This node was not an initial voter. See `PartitionLogOptions`. */
   readonly isLate?: boolean | undefined;
-  /** What lies at or behind this offset is damaged: see {@link ShardOptions.onDamaged}. */
+  /** The log is corrupt from this offset on. See {@link ShardOptions.onDamaged}. */
   readonly suspectFrom?: Offset | undefined;
 };
 
-/** Nodes that may lead what a closing one has led, and those among them that are asked first. */
+/** Nodes that may take over a stopping node's leaderships. `steady` ones are preferred. */
 export type Heirs = { readonly all: readonly NodeId[]; readonly steady: readonly NodeId[] };
 
 export type ShardOptions = {
   readonly self: VoterId;
-  /** The node's directory: partition folders lie in it. */
+  /** The node's data directory. */
   readonly directory: string;
   readonly disk: Disk;
   readonly wal: Wal;
   /** Holds batches of `synced` topics; without it their segments are synced. */
   readonly batches?: BatchWal | undefined;
-  /** Part of what it held was damaged at the start. */
+  /** The data WAL was corrupt at startup. */
   readonly areBatchesLost?: boolean | undefined;
-  /** For topics that have a codec of their own. */
+  /** Validates and recompresses batches. */
   readonly codecs: BatchCodecs;
   readonly segmentAge?: SegmentAge | undefined;
   /** Whether every node can receive batches above LEGACY_BATCH_BYTES_MAX; by default not. */
   readonly hasLargeBatches?: () => boolean;
   readonly transport: PeerTransport;
-  /** What is known of the links to the other nodes: without it no partition goes quiet. */
+  /** The state of the peer links. Without it, no partition becomes quiescent. */
   readonly liveness?: PeerLiveness | undefined;
   readonly clock: Clock;
   readonly random: Prng;
   readonly knobs: ReplicationKnobs;
   readonly logger: Logger;
-  /** What others read; else it counts for itself. */
+  /** Shared with the main thread. Defaults to private counters. */
   readonly counters?: ShardCounters | undefined;
   readonly isCleanStop: boolean;
   readonly isPageCacheLost: boolean;
@@ -99,36 +99,32 @@ export type ShardOptions = {
   readonly producerExpirationMs: number;
   /** log.retention.check.interval.ms */
   readonly retentionCheckMs: number;
-  /** replica.move.bytes.per.second, this shard's part */
+  /** This shard's share of replica.move.bytes.per.second */
   readonly copyBytesPerSecond: number;
   /** log.scrub.interval.ms */
   readonly scrubIntervalMs: number;
   /** log.scrub.bytes.per.second */
   readonly scrubBytesPerSecond: number;
-  /** Without it a damaged replica gives up more than the damage. */
+  /** Without it, a corrupt replica is truncated instead of repaired in place. */
   readonly readFromLeader?: ReadFromLeader | undefined;
   /** Role, epoch or serving state of a partition changed. */
   readonly onLeadership: (partition: Partition) => void;
   /** Close the replica and open it again with `suspectFrom`: its peers will repair it. */
   readonly onDamaged: (group: GroupKey, from: Offset) => void;
-  /** A turn is to end although no frame came (a sync, a timer, a port): soon, or after so long. */
+  /** Schedules {@link Shard.turn} for a change that did not come from a socket. */
   readonly wantTurn: (afterMs?: number) => void;
 };
 
 const DISK_CHECK_MS = 1_000;
-/** So many that beats for nothing would cost what work needs. */
+/** With this many active groups, idle ones become quiescent at once to save heartbeats. */
 const CROWD_MIN = 500;
 const CHECKPOINT_MS = 30_000;
-/**
- * So many checkpoints a tick may begin, and for so long: a thousand at once would keep the disk
- * from everybody, and the node from its peers.
- */
+/** Checkpoints started per tick. A thousand at once would saturate the disk and block the loop. */
 const CHECKPOINTS_A_TICK = 4;
 const CHECKPOINT_TICK_MS = 5;
 const PRODUCER_EXPIRY_MS = 60_000;
 
 export class Shard {
-  /** What was damaged on this shard's disk and is right again. */
   readonly repairs: Repairs;
   readonly #options: ShardOptions;
   readonly #counters: ShardCounters;
@@ -138,7 +134,7 @@ export class Shard {
   readonly #scrubber: Scrubber;
   #dirty: Partition[] = [];
   readonly #isDirty = new Set<Partition>();
-  /** All that count time, or have changed since the last {@link visit}. */
+  /** Partitions that need ticks, or have changed since the last {@link visit}. */
   readonly #awake = new Set<Partition>();
   readonly #quiet: QuietGroups;
   readonly #copies: CopyBudget;
@@ -152,7 +148,7 @@ export class Shard {
   #nextDiskCheckMs: MonotonicMs = 0;
   #nextCheckpointMs: MonotonicMs;
   #nextExpiryMs: MonotonicMs;
-  // One function for all partitions, not one for each.
+  // Shared by all partitions, to save a closure each.
   readonly #isCrowded = () => this.#awake.size >= (this.#options.knobs.crowdMin ?? CROWD_MIN);
   readonly #hasRoom = (nodeId: NodeId) => !this.#lowDisks.has(nodeId);
   readonly #hasHungDisk = () => this.#isDiskHung;
@@ -165,7 +161,7 @@ export class Shard {
     quiet: ({ replica }, quiet) => this.#quiet.note(replica, quiet),
     noted: ({ topic, group }, event) => this.#note(topic, group, event),
   };
-  /** Whose checkpoints the present pass has still to look at. */
+  /** Partitions left in the current checkpoint pass. */
   #uncheckpointed: Partition[] = [];
 
   constructor(options: ShardOptions) {
@@ -192,12 +188,11 @@ export class Shard {
     return this.#partitions.values();
   }
 
-  /** Groups in which nothing happens, and which cost nothing. */
   get quietCount(): number {
     return this.#quiet.size;
   }
 
-  /** No group counts time. */
+  /** No partition needs ticks. */
   get isCalm(): boolean {
     return this.#awake.size === 0;
   }
@@ -210,7 +205,7 @@ export class Shard {
     return `${this.#options.directory}/${topic}-${partition}`;
   }
 
-  /** Opens a replica of this node, making its folder when there is none. */
+  /** Opens a local replica, and creates its folder if needed. */
   open(spec: PartitionSpec): Partition {
     assert(!this.#partitions.has(spec.group), 'a partition is opened once', spec.group);
     const { disk, wal, clock, self } = this.#options;
@@ -265,7 +260,7 @@ export class Shard {
     return partition;
   }
 
-  /** New topic configs in force, and maybe other replicas wished for. */
+  /** Applies new topic configs and target voters. */
   reconfigure({ group, configs, wish }: PartitionSpec): void {
     const partition = this.find(group);
     if (partition === undefined) return;
@@ -287,14 +282,14 @@ export class Shard {
     this.#options.onLeadership(partition);
   }
 
-  // --- what comes in -------------------------------------------------------------------------
+  // --- events --------------------------------------------------------------------------------
 
-  /** A message from a link; its payload begins at `start` and is good for the call only. */
+  /** Delivers a Raft message. Its payload begins at `start` and is valid during the call only. */
   receive(group: GroupKey, message: RaftMessage, bytes: Uint8Array, start: number): void {
-    // A disk that stands still must not hold up the loop: as if it were lost, it comes again.
+    // Drop appends while the write buffer is nearly full, instead of blocking. The leader resends.
     const hasEntries = message.type === 'append' && message.slices.length > 0;
     if (hasEntries && this.#options.disk.isCrowded) return;
-    // A replica that the image has not named yet: Raft says it again.
+    // A message for a replica that is not open yet is dropped too.
     this.find(group)?.replica.receive(message, bytes, start);
   }
 
@@ -302,12 +297,12 @@ export class Shard {
     for (const { replica } of this.#partitions.values()) replica.onLinkUp(nodeId);
   }
 
-  /** The link closed, after so many ticks in which nothing came over it. */
+  /** The link closed after `silentTicks` ticks of silence. */
   linkDown(nodeId: NodeId, silentTicks = 0): void {
     for (const { replica } of this.#partitions.values()) replica.onLinkDown(nodeId, silentTicks);
   }
 
-  /** A link stands, but nothing came over it for so long: its node may be gone. */
+  /** The link is open but has been silent for `ticks`: the peer may be down. */
   linkSilent(nodeId: NodeId, ticks: number): void {
     for (const { replica } of this.#partitions.values()) replica.onLinkSilent(nodeId, ticks);
   }
@@ -328,7 +323,7 @@ export class Shard {
     else this.#options.logger.info({}, 'disk responds again');
   }
 
-  /** What the next beat to a shard of another node says. */
+  /** The next link heartbeat for a shard of another node. */
   beatFor(nodeId: NodeId, shard: number): Beat {
     return this.#quiet.beat(nodeId, shard);
   }
@@ -337,19 +332,19 @@ export class Shard {
     this.#quiet.heard(nodeId, shard, beat);
   }
 
-  /** The process stood still for longer than an election: lead nothing until a quorum confirms. */
+  /** The process was paused beyond the election timeout: leaders need a quorum's confirmation. */
   resumedAfterGap(): void {
     this.#doubts.begin(this.#partitions.values());
   }
 
-  /** Nodes whose disk has no room now: they are handed no leader, and this one keeps none. */
+  /** Nodes that are low on disk space receive no leaderships, and transfer their own. */
   setLowDisks(nodeIds: Iterable<NodeId>): void {
     this.#lowDisks = new Set(nodeIds);
-    // Produce is refused by the same turn that hands over.
+    // Check the local disk on the next tick.
     this.#nextDiskCheckMs = Number.NEGATIVE_INFINITY;
   }
 
-  /** Ends a turn: whatever changed is written, synced and sent, all of it together. */
+  /** Ends an event loop iteration: writes, syncs and sends all changes together. */
   turn(): void {
     this.#spares.sendDue();
     while (this.#dirty.length > 0) {
@@ -381,14 +376,14 @@ export class Shard {
   }
 
   /**
-   * Now and then, after a turn: shows all partitions in which something may have changed since the
-   * last time. Those that are quiet are not looked at again until they wake.
+   * Visits the partitions that may have changed since the last call, and drops quiescent ones from
+   * the active set.
    */
   visit(look: (partition: Partition) => void): void {
     for (const partition of this.#awake) {
       look(partition);
       const { replica, failure, hasWaiters } = partition;
-      // A partition that failed speaks no more, whatever its replica could.
+      // Remove a failed partition from the heartbeat digest, so that its followers wake.
       if (failure !== null) this.#quiet.note(replica, null);
       if (failure !== null || !(replica.needsTicks || hasWaiters)) this.#awake.delete(partition);
     }
@@ -399,14 +394,14 @@ export class Shard {
   }
 
   /**
-   * The node is about to close: its replicas lead no more than they must, and hand over to an heir.
-   * Returns how many still lead, or are about to, and could move.
+   * Prepares for shutdown: replicas stop campaigning and transfer leadership. Returns how many
+   * transferable leaderships and candidacies remain.
    */
   retire({ all, steady }: Heirs): number {
     let leading = 0;
     for (const { replica } of this.#partitions.values()) {
       replica.retire();
-      // Another node may have been handing over to this one when it was told to close.
+      // A transfer to this node may have been in progress.
       if (replica.role === 'candidate') leading += 1;
       if (replica.role !== 'leader') continue;
       const isGiven = replica.transferLeadership(undefined, (nodeId) => steady.includes(nodeId));
@@ -417,13 +412,13 @@ export class Shard {
     return leading;
   }
 
-  /** These nodes never come back; see {@link Replica.giveUp}. */
+  /** Forced recovery without these nodes. See {@link Replica.giveUp}. */
   giveUp(nodeIds: readonly NodeId[]): void {
     for (const { replica } of this.#partitions.values()) replica.giveUp(nodeIds);
     this.turn();
   }
 
-  /** Closes every log so that the next start need not scan it; false where one had failed. */
+  /** Closes every log cleanly, so that the next start needs no scan. False if one had failed. */
   closeAll(): boolean {
     let isWhole = true;
     for (const partition of this.#partitions.values()) {
@@ -440,7 +435,7 @@ export class Shard {
     return isWhole;
   }
 
-  // --- within --------------------------------------------------------------------------------
+  // --- internals -----------------------------------------------------------------------------
 
   #markDirty(partition: Partition): void {
     this.#awake.add(partition);
@@ -486,7 +481,7 @@ export class Shard {
     }
   }
 
-  /** Who must refuse produce leads nothing that somebody with room could lead. */
+  /** Transfers all leaderships to nodes that have free space. */
   #handOver(): void {
     const mayLead = (nodeId: NodeId): boolean => !this.#lowDisks.has(nodeId);
     for (const { replica, failure } of this.#partitions.values()) {
