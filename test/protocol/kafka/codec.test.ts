@@ -186,8 +186,11 @@ test('unknown tags are skipped, known ones must have their size', () => {
     (decode(message, 12, withTags(hex)) as { clusterId: unknown }).clusterId;
   assert.is(clusterId('03000404616263' + '0503aabbcc' + 'ffff0300'), 'abc');
   assert.is(clusterId('010503aabbcc'), null);
-  assert.throws(() => clusterId('01000504616263ff'), /tagged clusterId differs from its size/);
-  assert.throws(() => clusterId('010003046162630000'), /tagged clusterId differs from its size/);
+  assert.throws(() => clusterId('01000504616263ff'), /clusterId does not match its declared size/);
+  assert.throws(
+    () => clusterId('010003046162630000'),
+    /clusterId does not match its declared size/,
+  );
   assert.throws(() => clusterId('0105ffffffff07'), isCodecError);
   assert.throws(() => clusterId('ffffffff0f'), isCodecError);
 });
