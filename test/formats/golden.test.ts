@@ -1,0 +1,167 @@
+/**
+ * Pins the disk formats, the peer protocol and the JSON documents. Many are objects serialized as
+ * they are, so renaming a property changes the format without a compiler error. Such a rename also
+ * changes the typed samples, which then differ from golden.json.
+ *
+ * After a compatible addition, run with UPDATE_GOLDEN=1 and review the diff of golden.json.
+ */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { readWhole } from '#src/base/small-file.js';
+import { Founding } from '#src/broker/metadata/founding.js';
+import { updateCluster } from '#src/cli/cluster/cluster-file.js';
+import { writeResolvedConfig } from '#src/config/node-config.js';
+import { defaultSettings } from '#src/config/settings.js';
+import { type ClusterImage, EMPTY_IMAGE } from '#src/control/image/image.js';
+import { PersistentMap } from '#src/control/image/persistent-map.js';
+import { encodeRecord } from '#src/control/image/records.js';
+import { writeMetaProperties } from '#src/control/meta-properties.js';
+import { encodeSnapshot, snapshotName } from '#src/control/snapshot-file.js';
+import { encodeCheckpoint } from '#src/log/checkpoint/replica-state.js';
+import {
+  KIND_BATCH,
+  KIND_FILE_END,
+  KIND_FILE_START,
+  KIND_NOTHING,
+  KIND_VOID,
+  writeFrameHeader,
+} from '#src/log/wal/data/batch-frame.js';
+import { encodeFrame, sealFrames, type WalFrame } from '#src/log/wal/state/wal-frame.js';
+import { crc32c } from '#src/native/crc32c.js';
+import { serialiseProducers } from '#src/partition/producers/producer-snapshot.js';
+import {
+  encodeBeat,
+  encodeGreeting,
+  encodeRefusal,
+} from '#src/replication/transport/peer-frame.js';
+import { MemoryDisk } from '#src/testing/memory-disk.js';
+import { bytesOf } from '../replication/transport/wire-values.js';
+import { tempDir } from '../support/temp-dir.js';
+import * as cli from './cli-samples.js';
+import * as stored from './disk-samples.js';
+import * as peer from './peer-samples.js';
+
+const GOLDEN_FILE = new URL('../../../test/formats/golden.json', import.meta.url);
+const golden = JSON.parse(readFileSync(GOLDEN_FILE, 'utf8')) as Record<string, unknown>;
+const group = { topicId: 'AAAAAAAAAAAAAAAAAAAAAg', partition: 7 };
+const voter = { nodeId: 1, directoryId: 'AAAAAAAAAAAAAAAAAAAAAw' };
+
+const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
+
+function pin(name: string, encode: () => unknown): void {
+  test(`the format of ${name} is unchanged`, async () => {
+    const actual: unknown = JSON.parse(JSON.stringify(await encode()));
+    if (process.env['UPDATE_GOLDEN'] === '1') {
+      golden[name] = actual;
+      writeFileSync(GOLDEN_FILE, `${JSON.stringify(golden, null, 2)}\n`);
+    }
+    assert.equal(actual, golden[name]);
+  });
+}
+
+function writtenText(name: string, write: (disk: MemoryDisk, directory: string) => void): string {
+  const disk = new MemoryDisk();
+  disk.makeDirectory('/node');
+  write(disk, '/node');
+  return readWhole(disk, `/node/${name}`).toString();
+}
+
+pin('replica-state', () =>
+  stored.checkpoints
+    .map(encodeCheckpoint)
+    .map((bytes) => [bytes.length, ...bytes.toString().split(/\n+/)]),
+);
+
+pin('state WAL frames', () => {
+  const entries = stored.checkpoints.flatMap(({ state }) => state.marks);
+  const ops = [...stored.replicaOps, ...entries.map((mark) => ({ kind: 'mark', mark }) as const)];
+  const frames = ops.map((op): WalFrame => ({ kind: 'operation', group, sequence: 9, op }));
+  return [...stored.stateWalFrames, ...frames].map((frame) =>
+    hex(sealFrames([encodeFrame(frame)], { generation: 3, filePosition: 64, syncedTo: 32 })),
+  );
+});
+
+pin('data WAL frames', () =>
+  ([KIND_FILE_START, KIND_FILE_END, KIND_NOTHING, KIND_BATCH, KIND_VOID] as const).map((kind) => {
+    const bytes = Buffer.alloc(128);
+    const fields = { kind, group, segmentBase: 5, filePosition: 6, bodyBytes: 30 };
+    return hex(
+      bytes.subarray(0, writeFrameHeader(bytes, 0, fields, 64, 32, Buffer.alloc(30, 1), 0)),
+    );
+  }),
+);
+
+pin('the producer snapshot', () => {
+  const producers = new Map(stored.producers.map((entry) => [1000, entry]));
+  return hex(serialiseProducers({ endOffset: 9, entries: () => producers.entries() }, crc32c));
+});
+
+pin('metadata records', () => stored.metadataRecords.map(encodeRecord).map(hex));
+
+pin('the metadata snapshot', () => {
+  const image: ClusterImage = {
+    ...EMPTY_IMAGE,
+    featureLevel: 2,
+    appliedOffset: 9,
+    quorum: { voters: [voter], number: 3 },
+    brokers: new Map(stored.brokers.map((broker) => [broker.nodeId, broker])),
+    topics: PersistentMap.from(stored.topics.map((topic) => [topic.name, topic])),
+    deletedTopics: PersistentMap.from([['t', { topicId: 't', deletedAt: 4 }]]),
+  };
+  const snapshot = { position: { offset: 9, marks: 2 }, leaderEpoch: 5, image };
+  return [snapshotName(snapshot), hex(encodeSnapshot(snapshot))];
+});
+
+pin('meta.properties', () =>
+  writtenText('meta.properties', (disk, directory) =>
+    writeMetaProperties(disk, directory, { ...voter, clusterId: group.topicId }),
+  ),
+);
+
+pin('quorum-voters', () =>
+  writtenText('quorum-voters', (disk, directory) => {
+    const ignore = (): void => undefined;
+    new Founding({
+      self: voter,
+      voterIds: [1],
+      disk,
+      directory,
+      send: ignore,
+      onDecided: ignore,
+    }).start();
+  }),
+);
+
+pin('cluster.json', () =>
+  Promise.all(
+    stored.clusterStates.map(async (state) => {
+      const dataDir = tempDir();
+      await updateCluster(dataDir, () => state);
+      return JSON.parse(readFileSync(`${dataDir}/cluster.json`, 'utf8'));
+    }),
+  ),
+);
+
+pin('config.json', () =>
+  stored.configs.map((config) => {
+    const dataDir = tempDir();
+    writeResolvedConfig({ ...config, dataDir, settings: defaultSettings(), setNames: new Set() });
+    // The directory differs in each run, and the list of settings grows.
+    return JSON.parse(readFileSync(`${dataDir}/config.json`, 'utf8'), (key, value) =>
+      key === 'dataDir' || key === 'settings' ? typeof value : value,
+    );
+  }),
+);
+
+const { greetings, refusals, raftMessages, ...peerObjects } = peer;
+pin('the peer handshake', () =>
+  [...greetings.map(encodeGreeting), ...refusals.map(encodeRefusal)].map(hex),
+);
+pin('the link heartbeat', () => hex(encodeBeat({ groups: 2, sum: 3, isLost: true })));
+pin('Raft messages', () => raftMessages.map(bytesOf).map(hex));
+
+// These have no encoder: their property names are the msgpack or JSON keys.
+for (const [name, samples] of Object.entries({ ...peerObjects, ...cli })) pin(name, () => samples);
+
+test.run();
