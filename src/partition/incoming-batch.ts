@@ -2,6 +2,9 @@
  * Validates a produced batch. One native call checks its format; this file turns the result into an
  * error message and applies the topic's rules.
  */
+import { assert } from '../base/assert.js';
+import { BATCH_BYTES_MAX, LEGACY_BATCH_BYTES_MAX } from '../base/limits.js';
+import type { WallMs } from '../base/units.js';
 import {
   BATCH_BASE_SEQUENCE,
   BATCH_LAST_OFFSET_DELTA,
@@ -16,9 +19,6 @@ import {
   stampAppendTime,
   validateBatch,
 } from '../native/batch.js';
-import type { WallMs } from '../base/units.js';
-import { assert } from '../base/assert.js';
-import { BATCH_BYTES_MAX, LEGACY_BATCH_BYTES_MAX } from '../base/limits.js';
 import { crc32c } from '../native/crc32c.js';
 import { BATCH_HEADER_BYTES, codecOf, readBatchHeader, setMaxTimestamp } from '../records/batch.js';
 import { scanRecords, type TimestampRange } from '../records/record-scanner.js';
@@ -155,7 +155,7 @@ function describeFault(fault: number): Rejection {
     case BatchFault.BAD_CRC:
       return reject('CORRUPT_MESSAGE', 'the CRC-32C of the record batch does not match its bytes');
     case BatchFault.TRUNCATED:
-      return reject('INVALID_RECORD', 'the record batch is longer than the bytes that came');
+      return reject('INVALID_RECORD', 'the record batch is truncated');
     case BatchFault.BAD_LENGTH:
       return reject('CORRUPT_MESSAGE', 'the length in the record batch does not match its bytes');
     case BatchFault.BAD_COUNT:
@@ -183,4 +183,43 @@ function field(index: number): number {
 
 function reject(error: PartitionError, message: string): Rejection {
   return { error, message };
+}
+
+/** Values of compression.type, indexed by codec id. */
+const CODECS = ['uncompressed', 'gzip', 'snappy', 'lz4', 'zstd'];
+
+export function appendRulesOf(configs: Readonly<Record<string, string>>): AppendRules {
+  const levelName = `compression.${configs['compression.type']}.level`;
+  return {
+    batchBytesMax: numberOf(configs, 'max.message.bytes'),
+    isLogAppendTime: configs['message.timestamp.type'] === 'LogAppendTime',
+    timestampBeforeMsMax: numberOf(configs, 'message.timestamp.before.max.ms'),
+    timestampAfterMsMax: numberOf(configs, 'message.timestamp.after.max.ms'),
+    codec: codecNamed(configs['compression.type']),
+    level: levelName in configs ? numberOf(configs, levelName) : undefined,
+  };
+}
+
+export function minInSyncOf(configs: Readonly<Record<string, string>>): number {
+  return numberOf(configs, 'min.insync.replicas');
+}
+
+function codecNamed(name: string | undefined): number | null {
+  if (name === 'producer') return null;
+  const codec = CODECS.indexOf(name ?? '');
+  assert(codec >= 0, 'effective topic configs are valid', {
+    name: 'compression.type',
+    value: name,
+  });
+  return codec;
+}
+
+function numberOf(configs: Readonly<Record<string, string>>, name: string): number {
+  const value = Number(configs[name]);
+  // Effective configs are complete, and the controller has validated them.
+  assert(Number.isFinite(value), 'effective topic configs are valid', {
+    name,
+    value: configs[name],
+  });
+  return value;
 }

@@ -4,10 +4,10 @@
  */
 import { assert } from '../base/assert.js';
 import { LograftError } from '../base/errors.js';
-import type { LeaderEpoch, Offset } from '../base/units.js';
+import type { LeaderEpoch, Offset, WallMs } from '../base/units.js';
+import { DamagedLogError } from '../log/disk/storage-error.js';
 import type { LogRange } from '../log/log-types.js';
 import type { PartitionLog } from '../log/partition-log.js';
-import { DamagedLogError } from '../log/disk/storage-error.js';
 import type { Replica } from '../replication/replica.js';
 import {
   type EpochEndAnswer,
@@ -21,7 +21,6 @@ import {
   type OffsetQuestion,
   type PartitionError,
 } from './access.js';
-import { lookUpOffset, offsetAnswer, offsetFailure } from './offset-lookup.js';
 import { readErrorOf } from './storage-code.js';
 
 export type DamageEvents = { onDamaged(from: Offset): void };
@@ -159,4 +158,44 @@ export class PartitionReads {
     if (currentLeaderEpoch > replica.leaderEpoch) return 'UNKNOWN_LEADER_EPOCH';
     return replica.role === 'leader' ? null : 'NOT_LEADER';
   }
+}
+
+/** The leader's state at the time of a lookup. */
+type LookupView = {
+  readonly log: PartitionLog;
+  readonly highWatermark: Offset;
+  readonly leaderEpoch: LeaderEpoch;
+};
+
+function lookUpOffset(
+  view: LookupView,
+  question: Exclude<OffsetQuestion, { kind: 'latest' }>,
+): OffsetAnswer {
+  try {
+    return lookUp(view, question);
+  } catch (error) {
+    return offsetFailure(readErrorOf(error));
+  }
+}
+
+function offsetAnswer(offset: Offset, timestampMs: WallMs, leaderEpoch: LeaderEpoch): OffsetAnswer {
+  return { error: null, offset, timestampMs, leaderEpoch: offset < 0 ? -1 : leaderEpoch };
+}
+
+function offsetFailure(error: PartitionError): OffsetAnswer {
+  return { error, offset: -1, timestampMs: -1, leaderEpoch: -1 };
+}
+
+function lookUp(
+  { log, highWatermark, leaderEpoch }: LookupView,
+  question: Exclude<OffsetQuestion, { kind: 'latest' }>,
+): OffsetAnswer {
+  if (question.kind === 'earliest') return offsetAnswer(log.logStartOffset, -1, leaderEpoch);
+  const found =
+    question.kind === 'max-timestamp'
+      ? log.maxTimestamp(highWatermark, question.fromOffset)
+      : log.offsetForTimestamp(question.timestampMs, highWatermark, question.fromOffset);
+  if (found === null) return offsetAnswer(-1, -1, leaderEpoch);
+  const answer = offsetAnswer(found.offset, found.timestamp, found.leaderEpoch);
+  return found.isRough === undefined ? answer : { ...answer, isRough: true };
 }

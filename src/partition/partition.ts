@@ -241,7 +241,7 @@ export class Partition implements OwnPartition {
     if (this.#acks.size >= PARTITION_PRODUCES_MAX) {
       return produceFailure(
         'NOT_ENOUGH_REPLICAS',
-        `${PARTITION_PRODUCES_MAX} produces wait already`,
+        `${PARTITION_PRODUCES_MAX} produce requests are already pending`,
       );
     }
     if (options.acks === -1 && this.#minInSync > 1) {
@@ -407,7 +407,7 @@ export class Partition implements OwnPartition {
 
   markCommitted(mark: Mark): void {
     if (mark.kind !== 'log-start') return;
-    assert(mark.logStartOffset !== undefined, 'a log-start mark says where');
+    assert(mark.logStartOffset !== undefined, 'a log-start entry has an offset');
     this.#logStart.decided(mark.logStartOffset);
   }
 

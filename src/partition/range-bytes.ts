@@ -41,7 +41,11 @@ export function readSoundBytes(range: LogRange, readRange: ReadRange, crc: Check
     const isWhole = header !== null && isPlausible(header) && header.sizeBytes <= rest;
     if (!isWhole || !isSound(bytes, at, header.sizeBytes, crc)) {
       const hint = 'a peer repairs the replica';
-      throw new LograftError('CORRUPT', `damaged bytes ${at} behind ${range.baseOffset}`, hint);
+      throw new LograftError(
+        'CORRUPT',
+        `corrupt batch ${at} bytes after offset ${range.baseOffset}`,
+        hint,
+      );
     }
     at += header.sizeBytes;
   }

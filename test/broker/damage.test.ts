@@ -84,7 +84,7 @@ test('the same on a node that was stopped cleanly, where nothing is scanned at f
   flip(lastLog(join(cluster.dataDir, 'node-1/__cluster_metadata-0')), 0.5);
   await cluster.startNode(1);
   const scrubbed = (): number =>
-    readLog(cluster, 1).filter(({ msg }) => msg === 'damaged bytes in the log').length;
+    readLog(cluster, 1).filter(({ msg }) => msg === 'corrupt batch in the log').length;
   const flips = [...ACTIVE, ...ROLLED].filter(([name]) => name.startsWith('bit flip')).length;
   await waitFor('flipped bits to be found', () => scrubbed() >= flips);
   await writeEverywhere(2);

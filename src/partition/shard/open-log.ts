@@ -66,7 +66,7 @@ export function openLog(
     const isKnown = suspectFrom !== undefined;
     if (isKnown || !(error instanceof DamagedLogError)) throw error;
     const { offset } = error;
-    logger.error({ topic, ...group, offset }, 'damaged bytes in the log');
+    logger.error({ topic, ...group, offset }, 'corrupt batch in the log');
     return openLog(options, place, { ...spec, suspectFrom: offset });
   }
 }

@@ -87,7 +87,24 @@ export class ReplicaWords implements ReplicaEvents {
   }
 
   get #told(): Partition {
-    assert(this.#partition !== null, 'Raft speaks after the partition was made');
+    assert(this.#partition !== null, 'the partition is attached before the first event');
     return this.#partition;
   }
+}
+
+type Kind = (RaftEvent | ReplicaEvent)['kind'];
+
+/** Many groups emit these at once when a node fails. */
+const QUIET: ReadonlySet<Kind> = new Set<Kind>(['pre-vote', 'campaign']);
+const LOUD: ReadonlySet<Kind> = new Set<Kind>([
+  'possible-data-loss',
+  'follower-lost-data',
+  'append-refused',
+  'storage-full',
+  'malformed',
+]);
+
+export function levelOf({ kind }: RaftEvent | ReplicaEvent): 'debug' | 'info' | 'error' {
+  if (QUIET.has(kind)) return 'debug';
+  return LOUD.has(kind) ? 'error' : 'info';
 }

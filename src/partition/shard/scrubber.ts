@@ -170,7 +170,7 @@ export class Scrubber {
 
   #note(partition: Partition, finding: ScrubFinding): void {
     const { group, topic } = partition;
-    this.#options.logger.error({ topic, ...group, ...finding }, 'damaged bytes in the log');
+    this.#options.logger.error({ topic, ...group, ...finding }, 'corrupt batch in the log');
     this.#damaged.set(partition, finding.offset);
   }
 

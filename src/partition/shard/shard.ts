@@ -32,9 +32,8 @@ import {
   type ReplicationKnobs,
 } from '../../replication/replica.js';
 import type { PartitionFacts } from '../access.js';
-import { appendRulesOf, minInSyncOf } from '../append-rules.js';
+import { appendRulesOf, minInSyncOf } from '../incoming-batch.js';
 import { Doubts } from './doubts.js';
-import { levelOf } from './event-level.js';
 import type { ReadFromLeader } from './mender.js';
 import { Partition } from '../partition.js';
 import { PartitionMeter } from '../partition-meter.js';
@@ -44,7 +43,7 @@ import type { BatchCodecs } from '../../records/batch-codecs.js';
 import type { CodecQueueContext } from '../codec-queue.js';
 import type { SegmentAge } from './expiry-check.js';
 import { ReplicaSeed } from '../producers/replica-seed.js';
-import { ReplicaWords, type ShardEars } from './replica-words.js';
+import { levelOf, ReplicaWords, type ShardEars } from './replica-words.js';
 import { RetentionRounds } from './retention-rounds.js';
 import { Scrubber } from './scrubber.js';
 
@@ -476,7 +475,7 @@ export class Shard {
     this.#isDiskFull = isFull;
     if (isFull) logger.error({ freeBytes, freeBytesMin }, 'disk almost full: produce is refused');
     else {
-      logger.info({ freeBytes, freeBytesMin }, 'disk has room again: produce is taken');
+      logger.info({ freeBytes, freeBytesMin }, 'disk has free space again: produce is accepted');
       for (const { replica } of this.#partitions.values()) replica.roomAgain();
     }
   }

@@ -214,7 +214,7 @@ function partitionOf(directory: string, path: string): string[] {
 
 type Line = { readonly msg?: string; readonly topic?: string; readonly partition?: number };
 
-const REPORTS = new Set(['damaged bytes in the log', 'log recovered', 'metadata log recovered']);
+const REPORTS = new Set(['corrupt batch in the log', 'log recovered', 'metadata log recovered']);
 
 /** Partitions whose damage the node has told since its log was this long. */
 function reportedIn(log: string, from: number): Set<string> {
