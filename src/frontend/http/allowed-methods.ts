@@ -1,6 +1,6 @@
 /**
- * Which methods a path is known for, so that a request with another one hears 405 and their names
- * instead of 404 (RFC 9110 §15.5.6). Filled while routes are added. Main thread.
+ * Records the methods of each route, so that a request with another method gets 405 and an Allow
+ * header instead of 404 (RFC 9110 §15.5.6). Main thread.
  */
 import type { FastifyInstance } from 'fastify';
 
@@ -9,14 +9,14 @@ type Route = { readonly segments: readonly string[]; readonly methods: readonly 
 export class AllowedMethods {
   readonly #routes: Route[] = [];
 
-  /** Before the first route is added. */
+  /** Must be constructed before the first route is added. */
   constructor(app: FastifyInstance) {
     app.addHook('onRoute', ({ url, method }) => {
       this.#routes.push({ segments: url.split('/'), methods: [method].flat() });
     });
   }
 
-  /** Sorted; none for a path that nothing is known of. */
+  /** The sorted methods of a path; empty if no route matches it. */
   of(path: string): string[] {
     const segments = path.split('/');
     const known = this.#routes.filter((route) => isLike(route.segments, segments));

@@ -1,6 +1,6 @@
 /**
- * Parameters and bodies of a given shape: the same schemas are in the OpenAPI document. Each is
- * compiled when it is first asked for: all at once would hold up the thread for half a second.
+ * Validates parameters and bodies against the schemas of the OpenAPI document. Each schema is
+ * compiled on first use, because compiling all of them blocks the thread for half a second.
  */
 import { Ajv, type ErrorObject, type ValidateFunction } from 'ajv';
 import type { FastifyRequest } from 'fastify';
@@ -10,13 +10,13 @@ import { bodyBytes, decodeControlBody, parseJson } from './body/body.js';
 
 type Validator = { (data: unknown): boolean; errors?: ErrorObject[] | null };
 
-/** Parameters are text until they are looked at. */
+/** Parameters arrive as strings, so their types are coerced. */
 const parameters = new Ajv({ coerceTypes: true, verbose: true, allErrors: false });
 const ajv = new Ajv({ verbose: true, allErrors: false, allowUnionTypes: true });
 const compiled = new WeakMap<TSchema, ValidateFunction>();
 const SHOWN_MAX = 100;
 
-/** As the framework wants it: what is wrong stands in its `errors`. */
+/** Returns a Fastify validator, which reports failures in its `errors` property. */
 export function lazyValidator(schema: object): Validator {
   let validate: ValidateFunction | null = null;
   const validator: Validator = (data) => {
@@ -38,7 +38,7 @@ export function checkedBody<S extends TSchema>(
   return checked(decodeControlBody(bodyBytes(request), request.headers), schema, refusal);
 }
 
-/** An empty body is an empty object. Throws Problem 400 for no JSON, `refusal` for other JSON. */
+/** An empty body counts as `{}`. Throws Problem 400 for invalid JSON, `refusal` for a mismatch. */
 export function checked<S extends TSchema>(
   bytes: Buffer,
   schema: S,
@@ -51,7 +51,7 @@ export function checked<S extends TSchema>(
   throw refusal(textOf(validate.errors?.[0]));
 }
 
-/** As the known REST proxies have it. */
+/** Kafka REST proxies use 422 for a schema violation. */
 function unprocessable(message: string): Problem {
   return new Problem(422, 'INVALID_BODY', message);
 }

@@ -1,8 +1,7 @@
 /**
- * One client of server-sent events. Its promises: no more than a named bound waits to be sent, and
- * whoever feeds it is kept waiting until the client has taken that; a client that takes nothing for
- * a minute is cut off; a silent stream says now and then that it is there; an end is a clean one.
- * Main thread.
+ * One Server-Sent Events response. Buffered output is bounded: `send` waits until the client has
+ * read it, and a client that reads nothing for a minute is disconnected. An idle stream sends
+ * heartbeat comments. Main thread.
  */
 import { once } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
@@ -17,12 +16,12 @@ import { textChunks } from './body/text-body.js';
 const HEAD = {
   'content-type': 'text/event-stream; charset=utf-8',
   'cache-control': 'no-store',
-  // A proxy that gathers what it passes on would hold back the newest record.
+  // A buffering proxy would delay the newest record.
   'x-accel-buffering': 'no',
 };
-/** How soon a browser whose stream ended comes again. */
+/** The reconnection delay sent to clients. */
 const RECONNECT_MS = 1_000;
-/** What a closing stream may take to leave. */
+/** Time limit for flushing a closing stream. */
 const FLUSH_MS_MAX = 1_000;
 
 const EVENTS_URL = /^\/topics\/[^/?]+\/partitions\/[^/?]+\/events(\?|$)/;
@@ -58,12 +57,12 @@ export class EventStream {
     response.once('close', () => this.#end());
   }
 
-  /** Aborted when the client has gone, or is to go. */
+  /** Aborted when the client disconnects or the stream is closed. */
   get gone(): AbortSignal {
     return this.#gone.signal;
   }
 
-  /** `id`: with it a client that has seen nothing yet comes back to the same place. */
+  /** Sends the headers. `id` lets a client that has no events yet reconnect at the same offset. */
   begin(id: number): void {
     if (this.#gone.signal.aborted) return;
     this.#response.writeHead(200, HEAD);
@@ -71,7 +70,7 @@ export class EventStream {
     this.#heartbeat = setInterval(() => this.#beat(), HTTP_EVENT_HEARTBEAT_MS);
   }
 
-  /** Resolves when the client can take more, or has gone. */
+  /** Resolves when the client can accept more data or has disconnected. */
   async send(events: Iterable<ServerEvent>): Promise<void> {
     const response = this.#response;
     // An earlier event failed halfway. Clients discard an event that the stream ends in.
@@ -85,7 +84,7 @@ export class EventStream {
     }
   }
 
-  /** Lets what was written leave, for a moment, and ends. */
+  /** Ends the response, waiting briefly for buffered output to flush. */
   async close(): Promise<void> {
     const response = this.#response;
     this.#end();

@@ -1,6 +1,6 @@
 /**
- * `GET /openapi.json`: every route by the schemas that validate its requests. Answers are not cut
- * to their schemas (what is sent is what a handler gave); a test holds one against the other.
+ * `GET /openapi.json`, generated from the schemas that validate requests. Responses are not
+ * filtered through their schemas; a test checks that they conform.
  */
 import swagger from '@fastify/swagger';
 import type { FastifyInstance, FastifySchema } from 'fastify';
@@ -12,7 +12,7 @@ import { V2_JSON_TYPE, V2_TYPE } from './rest-shape.js';
 
 declare module 'fastify' {
   interface FastifySchema {
-    /** Media type → what is in it. Bodies arrive as bytes: the handlers read and check them. */
+    /** Body schemas by media type, for documentation. Handlers parse and validate the raw bytes. */
     requestBody?: Readonly<Record<string, TSchema>>;
   }
 }
@@ -50,7 +50,7 @@ const restError = {
   description: 'A problem.',
   content: {
     ...content([JSON_TYPE, V2_TYPE, V2_JSON_TYPE], 'RestError'),
-    // To who asked in none of these shapes.
+    // For requests that do not use a REST Proxy media type.
     ...problem.content,
   },
 };
@@ -59,7 +59,7 @@ function content(types: readonly string[], schemaId: string) {
   return Object.fromEntries(types.map((type) => [type, { schema: Type.Ref(`${schemaId}#`) }]));
 }
 
-/** What a route answers when all is well, in one of several media types, and when it is not. */
+/** The response schemas of a route: success in each of `types`, and the error document. */
 export function answers(
   status: number,
   description: string,
@@ -69,7 +69,7 @@ export function answers(
   return { [status]: answerOf(description, schema, types), default: problem };
 }
 
-/** {@link answers} with errors in the shape of the known REST proxies. */
+/** Like {@link answers}, with errors in the REST Proxy format. */
 export function restAnswers(...answer: Parameters<typeof answers>) {
   return { ...answers(...answer), default: restError };
 }
@@ -79,7 +79,7 @@ function answerOf(description: string, schema: TSchema | null, types: readonly s
   return { description, content: Object.fromEntries(types.map((type) => [type, { schema }])) };
 }
 
-/** To be called before the routes are added. */
+/** Must be called before the routes are added. */
 export async function describeRoutes(app: FastifyInstance, version: string): Promise<void> {
   app.addSchema(ProblemDocument);
   app.addSchema(ErrorDocument);

@@ -1,4 +1,4 @@
-/** Parameters that several routes share: their shapes, and what they mean. */
+/** Parameter schemas shared by several routes. */
 import Type from 'typebox';
 import type { Offset } from '../../base/units.js';
 
@@ -17,7 +17,7 @@ export const OFFSET = Type.String({
 /** Counts are int32 in Kafka's requests. */
 export const COUNT_MAX = 2 ** 31 - 1;
 
-/** The text has the shape of {@link OFFSET}. */
+/** `text` must match {@link OFFSET}. */
 export function offsetOf(text: string): Offset | 'earliest' | 'latest' {
   return text === 'earliest' || text === 'latest' ? text : Number(text);
 }

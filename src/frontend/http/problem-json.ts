@@ -1,11 +1,11 @@
-/** A problem as RFC 9457 writes it: `application/problem+json` with a code that stays the same. */
+/** Encodes RFC 9457 problem documents, extended by a stable `code`. */
 import { STATUS_CODES } from 'node:http';
 
 export const PROBLEM_TYPE = 'application/problem+json';
-/** The header `retry-after` of every 503: a new leader is there by then. */
+/** Retry-After of every 503, which is enough for a typical election. */
 export const RETRY_AFTER_S = '1';
 
-/** `details` join the document's own members. */
+/** `details` become extension members of the document. */
 export function problemText(
   status: number,
   code: string,

@@ -1,4 +1,4 @@
-/** Which requests are those of the known Kafka REST proxies, and how they hear of an error. */
+/** Detects Kafka REST Proxy requests, and sends errors in their format. */
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import type { Problem } from './handlers/problem.js';
 import { type RestVersion, restErrorOf, restStatusOf } from './handlers/rest-codes.js';
@@ -10,7 +10,7 @@ export const V2_BINARY_TYPE = 'application/vnd.kafka.binary.v2+json';
 
 const EMBEDDED = 'application/vnd.kafka.';
 
-/** Null for the requests of lograft's own shape. */
+/** Null for a request to lograft's own API. */
 export function restVersionOf({ url, headers }: FastifyRequest): RestVersion | null {
   if (url.startsWith('/v3/')) return 'v3';
   if (url.startsWith('/consumers/')) return 'v2';
@@ -18,7 +18,7 @@ export function restVersionOf({ url, headers }: FastifyRequest): RestVersion | n
   return isNamed ? 'v2' : null;
 }
 
-/** The type of an answer that has the same shape in both worlds. */
+/** The media type for a response whose body is the same in lograft's own API and in v2. */
 export function jsonTypeFor({ headers }: FastifyRequest): string {
   return isV2(headers.accept) ? V2_TYPE : JSON_TYPE;
 }

@@ -1,16 +1,16 @@
 /**
- * Headers of a stream, and parts of it by `Range` (RFC 9110 §14): one range of bytes. Several at
- * once, or units that we do not know, are answered with the whole, as the standard allows.
+ * Response headers and `Range` support (RFC 9110 §14) for raw streams. A request with multiple
+ * ranges or an unknown unit gets the whole stream, as the standard allows.
  */
 import { Problem } from './handlers/problem.js';
 import type { Extent } from './handlers/read/stream.js';
 
 export const BATCHES_TYPE = 'application/vnd.lograft.batches';
 
-/** First byte and byte behind the last. */
+/** `end` is exclusive. */
 export type ByteRange = { readonly start: number; readonly end: number };
 
-/** Null: the whole. */
+/** Returns null to select the whole stream. */
 export function byteRange(
   header: string | null | undefined,
   bytes: number,
@@ -77,7 +77,7 @@ export async function* skipBytes(
   }
 }
 
-/** The same pieces, the next one on its way while this one is sent. */
+/** Prefetches the next piece while the current one is being sent. */
 export async function* readAhead(pieces: AsyncGenerator<Uint8Array>): AsyncGenerator<Uint8Array> {
   let next = pieces.next();
   try {
@@ -85,7 +85,7 @@ export async function* readAhead(pieces: AsyncGenerator<Uint8Array>): AsyncGener
       const { value, done } = await next;
       if (done === true) return;
       next = pieces.next();
-      // Thrown to the one who waits for it; when nobody does any more it does not matter.
+      // Prevents an unhandled rejection if the consumer stops before awaiting it.
       next.catch(() => undefined);
       yield value;
     }

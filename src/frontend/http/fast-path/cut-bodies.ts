@@ -1,6 +1,6 @@
 /**
- * Bodies of many records cut by native code, which takes what is usual and right; everything else
- * is record-bodies.ts' to read, and to name what is wrong with it. Any thread.
+ * Parses multi-record bodies with the native parser, which accepts only common, valid input.
+ * record-bodies.ts handles everything else and reports errors. Any thread.
  */
 import { HTTP_HOT_BODY_BYTES_MAX } from '../../../base/limits.js';
 import type { WallMs } from '../../../base/units.js';
@@ -16,12 +16,12 @@ import type { ManyFormat } from '../body/record-bodies.js';
 
 export type CutAsked = {
   readonly format: ManyFormat;
-  /** Of the topic. */
+  /** The topic's partition count. */
   readonly partitions: number;
   readonly batchBytesMax: number;
-  /** For records that name none; null: by key. */
+  /** The default partition; null selects it by key. */
   readonly partition: number | null;
-  /** For records without a key; null: there is none that would do. */
+  /** The partition for records without a key; null if none is suitable. */
   readonly anyPartition: number | null;
   readonly nowMs: WallMs;
 };
@@ -44,7 +44,7 @@ export function cutBody(
   return null;
 }
 
-/** The body's blocks are used up. */
+/** Builds one batch per partition and releases the body's native blocks. */
 export function batchesOf(cut: CutBody): ShareBatch[] {
   const { records, shares, shareOf } = cut;
   const places = shares.map((): number[] => []);

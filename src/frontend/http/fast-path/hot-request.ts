@@ -1,7 +1,7 @@
 /**
- * Which requests the shard answers itself: one record of any bytes, many records as JSON, and the
- * records and the stream of a partition. Everything else, and everything that is odd in any way, is
- * null and goes to the framework, which answers all routes and says what is wrong. Pure.
+ * Recognizes the requests that the fast path serves: producing one or many records, and reading a
+ * partition's records or raw stream. Any other or unusual request yields null and goes to Fastify,
+ * which serves all routes and reports errors.
  */
 import { HTTP_RECORDS_MAX, HTTP_WAIT_MS_MAX } from '../../../base/limits.js';
 import type { Offset } from '../../../base/units.js';
@@ -15,7 +15,7 @@ import type { RequestHead } from './request-head.js';
 export type HotProduce = {
   readonly kind: 'produce';
   readonly topic: string;
-  /** Null: by key, or any. */
+  /** Null selects the partition by key, or any partition without a key. */
   readonly partition: number | null;
   readonly key: string | null;
   readonly acks: 0 | 1 | -1;
@@ -41,10 +41,10 @@ export type HotReadRequest = {
   readonly partition: number;
   readonly key: null;
   readonly offset: Offset | 'earliest' | 'latest';
-  /** Records. */
+  /** Maximum number of records. */
   readonly max: number;
   readonly waitMs: number;
-  /** A record a line. */
+  /** Whether the response is NDJSON. */
   readonly isLines: boolean;
 };
 
@@ -64,7 +64,7 @@ const ACKS: ReadonlyMap<string, 0 | 1 | -1> = new Map([
 
 export function hotRequestOf(head: RequestHead): HotRequest | null {
   const query = parametersOf(head.query);
-  // Who takes the REST proxies' types hears of errors in their shape.
+  // A client that accepts REST Proxy media types expects errors in that format.
   if (query === null || isV2(head.accept ?? undefined)) return null;
   if (head.method === 'POST') return produceOf(head, query);
   if (head.contentLength > 0) return null;
@@ -119,7 +119,7 @@ function readOf(head: RequestHead, query: Map<string, string>): HotReadRequest |
   const max = takeWhole(query, 'max', READ_RECORDS_DEFAULT);
   const waitMs = takeWhole(query, 'wait', 0);
   if (topic === undefined || offset === undefined || query.size > 0) return null;
-  // What the framework would refuse is the framework's.
+  // Fastify reports invalid parameters.
   if (max === undefined || waitMs === undefined) return null;
   if (max < 1 || max > HTTP_RECORDS_MAX || waitMs > HTTP_WAIT_MS_MAX) return null;
   const isLines = head.accept?.includes(NDJSON_TYPE) ?? false;
@@ -135,7 +135,7 @@ function readOf(head: RequestHead, query: Map<string, string>): HotReadRequest |
   };
 }
 
-/** Null when a name comes twice, or anything would need decoding. */
+/** Returns null if a parameter is repeated or needs decoding. */
 function parametersOf(query: string): Map<string, string> | null {
   const found = new Map<string, string>();
   if (query === '') return found;
@@ -155,7 +155,7 @@ function take(query: Map<string, string>, name: string): string | null {
   return value;
 }
 
-/** Undefined when it is there and no whole number. */
+/** Returns undefined if the parameter is present but not a non-negative integer. */
 function takeWhole<Absent>(
   query: Map<string, string>,
   name: string,
@@ -166,7 +166,7 @@ function takeWhole<Absent>(
   return WHOLE.test(value) ? Number(value) : undefined;
 }
 
-/** Undefined when it is no place in a log. */
+/** Returns undefined if the parameter is invalid. */
 function takeOffset(query: Map<string, string>): Offset | 'earliest' | 'latest' | undefined {
   const from = take(query, 'offset') ?? 'earliest';
   if (from === 'earliest' || from === 'latest') return from;

@@ -1,11 +1,11 @@
 /**
- * The head of a connection's last request, for clients repeat themselves: the same bytes mean the
- * same request, so what was understood of them need not be worked out again. Shard thread.
+ * Caches the parsed head of a connection's last request. Clients often repeat a head byte for byte,
+ * which then needs no parsing. Shard thread.
  */
 import type { RequestHead } from './request-head.js';
 import type { HotRequest } from './hot-request.js';
 
-/** A longer head is read anew each time. */
+/** Longer heads are not cached. */
 const KNOWN_BYTES_MAX = 512;
 
 export type UnderstoodHead = { readonly head: RequestHead; readonly request: HotRequest };
@@ -14,7 +14,7 @@ export class KnownHead {
   #bytes: Buffer | null = null;
   #understood: UnderstoodHead | null = null;
 
-  /** What the bytes at `start` mean, if they begin with the very head that was noted. */
+  /** Returns the cached result if the input at `start` begins with the cached head. */
   find(bytes: Buffer, start: number, end: number): UnderstoodHead | null {
     const known = this.#bytes;
     if (known === null || end - start < known.length) return null;
@@ -22,7 +22,7 @@ export class KnownHead {
     return isSame ? this.#understood : null;
   }
 
-  /** `start` is where the head begins; the bytes are copied. */
+  /** Caches a copy of the head that begins at `start`. */
   note(bytes: Buffer, start: number, understood: UnderstoodHead): void {
     const { headBytes } = understood.head;
     if (headBytes > KNOWN_BYTES_MAX) return;

@@ -1,8 +1,7 @@
 /**
- * The head of a plain HTTP/1.1 request, read where it lies: a GET or POST of a path, with a length
- * if it has a body, and nothing that asks for more. Its one promise: a RequestHead says what Node's
- * own parser would say of the same bytes; whatever is not surely that kind is 'other' and is left,
- * untouched, for Node to judge. Pure; any thread.
+ * Parses the head of a simple HTTP/1.1 request in place: a GET, or a POST with Content-Length. The
+ * result must agree with Node's parser on the same bytes. Anything doubtful is reported as 'other'
+ * and left for Node to parse.
  *
  *   GET /topics/orders?x=1 HTTP/1.1 CRLF        method SP target SP version
  *   Name: value CRLF                            token ":" spaces value spaces; at most 64
@@ -12,15 +11,14 @@ import { HTTP_HEAD_BYTES_MAX, HTTP_HEAD_HEADERS_MAX } from '../../../base/limits
 
 export type RequestHead = {
   readonly method: 'GET' | 'POST';
-  /** The target up to the '?', as it was sent: decodable, without control characters. */
+  /** The raw target up to the '?'. It decodes to UTF-8 without control characters. */
   readonly path: string;
-  /** Behind the '?', as it was sent; '' when there is none. */
+  /** The raw text after the '?', or ''. */
   readonly query: string;
   /** Up to and including the empty line. */
   readonly headBytes: number;
-  /** 0 when the request did not say; a POST did. */
+  /** 0 if the header is absent, which is only allowed for GET. */
   readonly contentLength: number;
-  /** Where the client believes to be. */
   readonly host: string;
   readonly contentType: string | null;
   readonly accept: string | null;
@@ -30,7 +28,7 @@ export type RequestHead = {
   readonly isKeepAlive: boolean;
 };
 
-/** Answers of the steps below where others are positions in the buffer. */
+/** Sentinel results of the parsing steps, which otherwise return buffer positions. */
 const INCOMPLETE = -1;
 const OTHER = -2;
 
@@ -43,7 +41,7 @@ const ZERO = 0x30;
 const COLON = 0x3a;
 const LOWER_CASE = 0x20;
 
-/** Where a byte may stand; CLASSES[byte] is a sum of these. */
+/** Character classes. CLASSES[byte] is a bit set of them. */
 const IN_NAME = 1;
 const IN_TARGET = 2;
 const IN_VALUE = 4;
@@ -52,7 +50,7 @@ const IN_CONNECTION = 16;
 const IS_HEX = 32;
 const CLASSES = classes();
 
-/** Headers that matter here. All but the last are welcome once. */
+/** Bits for the recognized headers, each allowed once. UNWELCOME headers rule out the fast path. */
 const HOST = 1;
 const CONTENT_LENGTH = 2;
 const CONTENT_TYPE = 4;
@@ -73,9 +71,9 @@ const NAMES_BY_LENGTH = namesByLength([
   ['authorization', UNWELCOME],
   ['content-encoding', UNWELCOME],
   ['expect', UNWELCOME],
-  // Of a browser's page: not every one is welcome.
+  // Requests from web pages need the Origin check.
   ['origin', UNWELCOME],
-  // Node's parser takes it for another spelling of Connection.
+  // Node's parser treats it as an alias of Connection.
   ['proxy-connection', UNWELCOME],
   ['transfer-encoding', UNWELCOME],
   ['upgrade', UNWELCOME],
@@ -84,12 +82,12 @@ const NAMES_BY_LENGTH = namesByLength([
 const GET = Buffer.from('GET ');
 const POST = Buffer.from('POST ');
 const VERSION_LINE = Buffer.from(' HTTP/1.1\r\n');
-/** More digits could be more than a number can hold exactly. */
+/** More digits could exceed the safe integer range. */
 const LENGTH_DIGITS_MAX = 15;
 
 /**
- * Reads the head that begins at `start`. 'incomplete': it may still become a plain request, and is
- * shorter than the bound. 'other': it will not, whatever follows.
+ * Parses the head at `start`. Returns 'incomplete' if more input could still make it a simple
+ * request within the size limit, and 'other' if not.
  */
 export function readRequestHead(
   bytes: Buffer,
@@ -142,7 +140,7 @@ function newHead(isPost: boolean, target: string): HeadInWork {
   };
 }
 
-/** The position behind `expected`, which begins at `at`. */
+/** Matches `expected` at `at` and returns the position after it. */
 function expect(expected: Buffer, bytes: Buffer, at: number, end: number): number {
   const { length } = expected;
   for (let i = 0; i < length; i++) {
@@ -152,7 +150,7 @@ function expect(expected: Buffer, bytes: Buffer, at: number, end: number): numbe
   return at + length;
 }
 
-/** The position of the space behind a target in origin form. */
+/** The position of the space after an origin-form target. */
 function targetEndOf(bytes: Buffer, from: number, end: number): number {
   if (from === end) return INCOMPLETE;
   if (bytes[from] !== SLASH) return OTHER;
@@ -168,7 +166,7 @@ function targetEndOf(bytes: Buffer, from: number, end: number): number {
   return INCOMPLETE;
 }
 
-/** Whether the percent-encoding stands for UTF-8 without control characters. */
+/** Whether the target percent-decodes to UTF-8 without control characters. */
 function isDecodable(target: string): boolean {
   try {
     return !/\p{Cc}/u.test(decodeURIComponent(target));
@@ -177,7 +175,7 @@ function isDecodable(target: string): boolean {
   }
 }
 
-/** Fills in what the headers say; the position behind the empty line. */
+/** Parses the headers into `head` and returns the position after the empty line. */
 function readHeaders(bytes: Buffer, from: number, end: number, head: HeadInWork): number {
   let seen = 0;
   let count = 0;
@@ -202,7 +200,7 @@ function readHeaders(bytes: Buffer, from: number, end: number, head: HeadInWork)
   return INCOMPLETE;
 }
 
-/** The position behind the CRLF that begins at `at` with its CR. */
+/** The position after the CRLF whose CR is at `at`. */
 function lineEndOf(bytes: Buffer, at: number, end: number): number {
   if (at + 1 === end) return INCOMPLETE;
   return bytes[at + 1] === LF ? at + 2 : OTHER;
@@ -216,7 +214,7 @@ function nameEndOf(bytes: Buffer, from: number, end: number): number {
   return INCOMPLETE;
 }
 
-/** The position of the CR behind a value. */
+/** The position of the CR after a value. */
 function valueEndOf(bytes: Buffer, from: number, end: number, allowed: number): number {
   for (let at = from; at < end; at++) {
     const byte = bytes[at] as number;
@@ -235,14 +233,14 @@ function nameOf(bytes: Buffer, from: number, end: number): number {
   if (candidates === undefined) return NO_MATTER;
   for (const { lowerCase, name } of candidates) {
     let i = 0;
-    // Among the bytes of a name the bit changes nothing but capitals, '^' and '_'.
+    // Among token characters, setting this bit changes only capitals, '^' and '_'.
     while (i < lowerCase.length && ((bytes[from + i] as number) | LOWER_CASE) === lowerCase[i]) i++;
     if (i === lowerCase.length) return name;
   }
   return NO_MATTER;
 }
 
-/** Keeps the value of a header that matters; false when it is not one that a plain request has. */
+/** Stores the value of a recognized header. Returns false if it rules out the fast path. */
 function take(name: number, bytes: Buffer, from: number, to: number, head: HeadInWork): boolean {
   let start = from;
   let end = to;
@@ -275,7 +273,7 @@ function take(name: number, bytes: Buffer, from: number, to: number, head: HeadI
   }
 }
 
-/** The number in digits, or -1. */
+/** Parses a decimal number, or returns -1. */
 function lengthOf(bytes: Buffer, start: number, end: number): number {
   if (start === end || end - start > LENGTH_DIGITS_MAX) return -1;
   let value = 0;
@@ -305,7 +303,7 @@ function classes(): Uint8Array {
   add(/[\w!#$%&'*+.^`|~-]/, IN_NAME);
   add(/[!-~]/, IN_TARGET);
   table[0x23] = (table[0x23] ?? 0) & ~IN_TARGET;
-  // No tabs: Node's parser takes them for spaces in some places and not in others.
+  // Tabs are excluded, because Node's parser treats them as spaces only in some places.
   add(/[ -~\x80-\xff]/, IN_VALUE);
   add(/[ \d]/, IN_LENGTH);
   add(/[ a-z-]/i, IN_CONNECTION);
@@ -318,7 +316,7 @@ type KnownName = { readonly lowerCase: Buffer; readonly name: number };
 function namesByLength(names: readonly (readonly [string, number])[]): KnownName[][] {
   const byLength: KnownName[][] = [];
   for (const [text, name] of names) {
-    // Every length has its list, so that the table has no holes.
+    // Fill in the unused lengths, so that the array has no holes.
     while (byLength.length <= text.length) byLength.push([]);
     byLength[text.length]?.push({ lowerCase: Buffer.from(text), name });
   }

@@ -1,16 +1,16 @@
 /**
- * Every error that HTTP answers: a status, a stable code and a sentence, as RFC 9457 writes them.
- * The one place where the rooms' errors become HTTP's.
+ * HTTP errors as RFC 9457 problems: a status, a stable code and a message. This is the only place
+ * that translates partition errors to HTTP.
  */
 import type { Offset } from '../../../base/units.js';
 import type { Extent, PartitionError } from '../../../partition/access.js';
 
-/** Thrown by handlers of the HTTP door, and only by them. */
+/** Thrown only by HTTP handlers. */
 export class Problem extends Error {
   override readonly name = 'Problem';
   readonly status: number;
   readonly code: string;
-  /** Members of the document besides those of every problem. */
+  /** Extension members of the problem document. */
   readonly details: Readonly<Record<string, unknown>>;
 
   constructor(
@@ -28,7 +28,7 @@ export class Problem extends Error {
 
 const UNAVAILABLE = 503;
 
-/** Status and sentence; what may pass by itself is 503, so that a client waits and tries again. */
+/** Status and message of each error. Transient errors return 503, so that clients retry. */
 const PARTITION_PROBLEMS: Readonly<Record<PartitionError, readonly [number, string]>> = {
   UNKNOWN_PARTITION: [404, 'there is no such partition'],
   NOT_LEADER: [UNAVAILABLE, 'the partition has no leader now'],
@@ -62,7 +62,7 @@ export function partitionProblem(
   return new Problem(status, error, text, details);
 }
 
-/** Names the range that could have been asked for. */
+/** Includes the valid offset range. */
 export function outOfRange({ logStartOffset, highWatermark }: Extent, offset: Offset): Problem {
   const kept = `${logStartOffset} up to, not including, ${highWatermark}`;
   const range = `it has ${kept}; ${offset} was asked for`;

@@ -1,6 +1,6 @@
 /**
- * Errors as the known Kafka REST proxies number them: the HTTP status, or the status and two more
- * digits where their documentation has a number for it. Pure.
+ * Kafka REST Proxy error codes: the HTTP status, followed by two more digits where the proxies
+ * document a specific code.
  */
 import type { Problem } from './problem.js';
 
@@ -28,7 +28,7 @@ export function restErrorOf(version: RestVersion, { code, status, message }: Pro
   return { error_code: Object.hasOwn(codes, code) ? (codes[code] as number) : status, message };
 }
 
-/** The first three digits of a number are its status. */
+/** The first three digits of an error code are its HTTP status. */
 export function restStatusOf({ error_code: code }: RestError): number {
   return code < 1_000 ? code : Math.floor(code / 100);
 }

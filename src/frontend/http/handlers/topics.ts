@@ -1,10 +1,10 @@
-/** Topics and partitions as a URL names them, and what to say when there are none. */
+/** Resolves the topic and partition named in a URL. */
 import type { GroupKey } from '../../../base/group.js';
 import type { TopicImage } from '../../../control/image/image.js';
 import type { HttpContext } from './context.js';
 import { badRequest, Problem } from './problem.js';
 
-/** Throws Problem 404; 503 while this node does not know the cluster yet. */
+/** Throws Problem 404, or 503 until this node has current metadata. */
 export function topicNamed(context: HttpContext, name: string): TopicImage {
   const topic = context.image().topics.get(name);
   if (topic !== undefined) return topic;
@@ -31,7 +31,7 @@ export function partitionOf(topic: TopicImage, partition: number): GroupKey {
   );
 }
 
-/** Clients write to a coordinator's topic through its own requests only. */
+/** Throws Problem 400 for an internal topic, which only its coordinator may write to. */
 export function writable(topic: TopicImage): TopicImage {
   if (topic.isInternal) throw badRequest(`${topic.name} is internal: only the brokers write to it`);
   return topic;

@@ -1,4 +1,4 @@
-/** Bodies and answers of consumer instances, in the v2 shape of the known Kafka REST proxies. */
+/** Request and response schemas of the REST Proxy v2 consumer routes. */
 import Type from 'typebox';
 import {
   HTTP_CONSUMER_BYTES_MAX,
@@ -13,7 +13,7 @@ export const InstanceParams = Type.Object({
   instance: Type.String({ description: 'the instance_id of the consumer' }),
 });
 
-/** Settings of known clients also come as text. */
+/** Some clients send settings as strings. */
 const Flag = Type.Union([Type.Boolean(), Type.Enum(['true', 'false'])]);
 const Milliseconds = Type.Union([
   Type.Integer({ minimum: 0 }),
@@ -77,7 +77,7 @@ export const Offsets = Type.Object(
   { offsets: Type.Array(TopicPartitionOffset, bounded) },
   { additionalProperties: false },
 );
-/** Nothing stands for everything. */
+/** An omitted list means all assigned partitions. */
 export const MaybeOffsets = Type.Partial(Offsets);
 export const MaybePartitions = Type.Partial(Partitions);
 

@@ -1,4 +1,4 @@
-/** Resources of the v3 shape of the known Kafka REST proxies. */
+/** Schemas of the REST Proxy v3 resources. */
 import Type, { type TProperties } from 'typebox';
 import { COUNT_MAX } from '../parameters.js';
 

@@ -1,8 +1,8 @@
 /**
- * A consumer instance: what it subscribes to or has assigned itself, where it is in each partition,
- * and what of that the group has stored. Its promises: requests for it are worked on one after the
- * other; a position moves only over records that were given out; what is committed without being
- * asked for was given out before the latest request, so that no record is lost with a client.
+ * A REST Proxy v2 consumer instance: its subscription or manual assignment, and its positions.
+ *
+ * Its requests run one at a time. A position advances only over delivered records. Auto commit
+ * covers only records delivered before the latest request, so a client crash loses no records.
  */
 import {
   HTTP_CONSUMER_PARTITIONS_MAX,
@@ -47,12 +47,12 @@ export type ConsumerOptions = {
   readonly format: EmbeddedFormat;
   readonly reset: Reset;
   readonly isAutoCommit: boolean;
-  /** How long a read without a timeout of its own waits. */
+  /** The default timeout of a read. */
   readonly waitMs: number;
 };
 
 const AUTO_COMMIT_MS = 5_000;
-/** What did not come in time is looked for again no sooner than after this. */
+/** Delay between a wake-up and the next read attempt. */
 const PAUSE_MS = 20;
 /** How long a request that needs an assignment waits for the group. */
 const ASSIGNMENT_MS = 15_000;
@@ -70,9 +70,9 @@ export class Consumer {
   #isAssigned = false;
   /** Assigned by name, including partitions that do not exist at the moment. */
   #partitions: readonly TopicPartition[] = [];
-  /** Null while the group has not said yet. */
+  /** Null while there is no assignment. */
   #owned: OwnedMap | null = null;
-  /** What was owned before the rebalance that goes on. */
+  /** The assignment before the current rebalance. */
   #former: OwnedMap = NOTHING;
   #wakers = new Set<() => void>();
   #committedAtMs: MonotonicMs;
@@ -87,7 +87,7 @@ export class Consumer {
     this.#committedAtMs = this.usedAtMs;
   }
 
-  /** Runs `work` when those before it are done. Throws Problem 429. */
+  /** Runs `work` after all earlier requests have completed. Throws Problem 429. */
   async inTurn<T>(work: () => Promise<T>): Promise<T> {
     if (this.#waiting >= HTTP_CONSUMER_REQUESTS_MAX) {
       const text = `${this.#waiting} requests wait for this consumer already`;
@@ -100,7 +100,7 @@ export class Consumer {
       return work();
     })();
     this.#queue = done.catch(() => {
-      // Its own caller hears of it.
+      // The error reaches the caller through `done`.
     });
     try {
       return await done;
@@ -165,7 +165,7 @@ export class Consumer {
     this.#setOwned(ownedOf(this.#context, partitions, this.#owned ?? NOTHING));
   }
 
-  /** Elements of a JSON array. `gone`: the client does not wait any more. Throws Problem. */
+  /** Returns JSON array elements. `gone` signals a client disconnect. Throws Problem. */
   async records(
     { waitMs, bytesMax }: { waitMs: number; bytesMax: number },
     gone: AbortSignal,
@@ -182,8 +182,7 @@ export class Consumer {
       const owned = this.#refreshOwned();
       await findPositions(this.#context, groupId, owned, reset);
       const found = await findRecords(this.#context, owned, { reset, format, bytesMax }, gone);
-      // What was read for partitions that have gone to another member is the other one's, and
-      // what nobody waits for any more was not given out.
+      // Discard the records if the assignment changed during the read or the client disconnected.
       const isMine = owned === this.#owned && !gone.aborted;
       const taken = isMine ? this.#take(found, bytesMax) : [];
       const isOver = gone.aborted || this.#over.signal.aborted;
@@ -192,7 +191,7 @@ export class Consumer {
     }
   }
 
-  /** Stores positions; null for those of all records that were given out. Throws Problem. */
+  /** Commits `offsets`, or the current positions if null. Throws Problem. */
   async commit(offsets: readonly TopicPartitionOffset[] | null): Promise<void> {
     if (offsets !== null) mustExist(this.#context, offsets);
     const explicit = offsets?.map((one) => ({
@@ -204,7 +203,7 @@ export class Consumer {
     this.#committedAtMs = this.#context.clock.monotonicMs();
   }
 
-  /** Of the named partitions, or of all that are assigned. */
+  /** The committed offsets of `partitions`, or of all assigned partitions if null. */
   async committed(partitions: readonly TopicPartition[] | null): Promise<Committed[]> {
     if (partitions !== null) mustExist(this.#context, partitions);
     const wanted = partitions ?? (await this.#assigned());
@@ -230,7 +229,7 @@ export class Consumer {
     await this.seek(offsets);
   }
 
-  /** `isAsked`: the client says that it is done, so all that it was given is. */
+  /** `isAsked`: the client deleted the instance, so all delivered records count as processed. */
   async close(isAsked: boolean): Promise<void> {
     this.#over.abort();
     this.#wake();
@@ -249,7 +248,9 @@ export class Consumer {
     if (this.#membership?.failure) throw this.#membership.failure;
   }
 
-  /** Advances positions over what fits into one answer. Throws Problem only when nothing does. */
+  /**
+   * Advances positions over the records that fit one response. Throws only for the first record.
+   */
   #take(found: readonly Found[], bytesMax: number): BodyText[] {
     const texts: BodyText[] = [];
     let bytes = 0;
@@ -271,7 +272,7 @@ export class Consumer {
     return texts;
   }
 
-  /** Until there may be records, the assignment changes, or nobody waits any more. */
+  /** Waits for new records, an assignment change, the deadline or a client disconnect. */
   #news(owned: OwnedMap, deadlineMs: MonotonicMs, gone: AbortSignal): Promise<void> {
     return new Promise((resolve) => {
       let isNews = false;
@@ -285,7 +286,7 @@ export class Consumer {
       const wake = (): void => {
         if (isNews) return;
         isNews = true;
-        // A leader that is just leaving wakes at once, each time.
+        // Avoids a busy loop: a leader that is stepping down wakes every waiter immediately.
         setTimeout(end, PAUSE_MS);
       };
       this.#wakers.add(wake);
@@ -326,7 +327,7 @@ export class Consumer {
     for (const wake of this.#wakers) wake();
   }
 
-  /** The client has come back: it is done with all that it was given. */
+  /** A new request implies that the client has processed all delivered records. */
   #markProcessed(): void {
     for (const one of (this.#owned ?? NOTHING).values()) one.processed = one.position;
   }
@@ -338,12 +339,12 @@ export class Consumer {
     try {
       await commitOffsets(this.#context, this.options.groupId, this.#identity, offsets);
     } catch (error) {
-      // Nobody asked for it: the records are read once more, by this member or by another one.
+      // Auto commit is best effort. After a failure, the records may be delivered again.
       if (!(error instanceof Problem)) throw error;
     }
   }
 
-  /** What is assigned, waiting for the group's word. Throws Problem. */
+  /** Returns the assignment, waiting for a rebalance if necessary. Throws Problem. */
   async #assigned(): Promise<readonly Owned[]> {
     const deadlineMs = this.#context.clock.monotonicMs() + ASSIGNMENT_MS;
     const gone = this.#over.signal;

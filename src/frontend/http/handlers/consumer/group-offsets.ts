@@ -1,4 +1,4 @@
-/** Positions that a group has stored, and storing them. */
+/** Commits and fetches the offsets of a consumer group. */
 import type { Offset } from '../../../../base/units.js';
 import { isTopicDeleted } from '../../../../groups/offsets/topic-identity.js';
 import type { HttpContext } from '../context.js';
@@ -18,7 +18,7 @@ export type Committed = TopicPartitionOffset & { readonly metadata: string };
 
 type Position = IdentifiedPartition & { readonly offset: Offset };
 
-/** As nobody's member. */
+/** The identity for offset commits from outside the group. */
 export const NO_MEMBER: Identity = { memberId: '', generationId: -1 };
 
 /** `offset` is the next one to read, as everywhere in Kafka. Throws Problem. */
@@ -57,7 +57,7 @@ export async function commitOffsets(
   throw new Problem(409, 'REBALANCED', `${text} (${error})`);
 }
 
-/** Of these partitions, or (null) of all, those that have one; by {@link ownedKey}. */
+/** The committed offsets of `partitions` (null: all), keyed by {@link ownedKey}. */
 export async function committedOffsets(
   context: HttpContext,
   groupId: string,
@@ -86,7 +86,7 @@ export async function committedOffsets(
   return found;
 }
 
-/** Of records that were given out: those the client is done with, or all. */
+/** The offsets after the delivered (`position`) or the `processed` records. */
 export function positionsOf(owned: Iterable<Owned>, which: 'position' | 'processed'): Position[] {
   const offsets: Position[] = [];
   for (const { topic, partition, identity, [which]: offset } of owned) {

@@ -1,9 +1,9 @@
 /**
- * A member of a consumer group that lives on this node for a client of the HTTP door: joins, syncs
- * (assigning ranges when it leads), beats, joins again. Its one promise: what it calls its own was
- * assigned to it in the generation it names.
+ * Runs the classic group protocol on behalf of an HTTP consumer instance: join, sync (with range
+ * assignment as the leader), heartbeat and rejoin. A reported assignment always belongs to the
+ * generation in `identity`.
  *
- *     joining ──assigned──▶ beating ──rebalance──▶ joining … ──leave──▶ over
+ *     joining ──assigned──▶ heartbeating ──rebalance──▶ joining … ──leave──▶ closed
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { GroupError } from '../../../../groups/group-types.js';
@@ -22,7 +22,7 @@ import { Problem } from '../problem.js';
 import { askCoordinator, GENERATION_OVER } from './ask-coordinator.js';
 import type { Subscription } from './subscription.js';
 
-/** A node that dies is missed after so long; its instances die with it. */
+/** If this node fails, the group evicts its instances after this time. */
 const SESSION_MS = 10_000;
 const REBALANCE_MS = 30_000;
 const HEARTBEAT_MS = 1_000;
@@ -30,25 +30,25 @@ const TROUBLE_MS = 5_000;
 const RETRY_MS = 100;
 const REFUSED_MS = 1_000;
 /**
- * Ranges first, as Java's clients want them. The others are names under which clients that know no
- * ranges join; whoever leads assigns, and every client takes what it gets.
+ * Range comes first, as Java clients prefer. The other names let clients without a range assignor
+ * share the group: the leader assigns, and members accept any assignment.
  */
 const ASSIGNORS = ['range', 'roundrobin', 'RoundRobinAssigner'];
 const PROTOCOL_TYPE = 'consumer';
 
-/** What the coordinator knows a member by. */
+/** Identifies a member to the coordinator. */
 export type Identity = { readonly memberId: string; readonly generationId: number };
 
 export type MembershipOptions = {
   readonly context: HttpContext;
   readonly groupId: string;
-  /** For people who look at the group. */
+  /** Shown by DescribeGroups. */
   readonly clientId: string;
   readonly clientHost: string;
   readonly subscription: Subscription;
-  /** `isNext`: no generation lies between this one and the last, so nobody else read meanwhile. */
+  /** `isNext`: no generation was skipped, so no other member has read these partitions since. */
   readonly onAssigned: (assignment: Assignment, isNext: boolean) => void;
-  /** The generation ends: the last chance to commit in it. */
+  /** Called at the end of a generation, as the last chance to commit offsets in it. */
   readonly onRevoked: () => Promise<void>;
 };
 
@@ -62,7 +62,7 @@ export class Membership {
   #assignedCounts: ReadonlyMap<string, number> = new Map();
   #isOver = false;
   #wake: () => void = () => {};
-  /** Why this member is not let in; null while it is, or may be. */
+  /** The non-retriable error from joining, or null. */
   failure: Problem | null = null;
 
   constructor(options: MembershipOptions) {
@@ -74,7 +74,7 @@ export class Membership {
     return { memberId: this.#memberId, generationId: this.#generationId };
   }
 
-  /** The group goes on at once instead of after the session's timeout. */
+  /** Leaves the group, so that it rebalances without waiting for the session timeout. */
   async leave(): Promise<void> {
     this.#isOver = true;
     this.#wake();
@@ -96,11 +96,11 @@ export class Membership {
       last = this.#memberId === '' ? -1 : this.#generationId;
       if (!this.#isOver) await this.#options.onRevoked();
     }
-    // A join that was under way may have made it a member again.
+    // A join that was in flight may have added the member again.
     await this.#sendLeave();
   }
 
-  /** Joins and syncs once; null when that has to be done again. */
+  /** Joins and syncs once. Returns null if the attempt must be repeated. */
   async #enter(): Promise<Assignment | null> {
     const { groupId, clientId, clientHost, subscription } = this.#options;
     this.#joinedTopics = subscription.topics;
@@ -186,7 +186,7 @@ export class Membership {
     return null;
   }
 
-  /** Until the generation ends, or this member does. */
+  /** Sends heartbeats until the generation ends or the member leaves. */
   async #beat(): Promise<void> {
     while (!this.#isOver) {
       await this.#pause(HEARTBEAT_MS);
@@ -194,7 +194,7 @@ export class Membership {
       const response = await this.#ask('heartbeat', this.#self);
       const error = response?.error ?? null;
       if (error === 'UNKNOWN_MEMBER_ID') this.#memberId = '';
-      // No answer is no news: the session decides.
+      // A missing response is ignored: the session timeout decides on membership.
       if (error !== null || (await this.#needsRebalance())) return;
     }
   }

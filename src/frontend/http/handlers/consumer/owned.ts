@@ -1,4 +1,4 @@
-/** The partitions that a consumer instance reads now, and how far it is in each. */
+/** The partitions assigned to a consumer instance, and its position in each. */
 import type { GroupKey } from '../../../../base/group.js';
 import type { Offset } from '../../../../base/units.js';
 import { identityOf, type TopicIdentity } from '../../../../groups/offsets/topic-identity.js';
@@ -13,20 +13,22 @@ export type IdentifiedPartition = TopicPartition & { readonly identity: TopicIde
 
 export type Owned = IdentifiedPartition & {
   readonly group: GroupKey;
-  /** Next record to give out; null before it is known. */
+  /** The next offset to deliver; null until it is known. */
   position: Offset | null;
-  /** Below it everything was given out before the latest request: the client is done with that. */
+  /**
+   * Records below this offset were delivered before the latest request, so they count as processed.
+   */
   processed: Offset | null;
 };
 
-/** Replaced as a whole when the assignment changes: whoever read for an old one notices. */
+/** Replaced when the assignment changes, so that a read can detect the change by identity. */
 export type OwnedMap = ReadonlyMap<string, Owned>;
 
 export function ownedKey({ topic, partition }: TopicPartition): string {
   return `${partition} ${topic}`;
 }
 
-/** Those of `kept` keep their positions. Partitions that do not exist (any more) are left out. */
+/** Partitions in `kept` keep their positions. Nonexistent partitions are omitted. */
 export function ownedOf(
   context: HttpContext,
   partitions: Iterable<TopicPartition>,
@@ -57,7 +59,7 @@ export function mustExist(context: HttpContext, partitions: readonly TopicPartit
 
 type TopicEntry<T> = { name: string; identity?: TopicIdentity; partitions: T[] };
 
-/** By topic, as the coordinator wants them. */
+/** Groups partitions by topic, for requests to the coordinator. */
 export function byTopic<T extends TopicPartition & Partial<IdentifiedPartition>>(
   partitions: Iterable<T>,
 ): TopicEntry<T>[] {

@@ -1,6 +1,6 @@
 /**
- * Reads what is next in the partitions of a consumer instance, some of them at once, each time
- * beginning with another one. Partitions without a leader are passed over. Moves no position.
+ * Reads the next records of a consumer instance, several partitions at a time, rotating the first
+ * partition for fairness. Skips leaderless partitions and does not advance positions.
  */
 import { HTTP_RECORDS_MAX } from '../../../../base/limits.js';
 import { LEADER_NONE, type Offset } from '../../../../base/units.js';
@@ -19,18 +19,18 @@ export type Reset = 'earliest' | 'latest' | 'none';
 export type Found = {
   readonly owned: Owned;
   readonly records: readonly CheckedRecord[];
-  /** Where to read on when all of them were taken. */
+  /** The position after all of `records` are delivered. */
   readonly nextOffset: Offset;
 };
 
 const AT_ONCE = 8;
-/** An election does not keep the other partitions waiting. */
+/** Short, so that one election does not delay the other partitions. */
 const LEADER_MS = 200;
-/** Partitions whose ends are watched; more are looked at now and then. */
+/** Above this number of partitions, polling replaces high watermark notifications. */
 const WATCHED_MAX = 64;
 const LOOK_MS = 100;
 
-/** Gives out a number for the partition to begin with. */
+/** Selects the partition to start with. */
 let turns = 0;
 
 /** Throws Problem. */
@@ -62,7 +62,7 @@ export async function findRecords(
   return found;
 }
 
-/** Null when nobody leads it now. */
+/** Returns null if the partition has no leader or no position yet. */
 async function readOne(
   context: HttpContext,
   owned: Owned,
@@ -88,8 +88,8 @@ async function readOne(
 }
 
 /**
- * Positions that are not known yet: where the group is, or else as `reset` says. Throws Problem;
- * what was found until then stays found.
+ * Initializes missing positions from the committed offsets, or else by `reset`. Throws Problem,
+ * keeping the positions initialized so far.
  */
 export async function findPositions(
   context: HttpContext,
@@ -104,7 +104,7 @@ export async function findPositions(
     const offset = committed.get(ownedKey(one))?.offset ?? null;
     if (offset === null && reset === 'none') throw noOffset(one, groupId);
     const found = offset ?? (await resetOffset(context, one, reset as 'earliest' | 'latest'));
-    // Whoever moved it meanwhile wins.
+    // A concurrent seek takes precedence.
     one.position ??= found;
   }
 }
@@ -117,7 +117,7 @@ async function resetOffset(
   try {
     return (await askOffset(context, group, { kind })).offset;
   } catch (error) {
-    // Nobody leads it: the next request asks again, the other partitions are read.
+    // Skip a leaderless partition. The next request retries it.
     if (error instanceof Problem && isUnavailable(error)) return null;
     throw error;
   }
@@ -133,7 +133,7 @@ function noOffset({ topic, partition }: Owned, groupId: string): Problem {
   return new Problem(409, 'NO_OFFSET', text);
 }
 
-/** Calls `wake`, perhaps often, when there may be news; `withinMs` bounds how long that is true. */
+/** Calls `wake` whenever there may be new records. The caller must also poll after `withinMs`. */
 export function watchNews(
   context: HttpContext,
   owned: OwnedMap,

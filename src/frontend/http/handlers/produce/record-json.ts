@@ -1,10 +1,10 @@
 /**
- * Records as JSON. Text is text; bytes that are no UTF-8 are base64, and the record says so:
+ * Converts records to JSON. Bytes that are not valid UTF-8 are base64, marked by an encoding field:
  *
  *     { "offset": 7, "timestamp": 1700000000000, "key": "k", "value": "héllo",
  *       "headers": [{ "key": "trace", "value": "/w==", "encoding": "base64" }] }
  *
- * record-input.ts reads the same shape. Pure.
+ * record-input.ts reads the same format.
  */
 import { asBuffer } from '../../../../base/as-buffer.js';
 import type { LogRecord } from '../../../../records/records.js';
@@ -45,7 +45,6 @@ function textOf(bytes: Uint8Array | null): { text: string | null; isBinary: bool
   try {
     return { text: utf8.decode(bytes), isBinary: false };
   } catch {
-    // Not UTF-8: that is what base64 is for.
     return { text: asBuffer(bytes).toString('base64'), isBinary: true };
   }
 }

@@ -12,7 +12,7 @@ export type EmbeddedFormat = 'json' | 'binary';
 export type RestPlace = {
   readonly partition: number | null;
   readonly offset: number | null;
-  /** 1: do not try again; 2: it may work later, and may have worked. */
+  /** 1: not retriable. 2: retriable, and the record may have been written. */
   readonly error_code: 1 | 2 | null;
   readonly error: string | null;
 };

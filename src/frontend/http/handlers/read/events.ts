@@ -1,7 +1,6 @@
 /**
- * A partition as a stream that does not end: every record from an offset on, in order, none twice,
- * whoever leads. Elections are waited for; what ends the stream is its client, the end of its
- * topic, or retention that has passed it.
+ * Follows a partition across leader changes, yielding each record once and in order. The stream
+ * ends when the client disconnects, the topic is deleted, or retention passes its position.
  */
 import { HTTP_RECORDS_MAX } from '../../../../base/limits.js';
 import type { GroupKey } from '../../../../base/group.js';
@@ -17,13 +16,13 @@ export type EventSource = {
   readonly from: Place;
 };
 
-/** A leader that says nothing any more is asked again so often. */
+/** The fetch is repeated at this interval, in case the leader has failed silently. */
 const WAIT_MS = 3_000;
 const RETRY_MS = 100;
 
 /**
- * Gives what there is, possibly nothing, first at once and then after each wait. The first problem
- * is thrown as it is; later ones only if time does not cure them.
+ * Yields a possibly empty page immediately, and then after each wait. Any error before the first
+ * page is thrown. After it, transient errors are retried.
  */
 export async function* recordsFrom(
   context: HttpContext,
@@ -50,7 +49,7 @@ export async function* recordsFrom(
   }
 }
 
-/** Nobody leads a topic that was deleted, either; another one of its name is another log. */
+/** A deleted topic also looks leaderless. Throws Problem 404 if it was deleted or re-created. */
 function mustExist(context: HttpContext, topic: string, { topicId }: GroupKey): void {
   if (!context.isCurrent() || topicNamed(context, topic).topicId === topicId) return;
   throw new Problem(404, 'UNKNOWN_TOPIC', `topic ${topic} was deleted and made again`);

@@ -1,6 +1,6 @@
 /**
- * Consumer groups and their lag as v3 resources, from the coordinators on all nodes and the leaders
- * of what the groups read.
+ * Consumer groups and their lag as REST Proxy v3 resources, collected from the group coordinators
+ * and partition leaders on all nodes.
  */
 import { LEADER_NONE, type NodeId } from '../../../../base/units.js';
 import type { DescribedGroup } from '../../../../groups/group-types.js';
@@ -14,7 +14,7 @@ import { Problem } from '../problem.js';
 import { askOffset } from '../read/leader-reads.js';
 import { related, resource } from './resources.js';
 
-/** Questions to other nodes that are open at once for one request. */
+/** Concurrent calls to other nodes per request. */
 const AT_ONCE = 32;
 
 export type Group = Awaited<ReturnType<typeof describeGroupV3>>;
@@ -39,7 +39,7 @@ export async function lagsOf(context: HttpContext, clusterId: string, groupId: s
   const { members } = await existing(context, groupId);
   const readers = new Map<string, DescribedGroup['members'][number]>();
   for (const member of members) {
-    // Members of another protocol have assignments of another form.
+    // Groups of another protocol type use a different assignment format.
     const assignment = readable(() => decodeAssignment(member.memberAssignment)) ?? [];
     for (const [topic, partitions] of assignment) {
       for (const partition of partitions) readers.set(ownedKey({ topic, partition }), member);

@@ -1,6 +1,6 @@
 /**
- * The cluster as the v3 resources of the known Kafka REST proxies: each has a kind, a name of its
- * own and links to what belongs to it. Only what is served here is linked to.
+ * Builds REST Proxy v3 resources. Each has a kind, a resource name and links to related resources.
+ * Links to routes that lograft does not serve are omitted.
  */
 import { leaderSeenByClients } from '../../../../control/image/leader-table.js';
 import type { BrokerImage, TopicImage } from '../../../../control/image/image.js';
@@ -34,7 +34,7 @@ export function related(context: HttpContext, clusterId: string, ...path: Path):
   return { related: urlOf(context, clusterId, path) };
 }
 
-/** `crn:` and the names from the cluster down. */
+/** The fields common to all resources, including the `crn:` resource name. */
 export function resource<K extends string>(
   context: HttpContext,
   clusterId: string,
@@ -61,7 +61,7 @@ const SINGULAR: Readonly<Record<string, string>> = {
   lags: 'lag',
 };
 
-/** All of a kind: nothing is left for a next page. */
+/** Lists are not paginated, so `next` is always null. */
 export function listOf<K extends string, T>(kind: K, self: string, data: readonly T[]) {
   return { kind, metadata: { self, next: null }, data };
 }
