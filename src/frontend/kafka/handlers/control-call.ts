@@ -1,4 +1,4 @@
-/** How an operation on the controller ends for a client: with its value or one of Kafka's codes. */
+/** Translates the outcome of a controller call into a value or a Kafka error code. */
 import { LograftError } from '../../../base/errors.js';
 import { kafkaCode } from './error-code.js';
 
@@ -11,8 +11,8 @@ export function answerControl<V>(
     ({ value }) => done(value),
     (error: unknown) => {
       if (!(error instanceof LograftError)) throw error;
-      // Too much at once is refused for good. Else no controller answered in time: the operation
-      // may still happen, so the client asks again.
+      // An oversized request fails permanently. Any other error is a timeout: the operation may
+      // still take effect, and the client retries.
       const isTooMuch = error.code === 'INVALID_REQUEST';
       failed(kafkaCode(isTooMuch ? 'INVALID_REQUEST' : 'REQUEST_TIMED_OUT'), error.message);
     },

@@ -1,4 +1,4 @@
-/** The one place where the rooms' own errors become Kafka's codes. */
+/** The only place that translates partition errors to Kafka error codes. */
 import type { PartitionError } from '../../../partition/access.js';
 import { ERROR, type ErrorName } from '../../../protocol/kafka/errors.js';
 
@@ -21,17 +21,16 @@ const KAFKA_NAMES: Readonly<Record<PartitionError, ErrorName>> = {
   INVALID_PRODUCER_EPOCH: 'INVALID_PRODUCER_EPOCH',
   NOT_ENOUGH_REPLICAS: 'NOT_ENOUGH_REPLICAS',
   TIMED_OUT: 'REQUEST_TIMED_OUT',
-  // Both are refusals before the append that another leader may not share: clients ask again.
+  // Both occur before the append and may not affect another leader, so clients should retry.
   STORAGE_FULL: 'KAFKA_STORAGE_ERROR',
   STORAGE_FAILED: 'KAFKA_STORAGE_ERROR',
 };
 
-/** Kafka's code of a partition's error. Never UNKNOWN_SERVER_ERROR: clients then duplicate. */
+/** Never returns UNKNOWN_SERVER_ERROR, which leads clients to write duplicates. */
 export function codeOf(error: PartitionError): number {
   return kafkaCode(KAFKA_NAMES[error]);
 }
 
-/** Kafka's code of an error that already has Kafka's name. */
 export function kafkaCode(name: ErrorName): number {
   return ERROR[name];
 }

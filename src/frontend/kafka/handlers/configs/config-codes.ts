@@ -1,4 +1,4 @@
-/** Kafka's numbers of where a config's value comes from and of what type it is. */
+/** Kafka's wire codes for config resource types, sources and value types. */
 import type { ConfigEntry, ConfigSource } from '../../../../control/image/topic-config.js';
 
 export const CONFIG_SOURCES: Readonly<Record<ConfigSource, number>> = {

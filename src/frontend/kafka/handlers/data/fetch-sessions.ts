@@ -1,8 +1,7 @@
 /**
- * Fetch sessions (KIP-227): a client names its partitions once, then only what changes, and hears
- * only of partitions that have news. Promises: a session belongs to a shard, and one that is lost
- * costs its client one whole request; what all sessions of a shard hold is bounded.
- * Shard thread.
+ * Incremental fetch sessions (KIP-227). After the first full fetch, requests and responses contain
+ * only changed partitions. Each shard has a bounded session cache. Losing a session costs its
+ * client one full fetch. Shard thread.
  */
 import { randomInt } from 'node:crypto';
 import type { Clock } from '../../../../base/clock.js';
@@ -14,31 +13,31 @@ export type AskedPartition = FetchRequest['topics'][number]['partitions'][number
 type TopicResponse = FetchResponse['responses'][number];
 type PartitionResponse = TopicResponse['partitions'][number];
 
-/** A topic as its client names it: by name up to version 12, by id later. */
+/** Identified by name up to version 12, and by id in later versions. */
 export type AskedTopic = { readonly topic: string; readonly topicId: string };
 
-/** A partition that a request asks for, by itself or through its session. */
+/** A partition to fetch, from the request or from its session. */
 export type FetchWish = AskedTopic & {
   partition: AskedPartition;
-  /** As its client knows them; -1: to be told in any case. */
+  /** The values last sent to the client. -1 forces the partition into the next response. */
   highWatermark: Offset;
   logStartOffset: Offset;
 };
 
 type Session = {
   readonly id: number;
-  /** How its client names topics; that cannot change on the way. */
+  /** Fixed for the lifetime of the session. */
   readonly isByTopicId: boolean;
-  /** Number that the next request must carry. */
+  /** The session epoch expected in the next request. */
   epoch: number;
   readonly wishes: Map<string, FetchWish>;
   usedMs: MonotonicMs;
 };
 
-/** What one request asks for, and how its answer is said. */
+/** The partitions that one request fetches, and how to build its response. */
 export type FetchPlan = {
   readonly wishes: readonly FetchWish[];
-  /** `answers` in the order of the wishes. */
+  /** Takes one result per partition, in the plan's order. */
   respond(answers: readonly PartitionResponse[]): Pick<FetchResponse, 'sessionId' | 'responses'>;
 };
 
@@ -50,7 +49,7 @@ export type SessionFault =
 const EPOCH_FINAL = -1;
 const EPOCH_INITIAL = 0;
 const INT32_MAX = 0x7fffffff;
-/** A session that was used within this time makes no room for another one. */
+/** A session used within this time is not evicted. */
 const EVICTED_MS_MIN = 120_000;
 
 export class FetchSessions {
@@ -67,7 +66,7 @@ export class FetchSessions {
     return this.#sessions.size;
   }
 
-  /** What a request wants, or what is wrong with its session. */
+  /** Applies a request to its session, and returns the fetch plan or a session error. */
   plan(request: FetchRequest, isByTopicId: boolean): FetchPlan | SessionFault {
     const { sessionId, sessionEpoch } = request;
     if (sessionEpoch === EPOCH_FINAL || sessionEpoch === EPOCH_INITIAL) {
@@ -115,7 +114,7 @@ export class FetchSessions {
     this.#partitions += session.wishes.size - before;
     const isTooMuch = this.#partitions > FETCH_SESSION_PARTITIONS_MAX;
     const wishes = [...session.wishes.values()];
-    // Nobody goes on with a session of nothing; one that is too large is told whole, once.
+    // An empty or oversized session is closed with a full response.
     if (wishes.length > 0 && !isTooMuch) return newsPlan(session, wishes);
     this.#drop(session.id);
     return wholePlan(0, wishes);
@@ -128,7 +127,7 @@ export class FetchSessions {
     this.#partitions -= session.wishes.size;
   }
 
-  /** False when everybody else still needs the room. */
+  /** Evicts idle sessions. Returns false if the new session still does not fit. */
   #makeRoom(partitions: number): boolean {
     const isFull = (): boolean =>
       this.#sessions.size >= FETCH_SESSIONS_MAX ||
@@ -166,7 +165,7 @@ function wishesOf({ topics }: FetchRequest): FetchWish[] {
   );
 }
 
-/** Every partition is answered. */
+/** A full fetch, whose response includes every partition. */
 function wholePlan(sessionId: number, wishes: readonly FetchWish[]): FetchPlan {
   return {
     wishes,
@@ -180,7 +179,7 @@ function wholePlan(sessionId: number, wishes: readonly FetchWish[]): FetchPlan {
   };
 }
 
-/** Only news is answered; who had records comes last the next time, so that all have their turn. */
+/** Omits unchanged partitions. Those that returned records move to the end, for fairness. */
 function newsPlan({ id, wishes: all }: Session, wishes: readonly FetchWish[]): FetchPlan {
   return {
     wishes,
@@ -212,15 +211,15 @@ function hasRecords({ records }: PartitionResponse): boolean {
 }
 
 /**
- * Partitions of an answer, remembered as told, in the order they were read in: the first have the
- * records, and clients take them first. So a topic may come again.
+ * Builds a response and records the offsets sent. Partitions stay in read order, because the first
+ * ones have the records and clients process them first. A topic can therefore appear twice.
  */
 class Responses {
   readonly topics: (AskedTopic & { readonly partitions: PartitionResponse[] })[] = [];
 
   add(wish: FetchWish, answer: PartitionResponse): void {
     const isError = answer.errorCode !== 0;
-    // After an error the client has to hear of the first good answer, whatever it says.
+    // After an error, the next successful result must be sent even if it is unchanged.
     wish.highWatermark = isError ? -1 : answer.highWatermark;
     wish.logStartOffset = isError ? -1 : (answer.logStartOffset ?? -1);
     const { topic, topicId } = wish;

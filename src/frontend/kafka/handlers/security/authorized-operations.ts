@@ -1,10 +1,10 @@
 /**
- * What a client may do, as a bit set with one bit for each of Kafka's operations (KIP-430). Without
- * ACLs that is all there is for the kind of thing, which is also what Kafka says then.
+ * The bit set of authorized operations (KIP-430). There are no ACLs, so it has every operation of
+ * the resource type, as in Kafka without an authorizer.
  */
 import { OPERATIONS_UNKNOWN } from '../../../../protocol/kafka/messages/metadata.js';
 
-/** An operation's code, the number of its bit. */
+/** Kafka's operation codes, which are the bit positions. */
 const READ = 3;
 const WRITE = 4;
 const CREATE = 5;
