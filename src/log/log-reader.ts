@@ -5,8 +5,7 @@
  */
 import { assert } from '../base/assert.js';
 import { LograftError } from '../base/errors.js';
-import type { Mark } from '../base/mark.js';
-import { positionAfterMark } from '../base/mark.js';
+import { type Mark, positionAfterMark } from '../base/mark.js';
 import { type Position, comparePositions } from '../base/position.js';
 import type { FilePosition, Offset, WallMs } from '../base/units.js';
 import {
@@ -19,11 +18,19 @@ import { type Decompress, iterateRecords } from '../records/records.js';
 import { walkBatches } from './segment/batch-walk.js';
 import type { DiskFile } from './disk/disk.js';
 import { epochOfOffset } from './epoch-history.js';
-import type { LogExtent, LogRange, LogSlice, ReadWaiting, TimestampOffset } from './log-types.js';
-import type { LogView } from './log-view.js';
-import type { Segment } from './segment/segment.js';
-import type { Boundary } from './segment/segment-home.js';
+import type {
+  LogExtent,
+  LogRange,
+  LogSlice,
+  ReadWaiting,
+  TimestampOffset,
+  Boundary,
+} from './log-types.js';
+import type { Segment, SegmentHome } from './segment/segment.js';
 import { DamagedLogError } from './disk/storage-error.js';
+import type { LogConfig } from './log-config.js';
+import type { RecentBatches } from './segment/recent-batches.js';
+import type { ReplicaState } from './checkpoint/replica-state.js';
 
 /** Sealed segments whose indexes stay in memory: one for each of a few consumers that lag. */
 const WARM_SEGMENTS_MAX = 4;
@@ -37,6 +44,43 @@ type OffsetRange = { readonly startOffset: Offset; readonly endOffset: Offset };
 
 /** One reading at a time is looked at. */
 let scratch = Buffer.alloc(0);
+
+type Log = { readonly logEnd: Position; readonly config: LogConfig };
+
+/**
+ * What those who read a log see of it. A class, since an object that is written down with getters
+ * has a shape of its own, a kilobyte for each log. Thread: the shard's.
+ */
+export class LogView {
+  readonly home: SegmentHome;
+  /** Oldest first, never empty; the last one is active. */
+  readonly segments: readonly Segment[];
+  readonly state: ReplicaState;
+  readonly recent: RecentBatches;
+  readonly #log: Log;
+
+  constructor(
+    log: Log,
+    home: SegmentHome,
+    segments: readonly Segment[],
+    state: ReplicaState,
+    recent: RecentBatches,
+  ) {
+    this.#log = log;
+    this.home = home;
+    this.segments = segments;
+    this.state = state;
+    this.recent = recent;
+  }
+
+  get logEnd(): Position {
+    return this.#log.logEnd;
+  }
+
+  get indexIntervalBytes(): number {
+    return this.#log.config.indexIntervalBytes;
+  }
+}
 
 export class LogReader {
   readonly #view: LogView;

@@ -121,3 +121,6 @@ export type RecoveryCase =
   | 'folder-lost'
   | 'page-cache-lost'
   | 'batches-lost';
+
+/** A place between two batches: the batch that begins there, if any, begins with `offset`. */
+export type Boundary = { readonly offset: Offset; readonly filePosition: FilePosition };

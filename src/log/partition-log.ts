@@ -27,7 +27,7 @@ import { FileCache } from './disk/file-cache.js';
 import type { LogConfig } from './log-config.js';
 import { HiddenMarks } from './hidden-marks.js';
 import { LogHealth } from './log-health.js';
-import { LogReader } from './log-reader.js';
+import { LogReader, LogView } from './log-reader.js';
 import { LogScrub } from './scrub/log-scrub.js';
 import type {
   AppendHeader,
@@ -39,8 +39,6 @@ import type {
   ReplicaOp,
   TimestampOffset,
 } from './log-types.js';
-import { LogView } from './log-view.js';
-import type { PartitionLogOptions } from './partition-log-options.js';
 import { RecentBatches } from './segment/recent-batches.js';
 import { recoverReplica } from './recovery/recovery.js';
 import { ReplicaFolder } from './checkpoint/replica-folder.js';
@@ -52,12 +50,48 @@ import {
   votersOf,
 } from './checkpoint/replica-state.js';
 import { proposeLogStart, type SegmentFile } from './retention.js';
-import type { Segment } from './segment/segment.js';
-import type { SegmentHome } from './segment/segment-home.js';
+import type { Segment, SegmentHome } from './segment/segment.js';
 import { SegmentList } from './segment/segment-list.js';
 import { asStorageError } from './disk/storage-error.js';
 import { type SyncDone, SyncLedger } from './sync-ledger.js';
 import type { Wal } from './wal/state/wal.js';
+import type { Clock } from '../base/clock.js';
+import type { Decompress } from '../records/records.js';
+import type { BatchWal } from './wal/data/batch-wal.js';
+import type { Disk } from './disk/disk.js';
+
+export type PartitionLogOptions = {
+  readonly disk: Disk;
+  /** The partition's own folder, `<dataDir>/<topic>-<partition>`; made when absent. */
+  readonly directory: string;
+  readonly topicId: TopicId;
+  readonly partition: number;
+  readonly config: LogConfig;
+  readonly wal: Wal;
+  /** Holds batches of `synced` topics, and was drained; without it segments are synced. */
+  readonly batches?: BatchWal | undefined;
+  /** Part of what it held was damaged when it was drained. */
+  readonly areBatchesLost?: boolean | undefined;
+  readonly clock: Clock;
+  /** The broker ended in good order last time: nothing is scanned. */
+  readonly isCleanStop: boolean;
+  /** Another boot or mount than last time: what was not synced may be gone. */
+  readonly isPageCacheLost: boolean;
+  /**
+   * A replica that is made now was not there when its group was founded: others have acknowledged
+   * what it does not have, and an earlier one of its kind may have been here. It is forgetful until
+   * a leader has brought it up to date.
+   */
+  readonly isLate?: boolean | undefined;
+  /** A scrub found damage in the batch at this offset: from there on nothing is believed. */
+  readonly suspectFrom?: Offset | undefined;
+  /** An index file was not what the log says, and was made anew while the log is open. */
+  readonly onIndexRebuilt?: (path: string) => void;
+  /** Shared by the logs of a shard, so that the bound on open files is theirs together. */
+  readonly files?: FileCache | undefined;
+  /** For searches by time in compressed batches; without it they answer with whole batches. */
+  readonly decompress?: Decompress;
+};
 
 export class PartitionLog {
   readonly topicId: TopicId;

@@ -10,7 +10,7 @@ import { EpochFile, isMetadataSound, writePartitionMetadata } from '../segment/k
 import type { LogHealth } from '../log-health.js';
 import { EPOCH_CHECKPOINT, PARTITION_METADATA, REPLICA_STATE } from '../segment/names.js';
 import { isCheckpointWhole, type ReplicaState } from './replica-state.js';
-import type { SegmentHome } from '../segment/segment-home.js';
+import type { SegmentHome } from '../segment/segment.js';
 import type { SegmentList } from '../segment/segment-list.js';
 import type { Wal } from '../wal/state/wal.js';
 

@@ -18,8 +18,14 @@ import type { Clock } from '../../base/clock.js';
 import { WRITE_BEHIND_BYTES_MAX } from '../../base/limits.js';
 import type { MonotonicMs } from '../../base/units.js';
 import type { BatchCheck, BatchCheckDone } from '../../native/batch-check.js';
-import type { Disk, DiskFile, LetGo, SyncDone, ThreadedDisk } from './disk.js';
-import { DiskInFront } from './disk-in-front.js';
+import {
+  type Disk,
+  type DiskFile,
+  type LetGo,
+  type SyncDone,
+  type ThreadedDisk,
+  DiskInFront,
+} from './disk.js';
 import { WaitingBytes } from './waiting-bytes.js';
 import { FreeRoom } from './free-room.js';
 import { type Held, WriteGather } from './write-gather.js';

@@ -12,8 +12,7 @@ import type { RecoveryCase, RecoveryFinding } from '../log-types.js';
 import { segmentPath } from '../segment/names.js';
 import type { Found } from './recovery-state.js';
 import type { SegmentSummary } from '../checkpoint/replica-state.js';
-import { Segment } from '../segment/segment.js';
-import type { SegmentHome } from '../segment/segment-home.js';
+import { Segment, type SegmentHome } from '../segment/segment.js';
 
 /** The end of what is whole, when more follows or should follow. */
 export type LogCut = {
@@ -66,7 +65,8 @@ export function scanSegments(options: ScanOptions, findings: RecoveryFinding[]):
       const hasSoundBehind = behind.some((base) => hasSoundBatch(home, base));
       const kind = 'segment-missing';
       return {
-        ...{ segments, overlong },
+        segments,
+        overlong,
         doomed: [...doomed, ...behind],
         cut: { kind, offset: expected, hasSoundBehind },
       };

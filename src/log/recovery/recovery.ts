@@ -67,8 +67,7 @@ import {
   placeBefore,
   restsOnCache,
 } from '../checkpoint/replica-state.js';
-import { Segment } from '../segment/segment.js';
-import type { SegmentHome } from '../segment/segment-home.js';
+import { Segment, type SegmentHome } from '../segment/segment.js';
 import { summaryOf } from '../segment/segment-list.js';
 import type { Wal } from '../wal/state/wal.js';
 

@@ -14,7 +14,7 @@ import {
   readBatchHeader,
 } from '../../records/batch.js';
 import { epochDamage } from '../epoch-history.js';
-import type { LogView } from '../log-view.js';
+import type { LogView } from '../log-reader.js';
 import type { Segment } from '../segment/segment.js';
 
 /** What became of a leader's bytes. */

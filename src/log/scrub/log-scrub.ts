@@ -15,7 +15,7 @@ import type { DamageKind } from '../segment/batch-scan.js';
 import { epochOfOffset } from '../epoch-history.js';
 import type { LogHealth } from '../log-health.js';
 import { type Mended, soundBytes } from './log-mend.js';
-import type { LogView } from '../log-view.js';
+import type { LogView } from '../log-reader.js';
 import { OFFSET_ENTRY_BYTES, TIME_ENTRY_BYTES } from '../segment/index-file.js';
 import { segmentPath } from '../segment/names.js';
 import type { Segment } from '../segment/segment.js';

@@ -14,7 +14,7 @@ import {
   readBatchHeader,
 } from '../../records/batch.js';
 import type { Disk, DiskFile } from '../disk/disk.js';
-import type { Boundary } from './segment-home.js';
+import type { Boundary } from '../log-types.js';
 
 /** Called with a header that is only valid during the call; false ends the walk. */
 export type VisitBatch = (header: BatchHeader, filePosition: FilePosition) => boolean;

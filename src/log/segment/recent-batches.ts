@@ -3,7 +3,7 @@
  * their place without reading the file. A ring of fixed size, made on the first append.
  */
 import type { FilePosition, Offset } from '../../base/units.js';
-import type { Boundary } from './segment-home.js';
+import type { Boundary } from '../log-types.js';
 
 const ENTRIES = 64;
 const NOTHING = new Float64Array(0);

@@ -9,10 +9,8 @@ import type { MonotonicMs, Offset, WallMs } from '../../base/units.js';
 import { type DiskFile, parentOf } from '../disk/disk.js';
 import type { LogConfig } from '../log-config.js';
 import { PARTITION_METADATA, segmentPath } from './names.js';
-import { spareFiles } from './segment-files.js';
+import { spareFiles, Segment, type SegmentHome } from './segment.js';
 import type { SegmentSummary } from '../checkpoint/replica-state.js';
-import { Segment } from './segment.js';
-import type { SegmentHome } from './segment-home.js';
 
 /** Offsets in a segment's indexes, and positions in its file, are int32. */
 const INT32_MAX = 2 ** 31 - 1;

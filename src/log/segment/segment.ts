@@ -6,20 +6,39 @@
 import { assert } from '../../base/assert.js';
 import { LograftError } from '../../base/errors.js';
 import { isShortage } from '../../base/shortage.js';
-import type { FilePosition, Offset, WallMs } from '../../base/units.js';
+import type { FilePosition, Offset, WallMs, TopicId } from '../../base/units.js';
 import { type BatchHeader, nextOffsetOf } from '../../records/batch.js';
 import { headerAt, walkBatches } from './batch-walk.js';
-import type { DiskFile } from '../disk/disk.js';
+import type { DiskFile, Disk, FileToMake } from '../disk/disk.js';
 import { type OffsetEntry, OffsetIndex, TimeIndex } from './index-file.js';
 import { segmentPath } from './names.js';
 import type { SegmentSummary } from '../checkpoint/replica-state.js';
-import { makeSegmentFiles, nameFolderFirst } from './segment-files.js';
 import type { RetainedSegment } from '../retention.js';
-import type { Boundary, ResumedIndexes, SegmentHome } from './segment-home.js';
+import type { Boundary } from '../log-types.js';
 import { storageError } from '../disk/storage-error.js';
+import type { Clock } from '../../base/clock.js';
+import type { FileCache } from '../disk/file-cache.js';
+import { beginPartitionMetadata, writePartitionMetadata } from './kafka-files.js';
 
 /** Bytes without an index entry that a batch of any sane size explains. */
 const INDEX_GAP_BYTES_MAX = 16 << 20;
+
+/** What all segments of a log share. */
+export type SegmentHome = {
+  readonly disk: Disk;
+  readonly clock: Clock;
+  readonly files: FileCache;
+  readonly directory: string;
+  readonly topicId: TopicId;
+  /** An index file was not what the log says, and was made anew. */
+  readonly onIndexRebuilt?: ((path: string) => void) | undefined;
+};
+
+/** Which indexes were what the log says, as far as recovery needed to look. */
+export type ResumedIndexes = {
+  readonly isOffsetIndexSound: boolean;
+  readonly isTimeIndexSound: boolean;
+};
 
 export class Segment {
   readonly baseOffset: Offset;
@@ -485,4 +504,64 @@ export class Segment {
     this.#bytesSinceIndexEntry = 0;
     this.#hint = { offset: this.baseOffset, filePosition: 0 };
   }
+}
+
+/** In the order in which they are made. */
+const SUFFIXES = ['index', 'timeindex', 'log'] as const;
+
+/** Where files wait that were made for the next segment, whose name nobody knows yet. */
+function sparePaths(directory: string): string[] {
+  return SUFFIXES.map((suffix) => `${directory}/next.${suffix}.tmp`);
+}
+
+/**
+ * The files for the next segment. A log that has its room on the disk takes a quarter more, and no
+ * write to it waits while the system looks for room for others (1.5 s on a busy disk).
+ */
+export function spareFiles(directory: string, logBytes: number): FileToMake[] {
+  return sparePaths(directory).map((path, i) => {
+    return { path, reservedBytes: SUFFIXES[i] === 'log' ? logBytes : 0 };
+  });
+}
+
+/**
+ * The three files, empty, whatever lay there under these names. The log comes last: where it cannot
+ * be made, indexes are left over, and the segment before it may grow on.
+ */
+function makeSegmentFiles(
+  { disk, directory }: SegmentHome,
+  baseOffset: Offset,
+  hasSpares: boolean,
+): void {
+  const spares = hasSpares ? sparePaths(directory) : [];
+  for (const [i, suffix] of SUFFIXES.entries()) {
+    const path = segmentPath(directory, baseOffset, suffix);
+    const spare = spares[i];
+    if (spare !== undefined && disk.exists(spare)) {
+      disk.rename(spare, path);
+      continue;
+    }
+    const file = disk.openFile(path, 'create');
+    disk.truncate(file, 0);
+    disk.close(file);
+  }
+}
+
+/**
+ * A batch never lies in a folder that does not say, durably, whose it is: what is written to its
+ * first log waits in memory until it does. Nobody waits for the disk meanwhile, which took half a
+ * second for each new partition when it was busy.
+ */
+function nameFolderFirst({ disk, directory, topicId }: SegmentHome, log: DiskFile): void {
+  const file = beginPartitionMetadata(disk, directory, topicId);
+  let isNamed = false;
+  const letGo = disk.hold(log, () => {
+    writePartitionMetadata(disk, directory, topicId);
+    isNamed = true;
+  });
+  if (isNamed) return disk.close(file);
+  disk.syncLater(file, (error) => {
+    disk.close(file);
+    letGo(error);
+  });
 }

@@ -5,13 +5,12 @@
  * changes no metadata. Thread: the shard's.
  */
 import type { GroupKey } from '../../../base/group.js';
-import type { GroupMap } from '../../../base/group-map.js';
+import { GroupMap } from '../../../base/group-map.js';
 import { readInt64 } from '../../../base/int64.js';
 import type { FilePosition, Offset } from '../../../base/units.js';
 import { FRAME_FIXED_BYTES, KIND_FILE_START, type Place, readFrameHeader } from './batch-frame.js';
 import type { BatchOwner } from './batch-wal.js';
 import type { Disk, DiskFile } from '../../disk/disk.js';
-import { LastOffsets } from './last-offsets.js';
 
 export type BatchFile = {
   readonly file: DiskFile;
@@ -297,4 +296,38 @@ function isNeeded({ lastOffsets }: BatchFile, owners: GroupMap<BatchOwner>): boo
 
 function newFile(file: DiskFile): BatchFile {
   return { file, startsAt: 0, usedBytes: 0, isUnsynced: false, lastOffsets: new LastOffsets() };
+}
+
+export type LastOffset = {
+  readonly group: GroupKey;
+  /** Base offset of the last batch. */
+  lastOffset: Offset;
+};
+
+/** How far the batches of each group reach in one file of a batch log. Pure; no thread. */
+export class LastOffsets {
+  readonly #entries = new GroupMap<LastOffset>();
+
+  set(group: GroupKey, lastOffset: Offset): void {
+    const entry = this.#entries.get(group);
+    if (entry === undefined) this.#entries.set(group, { group, lastOffset });
+    else entry.lastOffset = lastOffset;
+  }
+
+  /** Batches at and behind `from` count no more. True when there were any. */
+  lower(group: GroupKey, from: Offset): boolean {
+    const entry = this.#entries.get(group);
+    if (entry === undefined || entry.lastOffset < from) return false;
+    if (from > 0) entry.lastOffset = from - 1;
+    else this.#entries.delete(group);
+    return true;
+  }
+
+  values(): Iterable<LastOffset> {
+    return this.#entries.values();
+  }
+
+  clear(): void {
+    this.#entries.clear();
+  }
 }

@@ -16,7 +16,7 @@ import type { GroupKey } from '../../../base/group.js';
 import { GroupMap } from '../../../base/group-map.js';
 import { readInt64, writeInt64 } from '../../../base/int64.js';
 import type { FilePosition, Offset } from '../../../base/units.js';
-import { type BatchFile, BatchFiles, FILE_START_BYTES } from './batch-files.js';
+import { type BatchFile, BatchFiles, FILE_START_BYTES, LastOffsets } from './batch-files.js';
 import {
   COVERED_BODY_BYTES,
   FRAME_FIXED_BYTES,
@@ -33,7 +33,6 @@ import {
   writeFrameHeader,
 } from './batch-frame.js';
 import type { Disk } from '../../disk/disk.js';
-import { LastOffsets } from './last-offsets.js';
 import { NarrowLoad } from './narrow-load.js';
 
 export type BatchWalOptions = {
