@@ -9,7 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { ERROR, errorInfo } from '#src/protocol/kafka/errors.js';
 import { decodeResponse } from '#src/protocol/kafka/frame.js';
 import { produceApi } from '#src/protocol/kafka/messages/produce.js';
-import { Connection } from '#src/loadgen/connection.js';
+import { FrameSocket } from '#src/client/frame-socket.js';
 import type { JobEvents, JobResult } from '#src/loadgen/jobs.js';
 import type { FailoverJob } from './jobs.js';
 import { describeTopic } from '../peers/kafka-calls.js';
@@ -94,7 +94,7 @@ class PartitionWriter {
   readonly #frame: PreparedProduce;
   readonly #batchBytes: number;
   readonly #answerMsMax: number;
-  #connection: Connection | null = null;
+  #connection: FrameSocket | null = null;
   #correlationId = 0;
   /** Ends the wait for the answer that is on the way: null is well, else the reason. */
   #settle: (fault: string | null) => void = () => undefined;
@@ -172,9 +172,9 @@ class PartitionWriter {
     this.#meter.done(this.#partition, 1, this.#batchBytes, sentMs);
   }
 
-  async #connect(): Promise<Connection> {
+  async #connect(): Promise<FrameSocket> {
     const leader = await this.#leaders.of(this.#partition);
-    return Connection.open(leader, {
+    return FrameSocket.open(leader, {
       onFrame: (bytes, start, end) => this.#onFrame(bytes, start, end),
       onClosed: (reason) => this.#settle(reason),
     });

@@ -4,14 +4,13 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ERROR, errorInfo } from '#src/protocol/kafka/errors.js';
-import { decodeResponse, encodeRequestFrame } from '#src/protocol/kafka/frame.js';
 import { createTopicsApi } from '#src/protocol/kafka/messages/create-topics.js';
 import { deleteTopicsApi } from '#src/protocol/kafka/messages/delete-topics.js';
 import { TIMESTAMP_LATEST, listOffsetsApi } from '#src/protocol/kafka/messages/list-offsets.js';
 import { metadataApi } from '#src/protocol/kafka/messages/metadata.js';
 import { produceApi } from '#src/protocol/kafka/messages/produce.js';
 import type { Api, DecodedFields, EncodableFields, Fields } from '#src/protocol/kafka/schema.js';
-import { Connection } from '#src/loadgen/connection.js';
+import { Connection } from '#src/client/connection.js';
 import { groupByLeader } from '#src/loadgen/lanes.js';
 import { recordBatch } from '#src/loadgen/requests.js';
 import type { Address } from '#src/client/address.js';
@@ -31,35 +30,21 @@ const READY_TIMEOUT_MS = 90_000;
 const POLL_MS = 50;
 
 /** Sends one request over a connection of its own. */
-export function call<Q extends Fields, S extends Fields>(
+async function call<Q extends Fields, S extends Fields>(
   address: Address,
   api: Api<Q, S>,
-  apiVersion: number,
   body: EncodableFields<Q>,
 ): Promise<DecodedFields<S>> {
-  return new Promise((resolve, reject) => {
-    let connection: Connection | null = null;
-    const settle = (finish: () => void): void => {
-      clearTimeout(timer);
-      connection?.close();
-      finish();
-    };
-    const fail = (reason: string) => settle(() => reject(new Error(`${api.name}: ${reason}`)));
-    const timer = setTimeout(fail, CALL_TIMEOUT_MS, 'no answer in time');
-    const onFrame = (bytes: Buffer, start: number, end: number): void => {
-      try {
-        const response = decodeResponse(api, apiVersion, bytes, start, end).body;
-        settle(() => resolve(response));
-      } catch (error) {
-        fail(String(error));
-      }
-    };
-    Connection.open(address, { onFrame, onClosed: fail }).then((opened) => {
-      connection = opened;
-      const clientId = 'lograft-bench';
-      opened.send(encodeRequestFrame(api, { apiVersion, correlationId: 1, clientId, body }));
-    }, fail);
+  const connection = await Connection.open(address, {
+    clientId: 'lograft-bench',
+    connectTimeoutMs: CALL_TIMEOUT_MS,
+    requestTimeoutMs: CALL_TIMEOUT_MS,
   });
+  try {
+    return await connection.request(api, body);
+  } finally {
+    connection.close();
+  }
 }
 
 /** The topic as the first broker that answers sees it. */
@@ -68,7 +53,7 @@ export async function describeTopic(
   topic: string,
 ): Promise<readonly PartitionView[]> {
   const body = { topics: [{ name: topic }], allowAutoTopicCreation: false };
-  const metadata = await firstAnswer(bootstrap, (at) => call(at, metadataApi, 7, body));
+  const metadata = await firstResponse(bootstrap, (at) => call(at, metadataApi, body));
   const brokers = new Map(
     metadata.brokers.map(({ nodeId, host, port }) => [nodeId, { host, port }]),
   );
@@ -101,15 +86,15 @@ export async function createTopic(
     configs: Object.entries(configs).map(([name, value]) => ({ name, value })),
   };
   const body = { topics: [wanted], timeoutMs: CALL_TIMEOUT_MS };
-  const { topics } = await firstAnswer(bootstrap, (at) => call(at, createTopicsApi, 4, body));
+  const { topics } = await firstResponse(bootstrap, (at) => call(at, createTopicsApi, body));
   const { errorCode, errorMessage } = topics[0] ?? { errorCode: -1, errorMessage: null };
   if (errorCode === ERROR.NONE || errorCode === ERROR.TOPIC_ALREADY_EXISTS) return;
   throw new Error(`create ${topic}: ${errorInfo(errorCode).name} ${errorMessage ?? ''}`);
 }
 
 export async function deleteTopic(bootstrap: readonly Address[], topic: string): Promise<void> {
-  const body = { topicNames: [topic], timeoutMs: CALL_TIMEOUT_MS };
-  const { responses } = await firstAnswer(bootstrap, (at) => call(at, deleteTopicsApi, 4, body));
+  const body = { topics: [{ name: topic }], topicNames: [topic], timeoutMs: CALL_TIMEOUT_MS };
+  const { responses } = await firstResponse(bootstrap, (at) => call(at, deleteTopicsApi, body));
   const errorCode = responses[0]?.errorCode ?? -1;
   if (errorCode !== ERROR.NONE) throw new Error(`delete ${topic}: ${errorInfo(errorCode).name}`);
 }
@@ -138,14 +123,14 @@ export function awaitSettled(
 function awaitAll(
   bootstrap: readonly Address[],
   topic: string,
-  isWell: (view: PartitionView) => boolean,
+  isReady: (view: PartitionView) => boolean,
 ): Promise<readonly PartitionView[]> {
   return retry(`all of ${topic}`, async () => {
     const views = await describeTopic(bootstrap, topic);
-    const unwell = views.filter((view) => view.leader === null || !isWell(view));
-    if (views.length === 0 || unwell.length > 0) {
-      const [first] = unwell;
-      throw new Error(`${unwell.length} of ${views.length}: ${JSON.stringify(first)}`);
+    const pending = views.filter((view) => view.leader === null || !isReady(view));
+    if (views.length === 0 || pending.length > 0) {
+      const [first] = pending;
+      throw new Error(`${pending.length} of ${views.length}: ${JSON.stringify(first)}`);
     }
     await offsetsOf(views, topic);
     return views;
@@ -159,7 +144,7 @@ export function endOffsets(bootstrap: readonly Address[], topic: string): Promis
   );
 }
 
-/** One question to each leader, so that a thousand partitions are not a thousand connections. */
+/** One request to each leader, so that a thousand partitions are not a thousand connections. */
 async function offsetsOf(views: readonly PartitionView[], topic: string): Promise<number[]> {
   const answers = await Promise.all(
     groupByLeader(views).map(({ address, partitions }) => {
@@ -168,7 +153,7 @@ async function offsetsOf(views: readonly PartitionView[], topic: string): Promis
         timestamp: TIMESTAMP_LATEST,
       }));
       const topics = [{ name: topic, partitions: asked }];
-      return call(address, listOffsetsApi, 5, { replicaId: -1, isolationLevel: 0, topics });
+      return call(address, listOffsetsApi, { replicaId: -1, isolationLevel: 0, topics });
     }),
   );
   const offsets = new Map<number, number>();
@@ -193,7 +178,7 @@ export async function produceOne(bootstrap: readonly Address[], topic: string): 
   const records = { bytes, start: 0, length: bytes.length };
   const topicData = [{ name: topic, partitionData: [{ index: 0, records }] }];
   const body = { acks: -1, timeoutMs: CALL_TIMEOUT_MS, topicData };
-  const { responses } = await call(view.leader, produceApi, 8, body);
+  const { responses } = await call(view.leader, produceApi, body);
   const errorCode = responses[0]?.partitionResponses[0]?.errorCode ?? -1;
   if (errorCode !== ERROR.NONE) throw new Error(`${topic}-0: ${errorInfo(errorCode).name}`);
 }
@@ -210,13 +195,13 @@ export async function retry<T>(
       return await attempt();
     } catch (error) {
       if (performance.now() >= endMs)
-        throw new Error(`waited in vain for ${what}`, { cause: error });
+        throw new Error(`timed out waiting for ${what}`, { cause: error });
     }
     await sleep(everyMs);
   }
 }
 
-async function firstAnswer<T>(
+async function firstResponse<T>(
   bootstrap: readonly Address[],
   ask: (address: Address) => Promise<T>,
 ): Promise<T> {

@@ -1,6 +1,6 @@
 /**
- * Topic administration over Kafka's own requests, sent to the controller, repeated when it moves.
- * A repeated request whose first try did its work although the answer was lost counts as done.
+ * Admin requests, sent to the controller and retried when it moves. If a response was lost and the
+ * retry shows that the first attempt took effect, the request counts as successful.
  */
 import { unregisterBrokerApi } from '../protocol/kafka/messages/unregister-broker.js';
 import { ERROR, type ErrorName } from '../protocol/kafka/errors.js';
@@ -42,8 +42,8 @@ export async function createTopic(client: KafkaClient, topic: NewTopic): Promise
     timeoutMs: REQUEST_TIMEOUT_MS,
   };
   await onController(client, createTopicsApi, request, 'TOPIC_ALREADY_EXISTS', (body) => {
-    const answer = body.topics[0];
-    throwIfError(answer?.errorCode ?? -1, `topic ${topic.name}`, answer?.errorMessage);
+    const result = body.topics[0];
+    throwIfError(result?.errorCode ?? -1, `topic ${topic.name}`, result?.errorMessage);
   });
 }
 
@@ -51,12 +51,12 @@ export async function createTopic(client: KafkaClient, topic: NewTopic): Promise
 export async function deleteTopic(client: KafkaClient, name: string): Promise<void> {
   const request = { topics: [{ name }], topicNames: [name], timeoutMs: REQUEST_TIMEOUT_MS };
   await onController(client, deleteTopicsApi, request, 'UNKNOWN_TOPIC_OR_PARTITION', (body) => {
-    const answer = body.responses[0];
-    throwIfError(answer?.errorCode ?? -1, `topic ${name}`, answer?.errorMessage);
+    const result = body.responses[0];
+    throwIfError(result?.errorCode ?? -1, `topic ${name}`, result?.errorMessage);
   });
 }
 
-/** A broker that is down leaves the list of brokers. Throws KafkaError. */
+/** Removes a stopped broker from the cluster metadata. Throws KafkaError. */
 export async function unregisterBroker(client: KafkaClient, brokerId: number): Promise<void> {
   await onController(client, unregisterBrokerApi, { brokerId }, null, (body) => {
     throwIfError(body.errorCode, `broker ${brokerId}`, body.errorMessage);
@@ -75,8 +75,8 @@ export async function createPartitions(
     validateOnly: false,
   };
   await onController(client, createPartitionsApi, request, null, (body) => {
-    const answer = body.results[0];
-    throwIfError(answer?.errorCode ?? -1, `topic ${name}`, answer?.errorMessage);
+    const result = body.results[0];
+    throwIfError(result?.errorCode ?? -1, `topic ${name}`, result?.errorMessage);
   });
 }
 
@@ -96,7 +96,7 @@ export async function readTopicConfigs(
   }
 }
 
-/** Sets configs, and takes those in `unset` back to their defaults. Throws KafkaError. */
+/** Sets configs and resets those in `unset` to their defaults. Throws KafkaError. */
 export async function alterConfigs(
   client: KafkaClient,
   name: string,
@@ -116,12 +116,12 @@ export async function alterConfigs(
     validateOnly: false,
   };
   await onController(client, incrementalAlterConfigsApi, request, null, (body) => {
-    const answer = body.responses[0];
-    throwIfError(answer?.errorCode ?? -1, `topic ${name}`, answer?.errorMessage);
+    const result = body.responses[0];
+    throwIfError(result?.errorCode ?? -1, `topic ${name}`, result?.errorMessage);
   });
 }
 
-/** `doneBefore`: the error that a repetition gets when an earlier try had succeeded. */
+/** `doneBefore` is the error that a retry gets if an earlier attempt succeeded. */
 export async function onController<Q extends Fields, S extends Fields>(
   client: KafkaClient,
   api: Api<Q, S>,
@@ -129,7 +129,7 @@ export async function onController<Q extends Fields, S extends Fields>(
   doneBefore: ErrorName | null,
   check: (body: DecodedFields<S>) => void,
 ): Promise<void> {
-  let isPerhapsDone = false;
+  let mayHaveSucceeded = false;
   await retrying(
     performance.now() + DEADLINE_MS,
     async () => {
@@ -139,19 +139,19 @@ export async function onController<Q extends Fields, S extends Fields>(
         check(await connection.request(api, request, 2 * REQUEST_TIMEOUT_MS));
       } catch (error) {
         const name = error instanceof KafkaError ? error.info.name : null;
-        if (isPerhapsDone && name !== null && name === doneBefore) return;
-        isPerhapsDone ||= name === null || name === ERROR_TIMED_OUT;
+        if (mayHaveSucceeded && name !== null && name === doneBefore) return;
+        mayHaveSucceeded ||= name === null || name === ERROR_TIMED_OUT;
         throw error;
       }
     },
-    isWorthRepeating,
+    isRetriableOnController,
   );
 }
 
 const ERROR_TIMED_OUT: ErrorName = 'REQUEST_TIMED_OUT';
 
-/** Unlike for records, an unknown topic is final here: this is the one who would create it. */
-function isWorthRepeating(error: unknown): boolean {
+/** An unknown topic is a final error here, because the controller's metadata is authoritative. */
+function isRetriableOnController(error: unknown): boolean {
   if (!(error instanceof KafkaError))
     return error instanceof Error && error.name === 'ConnectionError';
   const { code, isRetriable } = error.info;

@@ -1,7 +1,6 @@
 /**
- * A cluster as a client sees it: brokers, topics and leaders from Metadata, one connection per
- * broker, and retries that look at the metadata again before each attempt. Its one promise: a
- * dead, paused or deposed broker costs a retry, never the command.
+ * Kafka client core: cached cluster metadata, one connection per broker, and retries. A dead,
+ * paused or deposed broker causes a retry instead of failing the command.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LograftError } from '../base/errors.js';
@@ -16,8 +15,8 @@ import { ConnectionError, isRetriable, KafkaError, throwIfError } from './errors
 
 const CONNECT_TIMEOUT_MS = 3_000;
 const REQUEST_TIMEOUT_MS = 30_000;
-/** Longer than a long poll of the fetcher: silence is normal until then. */
-const LEADER_LOOK_MS = 700;
+/** Longer than the fetcher's long poll, during which no response is expected. */
+const LEADER_CHECK_MS = 700;
 const RETRY_FIRST_MS = 20;
 const RETRY_MAX_MS = 500;
 
@@ -69,8 +68,8 @@ export class KafkaClient {
   }
 
   /**
-   * Asks any broker. `null` is all topics. A topic that does not exist, or whose partitions have no
-   * leader yet, throws KafkaError with a retriable code.
+   * Fetches metadata from any broker; `null` means all topics. Throws a retriable KafkaError if a
+   * topic does not exist or has no leaders yet.
    */
   async refresh(names: readonly string[] | null, isCreating = false): Promise<void> {
     const body = await this.any(metadataApi, {
@@ -100,7 +99,7 @@ export class KafkaClient {
     }
   }
 
-  /** The topic as last heard, asked for when it is not known. Throws KafkaError. */
+  /** Cached topic metadata, fetched on first use. Throws KafkaError. */
   async topic(name: string): Promise<TopicMetadata> {
     if (!this.topics.has(name)) await this.refresh([name]);
     const topic = this.topics.get(name);
@@ -118,7 +117,7 @@ export class KafkaClient {
     throw new LograftError('NOT_FOUND', `${name} has no partition ${only}`);
   }
 
-  /** Node that leads a partition, as last heard. Throws KafkaError LEADER_NOT_AVAILABLE. */
+  /** The partition's leader according to cached metadata. Throws KafkaError. */
   async leaderOf(name: string, partition: number): Promise<NodeId> {
     const topic = await this.topic(name);
     const leader = topic.partitions[partition]?.leader;
@@ -130,20 +129,20 @@ export class KafkaClient {
   }
 
   /**
-   * Asks the leader of a partition. Whoever waits for a paused or cut-off leader need not wait for
-   * his timeout: once others name another leader this rejects with NOT_LEADER_OR_FOLLOWER.
+   * Sends a request to a partition's leader. Rejects with NOT_LEADER_OR_FOLLOWER as soon as other
+   * brokers report a new leader, so a paused or isolated leader does not cost the full timeout.
    */
   async toLeader<T>(
     name: string,
     partition: number,
-    ask: (connection: Connection) => Promise<T>,
+    send: (connection: Connection) => Promise<T>,
   ): Promise<T> {
     const leader = await this.leaderOf(name, partition);
     const watch = new AbortController();
-    const answer = this.toNode(leader).then(ask);
+    const result = this.toNode(leader).then(send);
     const moved = this.#leaderMoved(name, partition, leader, watch.signal);
     try {
-      return await Promise.race([answer, moved]);
+      return await Promise.race([result, moved]);
     } finally {
       watch.abort();
     }
@@ -176,8 +175,8 @@ export class KafkaClient {
   }
 
   /**
-   * Sends to whichever broker answers, the trusted ones first. When none does it throws
-   * LograftError NOT_RUNNING, or ConnectionError if the cluster has answered before.
+   * Tries each known broker until one responds. If none does, throws LograftError NOT_RUNNING, or
+   * ConnectionError if the cluster has responded before.
    */
   async any<Q extends Fields, S extends Fields>(
     api: Api<Q, S>,
@@ -194,7 +193,7 @@ export class KafkaClient {
         errors.push(error.message);
       }
     }
-    // A cluster that answered before is expected to come back: worth another try.
+    // A cluster that responded before is expected to come back, so the error is retriable.
     const [address] = this.#bootstrap;
     if (this.clusterId !== null && address !== undefined) {
       throw new ConnectionError(address, `no broker answers any more (${errors.join('; ')})`);
@@ -230,7 +229,7 @@ export class KafkaClient {
     return opening;
   }
 
-  /** Rejects when somebody else leads, never resolves; looks now and then until `signal` aborts. */
+  /** Polls metadata until `signal` aborts and rejects if the leader changes. Never resolves. */
   async #leaderMoved(
     name: string,
     partition: number,
@@ -238,11 +237,11 @@ export class KafkaClient {
     signal: AbortSignal,
   ): Promise<never> {
     while (!signal.aborted) {
-      await sleep(LEADER_LOOK_MS, undefined, { signal }).catch(() => undefined);
+      await sleep(LEADER_CHECK_MS, undefined, { signal }).catch(() => undefined);
       if (signal.aborted) break;
       const address = this.brokers.get(leader);
       if (address !== undefined) this.#suspects.add(formatAddress(address));
-      // Nobody to ask is no news: the request's own timeout decides.
+      // If no broker responds, the request's own timeout applies.
       await this.refresh([name]).catch(() => undefined);
       const now = this.topics.get(name)?.partitions[partition]?.leader ?? leader;
       if (now === leader || now < 0) continue;
@@ -257,18 +256,18 @@ export class KafkaClient {
     for (const address of [...this.brokers.values(), ...this.#bootstrap]) {
       unique.set(formatAddress(address), address);
     }
-    // An open connection is the best recommendation, a failure just now the worst.
-    const doubt = (key: string) => {
+    // Open connections first, recent failures last.
+    const rank = (key: string) => {
       if (this.#suspects.has(key)) return 2;
       return this.#slots.get(key)?.connection?.isOpen === true ? 0 : 1;
     };
-    return [...unique].sort(([a], [b]) => doubt(a) - doubt(b)).map(([, address]) => address);
+    return [...unique].sort(([a], [b]) => rank(a) - rank(b)).map(([, address]) => address);
   }
 }
 
 /**
- * Repeats `attempt` until it succeeds, fails for good or `deadline` (performance.now()) has passed;
- * the last error is thrown. Waits grow from 20 ms to half a second.
+ * Retries `attempt` with exponential backoff until it succeeds, fails with a final error, or
+ * `deadline` (in performance.now() time) passes. Throws the last error.
  */
 export async function retrying<T>(
   deadline: number,

@@ -1,8 +1,8 @@
-/** What can go wrong between this client and a broker: an answer with an error code, or none. */
+/** Client errors: a response with an error code, or no response. */
 import { type ErrorInfo, errorInfo } from '../protocol/kafka/errors.js';
 import type { Address } from './address.js';
 
-/** A broker answered with an error code. `code` is Kafka's name for it. */
+/** The broker returned an error code. `code` is Kafka's name for it. */
 export class KafkaError extends Error {
   override readonly name = 'KafkaError';
   readonly info: ErrorInfo;
@@ -16,7 +16,7 @@ export class KafkaError extends Error {
   }
 }
 
-/** No answer: the connection failed or the broker took too long. The request may have worked. */
+/** The connection failed or the request timed out. The request may still have taken effect. */
 export class ConnectionError extends Error {
   override readonly name = 'ConnectionError';
   readonly code = 'NETWORK_EXCEPTION';

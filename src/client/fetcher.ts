@@ -1,7 +1,6 @@
 /**
- * Reads partitions of one topic from their leaders, one long poll per leader at a time. Its one
- * promise: records of a partition are delivered once each, in order of their offsets, through
- * failovers too; positions move only after delivery.
+ * Consumes partitions of one topic, with one long poll in flight per leader. Each record is
+ * delivered once and in offset order, including across failovers.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LograftError } from '../base/errors.js';
@@ -26,10 +25,10 @@ const RETRY_FIRST_MS = 10;
 const PARTITION_BYTES_MAX = 1024 * 1024;
 const RESPONSE_BYTES_MAX = 16 * 1024 * 1024;
 const UNFLUSHED_BYTES_MAX = 256 * 1024;
-/** Without a single good answer for this long the reader gives up. */
-const TROUBLE_MS_MAX = 30_000;
+/** The fetcher fails after this long without a successful response. */
+const RETRY_TIMEOUT_MS = 30_000;
 
-/** `false` stops the whole reader; what follows in the same answer is not delivered. */
+/** Returning `false` stops the fetcher and discards the rest of the response. */
 export type Deliver = (partition: number, record: LogRecord) => boolean;
 
 export type FetcherEvents = {
@@ -72,19 +71,20 @@ export class Fetcher {
 
   /** Resolves when stopped, or when every partition has reached its end. */
   async run(): Promise<void> {
-    let troubles = 0;
-    let lastGood = performance.now();
+    let failures = 0;
+    let lastSuccessMs = performance.now();
     while (!this.#isStopped && this.#unfinished().length > 0) {
       try {
-        if (troubles > 0) await this.#client.refresh([this.#topic]);
+        if (failures > 0) await this.#client.refresh([this.#topic]);
         await this.#readRound(() => {
-          troubles = 0;
-          lastGood = performance.now();
+          failures = 0;
+          lastSuccessMs = performance.now();
         });
       } catch (error) {
-        if (!isRetriable(error) || performance.now() - lastGood > TROUBLE_MS_MAX) throw error;
-        troubles += 1;
-        await sleep(Math.min(RETRY_FIRST_MS * 2 ** troubles, POLL_MS));
+        if (!isRetriable(error) || performance.now() - lastSuccessMs > RETRY_TIMEOUT_MS)
+          throw error;
+        failures += 1;
+        await sleep(Math.min(RETRY_FIRST_MS * 2 ** failures, POLL_MS));
       }
     }
   }
@@ -100,8 +100,8 @@ export class Fetcher {
       .map(([partition]) => partition);
   }
 
-  /** Reads from the leaders as they are now, until one of them fails or all is read. */
-  async #readRound(onGood: () => void): Promise<void> {
+  /** Fetches from the current leaders until one fails or all partitions reach their end. */
+  async #readRound(onSuccess: () => void): Promise<void> {
     const round: Round = { isOver: this.#isStopped };
     this.#round = round;
     const byLeader = new Map<number, number[]>();
@@ -111,9 +111,9 @@ export class Fetcher {
     }
     const loops = [...byLeader].map(async ([leader, partitions]) => {
       try {
-        await this.#readFrom(leader, partitions, round, onGood);
+        await this.#readFrom(leader, partitions, round, onSuccess);
       } finally {
-        // The others come back at the end of their poll, and all look at the metadata again.
+        // Stop the other loops after their current poll, so that metadata can be refreshed.
         if (this.#unfinished().some((partition) => partitions.includes(partition))) {
           round.isOver = true;
         }
@@ -129,29 +129,29 @@ export class Fetcher {
     leader: number,
     partitions: readonly number[],
     round: Round,
-    onGood: () => void,
+    onSuccess: () => void,
   ): Promise<void> {
     let first = 0;
     while (!round.isOver) {
       const wanted = partitions.filter((p) => this.#unfinished().includes(p));
       if (wanted.length === 0) return;
-      // Whoever stands first is served first, so take turns.
+      // Brokers fill the response in request order, so rotate to avoid starvation.
       first = (first + 1) % wanted.length;
-      const inTurn = [...wanted.slice(first), ...wanted.slice(0, first)];
+      const rotated = [...wanted.slice(first), ...wanted.slice(0, first)];
       const { topicId } = await this.#client.topic(this.#topic);
-      const body = await this.#client.toLeader(this.#topic, inTurn[0] as number, (connection) =>
-        connection.request(fetchApi, this.#request(topicId, inTurn)),
+      const body = await this.#client.toLeader(this.#topic, rotated[0] as number, (connection) =>
+        connection.request(fetchApi, this.#request(topicId, rotated)),
       );
       throwIfError(body.errorCode, `fetch from node ${leader}`);
-      for (const answer of body.responses[0]?.partitions ?? []) {
-        const partition = answer.partitionIndex;
-        if (answer.errorCode === ERROR.OFFSET_OUT_OF_RANGE) {
+      for (const result of body.responses[0]?.partitions ?? []) {
+        const partition = result.partitionIndex;
+        if (result.errorCode === ERROR.OFFSET_OUT_OF_RANGE) {
           await this.#reposition(partition);
           continue;
         }
-        throwIfError(answer.errorCode, `${this.#topic}-${partition}`);
-        onGood();
-        const { records } = answer;
+        throwIfError(result.errorCode, `${this.#topic}-${partition}`);
+        onSuccess();
+        const { records } = result;
         if (records === null) continue;
         const delivery = this.#delivery.then(() => this.#deliverAll(partition, records));
         this.#delivery = Promise.allSettled([delivery]);
@@ -226,7 +226,7 @@ export class Fetcher {
   }
 
   async #reposition(partition: number): Promise<void> {
-    const deadline = performance.now() + TROUBLE_MS_MAX;
+    const deadline = performance.now() + RETRY_TIMEOUT_MS;
     const from = this.positions.get(partition) as number;
     const list = (at: 'earliest' | 'latest') =>
       listOffsets(this.#client, this.#topic, [partition], at, deadline);

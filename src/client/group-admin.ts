@@ -28,7 +28,7 @@ export async function inspectGroup(client: KafkaClient, group: string) {
     const connection = await client.toAddress(address);
     const descriptions = await connection.request(describeGroupsApi, { groups: [group] });
     const described = descriptions.groups[0] as DescribedGroup;
-    // It may have positions all the same.
+    // An unknown group can still have committed offsets.
     const code = described.errorCode;
     if (code !== ERROR.GROUP_ID_NOT_FOUND) throwIfError(code, `group ${group}`);
     const body = await connection.request(offsetFetchApi, {
@@ -36,10 +36,10 @@ export async function inspectGroup(client: KafkaClient, group: string) {
       topics: null,
       groups: [{ groupId: group, topics: null }],
     });
-    const answer = body.groups[0] ?? body;
-    throwIfError(answer.errorCode, `offsets of group ${group}`);
+    const result = body.groups[0] ?? body;
+    throwIfError(result.errorCode, `offsets of group ${group}`);
     const coordinator = `${address.host}:${address.port}`;
-    return { described, offsets: answer.topics, coordinator };
+    return { described, offsets: result.topics, coordinator };
   });
 }
 
@@ -75,6 +75,6 @@ export async function commitOffsets(
 export function groupNotEmpty(group: string): LograftError {
   return new LograftError(
     'INVALID_REQUEST',
-    `group ${printable(group)} has members: end them first`,
+    `group ${printable(group)} has members: stop them first`,
   );
 }

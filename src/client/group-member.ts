@@ -1,7 +1,6 @@
 /**
- * One member of a classic consumer group: joins, syncs (assigning ranges when it leads), beats,
- * commits, leaves. Its one promise: it commits as the generation it joined in and no other; the
- * caller learns of the end of its generation through `isRebalancing` and joins again.
+ * A member of a classic consumer group, using the range assignor. It commits offsets only in the
+ * generation it joined. When `isRebalancing` is set, the caller must rejoin.
  */
 import { ERROR, type ErrorName } from '../protocol/kafka/errors.js';
 import { heartbeatApi } from '../protocol/kafka/messages/heartbeat.js';
@@ -25,12 +24,12 @@ import { isRetriable, KafkaError, throwIfError } from './errors.js';
 const SESSION_TIMEOUT_MS = 10_000;
 const REBALANCE_TIMEOUT_MS = 30_000;
 const HEARTBEAT_EVERY_MS = 1_000;
-const TROUBLE_MS_MAX = 30_000;
-/** A join is answered when all members have come, at the latest after the rebalance timeout. */
+const RETRY_TIMEOUT_MS = 30_000;
+/** JoinGroup blocks until all members have joined or the rebalance timeout expires. */
 const JOIN_REQUEST_MS = REBALANCE_TIMEOUT_MS + 10_000;
 const ASSIGNOR = 'range';
 
-/** The group goes on without this generation, or without this member. */
+/** Errors that require the member to rejoin. */
 const GENERATION_OVER: ReadonlySet<string> = new Set<ErrorName>([
   'REBALANCE_IN_PROGRESS',
   'ILLEGAL_GENERATION',
@@ -46,7 +45,7 @@ export class GroupMember {
   #coordinator: Address | null = null;
   #memberId = '';
   #generationId = -1;
-  #beat: NodeJS.Timeout | null = null;
+  #heartbeatTimer: NodeJS.Timeout | null = null;
   /** The generation is over: stop reading, commit nothing more, join again. */
   isRebalancing = false;
   onRebalance: () => void = () => undefined;
@@ -57,14 +56,14 @@ export class GroupMember {
     this.#topic = topic;
   }
 
-  /** Joins (again) and returns the partitions that are this member's now. */
+  /** Joins or rejoins the group and returns the assigned partitions. */
   async join(): Promise<readonly number[]> {
-    this.#stopBeating();
-    const deadline = performance.now() + TROUBLE_MS_MAX + REBALANCE_TIMEOUT_MS;
+    this.#stopHeartbeats();
+    const deadline = performance.now() + RETRY_TIMEOUT_MS + REBALANCE_TIMEOUT_MS;
     const isWorthRetrying = (error: unknown) => isRetriable(error) || this.#hasEnded(error);
     const partitions = await retrying(deadline, () => this.#joinOnce(), isWorthRetrying);
     this.isRebalancing = false;
-    this.#beat = setInterval(() => {
+    this.#heartbeatTimer = setInterval(() => {
       this.#heartbeat().catch(() => undefined);
     }, HEARTBEAT_EVERY_MS);
     return partitions;
@@ -73,15 +72,15 @@ export class GroupMember {
   /** Partition → committed offset, for those that have one. */
   async committed(partitions: readonly number[]): Promise<Map<number, number>> {
     const topics = [{ name: this.#topic, partitionIndexes: partitions }];
-    const body = await this.#ask(offsetFetchApi, {
+    const body = await this.#request(offsetFetchApi, {
       groupId: this.#group,
       topics,
       groups: [{ groupId: this.#group, topics }],
     });
-    const answer = body.groups[0] ?? body;
-    throwIfError(answer.errorCode, `offsets of group ${this.#group}`);
+    const result = body.groups[0] ?? body;
+    throwIfError(result.errorCode, `offsets of group ${this.#group}`);
     const found = new Map<number, number>();
-    for (const partition of answer.topics[0]?.partitions ?? []) {
+    for (const partition of result.topics[0]?.partitions ?? []) {
       throwIfError(partition.errorCode, `${this.#topic}-${partition.partitionIndex}`);
       if (partition.committedOffset < 0) continue;
       found.set(partition.partitionIndex, partition.committedOffset);
@@ -90,8 +89,8 @@ export class GroupMember {
   }
 
   /**
-   * Stores positions. While a rebalance gathers its members this still works; once it is through
-   * the broker refuses the old generation: somebody else reads on from the last commit.
+   * Commits offsets. This still works during the join phase of a rebalance. After it, the
+   * coordinator rejects the old generation and the new owner resumes from the last commit.
    */
   async commit(positions: ReadonlyMap<number, number>): Promise<void> {
     if (this.#memberId === '' || positions.size === 0) return;
@@ -104,10 +103,10 @@ export class GroupMember {
   }
 
   async leave(): Promise<void> {
-    this.#stopBeating();
+    this.#stopHeartbeats();
     if (this.#memberId === '') return;
     const memberId = this.#memberId;
-    await this.#ask(leaveGroupApi, { groupId: this.#group, memberId, members: [{ memberId }] });
+    await this.#request(leaveGroupApi, { groupId: this.#group, memberId, members: [{ memberId }] });
   }
 
   async #joinOnce(): Promise<readonly number[]> {
@@ -116,7 +115,7 @@ export class GroupMember {
     this.#generationId = joined.generationId;
     const isLeader = joined.leader === joined.memberId;
     const assignments = isLeader ? await this.#assign(joined) : [];
-    const body = await this.#ask(
+    const body = await this.#request(
       syncGroupApi,
       {
         groupId: this.#group,
@@ -132,10 +131,10 @@ export class GroupMember {
     return decodeAssignment(body.assignment).get(this.#topic) ?? [];
   }
 
-  /** The first answer only hands out the member id (KIP-394); the second one counts. */
+  /** The first response only assigns the member id (KIP-394), so the request is sent again. */
   async #sendJoin(): Promise<JoinResponse> {
     for (;;) {
-      const body = await this.#ask(
+      const body = await this.#request(
         joinGroupApi,
         {
           groupId: this.#group,
@@ -172,7 +171,7 @@ export class GroupMember {
   }
 
   async #commitOnce(positions: ReadonlyMap<number, number>): Promise<void> {
-    const body = await this.#ask(offsetCommitApi, {
+    const body = await this.#request(offsetCommitApi, {
       groupId: this.#group,
       generationIdOrMemberEpoch: this.#generationId,
       memberId: this.#memberId,
@@ -195,14 +194,14 @@ export class GroupMember {
   async #heartbeat(): Promise<void> {
     if (this.isRebalancing) return;
     try {
-      const body = await this.#ask(heartbeatApi, {
+      const body = await this.#request(heartbeatApi, {
         groupId: this.#group,
         generationId: this.#generationId,
         memberId: this.#memberId,
       });
       throwIfError(body.errorCode, `heartbeat to group ${this.#group}`);
     } catch (error) {
-      // Other troubles are tried again at the next beat; the session decides.
+      // Other errors are retried at the next heartbeat, until the session expires.
       if (this.#hasEnded(error)) this.#startRebalance();
     }
   }
@@ -213,25 +212,25 @@ export class GroupMember {
     this.onRebalance();
   }
 
-  /** Also forgets the member id when the group has forgotten it. */
+  /** Whether the error ends this generation. Clears the member id on UNKNOWN_MEMBER_ID. */
   #hasEnded(error: unknown): boolean {
     if (!(error instanceof KafkaError) || !GENERATION_OVER.has(error.info.name)) return false;
     if (error.info.name === 'UNKNOWN_MEMBER_ID') this.#memberId = '';
     return true;
   }
 
-  #stopBeating(): void {
-    if (this.#beat !== null) clearInterval(this.#beat);
-    this.#beat = null;
+  #stopHeartbeats(): void {
+    if (this.#heartbeatTimer !== null) clearInterval(this.#heartbeatTimer);
+    this.#heartbeatTimer = null;
   }
 
-  /** Asks the coordinator, looking for it again whenever it is not where it was. */
-  async #ask<Q extends Fields, S extends Fields>(
+  /** Sends a request to the coordinator, rediscovering it before each retry. */
+  async #request<Q extends Fields, S extends Fields>(
     api: Api<Q, S>,
     request: EncodableFields<Q>,
     timeoutMs?: number,
   ): Promise<DecodedFields<S>> {
-    return retrying(performance.now() + TROUBLE_MS_MAX, async (number) => {
+    return retrying(performance.now() + RETRY_TIMEOUT_MS, async (number) => {
       if (number > 0 || this.#coordinator === null) {
         this.#coordinator = await this.#client.coordinatorOf(this.#group);
       }
@@ -243,7 +242,7 @@ export class GroupMember {
   }
 }
 
-/** Throws the retriable errors of a coordinator wherever in the response they stand. */
+/** Throws if a retriable error code appears at any depth of the response. */
 function throwIfMoved(body: unknown, group: string): void {
   const seen: unknown[] = [body];
   for (let value = seen.pop(); value !== undefined; value = seen.pop()) {

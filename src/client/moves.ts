@@ -1,4 +1,4 @@
-/** Reassignments over Kafka's own requests: order one, end one, see what is still under way. */
+/** Starts, cancels and lists partition reassignments. */
 import { alterReassignmentsApi } from '../protocol/kafka/messages/alter-reassignments.js';
 import { listReassignmentsApi } from '../protocol/kafka/messages/list-reassignments.js';
 import type { NodeId } from '../base/units.js';
@@ -11,11 +11,11 @@ const REQUEST_TIMEOUT_MS = 15_000;
 export type Move = {
   readonly topic: string;
   readonly partition: number;
-  /** Preferred leader first; null ends a move that is under way. */
+  /** Preferred leader first. Null cancels a reassignment in progress. */
   readonly replicas: readonly NodeId[] | null;
 };
 
-/** Returns once all of them are decided. Throws KafkaError for the first that is refused. */
+/** Resolves once the controller has accepted all of them. Throws the first KafkaError. */
 export async function orderMoves(client: KafkaClient, moves: readonly Move[]): Promise<void> {
   const topics = [...new Set(moves.map(({ topic }) => topic))].map((name) => ({
     name,
@@ -34,7 +34,7 @@ export async function orderMoves(client: KafkaClient, moves: readonly Move[]): P
   });
 }
 
-/** `topic-partition` of everything that moves; throws KafkaError. */
+/** The `topic-partition` names with a reassignment in progress. Throws KafkaError. */
 export async function movesUnderWay(client: KafkaClient): Promise<string[]> {
   let moving: string[] = [];
   const request = { timeoutMs: REQUEST_TIMEOUT_MS, topics: null };

@@ -1,4 +1,4 @@
-/** Offsets by name or time: ListOffsets, asked of each partition's leader, through failovers. */
+/** Looks up offsets with ListOffsets on each partition's leader, retrying across failovers. */
 import { ERROR } from '../protocol/kafka/errors.js';
 import {
   listOffsetsApi,
@@ -10,7 +10,7 @@ import { throwIfError } from './errors.js';
 
 export type StartOffset =
   | { readonly kind: 'earliest' | 'latest' }
-  /** Negative: that many before the end. */
+  /** A negative offset counts back from the end. */
   | { readonly kind: 'offset'; readonly offset: number }
   | { readonly kind: 'time'; readonly timestamp: number };
 
@@ -34,13 +34,13 @@ export async function listOffsets(
   });
   const found = new Map(await Promise.all(entries));
   if (typeof at !== 'number') return found;
-  // No record is that young: reading goes on at the end.
+  // Partitions with no record at or after the timestamp resolve to their end offset.
   const late = [...found].filter(([, offset]) => offset < 0).map(([partition]) => partition);
   if (late.length === 0) return found;
   return new Map([...found, ...(await listOffsets(client, topic, late, 'latest', deadline))]);
 }
 
-/** Where reading, or what is kept, begins in each partition; `list` is {@link listOffsets}. */
+/** Resolves `where` to an offset in each partition. `list` wraps {@link listOffsets}. */
 export async function resolveOffsets(
   partitions: readonly number[],
   where: StartOffset,
@@ -68,7 +68,7 @@ async function listOne(
     topics: [{ name: topic, partitions: [{ partitionIndex: partition, timestamp }] }],
   };
   const body = await client.toLeader(topic, partition, (c) => c.request(listOffsetsApi, request));
-  const answer = body.topics[0]?.partitions[0];
-  throwIfError(answer?.errorCode ?? ERROR.UNKNOWN_SERVER_ERROR, `${topic}-${partition}`);
-  return answer?.offset ?? -1;
+  const result = body.topics[0]?.partitions[0];
+  throwIfError(result?.errorCode ?? ERROR.UNKNOWN_SERVER_ERROR, `${topic}-${partition}`);
+  return result?.offset ?? -1;
 }

@@ -1,8 +1,7 @@
 /**
- * Sends records to one topic: a lane per partition with one batch in flight, so order is kept
- * through every retry. With acks=all each lane is an idempotent producer of its own and a batch is
- * appended once however often it is sent. Its one promise: every record ends in exactly one
- * outcome, and one that is reported as acknowledged was acknowledged by the leader.
+ * Produces to one topic. Each partition has a queue (a lane) with one batch in flight, so retries
+ * preserve order. With acks=all each lane is a separate idempotent producer, so retries do not
+ * duplicate. Every record is reported in exactly one outcome.
  */
 import { recordChecksum } from '../native/checksum.js';
 import { ERROR } from '../protocol/kafka/errors.js';
@@ -17,7 +16,7 @@ import {
 import { type KafkaClient, retrying } from './client.js';
 import { KafkaError, throwIfError } from './errors.js';
 
-/** Estimated size of a record beside its key and value. */
+/** Estimated size of a record without its key and value. */
 const RECORD_OVERHEAD_BYTES = 32;
 const HEADER_OVERHEAD_BYTES = 4;
 
@@ -28,7 +27,7 @@ export type ProducerOptions = {
   readonly acks: Acks;
   /** A batch that is not acknowledged this long after its first attempt has failed. */
   readonly deliveryTimeoutMs: number;
-  /** One attempt: the broker's time to replicate, then as much again for the answer. */
+  /** The broker's replication timeout. The client waits twice as long for the response. */
   readonly requestTimeoutMs: number;
   readonly batchBytesMax: number;
   /** Compression, numbered as in a batch's attributes. Default: none. */
@@ -52,7 +51,7 @@ type Lane = {
   readonly partition: number;
   readonly queue: RecordInput[];
   isSending: boolean;
-  /** Null until it is needed, and after a batch failed: its sequence numbers are spent. */
+  /** Null before first use, and after a failed batch has left the sequence number uncertain. */
   identity: { readonly producerId: number; readonly producerEpoch: number } | null;
   nextSequence: number;
 };
@@ -69,7 +68,7 @@ export class Producer {
     this.#options = options;
   }
 
-  /** Queues a record; it leaves as soon as its lane is free. */
+  /** Queues a record. It is sent once its partition has no batch in flight. */
   send(partition: number, record: RecordInput): void {
     const lane = this.#lane(partition);
     lane.queue.push(record);
@@ -77,7 +76,7 @@ export class Producer {
     if (!lane.isSending) this.#run(lane);
   }
 
-  /** Resolves once fewer than `belowBytes` wait for their outcome. */
+  /** Resolves once fewer than `belowBytes` are queued or in flight. */
   async drained(belowBytes = 1): Promise<void> {
     if (this.#pendingBytes < belowBytes) return;
     await new Promise<void>((resolve) => this.#waiting.push({ belowBytes, resolve }));
@@ -94,10 +93,10 @@ export class Producer {
 
   #run(lane: Lane): void {
     lane.isSending = true;
-    // Records that are queued in the same turn travel together.
+    // Deferred so that records queued synchronously share a batch.
     queueMicrotask(() => {
       this.#sendNext(lane).catch((error: unknown) => {
-        // Outcomes are reported inside; what arrives here is a defect of the caller's callback.
+        // Delivery errors go to `onOutcome`, so this one was thrown by the callback itself.
         queueMicrotask(() => {
           throw error;
         });
@@ -139,7 +138,7 @@ export class Producer {
     }
   }
 
-  /** One try; returns the base offset. Throws what `retrying` tells apart. */
+  /** Sends the batch once and returns its base offset. */
   async #attempt(lane: Lane, records: readonly RecordInput[], isRetry: boolean): Promise<number> {
     const { topic, acks, requestTimeoutMs } = this.#options;
     if (isRetry) await this.#client.refresh([topic]);
@@ -168,11 +167,11 @@ export class Producer {
     const response = await this.#client.toLeader(topic, lane.partition, (connection) =>
       connection.request(produceApi, body, 2 * requestTimeoutMs),
     );
-    const answer = response.responses[0]?.partitionResponses[0];
-    const errorCode = answer?.errorCode ?? ERROR.UNKNOWN_SERVER_ERROR;
+    const result = response.responses[0]?.partitionResponses[0];
+    const errorCode = result?.errorCode ?? ERROR.UNKNOWN_SERVER_ERROR;
     if (isIdempotent && errorCode === ERROR.DUPLICATE_SEQUENCE_NUMBER) return -1;
-    throwIfError(errorCode, `${topic}-${lane.partition}`, answer?.errorMessage);
-    return answer?.baseOffset ?? -1;
+    throwIfError(errorCode, `${topic}-${lane.partition}`, result?.errorMessage);
+    return result?.baseOffset ?? -1;
   }
 
   async #identify(lane: Lane): Promise<void> {
@@ -193,7 +192,7 @@ export class Producer {
   }
 }
 
-/** What a record counts against bounds. */
+/** Estimated record size, used for batch and buffer limits. */
 export function recordBytes(record: RecordInput): number {
   let bytes = RECORD_OVERHEAD_BYTES + (record.key?.length ?? 0) + (record.value?.length ?? 0);
   for (const { key, value } of record.headers ?? []) {

@@ -1,8 +1,7 @@
 /**
- * Catch-up consumers: each lane reads its partition from its start to its end, one fetch in flight,
- * again and again. Its promise: every byte that counts belongs to a whole batch that begins exactly
- * where the one before it ended; a gap or a repetition is a fault. Where gaps are allowed, batches
- * only have to move forward.
+ * Fetch load: each lane reads its partition from start to end repeatedly, with one fetch in flight.
+ * Only complete batches count. An offset gap or a duplicate is a fault; with `mayHaveGaps`, offsets
+ * only have to increase.
  */
 import { ERROR, errorInfo } from '../protocol/kafka/errors.js';
 import { fetchApi } from '../protocol/kafka/messages/fetch.js';
@@ -14,14 +13,14 @@ import {
   nextOffsetOf,
   readBatchHeader,
 } from '../records/batch.js';
-import { Connection } from './connection.js';
+import { FrameSocket } from '../client/frame-socket.js';
 import type { ConsumeJob, ConsumeLane, JobEvents, JobResult, Recovery } from './jobs.js';
 import { Meter } from './meter.js';
 import { reopen } from './reopen.js';
-import { FETCH_VERSION, fetchFrame, readAnswer } from './requests.js';
+import { FETCH_VERSION, fetchFrame, readResponse } from './requests.js';
 
-const SILENCE_MS_MAX = 30_000;
-const SILENCE_CHECK_MS = 500;
+const RESPONSE_TIMEOUT_MS = 30_000;
+const TIMEOUT_CHECK_MS = 500;
 
 export async function runConsume(
   job: ConsumeJob,
@@ -56,7 +55,7 @@ type LaneContext = {
   readonly index: number;
   readonly meter: Meter;
   readonly recovery: Recovery<ConsumeLane> | null;
-  /** So many more were read. */
+  /** Called with the record count of each response. */
   readonly onRecords: (records: number) => void;
 };
 
@@ -64,12 +63,12 @@ class LaneReader {
   readonly #context: LaneContext;
   #lane: ConsumeLane;
   readonly #header = emptyHeader();
-  #connection: Connection | null = null;
+  #connection: FrameSocket | null = null;
   /** Offset of the next record to read. */
   #position: number;
   #correlationId = 0;
   #sentMs = Infinity;
-  /** Bytes of the whole batches of the last answer. */
+  /** Bytes of the complete batches in the last response. */
   #bytes = 0;
   #isStopping = false;
   #onEnd: () => void = () => undefined;
@@ -85,7 +84,7 @@ class LaneReader {
   }
 
   async run(): Promise<void> {
-    const watch = setInterval(() => this.#checkSilence(), SILENCE_CHECK_MS);
+    const watch = setInterval(() => this.#checkTimeout(), TIMEOUT_CHECK_MS);
     await new Promise<void>((resolve) => {
       this.#onEnd = resolve;
       this.#sendNext();
@@ -94,16 +93,16 @@ class LaneReader {
     this.#connection?.close();
   }
 
-  /** What was asked for is waited for. */
+  /** Stops after the in-flight fetch completes. */
   stop(): void {
     this.#isStopping = true;
     if (this.#sentMs === Infinity) this.#onEnd();
   }
 
-  #connect(lane: ConsumeLane): Promise<Connection> {
-    return Connection.open(lane.address, {
+  #connect(lane: ConsumeLane): Promise<FrameSocket> {
+    return FrameSocket.open(lane.address, {
       onFrame: (bytes, start, end) => this.#onFrame(bytes, start, end),
-      onClosed: (reason) => this.#lose(reason),
+      onClosed: (reason) => this.#failConnection(reason),
     });
   }
 
@@ -121,14 +120,14 @@ class LaneReader {
 
   #onFrame(bytes: Buffer, start: number, end: number): void {
     const { job, meter, onRecords } = this.#context;
-    const answer = readAnswer(fetchApi, FETCH_VERSION, bytes, start, end);
-    if (answer === null) return this.#abandon('an answer that cannot be read');
-    const { correlationId, body } = answer;
+    const response = readResponse(fetchApi, FETCH_VERSION, bytes, start, end);
+    if (response === null) return this.#abandon('an answer that cannot be read');
+    const { correlationId, body } = response;
     if (correlationId !== this.#correlationId) return this.#abandon('an answer to something else');
     const found = body.responses[0]?.partitions[0];
     const errorCode = body.errorCode || (found?.errorCode ?? ERROR.UNKNOWN_SERVER_ERROR);
     if (found === undefined || errorCode !== ERROR.NONE) {
-      return this.#lose(errorInfo(errorCode).name);
+      return this.#failConnection(errorInfo(errorCode).name);
     }
     this.#bytes = 0;
     const records =
@@ -141,7 +140,7 @@ class LaneReader {
     this.#sendNext();
   }
 
-  /** Records of the whole batches; -1 unless they begin at the position. A cut tail is allowed. */
+  /** Counts the records in complete batches. Returns -1 if offsets are out of sequence. */
   #walk(view: RecordsView, mayHaveGaps: boolean): number {
     const end = view.start + view.length;
     let records = 0;
@@ -159,12 +158,13 @@ class LaneReader {
     return records;
   }
 
-  #checkSilence(): void {
-    if (performance.now() - this.#sentMs > SILENCE_MS_MAX) this.#lose('no answer in time');
+  #checkTimeout(): void {
+    if (performance.now() - this.#sentMs > RESPONSE_TIMEOUT_MS)
+      this.#failConnection('no answer in time');
   }
 
-  /** The connection is not worth anything any more; another one may be. */
-  #lose(reason: string): void {
+  /** Records a fault and reconnects if the job allows it. */
+  #failConnection(reason: string): void {
     if (this.#context.recovery === null) return this.#abandon(reason);
     this.#context.meter.fault(reason);
     void this.#recover(this.#context.recovery);

@@ -1,39 +1,33 @@
-/**
- * What the load generator is asked to do and what it answers: plain objects, so that they can
- * travel between processes as JSON.
- */
+/** Load generator jobs and results. They are plain objects, sent between processes as JSON. */
 import type { Address } from '../client/address.js';
 
-/** A partition and where its leader listens; each lane is a connection of its own. */
+/** A partition and its leader's address. Each lane has its own connection. */
 export type Lane = { readonly partition: number; readonly address: Address };
 
-/** When to count: everything before `warmupMs` is load, but not part of the result. */
+/** The measurement window. Load during the first `warmupMs` is excluded from the result. */
 export type Window = { readonly warmupMs: number; readonly measureMs: number };
 
-/** A connection, and the partitions that it writes to by turns. */
+/** A connection and the partitions it writes to round-robin. */
 export type ProduceLane = { readonly partitions: readonly number[]; readonly address: Address };
 
 export type ProduceJob = {
   readonly kind: 'produce';
   readonly topic: string;
   readonly lanes: readonly ProduceLane[];
-  /** Requests that each lane keeps on the way: always (closed loop), or at most (open loop). */
+  /** In-flight requests per lane: constant in a closed loop, a limit in an open loop. */
   readonly inFlight: number;
   readonly recordsPerBatch: number;
   readonly recordBytes: number;
   readonly window: Window;
-  /** A lane ends after this many batches, even before its time; null never. */
+  /** If set, each lane stops after this many batches and `window` is ignored. */
   readonly batchesMax: number | null;
   /** Default -1, which is all. */
   readonly acks?: -1 | 1;
-  /**
-   * Open loop: so many requests become due each second, dealt out over the lanes, whether or not
-   * the ones before were answered. Each one's latency begins when it was due.
-   */
+  /** Selects an open loop with this total rate. Latency is measured from when a request was due. */
   readonly requestsPerSecond?: number;
 };
 
-/** `startOffset` is 0 where it is missing. */
+/** `startOffset` defaults to 0. */
 export type ConsumeLane = Lane & { readonly startOffset?: number; readonly endOffset: number };
 
 /** Reads each lane's partition from its start to its end, over and over. */
@@ -43,7 +37,7 @@ export type ConsumeJob = {
   readonly lanes: readonly ConsumeLane[];
   readonly fetchBytes: number;
   readonly window: Window;
-  /** Ends when all lanes together have read so many, even before its time. */
+  /** If set, the job stops after this many records in total and `window` is ignored. */
   readonly recordsMax?: number;
   /** Offsets may be missing: a topic that was compacted, or that begins within a batch. */
   readonly mayHaveGaps?: boolean;
@@ -57,48 +51,48 @@ export type Latencies = {
 };
 
 export type JobResult = {
-  /** Inside the window: what was acknowledged or read. */
+  /** Length of the window. The three counts below cover only the window. */
   readonly elapsedMs: number;
   readonly requests: number;
   readonly records: number;
-  /** Of whole batches, as they lie in the log. */
+  /** Size of the record batches, including their headers. */
   readonly bytes: number;
-  /** Of every request that was sent, or due, inside the window, however late its answer came. */
+  /** Covers every request sent or due within the window, however late its response. */
   readonly latencies: Latencies;
-  /** Records of each sixth of the window; empty when it ended with the load. */
+  /** Records in each sixth of the window. Empty for jobs limited by count. */
   readonly recordsBySixth: readonly number[];
-  /** Processor time of the generator itself. */
+  /** CPU time of the generator itself. */
   readonly cpuSeconds: number;
   /** Over the whole run, warm-up included: records acknowledged or read. */
   readonly recordsPerPartition: readonly number[];
-  /** Why the run does not count, each with how often; empty when it does. */
+  /** Error → count; empty for a valid run. The keys appear in the CLI's JSON output. */
   readonly faults: Readonly<Record<string, number>>;
   /** Failover only: longest time without an acknowledgement that ended after the kill. */
   readonly gapsMs: readonly number[];
 };
 
-/** Of the last second inside the window. */
+/** Statistics for the last second of the window. */
 export type Second = {
   readonly records: number;
   readonly bytes: number;
   readonly maxMs: number;
-  /** Of the whole run so far. */
+  /** Total since the run started. */
   readonly faults: number;
 };
 
-/** Told while a job runs. */
+/** Progress callbacks. */
 export type JobEvents = {
   onWindow(isOpen: boolean): void;
   onSecond?(second: Second): void;
 };
 
 /**
- * For a load that goes on after an error: it is counted, the lane is opened again where it belongs
- * now. Without this the first error ends its lane.
+ * Lets a job count an error, reconnect to the current leader and continue. Without it, the first
+ * error ends the lane.
  */
 export type Recovery<L> = {
-  /** May reject: it is asked again a moment later. */
+  /** Looks up the lane's current leader. Retried if it rejects. */
   relocate(index: number): Promise<L>;
-  /** Ends the load early; what was sent is still waited for. */
+  /** Stops the job early. In-flight requests still complete. */
   readonly signal: AbortSignal;
 };

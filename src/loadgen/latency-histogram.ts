@@ -1,4 +1,4 @@
-/** How long requests took, to three digits, in memory that does not grow with their number. */
+/** A fixed-size latency histogram with three significant digits. */
 import { type Histogram, build } from 'hdr-histogram-js';
 
 const LATENCY_NS_MAX = 120e9;
@@ -14,7 +14,7 @@ export class LatencyHistogram {
     numberOfSignificantValueDigits: 3,
   });
 
-  /** What took longer than two minutes counts as two minutes. */
+  /** Latencies are capped at two minutes. */
   record(ms: number): void {
     this.#histogram.recordValue(Math.min(Math.round(ms * NS_PER_MS), LATENCY_NS_MAX));
   }

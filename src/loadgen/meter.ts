@@ -1,6 +1,6 @@
 /**
- * Counts one run: what was done inside the measuring window, how long each request took, and every
- * fault of the whole run. Its promise: a run with a fault can not look like a good one.
+ * Collects one run's statistics: throughput and latency within the measurement window, and errors
+ * over the whole run.
  */
 import type { JobEvents, JobResult, Latencies, Window } from './jobs.js';
 import { LatencyHistogram } from './latency-histogram.js';
@@ -17,7 +17,7 @@ export class Meter {
   /** Records of each part of the window. */
   readonly #parts: number[] = [];
   #partMs = Infinity;
-  /** Opens, closes the window; one at a time. */
+  /** Opens the window, then closes it. */
   #timer: NodeJS.Timeout | undefined;
   #ticker: NodeJS.Timeout | undefined;
   #openedMs = Infinity;
@@ -35,7 +35,7 @@ export class Meter {
     this.#events = events;
   }
 
-  /** Opens and closes the window in its time; calls `onEnd` after that. */
+  /** Schedules the window and calls `onEnd` when it closes. */
   start({ warmupMs, measureMs }: Window, onEnd: () => void): void {
     const begin = (): void => {
       this.#partMs = measureMs / PARTS;
@@ -57,10 +57,10 @@ export class Meter {
     this.#openedCpuUs = cpuUs();
     this.#events.onWindow(true);
     if (this.#events.onSecond === undefined) return;
-    this.#ticker = setInterval(() => this.#sayTheSecond(), SECOND_MS);
+    this.#ticker = setInterval(() => this.#reportSecond(), SECOND_MS);
   }
 
-  /** Now, if it was not closed before; a window that was not opened yet never will be. */
+  /** Closes the window, or cancels it if it has not opened. Idempotent. */
   close(): void {
     clearTimeout(this.#timer);
     clearInterval(this.#ticker);
@@ -72,9 +72,8 @@ export class Meter {
   }
 
   /**
-   * A request was answered well and did its `records`. It is done when it is answered, but its
-   * latency belongs to the time in which it was sent (or was due): who counted only answers inside
-   * the window would leave out the slow ones at its end.
+   * Records a successful request. Throughput is attributed to the response time, but latency to the
+   * send (or due) time, so slow requests at the end of the window are not omitted.
    */
   done(partition: number, records: number, bytes: number, sentMs: number): void {
     (this.#recordsPerPartition[partition] as number) += records;
@@ -90,7 +89,7 @@ export class Meter {
     this.#second.records += records;
     this.#second.bytes += bytes;
     const part = Math.floor((nowMs - this.#openedMs) / this.#partMs);
-    // What comes while the window closes late belongs to its last part.
+    // The closing timer can fire late; the excess goes to the last part.
     const last = this.#parts.length - 1;
     if (last >= 0) (this.#parts[Math.min(part, last)] as number) += records;
   }
@@ -114,7 +113,7 @@ export class Meter {
     };
   }
 
-  #sayTheSecond(): void {
+  #reportSecond(): void {
     const faults = Object.values(this.#faults).reduce((sum, count) => sum + count, 0);
     this.#events.onSecond?.({ ...this.#second, faults });
     this.#second = { records: 0, bytes: 0, maxMs: 0 };
@@ -126,7 +125,7 @@ export class Meter {
   }
 }
 
-/** Of this process, all threads. */
+/** CPU time of all threads of this process. */
 function cpuUs(): number {
   const { user, system } = process.cpuUsage();
   return user + system;

@@ -1,17 +1,17 @@
 /**
- * An open loop's clock: request n is due at `n / rate`, whatever became of those before it, and
- * they are dealt out over the lanes by turns. Nothing is stored for requests that wait: when one
- * was due is arithmetic.
+ * The schedule of an open-loop load: request n is due at `n / rate`, regardless of earlier
+ * responses, and lanes take requests round-robin. Due times are computed, so a backlog uses no
+ * memory.
  */
 
-/** A timer may be late by this much; the rest of the wait is spent looking at the clock. */
+/** Timers can fire this late, so the last part of each wait polls the clock. */
 const TIMER_SLACK_MS = 2;
 
 export class Pace {
   readonly #intervalMs: number;
   readonly #lanes: number;
   #startMs = Infinity;
-  /** Of all lanes together. */
+  /** Requests due so far, across all lanes. */
   #due = 0;
   #isStopped = false;
   #onDue: (lane: number) => void = () => undefined;
@@ -21,7 +21,7 @@ export class Pace {
     this.#lanes = lanes;
   }
 
-  /** Calls back once for each request when it is due, with the lane whose turn it is. */
+  /** Calls `onDue` with the lane of each request when it becomes due. */
   start(onDue: (lane: number) => void): void {
     this.#startMs = performance.now();
     this.#onDue = onDue;

@@ -1,23 +1,22 @@
 /**
- * Producers, each lane on a connection of its own: in a closed loop it keeps its number of requests
- * on the way, in an open loop it sends what is due. Its promise: every request is answered by the
- * one response that belongs to it, without an error and at a growing offset, or is counted as a
- * fault; what was due and not sent in time is a fault, too.
+ * Produce load, one connection per lane. A closed loop keeps a fixed number of requests in flight;
+ * an open loop sends on a schedule. A request counts as a fault unless it gets a matching,
+ * successful response with an increasing offset. So does a due request that is never sent.
  */
 import { ERROR, errorInfo } from '../protocol/kafka/errors.js';
 import { produceApi } from '../protocol/kafka/messages/produce.js';
-import { Connection } from './connection.js';
+import { FrameSocket } from '../client/frame-socket.js';
 import type { JobEvents, JobResult, ProduceJob, ProduceLane, Recovery } from './jobs.js';
 import { Meter } from './meter.js';
 import { Pace } from './pace.js';
 import { reopen } from './reopen.js';
-import { PRODUCE_VERSION, PreparedProduce, readAnswer, recordBatch } from './requests.js';
+import { PRODUCE_VERSION, PreparedProduce, readResponse, recordBatch } from './requests.js';
 
 const PRODUCE_TIMEOUT_MS = 20_000;
-/** A broker that answers nothing for this long has lost a request. */
-const SILENCE_MS_MAX = 30_000;
-const SILENCE_CHECK_MS = 500;
-/** What was due when the load ended may still be sent for so long. */
+/** A request is considered lost after this long without any response. */
+const RESPONSE_TIMEOUT_MS = 30_000;
+const TIMEOUT_CHECK_MS = 500;
+/** Grace period for sending requests that were already due when the job stopped. */
 const LATE_MS_MAX = 2_000;
 
 export async function runProduce(
@@ -64,23 +63,23 @@ type LaneContext = {
 class LaneWriter {
   readonly #context: LaneContext;
   #lane: ProduceLane;
-  /** One request for each place in flight: a place is used again once it was answered. */
+  /** One request buffer per in-flight slot, reused after its response. */
   readonly #frames: readonly PreparedProduce[];
-  /** When each request in flight was sent, or was due; and to which partition it went. */
+  /** Send (or due) time and partition of each in-flight request. */
   readonly #sentMs: Float64Array;
   readonly #partitions: Int32Array;
-  /** Partition → the least base offset that its next answer may have. */
+  /** Partition → lowest valid base offset of the next response. */
   readonly #nextOffsets = new Map<number, number>();
-  #connection: Connection | null = null;
+  #connection: FrameSocket | null = null;
   /** Requests sent and answered so far; their difference is in flight. Also correlation ids. */
   #sent = 0;
-  #answered = 0;
+  #completed = 0;
   /** Open loop: requests that have become due; `sent <= due`. */
   #due = 0;
-  /** When the last answer came, or the first request after a pause left. */
-  #aliveMs = 0;
-  /** After an error nothing is sent until all answers are there and the lane was opened again. */
-  #isHurt = false;
+  /** Time of the last response, or of the first request after an idle period. */
+  #lastActivityMs = 0;
+  /** Set after an error. Sending resumes once in-flight requests drain and the lane reconnects. */
+  #needsReconnect = false;
   #isStopping = false;
   #lateUntilMs = Infinity;
   #onEnd: () => void = () => undefined;
@@ -101,9 +100,9 @@ class LaneWriter {
     this.#connection = await this.#connect(this.#lane);
   }
 
-  /** Resolves when everything that was sent is answered, or given up as a fault. */
+  /** Resolves when every request has completed or been counted as a fault. */
   async run(): Promise<void> {
-    const watch = setInterval(() => this.#checkTime(), SILENCE_CHECK_MS);
+    const watch = setInterval(() => this.#checkTime(), TIMEOUT_CHECK_MS);
     await new Promise<void>((resolve) => {
       this.#onEnd = resolve;
       this.#begin();
@@ -112,7 +111,7 @@ class LaneWriter {
     this.#connection?.close();
   }
 
-  /** No more becomes due; what was sent is waited for. */
+  /** Stops scheduling requests. Those in flight still complete. */
   stop(): void {
     if (this.#isStopping) return;
     this.#isStopping = true;
@@ -127,15 +126,15 @@ class LaneWriter {
     this.#sendAll();
   }
 
-  #connect(lane: ProduceLane): Promise<Connection> {
-    return Connection.open(lane.address, {
+  #connect(lane: ProduceLane): Promise<FrameSocket> {
+    return FrameSocket.open(lane.address, {
       onFrame: (bytes, start, end) => this.#onFrame(bytes, start, end),
-      onClosed: (reason) => this.#lose(reason),
+      onClosed: (reason) => this.#failConnection(reason),
     });
   }
 
   #begin(): void {
-    this.#connection?.together(() => this.#sendAll());
+    this.#connection?.corked(() => this.#sendAll());
     this.#maybeEnd();
   }
 
@@ -146,7 +145,7 @@ class LaneWriter {
 
   #maySend(): boolean {
     const { job, pace } = this.#context;
-    if (this.#isHurt || this.#sent - this.#answered >= job.inFlight) return false;
+    if (this.#needsReconnect || this.#sent - this.#completed >= job.inFlight) return false;
     if (job.batchesMax !== null && this.#sent >= job.batchesMax) this.stop();
     if (pace === null) return !this.#isStopping;
     return this.#sent < this.#due && !this.#isTooLate();
@@ -156,18 +155,18 @@ class LaneWriter {
     const { job, pace, index } = this.#context;
     const { partitions } = this.#lane;
     const nowMs = performance.now();
-    if (this.#sent === this.#answered) this.#aliveMs = nowMs;
-    const place = this.#sent % job.inFlight;
+    if (this.#sent === this.#completed) this.#lastActivityMs = nowMs;
+    const slot = this.#sent % job.inFlight;
     const partition = partitions[this.#sent % partitions.length] as number;
-    this.#sentMs[place] = pace === null ? nowMs : pace.dueMs(index, this.#sent);
-    this.#partitions[place] = partition;
-    const bytes = (this.#frames[place] as PreparedProduce).stamp(this.#sent, partition);
+    this.#sentMs[slot] = pace === null ? nowMs : pace.dueMs(index, this.#sent);
+    this.#partitions[slot] = partition;
+    const bytes = (this.#frames[slot] as PreparedProduce).stamp(this.#sent, partition);
     this.#sent += 1;
     this.#connection?.send(bytes);
   }
 
   #maybeEnd(): void {
-    if (!this.#isStopping || this.#answered < this.#sent) return;
+    if (!this.#isStopping || this.#completed < this.#sent) return;
     if (this.#sent < this.#due && !this.#isTooLate()) return;
     if (this.#sent < this.#due) {
       this.#context.meter.fault('requests that were due and never sent', this.#due - this.#sent);
@@ -177,61 +176,62 @@ class LaneWriter {
   }
 
   #onFrame(bytes: Buffer, start: number, end: number): void {
-    if (this.#answered === this.#sent) return this.#lose('an answer that nobody asked for');
-    const answer = readAnswer(produceApi, PRODUCE_VERSION, bytes, start, end);
-    if (answer === null) return this.#lose('an answer that cannot be read');
-    const { correlationId, body } = answer;
-    if (correlationId !== this.#answered) return this.#lose('answers out of order');
-    const place = this.#answered % this.#context.job.inFlight;
-    const partition = this.#partitions[place] as number;
+    if (this.#completed === this.#sent)
+      return this.#failConnection('an answer that nobody asked for');
+    const response = readResponse(produceApi, PRODUCE_VERSION, bytes, start, end);
+    if (response === null) return this.#failConnection('an answer that cannot be read');
+    const { correlationId, body } = response;
+    if (correlationId !== this.#completed) return this.#failConnection('answers out of order');
+    const slot = this.#completed % this.#context.job.inFlight;
+    const partition = this.#partitions[slot] as number;
     const outcome = body.responses[0]?.partitionResponses[0];
     const errorCode = outcome?.errorCode ?? ERROR.UNKNOWN_SERVER_ERROR;
     if (outcome === undefined || errorCode !== ERROR.NONE) {
-      return this.#refuse(errorInfo(errorCode).name);
+      return this.#failRequest(errorInfo(errorCode).name);
     }
-    if (outcome.index !== partition) return this.#lose('an answer of another partition');
+    if (outcome.index !== partition) return this.#failConnection('an answer of another partition');
     const { recordsPerBatch } = this.#context.job;
     const offsetMin = this.#nextOffsets.get(partition) ?? 0;
-    if (outcome.baseOffset < offsetMin) return this.#refuse('an offset given twice');
+    if (outcome.baseOffset < offsetMin) return this.#failRequest('an offset given twice');
     this.#nextOffsets.set(partition, outcome.baseOffset + recordsPerBatch);
-    this.#answered += 1;
-    this.#aliveMs = performance.now();
-    const sentMs = this.#sentMs[place] as number;
+    this.#completed += 1;
+    this.#lastActivityMs = performance.now();
+    const sentMs = this.#sentMs[slot] as number;
     this.#context.meter.done(partition, recordsPerBatch, this.#context.batch.length, sentMs);
-    this.#goOn();
+    this.#resume();
   }
 
-  #goOn(): void {
-    if (!this.#isHurt) this.#sendAll();
-    else if (this.#answered === this.#sent) void this.#recover();
+  #resume(): void {
+    if (!this.#needsReconnect) this.#sendAll();
+    else if (this.#completed === this.#sent) void this.#recover();
   }
 
   #checkTime(): void {
-    const isWaiting = this.#answered < this.#sent;
-    if (isWaiting && performance.now() - this.#aliveMs > SILENCE_MS_MAX) {
-      this.#lose('no answer in time');
+    const isWaiting = this.#completed < this.#sent;
+    if (isWaiting && performance.now() - this.#lastActivityMs > RESPONSE_TIMEOUT_MS) {
+      this.#failConnection('no answer in time');
     }
     this.#maybeEnd();
   }
 
-  /** One request failed, the connection is well. */
-  #refuse(reason: string): void {
+  /** Handles a failed request on a healthy connection. */
+  #failRequest(reason: string): void {
     if (this.#context.recovery === null) return this.#abandon(reason);
     this.#context.meter.fault(reason);
-    this.#answered += 1;
-    this.#aliveMs = performance.now();
-    this.#isHurt = true;
-    this.#goOn();
+    this.#completed += 1;
+    this.#lastActivityMs = performance.now();
+    this.#needsReconnect = true;
+    this.#resume();
   }
 
-  /** Nothing more comes over this connection; what was on the way is a fault each. */
-  #lose(reason: string): void {
+  /** Handles a failed connection. Each in-flight request counts as a fault. */
+  #failConnection(reason: string): void {
     const { meter, recovery } = this.#context;
     if (recovery === null) return this.#abandon(reason);
     this.#connection?.close();
-    meter.fault(reason, Math.max(1, this.#sent - this.#answered));
-    this.#answered = this.#sent;
-    this.#isHurt = true;
+    meter.fault(reason, Math.max(1, this.#sent - this.#completed));
+    this.#completed = this.#sent;
+    this.#needsReconnect = true;
     void this.#recover();
   }
 
@@ -244,11 +244,11 @@ class LaneWriter {
     const opened = await reopen(index, recovery, connect, () => this.#isOver());
     if (opened === null) return this.#maybeEnd();
     [this.#lane, this.#connection] = opened;
-    this.#isHurt = false;
+    this.#needsReconnect = false;
     this.#begin();
   }
 
-  /** For what was due when the load ended. */
+  /** Whether the grace period for due requests has expired. */
   #isTooLate(): boolean {
     return this.#isStopping && performance.now() >= this.#lateUntilMs;
   }
@@ -257,11 +257,11 @@ class LaneWriter {
     return this.#isStopping && (this.#sent >= this.#due || this.#isTooLate());
   }
 
-  /** The run is not worth anything any more: says why, counts what was not answered, ends. */
+  /** Ends the lane, recording the reason and the unacknowledged requests. */
   #abandon(reason: string): void {
     this.#isStopping = true;
     this.#context.meter.fault(reason);
-    const missing = this.#sent - this.#answered;
+    const missing = this.#sent - this.#completed;
     if (missing > 0) this.#context.meter.fault('requests without an acknowledgement', missing);
     this.#connection?.close();
     this.#onEnd();

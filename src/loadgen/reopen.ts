@@ -1,17 +1,17 @@
-/** A lane that was lost, looked for until it is open again: what users' clients do, too. */
+/** Reconnects a lane to its current leader after an error. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Connection } from './connection.js';
+import type { FrameSocket } from '../client/frame-socket.js';
 import type { Recovery } from './jobs.js';
 
 const RETRY_MS = 100;
 
-/** Where the lane belongs now, and its connection; null when the load is over before that. */
+/** Returns the updated lane and its connection, or null if the job ends first. */
 export async function reopen<L>(
   index: number,
   recovery: Recovery<L>,
-  connect: (lane: L) => Promise<Connection>,
+  connect: (lane: L) => Promise<FrameSocket>,
   isOver: () => boolean,
-): Promise<readonly [L, Connection] | null> {
+): Promise<readonly [L, FrameSocket] | null> {
   for (;;) {
     await sleep(RETRY_MS);
     if (isOver()) return null;
@@ -21,7 +21,7 @@ export async function reopen<L>(
       if (!isOver()) return [lane, connection];
       connection.close();
     } catch {
-      // Why it was lost is counted already; nobody being there yet is part of that.
+      // The original error was counted; failed reconnects belong to the same outage.
     }
   }
 }

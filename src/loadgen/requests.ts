@@ -1,8 +1,6 @@
 /**
- * Requests as bytes, encoded once and sent again and again: what is measured is the broker, not an
- * encoder. A prepared request differs from its next use only in its correlation id and partition,
- * which lie at fixed places. Values are random bytes, so that nothing on the way can gain by
- * compressing them.
+ * Pre-encoded requests, so that the load measures the broker and not the encoder. Only the
+ * correlation id and partition are patched between sends. Values are random and incompressible.
  */
 import { randomBytes } from 'node:crypto';
 import { recordChecksum } from '../native/checksum.js';
@@ -14,15 +12,15 @@ import type { Api, DecodedFields, Fields } from '../protocol/kafka/schema.js';
 import { BATCH_HEADER_BYTES, encodeBatch } from '../records/batch.js';
 import { measureRecord, recordBytes } from '../records/record-writer.js';
 
-/** Versions that both systems speak; the last ones without tag sections. */
+/** The last versions without tagged fields. Both lograft and Apache Kafka support them. */
 export const PRODUCE_VERSION = 8;
 export const FETCH_VERSION = 11;
 
 const CLIENT_ID = 'lograft-bench';
-/** Behind the length (4), API key (2) and version (2). */
+/** Follows the length (4), API key (2) and version (2). */
 const AT_CORRELATION_ID = 8;
-/** In place of a partition; nothing that lies before it, names and small numbers, looks like it. */
-const PARTITION_MARK = 0x7ffefdfc;
+/** Sentinel that locates the partition field. No earlier field can contain these bytes. */
+const PARTITION_SENTINEL = 0x7ffefdfc;
 const FETCH_WAIT_MS = 500;
 
 /** An uncompressed batch of `count` records without keys. */
@@ -35,7 +33,7 @@ export function recordBatch(count: number, valueBytes: number): Buffer {
   return encodeBatch({ records }, recordChecksum);
 }
 
-/** Of a batch that {@link recordBatch} makes. */
+/** Size of the batch that {@link recordBatch} would build. */
 export function batchBytesOf(count: number, valueBytes: number): number {
   const value = Buffer.allocUnsafe(valueBytes);
   let bytes = BATCH_HEADER_BYTES;
@@ -55,26 +53,26 @@ export function recordsThatFit(batchBytes: number, valueBytes: number): number {
   }
 }
 
-/** A Produce request for one partition, sent again and again. */
+/** A reusable Produce request for one partition. */
 export class PreparedProduce {
   readonly #bytes: Buffer;
   readonly #atPartition: number;
 
   constructor(topic: string, batch: Buffer, timeoutMs: number, acks = -1) {
     const records = { bytes: batch, start: 0, length: batch.length };
-    const topicData = [{ name: topic, partitionData: [{ index: PARTITION_MARK, records }] }];
+    const topicData = [{ name: topic, partitionData: [{ index: PARTITION_SENTINEL, records }] }];
     this.#bytes = encodeRequestFrame(produceApi, {
       apiVersion: PRODUCE_VERSION,
       correlationId: 0,
       clientId: CLIENT_ID,
       body: { transactionalId: null, acks, timeoutMs, topicData },
     });
-    const mark = Buffer.alloc(4);
-    mark.writeInt32BE(PARTITION_MARK);
-    this.#atPartition = this.#bytes.indexOf(mark);
+    const sentinel = Buffer.alloc(4);
+    sentinel.writeInt32BE(PARTITION_SENTINEL);
+    this.#atPartition = this.#bytes.indexOf(sentinel);
   }
 
-  /** The bytes for this use; they must stay as they are until the response has come. */
+  /** Patches the request in place. Do not call again until the response has arrived. */
   stamp(correlationId: number, partition: number): Buffer {
     this.#bytes.writeInt32BE(correlationId, AT_CORRELATION_ID);
     this.#bytes.writeInt32BE(partition, this.#atPartition);
@@ -104,19 +102,19 @@ export function fetchFrame(
   });
 }
 
-export type Answer<S extends Fields> = {
+export type Response<S extends Fields> = {
   readonly correlationId: number;
   readonly body: DecodedFields<S>;
 };
 
-/** Null for bytes that are no such answer. */
-export function readAnswer<Q extends Fields, S extends Fields>(
+/** Returns null if the response is malformed. */
+export function readResponse<Q extends Fields, S extends Fields>(
   api: Api<Q, S>,
   apiVersion: number,
   bytes: Buffer,
   start: number,
   end: number,
-): Answer<S> | null {
+): Response<S> | null {
   try {
     return decodeResponse(api, apiVersion, bytes, start, end);
   } catch (error) {

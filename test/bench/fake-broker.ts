@@ -8,6 +8,7 @@ import { decodeMessage } from '#src/protocol/kafka/decode.js';
 import { encodeResponse } from '#src/protocol/kafka/frame.js';
 import { readRequestHeader } from '#src/protocol/kafka/header.js';
 import { type FetchRequest, fetchApi } from '#src/protocol/kafka/messages/fetch.js';
+import { apiVersionsApi } from '#src/protocol/kafka/messages/api-versions.js';
 import { metadataApi } from '#src/protocol/kafka/messages/metadata.js';
 import { type ProduceRequest, produceApi } from '#src/protocol/kafka/messages/produce.js';
 import type { Api, EncodableFields, Fields } from '#src/protocol/kafka/schema.js';
@@ -101,6 +102,11 @@ export class FakeBroker {
     const request = { api, version: apiVersion, correlationId };
     const body = decodeMessage(api.request, apiVersion, frame, bodyStart, frame.length);
     switch (api.key) {
+      case apiVersionsApi.key:
+        return reply(socket, request, apiVersionsApi, {
+          errorCode: 0,
+          apiKeys: [{ apiKey: metadataApi.key, minVersion: 7, maxVersion: 7 }],
+        });
       case metadataApi.key:
         return this.#metadata(socket, request);
       case fetchApi.key:

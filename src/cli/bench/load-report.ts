@@ -1,4 +1,4 @@
-/** What a load says of itself: a line a second to whoever watches, then one result. */
+/** Output of `lograft bench`: one progress line per second on a terminal, then the result. */
 import { EXIT, type Output, table } from '../output.js';
 import type { LoadTopic } from './load-topic.js';
 import type { JobEvents, JobResult, Second } from '../../loadgen/jobs.js';
@@ -6,11 +6,11 @@ import type { JobEvents, JobResult, Second } from '../../loadgen/jobs.js';
 const MB = 1e6;
 const US_PER_MS = 1e3;
 const MS_PER_S = 1e3;
-/** Of one core; beyond it the generator may be what was measured. */
+/** Above this share of a core, the generator may be the bottleneck. */
 const GENERATOR_BUSY_PERCENT = 90;
 
-/** `bytesOf`: what counts as MB of so many records. */
-export function watched(output: Output, bytesOf: (second: Second) => number): JobEvents {
+/** `bytesOf` selects the bytes that count towards MB/s. */
+export function progressEvents(output: Output, bytesOf: (second: Second) => number): JobEvents {
   if (output.isJson || !process.stderr.isTTY) return { onWindow: () => undefined };
   let seconds = 0;
   const onSecond = (second: Second): void => {
@@ -24,20 +24,20 @@ export function watched(output: Output, bytesOf: (second: Second) => number): Jo
 
 export type Reported = {
   readonly result: JobResult;
-  /** Of the records inside the window. */
+  /** Bytes transferred within the measurement window. */
   readonly bytes: number;
-  /** Whether the generator keeps a processor busy whatever it does. */
+  /** Whether the generator busy-polls, which makes its CPU usage meaningless. */
   readonly isSpinning: boolean;
-  /** What ran, for the document and for people. */
+  /** Parameters of the run, included in the JSON output. */
   readonly setting: Readonly<Record<string, unknown>>;
   readonly headline: string;
-  /** A sentence on what came of it. */
+  /** One-line summary of the record counts. */
   readonly outcome: string;
-  /** Beside the faults of the result. */
+  /** Errors in addition to `result.faults`. */
   readonly faults: readonly string[];
 };
 
-/** Prints it; the exit code. */
+/** Prints the result and returns the exit code. */
 export function reportLoad(output: Output, reported: Reported): number {
   const { result, bytes, setting, headline, outcome } = reported;
   const seconds = result.elapsedMs / MS_PER_S;
@@ -53,11 +53,15 @@ export function reportLoad(output: Output, reported: Reported): number {
   const document = {
     ...setting,
     seconds: Number(seconds.toFixed(3)),
-    ...{ records: result.records, requests: result.requests },
+    records: result.records,
+    requests: result.requests,
     recordsPerSecond: Math.round(perSecond(result.records)),
     requestsPerSecond: Math.round(perSecond(result.requests)),
     megabytesPerSecond: Number((perSecond(bytes) / MB).toFixed(1)),
-    ...{ latencyMs, generatorPercent, errors: result.faults, faults },
+    latencyMs,
+    generatorPercent,
+    errors: result.faults,
+    faults,
   };
   const row = [
     String(document.recordsPerSecond),
@@ -74,8 +78,8 @@ export function reportLoad(output: Output, reported: Reported): number {
     outcome,
     ...(reported.isSpinning || generatorPercent < GENERATOR_BUSY_PERCENT
       ? []
-      : [`the generator used ${generatorPercent} % of a core: it may be what was measured`]),
-    ...faults.map((fault) => `not well: ${fault}`),
+      : [`the generator used ${generatorPercent} % of a core: it may be the bottleneck`]),
+    ...faults.map((fault) => `error: ${fault}`),
   ].join('\n');
   output.result(document, text);
   return faults.length === 0 ? EXIT.done : EXIT.failed;
@@ -89,7 +93,7 @@ export function shapeOf({ partitions, replicas }: LoadTopic): string {
   return `${counted(partitions.length, 'partition')} x ${counted(replicas, 'replica')}`;
 }
 
-/** Ends the load on the first signal; whoever asks twice does not want to wait for a tidy end. */
+/** The first signal stops the load gracefully; a second exits immediately. */
 export async function untilSignal<T>(work: (signal: AbortSignal) => Promise<T>): Promise<T> {
   const controller = new AbortController();
   const onSignal = (): void => {

@@ -1,7 +1,6 @@
 /**
- * The topic that a load runs on: the user's own, which stays as it is, or one that is made for the
- * run. Its promise: what it made is deleted when the load ends, however it ends, unless it is to be
- * kept.
+ * The topic used by `lograft bench`: an existing one, whose settings are left unchanged, or a
+ * temporary one, which is deleted even after a failure unless `--keep` is given.
  */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -14,16 +13,16 @@ import { isRetriable, KafkaError } from '../../client/errors.js';
 import { listOffsets, type OffsetBound } from '../../client/offsets.js';
 import { keyValues, usage } from '../options.js';
 import type { Output } from '../output.js';
-import type { Led } from '../../loadgen/lanes.js';
+import type { PartitionLeader } from '../../loadgen/lanes.js';
 
 const READY_TIMEOUT_MS = 30_000;
-/** Longer than lograft takes until it moves the leaders of a new topic; Kafka takes minutes. */
+/** Long enough for lograft to move a new topic's leaders to their preferred replicas. */
 const SETTLE_TIMEOUT_MS = 8_000;
 const SETTLE_CHECK_MS = 100;
-/** A count of records with more digits than this is never reached. */
+/** A flush limit with more digits than this means "never". */
 const NEVER_DIGITS = 12;
 
-/** What shapes a topic that is made; none of it goes with a topic that is there. */
+/** Options for the temporary topic. They are rejected with an existing topic. */
 export type TopicOptions = {
   readonly partitions?: number;
   readonly replicas?: number;
@@ -40,9 +39,9 @@ export type TopicDefaults = {
 export type LoadTopic = {
   readonly name: string;
   readonly replicas: number;
-  /** In the order of their numbers. */
-  readonly partitions: readonly Led[];
-  /** Each partition is led by its first replica: no leader will move by itself. */
+  /** Sorted by partition number. */
+  readonly partitions: readonly PartitionLeader[];
+  /** Every partition is led by its preferred replica, so no leader rebalance is pending. */
   readonly isSettled: boolean;
 };
 
@@ -55,8 +54,8 @@ export async function withTopic(
   use: (topic: LoadTopic) => Promise<number>,
 ): Promise<number> {
   if (named !== undefined) {
-    refuseShape(named, options);
-    return use(await topicAsItIs(client, named));
+    rejectTopicOptions(named, options);
+    return use(await existingTopic(client, named));
   }
   const name = `lograft-bench-${randomBytes(6).toString('hex')}`;
   try {
@@ -68,7 +67,7 @@ export async function withTopic(
   }
 }
 
-/** Where its partitions are led now. Throws KafkaError. */
+/** Fetches the topic's current leaders. Throws KafkaError. */
 export async function lookUp(client: KafkaClient, name: string): Promise<LoadTopic> {
   await client.refresh([name]);
   const { partitions } = await client.topic(name);
@@ -83,22 +82,19 @@ export async function lookUp(client: KafkaClient, name: string): Promise<LoadTop
   };
 }
 
-/**
- * Where records are before they are acknowledged, in the cluster's own words: what two systems
- * promise has to be known before their numbers are compared.
- */
+/** Describes the topic's durability setting, without which results cannot be compared. */
 export async function durabilityOf(client: KafkaClient, name: string): Promise<string> {
   const configurationKeys = ['durability', 'flush.messages', 'flush.ms'];
   const configs = await readTopicConfigs(client, name, configurationKeys);
   const [own, flush, flushMs] = configurationKeys.map((key) => configs.get(key) ?? null);
   const hasFlushBound = [flush, flushMs].some((it) => it != null && it.length <= NEVER_DIGITS);
   if (own != null) return hasFlushBound ? 'synced' : own;
-  // Apache Kafka's, where the default is never.
+  // Apache Kafka, which by default never syncs before acknowledging.
   if (flush == null) return 'durability unknown';
   return flush.length > NEVER_DIGITS ? 'not synced' : `flush.messages=${flush}`;
 }
 
-/** Of every partition, by its number. */
+/** Offsets indexed by partition number. */
 export async function offsetsOf(
   client: KafkaClient,
   { name, partitions }: LoadTopic,
@@ -110,7 +106,7 @@ export async function offsetsOf(
   return numbers.map((partition) => offsets.get(partition) ?? 0);
 }
 
-function refuseShape(name: string, options: TopicOptions): void {
+function rejectTopicOptions(name: string, options: TopicOptions): void {
   const given = Object.entries({
     '-p': options.partitions,
     '-r': options.replicas,
@@ -120,19 +116,19 @@ function refuseShape(name: string, options: TopicOptions): void {
   }).find(([, value]) => value !== undefined);
   if (given === undefined) return;
   const text = given.join(' ').trim();
-  const hint = 'leave the topic out to have one made';
-  throw usage(`${text}: goes with a topic that is made, not with ${name}`, hint);
+  const hint = 'omit the topic to use a temporary one';
+  throw usage(`${text}: applies only to a temporary topic, not to ${name}`, hint);
 }
 
 /** Throws LograftError NOT_FOUND. */
-async function topicAsItIs(client: KafkaClient, name: string): Promise<LoadTopic> {
+async function existingTopic(client: KafkaClient, name: string): Promise<LoadTopic> {
   const isUnknown = (error: unknown): boolean =>
     error instanceof KafkaError && error.info.code === ERROR.UNKNOWN_TOPIC_OR_PARTITION;
   try {
-    return await ledTopic(client, name, (error) => isRetriable(error) && !isUnknown(error));
+    return await awaitLeaders(client, name, (error) => isRetriable(error) && !isUnknown(error));
   } catch (error) {
     if (!isUnknown(error)) throw error;
-    const hint = 'leave it out to have one made for the run';
+    const hint = 'omit the topic to use a temporary one';
     throw new LograftError('NOT_FOUND', `there is no topic ${name}`, hint);
   }
 }
@@ -157,8 +153,8 @@ async function makeTopic(
       throw error;
     throw new LograftError(
       'INVALID_REQUEST',
-      `--durability ${durability}: this cluster does not know it (${error.message})`,
-      'Apache Kafka syncs before it answers with -c flush.messages=1',
+      `--durability ${durability}: this cluster does not support it (${error.message})`,
+      'on Apache Kafka, use -c flush.messages=1 to sync before acknowledging',
     );
   }
   const topic = await settledTopic(client, name);
@@ -166,18 +162,18 @@ async function makeTopic(
   return topic;
 }
 
-/** Leaders that are about to move would look like errors of the load. */
+/** Waits for preferred leaders, because a leader change during the run would count as errors. */
 async function settledTopic(client: KafkaClient, name: string): Promise<LoadTopic> {
   const endMs = performance.now() + SETTLE_TIMEOUT_MS;
   for (;;) {
-    const topic = await ledTopic(client, name, isRetriable);
+    const topic = await awaitLeaders(client, name, isRetriable);
     if (topic.isSettled || performance.now() >= endMs) return topic;
     await sleep(SETTLE_CHECK_MS);
   }
 }
 
 /** The topic once each partition has a leader. */
-async function ledTopic(
+async function awaitLeaders(
   client: KafkaClient,
   name: string,
   isWorthRetrying: (error: unknown) => boolean,
@@ -191,7 +187,7 @@ async function ledTopic(
   return retrying(performance.now() + READY_TIMEOUT_MS, look, isWorthRetrying);
 }
 
-/** One that was never made is as good as deleted. */
+/** Succeeds if the topic does not exist. */
 async function removeTopic(client: KafkaClient, name: string): Promise<void> {
   try {
     await deleteTopic(client, name);

@@ -1,7 +1,6 @@
 /**
- * `lograft bench consume [topic]`: reads what lies in a topic as fast as it comes, over and over,
- * one connection and one fetch on the way for each partition. Its promise: only whole batches
- * count, each partition's in their order.
+ * `lograft bench consume [topic]`: reads a topic repeatedly at full speed, with one connection and
+ * one fetch in flight per partition. Only complete batches in offset order count.
  */
 import type { WhereOptions } from '../cluster/locate.js';
 import type { KafkaClient } from '../../client/client.js';
@@ -9,7 +8,7 @@ import { LograftError } from '../../base/errors.js';
 import { runConsume } from '../../loadgen/consume-job.js';
 import type { ConsumeLane, ProduceJob } from '../../loadgen/jobs.js';
 import { lanePerPartition, producerPerPartition } from '../../loadgen/lanes.js';
-import { counted, reportLoad, shapeOf, untilSignal, watched } from '../bench/load-report.js';
+import { counted, reportLoad, shapeOf, untilSignal, progressEvents } from '../bench/load-report.js';
 import {
   lookUp,
   type LoadTopic,
@@ -29,7 +28,7 @@ export type BenchConsumeOptions = WhereOptions &
     readonly seconds?: number;
     readonly warmup?: number;
     readonly records?: number;
-    /** Of the topic that is made: its records, all of them and each. */
+    /** Total size and record size of the data written to the temporary topic. */
     readonly fillBytes?: number;
     readonly recordBytes?: number;
   };
@@ -42,16 +41,16 @@ const MIB = 2 ** 20;
 const FILL_BYTES = 256 * MIB;
 const RECORD_BYTES = 1024;
 const FILL_BATCH_BYTES = 64 * 1024;
-/** What is to be read must stay. */
-const KEPT = { 'retention.bytes': '-1', 'retention.ms': '-1' };
+/** Disables retention, so that the backlog survives the run. */
+const NO_RETENTION = { 'retention.bytes': '-1', 'retention.ms': '-1' };
 
 export async function benchConsume(
   output: Output,
   named: string | undefined,
   options: BenchConsumeOptions,
 ): Promise<number> {
-  refuse(named, options);
-  const defaults = { partitions: PARTITIONS, configs: () => KEPT };
+  validateOptions(named, options);
+  const defaults = { partitions: PARTITIONS, configs: () => NO_RETENTION };
   return withClient(options, (client) =>
     untilSignal((signal) =>
       withTopic(client, output, named, options, defaults, async (topic) => {
@@ -62,14 +61,17 @@ export async function benchConsume(
   );
 }
 
-function refuse(named: string | undefined, options: BenchConsumeOptions): void {
+function validateOptions(named: string | undefined, options: BenchConsumeOptions): void {
   const { records, seconds, warmup, fillBytes, recordBytes } = options;
   if (records !== undefined && (seconds ?? warmup) !== undefined) {
-    throw usage(`--records ${records}: ends when they are read; leave --seconds and --warmup out`);
+    throw usage(`--records ${records}: cannot be combined with --seconds or --warmup`);
   }
   const option = fillBytes === undefined ? '--record-bytes' : '--fill-bytes';
   if (named !== undefined && (fillBytes ?? recordBytes) !== undefined) {
-    throw usage(`${option}: ${named} is read as it is`, 'leave the topic out to have one made');
+    throw usage(
+      `${option}: applies only to a temporary topic, not to ${named}`,
+      'omit the topic to use a temporary one',
+    );
   }
 }
 
@@ -84,7 +86,12 @@ async function fill(
   const records = Math.max(1, Math.ceil(fillBytes / recordBytes / lanes.length));
   const recordsPerBatch = Math.min(recordsThatFit(FILL_BATCH_BYTES, recordBytes), records);
   const job: ProduceJob = {
-    ...{ kind: 'produce', topic: topic.name, lanes, inFlight: 4, recordsPerBatch, recordBytes },
+    kind: 'produce',
+    topic: topic.name,
+    lanes,
+    inFlight: 4,
+    recordsPerBatch,
+    recordBytes,
     window: { warmupMs: 0, measureMs: 0 },
     batchesMax: Math.ceil(records / recordsPerBatch),
   };
@@ -118,7 +125,11 @@ async function read(
     throw new LograftError('NOT_FOUND', `${topic.name} has no records to read`, hint);
   }
   const job = {
-    ...{ kind: 'consume' as const, topic: topic.name, lanes, fetchBytes, mayHaveGaps: true },
+    kind: 'consume' as const,
+    topic: topic.name,
+    lanes,
+    fetchBytes,
+    mayHaveGaps: true,
     window: {
       warmupMs: (options.warmup ?? WARMUP_SECONDS) * MS_PER_S,
       measureMs: (options.seconds ?? SECONDS) * MS_PER_S,
@@ -127,7 +138,7 @@ async function read(
   };
   const relocate = async (index: number): Promise<ConsumeLane> =>
     lanesOf(await lookUp(client, topic.name))[index] as ConsumeLane;
-  const events = watched(output, ({ bytes }) => bytes);
+  const events = progressEvents(output, ({ bytes }) => bytes);
   const result = await runConsume(job, events, { relocate, signal });
   const backlog = starts.reduce((sum, start, i) => sum + (ends[i] ?? 0) - start, 0);
   const done = result.recordsPerPartition.reduce((sum, count) => sum + count, 0);
@@ -137,8 +148,13 @@ async function read(
     bytes: result.bytes,
     isSpinning: false,
     setting: {
-      ...{ topic: topic.name, partitions, replicas: topic.replicas, connections: lanes.length },
-      ...{ fetchBytes, backlogRecords: backlog, readRecords: done },
+      topic: topic.name,
+      partitions,
+      replicas: topic.replicas,
+      connections: lanes.length,
+      fetchBytes,
+      backlogRecords: backlog,
+      readRecords: done,
     },
     headline:
       `${topic.name}: ${shapeOf(topic)}, ${counted(lanes.length, 'connection')}, ` +

@@ -1,7 +1,6 @@
 /**
- * `lograft bench http [topic]`: autocannon writes records through every node's HTTP door and says
- * how many were acknowledged and how fast. Its promise: the number is true, for the log must have
- * grown by at least as many records, or the command fails.
+ * `lograft bench http [topic]`: produces through every node's HTTP listener with autocannon. The
+ * command fails if the log grew by fewer records than were acknowledged.
  */
 import { createRequire } from 'node:module';
 import { randomBytes } from 'node:crypto';
@@ -15,14 +14,14 @@ export type BenchHttpOptions = WhereOptions & {
   readonly connections: number;
   readonly pipelining: number;
   readonly seconds: number;
-  /** Of a record's value. */
+  /** Value size in bytes. */
   readonly size: number;
-  /** In one request: 1 as bytes, more as lines of JSON. */
+  /** Records per request. One is sent as a raw body, several as NDJSON. */
   readonly records: number;
   readonly rate?: number;
 };
 
-/** What is read of autocannon's result; latencies in milliseconds. */
+/** The fields used from autocannon's result. Latencies are in milliseconds. */
 type LoadResult = {
   readonly '2xx': number;
   readonly non2xx: number;
@@ -33,7 +32,7 @@ type LoadResult = {
   readonly latency: { readonly p50: number; readonly p99: number; readonly max: number };
 };
 
-const ANSWER_TIMEOUT_S = 20;
+const RESPONSE_TIMEOUT_S = 20;
 const CALL_TIMEOUT_MS = 10_000;
 const PARTITIONS = 3;
 const MB = 1e6;
@@ -43,7 +42,7 @@ export async function benchHttp(
   topic: string | undefined,
   options: BenchHttpOptions,
 ): Promise<number> {
-  const urls = await doorsOf(options);
+  const urls = await httpUrlsOf(options);
   const [first] = urls as [string, ...string[]];
   const name = topic ?? `lograft-bench-${randomBytes(6).toString('hex')}`;
   if (topic === undefined) {
@@ -61,9 +60,9 @@ export async function benchHttp(
   }
 }
 
-async function doorsOf(options: BenchHttpOptions): Promise<string[]> {
+async function httpUrlsOf(options: BenchHttpOptions): Promise<string[]> {
   if (options.url !== undefined) return options.url.split(',').map(originOf);
-  const hint = 'start it with `lograft up`, or name its doors with --url';
+  const hint = 'start it with `lograft up`, or give its HTTP addresses with --url';
   const nodes = runningNodes(await locateCluster(options), hint);
   return nodes.map(({ http: { host, port } }) => `http://${host}:${port}`);
 }
@@ -80,7 +79,7 @@ async function load(
   options: BenchHttpOptions,
 ): Promise<LoadResult> {
   const { connections, pipelining, seconds, size, records, rate } = options;
-  // Without types of its own.
+  // autocannon ships no type declarations.
   const autocannon = createRequire(import.meta.url)('autocannon') as (
     options: Readonly<Record<string, unknown>>,
   ) => Promise<LoadResult>;
@@ -95,12 +94,12 @@ async function load(
     connections,
     pipelining,
     duration: seconds,
-    timeout: ANSWER_TIMEOUT_S,
+    timeout: RESPONSE_TIMEOUT_S,
     ...(rate === undefined ? {} : { overallRate: rate }),
   });
 }
 
-/** Records that every consumer can see, in all partitions. */
+/** Sum of the partitions' high watermarks. */
 async function recordsIn(url: string, topic: string): Promise<number> {
   const path = `/topics/${encodeURIComponent(topic)}`;
   const { partitions } = (await call(url, 'GET', path)) as {
@@ -115,7 +114,7 @@ async function recordsIn(url: string, topic: string): Promise<number> {
   return ends.reduce((sum, { highWatermark }) => sum + highWatermark, 0);
 }
 
-/** The answer's JSON, null without a body. Throws LograftError with the door's own words. */
+/** Returns the JSON body, or null if empty. Throws LograftError with the server's message. */
 async function call(url: string, method: string, path: string, body?: object): Promise<unknown> {
   const signal = AbortSignal.timeout(CALL_TIMEOUT_MS);
   const json = body === undefined ? {} : { body: JSON.stringify(body) };
@@ -147,16 +146,24 @@ function report(
   const faults = [
     ...(acknowledged === 0 ? ['nothing was acknowledged'] : []),
     ...(non2xx === 0 ? [] : [`${non2xx} refused (${JSON.stringify(statuses)})`]),
-    ...(errors === 0 ? [] : [`${errors} without an answer, ${timeouts} of them too late`]),
+    ...(errors === 0 ? [] : [`${errors} without a response, including ${timeouts} timeouts`]),
     ...(grown >= acknowledged * records ? [] : [`the log grew by ${grown} records only`]),
   ];
   const document = {
-    ...{ urls, connections, pipelining, recordBytes: size, recordsPerRequest: records },
-    ...{ ratePerSecond: rate ?? null, seconds: duration, acknowledged, statuses },
+    urls,
+    connections,
+    pipelining,
+    recordBytes: size,
+    recordsPerRequest: records,
+    ratePerSecond: rate ?? null,
+    seconds: duration,
+    acknowledged,
+    statuses,
     requestsPerSecond: Math.round(perSecond),
     recordsPerSecond: Math.round(perSecond * records),
     latencyMs: { p50: latency.p50, p99: latency.p99, max: latency.max },
-    ...{ grownRecords: grown, faults },
+    grownRecords: grown,
+    faults,
   };
   const row = [
     String(document.requestsPerSecond),
@@ -173,7 +180,7 @@ function report(
     table(['REQUESTS/S', 'RECORDS/S', 'MB/S', 'P50 MS', 'P99 MS', 'MAX MS'], [row]),
     '',
     `${acknowledged} requests acknowledged; the log grew by ${grown} records`,
-    ...faults.map((fault) => `not well: ${fault}`),
+    ...faults.map((fault) => `error: ${fault}`),
   ].join('\n');
   output.result(document, text);
   return faults.length === 0 ? EXIT.done : EXIT.failed;

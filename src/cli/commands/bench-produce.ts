@@ -1,7 +1,7 @@
 /**
- * `lograft bench produce|latency [topic]`: pre-encoded batches over the plain Kafka protocol to any
- * cluster that speaks it. Its promise: every request is accounted for, acknowledged with its
- * latency or as an error with its name, and the log must have grown by what was acknowledged.
+ * `lograft bench produce|latency [topic]`: sends pre-encoded batches to any Kafka-compatible
+ * cluster. Every request counts as acknowledged or as a named error, and the command fails if the
+ * log grew by fewer records than were acknowledged.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { WhereOptions } from '../cluster/locate.js';
@@ -9,7 +9,7 @@ import type { KafkaClient } from '../../client/client.js';
 import { boundedConfigs } from '../../loadgen/bounded-configs.js';
 import type { ProduceJob, ProduceLane } from '../../loadgen/jobs.js';
 import { producerPerPartition, spreadLanes } from '../../loadgen/lanes.js';
-import { counted, reportLoad, shapeOf, untilSignal, watched } from '../bench/load-report.js';
+import { counted, reportLoad, shapeOf, untilSignal, progressEvents } from '../bench/load-report.js';
 import {
   durabilityOf,
   lookUp,
@@ -35,21 +35,20 @@ export type BenchProduceOptions = WhereOptions &
     readonly seconds?: number;
     readonly warmup?: number;
     readonly records?: number;
-    /** Records a second, all together; without it a closed loop. */
+    /** Total records per second. Without it the load is a closed loop. */
     readonly rate?: number;
   };
 
-/** What holds unless an option says otherwise. */
-type Usual = {
+type LoadDefaults = {
   readonly partitions: number;
   readonly inFlight: number;
   /** One connection to the leader of partition 0; else one to the leader of each partition. */
   readonly isOneLane: boolean;
 };
 
-type Load = BenchProduceOptions & Pick<Usual, 'inFlight' | 'isOneLane'>;
+type Load = BenchProduceOptions & Pick<LoadDefaults, 'inFlight' | 'isOneLane'>;
 
-/** An open loop does not wait for answers; this only bounds what it keeps. */
+/** An open loop does not wait for responses; this only bounds its memory. */
 const IN_FLIGHT_OPEN = 100;
 const SECONDS = 10;
 const WARMUP_SECONDS = 1;
@@ -57,9 +56,9 @@ const GROWN_TIMEOUT_MS = 5_000;
 const GROWN_POLL_MS = 50;
 const MS_PER_S = 1e3;
 const MIB = 2 ** 20;
-/** What a topic takes by default: a batch beyond it needs a topic that takes more. */
-const BATCH_BYTES_USUAL = MIB + 12;
-/** Every request on the way is kept as bytes. */
+/** The default `max.message.bytes`. */
+const BATCH_BYTES_DEFAULT = MIB + 12;
+/** Each in-flight request has its own buffer. */
 const REQUESTS_BYTES_MAX = 1024 * MIB;
 
 export function benchProduce(
@@ -82,15 +81,15 @@ async function load(
   output: Output,
   named: string | undefined,
   given: BenchProduceOptions,
-  usual: Usual,
+  preset: LoadDefaults,
 ): Promise<number> {
-  const inFlight = given.rate === undefined ? usual.inFlight : IN_FLIGHT_OPEN;
-  const options = { inFlight, isOneLane: usual.isOneLane, ...given };
-  if (options.records !== undefined) refuseTimes(options);
+  const inFlight = given.rate === undefined ? preset.inFlight : IN_FLIGHT_OPEN;
+  const options = { inFlight, isOneLane: preset.isOneLane, ...given };
+  if (options.records !== undefined) rejectDurations(options);
   const batchBytes = batchBytesOf(recordsPerBatchOf(options), options.recordBytes);
-  const large = batchBytes > BATCH_BYTES_USUAL ? { 'max.message.bytes': String(batchBytes) } : {};
+  const large = batchBytes > BATCH_BYTES_DEFAULT ? { 'max.message.bytes': String(batchBytes) } : {};
   const defaults: TopicDefaults = {
-    partitions: usual.partitions,
+    partitions: preset.partitions,
     configs: (count) => ({ ...boundedConfigs(count), ...large }),
   };
   return withClient(options, (client) =>
@@ -102,10 +101,10 @@ async function load(
   );
 }
 
-function refuseTimes({ seconds, warmup, records }: BenchProduceOptions): void {
-  const text = `--records ${records}: ends when they are written`;
-  if (seconds !== undefined) throw usage(`${text}, so --seconds ${seconds} has no meaning`);
-  if (warmup !== undefined) throw usage(`${text}, so --warmup ${warmup} has no meaning`);
+function rejectDurations({ seconds, warmup, records }: BenchProduceOptions): void {
+  const text = `--records ${records}: cannot be combined with`;
+  if (seconds !== undefined) throw usage(`${text} --seconds`);
+  if (warmup !== undefined) throw usage(`${text} --warmup`);
 }
 
 function recordsPerBatchOf({ batchBytes, recordBytes }: BenchProduceOptions): number {
@@ -123,7 +122,7 @@ async function loadTopic(
   const job = jobOf(topic, options);
   const durability = await durabilityOf(client, topic.name);
   const before = await offsetsOf(client, topic, 'latest');
-  const events = watched(output, ({ records }) => records * recordBytes);
+  const events = progressEvents(output, ({ records }) => records * recordBytes);
   const relocate = async (index: number): Promise<ProduceLane> => {
     const lane = lanesOf(await lookUp(client, topic.name), options)[index];
     if (lane === undefined) throw new Error('fewer lanes than before');
@@ -145,16 +144,18 @@ async function loadTopic(
     bytes: result.records * recordBytes,
     isSpinning: rate !== undefined,
     setting: {
-      ...{ topic: topic.name, partitions: topic.partitions.length, replicas: topic.replicas },
-      ...{
-        acks,
-        durability,
-        connections,
-        inFlight,
-        recordsPerRequest: job.recordsPerBatch,
-        recordBytes,
-      },
-      ...{ ratePerSecond: rate ?? null, acknowledgedRecords: acknowledged, grownRecords: grown },
+      topic: topic.name,
+      partitions: topic.partitions.length,
+      replicas: topic.replicas,
+      acks,
+      durability,
+      connections,
+      inFlight,
+      recordsPerRequest: job.recordsPerBatch,
+      recordBytes,
+      ratePerSecond: rate ?? null,
+      acknowledgedRecords: acknowledged,
+      grownRecords: grown,
     },
     headline:
       `${topic.name}: ${shape}, ${loop}, ` + `${job.recordsPerBatch} x ${recordBytes} B a request`,
@@ -166,7 +167,7 @@ async function loadTopic(
   });
 }
 
-/** With acks=1 a majority may have the last records a moment later. */
+/** Polls, because with acks=1 the high watermark can trail the last acknowledgement. */
 async function growthOf(
   client: KafkaClient,
   topic: LoadTopic,
@@ -197,7 +198,13 @@ function jobOf(topic: LoadTopic, options: Load): ProduceJob {
     );
   }
   return {
-    ...{ kind: 'produce', topic: topic.name, lanes, inFlight, recordsPerBatch, recordBytes, acks },
+    kind: 'produce',
+    topic: topic.name,
+    lanes,
+    inFlight,
+    recordsPerBatch,
+    recordBytes,
+    acks,
     window: {
       warmupMs: (options.warmup ?? WARMUP_SECONDS) * MS_PER_S,
       measureMs: (options.seconds ?? SECONDS) * MS_PER_S,

@@ -116,15 +116,15 @@ test('whoever interrupts gets the numbers so far, and the topic goes', async () 
 
 test('what cannot be is named, with the way out', async () => {
   for (const [args, status, text] of [
-    ['produce nope', 1, /there is no topic nope\n {2}leave it out/],
-    ['consume orders --fill-bytes 1', 2, /--fill-bytes: orders is read as it is/],
-    ['produce orders -p 3', 2, /-p 3: goes with a topic that is made, not with orders\n {2}leave/],
-    ['produce orders --keep', 2, /--keep: goes with a topic that is made/],
-    ['produce --acks 0', 2, /--acks 0: nothing answers/],
+    ['produce nope', 1, /there is no topic nope\n {2}omit the topic/],
+    ['consume orders --fill-bytes 1', 2, /--fill-bytes: applies only to a temporary topic/],
+    ['produce orders -p 3', 2, /-p 3: applies only to a temporary topic, not to orders\n {2}omit/],
+    ['produce orders --keep', 2, /--keep: applies only to a temporary topic/],
+    ['produce --acks 0', 2, /--acks 0: there are no responses/],
     ['produce --acks 2', 2, /--acks 2: expected all, 1 or 0/],
     ['produce --connections 1', 2, /--connections 1: 3 brokers lead .*\n {2}expected at least 3/],
-    ['produce --records 5 --seconds 2', 2, /so --seconds 2 has no meaning/],
-    ['consume --records 5 --warmup 2', 2, /leave --seconds and --warmup out/],
+    ['produce --records 5 --seconds 2', 2, /cannot be combined with --seconds/],
+    ['consume --records 5 --warmup 2', 2, /cannot be combined with --seconds or --warmup/],
     ['produce --in-flight 9999 --batch-bytes 999999', 2, /in memory\n {2}at most 1.0 GiB/],
     ['produce --record-bytes 0', 2, /--record-bytes 0: expected a whole number/],
     ['produce --rate none', 2, /--rate none/],
