@@ -1,12 +1,9 @@
-/**
- * What every command line of this repository has in common: `--help` lists what there is, and what
- * cannot be is said in a line that names it, with an exit code that tells misuse from failure.
- */
+/** Commander setup and error handling shared by the command-line programs of this repository. */
 import { Command, CommanderError } from 'commander';
 import { usage } from './options.js';
 import { EXIT, errorText, exitCodeOf, type Format } from './output.js';
 
-/** Misuse is thrown by its parsing, nothing is printed but help: {@link endWith} has the words. */
+/** Creates a command that throws usage errors, for {@link endWith} to print. */
 export function newCommand(name: string, description: string): Command {
   return new Command(name)
     .description(description)
@@ -14,7 +11,7 @@ export function newCommand(name: string, description: string): Command {
     .exitOverride();
 }
 
-/** Says what went wrong, if anything did, and ends the process. `hint`: where misuse is helped. */
+/** Prints the error and exits with its exit code. `hint` is added to usage errors. */
 export function endWith(error: unknown, format: Format, hint: string): never {
   if (error instanceof CommanderError && error.exitCode === 0) process.exit(EXIT.done);
   const shown = error instanceof CommanderError ? usageOf(error, hint) : error;
@@ -23,6 +20,6 @@ export function endWith(error: unknown, format: Format, hint: string): never {
 }
 
 function usageOf(error: CommanderError, hint: string): Error {
-  const message = error.message.replace(/^error: /, '').replace('(outputHelp)', 'which command?');
+  const message = error.message.replace(/^error: /, '').replace('(outputHelp)', 'missing command');
   return usage(message, hint);
 }

@@ -12,7 +12,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { LograftError } from '../base/errors.js';
 import { Prng } from '../base/prng.js';
-import { packagedConfigFile } from '../config/node-config.js';
+import { packagedConfigFile } from '../config/defaults.js';
 import { planLaunch } from './cluster/launch.js';
 import { type LocatedCluster, locateCluster } from './cluster/locate.js';
 import { Supervisor } from './cluster/supervisor.js';

@@ -1,6 +1,6 @@
 /**
- * Where this very program lies: whatever it starts is another run of the same copy. The path holds
- * in `dist/cli` as in `dist/bundle`, where all modules of a program lie side by side.
+ * Path of the CLI entry point, so that child processes run the same installation. Valid in both
+ * `dist/cli` and `dist/bundle`.
  */
 import { fileURLToPath } from 'node:url';
 

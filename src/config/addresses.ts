@@ -1,9 +1,7 @@
 /** The addresses of a node: which one it binds, which one peers dial, and who can reach it. */
 import { isIP, isIPv4, isIPv6 } from 'node:net';
 import { LograftError } from '../base/errors.js';
-import { systemLookup } from '../replication/transport/host-resolver.js';
-import type { PeerAddress } from '../replication/transport/link-ports.js';
-import type { BrokerConfig } from './config.js';
+import { systemLookup } from '../base/dns.js';
 
 /** `localhost` as the address it stands for; everything else unchanged. */
 export function normalHost(host: string): string {
@@ -46,11 +44,4 @@ export async function listenAddress(host: string): Promise<string> {
       { cause },
     );
   }
-}
-
-/** The other nodes of the cluster file: with as many shards as this one, as far as is known. */
-export function peersOf({ cluster, nodeId }: BrokerConfig, shards: number): PeerAddress[] {
-  return cluster.nodes
-    .filter(({ id }) => id !== nodeId)
-    .map((node) => ({ nodeId: node.id, host: peerHost(node), port: node.peerPort, shards }));
 }

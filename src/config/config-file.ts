@@ -1,7 +1,6 @@
 /**
- * The text of cluster.yml as a validated value, overrides laid over it. Its one promise: each
- * finding is reported with file, line and column, or with the override that caused it. Pure but for
- * the yaml parser; any thread.
+ * Parses cluster.yml, applies overrides and validates the result. Each error names its file, line
+ * and column, or the override that caused it. No I/O.
  */
 import { type Document, isMap, isScalar, LineCounter, type Node, parseDocument, visit } from 'yaml';
 import { LograftError } from '../base/errors.js';
@@ -17,18 +16,18 @@ import { foldAliases } from './setting-aliases.js';
 import { canonicalValue } from './setting-values.js';
 
 type Path = readonly (string | number)[];
-/** YAML that grows by aliases is an attack or an accident; ours has none. */
+/** Guards against exponential expansion of YAML aliases. */
 const ALIASES_MAX = 100;
 const FINDINGS_MAX = 10;
 const NAME_KEYS = new Set<unknown>(['clusterName', 'dataDir', 'rack']);
 
 export type ParsedClusterFile = {
   readonly value: ClusterFile;
-  /** Who is to blame for what stands at `path`: `file:line:column`, or the override. */
+  /** Source of the value at `path`: `file:line:column`, or the override. */
   where(path: Path): string;
 };
 
-/** Throws LograftError CONFIG_INVALID with one line per finding. `file` is only named. */
+/** Throws CONFIG_INVALID with one line per error. `file` is used only in messages. */
 export function parseClusterFile(
   file: string,
   text: string,
@@ -40,12 +39,12 @@ export function parseClusterFile(
     lineCounter: lines,
     uniqueKeys: true,
     prettyErrors: false,
-    // What is odd is refused by the schema, not told to the process.
+    // No process warnings: the schema rejects unusual values.
     logLevel: 'error',
   });
   const fault = document.errors[0];
   if (fault !== undefined) {
-    throw invalid([`${file}:${place(lines, fault.pos[0])}: ${fault.message}`]);
+    throw invalid([`${file}:${lineAndColumn(lines, fault.pos[0])}: ${fault.message}`]);
   }
   keepNumberSources(document);
   const value = toValue(file, document);
@@ -58,16 +57,16 @@ export function parseClusterFile(
   const where = (path: Path, isAboutKey = false): string => {
     const override = applied.get(JSON.stringify(path));
     if (override !== undefined) return override.label;
-    return `${file}:${place(lines, positionOf(document, path, isAboutKey))}`;
+    return `${file}:${lineAndColumn(lines, positionOf(document, path, isAboutKey))}`;
   };
   canonicalize(value, []);
   const findings = checkClusterFile(value);
   if (findings.length > 0) {
-    const sentences = findings.map((finding) => {
+    const messages = findings.map((finding) => {
       const isOverride = applied.has(JSON.stringify(finding.path));
-      return sentence(finding, where(finding.path, finding.isAboutKey), isOverride);
+      return formatFinding(finding, where(finding.path, finding.isAboutKey), isOverride);
     });
-    throw invalid(sentences.slice(0, FINDINGS_MAX));
+    throw invalid(messages.slice(0, FINDINGS_MAX));
   }
   const precedenceOf = (name: string): number =>
     applied.get(JSON.stringify(['settings', name]))?.precedence ?? 0;
@@ -139,11 +138,11 @@ function toValue(file: string, document: Document.Parsed): Record<string, unknow
   if (typeof value !== 'object' || Array.isArray(value)) {
     throw invalid([`${file}:1:1: expected keys such as "nodes:" and "settings:"`]);
   }
-  // So is a key with nothing, or only comments, below it.
+  // A key without a value also means the default.
   return Object.fromEntries(Object.entries(value).filter(([, below]) => below !== null));
 }
 
-/** Writes the override into `value`; returns where it went, in the file's own path. */
+/** Writes the override into `value` and returns its path in the document. */
 function applyOverride(value: Record<string, unknown>, override: Override): Path {
   const [head, second, third] = override.path as [string, string?, string?];
   if (second === undefined) {
@@ -166,13 +165,13 @@ function applyOverride(value: Record<string, unknown>, override: Override): Path
   return ['nodes', index, third as string];
 }
 
-function sentence(finding: SchemaFinding, at: string, isOverride: boolean): string {
-  // The text of an override names its key already.
+function formatFinding(finding: SchemaFinding, at: string, isOverride: boolean): string {
+  // The label of an override already names its key.
   const isNamed = isOverride || finding.path.length === 0;
   return `${at}: ${isNamed ? '' : `${finding.path.join('.')}: `}${finding.message}`;
 }
 
-/** Position of a value, or of its key; of the nearest thing above it when it is not in the text. */
+/** Position of a value or its key, or of the nearest ancestor that is present in the text. */
 function positionOf(document: Document.Parsed, path: Path, wantsKey: boolean): number {
   for (let depth = path.length; depth > 0; depth--) {
     const upper = depth === 1 ? document.contents : document.getIn(path.slice(0, depth - 1), true);
@@ -186,11 +185,11 @@ function positionOf(document: Document.Parsed, path: Path, wantsKey: boolean): n
   return 0;
 }
 
-function place(lines: LineCounter, position: number): string {
+function lineAndColumn(lines: LineCounter, position: number): string {
   const { line, col } = lines.linePos(position);
   return `${line}:${col}`;
 }
 
-function invalid(sentences: readonly string[]): LograftError {
-  return new LograftError('CONFIG_INVALID', sentences.join('\n'));
+function invalid(messages: readonly string[]): LograftError {
+  return new LograftError('CONFIG_INVALID', messages.join('\n'));
 }

@@ -124,6 +124,6 @@ function invalid(message: string): LograftError {
   return new LograftError(
     'CONFIG_INVALID',
     message,
-    '`lograft broker --list-settings` lists them all',
+    '`lograft broker --list-settings` lists all settings',
   );
 }

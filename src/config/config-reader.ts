@@ -1,7 +1,4 @@
-/**
- * Settings as DescribeConfigs shows them: a topic's configs over the broker's settings over the
- * defaults, and the broker's own. Any thread.
- */
+/** Resolves topic configs and broker settings, with their sources, for DescribeConfigs. */
 import {
   type ConfigEntry,
   type ConfigSource,
@@ -26,9 +23,10 @@ export function configReader(config: BrokerConfig): ConfigReader {
     topic: (configs, names) => describeConfigs(configs, defaults, names),
     broker: (names) => {
       const wanted = names === null ? null : new Set(names);
-      return [...SETTINGS.map((info) => describeSetting(cluster, info)), ...facts(config)].filter(
-        ({ name }) => wanted === null || wanted.has(name),
-      );
+      return [
+        ...SETTINGS.map((info) => describeSetting(cluster, info)),
+        ...derivedConfigs(config),
+      ].filter(({ name }) => wanted === null || wanted.has(name));
     },
   };
 }
@@ -46,20 +44,20 @@ function describeSetting({ settings, setNames }: ClusterConfig, info: SettingInf
   return entry(name, value, source, { type, documentation: doc, synonyms });
 }
 
-/** What is fixed by the layout of the cluster rather than by a setting. */
-function facts({ cluster, node }: BrokerConfig): ConfigEntry[] {
+/** Kafka broker configs that are derived from the cluster layout. */
+function derivedConfigs({ cluster, node }: BrokerConfig): ConfigEntry[] {
   const { host, kafkaPort, advertisedHost, advertisedPort } = node;
   const fixed = (name: string, value: string, documentation: string): ConfigEntry =>
     entry(name, value, 'STATIC_BROKER_CONFIG', { type: 'string', documentation, synonyms: [] });
   return [
-    fixed('log.dirs', cluster.dataDir, 'Where the nodes keep their data.'),
-    fixed('listeners', `PLAINTEXT://${host}:${kafkaPort}`, 'Where this node listens for clients.'),
+    fixed('log.dirs', cluster.dataDir, 'Directory for the data of the nodes.'),
+    fixed('listeners', `PLAINTEXT://${host}:${kafkaPort}`, 'Listen address for Kafka clients.'),
     fixed(
       'advertised.listeners',
       `PLAINTEXT://${advertisedHost}:${advertisedPort}`,
-      'Where clients are told to find this node.',
+      'Address that Metadata responses advertise for this node.',
     ),
-    fixed('process.roles', 'broker,controller', 'Every node is both.'),
+    fixed('process.roles', 'broker,controller', 'Every node has both roles.'),
     ...(cluster.clusterName === null
       ? []
       : [fixed('cluster.name', cluster.clusterName, 'The clusterName of cluster.yml.')]),

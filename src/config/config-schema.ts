@@ -1,43 +1,63 @@
 /**
- * The one JSON schema of cluster.yml (the settings come from the registry), compiled by ajv, and
- * the translation of ajv's findings into sentences that name the key, the bad value and what is
- * allowed. Its one promise: what passes here needs no second look at types or bounds. Any thread.
+ * The JSON schema of cluster.yml, and error messages that name the key, the invalid value and the
+ * allowed values. A document that passes needs no further type or range checks.
  */
 import { Ajv, type ErrorObject } from 'ajv';
 import Type, { type Static } from 'typebox';
 import { type Unit, unitAdvice } from '../base/quantities.js';
+import {
+  DEFAULT_BASE_PORT,
+  DEFAULT_DATA_DIR,
+  DEFAULT_HOST,
+  HTTP_PORT_SHIFT,
+  PEER_PORT_SHIFT,
+} from './defaults.js';
 import { INPUT_SHAPES } from './setting-aliases.js';
 import type { ValueShape } from './setting-values.js';
 import type { BrokerSettings } from './settings.js';
 
 export const NODES_MAX = 99;
 
-const Port = Type.Integer({ minimum: 1, maximum: 65_535 });
-const Host = Type.String({ minLength: 1, maxLength: 255, pattern: '^[A-Za-z0-9._:-]+$' });
+const port = (description: string) =>
+  Type.Optional(Type.Integer({ minimum: 1, maximum: 65_535, description }));
+const host = (description: string) =>
+  Type.Optional(
+    Type.String({ minLength: 1, maxLength: 255, pattern: '^[A-Za-z0-9._:-]+$', description }),
+  );
+const text = (maxLength: number, description: string) =>
+  Type.Optional(Type.String({ minLength: 1, maxLength, description }));
 
-const NodeSchema = Type.Object(
+export const NodeSchema = Type.Object(
   {
-    id: Type.Integer({ minimum: 0, maximum: 9999 }),
-    host: Type.Optional(Host),
-    advertisedHost: Type.Optional(Host),
-    advertisedPort: Type.Optional(Port),
-    kafkaPort: Type.Optional(Port),
-    peerPort: Type.Optional(Port),
-    httpPort: Type.Optional(Port),
-    rack: Type.Optional(Type.String({ minLength: 1, maxLength: 249 })),
+    id: Type.Integer({ minimum: 0, maximum: 9999, description: 'Node id. Required.' }),
+    host: host('Listen address. Default: the top-level `host`.'),
+    advertisedHost: host('Name or address to connect to. Default: `host`, unless a wildcard.'),
+    advertisedPort: port('Kafka port advertised to clients. Default: `kafkaPort`.'),
+    kafkaPort: port('Port for Kafka clients. Default: `basePort + id - 1`.'),
+    peerPort: port(`Port for other nodes. Default: the default Kafka port + ${PEER_PORT_SHIFT}.`),
+    httpPort: port(`Port for HTTP. Default: the default Kafka port + ${HTTP_PORT_SHIFT}.`),
+    rack: text(249, 'Replicas of a partition are spread across racks.'),
   },
   { additionalProperties: false },
 );
 
-const DocumentSchema = Type.Object(
+export const DocumentSchema = Type.Object(
   {
-    clusterName: Type.Optional(Type.String({ minLength: 1, maxLength: 100 })),
-    dataDir: Type.Optional(Type.String({ minLength: 1, maxLength: 4096 })),
-    host: Type.Optional(Host),
-    basePort: Type.Optional(Port),
-    nodes: Type.Optional(Type.Array(NodeSchema, { minItems: 1, maxItems: NODES_MAX })),
-    /** What is in it is held to the registry's shapes, each by itself. */
-    settings: Type.Optional(Type.Unsafe<Partial<BrokerSettings>>({ type: 'object' })),
+    clusterName: text(100, 'A label, printed by `up` and described as `cluster.name`.'),
+    dataDir: text(4096, `Data directory, relative to this file. Default: ${DEFAULT_DATA_DIR}.`),
+    host: host(`Listen address of every node. Default: ${DEFAULT_HOST}.`),
+    basePort: port(`Kafka port of the first node. Default: ${DEFAULT_BASE_PORT}.`),
+    nodes: Type.Optional(
+      Type.Array(NodeSchema, {
+        minItems: 1,
+        maxItems: NODES_MAX,
+        description: 'A list of nodes, a list of ids (`[1, 2, 3]`) or a count. Default: 3.',
+      }),
+    ),
+    /** Each entry is validated separately against the settings registry. */
+    settings: Type.Optional(
+      Type.Unsafe<Partial<BrokerSettings>>({ type: 'object', description: 'Broker settings.' }),
+    ),
   },
   { additionalProperties: false },
 );
@@ -45,17 +65,21 @@ const DocumentSchema = Type.Object(
 export type ClusterFile = Static<typeof DocumentSchema>;
 export type NodeEntry = Static<typeof NodeSchema>;
 
-/** Where in the document, what is wrong, and whether the key (not its value) is the culprit. */
+/** A validation error. `isAboutKey` means that the key is invalid, not its value. */
 export type SchemaFinding = {
   readonly path: readonly (string | number)[];
   readonly message: string;
   readonly isAboutKey: boolean;
 };
 
-/** Every start waits for what is compiled, and only our own is: a test holds it to the rules. */
+/** Meta-validation and optimization are off, because compiling delays every startup. */
 const ajv = new Ajv({
-  ...{ allErrors: true, verbose: true, strict: true },
-  ...{ meta: false, validateSchema: false, code: { optimize: false } },
+  allErrors: true,
+  verbose: true,
+  strict: true,
+  meta: false,
+  validateSchema: false,
+  code: { optimize: false },
 });
 ajv.addVocabulary(['unit']);
 
@@ -65,7 +89,7 @@ function errorsOf(schema: object, value: unknown): readonly ErrorObject[] {
   return validate(value) ? [] : (validate.errors ?? []);
 }
 
-/** In document order of the schema, settings last; empty when it is a {@link ClusterFile}. */
+/** Returns the errors in schema order, settings last. Empty for a valid {@link ClusterFile}. */
 export function checkClusterFile(value: unknown): readonly SchemaFinding[] {
   const findings = errorsOf(DocumentSchema, value).map((error) => finding(error, value));
   const settings = (value as { readonly settings?: unknown } | null)?.settings;
@@ -88,7 +112,7 @@ const PARENTS: Readonly<Record<string, { properties: object }>> = {
   nodes: NodeSchema,
 };
 
-/** Keys that may stand at `path` in cluster.yml, for "did you mean". */
+/** Keys allowed at `path` in cluster.yml. */
 export function allowedKeys(path: readonly (string | number)[]): readonly string[] {
   const parent = path.length === 0 ? DocumentSchema : PARENTS[String(path[0])];
   return Object.keys(parent?.properties ?? {});
@@ -102,7 +126,7 @@ export function shapeAt(path: readonly (string | number)[]): ValueShape | undefi
   return Object.hasOwn(shapes, key) ? shapes[key] : undefined;
 }
 
-/** The member of `names` closest to `name`, if it is close enough to be a slip of the hand. */
+/** The member of `names` closest to `name`, if it is close enough to be a typo. */
 export function nearestName(
   name: string,
   names: readonly string[],
@@ -157,9 +181,7 @@ function allowed(error: ErrorObject): string {
     case 'boolean':
       return 'true or false';
     case 'string':
-      return error.keyword === 'pattern'
-        ? 'a host name or an IP address'
-        : 'a text that is not empty';
+      return error.keyword === 'pattern' ? 'a host name or an IP address' : 'a non-empty string';
     case 'array':
       return `a list of 1 to ${NODES_MAX} nodes, or their number`;
     default:

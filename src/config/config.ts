@@ -1,7 +1,6 @@
 /**
- * From cluster.yml, the environment and `--set` to the typed configuration of a cluster and of one
- * broker. Its one promise: what it returns is complete and consistent, and what it refuses is
- * refused with the place and the remedy in the message. Main thread, before anything starts.
+ * Builds a complete, validated cluster configuration. Errors name their source and the remedy. Runs
+ * on the main thread before startup. Precedence:
  *
  *     --set k=v   >   LOGRAFT_K=v   >   cluster.yml   >   the default in the registry
  */
@@ -15,17 +14,20 @@ import { type ParsedClusterFile, parseClusterFile } from './config-file.js';
 import type { Override, Warn } from './config-overrides.js';
 import { overridesOf } from './config-overrides.js';
 import type { ClusterFile, NodeEntry } from './config-schema.js';
-import { DEFAULT_BASE_PORT, packagedConfigFile } from './node-config.js';
+import {
+  DEFAULT_BASE_PORT,
+  DEFAULT_DATA_DIR,
+  DEFAULT_HOST,
+  HTTP_PORT_SHIFT,
+  PEER_PORT_SHIFT,
+  packagedConfigFile,
+} from './defaults.js';
 import { type BrokerSettings, defaultSettings, type SettingName } from './settings.js';
 import { resolveUserPath } from './user-path.js';
 
-const DEFAULT_HOST = '127.0.0.1';
-const DEFAULT_DATA_DIR = 'data';
 const DEFAULT_NODES: readonly NodeEntry[] = [{ id: 1 }, { id: 2 }, { id: 3 }];
-const PEER_PORT_SHIFT = 101;
-const HTTP_PORT_SHIFT = 201;
 
-/** Where one node listens and under which address others reach it. */
+/** Listen and advertised addresses of a node. */
 export type NodeConfig = {
   readonly id: NodeId;
   /** Listen address. */
@@ -35,7 +37,7 @@ export type NodeConfig = {
   readonly httpPort: number;
   /** What clients and peers connect to; never a wildcard address. */
   readonly advertisedHost: string;
-  /** Kafka port that clients are told. */
+  /** Kafka port advertised to clients. */
   readonly advertisedPort: number;
   readonly rack: string | null;
 };
@@ -48,10 +50,10 @@ export type ClusterConfig = {
   readonly dataDir: string;
   /** Ascending by id, at least one. */
   readonly nodes: readonly NodeConfig[];
-  /** First voters of the metadata group: the ids of `nodes`. */
+  /** Initial voters of the metadata group: the ids of `nodes`. */
   readonly voters: readonly NodeId[];
   readonly settings: BrokerSettings;
-  /** Settings that did not come from the registry's defaults (DescribeConfigs tells them apart). */
+  /** Settings that were set explicitly, which DescribeConfigs reports as such. */
   readonly setNames: ReadonlySet<SettingName>;
 };
 
@@ -73,7 +75,7 @@ export type LoadOptions = {
   readonly dataDir?: string | undefined;
   /** Use nodes 1..N instead of the list in the file. */
   readonly nodeCount?: number | undefined;
-  /** Derive every port from this one instead of what the file says. */
+  /** Derive every port from this one, ignoring the ports in the file. */
   readonly basePort?: number | undefined;
   /** Allow listening on addresses other than loopback although there is no authentication yet. */
   readonly isInsecure?: boolean | undefined;
@@ -115,8 +117,8 @@ function findConfigFile(cwd: string, named?: string): string {
 }
 
 /**
- * `dataDir` lies beside its file. Only when the packaged file of an installed copy is used it lies
- * in the working directory, because npm owns, and empties, everything inside node_modules.
+ * `dataDir` is relative to the config file. For the packaged file of an installed copy it is
+ * relative to the working directory, because npm may delete anything inside node_modules.
  */
 function dataDirectory(file: ClusterFile, configFile: string, options: LoadOptions): string {
   if (options.dataDir !== undefined) return resolveUserPath(options.cwd, options.dataDir);
@@ -180,8 +182,8 @@ function completeNode(
 }
 
 /**
- * cluster.yml speaks of three replicas, `--nodes 1` of one node: a factor from the file or the
- * registry is lowered to the nodes there are, one that was asked for explicitly is refused.
+ * Lowers a replication factor from the file or the defaults to the node count, so that `--nodes 1`
+ * works. An override that exceeds the node count is an error.
  */
 function fitReplication(
   settings: BrokerSettings,
@@ -198,7 +200,7 @@ function fitReplication(
   }
 }
 
-/** Pairs that only make sense in one order. */
+/** In each pair the first setting must be less than the second. */
 const ORDERED: readonly (readonly [SettingName, SettingName])[] = [
   ['raft.heartbeat.interval.ms', 'raft.election.timeout.ms'],
   ['broker.heartbeat.interval.ms', 'broker.session.timeout.ms'],
@@ -256,8 +258,8 @@ function checkHosts(node: NodeConfig, where: string, isInsecure: boolean): void 
   }
   if (isLoopback(node.host) || isInsecure) return;
   throw invalid(
-    `${where}: node ${node.id} would listen on ${node.host}, where anybody could read and write`,
-    'there is no authentication yet: listen on 127.0.0.1, or accept it with --insecure',
+    `${where}: node ${node.id} would listen on ${node.host}, which other hosts can reach`,
+    'there is no authentication: listen on 127.0.0.1, or accept the risk with --insecure',
   );
 }
 

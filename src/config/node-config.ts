@@ -1,21 +1,19 @@
 /**
- * A cluster's configuration once it is decided: the part of one node, and the file by which
- * `lograft up` hands it to its nodes. Loads neither parser nor schema, which would cost every
- * broker thirty megabytes. Its one promise: the nodes of a local cluster run with one
- * configuration, the one that `up` checked, whatever happens to cluster.yml later.
+ * The resolved configuration that `lograft up` passes to its nodes in config.json. All nodes run
+ * with what `up` validated, even if cluster.yml changes later. This module avoids the YAML parser
+ * and the schema, which would cost each broker 30 MB.
  */
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { LograftError } from '../base/errors.js';
 import type { NodeId } from '../base/units.js';
+import { peerHost } from './addresses.js';
 import type { BrokerConfig, ClusterConfig } from './config.js';
 import { defaultSettings, type SettingName } from './settings.js';
 
-export const DEFAULT_BASE_PORT = 9092;
 const FORMAT_VERSION = 1;
 
-/** The part of one node. Throws LograftError CONFIG_INVALID when the cluster has no such node. */
+/** The configuration of one node. Throws CONFIG_INVALID if the cluster has no such node. */
 export function brokerConfig(cluster: ClusterConfig, nodeId: NodeId): BrokerConfig {
   const node = cluster.nodes.find((candidate) => candidate.id === nodeId);
   if (node === undefined) {
@@ -30,9 +28,11 @@ export function nodeDirectory(dataDir: string, nodeId: NodeId): string {
   return join(dataDir, `node-${nodeId}`);
 }
 
-/** The cluster.yml that comes with the package. */
-export function packagedConfigFile(): string {
-  return fileURLToPath(new URL('../../cluster.yml', import.meta.url));
+/** Addresses of the other configured nodes, assumed to have as many shards as this one. */
+export function peersOf({ cluster, nodeId }: BrokerConfig, shards: number) {
+  return cluster.nodes
+    .filter(({ id }) => id !== nodeId)
+    .map((node) => ({ nodeId: node.id, host: peerHost(node), port: node.peerPort, shards }));
 }
 
 export function resolvedConfigFile(dataDir: string): string {
@@ -44,7 +44,7 @@ type Resolved = Omit<ClusterConfig, 'setNames'> & {
   readonly setNames: readonly SettingName[];
 };
 
-/** Replaces DIR/config.json as a whole. */
+/** Atomically replaces DIR/config.json. */
 export function writeResolvedConfig(cluster: ClusterConfig): void {
   const resolved: Resolved = {
     formatVersion: FORMAT_VERSION,
@@ -57,12 +57,12 @@ export function writeResolvedConfig(cluster: ClusterConfig): void {
   renameSync(`${path}.tmp`, path);
 }
 
-/** Throws LograftError CONFIG_INVALID when the file is not one of this version. */
+/** Throws CONFIG_INVALID if the file is unreadable or has another format version. */
 export function readResolvedConfig(path: string): ClusterConfig {
   try {
     const { formatVersion, ...cluster } = JSON.parse(readFileSync(path, 'utf8')) as Resolved;
     if (formatVersion !== FORMAT_VERSION) throw new Error(`format version ${formatVersion}`);
-    // An older version wrote the file, perhaps: it did not know every setting.
+    // A file written by an older release lacks the newer settings.
     const settings = { ...defaultSettings(), ...cluster.settings };
     // The folder may have been moved, or be a copy.
     const dataDir = dirname(resolve(path));

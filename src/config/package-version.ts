@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 
 let known: string | null = null;
 
-/** Read once: scrapes ask each time. */
+/** Cached, because every metrics scrape calls it. */
 export function packageVersion(): string {
   known ??= read();
   return known;

@@ -1,8 +1,7 @@
 /**
- * The registry of broker settings: name, type, bounds, default, unit and meaning, under Kafka's own
- * names where Kafka has one. Its one promise: a setting exists for cluster.yml, `--set`, the
- * environment and DescribeConfigs exactly when it stands here, and no default is written elsewhere.
- * Pure data without a library, because every thread of every node loads it.
+ * The registry of broker settings, under Kafka's names where they exist. It is the only source of
+ * names and defaults for cluster.yml, `--set`, the environment, DescribeConfigs and the docs. It
+ * uses no library, because every thread loads it.
  */
 import { LOG_LEVELS } from '../base/log-levels.js';
 import type { Unit } from '../base/quantities.js';
@@ -16,7 +15,7 @@ const DAY_MS = 24 * HOUR_MS;
 
 type Bounds = { readonly min: number; readonly max?: number };
 
-/** One setting as JSON schema says it; `Value` only carries the type. */
+/** The JSON schema of a setting. */
 export type SettingShape<Value extends SettingValue = SettingValue> = {
   readonly type?: 'integer' | 'boolean';
   readonly enum?: readonly string[];
@@ -27,8 +26,7 @@ export type SettingShape<Value extends SettingValue = SettingValue> = {
   readonly description: string;
 };
 
-/** A whole number. `max` defaults to the greatest integer a JavaScript number holds exactly. */
-function whole(unit: Unit, value: number, bounds: Bounds, doc: string): SettingShape<number> {
+function integer(unit: Unit, value: number, bounds: Bounds, doc: string): SettingShape<number> {
   const maximum = bounds.max ?? Number.MAX_SAFE_INTEGER;
   const { min: minimum } = bounds;
   return { type: 'integer', default: value, minimum, maximum, unit, description: doc };
@@ -47,187 +45,187 @@ function choice<const T extends string>(
 }
 
 const TOPIC_SETTINGS = {
-  'num.partitions': whole(
+  'num.partitions': integer(
     'count',
     1,
     { min: 1, max: 10_000 },
-    'Partitions of a topic that is created without a count.',
+    'Partitions of a new topic, unless the request specifies a count.',
   ),
-  'default.replication.factor': whole(
+  'default.replication.factor': integer(
     'count',
     3,
     { min: 1, max: 32 },
-    'Replicas of a topic that is created without a count.',
+    'Replication factor of a new topic, unless the request specifies one.',
   ),
   'auto.create.topics.enable': flag(
     true,
     'Create a topic when a Kafka client asks for its metadata and it does not exist.',
   ),
-  'min.insync.replicas': whole(
+  'min.insync.replicas': integer(
     'count',
     1,
     { min: 1, max: 32 },
-    'Replicas in sync that acks=all asks for. Whatever stands here, it also takes a majority.',
+    'Minimum in-sync replicas for a write with acks=all. A majority is always required.',
   ),
   durability: choice(
     ['synced', 'cached'],
     'synced',
-    'Acknowledged means: on the disk of a majority (synced), or in its page cache (cached).',
+    'Acknowledge a write once a majority has it on disk (synced) or in the page cache (cached).',
   ),
   'log.cleanup.policy': choice(
     ['delete'],
     'delete',
-    'What happens to old segments. Compaction is not there yet.',
+    'Cleanup policy for old segments. Compaction is not supported.',
   ),
-  'log.retention.ms': whole(
+  'log.retention.ms': integer(
     'ms',
     7 * DAY_MS,
     { min: -1 },
-    'Records older than this are removed, a whole segment at a time; -1 keeps them for ever.',
+    'Delete a segment once all its records are older than this; -1 means no limit.',
   ),
-  'log.retention.bytes': whole(
+  'log.retention.bytes': integer(
     'bytes',
     -1,
     { min: -1 },
-    'A partition larger than this loses its oldest segments; -1 is no limit.',
+    'Delete the oldest segments of a partition larger than this; -1 means no limit.',
   ),
-  'log.segment.bytes': whole(
+  'log.segment.bytes': integer(
     'bytes',
     GIB,
     { min: 1 * KIB, max: INT32_MAX },
-    'A segment file that would grow beyond this is closed and the next one begun.',
+    'Size at which a new segment is rolled.',
   ),
-  'log.roll.ms': whole(
+  'log.roll.ms': integer(
     'ms',
     7 * DAY_MS,
     { min: 1 },
-    'A segment is closed when a record arrives that is this much newer than its first one.',
+    'Roll a segment when a record arrives that is this much newer than its first record.',
   ),
-  'log.index.interval.bytes': whole(
+  'log.index.interval.bytes': integer(
     'bytes',
     4 * KIB,
     { min: 0, max: INT32_MAX },
-    'One index entry is written for about this many bytes of log.',
+    'Approximate number of log bytes between index entries.',
   ),
-  'log.index.size.max.bytes': whole(
+  'log.index.size.max.bytes': integer(
     'bytes',
     10 * MIB,
     { min: 1 * KIB, max: INT32_MAX },
-    "Greatest size of a segment's offset index; a full index closes the segment.",
+    "Maximum size of a segment's offset index. A full index rolls the segment.",
   ),
-  'message.max.bytes': whole(
+  'message.max.bytes': integer(
     'bytes',
     MIB + 12,
     { min: 0, max: INT32_MAX },
-    'Greatest record batch (as it is sent, compressed) that a topic accepts.',
+    'Maximum size of a record batch, after compression.',
   ),
   'compression.type': choice(
     ['producer', 'uncompressed', 'gzip', 'snappy', 'lz4', 'zstd'],
     'producer',
-    'How batches are compressed in the log; producer: as they come.',
+    'Compression codec of stored batches; "producer" keeps the codec of the producer.',
   ),
   'log.message.timestamp.type': choice(
     ['CreateTime', 'LogAppendTime'],
     'CreateTime',
-    'Whether a record keeps the time its producer gave it or gets the time of its append.',
+    'Whether record timestamps are set by the producer or by the leader on append.',
   ),
-  'log.message.timestamp.before.max.ms': whole(
+  'log.message.timestamp.before.max.ms': integer(
     'ms',
     Number.MAX_SAFE_INTEGER,
     { min: 0 },
-    'A record whose timestamp lies further in the past than this is refused.',
+    'Reject records with a timestamp further in the past than this.',
   ),
-  'log.message.timestamp.after.max.ms': whole(
+  'log.message.timestamp.after.max.ms': integer(
     'ms',
     HOUR_MS,
     { min: 0 },
-    'A record whose timestamp lies further in the future than this is refused.',
+    'Reject records with a timestamp further in the future than this.',
   ),
 };
 
 const NODE_SETTINGS = {
-  'num.shards': whole(
+  'num.shards': integer(
     'count',
     1,
     { min: 1, max: 64 },
     'Threads that own partitions and client connections on each node.',
   ),
-  'log.level': choice(LOG_LEVELS, 'info', 'Least severity that a node writes to its log.'),
-  'log.retention.check.interval.ms': whole(
+  'log.level': choice(LOG_LEVELS, 'info', 'Minimum severity of log messages.'),
+  'log.retention.check.interval.ms': integer(
     'ms',
     5 * 60_000,
     { min: 1 },
-    'How often a node looks for segments that retention may remove; a log that is a segment ' +
-      'above its retention.bytes does not wait for it.',
+    'Interval between retention checks. A log that exceeds retention.bytes by a whole ' +
+      'segment is checked without waiting.',
   ),
-  'replica.move.bytes.per.second': whole(
+  'replica.move.bytes.per.second': integer(
     'bytes',
     128 * MIB,
     { min: 64 * KIB },
-    'What a node sends at most to replicas that are new, beside what is written meanwhile.',
+    'Maximum rate at which a node copies existing data to new replicas, on top of new writes.',
   ),
-  'log.scrub.interval.ms': whole(
+  'log.scrub.interval.ms': integer(
     'ms',
     DAY_MS,
     { min: -1 },
-    'All logs are read once in this time to find bytes that changed; -1 reads them at start only.',
+    'Period in which all logs are scanned for corruption; -1 scans them only at startup.',
   ),
-  'log.scrub.bytes.per.second': whole(
+  'log.scrub.bytes.per.second': integer(
     'bytes',
     16 * MIB,
     { min: 64 * KIB },
-    'At most so much is read for that, on a thread that nobody waits for.',
+    'Maximum read rate of the background corruption scan.',
   ),
-  'log.wal.file.bytes': whole(
+  'log.wal.file.bytes': integer(
     'bytes',
     8 * MIB,
     { min: 64 * KIB, max: GIB },
     "Size of one recycled file of a shard's write-ahead log.",
   ),
-  'log.wal.batch.files.max': whole(
+  'log.wal.batch.files.max': integer(
     'count',
     32,
     { min: 2, max: 4_096 },
-    'Such files, beside two for votes, that may hold batches of synced topics in one shard; when ' +
-      'all are full of what segments lack, segments are synced before an acknowledgement.',
+    'Maximum number of data WAL files per shard, not counting two for the state WAL. When ' +
+      'all are full, segments are synced directly before a write is acknowledged.',
   ),
-  'metadata.log.max.record.bytes.between.snapshots': whole(
+  'metadata.log.max.record.bytes.between.snapshots': integer(
     'bytes',
     20 * MIB,
     { min: 1 * KIB },
     'The metadata log is replaced by a snapshot after this many bytes, or 10,000 records.',
   ),
-  'log.free.bytes.min': whole(
+  'log.free.bytes.min': integer(
     'bytes',
     64 * MIB,
     { min: 0 },
-    'Produce is refused while the disk of the data directory has less room than this.',
+    'Reject writes while the disk of the data directory has less free space than this.',
   ),
-  'replica.lag.time.max.ms': whole(
+  'replica.lag.time.max.ms': integer(
     'ms',
     30_000,
     { min: 1 },
     "A replica that has not reached the end of its leader's log for this long is not in sync.",
   ),
-  'broker.heartbeat.interval.ms': whole(
+  'broker.heartbeat.interval.ms': integer(
     'ms',
     500,
     { min: 10 },
-    'How often a node tells the controller that it lives.',
+    "Interval between a node's heartbeats to the controller.",
   ),
-  'broker.session.timeout.ms': whole(
+  'broker.session.timeout.ms': integer(
     'ms',
     3_000,
     { min: 50 },
-    'The controller fences a node that it has not heard of for this long.',
+    'The controller fences a node after this long without a heartbeat.',
   ),
-  'raft.heartbeat.interval.ms': whole(
+  'raft.heartbeat.interval.ms': integer(
     'ms',
     100,
     { min: 5, max: 60_000 },
-    'How often a leader with nothing to send tells its followers that it leads.',
+    "Interval between a leader's heartbeats to its followers.",
   ),
-  'raft.election.timeout.ms': whole(
+  'raft.election.timeout.ms': integer(
     'ms',
     600,
     { min: 20, max: 600_000 },
@@ -235,135 +233,135 @@ const NODE_SETTINGS = {
       'If the whole node is silent, it campaigns 200 ms sooner (after 400 ms at the earliest), ' +
       'and at once if the connection closes.',
   ),
-  'raft.stall.timeout.ms': whole(
+  'raft.stall.timeout.ms': integer(
     'ms',
     8_000,
     { min: 500, max: 600_000 },
     'How long a live node may wait for its disk before it loses its leaderships.',
   ),
-  'metrics.topics.max': whole(
+  'metrics.topics.max': integer(
     'count',
     1_000,
     { min: 0, max: 100_000 },
-    'Topics that have metrics of their own; the rest is counted together as "other".',
+    'Maximum number of topics with their own metrics. The rest are reported as "other".',
   ),
-  'metrics.groups.max': whole(
+  'metrics.groups.max': integer(
     'count',
     1_000,
     { min: 0, max: 100_000 },
-    'Consumer groups of a shard that have metrics.',
+    'Maximum number of consumer groups with metrics, per shard.',
   ),
   'auto.leader.rebalance.enable': flag(
     true,
-    'Give leadership back to the first replica of a partition once it is in sync.',
+    "Transfer leadership back to a partition's preferred (first) replica once it is in sync.",
   ),
-  'leader.imbalance.check.interval.seconds': whole(
+  'leader.imbalance.check.interval.seconds': integer(
     'seconds',
     5,
     { min: 1 },
-    'How often a node checks whether it leads partitions in place of their first replica.',
+    'Interval between checks for partitions that are not led by their preferred replica.',
   ),
 };
 
 const CLIENT_SETTINGS = {
-  'socket.request.max.bytes': whole(
+  'socket.request.max.bytes': integer(
     'bytes',
     100 * MIB,
     { min: 1 * KIB, max: INT32_MAX },
     'A Kafka request larger than this closes its connection.',
   ),
-  'socket.send.buffer.bytes': whole(
+  'socket.send.buffer.bytes': integer(
     'bytes',
     100 * KIB,
     { min: -1 },
-    'What the kernel may hold of the answers of a connection: more slows readers nearby, less ' +
-      'those far away; -1 leaves it to the system.',
+    'Socket send buffer of a client connection. Large values slow down nearby consumers and ' +
+      'small values distant ones; -1 uses the OS default.',
   ),
-  'socket.frame.timeout.ms': whole(
+  'socket.frame.timeout.ms': integer(
     'ms',
     60_000,
     { min: 0 },
-    'A Kafka request that has begun must be complete within this time; 0 waits for ever.',
+    'Time allowed for receiving the rest of a partial Kafka request; 0 means no limit.',
   ),
-  'max.connections': whole(
+  'max.connections': integer(
     'count',
     10_000,
     { min: 1 },
     'Connections that a node accepts on each of its Kafka and HTTP ports. Each shard takes an ' +
       'equal share, at most 30,000.',
   ),
-  'connections.max.idle.ms': whole(
+  'connections.max.idle.ms': integer(
     'ms',
     600_000,
     { min: 0 },
-    'A Kafka connection without a request for this long is closed; 0 keeps it.',
+    'Close a Kafka connection after this long without a request; 0 means no limit.',
   ),
-  'fetch.max.bytes': whole(
+  'fetch.max.bytes': integer(
     'bytes',
     55 * MIB,
     { min: 1 * KIB, max: INT32_MAX },
     'Size limit of a Kafka Fetch response; its first batch is returned even if it is larger.',
   ),
-  'producer.id.expiration.ms': whole(
+  'producer.id.expiration.ms': integer(
     'ms',
     DAY_MS,
     { min: 1 },
-    'An idempotent producer is forgotten after this long without a batch; checked every minute.',
+    "Expire an idempotent producer's state after this long without a write. Checked every minute.",
   ),
 };
 
 const GROUP_SETTINGS = {
-  'offsets.topic.num.partitions': whole(
+  'offsets.topic.num.partitions': integer(
     'count',
     50,
     { min: 1, max: 10_000 },
     'Partitions of __consumer_offsets; fixed once the topic exists.',
   ),
-  'offsets.topic.replication.factor': whole(
+  'offsets.topic.replication.factor': integer(
     'count',
     3,
     { min: 1, max: 32 },
-    'Replicas of __consumer_offsets.',
+    'Replication factor of __consumer_offsets.',
   ),
-  'offsets.retention.minutes': whole(
+  'offsets.retention.minutes': integer(
     'minutes',
     7 * 24 * 60,
     { min: 1 },
-    'Offsets of a group without members are dropped at the first check after this long.',
+    'Committed offsets expire at the first check after a group has been empty for this long.',
   ),
-  'offset.metadata.max.bytes': whole(
+  'offset.metadata.max.bytes': integer(
     'bytes',
     4 * KIB,
     { min: 0, max: MIB },
-    'Greatest note that a client may store beside a committed offset.',
+    'Maximum size of the metadata string of an offset commit.',
   ),
   'http.v2.commit.plus.one': flag(
     false,
     'An explicit offset commit over HTTP v2 stores offset + 1, as Confluent REST Proxy does.',
   ),
-  'group.initial.rebalance.delay.ms': whole(
+  'group.initial.rebalance.delay.ms': integer(
     'ms',
     3_000,
     { min: 0 },
     'How long the first rebalance of an empty group waits for more members.',
   ),
-  'group.min.session.timeout.ms': whole(
+  'group.min.session.timeout.ms': integer(
     'ms',
     6_000,
     { min: 1 },
-    'Shortest session timeout that a group member may ask for.',
+    'Minimum session timeout that a group member may request.',
   ),
-  'group.max.session.timeout.ms': whole(
+  'group.max.session.timeout.ms': integer(
     'ms',
     1_800_000,
     { min: 1 },
-    'Longest session timeout that a group member may ask for.',
+    'Maximum session timeout that a group member may request.',
   ),
-  'group.max.size': whole(
+  'group.max.size': integer(
     'count',
     10_000,
     { min: 1, max: INT32_MAX },
-    'Members that one group may have.',
+    'Maximum number of members in a group.',
   ),
 };
 
@@ -375,6 +373,14 @@ export const SETTING_SHAPES = {
   ...GROUP_SETTINGS,
 };
 
+/** The settings by section of docs/configuration.md. */
+export const SETTING_SECTIONS = {
+  'Topic defaults': TOPIC_SETTINGS,
+  'Storage, replication and monitoring': NODE_SETTINGS,
+  'Client connections': CLIENT_SETTINGS,
+  'Consumer groups': GROUP_SETTINGS,
+};
+
 export type SettingName = keyof typeof SETTING_SHAPES;
 /** Every setting with its value, e.g. `settings['num.partitions']`. */
 export type BrokerSettings = {
@@ -382,7 +388,7 @@ export type BrokerSettings = {
 };
 export type SettingValue = number | boolean | string;
 
-/** What DescribeConfigs, `--set` and the documentation read of one setting. */
+/** A setting as DescribeConfigs and `--list-settings` describe it. */
 export type SettingInfo = {
   readonly name: SettingName;
   readonly type: 'int' | 'long' | 'boolean' | 'string';

@@ -1,13 +1,13 @@
 /**
- * Structured logs: one JSON object a line on stderr (words, where that is a terminal), written
- * synchronously so that the last line before a crash is there. Every thread makes its own; nothing
- * on a record's path logs.
+ * Structured logging to stderr: JSON lines, or plain text on a terminal. Writes are synchronous so
+ * that the last line before a crash is kept. Each thread has its own logger; the per-record path
+ * never logs.
  */
 import { fstatSync } from 'node:fs';
 import { type DestinationStream, pino } from 'pino';
 import type { LogLevel } from '../base/log-levels.js';
 
-/** What rooms may use of a logger; small on purpose so that tests can pass a plain object. */
+/** Deliberately small, so that tests can pass a plain object. */
 export type Logger = {
   debug(fields: object, message: string): void;
   info(fields: object, message: string): void;
@@ -19,24 +19,24 @@ export type Logger = {
 /** The logger of a thread: its level may change while it runs. */
 export type ThreadLogger = Logger & { level: string };
 
-/** Lines that wait for a full disk; more than this are lost. */
-const WAITING_BYTES_MAX = 256 * 1024;
+/** Output buffered while the disk is full. Further lines are dropped. */
+const BUFFERED_BYTES_MAX = 256 * 1024;
 const STDERR = 2;
 
-/** A full disk or a closed pipe must not end the node. */
+/** A full disk or a closed pipe must not crash the node. */
 function openStderr(): DestinationStream {
-  const destination = pino.destination({ dest: STDERR, sync: true, maxLength: WAITING_BYTES_MAX });
+  const destination = pino.destination({ dest: STDERR, sync: true, maxLength: BUFFERED_BYTES_MAX });
   destination.on('error', () => {});
   if (!isTerminal()) return destination;
   return { write: (line) => destination.write(`${lineInWords(line)}\n`) };
 }
 
-/** The module that knows terminals brings sockets along: only asked where there may be one. */
+/** node:tty also loads node:net, so it is loaded only if stderr is a character device. */
 function isTerminal(): boolean {
   try {
     if (!fstatSync(STDERR).isCharacterDevice()) return false;
   } catch {
-    // Closed: whatever is written goes nowhere.
+    // stderr is closed.
     return false;
   }
   return process.getBuiltinModule('node:tty').isatty(STDERR);
@@ -46,10 +46,10 @@ function isTerminal(): boolean {
 export function lineInWords(line: string): string {
   const { level, time, msg, ...fields } = JSON.parse(line) as Record<string, unknown>;
   const clock = String(time).slice('2000-01-01T'.length, -1);
-  const words = Object.entries(fields).map(([name, value]) => {
+  const pairs = Object.entries(fields).map(([name, value]) => {
     return `${name}=${typeof value === 'string' ? value : JSON.stringify(value)}`;
   });
-  return [clock, String(level).toUpperCase().padEnd(5), msg, ...words].join(' ');
+  return [clock, String(level).toUpperCase().padEnd(5), msg, ...pairs].join(' ');
 }
 
 /** A logger whose lines all carry `fields`; `level` is the setting log.level. */

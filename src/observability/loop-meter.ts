@@ -1,13 +1,10 @@
-/**
- * How a thread's event loop fares: how late its ticks come, and, once somebody wants to know, how
- * long its garbage collections take. Before that it costs a subtraction a tick. Any thread.
- */
+/** Measures a thread's event loop delay and, from the first scrape on, its GC pauses. */
 import type { NodeGCPerformanceDetail, PerformanceEntry } from 'node:perf_hooks';
 import { GC_KINDS, type ShardCounters } from './shard-counters.js';
 
 /**
- * By the bit that V8 gives each kind; a minor one may be of either of two sorts. Written out,
- * because the module that names them takes memory that a node nobody scrapes need not have.
+ * V8's GC type flags; two of them are minor collections. They are hard-coded because loading the
+ * module that exports them costs memory even on a node that is never scraped.
  */
 export const GC_KIND_BITS: ReadonlyMap<number, (typeof GC_KINDS)[number]> = new Map([
   [1, 'minor'],
@@ -25,13 +22,13 @@ export class LoopMeter {
     this.#counters = counters;
   }
 
-  /** The thread woke for its ticks, so much later than it should. */
+  /** Records how late the tick timer fired. */
   woken(lateMs: number): void {
     // Timers are rounded to whole milliseconds, so it may be a little early.
     this.#counters.observe('loopDelays', 0, Math.max(0, lateMs));
   }
 
-  /** Counts garbage collections from now on; further calls change nothing. */
+  /** Starts counting garbage collections. Idempotent. */
   watchGc(): void {
     if (this.#observer !== null) return;
     this.#observer = new PerformanceObserver((list) => {

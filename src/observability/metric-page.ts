@@ -1,7 +1,6 @@
 /**
- * One scrape as text: samples are put in under the names of the table, prom-client writes them
- * down. Promise: no sample without its labels, no label that the table does not name. Loaded by the
- * first scrape; main thread.
+ * Renders one scrape with prom-client. The types require exactly the labels that the metric table
+ * declares. Loaded on the main thread by the first scrape.
  */
 import { Gauge, type MetricObjectWithValues, type MetricValue, Registry } from 'prom-client';
 import {
@@ -19,10 +18,7 @@ type Sample = {
   readonly value: number;
 };
 
-/**
- * prom-client asks each metric for its values when it writes a page. Ours have them already: they
- * were counted elsewhere, and are put in whole.
- */
+/** Adapts samples that were aggregated elsewhere to prom-client's metric interface. */
 class Family extends Gauge<string> {
   readonly #name: string;
   readonly #shape: MetricShape;
@@ -36,10 +32,13 @@ class Family extends Gauge<string> {
 
   override get(): Promise<MetricObjectWithValues<MetricValue<string>>> {
     const { help, type } = this.#shape;
-    // Its types name metrics by numbers, its code by words.
+    // prom-client declares `type` as a numeric enum but uses strings at run time.
     const found: unknown = {
-      ...{ name: this.#name, help, type },
-      ...{ values: this.samples, aggregator: 'sum' },
+      name: this.#name,
+      help,
+      type,
+      values: this.samples,
+      aggregator: 'sum',
     };
     return Promise.resolve(found as MetricObjectWithValues<MetricValue<string>>);
   }

@@ -1,15 +1,15 @@
 /**
- * What a thread found damaged on its disk and put right: a line in the log for each, a counter, and
- * the newest of them for `lograft doctor`. Promise: nothing is mended in silence. Any thread.
+ * Reports repairs of corrupt data. Each is logged and counted, and the most recent are kept for
+ * `lograft doctor`. One instance per thread.
  *
- *   batches    damaged batches of a log, replaced by a leader's
- *   replica    a replica that gave up a part of its log; its leader brings it again
- *   index      an index of a segment, made anew from the log
- *   folder     a small file of a partition's folder, written again from memory
- *   producers  what a clean stop left of idempotent producers, read from the log instead
- *   wal        frames of a write-ahead log, taken from its copy
- *   metadata   the metadata log or a snapshot of it, replaced by a new snapshot or a peer's
- *   identity   whose directory it is, and the first voters, taken from the copy
+ *   batches    corrupt batches, replaced with the leader's copy
+ *   replica    a truncated log, replicated again from the leader
+ *   index      a segment index, rebuilt from the log
+ *   folder     a metadata file in a partition directory, rewritten from memory
+ *   producers  the producer state snapshot, rebuilt from the log
+ *   wal        WAL frames, restored from their copy
+ *   metadata   the metadata log or its snapshot, replaced by a new snapshot or a peer's
+ *   identity   the directory's identity and initial voters, restored from their copy
  */
 import type { Clock } from '../base/clock.js';
 import type { WallMs } from '../base/units.js';
@@ -20,7 +20,7 @@ export type RepairKind = (typeof REPAIR_KINDS)[number];
 
 export type Repair = {
   readonly what: RepairKind;
-  /** The file, or the offsets, in words. */
+  /** Describes the affected file or offsets. */
   readonly detail: string;
   readonly topic?: string;
   readonly partition?: number;
@@ -48,7 +48,7 @@ export class Repairs {
   }
 
   note(repair: Repair): void {
-    this.#logger.warn({ ...repair }, 'damage mended');
+    this.#logger.warn({ ...repair }, 'corruption repaired');
     this.#counters.add('repairs', REPAIR_KINDS.indexOf(repair.what));
     this.#newest.push({ ...repair, atMs: this.#clock.wallMs() });
     if (this.#newest.length > NEWEST_MAX) this.#newest.shift();

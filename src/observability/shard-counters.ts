@@ -1,27 +1,26 @@
 /**
- * What a thread counts, in memory that the main thread reads without asking: a scrape costs the
- * thread nothing. Promise: one writer per cell, the thread that was given the memory; a reader sees
- * each cell whole, and no cell goes back but for those of a topic that was deleted.
+ * A thread's counters in shared memory, so that the main thread can scrape them without
+ * interrupting it. Only the owning thread writes. Cells never decrease, except those of a deleted
+ * topic.
  *
  *     ┌ fields, in the order of FIELDS ──────────────┐┌ topics ───────────────────────────────┐
  *     │ counters: one cell each                      ││ slot 0: every topic without a slot    │
  *     │ histograms: buckets, over the last, sum (ms) ││ slot n: bytes in, records in, … out   │
  *     └──────────────────────────────────────────────┘└───────────────────────────────────────┘
  *
- * Cells are doubles: exact up to 2^53, and an aligned store of eight bytes is never seen by halves
- * on the machines that Node runs on.
+ * Cells are doubles: exact up to 2^53, and aligned 8-byte stores do not tear on supported CPUs.
  */
 import { assert } from '../base/assert.js';
 import type { TopicId } from '../base/units.js';
 
-/** Upper ends of all histograms' buckets, in milliseconds. */
+/** Upper bounds of the histogram buckets, in milliseconds. */
 export const BUCKETS_MS = [
   0.25, 0.5, 1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 5_000, 10_000,
 ] as const;
-/** The buckets, one for what is over the last, and the sum. */
+/** The buckets, the overflow bucket and the sum. */
 const HISTOGRAM_CELLS = BUCKETS_MS.length + 2;
 
-/** Why a replica stood in the election that it won. */
+/** Why the winner of an election campaigned. */
 export const ELECTION_REASONS = [
   'start',
   'link-closed',
@@ -31,10 +30,10 @@ export const ELECTION_REASONS = [
   'recovery',
 ] as const;
 export const GC_KINDS = ['minor', 'major', 'incremental', 'weakcb'] as const;
-/** Whom a door sent away: a connection over the bound, or one whose bytes made no sense. */
+/** Why a listener closed a connection: the connection limit, or a malformed request. */
 export const REFUSALS = ['kafka-connection', 'kafka-request', 'http-connection'] as const;
 export const HTTP_KINDS = ['produce', 'stream', 'records'] as const;
-/** What was damaged and is right again: see `repairs.ts`. */
+/** Described in `repairs.ts`. */
 export const REPAIR_KINDS = [
   'batches',
   'replica',
@@ -45,7 +44,7 @@ export const REPAIR_KINDS = [
   'metadata',
   'identity',
 ] as const;
-/** Kafka APIs by their place in the list of all. */
+/** Kafka APIs are indexed by their position in the API list. */
 const KAFKA_APIS_MAX = 64;
 
 const counters = (members: readonly string[]) => ({ cells: 1, members: members.length });
@@ -69,9 +68,9 @@ export type CounterField = 'elections' | 'gcPauses' | 'gcMs' | 'refusals' | 'rep
 export type HistogramField = Exclude<Field, CounterField>;
 
 /** First cell of each field, and where topics begin. */
-const { starts: START, end: TOPICS_START } = place();
+const { starts: START, end: TOPICS_START } = layOutFields();
 
-function place(): { starts: Readonly<Record<Field, number>>; end: number } {
+function layOutFields(): { starts: Readonly<Record<Field, number>>; end: number } {
   let end = 0;
   const starts = {} as Record<Field, number>;
   for (const [field, { cells, members }] of Object.entries(FIELDS)) {
@@ -92,7 +91,7 @@ export type HistogramCells = {
   readonly sumMs: number;
 };
 
-/** One topic's cells: looked up once, then additions. */
+/** A handle to one topic's cells, which saves a lookup per update. */
 export class TopicTraffic {
   readonly #cells: Float64Array;
   /** First cell. */
@@ -127,9 +126,9 @@ export class ShardCounters {
   readonly #owners: (TopicId | null)[] = [null];
   readonly #others: TopicTraffic;
 
-  /** `topicsMax` topics get a slot of their own. `memory`: what another thread reads, or made. */
+  /** Up to `topicsMax` topics get their own slot. Pass `memory` to share another thread's cells. */
   constructor(topicsMax: number, memory = new SharedArrayBuffer(memoryBytes(topicsMax))) {
-    assert(memory.byteLength === memoryBytes(topicsMax), 'both ends know the layout', {
+    assert(memory.byteLength === memoryBytes(topicsMax), 'counter memory matches the layout', {
       byteLength: memory.byteLength,
       topicsMax,
     });
@@ -157,34 +156,34 @@ export class ShardCounters {
     cells[sum] = (cells[sum] as number) + ms;
   }
 
-  /** To be kept by who counts often; it stays good until {@link retain} leaves its topic out. */
+  /** Callers may cache the handle. It is valid until {@link retain} drops the topic. */
   topic(topicId: TopicId): TopicTraffic {
-    return this.#topics.get(topicId) ?? this.#admit(topicId);
+    return this.#topics.get(topicId) ?? this.#allocateSlot(topicId);
   }
 
-  /** Frees the slots of all other topics; what they counted goes on in that of the others. */
-  retain(isThere: (topicId: TopicId) => boolean): void {
+  /** Frees the slots of deleted topics and adds their counts to slot 0. */
+  retain(exists: (topicId: TopicId) => boolean): void {
     for (const [topicId, traffic] of this.#topics) {
-      if (isThere(topicId)) continue;
+      if (exists(topicId)) continue;
       const { at } = traffic;
       const slot = (at - TOPICS_START) / TRAFFIC.length;
       const { bytesIn, recordsIn, bytesOut, recordsOut } = this.traffic(slot);
       this.#others.in(bytesIn, recordsIn);
       this.#others.out(bytesOut, recordsOut);
       this.#cells.fill(0, at, at + TRAFFIC.length);
-      // Who still holds it counts there, too.
+      // Redirect cached handles to slot 0.
       traffic.at = TOPICS_START;
       this.#topics.delete(topicId);
       this.#owners[slot] = null;
     }
   }
 
-  /** Whose each slot is; of slot 0 nobody's. */
+  /** The topic of each slot; null for slot 0 and free slots. */
   get owners(): readonly (TopicId | null)[] {
     return this.#owners;
   }
 
-  #admit(topicId: TopicId): TopicTraffic {
+  #allocateSlot(topicId: TopicId): TopicTraffic {
     const free = this.#owners.indexOf(null, 1);
     const slot = free === -1 ? this.#owners.length : free;
     if (slot > this.#topicsMax) return this.#others;

@@ -76,7 +76,7 @@ async function writeEverywhere(batches: number): Promise<void> {
 function mendedSince(node: number, lines: number): LogLine[] {
   return readLog(cluster, node)
     .slice(lines)
-    .filter(({ msg }) => msg === 'damage mended');
+    .filter(({ msg }) => msg === 'corruption repaired');
 }
 
 /** Rots a file of each partition; returns what is missing in the node's words. */

@@ -6,9 +6,9 @@ import { LograftError } from '#src/base/errors.js';
 import { type LoadOptions, loadClusterConfig } from '#src/config/config.js';
 import { environmentName } from '#src/config/config-overrides.js';
 import { configReader } from '#src/config/config-reader.js';
+import { packagedConfigFile } from '#src/config/defaults.js';
 import {
   brokerConfig,
-  packagedConfigFile,
   readResolvedConfig,
   resolvedConfigFile,
   writeResolvedConfig,

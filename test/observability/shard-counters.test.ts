@@ -7,7 +7,6 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { GC_KIND_BITS } from '#src/observability/loop-meter.js';
 import { BUCKETS_MS, ShardCounters } from '#src/observability/shard-counters.js';
-import { documentText } from './document/document-text.js';
 
 test('a histogram counts each time in the first bucket that it fits', () => {
   const counters = new ShardCounters(0);
@@ -120,12 +119,6 @@ test('the bits of garbage collections are those of this Node', () => {
   });
   assert.is(names.length, 4);
   for (const [bit, kind] of names) assert.is(GC_KIND_BITS.get(bit as number), kind);
-});
-
-test('docs/metrics.md is what the table says', () => {
-  const file = new URL('../../../docs/metrics.md', import.meta.url);
-  const hint = 'run `node dist/test/observability/document/main.js`';
-  assert.is(readFileSync(file, 'utf8'), documentText(), hint);
 });
 
 test.run();

@@ -82,7 +82,7 @@ export const BRANCHES: readonly string[] = [
   'cannot-start',
   'open-failed',
   'damage-found',
-  'damage mended',
+  'corruption repaired',
   'send-unreadable',
   'batches-replayed-killed',
   'batches-replayed-power',

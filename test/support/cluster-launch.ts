@@ -9,12 +9,8 @@ import { spawn } from 'node:child_process';
 import { closeSync, fstatSync, mkdirSync, openSync, readFileSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { type ClusterConfig, loadClusterConfig } from '#src/config/config.js';
-import {
-  nodeDirectory,
-  packagedConfigFile,
-  resolvedConfigFile,
-  writeResolvedConfig,
-} from '#src/config/node-config.js';
+import { packagedConfigFile } from '#src/config/defaults.js';
+import { nodeDirectory, resolvedConfigFile, writeResolvedConfig } from '#src/config/node-config.js';
 import { type ProcessId, identify, stateOf } from '#src/broker/node/processes.js';
 import { SUPERVISOR_PID, SUPERVISOR_START } from '#src/broker/node/supervision.js';
 import { readCluster, updateCluster, withNode } from '#src/cli/cluster/cluster-file.js';

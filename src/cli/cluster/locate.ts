@@ -5,7 +5,7 @@
 import { LograftError } from '../../base/errors.js';
 import type { NodeId } from '../../base/units.js';
 import type { ClusterConfig } from '../../config/config.js';
-import { DEFAULT_BASE_PORT } from '../../config/node-config.js';
+import { DEFAULT_BASE_PORT } from '../../config/defaults.js';
 import type { NodeAddresses } from '../../broker/admin/node-status.js';
 import { stateOf } from '../../broker/node/processes.js';
 import { resolveUserPath } from '../../config/user-path.js';

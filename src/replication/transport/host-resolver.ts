@@ -3,19 +3,13 @@
  * the result of the last successful one, so a peer that moved is found on the next attempt and a
  * DNS outage does not keep nodes apart. Runs on the thread that owns the links.
  */
-import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
+import { systemLookup } from '../../base/dns.js';
 import type { Logger } from '../../observability/logger.js';
 
 export type Lookup = (host: string) => Promise<readonly string[]>;
 
 type Entry = { addresses: readonly string[]; isPending: boolean; isFailing: boolean };
-
-/** IPv4 first, because `0.0.0.0` is the usual listen address. */
-export async function systemLookup(host: string): Promise<readonly string[]> {
-  const found = await lookup(host, { all: true });
-  return found.sort((a, b) => a.family - b.family).map(({ address }) => address);
-}
 
 export class HostResolver {
   readonly #logger: Logger;
