@@ -1,6 +1,6 @@
 /**
- * Records as server-sent events from three real nodes: nothing is lost or repeated when the leader
- * dies, and who does not read costs a bounded amount of memory.
+ * Server-Sent Events on three nodes: no loss or duplicates on failover, and bounded memory for slow
+ * clients.
  */
 import { readFileSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
@@ -60,7 +60,7 @@ test('from the beginning, from an offset, after the last event, and from now on'
   stop.abort();
 });
 
-test('who has seen nothing yet comes back to the same place', async () => {
+test('a client without events reconnects at the same offset', async () => {
   const stop = new AbortController();
   const { signal } = stop;
   await cluster.createTopic('quiet', 1);
@@ -76,7 +76,7 @@ test('who has seen nothing yet comes back to the same place', async () => {
   stop.abort();
 });
 
-test('what is wrong is said before the stream begins', async () => {
+test('errors are reported before the stream starts', async () => {
   const beyond = await http.ask(1, `${PATH}?offset=999`);
   assert.equal([beyond.status, beyond.json['code']], [416, 'OFFSET_OUT_OF_RANGE']);
   const header = await http.ask(1, PATH, { headers: { 'last-event-id': 'x' } });
@@ -92,7 +92,7 @@ function residentBytes(node: number): number {
   return Number(/VmRSS:\s+(\d+) kB/.exec(status)?.[1]) * 1024;
 }
 
-test('readers that do not read: little memory, and all of it when they do', async () => {
+test('stalled readers use little memory and later receive everything', async () => {
   const MIB = 1 << 20;
   const records = 30;
   const readers = 30;

@@ -1,4 +1,4 @@
-/** The programs of examples/stream-reader, as they lie there, against real nodes. */
+/** Runs the programs in examples/stream-reader against real nodes. */
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { fileURLToPath } from 'node:url';

@@ -1,6 +1,6 @@
 /**
- * Hostile and broken clients: whatever they send, each is answered with a problem or cut off, the
- * node lives on, and nothing of it reaches its log as a failure of ours.
+ * Malicious and broken clients get an error or are disconnected. The node keeps running and logs no
+ * internal error.
  */
 import { connect } from 'node:net';
 import { readFileSync } from 'node:fs';
@@ -67,7 +67,7 @@ test.before(async () => {
 });
 test.after(() => cluster.down());
 
-test('bodies that lie or cannot be read', async () => {
+test('malformed and mislabelled bodies', async () => {
   const path = '/topics/t/records';
   const ndjson = 'application/x-ndjson';
   const refused = [400, 'INVALID_REQUEST'] as const;
@@ -123,7 +123,7 @@ test('heads that are too large, and requests that never end', async () => {
   assert.match(text, /^(HTTP\/1\.1 408 [^]*)?$/);
 });
 
-test('names that every object has are no values', async () => {
+test('Object.prototype property names are not valid values', async () => {
   const path = '/topics/t/records?partition=0';
   const refused = [400, 'INVALID_REQUEST'];
   for (const acks of Object.getOwnPropertyNames(Object.prototype)) {
@@ -134,7 +134,7 @@ test('names that every object has are no values', async () => {
   assert.is((await fetch(url('/livez'))).status, 200);
 });
 
-test("pages of other sites, and other sites' names for this node, are refused", async () => {
+test('foreign Origin and Host headers are rejected', async () => {
   const ask = async (line: string) => {
     const target = '/topics/t/records?partition=0';
     const bytes = `POST ${target} HTTP/1.1\r\n${line}Content-Length: 1\r\n\r\nx`;
@@ -181,7 +181,7 @@ test(`mutated requests, seed ${SEED}`, async () => {
   assert.not.match(log, 'an HTTP request failed');
 });
 
-test('connections that only exist', async () => {
+test('connections that send nothing', async () => {
   const sockets = Array.from({ length: IDLE }, () => {
     const socket = connect(cluster.basePort + 201, '127.0.0.1');
     socket.on('error', () => {

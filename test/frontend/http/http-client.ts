@@ -1,4 +1,4 @@
-/** A cluster as curl sees it: one function for a request, one for a stream of events. */
+/** HTTP test helpers for requests and event streams. */
 import { TestCluster } from '../../support/cluster.js';
 
 export type Answer = {

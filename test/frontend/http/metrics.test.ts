@@ -1,4 +1,4 @@
-/** /metrics on three real nodes: numbers are exact, bounded, and tell of a node that died. */
+/** /metrics on three nodes: exact values, bounded cardinality, and node failures. */
 import { spawnSync } from 'node:child_process';
 import { request } from 'node:http';
 import { Kafka, logLevel, Partitioners } from 'kafkajs';
@@ -69,7 +69,7 @@ function post(node: number, path: string, body: string): Promise<number> {
   });
 }
 
-test('a page says what the table says, and nothing else', async () => {
+test('a scrape contains exactly the declared metrics', async () => {
   await produce('orders', 1, 1);
   const text = await page(1);
   const { types, samples } = new Exposition(text);
@@ -89,7 +89,7 @@ test('a page says what the table says, and nothing else', async () => {
   else process.stdout.write('# skip: promtool is not installed\n');
 });
 
-test('traffic is counted to the byte, through every door', async () => {
+test('traffic is counted exactly on every front end', async () => {
   const topic = { topic: 'orders' };
   await produce('orders', 299, 3);
   assert.is(await sum('lograft_topic_records_in_total', topic), 300);
@@ -123,7 +123,7 @@ test('traffic is counted to the byte, through every door', async () => {
   assert.is(await sum('lograft_topic_records_out_total', topic), 300 + 3 * 102 + 4);
 });
 
-test('syncs, commits, elections and threads have numbers', async () => {
+test('syncs, commits, elections and threads have metrics', async () => {
   for (const exposition of await scrapeAll()) {
     const { sum: of } = { sum: (name: string) => exposition.sum(name) };
     assert.ok(of('lograft_sync_duration_seconds_count') > 0);
@@ -142,7 +142,7 @@ test('syncs, commits, elections and threads have numbers', async () => {
   assert.ok((await sum('lograft_elections_total', { reason: 'start' })) > 0);
 });
 
-test('the lag of a group is right, at its coordinator alone', async () => {
+test('only the coordinator reports the lag of a group', async () => {
   await cluster.createTopic('lagging', 3);
   await produce('lagging', 50, 3);
   const consumer = kafka.consumer({ groupId: 'readers' });
@@ -174,7 +174,7 @@ test('the lag of a group is right, at its coordinator alone', async () => {
   assert.is(shown[0]?.of('kafka_consumergroup_lag', group).length, 3);
 });
 
-test('however many topics there are, so many have series', async () => {
+test('the number of topics with series is bounded', async () => {
   const names = Array.from({ length: 8 }, (_, i) => `many-${i}`);
   for (const name of names) assert.is(await post(1, '/topics', JSON.stringify({ name })), 201);
   const before = await sum('lograft_topic_records_in_total');
@@ -194,7 +194,7 @@ test('however many topics there are, so many have series', async () => {
   assert.ok((await sum('lograft_topic_records_in_total', { topic: 'other' })) >= other);
 });
 
-test('a dead node shows at the others', async () => {
+test('the other nodes report a dead node', async () => {
   assert.is(await sum('lograft_under_replicated_partitions'), 0);
   await killNode(cluster, 3);
   nodes = [1, 2];

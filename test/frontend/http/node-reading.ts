@@ -1,7 +1,6 @@
 /**
- * What Node's own HTTP server makes of some bytes: the judge of our reader of heads. The bytes go
- * through a real `http.Server` by way of a stream that it takes for a connection, so it is
- * synchronous and opens no socket. Main thread or a fuzzer's.
+ * The oracle for the request head parser. It feeds bytes to a real `http.Server` through an in-
+ * memory stream, so it is synchronous and opens no socket.
  */
 import { type IncomingMessage, createServer } from 'node:http';
 import { Duplex } from 'node:stream';

@@ -1,4 +1,4 @@
-/** A client of the HTTP door that puts its bytes on the wire itself. */
+/** An HTTP client that writes raw bytes to a socket. */
 import { connect, type Socket } from 'node:net';
 import * as assert from 'uvu/assert';
 

@@ -1,7 +1,6 @@
 /**
- * Bodies of many records as people and their libraries write them, in every spelling that JSON
- * allows, and the promise of the native cutter for any bytes at all: the batches that the door's
- * own reading gives, or a fault where that refuses; only what is seldom seen may be left to it.
+ * Generates multi-record bodies in every JSON spelling, and checks that the native parser yields
+ * the same batches and errors as the general one. It may fall back only for rare input.
  */
 import fc from 'fast-check';
 import * as assert from 'uvu/assert';

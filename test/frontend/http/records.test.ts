@@ -1,4 +1,4 @@
-/** Records by HTTP on three real nodes: any of them takes, and gives, any partition. */
+/** Records over HTTP on three nodes, each of which serves every partition. */
 import { CompressionTypes, Kafka, logLevel, Partitioners } from 'kafkajs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -87,7 +87,7 @@ test('lines and arrays of records; keys choose as Kafka clients do', async () =>
   assert.is(found.headers.get('lograft-next-offset'), String((first?.offset ?? 0) + 2));
 });
 
-test('a read at the end waits for news, through a node that does not lead', async () => {
+test('a long poll works through a node that is not the leader', async () => {
   const records = '/topics/orders/partitions/0/records';
   const { json } = await ask(1, `${records}?offset=latest`);
   const end = Number(json['nextOffset']);
@@ -118,7 +118,7 @@ test('compressed batches of other clients are read', async () => {
   assert.is(found.json['nextOffset'], from + 1);
 });
 
-test('what is wrong is named, with a code and a way out', async () => {
+test('errors have a code, a cause and a remedy', async () => {
   const cases: [string, number, string, RegExp][] = [
     ['/topics/none/partitions/0/records', 404, 'UNKNOWN_TOPIC', /no topic "none".*POST \/topics/],
     ['/topics/orders/partitions/9/records', 404, 'UNKNOWN_PARTITION', /0 to 2, not 9/],
@@ -167,7 +167,7 @@ test('what is wrong is named, with a code and a way out', async () => {
   assert.ok(coordinators.status === 404 || coordinators.status === 400);
 });
 
-test('topics are made, described and removed; nodes say how they are', async () => {
+test('topic administration and node status routes', async () => {
   const made = await post(
     3,
     '/topics',
@@ -210,7 +210,7 @@ test('topics are made, described and removed; nodes say how they are', async () 
   }
 });
 
-test('the leader is killed: another one answers, or it is said when to come again', async () => {
+test('after the leader is killed, requests succeed or get Retry-After', async () => {
   const { topics } = await cluster.status();
   const orders = topics.find(({ name }) => name === 'orders');
   const leader = orders?.partitions[0]?.leader ?? 0;

@@ -1,4 +1,4 @@
-/** Producing as clients of the known REST proxies do (v2), through nodes that do not lead. */
+/** REST Proxy v2 produce requests, sent to nodes that are not the leader. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { TestCluster } from '../../support/cluster.js';
@@ -57,7 +57,7 @@ test('embedded bytes come as base64; a path names the partition', async () => {
   ]);
 });
 
-test('errors have their numbers', async () => {
+test('errors have REST Proxy codes', async () => {
   const one = '{"records":[{"value":1}]}';
   const cases: [string, string, string, number, number, RegExp][] = [
     ['/topics/none', one, JSON_V2, 404, 40401, /none/],
@@ -83,7 +83,7 @@ test('errors have their numbers', async () => {
   assert.equal([plain.status, plain.type], [415, 'application/problem+json']);
 });
 
-test('a partition that fails says so beside those that do not', async () => {
+test('a partial failure is reported per record', async () => {
   const large = `"${'x'.repeat(2 << 20)}"`;
   const body = `{"records":[{"partition":0,"value":1},{"partition":1,"value":${large}}]}`;
   const { status, json } = await http.post(1, '/topics/orders', body, JSON_V2);

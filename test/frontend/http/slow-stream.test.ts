@@ -1,7 +1,4 @@
-/**
- * Streams whose readers take their time: they cost the broker next to nothing, and what retention
- * takes meanwhile is missing at a clear end, never replaced by something else.
- */
+/** Slow stream readers use little memory, and retention visibly truncates their streams. */
 import { once } from 'node:events';
 import { get, type IncomingMessage } from 'node:http';
 import { test } from 'uvu';
@@ -68,7 +65,7 @@ function judge(bytes: Buffer): number {
   return next;
 }
 
-test('readers that do not read cost descriptors, not memory, and get all of it later', async () => {
+test('stalled readers hold descriptors, not memory, and later get everything', async () => {
   const before = residentBytes(pid);
   const filesBefore = openFiles(pid);
   const waiting = await Promise.all(Array.from({ length: READERS }, () => begin('?offset=0')));
@@ -88,7 +85,7 @@ test('readers that do not read cost descriptors, not memory, and get all of it l
   await waitFor('their descriptors to be given back', () => openFiles(pid) <= filesBefore + 4);
 });
 
-test('what retention takes from a slow reader ends its stream, visibly', async () => {
+test('retention visibly truncates the stream of a slow reader', async () => {
   const slow = await begin('?offset=0');
   const said = Number(slow.headers['content-length']);
   await cluster.mustRun(['topic', 'alter', 'big', '-c', `retention.bytes=${8 * MIB}`]);

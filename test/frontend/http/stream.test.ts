@@ -1,4 +1,4 @@
-/** The log's own bytes by HTTP: every batch whole and sound, every byte once. */
+/** The raw stream returns complete, valid batches, with every byte exactly once. */
 import { get, type IncomingMessage } from 'node:http';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -69,7 +69,7 @@ test.before(async () => {
 });
 test.after(() => cluster.down());
 
-test('every node streams the same bytes, over segments, and says how many', async () => {
+test('every node streams the same bytes across segments, with Content-Length', async () => {
   for (const node of [1, 2, 3]) {
     const { status, headers, bytes } = await stream(node);
     assert.is(status, 200);
@@ -86,7 +86,7 @@ test('every node streams the same bytes, over segments, and says how many', asyn
   }
 });
 
-test('HEAD gives the head, also of what would not end, and keeps the connection', async () => {
+test('HEAD returns the headers, even with follow, and keeps the connection', async () => {
   const client = new RawClient(Number(new URL(url(1, '/')).port));
   client.write(`HEAD ${STREAM}?follow=true HTTP/1.1\r\nHost: localhost\r\n\r\n`);
   assert.is((await client.answer())?.headers.get('lograft-first-offset'), '0');
@@ -106,7 +106,7 @@ test('an offset begins at the batch that holds it, an end leaves out what is abo
   assert.equal([none.status, none.bytes.length], [200, 0]);
 });
 
-test('a range of bytes goes on where a client was cut off', async () => {
+test('Range resumes an interrupted download', async () => {
   const at = 70_001;
   for (const node of [1, 2, 3]) {
     const rest = await stream(node, '', { range: `bytes=${at}-` });
@@ -122,7 +122,7 @@ test('a range of bytes goes on where a client was cut off', async () => {
   }
 });
 
-test('offsets that the log does not have are refused with what it has', async () => {
+test('an out-of-range offset is rejected with the valid range', async () => {
   const { status, bytes } = await stream(3, '?offset=99999');
   const problem = JSON.parse(bytes.toString());
   assert.equal([status, problem.code], [416, 'OFFSET_OUT_OF_RANGE']);
@@ -130,7 +130,7 @@ test('offsets that the log does not have are refused with what it has', async ()
   assert.is((await stream(1, '?offset=-1')).status, 400);
 });
 
-test('who says no more is served to the end, but for a follower, who has none', async () => {
+test('a half-close ends a followed stream but not a finite one', async () => {
   const { topics } = await cluster.status();
   const leader = topics.find(({ name }) => name === 'logs')?.partitions[0]?.leader as number;
   const ask = (query: string): RawClient => {
@@ -212,7 +212,7 @@ test('a resumed download is never spliced after appends, a trim or re-creation',
   assert.is((await download('?offset=0', range)).status, 428);
 });
 
-test('a follower of the log gets what is written later, also when the leader dies', async () => {
+test('a followed stream receives later writes, even after a failover', async () => {
   const { topics } = await cluster.status();
   const leader = topics.find(({ name }) => name === 'logs')?.partitions[0]?.leader as number;
   const other = [1, 2, 3].find((node) => node !== leader) as number;

@@ -34,7 +34,7 @@ test.before(async () => {
 });
 test.after(() => cluster.down());
 
-test('topics are made, shown with their settings, and removed', async () => {
+test('topics are created, described with their configs, and deleted', async () => {
   const configs = [{ name: 'retention.ms', value: '1000000' }];
   const wanted = { topic_name: 'made', partitions_count: 4, replication_factor: 3, configs };
   const made = await http.post(2, `${base}/topics`, JSON.stringify(wanted), JSON_TYPE);
@@ -132,7 +132,7 @@ test('v2 lists the brokers and the offsets of a partition', async () => {
   assert.is(unknown.json['error_code'], 40402);
 });
 
-test('errors have their numbers', async () => {
+test('errors have REST Proxy codes', async () => {
   const cases: [string, number, number, RegExp][] = [
     ['/v3/clusters/other', 404, 404, /not "other"/],
     [`${base}/topics/none`, 404, 40403, /none/],

@@ -41,7 +41,7 @@ test('exactly what has a handler is advertised', () => {
   );
 });
 
-test('what librdkafka derives its features from is covered', () => {
+test('the versions that librdkafka detects features by are advertised', () => {
   const needed: readonly (readonly [number, number])[] = [
     [0, 0],
     [0, 3],
@@ -107,7 +107,7 @@ test('of an unknown key or version only the first fields are read', () => {
   assert.is(newerHead.bodyStart, -1);
 });
 
-test('a header that is cut, or lies about the client id or its tags', () => {
+test('a truncated header, or one with a wrong client id or tag length', () => {
   const whole = '0012' + '0003' + '00000001' + '000161' + '00';
   for (let length = 0; length < whole.length / 2; length++) {
     const bytes = Buffer.from(whole, 'hex').subarray(0, length);
@@ -124,7 +124,7 @@ test('a header that is cut, or lies about the client id or its tags', () => {
   }
 });
 
-test('error codes say what an answer proves', () => {
+test('error codes are classified by write outcome', () => {
   assert.is(ERROR.NONE, 0);
   assert.is(errorInfo(0).outcome, 'none');
   for (const name of ['REQUEST_TIMED_OUT', 'NOT_LEADER_OR_FOLLOWER'] as const) {

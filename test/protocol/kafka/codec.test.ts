@@ -1,7 +1,6 @@
 /**
- * Both directions of every table, in every version, with values drawn from the table itself; and
- * bytes that follow no table: whatever they are, decoding ends, throws nothing but CodecError and
- * makes no room for promises.
+ * Round-trips every schema and version with generated values. For arbitrary input, decoding
+ * terminates, throws only CodecError, and never allocates for unverified lengths.
  */
 import { decodeMessage } from '#src/protocol/kafka/decode.js';
 import { encodeMessage } from '#src/protocol/kafka/encode.js';
@@ -57,7 +56,7 @@ test('what was encoded decodes to the same value, and encodes to the same bytes 
   }
 });
 
-test('every shorter piece of a message is refused, every longer one is tolerated', () => {
+test('truncated messages are rejected, and trailing bytes are ignored', () => {
   for (const { message, version, label } of all) {
     const [value] = fc.sample(messageValues(message, version), { seed: 11, numRuns: 1 });
     const bytes = encode(message, version, value ?? {});
@@ -97,7 +96,7 @@ test('random and mutated bytes: a value or a CodecError', () => {
   }
 });
 
-test('lengths and counts of two billion cost nothing, wherever they stand', () => {
+test('lengths and counts of two billion allocate nothing, at any position', () => {
   const hostile = ['7fffffff', '7fff', 'ffffffff0f', 'ffffffff07', '80000000', 'ffffffffffff'];
   const before = process.memoryUsage();
   for (const { message, version } of all) {
@@ -123,7 +122,7 @@ test('a count that does not fit is refused before any element is read', () => {
   assert.throws(() => decode(metadataApi.request, 9, compact), /count 4294967294 does not fit 0 /);
 });
 
-test('an element of two bytes does not become fifty in memory without end', () => {
+test('the total number of array elements is limited', () => {
   const count = ELEMENTS_MAX + 1;
   const head = Buffer.alloc(4);
   head.writeInt32BE(count);
@@ -137,7 +136,7 @@ test('null where a version does not allow it', () => {
   assert.throws(() => encode(metadataApi.request, 0, { topics: null }), /null in topics/);
 });
 
-test('values that do not fit their field are never cut', () => {
+test('values that do not fit their field are never truncated', () => {
   const broker = { nodeId: 1, host: 'h', port: 9092 };
   const encodeBroker = (change: object): Buffer =>
     encode(metadataApi.response, 1, { brokers: [{ ...broker, ...change }], topics: [] });
@@ -150,12 +149,12 @@ test('values that do not fit their field are never cut', () => {
   }
 });
 
-test('a message that no buffer should hold is refused before there is room for it', () => {
+test('an oversized message is rejected before allocation', () => {
   const writer = new Writer();
   assert.throws(() => writer.raw(Buffer.alloc(0), 0, 2 ** 30 + 1), isCodecError);
 });
 
-test('an int64 that a number cannot hold is read as the nearest that it can', () => {
+test('an int64 outside the safe integer range is clamped', () => {
   const encoded = (hex: string): Buffer =>
     Buffer.from(`ffffffff000000010001740000000100000000${hex}`, 'hex');
   const message = all.find(({ label }) => label === 'ListOffsetsRequest v1')?.message as Message;

@@ -1,6 +1,6 @@
 /**
- * Bytes written down by hand from the protocol's description, as three clients send them, and two
- * answers: the round trips of codec.test.ts would not notice a mistake made in both directions.
+ * Fixed request and response bytes derived from the protocol specification. The round trips in
+ * codec.test.ts would miss a mistake made in both directions.
  */
 import { decodeMessage } from '#src/protocol/kafka/decode.js';
 import { decodeResponse, encodeRequestFrame, encodeResponse } from '#src/protocol/kafka/frame.js';
@@ -56,7 +56,7 @@ test('ApiVersions v3 as librdkafka sends it', () => {
   assert.is(frame.toString('hex'), ['00000024', ...pieces].join(''));
 });
 
-test('the answer to ApiVersions: header without tags in every version', () => {
+test('the ApiVersions response header has no tags in any version', () => {
   const body = { errorCode: 35, apiKeys: [{ apiKey: 18, minVersion: 0, maxVersion: 4 }] };
   const v0 = encodeResponse(apiVersionsApi, 0, 5, body);
   assert.is(oneChunk(v0), '00000010' + '00000005' + '0023' + '00000001' + '001200000004');
@@ -85,7 +85,7 @@ test('Metadata v12 with three bytes too many, as librdkafka 2.12 to 2.15 send it
   assert.is(request.body.topics, null);
 });
 
-test('Produce v7: records stay where they are', () => {
+test('Produce v7: records are not copied', () => {
   const records = 'aabbccdd';
   const request = read(produceApi, [
     '0000', // key 0

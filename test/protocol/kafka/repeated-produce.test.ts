@@ -1,7 +1,4 @@
-/**
- * What is taken for a request that came before means the same to the reader of whole requests, and
- * its answer is what the encoder would have written, in every version.
- */
+/** The Produce fast path agrees with the general decoder and encoder in every version. */
 import { decodeMessage } from '#src/protocol/kafka/decode.js';
 import { encodeRequestFrame, encodeResponse } from '#src/protocol/kafka/frame.js';
 import { readRequestHeader } from '#src/protocol/kafka/header.js';
@@ -65,7 +62,7 @@ function learn(apiVersion: number, said: Said): RepeatedProduce {
   return known;
 }
 
-test('the same request with other records is found, and answered as the encoder would', () => {
+test('a request with other records matches, and gets the same response as usual', () => {
   const anyAck = fc.record({
     baseOffset: fc.maxSafeNat(),
     logAppendTimeMs: fc.integer({ min: -1 }),
@@ -104,7 +101,7 @@ test('another client, topic, acks or timeout is another request', () => {
   );
 });
 
-test('whatever bytes are found, reading them whole says the same', () => {
+test('any matching input decodes to the same values', () => {
   const damage = fc.record({ at: fc.nat(), byte: fc.nat(255), cut: fc.constantFrom(0, 0, 1, 7) });
   let found = 0;
   fc.assert(
@@ -127,7 +124,7 @@ test('whatever bytes are found, reading them whole says the same', () => {
   assert.ok(found > 300, `${found}`);
 });
 
-test('requests with several batches, none, or acks=0 are not learnt', () => {
+test('requests with several batches, none, or acks=0 are not cached', () => {
   const records = { bytes: Buffer.alloc(9), start: 0, length: 9 };
   const one = { index: 0, records };
   for (const [acks, partitionData] of [
@@ -149,7 +146,7 @@ test('requests with several batches, none, or acks=0 are not learnt', () => {
   }
 });
 
-test('a request whose varint is longer than it has to be is not learnt', () => {
+test('a request with an overlong varint is not cached', () => {
   const said = {
     clientId: 'c',
     topic: 't',

@@ -1,7 +1,6 @@
 /**
- * Random values of a message, drawn from its table: what decoding can yield in one version. Fields
- * that the version lacks have their default. Also the canonical text form that two such values are
- * compared in.
+ * Generates random messages from a schema for one version, with defaults for absent fields, and
+ * provides a canonical text form for comparing them.
  */
 import { API_BY_KEY } from '#src/protocol/kafka/api-keys.js';
 import type { Field, Fields, Message } from '#src/protocol/kafka/schema.js';

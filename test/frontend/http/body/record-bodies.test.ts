@@ -1,4 +1,4 @@
-/** Bodies of many records: native code cuts what the door's own reading gives, or leaves it. */
+/** The native record parser either agrees with the general parser or falls back to it. */
 import fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -20,7 +20,7 @@ function verdict(body: string | Buffer, format: ManyFormat = 'lines', asking = T
   return mustCutAlike(format, Buffer.from(body as string), asking);
 }
 
-test('any body is cut as it is read, or refused where that refuses', () => {
+test('the native and general parsers accept and reject the same bodies', () => {
   const seen = new Map<CutFault, number>();
   fc.assert(
     fc.property(bodies, asked, ({ format, body }, question) => {
@@ -37,7 +37,7 @@ test('any body is cut as it is read, or refused where that refuses', () => {
   }
 });
 
-test('so is any damaged body', () => {
+test('the parsers agree on corrupted bodies', () => {
   fc.assert(
     fc.property(bodies, asked, edits, ({ format, body }, question, damage) => {
       mustCutAlike(format, damaged(body, damage), question);
@@ -46,7 +46,7 @@ test('so is any damaged body', () => {
   );
 });
 
-test('ordinary records are never left', () => {
+test('ordinary records never need the fallback', () => {
   const bodiesOf = ['{"value":"a"}', '{"key":"k","value":{"a":[1.5,null]},"headers":{"h":"v"}}'];
   for (const line of [...bodiesOf, '{"value":null,"partition":2,"timestamp":5}', '{"value":12}']) {
     assert.is(verdict(`${line}\n${line}\r\n\n${line}`), 'NONE', line);
@@ -56,7 +56,7 @@ test('ordinary records are never left', () => {
   assert.is(verdict(`{"key":"/w==","keyEncoding":"base64","headers":${list}}`), 'NONE');
 });
 
-test('every kind of fault, and its line', () => {
+test('each kind of error is reported with its line', () => {
   assert.is(verdict(''), 'EMPTY');
   assert.is(verdict(' [ ] ', 'array'), 'EMPTY');
   assert.is(verdict('{"value":1}\n{"value":1,"partition":3}\n'), 'UNKNOWN_PARTITION');
@@ -90,7 +90,7 @@ test('bounds: records, levels, headers', () => {
   assert.is(verdict(headers(1_001)), 'NOT_RECORD');
 });
 
-test('blocks that wait are not written over until they are released', () => {
+test('pending blocks are not overwritten until they are released', () => {
   const cutOf = (value: string): CutBody => {
     const body = Buffer.from(`{"value":"${value}"}\n`.repeat(100));
     const asking = {
@@ -112,7 +112,7 @@ test('blocks that wait are not written over until they are released', () => {
   assert.is(large.shares[0]?.blocks.length, large.place.length);
 });
 
-test('an array is told from one record by its first character', () => {
+test('the first character distinguishes an array from a single record', () => {
   const json = 'application/json; charset=utf-8';
   assert.is(formatOf(json, Buffer.from(`${' '.repeat(100)}\n[1]`)), 'array');
   assert.is(formatOf(json, Buffer.from('{"a":[1]}')), null);

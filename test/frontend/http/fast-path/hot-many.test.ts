@@ -1,7 +1,6 @@
 /**
- * Many records in one request, through the shard and through the framework: whoever answers, the
- * client cannot tell. A percent sign in the query is what the shard leaves; a date in the head is
- * what only the framework sends.
+ * Multi-record requests get the same responses from the fast path and from Fastify. A percent sign
+ * in the query forces Fastify, and only Fastify sends a Date header.
  */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -116,7 +115,7 @@ test('records for partitions of all nodes are written by the shard, through any 
   }
 });
 
-test('what a query says, it says on both ways', async () => {
+test('query parameters have the same effect on both paths', async () => {
   const body = '{"value":"a"}\n{"value":"b","partition":1}\n{"value":"c"}';
   for (const query of ['partition=2', 'partition=0', 'timeout=5000']) {
     const answer = await bothWays('many', { type: LINES, body, query });
@@ -136,7 +135,7 @@ test('what a query says, it says on both ways', async () => {
   }
 });
 
-test('what is wrong is said in the same words', async () => {
+test('both paths report the same errors', async () => {
   const good = '{"value":"a"}';
   const bodies: readonly (string | Buffer)[] = [
     '',
@@ -177,7 +176,7 @@ test('an array is many records, and any other JSON is one', async () => {
   assert.is((await bothWays('many', { type: LINES, body: seldom })).status, 200);
 });
 
-test('where one partition refuses, the others are written, and each place is told', async () => {
+test('one partition fails, the others are written, and each record has a result', async () => {
   const large = 'x'.repeat(3_000);
   const list = [
     { value: 'a', partition: 0 },
@@ -197,7 +196,7 @@ test('where one partition refuses, the others are written, and each place is tol
   ]);
 });
 
-test('a refusal has the shape that its client takes', async () => {
+test('errors use the format that the client accepts', async () => {
   for (const accept of ['application/json', 'application/vnd.kafka.v2+json']) {
     for (const type of ['text/plain', LINES]) {
       const sent = { type, body: `{"value":"${'x'.repeat(3_000)}"}`, query: 'partition=1', accept };
@@ -238,7 +237,7 @@ test('pipelined requests stay in order when one needs several batches', async ()
   assert.is(written.length, before + from);
 });
 
-test('a body that comes in pieces, and one record before and behind it', async () => {
+test('a fragmented body between two single-record requests', async () => {
   const leader = await cluster.leaderOf('many', 2);
   const client = rawClient(leader);
   const one = (value: string): Buffer =>

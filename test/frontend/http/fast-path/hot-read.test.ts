@@ -1,7 +1,4 @@
-/**
- * Records that the shard reads itself, on raw sockets: the same answers as the framework's, in
- * order, with waits, and with the framework taking over where a read is not plain.
- */
+/** Fast path reads on raw sockets: parity with Fastify, ordering, long polls and fallback. */
 import { CompressionTypes, Kafka, logLevel } from 'kafkajs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -66,7 +63,7 @@ test.before(async () => {
 });
 test.after(() => cluster.down());
 
-test('a read is answered as the framework answers it', async () => {
+test('a read returns the same response as Fastify', async () => {
   const [hot, cold] = [client(), client()];
   const queries = ['', '?offset=0', '?offset=3&max=2', '?max=1', '?offset=100&max=700', '?max=7'];
   const ends = ['?offset=907', '?offset=latest', '?offset=earliest&max=10000', '?wait=0'];
@@ -83,7 +80,7 @@ test('a read is answered as the framework answers it', async () => {
   cold.close();
 });
 
-test('everything is there when it is read on from where the last answer ended', async () => {
+test('paging by nextOffset returns every record', async () => {
   const one = client();
   let offset = 0;
   let values = 0;
@@ -98,7 +95,7 @@ test('everything is there when it is read on from where the last answer ended', 
   one.close();
 });
 
-test('what is wrong is said by the framework, and later requests are answered by it', async () => {
+test('errors fall back to Fastify, which keeps the connection', async () => {
   const wrong: [string, number][] = [
     ['?offset=99999', 416],
     ['?offset=-1', 400],
@@ -128,7 +125,7 @@ test('what is wrong is said by the framework, and later requests are answered by
   one.close();
 });
 
-test('a read at the end waits for news, and for no longer than it was told to', async () => {
+test('a read at the log end waits for new records until its timeout', async () => {
   const one = client();
   const startMs = performance.now();
   const nothing = await ask(one, read('?wait=200', '', 'quiet'));
@@ -145,7 +142,7 @@ test('a read at the end waits for news, and for no longer than it was told to', 
   one.close();
 });
 
-test('a client that leaves while it waits is forgotten', async () => {
+test('a disconnect cancels a long poll', async () => {
   const clients = Array.from({ length: 20 }, () => client());
   for (const one of clients) one.write(read('?offset=latest&wait=30000'));
   // They wait when another one that asked later has its answer.
@@ -157,7 +154,7 @@ test('a client that leaves while it waits is forgotten', async () => {
   assert.is(status, 200);
 });
 
-test('requests sent ahead are answered one after the other, whatever they ask', async () => {
+test('pipelined requests of all kinds get responses in order', async () => {
   const one = client();
   const body = 'between';
   const length = `Content-Length: ${body.length}\r\n\r\n${body}`;
@@ -174,7 +171,7 @@ test('requests sent ahead are answered one after the other, whatever they ask', 
   one.close();
 });
 
-test('a read that waits keeps back the answers behind it', async () => {
+test('a long poll delays the responses behind it', async () => {
   const one = client();
   one.write(read('?max=1') + read('?offset=latest&wait=200') + read('?max=2'));
   const found: number[] = [];
@@ -183,7 +180,7 @@ test('a read that waits keeps back the answers behind it', async () => {
   one.close();
 });
 
-test('a client that takes nothing does not make memory grow', async () => {
+test('a client that reads nothing uses bounded memory', async () => {
   const request = read('?max=900');
   // 60 MiB of answers, for a few KiB of requests.
   const requests = 700;

@@ -1,7 +1,4 @@
-/**
- * Requests that the shard answers itself, on raw sockets: in order, in any pieces, and with the
- * framework taking over in the middle of a connection without a byte lost.
- */
+/** The fast path on raw sockets: ordering, fragmentation, and lossless fallback to Fastify. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { readBatchHeader } from '#src/records/batch.js';
@@ -73,7 +70,7 @@ test('a request may come byte by byte, and in any pieces with the next one', asy
   client.close();
 });
 
-test('the framework takes over where a request is not plain, and nothing is lost', async () => {
+test('Fastify takes over at an unsupported request without losing input', async () => {
   const client = rawClient(leader);
   const chunked =
     'POST /topics/hot/records?partition=0 HTTP/1.1\r\nHost: localhost\r\n' +
@@ -94,7 +91,7 @@ test('the framework takes over where a request is not plain, and nothing is lost
   client.close();
 });
 
-test('a stream is one answer among others on its connection', async () => {
+test('a stream can be pipelined with other requests', async () => {
   const client = rawClient(leader);
   client.write(
     produce('s1') +
@@ -113,7 +110,7 @@ test('a stream is one answer among others on its connection', async () => {
   client.close();
 });
 
-test('a client that wants to close is answered first', async () => {
+test('Connection: close takes effect after the response', async () => {
   const client = rawClient(leader);
   client.write(produce('last', 'Connection: close\r\n'));
   assert.is((await client.answer())?.headers.get('connection'), 'close');
@@ -125,7 +122,7 @@ test('a client that wants to close is answered first', async () => {
   assert.is(await whole.answer(), null);
 });
 
-test('a client that has said all it wants to say still hears the answer', async () => {
+test('a client that half-closes still gets its response', async () => {
   for (const text of [produce('half'), fetchRequest('/topics/hot/partitions/0/stream')]) {
     const client = rawClient(leader);
     client.socket.end(text);
@@ -141,7 +138,7 @@ test('a client that has said all it wants to say still hears the answer', async 
   assert.is(await unfinished.answer(), null);
 });
 
-test('what is no HTTP is refused, whatever came before it', async () => {
+test('malformed HTTP is rejected after any earlier requests', async () => {
   for (const nonsense of ['\x16\x03\x01\x02\x00', 'GET\r\n\r\n', 'POST / HTTP/9.9\r\n\r\n']) {
     const client = rawClient(leader);
     client.write(produce('good') + nonsense);
@@ -175,7 +172,7 @@ test('keys choose the partition, and another node serves what it does not lead',
   assert.is(seen.get('21'), (-973932308 & 0x7fffffff) % 3);
 });
 
-test('idle connections by the hundred take nothing from a busy one', async () => {
+test('hundreds of idle connections do not affect a busy one', async () => {
   const idle = Array.from({ length: 300 }, () => rawClient(leader));
   const client = rawClient(leader);
   for (let i = 0; i < 20; i++) {

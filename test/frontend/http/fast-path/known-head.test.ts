@@ -1,4 +1,4 @@
-/** A head that comes again is known by every byte of it, and by nothing less. */
+/** The request head cache hits only on identical bytes. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { hotRequestOf } from '#src/frontend/http/fast-path/hot-request.js';
@@ -20,7 +20,7 @@ function noted(bytes: Buffer, start: number): KnownHead {
   return known;
 }
 
-test('the same bytes are found anywhere in a buffer, and mean the same', () => {
+test('identical bytes hit at any buffer position', () => {
   const one = requestOf('');
   const known = noted(one, 0);
   const packed = Buffer.concat([Buffer.from('behind'), one, one]);
@@ -30,7 +30,7 @@ test('the same bytes are found anywhere in a buffer, and mean the same', () => {
   assert.equal(known.find(packed, 6 + one.length, packed.length), found);
 });
 
-test('a head that differs in any byte is not known', () => {
+test('a head that differs in any byte misses', () => {
   const one = requestOf('');
   const headBytes = one.length - 4;
   const known = noted(one, 0);
@@ -42,14 +42,14 @@ test('a head that differs in any byte is not known', () => {
   assert.is.not(known.find(one, 0, headBytes), null);
 });
 
-test('a head of which the end is missing is not known', () => {
+test('a truncated head misses', () => {
   const one = requestOf('');
   const known = noted(one, 0);
   // What lies behind `end` in the buffer is another time's.
   for (let end = 0; end < one.length - 4; end++) assert.is(known.find(one, 0, end), null);
 });
 
-test('what was noted does not change with the buffer it came from', () => {
+test('the cache copies its input', () => {
   const one = requestOf('');
   const again = Buffer.from(one);
   const known = noted(one, 0);
@@ -58,7 +58,7 @@ test('what was noted does not change with the buffer it came from', () => {
   assert.is(known.find(one, 0, one.length), null);
 });
 
-test('a long head is not kept', () => {
+test('a long head is not cached', () => {
   const long = requestOf(`X-Long: ${'x'.repeat(600)}\r\n`);
   assert.is(noted(long, 0).find(long, 0, long.length), null);
 });

@@ -1,6 +1,6 @@
 /**
- * Heads of plain requests, what may be done to them, and the promise that readRequestHead gives for
- * any bytes at all: an answer, the same however they are cut, and Node's own where it is a head.
+ * Generates and mutates request heads, and checks that readRequestHead handles any input, does not
+ * depend on fragmentation, and agrees with Node's parser.
  */
 import { HTTP_HEAD_BYTES_MAX } from '#src/base/limits.js';
 import { type RequestHead, readRequestHead } from '#src/frontend/http/fast-path/request-head.js';

@@ -1,6 +1,6 @@
 /**
- * The reader of request heads: heads as the usual clients send them, every reason to leave a
- * request to Node, every place where a head can be cut, and Node's own parser as the judge.
+ * The request head parser: common clients, each fallback reason, truncation at every byte, and a
+ * comparison with Node's parser.
  */
 import { HTTP_HEAD_BYTES_MAX, HTTP_HEAD_HEADERS_MAX } from '#src/base/limits.js';
 import type { RequestHead } from '#src/frontend/http/fast-path/request-head.js';
@@ -160,7 +160,7 @@ for (const [client, [head, expected]] of Object.entries(CLIENTS)) {
   });
 }
 
-test('what a client may write differently', () => {
+test('accepts equivalent spellings', () => {
   const same = ['host:a', 'HOST:   a  ', 'HoSt: a'];
   for (const host of same) assert.type(read(text('GET / HTTP/1.1', host)), 'object', host);
   const odd = get('ACCEPT:\x20', 'X_y^z|~`: \xe9 "\\', 'Connection:  CLOSE ');
@@ -257,13 +257,13 @@ for (const [what, head] of Object.entries(OTHER_AT_LAST_BYTE)) {
   });
 }
 
-test('at most so many headers', () => {
+test('limits the header count', () => {
   const lines = Array.from({ length: HTTP_HEAD_HEADERS_MAX }, (_, i) => `X-${i}: v`);
   assert.type(read(get(...lines.slice(1))), 'object');
   assert.is(read(get(...lines)), 'other');
 });
 
-test('at most so many bytes, and never incomplete with more', () => {
+test('limits the head size', () => {
   const long = (size: number): string => get(`X: ${'x'.repeat(size - get('X: ').length)}`);
   assert.is((read(long(HTTP_HEAD_BYTES_MAX)) as RequestHead).headBytes, HTTP_HEAD_BYTES_MAX);
   assert.is(read(long(HTTP_HEAD_BYTES_MAX + 1)), 'other');
@@ -274,7 +274,7 @@ test('at most so many bytes, and never incomplete with more', () => {
   assert.type(read(get() + endless), 'object');
 });
 
-test('any bytes: an answer, the same however they are cut, and Node agrees', () => {
+test('arbitrary input parses consistently and agrees with Node', () => {
   const counts = { object: 0, incomplete: 0, other: 0 };
   const property = fc.property(heads, splices, (head, list) => {
     const answer = mustBeReadRight(spliced(head, list));
@@ -296,7 +296,7 @@ async function heardOnSocket(port: number, bytes: Buffer): Promise<unknown> {
   return head?.startsWith('HTTP/1.1 200') ? JSON.parse(body as string) : null;
 }
 
-test('the judge sees what a server on a socket sees', async () => {
+test('the oracle matches a server on a real socket', async () => {
   const server = createServer(({ method, url, headers }, response) => {
     response.setHeader('connection', 'close').removeHeader('transfer-encoding');
     response.end(JSON.stringify([method, url, headers.accept ?? null, headers.range ?? null]));

@@ -1,4 +1,4 @@
-/** What tools and UIs ask of a broker beside records: configs as a whole, and room on the disk. */
+/** The admin APIs that tools and UIs use: configs, log directories, features and security. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { ERROR } from '#src/protocol/kafka/errors.js';
@@ -22,7 +22,7 @@ const BROKER = 4;
 const SET_FOR_THE_TOPIC = 1;
 
 export function testAdmin({ door, address, newTopic }: Plane): void {
-  test('AlterConfigs: a topic has what is named, and nothing else', async () => {
+  test('AlterConfigs: replaces all configs of a topic', async () => {
     const name = await newTopic({ 'retention.ms': '5000', 'max.message.bytes': '2000' });
     const replace = async (configs: { name: string; value: string | null }[]) => {
       const resources = [{ resourceType: TOPIC, resourceName: name, configs }];
@@ -45,7 +45,7 @@ export function testAdmin({ door, address, newTopic }: Plane): void {
     assert.equal(await configs(), ['retention.ms=7000']);
   });
 
-  test('AlterPartitionReassignments: a client may rule out more replicas, or fewer', async () => {
+  test('AlterPartitionReassignments: can forbid a replication factor change', async () => {
     const name = await newTopic();
     const move = async (replicas: number[], allowReplicationFactorChange: boolean) => {
       const topics = [{ name, partitions: [{ partitionIndex: 0, replicas }] }];
@@ -58,7 +58,7 @@ export function testAdmin({ door, address, newTopic }: Plane): void {
     assert.is(await move([1, 2], true), ERROR.INVALID_REPLICA_ASSIGNMENT, 'there is no node 2');
   });
 
-  test('DescribeConfigs: where a broker listens, and what clients are told', async () => {
+  test('DescribeConfigs: listeners and advertised listeners', async () => {
     const configurationKeys = ['listeners', 'advertised.listeners'];
     const resources = [{ resourceType: BROKER, resourceName: '', configurationKeys }];
     const answer = await door.connection.request(describeConfigsApi, 1, { resources });
@@ -69,7 +69,7 @@ export function testAdmin({ door, address, newTopic }: Plane): void {
     );
   });
 
-  test('DescribeAcls: there is nothing that could be allowed or denied', async () => {
+  test('DescribeAcls: security is disabled', async () => {
     const anything = 1;
     const answer = await door.connection.request(describeAclsApi, 3, {
       resourceTypeFilter: anything,
@@ -82,7 +82,7 @@ export function testAdmin({ door, address, newTopic }: Plane): void {
     assert.equal([answer.errorCode, answer.resources], [ERROR.SECURITY_DISABLED, []]);
   });
 
-  test('DescribeLogDirs: what each replica takes, of all topics or of some', async () => {
+  test('DescribeLogDirs: replica sizes of all or selected topics', async () => {
     const name = await newTopic();
     const batch = makeBatch({ valueBytes: 5_000 });
     await door.produce(name, 1, batch);
@@ -103,7 +103,7 @@ export function testAdmin({ door, address, newTopic }: Plane): void {
 }
 
 export function testReplicaDirs({ door, newTopic }: Plane): void {
-  test('AlterReplicaLogDirs: there is one place for a replica', async () => {
+  test('AlterReplicaLogDirs: there is only one log directory', async () => {
     const name = await newTopic();
     const { results } = await door.connection.request(describeLogDirsApi, 4, { topics: [] });
     const { logDir } = only(results);
@@ -123,7 +123,7 @@ export function testReplicaDirs({ door, newTopic }: Plane): void {
 }
 
 export function testFeatures({ door: { connection } }: Plane): void {
-  test('ApiVersions: a client has a name and a version, both plain', async () => {
+  test('ApiVersions: validates the client software name and version', async () => {
     const ask = async (
       version: number,
       clientSoftwareName: string,
@@ -146,7 +146,7 @@ export function testFeatures({ door: { connection } }: Plane): void {
     assert.is(await ask(2, ''), ERROR.NONE);
   });
 
-  test('ApiVersions tells the feature level, and UpdateFeatures leaves it alone', async () => {
+  test('ApiVersions reports the feature level, and UpdateFeatures cannot change it', async () => {
     const client = { clientSoftwareName: 'test', clientSoftwareVersion: '1' };
     const told = await connection.request(apiVersionsApi, 4, client);
     const { name, maxVersionLevel: level } = only(told.finalizedFeatures);
@@ -189,7 +189,7 @@ export function testClients({ door, newTopic }: Plane): void {
     assert.is((await ask(1, [99])).errorCode, ERROR.UNSUPPORTED_VERSION);
   });
 
-  test('quotas: none to tell of, and none is taken', async () => {
+  test('quotas: none are listed or accepted', async () => {
     const { connection } = door;
     const nobody = { components: [], strict: false };
     const entity = [{ entityType: 'client-id', entityName: 'greedy' }];

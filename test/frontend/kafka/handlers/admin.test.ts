@@ -1,6 +1,6 @@
 /**
- * Metadata, topics, configs and producer ids on three real brokers, asked as clients ask: the traps
- * that made real clients fail elsewhere, and every refusal with its own code.
+ * Metadata, topics, configs and producer ids on three brokers, including the details that real
+ * clients depend on and every error code.
  */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -29,7 +29,7 @@ test.after(async () => {
 
 // --- metadata --------------------------------------------------------------------------------
 
-test('trap 5: brokers, a live controller, a cluster id', async () => {
+test('Metadata has brokers, a live controller and a cluster id', async () => {
   for (const own of doors) {
     for (let version = 1; version <= metadataApi.advertised.max; version++) {
       const answer = await own.connection.request(metadataApi, version, { topics: [] });
@@ -58,7 +58,7 @@ test('an empty list is all topics in version 0 and none later; null is all', asy
   assert.equal(await names(12, null), ['one', 'two']);
 });
 
-test('trap 11: an auto-created topic has leaders when it is told of, on every broker', async () => {
+test('every broker reports an auto-created topic with its leaders', async () => {
   for (const [i, own] of doors.entries()) {
     for (let n = 0; n < 5; n++) {
       const name = `auto-${i}-${n}`;
@@ -97,7 +97,7 @@ test('after CreateTopics every broker knows the topic and its leaders', async ()
   }
 });
 
-test('what is not created by asking', async () => {
+test('topics that are not auto-created', async () => {
   const ask = async (name: string, allowAutoTopicCreation = true): Promise<number> => {
     const body = { topics: [{ name }], allowAutoTopicCreation };
     return only((await door.connection.request(metadataApi, 6, body)).topics).errorCode;
@@ -150,7 +150,7 @@ async function create(asked: Asked, validateOnly = false) {
   return only((await door.connection.request(createTopicsApi, 7, body)).topics);
 }
 
-test('CreateTopics: refusals', async () => {
+test('CreateTopics: errors', async () => {
   const manual = { numPartitions: -1, replicationFactor: -1 };
   const on = (...lists: number[][]) =>
     lists.map((brokerIds, partitionIndex) => ({ partitionIndex, brokerIds }));
@@ -233,7 +233,7 @@ test('CreatePartitions', async () => {
   leader.close();
 });
 
-test('DeleteTopics by name and by id; what is gone is unknown at every broker', async () => {
+test('DeleteTopics by name and by id takes effect on every broker', async () => {
   await door.createTopic('short');
   await door.createTopic('lived');
   const topics = [{ name: 'lived' }];
@@ -281,7 +281,7 @@ async function alter(name: string, configs: { name: string; value: string | null
   return only(answer.responses);
 }
 
-test('DescribeConfigs is honest about values and where they come from', async () => {
+test('DescribeConfigs reports effective values and their sources', async () => {
   await door.createTopic('described', 1, { 'retention.ms': '1234567' });
   const set = await configOf(TOPIC, 'described', 'retention.ms');
   assert.equal([set.value, set.configSource, set.isSensitive], ['1234567', 1, false]);
@@ -338,7 +338,7 @@ test('IncrementalAlterConfigs takes effect on every leader', async () => {
   assert.equal(await errors(), [0, 0, 0]);
 });
 
-test('IncrementalAlterConfigs: refusals', async () => {
+test('IncrementalAlterConfigs: errors', async () => {
   const one = (name: string, value: string | null, op = 0) => alter('one', [{ name, value, op }]);
   assert.is((await one('no.such', '1')).errorCode, ERROR.INVALID_CONFIG);
   assert.is((await one('retention.ms', 'soon')).errorCode, ERROR.INVALID_CONFIG);
@@ -350,7 +350,7 @@ test('IncrementalAlterConfigs: refusals', async () => {
   assert.is((await one('retention.ms', null)).errorCode, ERROR.INVALID_REQUEST);
 });
 
-test('a broker has no configs of its own to change, and none to lose', async () => {
+test('brokers have no dynamic configs', async () => {
   const change = async (configOperation: number, value: string | null) => {
     const configs = [{ name: 'leader.replication.throttled.rate', configOperation, value }];
     const resources = [{ resourceType: BROKER, resourceName: '1', configs }];
@@ -366,7 +366,7 @@ test('a broker has no configs of its own to change, and none to lose', async () 
 
 // --- producer ids ----------------------------------------------------------------------------
 
-test('trap 10: InitProducerId gives ids that no two producers share', async () => {
+test('InitProducerId returns unique ids', async () => {
   const ask = (own: Door, version: number) =>
     own.connection.request(initProducerIdApi, version, {
       transactionalId: null,
@@ -380,7 +380,7 @@ test('trap 10: InitProducerId gives ids that no two producers share', async () =
   assert.is(new Set(answers.map(({ producerId }) => producerId)).size, 150);
 });
 
-test('InitProducerId: a fresh id also for who names one, and no transactions', async () => {
+test('InitProducerId always returns a new id, and rejects transactions', async () => {
   const ask = (producerId: number, producerEpoch: number, transactionalId: string | null) => {
     const body = { transactionTimeoutMs: 60_000, producerId, producerEpoch, transactionalId };
     return door.connection.request(initProducerIdApi, 4, body);

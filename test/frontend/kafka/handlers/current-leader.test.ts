@@ -1,4 +1,4 @@
-/** Whom a refused client is sent to (KIP-951), and when it is told nothing. */
+/** Leader hints (KIP-951), and when they are omitted. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { applyRecord } from '#src/control/image/image.js';

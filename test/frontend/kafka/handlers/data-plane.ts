@@ -1,7 +1,6 @@
 /**
- * What a client may rely on when it produces, fetches and reads in groups, as one list of tests for
- * any number of shards: a partition may live on the thread of the client's connection or on another
- * one, and nobody can tell.
+ * Produce, fetch and group tests for any number of shards. Results must not depend on whether a
+ * partition is on the same shard as the connection.
  */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';

@@ -57,7 +57,7 @@ test('DescribeTopicPartitions: all topics or some, page after page', async () =>
   ]);
 });
 
-test('DescribeTopicPartitions and Metadata tell the same of a partition', async () => {
+test('DescribeTopicPartitions and Metadata agree', async () => {
   await door.createTopic('paged-one');
   const topics = [{ name: 'paged-one' }];
   const cursor = null;
@@ -69,7 +69,7 @@ test('DescribeTopicPartitions and Metadata tell the same of a partition', async 
   assert.is(only(paged.topics).topicId, known.topicId);
 });
 
-test('Metadata: an id counts more than a name, and from version 12 on only', async () => {
+test('Metadata: an id takes precedence over a name since version 12', async () => {
   await door.createTopic('by-id');
   const topicId = await door.topicId('by-id');
   const ask = async (version: number, name: string | null) => {
@@ -82,7 +82,7 @@ test('Metadata: an id counts more than a name, and from version 12 on only', asy
   assert.equal(await ask(11, null), [ERROR.INVALID_REQUEST, '', topicId]);
 });
 
-test('what a client may do is told where it is asked for: all, as without ACLs', async () => {
+test('authorized operations are all allowed, and reported on request', async () => {
   await door.createTopic('paged-all');
   const topics = [{ name: 'paged-all' }];
   const ask = async (version: number, isAsked: boolean) => {

@@ -1,4 +1,4 @@
-/** What a client may rely on when it fetches, and what asks in vain hears. */
+/** Fetch behaviour and errors. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { randomUuid } from '#src/base/uuid.js';
@@ -36,7 +36,7 @@ export function testLongPolls({ door, newTopic, address }: Plane): void {
     writer.close();
   });
 
-  test('a long poll over all partitions hears of each of them', async () => {
+  test('a long poll over all partitions wakes for each of them', async () => {
     const topic = await newTopic();
     const writer = await Door.open(address);
     const ends = ALL.map(() => 0);
@@ -62,7 +62,7 @@ export function testLongPolls({ door, newTopic, address }: Plane): void {
     writer.close();
   });
 
-  test('min bytes: less than that is waited for, however often something comes', async () => {
+  test('min bytes: the fetch keeps waiting across small writes', async () => {
     const topic = await newTopic();
     const writer = await Door.open(address);
     const fetching = door.fetch(topic, { partition: 4, minBytes: 5_000, maxWaitMs: 20_000 });
@@ -96,7 +96,7 @@ export function testHurriedPolls({ door, newTopic }: Plane): void {
     return answer;
   }
 
-  test('who looks for a coordinator does not wait for the long poll before it', async () => {
+  test('FindCoordinator completes an earlier long poll', async () => {
     const group = { key: 'a group', keyType: 0 };
     const found = await askBehindPoll(() =>
       door.connection.request(findCoordinatorApi, 2, group, 30_000),
@@ -104,7 +104,7 @@ export function testHurriedPolls({ door, newTopic }: Plane): void {
     assert.is(found.errorCode, ERROR.NONE);
   });
 
-  test('nor does who asks for the leaders', async () => {
+  test('Metadata completes an earlier long poll', async () => {
     const told = await askBehindPoll((name) =>
       door.connection.request(metadataApi, 4, { topics: [{ name }] }, 30_000),
     );
@@ -143,7 +143,7 @@ export function testByteLimits({ door, newTopic }: Plane): void {
 }
 
 export function testRefusedFetches({ door, newTopic }: Plane): void {
-  test('offsets that are not there', async () => {
+  test('out-of-range offsets', async () => {
     const topic = await newTopic();
     await door.produce(topic, 0, makeBatch({ count: 4 }));
     for (const offset of [5, 1_000_000, -1, -2]) {
@@ -156,7 +156,7 @@ export function testRefusedFetches({ door, newTopic }: Plane): void {
     assert.is(unknown.errorCode, ERROR.UNKNOWN_TOPIC_OR_PARTITION);
   });
 
-  test('topics by id: one that nobody has, and one without such a partition', async () => {
+  test('topics by id: unknown id and unknown partition', async () => {
     const topic = await newTopic();
     const ids = [randomUuid(), await door.topicId(topic)];
     const shapes = [{ partition: PARTITIONS, maxWaitMs: 20_000 }];
@@ -190,7 +190,7 @@ export function testRefusedFetches({ door, newTopic }: Plane): void {
     assert.equal(await errors(leaderEpoch + 1), [unknown, unknown]);
   });
 
-  test('a fetch session tells only news', async () => {
+  test('a fetch session returns only changes', async () => {
     const topic = await newTopic();
     const body = fetchBody([topic], [{ partition: 0 }, { partition: 1 }]);
     const first = await door.connection.request(fetchApi, 11, { ...body, sessionEpoch: 0 });

@@ -1,7 +1,4 @@
-/**
- * What a member of classic groups may rely on, asked of a broker whose coordinators are spread over
- * its shards: a call finds the right one from any connection.
- */
+/** Classic consumer groups. Requests reach the right coordinator from a connection on any shard. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { ERROR } from '#src/protocol/kafka/errors.js';
@@ -27,7 +24,7 @@ const TOPIC = 'read-by-groups';
 export function testGroups({ door }: Plane): void {
   const member = { memberId: 'nobody', generationId: 1 };
 
-  test('groups: before the first of them no broker is a coordinator', async () => {
+  test('groups: there is no coordinator before the offsets topic exists', async () => {
     await door.createTopic(TOPIC, 2);
     const group = { groupId: 'first', ...member };
     const beat = await door.connection.request(heartbeatApi, 3, group);
@@ -81,7 +78,7 @@ export function testGroups({ door }: Plane): void {
     await checkMissing(door);
   });
 
-  test('groups: empty ones lose an offset, and go with the others', async () => {
+  test('groups: OffsetDelete and DeleteGroups on empty groups', async () => {
     const [first = '', ...others] = GROUPS;
     assert.equal(await deleteOffset(door, first, 0), [ERROR.NONE, ERROR.NONE]);
     const unknown = ERROR.UNKNOWN_TOPIC_OR_PARTITION;

@@ -1,6 +1,6 @@
 /**
- * What clients hear when leadership moves or a majority is missing, on three real brokers: every
- * request is answered in bounded time, and with a code that makes a client do the right thing.
+ * Leader changes and quorum loss on three brokers. Every request completes in bounded time, with an
+ * error code that clients handle correctly.
  */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -46,7 +46,7 @@ async function leaderOf(topic: string): Promise<number> {
   });
 }
 
-test('who does not lead says so, to every question about the partition', async () => {
+test('a follower rejects every request for the partition', async () => {
   await door.createTopic('led');
   const leader = await leaderOf('led');
   const follower = doors[leader % 3] as Door;
@@ -61,7 +61,7 @@ test('who does not lead says so, to every question about the partition', async (
   }
 });
 
-test('who asks for all topics sees none before it has its leaders', async () => {
+test('Metadata for all topics omits new topics until they have leaders', async () => {
   const other = doors[1] as Door;
   let isCreating = true;
   const created = (async () => {
@@ -81,7 +81,7 @@ test('who asks for all topics sees none before it has its leaders', async () => 
   await created;
 });
 
-test('KIP-951: who does not lead says who does, and where', async () => {
+test('KIP-951: a follower returns the leader and its endpoint', async () => {
   const leader = await leaderOf('led');
   const follower = doors[leader % 3] as Door;
   const leaderEpoch = (await cluster.topic('led')).partitions[0]?.leaderEpoch ?? -1;
@@ -103,7 +103,7 @@ test('KIP-951: who does not lead says who does, and where', async () => {
   assert.is(only(only(taken.responses).partitionResponses).currentLeader.leaderId, -1);
 });
 
-test('a produce with acks=0 to who does not lead closes the connection', async () => {
+test('a produce with acks=0 to a follower closes the connection', async () => {
   const leader = await leaderOf('led');
   const follower = (leader % 3) + 1;
   const log = new BrokerLog(cluster.dataDir, follower);
@@ -114,7 +114,7 @@ test('a produce with acks=0 to who does not lead closes the connection', async (
   await log.until(/acks=0 failed: NOT_LEADER/);
 });
 
-test('a long poll at a leader that hands over is answered at once', async () => {
+test('a leadership transfer completes a long poll immediately', async () => {
   await door.createTopic('handed');
   const leader = await leaderOf('handed');
   const own = await Door.open(cluster.bootstrap[leader - 1] as string);
@@ -129,7 +129,7 @@ test('a long poll at a leader that hands over is answered at once', async () => 
   own.close();
 });
 
-test('a producer that is refused while the lead moves is told who has it', async () => {
+test('a produce rejected during a leadership transfer names the new leader', async () => {
   await door.createTopic('sent-on');
   for (let round = 0; round < 6; round++) {
     const leader = await leaderOf('sent-on');
@@ -198,7 +198,7 @@ test('ElectLeaders brings leadership back to the first replica, from any broker'
   assert.is(refused.errorCode, ERROR.INVALID_REQUEST);
 });
 
-test('ElectLeaders for all partitions tells of those that it moved', async () => {
+test('ElectLeaders for all partitions lists only those that moved', async () => {
   const { replicas = [] } = (await cluster.topic('wished')).partitions[0] ?? {};
   await transferLeader(cluster, 'wished', replicas[1] as number);
   const body = { electionType: 0, topicPartitions: null, timeoutMs: 10_000 };
@@ -211,7 +211,7 @@ test('ElectLeaders for all partitions tells of those that it moved', async () =>
   assert.equal((await elect()).replicaElectionResults, []);
 });
 
-test('without a majority every request is answered all the same', async () => {
+test('every request completes even without a quorum', async () => {
   await door.createTopic('alone');
   const leader = await leaderOf('alone');
   const own = await Door.open(cluster.bootstrap[leader - 1] as string);

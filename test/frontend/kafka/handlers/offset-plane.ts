@@ -1,4 +1,4 @@
-/** Where offsets, times and epochs are said to be. */
+/** ListOffsets, OffsetForLeaderEpoch and DeleteRecords. */
 import { gzipSync } from 'node:zlib';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -44,7 +44,7 @@ export function testOffsets({ door, newTopic }: Plane): void {
     }
   });
 
-  test('ListOffsets: questions of later versions, and partitions that are not there', async () => {
+  test('ListOffsets: timestamps of later versions, and unknown partitions', async () => {
     const topic = await newTopic();
     await door.produce(topic, 0, makeBatch({ count: 5 }));
     const ask = async (timestamp: number, version: number) => {
@@ -101,7 +101,7 @@ export function testOffsets({ door, newTopic }: Plane): void {
 }
 
 export function testPackedTimes({ door, newTopic }: Plane): void {
-  test('ListOffsets: the very record in a compressed batch', async () => {
+  test('ListOffsets: finds the exact record in a compressed batch', async () => {
     const topic = await newTopic();
     const baseMs = Date.now() - 100_000;
     const records = [0, 1_000, 2_000].map((ms) => ({ value: `${ms}`, timestamp: baseMs + ms }));
@@ -129,7 +129,7 @@ export function testPackedTimes({ door, newTopic }: Plane): void {
 }
 
 export function testDeletedRecords({ door, newTopic }: Plane): void {
-  test('DeleteRecords: a partition begins where it was told to, also inside a batch', async () => {
+  test('DeleteRecords: sets the log start offset, even inside a batch', async () => {
     const topic = await newTopic();
     for (const partition of ALL) {
       await door.produce(topic, partition, makeBatch({ count: 5 }));
@@ -159,7 +159,7 @@ export function testDeletedRecords({ door, newTopic }: Plane): void {
     assert.is(errorCode, ERROR.UNKNOWN_TOPIC_OR_PARTITION);
   });
 
-  test('DeleteRecords: who asks without waiting for its answer sees what it did', async () => {
+  test('DeleteRecords: a pipelined request sees its effect', async () => {
     const topic = await newTopic();
     for (const partition of ALL) {
       const topics = [{ name: topic, partitions: [{ partitionIndex: partition, offset: 3 }] }];

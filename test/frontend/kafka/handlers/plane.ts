@@ -1,4 +1,4 @@
-/** What the tests of the data plane share: a door to a broker, and new topics behind it. */
+/** Shared fixtures of the data plane tests: a broker connection and new topics. */
 import { Door } from './kit.js';
 
 /** Partitions enough that every shard has some. */

@@ -1,4 +1,4 @@
-/** What a client may rely on when it produces. */
+/** Produce behaviour and errors. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { ERROR } from '#src/protocol/kafka/errors.js';
@@ -30,13 +30,13 @@ export function testAcks({ door, newTopic }: Plane): void {
     }
   });
 
-  test('trap 12: an error message that says nothing is null', async () => {
+  test('an absent error message is null', async () => {
     const { errorCode, errorMessage } = await door.produce('nowhere', 0, makeBatch());
     assert.is(errorCode, ERROR.UNKNOWN_TOPIC_OR_PARTITION);
     assert.is(errorMessage, null);
   });
 
-  test('acks=0 is written and not answered', async () => {
+  test('acks=0 is written without a response', async () => {
     const topic = await newTopic();
     const body = produceBody(topic, 1, makeBatch(), 0);
     // An answer that nobody asked for would end the connection.
@@ -46,7 +46,7 @@ export function testAcks({ door, newTopic }: Plane): void {
     assert.is(baseOffset, 1);
   });
 
-  test('a timeout of nothing or less is answered, and the record may be there', async () => {
+  test('a zero or negative timeout gets a response, and the record may be written', async () => {
     const topic = await newTopic();
     for (const timeoutMs of [0, -1, -(2 ** 31)]) {
       const { errorCode } = await door.produce(topic, 0, makeBatch(), { timeoutMs });
@@ -57,7 +57,7 @@ export function testAcks({ door, newTopic }: Plane): void {
     assert.is(baseOffset, 3);
   });
 
-  test('min.insync.replicas asks for no more replicas than there are', async () => {
+  test('min.insync.replicas is capped at the replication factor', async () => {
     const topic = await newTopic({ 'min.insync.replicas': '9' });
     assert.is((await door.produce(topic, 0, makeBatch())).errorCode, ERROR.NONE);
   });
@@ -69,7 +69,7 @@ export function testAcks({ door, newTopic }: Plane): void {
 }
 
 export function testProduceOrder({ door, newTopic }: Plane): void {
-  test('pipelined produces keep their order, in the log and in their answers', async () => {
+  test('pipelined produces keep their order in the log and in the responses', async () => {
     const topic = await newTopic();
     const batches = Array.from({ length: 60 }, () => makeBatch());
     const order: number[] = [];
@@ -124,7 +124,7 @@ export function testProduceOrder({ door, newTopic }: Plane): void {
     }
   });
 
-  test('LogAppendTime: the broker says when, in the answer and in the batch', async () => {
+  test('LogAppendTime is set in the response and in the batch', async () => {
     const topic = await newTopic({ 'message.timestamp.type': 'LogAppendTime' });
     const beforeMs = Date.now();
     const answer = await door.produce(topic, 2, makeBatch({ timestamp: 1_000 }));

@@ -1,4 +1,4 @@
-/** Tables, handlers and error codes agree: nothing is advertised that nobody answers. */
+/** Schemas, handlers and error codes are consistent, and every advertised API has a handler. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { advertisedVersions } from '#src/frontend/kafka/handlers/cluster/api-versions.js';
@@ -14,7 +14,7 @@ test('every served API has a handler, and every handler an API that is served', 
   for (const { key, name } of advertisedApis()) assert.ok(HANDLERS.has(key), name);
 });
 
-test('traps 1, 2 and 6: what librdkafka and old clients look for, and nothing unserved', () => {
+test('the advertised versions suit librdkafka and old clients', () => {
   const ranges = new Map(advertisedVersions().map((range) => [range.apiKey, range]));
   const needed: Readonly<Record<number, readonly number[]>> = {
     0: [0, 3, 7],
@@ -69,7 +69,7 @@ const PROVES: Readonly<Record<PartitionError, ErrorOutcome>> = {
   STORAGE_FAILED: 'definite',
 };
 
-test('trap 7: every error of a partition has a code that says what it proves', () => {
+test('every partition error maps to a code with the right outcome', () => {
   for (const [error, outcome] of Object.entries(PROVES)) {
     const code = codeOf(error as PartitionError);
     assert.is.not(code, ERROR.UNKNOWN_SERVER_ERROR, error);

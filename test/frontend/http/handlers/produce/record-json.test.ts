@@ -1,4 +1,4 @@
-/** Records as JSON: what is written comes back, what is not valid is named. */
+/** Records as JSON: round trips and validation errors. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { HTTP_JSON_DEPTH_MAX } from '#src/base/limits.js';
@@ -28,7 +28,7 @@ function refused(json: unknown): string {
   throw new Error(`taken: ${JSON.stringify(json)}`);
 }
 
-test('text stays text, other bytes are base64 and say so, and both can be sent back', () => {
+test('text and base64 fields round-trip', () => {
   const headers = [
     { key: 'a', value: Buffer.from('x') },
     { key: 'a', value: BINARY },
@@ -55,7 +55,7 @@ test('text stays text, other bytes are base64 and say so, and both can be sent b
   assert.is(input.timestamp, 5);
 });
 
-test('a value that is no text is kept as its JSON, and null is a tombstone', () => {
+test('a non-string value is stored as JSON, and null is a tombstone', () => {
   assert.equal(draftOf({ value: { a: [1] } }).input.value, Buffer.from('{"a":[1]}'));
   assert.equal(draftOf({ value: 5 }).input.value, Buffer.from('5'));
   assert.is(draftOf({ key: 'k', value: null }).input.value, null);
@@ -82,14 +82,14 @@ test('numbers keep their digits, and JSON its shape', () => {
   );
 });
 
-test('a value has as many levels as the bound says, and no more', () => {
+test('nesting depth is limited', () => {
   const deep = (levels: number): string =>
     `{"value":${'[{"a":'.repeat(levels / 2)}"[["${'}]'.repeat(levels / 2)}}`;
   assert.is(written(deep(HTTP_JSON_DEPTH_MAX)).input.value?.length, HTTP_JSON_DEPTH_MAX * 4 + 4);
   assert.throws(() => written(deep(HTTP_JSON_DEPTH_MAX + 2)), /nested too deeply/);
 });
 
-test('what is not a record is refused by name', () => {
+test('an invalid record is rejected with the cause', () => {
   assert.match(refused(5), 'line 3 is 5');
   assert.match(refused({ valeu: 'x' }), '"valeu"');
   assert.match(refused(JSON.parse('{"__proto__": 1}')), '__proto__');

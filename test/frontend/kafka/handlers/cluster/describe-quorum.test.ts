@@ -1,4 +1,4 @@
-/** The metadata group as any broker tells of it; groups of topics are not told of. */
+/** DescribeQuorum works on any broker, for the metadata partition only. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { ERROR } from '#src/protocol/kafka/errors.js';
@@ -18,7 +18,7 @@ const asked = (topicName: string, ...indexes: number[]) => ({
   topics: [{ topicName, partitions: indexes.map((partitionIndex) => ({ partitionIndex })) }],
 });
 
-test('every broker tells the same of the metadata group', async () => {
+test('all brokers describe the same metadata quorum', async () => {
   const { controllerId } = await cluster.status();
   for (const { connection } of doors) {
     for (const version of [0, 1, 2]) {
@@ -45,7 +45,7 @@ test('every broker tells the same of the metadata group', async () => {
   }
 });
 
-test('there is no other quorum for clients', async () => {
+test('other partitions are unknown', async () => {
   const [{ connection }] = doors as [Door];
   await cluster.createTopic('orders', 1);
   for (const [topic, partition] of [

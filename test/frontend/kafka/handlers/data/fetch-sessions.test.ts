@@ -1,4 +1,4 @@
-/** What a fetch session remembers, tells and forgets (KIP-227). */
+/** Incremental fetch sessions (KIP-227). */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { FETCH_SESSION_PARTITIONS_MAX, FETCH_SESSIONS_MAX } from '#src/base/limits.js';
@@ -53,7 +53,7 @@ function begun(sessions: FetchSessions, partitions: readonly number[]): number {
   return told(planOf(sessions, request(0, 0, partitions))).id;
 }
 
-test('the first answer tells of all partitions, later ones of news', () => {
+test('the first response is full, and later ones are incremental', () => {
   const sessions = new FetchSessions(new HandClock());
   const first = told(planOf(sessions, request(0, 0, [0, 1, 2])));
   assert.equal(first.told, [0, 1, 2]);
@@ -61,7 +61,7 @@ test('the first answer tells of all partitions, later ones of news', () => {
   assert.equal(told(planOf(sessions, request(first.id, 2)), [1]).told, [1]);
 });
 
-test('news is records, a moved watermark or log start, and an error until it is gone', () => {
+test('records, changed offsets and errors count as changes', () => {
   const sessions = new FetchSessions(new HandClock());
   const id = begun(sessions, [0]);
   const shapes: [Partial<Answer>, number][] = [
@@ -80,7 +80,7 @@ test('news is records, a moved watermark or log start, and an error until it is 
   }
 });
 
-test('who had records is asked last the next time', () => {
+test('partitions that returned records move to the end', () => {
   const sessions = new FetchSessions(new HandClock());
   const id = begun(sessions, [0, 1, 2]);
   told(planOf(sessions, request(id, 1)), [0]);
@@ -88,7 +88,7 @@ test('who had records is asked last the next time', () => {
   assert.equal(order, [1, 2, 0]);
 });
 
-test('an answer keeps the order of its question, also where topics take turns', () => {
+test('a response keeps the request order, even with interleaved topics', () => {
   const order = ['a', 'b', 'a', 'a'];
   const topics = order.map((topic, partition) => {
     return { topic, topicId: '', partitions: [{ partition, fetchOffset: 0 }] };
@@ -104,7 +104,7 @@ test('an answer keeps the order of its question, also where topics take turns', 
   ]);
 });
 
-test('partitions are added, changed and forgotten on the way', () => {
+test('partitions can be added, updated and removed', () => {
   const sessions = new FetchSessions(new HandClock());
   const id = begun(sessions, [0, 1]);
   const changed = planOf(sessions, request(id, 1, [1, 2], [0], 77));
@@ -121,7 +121,7 @@ test('partitions are added, changed and forgotten on the way', () => {
   assert.is(sessions.plan(request(id, 3), false), 'FETCH_SESSION_ID_NOT_FOUND');
 });
 
-test('a request out of turn, or for a session nobody has, is refused', () => {
+test('a wrong session epoch or id is rejected', () => {
   const sessions = new FetchSessions(new HandClock());
   const id = begun(sessions, [0]);
   assert.is(sessions.plan(request(id, 2), false), 'INVALID_FETCH_SESSION_EPOCH');
@@ -131,7 +131,7 @@ test('a request out of turn, or for a session nobody has, is refused', () => {
   assert.equal(told(planOf(sessions, request(id, 1))), { id, told: [] }, 'it is still there');
 });
 
-test('topics keep the kind of name that they had when the session began', () => {
+test('a session cannot switch between topic names and ids', () => {
   const sessions = new FetchSessions(new HandClock());
   const asked = request(0, 0, [0]);
   const topics = ['a', 'b'].map((topicId) => ({ ...asked.topics[0], topic: '', topicId }));
@@ -153,7 +153,7 @@ test('topics keep the kind of name that they had when the session began', () => 
   );
 });
 
-test('a new session, or none, ends the one before', () => {
+test('a full fetch closes the previous session', () => {
   const sessions = new FetchSessions(new HandClock());
   const first = begun(sessions, [0]);
   const second = told(planOf(sessions, request(first, 0, [0]))).id;
@@ -163,7 +163,7 @@ test('a new session, or none, ends the one before', () => {
   assert.is(sessions.size, 0);
 });
 
-test('sessions and their partitions have bounds, and old ones make room', () => {
+test('the session cache is bounded and evicts idle sessions', () => {
   const clock = new HandClock();
   const sessions = new FetchSessions(clock);
   const first = begun(sessions, [0]);
