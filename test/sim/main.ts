@@ -24,6 +24,7 @@ type Options = {
   readonly trace: boolean;
   readonly format: 'text' | 'json';
   readonly shrink: boolean;
+  readonly shrinkRuns?: number;
 };
 
 const values: Options = optionsOf(
@@ -35,6 +36,7 @@ const values: Options = optionsOf(
     .option('--plan <file>', 'runs a plan that a failing seed has printed')
     .option('--trace', 'says what happens', false)
     .option('--no-shrink', 'does not look for a smaller plan that fails alike')
+    .option('--shrink-runs <n>', 'run limit for shrinking', wholeNumber('--shrink-runs', 1))
     .addOption(new Option('--format <format>').choices(['text', 'json']).default('text')),
 );
 
@@ -81,6 +83,7 @@ function shrinkFailure(failure: SimResult): Shrunk {
   process.stderr.write(`seed ${failure.seed}: ${failure.violation?.message.split('\n')[0]}\n`);
   const invariant = invariantOf(failure.violation as Error);
   return shrink(planOf(failure.seed, profile), invariant, {
+    runsMax: values.shrinkRuns,
     onProgress: ({ faults, operations }, runs) => {
       const left = `${faults.length} faults, ${operations.length} operations`;
       process.stderr.write(`shrinking, run ${runs}: ${left}\n`);

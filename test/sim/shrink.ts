@@ -9,8 +9,7 @@ import { invariantOf } from './simulation.js';
 export type Shrunk = { readonly plan: AnyPlan; readonly runs: number };
 
 export type ShrinkOptions = {
-  readonly runsMax?: number;
-  readonly msMax?: number;
+  readonly runsMax?: number | undefined;
   readonly onProgress?: (plan: AnyPlan, runs: number) => void;
 };
 
@@ -32,7 +31,7 @@ class Shrinker {
     this.#best = plan;
     this.#invariant = invariant;
     this.#o = options;
-    this.#endMs = performance.now() + (options.msMax ?? MS_MAX);
+    this.#endMs = performance.now() + MS_MAX;
   }
 
   run(): Shrunk {

@@ -89,6 +89,13 @@ const REGEXP_BODY = String.raw`(?:\\.|\[(?:\\.|[^\]\\\n])*\]|[^/\\\n[])+`;
 const REGEXP = String.raw`(?<=[(,=:[!&|?{};\n]\s*|return )\/(?![/*])${REGEXP_BODY}\/`;
 const NOT_CODE = new RegExp([COMMENT, LITERAL, TEMPLATE, REGEXP].join('|'), 'g');
 
+/** Replaces comments with spaces, so that positions stay the same. */
+export function blankComments(text: string): string {
+  return text.replace(NOT_CODE, (found) =>
+    /^\/[/*]/.test(found) ? ' '.repeat(found.length) : found,
+  );
+}
+
 function blank(text: string): Blanked {
   const spaces = (found: string): string => found.replace(/[^\n]/g, ' ');
   const isQuoted = (found: string): boolean => found.startsWith("'");

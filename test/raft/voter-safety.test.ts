@@ -1,15 +1,15 @@
 /**
- * Classical mistakes in changing the voters of a group, each in a story that it spoils: the same
- * commands end differently with the mistake and without it.
+ * Scenarios for membership-change bugs that random simulation rarely reaches. Each is named after
+ * the mutant that it kills.
  */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { Scenario } from './scenario.js';
 
-type Story = {
+type Case = {
   readonly commands: string;
-  /** Said only by who makes the mistake. */
-  readonly mistake: RegExp;
+  /** Output that appears only with the bug. */
+  readonly symptom: RegExp;
 };
 
 const CAUGHT_UP = 'stand 1\nstabilize\npropose 1 a(1)\nstabilize\njoin 4\njoin 5';
@@ -19,7 +19,7 @@ function turns(id: number): string {
   return new Array<string>(8).fill(`tick ${id} 2\nstabilize`).join('\n');
 }
 
-const STORIES: Readonly<Record<string, Story>> = {
+const CASES: Readonly<Record<string, Case>> = {
   // Ongaro's correction of 2015: a leader that has committed nothing of its own term may change
   // the voters beside an open change of an older one.
   'voters-before-own-epoch': {
@@ -29,28 +29,28 @@ const STORIES: Readonly<Record<string, Story>> = {
       deliver pre-voted\ndeliver vote\ndeliver voted\ncut 4\ndrop 2>4\nwish 8 2 3 4\nstabilize
       tick 2 2\nstabilize
       tick 2 2\nstabilize\nstatus 2`,
-    mistake: /^2 serving .*voters=2,3,4\b/m,
+    symptom: /^2 serving .*voters=2,3,4\b/m,
   },
   'two-voter-changes': {
     commands: `cluster 3\n${CAUGHT_UP}\nwish 7 1 2 3 4 5\nstabilize\ntick 1 2\nstabilize
       hold 1 2 3 4 5\ntick 1\ntick 1\ntick 1\nstatus 1`,
-    mistake: /commit=1\+1 .*voters=\S+ voters=/,
+    symptom: /commit=1\+1 .*voters=\S+ voters=/,
   },
   'learner-counts': {
     commands: `cluster 3\n${CAUGHT_UP}\nwish 7 1 2 3 4\nstabilize\ncut 2\ncut 3
       propose 1 b(1)\nstabilize\nstatus 1`,
-    mistake: /commit=2\+1 /,
+    symptom: /commit=2\+1 /,
   },
   'old-voters-recover': {
     commands: `cluster 3 appendBytesMax=1\n${CAUGHT_UP}\nwish 7 4\n${turns(1)}\n${turns(4)}
       propose 4 b(1)\nstabilize\nwish 8 2\n${turns(4)}\n${turns(2)}\njoin 4\nwish 9 2 4
       deliver 2>4 x1\ndeliver 4>2\ndeliver 2>4 x1\ndeliver 4>2\ndeliver 2>4 x1
       cut 4\ntick 4 40`,
-    mistake: /^4 POSSIBLE DATA LOSS/m,
+    symptom: /^4 POSSIBLE DATA LOSS/m,
   },
 };
 
-function tell({ commands }: Story): string {
+function transcriptOf({ commands }: Case): string {
   const scenario = new Scenario();
   return commands
     .split('\n')
@@ -58,9 +58,9 @@ function tell({ commands }: Story): string {
     .join('\n');
 }
 
-for (const [name, story] of Object.entries(STORIES)) {
-  test(`shows: ${name}`, () => {
-    assert.not.match(tell(story), story.mistake);
+for (const [name, each] of Object.entries(CASES)) {
+  test(`does not have the bug: ${name}`, () => {
+    assert.not.match(transcriptOf(each), each.symptom);
   });
 }
 

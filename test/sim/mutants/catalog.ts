@@ -1,0 +1,493 @@
+/**
+ * Deliberate bugs that the tests must detect, as patches on the sources. When a change breaks a
+ * patch, update the patch so that it introduces the same bug.
+ */
+import type { Mutant } from './mutant.js';
+
+export const MUTANTS: readonly Mutant[] = [
+  // Raft
+  {
+    name: 'vote-without-log-check',
+    killedBy: { seed: 5 },
+    isQuick: true,
+    patches: [{ in: 'src/raft', find: 'this.#core.log.isAtMost(epoch, end)', replace: 'true' }],
+  },
+  {
+    name: 'ack-before-sync',
+    killedBy: { seed: 1 },
+    isQuick: true,
+    patches: [
+      { in: 'src/raft', find: 'this.#isAckDue = !isDurable', replace: 'this.#isAckDue = false' },
+      { in: 'src/raft', find: 'minPosition(log.synced, log.matched)', replace: 'log.matched' },
+    ],
+  },
+  {
+    name: 'count-self-before-sync',
+    killedBy: { seed: 1 },
+    isQuick: true,
+    patches: [{ in: 'src/raft', find: 'return log.synced;', replace: 'return log.end;' }],
+  },
+  {
+    name: 'commit-older-epoch',
+    killedBy: { seed: 1 },
+    isQuick: true,
+    patches: [{ in: 'src/raft', find: 'if (!isOwnTerm) return;', replace: '' }],
+  },
+  {
+    name: 'vote-before-durable',
+    killedBy: { seed: 198 },
+    patches: [
+      {
+        in: 'src/raft',
+        find: 'if (this.isHardStateDurable',
+        replace: "$& || message.type === 'voted'",
+      },
+    ],
+  },
+  {
+    name: 'no-prev-epoch-check',
+    killedBy: { seed: 56 },
+    patches: [
+      {
+        in: 'src/raft',
+        find: '!log.hasEntryAt(prevEpoch, prevPosition)',
+        replace: 'comparePositions(prevPosition, log.end) > 0',
+      },
+    ],
+  },
+  {
+    name: 'same-term-after-restart',
+    killedBy: { seed: 1 },
+    isQuick: true,
+    patches: [
+      {
+        in: 'src/raft',
+        find: 'core.enterTerm(core.term + 1);',
+        replace: `const { term, votedFor } = core.config.hardState ?? {};
+          if (term !== core.term || !votedFor || !isSameVoter(votedFor, core.self)) $&`,
+      },
+    ],
+  },
+  {
+    name: 'watermark-without-min',
+    killedBy: { seed: 6 },
+    isQuick: true,
+    patches: [
+      {
+        in: 'src/raft',
+        find: 'minPosition(commit, log.matched)',
+        replace: 'minPosition(commit, log.end)',
+      },
+    ],
+  },
+  {
+    name: 'serving-before-commit-reported',
+    killedBy: { seed: 104 },
+    patches: [
+      {
+        in: 'src/raft',
+        find: '(commit, this.#servingFrom)',
+        replace: '(this.#core.log.commit, this.#servingFrom)',
+      },
+    ],
+  },
+  {
+    name: 'quiescent-while-behind',
+    killedBy: { seed: 220 },
+    patches: [
+      { in: 'src/raft', find: 'const all = [log.end,', replace: 'return true; $&' },
+      { in: 'src/raft', find: 'const isReached =', replace: 'return true; $&' },
+      { in: 'src/raft', find: '!this.#isSane(message)', replace: '$& || this.quietPeers !== null' },
+    ],
+  },
+  {
+    name: 'quiescent-ignores-leader-loss',
+    killedBy: { seed: 40 },
+    isQuick: true,
+    patches: [{ in: 'src/raft', find: 'leader.nodeId !== nodeId', replace: '$& || this.isQuiet' }],
+  },
+  {
+    name: 'quiescent-ignores-step-down',
+    killedBy: { seed: 40 },
+    isQuick: true,
+    patches: [
+      { in: 'src/raft', find: "this.#loseLeader(leader.nodeId, 'timeout');", replace: '' },
+      { in: 'src/replication', find: 'const isSame = groups ===', replace: 'return; $&' },
+    ],
+  },
+  {
+    name: 'deferred-appends-not-sent',
+    killedBy: { seed: 3 },
+    isQuick: true,
+    patches: [{ in: 'src/replication', find: 'leader.sendSpares();', replace: ';' }],
+  },
+  {
+    name: 'absent-in-sync',
+    killedBy: { seed: 6 },
+    isQuick: true,
+    patches: [{ in: 'src/replication', find: '!f.hasLeft', replace: 'true' }],
+  },
+  {
+    name: 'wiped-voter-keeps-identity',
+    killedBy: { seed: 5 },
+    patches: [
+      { in: 'test/sim', find: 'node.wipe(directoryId)', replace: 'node.wipe(node.id.directoryId)' },
+    ],
+  },
+
+  // Membership changes
+  {
+    name: 'voters-before-own-epoch',
+    killedBy: { test: 'test/raft/voter-safety.test.ts' },
+    isQuick: true,
+    patches: [{ in: 'src/raft', find: 'if (!this.#host.isOpen()) return null;', replace: '' }],
+  },
+  {
+    name: 'two-voter-changes',
+    killedBy: { test: 'test/raft/voter-safety.test.ts' },
+    isQuick: true,
+    patches: [
+      { in: 'src/raft', find: 'comparePositions(log.commit, last.at) <= 0', replace: 'false' },
+    ],
+  },
+  {
+    name: 'learner-counts',
+    killedBy: { test: 'test/raft/voter-safety.test.ts' },
+    isQuick: true,
+    patches: [
+      {
+        in: 'src/raft',
+        find: 'const positions = this.#peers.voters',
+        replace: `const all = [...this.#peers.byNode.values()];
+          all.sort((a, b) => comparePositions(b.match, a.match));
+          const positions = [null, ...all].slice(0, this.#peers.voters.length)`,
+      },
+    ],
+  },
+  {
+    name: 'old-voters-recover',
+    killedBy: { test: 'test/raft/voter-safety.test.ts' },
+    isQuick: true,
+    patches: [{ in: 'src/raft', find: 'if (isInPart) return false;', replace: '' }],
+  },
+
+  // Storage
+  {
+    name: 'truncate-on-any-damage',
+    killedBy: { seed: 935 },
+    patches: [
+      { in: 'src/log', find: 'if (cut === null) return reasons;', replace: 'return reasons;' },
+    ],
+  },
+  {
+    name: 'index-not-truncated',
+    killedBy: { seed: 225 },
+    patches: [
+      { in: 'src/log', find: 'this.offsetIndex.truncateTo(boundary.filePosition);', replace: '' },
+      { in: 'src/log', find: 'this.timeIndex.truncateTo(boundary.offset);', replace: '' },
+      { in: 'src/log', find: 'this.maxTimestampOffset >= boundary.offset', replace: 'false' },
+      {
+        in: 'src/log',
+        find: 'if (header === null || nextOffsetOf(header) - 1 !== lastOffset) return null;',
+        replace: "assert(header !== null, 'an index entry points to a batch');",
+      },
+    ],
+  },
+  {
+    name: 'sync-overtakes-append',
+    killedBy: { seed: 12 },
+    isQuick: true,
+    patches: [{ in: 'src/log', find: 'this.#afterWrites(file, then);', replace: 'then(null);' }],
+  },
+  {
+    name: 'memory-counts-as-cached',
+    killedBy: { seed: 34 },
+    patches: [
+      { in: 'src/replication', find: "=== 'cached' && !log.isBehind", replace: "=== 'cached'" },
+    ],
+  },
+  {
+    name: 'batches-overtake-control-entries',
+    killedBy: { seed: 104 },
+    patches: [
+      { in: 'src/log', find: 'this.#held.some(({ path }) => path === file.path)', replace: 'true' },
+    ],
+  },
+  {
+    name: 'data-wal-commit-before-sync',
+    killedBy: { seed: 6 },
+    patches: [
+      {
+        in: 'src/log',
+        find: 'if (this.isCommitted) return done(null);',
+        replace: 'return done(null);',
+      },
+    ],
+  },
+  {
+    name: 'data-wal-reclaimed-early',
+    killedBy: { seed: 6 },
+    patches: [{ in: 'src/log', find: 'isNeeded(oldest, owners)', replace: 'false' }],
+  },
+  {
+    name: 'data-wal-not-truncated',
+    killedBy: { seed: 286 },
+    patches: [{ in: 'src/log', find: 'batches?.takeBack(group, offset);', replace: '' }],
+  },
+  {
+    name: 'data-wal-gap-ignored',
+    killedBy: { seed: 37 },
+    patches: [
+      { in: 'src/log', find: 'return this.#from <= state.syncedOffset;', replace: 'return true;' },
+    ],
+  },
+  {
+    name: 'rename-without-directory-sync',
+    killedBy: { seed: 14 },
+    patches: [
+      {
+        in: 'src/testing',
+        find: 'applyNames(node.durable, node.ops);',
+        replace: "if (node.ops.at(-1)?.kind === 'rename') return null; $&",
+      },
+    ],
+  },
+  {
+    name: 'sync-retried-after-error',
+    killedBy: { seed: 5 },
+    patches: [
+      { in: 'src/testing', find: "return errnoError('EIO', path);", replace: 'return null;' },
+    ],
+  },
+
+  // Partitions
+  {
+    name: 'producers-not-rebuilt',
+    killedBy: { seed: 1 },
+    isQuick: true,
+    patches: [
+      { in: 'src/partition', find: 'else { replayProducers(disk, log, producers); }', replace: '' },
+    ],
+  },
+  {
+    name: 'duplicate-before-commit',
+    killedBy: { seed: 1 },
+    isQuick: true,
+    patches: [
+      {
+        in: 'src/partition',
+        find: 'logAppendTimeMs: -1 }, options',
+        replace: 'logAppendTimeMs: -1 }, { ...options, acks: 0 }',
+      },
+    ],
+  },
+  {
+    name: 'retention-above-watermark',
+    killedBy: { seed: 23 },
+    patches: [
+      {
+        in: 'src/partition',
+        find: 'replica.highWatermark); if (offset !== null)',
+        replace: 'log.logEnd.offset); if (offset !== null)',
+      },
+    ],
+  },
+  {
+    name: 'latest-before-first-commit',
+    killedBy: { seed: 12 },
+    isQuick: true,
+    patches: [
+      {
+        in: 'src/partition',
+        find: "done(offsetFailure('OFFSET_NOT_AVAILABLE')); return;",
+        replace: '',
+      },
+    ],
+  },
+  {
+    name: 'ack-outlives-leadership',
+    killedBy: { test: 'test/partition/ack-waiters.test.ts' },
+    isQuick: true,
+    patches: [
+      {
+        in: 'src/partition',
+        find: "role === 'leader' && leaderEpoch === this.#leaderEpoch",
+        replace: 'true',
+      },
+    ],
+  },
+
+  // Consumer groups
+  {
+    name: 'offset-commit-acked-before-commit',
+    killedBy: { seed: 105 },
+    isQuick: true,
+    patches: [{ in: 'src/coordinator', find: 'acks: -1', replace: 'acks: 1' }],
+  },
+  {
+    name: 'empty-offset-while-loading',
+    killedBy: { seed: 19 },
+    isQuick: true,
+    patches: [
+      {
+        in: 'src/groups',
+        find: 'if (refusal !== null) { done({ groupId,',
+        replace: 'if (refusal !== null && this.#leadership === null) { done({ groupId,',
+      },
+    ],
+  },
+  {
+    name: 'generation-not-persisted',
+    killedBy: { seed: 3 },
+    isQuick: true,
+    patches: [
+      {
+        in: 'src/groups',
+        find: 'this.generation = metadata.generation',
+        replace: 'this.generation = 0',
+      },
+    ],
+  },
+  {
+    name: 'generation-sent-before-commit',
+    killedBy: { seed: 115 },
+    patches: [{ in: 'src/groups', find: '-1), opened);', replace: '-1), null); opened(null);' }],
+  },
+  {
+    name: 'old-generation-commits',
+    killedBy: { seed: 43 },
+    isQuick: true,
+    patches: [
+      {
+        in: 'src/groups',
+        find: '(this.#round, request); const member',
+        replace:
+          '(this.#round, { ...request, generationId: this.#round.generation }); const member',
+      },
+    ],
+  },
+  {
+    name: 'offset-fetch-unconfirmed',
+    killedBy: { seed: 24 },
+    patches: [
+      {
+        in: 'src/coordinator',
+        find: 'partition.replica.confirmLeadership(done)',
+        replace: 'done(true)',
+      },
+    ],
+  },
+  {
+    name: 'offset-of-deleted-topic',
+    killedBy: { seed: 35 },
+    isQuick: true,
+    patches: [
+      { in: 'src/groups', find: 'sweep.isStale(catalog, topic, committed)', replace: 'false' },
+    ],
+  },
+
+  // Control plane
+  {
+    name: 'controller-decides-before-applied',
+    killedBy: { seed: 1, profile: 'control' },
+    isQuick: true,
+    patches: [
+      {
+        in: 'src/control',
+        find: 'const { isServing } = replica;',
+        replace: 'const isServing = this.controllerId === self.nodeId;',
+      },
+      {
+        in: 'src/control',
+        find: 'this.image.appliedOffset === replica.logEnd.offset',
+        replace: 'true',
+      },
+    ],
+  },
+  {
+    name: 'response-before-commit',
+    killedBy: { seed: 1, profile: 'control' },
+    patches: [
+      {
+        in: 'src/control',
+        find: 'if (decision.values.length > 0) this.#open.push(open);',
+        replace: 'return this.#answer(open); $&',
+      },
+    ],
+  },
+  {
+    name: 'response-without-confirmation',
+    killedBy: { seed: 1, profile: 'control' },
+    patches: [
+      { in: 'src/control', find: 'this.#answerConfirmed(open);', replace: 'this.#answer(open);' },
+    ],
+  },
+  {
+    name: 'outcome-not-remembered',
+    killedBy: { seed: 4, profile: 'control' },
+    isQuick: true,
+    patches: [{ in: 'src/control', find: 'isWrongOnRetry(op)', replace: 'false' }],
+  },
+  {
+    name: 'refusal-not-remembered',
+    killedBy: { seed: 5, profile: 'control' },
+    patches: [{ in: 'src/control', find: 'this.#told.add(open.requestId, open);', replace: '' }],
+  },
+  {
+    name: 'producer-block-before-commit',
+    killedBy: { seed: 1, profile: 'control' },
+    patches: [
+      {
+        in: 'src/control',
+        find: 'if (decision.values.length > 0) this.#open.push(open);',
+        replace: "if (op.kind === 'allocateProducerIds') return this.#answer(open); $&",
+      },
+    ],
+  },
+  {
+    name: 'snapshot-skips-last-batch',
+    killedBy: { seed: 1, profile: 'control' },
+    isQuick: true,
+    patches: [
+      {
+        in: 'src/control',
+        find: 'this.#image = applyBatch(',
+        replace: 'this.stale = this.#image; $&',
+      },
+      {
+        in: 'src/control',
+        find: 'this.#leaderEpoch, image: this.#image',
+        replace: `this.#leaderEpoch,
+          image: { ...(this.stale ?? EMPTY_IMAGE), appliedOffset: this.#image.appliedOffset }`,
+      },
+    ],
+  },
+  {
+    name: 'tombstones-dropped-early',
+    killedBy: { seed: 161, profile: 'control' },
+    patches: [
+      {
+        in: 'src/control',
+        find: 'this.#liveness.reconciledEverywhere(this.#image)',
+        replace: 'this.#appliedOffset',
+      },
+    ],
+  },
+  {
+    name: 'deletes-orphans',
+    killedBy: { seed: 1, profile: 'control' },
+    isQuick: true,
+    patches: [
+      {
+        in: 'test/sim',
+        find: '() => this.view,',
+        replace: '() => ({ image: this.view.image, isCurrent: true }),',
+      },
+      {
+        in: 'test/sim',
+        find: "throw this.#violation(replica, 'sets aside');",
+        replace: 'this.remove(replica, () => undefined);',
+      },
+    ],
+  },
+];
