@@ -1,9 +1,9 @@
 /**
- * Assertions that stay on in production. A promise broken inside the program is a bug: stop with
- * the values in the message. Bytes from outside are never asserted, they become an error value.
+ * Assertions that stay enabled in production. A violated invariant is a bug and stops the program
+ * with the values in the message. External input is validated and never asserted.
  */
 
-/** Thrown when an internal promise does not hold. Never caught to carry on with the same state. */
+/** Thrown when an invariant is violated. Never catch it to continue with the same state. */
 export class InvariantError extends Error {
   override readonly name = 'InvariantError';
 }

@@ -1,6 +1,6 @@
 /**
- * Shapes of values that came from outside, put together from small checks: a check looks at every
- * field that its caller will look at, to the last level, and never throws. Pure.
+ * Composable shape checks for untrusted values. A check must cover every field that its caller
+ * reads, at any depth, and never throws. Pure.
  */
 
 /** Whether a value has the shape that its reader will rely on. */
@@ -21,7 +21,7 @@ export function orNull(check: Check): Check {
   return (value) => value === null || check(value);
 }
 
-/** For what an older build does not say. */
+/** For fields that older versions omit. */
 export function optional(check: Check): Check {
   return (value) => value === undefined || check(value);
 }
@@ -39,7 +39,7 @@ export function shape(fields: Readonly<Record<string, Check>>): Check {
   return (value) => isRecord(value) && entries.every(([name, check]) => check(value[name]));
 }
 
-/** The shape that the field `kind` names. */
+/** A union discriminated by the field `kind`. */
 export function oneOf(kinds: Readonly<Record<string, Check>>): Check {
   return (value) => {
     if (!isRecord(value)) return false;

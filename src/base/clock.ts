@@ -1,4 +1,4 @@
-/** Time as a value, so that the simulator can own it. Pure rooms are given one, never read Date. */
+/** Injectable time, so that the simulator can control it. Pure modules never read Date. */
 import { performance } from 'node:perf_hooks';
 import type { MonotonicMs, WallMs } from './units.js';
 
@@ -9,16 +9,16 @@ export type Clock = {
   wallMs(): WallMs;
 };
 
-/** Calls an alarm off; one that has rung does not mind. */
+/** Cancels the timer. No effect if it has fired. */
 export type CallOff = () => void;
 
-/** A clock that also wakes whoever asks it to: who puts it forward has everybody woken in time. */
+/** A clock with timers. Advancing a test clock fires the timers that become due. */
 export type AlarmClock = Clock & {
-  /** Runs something once, so many milliseconds from now. */
+  /** Runs a callback once after `ms` milliseconds. */
   after(ms: number, run: () => void): CallOff;
-  /** As {@link after}, for what the clock's owner does in rounds: it sets the next one itself. */
+  /** Like {@link after}, for periodic work that schedules its own next run. */
   wake(ms: number, run: () => void): CallOff;
-  /** Runs something when the loop has been to its sockets. */
+  /** Runs a callback after the event loop has polled for I/O. */
   soon(run: () => void): void;
 };
 
@@ -27,7 +27,9 @@ function after(ms: number, run: () => void): CallOff {
   return () => clearTimeout(timer);
 }
 
-/** Asked several times a request: the global `performance` is a getter. */
+/**
+ * Imports `performance` because the global is a getter, and this runs several times per request.
+ */
 export const systemClock: AlarmClock = {
   monotonicMs: () => performance.now(),
   wallMs: () => Date.now(),

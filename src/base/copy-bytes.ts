@@ -1,7 +1,6 @@
 /**
- * A copy of a view of bytes that are used again, of a frame for example. Its memory is its own, so
- * that it may be handed to another thread: a Buffer's `slice` is a view of the same bytes, and what
- * `Buffer.from` gives may lie in a pool.
+ * Copies bytes into their own ArrayBuffer, which can be transferred to another thread. Buffer's
+ * `slice` returns a view, and `Buffer.from` may allocate from a shared pool.
  */
 export function copyBytes(
   bytes: Uint8Array,

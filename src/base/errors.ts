@@ -1,6 +1,6 @@
 /**
- * The error every room throws for conditions a caller may meet. `code` is a closed set per room;
- * one function in `handlers/` maps them to Kafka's codes.
+ * The error type for conditions that callers are expected to handle. `code` is a closed set, which
+ * each front end maps to its protocol's errors.
  */
 
 export type ErrorCode =

@@ -1,4 +1,6 @@
-/** A map by group, without a text made for each look: every message of every peer looks. */
+/**
+ * A map keyed by partition. Every peer message does a lookup, so it avoids building key strings.
+ */
 import type { GroupKey } from './group.js';
 import type { TopicId } from './units.js';
 
@@ -41,7 +43,7 @@ export class GroupMap<T> {
     this.#size = 0;
   }
 
-  /** Topic by topic. */
+  /** Iterates topic by topic. */
   *values(): Generator<T> {
     for (const partitions of this.#topics.values()) yield* partitions.values();
   }

@@ -1,12 +1,12 @@
-/** Identity of a replicated group (one per partition) and of those who vote in it. */
+/** Identifiers of partitions, each of which is a Raft group, and of their voters. */
 import type { DirectoryId, NodeId, TopicId } from './units.js';
 
 export type GroupKey = { readonly topicId: TopicId; readonly partition: number };
 
-/** A voter is a node together with its log directory: a wiped disk is somebody else. */
+/** A node and its log directory. A node with a wiped disk is a different voter. */
 export type VoterId = { readonly nodeId: NodeId; readonly directoryId: DirectoryId };
 
-/** One text for maps and log lines. */
+/** The string form, for map keys and log lines. */
 export function groupText(group: GroupKey): string {
   return `${group.topicId}:${group.partition}`;
 }
@@ -23,7 +23,7 @@ export function isAmong(ids: readonly VoterId[], id: VoterId): boolean {
 export const METADATA_GROUP: GroupKey = { topicId: 'AAAAAAAAAAAAAAAAAAAAAQ', partition: 0 };
 export const METADATA_TOPIC = '__cluster_metadata';
 
-/** Where group coordinators keep their words; its partitions elect the coordinators. */
+/** Stores consumer group state. The leaders of its partitions are the group coordinators. */
 export const OFFSETS_TOPIC = '__consumer_offsets';
 
 const INTERNAL_TOPICS = new Set([OFFSETS_TOPIC, '__transaction_state']);

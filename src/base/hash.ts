@@ -1,6 +1,4 @@
-/**
- * Where things live: run-time choices that every thread and node must agree on. Nothing on disk.
- */
+/** Maps partitions to shards. All threads and nodes must agree on this; it is not persisted. */
 
 /** FNV-1a, 32 bits, over the UTF-16 code units of `text`. */
 export function fnv1a(text: string): number {
@@ -13,11 +11,11 @@ export function fnv1a(text: string): number {
 
 /** Index of the shard thread that owns a partition on a node with `shards` shard threads. */
 export function shardOf(topicId: string, partition: number, shards: number): number {
-  // Asked for every message: with one shard there is nothing to work out.
+  // Runs for every message, so skip the hash when possible.
   return shards === 1 ? 0 : fnv1a(`${topicId}:${partition}`) % shards;
 }
 
-/** Shards of two nodes share partitions where their indexes are equal but for multiples of this. */
+/** Shards of two nodes share partitions only if their indexes are congruent modulo this value. */
 export function shardStride(shards: number, otherShards: number): number {
   return otherShards === 0 ? Math.max(1, shards) : shardStride(otherShards, shards % otherShards);
 }

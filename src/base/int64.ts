@@ -1,6 +1,6 @@
 /**
- * Big-endian 64-bit integers as plain numbers. Reading never fails: a value beyond 2^53 comes back
- * rounded, and whoever takes it from outside checks `Number.isSafeInteger`. No bigint, no garbage.
+ * Big-endian 64-bit integers as numbers, without bigint allocations. Values beyond 2^53 are
+ * rounded, so callers must check untrusted input with `Number.isSafeInteger`.
  */
 
 const WORD = 2 ** 32;

@@ -1,8 +1,7 @@
 /**
- * A small text that says whose a directory is, and must not change by itself: it carries a checksum
- * as its last line, and lies there twice. Promise: what is read is what was written; one copy that
- * rots is mended from the other. A text without that line is an older version's, or somebody's who
- * wrote it by hand: it is believed, as long as it makes sense to the reader.
+ * Small identity files, stored twice with a checksum as the last line. A corrupt file is repaired
+ * from its copy. A file without a checksum was written by an older version or by hand, and is
+ * returned unchecked.
  *
  *     name            <text># checksum 16 hex digits
  *     .name.copy      the same bytes, written first
@@ -13,7 +12,7 @@ import { readWhole, type SmallFileDisk, writeAtomically } from './small-file.js'
 
 export type KeptText = {
   readonly text: string;
-  /** The file was damaged, and has been written again. */
+  /** The file was corrupt and has been restored from its copy. */
   readonly isMended: boolean;
 };
 
@@ -31,7 +30,7 @@ export function keepText<F>(
   writeAtomically(disk, directory, name, bytes);
 }
 
-/** Of a file that is there. Throws CORRUPT when it is damaged and so is its copy. */
+/** The file must exist. Throws CORRUPT if both it and its copy are corrupt. */
 export function readKeptText<F>(disk: SmallFileDisk<F>, directory: string, name: string): KeptText {
   const path = `${directory}/${name}`;
   const bytes = readWhole(disk, path);
@@ -40,13 +39,13 @@ export function readKeptText<F>(disk: SmallFileDisk<F>, directory: string, name:
   const copy = `${directory}/${copyOf(name)}`;
   const kept = disk.fileSize(copy) > 0 ? readWhole(disk, copy) : null;
   const text = kept === null ? null : checkedText(kept);
-  // As long as the copy, it was not changed by hand: the last line itself has rotted.
+  // The same length as the copy indicates a corrupt checksum line, not a manual edit.
   const hasLastLine = LAST_LINE.test(bytes.toString()) || bytes.length === kept?.length;
   if (!hasLastLine) return { text: bytes.toString(), isMended: false };
   if (kept === null || text === null) {
     throw new LograftError(
       'CORRUPT',
-      `${path} is damaged: its checksum does not match`,
+      `${path} is corrupt: its checksum does not match`,
       'restore it from a copy; if you changed it by hand, remove its last line',
     );
   }
@@ -54,7 +53,7 @@ export function readKeptText<F>(disk: SmallFileDisk<F>, directory: string, name:
   return { text, isMended: true };
 }
 
-/** What stands in front of a checksum that matches; null without one. */
+/** The text before a valid checksum line; otherwise null. */
 function checkedText(bytes: Buffer): string | null {
   const whole = bytes.toString();
   const match = LAST_LINE.exec(whole);

@@ -6,16 +6,16 @@
 const KiB = 1024;
 const MiB = 1024 * KiB;
 
-/** Open calls from one thread of a broker to another. */
+/** Pending calls from one broker thread to another. */
 export const THREAD_CALLS_MAX = 65_536;
 
 /**
- * Clients of Kafka's door at one shard, and of HTTP's, whatever max.connections says: together with
- * the peers they fit one socket layer.
+ * Client connections per shard and listener, regardless of max.connections. Together with peer
+ * links they must fit one socket layer.
  */
 const SHARD_CONNECTIONS_MAX = 30_000;
 
-/** How many of max.connections one shard takes at either door. */
+/** One shard's share of max.connections, per listener. */
 export function shardConnectionsMax(connectionsMax: number, shards: number): number {
   return Math.min(Math.ceil(connectionsMax / shards), SHARD_CONNECTIONS_MAX);
 }
@@ -23,7 +23,7 @@ export function shardConnectionsMax(connectionsMax: number, shards: number): num
 /** Bytes a Kafka connection may have waiting to be sent before it is no longer read. */
 export const CLIENT_OUTBOUND_BYTES_MAX = 8 * MiB;
 
-/** Requests of one connection that are worked on at once; above it the connection is not read. */
+/** In-flight requests per connection. Reading pauses above this. */
 export const CLIENT_REQUESTS_MAX = 1_000;
 
 /** Bytes a peer link may have waiting to be sent; Raft sends the rest later from the log. */
@@ -38,20 +38,20 @@ export const LEGACY_BATCH_BYTES_MAX = 28 * MiB;
 /** Largest frame between peers: one batch and the messages queued before it in the same turn. */
 export const PEER_FRAME_BYTES_MAX = BATCH_BYTES_MAX + 4 * MiB;
 
-/** Calls of one node that wait for the leaders of partitions on another one, and back. */
+/** Pending calls forwarded between two nodes, in each direction. */
 export const FORWARDED_CALLS_MAX = 4_096;
 
-/** Bytes of records that one forwarded fetch brings, but for a batch that is larger by itself. */
+/** Record bytes per forwarded fetch. A single larger batch may exceed this. */
 export const FORWARDED_FETCH_BYTES_MAX = 1 * MiB;
 
 /**
- * File ranges of one answer to a Fetch that leave by sendfile: each keeps a descriptor until the
- * client has taken it. Shorter ones are copied, unless they have to come from the disk.
+ * File ranges per Fetch response that use sendfile; each holds a descriptor until it is sent.
+ * Shorter ranges are copied, unless they must be read from disk.
  */
 export const FETCH_RANGES_MAX = 64;
 export const FETCH_RANGE_BYTES_MIN = 64 * KiB;
 
-/** Fetch sessions that a shard remembers (Kafka's slots), and partitions in all of them. */
+/** Cached fetch sessions per shard, and the total of their partitions. */
 export const FETCH_SESSIONS_MAX = 1_000;
 export const FETCH_SESSION_PARTITIONS_MAX = 200_000;
 
@@ -68,21 +68,21 @@ export const PARTITION_POLLS_MAX = 10_000;
 /** Longest wait a client may ask of a long poll or an acknowledgement. */
 export const CLIENT_WAIT_MS_MAX = 300_000;
 
-/** A sync that takes longer than this is worth a line in the log. */
+/** Slower syncs are logged. */
 export const SLOW_SYNC_MS = 1_000;
 
-/** Bytes that a thread's disk may hold back while its writes are slow; then its loop waits. */
+/** Bytes that a thread buffers while disk writes are slow. Above this its event loop blocks. */
 export const WRITE_BEHIND_BYTES_MAX = 64 << 20;
 
-/** Time a closing broker gives its leaders to move elsewhere. */
+/** Time allowed for leadership transfers during shutdown. */
 export const SHUTDOWN_TRANSFER_MS = 3_000;
 
-/** How long it waits at most for their successors to be known to everybody. */
+/** Time allowed for all nodes to learn the new leaders. */
 export const SHUTDOWN_SUCCESSORS_MS = 500;
 
 /**
- * And then goes on telling clients where to go instead. librdkafka asks 250 ms after a refusal: by
- * then it may have nobody else to ask, as it tries nodes that were away only after seconds.
+ * How long the broker then keeps serving metadata. librdkafka refreshes 250 ms after an error and
+ * may have no other connection, because it retries restarted nodes only after seconds.
  */
 export const SHUTDOWN_FAREWELL_MS = 400;
 
@@ -101,7 +101,7 @@ export const HTTP_JSON_FIELDS_MAX = 250_000;
 /** Headers of one HTTP request. */
 export const HTTP_HEADER_BYTES_MAX = 16 * KiB;
 
-/** Head of a request that a shard serves itself; a longer one is left to Node's own parser. */
+/** Largest request head on the fast path. Longer ones go to Node's parser. */
 export const HTTP_HEAD_BYTES_MAX = 8 * KiB;
 export const HTTP_HEAD_HEADERS_MAX = 64;
 
@@ -124,23 +124,23 @@ export const HTTP_JSON_DEPTH_MAX = 1_000;
 /** Longest wait of an HTTP long poll. */
 export const HTTP_WAIT_MS_MAX = 30_000;
 
-/** Body of a request that a shard answers itself; a larger one goes to the framework. */
+/** Largest request body on the fast path. Larger ones go to Fastify. */
 export const HTTP_HOT_BODY_BYTES_MAX = 1 * MiB;
 
-/** Bytes of the log that a shard turns into the JSON of one answer; more goes to the framework. */
+/** Most log bytes encoded as JSON on the fast path. Larger reads go to Fastify. */
 export const HTTP_HOT_READ_BYTES_MAX = 1 * MiB;
 
-/** Records of one loop turn that become one batch have this many bytes, or are one. */
+/** Largest batch built from the records of one event loop iteration, unless it has one record. */
 export const HTTP_TURN_BATCH_BYTES_MAX = 512 * KiB;
 
-/** Memory for the cut records of a request, and how much of it a thread keeps for the next ones. */
+/** Size of a buffer for a request's parsed records, and how many a thread keeps for reuse. */
 export const HTTP_BLOCK_PLACE_BYTES = 64 * KiB;
 export const HTTP_BLOCK_PLACES_MAX = 64;
 
 /** Bytes of a stream that wait in the socket layer: file ranges, which take no memory. */
 export const HTTP_STREAM_AHEAD_BYTES = 12 * MiB;
 
-/** A stream whose client takes nothing for so long is ended. */
+/** A stream is closed if its client reads nothing for this long. */
 export const HTTP_STREAM_STALL_MS_MAX = 60_000;
 
 /** Event streams of one node: each waits at a leader, which may be another node. */
@@ -149,22 +149,22 @@ export const HTTP_EVENT_STREAMS_MAX = 1_000;
 /** Bytes an event stream may have waiting to be sent before nothing more is read for it. */
 export const HTTP_EVENT_BYTES_MAX = 256 * KiB;
 
-/** A silent event stream says so often that it is there. */
+/** Keep-alive interval of an idle event stream. */
 export const HTTP_EVENT_HEARTBEAT_MS = 15_000;
 
-/** How long the client of an event stream may take nothing of what waits for it. */
+/** An event stream is closed if its client reads nothing for this long. */
 export const HTTP_EVENT_STALL_MS_MAX = 60_000;
 
 /** Consumer instances that live on one node. */
 export const HTTP_CONSUMERS_MAX = 1_000;
 
-/** A consumer instance that nobody asks for anything is given up after so long. */
+/** An idle consumer instance is deleted after this long. */
 export const HTTP_CONSUMER_IDLE_MS = 300_000;
 
-/** Requests for one consumer instance that wait for each other. */
+/** Queued requests per consumer instance. */
 export const HTTP_CONSUMER_REQUESTS_MAX = 16;
 
-/** Bytes of keys and values in one answer to a consumer instance. */
+/** Key and value bytes per response of a consumer instance. */
 export const HTTP_CONSUMER_BYTES_MAX = 16 * MiB;
 
 /** Topics of one subscription, partitions of one assignment. */

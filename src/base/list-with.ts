@@ -1,6 +1,6 @@
 /**
- * Adds to a list, in place but for the first entry: an empty list that is pushed to takes room for
- * seventeen, and thousands of lists never hold more than one. Pure.
+ * Appends in place, except to an empty list: V8 would reserve 17 slots, and thousands of lists
+ * never hold more than one entry.
  */
 export function listWith<T>(list: T[], entry: T): T[] {
   if (list.length === 0) return [entry];

@@ -1,7 +1,7 @@
 /**
- * Marks: the entries of a replicated log that take no offset. They are replicated, synced and
- * committed like batches, but live in the write-ahead log and in small checkpoints, never in a
- * segment, so that no client ever sees an offset that is not its own.
+ * Control entries: log entries that take no offset. They are replicated, synced and committed like
+ * batches, but stored in the state WAL and checkpoints instead of segments, so clients see no gaps
+ * in offsets.
  */
 import type { VoterId } from './group.js';
 import type { Position } from './position.js';
@@ -10,7 +10,7 @@ import type { LeaderEpoch, Offset } from './units.js';
 type MarkBase = {
   /** Epoch of the leader that wrote it. */
   readonly epoch: LeaderEpoch;
-  /** The place before it; the place behind it is {@link positionAfterMark}. */
+  /** The position before the entry. See {@link positionAfterMark}. */
   readonly at: Position;
 };
 
@@ -23,18 +23,17 @@ export type LogStartMark = MarkBase & {
   readonly logStartOffset: Offset;
 };
 
-/** Who votes from here on: in force as soon as it is in a log, committed or not. */
+/** A new voter set. It takes effect when appended, before it is committed. */
 export type VotersMark = MarkBase & {
   readonly kind: 'voters';
   /** In replica order. */
   readonly voters: readonly VoterId[];
-  /** Number of the wish that it follows; see `src/raft/voter-change.ts`. */
+  /** The number of the target assignment that this step belongs to. The key is persisted. */
   readonly wish: number;
 };
 
 export type Mark = EpochStartMark | LogStartMark | VotersMark;
 
-/** The place behind a mark. */
 export function positionAfterMark(mark: Mark): Position {
   return { offset: mark.at.offset, marks: mark.at.marks + 1 };
 }

@@ -1,16 +1,15 @@
 /**
- * Says whether bytes are one plain msgpack value: nil, booleans, numbers, text, bytes, arrays and
- * maps, and nothing behind it. What a peer sends is looked at here before it is unpacked, because
- * the library also knows extensions that we never write, and some of them let a few bytes stand for
- * much: pointers make 768 bytes a tree of 10^12 leaves, record definitions become code. One pass,
- * no allocation. Pure; any thread.
+ * Checks that bytes are exactly one msgpack value without extensions. Peer messages are checked
+ * before decoding, because the library supports dangerous extensions: pointers expand 768 bytes to
+ * a tree of 10^12 leaves, and record definitions are compiled to code. One pass, no allocation.
+ * Pure.
  *
  *     00–7f int    80–8f map    90–9f array    a0–bf text     c0 nil    c2, c3 boolean
  *     c4–c6 bytes  ca, cb float cc–d3 int      d9–db text     dc, dd array    de, df map
  *     e0–ff int    d4 00 xx undefined, the one extension that we do write
  */
 
-/** Bytes behind the token of values of a fixed size; -1: not such a value. */
+/** Payload size by token for fixed-size values; otherwise -1. */
 const FIXED_BYTES = new Int8Array(256).fill(-1);
 FIXED_BYTES.fill(0, 0x00, 0x80);
 FIXED_BYTES.fill(0, 0xe0, 0x100);
@@ -23,10 +22,10 @@ export function isPlainMsgpack(bytes: Uint8Array, start: number, end: number): b
   return plainMsgpackEnd(bytes, start, end) === end;
 }
 
-/** Where the plain value that begins at `start` ends; -1 when there is none, or not all of it. */
+/** The end of the plain value at `start`; -1 if it is invalid or truncated. */
 export function plainMsgpackEnd(bytes: Uint8Array, start: number, end: number): number {
   let at = start;
-  // Values still to come. Each takes a byte at least, so a lying count ends here.
+  // Each remaining value takes at least one byte, which bounds a forged count.
   for (let left = 1; left > 0; left--) {
     if (left > end - at) return -1;
     const token = bytes[at++] as number;
@@ -53,7 +52,7 @@ export function plainMsgpackEnd(bytes: Uint8Array, start: number, end: number): 
   return at <= end ? at : -1;
 }
 
-/** Size of the length behind the token; 0 for a token that is not plain. */
+/** The size of the length field after the token; 0 for an unsupported token. */
 function lengthBytesOf(token: number): number {
   switch (token) {
     case 0xc4:

@@ -4,7 +4,7 @@
  */
 
 export class Prng {
-  // Four int32 and no array: each of thousands of replicas has a source of its own.
+  // Fields take less memory than an array, and each of thousands of replicas has a generator.
   #a: number;
   #b: number;
   #c: number;
@@ -51,7 +51,7 @@ export class Prng {
     return items[this.int(0, items.length)] as T;
   }
 
-  /** An independent source derived from this one, so that purposes do not disturb each other. */
+  /** Derives an independent generator, so that one user's draws do not affect another's. */
   fork(): Prng {
     return new Prng(this.uint32());
   }
@@ -61,7 +61,7 @@ function rotateLeft(x: number, k: number): number {
   return (x << k) | (x >>> (32 - k));
 }
 
-/** Number `i` of splitmix32, from 1 on. */
+/** The `i`th output of splitmix32, counting from 1. */
 function spread(seed: number, i: number): number {
   const z = (seed + Math.imul(i, 0x9e3779b9)) | 0;
   let t = z ^ (z >>> 16);

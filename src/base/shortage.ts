@@ -1,7 +1,6 @@
 /**
- * Errors by which the system says "not now": no space, no descriptor. What failed with one has not
- * happened, nothing is broken, and the same may work a moment later. Every other error of a disk is
- * final. Pure.
+ * Classifies resource exhaustion: no disk space or no file descriptor. The failed operation had no
+ * effect and can be retried. All other disk errors are fatal. Pure.
  */
 
 const NO_SPACE: ReadonlySet<unknown> = new Set(['ENOSPC', 'EDQUOT']);

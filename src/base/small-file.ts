@@ -1,9 +1,9 @@
 /**
- * Small whole files, written so that a crash leaves the old one or the new one: write beside, sync,
- * rename, sync the directory. Through a disk that is given, so that the simulator can own it.
+ * Atomic replacement of small files: write a temporary file, sync, rename, sync the directory. A
+ * crash leaves the old or the new content. The disk is injected for the simulator.
  */
 
-/** The part of a disk that small files need; `log/disk/disk.ts` has it all. */
+/** The subset of `Disk` that this module needs. */
 export type SmallFileDisk<F> = {
   openFile(path: string, mode: 'read' | 'create'): F;
   close(file: F): void;
@@ -17,7 +17,7 @@ export type SmallFileDisk<F> = {
   unlink(path: string): void;
 };
 
-/** Ending of a file that is being written; left over ones mean nothing. */
+/** The suffix of temporary files. Leftovers can be ignored. */
 export const UNFINISHED = '.tmp';
 
 export function readWhole<F>(disk: SmallFileDisk<F>, path: string): Buffer {
@@ -47,7 +47,7 @@ export function writeAtomically<F>(
   publish(disk, directory, name);
 }
 
-/** As {@link writeAtomically}, without blocking on the bytes; `done` has null or what failed. */
+/** Like {@link writeAtomically}, but syncs the file asynchronously. */
 export function writeAtomicallyLater<F>(
   disk: SmallFileDisk<F>,
   directory: string,

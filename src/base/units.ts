@@ -13,13 +13,13 @@ export type LeaderEpoch = number & { readonly unit?: 'leaderEpoch' };
 /** Byte position in a file. Never called an offset. */
 export type FilePosition = number & { readonly unit?: 'filePosition' };
 
-/** Monotonic milliseconds of one process: only differences mean something. */
+/** Monotonic milliseconds of one process. Only differences are meaningful. */
 export type MonotonicMs = number & { readonly unit?: 'monotonicMs' };
 
 /** Milliseconds since 1970 (Kafka timestamps). */
 export type WallMs = number & { readonly unit?: 'wallMs' };
 
-/** Id of a broker, 1..N in a local cluster. -1 where a field says "nobody". */
+/** A broker id, 1..N in a local cluster; -1 for none. */
 export type NodeId = number & { readonly unit?: 'nodeId' };
 
 /** Broker-chosen random id of a log directory (22 characters base64url of a UUID). */

@@ -17,7 +17,7 @@ export function randomUuid(): string {
   }
 }
 
-/** Whether this can be an id; what comes from a file or a peer may be anything. */
+/** Validates an id read from a file or a peer. */
 export function isUuidText(value: unknown): value is string {
   return typeof value === 'string' && UUID_TEXT.test(value);
 }

@@ -1,7 +1,7 @@
 /**
- * Loads the native addon, once per environment (the main thread and every worker have their own
- * copy of its state). Promise: what comes out agrees with TypeScript on every shared constant.
- * Only the files of this folder use `native`; other rooms use the functions and classes beside it.
+ * Loads the native addon and verifies that its constants match TypeScript's. The main thread and
+ * each worker have separate addon state. Other modules use the wrappers in this folder instead of
+ * `native`.
  */
 import { LograftError } from '../base/errors.js';
 import { NATIVE_CONSTANTS } from './constants.js';
@@ -10,7 +10,7 @@ import { BUILD_COMMAND, loadAddon } from './load-addon.js';
 /** Handle of a native object in this environment's table; never reused. */
 export type NativeHandle = number;
 
-/** The raw face of the addon. Ints and typed arrays only: no objects on a hot path. */
+/** The addon's exports. Fast-path calls take only numbers and typed arrays. */
 export type NativeAddon = {
   readonly constants: Readonly<Record<string, number>>;
 
@@ -184,7 +184,7 @@ function load(): NativeAddon {
     if (loaded.constants[name] === value) continue;
     throw new LograftError(
       'NATIVE_MISSING',
-      `the native addon is of another build: ${name} is ${loaded.constants[name]}, not ${value}`,
+      `the native addon is from a different build: ${name} is ${loaded.constants[name]}, not ${value}`,
       BUILD_COMMAND,
     );
   }

@@ -1,7 +1,6 @@
 /**
- * A look at batches of a segment file, on a thread that may wait for the disk: the question, the
- * answer, and how the answer comes over the border. `native/core/batch_check.h` says what is
- * looked at.
+ * Request and result types for verifying a segment's batches on a background thread.
+ * `native/core/batch_check.h` lists the checks.
  */
 import type { FilePosition, LeaderEpoch, Offset } from '../base/units.js';
 import { NATIVE_CONSTANTS } from './constants.js';
@@ -17,28 +16,28 @@ export type IndexPlace = {
 export type BatchCheck = {
   /** Where a batch begins. */
   readonly from: FilePosition;
-  /** The look ends here at the latest; batches may reach beyond. */
+  /** The check stops here at the latest. A batch may extend past it. */
   readonly to: FilePosition;
   readonly baseOffset: Offset;
-  /** Another epoch must begin here: the look ends in front of it. */
+  /** The start of the next epoch. The check stops before it. */
   readonly untilOffset: Offset;
   /** First offset of the segment. */
   readonly segmentBase: Offset;
-  /** Null: the indexes are not looked at. */
+  /** Null skips the indexes. */
   readonly indexes: IndexPlace | null;
 };
 
-/** As C++ numbers them, behind "none". */
+/** In the order of the C++ enum, after "none". */
 export const BATCH_DAMAGES = ['torn-tail', 'bad-header', 'bad-crc', 'hole'] as const;
 export type BatchDamage = (typeof BATCH_DAMAGES)[number];
 
 export type BatchReport = {
-  /** Where the last sound batch ends, and the offset that must come next. */
+  /** The end of the last valid batch. */
   readonly end: FilePosition;
   readonly nextOffset: Offset;
-  /** Of all of them; -1 when there is none. */
+  /** The epoch of all checked batches; -1 if there were none. */
   readonly epoch: LeaderEpoch;
-  /** Of the batch at `end`; null when the look ended for another reason. */
+  /** The corruption found at `end`; null if the check stopped for another reason. */
   readonly damage: BatchDamage | null;
   readonly isOffsetIndexSound: boolean;
   readonly isTimeIndexSound: boolean;
@@ -46,12 +45,12 @@ export type BatchReport = {
   readonly timeEntry: number;
 };
 
-/** Null with an error. */
+/** The report is null on error. */
 export type BatchCheckDone = (error: Error | null, report: BatchReport | null) => void;
 
 const FIELDS = new Float64Array(NATIVE_CONSTANTS.BATCH_CHECK_FIELD_COUNT);
 
-/** What `take` writes into the numbers that it is given. */
+/** Decodes the fields that `take` fills in. */
 export function readReport(take: (fields: Float64Array) => void): BatchReport {
   take(FIELDS);
   const at = (index: number): number => FIELDS[index] as number;

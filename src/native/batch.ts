@@ -1,8 +1,8 @@
 /**
- * Validation and stamping of one record batch (magic 2) in one native call. Nothing is allocated:
- * the header's numbers land in the shared array `batchFields` and are good until the next call.
- * Promise: bytes from outside become a fault code, never a throw and never a read past `length`.
- * Runs on the calling thread; the format's ruler is in `native/core/batch.h`.
+ * Validates or stamps a record batch (magic 2) in one native call on the calling thread, without
+ * allocating. Header fields are returned in `batchFields`, valid until the next call. Invalid input
+ * yields a fault code; it never throws or reads past `length`. `native/core/batch.h` has the
+ * format.
  */
 import type { LeaderEpoch, Offset, WallMs } from '../base/units.js';
 import { native } from './addon.js';
@@ -25,11 +25,11 @@ export const BATCH_BASE_SEQUENCE = 10;
 export const BATCH_CRC = 11;
 
 /**
- * Rules of {@link validateBatch}. Length, magic, CRC, offsets and the codec are always checked;
- * bytes behind the batch are the caller's to notice (`BATCH_SIZE` against `length`).
+ * Rules for {@link validateBatch}. Length, magic, CRC, offsets and codec are always checked. The
+ * caller detects trailing bytes by comparing `BATCH_SIZE` with `length`.
  */
 export const BatchRules = Object.freeze({
-  /** Bytes that a broker wrote: holes between offsets and control batches are fine. */
+  /** Written by a broker: offset gaps and control batches are allowed. */
   REPLICA: 0,
   FILE: 0,
   /**
@@ -41,7 +41,7 @@ export const BatchRules = Object.freeze({
   CLIENT: 1,
 });
 
-/** What is wrong with a batch. The order is part of the border to C++. */
+/** The order must match the C++ enum. */
 const BATCH_FAULTS = Object.freeze([
   'NONE',
   'TRUNCATED',
@@ -62,7 +62,7 @@ export const BatchFault = Object.freeze({
   NONE: 0,
   /** More bytes are needed than `length` has. */
   TRUNCATED: 1,
-  /** The length field is below a header's. */
+  /** The length field is too small for a header. */
   BAD_LENGTH: 2,
   BAD_MAGIC: 3,
   BAD_CRC: 4,
@@ -84,7 +84,7 @@ export function batchFaultName(fault: number): BatchFaultName {
   return BATCH_FAULTS[fault] ?? 'BAD_RECORD';
 }
 
-/** Checks the batch at `start`; 0 or a {@link BatchFault}. Fields are filled when the header is. */
+/** Returns 0 or a {@link BatchFault}. Fills {@link batchFields} if the header is readable. */
 export function validateBatch(
   bytes: Uint8Array,
   start: number,
@@ -95,8 +95,8 @@ export function validateBatch(
 }
 
 /**
- * Checks batches that a broker wrote and that fill the range, one behind the other, from
- * `baseOffset` on and of one epoch: the offset behind the last one, or -1 if anything is wrong.
+ * Checks that the range holds consecutive broker-written batches of one epoch, starting at
+ * `baseOffset`. Returns the next offset, or -1 if it is invalid.
  */
 export function validateRun(
   bytes: Uint8Array,
@@ -108,7 +108,7 @@ export function validateRun(
   return native.validateRun(bytes, start, length, baseOffset, leaderEpoch);
 }
 
-/** Fills {@link batchFields} from a header alone: no CRC, and the records may lie elsewhere. */
+/** Fills {@link batchFields} from the header alone, without checking the CRC. */
 export function readBatchHeader(bytes: Uint8Array, start: number, length: number): number {
   return native.readBatchHeader(bytes, start, length);
 }

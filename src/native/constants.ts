@@ -16,10 +16,10 @@ export const NATIVE_CONSTANTS = Object.freeze({
   CUT_FAULT_COUNT: 8,
   TELL_FAULT_COUNT: 2,
   TELL_FIELD_COUNT: 3,
-  /** Of a record's block before its tail, and what a batch may add to a block. */
+  /** The size of a record block's header, and the most a block can grow when added to a batch. */
   BLOCK_HEAD_BYTES: 12,
   RECORD_GROWTH_MAX: 9,
-  /** Requests a sync thread takes before it refuses; also the length of its result array. */
+  /** The queue limit of a sync thread, and the length of its result array. */
   SYNC_QUEUE_MAX: 16_384,
   /** Events handed to TypeScript in one call, and int32 fields of each. */
   EVENTS_MAX: 4_096,
@@ -29,10 +29,10 @@ export const NATIVE_CONSTANTS = Object.freeze({
   SOCKET_COUNTER_COUNT: 19,
   FILE_COUNTER_COUNT: 8,
   SYNC_COUNTER_COUNT: 7,
-  /** What a look at batches of a file may find, and how many numbers it tells. */
+  /** The number of outcomes of a batch check, and of fields in its report. */
   BATCH_DAMAGE_COUNT: 5,
   BATCH_CHECK_FIELD_COUNT: 8,
-  /** From this size on a file range leaves by sendfile rather than through memory. */
+  /** File ranges of at least this size use sendfile instead of being copied. */
   SENDFILE_BYTES_MIN: 65_536,
 });
 

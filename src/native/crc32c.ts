@@ -1,6 +1,6 @@
 /**
- * CRC32C (Castagnoli), the checksum of record batches and of our own frames. Runs on the calling
- * thread; picks the CPU's own instruction where there is one (30 GB/s against 2 of the tables).
+ * CRC32C (Castagnoli), the checksum of record batches and internal frames. Runs on the calling
+ * thread and uses CPU instructions if available (30 GB/s, against 2 GB/s with tables).
  */
 import { native } from './addon.js';
 
@@ -9,7 +9,7 @@ export function crc32c(bytes: Uint8Array, start: number, length: number, seed = 
   return native.crc32c(bytes, start, length, seed);
 }
 
-/** Names of what this CPU can run, the one in use first ('sse42', 'armv8' or 'table'). */
+/** The implementations this CPU supports ('sse42', 'armv8', 'table'), the active one first. */
 export function crcImplementations(): string[] {
   return native.crcImplementations();
 }

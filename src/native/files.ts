@@ -8,7 +8,7 @@ import type { FilePosition } from '../base/units.js';
 import { native } from './addon.js';
 import { NATIVE_CONSTANTS } from './constants.js';
 
-/** What this environment did to files so far, and how slow its slowest write was. */
+/** File I/O counters of the calling thread. */
 export type FileCounters = {
   writeCalls: number;
   writeBytes: number;
@@ -22,8 +22,8 @@ export type FileCounters = {
 };
 
 /**
- * Writes all of `bytes[start, start + length)` at `filePosition` or throws. True when the system
- * made it wait for long, and not for the first time lately: it throttles who writes too much.
+ * Writes all of `bytes[start, start + length)` at `filePosition` or throws. Returns true if this
+ * and another recent write were slow, which indicates dirty page throttling.
  */
 export function writeAt(
   fd: number,
@@ -35,7 +35,7 @@ export function writeAt(
   return native.writeAt(fd, filePosition, bytes, start, length);
 }
 
-/** Writes all views one behind the other; returns their bytes. */
+/** Writes the views consecutively and returns their total size. */
 export function writeListAt(
   fd: number,
   filePosition: FilePosition,
@@ -76,8 +76,8 @@ export function freeBytes(path: string): number {
 }
 
 /**
- * Names the mount that holds `path` as no other one before the next boot is named; null where the
- * system cannot (Linux before 6.8, other systems).
+ * An id for the mount that holds `path`, never reused until reboot. Null if unsupported (Linux
+ * before 6.8, other systems).
  */
 export function uniqueMountId(path: string): string | null {
   const id = native.uniqueMountId(path);

@@ -1,7 +1,6 @@
 /**
- * Finds the addon's file for this process. What was built in this folder wins, else it is the
- * package of the platform, which npm installs beside this one (.ci/package.mjs makes both). The
- * first that is there counts: one that does not load is said, not passed over. Any thread.
+ * Locates the addon: a local build first, then the platform's npm package (.ci/package.mjs builds
+ * both). If the first one found fails to load, that is an error and there is no fallback.
  */
 import { createRequire } from 'node:module';
 import { sep } from 'node:path';
@@ -10,7 +9,7 @@ import { LograftError } from '../base/errors.js';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 
-/** What makes the addon where none fits; an installed package has no npm script of its own. */
+/** The command that builds the addon. An installed package cannot use an npm script. */
 export const BUILD_COMMAND = ROOT.includes(`${sep}node_modules${sep}`)
   ? `node ${ROOT}native/build.mjs`
   : 'npm run build';

@@ -1,9 +1,8 @@
 /**
- * Cuts a body of many records into finished blocks, and makes batches of blocks, each in one native
- * call. Promise: what is cut here is what the HTTP door's own reading of the same bytes gives
- * (frontend/http/body/record-bodies.ts); whatever that would refuse, and a little more, is a fault, and
- * the words for it are that reading's. Runs on the calling thread; the rules stand in
- * `native/core/record_cutter.h`, the form of a block in `native/core/record_blocks.h`.
+ * Parses a JSON or NDJSON body into record blocks, and builds batches from blocks, each in one
+ * native call on the calling thread. The result equals that of the HTTP front end's TypeScript
+ * parser. Invalid or unusual input yields a fault, and that parser then produces the result or the
+ * error message. See `native/core/record_cutter.h` and `native/core/record_blocks.h`.
  */
 import {
   HTTP_BLOCK_PLACE_BYTES,
@@ -15,7 +14,7 @@ import { native } from './addon.js';
 import { BATCH_HEADER_BYTES } from './batch.js';
 import { NATIVE_CONSTANTS } from './constants.js';
 
-/** What is wrong with a body. The order is part of the border to C++. */
+/** The order must match the C++ enum. */
 const CUT_FAULTS = Object.freeze([
   'NONE',
   'NOT_UTF8',
@@ -24,19 +23,19 @@ const CUT_FAULTS = Object.freeze([
   'TOO_MANY',
   'EMPTY',
   'UNKNOWN_PARTITION',
-  /** Nothing may be wrong with it: it is seldom seen, and not judged here. */
+  /** Possibly valid, but rare enough to leave to the TypeScript parser. */
   'UNUSUAL',
 ] as const);
 
 export type CutFault = (typeof CUT_FAULTS)[number];
 
 export type CutRequest = {
-  /** An array of records, else lines. */
+  /** A JSON array; otherwise one record per line. */
   readonly isArray: boolean;
   readonly partitions: number;
-  /** For records that name none; null: by key. */
+  /** The default partition; null partitions by key. */
   readonly partition: number | null;
-  /** For records without a key; null: a body with one of them is unusual. */
+  /** The partition for keyless records. If null, such a record yields UNUSUAL. */
   readonly anyPartition: number | null;
   readonly nowMs: WallMs;
 };
@@ -53,15 +52,15 @@ export type CutBody = {
   readonly records: number;
   /** In the order in which their partitions appear. */
   readonly shares: readonly CutShare[];
-  /** Index of the share that each record went to; null when there is but one. */
+  /** For each record, its index in `shares`; null if there is only one partition. */
   readonly shareOf: Int32Array | null;
-  /** Where the blocks lie. */
+  /** The buffer that backs the blocks. */
   readonly place: Buffer;
 };
 
 export type CutFailure = {
   readonly fault: Exclude<CutFault, 'NONE'>;
-  /** Line, from 1, or index in the array, of the first record that has it. */
+  /** The 1-based line, or the array index, of the first faulty record. */
   readonly place: number;
 };
 
@@ -73,11 +72,11 @@ const HEAD_FIELDS = 4;
 const SHARE_FIELDS = 3;
 const INT32_MAX = 2 ** 31 - 1;
 
-/** What the last call found; overwritten by the next one. */
+/** Results of the last call. */
 const fields = new Int32Array(HEAD_FIELDS + (SHARE_FIELDS + 1) * NATIVE_CONSTANTS.CUT_RECORDS_MAX);
 native.setCutFields(fields);
 
-/** For blocks to come: see {@link BatchSealer}. */
+/** Free block buffers, reused to reduce garbage collection. */
 const places: Buffer[] = [];
 
 export function cutRecords(
@@ -87,7 +86,7 @@ export function cutRecords(
   { isArray, partitions, partition, anyPartition, nowMs }: CutRequest,
 ): CutBody | CutFailure {
   const any = anyPartition ?? -1;
-  // What does not fit is the number of no partition either way.
+  // Clamping is safe: no partition has such a large index.
   const wanted = Math.min(partition ?? -1, INT32_MAX);
   const code = native.cutRecords(bytes, start, length, isArray, partitions, wanted, any, nowMs);
   const fault = CUT_FAULTS[code] ?? 'UNUSUAL';
@@ -113,7 +112,7 @@ export function cutRecords(
   return { fault, records, shares, shareOf, place };
 }
 
-/** Nobody will look into the blocks again. */
+/** Returns the buffer to the pool. The blocks must not be used afterwards. */
 export function releaseBlocks({ place }: CutBody): void {
   const isUsual = place.length === HTTP_BLOCK_PLACE_BYTES;
   if (isUsual && places.length < HTTP_BLOCK_PLACES_MAX) places.push(place);
@@ -126,13 +125,13 @@ export function sealBatch(blocks: readonly Uint8Array[], records: number): Uint8
 }
 
 /**
- * The same again and again in one place: new memory for each batch, tens of megabytes a second,
- * would have the collector at work all the time.
+ * Builds batches in one reused buffer. Allocating each, at tens of megabytes per second, would keep
+ * the garbage collector busy.
  */
 export class BatchSealer {
   readonly #place = Buffer.allocUnsafeSlow(HTTP_TURN_BATCH_BYTES_MAX);
 
-  /** Good until the next call. */
+  /** The result is valid until the next call. */
   seal(blocks: readonly Uint8Array[], records: number): Uint8Array {
     if (sealedBytesMax(blocks, records) > this.#place.length) return sealBatch(blocks, records);
     return this.#place.subarray(0, native.sealBatch(blocks, records, this.#place));

@@ -1,27 +1,25 @@
 /**
- * Tells the records of batches as JSON in one native call. Promise: the text is what
- * frontend/http/handlers/produce/record-json.ts makes of the same bytes, byte for byte; what takes more than that is
- * null, and left to it. Runs on the calling thread; the rules stand in
- * `native/core/record_teller.h`.
+ * Encodes record batches as JSON in one native call on the calling thread. The output is
+ * byte-identical to that of the HTTP front end's TypeScript encoder, which handles the cases not
+ * supported here. See `native/core/record_teller.h`.
  */
 import type { Offset } from '../base/units.js';
 import { native } from './addon.js';
 import { NATIVE_CONSTANTS } from './constants.js';
 
 export type TellRequest = {
-  /** The first record that is told. */
+  /** The first offset to encode. */
   readonly from: Offset;
-  /** Records. */
+  /** The maximum number of records. */
   readonly max: number;
-  /** A record a line; else with commas between them. */
+  /** One record per line; otherwise comma-separated. */
   readonly isLines: boolean;
 };
 
 export type Told = {
   readonly records: number;
-  /** Where to read on. */
   readonly nextOffset: Offset;
-  /** Of the text, to be taken by {@link takeText} before anything else is told. */
+  /** The size of the text. Call {@link takeText} before encoding anything else. */
   readonly bytes: number;
 };
 
@@ -30,11 +28,11 @@ const AT_NEXT_OFFSET = 1;
 const AT_BYTES = 2;
 const DONE = 0;
 
-/** What the last call found; overwritten by the next one. */
+/** Results of the last call. */
 const fields = new Float64Array(NATIVE_CONSTANTS.TELL_FIELD_COUNT);
 native.setTellFields(fields);
 
-/** Of whole batches in `bytes[start, start + length)`; null: it takes more than this to tell. */
+/** Encodes the whole batches in the range. Returns null if they need the TypeScript encoder. */
 export function tellRecords(
   bytes: Uint8Array,
   start: number,
@@ -49,7 +47,7 @@ export function tellRecords(
   };
 }
 
-/** Writes the text that was told last to `into`, from `start` on. */
+/** Copies the last encoded text to `into` at `start`. */
 export function takeText({ bytes }: Told, into: Uint8Array, start: number): void {
   native.takeText(into, start, bytes);
 }

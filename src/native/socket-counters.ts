@@ -1,4 +1,4 @@
-/** What a socket layer counts, as native code writes it down. Pure. */
+/** Decodes the counters of the native socket layer. Pure. */
 
 export type SocketCounters = {
   bytesIn: number;
@@ -20,11 +20,11 @@ export type SocketCounters = {
   closed: number;
   connections: number;
   readPauses: number;
-  /** Accepting stopped for a moment: (almost) no descriptor was free. */
+  /** Pauses in accepting because file descriptors were nearly exhausted. */
   acceptBackoffs: number;
-  /** Whether large ranges leave by sendfile here; false where only plain reads exist. */
+  /** Whether this platform supports sendfile. */
   hasSendfile: boolean;
-  /** Times that bytes to be sent had to be read from the disk first, beside the loop. */
+  /** File ranges that a background thread had to read from disk before sending. */
   coldRanges: number;
 };
 

@@ -1,10 +1,10 @@
 /**
- * Plain TCP connections of one event loop, owned by native code from accept to close. Kafka's and
- * the peers' protocols are frames (int32 big-endian length, then the body), so one framer serves
- * both; a raw connection (HTTP) is not cut.
- * Promise: TypeScript is entered once per loop turn with all frames of it, everything written
- * meanwhile leaves in one gathered write per connection, and no peer can make memory grow faster
- * than its bytes arrive. Owner's thread only. How a turn runs: `native/core/socket_layer.h`.
+ * The TCP connections of one event loop, managed by native code. The Kafka and peer protocols share
+ * one framing (int32 big-endian length, then the body); raw connections such as HTTP are unframed.
+ *
+ * Native code calls TypeScript once per event loop iteration (turn) with all frames, then flushes
+ * each connection with one gathered write. Memory grows only as fast as a peer's bytes arrive. Use
+ * from the owning thread only. See `native/core/socket_layer.h`.
  */
 import { closeSync } from 'node:fs';
 import { LograftError } from '../base/errors.js';
@@ -25,10 +25,10 @@ const SCRATCH_BYTES = 4 * 1024;
 const OUTSIDE_TURN = -1;
 /** No connection has this id. */
 const NOBODY: ConnectionId = -1;
-/** Larger frames get a buffer for themselves; up to here one is kept for the next. */
+/** Frame buffers up to this size are reused. */
 const BIG_FRAME_KEEP_MAX = 4 * 1024 * 1024;
 
-/** Kinds of events; the order is part of the border to C++. */
+/** Event kinds. The values must match the C++ enum. */
 const EVENT_FRAME = 0;
 const EVENT_BIG_FRAME = 1;
 const EVENT_OPENED = 2;
@@ -37,23 +37,23 @@ const EVENT_CLOSED = 4;
 const EVENT_DRAINED = 5;
 const EVENT_READ_ENDED = 6;
 
-/** Names one connection of a layer; an id comes again only after tens of millions of others. */
+/** Identifies a connection within a layer. Reused only after tens of millions of connections. */
 export type ConnectionId = number & { readonly unit?: 'connectionId' };
 
 export type SocketHandler = {
   /**
    * `bytes.subarray(start, start + length)` is the body, valid ONLY until `onTurnEnd` returns.
-   * Frames larger than half the slab come in a buffer of their own. Of a raw connection: what one
-   * read brought, at least a byte and at most half the slab, always in the slab.
+   * Frames larger than half the slab use a separate buffer. A raw connection delivers the result of
+   * one read: from one byte to half the slab, always in the slab.
    */
   onFrame(connId: ConnectionId, bytes: Buffer, start: number, length: number): void;
-  /** Once after the events of a turn: the batching point. What is written here still leaves now. */
+  /** Called after all events of a turn, for batching. Writes made here are flushed in this turn. */
   onTurnEnd(): void;
-  /** Accepted in 'frames' mode, or a connect succeeded. Adopted connections are silent. */
+  /** A connection was accepted in 'frames' mode or established. Not called for adopted ones. */
   onOpened(connId: ConnectionId): void;
-  /** 'handoff' mode: the fd is the handler's now (adopt it somewhere, or close it). */
+  /** 'handoff' mode: the handler owns the descriptor and must adopt or close it. */
   onAccepted(fd: number, listenerId: number): void;
-  /** Exactly once per connection that was not detached; its frames came before. */
+  /** Called exactly once, after the last frame, unless the connection was detached. */
   onClosed(connId: ConnectionId, reason: string): void;
   /** See {@link SocketLayer.setHalfOpen}. */
   onReadEnded?(connId: ConnectionId): void;
@@ -61,7 +61,7 @@ export type SocketHandler = {
   onDrained(connId: ConnectionId): void;
 };
 
-/** What the rooms see of a {@link SocketLayer}; in a test some connections are no sockets. */
+/** The public interface of {@link SocketLayer}, so that tests can supply in-memory connections. */
 export type Sockets = Pick<SocketLayer, keyof SocketLayer>;
 
 export type SocketLayerOptions = {
@@ -79,7 +79,7 @@ export class SocketLayer {
   readonly #slab: Buffer;
   readonly #events = new Int32Array(EVENTS_MAX * EVENT_STRIDE);
   readonly #handle: NativeHandle;
-  /** Connections closed or detached in the running turn: their other frames are not due. */
+  /** Connections closed or detached in this turn. Their remaining frames are dropped. */
   readonly #goneInTurn = new Set<ConnectionId>();
   readonly #scratch = Buffer.allocUnsafeSlow(SCRATCH_BYTES);
   #bigFrame: Buffer = Buffer.alloc(0);
@@ -124,23 +124,23 @@ export class SocketLayer {
     }
   }
 
-  /** Stops listening; accepted connections live on. */
+  /** Stops listening. Accepted connections stay open. */
   unlisten(listenerId: number): void {
     native.socketsUnlisten(this.#handle, listenerId);
   }
 
   /**
-   * Begins to connect to a numeric address; `onOpened` or `onClosed` tells the outcome. How long to
-   * wait is the caller's decision: `close` gives up.
+   * Starts connecting to a numeric address; `onOpened` or `onClosed` reports the outcome. There is
+   * no timeout: call `close` to abort.
    */
   connect(host: string, port: number): ConnectionId {
     return native.socketsConnect(this.#handle, host, port);
   }
 
   /**
-   * Takes over a connected socket of this process, and bytes already read from it. `onClosed` tells
-   * when it has ended meanwhile. After {@link destroy} it is closed: another thread may have handed
-   * it over before it heard of that.
+   * Takes ownership of a connected socket and of bytes already read from it. `onClosed` follows if
+   * it has ended. After {@link destroy} the socket is closed, because a handoff from another thread
+   * can race with shutdown.
    */
   adopt(fd: number, leftover?: Uint8Array): ConnectionId {
     if (this.#isDestroyed) {
@@ -151,10 +151,9 @@ export class SocketLayer {
   }
 
   /**
-   * Gives a connection away: its socket, and what was read of it behind the frame being handled
-   * (of a raw one: behind the piece being handled), byte for byte as the peer sent it.
-   * Throws EBUSY while something is queued outbound, ENOTCONN when the connection has ended: maybe
-   * in this very turn, by what came behind, and then `onClosed` follows.
+   * Releases a connection. Returns its descriptor and the exact bytes read after the current frame
+   * or raw chunk. Throws EBUSY while output is queued, and ENOTCONN if the connection has ended. If
+   * it ended in this turn, `onClosed` still follows.
    */
   detach(connId: ConnectionId): { fd: number; leftover: Buffer } {
     if (this.#isDestroyed) throw notConnected();
@@ -164,13 +163,13 @@ export class SocketLayer {
     return { fd, leftover };
   }
 
-  /** Queues a copy of `bytes[start, end)`; leaves with the turn. Ignored when the peer has gone. */
+  /** Queues a copy of `bytes[start, end)` for the end of the turn. Ignored if disconnected. */
   write(connId: ConnectionId, bytes: Uint8Array, start = 0, end: number = bytes.length): void {
     if (this.#isDestroyed) return;
     native.socketsWrite(this.#handle, connId, bytes, start, end);
   }
 
-  /** As {@link write}, of a text of nothing but ASCII. */
+  /** Like {@link write}, for ASCII-only text. */
   writeAscii(connId: ConnectionId, text: string): void {
     const scratch = this.#scratch;
     if (text.length > scratch.length) {
@@ -181,9 +180,9 @@ export class SocketLayer {
   }
 
   /**
-   * Queues a range of a file behind what was written. Large ranges keep a duplicate of `fd`, so the
-   * file may be closed or unlinked at once, but its bytes must not change or vanish: a range that
-   * turns out shorter closes the connection.
+   * Queues a file range after earlier writes. Large ranges duplicate `fd`, so the file may be
+   * closed or unlinked at once, but its bytes must not change. A truncated range closes the
+   * connection.
    */
   writeRange(connId: ConnectionId, fd: number, filePosition: FilePosition, length: number): void {
     if (this.#isDestroyed) return;
@@ -196,18 +195,16 @@ export class SocketLayer {
   }
 
   /**
-   * What has come of a frame whose rest has not: who looks now and then sees a large one grow.
-   * 0 when the peer has gone.
+   * Received bytes of an incomplete frame, to observe a large frame's progress. 0 if disconnected.
    */
   heldBytes(connId: ConnectionId): number {
     return this.#isDestroyed ? 0 : native.socketsHeldBytes(this.#handle, connId);
   }
 
   /**
-   * From here on this connection's bytes are not cut into frames: `onFrame` gets whatever a read
-   * brought, so neither the frame bound nor the frame deadline concerns it; how long a request may
-   * take, and how much of it to keep, is the handler's. Call it before any byte was looked at:
-   * right after `adopt` (also with leftover) or `connect`, or in `onOpened`. Later it throws EBUSY.
+   * Disables framing: `onFrame` receives each read as it is. The frame size limit and deadline no
+   * longer apply, so the handler must enforce its own. Call right after `adopt` or `connect`, or in
+   * `onOpened`. Throws EBUSY once input has been processed.
    */
   setRaw(connId: ConnectionId): void {
     if (this.#isDestroyed) return;
@@ -215,8 +212,8 @@ export class SocketLayer {
   }
 
   /**
-   * From here on the last byte of the peer does not end the connection, for the peer may still want
-   * to hear its answer: `onReadEnded` tells, nothing more is read, and `close` is the handler's.
+   * Keeps the connection open after the peer's FIN, so that it can still receive a response.
+   * `onReadEnded` is called, and the handler must call `close`.
    */
   setHalfOpen(connId: ConnectionId): void {
     if (this.#isDestroyed) return;
@@ -234,7 +231,7 @@ export class SocketLayer {
     native.socketsSetFrameDeadline(this.#handle, connId, ms);
   }
 
-  /** How many bytes on their way to the peer the kernel may hold; without it the kernel decides. */
+  /** Sets the size of the kernel's send buffer instead of letting the kernel tune it. */
   setSendBufferBytes(connId: ConnectionId, bytes: number): void {
     if (this.#isDestroyed) return;
     native.socketsSetSendBuffer(this.#handle, connId, bytes);
@@ -256,14 +253,14 @@ export class SocketLayer {
     return this.#isDestroyed ? '' : native.socketsRemoteAddress(this.#handle, connId);
   }
 
-  /** Ends a connection after what the kernel takes at once of its queue; `onClosed` follows. */
+  /** Sends what the kernel accepts without blocking, then closes. `onClosed` follows. */
   close(connId: ConnectionId): void {
     if (this.#isDestroyed) return;
     if (this.#eventIndex !== OUTSIDE_TURN) this.#goneInTurn.add(connId);
     native.socketsClose(this.#handle, connId);
   }
 
-  /** Whether this layer's sockets keep the loop (and so the thread) alive; they do at first. */
+  /** Makes the sockets keep the event loop alive, which is the default. */
   ref(): void {
     native.socketsSetRef(this.#handle, true);
   }
@@ -279,8 +276,8 @@ export class SocketLayer {
   }
 
   /**
-   * Closes everything without further events. Timers and answers may come late: for who writes,
-   * asks or closes after it every peer has gone. What would begin something throws.
+   * Closes everything without further events. Late writes, queries and closes behave as if the peer
+   * had disconnected. Listening and connecting throw.
    */
   destroy(): void {
     if (this.#isDestroyed) return;
@@ -357,16 +354,16 @@ export class SocketLayer {
   }
 }
 
-/** As native code says it of one connection. */
+/** Has the same code as the native error for a closed connection. */
 function notConnected(): NodeJS.ErrnoException {
-  return Object.assign(new Error('ENOTCONN: its layer has ended, detach'), { code: 'ENOTCONN' });
+  return Object.assign(new Error('ENOTCONN: the socket layer is closed, detach'), { code: 'ENOTCONN' });
 }
 
 function roundUpToPowerOfTwo(value: number): number {
   return 2 ** Math.ceil(Math.log2(value));
 }
 
-/** Why a connection ended; the order is part of the border to C++. */
+/** The values must match the C++ enum. */
 function closeReason(reason: number, first: number, second: number): string {
   switch (reason) {
     case 0:

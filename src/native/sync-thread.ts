@@ -1,10 +1,11 @@
 /**
- * Group commit. One native thread per instance makes files durable; while it works on one group,
- * the next one gathers, and a file asked for twice in a group is synced once. Completions come back
- * on the owner's loop, in the order asked. An error is handed to every request of its file and is
- * never retried here: after a failed fsync the kernel may have dropped the dirty pages. It also
- * writes, for a loop that must not stand still while the kernel makes a writer wait, makes and
- * removes files, and looks at batches that may have to be read from a cold disk.
+ * Group commit on one native thread. Requests accumulate while a group is synced, and each file is
+ * synced once per group. Callbacks run on the owner's event loop in request order. An error goes to
+ * every request for that file and is never retried, because the kernel may drop dirty pages after a
+ * failed fsync.
+ *
+ * The thread also runs other work that could block the event loop: throttled writes, creating and
+ * removing files, and verifying batches on disk.
  */
 import { LograftError } from '../base/errors.js';
 import type { FilePosition } from '../base/units.js';
@@ -25,14 +26,14 @@ export type SyncCounters = {
   /** Longest group so far. */
   slowestGroupMicros: number;
   lastGroupMicros: number;
-  /** Writes that the system made wait. */
+  /** Writes that the kernel throttled. */
   stalledWrites: number;
 };
 
 type Request = { readonly done: SyncDone; readonly syscall: string };
 
 export class SyncThread {
-  /** Callbacks in the order asked; `#head` is the next one to complete. */
+  /** Callbacks in request order. `#head` is the next to complete. */
   #waiting: (Request | undefined)[] = [];
   #head = 0;
   /** Results whose callback has not run. */
@@ -43,8 +44,8 @@ export class SyncThread {
   #isClosed = false;
 
   /**
-   * `isApart`: another thread may sync the same descriptors, and each is to hear of what was lost.
-   * Costs an `open` for each sync.
+   * Set `isApart` if another thread may sync the same descriptors, so that both see write-back
+   * errors. Costs an `open` per sync.
    */
   constructor({ isApart = false } = {}) {
     const onGroup = (count: number): void => this.#onGroup(count);
@@ -63,14 +64,14 @@ export class SyncThread {
     this.#waiting.push({ done, syscall: 'fdatasync' });
   }
 
-  /** Writes all of the bytes, of which it makes a copy; writes are carried out in order. */
+  /** Writes a copy of the bytes. Writes run in order. */
   write(fd: number, position: FilePosition, bytes: Uint8Array, done: SyncDone): void {
     this.#mustTake();
     native.syncThreadWrite(this.#handle, fd, position, bytes, 0, bytes.length);
     this.#waiting.push({ done, syscall: 'write' });
   }
 
-  /** Makes an empty file, with room for so many bytes where the disk lets us. */
+  /** Creates an empty file and preallocates space if the file system allows it. */
   make(path: string, reservedBytes: number, done: SyncDone): void {
     this.#mustTake();
     native.syncThreadMake(this.#handle, path, reservedBytes);
@@ -84,7 +85,7 @@ export class SyncThread {
     this.#waiting.push({ done, syscall: 'unlink' });
   }
 
-  /** Looks at batches of a file. Keep `fd` open. */
+  /** Verifies the batches of a file. Keep `fd` open. */
   check(fd: number, check: BatchCheck, done: BatchCheckDone): void {
     this.#mustTake();
     const { from, to, baseOffset, untilOffset, segmentBase, indexes } = check;
@@ -108,7 +109,7 @@ export class SyncThread {
     this.#waiting.push({ done: take, syscall: 'read' });
   }
 
-  /** Blocks until all that was asked for is done; callbacks run before it returns. */
+  /** Blocks until all requests are complete and their callbacks have run. */
   finish(): void {
     while (!this.#isClosed && this.pending > 0) {
       this.#onGroup(native.syncThreadAwaitIdle(this.#handle));
@@ -130,7 +131,7 @@ export class SyncThread {
     };
   }
 
-  /** Finishes what was asked, then ends the thread. Resolves after the last callback ran. */
+  /** Completes pending requests, then stops the thread. Resolves after the last callback. */
   close(): Promise<void> {
     this.#closing ??= new Promise((resolve) => {
       native.syncThreadClose(this.#handle, () => {
@@ -149,7 +150,7 @@ export class SyncThread {
 
   #onGroup(count: number): void {
     for (let i = 0; i < count; i++) this.#due.push(this.#results[i] ?? 0);
-    // A callback may wait for what was asked later: the rest of this group comes first then.
+    // A callback may re-enter through `finish`. The shared queue keeps completions in order.
     while (this.#due.length > 0) {
       const errno = this.#due.shift() as number;
       const request = this.#waiting[this.#head];

@@ -1,6 +1,6 @@
 /**
- * Workers for one kind of task. They start with the first one and end when they have had nothing to
- * do for a while, and so does the library behind them. Any thread that may wait.
+ * A worker pool for one kind of task. The library loads and workers start on first use; idle
+ * workers exit.
  */
 import type { Piscina } from 'piscina';
 import { LograftError } from '../base/errors.js';
@@ -8,7 +8,7 @@ import { LograftError } from '../base/errors.js';
 const IDLE_MS = 10_000;
 
 export type LazyPoolOptions = {
-  /** A module whose function `name` takes a task and returns its answer. */
+  /** A module that exports the task function `name`. */
   readonly file: URL;
   readonly name: string;
   readonly threadsMax: number;
@@ -24,7 +24,7 @@ export class LazyPool<Task, Answer> {
     this.#options = options;
   }
 
-  /** @throws LograftError TIMED_OUT when too many wait, else CORRUPT with what the worker says */
+  /** @throws LograftError TIMED_OUT if the queue is full, or CORRUPT with the worker's message */
   async run(task: Task): Promise<Answer> {
     const { name, waitingMax } = this.#options;
     this.#pool ??= this.#start();
@@ -35,7 +35,7 @@ export class LazyPool<Task, Answer> {
     try {
       return await pool.run(task, { name });
     } catch (cause) {
-      // Its class does not cross threads.
+      // Error classes are lost between threads.
       throw new LograftError('CORRUPT', (cause as Error).message, undefined, { cause });
     }
   }

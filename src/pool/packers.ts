@@ -1,4 +1,4 @@
-/** Packs plain records as Kafka's own broker does, so that every client can read them. */
+/** Compresses records in the formats that Kafka's broker writes, which every client can read. */
 import { asBuffer } from '../base/as-buffer.js';
 import * as zlib from 'node:zlib';
 import { compressFrameSync } from 'lz4-napi';
@@ -13,7 +13,7 @@ type Pack = (plain: Uint8Array, level?: number) => Uint8Array | Promise<Uint8Arr
 const ZSTD_LEVEL = 3;
 /** ZSTD_c_compressionLevel, which Node 20 has no constant for. */
 const ZSTD_LEVEL_PARAMETER = 100;
-/** Of Java's stream; larger ones would pack a little better, and cost every reader a buffer. */
+/** Java's block size. Larger blocks compress slightly better but need larger reader buffers. */
 const XERIAL_BLOCK_BYTES = 32 * 1024;
 /** Version 1, readable by version 1. */
 const XERIAL_VERSIONS = Buffer.from([0, 0, 0, 1, 0, 0, 0, 1]);
@@ -34,7 +34,7 @@ export async function compress(
   level?: number,
 ): Promise<Uint8Array> {
   const pack = PACKERS[codec] ?? null;
-  assert(pack !== null, 'a codec that packs', { codec });
+  assert(pack !== null, 'the codec has a compressor', { codec });
   return await pack(plain, level);
 }
 

@@ -8,7 +8,7 @@
  */
 
 const MAGIC = 0xfd2fb528;
-/** Frames that decoders step over: this and the fifteen numbers behind it. */
+/** The first of the 16 magic numbers of skippable frames. */
 const SKIPPABLE_MAGIC = 0x184d2a50;
 const SINGLE_SEGMENT_BIT = 0x20;
 const CHECKSUM_BIT = 0x04;
@@ -103,7 +103,7 @@ function readHeader(
 
 function readSize(bytes: Buffer, at: number, size: number): number {
   if (size === 8) return bytes.readUInt32LE(at) + bytes.readUInt32LE(at + 4) * 2 ** 32;
-  // Two bytes begin where one byte ends.
+  // The two-byte form is offset by 256.
   return bytes.readUIntLE(at, size) + (size === 2 ? 256 : 0);
 }
 

@@ -1,7 +1,7 @@
 /**
- * What the roles of one group share: term and vote, the log, the outbox and the tick count. The
- * outbox keeps the ordering promise of `Ready`: a message that rests on a term, a vote or a cleared
- * flag waits here until that is durable (R6), whoever made it.
+ * State shared by all roles of a Raft replica: term, vote, log, outbox and tick count. The outbox
+ * holds back any message that depends on a term, a vote or a cleared recovering flag until that
+ * state is durable (R6).
  */
 import { assert } from '../base/assert.js';
 import { isAmong, isSameVoter, type VoterId } from '../base/group.js';
@@ -15,44 +15,44 @@ import type { VoterWish } from './voter-change.js';
 
 /** Kafka's leader epoch is an int32. */
 const TERM_MAX = 2 ** 31 - 1;
-/** An election a second takes 34 years to come here. */
+/** One election per second takes 34 years to reach this term. */
 const LIKELY_TERM_MAX = 2 ** 30;
-/** A group that did come here goes on: of larger terms those near the own one are believed. */
+/** Above LIKELY_TERM_MAX, a term is accepted only if it is this close to the local term. */
 const NEAR_TERMS_MAX = 2 ** 20;
 
 type Held = { readonly message: RaftMessage; readonly walSequence: number };
 
-/** A message without its envelope: the core adds who, to whom, and the term. */
+/** A message without sender, recipient and term, which the core adds. */
 type Body<M extends RaftMessage> = M extends RaftMessage ? Omit<M, 'from' | 'to' | 'term'> : never;
 export type MessageBody = Body<RaftMessage>;
 
 export class Core {
   readonly config: RaftConfig;
   readonly log: RaftLog;
-  /** Ticks since this group was opened: the core's only time. */
+  /** Ticks since the group was opened. The core has no other clock. */
   nowTick = 0;
-  /** How often this replica has gone quiet. */
+  /** How many times this replica has become quiescent. */
   quiets = 0;
   #hard: HardState;
   /** The hard state must be handed to the driver. */
   #isHardDirty = false;
-  /** Number in the write-ahead log of the newest hard state. */
+  /** State WAL sequence number of the latest hard state. */
   #hardSequence = 0;
   #held: Held[] = [];
   #outbox: RaftMessage[] = [];
   #events: RaftEvent[] = [];
-  /** Names this replica's forgetfulness until a leader has cured it; 0 when it forgot nothing. */
+  /** Identifies this replica's data loss until a leader confirms recovery; 0 if not recovering. */
   #forgetNonce: number;
   #hasRemembered = false;
-  /** Said by {@link giveUp}. */
+  /** Set by {@link giveUp}: no replica with a longer log will return. */
   #isAsWholeAsCanBe = false;
   #wish: VoterWish | null = null;
-  /** Are sent the log though nobody wants them to vote. */
+  /** Replicas that receive the log but are not meant to vote. */
   learners: readonly VoterId[] = [];
-  /** Those of `named` that are left vote alone, see {@link giveUp}. */
+  /** After {@link giveUp}, only `left` vote for as long as the log's voters are `named`. */
   #survivors: { readonly named: readonly VoterId[]; readonly left: readonly VoterId[] } | null =
     null;
-  /** The voters for which `#isVoter` was found out. */
+  /** The voter list for which `#isVoter` was computed. */
   #judged: readonly VoterId[] = [];
   #isVoter = false;
 
@@ -60,7 +60,7 @@ export class Core {
     this.config = config;
     this.log = new RaftLog(config.log);
     this.#hard = config.hardState ?? { term: 0, votedFor: null };
-    // What was recovered may have come from the page cache: write it again before resting on it.
+    // Recovered state may exist only in the page cache, so write it again before relying on it.
     if (config.hardState !== null) this.#noteHardChange();
     this.#forgetNonce = config.isForgetful ? config.random.int(1, 2 ** 31) : 0;
     assert(
@@ -81,8 +81,8 @@ export class Core {
   }
 
   /**
-   * In replica order; as the newest mark in the log has them, committed or not. Only without those
-   * that were given up, until a leader has left them out of the log, too.
+   * The voters of the latest voters entry, committed or not, in replica order. Excludes nodes
+   * declared lost, until a leader removes them in the log too.
    */
   get voters(): readonly VoterId[] {
     const { named } = this;
@@ -90,15 +90,14 @@ export class Core {
     return survivors?.named === named ? survivors.left : named;
   }
 
-  /** As the log has them. */
+  /** The voters according to the log, including nodes declared lost. */
   get named(): readonly VoterId[] {
     return this.log.voters.newest?.voters ?? this.config.voters;
   }
 
-  /** False when a majority is left without them, or nobody. */
+  /** Declares nodes lost. Returns false if a majority, or no voter at all, remains without them. */
   giveUp(nodeIds: readonly NodeId[]): boolean {
     const { named, isInPart, isVoter } = this;
-    // Whoever had more is gone, too.
     this.#isAsWholeAsCanBe = true;
     const left = named.filter(({ nodeId }) => !nodeIds.includes(nodeId));
     if (left.length === 0 || left.length * 2 > named.length) return isInPart && isVoter;
@@ -106,7 +105,7 @@ export class Core {
     return true;
   }
 
-  /** Else this replica is a learner: it is sent the log, and neither stands nor counts. */
+  /** False for a learner, which receives the log but neither campaigns nor counts for a quorum. */
   get isVoter(): boolean {
     const { voters } = this;
     if (voters !== this.#judged) {
@@ -116,21 +115,21 @@ export class Core {
     return this.#isVoter;
   }
 
-  /** Who is to vote; null when nobody said so, or when the log follows a newer wish already. */
+  /** The target voters; null if none were set or the log already follows a newer target. */
   get wish(): VoterWish | null {
     const isOld = (this.#wish?.number ?? 0) < (this.log.voters.newest?.wish ?? 0);
     return isOld ? null : this.#wish;
   }
 
-  /** False when it is no news. */
+  /** Returns false unless the target is newer than the current one. */
   takeWish(wish: VoterWish): boolean {
-    assert(wish.voters.length > 0, 'somebody is to vote', { number: wish.number });
+    assert(wish.voters.length > 0, 'the target voter set is not empty', { number: wish.number });
     if (wish.number <= (this.#wish?.number ?? 0)) return false;
     this.#wish = wish;
     return true;
   }
 
-  /** The newest mark says so, see `voter-change.ts`; it may not be committed yet. */
+  /** Whether the latest voters entry, which may be uncommitted, matches the target. */
   get isWishMet(): boolean {
     const { wish } = this;
     const newest = this.log.voters.newest;
@@ -150,7 +149,7 @@ export class Core {
     return this.#forgetNonce !== 0;
   }
 
-  /** It holds the beginning of a longer log: the voters that it knows of may be old ones. */
+  /** The replica holds only a prefix of the group's log, so its voter list may be outdated. */
   get isInPart(): boolean {
     const mayGrow = this.isForgetful && this.config.isLate && !this.#isAsWholeAsCanBe;
     return mayGrow && !isSamePosition(this.log.end, ORIGIN);
@@ -160,28 +159,25 @@ export class Core {
     return this.#forgetNonce;
   }
 
-  /** True when term and vote as they are now would survive a power cut. */
+  /** Whether the current term and vote would survive a power failure. */
   get isHardStateDurable(): boolean {
     return this.log.walSynced >= this.#hardSequence;
   }
 
-  /**
-   * False when the term of a message can only be a wrong number: entered, and so made durable, it
-   * would leave no terms for the elections to come.
-   */
+  /** Rejects an implausibly large term. Persisting it would leave no terms for future elections. */
   believes({ type, from, term }: RaftMessage): boolean {
     if (term <= Math.max(LIKELY_TERM_MAX, this.#hard.term + NEAR_TERMS_MAX)) return true;
     this.emit({ kind: 'malformed', from, detail: `${type} of term ${term}` });
     return false;
   }
 
-  /** Enters a later term, with nobody voted for. */
+  /** Advances the term and clears the vote. */
   enterTerm(term: Term): void {
     assert(Number.isInteger(term) && term <= TERM_MAX, 'a term is an int32', { term });
-    assert(term > this.#hard.term, 'terms rise', { term, own: this.#hard.term });
+    assert(term > this.#hard.term, 'terms increase', { term, own: this.#hard.term });
     this.#hard = { term, votedFor: null };
     this.#noteHardChange();
-    // Answers given in an older term are of no use to anybody.
+    // Responses from an older term are obsolete.
     this.#held = [];
     this.log.resetMatched();
   }
@@ -189,40 +185,40 @@ export class Core {
   voteFor(voter: VoterId): void {
     const before = this.#hard.votedFor;
     if (before !== null) {
-      assert(isSameVoter(before, voter), 'one vote a term', { term: this.#hard.term });
+      assert(isSameVoter(before, voter), 'one vote per term', { term: this.#hard.term });
       return;
     }
     this.#hard = { term: this.#hard.term, votedFor: voter };
     this.#noteHardChange();
   }
 
-  /** A leader says that this replica holds again what it may have forgotten. */
+  /** Ends the recovering state, once the replica again holds everything it may have lost. */
   remember(): void {
-    assert(this.#forgetNonce !== 0, 'only who forgot remembers');
+    assert(this.#forgetNonce !== 0, 'only a recovering replica completes recovery');
     this.#forgetNonce = 0;
     this.#hasRemembered = true;
     this.#noteHardChange();
     this.emit({ kind: 'remembered' });
   }
 
-  /** Sends in the current term; leaves when term, vote and flag as they are now are durable. */
+  /** Sends in the current term, as soon as the term, vote and recovering flag are durable. */
   send(to: VoterId, body: MessageBody): void {
     this.post(this.envelope(to, body));
   }
 
-  /** {@link send} of a message that has its envelope. */
+  /** Like {@link send}, for a complete message. */
   post(message: RaftMessage): void {
     if (this.isHardStateDurable) this.#outbox.push(message);
     else this.#held.push({ message, walSequence: this.#hardSequence });
   }
 
-  /** Sends what promises nothing: pre-votes and their answers. */
+  /** Sends without waiting for the disk. Only for pre-vote requests and responses. */
   sendEarly(to: VoterId, body: MessageBody, term: Term): void {
     this.#outbox.push({ from: this.self, to, term, ...body } as RaftMessage);
   }
 
   envelope(to: VoterId, body: MessageBody): RaftMessage {
-    // The body last: copied first, and grown afterwards, it takes five times as long.
+    // Spread the body last: copying it first and then adding fields is five times slower.
     return { from: this.self, to, term: this.#hard.term, ...body } as RaftMessage;
   }
 
@@ -230,7 +226,7 @@ export class Core {
     this.#events.push(event);
   }
 
-  /** Lets go of what waited for the disk. */
+  /** Moves messages whose state is now durable to the outbox. */
   releaseHeld(): void {
     if (this.#held.length === 0) return;
     const synced = this.log.walSynced;

@@ -1,13 +1,13 @@
 /**
- * Becoming leader: when to stand, whom to ask, how to count; and whether to give others a vote.
+ * Leader election: timeouts, campaigns and vote granting.
  *
- *   follower ──timeout──▶ pre-vote ──majority──▶ vote ──majority──▶ leader
- *                            └── all present, too many forgot, longest log ──▶ vote (unanimous) ─┘
+ *     follower ──timeout──▶ pre-vote ──majority──▶ vote ──majority──▶ leader
+ *                              └──▶ recovery vote ──unanimous───────────┘
  *
- * A vote is given once a term, only to a log at least as long as the own one, never while a live
- * leader is heard, and leaves when it is durable. Who votes is the candidate's to know: it may hold
- * a voters mark that has not come here yet, so a replica answers whoever asks, and only the answers
- * of the candidate's own voters count.
+ * A replica votes once per term, only for a log at least as up to date as its own, and never while
+ * it has a live leader. The response is sent once the vote is durable. Membership is checked by the
+ * candidate, which may hold a newer voters entry: a replica responds to any candidate, and the
+ * candidate counts only its own voters.
  */
 import { assert } from '../base/assert.js';
 import { isAmong, isSameVoter, type VoterId } from '../base/group.js';
@@ -18,11 +18,11 @@ import type { PreVote, PreVoted, Term, Vote, Voted } from './messages.js';
 import { majorityOf } from './quorum.js';
 import type { ElectionReason } from './ready.js';
 
-/** What was asked so lately is answered again where the answer has changed. */
+/** A pre-vote refused this recently is re-evaluated when the leader is lost. */
 const ASKED_TICKS = 2;
-/** Ticks in which one of two that stand at the same moment gives way to the other. */
+/** Pre-votes that start within this window count as simultaneous, and one candidate yields. */
 const CONTEST_TICKS = 2;
-/** After a refused candidacy without a leader in sight: this often soon again, then in peace. */
+/** Quick retries of a failed pre-vote before falling back to the election timeout. */
 const QUICK_RETRIES_MAX = 3;
 
 type Answer = {
@@ -35,13 +35,13 @@ type Answer = {
 
 type Ballot = {
   readonly phase: 'pre-vote' | 'vote';
-  /** The term it is held in; a pre-vote leaves that as it is. */
+  /** The current term. A pre-vote does not advance it. */
   readonly term: Term;
   readonly nonce: number;
   readonly isRecovery: boolean;
   readonly startTick: number;
   readonly answers: Map<NodeId, Answer>;
-  /** The own vote counts once it is durable. */
+  /** The candidate's own vote counts once it is durable. */
   hasOwnVote: boolean;
 };
 
@@ -50,7 +50,7 @@ export type ElectionOutcome = 'none' | 'campaign' | 'recovery-campaign' | 'won' 
 export class Election {
   readonly #core: Core;
   #ballot: Ballot | null = null;
-  /** Stand when this tick comes and no leader was heard. */
+  /** The election deadline. */
   #standTick: number;
   #heardLeaderTick = Number.NEGATIVE_INFINITY;
   /** Like `#heardLeaderTick`, but stall notices do not advance it. */
@@ -59,9 +59,9 @@ export class Election {
   #unsyncedVoteTick: number | null = null;
   #quickRetries = 0;
   #hasYielded = false;
-  /** The last question that was refused for a leader's sake. */
+  /** The last pre-vote refused because a leader was alive. */
   #refused: { readonly message: PreVote; readonly atTick: number } | null = null;
-  /** Why this replica stands, or will when its time comes. */
+  /** The reason for the current or next campaign. */
   #reason: ElectionReason = 'start';
 
   constructor(core: Core) {
@@ -73,7 +73,7 @@ export class Election {
     return this.#ballot !== null;
   }
 
-  /** A leader was heard so lately that nobody else should get a vote. */
+  /** Whether the leader was in contact so recently that votes must be refused. */
   get hearsLeader(): boolean {
     const { nowTick, config } = this.#core;
     return nowTick - this.#heardLeaderTick < config.knobs.electionTicksMin;
@@ -83,7 +83,7 @@ export class Election {
     return this.#core.nowTick >= this.#standTick && this.#unsyncedVoteTick === null;
   }
 
-  /** A message of the current leader: patience starts anew. */
+  /** Resets the election timer on a message from the current leader. */
   onLeaderHeard(): void {
     this.#ballot = null;
     this.#heardLeaderTick = this.#core.nowTick;
@@ -103,8 +103,8 @@ export class Election {
   }
 
   /**
-   * The link to the leader closed or fell silent: the first live voter in order stands at once, and
-   * who hears of that before it misses the leader itself changes its answer.
+   * The link to the leader closed or went silent. The first remaining voter campaigns at once. A
+   * replica that refused that pre-vote just before noticing the loss responds again.
    */
   onLeaderLost(leader: VoterId, reason: ElectionReason): void {
     const { voters, nowTick } = this.#core;
@@ -118,7 +118,7 @@ export class Election {
     this.onPreVote(refused.message, false);
   }
 
-  /** Returns what it stood for; after a term of leading it will be for want of a leader. */
+  /** Returns the reason for the campaign and resets it. */
   onWon(): ElectionReason {
     const reason = this.#reason;
     this.onIdle();
@@ -126,28 +126,27 @@ export class Election {
     return reason;
   }
 
-  /** Leading or standing ended without a known leader. */
+  /** Called when leadership or a campaign ends without a known leader. */
   onIdle(): void {
     this.#ballot = null;
     this.#heardLeaderTick = Number.NEGATIVE_INFINITY;
     this.#standTick = this.#core.nowTick + this.#randomTimeout();
   }
 
-  /** Time passed unseen: what waits in the sockets gets its chance first. */
+  /** After a process pause, restarts the timer so that buffered messages are read first. */
   onGap(): void {
     this.#standTick = this.#core.nowTick + this.#randomTimeout();
   }
 
-  /** This replica may not stand now (its disk is full), nor go on with it: ask again later. */
+  /** Cancels any campaign and restarts the timer, for example while the disk is full. */
   postpone(): void {
     this.#ballot = null;
     this.#standTick = this.#core.nowTick + this.#randomTimeout();
   }
 
-  /** Asks everybody whether standing makes sense. */
   startPreVote(): ElectionOutcome {
     const { voters, log, term, self } = this.#core;
-    // What it stood for before came to nothing.
+    // The previous campaign failed.
     if (this.#reason === 'transfer' || this.#reason === 'recovery') this.#reason = 'timeout';
     const ballot = this.#open('pre-vote', false);
     ballot.hasOwnVote = true;
@@ -165,11 +164,11 @@ export class Election {
     return this.#evaluate();
   }
 
-  /** Stands in a new term. The requests leave when term and own vote are durable (R6). */
+  /** Campaigns in a new term. Requests are sent once the term and vote are durable (R6). */
   startVote(isTransfer: boolean, isRecovery: boolean): void {
     const core = this.#core;
-    assert(core.isVoter, 'only voters stand');
-    assert(!core.isForgetful || isRecovery, 'who forgot stands only in a recovery');
+    assert(core.isVoter, 'only voters campaign');
+    assert(!core.isForgetful || isRecovery, 'a recovering replica needs a recovery election');
     if (isTransfer) this.#reason = 'transfer';
     else if (isRecovery) this.#reason = 'recovery';
     core.enterTerm(core.term + 1);
@@ -183,7 +182,7 @@ export class Election {
     }
   }
 
-  /** The disk has caught up: the own vote may count now. */
+  /** Called after a sync, which may have made the candidate's own vote durable. */
   onDurable(): ElectionOutcome {
     this.#allowForSlowSync();
     if (this.#ballot === null || this.#ballot.hasOwnVote) return 'none';
@@ -204,7 +203,7 @@ export class Election {
     const ballot = this.#ballot;
     if (ballot === null || ballot.phase !== 'vote') return 'none';
     if (!isAmong(this.#core.voters, message.from)) return 'none';
-    assert(message.term === this.#core.term, 'answers of other terms were dropped');
+    assert(message.term === this.#core.term, 'responses of other terms were dropped');
     ballot.answers.set(message.from.nodeId, {
       isGranted: message.isGranted,
       hasLeader: false,
@@ -215,7 +214,7 @@ export class Election {
     return this.#evaluate();
   }
 
-  /** Answers "would you?"; changes neither term nor vote. */
+  /** Responds to a pre-vote without changing the term or the vote. */
   onPreVote(message: PreVote, isLeader: boolean): void {
     const { log, term, isForgetful } = this.#core;
     const hasLeader = isLeader || this.hearsLeader;
@@ -274,7 +273,7 @@ export class Election {
     return this.#core.log.isAtMost(epoch, end);
   }
 
-  /** Of two that ask each other at the same moment, the one with the better claim goes on. */
+  /** Breaks a tie between simultaneous pre-votes: the longer log wins, then the lower node id. */
   #givesWay(message: PreVote): boolean {
     const ballot = this.#ballot;
     const { nowTick, self, log } = this.#core;
@@ -291,7 +290,7 @@ export class Election {
     return true;
   }
 
-  /** Somebody with a shorter log stands: this replica has the better claim. */
+  /** Campaigns early, because a replica with a shorter log is campaigning. */
   #standSoon(): void {
     if (this.#core.isForgetful || this.#ballot !== null) return;
     const soon = this.#core.nowTick + 1 + this.#core.config.random.int(0, 2);
@@ -332,7 +331,10 @@ export class Election {
     return this.#mayRecover(ballot) ? 'recovery-campaign' : 'none';
   }
 
-  /** All voters answered, too many forgot, nobody hears a leader, and this log is the longest. */
+  /**
+   * A recovery election requires that all voters responded, none has a leader, too many are
+   * recovering to form a majority, and this log is the longest.
+   */
   #mayRecover(ballot: Ballot): boolean {
     const { voters, log, self, isForgetful, isInPart } = this.#core;
     if (isInPart) return false;
@@ -349,13 +351,13 @@ export class Election {
     return kept < majorityOf(voters.length);
   }
 
-  /** A pre-vote disturbs nobody: whoever hears a leader refuses it, so the start need not wait. */
+  /** A pre-vote cannot disrupt a live leader, so a starting replica need not wait. */
   #firstTimeout(): number {
     const { config, voters } = this.#core;
     return config.knobs.isEager ? 1 + this.#turnTicks(voters) : this.#randomTimeout();
   }
 
-  /** When this turn comes if `voters` stand one after the other: the first has not to wait. */
+  /** Staggers campaigns in voter order. The first voter does not wait. */
   #turnTicks(voters: readonly VoterId[]): number {
     const { config, self } = this.#core;
     const index = voters.findIndex((voter) => isSameVoter(voter, self));

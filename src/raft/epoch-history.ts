@@ -1,12 +1,11 @@
 /**
- * Which epoch wrote which stretch of a log: the answer to every question of log matching, without
- * reading a batch. Each epoch begins with its epoch-start mark, so the entry of an epoch starts
- * where its mark lies. Old entries may be missing at the low end of a log whose start has moved.
+ * Maps log ranges to the leader epochs that wrote them, so log matching never reads a batch. Each
+ * epoch begins at its epoch-start control entry (m). Epochs below the log start may be missing.
  *
  *     epochs   |1        |3     |4          |
  *     entries  m b b b b m b b  m b b b b b   log end
  *
- * Invariant: epochs and starts both rise strictly.
+ * Invariant: epochs and start positions both increase strictly.
  */
 import { assert } from '../base/assert.js';
 import { comparePositions, type EpochEntry, minPosition, type Position } from '../base/position.js';
@@ -65,11 +64,11 @@ export class EpochHistory {
   append(entry: EpochEntry): void {
     const last = this.#entries.at(-1);
     if (last !== undefined) assertRises(last, entry);
-    // As long as it has to be: an array that grows keeps room for sixteen more.
+    // concat allocates the exact length; push would reserve 16 more slots.
     this.#entries = this.#entries.concat(entry);
   }
 
-  /** Forgets epochs that start at or behind `position`. */
+  /** Removes epochs that start at or after `position`. */
   truncateTo(position: Position): void {
     while (true) {
       const last = this.#entries.at(-1);
@@ -79,9 +78,9 @@ export class EpochHistory {
   }
 
   /**
-   * The furthest place where this log (ending at `logEnd`) and another one may still agree, when
-   * the other has `epoch` as its largest epoch at most ours and that ends there at `end`. Null when
-   * this history has no epoch so low: only a snapshot helps.
+   * The last position at which this log, ending at `logEnd`, may agree with a follower's log in
+   * which `epoch` ends at `end`. Null if this history has no epoch that low, so a snapshot is
+   * needed.
    */
   meet(epoch: LeaderEpoch, end: Position, logEnd: Position): Position | null {
     const own = this.largestAtMost(epoch);
@@ -91,7 +90,7 @@ export class EpochHistory {
   }
 
   #lastIndex(isWanted: (entry: EpochEntry) => boolean): number {
-    // From the end: nearly every question is about the newest epochs.
+    // Search backwards: nearly all lookups are for recent epochs.
     let index = this.#entries.length - 1;
     while (index >= 0 && !isWanted(this.#entries[index] as EpochEntry)) index--;
     return index;
@@ -99,8 +98,8 @@ export class EpochHistory {
 }
 
 function assertRises(before: EpochEntry, after: EpochEntry): void {
-  assert(after.epoch > before.epoch, 'epochs rise', { before: before.epoch, after: after.epoch });
-  assert(comparePositions(before.start, after.start) < 0, 'epoch starts rise', {
+  assert(after.epoch > before.epoch, 'epochs increase', { before: before.epoch, after: after.epoch });
+  assert(comparePositions(before.start, after.start) < 0, 'epoch starts increase', {
     before: before.start,
     after: after.start,
   });

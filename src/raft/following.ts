@@ -1,7 +1,7 @@
 /**
- * What a replica does with a leader's word: match, append, acknowledge what is durable, learn the
- * commit position, take a snapshot when it is too far behind. One promise: an answer never covers
- * an entry that is not the leader's, or not durable here (R9).
+ * The follower role: matches and appends entries, acknowledges them, tracks the commit position and
+ * installs snapshots. An acknowledgement covers only entries that match the leader's log and are
+ * durable locally (R9).
  */
 import { assert } from '../base/assert.js';
 import type { VoterId } from '../base/group.js';
@@ -37,21 +37,21 @@ type Assembly = {
 
 export class Following {
   readonly #core: Core;
-  /** Newest heartbeat round heard in this term; echoed, so that the leader can count us in. */
+  /** The latest heartbeat round of this term. Responses echo it to confirm the leadership. */
   #round = 0;
-  /** An answer waits for the disk. */
+  /** An acknowledgement is waiting for a sync. */
   #isAckDue = false;
   #assembly: Assembly | null = null;
-  /** Who leads the core's term; null while unknown. */
+  /** The leader of the current term; null while unknown. */
   leader: VoterId | null = null;
-  /** The leader says no more until there is news, and this replica agrees that there is none. */
+  /** The leader announced quiescence and this replica agreed. */
   isQuiet = false;
 
   constructor(core: Core) {
     this.#core = core;
   }
 
-  /** A new term, or the same one with its leader known at last. */
+  /** Resets the state for a new term or a newly discovered leader. */
   follow(leader: VoterId | null): void {
     this.leader = leader;
     this.isQuiet = false;
@@ -86,7 +86,7 @@ export class Following {
     } else this.#answer(null);
   }
 
-  /** Nothing is missing here, nothing is too much, and nothing awaits the disk. */
+  /** Whether the local log ends exactly at `end` and is fully synced and committed. */
   #agrees(end: Position): boolean {
     const { log, isForgetful, isHardStateDurable } = this.#core;
     const all = [log.end, log.matched, log.synced, log.commit];
@@ -117,12 +117,12 @@ export class Following {
     this.#acknowledge();
   }
 
-  /** The disk has caught up: what was waiting for it is answered. */
+  /** Sends the acknowledgement that was waiting for a sync. */
   onSynced(): void {
     if (this.#isAckDue && this.leader !== null) this.#acknowledge();
   }
 
-  /** An older leader spoke: it must learn that its time is over. */
+  /** Sends the current term to a stale leader, so that it steps down. */
   answerStale(from: VoterId): void {
     const forgetful = this.#core.forgetNonce;
     const nothing = { match: ORIGIN, received: ORIGIN, rejection: null };
@@ -143,7 +143,7 @@ export class Following {
     log.commitTo(minPosition(commit, log.matched));
   }
 
-  /** At once when everything that matches is durable, else when the sync is done. */
+  /** Acknowledges now if all matched entries are durable, otherwise after the sync. */
   #acknowledge(): void {
     const { log } = this.#core;
     const isDurable = comparePositions(log.synced, log.matched) >= 0;
@@ -153,9 +153,9 @@ export class Following {
 
   #answer(rejection: Rejection | null): void {
     const { log, self, term } = this.#core;
-    assert(this.leader !== null, 'only a leader is answered');
+    assert(this.leader !== null, 'responses go to a known leader');
     const match = minPosition(log.synced, log.matched);
-    // Whole, and not a body for an envelope: this is said of every append.
+    // Runs for every append, so the message is built without the copy that `send` makes.
     this.#core.post({
       type: 'appended',
       from: self,
@@ -169,7 +169,7 @@ export class Following {
     });
   }
 
-  /** The transfer that this chunk continues or begins; null when the chunk is of no use. */
+  /** The transfer that this chunk starts or continues; null if the chunk is invalid. */
   #assemblyFor(chunk: SnapshotChunk): Assembly | null {
     const { position, totalBytes, chunkStart, bytes, term } = chunk;
     const end = chunkStart + bytes.length;
@@ -192,7 +192,7 @@ export class Following {
       this.#assembly = assembly;
     }
     if (chunkStart === assembly.receivedBytes && bytes.length > 0) {
-      // The bytes lie in a receive buffer: keep a copy.
+      // Copy the bytes, because the receive buffer is reused.
       assembly.chunks.push(new Uint8Array(bytes));
       assembly.receivedBytes = end;
     }
@@ -211,7 +211,7 @@ function concat(assembly: Assembly): Uint8Array {
   return all;
 }
 
-/** Slices lie one behind the other, and an epoch changes only by its epoch-start mark. */
+/** Slices must be contiguous, and the epoch may change only at an epoch-start entry. */
 function isWellFormed(message: Append): boolean {
   let at = message.prevPosition;
   let epoch = message.prevEpoch;

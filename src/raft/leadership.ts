@@ -1,7 +1,7 @@
 /**
- * One term of leading: who has what, what goes out next, what is committed, whether a majority
- * still listens. Made when an election is won and thrown away when leading ends. Commits only
- * positions of the own term by counting (R8), counts only durable ones (R9).
+ * The leader role for one term: follower progress, replication, commits and check-quorum. Only
+ * entries of the current term are committed by counting replicas (R8), and only durable positions
+ * count (R9).
  */
 import { assert } from '../base/assert.js';
 import type { VoterId } from '../base/group.js';
@@ -28,24 +28,24 @@ import { Rest, type Surroundings } from './rest.js';
 import { Transfer } from './transfer.js';
 import { VoterChanges } from './voter-changes.js';
 
-/** A follower that left this many heartbeats unanswered can not be asked to lead. */
+/** A follower that missed this many heartbeats cannot be a leadership transfer target. */
 const SUCCESSOR_BEATS = 3;
 
 export class Leadership {
   readonly #core: Core;
   readonly #peers: Peers;
-  /** Place behind this term's epoch start: nothing is served before it is committed. */
+  /** The end of this term's first entries. The leader serves only after they are committed. */
   readonly #servingFrom: Position;
   #round = 0;
   #isRoundDue = false;
-  /** Newest round that somebody asked for. */
+  /** The latest round requested to confirm leadership. */
   #wantedRound = 0;
   #isCommitUntold = false;
   #nextBeatTick = 0;
   readonly #transfer: Transfer;
   readonly #changes: VoterChanges;
   readonly #rest: Rest;
-  /** After a gap in time: leads nothing until this round is confirmed. */
+  /** After a process pause, the leader does not serve until this round is confirmed. */
   #gapRound = 0;
 
   /** Appends the epoch start. The caller has won an election in the core's term. */
@@ -66,7 +66,7 @@ export class Leadership {
     this.#isRoundDue = true;
   }
 
-  /** Who was given up is not in the log's next voters: only then does it not depend on memory. */
+  /** Records the removal of lost voters in the log, so that it survives a restart. */
   #leaveOutLost(): void {
     const { log, term: epoch, voters, named } = this.#core;
     if (voters === named) return;
@@ -76,9 +76,9 @@ export class Leadership {
   }
 
   /**
-   * The epoch start is committed, as an owner knows who was told of commits up to here, and no gap
-   * in time awaits a quorum's word. In the middle of a turn the core knows more than its owner, who
-   * must not show less than leaders showed before.
+   * Whether `commit` covers the epoch start and leadership was confirmed since the last pause. The
+   * caller passes the commit position it has applied. That can lag the core's within a turn, and
+   * clients must never see less than an earlier leader exposed.
    */
   isServingAt(commit: Position): boolean {
     return comparePositions(commit, this.#servingFrom) >= 0 && this.isConfirmedSinceGap;
@@ -96,7 +96,7 @@ export class Leadership {
     return this.#transfer.isUnderWay;
   }
 
-  /** A majority has answered this round, so it led when the round began. */
+  /** The latest round acknowledged by a majority. This replica was leader when that round began. */
   get confirmedRound(): number {
     const rounds = this.#peers.voters.map((progress) => progress?.ackedRound ?? this.#round);
     return quorumNumber(rounds);
@@ -110,12 +110,12 @@ export class Leadership {
     return this.#wantedRound;
   }
 
-  /** Whom this leader has told that it will be quiet; null while it is not. */
+  /** The followers notified of quiescence; null while the group is active. */
   get quietPeers(): readonly NodeId[] | null {
     return this.#rest.told;
   }
 
-  /** Says good night where nothing is left to say; false while something is. */
+  /** Announces quiescence if no work is pending. Returns whether it did. */
   maybeRest(surroundings: Surroundings): boolean {
     const isBusy = this.isBeatDue || this.isTransferring || this.#changes.isUnderWay;
     const isAsked = !this.isConfirmedSinceGap || this.confirmedRound < this.#wantedRound;
@@ -129,7 +129,7 @@ export class Leadership {
     return true;
   }
 
-  /** There is news, or there may be: followers are to hear of their leader, and it of them. */
+  /** Leaves quiescence and schedules a heartbeat round. */
   wake(): void {
     if (this.#rest.wake()) this.#isRoundDue = true;
   }
@@ -139,8 +139,8 @@ export class Leadership {
   }
 
   /**
-   * Heartbeats, fewer in a crowd, and the end of transfers that take too long. False: no majority
-   * is heard.
+   * Schedules heartbeats (less often when many groups are active) and expires leadership transfers.
+   * Returns false if the leader has lost its quorum.
    */
   tick(isCrowded: boolean): boolean {
     const { nowTick, config } = this.#core;
@@ -153,9 +153,9 @@ export class Leadership {
   }
 
   /**
-   * False once no majority has been heard of for a mean election timeout (R14): about when others
-   * elect a leader, so that clients that wait here are sent on when there is one. Where the links
-   * are silent as well, the others need not wait for a timeout to elect it: then a shortest one.
+   * Check-quorum (R14): false after a mean election timeout without contact with a majority. That
+   * is about when the others elect a leader, so waiting clients can be redirected. For silent links
+   * the minimum timeout applies, because the others then campaign without waiting.
    */
   get #hasMajority(): boolean {
     const { nowTick, config } = this.#core;
@@ -170,8 +170,8 @@ export class Leadership {
   }
 
   /**
-   * The others may hear this leader though it does not hear them, and would wait for another
-   * election timeout. One is asked, so that votes are not split.
+   * In a one-way partition, followers still receive heartbeats and would wait another election
+   * timeout. Only one is asked to campaign, to avoid a split vote.
    */
   #resign(): false {
     const [best] = this.#peers.voters
@@ -193,14 +193,14 @@ export class Leadership {
     const isOwnTerm = log.epochs.epochEndingAt(reached) === term;
     if (!isOwnTerm) return;
     const hasMoved = log.commitTo(reached);
-    assert(hasMoved, 'a commit position rises');
+    assert(hasMoved, 'the commit position advances');
     if (config.knobs.isCommitAnnounced) this.#isCommitUntold = true;
   }
 
   onAppended(message: Appended): void {
     const progress = this.#peers.of(message.from);
     if (progress === null || !this.#isSane(message)) return;
-    // Whoever agreed to be quiet says nothing.
+    // A follower that accepts quiescence does not respond.
     this.wake();
     progress.onHeard(message.round, this.#core.nowTick);
     if (message.forgetful !== 0 && message.forgetful !== progress.forgetful) {
@@ -247,13 +247,13 @@ export class Leadership {
     const progress = this.#peers.byNode.get(nodeId);
     if (progress === undefined) return;
     this.wake();
-    // A group that was quiet has not counted them.
+    // A quiescent group has not counted these ticks.
     progress.unheardSince(this.#core.nowTick - silentTicks);
     progress.leave(this.#round);
     this.#transfer.abandon(nodeId);
   }
 
-  /** A late vote, or the no of a successor that was asked to stand: it closes, is full, forgot. */
+  /** Handles a late vote, or a refusal by a transfer target that is closing, full or recovering. */
   onVoted({ from, isGranted }: Voted): void {
     if (!isGranted) this.#transfer.abandon(from.nodeId);
   }
@@ -277,7 +277,7 @@ export class Leadership {
   peerUp(nodeId: NodeId): void {
     const progress = this.#peers.byNode.get(nodeId);
     if (progress === undefined) return;
-    // Who was left out may have missed everything; the others miss nothing.
+    // A follower that was unreachable when the group quiesced may be behind.
     if (this.quietPeers?.includes(nodeId) === false) this.wake();
     if (!progress.isPaused) return;
     progress.resume();
@@ -285,8 +285,9 @@ export class Leadership {
   }
 
   /**
-   * Begins handing over to a voter; false when it is none, when one is under way, or when it was
-   * not heard lately: nothing is proposed meanwhile, so a node that was cut off would cost acks.
+   * Starts a leadership transfer. Returns false if one is in progress, or the target is not a voter
+   * or has not responded recently. Proposals stop during a transfer, so an unreachable target would
+   * stall producers.
    */
   transferTo(nodeId: NodeId): boolean {
     const progress = this.#peers.byNode.get(nodeId);
@@ -301,13 +302,13 @@ export class Leadership {
     return this.#peers.of(id) !== null;
   }
 
-  /** Others are to vote, or the same ones as before after all. */
+  /** Called when the target voters or the learners change. */
   onWish(): void {
     this.#peers.follow(this.#core.log.end);
     this.wake();
   }
 
-  /** Puts heartbeats that are due into the outbox, and the word to a successor. */
+  /** Queues due heartbeats, and TimeoutNow for a transfer target. */
   flushBeats(): void {
     this.#transfer.maybeAsk();
     if (this.#isRoundDue) {
@@ -329,7 +330,7 @@ export class Leadership {
     progress.onBeat(this.#round, log.end, nowTick);
   }
 
-  /** What needs the log to be said; see {@link Order}. */
+  /** Returns the sends that require reading the log; see {@link Order}. */
   takeOrders(mayGo: (to: VoterId, need: Need) => boolean): Order[] {
     const orders: Order[] = [];
     for (const progress of this.#peers.byNode.values()) {
@@ -391,15 +392,15 @@ export class Leadership {
   }
 
   /**
-   * The driver captured a state that ends at `position`: committed, and it knows so even where this
-   * log does not. After a restart the log learns of commits again only when its own epoch start is
-   * committed, which may need the very follower that waits for the snapshot.
+   * Registers a snapshot that ends at `position`. The driver knows that it is committed even if
+   * this log does not: after a restart the commit position advances only once the new epoch start
+   * commits, which may require the follower that needs the snapshot.
    */
   offerSnapshot(to: VoterId, position: Position, totalBytes: number): void {
     const progress = this.#peers.mustHave(to);
     const { log } = this.#core;
     assert(comparePositions(position, log.end) <= 0, 'a leader holds what is committed (R4, R15)');
-    assert(comparePositions(position, log.start) >= 0, 'the log goes on where a snapshot ends');
+    assert(comparePositions(position, log.start) >= 0, 'a snapshot reaches the log start');
     progress.transfer = { position, totalBytes, receivedBytes: 0 };
   }
 
@@ -420,7 +421,7 @@ export class Leadership {
     }) as SnapshotChunk;
   }
 
-  /** The link did not take an append or a chunk: once more from what is known, when it is up. */
+  /** The link refused an append or chunk. Sending resumes from `match` when it is writable. */
   onSendRefused(to: VoterId): void {
     const progress = this.#peers.mustHave(to);
     if (progress.state === 'replicate') progress.becomeProbe();
@@ -438,7 +439,7 @@ export class Leadership {
     return progress.wasHeardWithin(SUCCESSOR_BEATS * config.knobs.heartbeatTicks, nowTick);
   }
 
-  /** Moves the log start by a mark; clients see it once that is committed. */
+  /** Appends a log-start entry. Clients see the new start once it is committed. */
   proposeLogStart(logStartOffset: Offset): void {
     const { log, term } = this.#core;
     assert(logStartOffset <= log.commit.offset, 'log start <= high watermark', { logStartOffset });
@@ -446,7 +447,7 @@ export class Leadership {
     log.appendMark({ kind: 'log-start', epoch: term, at: log.end, logStartOffset });
   }
 
-  /** A follower cannot hold more of a leader's log than there is. */
+  /** Rejects a response that claims more than the leader has. */
   #isSane(message: Appended): boolean {
     const { match, received } = message;
     const isSane =

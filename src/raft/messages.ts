@@ -1,24 +1,24 @@
 /**
- * What the members of one Raft group say to each other. Plain values: no bytes of batches, only
- * their ranges; the driver puts the bytes behind an append. Every message names both ends as
- * (node, directory), so that a wiped disk neither votes nor counts, and carries the sender's term.
+ * Messages between the members of a Raft group. They carry batch ranges only; the driver attaches
+ * the bytes. Sender and recipient are (node, directory) pairs, so a node with a wiped disk neither
+ * votes nor counts under its old identity.
  */
 import type { VoterId } from '../base/group.js';
 import { type Mark, positionAfterMark, type VotersMark } from '../base/mark.js';
 import type { EpochEntry, Position } from '../base/position.js';
 import type { LeaderEpoch } from '../base/units.js';
 
-/** Epoch "before the first": the prefix that ends at the origin, or an unknown one. */
+/** The epoch of an empty log, or an unknown epoch. */
 export const EPOCH_NONE: LeaderEpoch = -1;
 
-/** Raft's term. The same number is a partition's leader epoch outside this room. */
+/** The Raft term. Other modules call it the leader epoch. */
 export type Term = LeaderEpoch;
 
-/** Consecutive batches of one epoch. The sender's log has an entry border at both ends. */
+/** Consecutive batches of one epoch. Both ends are entry boundaries in the sender's log. */
 export type BatchSlice = {
   readonly kind: 'batches';
   readonly from: Position;
-  /** Same marks as `from`, larger offset. */
+  /** Has the same control entry count as `from`, and a larger offset. */
   readonly to: Position;
   readonly epoch: LeaderEpoch;
   /** Size of the batches in the payload that travels with the message. */
@@ -32,18 +32,18 @@ export type Slice = BatchSlice | MarkSlice;
 type Envelope = {
   readonly from: VoterId;
   readonly to: VoterId;
-  /** Sender's term; in a pre-vote the term it would stand in. */
+  /** The sender's term; in a pre-vote, the term in which it would campaign. */
   readonly term: Term;
 };
 
-/** "Would you vote for me?" Changes nothing at the receiver (R14). */
+/** Asks whether the receiver would grant a vote. Changes no state there (R14). */
 export type PreVote = Envelope & {
   readonly type: 'pre-vote';
-  /** Ties the answers to this round of questions. */
+  /** Matches responses to this round of requests. */
   readonly nonce: number;
   readonly lastEpoch: LeaderEpoch;
   readonly lastPosition: Position;
-  /** The asker lost what it may have acknowledged: it only gathers who else did. */
+  /** The sender is recovering: it may have lost acknowledged entries and only polls the voters. */
   readonly isForgetful: boolean;
 };
 
@@ -51,7 +51,7 @@ export type PreVoted = Envelope & {
   readonly type: 'pre-voted';
   readonly nonce: number;
   readonly isGranted: boolean;
-  /** Why a refusal may be: the answerer hears a live leader. */
+  /** The responder has a live leader. */
   readonly hasLeader: boolean;
   readonly isForgetful: boolean;
   readonly lastEpoch: LeaderEpoch;
@@ -64,23 +64,23 @@ export type Vote = Envelope & {
   readonly lastPosition: Position;
   /** The leader asked for this election: a live leader is no reason to refuse. */
   readonly isTransfer: boolean;
-  /** All voters are present and too many forgot: the longest log leads, all must agree. */
+  /** Too many voters are recovering: the longest log wins, and the vote must be unanimous. */
   readonly isRecovery: boolean;
 };
 
-/** To a leader that asked for an election: without the vote, this node does not stand. */
+/** A vote response. A refusal sent to the leader declines a leadership transfer. */
 export type Voted = Envelope & { readonly type: 'voted'; readonly isGranted: boolean };
 
-/** Entries behind `prevPosition`. Also the probe (no slices) that finds the common prefix. */
+/** Entries after `prevPosition`. Without slices, a probe for the common prefix. */
 export type Append = Envelope & {
   readonly type: 'append';
-  /** Newest heartbeat round when it was sent; echoed by answers. */
+  /** The latest heartbeat round, echoed in responses. */
   readonly round: number;
   readonly prevEpoch: LeaderEpoch;
   readonly prevPosition: Position;
   readonly slices: readonly Slice[];
   readonly commit: Position;
-  /** Nonce of a forgetful receiver that has caught up; 0 otherwise. */
+  /** The nonce of a recovering receiver that has caught up; otherwise 0. */
   readonly remembered: number;
 };
 
@@ -89,11 +89,11 @@ export type Heartbeat = Envelope & {
   readonly round: number;
   readonly commit: Position;
   readonly remembered: number;
-  /** The leader says no more until there is news. Who sees it otherwise answers, and wakes it. */
+  /** Announces quiescence. A follower that disagrees responds, which wakes the leader. */
   readonly isQuiet: boolean;
 };
 
-/** Where a follower's log parts from a probe: its largest epoch at most the probe's (KIP-279). */
+/** Where a follower's log diverges: its largest epoch not above the probe's (KIP-279). */
 export type Rejection = {
   /** The `prevPosition` that did not match. */
   readonly position: Position;
@@ -102,15 +102,15 @@ export type Rejection = {
   readonly end: Position;
 };
 
-/** Cumulative answer to appends, heartbeats and an installed snapshot. */
+/** Cumulative response to appends, heartbeats and an installed snapshot. */
 export type Appended = Envelope & {
   readonly type: 'appended';
   readonly round: number;
-  /** Durable here and the same as the leader's: what counts (R9). */
+  /** Matches the leader's log and is durable. Only this counts towards a commit (R9). */
   readonly match: Position;
-  /** The same as the leader's, maybe not durable yet; at or behind `match`. */
+  /** Matches the leader's log but may not be durable yet. Never below `match`. */
   readonly received: Position;
-  /** Nonce of a replica that forgot and has not caught up yet: it does not count. 0 otherwise. */
+  /** The nonce of a recovering replica, which does not count towards commits; otherwise 0. */
   readonly forgetful: number;
   readonly rejection: Rejection | null;
 };
@@ -123,7 +123,7 @@ export type SnapshotChunk = Envelope & {
   readonly position: Position;
   /** Epoch history below `position`. */
   readonly epochs: readonly EpochEntry[];
-  /** The last voters mark below `position`; null where the founders still vote. */
+  /** The last voters entry below `position`; null if the initial voters still apply. */
   readonly voters: VotersMark | null;
   readonly totalBytes: number;
   readonly chunkStart: number;
@@ -138,7 +138,7 @@ export type SnapshotReceived = Envelope & {
   readonly receivedBytes: number;
 };
 
-/** "Stand now": the leader hands over to a follower that holds everything. */
+/** Leadership transfer: asks a follower to campaign immediately. */
 export type TimeoutNow = Envelope & { readonly type: 'timeout-now' };
 
 export type RaftMessage =
@@ -153,7 +153,7 @@ export type RaftMessage =
   | SnapshotReceived
   | TimeoutNow;
 
-/** True for what only a leader says. */
+/** Whether only a leader sends this type of message. */
 export function isLeaderMessage(message: RaftMessage): boolean {
   const { type } = message;
   return type === 'append' || type === 'heartbeat' || type === 'snapshot' || type === 'timeout-now';

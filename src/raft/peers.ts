@@ -1,10 +1,9 @@
 /**
- * Whom a leader sends its log to: the other voters, and learners, who are to vote one day. Promise:
- * one {@link Progress} a node, and learners never count.
+ * The leader's replication targets: the other voters and the learners, with one {@link Progress}
+ * per node. Learners never count towards a quorum.
  *
- * A node whose disk was replaced is another voter than before. Its new directory takes the place of
- * the old one here, to which no link leads any more; the old one still counts as a voter, who never
- * answers.
+ * A node with a replaced disk is a different voter. Its new directory becomes the replication
+ * target, while the old one still counts as a voter that never responds.
  */
 import { assert } from '../base/assert.js';
 import { isSameVoter, type VoterId } from '../base/group.js';
@@ -18,7 +17,7 @@ import type { Need } from './ready.js';
 export class Peers {
   readonly #core: Core;
   readonly #byNode = new Map<NodeId, Progress>();
-  /** One entry a voter; null stands for this replica. */
+  /** One entry per voter; null represents this replica. */
   #voters: readonly (Progress | null)[] = [];
 
   /** `next`: where the first probes begin. */
@@ -35,7 +34,7 @@ export class Peers {
     return this.#voters;
   }
 
-  /** The group's voters or the wish for others have changed. */
+  /** Rebuilds the targets after the voters, target voters or learners changed. */
   follow(next: Position): void {
     const { voters, learners, wish, self } = this.#core;
     const wanted = new Map<NodeId, VoterId>();
@@ -66,8 +65,8 @@ export class Peers {
   }
 
   /**
-   * A voter is spare when those before it in replica order make a majority with the leader. They
-   * are the first to stand when the leader is lost, so whoever stands holds the most.
+   * A voter is spare if the leader and the voters before it in replica order form a majority. Those
+   * voters campaign first when the leader is lost, so the first candidate has the longest log.
    */
   needOf(progress: Progress): Need {
     if (!progress.isVoter) return 'copy';

@@ -22,10 +22,10 @@ import type { FollowerStatus } from './ready.js';
 
 type InFlight = { readonly end: Position; readonly bytes: number };
 
-/** A heartbeat: how far the follower must have received when it answers. */
+/** The position that the follower must have received when it responds to this heartbeat round. */
 type Beat = { round: number; next: Position };
 
-/** Where the leader's log ended at a tick: who holds all of that was in sync then. */
+/** The leader's log end at a tick. A follower that reaches it was in sync as of that tick. */
 type Goal = { readonly end: Position; readonly tick: number };
 
 export type SnapshotTransfer = {
@@ -36,44 +36,43 @@ export type SnapshotTransfer = {
 
 export class Progress {
   readonly id: VoterId;
-  /** Whether it counts; a learner is only sent the log. */
   isVoter = false;
   state: 'probe' | 'replicate' | 'snapshot' = 'probe';
-  /** Durable at the follower and the same as here: what counts towards a commit. */
+  /** Matches the leader's log and is durable on the follower. Counts towards commits. */
   match: Position = ORIGIN;
   /** Where the next append begins. */
   next: Position;
-  /** Nothing more is sent until an answer comes or the link is up again. */
+  /** Sending is paused until a response arrives or the link recovers. */
   #isPaused = false;
-  /** Heartbeat round when it was paused: an answer to a later one says that nothing will come. */
+  /** The round in which sending paused. A response to a later round means the append was lost. */
   #pausedRound = 0;
-  /** Where the probe on its way ends: its answer covers that or refuses. */
+  /** The end of the in-flight probe. Its response either covers this or is a rejection. */
   #probeEnd = ORIGIN;
-  /** Newest round begun when `match` last rose: only a later refusal can contradict it. */
+  /** The round in which `match` last advanced. Only a later rejection can contradict it. */
   #matchRound = 0;
   lastHeardTick: number;
   /** When its node last reported a stall that was within the grace period. */
   lastStalledTick = Number.NEGATIVE_INFINITY;
-  /** Nothing at all came over the link to its node, and nothing of its own has come since. */
+  /** The link to its node went silent, and the follower has not responded since. */
   isSilent = false;
-  /** It has said something in this term; before that `lastHeardTick` is only when it began. */
+  /** Whether it responded in this term. Until then, `lastHeardTick` is the creation tick. */
   #hasAnswered = false;
   ackedRound = 0;
-  /** Nonce of a follower that forgot and must catch up to `rememberAt` before it counts. */
+  /** The nonce of a recovering follower, which counts only after it has caught up; otherwise 0. */
   forgetful = 0;
   rememberAt: Position = ORIGIN;
   /** Null while the driver has not captured one yet. */
   transfer: SnapshotTransfer | null = null;
   /**
-   * The follower held everything that the leader had at this tick. Who has said nothing yet is
-   * given the benefit of the doubt, see {@link hasCaughtUp}.
+   * The follower holds everything that the leader had at this tick. Optimistic until
+   * {@link hasCaughtUp} is set.
    */
   caughtUpTick: number;
-  /** It was seen to hold everything once. */
+  /** The follower has caught up at least once. */
   hasCaughtUp = false;
-  /** Its link closed, and it was not seen to hold everything since. */
+  /** Its link closed and it has not caught up since. */
   hasLeft = false;
-  /** Nothing was heard of it since its link closed. */
+  /** Its link closed and it has not responded since. */
   #isAway = false;
   #goal: Goal | null = null;
   #beat: Beat = { round: 0, next: ORIGIN };
@@ -100,12 +99,12 @@ export class Progress {
     this.#isPaused = false;
   }
 
-  /** The nonce of a loss that it has caught up with; 0 for none. */
+  /** The follower's recovery nonce once it has caught up; otherwise 0. */
   get remembered(): number {
     return comparePositions(this.match, this.rememberAt) >= 0 ? this.forgetful : 0;
   }
 
-  /** Room for one more append now. */
+  /** Whether the flow control window allows another append. */
   mayAppend(knobs: RaftKnobs): boolean {
     if (this.#isPaused || this.state === 'snapshot') return false;
     if (this.state === 'probe') return true;
@@ -115,7 +114,7 @@ export class Progress {
     );
   }
 
-  /** It counts, it is heard, and it takes more: what it is sent it will soon have. */
+  /** Whether the follower counts towards commits, is reachable and accepts more appends. */
   isKeepingUp(knobs: RaftKnobs): boolean {
     const isCounted = this.state === 'replicate' && this.forgetful === 0;
     return isCounted && !this.isSilent && this.mayAppend(knobs);
@@ -138,10 +137,10 @@ export class Progress {
     this.#inflightBytes += bytes;
   }
 
-  /** A heartbeat left: its answer tells whether everything sent before it has arrived. */
+  /** Records a sent heartbeat. Its response shows whether all earlier appends arrived. */
   onBeat(round: number, logEnd: Position, nowTick: number): void {
-    // It stays until it is reached: while records come there is always a newer end, and a follower
-    // whose disk takes longer than the next heartbeat would never be found in sync.
+    // Keep the goal until it is reached. Under load the log end keeps moving, so a follower whose
+    // sync outlasts a heartbeat interval would otherwise never be in sync.
     this.#goal ??= { end: logEnd, tick: nowTick };
     if (this.#beat.round <= this.ackedRound) this.#beat = { round, next: this.next };
   }
@@ -161,7 +160,6 @@ export class Progress {
     };
   }
 
-  /** It answered in this term, and within so many ticks. */
   wasHeardWithin(ticks: number, nowTick: number): boolean {
     return this.#hasAnswered && nowTick - this.lastHeardTick <= ticks;
   }
@@ -171,7 +169,7 @@ export class Progress {
     this.isSilent = false;
     if (this.#isAway) {
       this.#isAway = false;
-      // What it has to reach is the log as it is now, not as it was when it left.
+      // The follower must reach the current log end, not the one from before it disconnected.
       this.#goal = null;
     }
     this.lastHeardTick = nowTick;
@@ -186,12 +184,12 @@ export class Progress {
     this.pause(round);
   }
 
-  /** It has missed something that was there so many ticks ago. */
+  /** Whether the follower lacks entries that the leader had `ticks` ticks ago. */
   isBehind(ticks: number, nowTick: number): boolean {
     return this.hasLeft || nowTick - this.caughtUpTick > ticks;
   }
 
-  /** Its node said nothing since, whatever this group's own time was then. */
+  /** Backdates the last contact to when the link went silent. */
   onSilence(sinceTick: number): void {
     this.isSilent = true;
     this.unheardSince(sinceTick);
@@ -202,7 +200,7 @@ export class Progress {
     this.lastStalledTick = Math.min(this.lastStalledTick, tick);
   }
 
-  /** An answer of heartbeat round `round`, while the leader is in round `leaderRound`. */
+  /** Handles a successful response from `round` while the leader is in `leaderRound`. */
   onAccepted(match: Position, received: Position, round: number, leaderRound: number): void {
     assert(comparePositions(match, received) <= 0, 'what is synced was received', { match });
     if (comparePositions(match, this.match) > 0) {
@@ -224,7 +222,7 @@ export class Progress {
       return;
     }
     if (this.state === 'probe') {
-      // An older answer may say as little as where the probe starts: its own one is still to come.
+      // An older response may cover only the start of the probe, so wait for the probe's own.
       const awaited = this.#isPaused ? this.#probeEnd : this.next;
       const reached = maxPosition(received, this.match);
       if (comparePositions(reached, awaited) >= 0) this.#becomeReplicate(reached);
@@ -238,14 +236,13 @@ export class Progress {
   }
 
   /**
-   * A probe at `position` failed, as an answer of round `round` says; the logs may agree up to
-   * `meeting` (null: unknown epochs only).
-   * Returns true when the follower turned out to have lost what it had acknowledged.
+   * Handles a rejection at `position`. The logs may agree up to `meeting`, which is null if they
+   * share no known epoch. Returns true if the follower lost entries that it had acknowledged.
    */
   onRejected(position: Position, meeting: Position | null, round: number): boolean {
     if (this.state === 'snapshot') return false;
     const isBelowMatch = comparePositions(position, this.match) <= 0;
-    // It held this once: a refusal from before that is late, whatever it says.
+    // The follower has since acknowledged this position, so the rejection is stale.
     if (isBelowMatch && round <= this.#matchRound) return false;
     if (this.state === 'replicate') {
       if (isBelowMatch) return false;
@@ -262,9 +259,9 @@ export class Progress {
     return isLoss;
   }
 
-  /** The follower runs again, without something it may have acknowledged. */
+  /** The follower restarted and may have lost acknowledged entries. */
   restartForgetful(nonce: number, logEnd: Position): void {
-    assert(nonce !== 0, 'a nonce names a loss');
+    assert(nonce !== 0, 'a recovery nonce is not zero');
     this.forgetful = nonce;
     this.rememberAt = logEnd;
     this.hasCaughtUp = false;
@@ -279,7 +276,7 @@ export class Progress {
     this.#isPaused = false;
     this.transfer = null;
     this.#clearFlight();
-    // What was sent before is being sent again: no answer may call it lost a second time.
+    // Earlier appends are being resent and must not be detected as lost again.
     this.#beat.next = ORIGIN;
   }
 

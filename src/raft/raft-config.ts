@@ -1,4 +1,4 @@
-/** What a Raft group is told when it starts: who it is, who the others are, how long to wait. */
+/** The configuration of a Raft replica: identity, initial voters, recovered state and tuning. */
 import { assert } from '../base/assert.js';
 import type { VoterId } from '../base/group.js';
 import type { VotersMark } from '../base/mark.js';
@@ -7,33 +7,35 @@ import type { Prng } from '../base/prng.js';
 import type { HardState } from './ready.js';
 
 export type RaftKnobs = {
-  /** A leader speaks at least this often. */
   readonly heartbeatTicks: number;
-  /** A follower that heard its leader within this time refuses its vote to others. */
+  /** A follower refuses votes for this long after a message from its leader. */
   readonly electionTicksMin: number;
-  /** Election timeouts lie in [min, max); a leader without a majority for max steps down. */
+  /** Election timeouts are drawn from [min, max). */
   readonly electionTicksMax: number;
   /** How long a live member that waits for its disk may hold off an election. */
   readonly stallTicksMax: number;
-  /** Ticks between the candidacies of neighbours in voter order after a leader was lost. */
+  /** The delay between campaigns of consecutive voters after the leader is lost. */
   readonly standTicks: number;
-  /** At the start, too, voters stand one after the other in their order and not after a timeout. */
+  /** At startup, voters campaign in order instead of waiting for an election timeout. */
   readonly isEager: boolean;
-  /** Appends on their way to one follower. */
+  /** In-flight appends per follower. */
   readonly inflightMessagesMax: number;
-  /** Bytes on their way to one follower; one batch may go over. */
+  /** In-flight bytes per follower. One batch may exceed the limit. */
   readonly inflightBytesMax: number;
   readonly appendBytesMax: number;
   readonly snapshotChunkBytes: number;
   /** Largest state snapshot that is accepted. */
   readonly snapshotBytesMax: number;
-  /** A group whose driver lets it goes quiet after so long without news. */
+  /** Idle time after which a group may become quiescent. */
   readonly quietTicks: number;
-  /** Tell followers of a commit at once, not with the next append or heartbeat. */
+  /** Send a new commit position at once instead of with the next append or heartbeat. */
   readonly isCommitAnnounced: boolean;
 };
 
-/** 50 ms ticks: beats every 100 ms, elections after 0.6 to 1.2 s, or ~0.1 s when a link closes. */
+/**
+ * With 50 ms ticks: heartbeats every 100 ms, and elections after 0.6 to 1.2 s, or about 0.1 s when
+ * a link closes.
+ */
 export const DEFAULT_RAFT_KNOBS: RaftKnobs = {
   heartbeatTicks: 2,
   electionTicksMin: 12,
@@ -53,44 +55,44 @@ export const DEFAULT_RAFT_KNOBS: RaftKnobs = {
 export type RaftConfig = {
   readonly self: VoterId;
   /**
-   * Who votes as long as the log does not say otherwise; in replica order: the first live one
-   * stands first after a leader was lost. A self that is not among them is a learner.
+   * The voters until the log contains a voters entry, in replica order: the first live one
+   * campaigns first. If `self` is not among them, it is a learner.
    */
   readonly voters: readonly VoterId[];
   readonly knobs: RaftKnobs;
   /** Election jitter and nonces; forked by the caller for this group alone. */
   readonly random: Prng;
-  /** As recovered; null for a group that never heard of a term. Made durable again at once. */
+  /** The recovered term and vote, which are persisted again at once; null for a new group. */
   readonly hardState: HardState | null;
   /** As recovered; everything below `start` was committed. Synced again before it counts. */
   readonly log: {
     readonly start: Position;
     readonly end: Position;
     readonly epochs: readonly EpochEntry[];
-    /** The last voters mark before `start`, and all behind it. */
+    /** The last voters entry before `start`, and all later ones. */
     readonly voters: readonly VotersMark[];
   };
-  /** Recovery cut what this replica may have acknowledged (DESIGN.md §4). */
+  /** The replica is recovering: it may have lost entries that it had acknowledged. */
   readonly isForgetful: boolean;
   /**
-   * Forgetful since it was made, after its group had begun. What a leader has brought so far may
-   * name this replica among voters of old, even as the only one.
+   * The replica was created after its group and has been recovering since. The log prefix received
+   * so far may list it in an outdated voter set, even as the only voter.
    */
   readonly isLate: boolean;
 };
 
-/** How much later a beat may be in a crowd, so that two of them fit in every election timeout. */
+/** Extra heartbeat delay when many groups are active. Two still fit in an election timeout. */
 export function crowdPauseTicks({ heartbeatTicks, electionTicksMin }: RaftKnobs): number {
   return Math.max(0, Math.min(heartbeatTicks, (electionTicksMin >> 1) - heartbeatTicks));
 }
 
 export function assertKnobs(knobs: RaftKnobs): void {
   const { heartbeatTicks, electionTicksMin, electionTicksMax } = knobs;
-  assert(heartbeatTicks > 0, 'a leader speaks', { heartbeatTicks });
-  assert(electionTicksMin > heartbeatTicks, 'several beats fit in an election timeout', {
+  assert(heartbeatTicks > 0, 'the heartbeat interval is positive', { heartbeatTicks });
+  assert(electionTicksMin > heartbeatTicks, 'the election timeout exceeds the heartbeat interval', {
     electionTicksMin,
     heartbeatTicks,
   });
   assert(electionTicksMax > electionTicksMin, 'election timeouts differ');
-  assert(knobs.inflightMessagesMax > 0 && knobs.appendBytesMax > 0, 'something may be sent');
+  assert(knobs.inflightMessagesMax > 0 && knobs.appendBytesMax > 0, 'send limits are positive');
 }

@@ -1,14 +1,13 @@
 /**
- * One member of one Raft group, as a value: messages and ticks in, {@link Ready} out. No clock,
- * socket, file, promise or random source of its own; the same code serves every partition and the
- * metadata group.
+ * One member of a Raft group as a pure state machine: messages and ticks in, {@link Ready} out. It
+ * has no I/O, clock or random source of its own, and serves both partitions and the metadata group.
  *
  *   learner  ◀─────▶  follower ──▶ candidate ──▶ leader
  *   (the log does        ▲  ◀── a leader, or a ──┘   │
  *    not name it)        └───── higher term ◀────────┘  also: no majority, asked to
  *
- * Elected is not yet serving: see {@link RaftGroup.isServingAt}. A restarted leader starts as a
- * follower of its old term and can only lead a later one (R7).
+ * A new leader does not serve at once; see {@link RaftGroup.isServingAt}. A restarted leader is a
+ * follower in its old term and can lead only a later one (R7).
  */
 import { assert, unreachable } from '../base/assert.js';
 import { isAmong, isSameVoter, type VoterId } from '../base/group.js';
@@ -63,7 +62,7 @@ export class RaftGroup {
     return this.#election.isStanding ? 'candidate' : 'follower';
   }
 
-  /** Who leads the newest term, as far as known. */
+  /** The leader of the current term, if known. */
   get leaderId(): NodeId {
     if (this.#leadership !== null) return this.#core.self.nodeId;
     return this.#following.leader?.nodeId ?? LEADER_NONE;
@@ -90,40 +89,39 @@ export class RaftGroup {
     return this.#core.isForgetful;
   }
 
-  /** A leader whose epoch start is committed, as far as its owner knows, and sure since a gap. */
+  /** Whether this is a leader whose epoch start is below `commit`, confirmed since any pause. */
   isServingAt(commit: Position): boolean {
     return this.#leadership?.isServingAt(commit) ?? false;
   }
 
-  /** A leader that takes entries: not handing over, not back from a gap unconfirmed. */
+  /** Whether this leader accepts entries: not during a transfer, nor unconfirmed after a pause. */
   get mayPropose(): boolean {
     const leadership = this.#leadership;
     return leadership !== null && !leadership.isTransferring && leadership.isConfirmedSinceGap;
   }
 
-  /** Newest round that a majority answered, see {@link requestRound}; 0 when not leading. */
+  /** The latest round that a majority acknowledged; 0 unless leader. See {@link requestRound}. */
   get confirmedRound(): number {
     return this.#leadership?.confirmedRound ?? 0;
   }
 
-  /** Nothing happens here until there is news: no time passes, nothing is said. */
+  /** A quiescent replica counts no ticks and sends no messages. */
   get isQuiet(): boolean {
     return this.#leadership === null
       ? this.#following.isQuiet
       : this.#leadership.quietPeers !== null;
   }
 
-  /** Time means something here: {@link tick} is to be called. */
   get needsTicks(): boolean {
     return !this.isQuiet;
   }
 
-  /** Whom a quiet leader has told; nobody else's. */
+  /** The followers that a quiescent leader notified; otherwise empty. */
   get quietPeers(): readonly NodeId[] {
     return this.#leadership?.quietPeers ?? [];
   }
 
-  /** Names a rest: 0 while awake, and larger each time. */
+  /** Identifies the current period of quiescence: increases each time, and is 0 while active. */
   get quietNumber(): number {
     return this.isQuiet ? this.#core.quiets : 0;
   }
@@ -133,12 +131,12 @@ export class RaftGroup {
     return this.#core.voters;
   }
 
-  /** Who is to vote: told to all replicas, and seen to by the one that leads, now or later. */
+  /** Sets the target voters. Called on all replicas, so that any later leader can apply them. */
   setWish(wish: VoterWish): void {
     if (this.#core.takeWish(wish)) this.#leadership?.onWish();
   }
 
-  /** Who is sent the log without being meant to vote: told to all, as the wish is. */
+  /** Sets the permanent learners. Called on all replicas. */
   setLearners(ids: readonly VoterId[]): void {
     const { learners } = this.#core;
     if (ids.length === learners.length && ids.every((id) => isAmong(learners, id))) return;
@@ -147,9 +145,9 @@ export class RaftGroup {
   }
 
   /**
-   * These nodes never come back. Where no majority of the voters is left without them, the others
-   * vote alone from now on, and what only the lost ones had is gone; so it must be said to all who
-   * are left, and never of a node that may return. False where there is nothing to give up.
+   * Declares nodes permanently lost. If no majority remains without them, the survivors become the
+   * only voters, and entries held only by the lost nodes are gone. Must be called on every
+   * survivor, and never for a node that may return. Returns false if nothing changes.
    */
   giveUp(nodeIds: readonly NodeId[]): boolean {
     if (this.#leadership !== null || !this.#core.giveUp(nodeIds)) return false;
@@ -163,15 +161,15 @@ export class RaftGroup {
   }
 
   /**
-   * Goes quiet if this replica leads and nothing is left to say; false while something is. Asked
-   * before a tick. The driver wakes it when it hears of the other nodes, see {@link peerDown},
-   * {@link peerUp}, {@link peerSilent} and {@link wake}; everything else wakes it by itself.
+   * Makes an idle leader quiescent and returns whether it did. Called before a tick. The driver
+   * must then report link changes through {@link peerDown}, {@link peerUp}, {@link peerSilent} and
+   * {@link wake}. Other activity wakes the group automatically.
    */
   maybeRest(surroundings: Surroundings): boolean {
     return this.#leadership?.maybeRest(surroundings) ?? false;
   }
 
-  /** The nodes do not agree on who is quiet: this replica looks for itself. */
+  /** Leaves quiescence, for example because the nodes disagree on which groups are quiescent. */
   wake(): void {
     this.#leadership?.wake();
     if (!this.#following.isQuiet) return;
@@ -179,7 +177,7 @@ export class RaftGroup {
     this.#election.postpone();
   }
 
-  /** One unit of time has passed; not for who is quiet. See {@link Surroundings.isCrowded}. */
+  /** Advances time by one tick, unless quiescent. See {@link Surroundings.isCrowded}. */
   tick(isCrowded = false): void {
     if (!this.needsTicks) return;
     this.#core.nowTick++;
@@ -195,8 +193,9 @@ export class RaftGroup {
   }
 
   /**
-   * A message of another member. What is of no use is dropped. Nothing from outside throws, except
-   * that a leader whose log contradicts itself or ours breaks an invariant, which stops the group.
+   * Handles a message from another member, dropping stale or invalid ones. Throws only if a
+   * leader's log contradicts itself or the local log, which violates an invariant and stops the
+   * group.
    */
   step(message: RaftMessage): void {
     const { self } = this.#core;
@@ -204,11 +203,11 @@ export class RaftGroup {
     if (!this.#core.believes(message)) return;
     if (message.type === 'pre-vote') return this.#onPreVote(message);
     if (message.type === 'vote') return this.#onVote(message);
-    // Who is left out of the group, or was never in it, ends no term with an answer.
+    // A response from a non-member must not advance the term.
     if (!isLeaderMessage(message) && !this.#isMember(message.from)) return;
     if (message.term > this.#core.term) this.#enterTerm(message);
     if (message.term < this.#core.term) {
-      // Answers to pre-votes are given in any term; the rest of the past is over.
+      // Pre-vote responses are valid in any term. Other older messages are stale.
       if (message.type === 'pre-voted') this.#onMessage(message);
       else if (isLeaderMessage(message)) this.#following.answerStale(message.from);
       return;
@@ -230,15 +229,15 @@ export class RaftGroup {
     else this.#following.onSynced();
   }
 
-  /** The driver could not write all (its disk is full): the log is what lies in [start, end). */
+  /** The disk is full and some writes failed. The log now covers [start, end). */
   writesFailed(start: Position, end: Position): void {
     assert(this.#leadership === null, 'a leader writes before it proposes');
     this.#core.log.retreatTo(start, end);
   }
 
   /**
-   * The link to a node closed, after so many ticks in which nothing came over it. If the node led,
-   * the group looks for a new leader at once.
+   * The link to a node closed after `silentTicks` without traffic. If that node was the leader, an
+   * election starts at once.
    */
   peerDown(nodeId: NodeId, silentTicks = 0): void {
     this.#leadership?.peerDown(nodeId, silentTicks);
@@ -246,9 +245,9 @@ export class RaftGroup {
   }
 
   /**
-   * The link to a node stands, but nothing came over it for so many ticks. If the node led, this is
-   * as good as a closed link: whoever still hears it refuses to elect another one. To a leader it
-   * says how long that voter has not been heard, and no more.
+   * The link to a node is open but has been silent for `ticks`. Followers of that node treat it as
+   * closed, which is safe because voters still in contact refuse the pre-vote. A leader only
+   * updates that voter's last contact.
    */
   peerSilent(nodeId: NodeId, ticks: number): void {
     this.#leadership?.peerSilent(nodeId, ticks);
@@ -265,33 +264,33 @@ export class RaftGroup {
     else if (this.leaderId === nodeId) this.#election.onLeaderStalled();
   }
 
-  /** The link to a node is up, or takes bytes again. */
+  /** The link to a node is up, or writable again. */
   peerUp(nodeId: NodeId): void {
     this.#leadership?.peerUp(nodeId);
   }
 
-  /** Time stood still for longer than an election. A leader at rest asks when it is woken. */
+  /** The process paused for over an election timeout. A quiescent leader reconfirms on waking. */
   resumedAfterGap(): void {
-    // A quiet follower has no time to lose, and its leader's links tell what became of it.
+    // A quiescent follower has no timer and relies on link events to detect leader loss.
     if (this.#leadership !== null) this.#leadership.onGap();
     else if (!this.isQuiet) this.#election.onGap();
   }
 
-  /** A batch of `records` records was written behind the end of the log, in the own term. */
+  /** Records that the leader appended a batch of `records` records in the current term. */
   propose(records: number): void {
     assert(this.#leadership !== null, 'only a leader appends (R2)');
     this.#leadership.wake();
     this.#core.log.proposeBatch(records);
   }
 
-  /** Queues a mark that moves the log start. Returns false when this is no (willing) leader. */
+  /** Queues a log-start entry. Returns false if this replica cannot accept proposals. */
   proposeLogStart(logStartOffset: Offset): boolean {
     if (!this.mayPropose || this.#leadership === null) return false;
     this.#leadership.proposeLogStart(logStartOffset);
     return true;
   }
 
-  /** The log's start moved, by a committed mark or below a local snapshot. */
+  /** The log start advanced through a committed control entry or a local snapshot. */
   setLogStart(start: Position): void {
     this.#core.log.setStart(start);
   }
@@ -304,17 +303,17 @@ export class RaftGroup {
     return this.#leadership?.requestRound() ?? -1;
   }
 
-  /** Hands over to a voter that will be waited for; false when that is not possible. */
+  /** Starts a leadership transfer. Returns false if that is not possible now. */
   transferTo(nodeId: NodeId): boolean {
     return this.#leadership?.transferTo(nodeId) ?? false;
   }
 
-  /** Stops leading, without a successor in mind. */
+  /** Steps down without choosing a successor. */
   stepDown(): void {
     if (this.#leadership !== null) this.#stopLeading('asked');
   }
 
-  /** Whether this replica may try to lead (its disk takes writes). It votes in any case. */
+  /** Allows or forbids campaigning, for example while the disk is full. Voting is unaffected. */
   setMayStand(mayStand: boolean): void {
     this.#mayStand = mayStand;
   }
@@ -324,7 +323,7 @@ export class RaftGroup {
     return this.#core.hasWork || (this.#leadership?.isBeatDue ?? false);
   }
 
-  /** True when log writes wait in a Ready: a leader's next batch must come behind them. */
+  /** Whether log writes are pending. They must be done before the leader appends another batch. */
   get hasWrites(): boolean {
     return this.#core.log.hasWrites;
   }
@@ -341,15 +340,15 @@ export class RaftGroup {
       hasRemembered: core.takeRemembered(),
       sync: core.log.takeSync(),
       messages: core.takeMessages(),
-      // Told in the next one, when these writes are known to have been possible.
+      // Reported in the next Ready, once these writes have succeeded.
       commit: writes.length > 0 ? null : core.log.takeCommit(),
       events: core.takeEvents(),
     };
   }
 
   /**
-   * What to read from the log and send; ask again until it is empty. `mayGo` is asked where
-   * nobody waits for a replica that lacks something; what it refuses is there again the next time.
+   * Returns what to read from the log and send; call until empty. `mayGo` can defer appends that no
+   * commit waits for. They are offered again on the next call.
    */
   takeOrders(mayGo: (to: VoterId, need: Need) => boolean = () => true): Order[] {
     return this.#leadership?.takeOrders(mayGo) ?? [];
@@ -360,7 +359,7 @@ export class RaftGroup {
     return this.#mustLead().appendMessage(to, slices);
   }
 
-  /** Answers a capture order: the state ends at `position`. */
+  /** Completes a capture order with a snapshot that ends at `position`. */
   offerSnapshot(to: VoterId, position: Position, totalBytes: number): void {
     this.#mustLead().offerSnapshot(to, position, totalBytes);
   }
@@ -370,12 +369,12 @@ export class RaftGroup {
     return this.#mustLead().snapshotMessage(to, start, bytes);
   }
 
-  /** The link did not take what an order asked for. */
+  /** The link refused the message for an order. */
   sendRefused(to: VoterId): void {
     this.#mustLead().onSendRefused(to);
   }
 
-  /** Whether that node led until now. */
+  /** Returns whether that node was the leader. */
   #loseLeader(nodeId: NodeId, reason: ElectionReason): boolean {
     const leader = this.#following.leader;
     if (this.#leadership !== null || leader === null || leader.nodeId !== nodeId) return false;
@@ -411,7 +410,7 @@ export class RaftGroup {
     }
   }
 
-  /** A later term exists: whatever this replica was, it now follows. */
+  /** Becomes a follower in the message's higher term. */
   #enterTerm(message: RaftMessage): void {
     if (this.#leadership !== null) this.#stopLeading('higher-term');
     this.#core.enterTerm(message.term);
@@ -420,20 +419,20 @@ export class RaftGroup {
   }
 
   #hearLeader(from: VoterId): void {
-    assert(this.#leadership === null, 'one leader a term (R1)', { term: this.#core.term });
+    assert(this.#leadership === null, 'one leader per term (R1)', { term: this.#core.term });
     const known = this.#following.leader;
     if (known === null) {
       this.#core.log.resetMatched();
       this.#following.follow(from);
     } else {
-      assert(isSameVoter(known, from), 'one leader a term (R1)', { term: this.#core.term });
+      assert(isSameVoter(known, from), 'one leader per term (R1)', { term: this.#core.term });
     }
     this.#election.onLeaderHeard();
   }
 
   #onPreVote(message: PreVote): void {
     const leader = this.#following.leader;
-    // In a later term than the one it led: it does not lead any more, whatever its links say.
+    // A pre-vote from the leader means that it stepped down, even though its link is up.
     const isLeaders = leader !== null && isSameVoter(leader, message.from);
     if (isLeaders && message.term > this.#core.term) {
       this.#loseLeader(leader.nodeId, 'timeout');
@@ -492,8 +491,8 @@ export class RaftGroup {
 
   #lead(): void {
     const core = this.#core;
-    assert(this.#leadership === null, 'nobody leads twice');
-    assert(core.isVoter && !core.isForgetful, 'a leader is a voter that forgot nothing');
+    assert(this.#leadership === null, 'a leader does not win another election');
+    assert(core.isVoter && !core.isForgetful, 'a leader is a voter and is not recovering');
     assert(core.log.lastEpoch < core.term, 'a leader opens a new epoch (R7)', { term: core.term });
     assert(comparePositions(core.log.commit, core.log.end) <= 0, 'commit <= end');
     const reason = this.#election.onWon();
@@ -511,7 +510,7 @@ export class RaftGroup {
   }
 
   #mustLead(): Leadership {
-    assert(this.#leadership !== null, 'orders are worked off in the turn they were taken in');
+    assert(this.#leadership !== null, 'orders are executed while still leader');
     return this.#leadership;
   }
 }

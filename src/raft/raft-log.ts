@@ -1,8 +1,9 @@
 /**
- * The core's knowledge of its own log: five positions and the epoch history, never a byte. Changes
- * are queued as {@link LogWrite} for the driver; the positions run ahead of the disk and `synced`
- * says how far the disk has come. One promise: `start <= commit <= matched <= end` and
- * `synced <= end`, asserted in the setters.
+ * The core's view of its log: positions and epoch history, without the data. Changes are queued as
+ * {@link LogWrite} for the driver, so positions run ahead of the disk; `synced` marks what is
+ * durable.
+ *
+ * Invariant: `start <= commit <= matched <= end` and `synced <= end`.
  */
 import { assert } from '../base/assert.js';
 import { type Mark, positionAfterMark, type VotersMark } from '../base/mark.js';
@@ -30,7 +31,7 @@ import type { RaftConfig } from './raft-config.js';
 import type { LogWrite, SyncToken } from './ready.js';
 import { VoterHistory } from './voter-history.js';
 
-/** What a snapshot replaced, for as long as the driver may find no room for it. */
+/** The state before a snapshot, kept for rollback in case the disk is full. */
 type Replaced = {
   readonly by: Position;
   readonly start: Position;
@@ -41,7 +42,7 @@ type Replaced = {
   readonly voters: VoterHistory;
 };
 
-/** What is left of a log that a snapshot replaced. */
+/** The log metadata that comes with a snapshot. */
 type Rebirth = {
   readonly to: Position;
   readonly epochs: readonly EpochEntry[];
@@ -53,14 +54,14 @@ export class RaftLog {
   #end: Position;
   #synced: Position = ORIGIN;
   #commit: Position;
-  /** The commit position as the driver knows it. */
+  /** The commit position last reported to the driver. */
   #told: Position;
   #matched: Position;
   #epochs: EpochHistory;
   #voters: VoterHistory;
   #writes: LogWrite[] = [];
   #replaced: Replaced | null = null;
-  /** Raised by whatever makes an earlier sync say nothing about the log's end. */
+  /** Incremented on truncation or reset, which invalidates the positions of earlier sync tokens. */
   #generation = 0;
   #walSequence = 0;
   #walSynced = 0;
@@ -70,7 +71,7 @@ export class RaftLog {
     assert(comparePositions(start, end) <= 0, 'a log starts before it ends', { start, end });
     this.#start = start;
     this.#end = end;
-    // Only what lies below a log's start is known to be committed before a leader speaks.
+    // Until a leader reports more, only entries below the log start are known to be committed.
     this.#commit = start;
     this.#told = start;
     this.#matched = start;
@@ -78,7 +79,6 @@ export class RaftLog {
     this.#voters = new VoterHistory(voters);
   }
 
-  /** First entry that is still there. */
   get start(): Position {
     return this.#start;
   }
@@ -92,7 +92,7 @@ export class RaftLog {
     return this.#synced;
   }
 
-  /** Everything below is on a quorum and never cut (R10). */
+  /** Everything below is on a quorum and is never truncated (R10). */
   get commit(): Position {
     return this.#commit;
   }
@@ -118,7 +118,7 @@ export class RaftLog {
     return this.#writes.length > 0;
   }
 
-  /** Number of the newest change that only the write-ahead log makes durable. */
+  /** The sequence number of the latest change that needs a state WAL sync. */
   get walSequence(): number {
     return this.#walSequence;
   }
@@ -134,25 +134,25 @@ export class RaftLog {
     return comparePositions(end, this.#end) >= 0;
   }
 
-  /** A batch of `records` records was written behind the end, by this leader. */
+  /** Records that this leader appended a batch of `records` records. */
   proposeBatch(records: number): void {
     assert(Number.isSafeInteger(records) && records > 0, 'a batch takes offsets', { records });
     assert(this.#writes.length === 0, 'earlier writes reached the log first');
     this.#end = { offset: this.#end.offset + records, marks: this.#end.marks };
   }
 
-  /** Appends a mark behind the end; the driver writes it. */
+  /** Appends a control entry and queues its write. */
   appendMark(mark: Mark): void {
-    assert(isSamePosition(mark.at, this.#end), 'a mark lies at the end', { at: mark.at });
+    assert(isSamePosition(mark.at, this.#end), 'a control entry is appended at the log end', { at: mark.at });
     if (mark.kind === 'epoch-start') this.#epochs.append({ epoch: mark.epoch, start: mark.at });
-    else assert(mark.epoch === this.lastEpoch, 'a mark is of the last epoch', { mark });
+    else assert(mark.epoch === this.lastEpoch, 'a control entry has the last epoch', { mark });
     if (mark.kind === 'voters') this.#voters.append(mark);
     this.#end = positionAfterMark(mark);
     this.#writes.push({ kind: 'mark', mark });
     this.#walSequence++;
   }
 
-  /** A new leader, or none: what matches it is known only up to the commit position. */
+  /** After a leader change, only committed entries are known to match. */
   resetMatched(): void {
     this.#matched = this.#commit;
   }
@@ -164,7 +164,7 @@ export class RaftLog {
     return this.#epochs.epochEndingAt(position) === epoch;
   }
 
-  /** Why the probe at `position` fails, as the leader needs it to come closer at once. */
+  /** Builds the rejection of a probe, with a hint that lets the leader skip whole epochs. */
   rejectionOf(epoch: LeaderEpoch, position: Position): Rejection {
     const own = this.#epochs.largestAtMost(epoch);
     const end = own === EPOCH_NONE ? this.#commit : this.#epochs.endOf(own, this.#end);
@@ -172,8 +172,9 @@ export class RaftLog {
   }
 
   /**
-   * Takes the slices behind a position that matches: skips what is there, cuts what differs, queues
-   * the rest as writes. A shorter message never cuts: only an entry of another epoch does.
+   * Accepts slices after a matching position: skips existing entries, truncates conflicts and
+   * queues the rest. Only an entry of a different epoch causes truncation; a shorter message never
+   * does.
    */
   accept(prev: Position, slices: readonly Slice[]): void {
     assert(comparePositions(prev, this.#end) <= 0, 'slices follow the log', { prev });
@@ -205,11 +206,11 @@ export class RaftLog {
     this.#end = to;
   }
 
-  /** No leader has other committed entries than this log; below its start it has forgotten them. */
+  /** Asserts that the leader agrees with the committed entries that are still in this log. */
   #checkCommitted(slice: Slice, start: Position): void {
     if (comparePositions(start, this.#start) < 0) return;
     const own = this.#epochs.epochStartingAt(start);
-    assert(own === sliceEpoch(slice), 'committed entries are never cut (R10)', {
+    assert(own === sliceEpoch(slice), 'committed entries are never truncated (R10)', {
       at: formatPosition(start),
       epoch: sliceEpoch(slice),
       own,
@@ -225,11 +226,11 @@ export class RaftLog {
   }
 
   #truncateTo(to: Position): void {
-    assert(comparePositions(to, this.#commit) >= 0, 'committed entries are never cut (R10)', {
+    assert(comparePositions(to, this.#commit) >= 0, 'committed entries are never truncated (R10)', {
       to: formatPosition(to),
       commit: formatPosition(this.#commit),
     });
-    assert(comparePositions(to, this.#matched) >= 0, "a leader's own entries are never cut", {
+    assert(comparePositions(to, this.#matched) >= 0, "matched entries are never truncated", {
       to: formatPosition(to),
       matched: formatPosition(this.#matched),
     });
@@ -244,7 +245,7 @@ export class RaftLog {
 
   /** Replaces everything by a snapshot that ends at `to`. */
   reset({ to, epochs, voters }: Rebirth, state: Uint8Array): void {
-    assert(comparePositions(to, this.#commit) > 0, 'a snapshot is news', { to });
+    assert(comparePositions(to, this.#commit) > 0, 'a snapshot is ahead of the commit position', { to });
     this.#rememberReplaced(to);
     this.#epochs = new EpochHistory(epochs);
     this.#voters = new VoterHistory(voters === null ? [] : [voters]);
@@ -261,7 +262,7 @@ export class RaftLog {
 
   #rememberReplaced(by: Position): void {
     const isRepeated = this.#writes.some(({ kind }) => kind === 'reset');
-    // A snapshot that nobody has written yet is replaced with everything before it.
+    // The snapshot supersedes all pending writes, including an earlier snapshot.
     this.#writes = [];
     if (this.#replaced !== null && isRepeated) this.#replaced = { ...this.#replaced, by };
     else {
@@ -277,7 +278,7 @@ export class RaftLog {
     }
   }
 
-  /** The driver could not write everything: the log really begins and ends here. */
+  /** Rolls back to the range that is on disk after a failed write. */
   retreatTo(start: Position, end: Position): void {
     this.#maybeTakeBack(start);
     assert(comparePositions(end, this.#end) <= 0, 'a failed write adds nothing', { end });
@@ -292,7 +293,7 @@ export class RaftLog {
     this.#writes = [];
   }
 
-  /** The log is as it was before the snapshot, for which there was no room. */
+  /** Restores the previous state if a snapshot could not be written. */
   #maybeTakeBack(start: Position): void {
     const before = this.#replaced;
     if (before === null || comparePositions(start, before.by) >= 0) return;
@@ -331,7 +332,7 @@ export class RaftLog {
     return true;
   }
 
-  /** Something outside the log (term, vote, remembering) goes through the write-ahead log too. */
+  /** Registers a state WAL change outside the log: the term, vote or recovering flag. */
   noteWalChange(): number {
     return ++this.#walSequence;
   }
@@ -362,12 +363,12 @@ export class RaftLog {
   takeWrites(): readonly LogWrite[] {
     const writes = this.#writes;
     if (writes.length > 0) this.#writes = [];
-    // What was handed out before was written, or the driver would have said otherwise.
+    // Earlier writes succeeded, or the driver would have reported the failure.
     else this.#replaced = null;
     return writes;
   }
 
-  /** Whether one of the take methods has something to give. */
+  /** Whether any of the take methods would return something. */
   get hasWork(): boolean {
     return (
       this.#writes.length > 0 || this.#isSyncWanted || !isSamePosition(this.#told, this.#commit)
@@ -384,14 +385,14 @@ export class RaftLog {
     );
   }
 
-  /** A token for everything not yet asked for; null when there is nothing new. */
+  /** Returns a token for all changes since the last one; null if there are none. */
   takeSync(): SyncToken | null {
     if (!this.#isSyncWanted) return null;
     this.#requested = {
       position: this.#end,
       generation: this.#generation,
       walSequence: this.#walSequence,
-      // At first nothing is known of the disk: what was recovered may be in the page cache only.
+      // The first sync includes the WAL, because recovered state may be only in the page cache.
       needsWal: this.#requested === null || this.#walSequence > this.#walSynced,
     };
     return this.#requested;

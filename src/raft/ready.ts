@@ -1,24 +1,22 @@
 /**
- * What the core wants done, as a value. The driver works it off in the order of the fields: writes
- * first, then the sync is started, then messages leave, then commits are told. Nothing in
- * `messages` waits for anything: the core holds back what promises durable state until its
- * {@link SyncToken} comes back through `RaftGroup.synced`.
+ * The core's output. The driver processes it in field order: write, start the sync, send messages,
+ * apply commits. All `messages` can be sent at once, because the core holds back those that depend
+ * on durable state until their {@link SyncToken} returns through `RaftGroup.synced`.
  */
 import type { VoterId } from '../base/group.js';
 import type { Mark, VotersMark } from '../base/mark.js';
 import type { EpochEntry, Position } from '../base/position.js';
 import type { BatchSlice, RaftMessage, Term } from './messages.js';
 
-/** What must survive a restart before any answer that rests on it leaves (R6). */
+/** State that must be durable before any response that depends on it is sent (R6). */
 export type HardState = {
   readonly term: Term;
-  /** Who got this voter's vote in `term`. */
   readonly votedFor: VoterId | null;
 };
 
-/** A change of the log; applied strictly in order, visible to reads before messages leave. */
+/** A log change. Applied in order, and visible to reads before messages are sent. */
 export type LogWrite =
-  /** Drop what lies at or behind `to`: all of it is of older epochs than the current term. */
+  /** Remove the entries at or after `to`. All are from epochs before the current term. */
   | { readonly kind: 'truncate'; readonly to: Position }
   /** Append the batches of slice number `index` of the append being stepped, from `from` on. */
   | {
@@ -28,30 +26,30 @@ export type LogWrite =
       readonly from: Position;
     }
   | { readonly kind: 'mark'; readonly mark: Mark }
-  /** Install the state (durably), then forget the whole log; it starts, empty, at `to`. */
+  /** Install the snapshot durably, then replace the log with an empty one that starts at `to`. */
   | {
       readonly kind: 'reset';
       readonly to: Position;
       readonly epochs: readonly EpochEntry[];
-      /** The last voters mark below `to`. */
+      /** The last voters entry below `to`. */
       readonly voters: VotersMark | null;
       readonly state: Uint8Array;
     };
 
 /**
- * "Make durable what was written so far, then give this back." Tokens may be skipped when a newer
- * one is worked off instead; one handed out before a truncation raises no position afterwards.
+ * A request to sync all writes so far, returned to the core when done. A newer token may replace an
+ * older one. A token issued before a truncation does not advance the synced position.
  */
 export type SyncToken = {
   readonly position: Position;
   readonly generation: number;
-  /** Number of the newest hard state, mark, truncation or reset it covers. */
+  /** The latest hard state, control entry, truncation or reset that the token covers. */
   readonly walSequence: number;
   /** False when only batches are new: with `durability=cached` they count as soon as written. */
   readonly needsWal: boolean;
 };
 
-/** What people and counters may want to know; nothing depends on these being read. */
+/** Events for logs and metrics. Correctness does not depend on them. */
 export type RaftEvent =
   | { readonly kind: 'leader'; readonly term: Term; readonly reason: ElectionReason }
   | { readonly kind: 'stepped-down'; readonly term: Term; readonly reason: StepDownReason }
@@ -59,17 +57,17 @@ export type RaftEvent =
   | { readonly kind: 'campaign'; readonly term: Term }
   | { readonly kind: 'transfer-abandoned'; readonly to: VoterId }
   | { readonly kind: 'remembered' }
-  /** Too many voters forgot: entries at or behind `from` may have been acknowledged once. */
+  /** Too many voters lost data: acknowledged entries at or after `from` may be gone. */
   | { readonly kind: 'possible-data-loss'; readonly from: Position }
   /** A voter no longer holds what it acknowledged, and does not know it. */
   | { readonly kind: 'follower-lost-data'; readonly voter: VoterId; readonly at: Position }
-  /** A step towards the voters that are wished for, not committed yet. */
+  /** An uncommitted step towards the target voters. */
   | { readonly kind: 'voters'; readonly voters: readonly VoterId[] }
-  /** This leader is to vote no more, and hands over first. */
+  /** The leader is being removed from the voters and transfers leadership first. */
   | { readonly kind: 'leaving'; readonly to: VoterId }
   | { readonly kind: 'malformed'; readonly from: VoterId; readonly detail: string };
 
-/** Why the winner of an election stood. */
+/** Why the winner of an election campaigned. */
 export type ElectionReason =
   | 'start'
   | 'link-closed'
@@ -91,11 +89,11 @@ export type Ready = {
    * read the log. `batches` refer to the payload of the append that was stepped last.
    */
   readonly writes: readonly LogWrite[];
-  /** The replica is no longer forgetful: say so durably, covered by the token of this Ready. */
+  /** Recovery is complete. Persist that before returning this Ready's token. */
   readonly hasRemembered: boolean;
   /** Start after `writes`. Null when nothing new has to become durable. */
   readonly sync: SyncToken | null;
-  /** May leave at once, after `writes`; a message that cannot be sent is dropped. */
+  /** Send after `writes`. A message that cannot be sent is dropped. */
   readonly messages: readonly RaftMessage[];
   /**
    * The commit position moved here: everything below is on a quorum, and the writes it covers were
@@ -106,14 +104,14 @@ export type Ready = {
 };
 
 /**
- * Who waits until a follower has the log: a commit may; nobody, because a majority holds it without
- * this voter; nobody, because it does not vote yet.
+ * How urgent an append is. `majority`: a commit may wait for it. `spare`: the quorum does not need
+ * this voter. `copy`: the follower is a learner.
  */
 export type Need = 'majority' | 'spare' | 'copy';
 
 /**
- * Work for the leader's driver that needs the log: taken after every Ready is worked off, so that
- * what it reads is not cut or closed in the same turn.
+ * Work for the leader's driver that reads the log. Taken after all Readys are processed, so that
+ * the data is not truncated or closed in the same turn.
  */
 export type Order =
   /** Read up to `bytesMax` from `from` to `limit`, then send `RaftGroup.appendMessage`. */
@@ -144,13 +142,13 @@ export type FollowerStatus = {
   readonly isForgetful: boolean;
   /** Ticks since it was last known to hold everything the leader had at that moment. */
   readonly ticksBehind: number;
-  /** It was seen to hold everything once; before that {@link ticksBehind} is a guess. */
+  /** The follower has caught up at least once. Until then, {@link ticksBehind} is an estimate. */
   readonly hasCaughtUp: boolean;
-  /** Its link closed, and it was not seen to hold everything since. */
+  /** Its link closed and it has not caught up since. */
   readonly hasLeft: boolean;
-  /** Ticks since it last answered; null while it has not in this term. */
+  /** Ticks since its last response; null if it has not responded in this term. */
   readonly ticksUnheard: number | null;
-  /** It answered in this term and not long ago, so it could lead next. */
+  /** It responded recently, so it can be a leadership transfer target. */
   readonly isHeard: boolean;
 };
 

@@ -1,12 +1,10 @@
 /**
- * A leader's side of quiescence: when nothing is left to say in its group, it says so once and then
- * nothing more, and neither it nor its followers count time. One promise: rest touches liveness
- * only. Whoever was told to be quiet holds everything, knows it to be committed, and leans on what
- * the node's links say of the leader from then on.
+ * The leader's side of quiescence. An idle leader sends one final heartbeat, after which neither it
+ * nor its followers count ticks. This affects only liveness: a quiescent follower holds the whole
+ * log, knows it is committed, and relies on the node's failure detector to notice leader loss.
  *
- *   awake ──all members that are live hold all, know it committed, and nothing is asked──▶ quiet
- *     ▲                                                                                      │
- *     └── a proposal, a question, a message, news of a member's node ◀───────────────────────┘
+ *     active ── all live members have committed everything, no pending work ──▶ quiescent
+ *     active ◀── a proposal, a leadership check, a message or a link event ──── quiescent
  */
 import { isSamePosition, type Position } from '../base/position.js';
 import type { NodeId } from '../base/units.js';
@@ -16,11 +14,11 @@ import { majorityOf } from './quorum.js';
 
 /** What the driver knows of the other nodes. */
 export type Surroundings = {
-  /** The link to a node stands and is not silent. */
+  /** The link to the node is open and not silent. */
   readonly isLive: (nodeId: NodeId) => boolean;
-  /** A member whose link is silent is left out when it has been behind for longer. */
+  /** An unreachable member stops blocking quiescence once it has lagged for this long. */
   readonly ticksBehindMax: number;
-  /** Many groups of this thread are awake: each rests as soon as it may. */
+  /** Many groups on this thread are active, so each quiesces as early as possible. */
   readonly isCrowded: () => boolean;
 };
 
@@ -29,9 +27,9 @@ type Settled = { readonly end: Position; readonly round: number; readonly sinceT
 export class Rest {
   readonly #core: Core;
   readonly #members: ReadonlyMap<NodeId, Progress>;
-  /** First round that found everything at `end` committed; who answered it knows that. */
+  /** The first heartbeat round that announced `end` as committed. */
   #settled: Settled | null = null;
-  /** Whom the last beat told to be quiet; null while awake. */
+  /** The followers notified of quiescence; null while active. */
   #told: readonly NodeId[] | null = null;
 
   constructor(core: Core, members: ReadonlyMap<NodeId, Progress>) {
@@ -39,12 +37,11 @@ export class Rest {
     this.#members = members;
   }
 
-  /** Null while awake. */
   get told(): readonly NodeId[] | null {
     return this.#told;
   }
 
-  /** False when it was awake. */
+  /** Returns false if the group was already active. */
   wake(): boolean {
     if (this.#told === null) return false;
     this.#told = null;
@@ -62,7 +59,7 @@ export class Rest {
     }
   }
 
-  /** The group goes quiet: returns whom to tell, or null when it may not. */
+  /** Enters quiescence and returns the followers to notify, or null if it is too early. */
   begin(surroundings: Surroundings): readonly NodeId[] | null {
     const quietTicks = surroundings.isCrowded() ? 0 : this.#core.config.knobs.quietTicks;
     const told = this.#isOwnSideSettled(quietTicks) ? this.#listeners(surroundings) : null;
@@ -86,7 +83,7 @@ export class Rest {
     );
   }
 
-  /** All members that are live; null when one of them is not settled, or too few are. */
+  /** The live members; null if one has not caught up or they are not a majority. */
   #listeners({ isLive, ticksBehindMax }: Surroundings): readonly NodeId[] | null {
     const { nowTick, voters } = this.#core;
     const told: NodeId[] = [];
@@ -94,7 +91,7 @@ export class Rest {
     for (const [nodeId, progress] of this.#members) {
       const isBehind = progress.isBehind(ticksBehindMax, nowTick);
       if (isLive(nodeId)) {
-        // Who has only just come back would stay out of sync for as long as time stands still.
+        // A follower that just reconnected would stay out of sync for as long as ticks are stopped.
         if (!this.#isSettled(progress) || isBehind) return null;
         told.push(nodeId);
         if (progress.isVoter) votersHere++;

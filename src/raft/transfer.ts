@@ -1,9 +1,9 @@
 /**
- * Handing over to a voter: nothing is proposed while it catches up and the last records are
- * committed, so that their producers are told here and need not send them again; then it is asked
- * to stand. Where this leader's own disk keeps the commit waiting, the successor takes over without
- * it after half of an election timeout; after a whole one the transfer is given up, and at once
- * where the successor is gone or declines. Pure.
+ * Leadership transfer. Proposals stop while the target catches up and pending records commit, so
+ * that producers get their acknowledgements and need not retry. Then the target receives
+ * TimeoutNow. If the leader's disk delays the commit, TimeoutNow is sent after half an election
+ * timeout anyway. The transfer is aborted after a full timeout, or when the target disconnects or
+ * declines.
  */
 import { isSamePosition } from '../base/position.js';
 import type { NodeId } from '../base/units.js';
@@ -14,7 +14,7 @@ type Successor = {
   readonly progress: Progress;
   readonly patienceTick: number;
   readonly deadlineTick: number;
-  /** It was told to stand. */
+  /** TimeoutNow was sent. */
   isAsked: boolean;
 };
 
@@ -38,7 +38,7 @@ export class Transfer {
     this.#successor = { progress, patienceTick, deadlineTick, isAsked: false };
   }
 
-  /** Once the successor holds everything, and all of it is committed; every turn. */
+  /** Sends TimeoutNow once the target has caught up and the log is committed. Called every turn. */
   maybeAsk(): void {
     const successor = this.#successor;
     if (successor === null || successor.isAsked) return;
@@ -56,7 +56,7 @@ export class Transfer {
     this.abandon(successor.progress.id.nodeId);
   }
 
-  /** That node will not take over; nothing for any other. */
+  /** Aborts the transfer if this node is its target. */
   abandon(nodeId: NodeId): void {
     const to = this.#successor?.progress.id;
     if (to?.nodeId !== nodeId) return;

@@ -1,22 +1,21 @@
 /**
- * The way from the voters that a group has to those that are wished for: one in, or one out, at a
- * time (Ongaro's dissertation, §4.1). Any two majorities of neighbouring sets share a member, so
- * nothing that is committed can be missed by a leader elected in either.
+ * Plans membership changes, adding or removing one voter at a time (Ongaro's dissertation, §4.1).
+ * Majorities of consecutive voter sets overlap, so a leader elected in either has all committed
+ * entries.
  *
- *   wish ──▶ learners are sent the log ──caught up──▶ one in ──▶ one out ──▶ … ──▶ as wished
+ *     new target ──▶ learners catch up ──▶ add one ──▶ remove one ──▶ … ──▶ target reached
  *
- * Each step is a voters mark in the group's own log. It counts at once; the next one waits until it
- * is committed, and the first one until the leader's own epoch start is (the flaw in the first
- * published version of single changes).
+ * Each step is a voters entry in the group's log and takes effect when appended. The next step
+ * waits until it is committed. The first waits for the leader's epoch start to commit, which fixes
+ * the bug in the originally published algorithm.
  *
- * Wishes have numbers, which rise. A mark names the wish it follows, so that a new leader that has
- * not heard of the newest wish does not go back to an older one; and the last step towards a wish
- * is always a mark, even when nobody comes or goes: once that is committed, who is neither in it
- * nor in the wish is not needed by anybody.
+ * Targets have increasing numbers, and each entry records its target's, so a new leader never
+ * reverts to an older target. The last step is always an entry, even if the set is unchanged. Once
+ * that commits, replicas outside it can be deleted.
  */
 import { isAmong, isSameVoter, type VoterId } from '../base/group.js';
 
-/** Who is to vote, in replica order. */
+/** The target voters, in replica order. */
 export type VoterWish = {
   readonly voters: readonly VoterId[];
   readonly number: number;
@@ -26,11 +25,11 @@ export type VoterView = {
   readonly self: VoterId;
   readonly voters: readonly VoterId[];
   readonly wish: readonly VoterId[];
-  /** Holds all of the log but what is on its way, and answers; the leader itself too. */
+  /** Whether a replica responds and lacks only in-flight entries. True for the leader. */
   readonly isInSync: (id: VoterId) => boolean;
 };
 
-/** `hand-over`: the leader itself has to go, and cannot see to that while it leads. */
+/** `hand-over`: the leader itself must be removed, so it has to transfer leadership first. */
 export type VoterStep = readonly VoterId[] | 'hand-over' | null;
 
 /** The next voters; null while nothing can be done. */
@@ -40,14 +39,14 @@ export function nextVoters(view: VoterView): VoterStep {
   const missing = wish.filter((id) => !isAmong(voters, id));
   if (extra.length === 0 && missing.length === 0) return wish;
   const joiner = missing.find(view.isInSync);
-  // The old disk of a node is gone for good as soon as there is a new one: it only costs votes.
+  // A replaced disk never returns and only enlarges the quorum, so remove it first.
   const replaced = extra.find(({ nodeId }) => joiner?.nodeId === nodeId);
   if (replaced !== undefined) return without(view, [replaced]);
   if (missing.length === 0 || voters.length > wish.length) return without(view, extra);
   return joiner === undefined ? null : inOrderOf(wish, [...voters, joiner]);
 }
 
-/** One fewer: whoever is of least use, the leader last. Those who stay must be able to commit. */
+/** Removes one voter: lagging ones first, the leader last. The rest must be able to commit. */
 function without(
   { self, voters, wish, isInSync }: VoterView,
   extra: readonly VoterId[],
@@ -60,7 +59,7 @@ function without(
   return inOrderOf(wish, left);
 }
 
-/** The first live voter in order stands first: so as the wish has them, and the others behind. */
+/** Order decides which voter campaigns first, so target voters come first, in target order. */
 function inOrderOf(wish: readonly VoterId[], voters: readonly VoterId[]): readonly VoterId[] {
   const wished = wish.filter((id) => isAmong(voters, id));
   return [...wished, ...voters.filter((id) => !isAmong(wish, id))];

@@ -1,7 +1,6 @@
 /**
- * A leader's side of `voter-change.ts`: takes the next step towards the voters that are wished for
- * when its time has come. One promise (R12): a step is taken only when the one before it, and an
- * entry of the leader's own term, are committed.
+ * Executes the steps that `voter-change.ts` plans. A step is taken only after the previous step and
+ * an entry of the leader's own term are committed (R12).
  */
 import { assert } from '../base/assert.js';
 import { isSameVoter, type VoterId } from '../base/group.js';
@@ -13,9 +12,9 @@ import type { Progress } from './progress.js';
 import { nextVoters, type VoterStep } from './voter-change.js';
 
 export type ChangesHost = {
-  /** The epoch start is committed, and nobody is being handed the leadership. */
+  /** The epoch start is committed and no leadership transfer is in progress. */
   readonly isOpen: () => boolean;
-  /** It answered lately. */
+  /** The follower responded recently. */
   readonly isHeard: (progress: Progress) => boolean;
   /** False when that node cannot take over now. */
   readonly handOverTo: (nodeId: NodeId) => boolean;
@@ -32,18 +31,18 @@ export class VoterChanges {
     this.#host = host;
   }
 
-  /** Steps are left, though none may be possible now: who is to join may be slow to answer. */
+  /** Steps remain, although the next may have to wait for a learner. */
   get isUnderWay(): boolean {
     return !this.#core.isWishMet;
   }
 
-  /** True when others vote now than before. */
+  /** Returns true if a voters entry was appended. */
   takeStep(): boolean {
     const next = this.#next();
     if (next === null) return false;
     const core = this.#core;
     const { wish } = core;
-    assert(wish !== null, 'voters change because somebody wishes it');
+    assert(wish !== null, 'a voter change has a target');
     if (next === 'hand-over') {
       const heir = wish.voters.find(({ nodeId }) => this.#host.handOverTo(nodeId));
       if (heir !== undefined) core.emit({ kind: 'leaving', to: heir });
@@ -67,7 +66,7 @@ export class VoterChanges {
     return nextVoters({ self, voters, wish: wish.voters, isInSync });
   }
 
-  /** Was seen to hold everything, and not long ago. */
+  /** Whether the follower was caught up recently. */
   #isInSync(id: VoterId): boolean {
     const progress = this.#peers.of(id);
     if (progress === null || progress.forgetful !== 0 || !progress.hasCaughtUp) return false;

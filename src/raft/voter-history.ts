@@ -1,7 +1,6 @@
 /**
- * Who votes in a group, as its log says: its voters marks, in order, of which the newest counts,
- * committed or not. When it is cut off, the one before it counts again. Marks that the log's start
- * has passed may be missing, but never the last of them.
+ * The voters entries of a log, in order. The latest is in effect, committed or not; truncating it
+ * restores the previous one. Of the entries below the log start, at least the last is kept.
  */
 import { assert } from '../base/assert.js';
 import type { VotersMark } from '../base/mark.js';
@@ -14,24 +13,24 @@ export class VoterHistory {
     this.#marks = marks;
   }
 
-  /** Null while the group's voters are those it was founded with. */
+  /** Null while the initial voters apply. */
   get newest(): VotersMark | null {
     return this.#marks.at(-1) ?? null;
   }
 
   append(mark: VotersMark): void {
     const { newest } = this;
-    assert(newest === null || comparePositions(newest.at, mark.at) < 0, 'marks rise', { mark });
+    assert(newest === null || comparePositions(newest.at, mark.at) < 0, 'voters entries are in log order', { mark });
     assert(mark.voters.length > 0, 'a group has voters', { mark });
     this.#marks = [...this.#marks, mark];
   }
 
-  /** Forgets the marks at or behind `position`. */
+  /** Removes the entries at or after `position`. */
   truncateTo(position: Position): void {
     this.#marks = this.#marks.filter(({ at }) => comparePositions(at, position) < 0);
   }
 
-  /** What a log that begins, empty, at `position` has to be told. */
+  /** The entry to include in a snapshot that ends at `position`. */
   below(position: Position): VotersMark | null {
     return this.#marks.findLast(({ at }) => comparePositions(at, position) < 0) ?? null;
   }

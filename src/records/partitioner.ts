@@ -1,7 +1,4 @@
-/**
- * Which partition a record goes to, as the Java client decides: by murmur2 of the key, any without
- * a key. Pure.
- */
+/** The Java client's default partitioning: murmur2 of the key, or sticky without a key. Pure. */
 
 const SEED = 0x9747b28c;
 const M = 0x5bd1e995;
@@ -30,14 +27,14 @@ export function partitionOfKey(key: Uint8Array, partitions: number): number {
   return (murmur2(key) & 0x7fffffff) % partitions;
 }
 
-/** Records without a key fill a batch of one partition, then go on with the next. */
+/** Sends keyless records to one partition until a batch is full, then moves to the next. */
 export class StickyPartitioner {
   readonly #partitions: number;
   readonly #batchBytes: number;
   #partition: number;
   #bytes = 0;
 
-  /** `first` spreads producers: any whole number. */
+  /** `first` is any non-negative integer. Varying it spreads producers over the partitions. */
   constructor(partitions: number, batchBytes: number, first: number) {
     this.#partitions = partitions;
     this.#batchBytes = batchBytes;
@@ -50,7 +47,7 @@ export class StickyPartitioner {
     return this.#partition;
   }
 
-  /** The batch is on its way: the next record begins another one. */
+  /** Starts a new batch on the next partition. */
   turn(): void {
     this.#partition = (this.#partition + 1) % this.#partitions;
     this.#bytes = 0;

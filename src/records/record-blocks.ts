@@ -1,10 +1,10 @@
 /**
- * Records that wait for their place in a batch: finished but for what depends on it, so that native
- * code makes a batch of the blocks of many requests without looking into them. Pure.
+ * A block is an encoded record without the fields that depend on its position in a batch. Native
+ * code combines blocks from many requests into one batch without parsing them. Pure.
  *
  *   timestamp (8) | tail length (4) | tail: keyLength | key | valueLength | value | headers …
  *
- * native/core/record_blocks.h reads the same.
+ * native/core/record_blocks.h reads this format.
  */
 import { Buffer } from 'node:buffer';
 import { writeInt64, writeUint32 } from '../base/int64.js';

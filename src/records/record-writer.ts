@@ -1,21 +1,18 @@
-/**
- * Writes records into one buffer: sizes first, so that nothing is copied twice and nothing grows.
- * Pure.
- */
+/** Encodes records. Sizes are computed first, so the buffer is allocated and written once. Pure. */
 import { Buffer } from 'node:buffer';
 import type { WallMs } from '../base/units.js';
 import type { RecordHeader, RecordInput } from './batch.js';
 import { varintBytes, writeVarint } from './varint.js';
 
-/** A record with its texts as bytes and its size known. */
+/** A record with its strings encoded and its size computed. */
 export type Measured = {
   readonly key: Uint8Array | null;
   readonly value: Uint8Array | null;
-  /** Name and value in turn. */
+  /** Alternating names and values. */
   readonly headers: readonly (Uint8Array | null)[];
   readonly timestampDelta: number;
   readonly offsetDelta: number;
-  /** Behind the length that a record begins with. */
+  /** The size without the length prefix. */
   readonly bodyBytes: number;
 };
 
@@ -50,7 +47,7 @@ export function writeRecord(into: Buffer, start: number, record: Measured): numb
   return writeTail(into, at, record);
 }
 
-/** What is behind the two deltas: it is the same wherever the record is in its batch. */
+/** Writes the key, value and headers, which do not depend on the position in the batch. */
 export function writeTail(into: Buffer, start: number, record: Measured): number {
   let at = writeField(into, start, record.key);
   at = writeField(into, at, record.value);

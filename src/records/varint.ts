@@ -29,7 +29,7 @@ export class VarintReader {
   }
 
   #byte(): number {
-    if (this.at >= this.end) throw new LograftError('CORRUPT', 'a varint ends behind its batch');
+    if (this.at >= this.end) throw new LograftError('CORRUPT', 'a varint extends past the end of its batch');
     return this.bytes[this.at++] as number;
   }
 
@@ -37,7 +37,7 @@ export class VarintReader {
   take(length: number): Uint8Array | null {
     if (length < 0) return null;
     if (length > this.end - this.at) {
-      throw new LograftError('CORRUPT', `a field of ${length} bytes ends behind its batch`);
+      throw new LograftError('CORRUPT', `a field of ${length} bytes extends past the end of its batch`);
     }
     this.at += length;
     return this.bytes.subarray(this.at - length, this.at);
@@ -70,7 +70,7 @@ export function writeVarint(into: Uint8Array, start: number, value: number): num
   return at;
 }
 
-/** What stands beside the sign in the lowest bit; doubled it would be rounded from 2^52 on. */
+/** The zigzag value without its sign bit. Doubling it would lose precision from 2^52 on. */
 function magnitudeOf(value: number): number {
   return value >= 0 ? value : -value - 1;
 }
