@@ -14,7 +14,6 @@ import { randomUuid } from '../base/uuid.js';
 import type { ControlEvents, ControlPlane } from '../control/control-plane.js';
 import { isControlMessage } from '../control/message-check.js';
 import type { MetaProperties } from '../control/meta-properties.js';
-import { HttpDoor } from '../frontend/http/http-door.js';
 import { Wal } from '../log/wal/state/wal.js';
 import type { WriteBehind } from '../log/disk/write-behind.js';
 import type { SocketHandler, Sockets } from '../native/sockets.js';
@@ -72,6 +71,9 @@ import type {
 } from './runtime/thread-messages.js';
 import { startTicks } from './runtime/ticker.js';
 import { TurnLoop } from './runtime/turn-loop.js';
+import { MainFrontEnds } from './routing/main-front-ends.js';
+import { MainService } from '../service/service.js';
+import { packageVersion } from '../config/package-version.js';
 
 export type RunningBroker = {
   /** Registered, and every partition that it holds has a leader. */
@@ -136,7 +138,7 @@ class Broker implements RunningBroker {
   readonly #sockets: Sockets;
   readonly #links: PeerLinks;
   readonly #door: FrontDoor;
-  readonly #http: HttpDoor;
+  readonly #frontEnds: MainFrontEnds;
   readonly #forwarding: Forwarding;
   readonly #shards: ShardPool;
   readonly #handover: Handover;
@@ -158,7 +160,7 @@ class Broker implements RunningBroker {
     const { machine } = parts;
     const clock = this.#clock;
     this.#directory = directory;
-    const { nodeId, nodeDir, cluster, node } = config;
+    const { nodeId, cluster, node } = config;
     const { 'num.shards': shards } = cluster.settings;
     const knobs = replicationKnobs(cluster.settings);
     this.#logger = machine.logger({ node: nodeId }, cluster.settings['log.level']);
@@ -166,7 +168,6 @@ class Broker implements RunningBroker {
     this.#loop = new LoopMeter(this.#counters);
     this.#metered = machine.disk(this.#counters, this.#logger);
     this.#disk = this.#metered.disk;
-    this.#http = new HttpDoor(cluster.settings['max.connections'], this.#logger);
     this.#repairs = new Repairs(clock, this.#logger, this.#counters);
     this.#meta = takeIdentity(this.#disk, config, this.#noteIdentity);
     this.#lost = this.#openLostDirectories();
@@ -189,11 +190,17 @@ class Broker implements RunningBroker {
     this.#links = this.#makeLinks();
     this.#door = this.#makeDoor(shards);
     this.#door.listenForPeers(node);
-    this.#door.listenForClients(node);
-    this.#door.listenForHttp(node);
+    this.#door.listenForClients(machine.frontEnds, node);
     this.#shards = this.#startShards(shards, this.#settleWals(shards));
     this.#fenceLostDirectories();
-    this.#forwarding = this.#serveHttp();
+    const { forwarding, backend } = this.#serveHttp();
+    this.#forwarding = forwarding;
+    this.#frontEnds = new MainFrontEnds(machine.frontEnds, clock, {
+      config,
+      logger: this.#logger,
+      version: packageVersion(),
+      service: (session) => new MainService(backend, session),
+    });
     this.#diskRoom = this.#makeDiskRoom();
     this.#steady = new SteadyNodes(clock);
     this.#balancer = new LeaderBalancer({
@@ -211,20 +218,16 @@ class Broker implements RunningBroker {
       shards: this.#shards,
       steady: this.#steady,
     });
-    this.#founding = new Founding({
-      self: this.#self,
-      voterIds: cluster.voters,
-      disk: this.#disk,
-      directory: nodeDir,
-      send: (to, message) => this.#links.sendControl(to, message),
-      ...{ onMended: this.#noteIdentity, onDecided: (state) => this.#onFounded(state) },
-    });
+    this.#founding = this.#makeFounding();
     const peers = peersOf(config, shards);
     this.#links.setPeers(peers);
     this.#tellAll('peers', peers);
     this.#founding.start();
     this.#stopTicks = startTicks({
-      ...{ clock, turn: this.#turn, meter: this.#loop, onTick: () => this.#tick() },
+      clock,
+      turn: this.#turn,
+      meter: this.#loop,
+      onTick: () => this.#tick(),
       isCalm: () => this.isReady && this.#links.isWhole,
     });
     this.#logListening();
@@ -235,6 +238,19 @@ class Broker implements RunningBroker {
     this.#logger.info({ directoryId: this.#meta.directoryId, kafkaPort, peerPort }, 'listening');
     const advice = this.#parts.machine.adviceOn(this.#config.nodeDir);
     if (advice !== null) this.#logger.warn({ directory: this.#config.nodeDir }, advice);
+  }
+
+  #makeFounding(): Founding {
+    const { nodeDir, cluster } = this.#config;
+    return new Founding({
+      self: this.#self,
+      voterIds: cluster.voters,
+      disk: this.#disk,
+      directory: nodeDir,
+      send: (to, message) => this.#links.sendControl(to, message),
+      onMended: this.#noteIdentity,
+      onDecided: (state) => this.#onFounded(state),
+    });
   }
 
   #openWal(): Wal {
@@ -265,7 +281,8 @@ class Broker implements RunningBroker {
   #makeDiskRoom(): DiskRoom {
     const { nodeId, nodeDir, cluster } = this.#config;
     return new DiskRoom({
-      ...{ self: nodeId, clock: this.#clock },
+      self: nodeId,
+      clock: this.#clock,
       freeBytesMin: cluster.settings['log.free.bytes.min'],
       freeBytes: () => this.#disk.freeBytes(nodeDir),
       send: (to, message) => this.#links.sendControl(to, message),
@@ -285,7 +302,7 @@ class Broker implements RunningBroker {
     this.#logger.info({}, 'closing');
     this.#readiness.close(this.#control);
     this.#door.close();
-    await this.#http.close();
+    await this.#frontEnds.close();
     await this.#handover.run(this.#metadata);
     this.#stopTicks();
     const areWhole = await this.#shards.requestAll('close', null);
@@ -414,8 +431,12 @@ class Broker implements RunningBroker {
       logger: this.#logger,
       shards,
       self: () => this.#hello(),
-      clientToShard: (shard, fd) => this.#tellShard(shard, 'client', { fd }),
-      httpToShard: (shard, fd) => this.#tellShard(shard, 'http-client', { fd }),
+      // All threads load together, so an upgrade of the files cannot leave only some without code.
+      onFirstClient: ({ protocol }) => {
+        this.#frontEnds.load(protocol);
+        this.#tellAll('load-front-end', protocol);
+      },
+      clientToShard: (shard, fd, listener) => this.#tellShard(shard, 'client', { fd, listener }),
       peerToShard: (shard, fd, greeting, leftover) =>
         this.#tellShard(shard, 'peer', { fd, greeting, leftover }),
       peerToMain: (connId, greeting) => this.#links.accept(connId, greeting),
@@ -423,11 +444,11 @@ class Broker implements RunningBroker {
     });
   }
 
-  #serveHttp(): Forwarding {
+  #serveHttp(): ReturnType<typeof serveHttp> {
     return serveHttp({
       config: this.#config,
       clock: this.#clock,
-      door: this.#http,
+      connections: () => this.#frontEnds.connections,
       incarnation: this.#incarnation,
       shards: this.#shards,
       counters: this.#counters,
@@ -489,7 +510,7 @@ class Broker implements RunningBroker {
     for (const link of pool.links) {
       const on = <N extends keyof MainNotices>(name: N, take: (n: MainNotices[N]) => void): void =>
         link.onNotice(name, (payload) => take(payload as MainNotices[N]));
-      on('http-client', ({ fd, unread }) => this.#http.adopt(fd, unread));
+      on('client', (client) => this.#frontEnds.adopt(client));
       on('leadership', (facts) => this.#control?.announceLeaders(facts));
       on('reconciled', ({ shard, offset, unopened }) => {
         this.#control?.setReconciled(this.#readiness.shardFollowed(shard, offset, unopened));

@@ -141,6 +141,7 @@ export class TestNode {
         return made;
       },
       readRange,
+      frontEnds: thisMachine.frontEnds,
       codecs: thisMachine.codecs,
       adviceOn: () => null,
     };

@@ -2,10 +2,10 @@
 import { Readable } from 'node:stream';
 import { text as readText } from 'node:stream/consumers';
 import fc from 'fast-check';
-import { gzipSync, gunzipSync } from 'node:zlib';
+import { gzipSync } from 'node:zlib';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { type RecordPage, recordPages } from '#src/frontend/http/handlers/read/record-pages.js';
+import { type RecordPage, recordPages } from '#src/service/record-pages.js';
 import { recordText } from '#src/frontend/http/handlers/read/record-text.js';
 import { crc32c } from '#src/native/crc32c.js';
 import { takeText, tellRecords, type Told } from '#src/native/record-teller.js';
@@ -19,9 +19,6 @@ import {
 import { damaged, edits } from '../fuzz/mutate.js';
 
 const RUNS = 1_500;
-async function* decompress(_codec: number, payload: Uint8Array): AsyncGenerator<Uint8Array> {
-  yield gunzipSync(payload);
-}
 
 const text = fc.oneof(
   fc.string({ unit: 'binary', maxLength: 60 }),
@@ -73,7 +70,7 @@ function textOf(told: Told): string {
 /** What the other reading gives; null where it fails. */
 async function wanted(bytes: Buffer, { from, max, isLines }: Asked) {
   try {
-    const { value } = await recordPages({ decompress }, bytes, from, max).next();
+    const { value } = await recordPages(bytes, from, max).next();
     const { records, nextOffset } = value as RecordPage;
     const texts = await Promise.all(records.map((one) => readText(Readable.from(recordText(one)))));
     return {

@@ -6,7 +6,6 @@ import type { GroupKey } from '../../base/group.js';
 import type { NodeId, Offset } from '../../base/units.js';
 import type { ClusterImage } from '../../control/image/image.js';
 import type { LeaderTable } from '../../control/image/leader-table.js';
-import type { HttpDoor } from '../../frontend/http/http-door.js';
 import type { LoopMeter } from '../../observability/loop-meter.js';
 import type { ShardCounters } from '../../observability/shard-counters.js';
 import type { PartitionAccess } from '../../partition/access.js';
@@ -23,7 +22,7 @@ export type MetricsOptions = {
   /** The main thread's counters. */
   readonly counters: ShardCounters;
   readonly loop: LoopMeter;
-  readonly door: HttpDoor;
+  readonly connections: () => Readonly<Record<string, number>>;
   readonly forwarding: Forwarding;
   readonly image: () => ClusterImage;
   readonly leaders: () => LeaderTable;
@@ -52,7 +51,7 @@ export class Metrics {
   }
 
   async #scrape(): Promise<string> {
-    const { nodeId, settings, pool, counters, loop, door, forwarding } = this.#options;
+    const { nodeId, settings, pool, counters, loop, connections, forwarding } = this.#options;
     loop.watchGc();
     const { scrape } = await import('./scrape.js');
     const use: FactsCall = 'metrics';
@@ -66,7 +65,7 @@ export class Metrics {
       workers: pool.workers,
       main: {
         counters,
-        httpConnections: door.connectionCount,
+        connections: connections(),
         forwardedCalls: forwarding.openCalls,
         threadCalls: Math.max(...pool.links.map(({ openCalls }) => openCalls)),
         connectionsMax: settings['max.connections'],

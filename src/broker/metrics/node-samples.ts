@@ -70,14 +70,16 @@ export function fillSamples(page: MetricPage, { shards, main }: ScrapeInput): vo
   const perShard = shardConnectionsMax(main.connectionsMax, shards.length);
   shards.forEach(({ metrics }, i) => {
     const thread = `shard-${i}`;
-    for (const door of ['kafka', 'http'] as const) {
-      page.set('lograft_connections', { door, thread }, metrics?.connections[door] ?? 0);
+    for (const [door, count] of Object.entries(metrics?.connections ?? {})) {
+      page.set('lograft_connections', { door, thread }, count);
       page.set('lograft_connections_max', { door, thread }, perShard);
     }
   });
-  const own = { door: 'http', thread: 'main' };
-  page.set('lograft_connections', own, main.httpConnections);
-  page.set('lograft_connections_max', own, main.connectionsMax);
+  for (const [door, count] of Object.entries(main.connections)) {
+    const own = { door, thread: 'main' };
+    page.set('lograft_connections', own, count);
+    page.set('lograft_connections_max', own, main.connectionsMax);
+  }
   const partitions = shards.flatMap((shard) => shard.partitions);
   const produces = partitions.reduce((most, p) => Math.max(most, p.openProduces), 0);
   const polls = partitions.reduce((most, p) => Math.max(most, p.openPolls), 0);

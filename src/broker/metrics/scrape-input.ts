@@ -24,7 +24,7 @@ export type ScrapeInput = {
 
 export type MainFacts = {
   readonly counters: ShardCounters;
-  readonly httpConnections: number;
+  readonly connections: Readonly<Record<string, number>>;
   readonly forwardedCalls: number;
   readonly threadCalls: number;
   /** max.connections */

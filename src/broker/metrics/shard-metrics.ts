@@ -3,8 +3,6 @@
  * Runs on the shard thread.
  */
 import type { TopicId } from '../../base/units.js';
-import type { HotDoor } from '../../frontend/http/fast-path/hot-door.js';
-import type { KafkaGateway } from '../../frontend/kafka/kafka-gateway.js';
 import type { GroupsFacts } from '../../groups/group-facts.js';
 import type { GroupHost } from '../../coordinator/group-host.js';
 import type { LoopMeter } from '../../observability/loop-meter.js';
@@ -15,7 +13,7 @@ export type ShardMetricFacts = {
   /** The topic of each counter slot. */
   readonly owners: readonly (TopicId | null)[];
   readonly groups: GroupsFacts;
-  readonly connections: { readonly kafka: number; readonly http: number };
+  readonly connections: Readonly<Record<string, number>>;
   /** Pending calls on the busiest link to another thread. */
   readonly threadCalls: number;
   readonly heapUsedBytes: number;
@@ -25,20 +23,19 @@ export type ShardMetricParts = {
   readonly counters: ShardCounters;
   readonly loop: LoopMeter;
   readonly groups: GroupHost;
-  readonly kafka: KafkaGateway;
-  readonly http: HotDoor;
+  readonly connections: Readonly<Record<string, number>>;
   readonly links: readonly (ThreadLink | null)[];
   /** metrics.groups.max */
   readonly groupsMax: number;
 };
 
 export function shardMetricFacts(parts: ShardMetricParts): ShardMetricFacts {
-  const { counters, loop, groups, kafka, http, links, groupsMax } = parts;
+  const { counters, loop, groups, connections, links, groupsMax } = parts;
   loop.watchGc();
   return {
     owners: counters.owners,
     groups: groups.facts(groupsMax),
-    connections: { kafka: kafka.connectionCount, http: http.connectionCount },
+    connections,
     threadCalls: Math.max(0, ...links.map((link) => link?.openCalls ?? 0)),
     heapUsedBytes: process.memoryUsage().heapUsed,
   };

@@ -15,6 +15,9 @@ import {
 } from '../../replication/transport/peer-frame.js';
 import type { NodeConfig } from '../../config/config.js';
 import { TICK_MS } from '../runtime/knobs.js';
+import { assert } from '../../base/assert.js';
+import { type FrontEnd, listenerOf } from '../../frontend/front-end.js';
+import type { Listener } from '../../service/session.js';
 
 /** How long a peer has to say who it is. */
 const HELLO_MS_MAX = 10_000;
@@ -27,8 +30,8 @@ export type FrontDoorOptions = {
   readonly shards: number;
   /** This node as it is now. */
   readonly self: () => PeerHello;
-  readonly clientToShard: (shard: number, fd: number) => void;
-  readonly httpToShard: (shard: number, fd: number) => void;
+  readonly onFirstClient: (listener: Listener) => void;
+  readonly clientToShard: (shard: number, fd: number, listener: Listener) => void;
   readonly peerToShard: (
     shard: number,
     fd: number,
@@ -43,11 +46,9 @@ export type FrontDoorOptions = {
 export class FrontDoor {
   readonly #options: FrontDoorOptions;
   readonly peers: PeerDoor;
-  #clientListener = -1;
-  #httpListener = -1;
+  /** Each listener counts for itself, because max.connections applies per protocol and shard. */
+  readonly #clients = new Map<number, { readonly listener: Listener; accepted: number }>();
   #peerListener = -1;
-  /** Per listener, because each shard takes only its share of max.connections from each. */
-  readonly #nextShard = { kafka: 0, http: 0 };
   #backoffs = 0;
   #ticks = 0;
 
@@ -68,21 +69,22 @@ export class FrontDoor {
     this.#peerListener = this.#listen(host, peerPort, 'frames', 'peer port');
   }
 
-  /** Clients are only let in when the shards can answer them. */
-  listenForClients({ host, kafkaPort }: NodeConfig): void {
-    this.#clientListener = this.#listen(host, kafkaPort, 'handoff', 'Kafka port');
-  }
-
-  listenForHttp({ host, httpPort }: NodeConfig): void {
-    this.#httpListener = this.#listen(host, httpPort, 'handoff', 'HTTP port');
+  listenForClients(frontEnds: readonly FrontEnd[], node: NodeConfig): void {
+    for (const frontEnd of frontEnds) {
+      const listener = listenerOf(frontEnd, node);
+      if (listener === null) continue;
+      const { host, port } = listener.address;
+      const id = this.#listen(host, port, 'handoff', `${frontEnd.title} port`);
+      this.#clients.set(id, { listener, accepted: 0 });
+    }
   }
 
   onAccepted(fd: number, listenerId: number): void {
-    const { shards, clientToShard, httpToShard } = this.#options;
-    const kind = listenerId === this.#httpListener ? 'http' : 'kafka';
-    const shard = this.#nextShard[kind];
-    this.#nextShard[kind] = (shard + 1) % shards;
-    (kind === 'http' ? httpToShard : clientToShard)(shard, fd);
+    const { shards, onFirstClient, clientToShard } = this.#options;
+    const state = this.#clients.get(listenerId);
+    assert(state !== undefined, 'the listener is known', { listenerId });
+    if (state.accepted === 0) onFirstClient(state.listener);
+    clientToShard(state.accepted++ % shards, fd, state.listener);
   }
 
   tick(): void {
@@ -102,14 +104,11 @@ export class FrontDoor {
     this.#backoffs = acceptBackoffs;
   }
 
-  /** No new connections; those that are there go on. */
+  /** Stops accepting. Established connections stay open. */
   close(): void {
-    const { sockets } = this.#options;
-    if (this.#clientListener >= 0) sockets.unlisten(this.#clientListener);
-    if (this.#httpListener >= 0) sockets.unlisten(this.#httpListener);
-    if (this.#peerListener >= 0) sockets.unlisten(this.#peerListener);
-    this.#clientListener = -1;
-    this.#httpListener = -1;
+    if (this.#peerListener < 0) return;
+    for (const id of [...this.#clients.keys(), this.#peerListener])
+      this.#options.sockets.unlisten(id);
     this.#peerListener = -1;
   }
 

@@ -9,7 +9,7 @@ import { coordinatorOf } from '../../coordinator/coordinator-of.js';
 import { GroupHost, joinLists } from '../../coordinator/group-host.js';
 import type { ListGroupsRequest, ListGroupsResponse } from '../../groups/group-types.js';
 import type { CallGroup, GroupCalls } from '../../service/context.js';
-import { gather } from '../../frontend/kafka/handlers/gather.js';
+import { gather } from '../../service/gather.js';
 import type { Logger } from '../../observability/logger.js';
 import type { ThreadLink } from '../../partition/routing/thread-link.js';
 import { recordChecksum } from '../../native/checksum.js';

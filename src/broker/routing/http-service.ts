@@ -4,15 +4,11 @@
  */
 import type { AlarmClock } from '../../base/clock.js';
 import { LEADER_NONE, type NodeId } from '../../base/units.js';
-import { randomUuid } from '../../base/uuid.js';
 import type { ControlPlane } from '../../control/control-plane.js';
 import { EMPTY_IMAGE } from '../../control/image/image.js';
 import { LeaderTable } from '../../control/image/leader-table.js';
-import type { ControlOp, ControlResult } from '../../control/operations.js';
-import type { HttpDoor } from '../../frontend/http/http-door.js';
-import { untilLed } from '../../frontend/http/handlers/leader-retry.js';
-import type { HttpContext } from '../../frontend/http/handlers/context.js';
-import { recordAt, type RecordAtQuestion } from '../../frontend/http/handlers/read/record-at.js';
+import { untilLed } from '../../service/leader-retry.js';
+import { recordAt, type RecordAtQuestion } from '../../service/record-at.js';
 import type { LoopMeter } from '../../observability/loop-meter.js';
 import type { ShardCounters } from '../../observability/shard-counters.js';
 import { absentPartition, type ProduceOutcome } from '../../partition/access.js';
@@ -20,8 +16,6 @@ import type { ForwardMessage } from '../../partition/routing/forward-messages.js
 import { Forwarding } from '../../partition/routing/forwarding.js';
 import { type HandOverCall, PartitionRouter } from '../../partition/routing/router.js';
 import type { ThreadLink } from '../../partition/routing/thread-link.js';
-import { formatAddress } from '../../config/addresses.js';
-import { recordChecksum } from '../../native/checksum.js';
 import type { BrokerConfig } from '../../config/config.js';
 import { configReader } from '../../config/config-reader.js';
 import { bytesIn, ClusterGroups } from './cluster-groups.js';
@@ -29,14 +23,13 @@ import { decide } from '../metadata/decisions.js';
 import type { ForwardedFetch, ForwardedProduce } from '../runtime/thread-messages.js';
 import { handlerSettings } from '../shard/shard-context.js';
 import { Metrics } from '../metrics/metrics.js';
-import { packageVersion } from '../../config/package-version.js';
 import type { ShardPool } from '../shard/shard-pool.js';
-import { visitorsOf } from './visitors.js';
+import type { MainBackend } from '../../service/context.js';
 
 export type HttpServiceOptions = {
   readonly config: BrokerConfig;
   readonly clock: AlarmClock;
-  readonly door: HttpDoor;
+  readonly connections: () => Readonly<Record<string, number>>;
   readonly incarnation: string;
   readonly shards: ShardPool;
   /** What the main thread counts. */
@@ -53,11 +46,14 @@ export type HttpServiceOptions = {
 const NO_LEADERS = new LeaderTable();
 
 /** The cluster, empty before this node knows it. */
-type Known = Pick<HttpContext, 'image' | 'leaders'>;
+type Known = Pick<MainBackend, 'image' | 'leaders'>;
 
 /** Opens the door; returns what brings calls to other nodes and back. */
-export function serveHttp(options: HttpServiceOptions): Forwarding {
-  const { door, clock, incarnation, shards, send } = options;
+export function serveHttp(options: HttpServiceOptions): {
+  forwarding: Forwarding;
+  backend: MainBackend;
+} {
+  const { clock, incarnation, shards, send } = options;
   const router = new PartitionRouter({
     links: shards.links,
     local: () => undefined,
@@ -84,32 +80,34 @@ export function serveHttp(options: HttpServiceOptions): Forwarding {
     send,
   });
   const context = httpContext(options, known, router, forwarding, groups);
-  door.open(context);
   for (const link of shards.links) serveShard(link, context);
-  return forwarding;
+  return { forwarding, backend: context };
 }
 
 /** What a shard wants of partitions that are led elsewhere, for itself or for its clients. */
-function serveShard(link: ThreadLink, context: HttpContext): void {
+function serveShard(link: ThreadLink, context: MainBackend): void {
   link.onCall('produce-elsewhere', (payload, answer) => {
     const { group, bytes, options } = payload as ForwardedProduce;
     const deadlineMs = context.clock.monotonicMs() + options.timeoutMs;
     const attempt = (done: (outcome: ProduceOutcome) => void): void => {
-      context.leader(group).produce(bytes, 0, bytes.length, options, done);
+      context.partition(group).produce(bytes, 0, bytes.length, options, done);
     };
     void untilLed(context, deadlineMs, attempt).then((outcome) => answer(outcome));
   });
   link.onCall('hand-over-elsewhere', (payload, answer) => {
     const { group, to } = payload as HandOverCall;
-    context.leader(group).handOver(to, answer);
+    context.partition(group).handOver(to, answer);
   });
   link.onCall('record-at', (payload, answer) => {
-    void recordAt(context, payload as RecordAtQuestion).then((found) => answer(found));
+    void recordAt(
+      { clock: context.clock, leader: context.partition },
+      payload as RecordAtQuestion,
+    ).then((found) => answer(found));
   });
   link.onCall('fetch-elsewhere', (payload, answer) => {
     const { group, offset, bytesMax: maxBytes } = payload as ForwardedFetch;
     const request = { offset, maxBytes, isFirst: true, currentLeaderEpoch: -1 };
-    context.leader(group).fetch(request, ({ error, data }) => {
+    context.partition(group).fetch(request, ({ error, data }) => {
       if (error === 'OFFSET_OUT_OF_RANGE') answer(new Uint8Array());
       else answer(data?.kind === 'bytes' ? data.bytes : null);
     });
@@ -122,24 +120,21 @@ function httpContext(
   router: PartitionRouter,
   forwarding: Forwarding,
   groups: ClusterGroups,
-): HttpContext {
-  const { config, clock, control, status, unready, counters, loop, door, shards } = options;
-  const { nodeId, node } = config;
-  const leader: HttpContext['leader'] = (group) => {
+): MainBackend {
+  const { config, clock, control, status, unready, counters, loop, connections, shards } = options;
+  const { nodeId } = config;
+  const leader: MainBackend['partition'] = (group) => {
     const leaderId = leaders().leaderOf(group.topicId, group.partition);
     if (leaderId === LEADER_NONE) return absentPartition;
     return leaderId === nodeId ? router.access(group) : forwarding.access(leaderId, group);
   };
   const { settings } = config.cluster;
-  const parts = { nodeId, settings, pool: shards, counters, loop, door, forwarding };
+  const parts = { nodeId, settings, pool: shards, counters, loop, connections, forwarding };
   const metrics = new Metrics({ ...parts, image, leaders, leader });
   return {
-    version: packageVersion(),
     nodeId,
     controllerId: () => control()?.controllerId ?? LEADER_NONE,
     configs: configReader(config),
-    visitors: visitorsOf(config),
-    baseUri: `http://${formatAddress(node.advertisedHost, node.httpPort)}`,
     wasTopicDeleted: (name) =>
       new Promise((resolve) => {
         // Every shard sees every deletion.
@@ -151,27 +146,14 @@ function httpContext(
     image,
     isCurrent: () => control()?.registration === 'registered',
     leaders,
-    control: <K extends ControlOp['kind']>(
-      operation: Extract<ControlOp, { kind: K }>,
-      timeoutMs: number,
-    ): Promise<ControlResult<K>> =>
-      decide(control(), clock, { operation, timeoutMs }) as Promise<ControlResult<K>>,
+    control: (operation, timeoutMs) => decide(control(), clock, { operation, timeoutMs }),
     status,
-    leader,
+    partition: leader,
     unready,
     metrics: () => metrics.page(),
-    sent: (topicId, bytes, records) => counters.topic(topicId).out(bytes, records),
-    decompress,
-    checksum: recordChecksum,
-    newId: randomUuid,
+    counters,
     callGroup: (method, groupId, request, timeoutMs) =>
       groups.call(method, groupId, request, timeoutMs),
     listGroups: () => groups.list(),
   };
-}
-
-/** The codecs load native addons, so a node imports them on first use. */
-async function* decompress(codec: number, payload: Uint8Array): AsyncGenerator<Uint8Array> {
-  const { decompressChunks } = await import('../../pool/codecs.js');
-  yield* decompressChunks(codec, payload);
 }

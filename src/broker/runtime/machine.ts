@@ -16,6 +16,8 @@ import { STALL_NOTICE } from '../../replication/transport/peer-frame.js';
 import { mountAdvice } from '../node/mount.js';
 import { segmentAgeOnDisk } from '../shard/segment-age.js';
 import { meteredDisk, type MeteredDisk } from './sync-meter.js';
+import type { FrontEnd } from '../../frontend/front-end.js';
+import { FRONT_ENDS } from '../../frontend/registry.js';
 
 export type Machine = {
   readonly clock: AlarmClock;
@@ -25,6 +27,7 @@ export type Machine = {
   sockets(options: SocketLayerOptions): Sockets;
   /** Absent where peers are not reached through real sockets. */
   stallBeacon?(): StallBeacon;
+  readonly frontEnds: readonly FrontEnd[];
   readonly codecs: BatchCodecs;
   /** Absent for a disk that cannot hold data of an earlier release. */
   readonly segmentAge?: SegmentAge;
@@ -42,6 +45,7 @@ export const thisMachine: Machine = {
   disk: (counters, logger) => meteredDisk(systemClock, counters, logger),
   sockets: (options) => new SocketLayer(options),
   stallBeacon: () => new StallBeacon(STALL_NOTICE),
+  frontEnds: FRONT_ENDS,
   codecs,
   segmentAge: segmentAgeOnDisk(codecs),
   adviceOn: mountAdvice,

@@ -16,6 +16,7 @@ import type { Greeting } from '../../replication/transport/peer-frame.js';
 import type { PeerAddress } from '../../replication/transport/link-ports.js';
 import type { BrokerConfig } from '../../config/config.js';
 import type { ShardMetricFacts } from '../metrics/shard-metrics.js';
+import type { Listener, Session } from '../../service/session.js';
 
 /** A shard's startup data. The ports are transferred. */
 export type ShardInit = {
@@ -44,8 +45,9 @@ export type ShardNotices = {
   /** Nodes that are low on disk space, including this one. */
   'low-disks': readonly NodeId[];
   peers: readonly PeerAddress[];
-  client: { readonly fd: number };
-  'http-client': { readonly fd: number };
+  client: { readonly fd: number; readonly listener: Listener };
+  /** The protocol whose listener has accepted its first connection. */
+  'load-front-end': string;
   peer: { readonly fd: number; readonly greeting: Greeting; readonly leftover: Uint8Array };
   'log-level': LogLevel;
   'lost-directories': readonly DirectoryId[];
@@ -56,7 +58,7 @@ export type ShardNotices = {
 /** shard → main, notices by name. */
 export type MainNotices = {
   /** A connection for the framework, and what was read of it. */
-  'http-client': { readonly fd: number; readonly unread: Uint8Array };
+  client: { readonly fd: number; readonly session: Session; readonly unread: Uint8Array };
   leadership: readonly LeaderFact[];
   /** Deletions committed below this offset are done on this shard's disk. */
   reconciled: {

@@ -1,15 +1,8 @@
 /** What handlers of one shard see of the broker, put together from the rooms. Shard thread. */
 import type { AlarmClock } from '../../base/clock.js';
-import type { ControlOp, ControlResult } from '../../control/operations.js';
 import { FEATURE_LEVEL_MAX } from '../../control/image/records.js';
-import type {
-  ConfigReader,
-  HandlerContext,
-  HandlerSettings,
-  LogDir,
-} from '../../service/context.js';
-import { FetchSessions } from '../../frontend/kafka/handlers/data/fetch-sessions.js';
-import type { BatchSearch } from '../../frontend/http/handlers/read/record-at.js';
+import type { ConfigReader, HandlerSettings, LogDir, ShardBackend } from '../../service/context.js';
+import type { BatchSearch } from '../../service/record-at.js';
 import type { ShardCounters } from '../../observability/shard-counters.js';
 import type { HandOverCall, PartitionRouter } from '../../partition/routing/router.js';
 import type { ThreadLink } from '../../partition/routing/thread-link.js';
@@ -17,10 +10,12 @@ import type { BrokerConfig } from '../../config/config.js';
 import type { ClusterNews } from './cluster-news.js';
 import type { GroupRouter } from '../routing/group-calls.js';
 import type { ShardView } from './shard-view.js';
-import { visitorsOf } from '../routing/visitors.js';
 import type { ControlCall } from '../runtime/thread-messages.js';
+import type { TurnBatches } from '../../partition/turn-batches.js';
 
 export type ShardContextOptions = {
+  readonly index: number;
+  readonly batches: TurnBatches;
   readonly config: BrokerConfig;
   readonly clock: AlarmClock;
   readonly main: ThreadLink;
@@ -32,7 +27,7 @@ export type ShardContextOptions = {
   readonly counters: ShardCounters;
 };
 
-export function shardHandlerContext(options: ShardContextOptions): HandlerContext {
+export function shardHandlerContext(options: ShardContextOptions): ShardBackend {
   const { config, clock, main, view, news, router, groups, configs, counters } = options;
   // The main thread's HTTP routes use this shard's record of deletions.
   main.onCall('was-topic-deleted', (name, answer) => answer(view.wasTopicDeleted(name as string)));
@@ -59,14 +54,12 @@ export function shardHandlerContext(options: ShardContextOptions): HandlerContex
         done(error === null ? (found as BatchSearch | null) : null);
       });
     },
-    fetchSessions: new FetchSessions(clock),
-    sent: (topicId, bytes, records) => counters.topic(topicId).out(bytes, records),
-    control: <K extends ControlOp['kind']>(
-      operation: Extract<ControlOp, { kind: K }>,
-      timeoutMs: number,
-    ): Promise<ControlResult<K>> => {
+    batches: options.batches,
+    isOnThisShard: (key) => router.ownerOf(key) === options.index,
+    counters,
+    control: (operation, timeoutMs) => {
       const call: ControlCall = { operation, timeoutMs };
-      return main.request('control', call) as Promise<ControlResult<K>>;
+      return main.request('control', call);
     },
     callGroup: groups.call,
     listGroups: (request, done) => groups.list(request, done),
@@ -75,7 +68,6 @@ export function shardHandlerContext(options: ShardContextOptions): HandlerContex
     logDir: () => main.request('log-dir', null) as Promise<LogDir>,
     admin: (command) => main.request('admin', command) as Promise<string>,
     configs,
-    visitors: visitorsOf(config),
   };
 }
 

@@ -6,20 +6,17 @@
 import type { AlarmClock, CallOff } from '../../base/clock.js';
 import { copyBytes } from '../../base/copy-bytes.js';
 import type { VoterId } from '../../base/group.js';
-import { PEER_OUTBOUND_BYTES_MAX, shardConnectionsMax } from '../../base/limits.js';
+import { PEER_OUTBOUND_BYTES_MAX } from '../../base/limits.js';
 import { FEATURE_LEVEL_LARGE_BATCHES } from '../../control/image/records.js';
 import { Prng } from '../../base/prng.js';
-import { HotDoor } from '../../frontend/http/fast-path/hot-door.js';
-import { KafkaGateway } from '../../frontend/kafka/kafka-gateway.js';
 import type { GroupHost } from '../../coordinator/group-host.js';
-import type { HandlerContext } from '../../service/context.js';
 import { BatchWal } from '../../log/wal/data/batch-wal.js';
 import { Wal } from '../../log/wal/state/wal.js';
 import type { WriteBehind } from '../../log/disk/write-behind.js';
 import { walDirectory } from '../../log/wal/state/wal-shards.js';
 import { fileCounters } from '../../native/files.js';
 import { BatchSealer } from '../../native/record-cutter.js';
-import type { ConnectionId, SocketHandler, Sockets } from '../../native/sockets.js';
+import type { SocketHandler, Sockets } from '../../native/sockets.js';
 import type { ThreadLogger } from '../../observability/logger.js';
 import { LoopMeter } from '../../observability/loop-meter.js';
 import { ShardCounters } from '../../observability/shard-counters.js';
@@ -55,6 +52,8 @@ import type {
 } from '../runtime/thread-messages.js';
 import { startTicks } from '../runtime/ticker.js';
 import { TurnLoop } from '../runtime/turn-loop.js';
+import { ShardFrontEnds } from '../routing/shard-front-ends.js';
+import type { ShardBackend } from '../../service/context.js';
 
 /** Ticks between two looks at in-sync sets, idle connections and the like. */
 const HOUSEKEEPING_TICKS = 5;
@@ -79,9 +78,8 @@ export class ShardThread {
   readonly #news: ClusterNews;
   readonly #keeper: ReplicaKeeper;
   readonly #local: LocalReplicas;
-  readonly #gateway: KafkaGateway;
   readonly #batches: TurnBatches;
-  readonly #http: HotDoor;
+  readonly #frontEnds: ShardFrontEnds;
   readonly #router: PartitionRouter;
   readonly #reporter: LeadershipReporter;
   readonly #turn: TurnLoop;
@@ -153,13 +151,14 @@ export class ShardThread {
     });
     this.#news = new ClusterNews(clock);
     this.#router = this.#makeRouter(this.#others);
-    const handlers = this.#makeContext(this.#others);
-    this.#gateway = this.#makeGateway(handlers);
     this.#batches = this.#makeBatches();
-    this.#http = this.#makeHttp(handlers);
+    this.#frontEnds = this.#makeFrontEnds();
     this.#listenToMain();
     this.#stopTicks = startTicks({
-      ...{ clock, turn: this.#turn, meter: this.#loop, onTick: () => this.#tick() },
+      clock,
+      turn: this.#turn,
+      meter: this.#loop,
+      onTick: () => this.#tick(),
       isCalm: () => this.#shard.isCalm,
     });
   }
@@ -174,26 +173,18 @@ export class ShardThread {
     return {
       onFrame: (connId, bytes, start, length) => {
         this.#turn.begin();
-        if (this.#gateway.owns(connId)) this.#gateway.onFrame(connId, bytes, start, length);
-        else if (this.#http.owns(connId)) this.#http.onBytes(connId, bytes, start, length);
+        const frontEnd = this.#frontEnds.ownerOf(connId);
+        if (frontEnd !== undefined) frontEnd.onData(connId, bytes, start, length);
         else this.#links.onFrame(connId, bytes, start, length);
       },
       onTurnEnd: () => this.#turn.end(),
       onOpened: (connId) => this.#links.onOpened(connId),
       onAccepted: () => {},
-      onClosed: (connId, reason) => this.#onClosed(connId, reason),
-      onReadEnded: (connId) => this.#http.onReadEnded(connId),
-      onDrained: (connId) => {
-        if (this.#http.owns(connId)) this.#http.onDrained(connId);
-        else this.#links.onDrained(connId);
-      },
+      onClosed: (connId, reason) =>
+        (this.#frontEnds.release(connId) ?? this.#links).onClosed(connId, reason),
+      onReadEnded: (connId) => this.#frontEnds.ownerOf(connId)?.onReadEnded?.(connId),
+      onDrained: (connId) => (this.#frontEnds.ownerOf(connId) ?? this.#links).onDrained?.(connId),
     };
-  }
-
-  #onClosed(connId: ConnectionId, reason: string): void {
-    if (this.#gateway.owns(connId)) this.#gateway.onClosed(connId, reason);
-    else if (this.#http.owns(connId)) this.#http.onClosed(connId);
-    else this.#links.onClosed(connId, reason);
   }
 
   #onGap(elapsedMs: number): void {
@@ -228,8 +219,7 @@ export class ShardThread {
     this.#groups.tick(nowMs);
     this.#keeper.tick(nowMs);
     this.#shard.visit((partition) => this.#reporter.note(partition));
-    this.#gateway.closeIdle();
-    this.#http.keepHouse();
+    this.#frontEnds.tick();
   }
 
   // --- wiring --------------------------------------------------------------------------------
@@ -313,18 +303,15 @@ export class ShardThread {
     });
   }
 
-  #makeGateway(context: HandlerContext): KafkaGateway {
-    const { settings } = this.#init.config.cluster;
-    return new KafkaGateway({
-      sockets: this.#sockets,
-      context,
+  #makeFrontEnds(): ShardFrontEnds {
+    return new ShardFrontEnds(this.#machine.frontEnds, {
+      config: this.#init.config,
+      clock: this.#clock,
       logger: this.#logger,
       counters: this.#counters,
-      requestBytesMax: settings['socket.request.max.bytes'],
-      sendBufferBytes: settings['socket.send.buffer.bytes'],
-      frameMsMax: settings['socket.frame.timeout.ms'],
-      connectionsMax: shardConnectionsMax(settings['max.connections'], settings['num.shards']),
-      idleMsMax: settings['connections.max.idle.ms'],
+      sockets: this.#sockets,
+      backend: this.#makeContext(this.#others),
+      sendToMain: (client) => this.#tell('client', client),
     });
   }
 
@@ -344,22 +331,6 @@ export class ShardThread {
     });
   }
 
-  #makeHttp(context: HandlerContext): HotDoor {
-    const { config, index } = this.#init;
-    const { settings } = config.cluster;
-    return new HotDoor({
-      sockets: this.#sockets,
-      context,
-      batches: this.#batches,
-      logger: this.#logger,
-      counters: this.#counters,
-      sendBufferBytes: settings['socket.send.buffer.bytes'],
-      connectionsMax: shardConnectionsMax(settings['max.connections'], settings['num.shards']),
-      isHere: (group) => this.#router.ownerOf(group) === index,
-      handOver: (fd, unread) => this.#tell('http-client', { fd, unread }),
-    });
-  }
-
   #makeRouter(others: readonly (ThreadLink | null)[]): PartitionRouter {
     return new PartitionRouter({
       links: others,
@@ -373,7 +344,7 @@ export class ShardThread {
     });
   }
 
-  #makeContext(others: readonly (ThreadLink | null)[]): HandlerContext {
+  #makeContext(others: readonly (ThreadLink | null)[]): ShardBackend {
     const { config } = this.#init;
     const router = this.#router;
     const groups = new GroupRouter({
@@ -384,6 +355,8 @@ export class ShardThread {
       asker: this.#main,
     });
     return shardHandlerContext({
+      index: this.#init.index,
+      batches: this.#batches,
       config,
       clock: this.#clock,
       main: this.#main,
@@ -405,8 +378,8 @@ export class ShardThread {
     this.#on('low-disks', (nodeIds) => this.#shard.setLowDisks(nodeIds));
     this.#on('cluster-id', (clusterId) => this.#links.setClusterId(clusterId));
     this.#on('peers', (peers) => this.#links.setPeers(peers));
-    this.#on('client', ({ fd }) => this.#gateway.adopt(fd));
-    this.#on('http-client', ({ fd }) => this.#http.adopt(fd));
+    this.#on('load-front-end', (protocol) => this.#frontEnds.load(protocol));
+    this.#on('client', ({ fd, listener }) => this.#frontEnds.adopt(fd, listener));
     this.#on('peer', ({ fd, greeting, leftover }) => this.#links.adopt(fd, greeting, leftover));
     this.#on('log-level', (level) => {
       this.#logger.level = level;
@@ -441,7 +414,9 @@ export class ShardThread {
   #facts(use: FactsCall): ShardFacts {
     const sockets = this.#sockets.counters();
     const syncCount = this.#metered.syncCount();
-    const clients = this.#gateway.connectionCount;
+    const { connections } = this.#frontEnds;
+    // This released status field counts Kafka connections only.
+    const clients = connections['kafka'] ?? 0;
     const { quietCount: quietReplicas } = this.#shard;
     const counters = { ...sockets, ...fileCounters(), syncCount, clients, quietReplicas };
     const strays = this.#init.index === 0 ? this.#local.strays() : [];
@@ -452,8 +427,7 @@ export class ShardThread {
             counters: this.#counters,
             loop: this.#loop,
             groups: this.#groups,
-            kafka: this.#gateway,
-            http: this.#http,
+            connections,
             links: this.#others,
             groupsMax: this.#init.config.cluster.settings['metrics.groups.max'],
           })
@@ -467,8 +441,7 @@ export class ShardThread {
    */
   async #close(): Promise<boolean> {
     this.#stopTicks();
-    this.#gateway.letGo();
-    this.#http.pauseAll();
+    this.#frontEnds.stop();
     this.#links.close();
     // Connections end with the turn of the loop, and closing many logs is a long one.
     await new Promise<void>((resolve) => this.#clock.soon(resolve));

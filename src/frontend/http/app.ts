@@ -5,6 +5,7 @@
 import { once } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer } from 'node:http';
+import type { Socket } from 'node:net';
 import Fastify, { type FastifyError, type FastifyInstance, type FastifyReply } from 'fastify';
 import type { FastifySchemaValidationError } from 'fastify/types/schema.js';
 import { HTTP_BODY_BYTES_MAX } from '../../base/limits.js';
@@ -12,7 +13,6 @@ import type { HttpContext } from './handlers/context.js';
 import { Problem } from './handlers/problem.js';
 import type { Logger } from '../../observability/logger.js';
 import { AllowedMethods } from './allowed-methods.js';
-import type { HttpApp } from './http-door.js';
 import { lazyValidator } from './checked.js';
 import { describeRoutes } from './openapi.js';
 import { PROBLEM_TYPE, problemText, RETRY_AFTER_S } from './problem-json.js';
@@ -27,13 +27,34 @@ import { streamRoutes } from './routes/stream.js';
 import { restProduceRoutes } from './routes/rest-produce.js';
 import { topicRoutes } from './routes/topics.js';
 import { v3Routes } from './routes/v3.js';
+import type { MainHost } from '../front-end.js';
+import type { Session } from '../../service/session.js';
+import { type Visitors, visitorsOf } from './visitors.js';
+import { formatAddress } from '../../config/addresses.js';
 
 /** A topic's name of 249 characters, each percent-encoded. */
 const PARAM_CHARS_MAX = 3 * 249;
 /** How long the rest of a refused body may take. */
 const SWALLOW_MS_MAX = 2_000;
 
-export async function makeApp(context: HttpContext, logger: Logger): Promise<HttpApp> {
+declare module 'fastify' {
+  interface FastifyRequest {
+    /** Bound to the session of the request's connection. */
+    service: HttpContext;
+  }
+}
+
+export type HttpApp = {
+  handle(request: IncomingMessage, response: ServerResponse): void;
+  close(): Promise<void>;
+};
+
+export async function makeApp(
+  host: MainHost,
+  sessionOf: (socket: Socket) => Session,
+): Promise<HttpApp> {
+  const { logger } = host;
+  const visitors = visitorsOf(host.config);
   let handle: HttpApp['handle'] = () => {};
   const app = Fastify({
     logger: false,
@@ -54,9 +75,14 @@ export async function makeApp(context: HttpContext, logger: Logger): Promise<Htt
     await swallow(raw);
     return sendError(reply, error, logger);
   });
-  app.addHook('onRequest', async ({ headers: { host, origin } }) =>
-    refuseStrangers(context, host, origin),
-  );
+  app.decorateRequest('service');
+  app.addHook('onRequest', async (request) => {
+    refuseStrangers(visitors, request.headers.host, request.headers.origin);
+    const session = sessionOf(request.socket);
+    const { advertised } = session.listener;
+    const baseUri = `http://${formatAddress(advertised.host, advertised.port)}`;
+    request.service = Object.assign(host.service(session), { baseUri });
+  });
   const allowed = new AllowedMethods(app);
   app.setNotFoundHandler(({ method, url }, reply) => {
     const shown = url.length > 200 ? `${url.slice(0, 200)}…` : url;
@@ -66,7 +92,7 @@ export async function makeApp(context: HttpContext, logger: Logger): Promise<Htt
     reply.header('allow', methods.join(', '));
     return sendProblem(reply, new Problem(405, 'METHOD_NOT_ALLOWED', text));
   });
-  await addRoutes(app, context, logger);
+  await addRoutes(app, host.version, logger);
   await app.ready();
   return {
     handle: (request: IncomingMessage, response: ServerResponse) => handle(request, response),
@@ -75,7 +101,7 @@ export async function makeApp(context: HttpContext, logger: Logger): Promise<Htt
 }
 
 /** Pages of other sites, whose visitors do not know that they ask this node. */
-function refuseStrangers({ visitors }: HttpContext, host?: string, origin?: string): void {
+function refuseStrangers(visitors: Visitors, host?: string, origin?: string): void {
   if (origin !== undefined && !visitors.isOwnPage(origin)) {
     throw new Problem(403, 'FOREIGN_PAGE', `pages of ${origin} may not ask this node`);
   }
@@ -86,20 +112,20 @@ function refuseStrangers({ visitors }: HttpContext, host?: string, origin?: stri
 
 export async function addRoutes(
   app: FastifyInstance,
-  context: HttpContext,
+  version: string,
   logger: Logger,
 ): Promise<void> {
-  await describeRoutes(app, context.version);
-  nodeRoutes(app, context);
-  topicRoutes(app, context);
+  await describeRoutes(app, version);
+  nodeRoutes(app);
+  topicRoutes(app);
   const produceQueue = new ProduceQueue();
-  produceRoutes(app, context, produceQueue);
-  recordRoutes(app, context);
-  streamRoutes(app, context);
-  eventRoutes(app, context, logger);
-  restProduceRoutes(app, context, produceQueue);
-  consumerRoutes(app, context);
-  v3Routes(app, context);
+  produceRoutes(app, produceQueue);
+  recordRoutes(app);
+  streamRoutes(app);
+  eventRoutes(app, logger);
+  restProduceRoutes(app, produceQueue);
+  consumerRoutes(app);
+  v3Routes(app);
 }
 
 /**

@@ -1,80 +1,47 @@
 /**
- * HTTP by Node's own server and the framework, for connections that a shard does not serve itself.
- * It answers 503 until the node knows what it serves; the framework is loaded by the first request,
- * so that nodes that nobody asks do not carry it. Main thread.
+ * The main-thread part of the HTTP front end: Node's server and Fastify, for connections that the
+ * fast path does not serve. Fastify loads on the first such request.
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
-import { Socket } from 'node:net';
+import type { Socket } from 'node:net';
 import {
   HTTP_HEADER_BYTES_MAX,
   HTTP_HEADERS_MS_MAX,
   HTTP_IDLE_MS_MAX,
   HTTP_REQUEST_MS_MAX,
 } from '../../base/limits.js';
-import type { HttpContext } from './handlers/context.js';
-import type { Logger } from '../../observability/logger.js';
 import { isEventSource, sendReconnect } from './event-stream.js';
 import { PipelineGuard } from './pipeline-guard.js';
 import { PROBLEM_TYPE, problemText, RETRY_AFTER_S } from './problem-json.js';
+import type { HttpApp } from './app.js';
+import type { MainFrontEnd, MainHost } from '../front-end.js';
+import type { Session } from '../../service/session.js';
 
 /** How often requests that take too long to arrive are looked for. */
 const LATE_CHECK_MS = 1_000;
 
-/** What {@link HttpDoor} needs of the application behind it. */
-export type HttpApp = {
-  handle(request: IncomingMessage, response: ServerResponse): void;
-  close(): Promise<void>;
-};
-
-export class HttpDoor {
-  readonly #connectionsMax: number;
-  readonly #logger: Logger;
-  /** Made for the first connection: it keeps a timer for late requests. */
+export class HttpDoor implements MainFrontEnd {
+  readonly #host: MainHost;
+  readonly #sessions = new WeakMap<Socket, Session>();
+  /** Created for the first connection, because it keeps a timer running. */
   #server: Server | null = null;
-  readonly #sockets = new Set<Socket>();
-  #context: HttpContext | null = null;
-  /** Null inside when it can not be loaded any more. */
+  /** Resolves to null if the application can no longer be loaded. */
   #app: Promise<HttpApp | null> | null = null;
-  #isClosing = false;
 
-  /** `connectionsMax`: max.connections */
-  constructor(connectionsMax: number, logger: Logger) {
-    this.#connectionsMax = connectionsMax;
-    this.#logger = logger;
+  constructor(host: MainHost) {
+    this.#host = host;
   }
 
-  /** A client's connection, and what was read of it; from here on it is Node's. */
-  adopt(fd: number, unread: Uint8Array): void {
-    const socket = new Socket({ fd, readable: true, writable: true });
-    if (this.#isClosing || this.#sockets.size >= this.#connectionsMax) {
-      const connections = this.#sockets.size;
-      if (!this.#isClosing) this.#logger.warn({ connections }, 'too many HTTP connections');
-      socket.destroy();
-      return;
-    }
-    this.#sockets.add(socket);
-    socket.once('close', () => this.#sockets.delete(socket));
-    if (unread.length > 0) socket.unshift(unread);
+  accept(socket: Socket, session: Session): void {
+    this.#sessions.set(socket, session);
     this.#server ??= this.#makeServer();
     this.#server.emit('connection', socket);
   }
 
-  get connectionCount(): number {
-    return this.#sockets.size;
-  }
-
-  /** From now on requests are answered. */
-  open(context: HttpContext): void {
-    this.#context = context;
-  }
-
-  /** Answers that are under way end, idle connections close. */
   async close(): Promise<void> {
-    this.#isClosing = true;
     this.#server?.closeIdleConnections();
     const app = await this.#app;
     await app?.close();
-    for (const socket of this.#sockets) socket.destroy();
   }
 
   #makeServer(): Server {
@@ -102,12 +69,7 @@ export class HttpDoor {
   }
 
   async #onRequest(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const context = this.#context;
-    if (context === null) {
-      refuseForNow(response, 'STARTING', 'this node is starting');
-      return;
-    }
-    this.#app ??= loadApp(context, this.#logger);
+    this.#app ??= loadApp(this.#host, (socket) => this.#sessions.get(socket) as Session);
     const app = await this.#app;
     if (app === null) refuseForNow(response, 'REPLACED', 'this node is to be restarted');
     else app.handle(request, response);
@@ -118,14 +80,17 @@ export class HttpDoor {
  * An upgrade replaces the program's files under the nodes that still run the old ones: a node that
  * nobody has asked by HTTP before can not load what it needs then. It serves Kafka on.
  */
-async function loadApp(context: HttpContext, logger: Logger): Promise<HttpApp | null> {
+async function loadApp(
+  host: MainHost,
+  sessionOf: (socket: Socket) => Session,
+): Promise<HttpApp | null> {
   try {
     const { makeApp } = await import('./app.js');
-    return await makeApp(context, logger);
+    return await makeApp(host, sessionOf);
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
     if (code !== 'ERR_MODULE_NOT_FOUND') throw error;
-    logger.error({ reason: message }, 'no HTTP: the program was replaced, restart this node');
+    host.logger.error({ reason: message }, 'no HTTP: the program was replaced, restart this node');
     return null;
   }
 }

@@ -7,18 +7,11 @@ import { assert } from '../../base/assert.js';
 import { CLIENT_OUTBOUND_BYTES_MAX, CLIENT_REQUESTS_MAX } from '../../base/limits.js';
 import type { MonotonicMs } from '../../base/units.js';
 import { advertisedVersions } from './handlers/cluster/api-versions.js';
-import {
-  type FileRange,
-  type HandlerContext,
-  HangUp,
-  type RequestInfo,
-} from '../../service/context.js';
 import { kafkaCode } from './handlers/error-code.js';
 import { produceOne, refuseOne } from './handlers/data/produce.js';
 import { HANDLERS } from './handlers/registry.js';
-import type { ConnectionId, Sockets } from '../../native/sockets.js';
-import type { Logger } from '../../observability/logger.js';
-import { REFUSALS, type ShardCounters } from '../../observability/shard-counters.js';
+import type { ConnectionId } from '../../native/sockets.js';
+import { REFUSALS } from '../../observability/shard-counters.js';
 import { apiIndex, isServed } from '../../protocol/kafka/api-keys.js';
 import { decodeMessage } from '../../protocol/kafka/decode.js';
 import { encodeResponse } from '../../protocol/kafka/frame.js';
@@ -34,10 +27,14 @@ import type { Api } from '../../protocol/kafka/schema.js';
 import type { Encoded } from '../../protocol/kafka/writer.js';
 import { ResponseQueue } from '../response-queue.js';
 import { RequestOrder } from './request-order.js';
+import { type FileRange, HangUp, type RequestInfo } from './handler.js';
+import type { ShardService } from '../../service/service.js';
+import type { ShardFrontEnd, ShardHost } from '../front-end.js';
+import { FetchSessions } from './handlers/data/fetch-sessions.js';
 
 type Connection = {
   readonly id: ConnectionId;
-  readonly host: string;
+  readonly service: ShardService;
   readonly queue: ResponseQueue<Encoded>;
   readonly order: RequestOrder;
   /** Who wants to know that this client has gone. */
@@ -73,57 +70,25 @@ const PRODUCE_BYTES_MAX = 16 << 20;
 /** How soon a connection whose outbound queue was too long is looked at again. */
 const CONGESTED_MS = 10;
 
-export type KafkaGatewayOptions = {
-  readonly sockets: Sockets;
-  readonly context: HandlerContext;
-  readonly logger: Logger;
-  readonly counters: ShardCounters;
-  /** socket.request.max.bytes */
-  readonly requestBytesMax: number;
-  /** socket.send.buffer.bytes; -1 leaves it to the system. */
-  readonly sendBufferBytes: number;
-  /** socket.frame.timeout.ms */
-  readonly frameMsMax: number;
-  /** This shard's part of max.connections */
-  readonly connectionsMax: number;
-  /** connections.max.idle.ms; 0 keeps idle connections. */
-  readonly idleMsMax: number;
-};
-
-export class KafkaGateway {
-  readonly #options: KafkaGatewayOptions;
+export class KafkaGateway implements ShardFrontEnd {
+  readonly #host: ShardHost;
+  readonly #fetchSessions: FetchSessions;
   readonly #connections = new Map<ConnectionId, Connection>();
   /** Connections whose client takes its answers too slowly for what it asks. */
   readonly #congested = new Set<Connection>();
 
-  constructor(options: KafkaGatewayOptions) {
-    this.#options = options;
+  constructor(host: ShardHost) {
+    this.#host = host;
+    this.#fetchSessions = new FetchSessions(host.clock);
   }
 
-  get connectionCount(): number {
-    return this.#connections.size;
-  }
-
-  /** Takes a connected client socket. */
-  adopt(fd: number): void {
-    const { sockets, logger, counters, connectionsMax } = this.#options;
-    const id = sockets.adopt(fd);
-    if (this.#connections.size >= connectionsMax) {
-      const client = sockets.remoteAddress(id);
-      const connections = this.#connections.size;
-      logger.warn({ client, connections }, 'too many client connections');
-      counters.add('refusals', REFUSALS.indexOf('kafka-connection'));
-      sockets.close(id);
-      return;
-    }
-    const { requestBytesMax, frameMsMax, sendBufferBytes } = this.#options;
-    sockets.setFrameBytesMax(id, requestBytesMax);
-    sockets.setFrameDeadlineMs(id, frameMsMax);
-    if (sendBufferBytes > 0) sockets.setSendBufferBytes(id, sendBufferBytes);
-    const host = sockets.remoteAddress(id).replace(/:\d+$/, '');
+  accept(id: ConnectionId, service: ShardService): void {
+    const { sockets, config } = this.#host;
+    sockets.setFrameBytesMax(id, config.cluster.settings['socket.request.max.bytes']);
+    sockets.setFrameDeadlineMs(id, config.cluster.settings['socket.frame.timeout.ms']);
     const connection: Connection = {
       id,
-      host,
+      service,
       queue: new ResponseQueue((answer) => this.#send(connection, answer)),
       order: new RequestOrder(),
       onGone: new Set(),
@@ -139,12 +104,7 @@ export class KafkaGateway {
     this.#connections.set(id, connection);
   }
 
-  /** Whether a connection of the socket layer belongs to this door. */
-  owns(id: ConnectionId): boolean {
-    return this.#connections.has(id);
-  }
-
-  onFrame(id: ConnectionId, bytes: Buffer, start: number, length: number): void {
+  onData(id: ConnectionId, bytes: Buffer, start: number, length: number): void {
     const connection = this.#connections.get(id);
     if (connection === undefined) return;
     const { waiting } = connection;
@@ -152,7 +112,7 @@ export class KafkaGateway {
       this.#begin(connection, bytes, start, start + length);
       return;
     }
-    if (waiting.length === 0) this.#options.sockets.pauseReading(id);
+    if (waiting.length === 0) this.#host.sockets.pauseReading(id);
     waiting.push(Buffer.from(bytes.subarray(start, start + length)));
   }
 
@@ -161,15 +121,18 @@ export class KafkaGateway {
     if (connection === undefined) return;
     this.#forget(connection);
     if (reason === 'peer closed' || reason === 'closed here' || reason === 'ECONNRESET') return;
-    this.#options.logger.warn({ client: connection.host, reason }, 'client connection closed');
+    this.#host.logger.warn(
+      { client: connection.service.session.peer.host, reason },
+      'client connection closed',
+    );
   }
 
   /**
    * Takes nothing more from any client. Who waits for an answer still gets it; the others are to
    * notice at once that they must go elsewhere.
    */
-  letGo(): void {
-    const { sockets } = this.#options;
+  stop(): void {
+    const { sockets } = this.#host;
     for (const { id, queue } of this.#connections.values()) {
       if (queue.size === 0) sockets.close(id);
       else sockets.pauseReading(id);
@@ -177,8 +140,9 @@ export class KafkaGateway {
   }
 
   /** Closes connections without a request for too long; call now and then. */
-  closeIdle(): void {
-    const { idleMsMax, sockets } = this.#options;
+  tick(): void {
+    const { config, sockets } = this.#host;
+    const idleMsMax = config.cluster.settings['connections.max.idle.ms'];
     if (idleMsMax === 0) return;
     const before = this.#nowMs() - idleMsMax;
     for (const { id, queue, lastRequestMs } of this.#connections.values()) {
@@ -187,7 +151,7 @@ export class KafkaGateway {
   }
 
   #nowMs(): MonotonicMs {
-    return this.#options.context.clock.monotonicMs();
+    return this.#host.clock.monotonicMs();
   }
 
   /**
@@ -197,7 +161,7 @@ export class KafkaGateway {
    */
   #mayBegin(connection: Connection, bytes: Buffer, start: number, length: number): boolean {
     const { id, queue, order, requestBytes, answerBytes } = connection;
-    if (this.#options.sockets.outboundBytes(id) + answerBytes > CLIENT_OUTBOUND_BYTES_MAX) {
+    if (this.#host.sockets.outboundBytes(id) + answerBytes > CLIENT_OUTBOUND_BYTES_MAX) {
       this.#noteCongested(connection);
       return false;
     }
@@ -233,7 +197,7 @@ export class KafkaGateway {
     while (this.#isThere(connection)) {
       const [next] = waiting;
       if (next === undefined) {
-        this.#options.sockets.resumeReading(id);
+        this.#host.sockets.resumeReading(id);
         break;
       }
       if (!this.#mayBegin(connection, next, 0, next.length)) break;
@@ -244,7 +208,7 @@ export class KafkaGateway {
   }
 
   #noteCongested(connection: Connection): void {
-    const { clock } = this.#options.context;
+    const { clock } = this.#host;
     if (this.#congested.size === 0) clock.after(CONGESTED_MS, () => this.#lookAtCongested());
     this.#congested.add(connection);
   }
@@ -277,8 +241,9 @@ export class KafkaGateway {
       connection.repeated = RepeatedProduce.of(bytes, start, end, apiVersion, produce);
     }
     const { clientId } = head;
-    const { host: clientHost, onGone, onHurry } = connection;
-    const info: RequestInfo = { apiVersion, clientId, clientHost, onGone, onHurry };
+    const { service, onGone, onHurry } = connection;
+    const fetchSessions = this.#fetchSessions;
+    const info: RequestInfo = { apiVersion, clientId, fetchSessions, onGone, onHurry };
     const startMs = this.#nowMs();
     connection.lastRequestMs = startMs;
     const slot = connection.queue.reserve();
@@ -286,8 +251,8 @@ export class KafkaGateway {
     connection[counter] += end - start;
     connection.order.begin(api.key);
     if (HURRIED.has(api.key)) for (const hurry of [...onHurry]) hurry();
-    handler(this.#options.context, request, info, (response) => {
-      this.#options.counters.observe('kafkaRequests', apiIndex(api), this.#nowMs() - startMs);
+    handler(service, request, info, (response) => {
+      this.#host.counters.observe('kafkaRequests', apiIndex(api), this.#nowMs() - startMs);
       // The client may have gone meanwhile; its id could belong to nobody now.
       if (!this.#isThere(connection)) return;
       connection[counter] -= end - start;
@@ -304,7 +269,8 @@ export class KafkaGateway {
     bytes: Buffer,
     batch: RepeatedBatch,
   ): void {
-    const { context, counters } = this.#options;
+    const { counters } = this.#host;
+    const { service } = connection;
     const { topicName, apiVersion } = repeated;
     const { correlationId, partition, start, length } = batch;
     const startMs = this.#nowMs();
@@ -313,7 +279,7 @@ export class KafkaGateway {
     connection.produceBytes += length;
     connection.order.begin(produceApi.key);
     const data = { index: partition, records: { bytes, start, length } };
-    produceOne(context, repeated, topicName, data, (outcome) => {
+    produceOne(service, repeated, topicName, data, (outcome) => {
       counters.observe('kafkaRequests', PRODUCE_INDEX, this.#nowMs() - startMs);
       if (!this.#isThere(connection)) return;
       connection.produceBytes -= length;
@@ -323,7 +289,7 @@ export class KafkaGateway {
         const answer = connection.queue.isNext(slot) ? ready : Buffer.from(ready);
         this.#fill(connection, slot, { chunks: [answer], totalLength: answer.length });
       } else {
-        const answer = refuseOne(context, topicName, partition, outcome);
+        const answer = refuseOne(service, topicName, partition, outcome);
         this.#respond(connection, slot, produceApi, { apiVersion, correlationId }, answer);
       }
       this.#advance(connection);
@@ -376,10 +342,13 @@ export class KafkaGateway {
   }
 
   #refuse(connection: Connection, reason: string): void {
-    this.#options.logger.warn({ client: connection.host, reason }, 'request refused');
-    this.#options.counters.add('refusals', REFUSALS.indexOf('kafka-request'));
+    this.#host.logger.warn(
+      { client: connection.service.session.peer.host, reason },
+      'request refused',
+    );
+    this.#host.counters.add('refusals', REFUSALS.indexOf('kafka-request'));
     this.#forget(connection);
-    this.#options.sockets.close(connection.id);
+    this.#host.sockets.close(connection.id);
   }
 
   #forget(connection: Connection): void {
@@ -390,7 +359,7 @@ export class KafkaGateway {
 
   #send(connection: Connection, { chunks, totalLength }: Encoded): void {
     const { id } = connection;
-    const { sockets } = this.#options;
+    const { sockets } = this.#host;
     connection.answerBytes -= totalLength;
     for (const chunk of chunks) {
       if (chunk instanceof Uint8Array) {

@@ -2,6 +2,8 @@
 import type { NodeConfig } from '#src/config/config.js';
 import { FrontDoor, type FrontDoorOptions } from '#src/broker/routing/front-door.js';
 import { test } from 'uvu';
+import { FRONT_ENDS } from '#src/frontend/registry.js';
+import type { Listener } from '#src/service/session.js';
 import * as assert from 'uvu/assert';
 
 test('alternating Kafka and HTTP connections each reach every shard', () => {
@@ -10,12 +12,12 @@ test('alternating Kafka and HTTP connections each reach every shard', () => {
   const listeners = new FrontDoor({
     shards: 2,
     sockets: { listen: (_: string, port: number) => ({ listenerId: port }) },
-    clientToShard: (shard: number) => kafka.push(shard),
-    httpToShard: (shard: number) => http.push(shard),
+    onFirstClient: () => {},
+    clientToShard: (shard: number, _fd: number, { protocol }: Listener) =>
+      (protocol === 'kafka' ? kafka : http).push(shard),
   } as unknown as FrontDoorOptions);
   const node = { host: '127.0.0.1', kafkaPort: 1, httpPort: 2 } as NodeConfig;
-  listeners.listenForClients(node);
-  listeners.listenForHttp(node);
+  listeners.listenForClients(FRONT_ENDS, node);
   for (const [fd, port] of [1, 2, 1, 2].entries()) listeners.onAccepted(fd, port);
   assert.equal({ kafka, http }, { kafka: [0, 1], http: [0, 1] });
 });

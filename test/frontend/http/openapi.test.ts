@@ -7,7 +7,6 @@ import Fastify from 'fastify';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { addRoutes } from '#src/frontend/http/app.js';
-import type { HttpContext } from '#src/frontend/http/handlers/context.js';
 import { createLogger } from '#src/observability/logger.js';
 import { TestCluster } from '../../support/cluster.js';
 import { type Answer, HttpClient } from './http-client.js';
@@ -45,8 +44,7 @@ async function appOf(): Promise<{ routes: string[]; document: Document }> {
   app.addHook('onRoute', ({ method, url }) => {
     for (const name of [method].flat()) if (name !== 'HEAD') routes.push(`${name} ${url}`);
   });
-  const context = { version: '1.2.3' } as unknown as HttpContext;
-  await addRoutes(app, context, createLogger({ node: 1 }, 'error'));
+  await addRoutes(app, '1.2.3', createLogger({ node: 1 }, 'error'));
   const { body } = await app.inject({ url: '/openapi.json' });
   await app.close();
   return { routes, document: JSON.parse(body) as Document };

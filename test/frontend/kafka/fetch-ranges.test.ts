@@ -4,12 +4,13 @@
  */
 import { systemClock } from '#src/base/clock.js';
 import { FETCH_RANGE_BYTES_MIN, FETCH_RANGES_MAX } from '#src/base/limits.js';
-import type { HandlerContext, RequestInfo } from '#src/service/context.js';
 import { fetch } from '#src/frontend/kafka/handlers/data/fetch.js';
 import { FetchSessions } from '#src/frontend/kafka/handlers/data/fetch-sessions.js';
 import type { FetchOutcome, FetchRequest as Asked } from '#src/partition/access.js';
 import type { FetchRequest, FetchResponse } from '#src/protocol/kafka/messages/fetch.js';
 import { test } from 'uvu';
+import type { RequestInfo } from '#src/frontend/kafka/handler.js';
+import type { ShardService } from '#src/service/service.js';
 import * as assert from 'uvu/assert';
 
 const PARTITIONS = FETCH_RANGES_MAX + 10;
@@ -17,7 +18,7 @@ const BYTES_MAX = 55 << 20;
 
 /** A client of a topic whose every partition has so many bytes for whoever has room for them. */
 class Client {
-  readonly #context: HandlerContext;
+  readonly #context: ShardService;
   #sessionId = 0;
 
   constructor(length: number) {
@@ -37,8 +38,7 @@ class Client {
       image: () => ({ topics }),
       partition: () => partition,
       sent: () => undefined,
-      fetchSessions: new FetchSessions(systemClock),
-    } as unknown as HandlerContext;
+    } as unknown as ShardService;
   }
 
   /** Partitions that were answered with records, within the call. */
@@ -53,7 +53,7 @@ class Client {
       topics: sessionEpoch > 0 ? [] : [{ topic: 't', partitions }],
     } as unknown as FetchRequest;
     const info: RequestInfo = {
-      ...{ apiVersion: 11, clientId: null, clientHost: '127.0.0.1' },
+      ...{ apiVersion: 11, clientId: null, fetchSessions: new FetchSessions(systemClock) },
       ...{ onGone: new Set<() => void>(), onHurry: new Set<() => void>() },
     };
     const responses: FetchResponse[] = [];

@@ -3,6 +3,7 @@ import type { MonotonicMs } from '../../../base/units.js';
 import type { ConnectionId, Sockets } from '../../../native/sockets.js';
 import { ResponseQueue } from '../../response-queue.js';
 import { KnownHead } from './known-head.js';
+import type { ShardService } from '../../../service/service.js';
 
 const EMPTY = Buffer.alloc(0);
 const LOOK_AGAIN_MS = 2;
@@ -25,6 +26,7 @@ export type HotTask = {
 export class HotConnection {
   readonly id: ConnectionId;
   readonly sockets: Sockets;
+  readonly service: ShardService;
   readonly answers: ResponseQueue<HotAnswer>;
   readonly known = new KnownHead();
   activeMs: MonotonicMs;
@@ -49,9 +51,10 @@ export class HotConnection {
   #leftBytes = 0;
   #stalledSinceMs: MonotonicMs = 0;
 
-  constructor(id: ConnectionId, sockets: Sockets, nowMs: MonotonicMs) {
+  constructor(id: ConnectionId, sockets: Sockets, service: ShardService, nowMs: MonotonicMs) {
     this.id = id;
     this.sockets = sockets;
+    this.service = service;
     this.activeMs = nowMs;
     this.answers = new ResponseQueue((answer) => this.#send(answer));
   }

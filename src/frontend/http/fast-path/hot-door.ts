@@ -15,12 +15,8 @@ import {
 } from '../../../base/limits.js';
 import type { GroupKey } from '../../../base/group.js';
 import type { MonotonicMs } from '../../../base/units.js';
-import type { HandlerContext } from '../../../service/context.js';
 import { choosePartition } from '../handlers/produce/place-record.js';
-import type { TurnBatches } from '../../../partition/turn-batches.js';
-import type { ConnectionId, Sockets } from '../../../native/sockets.js';
-import type { Logger } from '../../../observability/logger.js';
-import { REFUSALS, type ShardCounters } from '../../../observability/shard-counters.js';
+import type { ConnectionId } from '../../../native/sockets.js';
 import { HotConnection } from './hot-connection.js';
 import { answerProduce } from './hot-produce.js';
 import { answerMany } from './hot-produce-many.js';
@@ -28,6 +24,9 @@ import { type HotRequest, hotRequestOf } from './hot-request.js';
 import { HotRead, type HotReadOptions } from './hot-read.js';
 import { HotStream } from './hot-stream.js';
 import type { UnderstoodHead } from './known-head.js';
+import type { ShardService } from '../../../service/service.js';
+import type { ShardFrontEnd, ShardHost } from '../../front-end.js';
+import { type Visitors, visitorsOf } from '../visitors.js';
 
 /** How soon a connection whose answers are not sent yet is looked at again. */
 const LOOK_AGAIN_MS = 5;
@@ -36,22 +35,6 @@ const UNREAD_BYTES_MAX = 64 << 10;
 /** Answers with records that a client may leave waiting before it gets another one. */
 const ANSWERS_AHEAD_BYTES = 256 << 10;
 
-export type HotDoorOptions = {
-  readonly sockets: Sockets;
-  readonly context: HandlerContext;
-  readonly batches: TurnBatches;
-  readonly logger: Logger;
-  readonly counters: ShardCounters;
-  /** socket.send.buffer.bytes; -1 leaves it to the system. */
-  readonly sendBufferBytes: number;
-  /** This shard's part of max.connections */
-  readonly connectionsMax: number;
-  /** Whether this very shard owns the partition. */
-  readonly isHere: (group: GroupKey) => boolean;
-  /** The framework's from here on. */
-  readonly handOver: (fd: number, unread: Buffer) => void;
-};
-
 /** `whole` are all bytes of the request. */
 type Hot = UnderstoodHead & { readonly body: Buffer; readonly whole: Buffer };
 
@@ -59,41 +42,25 @@ type Hot = UnderstoodHead & { readonly body: Buffer; readonly whole: Buffer };
 const BY_BODY = 'by-body';
 type HotGroup = GroupKey | typeof BY_BODY;
 
-export class HotDoor {
-  readonly #options: HotDoorOptions;
+export class HotDoor implements ShardFrontEnd {
+  readonly #host: ShardHost;
+  readonly #visitors: Visitors;
   readonly #connections = new Map<ConnectionId, HotConnection>();
 
-  constructor(options: HotDoorOptions) {
-    this.#options = options;
+  constructor(host: ShardHost) {
+    this.#host = host;
+    this.#visitors = visitorsOf(host.config);
   }
 
-  get connectionCount(): number {
-    return this.#connections.size;
-  }
-
-  adopt(fd: number): void {
-    const { sockets, logger, counters, connectionsMax, sendBufferBytes } = this.#options;
-    const id = sockets.adopt(fd);
-    if (this.#connections.size >= connectionsMax) {
-      const client = sockets.remoteAddress(id);
-      const connections = this.#connections.size;
-      logger.warn({ client, connections }, 'too many HTTP connections');
-      counters.add('refusals', REFUSALS.indexOf('http-connection'));
-      sockets.close(id);
-      return;
-    }
+  accept(id: ConnectionId, service: ShardService): void {
+    const { sockets } = this.#host;
     sockets.setRaw(id);
     sockets.setHalfOpen(id);
-    if (sendBufferBytes > 0) sockets.setSendBufferBytes(id, sendBufferBytes);
-    this.#connections.set(id, new HotConnection(id, sockets, this.#nowMs()));
-  }
-
-  owns(id: ConnectionId): boolean {
-    return this.#connections.has(id);
+    this.#connections.set(id, new HotConnection(id, sockets, service, this.#nowMs()));
   }
 
   /** Whatever arrived; good until the turn is over. */
-  onBytes(id: ConnectionId, bytes: Buffer, start: number, length: number): void {
+  onData(id: ConnectionId, bytes: Buffer, start: number, length: number): void {
     const connection = this.#connections.get(id);
     if (connection === undefined || connection.hasFinalRequest) return;
     connection.activeMs = this.#nowMs();
@@ -105,7 +72,7 @@ export class HotDoor {
     connection.keep(bytes.subarray(start, start + length));
     if (isLeaving || connection.unreadBytes < connection.neededBytes) return;
     if (task === null && !isHeld) this.#resume(connection);
-    else if (connection.unreadBytes > UNREAD_BYTES_MAX) this.#options.sockets.pauseReading(id);
+    else if (connection.unreadBytes > UNREAD_BYTES_MAX) this.#host.sockets.pauseReading(id);
   }
 
   /** The client has said all it wants to: it is answered, then the connection ends. */
@@ -115,7 +82,7 @@ export class HotDoor {
     // Half a request is the framework's to refuse.
     if (connection.unread !== null && connection.task === null) this.#leave(connection);
     // Nobody can tell a client that only listens from one that has gone.
-    else if (connection.task?.isEndless === true) this.#options.sockets.close(id);
+    else if (connection.task?.isEndless === true) this.#host.sockets.close(id);
     else connection.closeWhenQuiet();
   }
 
@@ -133,7 +100,7 @@ export class HotDoor {
   }
 
   /** Ends what stands still, and lets go of who waits to leave; call now and then. */
-  keepHouse(): void {
+  tick(): void {
     const nowMs = this.#nowMs();
     for (const connection of this.#connections.values()) {
       // A queue that was never half full drains unheard.
@@ -144,19 +111,19 @@ export class HotDoor {
       const quietMs = nowMs - connection.activeMs;
       const isLate = isUnfinished && quietMs > HTTP_HEADERS_MS_MAX;
       const isIdle = connection.isIdle && quietMs > HTTP_IDLE_MS_MAX;
-      if (isStalled || isIdle) this.#options.sockets.close(connection.id);
+      if (isStalled || isIdle) this.#host.sockets.close(connection.id);
       // The framework knows what to say to half a request.
       else if (isLate) this.#leave(connection);
     }
   }
 
   /** Stops reading: what is being worked on is still answered. */
-  pauseAll(): void {
-    for (const id of this.#connections.keys()) this.#options.sockets.pauseReading(id);
+  stop(): void {
+    for (const id of this.#connections.keys()) this.#host.sockets.pauseReading(id);
   }
 
   #nowMs(): MonotonicMs {
-    return this.#options.context.clock.monotonicMs();
+    return this.#host.clock.monotonicMs();
   }
 
   #read(connection: HotConnection, bytes: Buffer, start: number, end: number): void {
@@ -164,7 +131,7 @@ export class HotDoor {
     while (at < end && this.#connections.has(connection.id)) {
       const understood = this.#understand(connection, bytes, at, end);
       if (understood === 'incomplete') break;
-      const group = understood === null ? null : this.#groupOf(understood.request);
+      const group = understood === null ? null : this.#groupOf(connection, understood.request);
       if (understood === null || group === null) {
         this.#leaveWith(connection, bytes.subarray(at, end));
         return;
@@ -205,7 +172,7 @@ export class HotDoor {
     if (again !== null) return again;
     const head = readRequestHead(bytes, start, end);
     if (head === 'incomplete') return head;
-    if (head === 'other' || !this.#options.context.visitors.isOwnHost(head.host)) return null;
+    if (head === 'other' || !this.#visitors.isOwnHost(head.host)) return null;
     const request = hotRequestOf(head);
     if (request === null) return null;
     if (head.contentLength > HTTP_HOT_BODY_BYTES_MAX) return null;
@@ -216,18 +183,18 @@ export class HotDoor {
 
   /** False: the body says that it is not for here. */
   #serve(connection: HotConnection, group: HotGroup, hot: Hot): boolean {
-    const { context, counters } = this.#options;
+    const { counters } = this.#host;
     const { head, request, body } = hot;
     if (request.kind === 'produce-many') {
-      return answerMany(this.#options, connection, head, request, body);
+      return answerMany(counters, connection, head, request, body);
     }
     assert(group !== BY_BODY, 'the request names its partition', { kind: request.kind });
     if (request.kind === 'produce') {
-      answerProduce(this.#options, connection, group, head, request, body);
+      answerProduce(counters, connection, group, head, request, body);
       return true;
     }
     const onEnd = (): void => this.#endTask(connection);
-    const task = { context, counters, connection, group, head, onEnd };
+    const task = { context: connection.service, counters, connection, group, head, onEnd };
     if (request.kind === 'read') return this.#startRead({ request, ...task }, hot);
     const stream = new HotStream({ request, ...task });
     connection.task = stream;
@@ -253,7 +220,7 @@ export class HotDoor {
 
   #endTask(connection: HotConnection): void {
     connection.task = null;
-    this.#options.sockets.resumeReading(connection.id);
+    this.#host.sockets.resumeReading(connection.id);
     // Its answer comes before those of what has waited.
     setImmediate(() => this.#resume(connection));
   }
@@ -263,7 +230,7 @@ export class HotDoor {
    * who asks for more than it takes is to take it first.
    */
   #mustWait(connection: HotConnection, { kind }: HotRequest): boolean {
-    const { sockets } = this.#options;
+    const { sockets } = this.#host;
     if (kind === 'produce' || kind === 'produce-many') return false;
     const resume = (): void => this.#resume(connection);
     if (connection.answers.size > 0) connection.onQuiet = resume;
@@ -275,11 +242,11 @@ export class HotDoor {
   }
 
   /** Null: not for here. */
-  #groupOf(request: HotRequest): HotGroup | null {
+  #groupOf({ service }: HotConnection, request: HotRequest): HotGroup | null {
     if (request.kind === 'produce-many') return BY_BODY;
-    const group = choosePartition(this.#options.context, request);
+    const group = choosePartition(service, request);
     // A file of another shard is not for this one's sockets.
-    const mayServe = group === null || request.kind === 'produce' || this.#options.isHere(group);
+    const mayServe = group === null || request.kind === 'produce' || service.isOnThisShard(group);
     return mayServe ? group : null;
   }
 
@@ -289,7 +256,7 @@ export class HotDoor {
     if (!this.#connections.has(connection.id) || isOver) return;
     // Another one has begun since this was asked for: its answer comes first, and so does its end.
     if (connection.task !== null) return;
-    if (connection.isHeld) this.#options.sockets.resumeReading(connection.id);
+    if (connection.isHeld) this.#host.sockets.resumeReading(connection.id);
     connection.isHeld = false;
     const unread = connection.takeUnread();
     if (unread.length > 0) this.#read(connection, unread, 0, unread.length);
@@ -302,7 +269,7 @@ export class HotDoor {
 
   #leave(connection: HotConnection): void {
     connection.isLeaving = true;
-    this.#options.sockets.pauseReading(connection.id);
+    this.#host.sockets.pauseReading(connection.id);
     this.#tryLeave(connection);
   }
 
@@ -315,16 +282,7 @@ export class HotDoor {
   }
 
   #giveAway(connection: HotConnection): void {
-    const { sockets, handOver } = this.#options;
-    let given: { fd: number; leftover: Buffer };
-    try {
-      given = sockets.detach(connection.id);
-    } catch (error) {
-      // It ended meanwhile, and its closed event is on the way.
-      if ((error as NodeJS.ErrnoException).code !== 'ENOTCONN') throw error;
-      return;
-    }
-    this.#connections.delete(connection.id);
-    handOver(given.fd, Buffer.concat([connection.takeUnread(), given.leftover]));
+    const { id } = connection;
+    if (this.#host.moveToMain(id, connection.takeUnread())) this.#connections.delete(id);
   }
 }

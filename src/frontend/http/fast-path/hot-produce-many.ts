@@ -12,8 +12,9 @@ import { cutBody } from './cut-bodies.js';
 import { formatOf } from '../body/record-bodies.js';
 import type { RequestHead } from './request-head.js';
 import type { HotConnection } from './hot-connection.js';
-import { okText, PRODUCE, problemBytes, type ProduceParts } from './hot-produce.js';
+import { okText, PRODUCE, problemBytes } from './hot-produce.js';
 import type { HotProduceMany } from './hot-request.js';
+import type { ShardCounters } from '../../../observability/shard-counters.js';
 
 /** Where the shares of a request begin; null as long as it is not known, or when it failed. */
 type Placing = {
@@ -28,18 +29,18 @@ type Placing = {
  * and perhaps to say what is wrong with it.
  */
 export function answerMany(
-  parts: ProduceParts,
+  counters: ShardCounters,
   connection: HotConnection,
   { isKeepAlive, contentType }: RequestHead,
   { topic: name, partition, acks, timeoutMs }: HotProduceMany,
   body: Buffer,
 ): boolean {
-  const { context, batches, counters } = parts;
-  const topic = topicToWrite(context, name);
+  const { service } = connection;
+  const topic = topicToWrite(service, name);
   const format = formatOf(contentType ?? '', body);
   if (topic === null || format === null) return false;
   const { topicId, partitions, batchBytesMax, anyPartition } = topic;
-  const nowMs = context.clock.wallMs();
+  const nowMs = service.clock.wallMs();
   const cut = cutBody(body, { format, partition, partitions, batchBytesMax, anyPartition, nowMs });
   if (cut === null) return false;
   const slot = connection.answers.reserve();
@@ -49,7 +50,7 @@ export function answerMany(
   const placing: Placing = { cut, offsets, problems: [], open: shares.length };
   const wish = { acks, timeoutMs: timeoutMs ?? PRODUCE_MS_DEFAULT };
   shares.forEach((share, i) => {
-    batches.addBlocks(
+    service.publishBlocks(
       { topicId, partition: share.partition },
       share,
       wish,
@@ -59,7 +60,7 @@ export function answerMany(
         placing.open -= 1;
         if (placing.open > 0) return;
         releaseBlocks(cut);
-        counters.observe('httpRequests', PRODUCE, context.clock.monotonicMs() - startMs);
+        counters.observe('httpRequests', PRODUCE, service.clock.monotonicMs() - startMs);
         const content = answerOf(placing, !isKeepAlive);
         connection.answers.fill(slot, { content, isLast: !isKeepAlive });
       },

@@ -1,23 +1,13 @@
 /** One record by HTTP, from the bytes of its body to the bytes of its answer. Shard thread. */
 import { STATUS_CODES } from 'node:http';
 import type { GroupKey } from '../../../base/group.js';
-import type { HandlerContext } from '../../../service/context.js';
 import { placeRecord } from '../handlers/produce/place-record.js';
 import { partitionProblem, type Problem } from '../handlers/problem.js';
-import type { TurnBatches } from '../../../partition/turn-batches.js';
 import { HTTP_KINDS, type ShardCounters } from '../../../observability/shard-counters.js';
 import { PROBLEM_TYPE, problemText, RETRY_AFTER_S } from '../problem-json.js';
 import type { RequestHead } from './request-head.js';
 import type { HotConnection } from './hot-connection.js';
 import type { HotProduce } from './hot-request.js';
-
-export type ProduceParts = {
-  readonly context: HandlerContext;
-  readonly batches: TurnBatches;
-  readonly counters: ShardCounters;
-  /** Whether this very shard owns the partition. */
-  readonly isHere: (group: GroupKey) => boolean;
-};
 
 export const PRODUCE = HTTP_KINDS.indexOf('produce');
 const OK_HEAD = 'HTTP/1.1 200 OK\r\ncontent-type: application/json; charset=utf-8\r\n';
@@ -26,7 +16,7 @@ const OK_HEAD_CLOSING = OK_HEAD + CLOSE;
 
 /** `body` is good until the turn is over. */
 export function answerProduce(
-  parts: ProduceParts,
+  counters: ShardCounters,
   connection: HotConnection,
   group: GroupKey,
   { isKeepAlive, contentType }: RequestHead,
@@ -35,13 +25,13 @@ export function answerProduce(
 ): void {
   const slot = connection.answers.reserve();
   const isLast = !isKeepAlive;
-  const { clock } = parts.context;
+  const { service } = connection;
   const startMs = connection.activeMs;
   const { partition } = group;
-  const value = parts.isHere(group) ? body : Buffer.from(body);
+  const value = service.isOnThisShard(group) ? body : Buffer.from(body);
   const record = { key, contentType, value, acks, timeoutMs };
-  placeRecord(parts, group, record, (error, message, offset) => {
-    parts.counters.observe('httpRequests', PRODUCE, clock.monotonicMs() - startMs);
+  placeRecord(service, group, record, (error, message, offset) => {
+    counters.observe('httpRequests', PRODUCE, service.clock.monotonicMs() - startMs);
     const content =
       error === null
         ? okText(`{"partition":${partition},"offset":${offset}}`, isLast)

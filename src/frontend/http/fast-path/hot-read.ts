@@ -8,7 +8,6 @@
 import { HTTP_HOT_READ_BYTES_MAX } from '../../../base/limits.js';
 import type { GroupKey } from '../../../base/group.js';
 import type { MonotonicMs, Offset } from '../../../base/units.js';
-import type { HandlerContext } from '../../../service/context.js';
 import { onNews } from '../handlers/read/leader-reads.js';
 import type { BatchRange, FetchOutcome } from '../handlers/read/stream.js';
 import { readAt } from '../../../native/files.js';
@@ -18,9 +17,10 @@ import { NDJSON_TYPE } from '../body/body.js';
 import type { RequestHead } from './request-head.js';
 import type { HotConnection } from './hot-connection.js';
 import type { HotReadRequest } from './hot-request.js';
+import type { ShardService } from '../../../service/service.js';
 
 export type HotReadOptions = {
-  readonly context: HandlerContext;
+  readonly context: ShardService;
   readonly counters: ShardCounters;
   readonly connection: HotConnection;
   readonly group: GroupKey;

@@ -10,7 +10,6 @@
 import { HTTP_STREAM_AHEAD_BYTES } from '../../../base/limits.js';
 import type { GroupKey } from '../../../base/group.js';
 import type { MonotonicMs, Offset } from '../../../base/units.js';
-import type { HandlerContext } from '../../../service/context.js';
 import { onNews } from '../handlers/read/leader-reads.js';
 import { outOfRange, partitionProblem, Problem } from '../handlers/problem.js';
 import type { Extent } from '../handlers/read/stream.js';
@@ -21,9 +20,10 @@ import { earlierEndOf, etagOf, selectBytes, type StreamSelection } from '../stre
 import type { HotConnection } from './hot-connection.js';
 import { problemBytes } from './hot-produce.js';
 import type { HotStreamRequest } from './hot-request.js';
+import type { ShardService } from '../../../service/service.js';
 
 export type HotStreamOptions = {
-  readonly context: HandlerContext;
+  readonly context: ShardService;
   readonly counters: ShardCounters;
   readonly connection: HotConnection;
   readonly group: GroupKey;

@@ -4,7 +4,7 @@ import { inSyncSeenByClients, leaderSeenByClients } from '../../../control/image
 import type { TopicImage } from '../../../control/image/image.js';
 import type { ControlError } from '../../../control/operations.js';
 import type { HttpContext } from './context.js';
-import { refuseInternalTopic } from '../../kafka/handlers/internal-topics.js';
+import { refuseInternalTopic } from '../../../service/internal-topics.js';
 import { Problem } from './problem.js';
 import { topicNamed } from './topics.js';
 

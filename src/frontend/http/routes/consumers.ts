@@ -9,7 +9,6 @@ import type { Consumer } from '../handlers/consumer/consumer.js';
 import { Consumers } from '../handlers/consumer/consumers.js';
 import type { TopicPartitionOffset } from '../handlers/consumer/owned.js';
 import type { SubscriptionRequest } from '../handlers/consumer/subscription.js';
-import type { HttpContext } from '../handlers/context.js';
 import { Problem } from '../handlers/problem.js';
 import { baseUriOf } from '../base-uri.js';
 import { readBody } from '../body/body.js';
@@ -17,6 +16,7 @@ import { checked, checkedBody } from '../checked.js';
 import { restAnswers } from '../openapi.js';
 import { V2_BINARY_TYPE, V2_JSON_TYPE, V2_TYPE } from '../rest-shape.js';
 import { jsonArray, sendText } from '../body/text-body.js';
+import { systemClock } from '../../../base/clock.js';
 import * as Shape from './consumer-schemas.js';
 
 const EXPIRE_EVERY_MS = 5_000;
@@ -32,20 +32,20 @@ type Read = Instance & { Querystring: Static<typeof Shape.RecordsQuery> };
 const v2 = [V2_TYPE];
 const done = restAnswers(204, 'It is done.', null);
 
-export function consumerRoutes(app: FastifyInstance, context: HttpContext): void {
-  const consumers = new Consumers(context);
+export function consumerRoutes(app: FastifyInstance): void {
+  const consumers = new Consumers(systemClock);
   const timer = setInterval(() => consumers.expire(), EXPIRE_EVERY_MS);
   app.addHook('preClose', async () => {
     clearInterval(timer);
     await consumers.close();
   });
-  instanceRoutes(app, context, consumers);
+  instanceRoutes(app, consumers);
   subscriptionRoutes(app, consumers);
   recordRoutes(app, consumers);
-  offsetRoutes(app, context, consumers);
+  offsetRoutes(app, consumers);
 }
 
-function instanceRoutes(app: FastifyInstance, context: HttpContext, consumers: Consumers): void {
+function instanceRoutes(app: FastifyInstance, consumers: Consumers): void {
   const create = {
     summary: 'Make a consumer instance on this node (v2).',
     params: Shape.GroupParams,
@@ -56,7 +56,7 @@ function instanceRoutes(app: FastifyInstance, context: HttpContext, consumers: C
     const { group: groupId } = request.params;
     const body = checkedBody(request, Shape.NewConsumer);
     const waitMs = Number(body['consumer.request.timeout.ms'] ?? WAIT_MS_DEFAULT);
-    const { options } = consumers.create({
+    const { options } = consumers.create(request.service, {
       groupId,
       name: body.name ?? null,
       clientHost: request.ip,
@@ -67,7 +67,7 @@ function instanceRoutes(app: FastifyInstance, context: HttpContext, consumers: C
     });
     const { instanceId } = options;
     const path = `/consumers/${encodeURIComponent(groupId)}/instances/${instanceId}`;
-    const baseUri = baseUriOf(request.headers, context.baseUri);
+    const baseUri = baseUriOf(request.headers, request.service.baseUri);
     const made = { instance_id: instanceId, base_uri: `${baseUri}${path}` };
     return reply.type(V2_TYPE).send(made);
   });
@@ -159,7 +159,7 @@ function recordRoutes(app: FastifyInstance, consumers: Consumers): void {
   });
 }
 
-function offsetRoutes(app: FastifyInstance, context: HttpContext, consumers: Consumers): void {
+function offsetRoutes(app: FastifyInstance, consumers: Consumers): void {
   const { InstanceParams: params } = Shape;
   const act = actor(consumers);
   const commit = {
@@ -171,7 +171,7 @@ function offsetRoutes(app: FastifyInstance, context: HttpContext, consumers: Con
   };
   app.post<Instance>(`${INSTANCE}/offsets`, { schema: commit }, (request, reply) => {
     const { offsets = null } = checkedBody(request, Shape.MaybeOffsets);
-    const { isV2CommitPlusOne } = context.settings;
+    const { isV2CommitPlusOne } = request.service.settings;
     const next = offsets !== null && isV2CommitPlusOne ? offsets.map(plusOne) : offsets;
     return act(request, reply, (consumer) => consumer.commit(next));
   });

@@ -11,7 +11,6 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import Type, { type Static } from 'typebox';
 import { HTTP_EVENT_STREAMS_MAX } from '../../../base/limits.js';
 import type { Offset } from '../../../base/units.js';
-import type { HttpContext } from '../handlers/context.js';
 import { recordsFrom } from '../handlers/read/events.js';
 import { Problem } from '../handlers/problem.js';
 import type { ReadResult } from '../handlers/read/read.js';
@@ -50,7 +49,7 @@ type Events = {
   Headers: Static<typeof EventsHeaders>;
 };
 
-export function eventRoutes(app: FastifyInstance, context: HttpContext, logger: Logger): void {
+export function eventRoutes(app: FastifyInstance, logger: Logger): void {
   const streams = new Set<EventStream>();
   app.addHook('preClose', async () => {
     await Promise.all([...streams].map((stream) => stream.close()));
@@ -60,15 +59,15 @@ export function eventRoutes(app: FastifyInstance, context: HttpContext, logger: 
     '/topics/:topic/partitions/:partition/events',
     // A HEAD of what never ends would never be answered.
     { exposeHeadRoute: false, schema, errorHandler: reconnectIfTransient },
-    async ({ params, query, headers }, reply) => {
+    async ({ service, params, query, headers }, reply) => {
       const { topic } = params;
-      const group = partitionOf(topicNamed(context, topic), params.partition);
+      const group = partitionOf(topicNamed(service, topic), params.partition);
       if (streams.size >= HTTP_EVENT_STREAMS_MAX) throw tooMany();
       const from = resumedAt(headers['last-event-id']) ?? offsetOf(query.offset ?? 'latest');
       const stream = new EventStream(reply.raw);
       streams.add(stream);
       reply.raw.once('close', () => streams.delete(stream));
-      const batches = recordsFrom(context, { topic, group, from }, stream.gone);
+      const batches = recordsFrom(service, { topic, group, from }, stream.gone);
       // What is wrong with the request is an answer of its own; then the stream begins.
       let next = await batches.next();
       reply.hijack();

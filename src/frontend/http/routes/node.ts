@@ -1,7 +1,6 @@
 /** What a node says of itself: alive, ready, and the document that `lograft status` prints. */
 import type { FastifyInstance } from 'fastify';
 import Type from 'typebox';
-import type { HttpContext } from '../handlers/context.js';
 import { Problem } from '../handlers/problem.js';
 import { JSON_TYPE } from '../body/body.js';
 import { answers } from '../openapi.js';
@@ -30,22 +29,22 @@ const metrics = {
   response: answers(200, 'Each of them is in docs/metrics.md.', Type.String(), [METRICS_TYPE]),
 };
 
-export function nodeRoutes(app: FastifyInstance, context: HttpContext): void {
-  app.get('/livez', { schema: live }, () => ({ status: 'ok', nodeId: context.nodeId }));
+export function nodeRoutes(app: FastifyInstance): void {
+  app.get('/livez', { schema: live }, ({ service }) => ({ status: 'ok', nodeId: service.nodeId }));
 
-  app.get('/readyz', { schema: ready }, () => {
-    const missing = context.unready();
+  app.get('/readyz', { schema: ready }, ({ service }) => {
+    const missing = service.unready();
     if (missing.length > 0) {
       throw new Problem(503, 'NOT_READY', `not ready: ${missing.join('; ')}`, { missing });
     }
-    return { status: 'ok', nodeId: context.nodeId };
+    return { status: 'ok', nodeId: service.nodeId };
   });
 
-  app.get('/metrics', { schema: metrics }, async (_request, reply) => {
-    return reply.type(METRICS_TYPE).send(await context.metrics());
+  app.get('/metrics', { schema: metrics }, async ({ service }, reply) => {
+    return reply.type(METRICS_TYPE).send(await service.metrics());
   });
 
-  app.get('/cluster', { schema: cluster }, async (_request, reply) => {
-    return reply.type(JSON_TYPE).send(await context.status());
+  app.get('/cluster', { schema: cluster }, async ({ service }, reply) => {
+    return reply.type(JSON_TYPE).send(await service.status());
   });
 }

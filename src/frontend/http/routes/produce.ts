@@ -83,17 +83,13 @@ const produceSchema = {
 
 type Produce = { Params: Static<typeof TopicParams>; Querystring: Static<typeof ProduceQuery> };
 
-export function produceRoutes(
-  app: FastifyInstance,
-  context: HttpContext,
-  queue: ProduceQueue,
-): void {
+export function produceRoutes(app: FastifyInstance, queue: ProduceQueue): void {
   app.post<Produce>('/topics/:topic/records', { schema: produceSchema }, async (request, reply) => {
     checkPercentEncoding(request.url);
     const { result, isMany } = await queue.run(request, async (bytes, onSubmitted) => {
       const body = decodeRecordBody(request.headers['content-type'] ?? null, bytes);
       const isMany = body.format !== 'single';
-      return { result: await produce(context, request, body, onSubmitted), isMany };
+      return { result: await produce(request.service, request, body, onSubmitted), isMany };
     });
     return sendResult(reply, result, isMany);
   });

@@ -2,7 +2,6 @@
 import type { FastifyInstance } from 'fastify';
 import Type, { type Static } from 'typebox';
 import { HTTP_RECORDS_MAX, HTTP_WAIT_MS_MAX } from '../../../base/limits.js';
-import type { HttpContext } from '../handlers/context.js';
 import { READ_RECORDS_DEFAULT, readRecords } from '../handlers/read/read.js';
 import { partitionOf, topicNamed } from '../handlers/topics.js';
 import { JSON_TYPE, NDJSON_TYPE } from '../body/body.js';
@@ -61,18 +60,18 @@ const readSchema = {
 
 type Read = { Params: Static<typeof PartitionParams>; Querystring: Static<typeof ReadQuery> };
 
-export function recordRoutes(app: FastifyInstance, context: HttpContext): void {
+export function recordRoutes(app: FastifyInstance): void {
   app.get<Read>(
     '/topics/:topic/partitions/:partition/records',
     { schema: readSchema },
     async (request, reply) => {
       const { params, query } = request;
-      const group = partitionOf(topicNamed(context, params.topic), params.partition);
+      const group = partitionOf(topicNamed(request.service, params.topic), params.partition);
       const { offset = 'earliest', max = READ_RECORDS_DEFAULT, wait = 0 } = query;
       const gone = new AbortController();
       reply.raw.once('close', () => gone.abort());
       const asked = { offset: offsetOf(offset), max, waitMs: wait };
-      const found = await readRecords(context, group, asked, gone.signal);
+      const found = await readRecords(request.service, group, asked, gone.signal);
       return sendRecords(request, reply, found);
     },
   );

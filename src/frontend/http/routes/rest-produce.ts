@@ -2,7 +2,6 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import Type from 'typebox';
 import { HTTP_RECORDS_MAX } from '../../../base/limits.js';
-import type { HttpContext } from '../handlers/context.js';
 import { Problem } from '../handlers/problem.js';
 import { type EmbeddedFormat, produceRest } from '../handlers/produce/rest-produce.js';
 import { readRestRecords } from '../handlers/produce/rest-records.js';
@@ -80,19 +79,20 @@ const toPartition = {
 
 type Produce = { Params: { topic: string; partition?: number } };
 
-export function restProduceRoutes(
-  app: FastifyInstance,
-  context: HttpContext,
-  queue: ProduceQueue,
-): void {
+export function restProduceRoutes(app: FastifyInstance, queue: ProduceQueue): void {
   const handler = async (request: FastifyRequest<Produce>, reply: FastifyReply) => {
     const format = formatOf(request);
     const { topic: name, partition = null } = request.params;
     const { status, body } = await queue.run(request, (bytes, onSubmitted) => {
-      const topic = topicNamed(context, name);
+      const topic = topicNamed(request.service, name);
       if (partition !== null) partitionOf(topic, partition);
       const json = toUtf8(bytes, request.headers['content-type'] ?? '');
-      return produceRest(context, topic, readRestRecords(json, format, partition), onSubmitted);
+      return produceRest(
+        request.service,
+        topic,
+        readRestRecords(json, format, partition),
+        onSubmitted,
+      );
     });
     if (status === 503) reply.header('retry-after', RETRY_AFTER_S);
     return reply.code(status).type(V2_TYPE).send(body);

@@ -54,21 +54,21 @@ type Stream = {
   Headers: Static<typeof StreamHeaders>;
 };
 
-export function streamRoutes(app: FastifyInstance, context: HttpContext): void {
+export function streamRoutes(app: FastifyInstance): void {
   app.get<Stream>(
     '/topics/:topic/partitions/:partition/stream',
     { schema },
-    async ({ method, params, query, headers }, reply) => {
-      const group = partitionOf(topicNamed(context, params.topic), params.partition);
+    async ({ service, method, params, query, headers }, reply) => {
+      const group = partitionOf(topicNamed(service, params.topic), params.partition);
       const { offset = 'earliest', end = null, follow: isFollowing = false } = query;
-      const { extent, range } = await select(context, {
+      const { extent, range } = await select(service, {
         group,
         offset: offsetOf(offset),
         end,
         isFollowing,
         range: headers.range ?? null,
         ifRange: headers['if-range'] ?? null,
-        isNameReused: headers.range !== undefined && (await context.wasTopicDeleted(params.topic)),
+        isNameReused: headers.range !== undefined && (await service.wasTopicDeleted(params.topic)),
       });
       reply.hijack();
       const head = streamHeaders(extent, range, isFollowing, etagOf(group, extent));
@@ -78,7 +78,7 @@ export function streamRoutes(app: FastifyInstance, context: HttpContext): void {
       reply.raw.flushHeaders();
       const gone = new AbortController();
       reply.raw.once('close', () => gone.abort());
-      const pieces = readAhead(streamPieces(context, group, extent, isFollowing, gone.signal));
+      const pieces = readAhead(streamPieces(service, group, extent, isFollowing, gone.signal));
       const body = range === null ? pieces : skipBytes(pieces, range);
       // Too late for another answer: who is cut off sees that bytes are missing.
       await pipeline(body, reply.raw).catch(() => reply.raw.destroy());

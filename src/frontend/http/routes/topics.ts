@@ -1,7 +1,6 @@
 /** Topics: list, describe, create, delete. The shapes are those of the known REST proxies' v2. */
 import type { FastifyInstance } from 'fastify';
 import Type, { type Static } from 'typebox';
-import type { HttpContext } from '../handlers/context.js';
 import { placeOf } from '../handlers/read/leader-reads.js';
 import { badRequest } from '../handlers/problem.js';
 import {
@@ -100,9 +99,9 @@ const remove = {
   response: answers(204, 'It is deleted.', null),
 };
 
-export function topicRoutes(app: FastifyInstance, context: HttpContext): void {
+export function topicRoutes(app: FastifyInstance): void {
   app.get('/topics', { schema: list }, (request, reply) => {
-    const topics = [...context.image().topics.values()].filter((t) => !t.isInternal);
+    const topics = [...request.service.image().topics.values()].filter((t) => !t.isInternal);
     return reply.type(jsonTypeFor(request)).send(topics.map(({ name }) => name));
   });
 
@@ -110,8 +109,8 @@ export function topicRoutes(app: FastifyInstance, context: HttpContext): void {
     '/topics/:topic',
     { schema: describe },
     (request, reply) => {
-      const topic = topicNamed(context, request.params.topic);
-      return reply.type(jsonTypeFor(request)).send(describeTopic(context, topic));
+      const topic = topicNamed(request.service, request.params.topic);
+      return reply.type(jsonTypeFor(request)).send(describeTopic(request.service, topic));
     },
   );
 
@@ -119,7 +118,10 @@ export function topicRoutes(app: FastifyInstance, context: HttpContext): void {
     '/topics/:topic/partitions',
     { schema: allPartitions },
     (request, reply) => {
-      const { partitions } = describeTopic(context, topicNamed(context, request.params.topic));
+      const { partitions } = describeTopic(
+        request.service,
+        topicNamed(request.service, request.params.topic),
+      );
       return reply.type(jsonTypeFor(request)).send(partitions);
     },
   );
@@ -128,9 +130,11 @@ export function topicRoutes(app: FastifyInstance, context: HttpContext): void {
     '/topics/:topic/partitions/:partition',
     { schema: onePartition },
     (request, reply) => {
-      const topic = topicNamed(context, request.params.topic);
+      const topic = topicNamed(request.service, request.params.topic);
       const { partition } = partitionOf(topic, request.params.partition);
-      return reply.type(jsonTypeFor(request)).send(describePartition(context, topic, partition));
+      return reply
+        .type(jsonTypeFor(request))
+        .send(describePartition(request.service, topic, partition));
     },
   );
 
@@ -139,23 +143,23 @@ export function topicRoutes(app: FastifyInstance, context: HttpContext): void {
     { schema: offsets },
     async (request, reply) => {
       const { topic, partition } = request.params;
-      const key = partitionOf(topicNamed(context, topic), partition);
+      const key = partitionOf(topicNamed(request.service, topic), partition);
       // In this order, a concurrent trim cannot put the beginning after the end.
-      const start = await placeOf(context, key, 'earliest');
-      const end = await placeOf(context, key, 'latest');
+      const start = await placeOf(request.service, key, 'earliest');
+      const end = await placeOf(request.service, key, 'latest');
       return reply.type(jsonTypeFor(request)).send({ beginning_offset: start, end_offset: end });
     },
   );
 
   app.get('/brokers', { schema: brokers }, (request, reply) => {
-    const live = [...context.image().brokers.values()].filter(({ isFenced }) => !isFenced);
+    const live = [...request.service.image().brokers.values()].filter(({ isFenced }) => !isFenced);
     const ids = live.map(({ nodeId }) => nodeId).sort((a, b) => a - b);
     return reply.type(jsonTypeFor(request)).send({ brokers: ids });
   });
 
   app.post('/topics', { schema: create }, async (request, reply) => {
     const body = checkedBody(request, NewTopic, badRequest);
-    const created = await createTopic(context, body);
+    const created = await createTopic(request.service, body);
     const location = `${pathPrefixOf(request.headers)}/topics/${created.name}`;
     return reply.code(201).header('location', location).send(created);
   });
@@ -163,8 +167,8 @@ export function topicRoutes(app: FastifyInstance, context: HttpContext): void {
   app.delete<{ Params: Static<typeof TopicParams> }>(
     '/topics/:topic',
     { schema: remove },
-    async ({ params }, reply) => {
-      await deleteTopic(context, params.topic);
+    async ({ service, params }, reply) => {
+      await deleteTopic(service, params.topic);
       return reply.code(204).send();
     },
   );

@@ -26,22 +26,22 @@ type OfConfig = { Params: Static<typeof Shape.ConfigParams> };
 type OfLag = { Params: Static<typeof Shape.LagParams> };
 type OfGroup = { Params: Static<typeof Shape.GroupParams> };
 
-export function v3Routes(app: FastifyInstance, node: HttpContext): void {
-  clusterRoutes(app, node);
-  topicRoutes(app, node);
-  configRoutes(app, node);
-  changeRoutes(app, node);
-  groupRoutes(app, node);
+export function v3Routes(app: FastifyInstance): void {
+  clusterRoutes(app);
+  topicRoutes(app);
+  configRoutes(app);
+  changeRoutes(app);
+  groupRoutes(app);
 }
 
-function clusterRoutes(app: FastifyInstance, node: HttpContext): void {
+function clusterRoutes(app: FastifyInstance): void {
   const inCluster = { params: Shape.ClusterParams };
   const clusters = {
     summary: 'The one cluster that there is (v3).',
     response: restAnswers(200, 'The cluster.', Shape.listOf('KafkaClusterList', Shape.Cluster)),
   };
-  app.get('/v3/clusters', { schema: clusters }, ({ headers }) => {
-    const context = contextFor(node, headers);
+  app.get('/v3/clusters', { schema: clusters }, ({ service, headers }) => {
+    const context = contextFor(service, headers);
     const id = context.image().clusterId;
     const all = id === null ? [] : [V3.describeCluster(context, id)];
     return V3.listOf('KafkaClusterList', `${context.baseUri}/v3/clusters`, all);
@@ -52,8 +52,8 @@ function clusterRoutes(app: FastifyInstance, node: HttpContext): void {
     summary: 'The cluster (v3).',
     response: restAnswers(200, 'The cluster.', Shape.Cluster),
   };
-  app.get<InCluster>(CLUSTER, { schema: cluster }, ({ params, headers }) => {
-    const context = contextFor(node, headers);
+  app.get<InCluster>(CLUSTER, { schema: cluster }, ({ service, params, headers }) => {
+    const context = contextFor(service, headers);
     return V3.describeCluster(context, V3.mustBeHere(context, params.cluster));
   });
 
@@ -62,8 +62,8 @@ function clusterRoutes(app: FastifyInstance, node: HttpContext): void {
     summary: 'The brokers (v3).',
     response: restAnswers(200, 'The brokers.', Shape.listOf('KafkaBrokerList', Shape.Broker)),
   };
-  app.get<InCluster>(`${CLUSTER}/brokers`, { schema: brokers }, ({ params, headers }) => {
-    const context = contextFor(node, headers);
+  app.get<InCluster>(`${CLUSTER}/brokers`, { schema: brokers }, ({ service, params, headers }) => {
+    const context = contextFor(service, headers);
     const id = V3.mustBeHere(context, params.cluster);
     const all = [...context.image().brokers.values()];
     const data = all.map((broker) => V3.describeBroker(context, id, broker));
@@ -75,21 +75,25 @@ function clusterRoutes(app: FastifyInstance, node: HttpContext): void {
     summary: 'One broker (v3).',
     response: restAnswers(200, 'The broker.', Shape.Broker),
   };
-  app.get<OfBroker>(`${CLUSTER}/brokers/:broker`, { schema: broker }, ({ params, headers }) => {
-    const context = contextFor(node, headers);
-    const id = V3.mustBeHere(context, params.cluster);
-    return V3.describeBroker(context, id, V3.brokerOf(context, params.broker));
-  });
+  app.get<OfBroker>(
+    `${CLUSTER}/brokers/:broker`,
+    { schema: broker },
+    ({ service, params, headers }) => {
+      const context = contextFor(service, headers);
+      const id = V3.mustBeHere(context, params.cluster);
+      return V3.describeBroker(context, id, V3.brokerOf(context, params.broker));
+    },
+  );
 }
 
-function topicRoutes(app: FastifyInstance, node: HttpContext): void {
+function topicRoutes(app: FastifyInstance): void {
   const topics = {
     params: Shape.ClusterParams,
     summary: 'All topics, the internal ones included (v3).',
     response: restAnswers(200, 'The topics.', Shape.listOf('KafkaTopicList', Shape.Topic)),
   };
-  app.get<InCluster>(`${CLUSTER}/topics`, { schema: topics }, ({ params, headers }) => {
-    const context = contextFor(node, headers);
+  app.get<InCluster>(`${CLUSTER}/topics`, { schema: topics }, ({ service, params, headers }) => {
+    const context = contextFor(service, headers);
     const id = V3.mustBeHere(context, params.cluster);
     const all = [...context.image().topics.values()];
     const data = all.map((topic) => V3.describeTopicV3(context, id, topic));
@@ -102,8 +106,8 @@ function topicRoutes(app: FastifyInstance, node: HttpContext): void {
     summary: 'One topic (v3).',
     response: restAnswers(200, 'The topic.', Shape.Topic),
   };
-  app.get<OfTopic>(TOPIC, { schema: topic }, ({ params, headers }) => {
-    const context = contextFor(node, headers);
+  app.get<OfTopic>(TOPIC, { schema: topic }, ({ service, params, headers }) => {
+    const context = contextFor(service, headers);
     const id = V3.mustBeHere(context, params.cluster);
     return V3.describeTopicV3(context, id, topicNamed(context, params.topic));
   });
@@ -113,16 +117,20 @@ function topicRoutes(app: FastifyInstance, node: HttpContext): void {
     summary: 'The partitions of a topic (v3).',
     response: restAnswers(200, 'They.', Shape.listOf('KafkaPartitionList', Shape.Partition)),
   };
-  app.get<OfTopic>(`${TOPIC}/partitions`, { schema: partitions }, ({ params, headers }) => {
-    const context = contextFor(node, headers);
-    const id = V3.mustBeHere(context, params.cluster);
-    const image = topicNamed(context, params.topic);
-    const data = image.partitions.map(({ partition }) =>
-      V3.describePartitionV3(context, id, image, partition),
-    );
-    const self = V3.urlOf(context, id, ['topics', image.name, 'partitions']);
-    return V3.listOf('KafkaPartitionList', self, data);
-  });
+  app.get<OfTopic>(
+    `${TOPIC}/partitions`,
+    { schema: partitions },
+    ({ service, params, headers }) => {
+      const context = contextFor(service, headers);
+      const id = V3.mustBeHere(context, params.cluster);
+      const image = topicNamed(context, params.topic);
+      const data = image.partitions.map(({ partition }) =>
+        V3.describePartitionV3(context, id, image, partition),
+      );
+      const self = V3.urlOf(context, id, ['topics', image.name, 'partitions']);
+      return V3.listOf('KafkaPartitionList', self, data);
+    },
+  );
 
   const partition = {
     params: Shape.PartitionParams,
@@ -130,8 +138,8 @@ function topicRoutes(app: FastifyInstance, node: HttpContext): void {
     response: restAnswers(200, 'The partition.', Shape.Partition),
   };
   const path = `${TOPIC}/partitions/:partition`;
-  app.get<OfPartition>(path, { schema: partition }, ({ params, headers }) => {
-    const context = contextFor(node, headers);
+  app.get<OfPartition>(path, { schema: partition }, ({ service, params, headers }) => {
+    const context = contextFor(service, headers);
     const id = V3.mustBeHere(context, params.cluster);
     const image = topicNamed(context, params.topic);
     const { partition: number } = partitionOf(image, params.partition);
@@ -139,14 +147,14 @@ function topicRoutes(app: FastifyInstance, node: HttpContext): void {
   });
 }
 
-function configRoutes(app: FastifyInstance, node: HttpContext): void {
+function configRoutes(app: FastifyInstance): void {
   const configs = {
     params: Shape.TopicParams,
     summary: 'The settings in force for a topic, and where each comes from (v3).',
     response: restAnswers(200, 'They.', Shape.listOf('KafkaTopicConfigList', Shape.TopicConfig)),
   };
-  app.get<OfTopic>(`${TOPIC}/configs`, { schema: configs }, ({ params, headers }) => {
-    const context = contextFor(node, headers);
+  app.get<OfTopic>(`${TOPIC}/configs`, { schema: configs }, ({ service, params, headers }) => {
+    const context = contextFor(service, headers);
     const id = V3.mustBeHere(context, params.cluster);
     const image = topicNamed(context, params.topic);
     const self = V3.urlOf(context, id, ['topics', image.name, 'configs']);
@@ -159,16 +167,20 @@ function configRoutes(app: FastifyInstance, node: HttpContext): void {
     summary: 'One setting of a topic (v3).',
     response: restAnswers(200, 'The setting.', Shape.TopicConfig),
   };
-  app.get<OfConfig>(`${TOPIC}/configs/:name`, { schema: config }, ({ params, headers }) => {
-    const context = contextFor(node, headers);
-    const id = V3.mustBeHere(context, params.cluster);
-    const all = V3.describeConfigsV3(context, id, topicNamed(context, params.topic));
-    const found = all.find(({ name }) => name === params.name);
-    return mustFind(found, 'topic setting', params.name);
-  });
+  app.get<OfConfig>(
+    `${TOPIC}/configs/:name`,
+    { schema: config },
+    ({ service, params, headers }) => {
+      const context = contextFor(service, headers);
+      const id = V3.mustBeHere(context, params.cluster);
+      const all = V3.describeConfigsV3(context, id, topicNamed(context, params.topic));
+      const found = all.find(({ name }) => name === params.name);
+      return mustFind(found, 'topic setting', params.name);
+    },
+  );
 }
 
-function changeRoutes(app: FastifyInstance, node: HttpContext): void {
+function changeRoutes(app: FastifyInstance): void {
   const create = {
     params: Shape.ClusterParams,
     summary: 'Create a topic (v3).',
@@ -176,7 +188,7 @@ function changeRoutes(app: FastifyInstance, node: HttpContext): void {
     response: restAnswers(201, 'The topic.', Shape.Topic),
   };
   app.post<InCluster>(`${CLUSTER}/topics`, { schema: create }, async (request, reply) => {
-    const context = contextFor(node, request.headers);
+    const context = contextFor(request.service, request.headers);
     const id = V3.mustBeHere(context, request.params.cluster);
     const { topic_name: name, configs = [], ...counts } = checkedBody(request, Shape.NewTopic);
     await createTopic(context, {
@@ -196,14 +208,14 @@ function changeRoutes(app: FastifyInstance, node: HttpContext): void {
     summary: 'Delete a topic and its records (v3).',
     response: restAnswers(204, 'It is deleted.', null),
   };
-  app.delete<OfTopic>(TOPIC, { schema: remove }, async ({ params }, reply) => {
-    V3.mustBeHere(node, params.cluster);
-    await deleteTopic(node, params.topic);
+  app.delete<OfTopic>(TOPIC, { schema: remove }, async ({ service, params }, reply) => {
+    V3.mustBeHere(service, params.cluster);
+    await deleteTopic(service, params.topic);
     return reply.code(204).send();
   });
 }
 
-function groupRoutes(app: FastifyInstance, node: HttpContext): void {
+function groupRoutes(app: FastifyInstance): void {
   const groups = {
     params: Shape.ClusterParams,
     summary: 'The consumer groups of all coordinators (v3).',
@@ -212,8 +224,8 @@ function groupRoutes(app: FastifyInstance, node: HttpContext): void {
   app.get<InCluster>(
     `${CLUSTER}/consumer-groups`,
     { schema: groups },
-    async ({ params, headers }) => {
-      const context = contextFor(node, headers);
+    async ({ service, params, headers }) => {
+      const context = contextFor(service, headers);
       const id = V3.mustBeHere(context, params.cluster);
       const self = V3.urlOf(context, id, ['consumer-groups']);
       return V3.listOf('KafkaConsumerGroupList', self, await listGroupsV3(context, id));
@@ -225,8 +237,8 @@ function groupRoutes(app: FastifyInstance, node: HttpContext): void {
     summary: 'One consumer group (v3).',
     response: restAnswers(200, 'The group.', Shape.Group),
   };
-  app.get<OfGroup>(GROUP, { schema: group }, ({ params, headers }) => {
-    const context = contextFor(node, headers);
+  app.get<OfGroup>(GROUP, { schema: group }, ({ service, params, headers }) => {
+    const context = contextFor(service, headers);
     return describeGroupV3(context, V3.mustBeHere(context, params.cluster), params.group);
   });
 
@@ -235,8 +247,8 @@ function groupRoutes(app: FastifyInstance, node: HttpContext): void {
     summary: 'How far a group is behind, for each partition it has an offset for (v3).',
     response: restAnswers(200, 'They.', Shape.listOf('KafkaConsumerLagList', Shape.Lag)),
   };
-  app.get<OfGroup>(`${GROUP}/lags`, { schema: lags }, async ({ params, headers }) => {
-    const context = contextFor(node, headers);
+  app.get<OfGroup>(`${GROUP}/lags`, { schema: lags }, async ({ service, params, headers }) => {
+    const context = contextFor(service, headers);
     const id = V3.mustBeHere(context, params.cluster);
     const self = V3.urlOf(context, id, ['consumer-groups', params.group, 'lags']);
     return V3.listOf('KafkaConsumerLagList', self, await lagsOf(context, id, params.group));
@@ -247,8 +259,8 @@ function groupRoutes(app: FastifyInstance, node: HttpContext): void {
     summary: 'How far a group is behind in one partition (v3).',
     response: restAnswers(200, 'The lag.', Shape.Lag),
   };
-  app.get<OfLag>(`${GROUP}/lags/:name`, { schema: lag }, async ({ params, headers }) => {
-    const context = contextFor(node, headers);
+  app.get<OfLag>(`${GROUP}/lags/:name`, { schema: lag }, async ({ service, params, headers }) => {
+    const context = contextFor(service, headers);
     const all = await lagsOf(context, V3.mustBeHere(context, params.cluster), params.group);
     const found = all.find((one) => `${one.topic_name}-${one.partition_id}` === params.name);
     return mustFind(found, 'committed offset for', params.name);
@@ -256,8 +268,8 @@ function groupRoutes(app: FastifyInstance, node: HttpContext): void {
 }
 
 /** The context whose links work for the client that sent these headers. */
-function contextFor(node: HttpContext, headers: IncomingHttpHeaders): HttpContext {
-  return { ...node, baseUri: baseUriOf(headers, node.baseUri) };
+function contextFor(service: HttpContext, headers: IncomingHttpHeaders): HttpContext {
+  return Object.assign(service, { baseUri: baseUriOf(headers, service.baseUri) });
 }
 
 /** Throws Problem 404. */

@@ -7,10 +7,10 @@
 import { LEADER_NONE, type LeaderEpoch, type NodeId, type TopicId } from '../../../base/units.js';
 import { leaderSeenByClients } from '../../../control/image/leader-table.js';
 import type { PartitionError } from '../../../partition/access.js';
-import type { HandlerContext } from '../../../service/context.js';
+import type { ShardService } from '../../../service/service.js';
 
 /** What this has to see of the broker. */
-type View = Pick<HandlerContext, 'nodeId' | 'image' | 'leaders'>;
+type View = Pick<ShardService, 'nodeId' | 'image' | 'leaders'>;
 
 type CurrentLeader = { readonly leaderId: NodeId; readonly leaderEpoch: LeaderEpoch };
 

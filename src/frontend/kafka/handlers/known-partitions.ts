@@ -4,8 +4,8 @@
  */
 import type { GroupError } from '../../../groups/group-types.js';
 import type { ErrorName } from '../../../protocol/kafka/errors.js';
-import type { HandlerContext } from '../../../service/context.js';
 import { kafkaCode } from './error-code.js';
+import type { ShardService } from '../../../service/service.js';
 
 type Topic<P> = { readonly name: string; readonly partitions: readonly P[] };
 type Partition = { readonly partitionIndex: number };
@@ -13,7 +13,7 @@ type Answered = Partition & { readonly error: GroupError | null };
 
 /** What exists of these; topics of which nothing does are left out. */
 export function knownPartitions<P extends Partition>(
-  context: HandlerContext,
+  context: ShardService,
   topics: readonly Topic<P>[],
 ): Topic<P>[] {
   const known = topics.map(({ name, partitions }) => {

@@ -51,7 +51,6 @@ import { alterConfigs } from './configs/alter-configs.js';
 import { alterReassignments } from './cluster/alter-reassignments.js';
 import { alterReplicaDirs } from './cluster/alter-replica-dirs.js';
 import { apiVersions } from './cluster/api-versions.js';
-import type { Handler } from '../../../service/context.js';
 import { createPartitions } from './topics/create-partitions.js';
 import { createTopics } from './topics/create-topics.js';
 import { deleteGroups } from './groups/delete-groups.js';
@@ -89,6 +88,7 @@ import { produce } from './data/produce.js';
 import { syncGroup } from './groups/sync-group.js';
 import { unregisterBroker } from './cluster/unregister-broker.js';
 import { updateFeatures } from './cluster/update-features.js';
+import type { Handler } from '../handler.js';
 
 /** A handler whose message types are forgotten: the table it stands with has checked them. */
 export type AnyHandler = Handler<Api>;

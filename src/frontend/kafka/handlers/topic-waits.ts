@@ -3,7 +3,7 @@ import type { GroupKey } from '../../../base/group.js';
 import { LEADER_NONE, type LeaderEpoch, type TopicId } from '../../../base/units.js';
 import { hasLeaders, leaderSeenByClients } from '../../../control/image/leader-table.js';
 import type { TopicImage } from '../../../control/image/image.js';
-import type { HandlerContext } from '../../../service/context.js';
+import type { ShardService } from '../../../service/service.js';
 
 /** For the leaders of a topic that exists. */
 const LEADERS_WAIT_MS = 500;
@@ -14,13 +14,13 @@ const START_WAIT_MS = 5_000;
 export type NamedTopic = { readonly name: string | null; readonly topicId: TopicId };
 
 /** A broker that starts knows no topics yet: its clients wait, bounded, until it does. */
-export function whenCurrent(context: HandlerContext, then: () => void): void {
+export function whenCurrent(context: ShardService, then: () => void): void {
   waitUntil(context, START_WAIT_MS, () => context.isCurrent(), then);
 }
 
 /** Looks at once and with all news of the cluster; `msMax` later `then` runs in any case. */
 function waitUntil(
-  context: HandlerContext,
+  context: ShardService,
   msMax: number,
   isDone: () => boolean,
   then: () => void,
@@ -42,7 +42,7 @@ function waitUntil(
  * partitions.
  */
 export function whenLed(
-  context: HandlerContext,
+  context: ShardService,
   asked: readonly NamedTopic[],
   then: () => void,
 ): void {
@@ -56,7 +56,7 @@ export function whenLed(
   whenNoneLacks(context, leaderless, then);
 }
 
-function isLed(context: HandlerContext, { topicId, partitions }: TopicImage): boolean {
+function isLed(context: ShardService, { topicId, partitions }: TopicImage): boolean {
   const leaders = context.leaders();
   if (!hasLeaders(context.image(), leaders, topicId)) return false;
   return !partitions.some(({ partition }) => context.isLost(leaders.leaderOf(topicId, partition)));
@@ -64,7 +64,7 @@ function isLed(context: HandlerContext, { topicId, partitions }: TopicImage): bo
 
 /** `lacking`: topics without a leader; those that somebody waited for in vain do not count. */
 function whenNoneLacks(
-  context: HandlerContext,
+  context: ShardService,
   lacking: () => readonly TopicId[],
   then: () => void,
 ): void {
@@ -85,7 +85,7 @@ function whenNoneLacks(
  * have no leaders yet, and Kafka's clients are never shown a topic before it has them.
  */
 export function whenAllLed(
-  context: HandlerContext,
+  context: ShardService,
   then: (topics: readonly TopicImage[]) => void,
 ): void {
   const asked = [...context.image().topics.values()];
@@ -106,7 +106,7 @@ export type LostLead = GroupKey & {
  * a leader that nobody named to them only seconds later. Waits, bounded, for that name.
  */
 export function whenSucceeded(
-  context: HandlerContext,
+  context: ShardService,
   asked: readonly LostLead[],
   then: () => void,
 ): void {

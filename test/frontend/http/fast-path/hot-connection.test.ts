@@ -5,11 +5,12 @@ import { HTTP_STREAM_STALL_MS_MAX } from '#src/base/limits.js';
 import { HotConnection } from '#src/frontend/http/fast-path/hot-connection.js';
 import type { SocketLayer } from '#src/native/sockets.js';
 import { sleep, waitFor } from '../../../support/wait-for.js';
+import type { ShardService } from '#src/service/service.js';
 
 function connection(): { readonly one: HotConnection; readonly queue: { bytes: number } } {
   const queue = { bytes: 0 };
   const sockets: Partial<SocketLayer> = { outboundBytes: () => queue.bytes };
-  return { one: new HotConnection(1, sockets as SocketLayer, 0), queue };
+  return { one: new HotConnection(1, sockets as SocketLayer, {} as ShardService, 0), queue };
 }
 
 test('a client that takes a byte now and then is slow, not stalled', () => {
@@ -42,7 +43,7 @@ test('an answer is waited for until its client has gone', async () => {
     return 1_000;
   };
   const sockets: Partial<SocketLayer> = { outboundBytes };
-  const one = new HotConnection(1, sockets as SocketLayer, 0);
+  const one = new HotConnection(1, sockets as SocketLayer, {} as ShardService, 0);
   one.closeWhenQuiet();
   await waitFor('another look', () => looks > 2, { everyMs: 1 });
   one.isGone = true;

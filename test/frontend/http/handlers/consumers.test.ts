@@ -50,7 +50,7 @@ class World {
   readonly context = this.#context();
 
   consumers(idleMs?: number): Consumers {
-    const made = new Consumers(this.context, idleMs);
+    const made = new Consumers(this.context.clock, idleMs);
     open.push(made);
     return made;
   }
@@ -65,9 +65,7 @@ class World {
     leaders.merge([{ topicId: TOPIC.topicId, partition: 0, ...led }]);
     const context = {
       nodeId: 1,
-      newId: () => `id-${this.calls.length}`,
       clock: { ...systemClock, monotonicMs: () => this.nowMs, wallMs: () => 0 },
-      checksum: recordChecksum,
       sent: () => {},
       image: () => {
         const topics = new Map(['t', '__consumer_offsets'].map((name) => [name, TOPIC]));
@@ -153,8 +151,8 @@ async function refusal(work: () => unknown): Promise<Problem> {
 test('who is not asked for anything is given up, and leaves the group', async () => {
   const world = new World();
   const consumers = world.consumers(1_000);
-  const idle = consumers.create({ ...NEW, name: 'idle' });
-  const used = consumers.create({ ...NEW, name: 'used' });
+  const idle = consumers.create(world.context, { ...NEW, name: 'idle' });
+  const used = consumers.create(world.context, { ...NEW, name: 'used' });
   await idle.subscribe(['t']);
   await waitFor('an assignment', () => idle.assignments.length === 1);
   world.nowMs = 999;
@@ -177,8 +175,9 @@ test('who is not asked for anything is given up, and leaves the group', async ()
 test('instances, and requests for one of them, are bounded', async () => {
   const world = new World();
   const consumers = world.consumers();
-  for (let i = 0; i < HTTP_CONSUMERS_MAX; i++) consumers.create({ ...NEW, name: `n${i}` });
-  const full = await refusal(() => consumers.create({ ...NEW, name: null }));
+  for (let i = 0; i < HTTP_CONSUMERS_MAX; i++)
+    consumers.create(world.context, { ...NEW, name: `n${i}` });
+  const full = await refusal(() => consumers.create(world.context, { ...NEW, name: null }));
   assert.equal([full.status, full.code], [503, 'TOO_MANY_CONSUMERS']);
   const consumer = consumers.find('g', 'n0');
   const ends: (() => void)[] = [];
@@ -196,7 +195,7 @@ test('instances, and requests for one of them, are bounded', async () => {
 test('a rebalance commits what the client is done with, and no more', async () => {
   const world = new World();
   const consumers = world.consumers();
-  const consumer = consumers.create({ ...NEW, name: 'a' });
+  const consumer = consumers.create(world.context, { ...NEW, name: 'a' });
   await consumer.subscribe(['t']);
   await waitFor('an assignment', () => consumer.assignments.length === 1);
   const next = async () => (await consumer.records({ waitMs: 0, bytesMax: 1 }, gone)).map(String);
@@ -219,7 +218,7 @@ test('a group that does not take the consumer is said to its client', async () =
   const world = new World();
   world.joinError = 'INCONSISTENT_GROUP_PROTOCOL';
   const consumers = world.consumers();
-  const consumer = consumers.create({ ...NEW, name: 'a' });
+  const consumer = consumers.create(world.context, { ...NEW, name: 'a' });
   await consumer.subscribe(['t']);
   const read = async () => (await consumer.records({ waitMs: 0, bytesMax: 1 }, gone)).map(String);
   await waitFor('a refusal', async () => {

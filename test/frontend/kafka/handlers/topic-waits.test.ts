@@ -3,9 +3,9 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { applyRecord } from '#src/control/image/image.js';
 import { LeaderTable } from '#src/control/image/leader-table.js';
-import type { HandlerContext } from '#src/service/context.js';
 import { whenLed } from '#src/frontend/kafka/handlers/topic-waits.js';
 import { createRecord, idOf, imageWithBrokers } from '../../../control/fixtures.js';
+import type { ShardService } from '#src/service/service.js';
 
 const TOPIC = idOf('topic', 1);
 
@@ -42,7 +42,7 @@ class Bench {
       leaders: () => this.#table,
       isLost: (nodeId) => this.lost.has(nodeId),
       afterNews: (_msMax, then) => void this.#waiting.push(then),
-    } as Partial<HandlerContext> as HandlerContext;
+    } as Partial<ShardService> as ShardService;
     whenLed(context, [{ name: 't', topicId: TOPIC }], () => {
       isAnswered = true;
     });

@@ -5,9 +5,9 @@
 import type { MonotonicMs } from '../../../../base/units.js';
 import type { GroupError } from '../../../../groups/group-types.js';
 import type { GroupCalls } from '../../../../service/context.js';
-import { ensureOffsetsTopic } from '../../../kafka/handlers/groups/find-coordinator.js';
 import type { HttpContext } from '../context.js';
 import { Problem } from '../problem.js';
+import { ensureOffsetsTopic } from '../../../../service/internal-topics.js';
 
 /** Not done, for it was asked of the wrong node or too early. */
 const MOVED: ReadonlySet<GroupError> = new Set([

@@ -5,9 +5,14 @@
 import { Buffer } from 'node:buffer';
 import type { LogRecord } from '../../../../records/records.js';
 import { JsonValidator } from '../produce/json-validator.js';
-import type { PayloadReader } from '../read/payload-reader.js';
+import type { PayloadReader } from '../../../../service/payload-reader.js';
 import { Problem } from '../problem.js';
-import { isSmall, maybeDecode, openFields, type StoredRecord } from '../read/record-pages.js';
+import {
+  isSmall,
+  maybeDecode,
+  openFields,
+  type StoredRecord,
+} from '../../../../service/record-pages.js';
 import { type BodyText, decodeSlices, escaped, isUtf8 } from '../read/record-text.js';
 import type { EmbeddedFormat } from '../produce/rest-produce.js';
 import type { TopicPartition } from './owned.js';

@@ -7,6 +7,8 @@ import { HTTP_CONSUMER_IDLE_MS, HTTP_CONSUMERS_MAX } from '../../../../base/limi
 import type { HttpContext } from '../context.js';
 import { Problem } from '../problem.js';
 import { Consumer, type ConsumerOptions } from './consumer.js';
+import type { Clock } from '../../../../base/clock.js';
+import { randomUuid } from '../../../../base/uuid.js';
 
 /** What is left of an instance's name is chosen here. */
 export type NewConsumer = Omit<ConsumerOptions, 'instanceId'> & { readonly name: string | null };
@@ -15,12 +17,12 @@ export type NewConsumer = Omit<ConsumerOptions, 'instanceId'> & { readonly name:
 const CLOSE_MS_MAX = 2_000;
 
 export class Consumers {
-  readonly #context: HttpContext;
+  readonly #clock: Clock;
   readonly #consumers = new Map<string, Consumer>();
   readonly #idleMsMax: number;
 
-  constructor(context: HttpContext, idleMsMax = HTTP_CONSUMER_IDLE_MS) {
-    this.#context = context;
+  constructor(clock: Clock, idleMsMax = HTTP_CONSUMER_IDLE_MS) {
+    this.#clock = clock;
     this.#idleMsMax = idleMsMax;
   }
 
@@ -29,9 +31,9 @@ export class Consumers {
   }
 
   /** Throws Problem 409 and 503. */
-  create({ name, ...options }: NewConsumer): Consumer {
+  create(context: HttpContext, { name, ...options }: NewConsumer): Consumer {
     const { groupId } = options;
-    const instanceId = name ?? `rest-consumer-${this.#context.nodeId}-${this.#context.newId()}`;
+    const instanceId = name ?? `rest-consumer-${context.nodeId}-${randomUuid()}`;
     const key = keyOf(groupId, instanceId);
     if (this.#consumers.has(key)) {
       const text = `group ${groupId} has a consumer ${instanceId} on this node already`;
@@ -41,7 +43,7 @@ export class Consumers {
       const text = `this node has ${HTTP_CONSUMERS_MAX} consumers already: delete some`;
       throw new Problem(503, 'TOO_MANY_CONSUMERS', text);
     }
-    const consumer = new Consumer(this.#context, { ...options, instanceId });
+    const consumer = new Consumer(context, { ...options, instanceId });
     this.#consumers.set(key, consumer);
     return consumer;
   }
@@ -65,7 +67,7 @@ export class Consumers {
 
   /** Gives up instances that nobody asks for. */
   expire(): void {
-    const nowMs = this.#context.clock.monotonicMs();
+    const nowMs = this.#clock.monotonicMs();
     for (const [key, consumer] of this.#consumers) {
       if (consumer.isBusy || nowMs - consumer.usedAtMs < this.#idleMsMax) continue;
       this.#consumers.delete(key);

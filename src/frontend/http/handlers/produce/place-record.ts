@@ -4,9 +4,9 @@ import type { TopicId } from '../../../../base/units.js';
 import type { TopicImage } from '../../../../control/image/image.js';
 import type { Acks } from '../../../../partition/access.js';
 import { partitionOfKey } from '../../../../records/partitioner.js';
-import type { HandlerContext } from '../../../../service/context.js';
 import { batchBytesMaxOf } from './split-batches.js';
-import type { RecordDone, TurnBatches } from '../../../../partition/turn-batches.js';
+import type { RecordDone } from '../../../../partition/turn-batches.js';
+import type { ShardService } from '../../../../service/service.js';
 
 export type RecordRequest = {
   readonly topic: string;
@@ -30,7 +30,7 @@ export const PRODUCE_MS_DEFAULT = 10_000;
 
 /** The partition of a record; null when this node does not lead it, or knows nothing of it. */
 export function choosePartition(
-  context: HandlerContext,
+  context: ShardService,
   { topic: name, partition, key }: RecordRequest,
 ): GroupKey | null {
   const topic = context.isCurrent() ? context.image().topics.get(name) : undefined;
@@ -52,7 +52,7 @@ export type TopicToWrite = {
 };
 
 /** Null when this node knows nothing of it, or nobody may write to it. */
-export function topicToWrite(context: HandlerContext, name: string): TopicToWrite | null {
+export function topicToWrite(context: ShardService, name: string): TopicToWrite | null {
   const topic = context.isCurrent() ? context.image().topics.get(name) : undefined;
   if (topic === undefined || topic.isInternal) return null;
   const { topicId, partitions } = topic;
@@ -70,9 +70,9 @@ export function recordOf({ key, contentType, value }: PlainRecord) {
   };
 }
 
-/** Hands a record to the batch of this turn; {@link TurnBatches.add} says how long it is needed. */
+/** {@link ShardService.publishRecord} states how long the value must stay unchanged. */
 export function placeRecord(
-  { context, batches }: { readonly context: HandlerContext; readonly batches: TurnBatches },
+  context: ShardService,
   group: GroupKey,
   parts: RecordParts,
   done: RecordDone,
@@ -81,18 +81,20 @@ export function placeRecord(
   const { key, value, headers } = recordOf(parts);
   const record = { key, value, headers, timestamp: context.clock.wallMs() };
   const bytes = value.length + (key?.length ?? 0) + (contentType?.length ?? 0);
-  batches.add(group, record, { acks, timeoutMs: timeoutMs ?? PRODUCE_MS_DEFAULT, bytes }, done);
+  context.publishRecord(
+    group,
+    record,
+    { acks, timeoutMs: timeoutMs ?? PRODUCE_MS_DEFAULT, bytes },
+    done,
+  );
 }
 
-function isLedHere(context: HandlerContext, topicId: TopicId, partition: number): boolean {
+function isLedHere(context: ShardService, topicId: TopicId, partition: number): boolean {
   return context.leaders().leaderOf(topicId, partition) === context.nodeId;
 }
 
 /** One that is led here; records of one millisecond share it, and so a batch. */
-function anyPartition(
-  context: HandlerContext,
-  { topicId, partitions }: TopicImage,
-): GroupKey | null {
+function anyPartition(context: ShardService, { topicId, partitions }: TopicImage): GroupKey | null {
   const first = Math.floor(context.clock.monotonicMs()) % partitions.length;
   for (let i = 0; i < partitions.length; i++) {
     const partition = (first + i) % partitions.length;

@@ -10,11 +10,12 @@ import type { Acks, ProduceOutcome } from '../../../../partition/access.js';
 import { encodeBatch, type RecordInput } from '../../../../records/batch.js';
 import { partitionOfKey } from '../../../../records/partitioner.js';
 import type { HttpContext } from '../context.js';
-import { untilLed } from '../leader-retry.js';
+import { untilLed } from '../../../../service/leader-retry.js';
 import { badRequest, partitionProblem, Problem } from '../problem.js';
 import type { RecordDraft } from './record-input.js';
 import { batchBytesMaxOf, splitBatches } from './split-batches.js';
 import { partitionOf, writable } from '../topics.js';
+import { recordChecksum } from '../../../../native/checksum.js';
 
 export type ProduceQuery = {
   /** For records that do not name one themselves; null: by key, or any. */
@@ -68,7 +69,7 @@ export async function produceRecords(
   const rule = { partition: query.partition, any, nowMs: context.clock.wallMs() };
   const batchBytesMax = batchBytesMaxOf(context.configs, topic);
   const writes = sharesOf(topic, drafts, rule).map((share) => {
-    return { ...share, batches: planBatches(context, share, batchBytesMax) };
+    return { ...share, batches: planBatches(share, batchBytesMax) };
   });
   return writePartitions(context, topic, writes, query);
 }
@@ -97,14 +98,13 @@ export function mainProblem(result: ProduceResult): Problem | null {
 }
 
 function planBatches(
-  { checksum }: HttpContext,
   { partition, places, records }: Share,
   batchBytesMax: number,
 ): PendingBatch[] | Problem {
   const split = splitBatches(records, batchBytesMax);
   if (Array.isArray(split)) {
     return split.map((batch) => {
-      return { count: batch.length, encode: () => encodeBatch({ records: batch }, checksum) };
+      return { count: batch.length, encode: () => encodeBatch({ records: batch }, recordChecksum) };
     });
   }
   const subject = records.length === 1 ? 'the record batch' : `record ${places[split.index]} alone`;
@@ -166,7 +166,7 @@ function produceBatch(
   return untilLed<ProduceOutcome>(context, deadlineMs, (done) => {
     const leftMs = Math.max(1, Math.round(deadlineMs - context.clock.monotonicMs()));
     const options = { acks, timeoutMs: leftMs };
-    context.leader(group).produce(bytes, 0, bytes.length, options, done);
+    context.publish(group, bytes, 0, bytes.length, options, done);
   });
 }
 

@@ -10,11 +10,11 @@ import type {
   FetchOutcome,
   OffsetAnswer,
   OffsetQuestion,
-  PartitionAccess,
 } from '../../../../partition/access.js';
 import type { HttpContext } from '../context.js';
-import { untilLed } from '../leader-retry.js';
+import { untilLed } from '../../../../service/leader-retry.js';
 import { outOfRange, partitionProblem } from '../problem.js';
+import type { PartitionReader } from '../../../../service/service.js';
 
 /** Where to begin. */
 export type Place = Offset | 'earliest' | 'latest';
@@ -70,7 +70,7 @@ export async function fetchFrom(
 }
 
 export type Wait = {
-  readonly partition: PartitionAccess;
+  readonly partition: PartitionReader;
   readonly clock: Clock;
   readonly offset: Offset;
   readonly deadlineMs: MonotonicMs;

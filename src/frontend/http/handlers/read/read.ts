@@ -6,7 +6,8 @@ import type { Offset } from '../../../../base/units.js';
 import type { GroupKey } from '../../../../base/group.js';
 import type { HttpContext } from '../context.js';
 import { fetchFrom, LEADER_MS_MAX, newsOf, type Place, placeOf } from './leader-reads.js';
-import { type RecordPage, recordPages } from './record-pages.js';
+import { type RecordPage, recordPages, UnreadableBatch } from '../../../../service/record-pages.js';
+import { Problem } from '../problem.js';
 
 /** Records of one answer, when nobody says how many. */
 export const READ_RECORDS_DEFAULT = 500;
@@ -56,7 +57,7 @@ export async function* readPages(
     const bytes = outcome.data?.kind === 'bytes' ? outcome.data.bytes : NOTHING;
     const fetchedFrom = from;
     let hasYielded = false;
-    for await (const page of recordPages(context, bytes, from, max)) {
+    for await (const page of readablePages(bytes, from, max)) {
       from = page.nextOffset;
       const count = page.records.length;
       if (count === 0 && !gone.aborted && clock.monotonicMs() < deadlineMs) break;
@@ -68,5 +69,19 @@ export async function* readPages(
     // Batches that hold nothing for a reader are passed over, not read again.
     if (from > fetchedFrom) continue;
     await newsOf(context, group, Math.max(highWatermark, from), deadlineMs, gone);
+  }
+}
+
+/** Throws Problem 500 at a batch that cannot be decoded. */
+async function* readablePages(
+  bytes: Uint8Array,
+  from: Offset,
+  max: number,
+): AsyncGenerator<RecordPage, void> {
+  try {
+    yield* recordPages(bytes, from, max);
+  } catch (error) {
+    if (!(error instanceof UnreadableBatch)) throw error;
+    throw new Problem(500, 'UNREADABLE_BATCH', error.message, { nextOffset: error.nextOffset });
   }
 }

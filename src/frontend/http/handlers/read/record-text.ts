@@ -5,9 +5,9 @@
 import { StringDecoder } from 'node:string_decoder';
 import { asBuffer } from '../../../../base/as-buffer.js';
 import { LograftError } from '../../../../base/errors.js';
-import type { PayloadReader } from './payload-reader.js';
+import type { PayloadReader } from '../../../../service/payload-reader.js';
 import { recordToJson } from '../produce/record-json.js';
-import { maybeDecode, openFields, type StoredRecord } from './record-pages.js';
+import { maybeDecode, openFields, type StoredRecord } from '../../../../service/record-pages.js';
 
 /** Part of a response body: complete, or produced as it is sent. */
 export type BodyText = string | AsyncIterable<string>;

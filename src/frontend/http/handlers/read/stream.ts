@@ -10,7 +10,7 @@ import type { Extent, FetchData, FetchOutcome } from '../../../../partition/acce
 import { BATCH_HEADER_BYTES, nextOffsetOf, readBatchHeader } from '../../../../records/batch.js';
 import type { HttpContext } from '../context.js';
 import { fetchFrom, LEADER_MS_MAX, newsOf, type Place, placeOf } from './leader-reads.js';
-import { untilLed } from '../leader-retry.js';
+import { untilLed } from '../../../../service/leader-retry.js';
 import { outOfRange, partitionProblem } from '../problem.js';
 
 export type { Extent, FetchOutcome };

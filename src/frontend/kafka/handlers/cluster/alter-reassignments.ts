@@ -8,9 +8,10 @@ import type {
   alterReassignmentsApi,
 } from '../../../../protocol/kafka/messages/alter-reassignments.js';
 import { clientWaitMs } from '../client-wait.js';
-import type { Handler, HandlerContext } from '../../../../service/context.js';
 import { answerControl } from '../control-call.js';
 import { kafkaCode } from '../error-code.js';
+import type { Handler } from '../../handler.js';
+import type { ShardService } from '../../../../service/service.js';
 
 type Topics = AlterReassignmentsRequest['topics'];
 type Partition = Topics[number]['partitions'][number];
@@ -41,7 +42,7 @@ export const alterReassignments: Handler<typeof alterReassignmentsApi> = (
 };
 
 /** Partitions that would have more replicas than now, or fewer. */
-function resized(context: HandlerContext, topics: Topics): ReadonlySet<Partition> {
+function resized(context: ShardService, topics: Topics): ReadonlySet<Partition> {
   const found = topics.flatMap(({ name, partitions }) => {
     const held = context.image().topics.get(name)?.partitions;
     return partitions.filter(({ partitionIndex, replicas }) => {

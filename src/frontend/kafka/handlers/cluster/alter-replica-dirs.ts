@@ -7,9 +7,10 @@ import type {
   AlterReplicaDirsRequest,
   alterReplicaDirsApi,
 } from '../../../../protocol/kafka/messages/alter-replica-dirs.js';
-import type { Handler, HandlerContext } from '../../../../service/context.js';
 import { codeOf, kafkaCode } from '../error-code.js';
 import { unknownPartition } from '../unknown-partition.js';
+import type { Handler } from '../../handler.js';
+import type { ShardService } from '../../../../service/service.js';
 
 export const alterReplicaDirs: Handler<typeof alterReplicaDirsApi> = (
   context,
@@ -30,7 +31,7 @@ export const alterReplicaDirs: Handler<typeof alterReplicaDirsApi> = (
 
 /** Every partition once, however often it is named: the last wish counts, as in Kafka. */
 function resultsOf(
-  context: HandlerContext,
+  context: ShardService,
   dirs: AlterReplicaDirsRequest['dirs'],
   codeIn: (path: string) => ErrorName,
 ) {
@@ -50,7 +51,7 @@ function resultsOf(
 }
 
 /** Null when this node holds a replica. */
-function codeOfReplica(context: HandlerContext, name: string, index: number): number | null {
+function codeOfReplica(context: ShardService, name: string, index: number): number | null {
   const partition = context.image().topics.get(name)?.partitions[index];
   if (partition === undefined) return codeOf(unknownPartition(context));
   const isHere = holdersOf(partition).some(({ nodeId }) => nodeId === context.nodeId);

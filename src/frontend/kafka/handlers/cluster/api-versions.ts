@@ -1,8 +1,8 @@
 /** ApiVersions: exactly what works here, and what the nodes of the cluster have agreed on. */
 import { advertisedApis } from '../../../../protocol/kafka/api-keys.js';
 import type { apiVersionsApi } from '../../../../protocol/kafka/messages/api-versions.js';
-import type { Handler } from '../../../../service/context.js';
 import { kafkaCode } from '../error-code.js';
+import type { Handler } from '../../handler.js';
 
 /** The feature level, as Kafka's `kafka-features.sh` shows it. */
 export const FEATURE = 'lograft.feature.level';

@@ -2,8 +2,8 @@
 import { liveBrokers } from '../../../../control/image/image.js';
 import type { describeClusterApi } from '../../../../protocol/kafka/messages/describe-cluster.js';
 import { authorizedOperations } from '../security/authorized-operations.js';
-import type { Handler } from '../../../../service/context.js';
 import { kafkaCode } from '../error-code.js';
+import type { Handler } from '../../handler.js';
 
 export const describeCluster: Handler<typeof describeClusterApi> = (
   context,

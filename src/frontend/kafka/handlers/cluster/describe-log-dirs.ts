@@ -5,8 +5,9 @@ import type {
   DescribeLogDirsResponse,
   describeLogDirsApi,
 } from '../../../../protocol/kafka/messages/describe-log-dirs.js';
-import type { Handler, LogDir } from '../../../../service/context.js';
+import type { LogDir } from '../../../../service/context.js';
 import { kafkaCode } from '../error-code.js';
+import type { Handler } from '../../handler.js';
 
 type Result = DescribeLogDirsResponse['results'][number];
 type Topics = Result['topics'];

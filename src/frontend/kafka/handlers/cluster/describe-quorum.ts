@@ -9,10 +9,10 @@ import type {
   DescribeQuorumResponse,
   describeQuorumApi,
 } from '../../../../protocol/kafka/messages/describe-quorum.js';
-import type { Handler } from '../../../../service/context.js';
 import { answerControl } from '../control-call.js';
 import { kafkaCode } from '../error-code.js';
-import { distinctPartitions } from '../gather.js';
+import { distinctPartitions } from '../../../../service/gather.js';
+import type { Handler } from '../../handler.js';
 
 /** For the leader's answer: it is asked again when another one is elected meanwhile. */
 const ANSWER_WAIT_MS = 10_000;

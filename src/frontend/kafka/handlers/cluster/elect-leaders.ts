@@ -13,10 +13,11 @@ import type {
 } from '../../../../protocol/kafka/messages/elect-leaders.js';
 import type { ErrorName } from '../../../../protocol/kafka/errors.js';
 import { clientWaitMs } from '../client-wait.js';
-import type { Handler, HandlerContext } from '../../../../service/context.js';
 import { codeOf, kafkaCode } from '../error-code.js';
-import { distinctPartitions, gatherPartitions } from '../gather.js';
+import { distinctPartitions, gatherPartitions } from '../../../../service/gather.js';
 import { unknownPartition } from '../unknown-partition.js';
+import type { Handler } from '../../handler.js';
+import type { ShardService } from '../../../../service/service.js';
 
 type Results = ElectLeadersResponse['replicaElectionResults'];
 type Result = Results[number]['partitionResult'][number];
@@ -56,7 +57,7 @@ export const electLeaders: Handler<typeof electLeadersApi> = (
   );
 };
 
-function topicsOf(context: HandlerContext, asked: ElectLeadersRequest['topicPartitions']) {
+function topicsOf(context: ShardService, asked: ElectLeadersRequest['topicPartitions']) {
   if (asked !== null) {
     // One election is enough, however often somebody names the partition.
     return distinctPartitions(asked.map(({ topic, partitions }) => [topic, partitions]));
@@ -77,14 +78,14 @@ function newsOf(results: Results): Results {
     .filter(({ partitionResult }) => partitionResult.length > 0);
 }
 
-function uncleanly(context: HandlerContext, topic: TopicImage, partition: number): ErrorName {
+function uncleanly(context: ShardService, topic: TopicImage, partition: number): ErrorName {
   const isLed = leaderOf(context, topic, partition) !== LEADER_NONE;
   return isLed ? 'ELECTION_NOT_NEEDED' : 'ELIGIBLE_LEADERS_NOT_AVAILABLE';
 }
 
 /** Has the leader hand over, and waits until everybody here knows of it. */
 function electPreferred(
-  context: HandlerContext,
+  context: ShardService,
   topic: TopicImage,
   partition: number,
   deadlineMs: MonotonicMs,
@@ -106,6 +107,6 @@ function electPreferred(
   });
 }
 
-function leaderOf(context: HandlerContext, topic: TopicImage, partition: number): NodeId {
+function leaderOf(context: ShardService, topic: TopicImage, partition: number): NodeId {
   return leaderSeenByClients(context.image(), context.leaders(), topic.topicId, partition);
 }

@@ -5,8 +5,8 @@ import type {
   ListReassignmentsResponse,
   listReassignmentsApi,
 } from '../../../../protocol/kafka/messages/list-reassignments.js';
-import type { Handler } from '../../../../service/context.js';
 import { kafkaCode } from '../error-code.js';
+import type { Handler } from '../../handler.js';
 
 type TopicResponse = ListReassignmentsResponse['topics'][number];
 

@@ -2,8 +2,8 @@
 import { LograftError } from '../../../../base/errors.js';
 import type { lograftAdminApi } from '../../../../protocol/kafka/messages/lograft-admin.js';
 import type { lograftStatusApi } from '../../../../protocol/kafka/messages/lograft-status.js';
-import type { Handler } from '../../../../service/context.js';
 import { kafkaCode } from '../error-code.js';
+import type { Handler } from '../../handler.js';
 
 export const lograftStatus: Handler<typeof lograftStatusApi> = (context, _r, _info, respond) => {
   context.status().then(

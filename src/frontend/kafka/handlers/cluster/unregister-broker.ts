@@ -1,9 +1,9 @@
 /** UnregisterBroker: the controller forgets a broker that is down and holds nothing. */
 import { CLIENT_WAIT_MS_MAX } from '../../../../base/limits.js';
 import type { unregisterBrokerApi } from '../../../../protocol/kafka/messages/unregister-broker.js';
-import type { Handler } from '../../../../service/context.js';
 import { answerControl } from '../control-call.js';
 import { kafkaCode } from '../error-code.js';
+import type { Handler } from '../../handler.js';
 
 export const unregisterBroker: Handler<typeof unregisterBrokerApi> = (
   context,

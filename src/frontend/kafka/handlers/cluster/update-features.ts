@@ -4,8 +4,8 @@
  */
 import type { updateFeaturesApi } from '../../../../protocol/kafka/messages/update-features.js';
 import { FEATURE } from './api-versions.js';
-import type { Handler } from '../../../../service/context.js';
 import { kafkaCode } from '../error-code.js';
+import type { Handler } from '../../handler.js';
 
 export const updateFeatures: Handler<typeof updateFeaturesApi> = (
   context,

@@ -9,7 +9,8 @@ import type {
   alterConfigsApi,
 } from '../../../../protocol/kafka/messages/alter-configs.js';
 import { type Alteration, alterTopicConfigs } from './alter-topic-configs.js';
-import type { Handler, HandlerContext } from '../../../../service/context.js';
+import type { Handler } from '../../handler.js';
+import type { ShardService } from '../../../../service/service.js';
 
 type Resource = AlterConfigsRequest['resources'][number];
 
@@ -19,7 +20,7 @@ export const alterConfigs: Handler<typeof alterConfigsApi> = (context, request, 
 };
 
 function alterationOf(
-  context: HandlerContext,
+  context: ShardService,
   { resourceType, resourceName, configs }: Resource,
 ): Alteration {
   const empty = configs.find(({ value }) => value === null);

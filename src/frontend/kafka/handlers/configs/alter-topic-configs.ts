@@ -4,10 +4,10 @@
  * such changes back is no error, though: Kafka's tool for moves ends with it.
  */
 import type { ConfigChange } from '../../../../control/operations.js';
-import type { HandlerContext } from '../../../../service/context.js';
 import { answerControl } from '../control-call.js';
 import { kafkaCode } from '../error-code.js';
 import { RESOURCE_BROKER, RESOURCE_TOPIC } from './resource-types.js';
+import type { ShardService } from '../../../../service/service.js';
 
 export type Alteration = {
   readonly resourceType: number;
@@ -31,7 +31,7 @@ const BROKER_HINT =
 
 /** What is settled without the controller is answered first. */
 export function alterTopicConfigs(
-  context: HandlerContext,
+  context: ShardService,
   alterations: readonly Alteration[],
   isValidateOnly: boolean,
   respond: (response: { readonly responses: readonly Result[] }) => void,

@@ -6,10 +6,11 @@ import type {
   describeConfigsApi,
 } from '../../../../protocol/kafka/messages/describe-configs.js';
 import { CONFIG_SOURCES, CONFIG_TYPES } from './config-codes.js';
-import type { Handler, HandlerContext } from '../../../../service/context.js';
 import { kafkaCode } from '../error-code.js';
 import { RESOURCE_BROKER, RESOURCE_TOPIC } from './resource-types.js';
 import { unknownTopic } from '../unknown-topic.js';
+import type { Handler } from '../../handler.js';
+import type { ShardService } from '../../../../service/service.js';
 
 type Resource = DescribeConfigsRequest['resources'][number];
 type Result = DescribeConfigsResponse['results'][number];
@@ -66,7 +67,7 @@ function distinct(resources: readonly Resource[]): Resource[] {
 
 type Found = { entries: readonly ConfigEntry[] } | { error: string | null; code: number };
 
-function entriesOf(context: HandlerContext, resource: Resource): Found {
+function entriesOf(context: ShardService, resource: Resource): Found {
   const { resourceType, resourceName, configurationKeys } = resource;
   // An empty list asks for all, too, as in Kafka.
   const names = configurationKeys?.length === 0 ? null : configurationKeys;

@@ -5,7 +5,7 @@ import type {
   incrementalAlterConfigsApi,
 } from '../../../../protocol/kafka/messages/incremental-alter-configs.js';
 import { type Alteration, alterTopicConfigs } from './alter-topic-configs.js';
-import type { Handler } from '../../../../service/context.js';
+import type { Handler } from '../../handler.js';
 
 type Resource = IncrementalAlterConfigsRequest['resources'][number];
 

@@ -4,9 +4,10 @@ import {
   type listConfigResourcesApi,
   RESOURCE_CLIENT_METRICS,
 } from '../../../../protocol/kafka/messages/list-config-resources.js';
-import type { Handler, HandlerContext } from '../../../../service/context.js';
 import { kafkaCode } from '../error-code.js';
 import { RESOURCE_BROKER, RESOURCE_TOPIC } from './resource-types.js';
+import type { Handler } from '../../handler.js';
+import type { ShardService } from '../../../../service/service.js';
 
 type Resource = ListConfigResourcesResponse['configResources'][number];
 
@@ -39,7 +40,7 @@ export const listConfigResources: Handler<typeof listConfigResourcesApi> = (
   respond({ errorCode: kafkaCode('NONE'), configResources });
 };
 
-function namesOf(context: HandlerContext, resourceType: number): string[] {
+function namesOf(context: ShardService, resourceType: number): string[] {
   const { topics, brokers } = context.image();
   switch (resourceType) {
     case RESOURCE_TOPIC:

@@ -5,10 +5,11 @@ import type {
   deleteRecordsApi,
 } from '../../../../protocol/kafka/messages/delete-records.js';
 import { clientWaitMs } from '../client-wait.js';
-import type { Handler, HandlerContext } from '../../../../service/context.js';
 import { codeOf, kafkaCode } from '../error-code.js';
-import { gatherPartitions } from '../gather.js';
+import { gatherPartitions } from '../../../../service/gather.js';
 import { unknownPartition } from '../unknown-partition.js';
+import type { Handler } from '../../handler.js';
+import type { ShardService } from '../../../../service/service.js';
 
 /**
  * Kafka cuts the leader's own log before it looks at the client's timeout, which is for followers:
@@ -34,7 +35,7 @@ export const deleteRecords: Handler<typeof deleteRecordsApi> = (
 };
 
 function deleteOne(
-  context: HandlerContext,
+  context: ShardService,
   name: string,
   { partitionIndex, offset }: Asked,
   timeoutMs: number,
@@ -47,10 +48,9 @@ function deleteOne(
   }
   // What the brokers write for themselves they also delete themselves.
   if (topic.isInternal) return refuse(kafkaCode('INVALID_TOPIC_EXCEPTION'));
-  context
-    .partition({ topicId: topic.topicId, partition: partitionIndex })
-    .deleteRecords(offset, timeoutMs, ({ error, logStartOffset }) => {
-      if (error !== null) refuse(codeOf(error));
-      else done({ partitionIndex, lowWatermark: logStartOffset, errorCode: kafkaCode('NONE') });
-    });
+  const key = { topicId: topic.topicId, partition: partitionIndex };
+  context.deleteRecords(key, offset, timeoutMs, ({ error, logStartOffset }) => {
+    if (error !== null) refuse(codeOf(error));
+    else done({ partitionIndex, lowWatermark: logStartOffset, errorCode: kafkaCode('NONE') });
+  });
 }

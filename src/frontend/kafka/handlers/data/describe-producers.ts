@@ -6,10 +6,11 @@ import type {
   DescribeProducersResponse,
   describeProducersApi,
 } from '../../../../protocol/kafka/messages/describe-producers.js';
-import type { Handler, HandlerContext } from '../../../../service/context.js';
 import { codeOf, kafkaCode } from '../error-code.js';
-import { distinctPartitions, gatherPartitions } from '../gather.js';
+import { distinctPartitions, gatherPartitions } from '../../../../service/gather.js';
 import { unknownPartition } from '../unknown-partition.js';
+import type { Handler } from '../../handler.js';
+import type { ShardService } from '../../../../service/service.js';
 
 type Answered = DescribeProducersResponse['topics'][number]['partitions'][number];
 
@@ -30,7 +31,7 @@ export const describeProducers: Handler<typeof describeProducersApi> = (
 };
 
 function describeOne(
-  context: HandlerContext,
+  context: ShardService,
   name: string,
   partitionIndex: number,
   done: (answer: Answered) => void,

@@ -23,12 +23,13 @@ import {
   type fetchApi,
 } from '../../../../protocol/kafka/messages/fetch.js';
 import { clientWaitMs } from '../client-wait.js';
-import type { Handler, HandlerContext, RequestInfo } from '../../../../service/context.js';
 import { currentLeader, isLedElsewhere, nodeEndpoints } from '../current-leader.js';
 import { codeOf, kafkaCode } from '../error-code.js';
 import type { AskedPartition, FetchPlan } from './fetch-sessions.js';
 import { type LostLead, whenSucceeded } from '../topic-waits.js';
 import { unknownPartition } from '../unknown-partition.js';
+import type { Handler, RequestInfo } from '../../handler.js';
+import type { ShardService } from '../../../../service/service.js';
 
 type Wanted = {
   /** Null when the image has no such partition. */
@@ -39,7 +40,7 @@ type Wanted = {
 };
 
 export const fetch: Handler<typeof fetchApi> = (context, request, info, respond) => {
-  const plan = context.fetchSessions.plan(request, isByTopicId(info));
+  const plan = info.fetchSessions.plan(request, isByTopicId(info));
   if (typeof plan === 'string') respond({ errorCode: kafkaCode(plan), responses: [] });
   else new FetchPoll(context, request, plan, info, respond).start();
 };
@@ -53,7 +54,7 @@ const RETRY_MS = 5;
 
 /** One Fetch request from its arrival to its answer. */
 class FetchPoll {
-  readonly #context: HandlerContext;
+  readonly #context: ShardService;
   readonly #request: FetchRequest;
   readonly #plan: FetchPlan;
   readonly #info: RequestInfo;
@@ -70,7 +71,7 @@ class FetchPoll {
   #isEnded = false;
 
   constructor(
-    context: HandlerContext,
+    context: ShardService,
     request: FetchRequest,
     plan: FetchPlan,
     info: RequestInfo,

@@ -6,8 +6,8 @@
  */
 import { LograftError } from '../../../../base/errors.js';
 import type { initProducerIdApi } from '../../../../protocol/kafka/messages/init-producer-id.js';
-import type { Handler } from '../../../../service/context.js';
 import { kafkaCode } from '../error-code.js';
+import type { Handler } from '../../handler.js';
 
 const UNSET = -1;
 const NOBODY = { producerId: UNSET, producerEpoch: UNSET };

@@ -12,10 +12,11 @@ import {
   TIMESTAMP_LATEST_TIERED,
   TIMESTAMP_MAX,
 } from '../../../../protocol/kafka/messages/list-offsets.js';
-import type { Handler, HandlerContext } from '../../../../service/context.js';
 import { codeOf, kafkaCode } from '../error-code.js';
-import { gatherPartitions } from '../gather.js';
+import { gatherPartitions } from '../../../../service/gather.js';
 import { unknownPartition } from '../unknown-partition.js';
+import type { Handler } from '../../handler.js';
+import type { ShardService } from '../../../../service/service.js';
 
 type Asked = ListOffsetsRequest['topics'][number]['partitions'][number];
 type Answered = ListOffsetsResponse['topics'][number]['partitions'][number];
@@ -67,7 +68,7 @@ function keyOf(topic: string, partition: number): string {
 }
 
 function askOne(
-  context: HandlerContext,
+  context: ShardService,
   apiVersion: number,
   name: string,
   asked: Asked,
@@ -98,7 +99,7 @@ function askOne(
  * search continues behind it.
  */
 function findOffset(
-  context: HandlerContext,
+  context: ShardService,
   group: GroupKey,
   question: OffsetQuestion,
   leaderEpoch: number,

@@ -4,10 +4,11 @@ import type {
   OffsetForLeaderEpochResponse,
   offsetForLeaderEpochApi,
 } from '../../../../protocol/kafka/messages/offset-for-leader-epoch.js';
-import type { Handler, HandlerContext } from '../../../../service/context.js';
 import { codeOf, kafkaCode } from '../error-code.js';
-import { gatherPartitions } from '../gather.js';
+import { gatherPartitions } from '../../../../service/gather.js';
 import { unknownPartition } from '../unknown-partition.js';
+import type { Handler } from '../../handler.js';
+import type { ShardService } from '../../../../service/service.js';
 
 type Asked = OffsetForLeaderEpochRequest['topics'][number]['partitions'][number];
 type Answered = OffsetForLeaderEpochResponse['topics'][number]['partitions'][number];
@@ -28,7 +29,7 @@ export const offsetForLeaderEpoch: Handler<typeof offsetForLeaderEpochApi> = (
 };
 
 function askOne(
-  context: HandlerContext,
+  context: ShardService,
   name: string,
   { partition, leaderEpoch, currentLeaderEpoch }: Asked,
   done: (answer: Answered) => void,

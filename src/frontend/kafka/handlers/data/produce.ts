@@ -8,11 +8,12 @@ import type {
   produceApi,
 } from '../../../../protocol/kafka/messages/produce.js';
 import { clientWaitMs } from '../client-wait.js';
-import { type Handler, type HandlerContext, HangUp } from '../../../../service/context.js';
 import { currentLeader, isLedElsewhere, nodeEndpoints } from '../current-leader.js';
 import { codeOf, kafkaCode } from '../error-code.js';
 import { whenSucceeded } from '../topic-waits.js';
 import { unknownPartition } from '../unknown-partition.js';
+import { type Handler, HangUp } from '../../handler.js';
+import type { ShardService } from '../../../../service/service.js';
 
 type PartitionResponse = ProduceResponse['responses'][number]['partitionResponses'][number];
 
@@ -51,7 +52,7 @@ type PartitionData = ProduceRequest['topicData'][number]['partitionData'][number
 
 /** Hands one partition its batch. */
 export function produceOne(
-  context: HandlerContext,
+  context: ShardService,
   request: Pick<ProduceRequest, 'acks' | 'timeoutMs'>,
   topicName: string,
   { index, records }: PartitionData,
@@ -76,24 +77,23 @@ export function produceOne(
   }
   const timeoutMs = clientWaitMs(request.timeoutMs);
   const group = { topicId: topic.topicId, partition: index };
-  context
-    .partition(group)
-    .produce(
-      records.bytes,
-      records.start,
-      records.length,
-      { acks: request.acks as Acks, timeoutMs },
-      (outcome) => {
-        const isLost = isLedElsewhere(outcome.error);
-        if (isLost) whenSucceeded(context, [{ ...group, leaderEpoch: -1 }], () => done(outcome));
-        else done(outcome);
-      },
-    );
+  context.publish(
+    group,
+    records.bytes,
+    records.start,
+    records.length,
+    { acks: request.acks as Acks, timeoutMs },
+    (outcome) => {
+      const isLost = isLedElsewhere(outcome.error);
+      if (isLost) whenSucceeded(context, [{ ...group, leaderEpoch: -1 }], () => done(outcome));
+      else done(outcome);
+    },
+  );
 }
 
 /** The answer to a request with one batch, which was refused. */
 export function refuseOne(
-  context: HandlerContext,
+  context: ShardService,
   name: string,
   index: number,
   outcome: ProduceOutcome,
@@ -103,7 +103,7 @@ export function refuseOne(
 }
 
 /** The answer with the addresses of the leaders that it names. */
-function refer(context: HandlerContext, responses: ProduceResponse['responses']): ProduceResponse {
+function refer(context: ShardService, responses: ProduceResponse['responses']): ProduceResponse {
   const leaders = responses.flatMap(({ partitionResponses }) =>
     partitionResponses.map((partition) => partition.currentLeader?.leaderId ?? LEADER_NONE),
   );
@@ -111,7 +111,7 @@ function refer(context: HandlerContext, responses: ProduceResponse['responses'])
 }
 
 function describeError(
-  context: HandlerContext,
+  context: ShardService,
   topicName: string,
   index: number,
   outcome: ProduceOutcome,

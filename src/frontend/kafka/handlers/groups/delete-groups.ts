@@ -3,9 +3,9 @@ import type {
   DeleteGroupsResponse,
   deleteGroupsApi,
 } from '../../../../protocol/kafka/messages/delete-groups.js';
-import type { Handler } from '../../../../service/context.js';
 import { kafkaCode } from '../error-code.js';
-import { gather } from '../gather.js';
+import { gather } from '../../../../service/gather.js';
+import type { Handler } from '../../handler.js';
 
 type Result = DeleteGroupsResponse['results'][number];
 

@@ -5,9 +5,9 @@ import type {
   describeGroupsApi,
 } from '../../../../protocol/kafka/messages/describe-groups.js';
 import { authorizedOperations } from '../security/authorized-operations.js';
-import type { Handler } from '../../../../service/context.js';
 import { kafkaCode } from '../error-code.js';
-import { gather } from '../gather.js';
+import { gather } from '../../../../service/gather.js';
+import type { Handler } from '../../handler.js';
 
 type Group = DescribeGroupsResponse['groups'][number];
 

@@ -2,29 +2,20 @@
  * FindCoordinator: the leader of the partition of `__consumer_offsets` that a group hashes to. The
  * topic is made when the first group asks.
  */
-import { LograftError } from '../../../../base/errors.js';
 import type { BrokerImage } from '../../../../control/image/image.js';
 import { leaderSeenByClients } from '../../../../control/image/leader-table.js';
-import { OFFSETS_TOPIC } from '../../../../base/group.js';
 import { coordinatorOf } from '../../../../coordinator/coordinator-of.js';
-import { OFFSETS_BATCH_BYTES_MAX } from '../../../../groups/limits.js';
 import {
   COORDINATOR_GROUP,
   type findCoordinatorApi,
 } from '../../../../protocol/kafka/messages/find-coordinator.js';
-import type { Handler, HandlerContext } from '../../../../service/context.js';
 import { kafkaCode } from '../error-code.js';
+import type { Handler } from '../../handler.js';
+import type { ShardService } from '../../../../service/service.js';
+import { ensureOffsetsTopic } from '../../../../service/internal-topics.js';
 
-const CREATE_MS_MAX = 5_000;
 /** Key type of a transactional id. */
 const COORDINATOR_TRANSACTION = 1;
-
-/** What coordinators need of their log, whatever the brokers' defaults for other topics are. */
-const OFFSETS_CONFIGS = {
-  'max.message.bytes': String(OFFSETS_BATCH_BYTES_MAX),
-  // Kafka's offsets.topic.segment.bytes: what a snapshot made superfluous goes by whole segments.
-  'segment.bytes': '104857600',
-};
 
 type Found = {
   readonly nodeId: number;
@@ -49,30 +40,7 @@ export const findCoordinator: Handler<typeof findCoordinatorApi> = (
   });
 };
 
-export async function ensureOffsetsTopic(
-  context: Pick<HandlerContext, 'image' | 'settings' | 'control'>,
-): Promise<void> {
-  if (context.image().topics.get(OFFSETS_TOPIC)) return;
-  const { offsetsPartitions, offsetsReplicationFactor } = context.settings;
-  const topic = {
-    name: OFFSETS_TOPIC,
-    partitions: offsetsPartitions,
-    replicationFactor: offsetsReplicationFactor,
-    assignments: null,
-    configs: OFFSETS_CONFIGS,
-  };
-  try {
-    await context.control(
-      { kind: 'createTopics', topics: [topic], isValidateOnly: false },
-      CREATE_MS_MAX,
-    );
-  } catch (error) {
-    if (!(error instanceof LograftError)) throw error;
-    // Without a controller the answer is "not available", and the client asks again.
-  }
-}
-
-function find(context: HandlerContext, keyType: number, key: string): Found {
+function find(context: ShardService, keyType: number, key: string): Found {
   if (keyType === COORDINATOR_TRANSACTION) {
     // Definite for every client: librdkafka asks for ever after any other error.
     return notFound('TRANSACTIONAL_ID_AUTHORIZATION_FAILED', 'transactions are not served yet');

@@ -1,7 +1,7 @@
 /** Heartbeat: a member lives; the answer tells it when it has to join again. */
 import type { heartbeatApi } from '../../../../protocol/kafka/messages/heartbeat.js';
-import type { Handler } from '../../../../service/context.js';
 import { kafkaCode } from '../error-code.js';
+import type { Handler } from '../../handler.js';
 
 export const heartbeat: Handler<typeof heartbeatApi> = (context, request, _info, respond) => {
   context.callGroup('heartbeat', request.groupId, request, (response) => {

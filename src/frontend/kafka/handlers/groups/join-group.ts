@@ -1,8 +1,8 @@
 /** JoinGroup: enters a classic consumer group; answered when the rebalance has gathered all. */
 import { joinFailure } from '../../../../groups/group-types.js';
 import type { joinGroupApi } from '../../../../protocol/kafka/messages/join-group.js';
-import type { Handler } from '../../../../service/context.js';
 import { kafkaCode } from '../error-code.js';
+import type { Handler } from '../../handler.js';
 
 export const joinGroup: Handler<typeof joinGroupApi> = (context, request, info, respond) => {
   const { groupId, sessionTimeoutMs, memberId, groupInstanceId, protocolType, protocols } = request;
@@ -19,7 +19,7 @@ export const joinGroup: Handler<typeof joinGroupApi> = (context, request, info, 
     requireKnownMemberId: info.apiVersion >= 4 && groupInstanceId === null,
     supportSkippingAssignment: info.apiVersion >= 9,
     clientId: info.clientId ?? '',
-    clientHost: `/${info.clientHost}`,
+    clientHost: `/${context.session.peer.host}`,
   };
   context.callGroup('join', groupId, join, (response) => {
     const { error, protocolName, ...joined } = response ?? joinFailure('NOT_COORDINATOR', memberId);

@@ -1,8 +1,8 @@
 /** LeaveGroup: one member up to version 2, several at once from version 3 on (KIP-345). */
 import type { LeaveResponse } from '../../../../groups/group-types.js';
 import type { leaveGroupApi } from '../../../../protocol/kafka/messages/leave-group.js';
-import type { Handler } from '../../../../service/context.js';
 import { kafkaCode } from '../error-code.js';
+import type { Handler } from '../../handler.js';
 
 const NOT_COORDINATOR: LeaveResponse = { error: 'NOT_COORDINATOR', members: [] };
 

@@ -1,7 +1,7 @@
 /** ListGroups: the groups whose coordinator this broker is. */
 import type { listGroupsApi } from '../../../../protocol/kafka/messages/list-groups.js';
-import type { Handler } from '../../../../service/context.js';
 import { kafkaCode } from '../error-code.js';
+import type { Handler } from '../../handler.js';
 
 /** KIP-848's name for groups whose members share out the partitions themselves: all groups here. */
 const GROUP_TYPE = 'classic';

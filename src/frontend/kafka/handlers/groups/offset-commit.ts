@@ -1,8 +1,8 @@
 /** OffsetCommit: answered when the position is committed by a quorum. */
 import type { OffsetCommitRequest } from '../../../../groups/group-types.js';
 import type { offsetCommitApi } from '../../../../protocol/kafka/messages/offset-commit.js';
-import type { Handler } from '../../../../service/context.js';
 import { codesOf, knownPartitions } from '../known-partitions.js';
+import type { Handler } from '../../handler.js';
 
 export const offsetCommit: Handler<typeof offsetCommitApi> = (context, request, _info, respond) => {
   const { generationIdOrMemberEpoch: generationId, topics, ...fields } = request;

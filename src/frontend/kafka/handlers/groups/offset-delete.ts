@@ -4,9 +4,9 @@
  */
 import type { OffsetDeleteResponse } from '../../../../groups/group-types.js';
 import type { offsetDeleteApi } from '../../../../protocol/kafka/messages/offset-delete.js';
-import type { Handler } from '../../../../service/context.js';
 import { kafkaCode } from '../error-code.js';
 import { codesOf, knownPartitions } from '../known-partitions.js';
+import type { Handler } from '../../handler.js';
 
 const ELSEWHERE: OffsetDeleteResponse = { error: 'NOT_COORDINATOR', topics: [] };
 

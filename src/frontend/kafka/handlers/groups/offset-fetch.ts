@@ -7,9 +7,10 @@ import type {
   OffsetFetchResponse,
   offsetFetchApi,
 } from '../../../../protocol/kafka/messages/offset-fetch.js';
-import { type Handler, type HandlerContext, HangUp } from '../../../../service/context.js';
 import { kafkaCode } from '../error-code.js';
-import { distinctPartitions, gather } from '../gather.js';
+import { distinctPartitions, gather } from '../../../../service/gather.js';
+import { type Handler, HangUp } from '../../handler.js';
+import type { ShardService } from '../../../../service/service.js';
 
 type Group = NonNullable<OffsetFetchResponse['groups']>[number];
 
@@ -59,7 +60,7 @@ function distinctQuestions(topics: GroupQuestion['topics']): GroupQuestion['topi
 
 /** Null: this node was the coordinator when it was asked, and is no more. */
 function ask(
-  context: HandlerContext,
+  context: ShardService,
   question: GroupQuestion,
   done: (group: Group | null) => void,
 ): void {

@@ -1,8 +1,8 @@
 /** SyncGroup: the leader brings the assignment, everybody gets their part. */
 import { syncFailure } from '../../../../groups/group-types.js';
 import type { syncGroupApi } from '../../../../protocol/kafka/messages/sync-group.js';
-import type { Handler } from '../../../../service/context.js';
 import { kafkaCode } from '../error-code.js';
+import type { Handler } from '../../handler.js';
 
 export const syncGroup: Handler<typeof syncGroupApi> = (context, request, _info, respond) => {
   context.callGroup('sync', request.groupId, request, (response) => {

@@ -1,7 +1,7 @@
 /** AlterClientQuotas: refused, because nobody would keep to a quota that was accepted. */
 import type { alterClientQuotasApi } from '../../../../protocol/kafka/messages/alter-client-quotas.js';
-import type { Handler } from '../../../../service/context.js';
 import { kafkaCode } from '../error-code.js';
+import type { Handler } from '../../handler.js';
 
 export const alterClientQuotas: Handler<typeof alterClientQuotasApi> = (
   _context,

@@ -4,8 +4,8 @@
  * authorizer.
  */
 import type { describeAclsApi } from '../../../../protocol/kafka/messages/describe-acls.js';
-import type { Handler } from '../../../../service/context.js';
 import { kafkaCode } from '../error-code.js';
+import type { Handler } from '../../handler.js';
 
 export const describeAcls: Handler<typeof describeAclsApi> = (_context, _request, _info, respond) =>
   respond({

@@ -1,7 +1,7 @@
 /** DescribeClientQuotas: every client may use what it can get, so there is nothing to list. */
 import type { describeClientQuotasApi } from '../../../../protocol/kafka/messages/describe-client-quotas.js';
-import type { Handler } from '../../../../service/context.js';
 import { kafkaCode } from '../error-code.js';
+import type { Handler } from '../../handler.js';
 
 export const describeClientQuotas: Handler<typeof describeClientQuotasApi> = (
   _context,

@@ -1,7 +1,7 @@
 /** DescribeUserScramCredentials: there are no users, whoever is asked for. */
 import type { describeCredentialsApi } from '../../../../protocol/kafka/messages/describe-credentials.js';
-import type { Handler } from '../../../../service/context.js';
 import { kafkaCode } from '../error-code.js';
+import type { Handler } from '../../handler.js';
 
 export const describeCredentials: Handler<typeof describeCredentialsApi> = (
   _context,

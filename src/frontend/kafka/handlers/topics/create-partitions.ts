@@ -1,9 +1,9 @@
 /** CreatePartitions: raises the partition count of topics. */
 import type { createPartitionsApi } from '../../../../protocol/kafka/messages/create-partitions.js';
 import { clientWaitMs } from '../client-wait.js';
-import type { Handler } from '../../../../service/context.js';
 import { answerControl } from '../control-call.js';
 import { kafkaCode } from '../error-code.js';
+import type { Handler } from '../../handler.js';
 
 export const createPartitions: Handler<typeof createPartitionsApi> = (
   context,

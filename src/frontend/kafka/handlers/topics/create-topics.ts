@@ -8,10 +8,11 @@ import type {
 } from '../../../../protocol/kafka/messages/create-topics.js';
 import { clientWaitMs } from '../client-wait.js';
 import { CONFIG_SOURCES } from '../configs/config-codes.js';
-import type { Handler, HandlerContext } from '../../../../service/context.js';
 import { answerControl } from '../control-call.js';
 import { kafkaCode } from '../error-code.js';
-import { refuseInternalTopic } from '../internal-topics.js';
+import { refuseInternalTopic } from '../../../../service/internal-topics.js';
+import type { Handler } from '../../handler.js';
+import type { ShardService } from '../../../../service/service.js';
 
 type TopicAsked = CreateTopicsRequest['topics'][number];
 type TopicResult = CreateTopicsResponse['topics'][number];
@@ -46,7 +47,7 @@ const GAP: Refusal = {
 };
 
 /** What the controller is not asked for. */
-function refusalOf(context: HandlerContext, asked: TopicAsked): Refusal | null {
+function refusalOf(context: ShardService, asked: TopicAsked): Refusal | null {
   if (hasGap(asked)) return GAP;
   return refuseInternalTopic(context.image(), asked.name) ?? refuseNoValue(asked);
 }
@@ -75,7 +76,7 @@ function newTopic(asked: TopicAsked): NewTopic {
 }
 
 function describe(
-  context: HandlerContext,
+  context: ShardService,
   request: CreateTopicsRequest,
   result: CreatedTopic,
 ): TopicResult {
@@ -93,7 +94,7 @@ function describe(
   };
 }
 
-function configsOf(context: HandlerContext, asked: TopicAsked): TopicResult['configs'] {
+function configsOf(context: ShardService, asked: TopicAsked): TopicResult['configs'] {
   return context.configs.topic(newTopic(asked).configs, null).map((entry) => ({
     name: entry.name,
     // Kafka echoes the text that was sent here, and the parsed value in DescribeConfigs.

@@ -7,9 +7,9 @@ import type {
   deleteTopicsApi,
 } from '../../../../protocol/kafka/messages/delete-topics.js';
 import { clientWaitMs } from '../client-wait.js';
-import type { Handler } from '../../../../service/context.js';
 import { answerControl } from '../control-call.js';
 import { kafkaCode } from '../error-code.js';
+import type { Handler } from '../../handler.js';
 
 type TopicResult = DeleteTopicsResponse['responses'][number];
 type RequestedTopic = DeleteTopicsRequest['topics'][number];

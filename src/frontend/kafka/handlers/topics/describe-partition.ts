@@ -6,13 +6,13 @@ import {
 } from '../../../../control/image/leader-table.js';
 import { holdersOf } from '../../../../control/image/moves.js';
 import type { MetadataResponse } from '../../../../protocol/kafka/messages/metadata.js';
-import type { HandlerContext } from '../../../../service/context.js';
 import { kafkaCode } from '../error-code.js';
+import type { ShardService } from '../../../../service/service.js';
 
 type Described = Required<MetadataResponse['topics'][number]['partitions'][number]>;
 
 export function describePartition(
-  context: HandlerContext,
+  context: ShardService,
   { topicId }: TopicImage,
   partitionImage: PartitionImage,
 ): Described {

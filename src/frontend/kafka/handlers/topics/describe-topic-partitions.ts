@@ -10,11 +10,12 @@ import type {
   describeTopicPartitionsApi,
 } from '../../../../protocol/kafka/messages/describe-topic-partitions.js';
 import { authorizedOperations } from '../security/authorized-operations.js';
-import type { Handler, HandlerContext } from '../../../../service/context.js';
 import { describePartition } from './describe-partition.js';
 import { kafkaCode } from '../error-code.js';
 import { whenAllLed, whenCurrent, whenLed } from '../topic-waits.js';
 import { unknownTopic } from '../unknown-topic.js';
+import type { Handler } from '../../handler.js';
+import type { ShardService } from '../../../../service/service.js';
 
 /** Partitions of one answer, whatever the client would take: Kafka's default, too. */
 const PARTITIONS_MAX = 2_000;
@@ -57,7 +58,7 @@ function isWithin(cursor: NonNullable<Cursor>, asked: readonly string[]): boolea
 }
 
 function pageOf(
-  context: HandlerContext,
+  context: ShardService,
   names: readonly string[],
   cursor: Cursor,
   limit: number,
@@ -88,12 +89,7 @@ const NO_TOPIC = {
   topicAuthorizedOperations: authorizedOperations('topic', true),
 };
 
-function describeTopic(
-  context: HandlerContext,
-  topic: TopicImage,
-  from: number,
-  end: number,
-): Topic {
+function describeTopic(context: ShardService, topic: TopicImage, from: number, end: number): Topic {
   return {
     errorCode: kafkaCode('NONE'),
     name: topic.name,

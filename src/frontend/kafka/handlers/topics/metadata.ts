@@ -13,11 +13,12 @@ import type {
   metadataApi,
 } from '../../../../protocol/kafka/messages/metadata.js';
 import { authorizedOperations } from '../security/authorized-operations.js';
-import type { Handler, HandlerContext } from '../../../../service/context.js';
 import { describePartition } from './describe-partition.js';
 import { kafkaCode } from '../error-code.js';
 import { whenAllLed, whenCurrent, whenLed } from '../topic-waits.js';
 import { unknownTopic } from '../unknown-topic.js';
+import type { Handler } from '../../handler.js';
+import type { ShardService } from '../../../../service/service.js';
 
 type TopicResponse = MetadataResponse['topics'][number];
 type TopicAsked = NonNullable<MetadataRequest['topics']>[number];
@@ -40,7 +41,7 @@ export const metadata: Handler<typeof metadataApi> = (context, request, info, re
 };
 
 function answerAsked(
-  context: HandlerContext,
+  context: ShardService,
   request: MetadataRequest,
   asked: readonly TopicAsked[] | null,
   respond: (response: MetadataResponse) => void,
@@ -93,7 +94,7 @@ function missingNames(image: ClusterImage, asked: readonly TopicAsked[]): string
 
 /** Creates what is missing; returns the code of each that the image still lacks then. */
 async function autoCreate(
-  context: HandlerContext,
+  context: ShardService,
   names: readonly string[],
 ): Promise<ReadonlyMap<string, number>> {
   const topics = names.map((name) => ({
@@ -123,7 +124,7 @@ async function autoCreate(
 }
 
 function describe(
-  context: HandlerContext,
+  context: ShardService,
   request: MetadataRequest,
   topics: TopicResponse[],
 ): MetadataResponse {
@@ -148,7 +149,7 @@ function describe(
 }
 
 function describeAsked(
-  context: HandlerContext,
+  context: ShardService,
   asked: TopicAsked,
   refused: ReadonlyMap<string, number>,
 ): TopicResponse {
@@ -167,7 +168,7 @@ function describeAsked(
 
 const NO_TOPIC = { topicId: ZERO_UUID, isInternal: false, partitions: [] };
 
-function knownTopic(context: HandlerContext, topic: TopicImage): TopicResponse {
+function knownTopic(context: ShardService, topic: TopicImage): TopicResponse {
   return {
     errorCode: kafkaCode('NONE'),
     name: topic.name,

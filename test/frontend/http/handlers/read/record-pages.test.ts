@@ -5,21 +5,19 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { checkLargeRecords, consumedText } from '#src/frontend/http/handlers/consumer/consumed.js';
 import { recordToJson } from '#src/frontend/http/handlers/produce/record-json.js';
-import { PAGE_BYTES_MAX, recordPages } from '#src/frontend/http/handlers/read/record-pages.js';
+import { PAGE_BYTES_MAX, recordPages } from '#src/service/record-pages.js';
 import { recordText } from '#src/frontend/http/handlers/read/record-text.js';
 import { crc32c } from '#src/native/crc32c.js';
-import { decompressChunks } from '#src/pool/codecs.js';
 import { compress } from '#src/pool/packers.js';
 import { BATCH_HEADER_BYTES, encodeBatch, repackBatch } from '#src/records/batch.js';
 import { iterateRecords } from '#src/records/records.js';
 
-const context = { decompress: decompressChunks };
 /** The pattern has 15 bytes, so slices end inside every kind of character. */
 const mixed = (bytes: number) => Buffer.from('\ufeffé€😀"\n\0'.repeat(bytes / 15));
 
 async function pagesOf(bytes: Buffer, from = 0, max = 100) {
   const pages = [];
-  for await (const page of recordPages(context, bytes, from, max)) pages.push(page);
+  for await (const page of recordPages(bytes, from, max)) pages.push(page);
   return pages;
 }
 
@@ -64,7 +62,7 @@ test('records before a corrupt batch are returned, then the error names it', asy
     encodeBatch({ records }, crc32c),
     repackBatch(second, 1, mixed(30), crc32c),
   ]);
-  const pages = recordPages(context, bytes, 0, 10);
+  const pages = recordPages(bytes, 0, 10);
   assert.is((await pages.next()).value?.nextOffset, 1);
   assert.match(String(await pages.next().catch(String)), /batch at offset 1 cannot be read/);
 });

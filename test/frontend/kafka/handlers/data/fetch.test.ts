@@ -5,7 +5,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { systemClock } from '#src/base/clock.js';
-import type { HandlerContext, RequestInfo } from '#src/service/context.js';
 import { fetch } from '#src/frontend/kafka/handlers/data/fetch.js';
 import { FetchSessions } from '#src/frontend/kafka/handlers/data/fetch-sessions.js';
 import type {
@@ -15,6 +14,8 @@ import type {
 } from '#src/partition/access.js';
 import type { FetchRequest, FetchResponse } from '#src/protocol/kafka/messages/fetch.js';
 import { sleep, waitFor } from '../../../../support/wait-for.js';
+import type { RequestInfo } from '#src/frontend/kafka/handler.js';
+import type { ShardService } from '#src/service/service.js';
 
 const EMPTY: FetchOutcome = {
   ...{ error: null, highWatermark: 5, lastStableOffset: 5, logStartOffset: 0, data: null },
@@ -49,8 +50,7 @@ class Played {
       image: () => ({ topics: new Map([['t', topic]]) }),
       partition: ({ partition }: { partition: number }) => this.#access(partition),
       sent: () => {},
-      fetchSessions: new FetchSessions(systemClock),
-    } as unknown as HandlerContext;
+    } as unknown as ShardService;
     const partitions = this.#answers.map((_, partition) => ({
       ...{ partition, fetchOffset: 0, partitionMaxBytes: 1_000 },
       ...{ currentLeaderEpoch: -1, lastFetchedEpoch: -1, logStartOffset: -1 },
@@ -58,7 +58,7 @@ class Played {
     const session = { sessionId: 0, sessionEpoch: -1 };
     const request = { maxWaitMs: 0, minBytes: 1, maxBytes: 1_000, ...session, ...shape };
     const info: RequestInfo = {
-      ...{ apiVersion: 11, clientId: null, clientHost: '127.0.0.1' },
+      ...{ apiVersion: 11, clientId: null, fetchSessions: new FetchSessions(systemClock) },
       ...{ onGone: this.onGone, onHurry: this.onHurry },
     };
     const full = { ...request, topics: [{ topic: 't', partitions }] } as unknown as FetchRequest;

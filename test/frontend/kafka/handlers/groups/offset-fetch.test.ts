@@ -2,9 +2,10 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { OffsetFetchResponse as GroupOffsets } from '#src/groups/group-types.js';
-import { type HandlerContext, HangUp, type RequestInfo } from '#src/service/context.js';
 import { offsetFetch } from '#src/frontend/kafka/handlers/groups/offset-fetch.js';
 import { ERROR } from '#src/protocol/kafka/errors.js';
+import { HangUp, type RequestInfo } from '#src/frontend/kafka/handler.js';
+import type { ShardService } from '#src/service/service.js';
 
 const MOVING: GroupOffsets = { groupId: 'g', error: 'NOT_COORDINATOR', topics: [] };
 
@@ -16,7 +17,7 @@ function answers(toGroup: (groupId: string) => GroupOffsets | null): unknown[] {
     _request: unknown,
     done: (response: GroupOffsets | null) => void,
   ): void => done(toGroup(groupId));
-  const context = { callGroup } as unknown as HandlerContext;
+  const context = { callGroup } as unknown as ShardService;
   const found: unknown[] = [];
   for (const apiVersion of [7, 9]) {
     const topics = [{ name: 't', partitionIndexes: [0] }];

@@ -2,14 +2,16 @@
  * Where in a compressed batch a time begins. A shard does not unpack batches, so it asks the main
  * thread. Main thread.
  */
-import type { GroupKey } from '../../../../base/group.js';
-import { HTTP_RECORDS_MAX } from '../../../../base/limits.js';
-import type { Offset, WallMs } from '../../../../base/units.js';
-import { nextOffsetOf, readBatchHeader } from '../../../../records/batch.js';
-import type { HttpContext } from '../context.js';
-import { fetchFrom } from './leader-reads.js';
-import { Problem } from '../problem.js';
-import { recordPages } from './record-pages.js';
+import type { GroupKey } from '../base/group.js';
+import { HTTP_RECORDS_MAX } from '../base/limits.js';
+import type { Offset, WallMs } from '../base/units.js';
+import { nextOffsetOf, readBatchHeader } from '../records/batch.js';
+import { recordPages, UnreadableBatch } from './record-pages.js';
+import type { Clock } from '../base/clock.js';
+import type { FetchOutcome, PartitionAccess } from '../partition/access.js';
+import { untilLed } from './leader-retry.js';
+
+const ELECTION_WAIT_MS = 5_000;
 
 export type RecordAtQuestion = {
   readonly group: GroupKey;
@@ -27,16 +29,20 @@ export type BatchSearch =
 
 /** Null when the batch cannot be read or decompressed now. */
 export async function recordAt(
-  context: HttpContext,
+  context: { readonly clock: Clock; leader(key: GroupKey): PartitionAccess },
   { group, offset, timestampMs }: RecordAtQuestion,
 ): Promise<BatchSearch | null> {
   try {
-    const { data } = await fetchFrom(context, group, offset);
+    const request = { offset, maxBytes: 1, isFirst: true, currentLeaderEpoch: -1 };
+    const deadlineMs = context.clock.monotonicMs() + ELECTION_WAIT_MS;
+    const { data } = await untilLed<FetchOutcome>(context, deadlineMs, (done) => {
+      context.leader(group).fetch(request, done);
+    });
     if (data?.kind !== 'bytes') return null;
     const header = readBatchHeader(data.bytes, 0);
     const batch = data.bytes.subarray(0, header.sizeBytes);
     let newest: RecordPlace = { offset: -1, timestampMs: -1 };
-    for await (const { records } of recordPages(context, batch, offset, HTTP_RECORDS_MAX)) {
+    for await (const { records } of recordPages(batch, offset, HTTP_RECORDS_MAX)) {
       for (const record of records) {
         if (record.timestamp <= newest.timestampMs) continue;
         newest = { offset: record.offset, timestampMs: record.timestamp };
@@ -45,7 +51,7 @@ export async function recordAt(
     }
     return { newest, nextOffset: nextOffsetOf(header) };
   } catch (error) {
-    if (error instanceof Problem) return null;
+    if (error instanceof UnreadableBatch) return null;
     throw error;
   }
 }

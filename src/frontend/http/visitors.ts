@@ -5,9 +5,15 @@
  * is, and for which name. Pure.
  */
 import { isIP } from 'node:net';
-import type { Visitors } from '../../service/context.js';
 import { isLoopback } from '../../config/addresses.js';
 import type { BrokerConfig } from '../../config/config.js';
+
+export type Visitors = {
+  /** `Host` is an IP address, or a name that another site cannot own. */
+  isOwnHost(host: string): boolean;
+  /** `Origin` is a page served from this machine. */
+  isOwnPage(origin: string): boolean;
+};
 
 const EVERYBODY: Visitors = { isOwnHost: () => true, isOwnPage: () => true };
 

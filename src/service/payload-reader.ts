@@ -4,8 +4,8 @@
  */
 import { Buffer } from 'node:buffer';
 import { setImmediate } from 'node:timers/promises';
-import { LograftError } from '../../../../base/errors.js';
-import { VarintReader } from '../../../../records/varint.js';
+import { LograftError } from '../base/errors.js';
+import { VarintReader } from '../records/varint.js';
 
 export const VARINT_BYTES_MAX = 10;
 /** Small enough that a slice, escaped as JSON, is not a large object for V8. */

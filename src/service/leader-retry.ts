@@ -3,9 +3,9 @@
  * lack of a leader was certainly not done (LEADER_LOST is another matter, and is told). Ends at a
  * deadline; HTTP clients then try again.
  */
-import type { MonotonicMs } from '../../../base/units.js';
-import type { PartitionError } from '../../../partition/access.js';
-import type { HttpContext } from './context.js';
+import type { MonotonicMs } from '../base/units.js';
+import type { PartitionError } from '../partition/access.js';
+import type { Clock } from '../base/clock.js';
 
 /** Errors that say "not done, ask again" and that a new leader cures. */
 const PASSING: ReadonlySet<PartitionError> = new Set([
@@ -20,7 +20,7 @@ export type Outcome = { readonly error: PartitionError | null };
 
 /** `attempt` calls its argument once. The last outcome is the answer, whatever it says. */
 export async function untilLed<T extends Outcome>(
-  { clock }: Pick<HttpContext, 'clock'>,
+  { clock }: { readonly clock: Clock },
   deadlineMs: MonotonicMs,
   attempt: (done: (outcome: T) => void) => void,
 ): Promise<T> {

@@ -2,7 +2,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { BrokerConfig } from '#src/config/config.js';
-import { visitorsOf } from '#src/broker/routing/visitors.js';
+import { visitorsOf } from '#src/frontend/http/visitors.js';
 
 function visitorsAt(host: string, advertisedHost = host) {
   const node = { host, advertisedHost };

@@ -4,8 +4,8 @@
  * it is decompressed again while it is sent. Main thread.
  */
 import { setImmediate } from 'node:timers/promises';
-import { LograftError } from '../../../../base/errors.js';
-import type { Offset, WallMs } from '../../../../base/units.js';
+import { LograftError } from '../base/errors.js';
+import type { Offset, WallMs } from '../base/units.js';
 import {
   BATCH_HEADER_BYTES,
   type BatchHeader,
@@ -13,12 +13,10 @@ import {
   CONTROL_BIT,
   nextOffsetOf,
   readBatchHeader,
-} from '../../../../records/batch.js';
-import { type LogRecord, readFields, timestampOf } from '../../../../records/records.js';
-import { VarintReader } from '../../../../records/varint.js';
-import type { HttpContext } from '../context.js';
+} from '../records/batch.js';
+import { type LogRecord, readFields, timestampOf } from '../records/records.js';
+import { VarintReader } from '../records/varint.js';
 import { PayloadReader, VARINT_BYTES_MAX } from './payload-reader.js';
-import { Problem } from '../problem.js';
 
 /** Decompressed bytes of a page, unless its only record is larger. */
 export const PAGE_BYTES_MAX = 4 << 20;
@@ -39,12 +37,21 @@ export type StoredRecord = {
 
 export type RecordPage = { readonly records: readonly StoredRecord[]; readonly nextOffset: Offset };
 
+export class UnreadableBatch extends Error {
+  /** Where a reader can continue. */
+  readonly nextOffset: Offset;
+
+  constructor(message: string, nextOffset: Offset) {
+    super(message);
+    this.nextOffset = nextOffset;
+  }
+}
+
 /**
  * The records from offset `from` on, at most `max` per page. There is at least one page, and only
- * the last may be empty. An incomplete batch at the end is ignored. Throws Problem.
+ * the last may be empty. An incomplete batch at the end is ignored. Throws UnreadableBatch.
  */
 export async function* recordPages(
-  { decompress }: Pick<HttpContext, 'decompress'>,
   bytes: Uint8Array,
   from: Offset,
   max: number,
@@ -143,9 +150,9 @@ async function takeOrSkip(isWanted: boolean, reader: PayloadReader, length: numb
   return null;
 }
 
-function unreadable(header: BatchHeader, { message }: Error): Problem {
+function unreadable(header: BatchHeader, { message }: Error): UnreadableBatch {
   const text = `the batch at offset ${header.baseOffset} cannot be read: ${message}`;
-  return new Problem(500, 'UNREADABLE_BATCH', text, { nextOffset: nextOffsetOf(header) });
+  return new UnreadableBatch(text, nextOffsetOf(header));
 }
 
 class PageBuilder {
@@ -182,4 +189,10 @@ class PageBuilder {
     this.#bytes = 0;
     return { records, nextOffset: this.nextOffset };
   }
+}
+
+/** The codecs load native addons, so a node imports them on first use. */
+async function* decompress(codec: number, payload: Uint8Array): AsyncGenerator<Uint8Array> {
+  const { decompressChunks } = await import('../pool/codecs.js');
+  yield* decompressChunks(codec, payload);
 }

@@ -1,0 +1,86 @@
+/**
+ * The contract between the broker and a protocol front end. The broker listens, spreads connections
+ * over the shards, enforces max.connections and opens sessions. A front end holds a codec, a
+ * connection state machine and a mapping to the service layer.
+ */
+import type { Socket } from 'node:net';
+import type { AlarmClock } from '../base/clock.js';
+import type { BrokerConfig, NodeConfig } from '../config/config.js';
+import type { ConnectionId, Sockets } from '../native/sockets.js';
+import type { Logger } from '../observability/logger.js';
+import type { ShardCounters } from '../observability/shard-counters.js';
+import type { MainService, ShardService } from '../service/service.js';
+import type { Listener, Session } from '../service/session.js';
+
+export type FrontEnd = {
+  /** Appears in metric labels, log lines and the status document. */
+  readonly protocol: string;
+  /** The protocol's name in error messages. */
+  readonly title: string;
+  /** The port to listen on; null disables the front end on that node. */
+  port(node: NodeConfig): number | null;
+  /** Defaults to the listen port. */
+  advertisedPort?(node: NodeConfig): number;
+  /** Loads the code at startup instead of on the first connection. */
+  readonly isPreloaded?: boolean;
+  /** Imports the class that each shard instantiates. */
+  loadShard(): Promise<new (host: ShardHost) => ShardFrontEnd>;
+  /** Imports the class that receives the connections of {@link ShardHost.moveToMain}. */
+  loadMain?(): Promise<new (host: MainHost) => MainFrontEnd>;
+};
+
+export type ShardHost = {
+  readonly config: BrokerConfig;
+  readonly clock: AlarmClock;
+  readonly logger: Logger;
+  readonly counters: ShardCounters;
+  readonly sockets: Sockets;
+  /**
+   * Moves a connection with no pending output to the main thread, with its session and unprocessed
+   * input. Returns false if it has already closed; only then does `onClosed` follow.
+   */
+  moveToMain(id: ConnectionId, unread: Uint8Array): boolean;
+};
+
+export type ShardFrontEnd = {
+  /** Input arrives as length-prefixed frames, unless this calls `sockets.setRaw`. */
+  accept(id: ConnectionId, service: ShardService): void;
+  /** The bytes are valid until the end of the event loop iteration. */
+  onData(id: ConnectionId, bytes: Buffer, start: number, length: number): void;
+  onClosed(id: ConnectionId, reason: string): void;
+  /** The client shut down its sending side. Requires `sockets.setHalfOpen`. */
+  onReadEnded?(id: ConnectionId): void;
+  /** The outbound queue went from more than half full to empty. */
+  onDrained?(id: ConnectionId): void;
+  /** Called periodically, for timeouts. */
+  tick?(): void;
+  /** The broker is shutting down: start no more requests. */
+  stop(): void;
+};
+
+export type MainHost = {
+  readonly config: BrokerConfig;
+  readonly logger: Logger;
+  /** The version of lograft. */
+  readonly version: string;
+  /** Returns a new service object; cheap enough to call for each request. */
+  service(session: Session): MainService;
+};
+
+export type MainFrontEnd = {
+  accept(socket: Socket, session: Session): void;
+  /** Finishes the requests in progress. The broker then destroys the remaining sockets. */
+  close(): Promise<void>;
+};
+
+/** The front end's listener on a node; null if it is disabled there. */
+export function listenerOf(frontEnd: FrontEnd, node: NodeConfig): Listener | null {
+  const port = frontEnd.port(node);
+  if (port === null) return null;
+  return {
+    name: frontEnd.protocol,
+    protocol: frontEnd.protocol,
+    address: { host: node.host, port },
+    advertised: { host: node.advertisedHost, port: frontEnd.advertisedPort?.(node) ?? port },
+  };
+}

@@ -1,0 +1,40 @@
+/** A handler implements one Kafka API: it maps a decoded request to a response, without I/O. */
+import type { Api, Decoded, Encodable } from '../../protocol/kafka/schema.js';
+import type { ShardService } from '../../service/service.js';
+import type { FetchSessions } from './handlers/data/fetch-sessions.js';
+
+/** Calls `respond` exactly once, now or later; null means that nothing is sent (acks=0). */
+export type Handler<A extends Api> = (
+  context: ShardService,
+  request: Decoded<A['request']>,
+  info: RequestInfo,
+  respond: (response: Encodable<A['response']> | HangUp | null) => void,
+) => void;
+
+export type RequestInfo = {
+  readonly apiVersion: number;
+  readonly clientId: string | null;
+  /** Shared by all connections of the shard. */
+  readonly fetchSessions: FetchSessions;
+  /** Called when the client disconnects. A waiting handler adds and removes its own callback. */
+  readonly onGone: Set<() => void>;
+  /** Called when an urgent request arrives. A long poll then responds with what it has. */
+  readonly onHurry: Set<() => void>;
+};
+
+/** A part of a response that is sent from a file with sendfile. */
+export type FileRange = {
+  readonly fd: number;
+  readonly filePosition: number;
+  /** The bytes if they are not yet fully written to the file, valid until the next call. */
+  readonly readWaiting: () => Uint8Array | null;
+};
+
+/** Returned in place of a response: closes the connection and logs the reason. */
+export class HangUp {
+  readonly reason: string;
+
+  constructor(reason: string) {
+    this.reason = reason;
+  }
+}

@@ -1,0 +1,21 @@
+/** The protocols that a broker serves. To add one, create its folder and register it here. */
+import type { FrontEnd } from './front-end.js';
+
+export const FRONT_ENDS: readonly FrontEnd[] = [
+  {
+    protocol: 'kafka',
+    title: 'Kafka',
+    port: (node) => node.kafkaPort,
+    advertisedPort: (node) => node.advertisedPort,
+    // The CLI needs this port during an upgrade, when the running version's files are already gone.
+    isPreloaded: true,
+    loadShard: async () => (await import('./kafka/kafka-gateway.js')).KafkaGateway,
+  },
+  {
+    protocol: 'http',
+    title: 'HTTP',
+    port: (node) => node.httpPort,
+    loadShard: async () => (await import('./http/fast-path/hot-door.js')).HotDoor,
+    loadMain: async () => (await import('./http/http-door.js')).HttpDoor,
+  },
+];
