@@ -1,6 +1,6 @@
 /**
- * The HTTP application: every route, one way to refuse, one way to say what went wrong. Bodies
- * arrive as bytes; each route says which kinds it takes. Main thread.
+ * The Fastify application: route registration and error handling. Request bodies arrive as raw
+ * bytes, and each route parses the media types that it accepts. Main thread.
  */
 import { once } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
@@ -32,9 +32,9 @@ import type { Session } from '../../service/session.js';
 import { type Visitors, visitorsOf } from './visitors.js';
 import { formatAddress } from '../../config/addresses.js';
 
-/** A topic's name of 249 characters, each percent-encoded. */
+/** Fits a topic name of 249 percent-encoded characters. */
 const PARAM_CHARS_MAX = 3 * 249;
-/** How long the rest of a refused body may take. */
+/** Time limit for draining the body of a rejected request. */
 const SWALLOW_MS_MAX = 2_000;
 
 declare module 'fastify' {
@@ -62,7 +62,7 @@ export async function makeApp(
     routerOptions: { maxParamLength: PARAM_CHARS_MAX },
     schemaErrorFormatter: invalidText,
     frameworkErrors: (error, _request, reply) => void sendError(reply, error, logger),
-    // The door has the server; this one never listens.
+    // The listener owns the real server. This one never listens.
     serverFactory: (handler) => {
       handle = handler;
       return createServer();
@@ -100,7 +100,7 @@ export async function makeApp(
   };
 }
 
-/** Pages of other sites, whose visitors do not know that they ask this node. */
+/** Blocks cross-site requests and DNS rebinding from web pages in a local browser. */
 function refuseStrangers(visitors: Visitors, host?: string, origin?: string): void {
   if (origin !== undefined && !visitors.isOwnPage(origin)) {
     throw new Problem(403, 'FOREIGN_PAGE', `pages of ${origin} may not ask this node`);
@@ -129,19 +129,19 @@ export async function addRoutes(
 }
 
 /**
- * What is left of a body that was refused: a client that is still sending would lose the answer to
- * the reset of its connection. Not for ever: who goes on sending is cut off.
+ * Drains the body of a rejected request, for a bounded time. Otherwise a client that is still
+ * sending could lose the response to a connection reset.
  */
 async function swallow(request: IncomingMessage): Promise<void> {
   if (request.complete || request.destroyed) return;
   request.resume();
   const signal = AbortSignal.timeout(SWALLOW_MS_MAX);
   await once(request, 'end', { signal }).catch(() => {
-    // It did not end, or ended badly: the answer goes out all the same.
+    // The response is sent even if the body timed out or failed.
   });
 }
 
-/** Names the parameter, its value and what it should be. */
+/** Names the invalid parameter, its value and what is expected. */
 function invalidText(errors: FastifySchemaValidationError[], where: string): Error {
   const [error] = errors as readonly (FastifySchemaValidationError & Verbose)[];
   if (error?.keyword === 'additionalProperties') {
@@ -155,7 +155,7 @@ function invalidText(errors: FastifySchemaValidationError[], where: string): Err
   return new Error(`the parameter ${name} is ${value}; it ${wanted}`);
 }
 
-/** What ajv adds when it is told to be verbose. */
+/** The fields that Ajv adds to errors in verbose mode. */
 type Verbose = {
   readonly data?: unknown;
   readonly parentSchema?: { readonly description?: string; readonly properties?: object };
@@ -175,7 +175,7 @@ function sendError(reply: FastifyReply, error: FastifyError, logger: Logger): Fa
   }
   if (status < 500)
     return sendProblem(reply, new Problem(status, 'INVALID_REQUEST', error.message));
-  // A bug of ours: the client hears that, and whoever runs the node hears what.
+  // An unexpected error is a bug. Log the details, but do not expose them to the client.
   logger.error({ err: error, code }, 'an HTTP request failed');
   return sendProblem(
     reply,

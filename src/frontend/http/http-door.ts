@@ -17,7 +17,7 @@ import type { HttpApp } from './app.js';
 import type { MainFrontEnd, MainHost } from '../front-end.js';
 import type { Session } from '../../service/session.js';
 
-/** How often requests that take too long to arrive are looked for. */
+/** Interval of the check for request timeouts. */
 const LATE_CHECK_MS = 1_000;
 
 export class HttpDoor implements MainFrontEnd {
@@ -53,7 +53,7 @@ export class HttpDoor implements MainFrontEnd {
         requestTimeout: HTTP_REQUEST_MS_MAX,
         keepAliveTimeout: HTTP_IDLE_MS_MAX,
         connectionsCheckingInterval: LATE_CHECK_MS,
-        // Answers wait for a majority, not for more of the answer.
+        // Nagle's algorithm would only delay responses.
         noDelay: true,
       },
       (request, response) => {
@@ -63,7 +63,7 @@ export class HttpDoor implements MainFrontEnd {
     server.on('clientError', (error, socket) => {
       pipeline.onClientError(socket, () => refuse(error, socket as Socket));
     });
-    // It never listens, shards bring its connections; this is what starts its time-outs.
+    // The server gets its connections from shards and never listens. This starts its timeouts.
     server.emit('listening');
     return server;
   }
@@ -77,8 +77,8 @@ export class HttpDoor implements MainFrontEnd {
 }
 
 /**
- * An upgrade replaces the program's files under the nodes that still run the old ones: a node that
- * nobody has asked by HTTP before can not load what it needs then. It serves Kafka on.
+ * An upgrade replaces the program files of running nodes, so the lazy import can fail. The node
+ * then keeps serving Kafka clients.
  */
 async function loadApp(
   host: MainHost,
@@ -101,7 +101,7 @@ function refuseForNow(response: ServerResponse, code: string, text: string): voi
   response.writeHead(503, headers).end(problemText(503, code, text, {}));
 }
 
-/** Bytes that are no HTTP, or too much of it, before there is a request to answer. */
+/** Responds to a request that is malformed, has oversized headers or has timed out. */
 function refuse(error: NodeJS.ErrnoException, socket: Socket): void {
   if (!socket.writable || error.code === 'ECONNRESET') {
     socket.destroy();

@@ -1,7 +1,4 @@
-/**
- * The OpenAPI document: every route is in it, it is what OpenAPI 3.1 asks for, and what a node
- * answers is what the document says.
- */
+/** The OpenAPI document covers every route, is valid OpenAPI 3.1, and matches real responses. */
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import Fastify from 'fastify';
 import { test } from 'uvu';
@@ -71,7 +68,7 @@ test('every route is described, and nothing else', () => {
   assert.equal(described.sort(), [...routes].sort());
 });
 
-test('the document is one of OpenAPI 3.1', () => {
+test('the document is valid OpenAPI 3.1', () => {
   assert.match(document.openapi, /^3\.1\.\d+$/);
   assert.is(document.info.title, 'lograft');
   assert.is(document.info.version, '1.2.3');
@@ -102,7 +99,7 @@ test('the document is one of OpenAPI 3.1', () => {
   }
 });
 
-test('every schema compiles, every reference leads somewhere', () => {
+test('every schema compiles and every reference resolves', () => {
   for (const ref of refsIn(document)) {
     const [, name] = /^#\/components\/schemas\/(\w+)$/.exec(ref) ?? [];
     assert.ok(name !== undefined && document.components.schemas[name] !== undefined, ref);
@@ -158,7 +155,7 @@ function closed(schema: object): object {
   };
 }
 
-test('answers are what the document says', async () => {
+test('responses conform to the document', async () => {
   const made = await http.post(1, '/topics', '{"name":"t","configs":{"retention.ms":"1000000"}}');
   mustFit('post', '/topics', made);
   mustFit('post', '/topics', await http.post(1, '/topics', '{"name":"t"}'));
@@ -182,7 +179,7 @@ test('answers are what the document says', async () => {
   for (const [described, asked] of cases) mustFit('get', described, await http.ask(1, asked));
 });
 
-test('the shapes of the known proxies are what the document says', async () => {
+test('REST Proxy responses conform to the document', async () => {
   const v2 = 'application/vnd.kafka.v2+json';
   const json = 'application/vnd.kafka.json.v2+json';
   const body = '{"records":[{"key":1,"value":{"a":[]}}]}';

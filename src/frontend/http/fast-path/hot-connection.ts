@@ -1,4 +1,4 @@
-/** One client's connection at a shard: what is unread, and answers in the order of requests. */
+/** A client connection on the fast path: its buffered input and its ordered response queue. */
 import type { MonotonicMs } from '../../../base/units.js';
 import type { ConnectionId, Sockets } from '../../../native/sockets.js';
 import { ResponseQueue } from '../../response-queue.js';
@@ -7,19 +7,19 @@ import type { ShardService } from '../../../service/service.js';
 
 const EMPTY = Buffer.alloc(0);
 const LOOK_AGAIN_MS = 2;
-/** While something is under way that may take its time. */
+/** The slower poll interval used while a task is running. */
 const LOOK_AGAIN_TASK_MS = 100;
 
-/** Text is ASCII. */
+/** String content must be ASCII. */
 export type HotAnswer = { readonly content: Buffer | string; readonly isLast: boolean };
 
-/** A request that takes its time and has the connection for itself. */
+/** A long-running request with exclusive use of the connection. */
 export type HotTask = {
-  /** It goes on as long as its client listens. */
+  /** Whether it runs until the client disconnects. */
   readonly isEndless?: boolean;
-  /** The socket layer has room again. */
+  /** Called when the socket can accept more output. */
   pump(): void;
-  /** The client has gone. */
+  /** Called when the client has disconnected. */
   end(): void;
 };
 
@@ -30,23 +30,23 @@ export class HotConnection {
   readonly answers: ResponseQueue<HotAnswer>;
   readonly known = new KnownHead();
   activeMs: MonotonicMs;
-  /** Waits for its answers to be sent, then goes to the framework. */
+  /** The connection moves to Fastify once its pending responses are sent. */
   isLeaving = false;
   /** A request had `Connection: close`, so all later input is discarded (RFC 9112, 9.6). */
   hasFinalRequest = false;
-  /** Its last answer is on the way. */
+  /** The final response has been written. */
   isClosing = false;
-  /** Its client has gone: what was under way may never be over. */
+  /** The client has disconnected, so pending requests may never complete. */
   isGone = false;
-  /** While it runs nothing else is read. */
+  /** No other request is parsed while a task runs. */
   task: HotTask | null = null;
-  /** What is unread waits until the answers before it have left. */
+  /** Buffered input is on hold until the earlier responses have been sent. */
   isHeld = false;
-  /** Called once when nothing is under way any more. */
+  /** Called once when the response queue becomes empty. */
   onQuiet: (() => void) | null = null;
   unread: Buffer[] | null = null;
   unreadBytes = 0;
-  /** Until so many are there the request they begin cannot be worked on. */
+  /** Bytes that must be buffered before the next request is complete. */
   neededBytes = 0;
   #leftBytes = 0;
   #stalledSinceMs: MonotonicMs = 0;
@@ -59,7 +59,7 @@ export class HotConnection {
     this.answers = new ResponseQueue((answer) => this.#send(answer));
   }
 
-  /** No answer is owed, and none waits in the socket layer. */
+  /** No response is pending or queued in the socket layer. */
   get isQuiet(): boolean {
     return (
       this.answers.size === 0 && this.task === null && this.sockets.outboundBytes(this.id) === 0
@@ -70,14 +70,14 @@ export class HotConnection {
     return this.unread === null && this.isQuiet;
   }
 
-  /** A copy of bytes that cannot be worked on yet. */
+  /** Buffers a copy of input that cannot be processed yet. */
   keep(bytes: Uint8Array): void {
     this.unread ??= [];
     this.unread.push(Buffer.from(bytes));
     this.unreadBytes += bytes.length;
   }
 
-  /** Bytes that were looked at, and are to be looked at again. */
+  /** Returns already parsed bytes to the front of the input. */
   putBack(bytes: Buffer): void {
     this.unread = [bytes, ...(this.unread ?? [])];
     this.unreadBytes += bytes.length;
@@ -92,7 +92,7 @@ export class HotConnection {
     return unread.length === 1 ? (unread[0] as Buffer) : Buffer.concat(unread);
   }
 
-  /** Bytes wait in the socket layer, and none of them was taken for `ms`. */
+  /** Whether queued output has made no progress for `ms`. */
   isStalled(nowMs: MonotonicMs, ms: number): boolean {
     const left = this.sockets.outboundBytes(this.id);
     const hasMoved = left !== this.#leftBytes || left === 0;
@@ -101,7 +101,7 @@ export class HotConnection {
     return nowMs - this.#stalledSinceMs > ms;
   }
 
-  /** After the last answer; what is queued behind a stream takes its time. */
+  /** Closes the connection once all responses are sent. */
   closeWhenQuiet(): void {
     if (this.isLeaving || this.isGone) return;
     if (this.isQuiet) this.sockets.close(this.id);
@@ -121,7 +121,7 @@ export class HotConnection {
     const { onQuiet } = this;
     if (onQuiet === null || this.answers.size > 0) return;
     this.onQuiet = null;
-    // The answer leaves with the turn.
+    // The response is flushed at the end of this event loop iteration.
     setImmediate(onQuiet);
   }
 }

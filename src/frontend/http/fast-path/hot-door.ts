@@ -1,8 +1,8 @@
 /**
- * The HTTP door of one shard. Requests that are hot and plain are answered here, from the shard's
- * own sockets, in the order in which they came; at the first other one the connection goes to the
- * framework on the main thread, with every byte that was not worked on, and does not come back.
- * Promise: nothing is answered here that the framework would have answered otherwise. Shard thread.
+ * The HTTP fast path of one shard. It serves simple produce and read requests in order, directly
+ * from the shard's sockets. At the first other request, the connection and its unprocessed input
+ * move permanently to Fastify on the main thread. Every response must match what Fastify would have
+ * sent. Shard thread.
  */
 import { assert } from '../../../base/assert.js';
 import { readRequestHead } from './request-head.js';
@@ -28,17 +28,17 @@ import type { ShardService } from '../../../service/service.js';
 import type { ShardFrontEnd, ShardHost } from '../../front-end.js';
 import { type Visitors, visitorsOf } from '../visitors.js';
 
-/** How soon a connection whose answers are not sent yet is looked at again. */
+/** Poll interval for a connection with unsent responses. */
 const LOOK_AGAIN_MS = 5;
-/** What a client may send while a task runs before it is no longer read. */
+/** Reading pauses when this much input is buffered behind a running task. */
 const UNREAD_BYTES_MAX = 64 << 10;
-/** Answers with records that a client may leave waiting before it gets another one. */
+/** The next read request waits while this much output is unsent. */
 const ANSWERS_AHEAD_BYTES = 256 << 10;
 
-/** `whole` are all bytes of the request. */
+/** `whole` is the complete request, head and body. */
 type Hot = UnderstoodHead & { readonly body: Buffer; readonly whole: Buffer };
 
-/** Each record says which partition it is for. */
+/** The partition is chosen per record. */
 const BY_BODY = 'by-body';
 type HotGroup = GroupKey | typeof BY_BODY;
 
@@ -59,7 +59,7 @@ export class HotDoor implements ShardFrontEnd {
     this.#connections.set(id, new HotConnection(id, sockets, service, this.#nowMs()));
   }
 
-  /** Whatever arrived; good until the turn is over. */
+  /** `bytes` is valid until the end of this event loop iteration. */
   onData(id: ConnectionId, bytes: Buffer, start: number, length: number): void {
     const connection = this.#connections.get(id);
     if (connection === undefined || connection.hasFinalRequest) return;
@@ -75,13 +75,13 @@ export class HotDoor implements ShardFrontEnd {
     else if (connection.unreadBytes > UNREAD_BYTES_MAX) this.#host.sockets.pauseReading(id);
   }
 
-  /** The client has said all it wants to: it is answered, then the connection ends. */
+  /** The client has half-closed. Sends the pending responses, then closes the connection. */
   onReadEnded(id: ConnectionId): void {
     const connection = this.#connections.get(id);
     if (connection === undefined) return;
-    // Half a request is the framework's to refuse.
+    // Node's server reports the error for an incomplete request.
     if (connection.unread !== null && connection.task === null) this.#leave(connection);
-    // Nobody can tell a client that only listens from one that has gone.
+    // A half-close is indistinguishable from a disconnect, so an endless stream must stop.
     else if (connection.task?.isEndless === true) this.#host.sockets.close(id);
     else connection.closeWhenQuiet();
   }
@@ -94,16 +94,16 @@ export class HotDoor implements ShardFrontEnd {
     connection.task?.end();
   }
 
-  /** The socket layer has sent what waited. */
+  /** Called when the socket layer has sent its queued output. */
   onDrained(id: ConnectionId): void {
     this.#connections.get(id)?.task?.pump();
   }
 
-  /** Ends what stands still, and lets go of who waits to leave; call now and then. */
+  /** Enforces the stall, idle and incomplete request timeouts. Call periodically. */
   tick(): void {
     const nowMs = this.#nowMs();
     for (const connection of this.#connections.values()) {
-      // A queue that was never half full drains unheard.
+      // A queue that was never half full emits no drain event.
       connection.task?.pump();
       const isStalled = connection.isStalled(nowMs, HTTP_STREAM_STALL_MS_MAX);
       const isWorkedOn = connection.isLeaving || connection.isHeld || connection.task !== null;
@@ -112,12 +112,12 @@ export class HotDoor implements ShardFrontEnd {
       const isLate = isUnfinished && quietMs > HTTP_HEADERS_MS_MAX;
       const isIdle = connection.isIdle && quietMs > HTTP_IDLE_MS_MAX;
       if (isStalled || isIdle) this.#host.sockets.close(connection.id);
-      // The framework knows what to say to half a request.
+      // Node's server reports the timeout of an incomplete request.
       else if (isLate) this.#leave(connection);
     }
   }
 
-  /** Stops reading: what is being worked on is still answered. */
+  /** Stops reading. Requests in progress still get their responses. */
   stop(): void {
     for (const id of this.#connections.keys()) this.#host.sockets.pauseReading(id);
   }
@@ -161,7 +161,7 @@ export class HotDoor implements ShardFrontEnd {
     if (connection.unreadBytes > HTTP_BODY_BYTES_MAX) this.#leave(connection);
   }
 
-  /** Null: the framework's. */
+  /** Parses a request head. Returns null if Fastify must handle the request. */
   #understand(
     { known }: HotConnection,
     bytes: Buffer,
@@ -181,7 +181,7 @@ export class HotDoor implements ShardFrontEnd {
     return understood;
   }
 
-  /** False: the body says that it is not for here. */
+  /** Returns false if Fastify must handle the request. */
   #serve(connection: HotConnection, group: HotGroup, hot: Hot): boolean {
     const { counters } = this.#host;
     const { head, request, body } = hot;
@@ -202,7 +202,7 @@ export class HotDoor implements ShardFrontEnd {
     return true;
   }
 
-  /** False: it is the framework's after all. */
+  /** Returns false if Fastify must handle the request. */
   #startRead(task: Omit<HotReadOptions, 'onGivenBack'>, { whole }: Hot): boolean {
     const { connection } = task;
     const copy = Buffer.from(whole);
@@ -221,13 +221,13 @@ export class HotDoor implements ShardFrontEnd {
   #endTask(connection: HotConnection): void {
     connection.task = null;
     this.#host.sockets.resumeReading(connection.id);
-    // Its answer comes before those of what has waited.
+    // Deferred, so that the task's response precedes those of the buffered requests.
     setImmediate(() => this.#resume(connection));
   }
 
   /**
-   * A task writes to the socket itself, so that everything before it is to be answered first; and
-   * who asks for more than it takes is to take it first.
+   * A task writes directly to the socket, so it must wait for all earlier responses. A read also
+   * waits while the client has too much unread output.
    */
   #mustWait(connection: HotConnection, { kind }: HotRequest): boolean {
     const { sockets } = this.#host;
@@ -241,20 +241,20 @@ export class HotDoor implements ShardFrontEnd {
     return true;
   }
 
-  /** Null: not for here. */
+  /** Returns null if this shard cannot serve the request. */
   #groupOf({ service }: HotConnection, request: HotRequest): HotGroup | null {
     if (request.kind === 'produce-many') return BY_BODY;
     const group = choosePartition(service, request);
-    // A file of another shard is not for this one's sockets.
+    // A shard cannot send from the segment files of another shard.
     const mayServe = group === null || request.kind === 'produce' || service.isOnThisShard(group);
     return mayServe ? group : null;
   }
 
-  /** Works on what had to wait. */
+  /** Processes buffered input. */
   #resume(connection: HotConnection): void {
     const isOver = connection.isClosing || connection.isLeaving;
     if (!this.#connections.has(connection.id) || isOver) return;
-    // Another one has begun since this was asked for: its answer comes first, and so does its end.
+    // Another task has started since this call was scheduled. It resumes the input when it ends.
     if (connection.task !== null) return;
     if (connection.isHeld) this.#host.sockets.resumeReading(connection.id);
     connection.isHeld = false;
@@ -273,7 +273,7 @@ export class HotDoor implements ShardFrontEnd {
     this.#tryLeave(connection);
   }
 
-  /** Answers come first: the framework would not know of them. */
+  /** Waits for the pending responses, because Fastify cannot order its own behind them. */
   #tryLeave(connection: HotConnection): void {
     if (!this.#connections.has(connection.id)) return;
     if (connection.answers.size > 0) connection.onQuiet = () => this.#tryLeave(connection);

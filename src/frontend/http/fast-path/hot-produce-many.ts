@@ -1,7 +1,7 @@
 /**
- * Many records by HTTP, from the bytes of a body to the bytes of its answer: native code cuts it,
- * each partition's share joins the batch of this turn, and those that another node leads go there.
- * Shard thread.
+ * Fast path for producing multiple records. Native code parses the body, and each partition's
+ * records join the batch of this event loop iteration. Batches for partitions led by other nodes
+ * are forwarded. Shard thread.
  */
 import type { Offset } from '../../../base/units.js';
 import { PRODUCE_MS_DEFAULT, topicToWrite } from '../handlers/produce/place-record.js';
@@ -16,7 +16,7 @@ import { okText, PRODUCE, problemBytes } from './hot-produce.js';
 import type { HotProduceMany } from './hot-request.js';
 import type { ShardCounters } from '../../../observability/shard-counters.js';
 
-/** Where the shares of a request begin; null as long as it is not known, or when it failed. */
+/** `offsets` has the base offset for each partition, or null while pending and after a failure. */
 type Placing = {
   readonly cut: CutBody;
   readonly offsets: (Offset | null)[];
@@ -25,8 +25,8 @@ type Placing = {
 };
 
 /**
- * `body` is good for the call only. False: nothing was done, because the framework is to read it,
- * and perhaps to say what is wrong with it.
+ * `body` is valid only during the call. Returns false, without side effects, if Fastify must handle
+ * the request.
  */
 export function answerMany(
   counters: ShardCounters,
@@ -74,12 +74,12 @@ function answerOf(placing: Placing, isLast: boolean): Buffer | string {
   const records = placesText(placing);
   if (problem === null) return okText(`{"records":${records}}`, isLast);
   const { status, code, message, details } = problem;
-  // Which of them are written is worth knowing: `null` stands for those that are not.
+  // Report which records were written. The unacknowledged ones are null.
   const told = { ...details, records: JSON.parse(records) as unknown };
   return problemBytes(new Problem(status, code, message, told), isLast);
 }
 
-/** The place of each record, in the order of the body. */
+/** The partition and offset of each record as JSON, in request order. */
 function placesText({ cut: { records, shares, shareOf }, offsets }: Placing): string {
   const next = [...offsets];
   const heads = shares.map(({ partition }) => `{"partition":${partition},"offset":`);

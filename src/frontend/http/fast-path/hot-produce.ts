@@ -1,4 +1,4 @@
-/** One record by HTTP, from the bytes of its body to the bytes of its answer. Shard thread. */
+/** Fast path for producing a single record. Shard thread. */
 import { STATUS_CODES } from 'node:http';
 import type { GroupKey } from '../../../base/group.js';
 import { placeRecord } from '../handlers/produce/place-record.js';
@@ -14,7 +14,7 @@ const OK_HEAD = 'HTTP/1.1 200 OK\r\ncontent-type: application/json; charset=utf-
 const CLOSE = 'connection: close\r\n';
 const OK_HEAD_CLOSING = OK_HEAD + CLOSE;
 
-/** `body` is good until the turn is over. */
+/** `body` must stay valid until the end of this event loop iteration. */
 export function answerProduce(
   counters: ShardCounters,
   connection: HotConnection,
@@ -48,7 +48,7 @@ export function okText(json: string, isLast: boolean): string {
 export function problemBytes(problem: Problem, isLast: boolean): Buffer {
   const { status, code, message, details } = problem;
   const text = problemText(status, code, message, details);
-  // The framework names the charset.
+  // Fastify adds the charset, and the responses must match.
   const type = `content-type: ${PROBLEM_TYPE}; charset=utf-8\r\n`;
   return Buffer.from(
     `HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\n${type}` +

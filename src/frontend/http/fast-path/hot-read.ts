@@ -1,9 +1,7 @@
 /**
- * Records of a partition that this shard leads, as JSON: from the log's bytes to the answer without
- * a record in TypeScript. A read at the end of the log waits for news as long as its client does.
- * Promise: only what is plain is answered here; for the rest (a codec, a leader that has gone, an
- * offset that is out of range) the request is given back, and the framework says what is wrong.
- * Shard thread.
+ * Fast path for reading records as JSON from a partition that this shard leads. Native code encodes
+ * the batches, so no record objects are created. A read at the log end long-polls. Compressed
+ * batches, lost leadership and out-of-range offsets fall back to Fastify. Shard thread.
  */
 import { HTTP_HOT_READ_BYTES_MAX } from '../../../base/limits.js';
 import type { GroupKey } from '../../../base/group.js';
@@ -26,22 +24,22 @@ export type HotReadOptions = {
   readonly group: GroupKey;
   readonly head: RequestHead;
   readonly request: HotReadRequest;
-  /** It is answered. */
+  /** Called when the response is ready. */
   readonly onEnd: () => void;
-  /** Somebody else is to answer it. Never before {@link HotRead.start} returns. */
+  /** Called to fall back to Fastify, never before {@link HotRead.start} returns. */
   readonly onGivenBack: () => void;
 };
 
-/** What is there, and where the log stood when it was read. */
+/** The encoded records and the fetch that they came from. */
 type Found = { readonly told: Told; readonly outcome: FetchOutcome };
 
 const RECORDS = HTTP_KINDS.indexOf('records');
-/** Enough for most readers; who asks for more records than lie here reads again. */
+/** Enough for most requests. A larger read follows if it yields too few records. */
 const FIRST_READ_BYTES = 64 << 10;
 const JSON_CONTENT = 'application/json; charset=utf-8';
 const NDJSON_CONTENT = `${NDJSON_TYPE}; charset=utf-8`;
 
-/** What is read, and what is answered: one after the other, on a thread that does nothing else. */
+/** Scratch buffers. All reads on the thread share them, because each use is synchronous. */
 let batches: Buffer = Buffer.allocUnsafeSlow(FIRST_READ_BYTES);
 let answer: Buffer = Buffer.allocUnsafeSlow(FIRST_READ_BYTES);
 
@@ -59,13 +57,13 @@ export class HotRead {
     this.#deadlineMs = this.#startMs + options.request.waitMs;
   }
 
-  /** False: somebody else is to answer it. */
+  /** Returns false if Fastify must handle the request. */
   start(): boolean {
     const { offset } = this.#options.request;
     if (typeof offset === 'number') return this.#lookFrom(offset);
     let isStarted = false;
     let isTaken = true;
-    // A leader may have to ask the others first.
+    // The callback is asynchronous if the leader must first confirm its leadership.
     this.#partition().offsetFor({ kind: offset }, -1, (found) => {
       if (this.#isOver) return;
       isTaken = found.error === null && this.#lookFrom(found.offset);
@@ -75,10 +73,10 @@ export class HotRead {
     return isTaken;
   }
 
-  /** Nothing is sent but the answer. */
+  /** A read sends its response in one piece, so there is nothing to resume. */
   pump(): void {}
 
-  /** The client has gone, or it is answered. */
+  /** Called when the read completes or the client disconnects. */
   end(): void {
     this.#isOver = true;
     this.#cancelWait?.();
@@ -105,7 +103,7 @@ export class HotRead {
         this.#conclude(found);
         return true;
       }
-      // Batches that hold nothing for a reader are passed over, not read again.
+      // Skip batches that contain no records for the client.
       const isPassing = nextOffset > this.#from;
       this.#from = nextOffset;
       if (isPassing) continue;
@@ -114,7 +112,7 @@ export class HotRead {
     }
   }
 
-  /** Null: somebody else is to answer it. */
+  /** Returns null if Fastify must handle the request. */
   #read(): Found | null {
     const first = this.#readBytes(FIRST_READ_BYTES);
     if (first === null || first.told.records === this.#options.request.max) return first;
@@ -123,7 +121,7 @@ export class HotRead {
     return isAll ? first : this.#readBytes(HTTP_HOT_READ_BYTES_MAX);
   }
 
-  /** Null: it takes more than native code to tell, or this is not the leader. */
+  /** Returns null if the fetch fails or the native encoder cannot handle the batches. */
   #readBytes(maxBytes: number): Found | null {
     const outcome = this.#fetch(maxBytes);
     if (outcome === null) return null;
@@ -136,11 +134,11 @@ export class HotRead {
     return { records: 0, bytes: 0, nextOffset: this.#from };
   }
 
-  /** Null: this is not the leader, or has no such offset. */
+  /** Returns null if this node is not the leader or the offset is out of range. */
   #fetch(maxBytes: number): FetchOutcome | null {
     let found: FetchOutcome | null = null;
     const request = { offset: this.#from, maxBytes, isFirst: true, currentLeaderEpoch: -1 };
-    // On the owner's shard the answer comes within the call.
+    // The callback is synchronous on the shard that owns the partition.
     this.#partition().fetch(request, (outcome) => {
       found = outcome.error === null ? outcome : null;
     });
@@ -189,7 +187,7 @@ function rangeOf({ data }: FetchOutcome): BatchRange | null {
   return data?.kind === 'range' ? data.range : null;
 }
 
-/** Good until the next one. */
+/** The returned buffer is valid until the next call. */
 function answerOf(told: Told, outcome: FetchOutcome, isLines: boolean, isLast: boolean): Buffer {
   const { highWatermark, logStartOffset } = outcome;
   const { nextOffset } = told;
@@ -205,7 +203,7 @@ function answerOf(told: Told, outcome: FetchOutcome, isLines: boolean, isLast: b
     `content-type: ${isLines ? NDJSON_CONTENT : JSON_CONTENT}\r\n` +
     `${isLast ? 'connection: close\r\n' : ''}content-length: ${bodyBytes}\r\n\r\n${before}`;
   const size = headText.length + told.bytes + after.length;
-  // Kept when it is of a usual size.
+  // An unusually large buffer is not retained.
   const isUsual = size <= HTTP_HOT_READ_BYTES_MAX;
   const into = size <= answer.length ? answer : Buffer.allocUnsafeSlow(isUsual ? 2 * size : size);
   if (isUsual) answer = into;

@@ -1,11 +1,11 @@
 /**
- * A stream of a partition that this shard leads: file ranges handed to the socket layer, which
- * sends them by sendfile, so that no byte passes through this process. So much is queued ahead as
- * keeps the socket busy; a range takes no memory but a descriptor. Shard thread.
+ * Fast path for the raw stream of a partition that this shard leads. File ranges are sent with
+ * sendfile, without a copy in user space. Enough ranges are queued to keep the socket busy; each
+ * holds a file descriptor but no buffer. Shard thread.
  *
- *     start ──▶ head ──▶ ranges … ◀──drained── ──▶ end of the extent ──▶ over
- *                          ▲                            └─ following: waits for news ─┐
- *                          └─────────────────────────────────────────────────────────┘
+ *     start ──▶ headers ──▶ ranges, refilled on drain ──▶ end of the extent ──▶ done
+ *                             ▲                                 │ follow=true
+ *                             └────── wait for new records ◀────┘
  */
 import { HTTP_STREAM_AHEAD_BYTES } from '../../../base/limits.js';
 import type { GroupKey } from '../../../base/group.js';
@@ -29,21 +29,21 @@ export type HotStreamOptions = {
   readonly group: GroupKey;
   readonly head: RequestHead;
   readonly request: HotStreamRequest;
-  /** The stream is over; its last bytes follow at once. */
+  /** Called when the stream ends, just before its last bytes are written. */
   readonly onEnd: () => void;
 };
 
 const STREAM = HTTP_KINDS.indexOf('stream');
-/** Bytes of one range; several fit what is queued ahead. */
+/** Small enough that several ranges fit in HTTP_STREAM_AHEAD_BYTES. */
 const RANGE_BYTES_MAX = 4 << 20;
 
 export class HotStream {
   readonly #options: HotStreamOptions;
   readonly #slot: number;
   readonly #startMs: MonotonicMs;
-  /** What is to be sent of the extent's bytes. */
+  /** The part of the extent to send. */
   #range: ByteRange = { start: 0, end: Infinity };
-  /** Where the next batch lies: its offset, and its place in the extent's bytes. */
+  /** The offset of the next batch. `#at` is its byte position in the extent. */
   #offset: Offset = 0;
   #at = 0;
   #endOffset: Offset = 0;
@@ -72,14 +72,14 @@ export class HotStream {
     });
   }
 
-  /** The client has gone, or the stream cannot go on. */
+  /** Called when the stream ends or the client disconnects. */
   end(): void {
     this.#isOver = true;
     this.#cancelWait?.();
     this.#cancelWait = null;
   }
 
-  /** Queues what there is room for. */
+  /** Queues ranges until the socket has enough pending output. */
   pump(): void {
     if (!this.#hasBegun || this.#isOver || this.#cancelWait !== null) return;
     const { connection } = this.#options;
@@ -132,7 +132,7 @@ export class HotStream {
     const etag = etagOf(this.#options.group, extent);
     const headers = Object.entries(streamHeaders(extent, range, isFollowing, etag));
     const status = range === null ? '200 OK' : '206 Partial Content';
-    // Without a length the end of the connection is the end of the body.
+    // Without Content-Length, closing the connection ends the body.
     const last = isFollowing ? 'connection: close\r\n' : '';
     const lines = headers.map(([name, value]) => `${name}: ${value}\r\n`).join('');
     return Buffer.from(`HTTP/1.1 ${status}\r\n${lines}${last}\r\n`, 'latin1');
@@ -180,13 +180,13 @@ export class HotStream {
     });
   }
 
-  /** Leadership, the disk or retention took the rest: the client sees that bytes are missing. */
+  /** Aborts after lost leadership, a disk error or retention. The client sees a truncated body. */
   #cutOff(): void {
     this.end();
     this.#options.connection.sockets.close(this.#options.connection.id);
   }
 
-  /** The last bytes of this answer, or all of it. */
+  /** Completes the response with `bytes`: nothing after a stream, or a whole error response. */
   #conclude(bytes: Buffer): void {
     const { context, counters, connection, head, onEnd } = this.#options;
     counters.observe('httpRequests', STREAM, context.clock.monotonicMs() - this.#startMs);

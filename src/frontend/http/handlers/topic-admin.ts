@@ -1,4 +1,4 @@
-/** Topics by HTTP: what they are, making and removing them. Error names are Kafka's. */
+/** Describes, creates and deletes topics for HTTP. Errors use Kafka's names. */
 import { LograftError } from '../../../base/errors.js';
 import { inSyncSeenByClients, leaderSeenByClients } from '../../../control/image/leader-table.js';
 import type { TopicImage } from '../../../control/image/image.js';
@@ -10,7 +10,7 @@ import { topicNamed } from './topics.js';
 
 export type PartitionDescription = {
   readonly partition: number;
-  /** -1 while nobody leads. */
+  /** -1 if there is no leader. */
   readonly leader: number;
   readonly replicas: readonly {
     readonly broker: number;
@@ -57,12 +57,12 @@ export function describePartition(
   };
 }
 
-/** Counts that are left out are the broker's defaults. */
+/** Omitted counts use the broker defaults. */
 export type NewTopic = {
   readonly name: string;
   readonly partitions?: number | undefined;
   readonly replicationFactor?: number | undefined;
-  /** By Kafka's names. */
+  /** Keyed by Kafka's config names. */
   readonly configs?: Readonly<Record<string, string | number | boolean>>;
 };
 
@@ -93,7 +93,7 @@ export async function deleteTopic(context: HttpContext, name: string): Promise<v
   refuseUnless(value[0]?.error ?? null, value[0]?.message ?? null, name);
 }
 
-/** What no controller decided in time may still happen. */
+/** Maps a failed controller call to 503. The operation may still take effect. */
 async function decided<T>(call: Promise<T>): Promise<T> {
   try {
     return await call;

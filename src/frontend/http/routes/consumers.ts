@@ -1,6 +1,6 @@
 /**
- * Consumer instances as the known Kafka REST proxies have them (v2): made, subscribed, read,
- * committed and deleted by requests to the node that made them. Main thread.
+ * REST Proxy v2 consumer routes. All requests for an instance must reach the node that created it.
+ * Main thread.
  */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { Static } from 'typebox';
@@ -142,7 +142,7 @@ function recordRoutes(app: FastifyInstance, consumers: Consumers): void {
     querystring: Shape.RecordsQuery,
     response: restAnswers(200, 'The records.', Shape.ConsumedRecords, types),
   };
-  // A HEAD would take records without showing them.
+  // A HEAD request would consume records without returning them.
   const options = { schema: read, exposeHeadRoute: false };
   app.get<Read>(`${INSTANCE}/records`, options, async (request, reply) => {
     const consumer = find(consumers, request);
@@ -153,7 +153,7 @@ function recordRoutes(app: FastifyInstance, consumers: Consumers): void {
     const { timeout = waitMs, max_bytes: bytesMax = BYTES_DEFAULT } = request.query;
     const asked = { waitMs: timeout, bytesMax };
     const records = await consumer.inTurn(() => consumer.records(asked, gone.signal));
-    // Text already: embedded JSON stays as it was written.
+    // The records are already serialized, which keeps embedded JSON verbatim.
     const body = jsonArray(records, (text) => text);
     return sendText(reply, EMBEDDED_TYPES[format], body);
   });
@@ -183,7 +183,7 @@ function offsetRoutes(app: FastifyInstance, consumers: Consumers): void {
     response: restAnswers(200, 'The next offsets to read.', Shape.Committed, v2),
   };
   app.get<Instance>(`${INSTANCE}/offsets`, { schema: committed }, async (request, reply) => {
-    // The known proxies take a body with this GET.
+    // REST proxies accept a body with this GET.
     const body = await readBody(request.raw);
     const { partitions = null } = checked(body, Shape.MaybePartitions);
     const consumer = find(consumers, request);
@@ -253,7 +253,7 @@ function find(consumers: Consumers, { params }: FastifyRequest<Instance>): Consu
   return consumers.find(params.group, params.instance);
 }
 
-/** Does something to an instance, after what is under way there, and answers 204. */
+/** Runs an operation on an instance after its earlier requests, and responds with 204. */
 function actor(consumers: Consumers) {
   return async (
     request: FastifyRequest<Instance>,
@@ -266,7 +266,7 @@ function actor(consumers: Consumers) {
   };
 }
 
-/** An instance embeds records in the format that it was made with. */
+/** Throws Problem 406 if Accept conflicts with the format that the instance was created with. */
 function mustAccept({ headers }: FastifyRequest, format: keyof typeof EMBEDDED_TYPES): void {
   const { accept = '*/*' } = headers;
   const others = Object.values(EMBEDDED_TYPES).filter((type) => type !== EMBEDDED_TYPES[format]);

@@ -1,11 +1,11 @@
 /**
- * Records as server-sent events: `GET /topics/{t}/partitions/{p}/events`.
+ * Records as Server-Sent Events: `GET /topics/{t}/partitions/{p}/events`.
  *
  *     id: 41                       the record's offset; sent back as Last-Event-ID it resumes at 42
  *     event: record
  *     data: {"offset":41,…}        as GET …/records shows it
  *
- * Whoever reads slowly is not read for: see event-stream.ts. Main thread.
+ * event-stream.ts applies backpressure for slow clients. Main thread.
  */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import Type, { type Static } from 'typebox';
@@ -57,7 +57,7 @@ export function eventRoutes(app: FastifyInstance, logger: Logger): void {
 
   app.get<Events>(
     '/topics/:topic/partitions/:partition/events',
-    // A HEAD of what never ends would never be answered.
+    // A HEAD request for an endless stream would never complete.
     { exposeHeadRoute: false, schema, errorHandler: reconnectIfTransient },
     async ({ service, params, query, headers }, reply) => {
       const { topic } = params;
@@ -68,7 +68,7 @@ export function eventRoutes(app: FastifyInstance, logger: Logger): void {
       streams.add(stream);
       reply.raw.once('close', () => streams.delete(stream));
       const batches = recordsFrom(service, { topic, group, from }, stream.gone);
-      // What is wrong with the request is an answer of its own; then the stream begins.
+      // Read once before sending the headers, so that an invalid request gets an error status.
       let next = await batches.next();
       reply.hijack();
       if (next.done !== true) stream.begin(positionOf(next.value) - 1);

@@ -1,4 +1,4 @@
-/** What a node says of itself: alive, ready, and the document that `lograft status` prints. */
+/** Node routes: liveness, readiness, metrics and cluster status. */
 import type { FastifyInstance } from 'fastify';
 import Type from 'typebox';
 import { Problem } from '../handlers/problem.js';

@@ -1,4 +1,4 @@
-/** Producing as the known Kafka REST proxies take it (v2): `POST /topics/{t}`. */
+/** REST Proxy v2 produce routes: `POST /topics/{t}` and `POST /topics/{t}/partitions/{p}`. */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import Type from 'typebox';
 import { HTTP_RECORDS_MAX } from '../../../base/limits.js';
@@ -101,7 +101,7 @@ export function restProduceRoutes(app: FastifyInstance, queue: ProduceQueue): vo
   app.post<Produce>('/topics/:topic/partitions/:partition', { schema: toPartition }, handler);
 }
 
-/** By the content type; schema formats have no registry here. */
+/** Selects the format by content type. Formats that need a schema registry get 415. */
 function formatOf(request: FastifyRequest): EmbeddedFormat {
   const type = mediaTypeOf(request);
   if (type === V2_JSON_TYPE) return 'json';

@@ -1,6 +1,6 @@
 /**
- * The stream of a partition's bytes, for partitions that another thread or node has. The answer's
- * headers say what it holds; `Range` and a later `offset` both go on where a client was cut off.
+ * The raw stream route, for requests that the fast path does not serve. Response headers give the
+ * offset range. An interrupted client resumes with `Range` or a later `offset`.
  */
 import { pipeline } from 'node:stream/promises';
 import type { FastifyInstance } from 'fastify';
@@ -74,13 +74,13 @@ export function streamRoutes(app: FastifyInstance): void {
       const head = streamHeaders(extent, range, isFollowing, etagOf(group, extent));
       reply.raw.writeHead(range === null ? 200 : 206, head);
       if (method === 'HEAD') return void reply.raw.end();
-      // The head leaves at once: a follower may have nothing to read for hours.
+      // Send the headers now, because a followed partition may be idle for hours.
       reply.raw.flushHeaders();
       const gone = new AbortController();
       reply.raw.once('close', () => gone.abort());
       const pieces = readAhead(streamPieces(service, group, extent, isFollowing, gone.signal));
       const body = range === null ? pieces : skipBytes(pieces, range);
-      // Too late for another answer: who is cut off sees that bytes are missing.
+      // The status is already sent, so a truncated body is the only way to signal an error.
       await pipeline(body, reply.raw).catch(() => reply.raw.destroy());
     },
   );

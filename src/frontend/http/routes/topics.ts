@@ -1,4 +1,4 @@
-/** Topics: list, describe, create, delete. The shapes are those of the known REST proxies' v2. */
+/** Routes that list, describe, create and delete topics, with REST Proxy v2 response bodies. */
 import type { FastifyInstance } from 'fastify';
 import Type, { type Static } from 'typebox';
 import { placeOf } from '../handlers/read/leader-reads.js';
@@ -47,7 +47,7 @@ const NewTopic = Type.Object(
   { additionalProperties: false },
 );
 
-/** -1 as in Kafka's own requests. */
+/** As in CreateTopics, -1 selects the broker default. */
 function countOr(setting: string) {
   const description = `default, and what -1 stands for: ${setting}`;
   return Type.Integer({ minimum: -1, maximum: COUNT_MAX, description });

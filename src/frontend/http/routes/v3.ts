@@ -1,4 +1,4 @@
-/** The cluster, its topics and consumer groups as v3 of the known Kafka REST proxies shows them. */
+/** REST Proxy v3 routes for the cluster, its topics and its consumer groups. */
 import type { IncomingHttpHeaders } from 'node:http';
 import type { FastifyInstance } from 'fastify';
 import type { Static } from 'typebox';

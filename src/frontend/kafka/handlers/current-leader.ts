@@ -1,15 +1,13 @@
 /**
- * Where a refused client should ask instead (KIP-951): the partition's leader and its address, so
- * that it moves at once, without a round of metadata. Says nothing rather than something doubtful:
- * a node that has just refused does not name itself, and nobody is named whom Metadata would not
- * name. A client believes only an epoch that is newer than the one it knows.
+ * Leader hints in error responses (KIP-951), which save the client a Metadata request. A doubtful
+ * hint is omitted: a node that has just denied being the leader does not name itself, and hints
+ * always agree with Metadata. Clients use a hint only if its epoch is newer than theirs.
  */
 import { LEADER_NONE, type LeaderEpoch, type NodeId, type TopicId } from '../../../base/units.js';
 import { leaderSeenByClients } from '../../../control/image/leader-table.js';
 import type { PartitionError } from '../../../partition/access.js';
 import type { ShardService } from '../../../service/service.js';
 
-/** What this has to see of the broker. */
 type View = Pick<ShardService, 'nodeId' | 'image' | 'leaders'>;
 
 type CurrentLeader = { readonly leaderId: NodeId; readonly leaderEpoch: LeaderEpoch };
@@ -21,15 +19,15 @@ type NodeEndpoint = {
   readonly rack: string | null;
 };
 
-/** Clients read it as "unknown", and it takes no bytes. */
+/** The default of the tagged field, so it is not encoded. */
 const NOBODY: CurrentLeader = { leaderId: LEADER_NONE, leaderEpoch: -1 };
 
-/** Whether another node, or a newer epoch, would mend the error. */
+/** Whether a retry with another leader or a newer epoch can succeed. */
 export function isLedElsewhere(error: PartitionError | null): boolean {
   return error === 'NOT_LEADER' || error === 'LEADER_LOST' || error === 'FENCED_LEADER_EPOCH';
 }
 
-/** The leader to go to after an error that another node, or a newer epoch, would mend. */
+/** The leader hint for a failed partition. */
 export function currentLeader(
   context: View,
   error: PartitionError | null,
@@ -41,13 +39,13 @@ export function currentLeader(
   const leaderId = leaderSeenByClients(context.image(), leaders, topicId, partition);
   const entry = leaders.get(topicId, partition);
   if (entry === undefined || leaderId === LEADER_NONE) return NOBODY;
-  // Who knows an old epoch only may well be at the right node.
+  // A client with a stale epoch may still be connected to the leader.
   const isRefused = error !== 'FENCED_LEADER_EPOCH';
   if (isRefused && leaderId === context.nodeId) return NOBODY;
   return { leaderId, leaderEpoch: entry.leaderEpoch };
 }
 
-/** Addresses of leaders, each once. */
+/** The distinct endpoints of `leaders`. */
 export function nodeEndpoints(context: View, leaders: readonly NodeId[]): NodeEndpoint[] {
   const { brokers } = context.image();
   return [...new Set(leaders)].flatMap((nodeId) => {

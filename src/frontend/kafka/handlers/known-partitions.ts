@@ -1,7 +1,4 @@
-/**
- * Requests about positions name partitions: those that do not exist are refused without bothering
- * the coordinator, and its answers are put back among them.
- */
+/** Handles requests that name topics or partitions missing from the cluster image. */
 import type { GroupError } from '../../../groups/group-types.js';
 import type { ErrorName } from '../../../protocol/kafka/errors.js';
 import { kafkaCode } from './error-code.js';
@@ -11,7 +8,7 @@ type Topic<P> = { readonly name: string; readonly partitions: readonly P[] };
 type Partition = { readonly partitionIndex: number };
 type Answered = Partition & { readonly error: GroupError | null };
 
-/** What exists of these; topics of which nothing does are left out. */
+/** Keeps the partitions that exist, so that the group coordinator never sees the others. */
 export function knownPartitions<P extends Partition>(
   context: ShardService,
   topics: readonly Topic<P>[],
@@ -24,7 +21,7 @@ export function knownPartitions<P extends Partition>(
   return known.filter(({ partitions }) => partitions.length > 0);
 }
 
-/** A code for every partition that was asked for: `otherwise` where nobody answered. */
+/** An error code for each requested partition: the coordinator's result, or else `otherwise`. */
 export function codesOf(
   asked: readonly Topic<Partition>[],
   answered: readonly Topic<Answered>[],

@@ -1,6 +1,6 @@
 /**
- * Which handler decides which API. A new API is a table in `protocol/messages/`, a handler beside
- * this file and a line here.
+ * Maps API keys to handlers. A new API needs a schema in `protocol/kafka/messages/`, a line in
+ * `api-keys.ts`, a handler, and an entry here.
  */
 import { alterClientQuotasApi } from '../../../protocol/kafka/messages/alter-client-quotas.js';
 import { alterConfigsApi } from '../../../protocol/kafka/messages/alter-configs.js';
@@ -90,7 +90,7 @@ import { unregisterBroker } from './cluster/unregister-broker.js';
 import { updateFeatures } from './cluster/update-features.js';
 import type { Handler } from '../handler.js';
 
-/** A handler whose message types are forgotten: the table it stands with has checked them. */
+/** A handler with its message types erased. */
 export type AnyHandler = Handler<Api>;
 
 export const HANDLERS: ReadonlyMap<number, AnyHandler> = new Map([
@@ -139,7 +139,7 @@ export const HANDLERS: ReadonlyMap<number, AnyHandler> = new Map([
   entry(updateFeaturesApi, updateFeatures),
 ]);
 
-/** Holds table and handler to the same types, then forgets them. */
+/** Checks at compile time that the handler matches the API, then erases their types. */
 function entry<A extends Api>(api: A, handler: Handler<A>): [number, AnyHandler] {
   return [api.key, handler as unknown as AnyHandler];
 }

@@ -1,24 +1,23 @@
-/** What clients wait for before they are told of topics: bounded, then they hear how things are. */
+/** Bounded waits for metadata and leaders. After a timeout, the client gets the current state. */
 import type { GroupKey } from '../../../base/group.js';
 import { LEADER_NONE, type LeaderEpoch, type TopicId } from '../../../base/units.js';
 import { hasLeaders, leaderSeenByClients } from '../../../control/image/leader-table.js';
 import type { TopicImage } from '../../../control/image/image.js';
 import type { ShardService } from '../../../service/service.js';
 
-/** For the leaders of a topic that exists. */
 const LEADERS_WAIT_MS = 500;
-/** For a broker that has just started. */
+/** How long to wait for the metadata of a starting broker. */
 const START_WAIT_MS = 5_000;
 
-/** A topic by its name, or without one by its id. */
+/** Identified by id if the name is null. */
 export type NamedTopic = { readonly name: string | null; readonly topicId: TopicId };
 
-/** A broker that starts knows no topics yet: its clients wait, bounded, until it does. */
+/** Waits until a starting broker has caught up with the cluster metadata. */
 export function whenCurrent(context: ShardService, then: () => void): void {
   waitUntil(context, START_WAIT_MS, () => context.isCurrent(), then);
 }
 
-/** Looks at once and with all news of the cluster; `msMax` later `then` runs in any case. */
+/** Checks `isDone` now and on every cluster update. Calls `then` after `msMax` at the latest. */
 function waitUntil(
   context: ShardService,
   msMax: number,
@@ -36,10 +35,9 @@ function waitUntil(
 }
 
 /**
- * Waits, bounded, until every asked topic has its leaders: who has just lost one asks once and is
- * told the successor, instead of again and again a node that is dead. Where a partition has lost
- * its majority only the first client waits for it: the others want to know of the topic's other
- * partitions.
+ * Waits until the requested topics have leaders, so that after a failure a client learns the new
+ * leader in one request instead of retrying a dead node. If a partition has lost its quorum, only
+ * the first request waits, so that the topic's other partitions stay quickly accessible.
  */
 export function whenLed(
   context: ShardService,
@@ -62,7 +60,7 @@ function isLed(context: ShardService, { topicId, partitions }: TopicImage): bool
   return !partitions.some(({ partition }) => context.isLost(leaders.leaderOf(topicId, partition)));
 }
 
-/** `lacking`: topics without a leader; those that somebody waited for in vain do not count. */
+/** Waits until `lacking` returns no topics, ignoring those for which an earlier wait timed out. */
 function whenNoneLacks(
   context: ShardService,
   lacking: () => readonly TopicId[],
@@ -81,8 +79,8 @@ function whenNoneLacks(
 }
 
 /**
- * The same for all topics that there are now. One that is created meanwhile is left out: it would
- * have no leaders yet, and Kafka's clients are never shown a topic before it has them.
+ * Like {@link whenLed} for all current topics. Topics created during the wait are omitted, because
+ * clients do not expect to see a new topic without leaders.
  */
 export function whenAllLed(
   context: ShardService,
@@ -95,15 +93,15 @@ export function whenAllLed(
   });
 }
 
-/** A partition whose leader a client took this node for. */
+/** A partition that the client wrongly expected this node to lead. */
 export type LostLead = GroupKey & {
-  /** The epoch that is over; -1 for the last one that this node heard of. */
+  /** The epoch that has ended; -1 means the latest one known to this node. */
   readonly leaderEpoch: LeaderEpoch | -1;
 };
 
 /**
- * Who is refused by a node that has just lost the lead hears who has it now: some clients look for
- * a leader that nobody named to them only seconds later. Waits, bounded, for that name.
+ * Waits until the new leaders are known, so that an error response can name them. Without a leader
+ * hint, some clients take seconds to refresh their metadata.
  */
 export function whenSucceeded(
   context: ShardService,

@@ -3,8 +3,8 @@ import type { PartitionError } from '../../../partition/access.js';
 import type { ShardService } from '../../../service/service.js';
 
 /**
- * A broker that has just started knows nothing yet: "unknown" would be definite for its client, so
- * it says "ask another one" until its image is the cluster's.
+ * The error for a partition missing from the image. Clients treat "unknown" as definite, so a
+ * broker whose image is not yet current returns NOT_LEADER instead.
  */
 export function unknownPartition(context: ShardService): PartitionError {
   return context.isCurrent() ? 'UNKNOWN_PARTITION' : 'NOT_LEADER';

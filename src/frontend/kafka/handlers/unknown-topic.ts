@@ -4,8 +4,9 @@ import { kafkaCode } from './error-code.js';
 import type { ShardService } from '../../../service/service.js';
 
 /**
- * A name that no topic can have is invalid, also where nobody wants to create it: so says Kafka,
- * and clients give up at once. A broker that has just started says "ask again" of all others.
+ * The error code for a topic missing from the image. As in Kafka, an invalid name gets a fatal
+ * error even without auto-creation. A broker whose image is not yet current returns a retriable
+ * one.
  */
 export function unknownTopic(context: ShardService, name: string): number {
   const refusal = refuseTopicName(name);

@@ -1,4 +1,4 @@
-/** When a client that takes nothing has taken nothing for too long, and who is waited for. */
+/** Stall detection and closing of fast path connections. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { HTTP_STREAM_STALL_MS_MAX } from '#src/base/limits.js';
@@ -13,7 +13,7 @@ function connection(): { readonly one: HotConnection; readonly queue: { bytes: n
   return { one: new HotConnection(1, sockets as SocketLayer, {} as ShardService, 0), queue };
 }
 
-test('a client that takes a byte now and then is slow, not stalled', () => {
+test('a slow client is not stalled', () => {
   const { one, queue } = connection();
   queue.bytes = 1_000;
   for (let nowMs = 0; nowMs < 10 * HTTP_STREAM_STALL_MS_MAX; nowMs += HTTP_STREAM_STALL_MS_MAX) {
@@ -22,7 +22,7 @@ test('a client that takes a byte now and then is slow, not stalled', () => {
   }
 });
 
-test('a client that takes nothing is stalled when its time is over, and not before', () => {
+test('a client that reads nothing is stalled only after the timeout', () => {
   const { one, queue } = connection();
   queue.bytes = 1_000;
   assert.not(one.isStalled(5, HTTP_STREAM_STALL_MS_MAX));
@@ -30,13 +30,13 @@ test('a client that takes nothing is stalled when its time is over, and not befo
   assert.ok(one.isStalled(6 + HTTP_STREAM_STALL_MS_MAX, HTTP_STREAM_STALL_MS_MAX));
 });
 
-test('a client that is owed nothing is never stalled', () => {
+test('a client without pending output is never stalled', () => {
   const { one } = connection();
   assert.not(one.isStalled(0, HTTP_STREAM_STALL_MS_MAX));
   assert.not(one.isStalled(100 * HTTP_STREAM_STALL_MS_MAX, HTTP_STREAM_STALL_MS_MAX));
 });
 
-test('an answer is waited for until its client has gone', async () => {
+test('closing waits for a pending response until the client disconnects', async () => {
   let looks = 0;
   const outboundBytes = (): number => {
     looks += 1;

@@ -1,4 +1,4 @@
-/** Consumer instances over a coordinator and a partition made by hand: bounds, ends, commits. */
+/** Consumer instances against a fake coordinator and partition: limits, expiry and commits. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { systemClock } from '#src/base/clock.js';
@@ -148,7 +148,7 @@ async function refusal(work: () => unknown): Promise<Problem> {
   throw new Error('it was not refused');
 }
 
-test('who is not asked for anything is given up, and leaves the group', async () => {
+test('an idle instance expires and leaves its group', async () => {
   const world = new World();
   const consumers = world.consumers(1_000);
   const idle = consumers.create(world.context, { ...NEW, name: 'idle' });
@@ -192,7 +192,7 @@ test('instances, and requests for one of them, are bounded', async () => {
   await Promise.all(waiting);
 });
 
-test('a rebalance commits what the client is done with, and no more', async () => {
+test('a rebalance commits only processed records', async () => {
   const world = new World();
   const consumers = world.consumers();
   const consumer = consumers.create(world.context, { ...NEW, name: 'a' });
@@ -214,7 +214,7 @@ test('a rebalance commits what the client is done with, and no more', async () =
   assert.match(JSON.stringify(world.named('commitOffsets').at(-1)?.request), '"committedOffset":3');
 });
 
-test('a group that does not take the consumer is said to its client', async () => {
+test('a rejected join is reported to the client', async () => {
   const world = new World();
   world.joinError = 'INCONSISTENT_GROUP_PROTOCOL';
   const consumers = world.consumers();
@@ -227,7 +227,7 @@ test('a group that does not take the consumer is said to its client', async () =
   });
 });
 
-test('calls of other nodes have their shape', () => {
+test('calls from other nodes are validated', () => {
   const heartbeat = { groupId: 'g', generationId: 1, memberId: 'm', groupInstanceId: null };
   assert.ok(isGroupRequest('heartbeat', heartbeat));
   for (const [method, request] of [

@@ -1,4 +1,4 @@
-/** What a client waits for that asks who leads a topic, and for how long. */
+/** How long Metadata requests wait for partition leaders. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { applyRecord } from '#src/control/image/image.js';
@@ -54,7 +54,7 @@ test('a live leader is named at once', () => {
   assert.ok(new Bench().ask()());
 });
 
-test('a leader whose link has closed is not: the client hears of its successor', () => {
+test('a disconnected leader is skipped in favour of its successor', () => {
   const bench = new Bench();
   bench.lost.add(2);
   const isAnswered = bench.ask();
@@ -64,7 +64,7 @@ test('a leader whose link has closed is not: the client hears of its successor',
   assert.ok(isAnswered());
 });
 
-test('where nobody takes over one client waits half a second for it, and the next one not', () => {
+test('without a new leader, only the first request waits half a second', () => {
   const bench = new Bench();
   bench.lost.add(2);
   const isAnswered = bench.ask();

@@ -1,6 +1,6 @@
 /**
- * Asks the coordinator of a group, looking for it again while it moves or loads. Every call of a
- * member may be sent twice: the coordinator knows members and generations.
+ * Calls a group's coordinator, retrying while it moves or loads. Retries are safe because the
+ * coordinator checks member ids and generations.
  */
 import type { MonotonicMs } from '../../../../base/units.js';
 import type { GroupError } from '../../../../groups/group-types.js';
@@ -9,13 +9,13 @@ import type { HttpContext } from '../context.js';
 import { Problem } from '../problem.js';
 import { ensureOffsetsTopic } from '../../../../service/internal-topics.js';
 
-/** Not done, for it was asked of the wrong node or too early. */
+/** The request was not executed: the coordinator is elsewhere or not ready. */
 const MOVED: ReadonlySet<GroupError> = new Set([
   'NOT_COORDINATOR',
   'COORDINATOR_NOT_AVAILABLE',
   'COORDINATOR_LOAD_IN_PROGRESS',
 ]);
-/** The generation that a member spoke of is over: the next join cures that. */
+/** The member's generation has ended, and it must rejoin. */
 export const GENERATION_OVER: ReadonlySet<GroupError> = new Set([
   'REBALANCE_IN_PROGRESS',
   'ILLEGAL_GENERATION',
@@ -25,12 +25,12 @@ const ANSWER_MS = 5_000;
 const RETRY_MS = 100;
 
 export type Times = {
-  /** How long one answer may take. */
+  /** Timeout of one attempt. */
   readonly answerMs: number;
   readonly deadlineMs: MonotonicMs;
 };
 
-/** Null when nobody answered until the deadline. Without `times`: what is answered at once. */
+/** Returns null at the deadline. The default `times` suit calls that do not await a rebalance. */
 export async function askCoordinator<M extends keyof GroupCalls>(
   context: HttpContext,
   method: M,
@@ -57,7 +57,7 @@ type Response = {
   readonly topics?: readonly { readonly partitions: Partitions }[];
 };
 
-/** Of the response, or of its partitions. */
+/** The top-level error of a response, or else its partition errors. */
 export function errorsOf(response: GroupCalls[keyof GroupCalls][1]): GroupError[] {
   const { error = null, topics = [] } = response as Response;
   if (error !== null) return [error];

@@ -1,6 +1,6 @@
 /**
- * Records as a consumer instance gives them, in the v2 shape: embedded JSON stands in the answer as
- * it was written, embedded bytes are base64. A large record is checked and converted in slices.
+ * Encodes consumed records in the REST Proxy v2 format: JSON is embedded verbatim, and binary data
+ * as base64. A large record is checked and converted in slices.
  */
 import { Buffer } from 'node:buffer';
 import type { LogRecord } from '../../../../records/records.js';
@@ -46,7 +46,7 @@ export function bytesOf(record: StoredRecord): number {
   return bytes;
 }
 
-/** One element of the answer. Throws Problem 422 for a record that is none in this format. */
+/** One element of the response. Throws Problem 422 if the record is not valid in `format`. */
 export function consumedText(
   format: EmbeddedFormat,
   { topic, partition }: TopicPartition,

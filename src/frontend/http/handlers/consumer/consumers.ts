@@ -1,7 +1,6 @@
 /**
- * The consumer instances of this node. They live here and nowhere else: the answer to their making
- * says where, and they end with their client's word, with this node, or when nobody has asked for
- * them for minutes.
+ * The registry of this node's consumer instances. An instance exists only on the node that created
+ * it, and ends when it is deleted, when it has been idle too long, or when the node stops.
  */
 import { HTTP_CONSUMER_IDLE_MS, HTTP_CONSUMERS_MAX } from '../../../../base/limits.js';
 import type { HttpContext } from '../context.js';
@@ -10,10 +9,10 @@ import { Consumer, type ConsumerOptions } from './consumer.js';
 import type { Clock } from '../../../../base/clock.js';
 import { randomUuid } from '../../../../base/uuid.js';
 
-/** What is left of an instance's name is chosen here. */
+/** A null `name` is replaced by a generated instance id. */
 export type NewConsumer = Omit<ConsumerOptions, 'instanceId'> & { readonly name: string | null };
 
-/** What the end of this node may wait for coordinators. */
+/** How long shutdown waits for the group coordinators. */
 const CLOSE_MS_MAX = 2_000;
 
 export class Consumers {
@@ -65,7 +64,7 @@ export class Consumers {
     await consumer.close(true);
   }
 
-  /** Gives up instances that nobody asks for. */
+  /** Closes idle instances. */
   expire(): void {
     const nowMs = this.#clock.monotonicMs();
     for (const [key, consumer] of this.#consumers) {
@@ -75,7 +74,7 @@ export class Consumers {
     }
   }
 
-  /** Lets the groups know, unless nobody answers. */
+  /** Closes all instances, waiting a bounded time for them to leave their groups. */
   async close(): Promise<void> {
     const consumers = [...this.#consumers.values()];
     this.#consumers.clear();

@@ -1,4 +1,4 @@
-/** Which partitions records may go to, and the way into the batch of this turn. Shard thread. */
+/** Chooses partitions on the fast path, and adds records to the pending batch. Shard thread. */
 import type { GroupKey } from '../../../../base/group.js';
 import type { TopicId } from '../../../../base/units.js';
 import type { TopicImage } from '../../../../control/image/image.js';
@@ -14,7 +14,7 @@ export type RecordRequest = {
   readonly key: string | null;
 };
 
-/** What a request with one record says of it. */
+/** The record of a single-record request. */
 export type PlainRecord = {
   readonly key: string | null;
   readonly contentType: string | null;
@@ -28,7 +28,7 @@ export type RecordParts = PlainRecord & {
 
 export const PRODUCE_MS_DEFAULT = 10_000;
 
-/** The partition of a record; null when this node does not lead it, or knows nothing of it. */
+/** Returns null if the partition is unknown or this node does not lead it. */
 export function choosePartition(
   context: ShardService,
   { topic: name, partition, key }: RecordRequest,
@@ -42,16 +42,16 @@ export function choosePartition(
   return isLedHere(context, topicId, wanted) ? { topicId, partition: wanted } : null;
 }
 
-/** A topic that many records are written to at once. */
+/** The topic properties that a multi-record request needs. */
 export type TopicToWrite = {
   readonly topicId: TopicId;
   readonly partitions: number;
   readonly batchBytesMax: number;
-  /** For records without a key: one that is led here; null when none is. */
+  /** A partition led by this node, for records without a key; null if there is none. */
   readonly anyPartition: number | null;
 };
 
-/** Null when this node knows nothing of it, or nobody may write to it. */
+/** Returns null if the topic is unknown or internal. */
 export function topicToWrite(context: ShardService, name: string): TopicToWrite | null {
   const topic = context.isCurrent() ? context.image().topics.get(name) : undefined;
   if (topic === undefined || topic.isInternal) return null;
@@ -61,7 +61,7 @@ export function topicToWrite(context: ShardService, name: string): TopicToWrite 
   return { topicId, partitions: partitions.length, batchBytesMax, anyPartition: anywhere };
 }
 
-/** The value as it is, and its content type as a header. */
+/** Keeps the value unchanged and stores its content type as a header. */
 export function recordOf({ key, contentType, value }: PlainRecord) {
   return {
     key: key === null ? null : Buffer.from(key),
@@ -93,7 +93,7 @@ function isLedHere(context: ShardService, topicId: TopicId, partition: number): 
   return context.leaders().leaderOf(topicId, partition) === context.nodeId;
 }
 
-/** One that is led here; records of one millisecond share it, and so a batch. */
+/** Picks a partition led by this node. Records of the same millisecond share it, and so a batch. */
 function anyPartition(context: ShardService, { topicId, partitions }: TopicImage): GroupKey | null {
   const first = Math.floor(context.clock.monotonicMs()) % partitions.length;
   for (let i = 0; i < partitions.length; i++) {

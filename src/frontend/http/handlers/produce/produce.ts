@@ -18,7 +18,7 @@ import { partitionOf, writable } from '../topics.js';
 import { recordChecksum } from '../../../../native/checksum.js';
 
 export type ProduceQuery = {
-  /** For records that do not name one themselves; null: by key, or any. */
+  /** The default partition. Null selects it by key, or any partition without a key. */
   readonly partition: number | null;
   readonly acks: Acks;
   readonly timeoutMs: number;
@@ -26,22 +26,22 @@ export type ProduceQuery = {
   readonly onSubmitted: () => void;
 };
 
-/** Where a record is now; offset -1 with acks=0, for nobody knows. */
+/** The location of a written record. The offset may be -1 with acks=0. */
 export type Placed = { readonly partition: number; readonly offset: Offset };
 
-/** One partition's share of a request. */
+/** The records of a request that go to one partition. */
 export type Share = {
   readonly partition: number;
-  /** Which of the request's records they are. */
+  /** Their indexes in the request. */
   readonly places: number[];
   readonly records: RecordInput[];
 };
 
-/** The same, written. */
+/** The records of one partition, encoded as a batch. */
 export type ShareBatch = Omit<Share, 'records'> & { readonly bytes: Uint8Array };
 
 export type ShareRule = {
-  /** For records that do not name one themselves; null: by key, or `any`. */
+  /** The default partition. Null selects it by key, or `any` without a key. */
   readonly partition: number | null;
   readonly any: number;
   /** For records without a timestamp. */
@@ -170,7 +170,7 @@ function produceBatch(
   });
 }
 
-/** In the order in which their partitions appear. Throws Problem 404 for one that is not there. */
+/** Groups records by partition, in order of appearance. Throws Problem 404 for an unknown one. */
 export function sharesOf(
   topic: TopicImage,
   drafts: readonly RecordDraft[],
@@ -196,7 +196,7 @@ function byKey(topic: TopicImage, key: RecordInput['key']): number | null {
 
 let turns = 0;
 
-/** Requests take turns: over partitions that are led here, else over those that are led at all. */
+/** Picks round-robin, preferring partitions led by this node, then those that have a leader. */
 export function anyPartition(context: HttpContext, topic: TopicImage): number {
   const count = topic.partitions.length;
   turns = (turns + 1) % Number.MAX_SAFE_INTEGER;

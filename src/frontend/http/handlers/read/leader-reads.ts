@@ -1,6 +1,6 @@
 /**
- * Questions to the leader of a partition, wherever it is, that every reader by HTTP asks: where is
- * a place, what lies there, is there news. Each waits for an election and throws a Problem.
+ * The calls to a partition leader that all HTTP reads share: offset lookup, fetch, and waiting for
+ * new records. They retry during an election and throw Problem on failure.
  */
 import type { Clock } from '../../../../base/clock.js';
 import type { GroupKey } from '../../../../base/group.js';
@@ -16,17 +16,16 @@ import { untilLed } from '../../../../service/leader-retry.js';
 import { outOfRange, partitionProblem } from '../problem.js';
 import type { PartitionReader } from '../../../../service/service.js';
 
-/** Where to begin. */
 export type Place = Offset | 'earliest' | 'latest';
 
-/** Bytes of the log that one fetch brings, but for a batch that is larger by itself. */
+/** The size of one fetch, unless its first batch is larger. */
 const FETCH_BYTES_MAX = 1 << 20;
-/** A waiting reader looks at least so often, whatever it was told. */
+/** A waiting reader polls at least this often, even without a notification. */
 const LOOK_MS_MAX = 30_000;
-/** How long an election may keep a reader. */
+/** How long a read waits for an election. */
 export const LEADER_MS_MAX = 5_000;
 
-/** The offset that a place stands for now. */
+/** Resolves `earliest` and `latest` to the current offset. */
 export async function placeOf(
   context: HttpContext,
   group: GroupKey,
@@ -49,7 +48,9 @@ export async function askOffset(
   return answer;
 }
 
-/** Whole batches from the one that holds `offset`; an election may keep it for `leaderMs`. */
+/**
+ * Fetches whole batches from the one containing `offset`, waiting up to `leaderMs` for a leader.
+ */
 export async function fetchFrom(
   context: HttpContext,
   group: GroupKey,
@@ -77,8 +78,8 @@ export type Wait = {
 };
 
 /**
- * Calls once, in a turn to come, when the high watermark has passed the offset or the time is over.
- * What it returns makes it forget the wait.
+ * Calls `wake` once, asynchronously, when the high watermark passes `offset` or the wait times out.
+ * Returns a function that cancels the wait.
  */
 export function onNews({ partition, clock, offset, deadlineMs }: Wait, wake: () => void) {
   let isOver = false;
@@ -94,12 +95,12 @@ export function onNews({ partition, clock, offset, deadlineMs }: Wait, wake: () 
   };
   const leftMs = Math.min(deadlineMs - clock.monotonicMs(), LOOK_MS_MAX);
   const timer = setTimeout(pass, Math.max(0, leftMs));
-  // Whoever commits is not to be called into, nor before this one returns.
+  // Deferred, so that `wake` runs neither inside the commit path nor before this function returns.
   const cancel = partition.onAdvance(offset, () => setImmediate(pass));
   return end;
 }
 
-/** Until the high watermark passes `offset`, the time is over or the client has gone. */
+/** Waits until the high watermark passes `offset`, the wait times out or the client disconnects. */
 export function newsOf(
   context: HttpContext,
   group: GroupKey,

@@ -1,6 +1,6 @@
 /**
- * Reads records for HTTP: whole batches from the leader up to the high watermark, unpacked and cut
- * to the records that were asked for. A read at the end waits for news as long as its client does.
+ * Reads records for HTTP: fetches committed batches from the leader, decompresses them and selects
+ * the requested records. A read at the log end long-polls.
  */
 import type { Offset } from '../../../../base/units.js';
 import type { GroupKey } from '../../../../base/group.js';
@@ -9,15 +9,14 @@ import { fetchFrom, LEADER_MS_MAX, newsOf, type Place, placeOf } from './leader-
 import { type RecordPage, recordPages, UnreadableBatch } from '../../../../service/record-pages.js';
 import { Problem } from '../problem.js';
 
-/** Records of one answer, when nobody says how many. */
 export const READ_RECORDS_DEFAULT = 500;
 
 export type ReadQuery = {
   readonly offset: Place;
-  /** Records. */
+  /** Maximum number of records. */
   readonly max: number;
   readonly waitMs: number;
-  /** How long an election may keep the reader; a few seconds by default. */
+  /** How long to wait for an election. Defaults to LEADER_MS_MAX. */
   readonly leaderMs?: number;
 };
 
@@ -66,7 +65,7 @@ export async function* readPages(
       yield { highWatermark, logStartOffset, ...page };
     }
     if (hasYielded) return;
-    // Batches that hold nothing for a reader are passed over, not read again.
+    // Skip batches that contain no records for the client.
     if (from > fetchedFrom) continue;
     await newsOf(context, group, Math.max(highWatermark, from), deadlineMs, gone);
   }

@@ -1,8 +1,7 @@
 /**
- * The log's own bytes by HTTP: whole record batches from the one that holds an offset up to the
- * high watermark (or a given end), as they lie in the segments. How many bytes that is is known
- * before the first one leaves; a follower of the log gets what comes after as well. This is the
- * way for partitions of other threads and nodes: bytes pass through memory, a piece at a time.
+ * Streams raw record batches, from the one containing an offset up to the high watermark or a given
+ * end. The length is known in advance unless the client follows the log. This path serves
+ * partitions on other threads and nodes, so it copies one fetch at a time through memory.
  */
 import type { GroupKey } from '../../../../base/group.js';
 import type { Offset } from '../../../../base/units.js';
@@ -15,18 +14,18 @@ import { outOfRange, partitionProblem } from '../problem.js';
 
 export type { Extent, FetchOutcome };
 
-/** Batches that lie in a file of this shard. */
+/** A range of batches in a segment file of this shard. */
 export type BatchRange = Extract<FetchData, { kind: 'range' }>['range'];
 
 export type StreamQuery = {
   readonly offset: Place;
-  /** Batches that end at or before it; null: the high watermark as it is now. */
+  /** Includes the batches that end at or before this offset; null means the high watermark. */
   readonly end: Offset | null;
-  /** Goes on with what is written later, until the client has enough. */
+  /** Whether to continue with new records until the client disconnects. */
   readonly isFollowing: boolean;
 };
 
-/** What a stream will hold. Throws Problem. */
+/** Determines the offsets and the length of a stream. Throws Problem. */
 export async function extentOf(
   context: HttpContext,
   group: GroupKey,
@@ -42,7 +41,7 @@ export async function extentOf(
   throw partitionProblem(extent.error, null);
 }
 
-/** The bytes of an extent, then, for a follower, those that come later. Throws Problem. */
+/** Yields the bytes of an extent and, if following, of later batches. Throws Problem. */
 export async function* streamPieces(
   context: HttpContext,
   group: GroupKey,

@@ -1,6 +1,6 @@
 /**
- * AlterPartitionReassignments: who is to hold partitions from now on. The answer says that it is
- * decided; that it has come true, ListPartitionReassignments says.
+ * AlterPartitionReassignments: sets the target replicas of partitions. The response confirms that
+ * the change is committed. ListPartitionReassignments reports its progress.
  */
 import type { MovedPartition } from '../../../../control/operations.js';
 import type {
@@ -41,7 +41,7 @@ export const alterReassignments: Handler<typeof alterReassignmentsApi> = (
   );
 };
 
-/** Partitions that would have more replicas than now, or fewer. */
+/** The partitions whose replication factor would change. */
 function resized(context: ShardService, topics: Topics): ReadonlySet<Partition> {
   const found = topics.flatMap(({ name, partitions }) => {
     const held = context.image().topics.get(name)?.partitions;
@@ -62,7 +62,7 @@ function movesOf(topics: Topics, refused: ReadonlySet<Partition>) {
   }));
 }
 
-/** The results lie in the order of the request, without what was refused here. */
+/** `results` is in request order and excludes the `refused` partitions. */
 function byTopic(
   topics: Topics,
   refused: ReadonlySet<Partition>,

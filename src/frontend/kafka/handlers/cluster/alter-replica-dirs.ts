@@ -1,4 +1,4 @@
-/** AlterReplicaLogDirs: a node has one directory, where a replica is or cannot be. */
+/** AlterReplicaLogDirs: a node has one log directory, which is the only valid destination. */
 import { resolve } from 'node:path';
 import { LograftError } from '../../../../base/errors.js';
 import { holdersOf } from '../../../../control/image/moves.js';
@@ -29,7 +29,7 @@ export const alterReplicaDirs: Handler<typeof alterReplicaDirsApi> = (
   );
 };
 
-/** Every partition once, however often it is named: the last wish counts, as in Kafka. */
+/** One result per partition. If a partition is repeated, the last entry wins, as in Kafka. */
 function resultsOf(
   context: ShardService,
   dirs: AlterReplicaDirsRequest['dirs'],

@@ -1,4 +1,4 @@
-/** ApiVersions: exactly what works here, and what the nodes of the cluster have agreed on. */
+/** ApiVersions: the supported API versions and the cluster's finalized feature level. */
 import { advertisedApis } from '../../../../protocol/kafka/api-keys.js';
 import type { apiVersionsApi } from '../../../../protocol/kafka/messages/api-versions.js';
 import { kafkaCode } from '../error-code.js';
@@ -24,7 +24,7 @@ export const apiVersions: Handler<typeof apiVersionsApi> = (context, request, in
     errorCode: kafkaCode('NONE'),
     apiKeys: advertisedVersions(),
     supportedFeatures: [{ name: FEATURE, minVersion: FEATURE_LEVEL_MIN, maxVersion }],
-    // Grows with every change of what is agreed on: that is the level alone.
+    // The epoch must grow with every change. The only feature's level does, so it serves as one.
     finalizedFeaturesEpoch: hasLevel ? level : -1,
     finalizedFeatures: hasLevel
       ? [{ name: FEATURE, maxVersionLevel: level, minVersionLevel: FEATURE_LEVEL_MIN }]
@@ -32,7 +32,7 @@ export const apiVersions: Handler<typeof apiVersionsApi> = (context, request, in
   });
 };
 
-/** The list for the version-0 answer to a version we do not know, too. */
+/** Also used in the version 0 response to an unsupported ApiVersions version. */
 export function advertisedVersions(): { apiKey: number; minVersion: number; maxVersion: number }[] {
   return advertisedApis().map(({ key, advertised }) => ({
     apiKey: key,

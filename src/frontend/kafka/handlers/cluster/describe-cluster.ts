@@ -1,4 +1,4 @@
-/** DescribeCluster: the brokers and who controls. */
+/** DescribeCluster: the brokers and the controller. */
 import { liveBrokers } from '../../../../control/image/image.js';
 import type { describeClusterApi } from '../../../../protocol/kafka/messages/describe-cluster.js';
 import { authorizedOperations } from '../security/authorized-operations.js';

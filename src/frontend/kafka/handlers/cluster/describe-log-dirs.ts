@@ -1,4 +1,4 @@
-/** DescribeLogDirs: what the replicas of this broker take of its disk. */
+/** DescribeLogDirs: the disk usage of this broker's replicas. */
 import { LograftError } from '../../../../base/errors.js';
 import type {
   DescribeLogDirsRequest,
@@ -38,7 +38,7 @@ export const describeLogDirs: Handler<typeof describeLogDirsApi> = (
   );
 };
 
-/** No list of topics means all of them. */
+/** A null topic list selects all topics. */
 function wanted(topics: DescribeLogDirsRequest['topics']) {
   if (topics === null) return () => true;
   const partitions = new Map(topics.map(({ topic, partitions }) => [topic, new Set(partitions)]));

@@ -1,6 +1,6 @@
 /**
- * DescribeQuorum: the metadata group as its leader sees it. The groups of topics are nobody's
- * business here, as in Kafka, where they are none.
+ * DescribeQuorum: the metadata quorum as its leader sees it. As in Kafka, other partitions are
+ * reported as unknown, although they are Raft groups too.
  */
 import { METADATA_GROUP, METADATA_TOPIC } from '../../../../base/group.js';
 import type { ClusterImage } from '../../../../control/image/image.js';
@@ -14,9 +14,9 @@ import { kafkaCode } from '../error-code.js';
 import { distinctPartitions } from '../../../../service/gather.js';
 import type { Handler } from '../../handler.js';
 
-/** For the leader's answer: it is asked again when another one is elected meanwhile. */
+/** Includes retries after a controller election. */
 const ANSWER_WAIT_MS = 10_000;
-/** What Kafka calls a door by its name; nodes speak to each other through this one. */
+/** The listener name reported for the peer port. */
 const LISTENER = 'PEER';
 
 type Partition = DescribeQuorumResponse['topics'][number]['partitions'][number];

@@ -1,7 +1,6 @@
 /**
- * ElectLeaders: gives leadership back to the first replica of each partition, which the brokers
- * also do by themselves after a while. Never uncleanly: whoever lacks an acknowledged record is not
- * elected, whatever is asked.
+ * ElectLeaders: transfers leadership to the preferred (first) replica, as brokers also do
+ * periodically. Unclean elections never happen: a replica without all committed records cannot win.
  */
 import { LEADER_NONE, type MonotonicMs, type NodeId } from '../../../../base/units.js';
 import type { TopicImage } from '../../../../control/image/image.js';
@@ -24,7 +23,7 @@ type Result = Results[number]['partitionResult'][number];
 
 const PREFERRED = 0;
 const UNCLEAN = 1;
-/** The first look for the new leader; each further one waits twice as long. */
+/** The initial poll interval for the new leader. It doubles after each poll. */
 const LOOK_MS = 20;
 
 export const electLeaders: Handler<typeof electLeadersApi> = (
@@ -59,7 +58,7 @@ export const electLeaders: Handler<typeof electLeadersApi> = (
 
 function topicsOf(context: ShardService, asked: ElectLeadersRequest['topicPartitions']) {
   if (asked !== null) {
-    // One election is enough, however often somebody names the partition.
+    // A repeated partition gets one election.
     return distinctPartitions(asked.map(({ topic, partitions }) => [topic, partitions]));
   }
   return [...context.image().topics.values()].map(({ name, partitions }) => ({
@@ -68,7 +67,7 @@ function topicsOf(context: ShardService, asked: ElectLeadersRequest['topicPartit
   }));
 }
 
-/** Who asks for all partitions hears of those for which there was something to do. */
+/** A request for all partitions omits those that needed no election. */
 function newsOf(results: Results): Results {
   const isNews = ({ errorCode }: Result): boolean => errorCode !== kafkaCode('ELECTION_NOT_NEEDED');
   return results
@@ -83,7 +82,7 @@ function uncleanly(context: ShardService, topic: TopicImage, partition: number):
   return isLed ? 'ELECTION_NOT_NEEDED' : 'ELIGIBLE_LEADERS_NOT_AVAILABLE';
 }
 
-/** Has the leader hand over, and waits until everybody here knows of it. */
+/** Starts a leadership transfer and waits until this node sees the new leader. */
 function electPreferred(
   context: ShardService,
   topic: TopicImage,

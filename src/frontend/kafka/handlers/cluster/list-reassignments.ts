@@ -1,4 +1,4 @@
-/** ListPartitionReassignments: partitions whose voters are not those that are wished for yet. */
+/** ListPartitionReassignments: the partitions whose voters differ from their target assignment. */
 import type { PartitionImage, TopicImage } from '../../../../control/image/image.js';
 import { holdersOf, isMoving, votersOf } from '../../../../control/image/moves.js';
 import type {

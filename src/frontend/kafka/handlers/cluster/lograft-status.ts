@@ -1,4 +1,4 @@
-/** LograftStatus and LograftAdmin: this node's own facts and commands for the CLI, as JSON. */
+/** LograftStatus and LograftAdmin: node status and admin commands for the CLI, as JSON. */
 import { LograftError } from '../../../../base/errors.js';
 import type { lograftAdminApi } from '../../../../protocol/kafka/messages/lograft-admin.js';
 import type { lograftStatusApi } from '../../../../protocol/kafka/messages/lograft-status.js';
@@ -24,7 +24,7 @@ export const lograftAdmin: Handler<typeof lograftAdminApi> = (context, request, 
   );
 };
 
-/** What travels on is well formed: nobody behind this door expects anything else. */
+/** Validates the command here, because the code that executes it assumes this shape. */
 function isCommand(text: string): boolean {
   try {
     const command = JSON.parse(text) as Record<string, unknown> | null;

@@ -1,4 +1,4 @@
-/** UnregisterBroker: the controller forgets a broker that is down and holds nothing. */
+/** UnregisterBroker: removes a broker that is down and has no replicas. */
 import { CLIENT_WAIT_MS_MAX } from '../../../../base/limits.js';
 import type { unregisterBrokerApi } from '../../../../protocol/kafka/messages/unregister-broker.js';
 import { answerControl } from '../control-call.js';

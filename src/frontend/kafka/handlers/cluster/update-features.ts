@@ -1,6 +1,6 @@
 /**
- * UpdateFeatures: lograft has one feature, whose level it raises by itself. Nobody can order
- * anything else than what is so already; one such wish and all are refused, as in Kafka.
+ * UpdateFeatures: lograft has one feature and raises its level automatically, so only the current
+ * level is accepted. As in Kafka, one invalid update fails the whole request.
  */
 import type { updateFeaturesApi } from '../../../../protocol/kafka/messages/update-features.js';
 import { FEATURE } from './api-versions.js';

@@ -1,7 +1,7 @@
 /**
- * AlterConfigs, which older clients and kafkajs know alone: a topic has the configs that are named
- * and no others afterwards. What it has now is what this broker knows; the controller, to which
- * clients send this, knows it best.
+ * AlterConfigs, used by older clients and kafkajs: replaces all configs of a topic. The configs to
+ * delete come from this broker's image. Clients send the request to the controller, whose image is
+ * the most current.
  */
 import type { ConfigChange } from '../../../../control/operations.js';
 import type {

@@ -1,7 +1,7 @@
 /**
- * What both requests that change configs do alike: each resource is answered for itself, and only
- * topics have configs that change at run time; broker settings are changed in cluster.yml. To take
- * such changes back is no error, though: Kafka's tool for moves ends with it.
+ * Shared by AlterConfigs and IncrementalAlterConfigs. Each resource gets its own result. Only topic
+ * configs are dynamic; broker settings come from cluster.yml. Deleting a broker config succeeds as
+ * a no-op, because kafka-reassign-partitions.sh does that to clear throttles.
  */
 import type { ConfigChange } from '../../../../control/operations.js';
 import { answerControl } from '../control-call.js';
@@ -13,7 +13,7 @@ export type Alteration = {
   readonly resourceType: number;
   readonly resourceName: string;
   readonly changes: readonly ConfigChange[];
-  /** Why the request makes no sense, in words. */
+  /** The validation error, or null. */
   readonly problem: string | null;
 };
 
@@ -29,7 +29,7 @@ const ALTER_MS_MAX = 30_000;
 const BROKER_HINT =
   'only topic configs can be changed at run time; broker settings stand in cluster.yml';
 
-/** What is settled without the controller is answered first. */
+/** Results that do not need the controller come first in the response. */
 export function alterTopicConfigs(
   context: ShardService,
   alterations: readonly Alteration[],
@@ -63,7 +63,7 @@ export function alterTopicConfigs(
   );
 }
 
-/** A broker has nothing that was set at run time. */
+/** Brokers have no dynamic configs, so deleting them changes nothing. */
 function isNoChange({ resourceType, changes }: Alteration): boolean {
   return resourceType === RESOURCE_BROKER && changes.every((c) => c.operation === 'delete');
 }

@@ -1,4 +1,4 @@
-/** DescribeConfigs of topics and of this broker: values in force and where they come from. */
+/** DescribeConfigs: the effective configs of topics and of this broker, with their sources. */
 import type { ConfigEntry } from '../../../../control/image/topic-config.js';
 import type {
   DescribeConfigsRequest,
@@ -55,7 +55,7 @@ export const describeConfigs: Handler<typeof describeConfigsApi> = (
   respond({ results });
 };
 
-/** A resource that is named again is described once, and then as a whole. */
+/** A repeated resource is described once, with all of its configs. */
 function distinct(resources: readonly Resource[]): Resource[] {
   const found = new Map<string, Resource>();
   for (const resource of resources) {
@@ -69,7 +69,7 @@ type Found = { entries: readonly ConfigEntry[] } | { error: string | null; code:
 
 function entriesOf(context: ShardService, resource: Resource): Found {
   const { resourceType, resourceName, configurationKeys } = resource;
-  // An empty list asks for all, too, as in Kafka.
+  // As in Kafka, an empty list also selects all configs.
   const names = configurationKeys?.length === 0 ? null : configurationKeys;
   if (resourceType === RESOURCE_TOPIC) {
     const topic = context.image().topics.get(resourceName);

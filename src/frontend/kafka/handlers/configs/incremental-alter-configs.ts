@@ -1,4 +1,4 @@
-/** IncrementalAlterConfigs (KIP-339) of topics: what is not named stays as it is. */
+/** IncrementalAlterConfigs (KIP-339): changes the named topic configs and keeps the others. */
 import type { ConfigChange } from '../../../../control/operations.js';
 import type {
   IncrementalAlterConfigsRequest,
@@ -9,7 +9,7 @@ import type { Handler } from '../../handler.js';
 
 type Resource = IncrementalAlterConfigsRequest['resources'][number];
 
-/** By Kafka's number. */
+/** Indexed by wire code. */
 const OPERATIONS: readonly ConfigChange['operation'][] = ['set', 'delete', 'append', 'subtract'];
 
 export const incrementalAlterConfigs: Handler<typeof incrementalAlterConfigsApi> = (

@@ -1,4 +1,4 @@
-/** ListConfigResources: topics and brokers; groups and clients' metrics have no configs here. */
+/** ListConfigResources: lists topics and brokers, the only resources that have configs here. */
 import {
   type ListConfigResourcesResponse,
   type listConfigResourcesApi,
@@ -13,7 +13,7 @@ type Resource = ListConfigResourcesResponse['configResources'][number];
 
 const RESOURCE_BROKER_LOGGER = 8;
 const RESOURCE_GROUP = 32;
-/** What Kafka knows, in its order; nothing asked for is all of it. */
+/** Kafka's resource types, in its order. An empty filter selects all of them. */
 const KNOWN_TYPES: readonly number[] = [
   RESOURCE_TOPIC,
   RESOURCE_BROKER,

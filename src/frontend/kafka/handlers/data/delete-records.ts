@@ -1,4 +1,4 @@
-/** DeleteRecords: a partition's log begins at an offset from now on. Its leader decides. */
+/** DeleteRecords: advances the log start offset of partitions that this node leads. */
 import type {
   DeleteRecordsRequest,
   DeleteRecordsResponse,
@@ -12,8 +12,8 @@ import type { Handler } from '../../handler.js';
 import type { ShardService } from '../../../../service/service.js';
 
 /**
- * Kafka cuts the leader's own log before it looks at the client's timeout, which is for followers:
- * 0 does for a lone replica. Here the group decides, so that every cut gets time for a round.
+ * Kafka trims the leader's log first and applies the timeout only to followers, so 0 works with one
+ * replica. Here every trim is committed through Raft, and needs time for one round.
  */
 const DECISION_MS_MIN = 1_000;
 
@@ -46,7 +46,7 @@ function deleteOne(
   if (topic?.partitions[partitionIndex] === undefined) {
     return refuse(codeOf(unknownPartition(context)));
   }
-  // What the brokers write for themselves they also delete themselves.
+  // Only brokers may trim internal topics.
   if (topic.isInternal) return refuse(kafkaCode('INVALID_TOPIC_EXCEPTION'));
   const key = { topicId: topic.topicId, partition: partitionIndex };
   context.deleteRecords(key, offset, timeoutMs, ({ error, logStartOffset }) => {

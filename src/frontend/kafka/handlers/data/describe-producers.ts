@@ -1,6 +1,6 @@
 /**
- * DescribeProducers: what a replica knows of a partition's idempotent producers. Any replica may be
- * asked, as in Kafka; there are no transactions to tell of.
+ * DescribeProducers: the idempotent producer state of a partition. As in Kafka, any replica
+ * responds. The transaction fields are always unset.
  */
 import type {
   DescribeProducersResponse,
@@ -14,7 +14,7 @@ import type { ShardService } from '../../../../service/service.js';
 
 type Answered = DescribeProducersResponse['topics'][number]['partitions'][number];
 
-/** Epoch of the coordinator that ended a producer's last transaction. */
+/** The coordinator epoch of a producer that has never completed a transaction. */
 const NO_TRANSACTION = -1;
 
 export const describeProducers: Handler<typeof describeProducersApi> = (

@@ -1,7 +1,7 @@
 /**
- * Fetch with long poll: responds at once if it has `minBytes`, a backlog or an error, else when a
- * watermark moves, `maxWaitMs` is over or the client is in a hurry. Record bytes leave as external
- * parts, mostly by sendfile.
+ * Fetch with long polling. Responds as soon as it has `minBytes`, a backlog or an error, when
+ * `maxWaitMs` expires, or when the connection requests early completion. Records are sent as
+ * external parts, mostly with sendfile.
  */
 import type { CallOff } from '../../../../base/clock.js';
 import type { GroupKey } from '../../../../base/group.js';
@@ -35,7 +35,7 @@ type Wanted = {
   /** Null when the image has no such partition. */
   readonly group: GroupKey | null;
   readonly partition: AskedPartition;
-  /** The client gave an id that no topic has: it may have the topic's name under another one. */
+  /** The topic id is unknown, for example because the topic was re-created. */
   readonly isUnknownId: boolean;
 };
 
@@ -49,10 +49,10 @@ function isByTopicId({ apiVersion }: RequestInfo): boolean {
   return apiVersion >= FETCH_BY_TOPIC_ID_FROM;
 }
 
-/** A poll that found too few bytes looks again, however often watermarks move, only this often. */
+/** Minimum interval between retries of a fetch that is still below `minBytes`. */
 const RETRY_MS = 5;
 
-/** One Fetch request from its arrival to its answer. */
+/** The state of one pending Fetch request. */
 class FetchPoll {
   readonly #context: ShardService;
   readonly #request: FetchRequest;
@@ -65,9 +65,9 @@ class FetchPoll {
   #callOff: CallOff | null = null;
   #attempts = 0;
   #isAttempting = false;
-  /** The client waited as long as it wanted to, or is in a hurry now. */
+  /** The wait has expired or was cut short, so the next attempt responds. */
   #isOver = false;
-  /** Answered, or nobody is there to answer. */
+  /** Polling has stopped, because the result is final or the client disconnected. */
   #isEnded = false;
 
   constructor(
@@ -84,7 +84,7 @@ class FetchPoll {
     this.#respond = respond;
     this.#bytesMax = Math.min(Math.max(request.maxBytes, 1), context.settings.fetchBytesMax);
     const image = context.image();
-    // As they are now: a session may go on before this poll has ended.
+    // Take a snapshot, because a later request may update the session while this one is pending.
     const isById = isByTopicId(info);
     this.#wanted = plan.wishes.map(({ topic, topicId, partition }) => {
       const known = isById ? image.topicsById.get(topicId) : image.topics.get(topic);
@@ -109,7 +109,7 @@ class FetchPoll {
     this.#attempt();
   };
 
-  /** Asks every partition in the client's order, each with what is left of the byte budget. */
+  /** Reads the partitions in request order, each with the remaining byte budget. */
   #attempt(): void {
     if (this.#isEnded || this.#isAttempting) return;
     this.#isAttempting = true;
@@ -146,7 +146,7 @@ class FetchPoll {
     const { bytesLeft, isEmpty } = found;
     const request: PartitionFetch = {
       offset: partition.fetchOffset,
-      // The first batch of an answer may exceed any budget, so that a reader gets on (KIP-74).
+      // The first batch may exceed the limits, so that the consumer makes progress (KIP-74).
       maxBytes: Math.min(Math.max(partition.partitionMaxBytes, isEmpty ? 1 : 0), bytesLeft),
       isFirst: isEmpty,
       currentLeaderEpoch: partition.currentLeaderEpoch,
@@ -161,7 +161,7 @@ class FetchPoll {
     const hasError = outcomes.some(
       ({ error }) => error !== null && error !== 'OFFSET_NOT_AVAILABLE',
     );
-    // A full answer does not grow by waiting, however many bytes the client would like.
+    // Waiting cannot grow a full response, even if it is below `minBytes`.
     const isEnough = bytes >= this.#request.minBytes || bytesLeft === 0 || found.hasBacklog;
     if (this.#isOver || hasError || isEnough || outcomes.length === 0) {
       this.#end();
@@ -172,7 +172,7 @@ class FetchPoll {
     const wake = (): void => {
       if (isWoken) return;
       isWoken = true;
-      // After the turn that moved the watermark: a round of commits wakes once, not once a batch.
+      // Deferred, so that all commits of one event loop iteration cause a single retry.
       const { clock } = this.#context;
       if (this.#attempts === 1) clock.soon(() => this.#attempt());
       else clock.after(RETRY_MS, () => this.#attempt());
@@ -193,7 +193,7 @@ class FetchPoll {
       return isLedElsewhere(error) && group !== null ? [{ ...group, leaderEpoch }] : [];
     });
     if (lost.length === 0) return then();
-    // Ranges may not outlive this turn.
+    // File ranges are valid only in this event loop iteration.
     found.hasWaited = true;
     whenSucceeded(this.#context, lost, then);
   }
@@ -223,8 +223,8 @@ class FetchPoll {
   }
 
   /**
-   * A range of a file is good in the turn it was found in only. When another shard had to be waited
-   * for, partitions of this shard (they alone give ranges, and at once) are asked again.
+   * Fetches file ranges again after an asynchronous wait, because they are valid for only one event
+   * loop iteration. Only this shard's partitions return ranges, and they do so synchronously.
    */
   #refreshed({ outcomes, asked }: Found): FetchOutcome[] {
     return outcomes.map((outcome, i) => {
@@ -239,7 +239,7 @@ class FetchPoll {
     });
   }
 
-  /** Records are counted from the one that was asked for, as its client will see them. */
+  /** Counts records from the fetch offset, since the client skips earlier ones in the batch. */
   #count(outcomes: readonly FetchOutcome[]): void {
     outcomes.forEach(({ data }, i) => {
       const { group, partition } = this.#wanted[i] as Wanted;
@@ -249,7 +249,7 @@ class FetchPoll {
     });
   }
 
-  /** From here on nothing happens any more but an answer. */
+  /** Stops polling and removes all callbacks. */
   readonly #end = (): void => {
     this.#isEnded = true;
     this.#cancelPolls();
@@ -264,16 +264,16 @@ class FetchPoll {
   }
 }
 
-/** What one round of questions brought so far. */
+/** The results of one pass over the partitions. */
 class Found {
   readonly outcomes: FetchOutcome[] = [];
-  /** What was asked of each partition; null of one that is not known. */
+  /** The request sent to each partition; null for an unknown partition. */
   readonly asked: (PartitionFetch | null)[] = [];
   bytes = 0;
-  /** Whether time passed between the first answer and the last. */
+  /** Whether the event loop has run since the first result. */
   hasWaited = false;
   readonly #bytesMax: number;
-  /** Bytes that came from another shard lie in memory until the client has taken them. */
+  /** Bytes copied from other shards, which stay in memory until the client reads them. */
   #copiedBytes = 0;
   #largeRanges = 0;
 

@@ -1,8 +1,8 @@
 /**
- * InitProducerId for idempotent producers (KIP-98): a fresh id, epoch 0, from this broker's block,
- * whatever id the request names. To go on with one under its next epoch (KIP-360) is for
- * transactions, where the coordinator knows whose it is: some clients name 0 when they have none,
- * and two producers that share an id lose records as duplicates of each other's.
+ * InitProducerId for idempotent producers (KIP-98). Always returns a new id from this broker's
+ * block, with epoch 0. Bumping the epoch of the requested id (KIP-360) needs a transaction
+ * coordinator that knows its owner: some clients send id 0 when they have none, and producers that
+ * share an id would lose records to deduplication.
  */
 import { LograftError } from '../../../../base/errors.js';
 import type { initProducerIdApi } from '../../../../protocol/kafka/messages/init-producer-id.js';
@@ -23,7 +23,7 @@ export const initProducerId: Handler<typeof initProducerIdApi> = (
     return;
   }
   if (request.transactionalId !== null) {
-    // Definite for every client, where COORDINATOR_NOT_AVAILABLE would be retried for ever.
+    // All clients treat this as fatal, but would retry COORDINATOR_NOT_AVAILABLE forever.
     respond({ errorCode: kafkaCode('TRANSACTIONAL_ID_AUTHORIZATION_FAILED'), ...NOBODY });
     return;
   }

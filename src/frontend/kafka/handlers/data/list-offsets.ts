@@ -1,4 +1,4 @@
-/** ListOffsets: earliest, latest (a quorum confirms after the request), by time, newest time. */
+/** ListOffsets: earliest, latest (confirmed by a quorum), by timestamp, and max timestamp. */
 import type { GroupKey } from '../../../../base/group.js';
 import type { OffsetAnswer, OffsetQuestion } from '../../../../partition/access.js';
 import {
@@ -21,14 +21,14 @@ import type { ShardService } from '../../../../service/service.js';
 type Asked = ListOffsetsRequest['topics'][number]['partitions'][number];
 type Answered = ListOffsetsResponse['topics'][number]['partitions'][number];
 
-/** What a special timestamp asks for, and from which version on it may. */
+/** The lookup for a special timestamp, and the first version that supports it. */
 type Special = { readonly since: number; readonly question: OffsetQuestion };
 
 const SPECIAL: ReadonlyMap<number, Special> = new Map<number, Special>([
   [TIMESTAMP_LATEST, { since: 1, question: { kind: 'latest' } }],
   [TIMESTAMP_EARLIEST, { since: 1, question: { kind: 'earliest' } }],
   [TIMESTAMP_MAX, { since: 7, question: { kind: 'max-timestamp' } }],
-  // Everything is on the broker's own disk, and nothing ever leaves for remote storage.
+  // There is no tiered storage, so the whole log is local.
   [TIMESTAMP_EARLIEST_LOCAL, { since: 8, question: { kind: 'earliest' } }],
   [TIMESTAMP_LATEST_TIERED, { since: 9, question: { kind: 'earliest' } }],
   [TIMESTAMP_EARLIEST_PENDING, { since: 11, question: { kind: 'earliest' } }],
@@ -49,7 +49,7 @@ export const listOffsets: Handler<typeof listOffsetsApi> = (context, request, in
   );
 };
 
-/** Partitions that are named more than once. Kafka refuses them; each time may cost a read. */
+/** The repeated partitions. Kafka rejects them, and each repetition could cost a disk read. */
 function repeatedKeys(topics: ListOffsetsRequest['topics']): ReadonlySet<string> {
   const seen = new Set<string>();
   const repeated = new Set<string>();
@@ -87,7 +87,7 @@ function askOne(
   }
   const group = { topicId: topic.topicId, partition: partitionIndex };
   findOffset(context, group, question, asked.currentLeaderEpoch, (answer) => {
-    // The leader only had to say that it leads.
+    // There is no remote offset. The lookup only verified leadership.
     const isNowhere = answer.error === null && OF_REMOTE_STORAGE.has(asked.timestamp);
     if (isNowhere) return done({ partitionIndex, errorCode: kafkaCode('NONE') });
     done(describe(partitionIndex, answer));

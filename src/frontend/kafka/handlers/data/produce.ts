@@ -1,4 +1,4 @@
-/** Produce: hands every batch to its partition and answers when all of them have decided. */
+/** Produce: appends each batch to its partition, and responds when all have completed. */
 import { LEADER_NONE } from '../../../../base/units.js';
 import type { Acks, ProduceOutcome } from '../../../../partition/access.js';
 import { produceFailure } from '../../../../partition/access.js';
@@ -28,7 +28,7 @@ export const produce: Handler<typeof produceApi> = (context, request, _info, res
     waiting--;
     if (waiting > 0) return;
     if (request.acks !== 0) respond(error === null ? { responses } : refer(context, responses));
-    // Without answers a closed connection is all that makes a producer look for the new leader.
+    // With acks=0, only a closed connection makes the producer refresh its metadata.
     else respond(error === null ? null : new HangUp(`produce with acks=0 failed: ${error}`));
   };
   request.topicData.forEach((topic, t) => {
@@ -50,7 +50,7 @@ export const produce: Handler<typeof produceApi> = (context, request, _info, res
 
 type PartitionData = ProduceRequest['topicData'][number]['partitionData'][number];
 
-/** Hands one partition its batch. */
+/** Validates and appends the batch of one partition. */
 export function produceOne(
   context: ShardService,
   request: Pick<ProduceRequest, 'acks' | 'timeoutMs'>,
@@ -91,7 +91,7 @@ export function produceOne(
   );
 }
 
-/** The answer to a request with one batch, which was refused. */
+/** The error response for a single-batch request. */
 export function refuseOne(
   context: ShardService,
   name: string,
@@ -102,7 +102,7 @@ export function refuseOne(
   return refer(context, [{ name, partitionResponses }]);
 }
 
-/** The answer with the addresses of the leaders that it names. */
+/** Adds the endpoints of the hinted leaders to the response (KIP-951). */
 function refer(context: ShardService, responses: ProduceResponse['responses']): ProduceResponse {
   const leaders = responses.flatMap(({ partitionResponses }) =>
     partitionResponses.map((partition) => partition.currentLeader?.leaderId ?? LEADER_NONE),

@@ -1,4 +1,6 @@
-/** DeleteGroups: empty groups go with their offsets; answered when a quorum has that. */
+/**
+ * DeleteGroups: deletes empty groups and their offsets. Responds once the deletion is committed.
+ */
 import type {
   DeleteGroupsResponse,
   deleteGroupsApi,
@@ -16,7 +18,6 @@ export const deleteGroups: Handler<typeof deleteGroupsApi> = (
   respond,
 ) => {
   gather<string, Result>(
-    // Who names a group twice wants it deleted once.
     [...new Set(groupsNames)],
     (groupId, done) =>
       context.callGroup('deleteGroup', groupId, { groupId }, (response) => {

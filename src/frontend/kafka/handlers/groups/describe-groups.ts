@@ -20,7 +20,7 @@ export const describeGroups: Handler<typeof describeGroupsApi> = (
   const isAsked = request.includeAuthorizedOperations;
   const orMissing = (group: Group): Group => (apiVersion < 6 ? group : missing(group));
   gather<string, Group>(
-    // Who names a group twice hears of its members once.
+    // Deduplicated, so that a small request cannot cause a huge response.
     [...new Set(request.groups)],
     (groupId, done) =>
       context.callGroup('describe', groupId, { groupId }, (response) =>

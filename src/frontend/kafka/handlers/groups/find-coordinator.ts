@@ -1,6 +1,6 @@
 /**
- * FindCoordinator: the leader of the partition of `__consumer_offsets` that a group hashes to. The
- * topic is made when the first group asks.
+ * FindCoordinator: the leader of the `__consumer_offsets` partition that a group id hashes to. The
+ * first request creates that topic.
  */
 import type { BrokerImage } from '../../../../control/image/image.js';
 import { leaderSeenByClients } from '../../../../control/image/leader-table.js';
@@ -42,7 +42,7 @@ export const findCoordinator: Handler<typeof findCoordinatorApi> = (
 
 function find(context: ShardService, keyType: number, key: string): Found {
   if (keyType === COORDINATOR_TRANSACTION) {
-    // Definite for every client: librdkafka asks for ever after any other error.
+    // All clients treat this as fatal. librdkafka retries any other error forever.
     return notFound('TRANSACTIONAL_ID_AUTHORIZATION_FAILED', 'transactions are not served yet');
   }
   if (keyType !== COORDINATOR_GROUP) {

@@ -1,4 +1,4 @@
-/** Heartbeat: a member lives; the answer tells it when it has to join again. */
+/** Heartbeat: keeps a member's session alive. The response signals a rebalance. */
 import type { heartbeatApi } from '../../../../protocol/kafka/messages/heartbeat.js';
 import { kafkaCode } from '../error-code.js';
 import type { Handler } from '../../handler.js';

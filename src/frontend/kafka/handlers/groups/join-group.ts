@@ -1,4 +1,4 @@
-/** JoinGroup: enters a classic consumer group; answered when the rebalance has gathered all. */
+/** JoinGroup: joins a classic consumer group. Responds when the join phase completes. */
 import { joinFailure } from '../../../../groups/group-types.js';
 import type { joinGroupApi } from '../../../../protocol/kafka/messages/join-group.js';
 import { kafkaCode } from '../error-code.js';
@@ -26,7 +26,7 @@ export const joinGroup: Handler<typeof joinGroupApi> = (context, request, info, 
     respond({
       ...joined,
       errorCode: kafkaCode(error ?? 'NONE'),
-      // Null is only known from version 7 on.
+      // The field is nullable only since version 7.
       protocolName: protocolName ?? (info.apiVersion >= 7 ? null : ''),
     });
   });

@@ -1,9 +1,9 @@
-/** ListGroups: the groups whose coordinator this broker is. */
+/** ListGroups: the groups that this broker coordinates. */
 import type { listGroupsApi } from '../../../../protocol/kafka/messages/list-groups.js';
 import { kafkaCode } from '../error-code.js';
 import type { Handler } from '../../handler.js';
 
-/** KIP-848's name for groups whose members share out the partitions themselves: all groups here. */
+/** KIP-848's name for groups with client-side assignment, the only supported type. */
 const GROUP_TYPE = 'classic';
 
 export const listGroups: Handler<typeof listGroupsApi> = (context, request, _info, respond) => {

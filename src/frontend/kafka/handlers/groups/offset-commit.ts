@@ -1,4 +1,4 @@
-/** OffsetCommit: answered when the position is committed by a quorum. */
+/** OffsetCommit: responds once a quorum has stored the offsets. */
 import type { OffsetCommitRequest } from '../../../../groups/group-types.js';
 import type { offsetCommitApi } from '../../../../protocol/kafka/messages/offset-commit.js';
 import { codesOf, knownPartitions } from '../known-partitions.js';

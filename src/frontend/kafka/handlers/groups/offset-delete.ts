@@ -1,6 +1,6 @@
 /**
- * OffsetDelete: a group forgets its positions in topics that none of its members reads. Answered
- * when a quorum has that.
+ * OffsetDelete: deletes a group's offsets for topics that it does not subscribe to. Responds once
+ * the deletion is committed.
  */
 import type { OffsetDeleteResponse } from '../../../../groups/group-types.js';
 import type { offsetDeleteApi } from '../../../../protocol/kafka/messages/offset-delete.js';
@@ -20,7 +20,7 @@ export const offsetDelete: Handler<typeof offsetDeleteApi> = (context, request, 
       topics: isDone ? codesOf(topics, deleted, 'UNKNOWN_TOPIC_OR_PARTITION') : [],
     });
   };
-  // Also when nothing of it exists: that there is no such group is the answer then.
+  // Called even without known partitions, because GROUP_ID_NOT_FOUND takes precedence.
   context.callGroup('deleteOffsets', groupId, { groupId, topics: known }, (response) =>
     answer(response ?? ELSEWHERE),
   );

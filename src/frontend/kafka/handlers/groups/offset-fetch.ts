@@ -1,4 +1,4 @@
-/** OffsetFetch: the last acknowledged positions; several groups at once from version 8 on. */
+/** OffsetFetch: the committed offsets of a group, or of several groups since version 8. */
 import type {
   OffsetFetchResponse as GroupOffsets,
   OffsetFetchRequest as GroupQuestion,
@@ -15,9 +15,9 @@ import type { ShardService } from '../../../../service/service.js';
 type Group = NonNullable<OffsetFetchResponse['groups']>[number];
 
 /**
- * The group moved to another node while it was asked for. Told NOT_COORDINATOR, consumers of
- * librdkafka hand that to their application and fetch nothing until the next rebalance; a closed
- * connection all clients mend by themselves.
+ * Closes the connection if the coordinator moves during the request. On NOT_COORDINATOR, librdkafka
+ * reports the error to the application and stops fetching until the next rebalance, whereas all
+ * clients recover from a disconnect.
  */
 const MOVED = new HangUp('its group has moved to another coordinator');
 
@@ -41,7 +41,7 @@ export const offsetFetch: Handler<typeof offsetFetchApi> = (context, request, in
   );
 };
 
-/** A group that is named again is answered once, and then with all that it has stored. */
+/** A repeated group appears once in the response, with all of its offsets. */
 function distinctGroups(questions: readonly GroupQuestion[]): GroupQuestion[] {
   const found = new Map<string, GroupQuestion>();
   for (const { groupId, topics } of questions) {
@@ -50,7 +50,7 @@ function distinctGroups(questions: readonly GroupQuestion[]): GroupQuestion[] {
   return [...found.values()];
 }
 
-/** Each partition once: a number is short, and the metadata of its offset may be long. */
+/** Removes duplicates, which could turn a small request into a huge response of offset metadata. */
 function distinctQuestions(topics: GroupQuestion['topics']): GroupQuestion['topics'] {
   if (topics === null) return null;
   return distinctPartitions(
@@ -58,7 +58,7 @@ function distinctQuestions(topics: GroupQuestion['topics']): GroupQuestion['topi
   ).map(({ name, partitions }) => ({ name, partitionIndexes: partitions }));
 }
 
-/** Null: this node was the coordinator when it was asked, and is no more. */
+/** Passes null to `done` if this node stopped being the coordinator during the call. */
 function ask(
   context: ShardService,
   question: GroupQuestion,
@@ -85,7 +85,7 @@ function describe({ groupId, error, topics }: GroupOffsets): Group {
   };
 }
 
-/** Version 1 has no error of its own: it stands at every partition, so nobody reads "no offset". */
+/** Version 1 has no top-level error, so every partition carries it instead of "no offset". */
 function spreadError(group: Group, asked: GroupQuestion['topics']): OffsetFetchResponse {
   if (group.errorCode === kafkaCode('NONE')) return { topics: group.topics ?? [], groups: [] };
   const errorCode = group.errorCode ?? kafkaCode('NONE');

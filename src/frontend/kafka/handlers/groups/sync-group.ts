@@ -1,4 +1,4 @@
-/** SyncGroup: the leader brings the assignment, everybody gets their part. */
+/** SyncGroup: the group leader submits the assignments, and each member receives its own. */
 import { syncFailure } from '../../../../groups/group-types.js';
 import type { syncGroupApi } from '../../../../protocol/kafka/messages/sync-group.js';
 import { kafkaCode } from '../error-code.js';

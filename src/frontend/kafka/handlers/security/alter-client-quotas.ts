@@ -1,4 +1,4 @@
-/** AlterClientQuotas: refused, because nobody would keep to a quota that was accepted. */
+/** AlterClientQuotas: always rejected, because quotas are not enforced. */
 import type { alterClientQuotasApi } from '../../../../protocol/kafka/messages/alter-client-quotas.js';
 import { kafkaCode } from '../error-code.js';
 import type { Handler } from '../../handler.js';

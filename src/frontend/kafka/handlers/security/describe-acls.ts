@@ -1,7 +1,6 @@
 /**
- * DescribeAcls: there are no users yet, so nobody is kept from anything. UIs ask it to learn
- * whether they should show permissions at all, and know this answer from Kafka without an
- * authorizer.
+ * DescribeAcls: returns SECURITY_DISABLED, like Kafka without an authorizer. Admin UIs use this to
+ * decide whether to show ACLs.
  */
 import type { describeAclsApi } from '../../../../protocol/kafka/messages/describe-acls.js';
 import { kafkaCode } from '../error-code.js';

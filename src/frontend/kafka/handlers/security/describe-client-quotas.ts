@@ -1,4 +1,4 @@
-/** DescribeClientQuotas: every client may use what it can get, so there is nothing to list. */
+/** DescribeClientQuotas: quotas are not supported, so the list is empty. */
 import type { describeClientQuotasApi } from '../../../../protocol/kafka/messages/describe-client-quotas.js';
 import { kafkaCode } from '../error-code.js';
 import type { Handler } from '../../handler.js';

@@ -1,4 +1,4 @@
-/** DescribeUserScramCredentials: there are no users, whoever is asked for. */
+/** DescribeUserScramCredentials: SCRAM is not supported, so no user is found. */
 import type { describeCredentialsApi } from '../../../../protocol/kafka/messages/describe-credentials.js';
 import { kafkaCode } from '../error-code.js';
 import type { Handler } from '../../handler.js';

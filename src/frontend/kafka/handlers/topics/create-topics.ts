@@ -46,7 +46,7 @@ const GAP: Refusal = {
   message: 'Partitions of a manual assignment must be numbered from 0 on without a gap.',
 };
 
-/** What the controller is not asked for. */
+/** The validation that does not need the controller. */
 function refusalOf(context: ShardService, asked: TopicAsked): Refusal | null {
   if (hasGap(asked)) return GAP;
   return refuseInternalTopic(context.image(), asked.name) ?? refuseNoValue(asked);
@@ -89,7 +89,7 @@ function describe(
     errorMessage: message,
     numPartitions: partitions,
     replicationFactor,
-    // The Java admin client reads them of every topic that was created (KIP-525).
+    // The Java admin client expects the configs of every created topic (KIP-525).
     configs: error === null && asked !== undefined ? configsOf(context, asked) : [],
   };
 }

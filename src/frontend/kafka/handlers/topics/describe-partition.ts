@@ -1,4 +1,4 @@
-/** A partition as clients see it: who leads, who holds it and who of those is behind or away. */
+/** Partition metadata for clients: the leader, the replicas, the ISR and the offline replicas. */
 import type { PartitionImage, TopicImage } from '../../../../control/image/image.js';
 import {
   inSyncSeenByClients,

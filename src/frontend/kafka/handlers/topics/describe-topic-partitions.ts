@@ -1,7 +1,4 @@
-/**
- * DescribeTopicPartitions: topics in the order of their names, so many partitions at a time, and
- * where the next page begins.
- */
+/** DescribeTopicPartitions: topic metadata sorted by name and paginated by partition count. */
 import { ZERO_UUID } from '../../../../base/uuid.js';
 import type { TopicImage } from '../../../../control/image/image.js';
 import type {
@@ -17,7 +14,7 @@ import { unknownTopic } from '../unknown-topic.js';
 import type { Handler } from '../../handler.js';
 import type { ShardService } from '../../../../service/service.js';
 
-/** Partitions of one answer, whatever the client would take: Kafka's default, too. */
+/** The server-side page limit, equal to Kafka's default. */
 const PARTITIONS_MAX = 2_000;
 
 type Topic = DescribeTopicPartitionsResponse['topics'][number];
@@ -51,7 +48,7 @@ export const describeTopicPartitions: Handler<typeof describeTopicPartitionsApi>
   });
 };
 
-/** A page goes on where one of the asked topics was left. */
+/** A cursor must point into one of the requested topics. */
 function isWithin(cursor: NonNullable<Cursor>, asked: readonly string[]): boolean {
   const isAsked = asked.length === 0 || asked.includes(cursor.topicName);
   return isAsked && cursor.partitionIndex >= 0;
@@ -95,8 +92,8 @@ function describeTopic(context: ShardService, topic: TopicImage, from: number, e
     name: topic.name,
     topicId: topic.topicId,
     isInternal: topic.isInternal,
-    // Whoever leads holds what was committed: nobody is let in for want of a better one.
-    // Kafka's client fails on null.
+    // Raft elects only replicas with all committed records, so the ELR lists are empty. The Java
+    // client fails on null.
     partitions: topic.partitions.slice(from, end).map((partition) => ({
       ...describePartition(context, topic, partition),
       eligibleLeaderReplicas: [],

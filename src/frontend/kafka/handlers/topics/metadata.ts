@@ -1,6 +1,6 @@
 /**
- * Metadata: brokers, topics, leaders. A topic that has no leaders yet is answered after a bounded
- * wait with LEADER_NOT_AVAILABLE, never as unknown: kafkajs retries only the former.
+ * Metadata: brokers, topics and leaders. After a bounded wait, a topic without leaders gets
+ * LEADER_NOT_AVAILABLE. It is never reported as unknown, because kafkajs would not retry.
  */
 import { isInternalTopic } from '../../../../base/group.js';
 import { LograftError } from '../../../../base/errors.js';
@@ -26,7 +26,7 @@ type TopicAsked = NonNullable<MetadataRequest['topics']>[number];
 /** How long a client waits for a topic that its own request created. */
 const AUTO_CREATE_WAIT_MS = 5_000;
 
-/** Versions 10 and 11 carry ids, but topics are not found by them. */
+/** Versions 10 and 11 have a topic id field but do not support lookup by id. */
 const BY_TOPIC_ID_FROM = 12;
 
 export const metadata: Handler<typeof metadataApi> = (context, request, info, respond) => {
@@ -72,8 +72,8 @@ function answerAsked(
 const NOBODY_REFUSED: ReadonlyMap<string, number> = new Map();
 
 /**
- * Null for all topics: a null list, or an empty one in version 0. Each topic once, as in Kafka: a
- * name is short, and what is told of its partitions may be long. Who gives an id means the id.
+ * Returns null for all topics: a null list, or an empty one in version 0. Duplicates are removed as
+ * in Kafka, which bounds the response size. A topic id takes precedence over a name.
  */
 function askedTopics({ topics }: MetadataRequest, apiVersion: number): TopicAsked[] | null {
   if (topics === null || (apiVersion === 0 && topics.length === 0)) return null;
@@ -85,14 +85,14 @@ function askedTopics({ topics }: MetadataRequest, apiVersion: number): TopicAske
   return [...byKey.values()];
 }
 
-/** Internal topics are not missed: who needs them makes them, with their own settings. */
+/** Excludes internal topics, which brokers create with their own configs. */
 function missingNames(image: ClusterImage, asked: readonly TopicAsked[]): string[] {
   const names = asked.map(({ name }) => name).filter((name) => name !== null);
   const isMissing = (name: string): boolean => image.topics.get(name) === undefined;
   return [...new Set(names)].filter((name) => isMissing(name) && !isInternalTopic(name));
 }
 
-/** Creates what is missing; returns the code of each that the image still lacks then. */
+/** Creates the topics. Returns the error code to report for each if the image still lacks it. */
 async function autoCreate(
   context: ShardService,
   names: readonly string[],
@@ -116,7 +116,7 @@ async function autoCreate(
     return new Map(codes);
   } catch (error) {
     if (!(error instanceof LograftError)) throw error;
-    // Too much at once is refused for good. Else no controller was there: the client asks again.
+    // An oversized request fails permanently. Otherwise there is no controller, so clients retry.
     const isTooMuch = error.code === 'INVALID_REQUEST';
     const code = kafkaCode(isTooMuch ? 'INVALID_REQUEST' : 'LEADER_NOT_AVAILABLE');
     return new Map(names.map((name) => [name, code]));

@@ -1,7 +1,4 @@
-/**
- * One Fetch request against partitions that the test plays: when it looks, how often, what it
- * answers with, and what it leaves behind.
- */
+/** The Fetch handler against fake partitions: retries, responses and cleanup. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { systemClock } from '#src/base/clock.js';
@@ -91,7 +88,7 @@ class Played {
   }
 }
 
-test('a range that waited for another shard is asked for again before it is sent', async () => {
+test('a file range is fetched again after waiting for another shard', async () => {
   let fd = 3;
   const local: Answer = (_asked, done) => done({ ...EMPTY, data: rangeAt(fd++) });
   const bytes = Buffer.alloc(20);
@@ -105,7 +102,7 @@ test('a range that waited for another shard is asked for again before it is sent
   assert.equal(played.records(), [5, 20, 6], 'the descriptors of the second look');
 });
 
-test('without another shard everything is asked once and answered within the call', () => {
+test('local partitions are read once, synchronously', () => {
   const played = new Played([(_asked, done) => done({ ...EMPTY, data: rangeAt(9) })]);
   played.fetch({ maxWaitMs: 10_000 });
   assert.equal(played.asked, [0]);
@@ -130,7 +127,7 @@ test('the byte budget is passed on, and only the first data may exceed it', () =
   ]);
 });
 
-test('a poll that wants more than one record brings does not look at each of them', async () => {
+test('a fetch below minBytes does not retry for every record', async () => {
   let length = 0;
   const played = new Played([(_asked, done) => done({ ...EMPTY, data: rangeAt(1, length) })]);
   played.fetch({ maxWaitMs: 60_000, minBytes: 500 });
@@ -159,7 +156,7 @@ test('a response below minBytes is sent at once only if it leaves a backlog', ()
   assert.not(isImmediate(rangeAt(1, 490), rangeAt(2, 490)), 'both are read to the end');
 });
 
-test('when the client goes, nothing of its poll stays', async () => {
+test('a disconnect cleans up the pending fetch', async () => {
   const played = new Played([
     (_asked, done) => done(EMPTY),
     (_asked, done) => done({ ...EMPTY, error: 'OFFSET_NOT_AVAILABLE', highWatermark: -1 }),
@@ -176,7 +173,7 @@ test('when the client goes, nothing of its poll stays', async () => {
   // The timer of its sixty seconds would keep this process.
 });
 
-test('a client in a hurry gets what there is, and nothing of its poll stays', () => {
+test('early completion returns the available records and cleans up', () => {
   const played = new Played([(_asked, done) => done(EMPTY)]);
   played.fetch({ maxWaitMs: 60_000 });
   assert.equal(played.responses, []);
@@ -185,7 +182,7 @@ test('a client in a hurry gets what there is, and nothing of its poll stays', ()
   assert.equal([played.waiting.size, played.onGone.size, played.onHurry.size], [0, 0, 0]);
 });
 
-test('time is over while another shard is asked: its answer is the last', async () => {
+test('a timeout during a call to another shard uses its result', async () => {
   const released: (() => void)[] = [];
   const played = new Played([(_asked, done) => void released.push(() => done(EMPTY))]);
   played.fetch({ maxWaitMs: 5 });

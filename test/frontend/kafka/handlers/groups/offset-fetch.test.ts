@@ -1,4 +1,4 @@
-/** Who is asked for a group's offsets while the group moves away, and after it has. */
+/** OffsetFetch during and after a coordinator change. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { OffsetFetchResponse as GroupOffsets } from '#src/groups/group-types.js';
@@ -29,7 +29,7 @@ function answers(toGroup: (groupId: string) => GroupOffsets | null): unknown[] {
   return found;
 }
 
-test('a group that moves away while it is asked for closes the connection', () => {
+test('a coordinator change during the request closes the connection', () => {
   const all = answers((groupId) =>
     groupId === 'g' ? MOVING : { ...MOVING, groupId, error: null },
   );
@@ -37,7 +37,7 @@ test('a group that moves away while it is asked for closes the connection', () =
   assert.ok(all.every((answer) => answer instanceof HangUp));
 });
 
-test('whoever asks a node that is not the coordinator is told so', () => {
+test('other nodes return NOT_COORDINATOR', () => {
   const [one, many] = answers(() => null) as [
     { errorCode: number },
     { groups: { errorCode: number }[] },
