@@ -1,6 +1,6 @@
 /**
- * The short history that answers every question about epochs: one entry per epoch, in order, at the
- * position of its epoch-start mark. Pure functions over the list; nothing reads a file.
+ * Pure functions over a leader epoch history: one entry per epoch, in order, at the position of its
+ * epoch-start control entry.
  */
 import type { EpochEntry, Position } from '../base/position.js';
 import { comparePositions } from '../base/position.js';
@@ -26,27 +26,27 @@ export function epochOfOffset(epochs: readonly EpochEntry[], offset: Offset): Le
   return -1;
 }
 
-/** What a batch's epoch says against the history of a log that starts at `startOffset`. */
+/** Checks a batch's epoch against the history of a log that starts at `startOffset`. */
 export function epochDamage(
   epochs: readonly EpochEntry[],
   startOffset: Offset,
   header: BatchHeader,
 ): DamageKind | null {
   const nextOffset = nextOffsetOf(header);
-  // Below the log's start the history may have been forgotten.
+  // The history may be pruned below the log start.
   if (nextOffset <= startOffset) return null;
-  // An epoch that began inside the batch also says that the batch was replaced.
+  // Use the last offset: an epoch that starts inside the batch also means that it was replaced.
   const expected = epochOfOffset(epochs, nextOffset - 1);
   if (header.leaderEpoch === expected) return null;
   return header.leaderEpoch < expected ? 'stale-epoch' : 'unknown-epoch';
 }
 
-/** Drops the entries that start at or behind `to`. */
+/** Drops the entries that start at or after `to`. */
 export function truncateEpochs(epochs: readonly EpochEntry[], to: Position): EpochEntry[] {
   return epochs.filter(({ start }) => comparePositions(start, to) < 0);
 }
 
-/** Keeps what is needed from `start` on: also the epoch of the entry that ends there. */
+/** Drops entries before `start`, except for the epoch that is current there. */
 export function pruneEpochs(epochs: readonly EpochEntry[], start: Position): EpochEntry[] {
   let first = 0;
   for (const [i, entry] of epochs.entries()) {
@@ -56,8 +56,8 @@ export function pruneEpochs(epochs: readonly EpochEntry[], start: Position): Epo
 }
 
 /**
- * OffsetForLeaderEpoch (KIP-101, KIP-279): the largest epoch not above the asked one, and where it
- * ends. An epoch above all of ours is unknown: both are -1.
+ * OffsetForLeaderEpoch (KIP-101, KIP-279): the largest epoch not above the requested one, and its
+ * end offset. Both are -1 if the requested epoch is newer than any known.
  */
 export function epochEnd(
   epochs: readonly EpochEntry[],

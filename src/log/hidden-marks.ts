@@ -1,9 +1,8 @@
 /**
- * Log-start and voters marks that are not kept yet. Promise: no batch behind one is written before
- * the mark is where it must be: on the disk, or, for those that a topic may lose with the power, in
- * the page cache. Its epoch would not tell that a mark is missing, and every position behind would
- * be wrong. So batches that come meanwhile wait in memory, and nobody waits for the disk (measured
- * while it was busy: up to four seconds, in which the shard said nothing). Thread: the shard's.
+ * A write barrier after log-start and voters control entries. These do not change the epoch, so
+ * recovery could not detect from later batches that one was lost, and all later positions would be
+ * wrong. Later batches are therefore buffered until the entry is synced, or is in the page cache if
+ * the topic tolerates losing it. Blocking instead would stall the shard for seconds on a busy disk.
  */
 import type { Disk, DiskFile, LetGo } from './disk/disk.js';
 import type { Wal } from './wal/state/wal.js';
@@ -15,10 +14,10 @@ export type HiddenMarksOptions = {
 
 export class HiddenMarks {
   readonly #o: HiddenMarksOptions;
-  /** Numbers of marks that are not kept yet. */
+  /** Ids of the entries that are not yet persisted. */
   #unkept: readonly number[] = [];
   #count = 0;
-  /** Of the segments that were written to since. */
+  /** Holds on the segments written meanwhile. */
   #held: readonly { readonly path: string; readonly letGo: LetGo }[] = [];
 
   constructor(options: HiddenMarksOptions) {
@@ -29,7 +28,7 @@ export class HiddenMarks {
     return this.#unkept.length === 0;
   }
 
-  /** A mark went to the write-ahead log; `isLoose`: a power cut may take it. */
+  /** Call after appending an entry to the state WAL. `isLoose`: the page cache suffices. */
   add(isLoose: boolean): void {
     const { wal } = this.#o;
     const number = ++this.#count;
@@ -42,7 +41,7 @@ export class HiddenMarks {
     else wal.flush(done);
   }
 
-  /** A batch is about to be written to this file. */
+  /** Call before writing a batch to `file`. */
   holdBack(file: DiskFile): void {
     if (this.isEmpty || this.#held.some(({ path }) => path === file.path)) return;
     const letGo = this.#o.disk.hold(file, () => {

@@ -1,6 +1,6 @@
 /**
- * The settings of a topic that its log obeys, from Kafka's own names. Bounds are checked where a
- * topic is created; here unknown names are ignored and absent ones take Kafka's defaults.
+ * The topic settings that affect a log, parsed from Kafka's config names. Values are validated at
+ * topic creation; here unknown names are ignored and missing ones take defaults.
  */
 import { isInternalTopic, METADATA_TOPIC } from '../base/group.js';
 
@@ -19,7 +19,7 @@ export type LogConfig = {
   readonly retentionBytes: number;
   /** retention.ms: -1 for no bound. */
   readonly retentionMs: number;
-  /** synced: on disk before it counts. cached: in the page cache before it counts. */
+  /** Where a batch must be before it is acknowledged: on disk, or in the page cache. */
   readonly durability: 'synced' | 'cached';
 };
 

@@ -1,7 +1,6 @@
 /**
- * The one place that decides whether a log's disk is still of use. A full disk refuses one change
- * and leaves the log as it was; any other error of the disk ends it for good. A broken promise
- * inside the program passes through as the bug it is.
+ * Classifies a log's I/O errors. A full disk rejects one change and leaves the log intact. Any
+ * other error in a change fails the log permanently. Assertion failures pass through unchanged.
  */
 import { LograftError } from '../base/errors.js';
 import { asStorageError, storageError } from './disk/storage-error.js';
@@ -16,9 +15,9 @@ export class LogHealth {
     this.#name = name;
   }
 
-  /** Why the log takes nothing more, or null. */
+  /** The reason why the log rejects writes, or null. */
   get failure(): LograftError | null {
-    // Made when somebody asks: thousands of logs are closed at once, and nobody does.
+    // Created lazily: thousands of logs close at once and the error is rarely read.
     if (this.#failure === null && this.#isClosed) {
       this.#failure = new LograftError('CLOSED', `the log ${this.#name} is closed`);
     }
@@ -33,13 +32,13 @@ export class LogHealth {
     this.#isClosed = true;
   }
 
-  /** The first failure is the one that is told. */
+  /** Fails the log. The first failure is kept. */
   fail(cause: unknown): LograftError {
     this.#failure = this.failure ?? storageError(cause, `the log ${this.#name}`);
     return this.#failure;
   }
 
-  /** Runs a change that must happen wholly or be refused by a full disk before it begins. */
+  /** Runs a change that either completes or is rejected up front by a full disk. */
   change<T>(what: string, change: () => T): T {
     try {
       return change();
@@ -48,7 +47,7 @@ export class LogHealth {
     }
   }
 
-  /** As {@link change}, for what Raft counts as done: a disk that refuses it ends the log, too. */
+  /** For changes that Raft already treats as done: even a full disk fails the log. */
   changeOrEnd(what: string, change: () => void): void {
     try {
       change();
@@ -60,7 +59,7 @@ export class LogHealth {
     }
   }
 
-  /** Runs something that may as well happen later: a full disk only puts it off. */
+  /** Runs a change that can be retried later. A full disk is ignored. */
   attempt(what: string, change: () => void): void {
     try {
       change();
@@ -79,7 +78,7 @@ export class LogHealth {
     }
   }
 
-  /** What to throw for an error of a change. */
+  /** Returns the error to throw, and fails the log if it is fatal. */
   judge(error: unknown, what: string): unknown {
     const failure = asStorageError(error, `${what} ${this.#name}`);
     if (!(failure instanceof LograftError) || failure.code === 'STORAGE_FULL') return failure;

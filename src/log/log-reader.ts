@@ -1,7 +1,6 @@
 /**
- * Reading one replica's log: ranges for consumers, slices for followers, searches by time. Nothing
- * here changes the log, and bytes are only looked at where a single record's time is asked for.
- * Thread: the shard's, synchronous.
+ * Reads a replica's log: ranges for consumers, slices for followers, and timestamp lookups. Only
+ * timestamp lookups decode records. Synchronous, on the shard thread.
  */
 import { assert } from '../base/assert.js';
 import { LograftError } from '../base/errors.js';
@@ -32,24 +31,24 @@ import type { LogConfig } from './log-config.js';
 import type { RecentBatches } from './segment/recent-batches.js';
 import type { ReplicaState } from './checkpoint/replica-state.js';
 
-/** Sealed segments whose indexes stay in memory: one for each of a few consumers that lag. */
+/** Sealed segments whose indexes stay in memory for lagging consumers. */
 const WARM_SEGMENTS_MAX = 4;
-/** Bound on the pieces of one answer to a follower; marks are as small as they come. */
+/** Slices per append to a follower. The byte limit does not bound control entries. */
 const SLICES_MAX = 1_024;
-/** Of what waits for its file, so much is read at once, or one batch. */
+/** Limit on one read from the write buffer, unless a single batch is larger. */
 const WAITING_BYTES_MAX = 1 << 20;
 const NOTHING_WAITS: ReadWaiting = () => null;
 
 type OffsetRange = { readonly startOffset: Offset; readonly endOffset: Offset };
 
-/** One reading at a time is looked at. */
+/** Shared, since only one result is in use at a time. */
 let scratch = Buffer.alloc(0);
 
 type Log = { readonly logEnd: Position; readonly config: LogConfig };
 
 /**
- * What those who read a log see of it. A class, since an object that is written down with getters
- * has a shape of its own, a kilobyte for each log. Thread: the shard's.
+ * A read-only view of a log. It is a class because V8 gives each object literal with getters its
+ * own hidden class, about 1 KB per log.
  */
 export class LogView {
   readonly home: SegmentHome;
@@ -94,7 +93,7 @@ export class LogReader {
 
   locate(offset: Offset, maxBytes: number, endOffset: Offset): LogRange | null {
     const { state, logEnd } = this.#view;
-    assert(offset >= state.start.offset && endOffset <= logEnd.offset, 'a readable range', {
+    assert(offset >= state.start.offset && endOffset <= logEnd.offset, 'the range is in the log', {
       offset,
       endOffset,
       start: state.start.offset,
@@ -112,7 +111,7 @@ export class LogReader {
     const start = this.#boundaryOf(first, offset);
     const end = this.#boundaryOf(last, endOffset);
     let bytes = end.filePosition - start.filePosition;
-    // What lies between is in memory as sizes: nothing is read.
+    // Segment sizes are in memory, so this needs no I/O.
     for (let i = segments.indexOf(first); segments[i] !== last; i++) {
       bytes += (segments[i] as Segment).sizeBytes;
     }
@@ -125,7 +124,7 @@ export class LogReader {
       comparePositions(from, state.start) >= 0 &&
       comparePositions(from, to) <= 0 &&
       comparePositions(to, logEnd) <= 0;
-    assert(isKept, 'slices of what the log keeps', { from, to, start: state.start, logEnd });
+    assert(isKept, 'the slice is in the log', { from, to, start: state.start, logEnd });
     const slices: LogSlice[] = [];
     let markIndex = this.#firstMarkFrom(from);
     let at = from;
@@ -141,7 +140,7 @@ export class LogReader {
       if (bytesLeft <= 0) break;
       const endOffset = Math.min(to.offset, mark?.at.offset ?? to.offset);
       const slice = this.#batchesFrom(at, endOffset, bytesLeft);
-      // Only the first batch may be larger than what was asked for.
+      // Only the first batch may exceed `maxBytes`.
       if (bytesLeft < maxBytes && slice.range.length > bytesLeft) break;
       slices.push(slice);
       bytesLeft -= slice.range.length;
@@ -232,7 +231,7 @@ export class LogReader {
     return found;
   }
 
-  /** Where a search for `timestamp` may begin: nothing before it is that late. */
+  /** A start position for the search: all earlier records are older than `timestamp`. */
   #positionBelow(segment: Segment, timestamp: WallMs): FilePosition {
     const below = segment.timeIndex.lookupBelow(timestamp);
     if (below === null || below.lastOffset >= segment.nextOffset) return 0;
@@ -243,7 +242,7 @@ export class LogReader {
       isTrue &&= header.maxTimestamp === below.timestamp;
       return false;
     });
-    // An entry that rotted could lead past the record: the whole segment is looked at.
+    // A corrupt index entry could skip the record, so scan the whole segment.
     return isTrue ? filePosition : 0;
   }
 
@@ -282,14 +281,14 @@ export class LogReader {
 
   #batchesFrom(from: Position, endOffset: Offset, maxBytes: number) {
     const range = this.#rangeFrom(from.offset, endOffset, maxBytes);
-    // Positions of followers are ours: it is the bytes that changed.
+    // A follower's position is always a batch boundary, so a mismatch means corruption.
     if (range?.baseOffset !== from.offset) throw new DamagedLogError(from.offset);
     const epoch = epochOfOffset(this.#view.state.epochs, from.offset);
     const to = { offset: range.nextOffset, marks: from.marks };
     return { kind: 'batches', from, to, epoch, range } as const;
   }
 
-  /** Null where headers in the way are no longer what they were, too. */
+  /** Also returns null on a corrupt batch header. */
   #rangeFrom(offset: Offset, endOffset: Offset, maxBytes: number): LogRange | null {
     const segment = this.#segmentOf(offset);
     try {
@@ -314,7 +313,7 @@ export class LogReader {
     }
     const length = end.filePosition - start.filePosition;
     const isInFile = end.filePosition <= writtenTo;
-    // Field by field: a spread of another object would cost more than all the rest of it.
+    // Avoid an object spread, which would dominate the cost of this method.
     return {
       fd: file.fd,
       path: file.path,
@@ -326,7 +325,7 @@ export class LogReader {
     };
   }
 
-  /** Only who sends it reads it: most of what is found while a disk is slow is not sent at once. */
+  /** Reads lazily, since most ranges located while the disk is slow are not sent immediately. */
   #waiting(file: DiskFile, from: FilePosition, length: number): ReadWaiting {
     const { disk } = this.#view.home;
     return () => {
@@ -393,20 +392,20 @@ export class LogReader {
 
   #firstMarkFrom(from: Position): number {
     const { marks } = this.#view.state;
-    // Followers ask for the tail, so the search starts there.
+    // Followers usually read the tail, so search backwards.
     let i = marks.length;
     while (i > 0 && comparePositions((marks[i - 1] as Mark).at, from) >= 0) i -= 1;
     return i;
   }
 }
 
-/** Where a range that begins at `from` ends at most: in the file, or in what waits for it. */
+/** The maximum end of a range, which should not span both the file and the write buffer. */
 function limitOf(from: FilePosition, maxBytes: number, writtenTo: FilePosition): FilePosition {
   if (from < writtenTo) return Math.min(from + maxBytes, writtenTo);
   return from + Math.min(maxBytes, WAITING_BYTES_MAX);
 }
 
-/** What the header alone says of the first record at or after a time, sought from `offset` on. */
+/** Estimates from the header alone the first timestamp >= `timestamp`, starting at `offset`. */
 function timeInside(
   { attributes, baseOffset, baseTimestamp, maxTimestamp, recordCount }: BatchHeader,
   offset: Offset,

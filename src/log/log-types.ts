@@ -1,17 +1,17 @@
-/** Shapes that the log shows to replication, partitions and tools. */
+/** Types that the log exposes to replication, partitions and tools. */
 import type { Mark, VotersMark } from '../base/mark.js';
 import type { EpochEntry, Position } from '../base/position.js';
 import type { FilePosition, LeaderEpoch, NodeId, Offset, WallMs } from '../base/units.js';
 
 /**
- * The bytes of a range of which something waits for its file, good until the next call for any
- * range; null when it is to be read from its file, as nearly always.
+ * Returns a range's bytes if some are still in the write buffer, valid until the next call for any
+ * range. Usually returns null, meaning that the range can be read from its file.
  */
 export type ReadWaiting = () => Uint8Array | null;
 
 /**
- * Whole batches that lie one behind the other in one file. `fd` stays open at least until the end
- * of the turn in which the range was handed out, whatever happens to the segment.
+ * Contiguous whole batches in one file. `fd` stays open until the end of the current event loop
+ * iteration, even if the segment is deleted.
  */
 export type LogRange = {
   readonly fd: number;
@@ -21,11 +21,11 @@ export type LogRange = {
   readonly length: number;
   /** Offset of the first record of the first batch. */
   readonly baseOffset: Offset;
-  /** Offset behind the last record of the last batch. */
+  /** Offset after the last record of the last batch. */
   readonly nextOffset: Offset;
 };
 
-/** Whole batches that lie one behind the other, over as many segments as it takes. */
+/** Contiguous whole batches, possibly spanning segments. */
 export type LogExtent = {
   readonly firstOffset: Offset;
   readonly nextOffset: Offset;
@@ -43,55 +43,55 @@ export type LogSlice =
     }
   | { readonly kind: 'mark'; readonly mark: Mark };
 
-/** What appendBatch needs to know of a batch that somebody has validated. */
+/** The header fields of a validated batch that appendBatch needs. */
 export type AppendHeader = {
   readonly lastOffsetDelta: number;
   readonly maxTimestamp: WallMs;
   readonly leaderEpoch: LeaderEpoch;
 };
 
-/** Answer to a search by time. */
+/** Result of a timestamp lookup. */
 export type TimestampOffset = {
   readonly offset: Offset;
   readonly timestamp: WallMs;
   readonly leaderEpoch: LeaderEpoch;
-  /** The batch is compressed: the record lies here or further on in it. */
+  /** The batch is compressed, and the record is at this offset or later in the batch. */
   readonly isRough?: true;
 };
 
-/** Raft's own durable words: the newest term seen and who got this replica's vote in it. */
+/** Raft's persistent state: the current term and the vote cast in it. */
 export type HardState = {
   readonly term: number;
   readonly votedFor: { readonly nodeId: NodeId; readonly directoryId: string } | null;
 };
 
-/** A log that was replaced by a snapshot starts, empty, at `to`, with this history. */
+/** Resets a log after a snapshot: it restarts empty at `to`, with this history. */
 export type Rebirth = {
   readonly to: Position;
   readonly epochs: readonly EpochEntry[];
-  /** The last voters mark below `to`; null where the founders still vote. */
+  /** The last voters entry before `to`; null if the initial voters still apply. */
   readonly voters: VotersMark | null;
 };
 
-/** Something that changed a replica's marks or bounds since its last checkpoint. */
+/** A change to a replica's state, kept in the state WAL until the next checkpoint. */
 export type ReplicaOp =
   | { readonly kind: 'mark'; readonly mark: Mark }
-  /** Removes what lies at or behind `to`. */
+  /** Removes entries at or after `to`. */
   | { readonly kind: 'truncate'; readonly to: Position }
-  /** Takes back what was said of bytes from here on, which are about to be cut. */
+  /** Lowers the synced and promised offsets ahead of a truncation. */
   | { readonly kind: 'unpromise'; readonly offset: Offset }
-  /** Forgets everything; the log starts, empty, at `to`. */
+  /** Discards everything; the log restarts empty at `to`. */
   | ({ readonly kind: 'reset' } & Rebirth)
   | { readonly kind: 'log-start'; readonly logStartOffset: Offset; readonly start: Position }
-  /** Everything below was synced, or at least promised, when this was written. */
+  /** Advances the synced and promised offsets. */
   | { readonly kind: 'synced'; readonly syncedOffset: Offset; readonly promisedOffset: Offset }
   /** See `ReplicaState.cachedBelow`. */
   | { readonly kind: 'cached'; readonly below: Offset }
   | { readonly kind: 'forgetful'; readonly isForgetful: boolean }
-  /** The replica was made after its group began: until it remembers, it never had all of it. */
+  /** The replica joined an existing Raft group. See `ReplicaState.isLate`. */
   | { readonly kind: 'late' };
 
-/** Something recovery met, in words for the log line and with a code for tests. */
+/** A condition found by recovery: a stable code, and details for the log line. */
 export type RecoveryFinding = {
   readonly kind: RecoveryCase;
   readonly detail: string;
@@ -122,5 +122,5 @@ export type RecoveryCase =
   | 'page-cache-lost'
   | 'batches-lost';
 
-/** A place between two batches: the batch that begins there, if any, begins with `offset`. */
+/** A batch boundary. `offset` is the base offset of the batch that starts there, if any. */
 export type Boundary = { readonly offset: Offset; readonly filePosition: FilePosition };

@@ -1,12 +1,13 @@
 /**
- * One replica's log: segments, indexes, marks and epoch history behind one writer. It knows nothing
- * of Raft. Promises: `logStart <= logEnd`; when `done` of {@link PartitionLog.syncTo} says a
- * position, everything before it survives what the topic's durability names (a power cut, or the
- * end of the process); after a failed sync nothing is taken any more. Thread: the shard's; appends
- * and reads are synchronous.
+ * One replica's log: segments, indexes, control entries and epoch history. It has a single writer
+ * and does not depend on Raft. Appends and reads are synchronous, on the shard thread.
  *
- *   appendBatch ─▶ active segment (page cache) ─┐
- *   appendMark, truncateTo ─▶ WAL (buffered) ───┴▶ syncTo: one sync for segment, folder and WAL
+ * Invariant: `logStart <= logEnd`. Everything before the position reported by
+ * {@link PartitionLog.syncTo} survives a power failure (`synced` topics) or a process crash
+ * (`cached` topics). After a failed sync the log rejects all writes.
+ *
+ *   batches ─▶ active segment (page cache) ─────┐
+ *   control entries, truncations ─▶ state WAL ──┴▶ syncTo: segment, directory and WAL together
  */
 import { assert } from '../base/assert.js';
 import type { LograftError } from '../base/errors.js';
@@ -62,34 +63,33 @@ import type { Disk } from './disk/disk.js';
 
 export type PartitionLogOptions = {
   readonly disk: Disk;
-  /** The partition's own folder, `<dataDir>/<topic>-<partition>`; made when absent. */
+  /** `<dataDir>/<topic>-<partition>`; created if missing. */
   readonly directory: string;
   readonly topicId: TopicId;
   readonly partition: number;
   readonly config: LogConfig;
   readonly wal: Wal;
-  /** Holds batches of `synced` topics, and was drained; without it segments are synced. */
+  /** The data WAL for `synced` topics, already replayed. Without it, segments are synced. */
   readonly batches?: BatchWal | undefined;
-  /** Part of what it held was damaged when it was drained. */
+  /** Replay found corruption in the data WAL. */
   readonly areBatchesLost?: boolean | undefined;
   readonly clock: Clock;
-  /** The broker ended in good order last time: nothing is scanned. */
+  /** The last shutdown was clean, so no scan is needed. */
   readonly isCleanStop: boolean;
-  /** Another boot or mount than last time: what was not synced may be gone. */
+  /** The boot or mount has changed since the last run, so unsynced data may be lost. */
   readonly isPageCacheLost: boolean;
   /**
-   * A replica that is made now was not there when its group was founded: others have acknowledged
-   * what it does not have, and an earlier one of its kind may have been here. It is forgetful until
-   * a leader has brought it up to date.
+   * If the replica is new, it joins an existing Raft group. It lacks acknowledged data and may
+   * replace an earlier replica on this node, so it is recovering until a leader has caught it up.
    */
   readonly isLate?: boolean | undefined;
-  /** A scrub found damage in the batch at this offset: from there on nothing is believed. */
+  /** The scrubber found corruption at this offset; recovery verifies everything from there. */
   readonly suspectFrom?: Offset | undefined;
-  /** An index file was not what the log says, and was made anew while the log is open. */
+  /** Called when a corrupt index is rebuilt while the log is open. */
   readonly onIndexRebuilt?: (path: string) => void;
-  /** Shared by the logs of a shard, so that the bound on open files is theirs together. */
+  /** Shared by a shard's logs, so that one limit on open files covers them all. */
   readonly files?: FileCache | undefined;
-  /** For searches by time in compressed batches; without it they answer with whole batches. */
+  /** Without it, timestamp lookups in compressed batches resolve only to the batch. */
   readonly decompress?: Decompress;
 };
 
@@ -97,9 +97,9 @@ export class PartitionLog {
   readonly topicId: TopicId;
   readonly partition: number;
   readonly directory: string;
-  /** What recovery met when the log was opened. */
+  /** What recovery found when the log was opened. */
   readonly findings: readonly RecoveryFinding[];
-  /** For its owner to drive: looks for damage in what was there when its pass began. */
+  /** The background corruption check, driven by the log's owner. */
   readonly scrub: LogScrub;
   readonly #group: GroupKey;
   readonly #home: SegmentHome;
@@ -113,7 +113,7 @@ export class PartitionLog {
   readonly #health: LogHealth;
   readonly #folder: ReplicaFolder;
   #config: LogConfig;
-  /** Place behind the last entry. Invariant: offset is the segments' end, marks the state's. */
+  /** The position after the last entry. Invariant: matches the segments and `state.endMarks`. */
   #logEnd: Position;
   readonly #hiddenMarks: HiddenMarks;
 
@@ -175,7 +175,7 @@ export class PartitionLog {
       batches,
     });
     this.#cover.begin(this.#logEnd.offset, (done) => {
-      // Nothing of a failed log counts, whatever the next sync says.
+      // A sync of a failed log proves nothing, even if it succeeds.
       if (this.failure !== null) done(null);
       else this.#ledger.syncSegments(this.#logEnd, done);
     });
@@ -191,7 +191,7 @@ export class PartitionLog {
     return this.#state.logStartOffset;
   }
 
-  /** Place before the first entry kept: a batch boundary at or before `logStartOffset`. */
+  /** Position of the first retained entry: a batch boundary at or before `logStartOffset`. */
   get logStart(): Position {
     return this.#state.start;
   }
@@ -210,17 +210,17 @@ export class PartitionLog {
     return this.#state.epochs;
   }
 
-  /** The last voters mark before {@link logStart}, and all later ones. */
+  /** The last voters entry before {@link logStart}, and all later ones. */
   get voters(): readonly VotersMark[] {
     return votersOf(this.#state);
   }
 
-  /** Recovery had to cut what may have been acknowledged, or the page cache is gone. */
+  /** The replica may have lost acknowledged data to corruption or a lost page cache. */
   get isForgetful(): boolean {
     return this.#state.isForgetful;
   }
 
-  /** It is forgetful because it was made late, and has never held the whole log. */
+  /** The replica joined an existing Raft group and has never held the whole log. */
   get isLate(): boolean {
     return this.#state.isLate === true;
   }
@@ -234,7 +234,7 @@ export class PartitionLog {
     return this.#segments.sizeBytes;
   }
 
-  /** Why this log takes nothing more, or null. */
+  /** The reason why the log rejects writes, or null. */
   get failure(): LograftError | null {
     return this.#health.failure ?? this.#wal.failure ?? this.#cover.failure;
   }
@@ -244,7 +244,7 @@ export class PartitionLog {
     if (this.#sayCached()) this.#health.attempt('sync', () => this.#wal.flushNow());
   }
 
-  /** Before anything is acknowledged under a setting, recovery must know of it. False: it does. */
+  /** Records the durability setting, which recovery needs. Returns false if it is unchanged. */
   #sayCached(): boolean {
     const isCached = this.#config.durability === 'cached';
     const word = cachedWord(this.#state, isCached, this.#logEnd.offset);
@@ -265,8 +265,8 @@ export class PartitionLog {
   }
 
   /**
-   * Appends one validated batch, whose base offset and epoch are stamped, to the page cache. Throws
-   * STORAGE_FULL with the log as it was, STORAGE_FAILED when the log is of no use any more.
+   * Appends a validated batch, with its base offset and epoch set, to the page cache. Throws
+   * STORAGE_FULL with the log unchanged, or STORAGE_FAILED if the log has failed.
    */
   appendBatch(bytes: Uint8Array, start: number, length: number, header: AppendHeader): void {
     this.#mustTake();
@@ -288,7 +288,7 @@ export class PartitionLog {
       this.#holdBack(active);
       active.write(bytes, start, length);
       const place = { segmentBase: active.baseOffset, filePosition: active.sizeBytes };
-      // The batch log holds nothing back.
+      // The data WAL would bypass the control entry barrier.
       const isCovered = this.#config.durability === 'synced' && this.#hiddenMarks.isEmpty;
       this.#cover.add(isCovered, place, bytes, start, length);
       this.#recent.push(offset, active.sizeBytes);
@@ -301,8 +301,8 @@ export class PartitionLog {
   }
 
   /**
-   * One write for batches that lie one behind the other; `append` calls {@link appendBatch} for
-   * each of them. Throws as that does, with the log as far as it came.
+   * Appends contiguous batches with one write. `append` must call {@link appendBatch} for each. On
+   * an error, the batches appended so far remain.
    */
   appendRun(bytes: Uint8Array, start: number, length: number, append: () => void): void {
     this.#mustTake();
@@ -321,14 +321,14 @@ export class PartitionLog {
     }
   }
 
-  /** Appends a mark at the log's end; it is durable with {@link syncTo} or a flush of the WAL. */
+  /** Appends a control entry. It becomes durable with {@link syncTo} or a WAL flush. */
   appendMark(mark: Mark): void {
     this.#mustTake();
-    assert(isSamePosition(mark.at, this.#logEnd), 'a mark lies at the log end', {
+    assert(isSamePosition(mark.at, this.#logEnd), 'a control entry is appended at the log end', {
       at: mark.at,
       logEnd: this.#logEnd,
     });
-    // Recovery knows by the segment's name that a mark may be missing before what is in it.
+    // Recovery allows for a lost log-start entry only if a segment has a nonzero base offset.
     const isRolled = this.#segments.active.baseOffset > 0;
     const isCached = this.#config.durability === 'cached';
     const isLoose = mark.kind === 'log-start' && isCached && isRolled;
@@ -340,8 +340,8 @@ export class PartitionLog {
   }
 
   /**
-   * Removes everything at and behind `p`, a place between two entries. Blocks for a sync only when
-   * the removed bytes had been promised durably, or a mark that began no epoch goes with them.
+   * Removes all entries at or after `p`, an entry boundary. Blocks on a sync only if the removed
+   * data was recorded as durable, or includes a log-start or voters entry.
    */
   truncateTo(p: Position): void {
     this.#mustTake();
@@ -365,7 +365,7 @@ export class PartitionLog {
     this.#folder.changeEpochs();
   }
 
-  /** Drops everything: the log begins anew, empty. Blocks; rare. */
+  /** Discards all entries and restarts the log at a new position. Blocks. */
   resetTo(rebirth: Rebirth): void {
     const { to: p } = rebirth;
     this.#mustTake();
@@ -382,17 +382,17 @@ export class PartitionLog {
     this.#folder.changeEpochs();
   }
 
-  /** Nothing here can be used: the log is empty, and its leader brings everything again. */
+  /** Discards an unusable log, so that the leader replicates it again. */
   startOver(): void {
     this.#apply({ kind: 'forgetful', isForgetful: true });
     this.resetTo({ to: ORIGIN, epochs: [], voters: null });
   }
 
   /**
-   * Makes everything appended so far durable; with `cached` durability only marks and truncations
-   * are synced, and batches waited for until they are in the page cache. Calls share syncs.
-   * `done` may run before this returns; it says how far the log is durable now. After an error
-   * the log takes nothing more.
+   * Makes all appends so far durable. With `cached` durability, only control entries and
+   * truncations are synced, and batches need only reach the page cache. Concurrent calls share
+   * syncs. `done` receives the durable position and may run synchronously. A failed sync fails the
+   * log.
    */
   syncTo(done: SyncDone): void {
     if (this.failure !== null) return done(this.failure, this.#ledger.synced);
@@ -412,7 +412,7 @@ export class PartitionLog {
     return this.#health.read(() => this.#reader.extent(offset, endOffset));
   }
 
-  /** What lies between two places, in order, as marks and ranges of one epoch each. */
+  /** The entries between two positions, as control entries and single-epoch batch ranges. */
   slicesBetween(from: Position, to: Position, maxBytes: number): LogSlice[] {
     return this.#health.read(() => this.#reader.slicesBetween(from, to, maxBytes));
   }
@@ -436,7 +436,7 @@ export class PartitionLog {
     return this.#health.read(() => this.#reader.maxTimestamp(range));
   }
 
-  /** The log start that retention would like, or null. Deletes nothing. */
+  /** Returns the log start offset that retention proposes, or null. Deletes nothing. */
   applyRetention(nowMs: WallMs, highWatermark: Offset): Offset | null {
     const { logStartOffset } = this.#state;
     const segments = this.#segments.all.filter(({ nextOffset }) => nextOffset > logStartOffset);
@@ -455,7 +455,7 @@ export class PartitionLog {
       .map(({ path, sizeBytes, nextOffset }) => ({ path, sizeBytes, nextOffset }));
   }
 
-  /** Below `offset` everything is gone for clients; whole segments go when that is durable. */
+  /** Hides records below `offset`, and deletes whole segments once that is durable. */
   setLogStart(offset: Offset): void {
     this.#mustTake();
     if (offset <= this.#state.logStartOffset) return;
@@ -479,10 +479,10 @@ export class PartitionLog {
     if (this.#state.isForgetful) this.#apply({ kind: 'forgetful', isForgetful: false });
   }
 
-  /** Now and then, and by itself after many marks: bounds what recovery has to replay and scan. */
+  /** Call periodically to bound how much recovery must replay and scan. */
   checkpoint(): void {
     if (this.failure !== null) return;
-    this.#health.attempt('make the files of', () => this.#folder.maybeMakeFiles());
+    this.#health.attempt('create the files of', () => this.#folder.maybeMakeFiles());
     if (!this.#folder.isChanged) return;
     this.#health.attempt('checkpoint', () => this.#segments.active.flushIndexes());
     this.#folder.settleEpochs();
@@ -490,14 +490,14 @@ export class PartitionLog {
     if (this.#folder.hasNews) this.#folder.checkpoint();
   }
 
-  /** Writes small files of the folder again that are not what was written; returns their names. */
+  /** Rewrites corrupt metadata files and returns their names. */
   mendFolder(): string[] {
     return this.failure === null ? this.#folder.mend() : [];
   }
 
   /**
-   * Syncs everything, blocking, and says so in the folder: the next open scans nothing. Closes the
-   * files even when it throws.
+   * Syncs everything, blocking, and records a clean close so that the next open skips the scan.
+   * Closes the files even if it throws.
    */
   closeCleanly(): void {
     if (this.#health.isClosed) return;
@@ -509,7 +509,7 @@ export class PartitionLog {
     }
   }
 
-  /** Closes the files and does nothing else, as the end of the process would. */
+  /** Closes the files without syncing, as a process crash would. */
   closeAbruptly(): void {
     this.#cover.close();
     this.#health.close();
@@ -549,8 +549,9 @@ export class PartitionLog {
   }
 
   /**
-   * Batches that come back after a power cut tell by their epoch that a mark before them is gone,
-   * unless that mark did not change the epoch. So then they must be gone first, durably.
+   * Truncated batches can reappear after a power failure. Recovery detects them by their epoch, but
+   * not if the removed control entry left the epoch unchanged. In that case the batches must be
+   * removed durably first.
    */
   #cutFilesFirst(p: Position): void {
     this.#apply({ kind: 'unpromise', offset: p.offset });

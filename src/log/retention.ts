@@ -1,12 +1,11 @@
 /**
- * How much of a log may go. A decision, nothing else: it reads numbers and returns an offset, which
- * becomes true for clients only when a majority has committed it. Whole segments at a time, oldest
- * first, and never anything at or above the high watermark. Pure.
+ * Computes the log start offset that retention proposes, which takes effect once a quorum commits
+ * it. Expires whole segments, oldest first, and only below the high watermark. Pure.
  */
 import type { Offset, WallMs } from '../base/units.js';
 
 export type RetainedSegment = {
-  /** Offset behind the segment's last record. */
+  /** Offset after the segment's last record. */
   readonly nextOffset: Offset;
   readonly sizeBytes: number;
   /** Largest timestamp of its records, or the time of its last append if they have none. */
@@ -26,7 +25,7 @@ export type RetentionRules = {
   readonly retentionMs: number;
 };
 
-/** The new log start offset, or null when nothing has to go. `segments` are oldest first. */
+/** The new log start offset, or null if nothing has expired. `segments` are oldest first. */
 export function proposeLogStart(
   segments: readonly RetainedSegment[],
   rules: RetentionRules,

@@ -1,8 +1,7 @@
 /**
- * Keeps account of what a replica has made durable. Its promise: a ticket is told done only when
- * the write-ahead log and every batch, in its segment or in the batch log, were synced after the
- * ticket was written, and never for more than the log still holds. Thread: the shard's; syncs
- * complete on it.
+ * Tracks how much of a replica's log is durable. A sync request completes only after the state WAL
+ * and all earlier batches, in their segments or the data WAL, are synced. It never reports a
+ * position that has since been truncated. Runs on the shard thread.
  */
 import type { Clock } from '../base/clock.js';
 import type { GroupKey } from '../base/group.js';
@@ -19,8 +18,8 @@ import { type SegmentList, type SyncItem, itemOf } from './segment/segment-list.
 import type { Wal } from './wal/state/wal.js';
 
 /**
- * A sealed segment is left alone for so long: what retention removes before never costs the disk
- * anything. A kill in between costs recovery a scan of what was written meanwhile.
+ * Delay before syncing a sealed segment, so that one deleted sooner by retention costs no disk
+ * writes. After a crash, recovery scans the unsynced segments.
  */
 const SEALED_MS = 5_000;
 
@@ -37,21 +36,21 @@ export type LedgerOptions = {
   readonly segments: SegmentList;
   readonly batches: BatchWal | undefined;
   readonly cover: BatchCover;
-  /** The files are as a clean stop left them. */
+  /** The log was opened after a clean shutdown. */
   readonly isClean: boolean;
-  /** Place up to which the log is durable as it was opened. */
+  /** The durable position at open. */
   readonly synced: Position;
-  /** A sync failed: nothing of this log counts any more. */
+  /** Called when a sync fails, which is fatal for the log. */
   failed(error: Error): void;
 };
 
-/** One call of {@link SyncLedger.sync} or {@link SyncLedger.syncSegments} under way. */
+/** A pending call of {@link SyncLedger.sync} or {@link SyncLedger.syncSegments}. */
 type Ticket = {
-  /** Log end when the call was made, if it is promised; truncations lower it. */
+  /** The position to report as durable, if any. Truncations lower it. */
   promised: Position | null;
-  /** Log end when the call was made, if the segments are synced; truncations lower it. */
+  /** The position up to which segments are being synced, if any. Truncations lower it. */
   segments: Position | null;
-  /** Number of the newest change of the files that the call covers. */
+  /** The value of `#change` that this call covers. */
   readonly change: number;
   left: number;
   error: Error | null;
@@ -60,17 +59,17 @@ type Ticket = {
 
 export class SyncLedger {
   readonly #o: LedgerOptions;
-  /** Few: syncs are shared. */
+  /** Stays short because syncs are shared. */
   #tickets: readonly Ticket[] = [];
-  /** Segments that nobody has synced since, oldest first. */
+  /** Sealed segments waiting for a sync, oldest first. */
   readonly #sealed: { readonly segment: Segment; readonly atMs: MonotonicMs }[] = [];
   #synced: Position;
-  /** Counts cuts and repairs of the files, which only a sync of them makes durable. */
+  /** Counts truncations and repairs, which only a segment sync makes durable. */
   #change: number;
   #syncedChange = 0;
   /**
-   * The first error. A sync of the same file that ran beside the failed one may have gone well
-   * without the lost pages: nothing counts any more.
+   * The first error. It fails all other requests too, because a concurrent sync of the same file
+   * can succeed despite the lost pages.
    */
   #failure: Error | null = null;
   #isClosed = false;
@@ -86,8 +85,8 @@ export class SyncLedger {
   }
 
   /**
-   * Makes everything before `position`, the log's end, durable; without segments batches are only
-   * waited for until they are in the page cache.
+   * Makes everything before `position`, the log end, durable. Without `withSegments`, batches need
+   * only reach the page cache.
    */
   sync(position: Position, withSegments: boolean, done: SyncDone): void {
     const { disk, wal, group, batches } = this.#o;
@@ -103,7 +102,7 @@ export class SyncLedger {
     }
     const isKept = wal.isKept(group);
     const isCommitted = this.#isCommitted(withSegments);
-    // Nearly always where the page cache is good enough: there is nothing to wait for.
+    // Fast path, usual for `cached` topics: nothing to wait for.
     const files = items.length + waiting.length;
     if (files === 0 && isKept && isCommitted && this.#failure === null) {
       this.#advance(position, segments);
@@ -118,16 +117,16 @@ export class SyncLedger {
     else batches?.commit((error) => this.#settle(ticket, error));
   }
 
-  /** What the batch log took back must not come over what is acknowledged, after a kill neither. */
+  /** Even `cached` topics wait for truncations, or replay could overwrite acknowledged data. */
   #isCommitted(withSegments: boolean): boolean {
     const { batches, group } = this.#o;
     if (batches === undefined) return true;
     return withSegments ? batches.isCommitted : batches.isSettled(group);
   }
 
-  /** Where no descriptor is free, the same {@link sync} begins again with the next turn. */
+  /** Retries {@link sync} in the next event loop iteration if descriptors have run out. */
   #putOff(error: Error, position: Position, withSegments: boolean, done: SyncDone): void {
-    // Truncations lower its position meanwhile.
+    // The ticket tracks truncations until the retry.
     const ticket = this.#open(position, null, 1, done);
     const again = (): void => {
       this.#forget(ticket);
@@ -139,8 +138,8 @@ export class SyncLedger {
   }
 
   /**
-   * Makes the segments, up to the log's end, durable when the disk has time for it. An error says
-   * that it has to be asked again, or that nothing helps this log any more.
+   * Syncs the segments up to the log end in the background. After an error, the caller may retry
+   * unless the log has failed.
    */
   syncSegments(position: Position, done: (error: Error | null) => void): void {
     let items: SyncItem[] = [];
@@ -171,7 +170,7 @@ export class SyncLedger {
     }
   }
 
-  /** A commit of the batch log is all that the batches need. */
+  /** Committing the data WAL is enough to make all batches durable. */
   get #isCovered(): boolean {
     return this.#o.cover.isWhole && this.#syncedChange === this.#change;
   }
@@ -186,7 +185,7 @@ export class SyncLedger {
     this.#tickets = this.#tickets.filter((other) => other !== ticket);
   }
 
-  /** After a failure none: the system would say that all is well, without the lost pages. */
+  /** Empty after a failure, since a retried sync would succeed despite the lost pages. */
   #itemsOf(withSegments: boolean): SyncItem[] {
     if (this.#failure !== null) return [];
     const { segments } = this.#o;
@@ -194,15 +193,15 @@ export class SyncLedger {
   }
 
   /**
-   * Makes segments durable that were sealed {@link SEALED_MS} ago: nobody waits for that, but it
-   * lets recovery believe them. `then` runs after each.
+   * Syncs segments sealed at least {@link SEALED_MS} ago in the background, so that recovery can
+   * trust them. Calls `then` after each.
    */
   syncSealed(then: () => void): void {
     const { segments, clock } = this.#o;
     const beforeMs = clock.monotonicMs() - SEALED_MS;
     for (let next = this.#sealed[0]; next !== undefined; next = this.#sealed[0]) {
       if (this.#failure !== null || next.atMs > beforeMs) return;
-      // It may have gone, or be written to again after a truncation.
+      // The segment may have been deleted, or reactivated by a truncation.
       const isSealed = segments.all.includes(next.segment) && next.segment !== segments.active;
       if (isSealed && next.segment.isDirty) this.#syncLater(next.segment, then);
       this.#sealed.shift();
@@ -245,7 +244,7 @@ export class SyncLedger {
     }
   }
 
-  /** Nothing behind `p` is durable; syncs under way prove nothing about what comes there. */
+  /** Caps the durable position and all pending requests at `p`. */
   truncateTo(p: Position): void {
     this.#change += 1;
     this.#synced = minPosition(this.#synced, p);
@@ -276,7 +275,7 @@ export class SyncLedger {
     if (ticket.left > 0) return;
     this.#forget(ticket);
     if (this.#isClosed) {
-      // The batch log counts the syncs that it asked for; nobody else waits any more.
+      // After a close, only the data WAL still waits for the syncs that it requested.
       if (ticket.promised === null) ticket.done(ticket.error, this.#synced);
       return;
     }
@@ -297,7 +296,7 @@ export class SyncLedger {
     this.#o.failed(error);
   }
 
-  /** Tells the write-ahead log, too, so that recovery can tell a torn tail from damage. */
+  /** Also records the offsets in the WAL, so recovery can tell a torn tail from corruption. */
   #advance(promised: Position | null, segments: Position | null): void {
     const { state, wal, group } = this.#o;
     if (promised !== null) this.#synced = maxPosition(this.#synced, promised);
@@ -309,7 +308,7 @@ export class SyncLedger {
     wal.noteSynced(group, state.syncedOffset, state.promisedOffset);
   }
 
-  /** Sealed segments were synced in their own time: the front that is on disk moves up to them. */
+  /** Advances the synced offset over the leading synced segments. */
   #noteSegments(): void {
     const { segments, state, wal, group } = this.#o;
     for (const segment of segments.all) {

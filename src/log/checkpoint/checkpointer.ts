@@ -1,7 +1,7 @@
 /**
- * Writes a replica's checkpoint file: temporary file, sync, rename, sync of the folder; only then
- * are the operations it holds dropped from the write-ahead log. Never blocks unless asked to; calls
- * that come while one is being written lead to exactly one more. Thread: the shard's.
+ * Writes a replica's checkpoint atomically: write a temporary file, sync, rename, sync the
+ * directory. Only then are its operations dropped from the state WAL. Requests made during a write
+ * are coalesced into one more write. Runs on the shard thread.
  */
 import { isShortage } from '../../base/shortage.js';
 import { writeAtomically } from '../../base/small-file.js';
@@ -13,11 +13,11 @@ import type { SyncItem } from '../segment/segment-list.js';
 export type CheckpointerHost = {
   readonly disk: Disk;
   readonly directory: string;
-  /** What is to be written, as of now. */
+  /** Returns the current state to write. */
   capture(): Checkpoint;
-  /** Files that must be on disk before the checkpoint may say so (cut segments, the folder). */
+  /** Files to sync before the checkpoint is written: truncated segments and the directory. */
   filesFirst(): SyncItem[];
-  /** The checkpoint is durable. */
+  /** Called once the checkpoint is durable. */
   written(checkpoint: Checkpoint): void;
   failed(error: Error): void;
 };
@@ -26,7 +26,7 @@ export class Checkpointer {
   readonly #host: CheckpointerHost;
   #isRunning = false;
   #isWanted = false;
-  /** Rises when a blocking write overtakes one under way, whose next step then comes to nothing. */
+  /** Incremented by a blocking write, which cancels an asynchronous write in progress. */
   #turn = 0;
   #isClosed = false;
 
@@ -34,7 +34,7 @@ export class Checkpointer {
     this.#host = host;
   }
 
-  /** Starts writing a checkpoint, or marks that another one is wanted. */
+  /** Starts writing a checkpoint, or schedules another if one is in progress. */
   write(): void {
     if (this.#isClosed) return;
     this.#isWanted = true;
@@ -57,7 +57,7 @@ export class Checkpointer {
     this.#host.written(checkpoint);
   }
 
-  /** Nothing is started any more, and what is running comes to nothing. */
+  /** Abandons the write in progress and ignores further requests. */
   close(): void {
     this.#isClosed = true;
   }
@@ -127,7 +127,7 @@ export class Checkpointer {
     });
   }
 
-  /** A step that cannot be taken now is no loss: the next checkpoint tries again. */
+  /** Ignores a lack of space or file descriptors, since the next checkpoint retries. */
   #guard(step: () => void): void {
     try {
       step();

@@ -1,6 +1,6 @@
 /**
- * What a partition's folder says of its replica besides batches: our checkpoint and Kafka's epoch
- * file, and whether they say less than memory does. Thread: the shard's.
+ * Maintains the metadata files in a partition directory (the checkpoint and Kafka's leader epoch
+ * file) and tracks whether they are stale. Runs on the shard thread.
  */
 import type { GroupKey } from '../../base/group.js';
 import type { Offset } from '../../base/units.js';
@@ -21,14 +21,14 @@ export type ReplicaFolderOptions = {
   readonly state: ReplicaState;
   readonly segments: SegmentList;
   readonly health: LogHealth;
-  /** The folder was closed in good order and says everything. */
+  /** The log was closed cleanly, so the files are up to date. */
   readonly isClean: boolean;
-  /** Highest promise that the checkpoint on disk holds. */
+  /** The `promisedOffset` of the checkpoint on disk. */
   readonly promisedOffset: Offset;
   readonly batches: BatchWal | undefined;
 };
 
-/** Operations in the write-ahead log above which a replica writes a checkpoint. */
+/** A replica with more operations than this in the state WAL writes a checkpoint. */
 const OPS_MAX = 64;
 
 export class ReplicaFolder {
@@ -37,7 +37,7 @@ export class ReplicaFolder {
   readonly #epochFile: EpochFile;
   #promisedOffset: Offset;
   #isChanged: boolean;
-  /** Counts changes, up to the newest checkpoint that was begun, and to the newest on the disk. */
+  /** The change count: now, at the last checkpoint started, and at the last one completed. */
   #changes = 0;
   #capturedChanges = 0;
   #checkpointedChanges = -1;
@@ -56,17 +56,17 @@ export class ReplicaFolder {
     if (!isBare) this.writeEpochs();
   }
 
-  /** False when a clean close has nothing to write: marks alone are safe in the WAL. */
+  /** False if a clean close has nothing to write. Control entries alone are safe in the WAL. */
   get isChanged(): boolean {
     return this.#isChanged && !this.#o.segments.isBare;
   }
 
-  /** A checkpoint would say more than the one on the disk. */
+  /** The checkpoint on disk is out of date. */
   get hasNews(): boolean {
     return this.#checkpointedChanges !== this.#changes;
   }
 
-  /** Highest promise that the checkpoint on disk may hold. */
+  /** The highest `promisedOffset` that the checkpoint on disk may contain. */
   get promisedOffset(): Offset {
     return this.#promisedOffset;
   }
@@ -76,14 +76,14 @@ export class ReplicaFolder {
     this.#changes += 1;
   }
 
-  /** The epoch file is behind; {@link writeEpochs} brings it up to date. */
+  /** Marks the epoch file as stale until {@link writeEpochs}. */
   changeEpochs(): void {
     this.#epochFile.isCurrent = false;
   }
 
   /**
-   * Derived, for Kafka's tools: when it cannot be written now, the next occasion will do. A log
-   * start that has moved waits for a checkpoint, since retention moves it all the time.
+   * Best effort, since only Kafka's tools read the file. A new log start offset is not written
+   * until the next checkpoint, because retention advances it often.
    */
   writeEpochs(): void {
     if (!this.#epochFile.isCurrent) this.#writeEpochs();
@@ -95,22 +95,22 @@ export class ReplicaFolder {
   }
 
   /**
-   * After a mark: starts writing a checkpoint when there are many. A log without files waits for
-   * {@link maybeMakeFiles}: that blocks and may fail, and a mark that was said stands.
+   * Starts a checkpoint if many operations have accumulated. A log without files waits for
+   * {@link maybeMakeFiles}, which blocks and may fail: appending a control entry must do neither.
    */
   maybeCheckpoint(): void {
     if (!this.#o.segments.isBare && this.#hasManyOps) this.checkpoint();
   }
 
-  /** A checkpoint that lets go of many marks needs files. Blocks; throws errno errors. */
+  /** Creates an empty log's files if it needs a checkpoint. Blocks; throws errno errors. */
   maybeMakeFiles(): void {
     const { active, isBare } = this.#o.segments;
     if (isBare && this.#isChanged && this.#hasManyOps) active.create();
   }
 
   /**
-   * Starts writing a checkpoint of a log that has files; truncations that it lets go of must be
-   * known to all logs.
+   * Starts a checkpoint of a log that has files. The checkpoint drops truncation records from the
+   * state WAL, so the data WAL must commit its own first.
    */
   checkpoint(): void {
     const { batches } = this.#o;
@@ -128,21 +128,21 @@ export class ReplicaFolder {
     this.#checkpointer.writeNow();
   }
 
-  /** Says that everything is on disk, which it must be; the next open scans nothing. */
+  /** Records a clean close, so the next open skips the scan. Everything must already be synced. */
   closeCleanly(): void {
     this.settleEpochs();
     this.#isClosing = true;
     this.#checkpointer.writeNow();
   }
 
-  /** The epoch file is to say everything, the log start too. */
+  /** Updates the epoch file, including the log start offset. */
   settleEpochs(): void {
     if (!this.#epochFile.isExact(this.#o.state.logStartOffset)) this.#writeEpochs();
   }
 
   /**
-   * Looks whether the small files still say what was written, and writes those again that do not.
-   * Returns their names. Throws STORAGE_FAILED when they cannot be read.
+   * Verifies the metadata files, rewrites the corrupt ones and returns their names. Throws
+   * STORAGE_FAILED if they cannot be read.
    */
   mend(): string[] {
     const { home, group, segments, health } = this.#o;
@@ -154,7 +154,7 @@ export class ReplicaFolder {
     if (!hasEpochs) this.#writeEpochs();
     if (!isNamed) {
       const rewrite = () => writePartitionMetadata(disk, directory, group.topicId);
-      health.attempt('write the name of', rewrite);
+      health.attempt('write partition.metadata of', rewrite);
     }
     if (!hasState) this.checkpoint();
     return [

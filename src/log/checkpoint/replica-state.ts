@@ -1,10 +1,10 @@
 /**
- * What a replica must know of itself besides its batches: where its log starts, its marks, its
- * epoch history, how far it is synced. Promise: the state while running and the state that recovery
- * rebuilds come from the same {@link applyOp}. Pure but for the two functions that touch the file.
+ * A replica's state apart from its batches: log start, control entries, epoch history and synced
+ * offsets. Normal operation and recovery both derive it with {@link applyOp}.
  *
- * The file `replica-state` is this, twice, each copy padded to a multiple of 4096 bytes, so that
- * one rotten sector loses nothing:
+ * The `replica-state` file holds a {@link Checkpoint} as JSON, so the property names here are part
+ * of the disk format. It is stored twice, each copy padded to a multiple of 4096 bytes, to survive
+ * a corrupt sector:
  *
  *   lograft-replica-state 1 <crc32c of the JSON, hex> <bytes of the JSON>\n<JSON>\n\n\n…
  */
@@ -20,38 +20,37 @@ import { pruneEpochs, truncateEpochs } from '../epoch-history.js';
 import type { ReplicaOp } from '../log-types.js';
 
 export type ReplicaState = {
-  /** Operations up to this number are in here. */
+  /** Sequence number of the last operation applied. */
   opSequence: number;
   /** First offset a client may read; it may lie inside a batch. */
   logStartOffset: Offset;
-  /** Place before the first entry kept: a batch boundary at or before logStartOffset. */
+  /** Position of the first retained entry: a batch boundary at or before logStartOffset. */
   start: Position;
-  /** How many marks lie before the log's end. */
+  /** Number of control entries before the log end. */
   endMarks: number;
-  /** Marks at or behind `start`, in order. */
+  /** Control entries at or after `start`, in order. */
   marks: Mark[];
   /** The last epoch that starts before `start`, and all that start later. */
   epochs: EpochEntry[];
-  /** The last voters mark before `start`; absent while there was none. */
+  /** The last voters entry before `start`, if any. */
   votersBefore?: VotersMark | undefined;
   /** Every byte below is on disk. */
   syncedOffset: Offset;
   /** Everything below may have been acknowledged as durable, as the topic defines it. */
   promisedOffset: Offset;
   /**
-   * Of what is not synced, everything below may have been acknowledged from the page cache;
-   * {@link EVERYTHING} while the topic is `cached`. Absent: the topic's setting tells.
+   * Unsynced records below this offset may have been acknowledged from the page cache.
+   * {@link EVERYTHING} while the topic is `cached`. If absent, the topic's setting applies.
    */
   cachedBelow?: Offset;
-  /** Something was lost here that may have been acknowledged; a leader has to heal it. */
+  /** The replica is recovering: it may have lost acknowledged data that a leader must restore. */
   isForgetful: boolean;
-  /** Forgetful, and it never knew better: even the voters that it knows of may be old ones. */
+  /** Recovering, and never held the full log, so even its voter set may be outdated. */
   isLate?: boolean;
 };
 
 export const EVERYTHING: Offset = Number.MAX_SAFE_INTEGER;
 
-/** A segment as the checkpoint saw it. */
 export type SegmentSummary = {
   readonly baseOffset: Offset;
   readonly sizeBytes: number;
@@ -63,7 +62,7 @@ export type Checkpoint = {
   readonly topicId: TopicId;
   readonly state: ReplicaState;
   readonly segments: readonly SegmentSummary[];
-  /** Present after a clean stop: what opening would otherwise have to find out. */
+  /** Set by a clean shutdown, so that opening needs no scan. */
   readonly closed: ClosedTail | null;
 };
 
@@ -76,7 +75,7 @@ const LINE_FEED = 10;
 /** Magic, version, checksum and length of the JSON, which is never empty. */
 const HEADER_LINE = new RegExp(`^${MAGIC} (\\d+) ([0-9a-f]{8}) ([1-9]\\d{0,9})$`);
 
-/** State of a log in which nothing has happened yet. */
+/** The state of a new, empty log. */
 export function newState(): ReplicaState {
   return {
     opSequence: 0,
@@ -138,8 +137,8 @@ export function applyOp(state: ReplicaState, op: ReplicaOp): void {
 }
 
 /**
- * What a log that ends at `end` has to say now that its topic is `cached`, or is not; null: it did.
- * A node that was down may open it under another setting than it was written with.
+ * Returns the operation that records a durability change at offset `end`, or null if there is no
+ * change. It is persisted because the setting may change again while the node is down.
  */
 export function cachedWord(
   { cachedBelow }: ReplicaState,
@@ -150,7 +149,7 @@ export function cachedWord(
   return { kind: 'cached', below: isCached ? EVERYTHING : end };
 }
 
-/** A power cut may have taken what was acknowledged; `isCached`: the topic is so now. */
+/** Whether a power failure can lose acknowledged data. `isCached` is the current setting. */
 export function restsOnCache(
   { cachedBelow, syncedOffset }: ReplicaState,
   isCached: boolean,
@@ -158,20 +157,20 @@ export function restsOnCache(
   return cachedBelow === undefined ? isCached : cachedBelow > syncedOffset;
 }
 
-/** The last voters mark before the log's start, and all behind it. */
+/** The last voters entry before the log start, and all later ones. */
 export function votersOf({ votersBefore, marks }: ReplicaState): VotersMark[] {
   const later = marks.filter((mark) => mark.kind === 'voters');
   return votersBefore === undefined ? later : [votersBefore, ...later];
 }
 
-/** The place before the first entry at `offset`, a batch boundary inside the log or its end. */
+/** The position of the first entry at `offset`, which is a batch boundary or the log end. */
 export function placeBefore({ marks, endMarks }: ReplicaState, offset: Offset): Position {
   let behind = 0;
   while (behind < marks.length && (marks.at(-1 - behind) as Mark).at.offset >= offset) behind++;
   return { offset, marks: endMarks - behind };
 }
 
-/** Removes marks and epochs at or behind `to`, and what was said of bytes there. */
+/** Removes control entries and epochs at or after `to`, and caps the durability offsets. */
 function cutState(state: ReplicaState, to: Position): void {
   state.marks = state.marks.filter(({ at }) => comparePositions(at, to) < 0);
   state.epochs = truncateEpochs(state.epochs, to);
@@ -183,7 +182,7 @@ function cutState(state: ReplicaState, to: Position): void {
 }
 
 function applyMark(state: ReplicaState, mark: Mark): void {
-  assert(mark.at.marks === state.endMarks, 'marks are numbered without a gap', {
+  assert(mark.at.marks === state.endMarks, 'control entries are numbered consecutively', {
     marks: mark.at.marks,
     endMarks: state.endMarks,
   });
@@ -191,7 +190,7 @@ function applyMark(state: ReplicaState, mark: Mark): void {
   state.endMarks = mark.at.marks + 1;
   if (mark.kind !== 'epoch-start') return;
   const last = state.epochs.at(-1);
-  assert(last === undefined || mark.epoch > last.epoch, 'epochs rise along a log', {
+  assert(last === undefined || mark.epoch > last.epoch, 'leader epochs increase', {
     epoch: mark.epoch,
     last: last?.epoch,
   });
@@ -214,7 +213,7 @@ export function encodeCheckpoint(checkpoint: Checkpoint): Buffer {
   return bytes;
 }
 
-/** The checkpoint in these bytes; null when neither copy is sound. */
+/** Returns null if both copies are corrupt. */
 export function decodeCheckpoint(bytes: Buffer): Checkpoint | null {
   return decodeCopy(bytes, 0) ?? decodeCopy(bytes, bytes.length / 2);
 }
@@ -233,7 +232,7 @@ function decodeCopy(bytes: Buffer, start: number): Checkpoint | null {
   return JSON.parse(bytes.toString('utf8', jsonStart, jsonStart + jsonBytes)) as Checkpoint;
 }
 
-/** False when any byte of the file, of either copy, is not what was written; true without one. */
+/** False if any byte of either copy is corrupt. True if the file does not exist. */
 export function isCheckpointWhole(disk: Disk, path: string): boolean {
   if (disk.fileSize(path) < 0) return true;
   const bytes = readWhole(disk, path);
@@ -241,7 +240,7 @@ export function isCheckpointWhole(disk: Disk, path: string): boolean {
   return checkpoint !== null && encodeCheckpoint(checkpoint).equals(bytes);
 }
 
-/** Reads the file; null when it is absent or neither copy is sound. */
+/** Returns null if the file is missing or both copies are corrupt. */
 export function readCheckpoint(disk: Disk, path: string): Checkpoint | null {
   const size = disk.fileSize(path);
   if (size <= 0) return null;

@@ -1,7 +1,6 @@
 /**
- * Everything the log does to a disk goes through this, so that the simulator can own it. Calls
- * block and throw errno errors (`code` is set) except the two syncs with a callback, which run on
- * threads of their own. Thread: the owner's; a Disk belongs to one event loop.
+ * The log's file system interface, which the simulator replaces. Methods block and throw errno
+ * errors unless they take a callback or are documented otherwise. A Disk belongs to one event loop.
  */
 import type { BatchCheck, BatchCheckDone } from '../../native/batch-check.js';
 
@@ -10,38 +9,35 @@ export type DiskFile = {
   readonly path: string;
 };
 
-/** read: must exist. existing: read and write, must exist. create: as existing, made if absent. */
+/** read: read-only. existing: read-write. create: read-write, created if missing. */
 export type OpenMode = 'read' | 'existing' | 'create';
 
 export type SyncDone = (error: Error | null) => void;
 
-/** What was waited for is durable, or never will be: then whatever was held back fails. */
+/** Releases a {@link Disk.hold}. With an error, the held writes fail. */
 export type LetGo = (error: Error | null) => void;
 
 export type FileToMake = {
   readonly path: string;
-  /** Room that it has from the start, without being longer: 0 for none. */
+  /** Bytes to preallocate without changing the file size; may be 0. */
   readonly reservedBytes: number;
 };
 
 export interface Disk {
-  /** Something that was written is not in its file yet: only this disk's own calls see it. */
+  /** Some writes are still buffered in memory and visible only through this Disk. */
   readonly isBehind: boolean;
-  /** So much of it waits that before long a write would have to wait, too. */
+  /** The write buffer is filling up, so writes may soon block. */
   readonly isCrowded: boolean;
   /** Opens a file; a directory may be opened with 'read' in order to sync it. */
   openFile(path: string, mode: OpenMode): DiskFile;
   close(file: DiskFile): void;
-  /**
-   * As {@link close}, for a file whose name is gone: giving back what it held takes long, and
-   * nobody waits for it.
-   */
+  /** Closes an unlinked file in the background, since freeing its blocks is slow. */
   closeLater(file: DiskFile): void;
   /** Writes all of the bytes or throws; a part may have been written when it throws. */
   writeAt(file: DiskFile, position: number, bytes: Uint8Array, start: number, length: number): void;
   /**
-   * As {@link writeAt} into room that the file has already, without blocking: later reads and syncs
-   * cover it, and who syncs hears of a failure. The bytes are taken.
+   * A non-blocking {@link writeAt} into allocated space. Later reads and syncs include the write,
+   * and the next sync reports any failure. Copies the bytes.
    */
   writeSoon(file: DiskFile, position: number, bytes: Uint8Array): void;
   /** Bytes read: less than `length` only at the end of the file. */
@@ -53,90 +49,89 @@ export interface Disk {
     length: number,
   ): number;
   truncate(file: DiskFile, length: number): void;
-  /** Keeps room for a file to grow into without changing its size; throws when there is none. */
+  /** Preallocates space without changing the file size. Throws if the disk is full. */
   reserve(file: DiskFile, from: number, length: number): void;
   /**
-   * Makes empty files beside whoever asks, which takes long on a busy disk. `done` hears whether
-   * they are there; who needs them then hears of errors himself. May call back at once.
+   * Creates empty files in the background. `done` reports only whether they exist, since the caller
+   * falls back to creating them itself. May call back synchronously.
    */
   makeFilesLater(files: readonly FileToMake[], done: (areThere: boolean) => void): void;
-  /** As {@link unlink}, beside whoever asks; `done` runs in any case, perhaps at once. */
+  /** Unlinks in the background. Always calls `done`, possibly synchronously. */
   unlinkLater(path: string, done: () => void): void;
-  /** Files are being made or removed in a folder: who changes a name in it now has to wait. */
+  /** Files are being created or removed in the directory, so another change would block. */
   isChangingNames(directory: string): boolean;
   /** Size in bytes, or -1 when there is no such file. */
   fileSize(path: string): number;
-  /** What waits for the file begins here, and only {@link readAt} sees it; Infinity: nothing. */
+  /** Position of the first buffered write, or Infinity. Only {@link readAt} sees data past it. */
   writtenTo(file: DiskFile): number;
-  /** Tells that the file has what was written before, or why not. May call back at once. */
+  /** Calls back, possibly synchronously, once earlier writes reach the page cache or fail. */
   whenWritten(file: DiskFile, done: SyncDone): void;
   /**
-   * What is written to the file from now on stays in memory until the returned function is called.
-   * Who needs it in the file before, blocking, has `settle` see to it that it may go there; a disk
-   * that keeps nothing in memory does so at once.
+   * Buffers further writes to the file until the returned function is called. If a blocking call
+   * needs them written sooner, the disk calls `settle`, which must make that safe before it
+   * returns. A disk without a buffer calls `settle` immediately.
    */
   hold(file: DiskFile, settle: () => void): LetGo;
   /**
-   * Makes a file (or directory) durable without blocking; calls in flight share the work. `done`
-   * never runs before this returns. After an error the pages are lost: never call it again.
+   * Syncs a file or directory; concurrent calls share one fsync. Always calls back asynchronously.
+   * Never retry after an error: the kernel has discarded the dirty pages.
    */
   sync(file: DiskFile, done: SyncDone): void;
-  /** As {@link sync} for what nobody waits for: never delays an acknowledgement. */
+  /** A background {@link sync} that never delays an acknowledgement. */
   syncLater(file: DiskFile, done: SyncDone): void;
   /**
-   * Looks at batches of a file without blocking, and sees what was written before. Keep the file
-   * open; `done` never runs before this returns.
+   * Verifies a file's batches in the background, after earlier writes. The caller keeps the file
+   * open. Always calls back asynchronously.
    */
   checkBatches(file: DiskFile, check: BatchCheck, done: BatchCheckDone): void;
-  /** Nothing more is written for a moment: what was held back for company is written now. */
+  /** Flushes coalesced writes at the end of an event loop iteration. */
   endTurn(): void;
   /** Blocking; for start-up and rare paths. */
   syncNow(file: DiskFile): void;
   /** Blocking: makes creations, renames and removals in a directory durable. */
   syncDirectory(path: string): void;
   rename(from: string, to: string): void;
-  /** Removes a file; an absent one is fine. */
+  /** Removes a file if it exists. */
   unlink(path: string): void;
-  /** Makes a directory and its parents; an existing one is fine. */
+  /** Creates a directory and its parents if they are missing. */
   makeDirectory(path: string): void;
   /** Names in a directory, sorted; empty when it does not exist. */
   list(path: string): string[];
   exists(path: string): boolean;
   removeTree(path: string): void;
   /**
-   * For who begins a file anew, or all in a directory: what was taken, and then could not be
-   * written, counts against them no more. True when there was such a thing: who wrote only what was
-   * new writes everything again.
+   * Clears the failure of buffered writes to a file, or to all files under a directory. Returns
+   * true if there was one, in which case the caller must rewrite the whole file.
    */
   forgetLost(path: string): boolean;
   /**
-   * As {@link removeTree}, without blocking, for a name that nobody uses again: gigabytes take
-   * long. The end of the process may leave some of it. `done` runs when as much is gone as will go.
+   * A background {@link removeTree}, for a path that is never reused. Best effort: `done` is called
+   * even if files remain, and process exit may interrupt it.
    */
   removeTreeLater(path: string, done: () => void): void;
   /** Bytes an unprivileged writer may still use. */
   freeBytes(path: string): number;
 }
 
-/** A disk that can also write on a thread of its own, so that its owner need not wait. */
+/** A disk that can also write on background threads. */
 export interface ThreadedDisk extends Disk {
-  /** The system made the last {@link Disk.writeAt} wait, and the next one may wait, too. */
+  /** The last {@link Disk.writeAt} blocked in the kernel, so the next may too. */
   readonly hasStalled: boolean;
   /**
-   * As {@link Disk.writeAt}, without blocking: in the order asked, told in that order. `done` never
-   * runs before this returns. The bytes are taken: they may change afterwards.
+   * A non-blocking {@link Disk.writeAt}. Writes run and complete in order, always asynchronously.
+   * Copies the bytes.
    */
   writeLater(file: DiskFile, position: number, bytes: Uint8Array, done: WriteDone): void;
-  /** As {@link writeLater}, on yet another thread: neither waits for the other. */
+  /** Like {@link writeLater}, on a second, independent thread. */
   writeApart(file: DiskFile, position: number, bytes: Uint8Array, done: WriteDone): void;
-  /** Blocks until every write that was asked for is done and told. */
+  /** Blocks until all pending writes have completed and their callbacks have run. */
   finishWrites(): void;
 }
 
 /** `hasStalled` as in {@link ThreadedDisk}. */
 export type WriteDone = (error: Error | null, hasStalled: boolean) => void;
 
-/** What a disk says that keeps nothing in memory: every write is in its file at once. */
+/** Defaults for a disk without a write buffer. */
 export abstract class WriteThrough {
   readonly isBehind = false;
   isCrowded = false;
@@ -187,8 +182,8 @@ export function parentOf(path: string): string {
 }
 
 /**
- * Makes a directory and what it lies in, durably. One that is there already may have been made by a
- * process that was killed before its name was on disk.
+ * Creates a directory and its parents durably. Syncs even if it exists, because the process that
+ * created it may have been killed before syncing.
  */
 export function makeDurableDirectory(disk: Disk, path: string): void {
   const parent = parentOf(path);
@@ -199,7 +194,7 @@ export function makeDurableDirectory(disk: Disk, path: string): void {
   disk.syncDirectory(parent);
 }
 
-/** What a disk in front of another one passes on as it is. Thread: its owner's. */
+/** Base class for a Disk decorator, with the methods that are delegated unchanged. */
 export abstract class DiskInFront<Behind extends Disk> {
   protected readonly behind: Behind;
 

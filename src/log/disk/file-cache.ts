@@ -1,8 +1,7 @@
 /**
- * The open segment files of a shard, with a bound. Its promise: a descriptor handed out stays open
- * until the turn is over, even when its file was unlinked meanwhile, so that a range given to a
- * socket in the same turn never reads from another file that got the same number. Thread: the
- * shard's.
+ * A bounded cache of a shard's open segment files. A descriptor stays open until the end of the
+ * event loop iteration even if its file is unlinked, so a range passed to a socket never reads from
+ * another file that reused the descriptor. Runs on the shard thread.
  */
 import type { Clock } from '../../base/clock.js';
 import { systemClock } from '../../base/clock.js';
@@ -10,25 +9,25 @@ import type { Disk, DiskFile } from './disk.js';
 
 type Entry = {
   readonly file: DiskFile;
-  /** Holds bytes that are not synced: not to be closed to make room. */
+  /** Has unsynced data and must not be evicted. */
   isPinned: boolean;
-  /** Syncs under way on another thread: not to be closed at all. */
+  /** Operations in progress on other threads. The file must stay open until they complete. */
   holds: number;
   usedMs: number;
-  /** When it took its place in the order of use. */
+  /** When the entry was last moved in the LRU order. */
   placedMs: number;
   /** Closed as soon as nothing holds it. */
   isDoomed: boolean;
-  /** Its path is gone, or means another file. */
+  /** The file was unlinked or replaced. */
   isForgotten: boolean;
 };
 
-/** No turn takes as long: for who cannot say when one begins, and for files closed to make room. */
+/** Minimum idle time before an eviction; longer than any event loop iteration. */
 const GRACE_MS = 2_000;
 const FILES_MAX = 1_024;
-/** The order of use is this rough: to take a new place for each write costs more than the rest. */
+/** Granularity of the LRU order. Reordering on every access would dominate its cost. */
 const PLACE_MS = 100;
-/** So few at a time that whoever needs one of their names again need not wait long. */
+/** Concurrent unlinks. Kept low because reusing one of the paths waits for all of them. */
 const REMOVALS_MAX = 12;
 
 export class FileCache {
@@ -37,12 +36,12 @@ export class FileCache {
   readonly #filesMax: number;
   /** By path, least recently used first, see {@link PLACE_MS}. */
   readonly #open = new Map<string, Entry>();
-  /** No longer to be found, closed when their turn is over. */
+  /** Removed from the cache, and closed in the next iteration. */
   #leaving: Entry[] = [];
-  /** Somebody says when a turn begins. */
+  /** The owner calls {@link beginTurn}. */
   #hasTurns = false;
   readonly #waiting: (() => void)[] = [];
-  /** Paths of files that are to go. */
+  /** Paths waiting to be unlinked. */
   #doomed: string[] = [];
   #removing = 0;
 
@@ -72,7 +71,7 @@ export class FileCache {
     return entry.file;
   }
 
-  /** Keeps a file open: an error of its write-back is only told to who has it open. */
+  /** Keeps a file open, since writeback errors are reported only to open descriptors. */
   setPinned(path: string, isPinned: boolean): void {
     const entry = this.#open.get(path);
     if (entry !== undefined) entry.isPinned = isPinned;
@@ -89,7 +88,7 @@ export class FileCache {
     };
   }
 
-  /** The path is gone or means another file now. */
+  /** Call when the file is unlinked or replaced. */
   forget(path: string): void {
     const entry = this.#open.get(path);
     if (entry === undefined) return;
@@ -99,8 +98,8 @@ export class FileCache {
   }
 
   /**
-   * A turn begins: no socket is about to be given a range of a file that was forgotten before. The
-   * sooner an unlinked file is closed, the less of it the kernel writes to the disk for nothing.
+   * Starts an event loop iteration. No range of a forgotten file is in use any more, so those files
+   * are closed. Closing an unlinked file early avoids useless writeback.
    */
   beginTurn(): void {
     this.#hasTurns = true;
@@ -111,16 +110,15 @@ export class FileCache {
   }
 
   /**
-   * Removes a file that nobody will look for under this name, some time after this turn and beside
-   * it. On a busy disk a single one takes a tenth of a second, and a node that removed all at once
-   * stood still until its peers chose other leaders. Recovery removes what a crash leaves.
+   * Unlinks a file in the background after this iteration. An unlink can take 100 ms on a busy
+   * disk, so many blocking ones would trigger elections. Recovery removes any left by a crash.
    */
   remove(path: string): void {
     if (this.#hasTurns) this.#doomed.push(path);
     else this.#unlink(path);
   }
 
-  /** All that is to go from a folder, now: somebody may want one of the names. */
+  /** Runs a directory's pending unlinks now, so that the paths can be reused. */
   removeUnder(directory: string): void {
     for (const path of this.#takeDoomed(directory)) this.#unlink(path);
   }
@@ -140,7 +138,7 @@ export class FileCache {
     try {
       this.#disk.unlink(path);
     } catch (error) {
-      // It is left over: recovery removes it.
+      // Recovery removes the leftover file.
       if (!isErrno(error)) throw error;
     }
   }
@@ -153,8 +151,8 @@ export class FileCache {
   }
 
   /**
-   * Runs when the next turn begins, for who found no descriptor free. False, and never, where
-   * nobody says when that is.
+   * Schedules a retry after running out of file descriptors. Returns false, and never calls `run`,
+   * if the owner does not call {@link beginTurn}.
    */
   runNextTurn(run: () => void): boolean {
     if (this.#hasTurns) this.#waiting.push(run);
@@ -162,8 +160,8 @@ export class FileCache {
   }
 
   /**
-   * Closes everything in a folder. Nobody may still want to read one of its ranges. Of a topic that
-   * is being deleted this gives space back, which takes a fifth of a second on a busy disk.
+   * Closes all files in a directory; none of their ranges may be in use. Closing happens in the
+   * background, since freeing a deleted topic's space can take 200 ms.
    */
   closeUnder(directory: string): void {
     this.#takeDoomed(directory);
@@ -195,7 +193,7 @@ export class FileCache {
     });
     if (this.#open.size < this.#filesMax) return;
     for (const [path, entry] of this.#open) {
-      // The list is in order of use: behind this one everything is younger, or nearly.
+      // The map is in approximate LRU order, so the remaining entries are newer.
       if (nowMs - entry.usedMs <= GRACE_MS) return;
       if (entry.isPinned || entry.holds > 0) continue;
       this.#open.delete(path);

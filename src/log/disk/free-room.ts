@@ -1,12 +1,9 @@
-/**
- * How much room a disk had a moment ago: to ask the system costs as much as a small write, and some
- * ask for each of those. Thread: its owner's.
- */
+/** Caches a disk's free space, because querying it costs as much as a small write. */
 import type { Clock } from '../../base/clock.js';
 import type { MonotonicMs } from '../../base/units.js';
 import type { Disk } from './disk.js';
 
-/** In this time a disk does not take what {@link FreeRoom}'s owners keep in reserve. */
+/** Too short for writes to use up the margin that callers keep. */
 const LOOK_MS = 10;
 
 export class FreeRoom {
@@ -20,7 +17,7 @@ export class FreeRoom {
     this.#clock = clock;
   }
 
-  /** Free on the disk that holds `path`. */
+  /** Free bytes on the file system that contains `path`. */
   bytesAt(path: string): number {
     const nowMs = this.#clock.monotonicMs();
     if (nowMs - this.#lookedMs < LOOK_MS) return this.#bytes;

@@ -1,7 +1,6 @@
 /**
- * Makes and removes files beside its owner's thread, in the order asked. Its promise: a file that
- * is made under a name that is still being removed does not go with it, as long as its maker calls
- * {@link NameThread.settle} first. Thread: its owner's, and one of its own, begun when needed.
+ * Creates and unlinks files in order on a lazily started background thread. Call
+ * {@link NameThread.settle} before reusing a path, or a pending unlink may remove the new file.
  */
 import { SyncThread } from '../../native/sync-thread.js';
 import { type FileToMake, parentOf } from './disk.js';
@@ -9,10 +8,10 @@ import { type FileToMake, parentOf } from './disk.js';
 export class NameThread {
   #thread: SyncThread | null = null;
   readonly #removing = new Set<string>();
-  /** Changes under way, by folder. */
+  /** Number of pending operations per directory. */
   readonly #changing = new Map<string, number>();
 
-  /** `done` hears whether all of them are there. */
+  /** `done` reports whether all files were created. */
   make(files: readonly FileToMake[], done: (areThere: boolean) => void): void {
     let left = files.length;
     let areThere = true;
@@ -26,7 +25,7 @@ export class NameThread {
     }
   }
 
-  /** One that is left over is found again at the next start. */
+  /** Ignores errors: the next startup removes leftover files. */
   remove(path: string, done: () => void): void {
     const end = this.#begin(path);
     this.#removing.add(path);
@@ -41,7 +40,7 @@ export class NameThread {
     return this.#changing.has(directory);
   }
 
-  /** Blocks while this name is being removed, which is rare: somebody wants it again. */
+  /** Blocks until a pending unlink of `path` completes. */
   settle(path: string): void {
     if (this.#removing.size > 0 && this.#removing.has(path)) this.#thread?.finish();
   }

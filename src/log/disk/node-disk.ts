@@ -1,7 +1,7 @@
 /**
- * The real disk: node:fs for names, the addon for bytes and syncs. Thread: its owner's; syncs run
- * on one native thread of this disk, what nobody waits for on a second one, writes that nobody may
- * wait for on a third, and files are made and removed on a fourth: a slow sync keeps none waiting.
+ * The production Disk: node:fs for directory operations, the addon for reads, writes and syncs.
+ * Urgent syncs, background syncs, buffered writes, and file creation and removal use separate
+ * native threads, so that a slow operation of one kind does not delay the others.
  */
 import {
   close,
@@ -36,13 +36,13 @@ import { NameThread } from './name-thread.js';
 const FLAGS: Readonly<Record<OpenMode, string | number>> = {
   read: 'r',
   existing: 'r+',
-  // Not truncated, which no flag string says.
+  // No flag string creates a file for positional writes without truncating it.
   create: constants.O_RDWR | constants.O_CREAT,
 };
 
 export type NodeDiskOptions = {
   readonly clock: Clock;
-  /** A file that was waited for is durable after so long. */
+  /** Reports the latency of each urgent sync. */
   readonly onSync: (ms: number) => void;
 };
 
@@ -50,14 +50,14 @@ export class NodeDisk extends WriteThrough implements ThreadedDisk {
   hasStalled = false;
   readonly #options: NodeDiskOptions | undefined;
   readonly #urgent = new SyncThread();
-  /** Made when first needed: a disk that is never slow does without. */
+  /** Started lazily, since a fast disk never needs it. */
   #writer: SyncThread | null = null;
   #apart: SyncThread | null = null;
   readonly #names = new NameThread();
   readonly #syncWatchdog = new IoWatchdog();
   readonly #writeWatchdog = new IoWatchdog();
   #stalledWrites = 0;
-  /** Made when first needed: most disks of small clusters never need it. */
+  /** Started lazily, since small clusters rarely need it. */
   #background: SyncThread | null = null;
 
   constructor(options?: NodeDiskOptions) {
@@ -75,7 +75,7 @@ export class NodeDisk extends WriteThrough implements ThreadedDisk {
   }
 
   closeLater(file: DiskFile): void {
-    // Nothing that could go wrong concerns a file without a name.
+    // Errors do not matter for an unlinked file.
     close(file.fd, () => {});
   }
 
@@ -127,7 +127,7 @@ export class NodeDisk extends WriteThrough implements ThreadedDisk {
     allocate(file.fd, from, length, true);
   }
 
-  /** A file system that is busy with its journal, or reads its tables first, took two seconds. */
+  /** Creating a file can block for two seconds while the file system's journal is busy. */
   override makeFilesLater(files: readonly FileToMake[], done: (are: boolean) => void): void {
     this.#names.make(files, done);
   }
@@ -178,7 +178,7 @@ export class NodeDisk extends WriteThrough implements ThreadedDisk {
   }
 
   endTurn(): void {
-    // Every write goes to its file at once.
+    // This disk does not buffer writes.
   }
 
   syncNow(file: DiskFile): void {
@@ -221,7 +221,7 @@ export class NodeDisk extends WriteThrough implements ThreadedDisk {
   }
 
   removeTreeLater(path: string, done: () => void): void {
-    // What it leaves is found again at the next start.
+    // The next startup removes any leftovers.
     rm(path, { recursive: true, force: true }, () => done());
   }
 
@@ -229,7 +229,7 @@ export class NodeDisk extends WriteThrough implements ThreadedDisk {
     return freeBytes(path);
   }
 
-  /** How often its threads made a file durable. */
+  /** Number of syncs performed by this disk's threads. */
   get syncCount(): number {
     return this.#urgent.counters().syncs + (this.#background?.counters().syncs ?? 0);
   }
@@ -245,8 +245,8 @@ export class NodeDisk extends WriteThrough implements ThreadedDisk {
 }
 
 /**
- * Takes the name of a file away while it is open: what it held is given back when it is closed,
- * beside this thread. On a busy disk that took a tenth of a second for each file.
+ * Keeps a file open while it is unlinked or replaced, so that its blocks are freed by a background
+ * close. Freeing them can take 100 ms on a busy disk.
  */
 function letGoOf(path: string, takeAway: () => void): void {
   const fd = openIfThere(path);
@@ -261,7 +261,7 @@ function openIfThere(path: string): number | null {
   try {
     return openSync(path, 'r');
   } catch {
-    // Nothing has this name, or no descriptor is free: then it may take longer.
+    // The file is missing or no descriptor is free. The operation still works, but may block.
     return null;
   }
 }

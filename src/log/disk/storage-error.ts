@@ -1,4 +1,4 @@
-/** What a disk does to a log, in the codes that the rooms above know. */
+/** Maps errno errors to the storage error codes that higher layers handle. */
 import { LograftError } from '../../base/errors.js';
 import { isNoDescriptor, isShortage } from '../../base/shortage.js';
 import type { Offset } from '../../base/units.js';
@@ -8,7 +8,7 @@ export function storageError(error: unknown, what: string): LograftError {
   const { message } = error as NodeJS.ErrnoException;
   if (isNoDescriptor(error)) {
     const hint = 'raise the limit of open files (ulimit -n), or lower max.connections';
-    return new LograftError('STORAGE_FULL', `${what}: no free descriptor`, hint, { cause: error });
+    return new LograftError('STORAGE_FULL', `${what}: too many open files`, hint, { cause: error });
   }
   if (isShortage(error)) {
     const hint = 'free space on the disk of the data directory';
@@ -18,20 +18,20 @@ export function storageError(error: unknown, what: string): LograftError {
   return new LograftError('STORAGE_FAILED', `${what}: ${message}`, hint, { cause: error });
 }
 
-/** As {@link storageError} for errors of the disk; a broken promise inside stays what it is. */
+/** Like {@link storageError}, but returns errors without a code, such as bugs, unchanged. */
 export function asStorageError(error: unknown, what: string): unknown {
   return (error as NodeJS.ErrnoException).code === undefined ? error : storageError(error, what);
 }
 
-/** A batch is not what was appended; a log opened with `suspectFrom` believes nothing behind it. */
+/** A stored batch is corrupt. Reopening the log with `suspectFrom` verifies it from there. */
 export class DamagedLogError extends LograftError {
   readonly offset: Offset;
 
   constructor(offset: Offset) {
     super(
       'CORRUPT',
-      `damaged bytes in the batch at offset ${offset}`,
-      'a peer repairs the replica',
+      `corrupt record batch at offset ${offset}`,
+      'the replica will be repaired from a peer',
     );
     this.offset = offset;
   }

@@ -1,14 +1,13 @@
 /**
- * Copies of bytes that wait to be written, in blocks that are used again. Promise: a copy stays as
- * it is until it is given back. Thread: its owner's.
+ * Copies buffered writes into pooled blocks. A copy is valid until it is released.
  *
- * Why not a buffer for each: V8 goes through its whole heap whenever some 64 MB of new ones were
- * made, which came to ten times a second and a quarter of the processors while a disk was slow.
+ * Allocating a Buffer per write makes V8 run a full collection about every 64 MB. With a slow disk
+ * that measured ten collections per second and a quarter of the CPU time.
  */
 
-/** Room for a batch of the usual largest size, and for the ends that stay empty. */
+/** Fits a batch of the default maximum size, with slack for fragmentation. */
 const BLOCK_BYTES = 2 << 20;
-/** Blocks that stay while nothing waits. */
+/** Free blocks retained when idle. */
 const SPARES_MIN = 4;
 
 type Block = { readonly bytes: Buffer; usedBytes: number; copies: number };
@@ -16,7 +15,7 @@ type Block = { readonly bytes: Buffer; usedBytes: number; copies: number };
 export type WaitingCopy = { readonly bytes: Buffer; readonly block: Block };
 
 export class WaitingBytes {
-  /** Takes the next copies. */
+  /** The block being filled. */
   #current: Block | null = null;
   readonly #spares: Block[] = [];
   #joined = Buffer.alloc(0);
@@ -31,7 +30,6 @@ export class WaitingBytes {
     return { bytes: copy, block };
   }
 
-  /** Nobody looks at the copy any more. */
   giveBack({ block }: WaitingCopy): void {
     block.copies -= 1;
     if (block.copies > 0) return;
@@ -39,7 +37,7 @@ export class WaitingBytes {
     if (block !== this.#current && block.bytes.length === BLOCK_BYTES) this.#spares.push(block);
   }
 
-  /** Copies that lie one behind the other in a file, as one; good until the next call. */
+  /** Concatenates copies. The result is valid until the next call. */
   join(copies: readonly WaitingCopy[]): Buffer {
     const [first] = copies;
     if (copies.length === 1 && first !== undefined) return first.bytes;
@@ -53,7 +51,7 @@ export class WaitingBytes {
     return this.#joined.subarray(0, length);
   }
 
-  /** Nothing waits any more: lets go of what a slow disk had made it take. */
+  /** Frees excess blocks once the backlog has drained. */
   shrink(): void {
     this.#spares.length = Math.min(this.#spares.length, SPARES_MIN);
   }
@@ -61,7 +59,7 @@ export class WaitingBytes {
   #blockWith(length: number): Block {
     const current = this.#current;
     if (current !== null && current.usedBytes + length <= current.bytes.length) return current;
-    // What does not fit into a block gets one of its own, and the current one goes on.
+    // An oversized write gets its own block.
     if (length > BLOCK_BYTES) return newBlock(length);
     this.#current = this.#spares.pop() ?? newBlock(BLOCK_BYTES);
     return this.#current;

@@ -1,18 +1,18 @@
 /**
- * A disk that keeps its owner's loop running while the system makes writers wait. From then on
- * writes gather in memory and a thread of the disk below carries them out, those that follow each
- * other in one file together, until it is calm. Promises: `readAt` sees every write at once; a sync
- * covers what was written before it; of one file nothing is written behind a write that failed, and
- * who syncs it hears of that. What is written to a held file ({@link Disk.hold}) waits, too.
- * Thread: its owner's.
+ * A Disk that keeps the event loop running when the kernel throttles writes. After a write stalls,
+ * further writes are buffered, merged where contiguous, and issued on a background thread. Writes
+ * to a held file ({@link Disk.hold}) are buffered too.
  *
- * While it is calm, small writes of a turn become one (write-gather.ts): every call that could
- * notice has them written first, and so does the end of the turn.
+ *   normal ──a write stalls──▶ slow ──buffer empty, no stall for CALM_MS──▶ normal
  *
- *   calm ──a write had to wait──▶ slow ──nothing is left, and no write waited for CALM_MS──▶ calm
+ * `readAt` sees every write immediately, and a sync covers all earlier writes. After a write fails,
+ * nothing more is written to that file and its syncs fail.
  *
- * What waits here is lost with the process, as what waits in the page cache is lost with the power:
- * so while anything waits nobody may take "written" for "in the page cache" (`isBehind`).
+ * In normal mode, small writes are coalesced (write-gather.ts) until the end of the event loop
+ * iteration or the next call that could observe them.
+ *
+ * Buffered writes are lost if the process dies. While `isBehind` is true, callers must not assume
+ * that a write has reached the page cache.
  */
 import type { Clock } from '../../base/clock.js';
 import { WRITE_BEHIND_BYTES_MAX } from '../../base/limits.js';
@@ -32,30 +32,30 @@ import { type Held, WriteGather } from './write-gather.js';
 import { type Piece, WriteTrail } from './write-trail.js';
 
 const CALM_MS = 1_000;
-/** With less room than this beyond what waits, a full disk is met where it can be refused. */
+/** With less free space than this, writes are not buffered, so that the caller sees ENOSPC. */
 const ROOM_BYTES_MIN = 16 << 20;
 
 type Use = {
   readonly trail: WriteTrail;
-  /** Pieces that wait. */
+  /** Number of buffered writes. */
   count: number;
-  /** To be closed after the last one. */
+  /** Close the descriptor after the last write. */
   isClosing: boolean;
 };
 
 export type WriteBehindOptions = {
   readonly disk: ThreadedDisk;
   readonly clock: Clock;
-  /** The disk became slow, or calm again. */
+  /** Called on entering and leaving slow mode. */
   readonly onSlow?: (isSlow: boolean) => void;
 };
 
 export class WriteBehind extends DiskInFront<ThreadedDisk> implements Disk {
   readonly #o: WriteBehindOptions;
   readonly #trails = new Map<string, WriteTrail>();
-  /** Descriptors with pieces that wait. */
+  /** Descriptors with buffered writes. */
   readonly #uses = new Map<number, Use>();
-  /** Files as they were opened, with a sync that failed. */
+  /** Open files on which a sync has failed. */
   readonly #unsyncable = new WeakMap<DiskFile, Error>();
   readonly #gather = new WriteGather();
   readonly #copies = new WaitingBytes();
@@ -63,11 +63,11 @@ export class WriteBehind extends DiskInFront<ThreadedDisk> implements Disk {
   #waitingBytes = 0;
   #isSlow = false;
   #slowMs: MonotonicMs = 0;
-  /** Trails with pieces that are not under way. */
+  /** Queues with writes that have not been submitted. */
   readonly #ready = new Set<WriteTrail>();
-  /** Writes under way. */
+  /** Writes in flight. */
   #running = 0;
-  /** Somebody waits for the disk, blocking: he is not to hear of other failures meanwhile. */
+  /** A blocking call is in progress, so failure callbacks are deferred. */
   #isBlocking = false;
   readonly #owed: (() => void)[] = [];
 
@@ -140,7 +140,6 @@ export class WriteBehind extends DiskInFront<ThreadedDisk> implements Disk {
     this.#take(into, file, position, bytes);
   }
 
-  /** Writes what was held so that it could be written with more. */
   endTurn(): void {
     this.#gather.take((held) => this.#writeHeld(held));
   }
@@ -238,16 +237,16 @@ export class WriteBehind extends DiskInFront<ThreadedDisk> implements Disk {
     return this.#trails.size < before;
   }
 
-  /** Blocks until nothing waits but what failed: before the process ends, and at the bound. */
+  /** Blocks until all buffered writes complete or fail. Used at exit and on a full buffer. */
   finish(): void {
     this.endTurn();
-    // Also those whose name is gone.
+    // Include unlinked files.
     const used = Array.from(this.#uses.values(), ({ trail }) => trail);
     for (const trail of new Set([...this.#trails.values(), ...used])) this.#settle(trail);
     while (this.#waitingBytes > 0) this.#block(() => this.behind.finishWrites());
   }
 
-  /** A first write goes to the file, and those right behind it are held. */
+  /** Issues a file's first write directly and coalesces the contiguous ones that follow. */
   #writeCalm(file: DiskFile, position: number, bytes: Uint8Array, start: number, length: number) {
     const gather = this.#gather;
     if (gather.fits(file, position, length) && this.#mayHold(file, length)) {
@@ -262,12 +261,12 @@ export class WriteBehind extends DiskInFront<ThreadedDisk> implements Disk {
     try {
       this.#writeNow(file, position, bytes, 0, bytes.length);
     } catch {
-      // It was taken: a thread tries again, and whoever rests on it hears what became of it.
+      // The write was already accepted. Retry in the background, where a sync reports the result.
       this.#take(this.#trailOf(file) ?? this.#begin(file.path), file, position, bytes);
     }
   }
 
-  /** What is held can not be refused any more, so a disk without much room gets it at once. */
+  /** A coalesced write cannot be rejected later, so a nearly full disk is written directly. */
   #mayHold({ path }: DiskFile, length: number): boolean {
     if (this.#gather.heldBytes + length > ROOM_BYTES_MIN) return false;
     return this.#room.bytesAt(path) >= 2 * ROOM_BYTES_MIN;
@@ -298,7 +297,7 @@ export class WriteBehind extends DiskInFront<ThreadedDisk> implements Disk {
     this.#o.onSlow?.(false);
   }
 
-  /** A descriptor means one file for as long as it is open, whatever becomes of its name. */
+  /** Prefers the descriptor, which identifies the file even after a rename or unlink. */
   #trailOf({ fd, path }: DiskFile): WriteTrail | undefined {
     return this.#uses.get(fd)?.trail ?? this.#trails.get(path);
   }
@@ -320,7 +319,7 @@ export class WriteBehind extends DiskInFront<ThreadedDisk> implements Disk {
     this.#start();
   }
 
-  /** The last hold is gone. */
+  /** Resumes writing once the last hold is released. */
   #goOn(trail: WriteTrail): void {
     if (trail.isHeld || trail.failure !== null) return;
     if (trail.isDone) this.#forget(trail);
@@ -330,7 +329,7 @@ export class WriteBehind extends DiskInFront<ThreadedDisk> implements Disk {
     }
   }
 
-  /** Somebody needs the bytes in the file: blocks until nothing holds them back. */
+  /** Resolves all holds, blocking. */
   #settle(trail: WriteTrail): void {
     for (const hold of [...trail.holds]) {
       try {
@@ -343,7 +342,7 @@ export class WriteBehind extends DiskInFront<ThreadedDisk> implements Disk {
     this.#goOn(trail);
   }
 
-  /** A write for each file; what comes while they are under way gathers for the next ones. */
+  /** Submits one write per file. Writes that arrive meanwhile are merged in the next round. */
   #start(): void {
     if (this.#isBlocking) return;
     const isFree = this.#running === 0;
@@ -371,7 +370,7 @@ export class WriteBehind extends DiskInFront<ThreadedDisk> implements Disk {
       else this.behind.writeLater(file, position, bytes, done);
       this.#running += weight;
     } catch (error) {
-      // Nobody will write them, and they were taken: whoever comes or waits is to hear of it.
+      // The writes were already accepted, so report the failure to current and future waiters.
       this.#fail(trail, error as Error);
     }
   }
@@ -427,7 +426,7 @@ export class WriteBehind extends DiskInFront<ThreadedDisk> implements Disk {
     this.#afterWrites(file, then);
   }
 
-  /** At once when everything is in the file. */
+  /** Calls `run` synchronously if nothing is buffered. */
   #afterWrites(file: DiskFile, run: (error: Error | null) => void): void {
     const trail = this.#trailOf(file);
     if (trail === undefined || trail.isDone) return run(null);
@@ -435,7 +434,7 @@ export class WriteBehind extends DiskInFront<ThreadedDisk> implements Disk {
     else this.#soon(() => run(trail.failure));
   }
 
-  /** Not again after a failure: the system would say that all is well, without the lost pages. */
+  /** Never retries a failed sync: the kernel would report success despite the lost pages. */
   #sync(file: DiskFile, done: SyncDone, sync: (told: SyncDone) => void): void {
     const failure = this.#unsyncable.get(file);
     if (failure !== undefined) return this.#soon(() => done(failure));
@@ -445,7 +444,7 @@ export class WriteBehind extends DiskInFront<ThreadedDisk> implements Disk {
     });
   }
 
-  /** Writes what waits for a file, without what waits for others. Throws what became of it. */
+  /** Flushes one file's buffered writes, blocking. Throws if any has failed. */
   #finishTrail(trail: WriteTrail | undefined): void {
     if (trail === undefined) return;
     this.#settle(trail);
@@ -477,7 +476,7 @@ export class WriteBehind extends DiskInFront<ThreadedDisk> implements Disk {
     this.#start();
   }
 
-  /** What waits for a name that is gone is written, and told, but no more to be found. */
+  /** Detaches queues from a removed path. Their writes and callbacks still complete. */
   #leave(name: string, isDue: (trail: WriteTrail) => boolean = () => true): void {
     for (const [path, trail] of this.#trails) {
       const isUnder = path === name || path.startsWith(`${name}/`);

@@ -1,27 +1,25 @@
 /**
- * Small writes that follow each other in a file, held for the rest of a turn: one call to the
- * system then does what twenty would have done. Promise: {@link WriteGather.take} gives every byte
- * that was held, in the order of each file. It writes nothing itself. Thread: its owner's.
+ * Coalesces small contiguous writes within one event loop iteration to save system calls.
+ * {@link WriteGather.take} returns all buffered bytes in file order; the caller does the I/O.
  *
- *   the first write of a turn is only noted ─▶ the next ones, right behind it, are held
- *
- * A file that is written once in a turn is therefore written at once, and no byte is copied for it.
+ * The first write to a file in an iteration is only recorded, so a file that is written once is
+ * written immediately and without a copy.
  */
 import type { DiskFile } from './disk.js';
 
-/** Larger writes gain nothing from company. */
+/** Larger writes do not benefit from coalescing. */
 const WRITE_BYTES_MAX = 16 << 10;
 const RUN_BYTES_MAX = 64 << 10;
-/** Buffers kept for the next turns. */
+/** Buffers kept for reuse. */
 const SPARES_MAX = 16;
 
 export type Held = { readonly file: DiskFile; readonly position: number; readonly bytes: Buffer };
 
 type Run = {
   readonly file: DiskFile;
-  /** Only a write that begins here belongs to it. */
+  /** The position at which the next write must start. */
   end: number;
-  /** Null while nothing is held; `length` bytes are. */
+  /** Holds `length` bytes; null while empty. */
   buffer: Buffer | null;
   length: number;
 };
@@ -36,7 +34,7 @@ export class WriteGather {
     return this.#heldBytes;
   }
 
-  /** The file was written up to `end`: what comes there may be held. */
+  /** Records a direct write that ended at `end`. A write starting there may be coalesced. */
   note(file: DiskFile, end: number): void {
     const run = this.#runs.get(file.fd);
     if (run === undefined) this.#runs.set(file.fd, { file, end, buffer: null, length: 0 });
@@ -59,7 +57,7 @@ export class WriteGather {
     this.#heldBytes += length;
   }
 
-  /** Forgets everything, and shows what was held; `bytes` are good for the call only. */
+  /** Passes all buffered writes to `write` and resets. `bytes` is valid only during the call. */
   take(write: (held: Held) => void): void {
     if (this.#runs.size === 0) return;
     if (this.#heldBytes === 0) return this.#runs.clear();
@@ -68,7 +66,7 @@ export class WriteGather {
     for (const run of runs) this.#show(run, write);
   }
 
-  /** The same for one file. */
+  /** Like {@link take}, for one file. */
   takeOf({ fd }: DiskFile, write: (held: Held) => void): void {
     const run = this.#runs.get(fd);
     if (run === undefined) return;

@@ -1,33 +1,33 @@
-/** What waits for one file, oldest first, and who waits with it. Thread: its owner's. */
+/** One file's queue of buffered writes, oldest first, and the callbacks waiting for them. */
 import { LograftError } from '../../base/errors.js';
 import type { DiskFile } from './disk.js';
 import type { WaitingCopy } from './waiting-bytes.js';
 
-/** A thread is given so much at once. */
+/** Maximum size of a merged write. */
 const WRITE_BYTES_MAX = 4 << 20;
 
 export type Piece = WaitingCopy & { readonly file: DiskFile; readonly position: number };
 
-/** Somebody for whom the pieces stay in memory; `settle`, blocking, sees to it that they may go. */
+/** Keeps the writes in memory. `settle` blocks until it is safe to issue them. */
 export type Hold = { readonly settle: () => void };
 
 type Waiter = {
-  /** Runs when so many pieces were written. */
+  /** The count of completed writes at which to run. */
   readonly after: number;
   readonly run: (error: Error | null) => void;
 };
 
 export class WriteTrail {
-  /** The first `underWay` of them are being written. */
+  /** The first {@link underWay} are being written. */
   readonly pieces: Piece[] = [];
   underWay = 0;
-  /** Its writes wait for no others, and no others for them. */
+  /** Uses the second writer thread, independently of other files. */
   isApart = false;
-  /** A write failed: the file takes nothing more. */
+  /** Set when a write fails. Later writes are rejected. */
   failure: LograftError | null = null;
-  /** While there are any, nothing is written. */
+  /** Nothing is written while a hold exists. */
   readonly holds = new Set<Hold>();
-  /** Pieces written since the trail began. */
+  /** Number of completed writes. */
   #written = 0;
   readonly #waiters: Waiter[] = [];
 
@@ -35,25 +35,24 @@ export class WriteTrail {
     return this.holds.size > 0;
   }
 
-  /** Everything is in the file. */
   get isDone(): boolean {
     return this.pieces.length === 0 && this.failure === null;
   }
 
-  /** What waits begins here. */
+  /** The lowest buffered position. */
   get writtenTo(): number {
     let end = Number.POSITIVE_INFINITY;
     for (const { position } of this.pieces) end = Math.min(end, position);
     return end;
   }
 
-  /** Behind the last piece. */
+  /** The end of the highest buffered write. */
   get end(): number {
     const ends = this.pieces.map(({ position, bytes }) => position + bytes.length);
     return Math.max(0, ...ends);
   }
 
-  /** Puts what waits over `count` bytes read at `position`; returns how many there are then. */
+  /** Overlays buffered writes on `count` bytes read at `position`. Returns the new count. */
   overlay(
     position: number,
     bytes: Uint8Array,
@@ -74,7 +73,7 @@ export class WriteTrail {
     return known;
   }
 
-  /** The oldest pieces, as many as lie one behind the other. */
+  /** The oldest contiguous writes. */
   next(): readonly Piece[] {
     const { pieces } = this;
     const { file, position, bytes } = pieces[0] as Piece;
@@ -89,27 +88,27 @@ export class WriteTrail {
     return pieces.slice(0, count);
   }
 
-  /** So many of the oldest are in the file. */
+  /** Dequeues `count` completed writes. */
   takeWritten(count: number): readonly Piece[] {
     this.#written += count;
     return this.pieces.splice(0, count);
   }
 
-  /** The bytes stay readable; nothing else of the file counts any more. */
+  /** Marks the file as failed. Buffered bytes remain readable. */
   fail(cause: Error): void {
-    // Also on a full disk: what was taken can not be refused any more.
-    const what = `what was taken cannot be written: ${cause.message}`;
+    // Even ENOSPC is fatal here, because the write was already accepted.
+    const what = `a buffered write failed: ${cause.message}`;
     const hint = 'check the disk, then restart the node';
     this.failure = new LograftError('STORAGE_FAILED', what, hint, { cause });
     this.underWay = 0;
   }
 
-  /** `run` is for when everything that waits now was written, or failed. */
+  /** Registers a callback for when all writes queued so far have completed or failed. */
   await(run: (error: Error | null) => void): void {
     this.#waiters.push({ after: this.#written + this.pieces.length, run });
   }
 
-  /** Takes who has waited long enough. */
+  /** Dequeues the callbacks that are ready to run. */
   *due(): Iterable<(error: Error | null) => void> {
     const waiters = this.#waiters;
     while (waiters[0] !== undefined) {

@@ -1,7 +1,6 @@
 /**
- * Second half of recovery: walks the segments from the first one that is not believed, and finds
- * out how far the log is whole. Changes no file; the segments it returns end where the last sound
- * batch ends. Runs once, at open, blocking.
+ * Recovery, phase two: scans from the first untrusted segment to find the valid prefix of the log.
+ * Modifies no files; the returned segments end at the last valid batch. Blocks.
  */
 import type { EpochEntry } from '../../base/position.js';
 import type { LeaderEpoch, Offset } from '../../base/units.js';
@@ -14,28 +13,28 @@ import type { Found } from './recovery-state.js';
 import type { SegmentSummary } from '../checkpoint/replica-state.js';
 import { Segment, type SegmentHome } from '../segment/segment.js';
 
-/** The end of what is whole, when more follows or should follow. */
+/** The end of the valid prefix, if data after it is corrupt or missing. */
 export type LogCut = {
   readonly kind: RecoveryCase;
   /** First offset that is lost. */
   readonly offset: Offset;
-  /** A sound batch lies somewhere behind the damage. */
+  /** A valid batch follows the corruption. */
   readonly hasSoundBehind: boolean;
 };
 
 export type ScannedLog = {
-  /** Segments whose content counts, oldest first; perhaps none. */
+  /** Segments to keep, oldest first; may be empty. */
   readonly segments: Segment[];
-  /** Segment files that lie behind the cut, or wholly below the log's start. */
+  /** Segments after the truncation point or entirely below the log start. */
   readonly doomed: Offset[];
-  /** Sealed, with bytes behind their end. */
+  /** Sealed segments with trailing bytes. */
   readonly overlong: Segment[];
   readonly cut: LogCut | null;
 };
 
 /**
- * What was synced is believed, but the newest bytes of a log are checked after any stop that was
- * not clean: they are cheap to look at, and a bit that flipped there is repaired from a peer.
+ * Synced data is trusted, except that this much of the tail is verified after an unclean shutdown.
+ * That is cheap, and a peer can repair any corruption found.
  */
 const CHECKED_BYTES = 64 << 20;
 
@@ -43,9 +42,9 @@ export type ScanOptions = {
   readonly home: SegmentHome;
   readonly found: Found;
   readonly indexIntervalBytes: number;
-  /** Segments that end behind this offset are checked in any case. */
+  /** Segments that end after this offset are always verified. */
   readonly suspectFrom?: Offset | undefined;
-  /** Behind this offset marks may be missing of which no batch tells; default: nowhere. */
+  /** After this offset, control entries may have been lost undetectably. Default: none lost. */
   readonly marksKnownTo?: Offset | undefined;
 };
 
@@ -55,7 +54,7 @@ export function scanSegments(options: ScanOptions, findings: RecoveryFinding[]):
   const { kept, doomed } = splitAtStart(found);
   const segments: Segment[] = [];
   const overlong: Segment[] = [];
-  // Without a state the first file says where the log starts.
+  // Without a state, the first segment defines the log start.
   const first = kept[0] ?? start.offset;
   let expected = found.isStateLost ? first : Math.min(first, start.offset);
   const checkedFrom = firstChecked(home, kept);
@@ -97,8 +96,8 @@ export function scanSegments(options: ScanOptions, findings: RecoveryFinding[]):
 }
 
 /**
- * Files that a removal below the log's start, or a reset, has left behind are not kept. The start
- * may have moved on since the reset, into the first file that was written after it.
+ * Separates out files left over from retention or a reset. Since the reset, the log start may have
+ * advanced into the first segment written after it.
  */
 function splitAtStart({ state, resetTo, baseOffsets }: Found) {
   const startOffset = state.start.offset;
@@ -111,7 +110,7 @@ function splitAtStart({ state, resetTo, baseOffsets }: Found) {
   return { kept, doomed: baseOffsets.filter((base) => !kept.includes(base)) };
 }
 
-/** Index of the first segment that is checked although it is on disk; see {@link CHECKED_BYTES}. */
+/** Index of the first segment to verify even if synced; see {@link CHECKED_BYTES}. */
 function firstChecked(home: SegmentHome, kept: readonly Offset[]): number {
   let bytes = 0;
   for (let i = kept.length - 1; i >= 0; i--) {
@@ -121,7 +120,7 @@ function firstChecked(home: SegmentHome, kept: readonly Offset[]): number {
   return 0;
 }
 
-/** Not null: sealed, wholly below what is on disk, and as long as the checkpoint remembers it. */
+/** Returns the summary of a sealed, fully synced segment whose size matches the checkpoint. */
 function believedSummary(
   { home, found }: ScanOptions,
   baseOffset: Offset,
@@ -129,13 +128,12 @@ function believedSummary(
   findings: RecoveryFinding[],
 ): SegmentSummary | null {
   if (nextBase === undefined || nextBase > found.state.syncedOffset) return null;
-  // What was cut there may have come back, with the length that the checkpoint remembers.
+  // Truncated data may have reappeared, with the size recorded in the checkpoint.
   if (found.truncatedAt.some((offset) => offset <= nextBase)) return null;
   const all = found.checkpoint?.segments ?? [];
   const i = all.findIndex((segment) => segment.baseOffset === baseOffset);
   const recorded = all[i];
-  // The one that was active then has grown since; its end has to be looked for. So has the end of
-  // one whose successor is not there.
+  // A segment must be scanned if it was active at the checkpoint or its successor is missing.
   const isFollowed = all[i + 1]?.baseOffset === nextBase;
   if (found.isStateLost || recorded === undefined || !isFollowed) return null;
   const fileBytes = fileBytesOf(home, baseOffset);
@@ -147,7 +145,7 @@ function believedSummary(
   return null;
 }
 
-/** It ends where the next one, at `nextBase`, begins: that was made when the log ended there. */
+/** The segment must end at `nextBase`, which was the log end when it was rolled. */
 function scanSegment(
   options: ScanOptions,
   segment: Segment,
@@ -178,7 +176,7 @@ function scanSegment(
     },
   );
   if (segment.nextOffset <= syncedOffset) segment.markSynced(segment.sizeBytes, 0);
-  // The file may be this short only in the page cache: it is synced before anybody relies on it.
+  // An earlier truncation may be only in the page cache, so force a sync of the file.
   segment.cuts += 1;
   if (result.damage === null) return null;
   const { kind, position } = result.damage;
@@ -193,7 +191,7 @@ function scanSegment(
   };
 }
 
-/** Accepts the batch that must come next: its offset follows, its epoch is what the marks say. */
+/** Checks that a batch has the next offset and matches the epoch history. */
 function judgeBatch(found: Found, nextOffset: Offset, header: BatchHeader): DamageKind | null {
   const { epochs, start } = found.state;
   if (header.baseOffset !== nextOffset) return 'hole';
@@ -201,7 +199,7 @@ function judgeBatch(found: Found, nextOffset: Offset, header: BatchHeader): Dama
   return epochDamage(epochs, start.offset, header);
 }
 
-/** Without marks each epoch begins, as far as one can know, with its first batch. */
+/** Rebuilds a lost history, assuming that each epoch starts at its first batch. */
 function learnEpoch(epochs: EpochEntry[], header: BatchHeader): DamageKind | null {
   const newest: LeaderEpoch = epochs.at(-1)?.epoch ?? -1;
   if (header.leaderEpoch < newest) return 'stale-epoch';

@@ -1,6 +1,6 @@
 /**
- * First half of recovery: whose folder is this, and what do checkpoint and write-ahead log say
- * about marks, bounds and promises? Nothing here looks at a batch. Runs once, at open, blocking.
+ * Recovery, phase one: checks which topic owns the directory, and rebuilds the replica state from
+ * the checkpoint and the state WAL. Reads no batches. Blocks.
  */
 import { LograftError } from '../../base/errors.js';
 import { type GroupKey, METADATA_GROUP } from '../../base/group.js';
@@ -34,17 +34,17 @@ import type { SequencedOp } from '../wal/state/wal-recovery.js';
 
 export type Found = {
   readonly state: ReplicaState;
-  /** The folder's checkpoint; null when there is no sound one. */
+  /** Null if missing or corrupt. */
   readonly checkpoint: Checkpoint | null;
-  /** Where the log was truncated since the checkpoint: older batches may have come back there. */
+  /** Truncations since the checkpoint. The removed batches may have reappeared. */
   readonly truncatedAt: readonly Offset[];
-  /** The log was reset to here since the checkpoint: older segments may have come back. */
+  /** The last reset since the checkpoint. The removed segments may have reappeared. */
   readonly resetTo: Offset | null;
-  /** The marks are lost; the epoch history has to be taken from the batches. */
+  /** The control entries are lost, so the epoch history must be rebuilt from the batches. */
   readonly isStateLost: boolean;
-  /** Nothing at all is left of a replica that existed. */
+  /** The replica existed, but both its state and its batches are lost. */
   readonly isFolderLost: boolean;
-  /** No batch was ever promised or is here: the write-ahead log alone knows the replica. */
+  /** No batch was ever acknowledged or stored. The replica exists only in the state WAL. */
   readonly isBare: boolean;
   /** Base offsets of the log files. */
   readonly baseOffsets: readonly Offset[];
@@ -70,7 +70,7 @@ export function findReplica(options: FindOptions, findings: RecoveryFinding[]): 
   const opSequence = checkpoint?.state.opSequence ?? 0;
   const ops = wal.ops(group).filter(({ sequence }) => sequence > opSequence);
   const hasLog = hasBatches(disk, directory, baseOffsets);
-  // The first operation of a replica has number 1: without a checkpoint it must be there.
+  // Without a checkpoint, the WAL must hold all operations from sequence number 1.
   const isWhole = checkpoint !== null || ops[0]?.sequence === 1 || wal.sequence(group) === 0;
   const isDamaged = checkpoint === null && hasCheckpoint;
   const isStateLost = !isWhole || isDamaged;
@@ -93,8 +93,8 @@ export function findReplica(options: FindOptions, findings: RecoveryFinding[]): 
 }
 
 /**
- * Whose folder this is; null when it does not say. The checkpoint is believed before the file that
- * is there for it, which has no checksum.
+ * The topic that owns a directory, or null. Prefers the checkpoint to `partition.metadata`, which
+ * has no checksum.
  */
 export function folderOwner(disk: Disk, directory: string): TopicId | null {
   const checkpoint = readCheckpoint(disk, `${directory}/${REPLICA_STATE}`);
@@ -105,7 +105,7 @@ function lastReset(before: Offset | null, { op }: SequencedOp): Offset | null {
   return op.kind === 'reset' ? op.to.offset : before;
 }
 
-/** The name under which a folder that belongs to somebody else is kept. */
+/** Renames a directory that belongs to another topic, and returns its new path. */
 export function moveAside(disk: Disk, directory: string): string {
   const owner = folderOwner(disk, directory) ?? 'unknown';
   let target = withFolderSuffix(directory, `.${owner}-stray`);
@@ -142,24 +142,24 @@ function checkOwner(
   const isNamed = names.includes(PARTITION_METADATA);
   const named = isNamed ? readPartitionTopicId(disk, directory) : null;
   const owner = checkpoint?.topicId ?? named;
-  // A folder is named on disk before anything in it is acknowledged, so one without a name
-  // and with batches is not ours; but no other topic can have the metadata group's.
+  // The topic id is synced before any acknowledgement, so batches without one are foreign. The
+  // metadata log is exempt, since no other topic can use its directory.
   const isUnnamed = owner === null && topicId !== METADATA_GROUP.topicId;
   const isForeign = isUnnamed && hasBatches(disk, directory, segmentOffsets(names));
   if (isForeign || (owner !== null && owner !== topicId)) {
     throw new LograftError(
       'DIRECTORY_FOREIGN',
       `${directory} belongs to topic ${owner ?? 'unknown'}, expected ${topicId}`,
-      'it is moved aside and kept; remove it when nobody misses it',
+      'the directory is renamed and kept; remove it if its data is not needed',
     );
   }
   const isBare = names.every((name) => name === PARTITION_METADATA);
   if (named === topicId) {
-    // Without a checkpoint nothing proves that the name is more than a page that was not written.
+    // Without a checkpoint, the file may exist only in the page cache.
     if (!isBare && checkpoint === null) syncPartitionMetadata(disk, directory, topicId);
     return;
   }
-  // Of a folder without a batch nothing is promised: its name may not have been written.
+  // In an empty directory the file may never have been synced, so it is not a finding.
   if (named !== null || (isNamed && !isBare)) {
     findings.push({ kind: 'name-restored', detail: named ?? 'unreadable' });
   }

@@ -1,54 +1,54 @@
 /**
- * Opens a replica's folder after a stop of any kind. Two promises. What was acknowledged is either
- * there afterwards or the replica says it is *forgetful*: it neither votes nor counts until a
- * leader elected without it has brought it up to date. And a process that was killed, with its page
- * cache kept, is never forgetful. Runs once, at open, blocking; reads before it changes anything.
+ * Recovers a replica's directory after any kind of shutdown. Runs once at open, blocks, and reads
+ * before it modifies anything.
  *
- * "Promised": everything below was told durable, as the WAL and the checkpoint remember; they may
- * lag behind the last sync. The marks decide which epoch a batch must have; the log file decides
- * how far the marks count. F is the first offset that is lost.
+ * Afterwards either all acknowledged data is present or the replica is *recovering*: it neither
+ * votes nor counts toward a quorum until a leader elected without it has caught it up. A process
+ * crash that preserves the page cache never makes a replica recovering.
  *
- *  case                  | what is seen                            | what is done       | forgetful
- *  ----------------------|-----------------------------------------|--------------------|----------
- *  clean-stop            | checkpoint says closed, sizes match     | nothing is scanned | no
- *  torn-tail             | the last batch is cut short             | cut at F           | rule 1, 2
- *  zero-tail             | zeros to the end                        | cut at F           | rule 1, 2
- *  bad-crc-last          | checksum of the last batch              | cut at F           | rule 1, 2
- *  bad-crc-middle        | checksum or header, batches behind      | cut at F           | rule 1, 2
- *  hole                  | an offset that does not follow          | cut at F           | rule 1, 2
- *  stale-epoch           | an epoch below what the marks say       | cut at F           | rule 1, 2
- *  truncate-replayed     | the same, and a truncation explains it  | cut at F           | rule 1
- *  unknown-epoch         | an epoch whose mark did not survive     | cut at F           | rule 1
- *  unknown-marks         | `cached`, power was lost, and batches   | cut at F           | as below
- *                        |   behind the last word of the WAL       |                    |
- *  segment-missing       | a log file is not there                 | cut at F           | rule 1, 2
- *  segment-short         | a sealed file is shorter than recorded  | scanned, then as it| rule 1, 2
- *  synced-bytes-missing  | the log ends below what was promised    | ends there         | yes
- *  mark-beyond-end       | a mark behind the end of the batches    | mark dropped       | no
- *  offset-index-rebuilt  | .index missing, cut, ahead, or garbage  | rebuilt from log   | no
- *  time-index-rebuilt    | the same of .timeindex                  | rebuilt from log   | no
- *  left-over-bytes       | a sealed file goes on where the next    | cut there          | no
- *                        |   one begins                            |                    |
- *  left-over-file        | .tmp, .swap, an index without its log   | removed            | no
- *  name-restored         | partition.metadata names another topic  | rewritten          | no
- *                        |   than the checkpoint, which is ours    |                    |
- *  state-lost            | no sound checkpoint, but batches        | history from batches| yes
- *  folder-lost           | the WAL knows the replica, no folder    | starts empty       | yes
- *  page-cache-lost       | power was lost, and acknowledgements    | as the cases above | yes
- *                        |   rested on the page cache (`cached`)   |                    |
- *  batches-lost          | the log of all batches was damaged      | as the cases above | yes
- *  (no case)             | nothing, and the group is older         | starts empty       | yes
- *  (throws)              | the folder is another topic's           | DIRECTORY_FOREIGN  |
+ * `promisedOffset` is the offset reported as durable, as recorded in the WAL and the checkpoint; it
+ * may lag the last sync. Control entries determine each batch's epoch, and the segments determine
+ * which control entries survive. F is the first lost offset.
  *
- *  Rule 1: F lies below what was promised.
- *  Rule 2: the damage is not what the stop explains. A kill explains only a last batch that is cut
- *          short. A power cut explains any tail, as long as no sound batch lies behind the damage.
+ *  case                 | condition                               | action            | recovering
+ *  ---------------------|-----------------------------------------|-------------------|-----------
+ *  clean-stop           | checkpoint is closed, sizes match       | no scan           | no
+ *  torn-tail            | the last batch is incomplete            | truncate at F     | rule 1, 2
+ *  zero-tail            | zeros to the end of the file            | truncate at F     | rule 1, 2
+ *  bad-crc-last         | bad checksum in the last batch          | truncate at F     | rule 1, 2
+ *  bad-crc-middle       | bad checksum or header, batches follow  | truncate at F     | rule 1, 2
+ *  hole                 | offsets are not contiguous              | truncate at F     | rule 1, 2
+ *  stale-epoch          | epoch older than the history requires   | truncate at F     | rule 1, 2
+ *  truncate-replayed    | the same, explained by a truncation     | truncate at F     | rule 1
+ *  unknown-epoch        | the epoch's control entry was lost      | truncate at F     | rule 1
+ *  unknown-marks        | page-cache-lost, and batches follow     | truncate at F     | yes
+ *                       |   the last state WAL record             |                   |
+ *  segment-missing      | a log file is missing                   | truncate at F     | rule 1, 2
+ *  segment-short        | a sealed file is shorter than recorded  | scan it           | rule 1, 2
+ *  synced-bytes-missing | the log ends below promisedOffset       | end there         | yes
+ *  mark-beyond-end      | a control entry is past the last batch  | drop the entry    | no
+ *  offset-index-rebuilt | .index is missing or invalid            | rebuild           | no
+ *  time-index-rebuilt   | .timeindex is missing or invalid        | rebuild           | no
+ *  left-over-bytes      | a sealed file overlaps the next one     | truncate the file | no
+ *  left-over-file       | .tmp, .swap, an index without its log   | remove            | no
+ *  name-restored        | partition.metadata has the wrong topic, | rewrite           | no
+ *                       |   but the checkpoint has the right one  |                   |
+ *  state-lost           | batches without a valid checkpoint      | rebuild history   | yes
+ *  folder-lost          | replica is in the WAL, no directory     | start empty       | yes
+ *  page-cache-lost      | power failure with `cached` durability  | as above          | yes
+ *  batches-lost         | the data WAL is corrupt                 | as above          | yes
+ *  (no case)            | new replica of an existing Raft group   | start empty       | yes
+ *  (throws)             | the directory is another topic's        | DIRECTORY_FOREIGN |
  *
- * Bytes behind what is known to be synced are written once more: a sync may have failed before, and
- * then they are in the page cache, marked clean, and no later sync would bring them to the disk.
+ *  Rule 1: F is below promisedOffset.
+ *  Rule 2: the shutdown does not explain the corruption. A crash explains only an incomplete last
+ *          batch. A power failure explains any bad tail that no valid batch follows.
  *
- * A forgetful replica first makes that fact durable, then saves the bytes it gives up beside the
- * segment (`….log.<position>.cut`), then cuts.
+ * Data past the synced offset is rewritten. An earlier failed sync may have left its pages marked
+ * clean, in which case no later sync would write them.
+ *
+ * A recovering replica first persists that flag, then saves the discarded bytes next to the segment
+ * (`….log.<position>.cut`), then truncates.
  */
 import type { GroupKey } from '../../base/group.js';
 import { type Position, comparePositions, formatPosition } from '../../base/position.js';
@@ -93,7 +93,7 @@ export type RecoveredReplica = {
   readonly findings: RecoveryFinding[];
   /** Everything before it is durable, as the topic's durability defines it. */
   readonly synced: Position;
-  /** Highest promise that the checkpoint on disk holds. */
+  /** The `promisedOffset` of the checkpoint on disk. */
   readonly checkpointPromise: Offset;
   readonly isClean: boolean;
 };
@@ -122,8 +122,8 @@ export function recoverReplica(options: RecoveryOptions): RecoveredReplica {
 }
 
 /**
- * A log-start mark of a `cached` topic is not waited for, so a power cut may take it and leave what
- * came behind it, whose places would all be wrong. In the first segment of a log it is waited for.
+ * A `cached` topic does not sync log-start entries, except in its first segment. A power failure
+ * can lose such an entry but keep later batches, whose positions would then be wrong.
  */
 function marksKnownIn(
   { isPageCacheLost, config }: RecoveryOptions,
@@ -135,7 +135,7 @@ function marksKnownIn(
   return mayMiss ? state.promisedOffset : undefined;
 }
 
-/** It need not be durable: without this word the replica is as new as it was. */
+/** Needs no sync: if these records are lost, the replica is new again at the next open. */
 function beLate({ wal, group }: RecoveryOptions, state: ReplicaState): void {
   for (const op of [{ kind: 'forgetful', isForgetful: true }, { kind: 'late' }] as const) {
     wal.append(group, op);
@@ -143,7 +143,7 @@ function beLate({ wal, group }: RecoveryOptions, state: ReplicaState): void {
   }
 }
 
-/** The segments as the checkpoint describes them, when the folder still looks like that. */
+/** Returns the checkpoint's segments if the directory still matches it. */
 function adoptClean({ disk, home }: RecoveryOptions, found: Found): Segment[] | null {
   const { checkpoint, isStateLost, baseOffsets, truncatedAt, resetTo } = found;
   if (found.isBare) return [bareSegment(home)];
@@ -167,7 +167,7 @@ function adoptClean({ disk, home }: RecoveryOptions, found: Found): Segment[] | 
   });
 }
 
-/** Brings folder and state to what the scan found; everything that changes a file is here. */
+/** Applies the result of the scan to the files and the replica state. */
 class Repair {
   readonly #o: RecoveryOptions;
   readonly #found: Found;
@@ -216,7 +216,7 @@ class Repair {
     };
   }
 
-  /** Why the replica cannot vouch for what it has; empty when it can. */
+  /** The reasons why acknowledged data may be lost; empty if there are none. */
   #reasons(cut: LogCut | null): string[] {
     const { isPageCacheLost, areBatchesLost, config } = this.#o;
     const { promisedOffset, endMarks } = this.#state;
@@ -235,7 +235,7 @@ class Repair {
     return reasons;
   }
 
-  /** The marks are gone: what the batches told becomes the state, and the old words are void. */
+  /** Checkpoints the state rebuilt from the batches and drops the old WAL records. */
   #replaceState(): void {
     const { disk, directory, topicId, wal, group } = this.#o;
     const state = this.#state;
@@ -274,7 +274,7 @@ class Repair {
     this.#removeDoomed();
   }
 
-  /** What is given up without proof that nobody needs it stays on the disk, for a human. */
+  /** Saves discarded bytes that may have been acknowledged, for manual recovery. */
   #saveTail(segment: Segment, fileBytes: number): void {
     const { disk } = this.#o;
     const from = segment.sizeBytes;
@@ -288,7 +288,7 @@ class Repair {
 
   #removeDoomed(): void {
     const { disk, home, wal } = this.#o;
-    // This process may have moved the log's start, and closed the log before that was durable.
+    // This process may have advanced the log start and closed the log before that was synced.
     if (this.#scanned.doomed.length > 0) wal.flushNow();
     for (const base of this.#scanned.doomed) {
       for (const suffix of ['log', 'index', 'timeindex']) {
@@ -299,7 +299,7 @@ class Repair {
     }
   }
 
-  /** The log needs an active segment, and cannot end in front of where it starts. */
+  /** Ensures that the log has an active segment and does not end before its start. */
   #openEnd(): Segment[] {
     const { home } = this.#o;
     const { start } = this.#state;
@@ -313,7 +313,7 @@ class Repair {
     return [empty];
   }
 
-  /** After a loss of the page cache what was read came from the disk itself. */
+  /** Not needed after a page cache loss, when the scan has read from the disk itself. */
   #rewriteUnproven(segments: readonly Segment[]): void {
     const { config, isPageCacheLost } = this.#o;
     const { isStateLost } = this.#found;
@@ -327,7 +327,7 @@ class Repair {
     }
   }
 
-  /** Marks behind the last batch that is left did not become true. */
+  /** Drops control entries past the last surviving batch. */
   #cutMarks(endOffset: Offset): void {
     const state = this.#state;
     const beyond = state.marks.find(({ at }) => at.offset > endOffset);
@@ -356,7 +356,7 @@ class Repair {
   }
 }
 
-/** The only one of a replica that has no batch yet. */
+/** The segment of a replica that has no batches yet. */
 function bareSegment(home: SegmentHome): Segment {
   const segment = new Segment(home, 0);
   segment.hasFiles = false;
@@ -365,7 +365,7 @@ function bareSegment(home: SegmentHome): Segment {
 
 const COPY_BYTES = 1 << 20;
 
-/** Bytes of a segment's file to a place in the same file or another one. */
+/** Copies a range of a segment to the same file or another one. */
 function copyBytes(
   disk: Disk,
   { file }: Segment,
@@ -381,7 +381,7 @@ function copyBytes(
   }
 }
 
-/** Rule 2 of the table: is the damage what this kind of stop leaves behind? */
+/** Rule 2: whether this kind of shutdown can cause the corruption. */
 function isExplained({ kind, hasSoundBehind }: LogCut, isPageCacheLost: boolean): boolean {
   if (kind === 'unknown-epoch' || kind === 'unknown-marks') return true;
   if (kind === 'truncate-replayed') return true;

@@ -1,7 +1,6 @@
 /**
- * Decides what of a leader's bytes may take the place of damaged ones. The same offset and epoch
- * name the same bytes on every replica, so a batch that is committed there fits here exactly, and
- * whatever is written is either that or nothing. Changes no file. Thread: the shard's.
+ * Validates batches fetched from the leader to replace corrupt ones. Replicas are byte-identical at
+ * the same offset and epoch, so a committed batch must fit exactly. Modifies no files.
  */
 import type { FilePosition, Offset } from '../../base/units.js';
 import { crc32c } from '../../native/crc32c.js';
@@ -17,25 +16,24 @@ import { epochDamage } from '../epoch-history.js';
 import type { LogView } from '../log-reader.js';
 import type { Segment } from '../segment/segment.js';
 
-/** What became of a leader's bytes. */
 export type Mended =
-  /** So many of them are in place, up to the offset. */
+  /** `bytes` bytes are repaired, up to `nextOffset`. */
   | { readonly kind: 'mended'; readonly bytes: number; readonly nextOffset: Offset }
-  /** The first batch is damaged there, too. */
+  /** The leader's copy of the first batch is corrupt too. */
   | { readonly kind: 'unsound' }
-  /** They are not what was here. */
+  /** The batches do not match this log. */
   | { readonly kind: 'unfit' };
 
-/** Where the damage begins. */
+/** The start of the corruption. */
 export type Gap = {
   readonly segment: Segment;
   readonly position: FilePosition;
   readonly offset: Offset;
-  /** Nothing is taken that ends behind this. */
+  /** Batches that end after this offset are not used. */
   readonly committed: Offset;
 };
 
-/** Whole batches at the front of `bytes` that belong into the gap, or behind it. */
+/** Finds the prefix of `bytes` that can be written at the start of the corruption. */
 export function soundBytes({ state }: LogView, gap: Gap, bytes: Uint8Array): Mended {
   const { segment, position, committed } = gap;
   const header = emptyHeader();

@@ -1,12 +1,11 @@
 /**
- * Looks through the segments that a log had when a pass began, a piece at a time, newest first, and
- * finds bytes that changed while nobody looked: disks do that, and sendfile does not look. What
- * looks is another thread, for a cold disk keeps its reader waiting. A pass stands still at the
- * first damage until the right bytes are there, and then looks at them, too. Indexes are derived:
- * they are made anew at once. Thread: the shard's.
+ * Detects silent corruption, which sendfile would pass on unchecked. A pass verifies the segments
+ * that existed at its start, newest first and in chunks. Reads run on another thread because cold
+ * data is slow to read. A pass pauses at the first corrupt batch until it is repaired. Corrupt
+ * indexes are rebuilt immediately. Driven from the shard thread.
  *
- *   looking ──damage──▶ standing still ──{@link LogScrub.mend}──▶ looking, from the same batch on
- *      └──nothing is left──▶ done                └── or the log is opened anew, without belief
+ *   scanning ──corruption──▶ paused ──{@link LogScrub.mend}──▶ scanning, from the same batch
+ *      └──▶ done               └──▶ or the log is reopened with `suspectFrom`
  */
 import { LograftError } from '../../base/errors.js';
 import type { FilePosition, Offset } from '../../base/units.js';
@@ -20,10 +19,10 @@ import { OFFSET_ENTRY_BYTES, TIME_ENTRY_BYTES } from '../segment/index-file.js';
 import { segmentPath } from '../segment/names.js';
 import type { Segment } from '../segment/segment.js';
 
-/** The batch that must begin at `offset` is not what was appended there. */
+/** The batch at `offset` is corrupt. */
 export type ScrubFinding = { readonly kind: DamageKind; readonly offset: Offset };
 
-/** `bytes`: about so many were looked at. */
+/** `bytes` is the approximate amount scanned. */
 export type LookDone = (error: Error | null, bytes: number) => void;
 
 const NOWHERE = { offsetEntry: 0, timeEntry: 0 };
@@ -31,22 +30,22 @@ const NOWHERE = { offsetEntry: 0, timeEntry: 0 };
 export class LogScrub {
   readonly #view: LogView;
   readonly #health: LogHealth;
-  /** What is to be looked at, the newest last; the last one is under way. */
+  /** Remaining segments, oldest first. The last one is being scanned. */
   #left: Segment[];
   #position: FilePosition = 0;
-  /** How long the segment under way was when it was begun. */
+  /** The size of the current segment when its scan started. */
   #limit: FilePosition = 0;
   #nextOffset: Offset = 0;
-  /** Next entries of the indexes to compare; null: those of this segment are not looked at. */
+  /** The next index entries to compare, or null to skip this segment's indexes. */
   #entries: typeof NOWHERE | null = NOWHERE;
-  /** A segment that was cut since is begun anew. */
+  /** The segment's truncation count. Its scan restarts if this changes. */
   #cuts = -1;
-  /** Grows until the batch at hand fits. */
+  /** Chunk size multiplier, doubled until the current batch fits. */
   #stretch = 1;
   #finding: ScrubFinding | null = null;
-  /** Somebody came upon damage here: it is looked for first, then everything. */
+  /** An offset reported as corrupt, which is checked before the full pass. */
   #searched: Offset | null = null;
-  /** A look that was under way when the pass was begun anew comes to nothing. */
+  /** Identifies the pass, so that results from before a restart are ignored. */
   #pass = 0;
 
   constructor(view: LogView, health: LogHealth) {
@@ -55,12 +54,12 @@ export class LogScrub {
     this.#left = [...view.segments];
   }
 
-  /** Nothing is left to look at, or there is damage in the way. */
+  /** The pass is complete or paused. */
   get isDone(): boolean {
     return this.#left.length === 0 || this.#finding !== null;
   }
 
-  /** The damage at which the pass stands still. */
+  /** The corruption at which the pass is paused. */
   get finding(): ScrubFinding | null {
     return this.#finding;
   }
@@ -69,14 +68,14 @@ export class LogScrub {
     return this.#searched !== null && this.#finding === null;
   }
 
-  /** Begins another pass, over what the log has now. */
+  /** Starts a new pass over the current segments. */
   restart(): void {
     this.#left = [...this.#view.segments];
     this.#forget();
     this.#searched = null;
   }
 
-  /** Looks for damage in the batch that holds `offset` before anything else. */
+  /** Checks the batch that contains `offset` first. */
   search(offset: Offset): void {
     const { segments } = this.#view;
     const segment = segments.findLast(({ baseOffset }) => baseOffset <= offset);
@@ -87,8 +86,8 @@ export class LogScrub {
   }
 
   /**
-   * Begins to look at about so many bytes more; `done` runs later. False when there is nothing to
-   * look at. Throws STORAGE_FAILED.
+   * Starts verifying about `bytesMax` more bytes and calls `done` asynchronously. Returns false if
+   * there is nothing to verify. Throws STORAGE_FAILED.
    */
   look(bytesMax: number, done: LookDone): boolean {
     while (!this.isDone) {
@@ -106,9 +105,9 @@ export class LogScrub {
   }
 
   /**
-   * Puts committed batches of a leader in the place of the damaged ones, byte for byte what was
-   * there: nothing else of the log is touched, whatever becomes of the write. None is taken that
-   * ends behind `committed`, this replica's own watermark. Throws STORAGE_FAILED.
+   * Overwrites corrupt batches in place with the leader's identical copies, so even a failed write
+   * affects nothing else. Uses only batches up to `committed`, this replica's high watermark.
+   * Throws STORAGE_FAILED.
    */
   mend(bytes: Uint8Array, committed: Offset): Mended {
     const segment = this.#left.at(-1);
@@ -118,7 +117,7 @@ export class LogScrub {
     const mended = soundBytes(this.#view, room, bytes);
     if (mended.kind !== 'mended') return mended;
     const { disk } = this.#view.home;
-    this.#health.change('mend', () => {
+    this.#health.change('repair', () => {
       disk.writeAt(segment.file, this.#position, bytes, 0, mended.bytes);
       const release = segment.hold();
       disk.syncLater(segment.file, (error) => {
@@ -163,7 +162,7 @@ export class LogScrub {
     });
   }
 
-  /** Also of what is read here to make an index anew. */
+  /** Also catches read errors from an index rebuild. */
   #failureOf(take: () => void): Error | null {
     try {
       this.#health.read(take);
@@ -181,12 +180,12 @@ export class LogScrub {
   #take(segment: Segment, report: BatchReport, to: FilePosition): void {
     const { epochs, start } = this.#view.state;
     const expected = epochOfOffset(epochs, report.nextOffset - 1);
-    // Below the log's start the history may have been forgotten.
+    // The history may be pruned below the log start.
     const hasEpoch = report.epoch !== -1 && report.nextOffset > start.offset;
     if (hasEpoch && report.epoch !== expected) {
       return this.#stop(report.epoch < expected ? 'stale-epoch' : 'unknown-epoch');
     }
-    // The piece may end inside a batch, and even inside its first one.
+    // The chunk may end inside a batch, even its first one.
     this.#stretch = report.end === this.#position ? this.#stretch * 2 : 1;
     this.#position = report.end;
     this.#nextOffset = report.nextOffset;
@@ -201,7 +200,7 @@ export class LogScrub {
     if (!isOffsetIndexSound || !isTimeIndexSound) this.#rebuild(segment);
   }
 
-  /** Entries that are left when the segment has ended are about nothing. */
+  /** Rebuilds the indexes if they have entries past the end of the segment. */
   #compareEnds(segment: Segment): void {
     const { disk } = this.#view.home;
     if (this.#entries === null || segment.sizeBytes !== this.#limit) return;
@@ -213,7 +212,7 @@ export class LogScrub {
     if (!isWhole) this.#rebuild(segment);
   }
 
-  /** What is made of the log now is right, or the damage in the way is found next. */
+  /** If a corrupt batch prevents the rebuild, the scan finds it next. */
   #rebuild(segment: Segment): void {
     this.#entries = null;
     segment.tryRebuildIndexes(this.#view.indexIntervalBytes);
@@ -243,7 +242,7 @@ export class LogScrub {
   }
 
   #next(): void {
-    // What was searched is not there: everything is looked at.
+    // The reported corruption was not found, so scan the whole log.
     if (this.#searched !== null) return this.restart();
     this.#left.pop();
     this.#cuts = -1;

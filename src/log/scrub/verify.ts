@@ -1,6 +1,6 @@
 /**
- * Looks at log files without opening a log: `log verify` and `log dump`. Streams, so that a file of
- * any size takes little memory; changes nothing; trusts no byte. Thread: the caller's.
+ * Inspects segment files offline for `log verify` and `log dump`. Read-only and streaming, and
+ * treats all input as untrusted. The reports are printed as JSON, so their keys are public.
  */
 import type { FilePosition, LeaderEpoch, Offset, WallMs } from '../../base/units.js';
 import { type BatchHeader, nextOffsetOf } from '../../records/batch.js';
@@ -14,9 +14,9 @@ export type FileDamage = { readonly position: FilePosition; readonly kind: Damag
 export type FileReport = {
   readonly file: string;
   readonly batches: number;
-  /** Of the first batch; the file's name, or -1, when there is none. */
+  /** Offset of the first batch. Without batches, taken from the file name, or -1. */
   readonly baseOffset: Offset;
-  /** Behind the last batch; equals baseOffset when there is none. */
+  /** Offset after the last batch; equals baseOffset if there is none. */
   readonly nextOffset: Offset;
   readonly bytes: number;
   readonly damage: readonly FileDamage[];
@@ -36,7 +36,7 @@ export type BatchReport = {
   readonly producerId: number;
   readonly producerEpoch: number;
   readonly baseSequence: number;
-  /** As the header says; it was checked. */
+  /** The verified checksum from the header. */
   readonly crc: number;
   readonly records?: readonly RecordReport[];
 };
@@ -51,7 +51,7 @@ export type RecordReport = {
 };
 
 export type VerifyOptions = {
-  /** Called for each sound batch, in order. */
+  /** Called for each valid batch, in order. */
   readonly onBatch?: (batch: BatchReport) => void;
   /** Read the records too; a compressed batch needs {@link decompress}. */
   readonly hasRecords?: boolean;
@@ -59,10 +59,10 @@ export type VerifyOptions = {
 };
 
 const FILE_NAME = /(?:^|\/)(\d{20})\.log$/;
-/** Places of damage listed of one file; a file of garbage has no end of them. */
+/** Limit on the corrupt locations reported per file. */
 const DAMAGE_MAX = 100;
 
-/** Checks the `.log` files of a partition's folder, also that each goes on where the last ended. */
+/** Verifies a partition directory's `.log` files, and that their offsets are contiguous. */
 export function verifyFolder(disk: Disk, directory: string, options: VerifyOptions = {}) {
   const reports: FileReport[] = [];
   for (const baseOffset of segmentOffsets(disk.list(directory))) {
@@ -99,7 +99,7 @@ class FileCheck {
   #baseOffset: Offset = -1;
   #nextOffset: Offset = -1;
   #leaderEpoch: LeaderEpoch = -1;
-  /** Behind damage offsets cannot follow on. */
+  /** Suppresses the continuity check for the first batch after corruption. */
   #isBehindDamage = false;
 
   constructor(disk: Disk, file: DiskFile, bytes: number, options: VerifyOptions) {
@@ -128,7 +128,7 @@ class FileCheck {
     };
   }
 
-  /** Scans up to the next damage; returns where the next sound batch begins, or null. */
+  /** Scans to the next corruption. Returns the position of the next valid batch, or null. */
   #scanFrom(from: FilePosition): FilePosition | null {
     const { damage } = scanBatches(this.#disk, this.#file, from, this.#bytes, 0, (header, at) => {
       const kind = this.#isBehindDamage ? null : this.#contextFault(header);

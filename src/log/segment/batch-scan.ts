@@ -1,6 +1,6 @@
 /**
- * Reads a log file that nobody vouches for: batch by batch, checksum by checksum, with a bounded
- * buffer whatever a length field claims. Recovery and `log verify` share it. Thread: the caller's.
+ * Scans an untrusted segment file and verifies its checksums. Memory use is bounded regardless of
+ * length fields. Used by recovery and `log verify`.
  */
 import type { FilePosition, Offset } from '../../base/units.js';
 import { crc32c } from '../../native/crc32c.js';
@@ -14,7 +14,7 @@ import {
 } from '../../records/batch.js';
 import type { Disk, DiskFile } from '../disk/disk.js';
 
-/** What is wrong with the bytes at a place; the first four are seen without any context. */
+/** The first four kinds are detectable from the batch alone. */
 export type DamageKind =
   | 'torn-tail'
   | 'zero-tail'
@@ -27,7 +27,7 @@ export type DamageKind =
 
 export type Damage = { readonly position: FilePosition; readonly kind: DamageKind };
 
-/** Judges a batch whose own bytes are sound; null accepts it, a kind ends the scan. */
+/** Checks a well-formed batch in context. Returns null to accept it, or a kind to stop. */
 export type JudgeBatch = (header: BatchHeader, filePosition: FilePosition) => DamageKind | null;
 
 export type ScanResult = {
@@ -40,7 +40,7 @@ const WINDOW_BYTES_MAX = 256 << 10;
 const MAGIC_AT = 16;
 const MAGIC = 2;
 
-/** A window onto a file that moves with the reader. */
+/** A sliding read buffer over a file. */
 class Window {
   readonly #disk: Disk;
   readonly #file: DiskFile;
@@ -56,7 +56,7 @@ class Window {
     this.bytes = Buffer.allocUnsafe(Math.max(0, Math.min(WINDOW_BYTES_MAX, end - from)));
   }
 
-  /** Index in `bytes` of a range of the file; false when it does not fit or the file is shorter. */
+  /** Loads a range. Returns false if it exceeds the buffer or the file. */
   has(position: FilePosition, length: number): boolean {
     const size = this.bytes.length;
     if (length > size || position + length > this.#end) return false;
@@ -73,7 +73,7 @@ class Window {
     return position - this.#start;
   }
 
-  /** Bytes in the window from `position` on. */
+  /** The file position at which the buffered data ends. */
   get stop(): FilePosition {
     return this.#stop;
   }
@@ -92,8 +92,7 @@ class Window {
 }
 
 /**
- * Scans `[from, end)`. Checksums are only looked at from `checksumsFrom` on. Stops at the first
- * damage.
+ * Scans `[from, end)` up to the first corruption. Verifies checksums from offset `checksumsFrom`.
  */
 export function scanBatches(
   disk: Disk,
@@ -118,7 +117,7 @@ export function scanBatches(
   return { end: position, damage: null };
 }
 
-/** Where the first sound batch with an offset of at least `minOffset` begins behind `position`. */
+/** Finds the first valid batch after `position` with a base offset of at least `minOffset`. */
 export function findSoundBatch(
   disk: Disk,
   file: DiskFile,
@@ -133,7 +132,7 @@ export function findSoundBatch(
     const magic = window.bytes.indexOf(MAGIC, window.indexOf(at) + MAGIC_AT);
     const candidate = magic < 0 ? -1 : at + magic - MAGIC_AT - window.indexOf(at);
     if (candidate < 0 || candidate + BATCH_HEADER_BYTES > window.stop) {
-      // Nothing in the rest of the window: go on where a header could still begin.
+      // No candidate in this window. Continue where a header could straddle its end.
       at = Math.max(at + 1, window.stop - BATCH_HEADER_BYTES + 1);
       continue;
     }

@@ -1,7 +1,6 @@
 /**
- * Walks over the batch headers of a log file with small positioned reads, never the whole file in
- * memory. Batches lie one behind the other (recovery has seen to it); it says CORRUPT where they do
- * not, for bytes may change later. Thread: the caller's.
+ * Iterates over a recovered segment's batch headers with small positional reads. Throws CORRUPT if
+ * the batches are no longer contiguous.
  */
 import { LograftError } from '../../base/errors.js';
 import type { FilePosition } from '../../base/units.js';
@@ -19,7 +18,7 @@ import type { Boundary } from '../log-types.js';
 /** Called with a header that is only valid during the call; false ends the walk. */
 export type VisitBatch = (header: BatchHeader, filePosition: FilePosition) => boolean;
 
-/** Small enough for the pool of Node's buffers: one of its own costs more than the read. */
+/** Fits Node's Buffer pool. A separate allocation would cost more than the read. */
 const FIRST_READ_BYTES_MAX = 2 << 10;
 const READ_BYTES_MAX = 256 << 10;
 
@@ -44,7 +43,7 @@ export function walkBatches(
   let nextOffset = 0;
   while (position < end.filePosition) {
     if (position + BATCH_HEADER_BYTES > bufferEnd) {
-      // Small batches: the last read was used up batch by batch, so read more at once.
+      // The batches are small, so read more at a time.
       const isDense = position < bufferEnd + BATCH_HEADER_BYTES && position > from;
       if (isDense && buffer.length < READ_BYTES_MAX) {
         buffer = Buffer.allocUnsafe(buffer.length * 4);
@@ -65,7 +64,7 @@ export function walkBatches(
   return position;
 }
 
-/** The header of a batch at a place where one may begin; null when there is none. */
+/** Returns the batch header at `filePosition`, or null if there is no plausible one. */
 export function headerAt(
   disk: Disk,
   file: DiskFile,

@@ -1,7 +1,7 @@
 /**
- * A segment's sparse indexes in Kafka's format: entries of fixed size, big-endian, in rising order,
- * held in memory as the bytes they are on disk and written out lazily. Derived data: whoever loads
- * one checks it and rebuilds it from the log when in doubt.
+ * A segment's sparse indexes in Kafka's format: fixed-size, big-endian entries in ascending order.
+ * They are kept in memory in that format and flushed lazily. Indexes are validated on load and
+ * rebuilt from the log if invalid.
  *
  *   .index       | offset − baseOffset (4) | file position (4) |   offset = last of the batch there
  *   .timeindex   | timestamp (8) | offset − baseOffset (4) |       largest timestamp up to there
@@ -16,7 +16,7 @@ export const TIME_ENTRY_BYTES = 12;
 const FIRST_ENTRIES = 32;
 const NO_BYTES = Buffer.alloc(0);
 
-/** Entries as bytes; what both kinds of index share. */
+/** Entry storage shared by both index types. */
 class EntryFile {
   readonly #directory: string;
   readonly #baseOffset: Offset;
@@ -24,9 +24,9 @@ class EntryFile {
   readonly entryBytes: number;
   bytes: Buffer = NO_BYTES;
   count = 0;
-  /** Entries at the front of the file that are as they are here. */
+  /** Number of leading entries in the file that match memory. */
   #written = 0;
-  /** Entries the file has in all. */
+  /** Total number of entries in the file. */
   #onDisk = 0;
 
   constructor(directory: string, baseOffset: Offset, suffix: string, entryBytes: number) {
@@ -40,7 +40,7 @@ class EntryFile {
     return segmentPath(this.#directory, this.#baseOffset, this.#suffix);
   }
 
-  /** Room for one more entry; returns where it goes. */
+  /** Allocates an entry and returns its byte position. */
   grow(): number {
     const at = this.count * this.entryBytes;
     if (at + this.entryBytes > this.bytes.length) {
@@ -53,7 +53,7 @@ class EntryFile {
     return at;
   }
 
-  /** Reads the file. False when it is absent or its size is not one of whole entries. */
+  /** Returns false if the file is missing or ends in a partial entry. */
   load(disk: Disk): boolean {
     this.reset(disk);
     const size = disk.fileSize(this.path);
@@ -77,14 +77,14 @@ class EntryFile {
     this.#written = Math.min(this.#written, count);
   }
 
-  /** The file holds exactly what is here. */
+  /** The file matches memory. */
   get isFiled(): boolean {
     return this.#written === this.count && this.#onDisk === this.count;
   }
 
   /** Brings the file up to date. With `sync` it is also durable afterwards. */
   flush(disk: Disk, sync: boolean): void {
-    // A full disk may have lost what it had taken: the log is none the worse for it.
+    // A buffered write may have failed on a full disk. Rewrite the index; the log is unaffected.
     if (disk.forgetLost(this.path)) this.#forgetFile(disk);
     const size = this.count * this.entryBytes;
     const from = this.#written * this.entryBytes;
@@ -102,7 +102,7 @@ class EntryFile {
     this.#onDisk = this.count;
   }
 
-  /** Starts over empty; the file's entries, however many, are not believed. */
+  /** Empties the index and treats the file's contents as invalid. */
   reset(disk: Disk): void {
     this.clear();
     this.#forgetFile(disk);
@@ -118,7 +118,7 @@ class EntryFile {
     this.bytes = Buffer.alloc(0);
   }
 
-  /** First entry whose number, read by `key`, is above `limit`. Entries rise. */
+  /** Binary search for the first entry whose `key` is above `limit`. */
   firstAbove(limit: number, key: (bytes: Uint8Array, at: number) => number): number {
     let low = 0;
     let high = this.count;
@@ -178,12 +178,12 @@ export class OffsetIndex {
     return above === 0 ? null : this.entry(above - 1);
   }
 
-  /** Drops entries of batches that begin at or behind `filePosition`. */
+  /** Drops entries of batches that start at or after `filePosition`. */
   truncateTo(filePosition: FilePosition): void {
     this.#file.keep(this.#file.firstAbove(filePosition - 1, positionAt));
   }
 
-  /** Loads from the file; false when it cannot be an index of a log file of that size and end. */
+  /** Returns false if the file is not a valid index for a segment of this size and end offset. */
   load(disk: Disk, logBytes: number, nextOffset: Offset): boolean {
     if (!this.#file.load(disk)) return false;
     const { bytes } = this.#file;
@@ -206,12 +206,12 @@ export class OffsetIndex {
     this.#file.flush(disk, sync);
   }
 
-  /** Starts over empty; what the file holds is not believed. */
+  /** Empties the index and treats the file's contents as invalid. */
   reset(disk: Disk): void {
     this.#file.reset(disk);
   }
 
-  /** Gives the memory back; {@link load} brings it again. Must have been flushed. */
+  /** Frees the memory until the next {@link load}. The index must have been flushed. */
   release(): void {
     this.#file.clear();
   }
@@ -244,7 +244,7 @@ export class TimeIndex {
     return this.#file.count;
   }
 
-  /** Adds an entry when it is news: timestamps rise strictly from entry to entry. */
+  /** Appends an entry only if its timestamp is greater than the last one. */
   maybeAppend(timestamp: WallMs, lastOffset: Offset): void {
     const last = this.last();
     if (timestamp < 0 || (last !== null && timestamp <= last.timestamp)) return;
@@ -272,12 +272,12 @@ export class TimeIndex {
     return above === 0 ? null : this.entry(above - 1);
   }
 
-  /** Drops entries about batches that end at or behind `offset`. */
+  /** Drops entries of batches that end at or after `offset`. */
   truncateTo(offset: Offset): void {
     this.#file.keep(this.#file.firstAbove(offset - this.baseOffset - 1, timedOffsetAt));
   }
 
-  /** Loads from the file; false when it cannot be a time index of a segment that ends there. */
+  /** Returns false if the file is not a valid time index for a segment ending at `nextOffset`. */
   load(disk: Disk, nextOffset: Offset): boolean {
     if (!this.#file.load(disk)) return false;
     const { bytes } = this.#file;

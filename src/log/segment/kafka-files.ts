@@ -1,7 +1,7 @@
 /**
- * The two small text files that Kafka keeps in a partition's folder. They are for people and for
- * Kafka's tools: `leader-epoch-checkpoint` is derived from our own checkpoint and never read back;
- * `partition.metadata` says whose folder this is. Blocking, rare.
+ * The two text files that Kafka keeps in a partition directory. `leader-epoch-checkpoint` is
+ * derived from the replica state, for operators and Kafka's tools only. `partition.metadata`
+ * identifies the topic that owns the directory. All calls block.
  *
  *   leader-epoch-checkpoint: 0 \n number of entries \n (epoch startOffset \n) …
  *   partition.metadata:      version: 0 \n topic_id: <22 characters>
@@ -16,7 +16,7 @@ import { EPOCH_CHECKPOINT, PARTITION_METADATA } from './names.js';
 const TOPIC_ID_LINE = /^topic_id: *([A-Za-z0-9_-]{22})\s*$/m;
 const TEXT_BYTES_MAX = 64 << 10;
 
-/** An epoch without a batch of its own is not listed: Kafka keeps the later of two at an offset. */
+/** Omits epochs without batches, since Kafka keeps only the latest epoch at an offset. */
 function epochCheckpointText(epochs: readonly EpochEntry[], logStart: Offset): string {
   const lines: { epoch: number; startOffset: Offset }[] = [];
   for (const { epoch, start } of epochs) {
@@ -40,10 +40,10 @@ export class EpochFile {
   readonly #disk: Disk;
   readonly #directory: string;
   #logStart: Offset | null = null;
-  /** Of what the file says while it is current. */
+  /** Checksum of the file's contents while it is current. */
   #crc = 0;
 
-  /** With `left` the file is what a clean stop left of these epochs. */
+  /** `left` describes the file's contents after a clean shutdown. */
   constructor(disk: Disk, directory: string, left: EpochFileText | null) {
     this.#disk = disk;
     this.#directory = directory;
@@ -56,14 +56,14 @@ export class EpochFile {
     return `${this.#directory}/${EPOCH_CHECKPOINT}`;
   }
 
-  /** False when the file is not what was written. */
+  /** False if the file is missing or corrupt. */
   isSound(): boolean {
     if (!this.isCurrent) return true;
     const isThere = this.#disk.fileSize(this.#path) >= 0;
     return isThere && crcOf(readWhole(this.#disk, this.#path)) === this.#crc;
   }
 
-  /** True when the file says where the log starts, too. */
+  /** Whether the file is current and also reflects this log start offset. */
   isExact(logStart: Offset): boolean {
     return this.isCurrent && logStart === this.#logStart;
   }
@@ -77,20 +77,17 @@ export class EpochFile {
   }
 }
 
-/** For who looks at the folder; what is relied on is written again with the first batch. */
+/** Writes the file without a sync. It is rewritten durably with the first batch. */
 export function writeFirstMetadata(disk: Disk, directory: string, topicId: TopicId): void {
   disk.close(beginPartitionMetadata(disk, directory, topicId));
 }
 
-/** Writes the file in its place, where there is none or the same, and leaves it open for a sync. */
+/** Writes in place, so the file must be missing or identical. Returns it open for a sync. */
 export function beginPartitionMetadata(disk: Disk, directory: string, topicId: TopicId): DiskFile {
   return writeInPlace(disk, `${directory}/${PARTITION_METADATA}`, metadataText(topicId));
 }
 
-/**
- * Replaces the file in one step: a power cut leaves the old one or the whole new one. The name
- * itself is the caller's to sync.
- */
+/** Replaces the file atomically. The caller must sync the directory. */
 export function writePartitionMetadata(disk: Disk, directory: string, topicId: TopicId): void {
   const path = `${directory}/${PARTITION_METADATA}`;
   const file = writeInPlace(disk, `${path}.tmp`, metadataText(topicId));
@@ -103,8 +100,8 @@ export function writePartitionMetadata(disk: Disk, directory: string, topicId: T
 }
 
 /**
- * Makes sure of a name that is there, also where there is no room for another file. It is written
- * again: a sync alone goes well without a page that an earlier one has lost.
+ * Makes an existing file durable without needing free space. Rewrites it first, because a sync
+ * alone succeeds even if an earlier failed sync dropped the page.
  */
 export function syncPartitionMetadata(disk: Disk, directory: string, topicId: TopicId): void {
   const file = beginPartitionMetadata(disk, directory, topicId);
@@ -115,7 +112,7 @@ export function syncPartitionMetadata(disk: Disk, directory: string, topicId: To
   }
 }
 
-/** True when the folder says what it is to say, to the letter. */
+/** Whether `partition.metadata` has exactly the expected contents. */
 export function isMetadataSound(disk: Disk, directory: string, topicId: TopicId): boolean {
   const path = `${directory}/${PARTITION_METADATA}`;
   return disk.fileSize(path) >= 0 && readWhole(disk, path).toString() === metadataText(topicId);
@@ -129,7 +126,7 @@ function metadataText(topicId: TopicId): string {
   return `version: 0\ntopic_id: ${topicId}`;
 }
 
-/** Topic id that a folder says it belongs to; null when it says nothing readable. */
+/** The topic id in `partition.metadata`, or null if it is missing or malformed. */
 export function readPartitionTopicId(disk: Disk, directory: string): TopicId | null {
   const path = `${directory}/${PARTITION_METADATA}`;
   const size = Math.min(disk.fileSize(path), TEXT_BYTES_MAX);
@@ -144,7 +141,7 @@ export function readPartitionTopicId(disk: Disk, directory: string): TopicId | n
   return TOPIC_ID_LINE.exec(bytes.toString('utf8'))?.[1] ?? null;
 }
 
-/** Never empty in between: the system would bring it to a busy disk at once when it is closed. */
+/** Avoids truncating to zero, which makes the file system flush the file on close. */
 function writeInPlace(disk: Disk, path: string, text: string): DiskFile {
   const bytes = Buffer.from(text);
   disk.forgetLost(path);

@@ -1,4 +1,4 @@
-/** Names inside a partition's folder: Kafka's own, and our checkpoint beside them. Pure. */
+/** File names in a partition directory: Kafka's, plus the replica checkpoint. */
 import type { Offset } from '../../base/units.js';
 
 export const EPOCH_CHECKPOINT = 'leader-epoch-checkpoint';
@@ -19,7 +19,7 @@ export function segmentPath(directory: string, baseOffset: Offset, suffix: strin
   return `${directory}/${offsetName(baseOffset)}.${suffix}`;
 }
 
-/** Base offsets of the log files among these names, rising. */
+/** Base offsets of the log files among `names`, ascending. */
 export function segmentOffsets(names: readonly string[]): Offset[] {
   const offsets: Offset[] = [];
   for (const name of names) {

@@ -1,6 +1,6 @@
 /**
- * Where the newest batches of the active segment begin: consumers and followers at the tail find
- * their place without reading the file. A ring of fixed size, made on the first append.
+ * A fixed-size ring of the active segment's latest batch boundaries, so that tail reads need no
+ * index lookup or file read. Allocated on the first append.
  */
 import type { FilePosition, Offset } from '../../base/units.js';
 import type { Boundary } from '../log-types.js';
@@ -28,7 +28,7 @@ export class RecentBatches {
     this.#count = 0;
   }
 
-  /** Boundary in front of the batch that holds `offset` (below the log's end), if still known. */
+  /** The start of the batch that contains `offset` (below the log end), if still in the ring. */
   find(offset: Offset): Boundary | null {
     return this.#offsets === null ? null : this.#lastNotAbove(this.#offsets, offset);
   }

@@ -1,7 +1,6 @@
 /**
- * The segments of a log, oldest first; the last one is active. Owns rolling, cutting and unlinking,
- * and knows which changes of names and lengths are not on disk yet. Never empty. Thread: the
- * shard's.
+ * A log's segments, oldest first. Never empty; the last one is active. Rolls, truncates and deletes
+ * segments, and tracks which of those changes are unsynced. Runs on the shard thread.
  */
 import { assert } from '../../base/assert.js';
 import { fnv1a } from '../../base/hash.js';
@@ -16,15 +15,15 @@ import type { SegmentSummary } from '../checkpoint/replica-state.js';
 const INT32_MAX = 2 ** 31 - 1;
 const INDEX_ENTRY_BYTES = 8;
 const TIME_ENTRY_BYTES = 12;
-/** Smaller segments are rolled to the byte, larger ones grow by so much at most. */
+/** Segments of at least this size may defer a roll, by at most {@link PATIENCE_BYTES}. */
 const PATIENT_BYTES_MIN = 1 << 20;
 const PATIENCE_BYTES = 256 << 20;
-/** A new segment has room from the start for what is written in so long a time. */
+/** A new segment preallocates space for this long at the recent write rate. */
 const AHEAD_MS = 30_000;
-/** No room is kept where so many times as much is not free. */
+/** Preallocate only if this multiple of the size is free. */
 const ROOM_SHARE = 16;
 
-/** Something to be synced; `settle` takes the outcome and closes what was opened for it. */
+/** A file to sync. `settle` records the result and releases the file. */
 export type SyncItem = {
   readonly file: DiskFile;
   readonly settle: (error: Error | null) => void;
@@ -36,14 +35,14 @@ type Opener = () => SyncItem;
 export class SegmentList {
   readonly all: Segment[];
   readonly #home: SegmentHome;
-  /** Number of changes to the folder's names, and how many of them are on disk. */
+  /** Number of directory changes, and how many of them are synced. */
   #folderChanges = 0;
   #folderSynced = 0;
-  /** Files for the next segment, asked for when the active one was full. */
+  /** Files for the next segment, requested when the active one fills. */
   #spares: { isAnswered: boolean; areThere: boolean } | null = null;
-  /** So many of the oldest segments, all sealed, are known to be on disk. */
+  /** Number of leading sealed segments known to be synced. */
   #cleanSegments = 0;
-  /** When the active segment began, or was found. */
+  /** When the active segment was created or opened. */
   #activeSinceMs: MonotonicMs;
 
   constructor(home: SegmentHome, segments: readonly Segment[]) {
@@ -64,7 +63,7 @@ export class SegmentList {
     return this.active.nextOffset;
   }
 
-  /** There is no file: no batch was ever written, and nothing in the folder is relied on. */
+  /** No batch was ever written, so there are no segment files. */
   get isBare(): boolean {
     return this.all.length === 1 && !this.active.hasFiles;
   }
@@ -75,7 +74,7 @@ export class SegmentList {
     return sum;
   }
 
-  /** Kafka's rules: by size, by time between first and next batch, by what the indexes can hold. */
+  /** Applies Kafka's roll conditions: size, offset range, index size and age. */
   mustRoll(length: number, nextOffset: Offset, maxTimestamp: WallMs, config: LogConfig): boolean {
     const { active } = this;
     active.load(config.indexIntervalBytes);
@@ -97,10 +96,7 @@ export class SegmentList {
     return segmentMs - Math.floor((hash / 2 ** 32) * Math.min(segmentJitterMs, segmentMs));
   }
 
-  /**
-   * A large segment grows on, within bounds, until the next one can be made without a wait: the
-   * shard would stand still meanwhile.
-   */
+  /** Lets a large segment grow past its limit until the next can be created without blocking. */
   #limitOf({ segmentBytes }: LogConfig, sizeBytes: number): number {
     const { disk, directory } = this.#home;
     const limit = Math.min(segmentBytes, INT32_MAX);
@@ -138,14 +134,14 @@ export class SegmentList {
     return sealed;
   }
 
-  /** Cuts at a batch boundary; the segment that holds it is the active one afterwards. */
+  /** Truncates at a batch boundary. The segment that contains it becomes active. */
   truncateTo(offset: Offset, indexIntervalBytes: number): void {
     this.#cleanSegments = 0;
     const isAcross = this.active.baseOffset > offset && this.all.length > 1;
     while (this.active.baseOffset > offset && this.all.length > 1) {
       this.#unlink(this.all.pop() as Segment);
     }
-    // A cut segment in front of one that came back would look like a hole.
+    // If a deleted segment reappeared after the truncated one, recovery would see a hole.
     if (isAcross) this.#home.disk.syncDirectory(this.#home.directory);
     const { active } = this;
     const boundary = active.boundaryOf(offset, indexIntervalBytes);
@@ -176,13 +172,13 @@ export class SegmentList {
     return this.all.map(summaryOf);
   }
 
-  /** What a checkpoint, which lets go of truncations, must find on disk. */
+  /** Files to sync before a checkpoint drops the truncation records. */
   unsyncedCuts(): SyncItem[] {
     const cut = this.all.filter((segment) => segment.hasUnsyncedCut);
     return openAll([...cut.map(openerOf), ...this.#changedFolders()]);
   }
 
-  /** What an acknowledgement of everything so far needs on disk besides marks. */
+  /** Files to sync before all batches so far can be acknowledged. */
   unsynced(): SyncItem[] {
     return openAll([...this.#dirty().map(openerOf), ...this.#changedFolders()]);
   }
@@ -191,23 +187,23 @@ export class SegmentList {
     return this.#behind().length > 0;
   }
 
-  /** Segments that have not reached the page cache; `settle` only lets go of the file. */
+  /** Segments with writes not yet in the page cache. `settle` only releases the file. */
   waiting(): SyncItem[] {
     return openAll(this.#behind().map((one) => () => ({ file: one.file, settle: one.hold() })));
   }
 
-  /** What even an acknowledgement from the page cache needs: that the folder says whose it is. */
+  /** Files that identify a new directory's topic. Even `cached` topics must sync these. */
   unnamed(): SyncItem[] {
     return this.#folderSynced === 0 ? openAll(this.#changedFolders()) : [];
   }
 
-  /** Folders whose names are not on disk. */
+  /** Directories with unsynced entries. */
   #changedFolders(): Opener[] {
     if (this.#folderSynced === this.#folderChanges || this.isBare) return [];
     const { disk, directory } = this.#home;
     const changes = this.#folderChanges;
     const paths = [directory];
-    // The folder and the name of its owner may be new; that is needed once.
+    // The first sync also covers the directory's own entry and `partition.metadata`.
     if (this.#folderSynced === 0) {
       paths.push(parentOf(directory), `${directory}/${PARTITION_METADATA}`);
     }
@@ -223,7 +219,7 @@ export class SegmentList {
     });
   }
 
-  /** Other files of the disk may be behind at any time; they are none of this log's business. */
+  /** This log's segments with buffered writes. Other files on the disk are irrelevant. */
   #behind(): Segment[] {
     const { disk } = this.#home;
     if (!disk.isBehind) return [];
@@ -250,7 +246,7 @@ export class SegmentList {
     this.#folderChanges += 1;
   }
 
-  /** The log first: an index without its log is left over and goes at the next open. */
+  /** The log file comes first, since recovery removes an orphaned index. */
   #pathsOf({ baseOffset }: Segment): string[] {
     const { directory } = this.#home;
     return ['log', 'index', 'timeindex'].map((suffix) =>
@@ -263,7 +259,7 @@ export function summaryOf({ baseOffset, sizeBytes, maxTimestamp }: Segment): Seg
   return { baseOffset, sizeBytes, maxTimestamp };
 }
 
-/** All or none: when no descriptor is free for one, those before it are let go of. */
+/** Opens all files or none: on an error, releases those already opened. */
 function openAll(openers: readonly Opener[]): SyncItem[] {
   const items: SyncItem[] = [];
   try {

@@ -1,7 +1,7 @@
 /**
- * One segment: a `.log` file of batches and its two sparse indexes. The newest segment of a log is
- * active and grows; the others are sealed. Promise: `sizeBytes` and `nextOffset` describe whole
- * batches, whatever a failed write left behind. Thread: the shard's.
+ * One segment: a `.log` file of batches and its two sparse indexes. A log's newest segment is
+ * active; the others are sealed. Invariant: `sizeBytes` and `nextOffset` cover only whole batches,
+ * even after a failed write. Runs on the shard thread.
  */
 import { assert } from '../../base/assert.js';
 import { LograftError } from '../../base/errors.js';
@@ -20,7 +20,7 @@ import type { Clock } from '../../base/clock.js';
 import type { FileCache } from '../disk/file-cache.js';
 import { beginPartitionMetadata, writePartitionMetadata } from './kafka-files.js';
 
-/** Bytes without an index entry that a batch of any sane size explains. */
+/** A larger unindexed tail suggests that the index is incomplete. */
 const INDEX_GAP_BYTES_MAX = 16 << 20;
 
 /** What all segments of a log share. */
@@ -30,11 +30,11 @@ export type SegmentHome = {
   readonly files: FileCache;
   readonly directory: string;
   readonly topicId: TopicId;
-  /** An index file was not what the log says, and was made anew. */
+  /** Called after a corrupt index is rebuilt. */
   readonly onIndexRebuilt?: ((path: string) => void) | undefined;
 };
 
-/** Which indexes were what the log says, as far as recovery needed to look. */
+/** Which indexes matched the log, as far as recovery checked them. */
 export type ResumedIndexes = {
   readonly isOffsetIndexSound: boolean;
   readonly isTimeIndexSound: boolean;
@@ -46,32 +46,32 @@ export class Segment {
   readonly timeIndex: TimeIndex;
   /** Bytes of whole batches; the file is exactly that long between calls. */
   sizeBytes = 0;
-  /** Offset behind the last record. */
+  /** Offset after the last record. */
   nextOffset: Offset;
-  /** Bytes known to be on disk; below `sizeBytes` something is to be synced. */
+  /** Bytes known to be on disk. */
   syncedBytes = 0;
   /** Largest timestamp of a batch and that batch's last offset; -1 when there is none. */
   maxTimestamp: WallMs = -1;
   maxTimestampOffset: Offset = -1;
   /** maxTimestamp of the first batch, for segment.ms; -1 when there is none or it is unknown. */
   firstTimestamp: WallMs = -1;
-  /** False: nothing lies under these names, and the first write makes the files. */
+  /** False until the first write creates the files. */
   hasFiles = true;
-  /** How often the segment was cut; a sync that was begun before a cut proves nothing after it. */
+  /** Truncation count. A truncation invalidates syncs that started before it. */
   cuts = 0;
   readonly #home: SegmentHome;
   /** When retention first looked at the segment after its last append. */
   #unchangedSinceMs: WallMs | null = null;
-  /** Put together when somebody asks: most partitions of a large cluster were never written to. */
+  /** Built lazily, since most partitions of a large cluster are never written. */
   #path: string | null = null;
   #cutsSynced = 0;
   #isPinned = false;
-  /** The file holds bytes up to here that nobody has accounted for yet. */
+  /** The end of the data written by {@link writeAhead} but not yet accepted. */
   #aheadTo: FilePosition = 0;
   #bytesSinceIndexEntry = 0;
   /** False while the indexes of a sealed segment are only in their files. */
   #isLoaded = true;
-  /** Where the last search ended: consumers go on from there. */
+  /** Where the last lookup ended, which is where a sequential consumer continues. */
   #hint: Boundary;
 
   constructor(home: SegmentHome, baseOffset: Offset) {
@@ -106,12 +106,12 @@ export class Segment {
     return this.syncedBytes < this.sizeBytes || this.hasUnsyncedCut;
   }
 
-  /** True when the file was cut and a power cut could bring the bytes back. */
+  /** A power failure could undo a truncation. */
   get hasUnsyncedCut(): boolean {
     return this.#cutsSynced < this.cuts;
   }
 
-  /** Makes the three files, empty, whatever lay there under these names; `hasSpares`: of others. */
+  /** Creates the three files, replacing any existing ones. `hasSpares`: use precreated files. */
   create(hasSpares = false): void {
     this.#home.files.forget(this.path);
     makeSegmentFiles(this.#home, this.baseOffset, hasSpares);
@@ -119,7 +119,7 @@ export class Segment {
     this.hasFiles = true;
   }
 
-  /** A segment as the checkpoint describes it; its indexes are loaded when first needed. */
+  /** Initializes the segment from a checkpoint. Its indexes are loaded on demand. */
   adopt({ sizeBytes, maxTimestamp }: SegmentSummary, nextOffset: Offset): void {
     this.sizeBytes = sizeBytes;
     this.syncedBytes = sizeBytes;
@@ -129,8 +129,8 @@ export class Segment {
   }
 
   /**
-   * For recovery: believes the indexes, as far as they are sound, for what lies below `offset`.
-   * Checking must begin where the segment ends afterwards; it grows as batches are accepted.
+   * Restores the segment up to `offset` from its indexes, if they are valid. Recovery then scans on
+   * from the segment's new end.
    */
   resume(fileBytes: number, offset: Offset): ResumedIndexes {
     const { disk } = this.#home;
@@ -163,7 +163,7 @@ export class Segment {
     return this.#tryReloadTimestamps();
   }
 
-  /** Writes several batches at once; each is to be written and accepted by itself, as ever. */
+  /** Writes several batches at once. Each must still go through `write` and `accept`. */
   writeAhead(bytes: Uint8Array, start: number, length: number): void {
     this.write(bytes, start, length);
     this.#aheadTo = this.sizeBytes + length;
@@ -175,7 +175,7 @@ export class Segment {
     this.#aheadTo = 0;
   }
 
-  /** Writes one batch behind the last one. Throws STORAGE_FULL with the file as it was before. */
+  /** Appends one batch to the file. Throws STORAGE_FULL with the file unchanged. */
   write(bytes: Uint8Array, start: number, length: number): void {
     if (this.sizeBytes + length <= this.#aheadTo) return;
     if (!this.hasFiles) this.create();
@@ -188,7 +188,7 @@ export class Segment {
     }
   }
 
-  /** Accounts for a batch that lies at the end, and indexes it now and then, as Kafka does. */
+  /** Accounts for a written batch, and adds index entries at Kafka's interval. */
   accept(
     sizeBytes: number,
     nextOffset: Offset,
@@ -212,7 +212,7 @@ export class Segment {
     if (!this.#isPinned && this.isDirty) this.#pin();
   }
 
-  /** A sync that began when the segment had this size and had been cut so often has completed. */
+  /** Records a completed sync, given the size and truncation count at its start. */
   markSynced(sizeBytes: number, cuts: number): void {
     if (cuts !== this.cuts) return;
     this.#cutsSynced = cuts;
@@ -239,7 +239,7 @@ export class Segment {
     return !isSound;
   }
 
-  /** A segment is sealed, and a log closed, with the largest timestamp as last time entry. */
+  /** Sealing and a clean close both write the maximum timestamp as the last time index entry. */
   #isIndexed(indexIntervalBytes: number): boolean {
     const gapBytes = this.#bytesBehindIndex();
     const last = this.timeIndex.last();
@@ -252,8 +252,8 @@ export class Segment {
   }
 
   /**
-   * The log is the truth: reads every header of the segment. Where it cannot be read, the segment
-   * is as long as before and the indexes count as not loaded.
+   * Rebuilds the indexes from all batch headers. On an error, the segment keeps its size and the
+   * indexes remain unloaded.
    */
   rebuildIndexes(indexIntervalBytes: number): void {
     const { disk } = this.#home;
@@ -279,12 +279,12 @@ export class Segment {
     this.#tryFlush();
   }
 
-  /** The index files hold all that the segment knows: they can be compared with the log. */
+  /** The index files are up to date, so they can be compared with the log. */
   get areIndexesFiled(): boolean {
     return !this.#isLoaded || (this.offsetIndex.isFiled && this.timeIndex.isFiled);
   }
 
-  /** {@link rebuildIndexes} where the log can be read; what it costs is a look at every header. */
+  /** Like {@link rebuildIndexes}, but does nothing if the segment is corrupt. */
   tryRebuildIndexes(indexIntervalBytes: number): void {
     const wasLoaded = this.#isLoaded;
     try {
@@ -301,7 +301,7 @@ export class Segment {
     this.#home.onIndexRebuilt?.(segmentPath(this.#home.directory, this.baseOffset, 'index'));
   }
 
-  /** A boundary at or before `offset`, as near as the indexes know; the first one without them. */
+  /** The nearest indexed boundary at or before `offset`, or the start of a corrupt segment. */
   boundaryNear(offset: Offset, indexIntervalBytes: number): Boundary {
     try {
       this.load(indexIntervalBytes);
@@ -327,7 +327,7 @@ export class Segment {
     this.accept(header.sizeBytes, nextOffsetOf(header), header.maxTimestamp, indexIntervalBytes);
   }
 
-  /** Gives back the memory of a sealed segment's indexes, unless they cannot be written now. */
+  /** Frees a sealed segment's in-memory indexes, unless they cannot be flushed now. */
   release(): void {
     if (!this.#isLoaded || !this.#tryFlush()) return;
     this.offsetIndex.release();
@@ -335,12 +335,12 @@ export class Segment {
     this.#isLoaded = false;
   }
 
-  /** The indexes are written whole, with the last time entry that Kafka expects, and let go. */
+  /** Flushes the indexes, with the final time entry that Kafka expects, and frees them. */
   seal(): void {
     if (this.#tryFlush(true)) this.release();
   }
 
-  /** False when the disk is full or no descriptor is free: indexes wait in memory, as derived. */
+  /** Returns false if space or descriptors have run out. The indexes then stay in memory. */
   #tryFlush(isSealing = false): boolean {
     try {
       this.flushIndexes(isSealing);
@@ -360,8 +360,8 @@ export class Segment {
   }
 
   /**
-   * The boundary in front of the batch that holds `offset`, which must lie in the segment or be its
-   * `nextOffset`. Reads headers from the nearest index entry or from where the last search ended.
+   * The start of the batch that contains `offset`, which must be in the segment or equal
+   * `nextOffset`. Reads headers from the nearest index entry or the previous lookup.
    */
   boundaryOf(offset: Offset, indexIntervalBytes: number): Boundary {
     const { baseOffset, nextOffset } = this;
@@ -400,7 +400,7 @@ export class Segment {
     return { offset: this.nextOffset, filePosition: this.sizeBytes };
   }
 
-  /** Cuts the segment at a boundary inside it; it is active afterwards. */
+  /** Truncates the segment at a batch boundary. It becomes the active segment. */
   truncateTo(boundary: Boundary, indexIntervalBytes: number): void {
     this.load(indexIntervalBytes);
     this.#home.disk.truncate(this.file, boundary.filePosition);
@@ -423,8 +423,8 @@ export class Segment {
   }
 
   /**
-   * Finds the largest timestamp from the last time entry and the batches behind the index entry
-   * there. False when that time entry is not what its batch says.
+   * Recomputes the maximum timestamp from the last time index entry and the batches after it.
+   * Returns false if that entry does not match its batch.
    */
   #reloadTimestamps(): boolean {
     const last = this.timeIndex.last();
@@ -459,7 +459,7 @@ export class Segment {
     return this.sizeBytes - (count === 0 ? 0 : this.offsetIndex.entry(count - 1).filePosition);
   }
 
-  /** What lies below is not checked yet: damage there only means that the indexes do not help. */
+  /** The batches are not verified yet, so corruption only means that the indexes are unusable. */
   #tryReloadTimestamps(): boolean {
     try {
       return this.#reloadTimestamps();
@@ -484,7 +484,7 @@ export class Segment {
     return start;
   }
 
-  /** The boundary that an index entry names, if the entry tells the truth. */
+  /** The boundary that an index entry points to, or null if it does not match the batch there. */
   #batchAt({ lastOffset, filePosition }: OffsetEntry, fileBytes: number): Boundary | null {
     const header = headerAt(this.#home.disk, this.file, filePosition, fileBytes);
     if (header === null || nextOffsetOf(header) - 1 !== lastOffset) return null;
@@ -506,17 +506,17 @@ export class Segment {
   }
 }
 
-/** In the order in which they are made. */
+/** In creation order. */
 const SUFFIXES = ['index', 'timeindex', 'log'] as const;
 
-/** Where files wait that were made for the next segment, whose name nobody knows yet. */
+/** Temporary paths for the next segment, whose base offset is not yet known. */
 function sparePaths(directory: string): string[] {
   return SUFFIXES.map((suffix) => `${directory}/next.${suffix}.tmp`);
 }
 
 /**
- * The files for the next segment. A log that has its room on the disk takes a quarter more, and no
- * write to it waits while the system looks for room for others (1.5 s on a busy disk).
+ * The files to precreate for the next segment. Preallocation raises throughput by a quarter and
+ * avoids write stalls in the block allocator (1.5 s on a busy disk).
  */
 export function spareFiles(directory: string, logBytes: number): FileToMake[] {
   return sparePaths(directory).map((path, i) => {
@@ -525,8 +525,8 @@ export function spareFiles(directory: string, logBytes: number): FileToMake[] {
 }
 
 /**
- * The three files, empty, whatever lay there under these names. The log comes last: where it cannot
- * be made, indexes are left over, and the segment before it may grow on.
+ * Creates three empty files, replacing any existing ones. The log file comes last, so a failure
+ * leaves only orphaned indexes and the previous segment can keep growing.
  */
 function makeSegmentFiles(
   { disk, directory }: SegmentHome,
@@ -548,9 +548,8 @@ function makeSegmentFiles(
 }
 
 /**
- * A batch never lies in a folder that does not say, durably, whose it is: what is written to its
- * first log waits in memory until it does. Nobody waits for the disk meanwhile, which took half a
- * second for each new partition when it was busy.
+ * Buffers writes to the first segment until `partition.metadata` is synced, so that batches never
+ * exist without a topic id. Blocking instead costs 500 ms per new partition on a busy disk.
  */
 function nameFolderFirst({ disk, directory, topicId }: SegmentHome, log: DiskFile): void {
   const file = beginPartitionMetadata(disk, directory, topicId);

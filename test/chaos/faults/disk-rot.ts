@@ -139,7 +139,7 @@ async function start(cluster: TestCluster, node: number, flips: readonly Flip[])
   } catch (error) {
     const inWal = flips.filter(({ path }) => path.endsWith('.wal'));
     const isNamed = inWal.some(({ path }) => String(error).includes(path));
-    if (!isNamed || !/write-ahead log .* is damaged/.test(String(error))) throw error;
+    if (!isNamed || !/write-ahead log .* is corrupt/.test(String(error))) throw error;
     for (const { path, position, mask } of inWal) turn(path, position, mask);
     await cluster.startNode(node);
   }

@@ -76,8 +76,8 @@ test('what was held back and can not be written is heard of by who rests on it',
   const heard: (Error | null)[] = [];
   disk.sync(file, (error) => heard.push(error));
   inner.drain();
-  assert.match(heard[0]?.message ?? '', /what was taken cannot be written/);
-  assert.throws(() => bench.write(file, 'three', 6), /what was taken cannot be written/);
+  assert.match(heard[0]?.message ?? '', /a buffered write failed/);
+  assert.throws(() => bench.write(file, 'three', 6), /a buffered write failed/);
 });
 
 test('without room nothing is held back: a full disk is met where it can be refused', () => {

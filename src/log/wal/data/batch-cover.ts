@@ -1,17 +1,17 @@
 /**
- * One replica's log in the shard's batch log: what of it is there, and so what a commit is worth.
- * Promise: {@link BatchCover.isWhole} only when every batch is in a synced segment or in the batch
- * log. Thread: the shard's.
+ * Tracks which of a replica's batches are in the shard's data WAL, and so whether a WAL commit can
+ * replace a segment sync. Runs on the shard thread.
  */
 import type { LograftError } from '../../../base/errors.js';
 import type { GroupKey } from '../../../base/group.js';
 import { readInt64 } from '../../../base/int64.js';
 import type { Offset } from '../../../base/units.js';
-import type { BatchOwner, BatchPlace, BatchWal } from './batch-wal.js';
+import type { BatchOwner } from './batch-files.js';
+import type { BatchPlace, BatchWal } from './batch-wal.js';
 import type { ReplicaState } from '../../checkpoint/replica-state.js';
 
 export type BatchCoverOptions = {
-  /** Undefined: nothing is covered, segments are synced. */
+  /** Without a data WAL, segments are synced directly. */
   readonly batches: BatchWal | undefined;
   readonly group: GroupKey;
   readonly state: ReplicaState;
@@ -19,9 +19,9 @@ export type BatchCoverOptions = {
 
 export class BatchCover implements BatchOwner {
   readonly #o: BatchCoverOptions;
-  /** All batches from here to the log's end are in the batch log; null: the last one is not. */
+  /** All batches from this offset on are in the data WAL. Null if the last batch is not. */
   #from: Offset | null = null;
-  /** Given by {@link begin}. */
+  /** Set by {@link begin}. */
   syncSegments: BatchOwner['syncSegments'] = (done) => done(null);
 
   constructor(options: BatchCoverOptions) {
@@ -32,14 +32,14 @@ export class BatchCover implements BatchOwner {
     return this.#o.batches?.failure ?? null;
   }
 
-  /** Every batch is where a commit of the batch log, or an earlier sync, makes it durable. */
+  /** Every batch is either in a synced segment or in the data WAL. */
   get isWhole(): boolean {
     const { state } = this.#o;
     if (this.#from === null) return false;
     return this.#from <= state.syncedOffset;
   }
 
-  /** The log was recovered and ends at `end`; `syncSegments` makes its segments durable. */
+  /** Registers a recovered log that ends at `end` with the data WAL. */
   begin(end: Offset, syncSegments: BatchOwner['syncSegments']): void {
     this.syncSegments = syncSegments;
     this.#o.batches?.register(this.#o.group, this, end);
@@ -50,7 +50,7 @@ export class BatchCover implements BatchOwner {
     return this.#o.state.syncedOffset;
   }
 
-  /** One batch was written to its segment; `isWanted`: its topic is `synced`. */
+  /** Call after writing a batch to its segment. `isWanted`: also append it to the data WAL. */
   add(
     isWanted: boolean,
     place: BatchPlace,
@@ -64,14 +64,14 @@ export class BatchCover implements BatchOwner {
     else this.#from ??= readInt64(bytes, start);
   }
 
-  /** The log ends at `offset` now; durable with the next commit. */
+  /** Records a truncation, which becomes durable with the next commit. */
   truncateTo(offset: Offset): void {
     const { batches, group } = this.#o;
     batches?.takeBack(group, offset);
     if (this.#from !== null && this.#from > offset) this.#from = null;
   }
 
-  /** As {@link truncateTo}, durable when this returns. Blocks, throws what the disk said. */
+  /** Like {@link truncateTo}, but blocks until it is durable. Throws storage errors. */
   truncateNow(offset: Offset): void {
     this.truncateTo(offset);
     this.#o.batches?.commitNow();

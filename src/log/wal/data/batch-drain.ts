@@ -1,18 +1,15 @@
 /**
- * After a stop that was not clean: brings the batches of the batch logs back into the segments they
- * belong to, which may have lost them with the page cache, and makes them durable there. Promise:
- * afterwards every batch that a commit was told of is in its segment, on disk, and nothing that was
- * taken back since is; it may be broken off anywhere and begun again. Runs once, blocking, before
- * any log is opened. What it cannot know it leaves to each replica's recovery.
+ * Replays the data WAL into the segments after an unclean shutdown, and syncs them. It restores
+ * every committed batch that was not later truncated, and can safely be interrupted and repeated.
+ * Runs before any log is opened and blocks. Each replica's recovery handles the rest.
  *
- *  the newest run …                              | verdict
- *  ----------------------------------------------|-----------------------------------------------
- *  ends in zeros, older frames or a broken frame | normal end, or a group that was being written
- *  has a broken frame, a later one says          |
- *    "synced up to behind the break"             | DAMAGED: what lies behind it is lost
- *  has a sound frame with a broken batch         | the same two, for its group
- *  names a folder that is not there              | dropped: the replica's own recovery says so
- *  names a segment below the log's start         | dropped: retention has removed it
+ *  the latest run …                                | result
+ *  ------------------------------------------------|-------------------------------------------
+ *  ends in zeros, old frames or an invalid frame   | normal end, or a torn write
+ *  has an invalid frame below a later `syncedTo`   | corrupt: everything after it is lost
+ *  has a valid frame with an invalid batch         | as the two above, for that partition only
+ *  refers to a missing directory                   | skipped: the replica's recovery reports it
+ *  refers to a segment below the log start         | skipped: retention has deleted it
  */
 import { type GroupKey, groupText } from '../../../base/group.js';
 import { GroupMap } from '../../../base/group-map.js';
@@ -38,14 +35,14 @@ export type Drained = {
   /** Batches that were written to segments. */
   readonly batches: number;
   readonly bytes: number;
-  /** What had been synced is broken: no replica can vouch for what only this log held. */
+  /** Synced frames are corrupt, so any replica may have lost acknowledged data. */
   readonly isDamaged: boolean;
 };
 
 /** By {@link groupText}. */
 type Words = ReadonlyMap<string, WalGroup>;
 
-/** Segments that are open at the same time. */
+/** Limit on open segments. */
 const OPEN_MAX = 64;
 
 export function drainBatchWal(options: DrainOptions): Drained {
@@ -61,7 +58,7 @@ export function drainBatchWal(options: DrainOptions): Drained {
   return { batches: drain.batches, bytes: drain.bytes, isDamaged: isDamaged || drain.isDamaged };
 }
 
-/** Files of the newest run that its newest start does not call void, oldest first. */
+/** The latest run's files from its highest `validFrom` on, oldest first. */
 function newestRun(disk: Disk, directory: string): FileReading[] {
   const starts = batchFileNames(disk, directory).flatMap((name) => {
     const path = `${directory}/${name}`;
@@ -82,13 +79,13 @@ function newestRun(disk: Disk, directory: string): FileReading[] {
     .map(({ path, start }) => readBatchFile(disk, path, start.place));
 }
 
-/** What counts, by group, up to the first break. */
+/** The live frames of each partition, up to the first invalid frame. */
 function framesOf(readings: readonly FileReading[]) {
   const frames = new GroupMap<BatchFrame[]>();
   const provenTo = Math.max(0, ...readings.map(({ syncedTo }) => syncedTo));
   for (const [i, reading] of readings.entries()) {
     for (const frame of reading.frames) take(frames, { ...frame, isProven: frame.end <= provenTo });
-    // The files behind a break were begun before it was synced.
+    // Later files may have been started before this one was synced.
     const isBroken = readings[i + 1]?.startsAt !== reading.end;
     if (isBroken) return { frames, isDamaged: provenTo > reading.end };
   }
@@ -130,7 +127,7 @@ class Drain {
     const keptFrom = this.#firstKept(folder, first.group, frames);
     for (const frame of frames) {
       if (frame.segmentBase < keptFrom || this.#write(folder, frame)) continue;
-      // Batches behind one that is lost would lie behind a hole.
+      // Replaying later batches would leave a hole.
       this.isDamaged ||= frame.isProven;
       return;
     }
@@ -142,7 +139,7 @@ class Drain {
     return firstKept(this.#o.disk, folder, ops, frames);
   }
 
-  /** False when the batch is not whole. */
+  /** Returns false if the batch is incomplete or corrupt. */
   #write(folder: string, frame: BatchFrame): boolean {
     const { disk } = this.#o;
     const source = this.#open(this.#sources, frame.path, 'read');
@@ -182,19 +179,19 @@ class Drain {
   }
 }
 
-/** What the write-ahead log beside the batches says of their groups; null when it is damaged. */
+/** Reads the shard's state WAL. Returns null if it is corrupt. */
 function wordsIn({ disk, directory }: DrainOptions): Words | null {
   try {
     return recoverWal(disk, walPaths(directory)).groups;
   } catch {
-    // Its shard cannot open it either, and says why.
+    // The shard reports the error when it opens the WAL.
     return null;
   }
 }
 
 /**
- * Base offset of the segment in which recovery will find the log's start. Those before it are gone,
- * or go then: a full disk may have no room for them. 0 where the folder does not say.
+ * Base offset of the segment that contains the log start, or 0 if unknown. Earlier segments are not
+ * restored: recovery would delete them, and they may not fit on the disk.
  */
 function firstKept(
   disk: Disk,
@@ -219,7 +216,7 @@ function firstKept(
     }
     return kept;
   } catch {
-    // The replica says so itself when it is opened; whatever it may need is brought back.
+    // Replay everything. The replica reports the error when it is opened.
     return 0;
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Reads one file of a batch log front to back, frame by frame, without the batches in them, and
- * looks behind its end for proof that it is not the end. Reads only; blocking; start-up.
+ * Reads the frame headers of one data WAL file at startup. It also searches past the first invalid
+ * frame, to distinguish corruption from a torn tail. Read-only; blocks.
  */
 import { readInt64 } from '../../../base/int64.js';
 import type { GroupKey } from '../../../base/group.js';
@@ -23,33 +23,33 @@ import { isZeroBlockOf, nextFramePlace, ZERO_BLOCK_BYTES } from '../frame-places
 export type BatchFrame = {
   readonly kind: number;
   readonly group: GroupKey;
-  /** Of a batch: its own; of a void: the first one that does not count. */
+  /** The batch's base offset, or the offset of a truncation. */
   readonly baseOffset: Offset;
   readonly segmentBase: Offset;
   readonly filePosition: FilePosition;
-  /** Where the batch lies in the batch log. */
+  /** The batch's location in the data WAL. */
   readonly path: string;
   readonly bodyPosition: FilePosition;
   readonly bodyBytes: number;
   readonly end: Place;
-  /** A later frame says that this one was synced. */
+  /** A later frame records that this one was synced. */
   readonly isProven: boolean;
 };
 
-/** A file as far as it is sound from its start. */
+/** The valid prefix of a file. */
 export type FileReading = {
   readonly frames: readonly BatchFrame[];
   readonly startsAt: Place;
-  /** Where another file must go on, if this one was filled. */
+  /** The position at which the next file must start. */
   readonly end: Place;
-  /** The furthest that any of its frames, also behind a break, calls synced. */
+  /** The highest `syncedTo` of any frame, including those after the valid prefix. */
   readonly syncedTo: Place;
 };
 
 const WINDOW_BYTES = 256 << 10;
 const HEADER_BYTES = FRAME_HEADER_BYTES_MAX + COVERED_BODY_BYTES;
 
-/** `startsAt` is the place that the file's first frame says. */
+/** `startsAt` is the WAL position in the file's first frame. */
 export function readBatchFile(disk: Disk, path: string, startsAt: Place): FileReading {
   const file = disk.openFile(path, 'read');
   try {
@@ -101,13 +101,13 @@ function frameOf(
   };
 }
 
-/** What sound frames behind a break call synced; 0 when there is none. */
+/** The highest `syncedTo` among valid frames after `from`, or 0. */
 function provenBehind(window: Window, startsAt: Place, from: FilePosition): Place {
   const isZeroBlock = (start: number): boolean => window.hasZeroBlock(start);
   let syncedTo = 0;
   let at = from;
   for (; at + FRAME_FIXED_BYTES <= window.fileBytes; at = nextFramePlace(at, isZeroBlock)) {
-    // Nearly every place fails this, which is cheap.
+    // A cheap test that rejects almost every position.
     if (window.int64At(at + 8) !== startsAt + at) continue;
     const header = window.headerAt(at, startsAt + at);
     if (header !== null) syncedTo = Math.max(syncedTo, header.syncedTo);
@@ -115,7 +115,7 @@ function provenBehind(window: Window, startsAt: Place, from: FilePosition): Plac
   return syncedTo;
 }
 
-/** A piece of the file in memory that moves on as it is read. */
+/** A sliding read buffer over the file. */
 class Window {
   readonly fileBytes: number;
   readonly #disk: Disk;

@@ -1,24 +1,30 @@
 /**
- * The files of a batch log (see `batch-wal.ts`): which are free, current or live, what each holds,
- * and how new ones are made. Promise: a file is handed out only when it is as long as it will ever
- * be and both it and its name are on disk, so that taking a batch needs no new space and its sync
- * changes no metadata. Thread: the shard's.
+ * Allocates and recycles the files of the data WAL (see `batch-wal.ts`). A file is used only once
+ * it has its full size and is synced along with its directory entry, so appends need no new space
+ * and syncs update no metadata. Runs on the shard thread.
  */
 import type { GroupKey } from '../../../base/group.js';
 import { GroupMap } from '../../../base/group-map.js';
 import { readInt64 } from '../../../base/int64.js';
 import type { FilePosition, Offset } from '../../../base/units.js';
 import { FRAME_FIXED_BYTES, KIND_FILE_START, type Place, readFrameHeader } from './batch-frame.js';
-import type { BatchOwner } from './batch-wal.js';
 import type { Disk, DiskFile } from '../../disk/disk.js';
+
+/** A log that writes to the data WAL. */
+export type BatchOwner = {
+  /** Everything below is on disk in segments. */
+  readonly segmentsSyncedTo: Offset;
+  /** Syncs the segments in the background. Always calls `done`. */
+  syncSegments(done: (error: Error | null) => void): void;
+};
 
 export type BatchFile = {
   readonly file: DiskFile;
-  /** Place of its first byte. */
+  /** WAL position of the first byte. */
   startsAt: Place;
   usedBytes: number;
   isUnsynced: boolean;
-  /** Base offset of the last batch in here that counts, by group. */
+  /** Base offset of each partition's last live batch in this file. */
   readonly lastOffsets: LastOffsets;
 };
 
@@ -29,27 +35,26 @@ export type BatchFilesOptions = {
   readonly filesMax: number;
 };
 
-/** The first frame of a file. What lies before `validFrom` is in synced segments, or void. */
+/** A file's first frame. Data before `validFrom` is in synced segments or was truncated. */
 export type FileStart = { readonly run: number; readonly place: Place; readonly validFrom: Place };
 
 const START_BODY_BYTES = 8;
 /** Bytes of the first frame, aligned. */
 export const FILE_START_BYTES = FRAME_FIXED_BYTES + START_BODY_BYTES;
 
-/** Larger chunks make large folios, and those make each later small write dearer. */
+/** Larger chunks create large folios, which make later small writes more expensive. */
 const CHUNK_BYTES = 64 << 10;
-/** After the disk was too full for another file, it is tried again so many calls later. */
+/** Calls to skip before retrying after the disk was too full for a new file. */
 const RETRY_CALLS = 200;
-/** A file is made only where so many of them would fit: the room is for records first. */
+/** Add a file only if this many would fit, since segments have priority for space. */
 const ROOM_FILES = 16;
 const NAME = /^\d{8}\.batches$/;
 
-/** Names of the files of a batch log. */
 export function batchFileNames(disk: Disk, directory: string): string[] {
   return disk.list(directory).filter((name) => NAME.test(name));
 }
 
-/** What a file's first frame says; null when it has none. */
+/** Returns null if the file has no valid start frame. */
 export function readFileStart(disk: Disk, file: DiskFile): FileStart | null {
   const bytes = Buffer.alloc(FILE_START_BYTES);
   if (disk.readAt(file, 0, bytes, 0, bytes.length) < bytes.length) return null;
@@ -63,17 +68,17 @@ export function readFileStart(disk: Disk, file: DiskFile): FileStart | null {
 export class BatchFiles {
   readonly filesMax: number;
   readonly fileBytes: number;
-  /** Number of this run, above that of every file found. */
+  /** Identifies this run; higher than that of any existing file. */
   readonly run: number;
-  /** Behind every place that a file found may hold. */
+  /** Greater than any WAL position in an existing file. */
   readonly firstPlace: Place;
-  /** Full, or current: the last one. Oldest first. */
+  /** Files in use, oldest first. The last one is current. */
   readonly live: BatchFile[] = [];
   readonly #disk: Disk;
   readonly #directory: string;
-  /** To be used next first. */
+  /** In order of reuse. */
   readonly #free: BatchFile[] = [];
-  /** To be free when their first frame is gone, oldest first. */
+  /** Files that become free once their start frame is erased, oldest first. */
   readonly #retiring: DiskFile[] = [];
   #canRetire = true;
   #count = 0;
@@ -88,11 +93,11 @@ export class BatchFiles {
     this.filesMax = filesMax;
     const found = this.#openPresent();
     this.run = 1 + found.reduce((max, { start }) => Math.max(max, start?.run ?? 0), 0);
-    // One whose head is torn may hold places behind the others' ends, by less than a file.
+    // A file with a torn start frame may extend past the others, by less than one file size.
     this.firstPlace = fileBytes + found.reduce((max, { end }) => Math.max(max, end), 0);
     found.sort((a, b) => (a.start?.place ?? -1) - (b.start?.place ?? -1));
     for (const { file } of found) this.#free.push(newFile(file));
-    // A name may have been in the page cache only, when the process was killed.
+    // After a crash, a directory entry may be only in the page cache.
     if (found.length > 0) disk.syncDirectory(directory);
   }
 
@@ -105,7 +110,7 @@ export class BatchFiles {
     return this.#free.length > 0;
   }
 
-  /** Goes on in the oldest free file. */
+  /** Switches to the oldest free file. */
   next(place: Place): BatchFile {
     const file = this.#free.shift() as BatchFile;
     file.startsAt = place;
@@ -116,7 +121,7 @@ export class BatchFiles {
     return file;
   }
 
-  /** Makes a file to go on in, blocking, if none is free. False when the disk does not let us. */
+  /** Creates a file, blocking, if none is free. Returns false on failure. */
   ensureFree(): boolean {
     if (this.hasFree) return true;
     const file = this.#tryMake(1);
@@ -132,7 +137,7 @@ export class BatchFiles {
     return true;
   }
 
-  /** Makes another file, in the background, when none is free and there may be one more. */
+  /** Creates a file in the background if none is free and the limit allows it. */
   prepare(): void {
     if (this.hasFree || this.#isPreparing || this.#count >= this.filesMax) return;
     if (--this.#waitCalls > 0) return;
@@ -170,12 +175,12 @@ export class BatchFiles {
     return files;
   }
 
-  /** Batches of a group at and behind `from` count no more. */
+  /** Discards a partition's batches at or after `from`. */
   forget(group: GroupKey, from: Offset): void {
     for (const { lastOffsets } of this.live) lastOffsets.lower(group, from);
   }
 
-  /** Owners of what files hold and segments do not. */
+  /** The logs with batches that are in the WAL but not yet in synced segments. */
   ownersBehind(owners: GroupMap<BatchOwner>): BatchOwner[] {
     const behind = new Set<BatchOwner>();
     for (const { lastOffsets } of this.live) {
@@ -187,12 +192,12 @@ export class BatchFiles {
     return [...behind];
   }
 
-  /** Lets go of the oldest full files, as long as all their batches are in synced segments. */
+  /** Recycles the oldest full files whose batches are all in synced segments. */
   release(owners: GroupMap<BatchOwner>): void {
     while (this.live.length > 1) {
       const oldest = this.live[0] as BatchFile;
       if (isNeeded(oldest, owners)) return;
-      // Somebody may wait for its sync, which would then be said to be done without it.
+      // A pending commit would otherwise complete without syncing this file.
       if (oldest.isUnsynced) return;
       this.live.shift();
       this.#retiring.push(oldest.file);
@@ -201,9 +206,9 @@ export class BatchFiles {
   }
 
   /**
-   * A file is free when its first frame is gone from the disk: power that goes in the first write
-   * of its next use could leave that frame before new bytes, which looks like damage. So does a
-   * file that is gone behind one that is not, so they go one after the other.
+   * Durably erases a file's start frame before reuse. Otherwise a power failure during the first
+   * write could leave the old frame ahead of new data, which looks like corruption. So does a gap
+   * in the file sequence, so files are retired one at a time, in order.
    */
   #retireNext(): void {
     const file = this.#retiring[0];
@@ -240,7 +245,7 @@ export class BatchFiles {
       this.#count = Math.max(this.#count, Number.parseInt(name, 10) + 1);
       const file = this.#disk.openFile(path, 'existing');
       const start = readFileStart(this.#disk, file);
-      // Not finished when the process ended, or of a smaller size than is wanted now.
+      // The file's creation was interrupted, or the configured size has grown.
       if (bytes < this.fileBytes && !this.#tryGrow(file, bytes)) continue;
       const end = start === null ? 0 : start.place + Math.max(bytes, this.fileBytes);
       found.push({ file, start, end });
@@ -248,7 +253,7 @@ export class BatchFiles {
     return found;
   }
 
-  /** Another file at full length; null when the disk does not let us, which is no loss. */
+  /** Creates a full-size file. Returns null on failure, which is not fatal. */
   #tryMake(roomFiles: number): DiskFile | null {
     const path = `${this.#directory}/${String(this.#count).padStart(8, '0')}.batches`;
     this.#waitCalls = RETRY_CALLS;
@@ -264,7 +269,7 @@ export class BatchFiles {
     }
   }
 
-  /** Brings a file that holds nothing to full length, or removes it. */
+  /** Extends an unused file to full size, or removes it on failure. */
   #tryGrow(file: DiskFile, from: FilePosition): boolean {
     try {
       this.#grow(file, from);
@@ -304,7 +309,7 @@ export type LastOffset = {
   lastOffset: Offset;
 };
 
-/** How far the batches of each group reach in one file of a batch log. Pure; no thread. */
+/** The base offset of each partition's last batch in the data WAL or one of its files. */
 export class LastOffsets {
   readonly #entries = new GroupMap<LastOffset>();
 
@@ -314,7 +319,7 @@ export class LastOffsets {
     else entry.lastOffset = lastOffset;
   }
 
-  /** Batches at and behind `from` count no more. True when there were any. */
+  /** Discards batches at or after `from`. Returns true if there were any. */
   lower(group: GroupKey, from: Offset): boolean {
     const entry = this.#entries.get(group);
     if (entry === undefined || entry.lastOffset < from) return false;

@@ -1,15 +1,15 @@
 /**
- * One frame of a batch log (see `batch-wal.ts`): bytes ⇄ values, nothing else. Pure; no thread.
+ * Encodes and decodes the frames of the data WAL (see `batch-wal.ts`). Pure.
  *
  *  0       4        8      16         24     25        26        28          32            40
  *  | crc32c | length | place | syncedTo | kind | version | textLen | partition | segmentBase |
  *  40             44          48
  *  | filePosition | bodyBytes | topic id … | body: the batch as it lies in its segment …
  *
- * All integers are big-endian; frames begin at multiples of 8. `place` counts the bytes of all
- * files ever written by this log and is never used twice, so that what a recycled file held before
- * is never taken for news. `syncedTo`: everything before that place was on disk when the frame was
- * made. `crc32c` covers what lies behind it up to the batch's own checksum, which covers the rest.
+ * Integers are big-endian and frames are 8-byte aligned. `place` is the frame's WAL position. It is
+ * never reused, so stale frames in a recycled file are detected. `syncedTo` is the synced WAL
+ * position when the frame was written. `crc32c` covers the following bytes through the batch's own
+ * checksum, which covers the rest.
  */
 import type { GroupKey } from '../../../base/group.js';
 import { readInt64, readUint32, writeInt64, writeUint32 } from '../../../base/int64.js';
@@ -17,9 +17,9 @@ import type { FilePosition, Offset } from '../../../base/units.js';
 import { crc32c } from '../../../native/crc32c.js';
 
 export const FRAME_FIXED_BYTES = 48;
-/** A batch's bytes up to the end of its own checksum, which does not cover them. */
+/** The batch prefix that its own checksum does not cover, including the checksum field. */
 export const COVERED_BODY_BYTES = 21;
-/** A topic id is a UUID in 22 characters; Kafka's own rules allow no longer one. */
+/** Limit on the topic id, which is normally a 22-character UUID. */
 const TEXT_BYTES_MAX = 64;
 export const FRAME_HEADER_BYTES_MAX = FRAME_FIXED_BYTES + TEXT_BYTES_MAX;
 const FRAME_VERSION = 1;
@@ -30,7 +30,7 @@ export const KIND_FILE_END = 2;
 /** Carries only its `syncedTo`. */
 export const KIND_NOTHING = 3;
 export const KIND_BATCH = 4;
-/** Batches of the group at or behind `segmentBase` that lie before this frame do not count. */
+/** A truncation: cancels the partition's earlier frames from offset `segmentBase` on. */
 export const KIND_VOID = 5;
 
 export type FrameKind =
@@ -40,7 +40,7 @@ export type FrameKind =
   | typeof KIND_BATCH
   | typeof KIND_VOID;
 
-/** Counts bytes over all files. */
+/** A byte position in the concatenation of all files that the WAL has ever written. */
 export type Place = number;
 
 export type FrameHeader = {
@@ -50,13 +50,13 @@ export type FrameHeader = {
   /** The frame with its body, not aligned. */
   readonly length: number;
   readonly bodyBytes: number;
-  /** Of a batch: its segment's base offset; of a void: the first offset; of a start: the run. */
+  /** By frame kind: the segment's base offset, the truncation offset, or the run number. */
   readonly segmentBase: Offset;
   readonly filePosition: FilePosition;
   readonly group: GroupKey;
 };
 
-/** What a frame says besides its place. */
+/** The header fields that do not depend on the frame's position. */
 export type FrameWords = {
   readonly kind: FrameKind;
   readonly group: GroupKey;
@@ -75,8 +75,8 @@ export function align(length: number): number {
 }
 
 /**
- * Writes a frame's header, with its checksum over the first bytes of `body`, to `into` and returns
- * how long it is: the body belongs behind it, and is copied there as far as the checksum goes.
+ * Writes a frame header to `into` and returns its length. Also copies the checksummed prefix of
+ * `body` after it; the caller writes the body.
  */
 export function writeFrameHeader(
   into: Uint8Array,
@@ -110,8 +110,8 @@ export function writeFrameHeader(
 }
 
 /**
- * The header of the frame at `at`, whose place must be the one given; null when none is there or it
- * is damaged. Of its body only the covered bytes need be in `bytes`.
+ * Returns the header at `at`, or null if it is invalid or its WAL position is not `place`. `bytes`
+ * needs to contain only the checksummed prefix of the body.
  */
 export function readFrameHeader(bytes: Uint8Array, at: number, place: Place): FrameHeader | null {
   if (at + FRAME_FIXED_BYTES > bytes.length) return null;

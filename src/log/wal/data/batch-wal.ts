@@ -1,14 +1,14 @@
 /**
- * The part of a shard's write-ahead log that holds batches. A sync of one recycled file makes what
- * all `synced` partitions of the shard appended durable; their segments are written, too, for
- * readers, and reach the disk later. Promises: when `done` of {@link BatchWal.commit} runs without
- * error, everything appended before that call survives a power cut (`drainBatchWal` brings it back
- * into the segments); a file is written anew only when all that it holds is in synced segments.
- * When it has no room it says so, and the caller syncs its segment instead. Thread: the shard's.
+ * A shard's data WAL. One sync of a recycled file makes the appends of all its `synced` partitions
+ * durable. Batches are also written to their segments, which serve reads and are synced later. When
+ * the WAL is full, the caller syncs its segment instead. Runs on the shard thread.
  *
- *   free ──▶ current ──full──▶ live, oldest first ──its groups synced their segments──▶ free
+ * After a successful {@link BatchWal.commit}, all earlier appends survive a power failure:
+ * `drainBatchWal` restores them. A file is reused only when all its batches are in synced segments.
  *
- * Files are reused oldest first, so that a frame which takes others back never goes before them.
+ *   free ──▶ current ──full──▶ live ──its partitions have synced their segments──▶ free
+ *
+ * Files are reused oldest first, so a truncation frame outlives the batches that it cancels.
  */
 import { assert } from '../../../base/assert.js';
 import { LograftError } from '../../../base/errors.js';
@@ -16,7 +16,13 @@ import type { GroupKey } from '../../../base/group.js';
 import { GroupMap } from '../../../base/group-map.js';
 import { readInt64, writeInt64 } from '../../../base/int64.js';
 import type { FilePosition, Offset } from '../../../base/units.js';
-import { type BatchFile, BatchFiles, FILE_START_BYTES, LastOffsets } from './batch-files.js';
+import {
+  type BatchFile,
+  type BatchOwner,
+  BatchFiles,
+  FILE_START_BYTES,
+  LastOffsets,
+} from './batch-files.js';
 import {
   COVERED_BODY_BYTES,
   FRAME_FIXED_BYTES,
@@ -41,19 +47,11 @@ export type BatchWalOptions = {
   readonly directory: string;
   /** Size of one recycled file. */
   readonly fileBytes?: number;
-  /** So many files at most; when all are in use, segments are synced instead. */
+  /** When this many files are in use, segments are synced instead. */
   readonly filesMax?: number;
 };
 
-/** A log whose batches are in here. */
-export type BatchOwner = {
-  /** Everything below is on disk in segments. */
-  readonly segmentsSyncedTo: Offset;
-  /** Syncs the segments as they are now, when the disk has time; `done` is told in any case. */
-  syncSegments(done: CommitDone): void;
-};
-
-/** Where a batch lies in its partition's folder. */
+/** A batch's location in its partition's segments. */
 export type BatchPlace = {
   readonly segmentBase: Offset;
   readonly filePosition: FilePosition;
@@ -65,12 +63,12 @@ type Waiter = { readonly to: Place; readonly done: CommitDone };
 
 const FILE_BYTES = 8 << 20;
 const FILES_MAX = 32;
-/** Frames gather here until they are committed; larger batches are written by themselves. */
+/** Size of the buffer for uncommitted frames. Large batches bypass it. */
 const GATHERED_BYTES_MAX = 256 << 10;
 const COPIED_BYTES_MAX = 32 << 10;
-/** Segments are brought to the disk when so many of the files that may be there are full. */
+/** Start syncing segments when this fraction of `filesMax` is in use. */
 const LIVE_SHARE = 1 / 4;
-/** Logs that sync their segments at the same time. */
+/** Limit on logs syncing their segments concurrently. */
 const SYNCING_MAX = 16;
 const NO_GROUP: GroupKey = { topicId: '', partition: 0 };
 const NO_BODY = Buffer.alloc(0);
@@ -79,19 +77,19 @@ export class BatchWal {
   readonly #disk: Disk;
   readonly #files: BatchFiles;
   readonly #owners = new GroupMap<BatchOwner>();
-  /** What a start after a crash may find of each group, in files that are free again too. */
+  /** The offsets that replay could find for each partition, even in freed files. */
   readonly #lastOffsets = new LastOffsets();
-  /** Of whom something was taken back, and the place behind that word. */
+  /** The WAL position after each partition's pending truncation frame. */
   readonly #takenBack = new GroupMap<Place>();
   /** Frames of the current file, from `#writtenTo` on. */
   readonly #gathered: Buffer;
   #gatheredBytes = 0;
   #writtenTo: FilePosition = 0;
-  /** Behind everything that was said so far. */
+  /** The position after the last frame. */
   #place: Place;
-  /** Everything before it is waited for; behind it lies only what nobody needs. */
+  /** The position that a commit must sync. Later frames need not be durable. */
   #wantedTo: Place;
-  /** Everything before it is on disk, and what the newest frame says of that. */
+  /** The synced position, and its value as recorded in the latest frame. */
   #syncedTo: Place;
   #toldSyncedTo: Place;
   #waiting: Waiter[] = [];
@@ -101,7 +99,7 @@ export class BatchWal {
   #failure: LograftError | null = null;
   #isClosed = false;
 
-  /** What lies in the folder must have been drained: its frames count no more. */
+  /** The directory must have been replayed, since opening invalidates its frames. */
   static open(options: BatchWalOptions): BatchWal {
     const wal = new BatchWal(options);
     try {
@@ -124,23 +122,23 @@ export class BatchWal {
     this.#gathered = Buffer.alloc(GATHERED_BYTES_MAX);
   }
 
-  /** Why this log takes nothing more, or null. */
+  /** The reason why the WAL rejects writes, or null. */
   get failure(): LograftError | null {
     return this.#failure;
   }
 
-  /** Nothing that was said waits to be durable: {@link commit} would call back at once. */
+  /** Nothing needs syncing, so {@link commit} would call back immediately. */
   get isCommitted(): boolean {
     return this.#failure === null && this.#wantedTo <= this.#syncedTo;
   }
 
-  /** What was taken back of the group cannot come again, whatever becomes of the process. */
+  /** The partition's truncations are durable, so replay cannot restore the removed batches. */
   isSettled(group: GroupKey): boolean {
     const place = this.#takenBack.get(group);
     return place === undefined || (this.#failure === null && place <= this.#syncedTo);
   }
 
-  /** From now on `owner` speaks for the group, whose log ends at `end`. */
+  /** Registers a partition's log and discards its frames from offset `end` on. */
   register(group: GroupKey, owner: BatchOwner, end: Offset): void {
     this.#owners.set(group, owner);
     this.takeBack(group, end);
@@ -150,15 +148,15 @@ export class BatchWal {
     this.#owners.delete(group);
   }
 
-  /** Its partition is gone from this node: nothing here is needed, or may come back. */
+  /** Discards all batches of a partition that was removed from this node. */
   remove(group: GroupKey): void {
     this.#owners.delete(group);
     this.takeBack(group, 0);
   }
 
   /**
-   * Remembers one stamped batch that lies in its segment. False when there is no room for it, or
-   * it is not worth while: then only a sync of the segment makes it durable.
+   * Appends a batch that is already in its segment. Returns false if the WAL is full or bypassed,
+   * in which case the caller must sync the segment.
    */
   append(
     group: GroupKey,
@@ -180,14 +178,14 @@ export class BatchWal {
     return true;
   }
 
-  /** Batches of a group at and behind `from` count no more. Durable with the next commit. */
+  /** Discards a partition's batches at or after `from`. Durable with the next commit. */
   takeBack(group: GroupKey, from: Offset): void {
     if (this.#failure !== null || !this.#lastOffsets.lower(group, from)) return;
     this.#files.forget(group, from);
     const file = this.#fileWith(frameBytes(group, 0), true);
     if (file === null) {
-      // The batches would come back: nobody may rely on this log any more.
-      return this.#fail(new Error('no room to take back what was truncated'));
+      // Replay would restore the truncated batches, so the WAL is no longer safe to use.
+      return this.#fail(new Error('no space to record a truncation'));
     }
     const words = { kind: KIND_VOID, group, segmentBase: from, filePosition: 0, bodyBytes: 0 };
     this.#say(file, words as FrameWords, NO_BODY, 0);
@@ -195,7 +193,7 @@ export class BatchWal {
     this.#takenBack.set(group, this.#place);
   }
 
-  /** Makes everything said so far durable; calls share syncs. May call back before it returns. */
+  /** Makes all appends so far durable. Calls share syncs. May call back synchronously. */
   commit(done: CommitDone): void {
     if (this.#failure !== null) return done(this.#failure);
     if (this.isCommitted) return done(null);
@@ -203,13 +201,13 @@ export class BatchWal {
     if (!this.#isSyncing) this.#startSync();
   }
 
-  /** As {@link commit}, blocking; for rare paths. Throws what became of the disk. */
+  /** A blocking {@link commit}. Throws if the WAL has failed. */
   commitNow(): void {
     if (this.#failure === null && !this.isCommitted) {
       this.#flushGathered();
       const target = this.#place;
       try {
-        // One that a thread syncs at this moment is in it, too: its end is not awaited.
+        // Include files with a sync in flight, since its completion is not awaited.
         for (const { file } of this.#files.live) this.#disk.syncNow(file);
         this.#syncedTo = target;
       } catch (error) {
@@ -219,7 +217,7 @@ export class BatchWal {
     if (this.#failure !== null) throw this.#failure;
   }
 
-  /** Every 50 ms or so: makes room for times to come, and says what is synced. */
+  /** Call about every 50 ms. Prepares free files and records the synced position. */
   tick(): void {
     if (this.#failure !== null || this.#isClosed) return;
     this.#narrow.tick();
@@ -232,7 +230,7 @@ export class BatchWal {
     this.#flushGathered();
   }
 
-  /** Now and then: bounds what a start after a crash has to look at. */
+  /** Syncs segments and recycles files. Call periodically to bound the replay time. */
   reclaim(): void {
     if (this.#isReclaiming || this.#failure !== null || this.#isClosed) return;
     this.#files.release(this.#owners);
@@ -241,7 +239,7 @@ export class BatchWal {
     this.#isReclaiming = left > 0;
     const next = (): void => {
       behind.pop()?.syncSegments((error) => {
-        // Without a free descriptor the others would fare no better: the next call tries again.
+        // If descriptors have run out the rest would fail too. The next call retries.
         left -= error === null ? 1 : 1 + behind.splice(0).length;
         if (this.#isClosed) return;
         if (left > 0) return next();
@@ -259,7 +257,7 @@ export class BatchWal {
     if (!this.#isSyncing) this.#files.close();
   }
 
-  /** Says durably that a new run has begun, so that nothing of older ones counts any more. */
+  /** Durably starts a new run, which invalidates the frames of earlier runs. */
   #begin(): void {
     if (!this.#files.ensureFree()) return;
     this.#beginFile();
@@ -269,10 +267,10 @@ export class BatchWal {
     this.#syncedTo = this.#place;
   }
 
-  /** The file to go on in, with room for so many bytes; null when there is none. */
+  /** Returns a file with `bytes` free, switching files if necessary, or null. */
   #fileWith(bytes: number, isNeeded = false): BatchFile | null {
     const { current, fileBytes } = this.#files;
-    // The last frame of a file says that another one follows.
+    // Leave space for the end-of-file frame.
     const fits = (usedBytes: number): boolean => usedBytes + bytes + FRAME_FIXED_BYTES <= fileBytes;
     if (current !== null && fits(current.usedBytes)) return current;
     const hasFree = this.#files.hasFree || (isNeeded && this.#files.ensureFree());
@@ -325,7 +323,7 @@ export class BatchWal {
     this.#writtenTo = file.usedBytes;
   }
 
-  /** What has gathered belongs to the current file. */
+  /** Writes the buffered frames to the current file. */
   #flushGathered(): void {
     const { current } = this.#files;
     if (this.#gatheredBytes === 0 || current === null) return;
@@ -349,7 +347,7 @@ export class BatchWal {
     this.#isSyncing = true;
     const target = this.#place;
     const files = this.#files.takeUnsynced();
-    assert(files.length > 0, 'what is waited for was written to a file', { target });
+    assert(files.length > 0, 'a pending commit has an unsynced file', { target });
     let left = files.length;
     for (const { file } of files) {
       this.#disk.sync(file, (error) => {
@@ -364,7 +362,7 @@ export class BatchWal {
     }
   }
 
-  /** Runs who waited for what is on disk now; then starts the next sync if anybody waits. */
+  /** Completes the commits that are now durable, and starts another sync if any remain. */
   #settle(): void {
     const waiting = this.#waiting;
     this.#waiting = [];

@@ -1,7 +1,6 @@
 /**
- * Whether few logs bring much at the moment: that is better written once, as a sync of two segments
- * costs less than a second copy of every byte (measured: 1.1 to 1.2 times the throughput of one
- * partition). Thread: the shard's.
+ * Detects heavy writes to few partitions. These skip the data WAL, because syncing two segments
+ * costs less than writing every byte twice (1.1 to 1.2 times the throughput for one partition).
  */
 import type { GroupKey } from '../../../base/group.js';
 
@@ -9,7 +8,7 @@ const GROUPS_MAX = 2;
 const BYTES_MIN = 2 << 20;
 
 export class NarrowLoad {
-  /** What came since the last tick, and what that means until the next one. */
+  /** Traffic since the last tick. */
   readonly #groups = new Set<GroupKey>();
   #bytes = 0;
   #isNow = false;

@@ -1,9 +1,8 @@
 /**
- * The files of a write-ahead log a second time. Terms and votes are nowhere else, and a node that
- * forgot one could vote twice; so a frame that rots is taken from here. Promise: the copy never
- * gives a frame that was not written at that place in the same use of the file. It is written
- * without a sync, since rot takes time and this copy is only for old bytes; and a disk that refuses
- * it loses nothing but the copy. Thread: the owner's of the log.
+ * A mirror of the state WAL files, used to repair corrupt frames. Terms and votes are stored
+ * nowhere else, and a node that lost one could vote twice. A mirrored frame is used only at the
+ * same position and generation. The mirror protects old data against bit rot, so it is not synced
+ * and write errors are ignored.
  */
 import { readWhole } from '../../../base/small-file.js';
 import type { Disk, DiskFile } from '../../disk/disk.js';
@@ -29,7 +28,7 @@ export class WalCopy {
       this.#files.set(path, file);
       this.#disk.writeSoon(file, position, bytes);
     } catch {
-      // The log itself is written and synced by its owner, who hears of a disk that fails.
+      // Writes to the primary file report disk failures.
     }
   }
 
@@ -39,10 +38,10 @@ export class WalCopy {
   }
 }
 
-/** The frames of one file, in which broken ones are replaced by those of the copy. */
+/** Reads one file's frames, replacing invalid ones from the mirror. */
 export class KeptFrames {
   readonly bytes: Buffer;
-  /** Frames that were broken in front of a sound one: rot, and not the end of what was written. */
+  /** Replaced frames that a valid one follows, which indicates corruption, not a torn tail. */
   mended = 0;
   readonly #copy: Buffer;
   #taken = 0;
@@ -52,7 +51,7 @@ export class KeptFrames {
     this.#copy = readFrames(disk, copyPath(path));
   }
 
-  /** A sound frame of this use of the file; any use will do where `generation` is null. */
+  /** Returns the valid frame at `position`, of any generation if `generation` is null. */
   at(position: number, generation: number | null): Frame | null {
     const own = frameAt(this.bytes, position, position);
     if (own !== null && (generation === null || own.generation === generation)) {
@@ -70,7 +69,7 @@ export class KeptFrames {
     return kept;
   }
 
-  /** A copy that missed the last use of the file must not hide it. */
+  /** The primary's latest generation, which a stale mirror must not override. */
   #newest(): number {
     const isZeroBlock = (start: number): boolean => isZeroBlockOf(this.bytes, start);
     let newest = 0;

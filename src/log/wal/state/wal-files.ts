@@ -1,13 +1,12 @@
 /**
- * The two files of a write-ahead log, with their copies: how they are made, grow and are written.
- * Promise: once open, their names are on disk, and what fits into a file needs no new disk space.
- * Thread: the owner's of the log.
+ * Creates, grows and writes the two state WAL files and their mirrors. Once they are open, their
+ * directory entries are durable and writes within their size need no new disk space.
  */
 import type { FilePosition } from '../../../base/units.js';
 import type { Disk, DiskFile } from '../../disk/disk.js';
 import { WalCopy } from './wal-copy.js';
 
-/** Larger chunks make large folios, and those make each later small write dearer. */
+/** Larger chunks create large folios, which make later small writes more expensive. */
 const CHUNK_BYTES = 64 << 10;
 
 export class WalFiles {
@@ -25,7 +24,7 @@ export class WalFiles {
     this.#copy = new WalCopy(disk, paths);
   }
 
-  /** Opens or makes both files, each at least this long. */
+  /** Opens or creates both files with at least `fileBytes` each. */
   open(fileBytes: number): void {
     for (const path of this.#paths) {
       const size = this.#disk.fileSize(path);
@@ -33,7 +32,7 @@ export class WalFiles {
       this.#sizes.push(Math.max(0, size));
     }
     for (const slot of this.#paths.keys()) this.#grow(slot, fileBytes);
-    // Also where the files were found: a process that was killed may just have made them.
+    // Sync even if the files existed: a crashed process may have just created them.
     this.#disk.syncDirectory(this.#directory);
   }
 
@@ -46,22 +45,22 @@ export class WalFiles {
   }
 
   write(slot: number, position: FilePosition, bytes: Uint8Array): void {
-    // Even a few bytes wait for a file system that is busy with something else (up to 2 s seen).
+    // Even a small write can block for 2 s on a busy file system.
     this.#disk.writeSoon(this.at(slot), position, bytes);
     this.#copy.write(slot, position, bytes);
   }
 
   /**
-   * A process that was killed may have left the newest state in the page cache only, and the one
-   * before it in the file that is written next. It is written again, since a sync alone goes well
-   * without pages that an earlier one has lost.
+   * Makes a recovered file durable. After a crash, the latest state may be only in the page cache,
+   * with the previous state in the file to be overwritten next. The bytes are rewritten because a
+   * sync alone succeeds even if an earlier failed sync dropped pages.
    */
   renew(slot: number, bytes: Uint8Array): void {
     this.#disk.writeAt(this.at(slot), 0, bytes, 0, bytes.length);
     this.#disk.syncNow(this.at(slot));
   }
 
-  /** The state must fill only a part of a file, or files would take turns all the time. */
+  /** Keeps the file well above the snapshot size, or the WAL would switch files constantly. */
   makeRoom(slot: number, stateBytes: number): void {
     if (this.sizeOf(slot) >= stateBytes * 2) return;
     try {

@@ -1,18 +1,18 @@
 /**
- * One frame of the write-ahead log: bytes ⇄ values, nothing else. Pure; no thread.
+ * Encodes and decodes the frames of the state WAL. Pure.
  *
  *  0       4        8            12             16         20     21        22        24
  *  | crc32c | length | generation | filePosition | syncedTo | kind | version | textLen | body …
  *
- * All integers are big-endian. `crc32c` covers everything behind it; `length` is the whole frame,
- * frames start at multiples of 8. `generation` rises with each use of a file and `filePosition` is
- * the frame's own place, so that what a recycled file held before is never taken for news.
- * `syncedTo`: everything before that place in this file was on disk when the frame was written.
- * So a broken frame in front of a sound one that says so is damage; otherwise it is a torn tail.
+ * Integers are big-endian and frames are 8-byte aligned. `crc32c` covers the rest of the frame, and
+ * `length` includes the header. `generation` increases with each reuse of a file; with
+ * `filePosition` it detects stale frames. `syncedTo` is the file's synced position when the frame
+ * was written: an invalid frame below a later frame's `syncedTo` is corruption, and any other is a
+ * torn tail.
  *
- * The body is the text (topic id, and behind a "\0" each the directory ids of the voters that the
- * frame names), then fields of 64 bits each, since nothing here is hot: the partition, for an
- * operation its number, and what it says.
+ * The body starts with text: the topic id and any voters' directory ids, separated by "\0". Then
+ * come the partition, an operation's sequence number and its fields, all 64 bits wide since this is
+ * not a fast path.
  */
 import { assert } from '../../../base/assert.js';
 import type { GroupKey, VoterId } from '../../../base/group.js';
@@ -45,9 +45,9 @@ const OP_SYNCED = 6;
 const OP_FORGETFUL = 7;
 const OP_UNPROMISE = 8;
 const OP_MARK_VOTERS = 9;
-/** A reset with a voters mark; without one it is {@link OP_RESET}, which older versions know. */
+/** A reset with a voters entry. Others use {@link OP_RESET}, which older versions can read. */
 const OP_RESET_VOTERS = 10;
-/** As the start of a log: older versions take them for one that changes nothing. */
+/** Encoded as negative log start offsets, which older versions ignore. */
 const LATE = -1;
 const CACHED = -2;
 
@@ -63,7 +63,7 @@ export type WalFrame =
       readonly sequence: number;
       readonly op: ReplicaOp;
     }
-  /** A group exists and has used operation numbers up to this one. */
+  /** Records that a partition exists, and its last sequence number. */
   | { readonly kind: 'group'; readonly group: GroupKey; readonly sequence: number }
   | { readonly kind: 'removed'; readonly group: GroupKey };
 
@@ -78,14 +78,14 @@ export function alignFrame(length: number): number {
   return (length + ALIGNMENT - 1) & ~(ALIGNMENT - 1);
 }
 
-/** A frame without its place: {@link sealFrame} adds that when it is written. */
+/** Encodes a frame without its position and checksum, which {@link sealFrame} adds. */
 export function encodeFrame(frame: WalFrame): Buffer {
   const body: number[] = [];
   const kind = writeBody(body, frame);
   const text = Buffer.from(textOf(frame));
   const length = FRAME_HEADER_BYTES + text.length + body.length * 8;
-  assert(length <= FRAME_BYTES_MAX, 'a frame of the write-ahead log has a bound', { length });
-  // Frames are small and many: they come out of the shared slab.
+  assert(length <= FRAME_BYTES_MAX, 'a state WAL frame is within the size limit', { length });
+  // Frames are small and numerous, so use the Buffer pool.
   const bytes = Buffer.allocUnsafe(alignFrame(length)).fill(0);
   writeUint32(bytes, length, 4);
   bytes[20] = kind;
@@ -100,7 +100,7 @@ export function encodeFrame(frame: WalFrame): Buffer {
   return bytes;
 }
 
-/** Gives the frame at `start` its place and its checksum. */
+/** Sets the position fields and the checksum of the frame at `start`. */
 export function sealFrame(bytes: Uint8Array, start: number, place: FramePlace): void {
   const length = readUint32(bytes, start + 4);
   writeUint32(bytes, place.generation, start + 8);
@@ -109,7 +109,7 @@ export function sealFrame(bytes: Uint8Array, start: number, place: FramePlace): 
   writeUint32(bytes, crc32c(bytes, start + 4, length - 4), start);
 }
 
-/** Frames as they lie one behind the other from a place on. */
+/** Concatenates and seals frames to be written at `place`. */
 export function sealFrames(frames: readonly Uint8Array[], place: FramePlace): Buffer {
   const bytes = Buffer.concat(frames);
   for (let at = 0, i = 0; i < frames.length; at += (frames[i++] as Uint8Array).length) {
@@ -118,7 +118,7 @@ export function sealFrames(frames: readonly Uint8Array[], place: FramePlace): Bu
   return bytes;
 }
 
-/** Place and length of a sound frame at `start`, or null. `filePosition` is where it was read. */
+/** The header of the valid frame at `start`, or null. `filePosition` is where it was read. */
 export function frameAt(
   bytes: Uint8Array,
   start: number,
@@ -139,8 +139,8 @@ export function frameAt(
 }
 
 /**
- * The value of a frame that {@link frameAt} found sound; null for a kind we do not know, and for a
- * body that is not exactly as long as its kind says: a checksum of 32 bits is no proof.
+ * Decodes a frame that {@link frameAt} accepted. Returns null for an unknown kind or a body of the
+ * wrong length, since a 32-bit checksum can match by chance.
  */
 export function decodeFrame(bytes: Uint8Array, start: number): WalFrame | null {
   const kind = bytes[start + 20];
@@ -279,7 +279,7 @@ function readOp(cursor: Cursor): ReplicaOp | null {
     case OP_RESET_VOTERS: {
       const to = cursor.position();
       const epochs: EpochEntry[] = [];
-      // The frame's own bytes bound the loop, whatever the count says.
+      // The frame's length bounds the loop even if the count is corrupt.
       for (let left = cursor.next(); left > 0 && !cursor.isFaulty; left--) {
         epochs.push({ epoch: cursor.next(), start: cursor.position() });
       }
@@ -320,7 +320,7 @@ function readVoters(cursor: Cursor): VotersMark {
   return { kind: 'voters', epoch, at, wish, voters };
 }
 
-/** Reads the 64-bit fields of a body one after another; what is not there is a fault and 0. */
+/** Reads a body's 64-bit fields in order. A read past the end sets `isFaulty` and returns 0. */
 class Cursor {
   readonly #bytes: Uint8Array;
   readonly #end: number;
@@ -336,7 +336,7 @@ class Cursor {
     this.#directoryIds = directoryIds;
   }
 
-  /** Everything was read, and nothing that was not there. */
+  /** The body was consumed exactly. */
   get isComplete(): boolean {
     return !this.isFaulty && this.#at === this.#end;
   }
@@ -353,7 +353,7 @@ class Cursor {
     return { offset: this.next(), marks: this.next() };
   }
 
-  /** Of the next voter that the frame names; its text holds them in this order. */
+  /** The next voter's directory id from the frame's text. */
   directoryId(): DirectoryId {
     const directoryId = this.#directoryIds[this.#directoryAt++];
     if (directoryId === undefined) this.isFaulty = true;

@@ -1,19 +1,17 @@
 /**
- * Reads what the files of a write-ahead log hold after a stop of any kind. Its promise: the state
- * that comes out is that of the last completed sync or a later one, and damage to anything that was
- * once synced is mended from the copy or an error, never a silent loss of votes. Runs once, at
- * open; reads only: the log writes everything that it knows anew when it is opened.
+ * Recovers the state WAL after any kind of shutdown. The result includes at least the last
+ * completed sync. Corruption of synced data is repaired from the mirror or raises an error, so a
+ * vote is never lost silently. Read-only: the WAL rewrites its whole state when it is opened.
  *
- *  the newest file …                            | verdict
- *  ---------------------------------------------|------------------------------------------------
- *  ends in zeros or older generations           | normal end
- *  has a broken frame, and its copy a sound one | taken from there, and read on
- *  has a broken frame, nothing sound behind it  | torn tail: ends there
- *  has a broken frame, a sound one behind it    |
- *    that was written before the place synced   | torn tail: ends there
- *    that says "synced up to behind the break"  | CORRUPT
- *  lost its head, no sound frame says synced    | torn switch: the file before it counts
- *  lost its head, a sound frame says synced     | CORRUPT
+ *  the newest file …                                  | result
+ *  ---------------------------------------------------|------------------------------------
+ *  ends in zeros or older generations                 | normal end
+ *  has an invalid frame that is valid in the mirror   | repaired, and reading continues
+ *  has an invalid frame and no valid one after it     | torn tail
+ *  has an invalid frame at or above all `syncedTo`    | torn tail
+ *  has an invalid frame below a later `syncedTo`      | CORRUPT
+ *  has an invalid snapshot, never recorded as synced  | torn switch: use the previous file
+ *  has an invalid snapshot, recorded as synced        | CORRUPT
  */
 import { LograftError } from '../../../base/errors.js';
 import { type GroupKey, groupText } from '../../../base/group.js';
@@ -27,13 +25,13 @@ import { type WalFrame, alignFrame, decodeFrame, encodeFrame, frameAt } from './
 
 export type SequencedOp = { readonly sequence: number; readonly op: ReplicaOp };
 
-/** What the log knows of one group. */
+/** One partition's state in the WAL. */
 export type WalGroup = {
   readonly key: GroupKey;
   hardState: HardState | null;
-  /** Number of the group's newest operation; numbers are never used twice. */
+  /** The latest operation's sequence number. Numbers are never reused. */
   sequence: number;
-  /** Operations that no checkpoint of the replica holds yet, in order. */
+  /** Operations not yet in the replica's checkpoint, in order. */
   ops: SequencedOp[];
 };
 
@@ -43,35 +41,35 @@ export type WalState = {
   readonly generation: number;
   /** Slot that holds the state and must not be overwritten yet, or -1. */
   readonly slot: number;
-  /** What that slot holds, if nothing in it says that any of it is on disk; otherwise null. */
+  /** The slot's contents if no frame records that they were synced, otherwise null. */
   readonly unproven: Uint8Array | null;
-  /** Frames that had rotted and were taken from the copy. */
+  /** Number of corrupt frames repaired from the mirror. */
   readonly mended: number;
 };
 
-/** A file as far as it is sound from its start. */
+/** The valid prefix of a file. */
 type FileReading = {
   readonly slot: number;
   readonly path: string;
   readonly bytes: Uint8Array;
-  /** 0 when the first frame is broken. */
+  /** 0 if the first frame is invalid. */
   readonly generation: number;
   readonly end: number;
   readonly isComplete: boolean;
-  /** A frame says that the head was on disk when it was written. */
+  /** A frame records that the snapshot was synced. */
   readonly isProven: boolean;
-  /** Frames that had rotted and were taken from the copy. */
+  /** Number of corrupt frames repaired from the mirror. */
   readonly mended: number;
 };
 
 const SLOT_NAMES = ['00000000.wal', '00000001.wal'];
 
-/** The two files that take turns, by slot. */
+/** The paths of the two alternating files, by slot. */
 export function walPaths(directory: string): string[] {
   return SLOT_NAMES.map((name) => `${directory}/${name}`);
 }
 
-/** What the files say; changes nothing. Throws CORRUPT. */
+/** Reads the state without modifying the files. Throws CORRUPT. */
 export function recoverWal(disk: Disk, paths: readonly string[]): WalState {
   const readings = paths.map((path, slot) => readFile(disk, path, slot));
   let best: FileReading | null = null;
@@ -98,8 +96,16 @@ function readFile(disk: Disk, path: string, slot: number): FileReading {
   const first = frames.at(0, null);
   const startsFile = first !== null && decodeFrame(bytes, 0)?.kind === 'file-start';
   if (!startsFile) {
-    const [isComplete, isProven] = [false, false];
-    return { slot, path, bytes, generation: 0, end: 0, isComplete, isProven, mended: 0 };
+    return {
+      slot,
+      path,
+      bytes,
+      generation: 0,
+      end: 0,
+      isComplete: false,
+      isProven: false,
+      mended: 0,
+    };
   }
   const generation = first.generation;
   let end = 0;
@@ -115,10 +121,10 @@ function readFile(disk: Disk, path: string, slot: number): FileReading {
   return { slot, path, bytes, generation, end, isComplete, isProven, mended: frames.mended };
 }
 
-/** Looks behind the end for proof that it is not the end. Returns the highest generation seen. */
+/** Throws if a frame past the valid prefix proves corruption. Returns the highest generation. */
 function checkRest(reading: FileReading, best: FileReading | null): number {
   const { bytes, end, path } = reading;
-  // Older generations are what the file held before; a file older than the best one is history.
+  // Ignore stale frames from earlier generations, and files older than the chosen one.
   const since = reading.generation > 0 ? reading.generation : (best?.generation ?? 0) + 1;
   const isZeroBlock = (start: number): boolean => isZeroBlockOf(bytes, start);
   let highest = 0;
@@ -130,8 +136,8 @@ function checkRest(reading: FileReading, best: FileReading | null): number {
     if (!isHistory && frame.generation >= since && frame.syncedTo > end) {
       throw new LograftError(
         'CORRUPT',
-        `write-ahead log ${path} is damaged at ${end}: a frame at ${at} says it was synced`,
-        'votes may be lost: move the data directory aside, the node comes back as a stranger',
+        `write-ahead log ${path} is corrupt at ${end}: the frame at ${at} records it as synced`,
+        'votes may be lost: move the data directory aside, restart, and run `lograft node replace`',
       );
     }
   }
@@ -146,7 +152,7 @@ function replay(reading: FileReading): Map<string, WalGroup> {
       throw new LograftError(
         'CORRUPT',
         `write-ahead log ${reading.path} has a frame of a kind unknown to this version at ${at}`,
-        'a newer version wrote it: start that one',
+        'a newer lograft wrote it: start this node with that version or newer',
       );
     }
     if (frame.kind === 'removed') groups.delete(groupText(frame.group));
@@ -163,7 +169,7 @@ function replay(reading: FileReading): Map<string, WalGroup> {
   return groups;
 }
 
-/** The group's entry, made when absent. */
+/** Returns the partition's entry, creating it if needed. */
 export function groupIn(groups: Map<string, WalGroup>, key: GroupKey): WalGroup {
   const text = groupText(key);
   let group = groups.get(text);
@@ -174,13 +180,13 @@ export function groupIn(groups: Map<string, WalGroup>, key: GroupKey): WalGroup 
   return group;
 }
 
-/** Another log knows more of the same group. */
+/** Whether `other` has newer state for the same partition. */
 export function isOlder(own: WalGroup, other: WalGroup): boolean {
   const [term, otherTerm] = [own.hardState?.term ?? -1, other.hardState?.term ?? -1];
   return term < otherTerm || own.sequence < other.sequence;
 }
 
-/** Adds an operation; a note that only repeats the one before it with newer numbers replaces it. */
+/** Appends an operation. Consecutive `synced` operations collapse into the latest. */
 export function appendOp(group: WalGroup, sequence: number, op: ReplicaOp): void {
   group.sequence = Math.max(group.sequence, sequence);
   if (op.kind === 'synced' && group.ops.at(-1)?.op.kind === 'synced') group.ops.pop();
@@ -188,8 +194,8 @@ export function appendOp(group: WalGroup, sequence: number, op: ReplicaOp): void
 }
 
 /**
- * Everything a log knows of a group. Its newest number comes last: of these frames a crash may keep
- * the first ones only, and whoever compares numbers must see that something is missing.
+ * The frames for a partition's whole state. The sequence number comes last, so that a prefix left
+ * by a crash compares as older.
  */
 export function framesOf({ key, hardState, sequence, ops }: WalGroup): WalFrame[] {
   const frames: WalFrame[] = [];
@@ -199,7 +205,7 @@ export function framesOf({ key, hardState, sequence, ops }: WalGroup): WalFrame[
   return frames;
 }
 
-/** The head of a new file: what {@link recoverWal} needs to forget the file before it. */
+/** The snapshot at the start of a new file, which supersedes the previous file. */
 export function encodeState(groups: Iterable<WalGroup>): Buffer[] {
   const frames: WalFrame[] = [{ kind: 'file-start' }];
   for (const group of groups) frames.push(...framesOf(group));

@@ -1,11 +1,10 @@
 /**
- * Which write-ahead log holds which group is a run-time choice: after `num.shards` changed, every
- * group's words are moved to the log of the shard that owns it now. Promise: a crash at any moment
- * leaves each group's words whole in at least one log, and the next start finishes the move. Runs
- * once, on the main thread, before any shard opens its log.
+ * Moves each partition's records to the state WAL of its new shard after `num.shards` changes. A
+ * crash at any point leaves each partition complete in at least one WAL, and the next startup
+ * finishes the move. Runs on the main thread before any shard opens its WAL.
  *
- *   <root>/shard-0/ … <root>/shard-<n-1>/     the logs
- *   <root>/shard-count                        n; there only while every group is where it belongs
+ *   <root>/shard-0/ … <root>/shard-<n-1>/     the WALs
+ *   <root>/shard-count                        n; absent while a move is in progress
  */
 import type { GroupKey } from '../../../base/group.js';
 import { readWhole, writeAtomically } from '../../../base/small-file.js';
@@ -15,10 +14,10 @@ import { Wal } from './wal.js';
 
 export type WalShards = {
   readonly disk: Disk;
-  /** Folder of the logs; made when absent. */
+  /** Parent directory of the WALs; created if missing. */
   readonly root: string;
   readonly shards: number;
-  /** Index of the shard that owns a group. */
+  /** Index of the shard that owns a partition. */
   readonly ownerOf: (group: GroupKey) => number;
   readonly fileBytes?: number;
 };
@@ -31,7 +30,7 @@ export function walDirectory(root: string, shard: number): string {
   return `${root}/shard-${shard}`;
 }
 
-/** Brings what the shards' batch logs hold into segments; after every stop that was not clean. */
+/** Replays every shard's data WAL. Call after an unclean shutdown. */
 export function drainBatchWals(
   disk: Disk,
   root: string,
@@ -47,18 +46,18 @@ export function drainBatchWals(
   };
 }
 
-/** Moves groups to their shards' logs if the number of shards has changed. True when it had. */
+/** Redistributes partitions if the shard count has changed. Returns whether it had. */
 export function settleWals(options: WalShards): boolean {
   const { disk, root, shards } = options;
   const before = readShardCount(disk, root);
   if (before === shards) return false;
   makeDurableDirectory(disk, root);
-  // A move that was broken off must be taken up again, even by a start with the former count.
+  // An interrupted move must resume even if the node restarts with the old count.
   disk.unlink(`${root}/${SHARD_COUNT}`);
   disk.syncDirectory(root);
   const present = shardsPresent(disk, root);
   if (present.length > 0) moveGroups(options, present);
-  // A log whose shard is gone has nothing to say any more; kept, it would be believed one day.
+  // Delete the WALs of removed shards, or their stale state could be used later.
   for (const shard of present) if (shard >= shards) disk.removeTree(walDirectory(root, shard));
   disk.syncDirectory(root);
   writeAtomically(disk, root, SHARD_COUNT, Buffer.from(`${shards}\n`));
@@ -84,7 +83,7 @@ function moveGroups(options: WalShards, present: readonly number[]): void {
         .filter(({ owner }) => owner !== shard),
     );
     for (const { group, shard, owner } of moves) open(owner).adopt(group, open(shard));
-    // The copies are durable before the first original goes.
+    // Sync the copies before removing any original.
     for (const wal of wals.values()) wal.flushNow();
     for (const { group, shard } of moves) open(shard).remove(group);
     for (const wal of wals.values()) wal.closeCleanly();

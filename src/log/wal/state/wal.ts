@@ -1,14 +1,14 @@
 /**
- * A shard's write-ahead log. It holds what must be durable at once and is too small for a file of
- * its own: terms and votes, marks, truncations. Its promise: when `done` of {@link Wal.flush} runs
- * without error, everything said before that call survives a power cut; and after the files exist
- * nothing here ever needs new disk space. Thread: the shard's; one sync serves all its groups.
+ * A shard's state WAL, for small records that must be durable quickly: terms, votes, control
+ * entries and truncations. One sync serves all partitions. After a successful {@link Wal.flush},
+ * all earlier records survive a power failure. The files are preallocated, so it works on a full
+ * disk. Runs on the shard thread.
  *
- *   slot 0  [file-start g=7][state of all groups][snapshot-end][frame][frame] … (zeros or g=5)
- *   slot 1  [file-start g=6] … full, free again as soon as the head of g=7 is synced
+ *   slot 0  [file-start g=7][snapshot][snapshot-end][frame][frame] … (zeros or g=5)
+ *   slot 1  [file-start g=6] … full; reusable once the snapshot of g=7 is synced
  *
- * Two files take turns. When one is full, the state of all groups (bounded: replicas checkpoint
- * and drop their operations) is copied to the head of the other one, which then goes on.
+ * The two files alternate. When one fills, the other starts with a snapshot of all partitions. Its
+ * size is bounded because replicas drop their operations at each checkpoint.
  */
 import { LograftError } from '../../../base/errors.js';
 import { type GroupKey, groupText } from '../../../base/group.js';
@@ -31,9 +31,9 @@ import {
 
 export type WalOptions = {
   readonly disk: Disk;
-  /** Made when absent. */
+  /** Created if missing. */
   readonly directory: string;
-  /** Size of each of the two files; they grow when the state of all groups needs it. */
+  /** Initial size of each file. They grow if the snapshot requires it. */
   readonly fileBytes?: number;
 };
 
@@ -42,34 +42,34 @@ export type FlushDone = (error: Error | null) => void;
 type Note = { readonly group: GroupKey; readonly op: ReplicaOp };
 
 const FILE_BYTES = 4 << 20;
-/** Frames are written, though not yet synced, when this much has gathered. */
+/** Buffering more than this starts a flush. */
 const PENDING_BYTES_MAX = 256 << 10;
 const NO_OPS: readonly SequencedOp[] = [];
 
 export class Wal {
-  /** Frames that had rotted when it was opened, and are right again. */
+  /** Number of corrupt frames repaired at open. */
   readonly mendedFrames: number;
   readonly directory: string;
   readonly #disk: Disk;
   readonly #files: WalFiles;
   readonly #groups: Map<string, WalGroup>;
-  /** What the current file was found to hold, if that may only have been in the page cache. */
+  /** The recovered file contents, if they may be only in the page cache. */
   #unproven: Uint8Array | null;
   #generation: number;
   /** Slot that holds the newest synced state; -1 before the first sync of a new log. */
   #slot: number;
-  /** Next place to write in the current file; -1 when the next write begins a new file. */
+  /** -1 if the next write starts a new file. */
   #writePosition = -1;
-  /** Everything before this place of the current file is on disk. */
+  /** The synced position in the current file. */
   #syncedTo = 0;
-  /** Everything before this place is waited for; behind it lie only notes. */
+  /** The position that a flush must sync. Later frames need not be durable. */
   #wantedTo = 0;
   #pending: Buffer[] = [];
   #pendingBytes = 0;
-  /** Newest news of what groups have synced; they ride along with the next write. */
+  /** Each partition's latest synced offsets, included in the next write. */
   readonly #notes = new GroupMap<Note>();
   readonly #awaited = new AwaitedWords();
-  /** Where a sync of the current file ends that is under way; NaN when there is none. */
+  /** Target of the current file's sync in flight, or NaN. */
   #syncingTo = Number.NaN;
   #isSyncing = false;
   #waiting: FlushDone[] = [];
@@ -104,24 +104,24 @@ export class Wal {
     this.#unproven = state.unproven;
     this.#generation = state.generation;
     this.#slot = state.slot;
-    // What was read may only have been in the page cache: it is written anew, and synced.
+    // The recovered state may be only in the page cache, so force a rewrite and a sync.
     if (this.#groups.size > 0) this.#enqueue({ kind: 'nothing' });
   }
 
-  /** Nothing that was said waits to be durable: {@link flush} would call back at once. */
+  /** Nothing needs syncing, so {@link flush} would call back immediately. */
   get #isFlushed(): boolean {
     const isIdle = !this.#isSyncing && this.#pendingBytes === 0 && this.#failure === null;
     return isIdle && this.#wantedTo <= this.#syncedTo;
   }
 
-  /** Why this log takes nothing more, or null. */
+  /** The reason why the WAL rejects writes, or null. */
   get failure(): LograftError | null {
     return this.#failure;
   }
 
   /**
-   * Whatever an acknowledgement of this group rests on is where it must be. Where its log starts is
-   * none of that: nobody waits for it but those who remove what lies before.
+   * Whether all records that the partition's acknowledgements depend on are persisted. This
+   * excludes `log-start` operations, which only segment deletion waits for.
    */
   isKept(group: GroupKey): boolean {
     return this.#failure === null && !this.#awaited.has(group);
@@ -131,7 +131,7 @@ export class Wal {
     return this.#files.at(this.#slot);
   }
 
-  /** Every group this log has word of. */
+  /** All partitions with state in this WAL. */
   groups(): GroupKey[] {
     return Array.from(this.#groups.values(), (group) => group.key);
   }
@@ -152,7 +152,7 @@ export class Wal {
     return this.#groups.get(groupText(group))?.ops ?? NO_OPS;
   }
 
-  /** The highest promise of a group that a frame may have made durable; 0 for none. */
+  /** The partition's highest `promisedOffset` that may be on disk, or 0. */
   promisedOffset(group: GroupKey): number {
     const promised = this.ops(group).map(({ op }) =>
       op.kind === 'synced' ? op.promisedOffset : 0,
@@ -160,23 +160,23 @@ export class Wal {
     return Math.max(0, ...promised);
   }
 
-  /** A checkpoint holds operations up to this number, though their frames may not have survived. */
+  /** Skips sequence numbers that a checkpoint contains, since their frames may have been lost. */
   raiseSequence(group: GroupKey, sequence: number): void {
     const entry = groupIn(this.#groups, group);
     entry.sequence = Math.max(entry.sequence, sequence);
   }
 
-  /** Number of the newest operation of a group; 0 for a group that never had one. */
+  /** The partition's latest sequence number, or 0. */
   sequence(group: GroupKey): number {
     return this.#groups.get(groupText(group))?.sequence ?? 0;
   }
 
   /**
-   * Durable with the next {@link flush}. Returns the operation's number. `isLoose`: for who
-   * acknowledges what rests on it the page cache is good enough.
+   * Appends an operation and returns its sequence number. Durable with the next {@link flush}.
+   * `isLoose`: acknowledgements need it only in the page cache.
    */
   append(group: GroupKey, op: ReplicaOp, isLoose = false): number {
-    // What was noted before a truncation is not true behind it.
+    // Pending synced offsets would be wrong if written after a truncation.
     this.#notes.delete(group);
     const entry = groupIn(this.#groups, group);
     const sequence = entry.sequence + 1;
@@ -186,7 +186,7 @@ export class Wal {
     return sequence;
   }
 
-  /** The replica's checkpoint is on disk and holds the operations up to this number. */
+  /** Drops the operations that a durable checkpoint contains. */
   dropOps(group: GroupKey, upTo: number): void {
     const entry = this.#groups.get(groupText(group));
     if (entry === undefined) return;
@@ -194,14 +194,14 @@ export class Wal {
   }
 
   /**
-   * Remembers how far a replica has synced and what it has promised: with it recovery can tell a
-   * torn tail from damage. Written with the next frames or {@link tick}; nobody waits for it.
+   * Records a replica's durable offsets, so that recovery can tell a torn tail from corruption.
+   * Written lazily with the next frames or {@link tick}.
    */
   noteSynced(group: GroupKey, syncedOffset: number, promisedOffset: number): void {
     this.#notes.set(group, { group, op: { kind: 'synced', syncedOffset, promisedOffset } });
   }
 
-  /** Takes over what another log knows of a group, unless this one knows as much already. */
+  /** Copies a partition's state from another WAL if it is newer. */
   adopt(key: GroupKey, from: Wal): void {
     const other = from.#groups.get(groupText(key));
     const own = this.#groups.get(groupText(key));
@@ -211,17 +211,14 @@ export class Wal {
     for (const frame of framesOf(other)) this.#push(frame);
   }
 
-  /** Forgets a group whose partition was deleted. Durable with the next {@link flush}. */
+  /** Removes a deleted partition. Durable with the next {@link flush}. */
   remove(group: GroupKey): void {
     this.#notes.delete(group);
     this.#awaited.forget(group);
     if (this.#groups.delete(groupText(group))) this.#push({ kind: 'removed', group });
   }
 
-  /**
-   * Makes everything said so far durable. Calls share syncs. `done` runs before this returns when
-   * there is nothing to wait for.
-   */
+  /** Makes all records so far durable. Calls share syncs. May call back synchronously. */
   flush(done: FlushDone): void {
     if (this.#failure !== null) done(this.#failure);
     else if (this.#isFlushed) done(null);
@@ -233,7 +230,7 @@ export class Wal {
     }
   }
 
-  /** `done` runs when everything said so far outlives the process, though not a power cut. */
+  /** Calls `done` once all records so far are in the page cache. */
   write(done: FlushDone): void {
     if (this.#failure !== null || !this.#tryWrite()) return done(this.#failure);
     const words = this.#awaited.count;
@@ -243,7 +240,7 @@ export class Wal {
     });
   }
 
-  /** `done` runs when {@link isKept} is true of what the group has said so far. */
+  /** Calls `done` once the partition's records so far satisfy {@link isKept}. */
   keep(group: GroupKey, done: FlushDone): void {
     if (this.#awaited.needsDisk(group)) this.flush(done);
     else this.write(done);
@@ -263,7 +260,7 @@ export class Wal {
     this.#awaited.synced(this.#awaited.count);
   }
 
-  /** Now and then (50–100 ms): writes, without a sync, what was noted since the last write. */
+  /** Call every 50 to 100 ms. Writes pending synced offsets without a sync. */
   tick(): void {
     if (this.#notes.size === 0 || this.#isSyncing || this.#failure !== null) return;
     const isWanted = this.#pendingBytes > 0;
@@ -287,7 +284,7 @@ export class Wal {
   }
 
   #push(frame: WalFrame): void {
-    // After a failure every flush says so; until then nothing said here counts for anybody.
+    // Safe to drop: every flush fails from now on, so the record is never acknowledged.
     if (this.#failure !== null) return;
     this.#enqueue(frame);
     if (this.#pendingBytes > PENDING_BYTES_MAX && !this.#isSyncing) this.#startSync();
@@ -321,13 +318,13 @@ export class Wal {
     });
   }
 
-  /** Runs who waited for the sync that has ended, then starts the next one if anybody waits. */
+  /** Completes the flushes that the last sync covered, and starts another if any remain. */
   #settle(): void {
     for (const done of this.#inFlight.splice(0)) done(this.#failure);
     if (this.#failure !== null || this.#isSyncing) return;
     if (this.#waiting.length > 0) this.#startSync();
     else if (this.#pendingBytes === 0 && this.#syncedTo === this.#writePosition) {
-      // Says in the file itself that what lies before it is on disk.
+      // Record the new synced position in the file.
       this.#enqueue({ kind: 'nothing' });
       this.#tryWrite();
       this.#wantedTo = this.#syncedTo;
@@ -371,9 +368,9 @@ export class Wal {
     this.#notes.clear();
   }
 
-  /** Goes on in the other file; what waits to be written becomes part of the state at its head. */
+  /** Switches to the other file. Its snapshot includes the pending records. */
   #beginFile(): void {
-    // The other file is still the only durable state as long as this one's head is not synced.
+    // The other file holds the only durable state until this one's snapshot is synced.
     if (this.#writePosition >= 0 && this.#syncedTo === 0) this.#disk.syncNow(this.#current);
     this.#pending = encodeState(this.#groups.values());
     this.#pendingBytes = this.#pending.reduce((sum, frame) => sum + frame.length, 0);
@@ -401,16 +398,16 @@ export class Wal {
 type Word = { readonly group: GroupKey; readonly number: number };
 
 /**
- * Which groups have said something to the write-ahead log that an acknowledgement rests on and that
- * is not where it must be: on the disk or, for loose words, in the page cache. Shard thread.
+ * Tracks the records that block each partition's acknowledgements until they are synced or, where
+ * that suffices, in the page cache.
  */
 class AwaitedWords {
-  /** The newest one of each group. */
+  /** The latest record of each partition. */
   readonly #forDisk = new GroupMap<Word>();
   readonly #forCache = new GroupMap<Word>();
   #count = 0;
 
-  /** Words so far: what is written, or synced, from now on covers them. */
+  /** Number of records so far. A write or sync started now covers them all. */
   get count(): number {
     return this.#count;
   }
@@ -432,12 +429,12 @@ class AwaitedWords {
     this.#forCache.delete(group);
   }
 
-  /** The first so many are in the page cache. */
+  /** The first `count` records have reached the page cache. */
   written(count: number): void {
     drop(this.#forCache, count);
   }
 
-  /** The first so many are on the disk. */
+  /** The first `count` records are synced. */
   synced(count: number): void {
     drop(this.#forDisk, count);
     drop(this.#forCache, count);
