@@ -24,6 +24,18 @@ export class Deadlines {
   /** Heap entries that still speak for their deadline. */
   #live = 0;
 
+  readonly #onNewEarliest: (() => void) | undefined;
+
+  /** `onNewEarliest` is called when a deadline is set ahead of all others. */
+  constructor(onNewEarliest?: () => void) {
+    this.#onNewEarliest = onNewEarliest;
+  }
+
+  /** No deadline is due before this time. Infinity if none is queued. */
+  get nextAt(): number {
+    return this.#heap[0]?.at ?? Number.POSITIVE_INFINITY;
+  }
+
   create(fire: () => void): Deadline {
     return { at: Number.POSITIVE_INFINITY, queuedAt: Number.POSITIVE_INFINITY, fire };
   }
@@ -35,6 +47,7 @@ export class Deadlines {
     deadline.queuedAt = at;
     this.#push({ at, deadline });
     this.#shed();
+    if (at === this.nextAt) this.#onNewEarliest?.();
   }
 
   cancel(deadline: Deadline): void {

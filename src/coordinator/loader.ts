@@ -1,9 +1,8 @@
 /**
- * Reads a partition of __consumer_offsets into a ledger, a bounded step at a time, so that the
- * other partitions of the shard keep their turn. Complete when the high watermark is reached: that
- * covers every acknowledged record, because the leader's own epoch was committed before loading
- * began. Pure.
+ * Replays a partition into an empty state machine in bounded steps, from the log start to the high
+ * watermark. A delta state machine is restored from each complete snapshot on the way.
  */
+import { LograftError } from '../base/errors.js';
 import type { Offset } from '../base/units.js';
 import {
   BATCH_HEADER_BYTES,
@@ -14,28 +13,45 @@ import {
   readBatchHeader,
 } from '../records/batch.js';
 import { iterateRecords } from '../records/records.js';
-import type { GroupLog } from './group-log.js';
-import type { Ledger } from '../groups/ledger.js';
+import type { CoordinatorLog } from './coordinator-log.js';
+import { ChunkAssembler, isChunkKey } from './snapshot-chunks.js';
+import type { StateMachine } from './state-machine.js';
 
-export class Loader {
-  readonly #log: GroupLog;
-  readonly #ledger: Ledger;
+export class Loader<Change> {
+  readonly #log: CoordinatorLog;
+  readonly #machine: StateMachine<Change>;
   readonly #header: BatchHeader = emptyHeader();
+  readonly #chunks = new ChunkAssembler();
   #nextOffset: Offset;
+  /** In a trimmed log, deltas before the first complete snapshot have no state to apply to. */
+  #needsSnapshot: boolean;
+  bytesRead = 0;
 
-  constructor(log: GroupLog, ledger: Ledger) {
+  constructor(log: CoordinatorLog, machine: StateMachine<Change>) {
     this.#log = log;
-    this.#ledger = ledger;
+    this.#machine = machine;
     this.#nextOffset = log.logStartOffset;
+    this.#needsSnapshot = machine.kind === 'delta' && log.logStartOffset > 0;
   }
 
-  /** Reads about `maxBytes` more. True when everything is read. */
+  /** Unread records were trimmed. They may have deleted loaded keys, so loading must start over. */
+  get isBehindLogStart(): boolean {
+    return this.#nextOffset < this.#log.logStartOffset;
+  }
+
+  /** Replays about `maxBytes`. Returns true at the high watermark. */
   step(maxBytes: number): boolean {
-    // The start may have moved since: what went is superseded by what is still to come.
-    this.#nextOffset = Math.max(this.#nextOffset, this.#log.logStartOffset);
-    if (this.#nextOffset >= this.#log.highWatermark) return true;
+    if (this.#nextOffset < this.#log.highWatermark) this.#read(maxBytes);
+    if (this.#nextOffset < this.#log.highWatermark) return false;
+    if (this.#needsSnapshot) {
+      throw new LograftError('CORRUPT', 'the trimmed coordinator log has no complete snapshot');
+    }
+    return true;
+  }
+
+  #read(maxBytes: number): void {
     const bytes = this.#log.read(this.#nextOffset, maxBytes);
-    if (bytes === null) return false;
+    if (bytes === null) return;
     let at = 0;
     while (at + BATCH_HEADER_BYTES <= bytes.length) {
       const header = readBatchHeader(bytes, at, this.#header);
@@ -43,7 +59,6 @@ export class Loader {
       this.#readBatch(bytes, at, header);
       at += header.sizeBytes;
     }
-    return this.#nextOffset >= this.#log.highWatermark;
   }
 
   #readBatch(bytes: Uint8Array, at: number, header: BatchHeader): void {
@@ -51,10 +66,22 @@ export class Loader {
     if ((header.attributes & CONTROL_BIT) === 0) {
       for (const record of iterateRecords(bytes, at)) {
         if (record.offset < this.#nextOffset) continue;
-        this.#ledger.load(record.key, record.value);
+        this.#replay(record.key, record.value);
       }
     }
-    this.#ledger.logBytes += header.sizeBytes;
+    this.bytesRead += header.sizeBytes;
     this.#nextOffset = Math.max(this.#nextOffset, next);
+  }
+
+  #replay(key: Uint8Array | null, value: Uint8Array | null): void {
+    const machine = this.#machine;
+    if (machine.kind === 'delta' && key !== null && isChunkKey(key)) {
+      const snapshot = this.#chunks.add(key, value);
+      if (snapshot === null) return;
+      machine.restore(snapshot);
+      this.#needsSnapshot = false;
+    } else if (!this.#needsSnapshot) {
+      machine.replay(key, value);
+    }
   }
 }

@@ -20,13 +20,13 @@ export function groupFacts(
 ): GroupsFacts {
   const groups: GroupFacts[] = [];
   let leftOut = 0;
-  for (const { served } of coordinators) {
-    for (const [groupId, group] of served?.groups ?? []) {
+  for (const { active } of coordinators) {
+    for (const [groupId, group] of active?.groups ?? []) {
       if (groups.length >= groupsMax) {
         leftOut++;
         continue;
       }
-      const committed = [...(served?.ledger.offsets.committedOf(groupId) ?? [])];
+      const committed = [...(active?.ledger.offsets.committedOf(groupId) ?? [])];
       const offsets = committed.flatMap(([topic, partitions]) =>
         partitions.map(([partition, { offset }]) => ({ topic, partition, offset })),
       );

@@ -40,8 +40,6 @@ const TOPIC_TRAILER_BYTES = UUID_BYTES + 8;
 /** Length prefix of a string is an int16. */
 const STRING_BYTES_MAX = 32_767;
 
-export type CoordinatorRecord = { readonly key: Buffer; readonly value: Buffer | null };
-
 export type RecordKey =
   | {
       readonly kind: 'offset';

@@ -257,3 +257,20 @@ export function joinFailure(error: GroupError, memberId: string): JoinResponse {
 export function syncFailure(error: GroupError): SyncResponse {
   return { error, protocolType: null, protocolName: null, assignment: EMPTY_BYTES };
 }
+
+/** Maps a partition's append error to the error that a group client receives. */
+export function groupErrorOf(error: string): GroupError {
+  switch (error) {
+    case 'NOT_LEADER':
+    case 'LEADER_LOST':
+    case 'STORAGE_FAILED':
+    case 'UNKNOWN_PARTITION':
+    case 'FENCED_LEADER_EPOCH':
+    case 'UNKNOWN_LEADER_EPOCH':
+      return 'NOT_COORDINATOR';
+    case 'MESSAGE_TOO_LARGE':
+      return 'MESSAGE_TOO_LARGE';
+    default:
+      return 'COORDINATOR_NOT_AVAILABLE';
+  }
+}

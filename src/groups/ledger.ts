@@ -1,22 +1,18 @@
 /**
- * The coordinator's state as its log has it: the newest record of every key, offsets as values and
- * groups as the bytes of their record. All writing goes through here. Promise: a snapshot that
- * copies `newest` of every key leaves each key's last record in the log with the same meaning.
- * Pure; one per time as leader.
+ * The persisted state of a group coordinator: the last record of every key. Offsets are held
+ * decoded, and group metadata as record bytes.
  */
 import { asBuffer } from '../base/as-buffer.js';
-import type { Offset } from '../base/units.js';
-import type { GroupLog } from '../coordinator/group-log.js';
+import { type CoordinatorRecord, RECORD_FRAME_BYTES } from '../coordinator/coordinator-log.js';
+import type { BatchDone, StateMachineContext } from '../coordinator/state-machine.js';
 import {
   type CommittedOffset,
-  type CoordinatorRecord,
   decodeKey,
   decodeOffsetValue,
   encodeGroupKey,
   encodeOffsetKey,
   encodeOffsetValue,
 } from './group-records.js';
-import type { CoordinatorKnobs } from './limits.js';
 import { type OffsetKey, OffsetStore } from './offsets/offset-store.js';
 
 /** One record to write; a null value removes the key. */
@@ -24,54 +20,24 @@ export type Change =
   | { readonly kind: 'offset'; readonly key: OffsetKey; readonly value: CommittedOffset | null }
   | { readonly kind: 'group'; readonly groupId: string; readonly value: Buffer | null };
 
-/** `baseOffset` is that of the first batch; -1 with an error. */
-export type WriteDone = (error: string | null, baseOffset: Offset) => void;
-
-type Write = {
-  left: number;
-  error: string | null;
-  baseOffset: Offset;
-  readonly done: WriteDone | null;
-};
-
-type Part = { readonly changes: Change[]; readonly records: CoordinatorRecord[]; bytes: number };
-
-/** Framing of a record in its batch, at most. */
-const RECORD_FRAME_BYTES = 30;
-
 export class Ledger {
   readonly offsets = new OffsetStore();
-  readonly #log: GroupLog;
-  readonly #knobs: CoordinatorKnobs;
-  /** Newest record value of each group that has one. */
+  /** Writes through the runtime, which calls {@link apply} for each batch. */
+  readonly write: StateMachineContext<Change>['write'];
+  /** The last appended metadata record of each group. */
   readonly #groups = new Map<string, Buffer>();
-  readonly #open = new Set<Write>();
   #groupBytes = 0;
-  #isClosed = false;
-  /** About the bytes of the log from its start on. */
-  logBytes = 0;
-  /** Writes that were answered with an error. */
-  failures = 0;
-  /** Records of a version that we do not know, left alone. */
-  unknownRecords = 0;
 
-  constructor(log: GroupLog, knobs: CoordinatorKnobs) {
-    this.#log = log;
-    this.#knobs = knobs;
+  constructor(write: StateMachineContext<Change>['write']) {
+    this.write = write;
   }
 
-  /** Keys that live, and what their records take. */
   get liveRecords(): number {
     return this.#groups.size + this.offsets.liveCount;
   }
 
   get liveBytes(): number {
     return this.#groupBytes + this.offsets.liveBytes;
-  }
-
-  /** True when every write has been answered: the log's end holds nothing of ours in doubt. */
-  get isSettled(): boolean {
-    return this.#open.size === 0;
   }
 
   groupValue(groupId: string): Buffer | null {
@@ -83,53 +49,21 @@ export class Ledger {
     return new Set([...this.#groups.keys(), ...this.offsets.groupIds()]);
   }
 
-  /** One record of the log, in order. Throws CORRUPT when a known version does not parse. */
+  /** Ignores unknown record types. Throws CORRUPT if a known type does not parse. */
   load(keyBytes: Uint8Array | null, valueBytes: Uint8Array | null): void {
-    // A record without a key is not Kafka's and not ours.
-    if (keyBytes === null) {
-      this.unknownRecords += 1;
-      return;
-    }
+    if (keyBytes === null) return;
     const key = decodeKey(asBuffer(keyBytes));
-    switch (key.kind) {
-      case 'group':
-        this.#setGroup(key.groupId, valueBytes === null ? null : Buffer.from(valueBytes));
-        break;
-      case 'offset':
-        this.offsets.load(
-          key,
-          valueBytes === null ? null : decodeOffsetValue(asBuffer(valueBytes)),
-        );
-        break;
-      default:
-        this.unknownRecords += 1;
+    if (key.kind === 'group') {
+      this.#setGroup(key.groupId, valueBytes === null ? null : Buffer.from(valueBytes));
+    } else if (key.kind === 'offset') {
+      this.offsets.load(key, valueBytes === null ? null : decodeOffsetValue(asBuffer(valueBytes)));
     }
   }
 
-  /**
-   * Writes in as few batches as the bounds allow; answers when a quorum has all of them. `done` is
-   * null when nobody waits.
-   */
-  write(changes: readonly Change[], done: WriteDone | null): void {
-    const parts = this.#split(changes);
-    const write: Write = { left: parts.length, error: null, baseOffset: -1, done };
-    this.#open.add(write);
-    for (const [i, part] of parts.entries()) this.#append(part, i === 0, write);
-    if (parts.length === 0) this.#finish(write);
-  }
-
-  /** Leadership is gone: whoever waits hears `error` now, later answers of the log are ignored. */
-  close(error: string): void {
-    this.#isClosed = true;
-    for (const write of [...this.#open]) {
-      write.error = error;
-      this.#finish(write);
-    }
-  }
-
-  #append(part: Part, isFirst: boolean, write: Write): void {
+  /** Records a batch as in flight. Its offsets become visible to readers when it commits. */
+  apply(changes: readonly Change[]): BatchDone {
     const removed: [groupId: string, value: Buffer][] = [];
-    for (const change of part.changes) {
+    for (const change of changes) {
       if (change.kind === 'offset') {
         this.offsets.appended(change.key, change.value);
         continue;
@@ -138,53 +72,28 @@ export class Ledger {
       if (change.value === null && old !== null) removed.push([change.groupId, old]);
       this.#setGroup(change.groupId, change.value);
     }
-    this.#log.append(part.records, (error, baseOffset) => {
-      if (this.#isClosed) return;
-      if (error === null) this.logBytes += part.bytes;
-      for (const change of part.changes) {
-        if (change.kind !== 'offset') continue;
-        this.offsets.settled(change.key, change.value, error === null);
+    return (isCommitted) => {
+      for (const change of changes) {
+        if (change.kind === 'offset') this.offsets.settled(change.key, change.value, isCommitted);
       }
-      if (error !== null) this.#takeBack(removed);
-      write.error ??= error;
-      if (isFirst && error === null) write.baseOffset = baseOffset;
-      write.left -= 1;
-      if (write.left === 0) this.#finish(write);
-    });
-  }
-
-  /** What was not removed for certain still has to be: until then it counts. */
-  #takeBack(removed: readonly [groupId: string, value: Buffer][]): void {
-    for (const [groupId, value] of removed) {
-      if (!this.#groups.has(groupId)) this.#setGroup(groupId, value);
-    }
-  }
-
-  #finish(write: Write): void {
-    if (!this.#open.delete(write)) return;
-    if (write.error !== null) this.failures += 1;
-    write.done?.(write.error, write.error === null ? write.baseOffset : -1);
-  }
-
-  #split(changes: readonly Change[]): Part[] {
-    const parts: Part[] = [];
-    let part: Part | null = null;
-    for (const change of changes) {
-      const record = encodeChange(change);
-      const bytes = RECORD_FRAME_BYTES + record.key.length + (record.value?.length ?? 0);
-      if (
-        part === null ||
-        part.records.length >= this.#knobs.appendRecordsMax ||
-        part.bytes + bytes > this.#knobs.appendBytesMax
-      ) {
-        part = { changes: [], records: [], bytes: 0 };
-        parts.push(part);
+      if (isCommitted) return;
+      // A group whose tombstone failed stays, so that its removal is retried.
+      for (const [groupId, value] of removed) {
+        if (!this.#groups.has(groupId)) this.#setGroup(groupId, value);
       }
-      part.changes.push(change);
-      part.records.push(record);
-      part.bytes += bytes;
+    };
+  }
+
+  /** The last appended value of every key, read lazily. */
+  *entries(): Generator<Change> {
+    for (const groupId of this.groupIds()) {
+      const value = this.groupValue(groupId);
+      if (value !== null) yield { kind: 'group', groupId, value };
+      for (const key of this.offsets.keysOf(groupId)) {
+        const offset = this.offsets.newest(key);
+        if (offset !== null) yield { kind: 'offset', key, value: offset };
+      }
     }
-    return parts;
   }
 
   #setGroup(groupId: string, value: Buffer | null): void {
@@ -199,7 +108,7 @@ export class Ledger {
   }
 }
 
-function encodeChange(change: Change): CoordinatorRecord {
+export function encodeChange(change: Change): CoordinatorRecord {
   if (change.kind === 'group') return { key: encodeGroupKey(change.groupId), value: change.value };
   const { key, value } = change;
   return {

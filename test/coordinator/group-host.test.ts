@@ -48,7 +48,7 @@ class Bench {
   #makeHost(): GroupHost {
     const { clock, disk } = this;
     return new GroupHost({
-      clock,
+      clock: { monotonicMs: () => clock.nowMs, wallMs: () => clock.nowMs, after: () => quiet },
       catalog: () => catalogAt(0),
       settings: groupSettings(defaultSettings()),
       newId: () => 'id',

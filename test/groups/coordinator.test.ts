@@ -134,7 +134,7 @@ test('while it loads nobody is let in, and nobody hears of an empty offset', () 
   const coordinator = bench.newLeader();
   const loading = 'COORDINATOR_LOAD_IN_PROGRESS';
   let steps = 0;
-  while (!coordinator.loadSome()) {
+  while (!coordinator.runtime.loadSome()) {
     steps += 1;
     assert.is(bench.committed(), loading);
     assert.is(commitError(bench.commit(99)), loading);
@@ -155,14 +155,15 @@ test('when leadership goes all who wait hear NOT_COORDINATOR, later news is igno
   bench.partition.isInstant = false;
   const commit = bench.commit(5, { memberId: a, generationId: generation });
   const join = bench.join(b, { protocols: [['range', 'changed']] });
-  bench.coordinator.onNotLeader();
+  const deadlines = bench.coordinator.active?.env.deadlines;
+  bench.coordinator.runtime.onNotLeader();
   assert.is(commitError(commit), 'NOT_COORDINATOR');
   assert.is(mustBe(join).error, 'NOT_COORDINATOR');
   bench.partition.commit();
   assert.is(bench.committed(), 'NOT_COORDINATOR');
   assert.is(bench.heartbeat(a, generation), 'NOT_COORDINATOR');
   bench.pass(60_000);
-  assert.is(bench.coordinator.stats().deadlines, 0);
+  assert.is(deadlines?.size, 0);
 });
 
 test('a deposed coordinator that does not know it serves no offset (G4)', () => {
@@ -256,7 +257,7 @@ test('a snapshot bounds the reload', () => {
   assert.ok(bench.partition.logEndOffset > 500);
   bench.pass(20_000);
   for (let i = 0; i < 10; i++) bench.pass(500);
-  assert.is(bench.coordinator.stats().snapshots, 1);
+  assert.is(bench.partition.proposals.length, 1);
   const { logStartOffset, logEndOffset } = bench.partition;
   assert.ok(
     logEndOffset - logStartOffset <= 2 * before.size,

@@ -12,7 +12,7 @@ import type {
 } from '#src/groups/group-types.js';
 import type { CoordinatorKnobs } from '#src/groups/limits.js';
 import type { TopicCatalog, TopicIdentity } from '#src/groups/offsets/topic-identity.js';
-import { FakePartition } from './fake-group-log.js';
+import { FakePartition } from '../coordinator/fake-partition.js';
 import { catalogAt } from './topic-catalog.js';
 
 export const GROUP = 'readers';
@@ -64,19 +64,24 @@ export class GroupBench {
     this.#epoch += 1;
     this.coordinator = new GroupCoordinator({
       log: this.partition.elect(),
-      clock: { monotonicMs: () => this.#monotonicMs, wallMs: () => this.wallMs },
+      clock: {
+        monotonicMs: () => this.#monotonicMs,
+        wallMs: () => this.wallMs,
+        // Deadlines fire only on ticks here.
+        after: () => () => undefined,
+      },
       catalog: () => this.catalog,
       settings: () => this.settings,
       newId: () => `id${this.#ids++}`,
       knobs: this.#knobs,
     });
-    this.coordinator.onLeader(this.#epoch);
+    this.coordinator.runtime.onLeader(this.#epoch);
     return this.coordinator;
   }
 
   load(): number {
     let steps = 1;
-    while (!this.coordinator.loadSome()) steps += 1;
+    while (!this.coordinator.runtime.loadSome()) steps += 1;
     return steps;
   }
 
@@ -92,7 +97,7 @@ export class GroupBench {
       const step = Math.min(left, TICK_MS);
       this.#monotonicMs += step;
       this.wallMs += step;
-      this.coordinator.tick(this.#monotonicMs);
+      this.coordinator.runtime.tick(this.#monotonicMs);
     }
   }
 
@@ -105,7 +110,7 @@ export class GroupBench {
   /** The whole process stands still, then goes on. */
   freeze(ms: number): void {
     this.sleep(ms);
-    this.coordinator.tick(this.#monotonicMs);
+    this.coordinator.runtime.tick(this.#monotonicMs);
   }
 
   join(memberId: string, options: JoinOptions = {}): Answer<JoinResponse> {

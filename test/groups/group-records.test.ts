@@ -2,7 +2,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import fc from 'fast-check';
-import { partitionFor } from '#src/coordinator/coordinator-of.js';
+import { partitionFor } from '#src/coordinator/partition-for.js';
 import { subscribedTopics } from '#src/groups/classic/consumer-subscription.js';
 import {
   decodeGroupValue,

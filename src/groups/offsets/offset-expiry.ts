@@ -6,7 +6,8 @@
 import type { WallMs } from '../../base/units.js';
 import type { ClassicGroup } from '../classic/classic-group.js';
 import type { CommittedOffset } from '../group-records.js';
-import type { Change, Ledger, WriteDone } from '../ledger.js';
+import type { AppendDone } from '../../coordinator/coordinator-log.js';
+import type { Change, Ledger } from '../ledger.js';
 import { EXPIRY_INTERVAL_MS, EXPIRY_STEP_GROUPS } from '../limits.js';
 
 type Groups = Map<string, ClassicGroup>;
@@ -56,11 +57,11 @@ export class OffsetExpiry {
   }
 
   /** Removes a deserted group with its offsets. */
-  remove(group: ClassicGroup, groups: Groups, done: WriteDone): void {
+  remove(group: ClassicGroup, groups: Groups, done: AppendDone): void {
     this.#write(this.#end(group, groups), [group.groupId], done);
   }
 
-  #write(changes: readonly Change[], removed: readonly string[], done: WriteDone | null): void {
+  #write(changes: readonly Change[], removed: readonly string[], done: AppendDone | null): void {
     this.#ledger.write(changes, (error, baseOffset) => {
       if (error !== null) for (const groupId of removed) this.#takeBack(groupId);
       done?.(error, baseOffset);

@@ -2,7 +2,7 @@
 import { CONSUMER_PROTOCOL_TYPE } from '../classic/consumer-subscription.js';
 import type { WallMs } from '../../base/units.js';
 import type { ClassicGroup } from '../classic/classic-group.js';
-import { groupErrorOf } from '../../coordinator/group-log.js';
+import { groupErrorOf } from '../group-types.js';
 import type { CommittedOffset } from '../group-records.js';
 import type {
   GroupError,

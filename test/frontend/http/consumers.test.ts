@@ -5,7 +5,7 @@
 import { Kafka, logLevel } from 'kafkajs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { partitionFor } from '#src/coordinator/coordinator-of.js';
+import { partitionFor } from '#src/coordinator/partition-for.js';
 import { TestCluster } from '../../support/cluster.js';
 import { waitFor } from '../../support/wait-for.js';
 import { type Answer, HttpClient } from './http-client.js';

@@ -35,7 +35,7 @@ test('the session timeout has bounds', () => {
   const bench = new GroupBench();
   assert.is(mustBe(bench.join('', { sessionMs: 5_999 })).error, 'INVALID_SESSION_TIMEOUT');
   assert.is(mustBe(bench.join('', { sessionMs: 1_800_001 })).error, 'INVALID_SESSION_TIMEOUT');
-  assert.is(bench.coordinator.stats().groups, 0);
+  assert.is(bench.coordinator.active?.groups.size, 0);
 });
 
 test('an empty group waits for members, longer while they come, and starts them together', () => {

@@ -45,7 +45,7 @@ test('an id that was given out and not used is forgotten after the session timeo
   const { memberId } = mustBe(bench.join('', { requireKnownMemberId: true, sessionMs: 6_000 }));
   bench.pass(6_500);
   assert.is(mustBe(bench.join(memberId)).error, 'UNKNOWN_MEMBER_ID');
-  assert.is(bench.coordinator.stats().groups, 0, 'and so is the group');
+  assert.is(bench.coordinator.active?.groups.size, 0, 'and so is the group');
 });
 
 test('an id that is still pending can leave, and nobody else is disturbed', () => {

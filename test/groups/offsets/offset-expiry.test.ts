@@ -47,7 +47,7 @@ test('offsets of an empty group expire, and with the last of them the group', ()
   assert.is(bench.committed(), -1);
   assert.is(bench.state(), 'Dead');
   bench.failover();
-  assert.is(bench.coordinator.stats().groups, 0);
+  assert.is(bench.coordinator.active?.groups.size, 0);
 });
 
 test('short times as leader do not put the expiry off', () => {
@@ -56,8 +56,8 @@ test('short times as leader do not put the expiry off', () => {
   for (const leaderEpoch of [2, 3, 4]) {
     assert.is(bench.state(), 'Empty');
     bench.pass(250_000);
-    bench.coordinator.onNotLeader();
-    bench.coordinator.onLeader(leaderEpoch);
+    bench.coordinator.runtime.onNotLeader();
+    bench.coordinator.runtime.onLeader(leaderEpoch);
     bench.load();
   }
   assert.equal([bench.state(), bench.committed()], ['Dead', -1]);

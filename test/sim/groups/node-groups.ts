@@ -79,7 +79,11 @@ export class NodeGroups {
     this.#life = node.life;
     this.#catalog = catalogAt(shared.churn.version, CHURN_TOPIC);
     this.#host = new GroupHost({
-      clock,
+      clock: {
+        monotonicMs: () => clock.monotonicMs(),
+        wallMs: () => clock.wallMs(),
+        after: (ms, run) => this.#after(ms, run),
+      },
       catalog: () => this.#catalog,
       settings: {
         groupMinSessionTimeoutMs: 1,
@@ -121,7 +125,8 @@ export class NodeGroups {
     const before = this.#find();
     this.#host.leadershipChanged(partition);
     const after = this.#find();
-    if (after?.state === 'loading' && before?.state !== 'loading') this.#noteLoad(partition);
+    if (after?.runtime.state === 'loading' && before?.runtime.state !== 'loading')
+      this.#noteLoad(partition);
   }
 
   /** Catches up with the topic deletions and creations so far. */
@@ -198,11 +203,21 @@ export class NodeGroups {
   }
 
   #later(run: () => void): void {
-    const { world } = this.#o;
+    this.#after(this.#o.plan.loadStepMs, run);
+  }
+
+  #after(ms: number, run: () => void): () => void {
     const node = this.#node;
-    world.after(this.#o.plan.loadStepMs, () => {
-      if (this.#life === node.life) node.turn(run);
+    let isCancelled = false;
+    this.#o.world.after(ms, () => {
+      if (isCancelled || this.#life !== node.life) return;
+      node.turn(() => {
+        if (!isCancelled) run();
+      });
     });
+    return () => {
+      isCancelled = true;
+    };
   }
 
   #noteLoad({ replica }: Partition): void {

@@ -1,11 +1,14 @@
 /**
- * A partition of __consumer_offsets as a list of real batches, with the leaders that come and go.
+ * A partition of an internal topic as a list of real batches, with the leaders that come and go.
  * Records are committed when the test says so, or at once; a failover keeps or loses what was not.
  */
 import { encodeBatch, nextOffsetOf, readBatchHeader } from '#src/records/batch.js';
 import { iterateRecords } from '#src/records/records.js';
-import type { AppendDone, GroupLog } from '#src/coordinator/group-log.js';
-import type { CoordinatorRecord } from '#src/groups/group-records.js';
+import type {
+  AppendDone,
+  CoordinatorLog,
+  CoordinatorRecord,
+} from '#src/coordinator/coordinator-log.js';
 
 type Waiting = { readonly end: number; readonly baseOffset: number; readonly done: AppendDone };
 
@@ -27,7 +30,7 @@ export class FakePartition {
   #questions: (() => void)[] = [];
 
   /** A new leader: the ones before it fail from now on. */
-  elect(): GroupLog {
+  elect(): CoordinatorLog {
     this.#leader += 1;
     this.#waiting = [];
     const leaderEpoch = this.#leader;
@@ -40,6 +43,9 @@ export class FakePartition {
       },
       get highWatermark() {
         return partition.highWatermark;
+      },
+      get logEndOffset() {
+        return partition.logEndOffset;
       },
       proposeLogStart: (offset) => partition.#proposeLogStart(leaderEpoch, offset),
       confirmLeadership: (done) => {
@@ -61,6 +67,13 @@ export class FakePartition {
       this.highWatermark = Math.max(this.highWatermark, end);
       done(null, baseOffset);
     }
+  }
+
+  /** The appends in flight time out. They stay in the log and can still commit. */
+  timeOut(): void {
+    const waiting = this.#waiting;
+    this.#waiting = waiting.map((append) => ({ ...append, done: () => undefined }));
+    for (const { done } of waiting) done('TIMED_OUT', -1);
   }
 
   get uncommitted(): number {

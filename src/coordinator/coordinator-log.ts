@@ -1,0 +1,34 @@
+/** The runtime's view of one partition of an internal topic. */
+import type { Offset } from '../base/units.js';
+
+export type CoordinatorRecord = { readonly key: Buffer; readonly value: Buffer | null };
+
+/** Upper bound of the framing that a batch adds to one record. */
+export const RECORD_FRAME_BYTES = 30;
+
+export function recordBytes({ key, value }: CoordinatorRecord): number {
+  return RECORD_FRAME_BYTES + key.length + (value?.length ?? 0);
+}
+
+/**
+ * Called exactly once, possibly synchronously: with null and the first record's offset after the
+ * commit, or with the partition's error and -1. Successful appends complete in append order.
+ */
+export type AppendDone = (error: string | null, baseOffset: Offset) => void;
+
+export type CoordinatorLog = {
+  readonly logStartOffset: Offset;
+  readonly highWatermark: Offset;
+  readonly logEndOffset: Offset;
+  /** Appends the records as one batch with acks=all, or rejects them, before it returns. */
+  append(records: readonly CoordinatorRecord[], done: AppendDone): void;
+  /**
+   * Reads about `maxBytes` of whole committed batches, at least the one that holds `fromOffset`.
+   * Returns null if they are temporarily unavailable. The result may be a view.
+   */
+  read(fromOffset: Offset, maxBytes: number): Uint8Array | null;
+  /** Proposes a control entry that advances the log start. It may be dropped without notice. */
+  proposeLogStart(offset: Offset): void;
+  /** Reports whether a quorum still followed this leader after the call (R13). */
+  confirmLeadership(done: (isLeader: boolean) => void): void;
+};

@@ -1,0 +1,72 @@
+/**
+ * The contract between the coordinator runtime and a state machine that it hosts. An instance is
+ * created empty, loaded from the log, activated, and discarded when leadership ends. Followers hold
+ * only the log. A state machine does no I/O and reads time only through its context.
+ */
+import type { Deadlines } from '../base/deadlines.js';
+import type { AppendDone, CoordinatorRecord } from './coordinator-log.js';
+
+/** The runtime's services for one state machine instance. Callbacks may run synchronously. */
+export type StateMachineContext<Change> = {
+  /** Millisecond timers on {@link now}. They fire only while the instance is active. */
+  readonly deadlines: Deadlines;
+  /** Coordinator time in ms: monotonic, local to this node, without load time and long pauses. */
+  now(): number;
+  /**
+   * Applies and appends the changes. Calls `done` once, when all are committed or with an error.
+   * A write that failed may still commit.
+   */
+  write(changes: readonly Change[], done: AppendDone | null): void;
+  /**
+   * Confirms with a quorum that this instance is still the leader's, which makes a read
+   * linearizable. For a delta state machine it also waits for the writes in flight: read the state
+   * first, and respond with that value once confirmed.
+   */
+  confirm(done: (isConfirmed: boolean) => void): void;
+};
+
+/** Receives the outcome of one appended batch. Not called after the instance is closed. */
+export type BatchDone = (isCommitted: boolean) => void;
+
+type CommonStateMachine<Change> = {
+  /** Approximate size of the state. The runtime compares it with the log to schedule snapshots. */
+  readonly liveRecords: number;
+  readonly liveBytes: number;
+  /** Loads one committed record. The arguments are views. Throws CORRUPT if it is malformed. */
+  replay(key: Uint8Array | null, value: Uint8Array | null): void;
+  encode(change: Change): CoordinatorRecord;
+  /** Applies one batch of changes just before it is appended. Must not write. */
+  apply(changes: readonly Change[]): BatchDone | null;
+  /** One bounded step of building derived state after the replay. Returns true when finished. */
+  finishLoading?(): boolean;
+  /** Called once loading is complete. The instance may write from now on. */
+  activate?(): void;
+  /** One bounded step of periodic work. */
+  tick?(): void;
+  /** Fails the requests that wait in this instance. The runtime fails its pending writes. */
+  close?(): void;
+};
+
+/**
+ * The last record of each key is its value. A large write is split into batches, and the state
+ * machine itself rolls back a batch that fails.
+ */
+export type KeyedStateMachine<Change> = CommonStateMachine<Change> & {
+  readonly kind: 'keyed';
+  /** Lazily yields each live key with its last appended value as of that moment. */
+  snapshot(): Iterator<Change>;
+};
+
+/**
+ * Each record depends on those before it. A write is one batch, and therefore atomic. If it fails,
+ * the runtime discards the instance and reloads. Keys that start with 0xFFFF are reserved.
+ */
+export type DeltaStateMachine<Change> = CommonStateMachine<Change> & {
+  readonly kind: 'delta';
+  /** Serializes the state with every applied change, including those in flight. */
+  snapshot(): Buffer;
+  /** Replaces the whole state with a snapshot, during loading. */
+  restore(snapshot: Buffer): void;
+};
+
+export type StateMachine<Change> = KeyedStateMachine<Change> | DeltaStateMachine<Change>;

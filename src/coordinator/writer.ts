@@ -1,0 +1,139 @@
+/**
+ * The write path of one state machine instance: encode, apply, append, and complete after the
+ * commit. Every write completes exactly once, at the latest when the writer is closed.
+ */
+import { assert } from '../base/assert.js';
+import type { Offset } from '../base/units.js';
+import {
+  type AppendDone,
+  type CoordinatorLog,
+  type CoordinatorRecord,
+  recordBytes,
+} from './coordinator-log.js';
+import type { RuntimeTuning } from './limits.js';
+import { isChunkKey } from './snapshot-chunks.js';
+import type { StateMachine } from './state-machine.js';
+
+type Write = {
+  batchesLeft: number;
+  error: string | null;
+  baseOffset: Offset;
+  readonly callbacks: AppendDone[];
+};
+
+type Batch<Change> = {
+  readonly changes: Change[];
+  readonly records: CoordinatorRecord[];
+  bytes: number;
+};
+
+export class Writer<Change> {
+  readonly #log: CoordinatorLog;
+  readonly #machine: StateMachine<Change>;
+  readonly #tuning: RuntimeTuning;
+  readonly #onDiverged: () => void;
+  readonly #pending = new Set<Write>();
+  #last: Write | null = null;
+  #closeError: string | null = null;
+  /** Approximate size of the log from its start offset. */
+  logBytes = 0;
+  failedWrites = 0;
+
+  /** `onDiverged` reports a failed delta write: the state in memory no longer matches the log. */
+  constructor(
+    log: CoordinatorLog,
+    machine: StateMachine<Change>,
+    tuning: RuntimeTuning,
+    onDiverged: () => void,
+  ) {
+    this.#log = log;
+    this.#machine = machine;
+    this.#tuning = tuning;
+    this.#onDiverged = onDiverged;
+  }
+
+  get isIdle(): boolean {
+    return this.#pending.size === 0;
+  }
+
+  write(changes: readonly Change[], done: AppendDone | null): void {
+    if (this.#closeError !== null || changes.length === 0) {
+      if (done !== null) this.barrier(done);
+      return;
+    }
+    const batches = this.#split(changes);
+    const callbacks = done === null ? [] : [done];
+    const write: Write = { batchesLeft: batches.length, error: null, baseOffset: -1, callbacks };
+    this.#pending.add(write);
+    this.#last = write;
+    for (const batch of batches) this.#append(batch, write);
+  }
+
+  /**
+   * Completes when the state that readers see now is committed. Only a delta state machine has to
+   * wait: a keyed one tracks committed values itself.
+   */
+  barrier(done: AppendDone): void {
+    const last = this.#machine.kind === 'delta' ? this.#last : null;
+    if (last !== null && this.#pending.has(last)) last.callbacks.push(done);
+    else done(this.#closeError, -1);
+  }
+
+  /** Fails pending and future writes with `error`, and ignores later results from the log. */
+  close(error: string): void {
+    this.#closeError = error;
+    for (const write of this.#pending) {
+      write.error = error;
+      this.#complete(write);
+    }
+  }
+
+  #split(changes: readonly Change[]): Batch<Change>[] {
+    const isKeyed = this.#machine.kind === 'keyed';
+    const batches: Batch<Change>[] = [];
+    let batch: Batch<Change> | null = null;
+    for (const change of changes) {
+      const record = this.#machine.encode(change);
+      assert(isKeyed || !isChunkKey(record.key), 'a delta record uses the snapshot key prefix');
+      const bytes = recordBytes(record);
+      if (batch === null || (isKeyed && !this.#fits(batch, bytes))) {
+        batch = { changes: [], records: [], bytes: 0 };
+        batches.push(batch);
+      }
+      batch.changes.push(change);
+      batch.records.push(record);
+      batch.bytes += bytes;
+    }
+    return batches;
+  }
+
+  #fits(batch: Batch<Change>, bytes: number): boolean {
+    const { appendRecordsMax, appendBytesMax } = this.#tuning;
+    return batch.records.length < appendRecordsMax && batch.bytes + bytes <= appendBytesMax;
+  }
+
+  #append(batch: Batch<Change>, write: Write): void {
+    const batchDone = this.#machine.apply(batch.changes);
+    this.#log.append(batch.records, (error, baseOffset) => {
+      if (this.#closeError !== null) return;
+      if (error !== null && this.#machine.kind === 'delta') {
+        this.#onDiverged();
+        this.close(error);
+        return;
+      }
+      if (error === null) this.logBytes += batch.bytes;
+      batchDone?.(error === null);
+      write.error ??= error;
+      if (write.baseOffset === -1) write.baseOffset = baseOffset;
+      write.batchesLeft -= 1;
+      if (write.batchesLeft === 0) this.#complete(write);
+    });
+  }
+
+  #complete(write: Write): void {
+    if (!this.#pending.delete(write)) return;
+    const { error, baseOffset, callbacks } = write;
+    if (error !== null) this.failedWrites += 1;
+    for (const done of callbacks.splice(0)) done(error, error === null ? baseOffset : -1);
+  }
+}
