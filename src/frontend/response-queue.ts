@@ -1,16 +1,16 @@
 /**
- * Answers leave a connection in the order of its requests, though several are worked on at once.
+ * Sends a connection's responses in request order, although requests complete in any order.
  *
  *     requests   1 2 3 4        slots   [done][done][open][done]
  *     sent       1 2                    3 is awaited, 4 waits behind it
  */
 
-/** What a finished request leaves for the socket; null when the protocol sends nothing. */
+/** A response; null if the protocol sends none for the request. */
 export type SlotResult<T> = T | null;
 
 export class ResponseQueue<T> {
   readonly #send: (result: T) => void;
-  /** `undefined` while the request is worked on. */
+  /** `undefined` while the request is in progress. */
   readonly #slots: (SlotResult<T> | undefined)[] = [];
   /** Number of the first slot. */
   #first = 0;
@@ -19,18 +19,18 @@ export class ResponseQueue<T> {
     this.#send = send;
   }
 
-  /** Requests that are not answered yet. */
+  /** The number of requests whose responses have not been sent. */
   get size(): number {
     return this.#slots.length;
   }
 
-  /** Takes the place of a request; `fill` it once. */
+  /** Reserves a slot for a request; `fill` it exactly once. */
   reserve(): number {
     this.#slots.push(undefined);
     return this.#first + this.#slots.length - 1;
   }
 
-  /** True when an answer filled into this slot now is sent at once. */
+  /** Whether filling this slot now would send the response immediately. */
   isNext(slot: number): boolean {
     return slot === this.#first;
   }

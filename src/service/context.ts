@@ -36,7 +36,7 @@ import type { RecordAtQuestion, BatchSearch } from './record-at.js';
 import type { TurnBatches } from '../partition/turn-batches.js';
 import type { ShardCounters } from '../observability/shard-counters.js';
 
-/** Settings that handlers look at; Kafka's names in comments. */
+/** The broker settings that front ends read. */
 export type HandlerSettings = {
   /** auto.create.topics.enable */
   readonly isAutoCreate: boolean;
@@ -48,11 +48,11 @@ export type HandlerSettings = {
   readonly fetchBytesMax: number;
   /** http.v2.commit.plus.one */
   readonly isV2CommitPlusOne: boolean;
-  /** Highest feature level that this program understands; no setting of anybody's. */
+  /** The highest feature level that this version supports. Not configurable. */
   readonly featureLevelMax: number;
 };
 
-/** Every call a group coordinator answers: what goes in and what comes out. */
+/** The request and response type of each group coordinator method. */
 export type GroupCalls = {
   join: [JoinRequest & ClientContext, JoinResponse];
   sync: [SyncRequest, SyncResponse];
@@ -65,10 +65,7 @@ export type GroupCalls = {
   deleteGroup: [GroupNamed, DeleteGroupResponse];
 };
 
-/**
- * Runs one call at the coordinator of `groupId` if this broker holds its partition, whichever shard
- * that is on; null when it does not.
- */
+/** Calls the group's coordinator on any shard; responds null if it is not on this node. */
 export type CallGroup = <M extends keyof GroupCalls>(
   method: M,
   groupId: string,
@@ -123,7 +120,7 @@ export type MainBackend = Backend & {
 
 export type LogDir = {
   readonly path: string;
-  /** Of the file system; -1 where it does not say. */
+  /** Size of the file system; -1 if unknown. */
   readonly totalBytes: number;
   readonly usableBytes: number;
   readonly replicas: readonly {
@@ -135,7 +132,7 @@ export type LogDir = {
   }[];
 };
 
-/** Values in force with their sources; `names` null for all. */
+/** Effective settings and their sources. If `names` is null, all are returned. */
 export type ConfigReader = {
   topic(
     configs: Readonly<Record<string, string>>,

@@ -1,28 +1,28 @@
-/** Answers that come one by one, now or later, put together in the order of the questions. */
+/** Runs callback-style operations concurrently and collects their results in request order. */
 
 type Topic<T> = { readonly name: string; readonly partitions: readonly T[] };
 
-/** Asks something of every partition of a request and answers when all have. */
-export function gatherPartitions<Asked, Answered>(
-  topics: readonly Topic<Asked>[],
-  ask: (topic: string, asked: Asked, done: (answer: Answered) => void) => void,
-  done: (topics: { name: string; partitions: Answered[] }[]) => void,
+/** Runs an operation for each partition of a request. */
+export function gatherPartitions<Item, Result>(
+  topics: readonly Topic<Item>[],
+  run: (topic: string, item: Item, done: (result: Result) => void) => void,
+  done: (topics: { name: string; partitions: Result[] }[]) => void,
 ): void {
-  const answers = topics.map(({ name, partitions }) => ({
+  const results = topics.map(({ name, partitions }) => ({
     name,
-    partitions: new Array<Answered>(partitions.length),
+    partitions: new Array<Result>(partitions.length),
   }));
-  // One more than there are questions, so that synchronous answers cannot end it early.
+  // Starts at one, so that synchronous results cannot complete it early.
   let waiting = 1;
   const settle = (): void => {
     waiting--;
-    if (waiting === 0) done(answers);
+    if (waiting === 0) done(results);
   };
   topics.forEach(({ name, partitions }, t) => {
-    partitions.forEach((asked, p) => {
+    partitions.forEach((item, p) => {
       waiting++;
-      ask(name, asked, (answer) => {
-        (answers[t] as (typeof answers)[number]).partitions[p] = answer;
+      run(name, item, (result) => {
+        (results[t] as (typeof results)[number]).partitions[p] = result;
         settle();
       });
     });
@@ -30,25 +30,25 @@ export function gatherPartitions<Asked, Answered>(
   settle();
 }
 
-/** Asks something of every element and answers when all have. */
-export function gather<Asked, Answered>(
-  questions: readonly Asked[],
-  ask: (asked: Asked, done: (answer: Answered) => void) => void,
-  done: (answers: Answered[]) => void,
+/** Runs an operation for each element. */
+export function gather<Item, Result>(
+  items: readonly Item[],
+  run: (item: Item, done: (result: Result) => void) => void,
+  done: (results: Result[]) => void,
 ): void {
-  const answers = new Array<Answered>(questions.length);
-  let waiting = questions.length;
-  if (waiting === 0) done(answers);
-  questions.forEach((asked, i) => {
-    ask(asked, (answer) => {
-      answers[i] = answer;
+  const results = new Array<Result>(items.length);
+  let waiting = items.length;
+  if (waiting === 0) done(results);
+  items.forEach((item, i) => {
+    run(item, (result) => {
+      results[i] = result;
       waiting--;
-      if (waiting === 0) done(answers);
+      if (waiting === 0) done(results);
     });
   });
 }
 
-/** Every topic and partition once, however often a request names it. */
+/** Removes duplicate topics and partitions from a request. */
 export function distinctPartitions(
   named: Iterable<readonly [topic: string, partitions: readonly number[]]>,
 ): Topic<number>[] {

@@ -1,7 +1,6 @@
 /**
- * Who creates internal topics: the brokers, when the first client needs one. Groups belong to the
- * partition of `__consumer_offsets` that their name hashes to, so its partitions and replicas are
- * for ever those that it began with. Kafka lets any client choose them.
+ * Brokers create internal topics on first use. Unlike in Kafka, clients may not: groups hash to the
+ * partitions of `__consumer_offsets`, so a badly chosen layout would be permanent.
  */
 import { isInternalTopic, OFFSETS_TOPIC } from '../base/group.js';
 import type { ClusterImage } from '../control/image/image.js';
@@ -19,10 +18,10 @@ export function refuseInternalTopic(image: ClusterImage, name: string): Refusal 
 
 const CREATE_MS_MAX = 5_000;
 
-/** What coordinators need of their log, whatever the brokers' defaults for other topics are. */
+/** Settings that coordinators need, regardless of the broker's topic defaults. */
 const OFFSETS_CONFIGS = {
   'max.message.bytes': String(OFFSETS_BATCH_BYTES_MAX),
-  // Kafka's offsets.topic.segment.bytes: what a snapshot made superfluous goes by whole segments.
+  // Kafka's offsets.topic.segment.bytes. The log before a snapshot is deleted in whole segments.
   'segment.bytes': '104857600',
 };
 
@@ -43,6 +42,6 @@ export async function ensureOffsetsTopic(context: Service): Promise<void> {
     );
   } catch (error) {
     if (!(error instanceof LograftError)) throw error;
-    // Without a controller the answer is "not available", and the client asks again.
+    // Without a controller the coordinator is reported as unavailable, and the client retries.
   }
 }

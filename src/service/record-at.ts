@@ -1,6 +1,6 @@
 /**
- * Where in a compressed batch a time begins. A shard does not unpack batches, so it asks the main
- * thread. Main thread.
+ * Finds a record by timestamp inside a compressed batch. Shards delegate this to the main thread,
+ * so that decompression does not block them.
  */
 import type { GroupKey } from '../base/group.js';
 import { HTTP_RECORDS_MAX } from '../base/limits.js';
@@ -15,7 +15,7 @@ const ELECTION_WAIT_MS = 5_000;
 
 export type RecordAtQuestion = {
   readonly group: GroupKey;
-  /** In the batch that is to be unpacked; what lies before it does not count. */
+  /** An offset in the batch to search. Earlier records are ignored. */
   readonly offset: Offset;
   readonly timestampMs: WallMs;
 };

@@ -1,7 +1,7 @@
 /**
- * Where connections arrive. The main thread listens on the ports of the node: sockets of Kafka's
- * and of HTTP's clients go to the shards in turn; a peer's socket is read until its hello names a
- * thread, and goes there with what was read behind it. Main thread.
+ * Listens on the node's ports. Client connections go to the shards round-robin. A peer connection
+ * is read until its hello names a thread, and moves there with any bytes that followed. Main
+ * thread.
  */
 import { LograftError } from '../../base/errors.js';
 import type { ConnectionId, Sockets } from '../../native/sockets.js';
@@ -19,16 +19,16 @@ import { assert } from '../../base/assert.js';
 import { type FrontEnd, listenerOf } from '../../frontend/front-end.js';
 import type { Listener } from '../../service/session.js';
 
-/** How long a peer has to say who it is. */
+/** Timeout for a peer's hello. */
 const HELLO_MS_MAX = 10_000;
-/** How often it is said at most that connections can not be accepted. */
-const COMPLAINT_TICKS = 1_000 / TICK_MS;
+/** Minimum interval between warnings about failed accepts. */
+const WARNING_TICKS = 1_000 / TICK_MS;
 
 export type FrontDoorOptions = {
   readonly sockets: Sockets;
   readonly logger: Logger;
   readonly shards: number;
-  /** This node as it is now. */
+  /** This node's current hello. */
   readonly self: () => PeerHello;
   readonly onFirstClient: (listener: Listener) => void;
   readonly clientToShard: (shard: number, fd: number, listener: Listener) => void;
@@ -90,11 +90,11 @@ export class FrontDoor {
   tick(): void {
     this.peers.tick();
     this.#ticks += 1;
-    if (this.#ticks % COMPLAINT_TICKS === 0) this.#maybeComplain();
+    if (this.#ticks % WARNING_TICKS === 0) this.#warnOnAcceptFailures();
   }
 
-  /** Connections then wait in the system's backlog, and nothing else would say why. */
-  #maybeComplain(): void {
+  /** Without this warning, connections would wait in the listen backlog with no explanation. */
+  #warnOnAcceptFailures(): void {
     const { logger, sockets } = this.#options;
     const { acceptBackoffs } = sockets.counters();
     if (acceptBackoffs > this.#backoffs) {
@@ -132,19 +132,19 @@ export class FrontDoor {
       peerToMain(connId, greeting);
       return;
     }
-    // This node is closing: its shards take nobody, or are gone.
+    // The node is shutting down, so its shards accept no connections.
     if (this.#peerListener < 0) {
       sockets.close(connId);
       return;
     }
-    let given: { fd: number; leftover: Buffer };
+    let detached: { fd: number; leftover: Buffer };
     try {
-      given = sockets.detach(connId);
+      detached = sockets.detach(connId);
     } catch (error) {
-      // What came behind the hello has ended it, and its closed event is on the way.
+      // Input after the hello closed the connection; its close event is pending.
       if ((error as NodeJS.ErrnoException).code !== 'ENOTCONN') throw error;
       return;
     }
-    peerToShard(greeting.toShard, given.fd, greeting, given.leftover);
+    peerToShard(greeting.toShard, detached.fd, greeting, detached.leftover);
   }
 }

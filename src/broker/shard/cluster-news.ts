@@ -1,37 +1,37 @@
 /**
- * Wakes those who wait for this shard to hear something new of the cluster: what came in one turn
- * of the loop wakes them once, and who heard nothing in time is woken, too. Shard thread.
+ * Lets requests wait, with a timeout, for a change of cluster metadata. All changes of one event
+ * loop iteration cause a single wake-up. Shard thread.
  */
 import type { AlarmClock } from '../../base/clock.js';
 
 export class ClusterNews {
   readonly #clock: AlarmClock;
   #waiting = new Set<() => void>();
-  #isTelling = false;
+  #isScheduled = false;
 
   constructor(clock: AlarmClock) {
     this.#clock = clock;
   }
 
-  /** Calls `then` once, after the next news or after `msMax`. */
+  /** Calls `then` once, after the next change or after `msMax`. */
   next(msMax: number, then: () => void): void {
     const wake = (): void => {
-      callOff();
+      cancelTimer();
       this.#waiting.delete(wake);
       then();
     };
-    const callOff = this.#clock.after(msMax, wake);
+    const cancelTimer = this.#clock.after(msMax, wake);
     this.#waiting.add(wake);
   }
 
   /** Something about topics, brokers or leaders has changed. */
   tell(): void {
-    if (this.#isTelling || this.#waiting.size === 0) return;
-    this.#isTelling = true;
+    if (this.#isScheduled || this.#waiting.size === 0) return;
+    this.#isScheduled = true;
     this.#clock.soon(() => {
-      this.#isTelling = false;
+      this.#isScheduled = false;
       const waiting = this.#waiting;
-      // Who waits again waits for other news.
+      // A callback that waits again waits for the next change.
       this.#waiting = new Set();
       for (const wake of waiting) wake();
     });

@@ -1,7 +1,7 @@
 /**
- * Tells the main thread which partitions of this shard lead, in which epoch and with whom in sync;
- * it tells every node. Changes of leadership go at once, changes of the in-sync set with the next
- * look. Shard thread.
+ * Reports the partitions that this shard leads, with leader epoch and in-sync set, to the main
+ * thread, which announces them to all nodes. Leadership changes are reported immediately, in-sync
+ * changes at the next periodic check. Shard thread.
  */
 import { groupText } from '../../base/group.js';
 import type { LeaderFact } from '../../control/announcer.js';
@@ -9,35 +9,35 @@ import type { VoterFact } from '../../control/messages.js';
 import type { Partition } from '../../partition/partition.js';
 import { LEADER_NONE } from '../../base/units.js';
 
-type Told = { readonly leaderEpoch: number; readonly inSync: string; readonly marks: number };
+type Reported = { readonly leaderEpoch: number; readonly inSync: string; readonly marks: number };
 
 export class LeadershipReporter {
   readonly #send: (facts: readonly LeaderFact[]) => void;
-  readonly #told = new Map<string, Told>();
+  readonly #reported = new Map<string, Reported>();
   #changed: LeaderFact[] = [];
 
   constructor(send: (facts: readonly LeaderFact[]) => void) {
     this.#send = send;
   }
 
-  /** Notes what became of one partition; leaves with {@link flush}. */
+  /** Queues the partition's state for {@link flush} if it has changed. */
   note(partition: Partition): void {
     const { group, replica, failure } = partition;
     const key = groupText(group);
-    const told = this.#told.get(key);
+    const reported = this.#reported.get(key);
     if (failure === null && replica.isServing) {
       const inSync = replica.inSync();
       const { leaderEpoch, leaderId } = replica;
       const voters = voterFactOf(partition);
       const now = { leaderEpoch, inSync: inSync.join(), marks: voters?.marks ?? 0 };
-      const isKnown = told?.leaderEpoch === leaderEpoch && told.inSync === now.inSync;
-      if (isKnown && told.marks === now.marks) return;
-      this.#told.set(key, now);
+      const isKnown = reported?.leaderEpoch === leaderEpoch && reported.inSync === now.inSync;
+      if (isKnown && reported.marks === now.marks) return;
+      this.#reported.set(key, now);
       const fact = { ...group, leaderId, leaderEpoch, inSync };
       this.#changed.push(voters === null ? fact : { ...fact, voters });
-    } else if (told !== undefined && (failure !== null || replica.role !== 'leader')) {
-      this.#told.delete(key);
-      const { leaderEpoch } = told;
+    } else if (reported !== undefined && (failure !== null || replica.role !== 'leader')) {
+      this.#reported.delete(key);
+      const { leaderEpoch } = reported;
       this.#changed.push({ ...group, leaderId: LEADER_NONE, leaderEpoch, inSync: [] });
     }
   }
@@ -50,10 +50,10 @@ export class LeadershipReporter {
   }
 }
 
-/** The newest change of voters that is committed; null while the founders vote. */
+/** The latest committed voter change; null while the partition has its initial voters. */
 function voterFactOf({ log, replica }: Partition): VoterFact | null {
   const { marks } = replica.commitPosition;
-  const mark = log.voters.findLast(({ at }) => at.marks < marks);
-  if (mark === undefined) return null;
-  return { voters: mark.voters, followed: mark.wish, marks: mark.at.marks + 1 };
+  const entry = log.voters.findLast(({ at }) => at.marks < marks);
+  if (entry === undefined) return null;
+  return { voters: entry.voters, followed: entry.wish, marks: entry.at.marks + 1 };
 }

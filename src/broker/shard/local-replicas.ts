@@ -1,11 +1,11 @@
 /**
- * The partition folders of one shard on the node's disk, and what may happen to them as a whole: a
- * committed deletion removes one, a folder that nobody knows is moved aside. Promise: a folder is
- * only touched when it says itself that it belongs to the replica that is meant. Shard thread.
+ * The partition directories of one shard. A committed deletion removes a directory, and an unknown
+ * one is moved aside. A directory is deleted only if the topic id stored in it matches the replica.
+ * Shard thread.
  *
- *     orders-0                          open, or waiting for the image to name it
- *     orders-0.<topicId>-delete         being removed; finished at the next start
- *     orders-0.<topicId>-stray          aside; shown in status, never deleted by guess
+ *     orders-0                          open, or not yet in the cluster image
+ *     orders-0.<topicId>-delete         being removed; completed at the next start
+ *     orders-0.<topicId>-stray          unknown; shown in status, never deleted automatically
  *
  * In the last two forms, a long topic name is shortened to fit the file system's limit.
  */
@@ -29,13 +29,13 @@ export class LocalReplicas {
   readonly #logger: Logger;
   /** By topic, then by partition. */
   readonly #byTopic = new Map<TopicId, Map<number, LocalReplica>>();
-  /** Folders of those whose removal is not over, by group: what is left of them elsewhere. */
-  readonly #leaving = new Map<string, string>();
-  /** Were being removed when the node ended. */
+  /** Renamed directories of the replicas that are being removed, by partition key. */
+  readonly #removing = new Map<string, string>();
+  /** Replicas whose removal was interrupted by the last shutdown or crash. */
   readonly unfinished: LocalReplica[] = [];
   /** Folders whose topic id the scan could not read. */
   readonly unreadable: { readonly partition: number; readonly error: Error }[] = [];
-  /** As of the last look. */
+  /** The result of the last successful listing. */
   #strays: string[] = [];
 
   constructor(disk: Disk, directory: string, logger: Logger) {
@@ -48,11 +48,11 @@ export class LocalReplicas {
   scan(index: number, shards: number): void {
     for (const name of this.#disk.list(this.#directory)) {
       const path = `${this.#directory}/${name}`;
-      const [, topic = '', number, goneId = ''] = DELETED.exec(name) ?? [];
+      const [, topic = '', number, deletedId = ''] = DELETED.exec(name) ?? [];
       if (number !== undefined) {
-        const replica = { topicId: goneId, topic, partition: Number(number) };
-        if (shardOf(goneId, replica.partition, shards) !== index) continue;
-        this.#leaving.set(groupText(replica), path);
+        const replica = { topicId: deletedId, topic, partition: Number(number) };
+        if (shardOf(deletedId, replica.partition, shards) !== index) continue;
+        this.#removing.set(groupText(replica), path);
         this.unfinished.push(replica);
         continue;
       }
@@ -92,7 +92,7 @@ export class LocalReplicas {
     return this.#byTopic.get(topicId)?.has(partition) ?? false;
   }
 
-  /** Where a replica lies; null when it is not here. */
+  /** Null if this shard does not hold the replica. */
   folderOf({ topicId, partition }: GroupKey): string | null {
     const topic = this.#byTopic.get(topicId)?.get(partition)?.topic;
     return topic === undefined ? null : `${this.#directory}/${topic}-${partition}`;
@@ -115,9 +115,9 @@ export class LocalReplicas {
   }
 
   /**
-   * After a committed deletion. The folder is renamed first, so that a crash leaves no half of it;
-   * `done` runs when that is durable, to be followed by {@link finish}. A busy disk takes long for
-   * it, so nobody waits. If it throws a file error, it can be called again.
+   * Starts a committed deletion by renaming the directory, so that a crash cannot leave it half
+   * deleted. `done` runs once the rename is durable; call {@link finish} afterwards. The sync is
+   * asynchronous because it is slow on a busy disk. May be retried if it throws a file error.
    */
   remove(replica: LocalReplica, done: SyncDone): void {
     const disk = this.#disk;
@@ -136,17 +136,18 @@ export class LocalReplicas {
       throw error;
     }
     this.#forget(replica);
-    this.#leaving.set(groupText(replica), aside);
-    this.#syncNames(names, done);
+    this.#removing.set(groupText(replica), aside);
+    this.#syncDirectory(names, done);
   }
 
   /**
-   * Nothing else on the disk speaks of the replica any more: its renamed folder goes, too. `done`
-   * runs when it is gone for good: found later, it would speak of whoever has come here since.
+   * Deletes the renamed directory once no WAL refers to the replica. `done` runs when that is
+   * durable: if the directory reappeared after a crash, it would trigger the removal of a newer
+   * replica's state.
    */
   finish(group: GroupKey, done: SyncDone): void {
     const key = groupText(group);
-    const aside = this.#leaving.get(key);
+    const aside = this.#removing.get(key);
     if (aside === undefined) return done(null);
     this.#disk.removeTreeLater(aside, () => {
       let names: DiskFile;
@@ -156,34 +157,34 @@ export class LocalReplicas {
       } catch (error) {
         return done(error as Error);
       }
-      this.#syncNames(names, (error) => {
-        if (error === null) this.#leaving.delete(key);
+      this.#syncDirectory(names, (error) => {
+        if (error === null) this.#removing.delete(key);
         done(error);
       });
     });
   }
 
   /** Makes renames and removals of folders durable, and closes `names`. */
-  #syncNames(names: DiskFile, done: SyncDone): void {
+  #syncDirectory(names: DiskFile, done: SyncDone): void {
     this.#disk.syncLater(names, (error) => {
       this.#disk.close(names);
       done(error);
     });
   }
 
-  /** Whether something of a replica that was here may come back after a crash. */
+  /** Whether the replica's removal has started but is not yet durable. */
   isLeaving(group: GroupKey): boolean {
-    return this.#leaving.has(groupText(group));
+    return this.#removing.has(groupText(group));
   }
 
-  /** What the image does not know is kept for people to look at. */
+  /** Keeps a directory that is not in the image for an operator to inspect. */
   moveStray(replica: LocalReplica): void {
     const from = this.#folderOf(replica);
     if (this.#ownerOf(from) === replica.topicId) this.#moveAside(from);
     this.#forget(replica);
   }
 
-  /** Makes room for a replica whose folder is there, but belongs to somebody else or to nobody. */
+  /** Moves aside a directory that has the replica's name but not its topic id. */
   clearPlaceOf(replica: LocalReplica): void {
     // On a case-insensitive file system, the path may lead to the live folder of another topic.
     const name = `${replica.topic}-${replica.partition}`;

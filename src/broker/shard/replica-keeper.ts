@@ -1,8 +1,8 @@
 /**
- * Makes the replicas on this shard's disk what the image wants: opens, reconfigures, deletes, sets
- * aside. Promises: nothing is made or removed but by a committed record; topics are worked on in
- * the order of the records that touched them, in slices, so that thousands of them do not stop the
- * shard; a file error takes only that replica offline, and the step is retried. Shard thread.
+ * Reconciles this shard's replicas with the cluster image: opens, reconfigures, deletes or moves
+ * them aside. Only a committed metadata record creates or removes a replica. Topics are processed
+ * in record order and in time slices, so thousands of them do not block the shard. A file error
+ * takes only that replica offline, and the step is retried. Shard thread.
  */
 import type { Clock } from '../../base/clock.js';
 import { LograftError } from '../../base/errors.js';
@@ -22,7 +22,7 @@ import type { PartitionFacts } from '../../partition/access.js';
 import type { PartitionSpec, Shard } from '../../partition/shard/shard.js';
 import type { LocalReplicas } from './local-replicas.js';
 
-/** What the image says now. `isCurrent`: it holds this process's own registration. */
+/** The state to reconcile to. `isCurrent`: the image includes this process's registration. */
 export type Wish = { readonly image: ClusterImage; readonly isCurrent: boolean };
 
 export type ReplicaKeeperOptions = {
@@ -37,9 +37,9 @@ export type ReplicaKeeperOptions = {
   readonly defaults: TopicDefaults;
   readonly logger: Logger;
   readonly wish: () => Wish;
-  /** Runs something when the loop has been to its sockets: `setImmediate`. */
+  /** Runs a callback after pending socket I/O, like `setImmediate`. */
   readonly later: (run: () => void) => void;
-  /** Everything that was to be done is done, but for what could not be opened. */
+  /** Called when the queue is empty. Replicas that failed to open may remain. */
   readonly onSettled: () => void;
 };
 
@@ -48,14 +48,14 @@ type Failure = {
   readonly replica: LocalReplica;
   readonly message: string;
   readonly sinceMs: MonotonicMs;
-  /** Its folder is there, but says that it belongs to somebody else, or nothing. */
+  /** The directory exists, but its topic id is missing or belongs to another topic. */
   readonly isForeign: boolean;
 };
 
-/** How long the shard may be kept from its sockets. */
+/** How long reconciliation may block the event loop. */
 const SLICE_MS = 10;
 const RETRY_MS = 1_000;
-/** A former owner of the folder, on another shard, has this long to give it up. */
+/** Time for another shard to remove a deleted topic's directory of the same name. */
 const FOREIGN_MS_MAX = 5_000;
 
 export class ReplicaKeeper {
@@ -64,10 +64,10 @@ export class ReplicaKeeper {
   readonly #failures = new Map<string, Failure>();
   /** Removals whose last step lacked a file descriptor or disk space. */
   readonly #postponed: LocalReplica[] = [];
-  /** Replicas to be opened without belief from an offset on. */
+  /** Replicas to reopen, with the offset from which recovery must verify the log. */
   readonly #suspects = new Map<string, Offset>();
-  /** Of the last process, until their topics are looked at: the power took their empty folders. */
-  readonly #folderless = new Map<TopicId, GroupKey[]>();
+  /** Replicas in the WAL whose empty directories were lost in a power failure. */
+  readonly #missingDirectories = new Map<TopicId, GroupKey[]>();
   #steps: Iterator<void> | null = null;
   #isScheduled = false;
   #retryAtMs: MonotonicMs = 0;
@@ -79,40 +79,40 @@ export class ReplicaKeeper {
     for (const replica of local.unfinished) {
       // An older version may have left a folder behind whose replica has come back since.
       if (local.has(replica)) local.finish(replica, () => undefined);
-      else this.#forget(replica);
+      else this.#removeFromWals(replica);
     }
     for (const group of options.wal.groups()) {
       if (local.has(group) || local.isLeaving(group)) continue;
-      const ofTopic = this.#folderless.get(group.topicId);
-      if (ofTopic === undefined) this.#folderless.set(group.topicId, [group]);
+      const ofTopic = this.#missingDirectories.get(group.topicId);
+      if (ofTopic === undefined) this.#missingDirectories.set(group.topicId, [group]);
       else ofTopic.push(group);
     }
   }
 
-  /** Topics that a record touched, in the order of the records. */
+  /** Queues topics for reconciliation, in the given order. */
   look(topicIds: Iterable<TopicId>): void {
     for (const topicId of topicIds) this.#queue.add(topicId);
     if (!this.#isScheduled) this.#workSlice();
   }
 
-  /** All topics; those that are only on disk first, for a new topic may want the folder's name. */
+  /** Queues all topics. Deleted ones go first, because a new topic may need the directory name. */
   lookAtAll(): void {
     const { local, wish } = this.#options;
     const { image, isCurrent } = wish();
-    if (isCurrent) this.#forgetGone(image);
+    if (isCurrent) this.#pruneWal(image);
     const { topicsById } = image;
     const gone = [...local.topicIds()].filter((topicId) => !topicsById.has(topicId));
     this.look([...gone, ...topicsById.keys()]);
   }
 
-  /** Damage was found in a replica's batch at `from`: it is closed, and opened without belief. */
+  /** Closes a replica that has a corrupt batch at `from`, and recovers its log from there. */
   reopen(group: GroupKey, from: Offset): void {
     this.#suspects.set(groupText(group), from);
     this.#options.shard.close(group);
     this.look([group.topicId]);
   }
 
-  /** Now and then. */
+  /** Retries failed steps. */
   tick(nowMs: MonotonicMs): void {
     if (this.#failures.size === 0 || nowMs < this.#retryAtMs) return;
     this.#retryAtMs = nowMs + RETRY_MS;
@@ -120,7 +120,7 @@ export class ReplicaKeeper {
     this.look([...this.#failures.values()].map(({ replica }) => replica.topicId));
   }
 
-  /** The logs are closed: the next start does what is left. */
+  /** The logs are closed; the next start completes pending removals. */
   close(): void {
     this.#isClosed = true;
   }
@@ -168,29 +168,29 @@ export class ReplicaKeeper {
       const [topicId] = this.#queue;
       if (topicId === undefined) return false;
       this.#queue.delete(topicId);
-      this.#steps = this.#follow(topicId);
+      this.#steps = this.#reconcileUntilChanged(topicId);
     }
     if (this.#steps.next().done === true) this.#steps = null;
     return true;
   }
 
   /**
-   * A record that comes between two steps puts its topic into the queue again: what is left to do
-   * for an older one is given up, or a large topic would be made to its end after its deletion.
+   * Stops if the topic changes between two steps, which also queues it again. Otherwise a large
+   * topic would be created in full after its deletion.
    */
-  *#follow(topicId: TopicId): Generator<void> {
+  *#reconcileUntilChanged(topicId: TopicId): Generator<void> {
     const topicNow = () => this.#options.wish().image.topicsById.get(topicId);
     const topic = topicNow();
-    for (const _ of this.#makeTrue(topicId, topic)) {
+    for (const _ of this.#reconcile(topicId, topic)) {
       yield;
       if (topicNow() !== topic) return;
     }
   }
 
-  *#makeTrue(topicId: TopicId, topic: TopicImage | undefined): Generator<void> {
+  *#reconcile(topicId: TopicId, topic: TopicImage | undefined): Generator<void> {
     const { self, local, wish } = this.#options;
     const { image, isCurrent } = wish();
-    if (topic !== undefined) this.#takeFolderless(topic);
+    if (topic !== undefined) this.#restoreMissingDirectories(topic);
     const known = local.ofTopic(topicId);
     const topicIds = new Set([topicId]);
     const unwanted = new Set<number>();
@@ -198,22 +198,22 @@ export class ReplicaKeeper {
       if (action.kind === 'delete' || action.kind === 'stray') {
         unwanted.add(action.partition);
         this.#remove(action);
-      } else if (action.kind === 'create' && this.#hasRoomFor(action)) local.add(action);
+      } else if (action.kind === 'create' && this.#canCreate(action)) local.add(action);
       else continue;
       yield;
     }
     if (topic !== undefined) yield* this.#openAll(topic, unwanted);
   }
 
-  /** Their votes and marks are in the write-ahead log, and others may count on them. */
-  #takeFolderless({ topicId, name }: TopicImage): void {
-    for (const { partition } of this.#folderless.get(topicId) ?? []) {
+  /** Restores these replicas: peers may rely on their votes and control entries in the WAL. */
+  #restoreMissingDirectories({ topicId, name }: TopicImage): void {
+    for (const { partition } of this.#missingDirectories.get(topicId) ?? []) {
       this.#options.local.add({ topicId, topic: name, partition });
     }
-    this.#folderless.delete(topicId);
+    this.#missingDirectories.delete(topicId);
   }
 
-  /** Opens what has its place on disk and is not open, and applies new configs to the rest. */
+  /** Opens the topic's local replicas, and reconfigures those that are already open. */
   *#openAll(topic: TopicImage, unwanted: ReadonlySet<number>): Generator<void> {
     const { shard, local, defaults, self } = this.#options;
     const { topicId, name, isInternal, partitions } = topic;
@@ -221,11 +221,11 @@ export class ReplicaKeeper {
     for (const image of partitions) {
       const { partition, replicas, move } = image;
       const group = { topicId, partition };
-      if (!this.#isMine(group) || !local.has(group) || unwanted.has(partition)) continue;
+      if (!this.#isOnThisShard(group) || !local.has(group) || unwanted.has(partition)) continue;
       const wish = move === null ? null : { voters: replicas, number: move.wish };
-      const about = { group, topic: name, isInternal, configs, wish, voters: votersOf(image) };
-      if (shard.find(group) !== undefined) shard.reconfigure(about);
-      else this.#open({ ...about, isLate: !isFounder(image, self) });
+      const spec = { group, topic: name, isInternal, configs, wish, voters: votersOf(image) };
+      if (shard.find(group) !== undefined) shard.reconfigure(spec);
+      else this.#open({ ...spec, isLate: !isFounder(image, self) });
       yield;
     }
   }
@@ -234,7 +234,7 @@ export class ReplicaKeeper {
     const key = groupText(spec.group);
     const before = this.#failures.get(key);
     try {
-      if (before !== undefined) this.#maybeClearPlace(before);
+      if (before !== undefined) this.#maybeMoveForeign(before);
       this.#options.shard.open({ ...spec, suspectFrom: this.#suspects.get(key) });
       this.#suspects.delete(key);
       this.#failures.delete(key);
@@ -257,8 +257,8 @@ export class ReplicaKeeper {
     this.#failures.set(key, { replica, message, sinceMs, isForeign });
   }
 
-  /** Nobody came for a folder that stands in the way: it is kept under another name. */
-  #maybeClearPlace({ replica, sinceMs, isForeign }: Failure): void {
+  /** Renames a foreign directory that its owner has not removed in time. */
+  #maybeMoveForeign({ replica, sinceMs, isForeign }: Failure): void {
     const { clock, local } = this.#options;
     if (!isForeign || clock.monotonicMs() - sinceMs < FOREIGN_MS_MAX) return;
     local.clearPlaceOf(replica);
@@ -282,23 +282,23 @@ export class ReplicaKeeper {
     // The WAL keeps the votes until the rename is durable: a power cut could bring the folder back.
     // A failed sync is never retried, so the next start completes that removal.
     this.#options.local.remove(replica, (error) => {
-      if (error === null) this.#forget(replica);
+      if (error === null) this.#removeFromWals(replica);
       else this.#fail(replica, error, 'removed');
     });
   }
 
   /**
-   * The write-ahead logs let go of a replica whose folder was set aside. The folder stays until
-   * that is durable, and tells the next start to do it again: a replica that is given back to this
-   * node would take up its old marks otherwise.
+   * Removes a deleted replica from the WALs. Its renamed directory stays until that is durable, so
+   * the next start repeats the removal after a crash. Otherwise a replica that is reassigned to
+   * this node would load its old control entries.
    */
-  #forget(replica: LocalReplica): void {
+  #removeFromWals(replica: LocalReplica): void {
     if (this.#isClosed) return;
     const { wal, batches } = this.#options;
     wal.remove(replica);
     batches?.remove(replica);
     const finish = (error: Error | null): void => {
-      // Whoever rests on these logs hears of it, too.
+      // A WAL error is also reported to the partitions that depend on it.
       if (error === null && !this.#isClosed) this.#finish(replica);
     };
     wal.flush((error) => {
@@ -317,7 +317,7 @@ export class ReplicaKeeper {
       }
       this.#failures.delete(groupText(replica));
       logger.info({ topic, topicId, partition }, 'replica removed');
-      // It may have been given to this node again meanwhile.
+      // The partition may have been reassigned to this node in the meantime.
       later(() => this.look([topicId]));
     });
   }
@@ -329,8 +329,8 @@ export class ReplicaKeeper {
     batches?.remove(replica);
   }
 
-  /** A crash between a folder's removal and the write-ahead log's word of it leaves that word. */
-  #forgetGone({ topicsById }: ClusterImage): void {
+  /** Removes WAL state left by a crash between deleting a directory and logging the removal. */
+  #pruneWal({ topicsById }: ClusterImage): void {
     const { local, wal } = this.#options;
     for (const group of wal.groups()) {
       if (topicsById.has(group.topicId) || local.has(group) || local.isLeaving(group)) continue;
@@ -338,12 +338,12 @@ export class ReplicaKeeper {
     }
   }
 
-  /** Whoever was here before under the same name must be gone for good. */
-  #hasRoomFor(replica: LocalReplica): boolean {
-    return this.#isMine(replica) && !this.#options.local.isLeaving(replica);
+  /** An earlier replica of the same partition must be durably removed first. */
+  #canCreate(replica: LocalReplica): boolean {
+    return this.#isOnThisShard(replica) && !this.#options.local.isLeaving(replica);
   }
 
-  #isMine({ topicId, partition }: GroupKey): boolean {
+  #isOnThisShard({ topicId, partition }: GroupKey): boolean {
     const { index, shards } = this.#options;
     return shardOf(topicId, partition, shards) === index;
   }

@@ -1,7 +1,7 @@
 /**
- * The shard threads of a broker, seen from the main thread: one worker each, a link to every one
- * and links between all of them. Promise: a shard that dies takes the process with it, because its
- * partitions would otherwise be silent. Main thread.
+ * Starts one worker thread per shard, linked to the main thread and to every other shard. If a
+ * shard dies the process exits, because its partitions would otherwise stop responding. Main
+ * thread.
  */
 import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads';
 import { LograftError } from '../../base/errors.js';
@@ -11,18 +11,17 @@ import type { ShardInit } from '../runtime/thread-messages.js';
 
 export type ShardPool = {
   readonly links: readonly ThreadLink[];
-  /** What each of them counts. */
   readonly counters: readonly ShardCounters[];
   readonly workers: readonly Worker[];
   /** Sends the same notice to every shard. */
   notifyAll(method: string, payload: unknown): void;
-  /** Asks every shard; rejects when one fails. */
+  /** Calls every shard; rejects if any call fails. */
   requestAll(method: string, payload: unknown): Promise<unknown[]>;
-  /** Lets every thread end by itself, then ends it. */
+  /** Closes the links and terminates the workers. */
   close(): Promise<void>;
 };
 
-/** Young generation of a shard: most of what a request makes dies within its turn. */
+/** V8 young generation size. Most request objects die within one event loop iteration. */
 const YOUNG_GENERATION_MB = 16;
 
 type Common = Omit<ShardInit, 'index' | 'main' | 'shards' | 'counters'>;

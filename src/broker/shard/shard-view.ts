@@ -1,7 +1,7 @@
 /**
- * What one shard knows of the cluster: the image, who leads what, who is controller. Promise: the
- * image is the main thread's, a moment later, and whatever a record touched is looked at by the
- * keeper of the replicas and by the groups. Shard thread.
+ * A shard's copy of the cluster image, the leader table and the controller id. It trails the main
+ * thread's copy slightly, and passes each topic change on to replica reconciliation and the group
+ * coordinators. Shard thread.
  */
 import { LEADER_NONE, type NodeId } from '../../base/units.js';
 import { applyDelta, type ImageDelta, touchedTopics } from '../../control/image/delta.js';
@@ -15,7 +15,7 @@ const DELETED_NAMES_MAX = 10_000;
 
 export type ShardViewOptions = {
   readonly keeper: ReplicaKeeper;
-  /** Something that clients wait for may have come. */
+  /** Called after any change that a pending request may be waiting for. */
   readonly onNews: () => void;
   readonly onTopicsDeleted: (names: ReadonlySet<string>) => void;
 };
@@ -37,7 +37,7 @@ export class ShardView {
     return this.#image;
   }
 
-  /** The image holds this process's own registration, so it is newer than any folder here. */
+  /** The image includes this process's registration, so it is newer than any local directory. */
   get isCurrent(): boolean {
     return this.#isCurrent;
   }
@@ -50,22 +50,21 @@ export class ShardView {
     this.#isCurrent = isCurrent;
     const names = this.#forgetDeleted(before, delta);
     this.#rememberDeleted(names);
-    // What is replayed at a start is history: another topic may have had the name ever since.
+    // Ignore deletions replayed at startup: a newer topic may have reused the name.
     if (names.size > 0 && wasCurrent) onTopicsDeleted(names);
     const touched = touchedTopics(delta);
-    // An image that has just become current also settles what had to wait for it.
+    // Some actions are deferred until the image is current, so recheck every topic then.
     if (touched === 'everything' || isCurrent !== wasCurrent) keeper.lookAtAll();
     else keeper.look(touched);
     onNews();
   }
 
-  /** Who leads what, as the partitions tell it. */
   hear(entries: ShardNotices['leaders']): void {
     this.leaders.merge(entries);
     this.#options.onNews();
   }
 
-  /** The link to that node has closed and not come back: it is most likely dead. */
+  /** The link to the node has closed and not reconnected, so the node is probably down. */
   isLost(nodeId: NodeId): boolean {
     return this.#lost.has(nodeId);
   }
@@ -95,7 +94,7 @@ export class ShardView {
     }
   }
 
-  /** Names of topics that are gone, be it that another one has the name now. */
+  /** Drops the leaders of deleted topics and returns their names, including reused ones. */
   #forgetDeleted({ topicsById }: ClusterImage, delta: ImageDelta): ReadonlySet<string> {
     const names = new Set<string>();
     if (delta.kind === 'full') {

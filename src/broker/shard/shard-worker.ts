@@ -1,4 +1,4 @@
-/** Entry of a shard's worker thread: the shard, on the machine as it is. */
+/** Entry point of a shard's worker thread. */
 import { workerData } from 'node:worker_threads';
 import { thisMachine } from '../runtime/machine.js';
 import { ShardThread } from './shard-thread.js';

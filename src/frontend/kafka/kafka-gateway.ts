@@ -1,7 +1,7 @@
 /**
- * The Kafka door of one shard: frames in, handlers called, answers out in order. Promise: whatever
- * a client sends ends as an error code or as a closed connection with one log line, never as a
- * crash, and memory grows with bytes that arrived, not with bytes that were promised. Shard thread.
+ * The Kafka front end of one shard: decodes requests, calls handlers and sends responses in order.
+ * Invalid input causes an error code, or a closed connection and one log line, never a crash.
+ * Memory grows with the bytes received, not with the lengths that a client declares.
  */
 import { assert } from '../../base/assert.js';
 import { CLIENT_OUTBOUND_BYTES_MAX, CLIENT_REQUESTS_MAX } from '../../base/limits.js';
@@ -37,44 +37,43 @@ type Connection = {
   readonly service: ShardService;
   readonly queue: ResponseQueue<Encoded>;
   readonly order: RequestOrder;
-  /** Who wants to know that this client has gone. */
+  /** See {@link RequestInfo} for both sets of callbacks. */
   readonly onGone: Set<() => void>;
-  /** Who would wait on while this client needs an answer. */
   readonly onHurry: Set<() => void>;
-  /** Requests that were read but may not begin yet, in order; meanwhile no more is read. */
+  /** Requests that were read but cannot start yet. Reading is paused while there are any. */
   readonly waiting: Buffer[];
-  /** True while `waiting` is worked off: an answer within that loop must not begin another. */
+  /** Prevents a synchronous response from re-entering the loop that drains `waiting`. */
   isAdvancing: boolean;
-  /** Of requests that are worked on, except Produce. */
+  /** Size of the requests in progress, except Produce. */
   requestBytes: number;
-  /** Of unanswered Produce requests, whose batches may wait in memory for validation. */
+  /** Size of the Produce requests in progress, whose batches may wait in memory for validation. */
   produceBytes: number;
-  /** Of answers that wait for an earlier one. */
-  answerBytes: number;
+  /** Size of the responses that are queued behind an earlier one. */
+  responseBytes: number;
   lastRequestMs: MonotonicMs;
-  /** The last Produce that was read whole: the next one most likely says the same again. */
+  /** The last fully decoded Produce. The next one usually has the same header and topic. */
   repeated: RepeatedProduce | null;
 };
 
 const PRODUCE_INDEX = apiIndex(produceApi);
 /**
- * Who asks these lost somebody. Behind a long poll the answer would be out of date when it leaves:
- * librdkafka then runs after a coordinator for half a minute, or goes back to a leader that died
- * and, before 2.1, stays with it.
+ * A client sends these after losing a leader or coordinator, so its pending Fetch completes early.
+ * Behind a long poll the response would be stale: librdkafka then looks for the coordinator for
+ * half a minute, or returns to a dead leader and, before 2.1, stays with it.
  */
-const HURRIED: ReadonlySet<number> = new Set([findCoordinatorApi.key, metadataApi.key]);
-/** Requests of one connection that are worked on at once have this many bytes, or are one. */
+const URGENT_APIS: ReadonlySet<number> = new Set([findCoordinatorApi.key, metadataApi.key]);
+/** Limit on a connection's concurrent requests. A single request may be larger. */
 const REQUEST_BYTES_MAX = 4 << 20;
 /** Above this, a producer is slowed down by TCP instead of overflowing the codec queue. */
 const PRODUCE_BYTES_MAX = 16 << 20;
-/** How soon a connection whose outbound queue was too long is looked at again. */
+/** Interval for rechecking a connection whose outbound queue is full. */
 const CONGESTED_MS = 10;
 
 export class KafkaGateway implements ShardFrontEnd {
   readonly #host: ShardHost;
   readonly #fetchSessions: FetchSessions;
   readonly #connections = new Map<ConnectionId, Connection>();
-  /** Connections whose client takes its answers too slowly for what it asks. */
+  /** Connections whose clients read responses too slowly. */
   readonly #congested = new Set<Connection>();
 
   constructor(host: ShardHost) {
@@ -89,7 +88,7 @@ export class KafkaGateway implements ShardFrontEnd {
     const connection: Connection = {
       id,
       service,
-      queue: new ResponseQueue((answer) => this.#send(connection, answer)),
+      queue: new ResponseQueue((encoded) => this.#send(connection, encoded)),
       order: new RequestOrder(),
       onGone: new Set(),
       onHurry: new Set(),
@@ -97,7 +96,7 @@ export class KafkaGateway implements ShardFrontEnd {
       isAdvancing: false,
       requestBytes: 0,
       produceBytes: 0,
-      answerBytes: 0,
+      responseBytes: 0,
       lastRequestMs: this.#nowMs(),
       repeated: null,
     };
@@ -119,7 +118,7 @@ export class KafkaGateway implements ShardFrontEnd {
   onClosed(id: ConnectionId, reason: string): void {
     const connection = this.#connections.get(id);
     if (connection === undefined) return;
-    this.#forget(connection);
+    this.#remove(connection);
     if (reason === 'peer closed' || reason === 'closed here' || reason === 'ECONNRESET') return;
     this.#host.logger.warn(
       { client: connection.service.session.peer.host, reason },
@@ -128,8 +127,8 @@ export class KafkaGateway implements ShardFrontEnd {
   }
 
   /**
-   * Takes nothing more from any client. Who waits for an answer still gets it; the others are to
-   * notice at once that they must go elsewhere.
+   * Stops reading. Pending requests still get their responses, and idle connections are closed so
+   * that their clients fail over immediately.
    */
   stop(): void {
     const { sockets } = this.#host;
@@ -139,7 +138,7 @@ export class KafkaGateway implements ShardFrontEnd {
     }
   }
 
-  /** Closes connections without a request for too long; call now and then. */
+  /** Closes idle connections. */
   tick(): void {
     const { config, sockets } = this.#host;
     const idleMsMax = config.cluster.settings['connections.max.idle.ms'];
@@ -155,14 +154,13 @@ export class KafkaGateway implements ShardFrontEnd {
   }
 
   /**
-   * Bounds what one client can make us hold, keeps its requests in their order, and lets a Fetch
-   * begin only when its answer is the next to leave: then it waits for nobody, and file ranges need
-   * not be read into memory.
+   * Bounds a connection's memory and preserves request order. A Fetch starts only when its response
+   * is the next to be sent, so its file ranges never have to be read into memory.
    */
   #mayBegin(connection: Connection, bytes: Buffer, start: number, length: number): boolean {
-    const { id, queue, order, requestBytes, answerBytes } = connection;
-    if (this.#host.sockets.outboundBytes(id) + answerBytes > CLIENT_OUTBOUND_BYTES_MAX) {
-      this.#noteCongested(connection);
+    const { id, queue, order, requestBytes, responseBytes } = connection;
+    if (this.#host.sockets.outboundBytes(id) + responseBytes > CLIENT_OUTBOUND_BYTES_MAX) {
+      this.#markCongested(connection);
       return false;
     }
     if (queue.size === 0) return true;
@@ -178,7 +176,7 @@ export class KafkaGateway implements ShardFrontEnd {
     const { repeated } = connection;
     const batch = repeated?.find(bytes, start, end) ?? null;
     if (repeated !== null && batch !== null) {
-      this.#produceAgain(connection, repeated, bytes, batch);
+      this.#produceRepeated(connection, repeated, bytes, batch);
       return;
     }
     try {
@@ -189,12 +187,12 @@ export class KafkaGateway implements ShardFrontEnd {
     }
   }
 
-  /** Begins what had to wait, as far as it may now. */
+  /** Starts as many waiting requests as the limits allow. */
   #advance(connection: Connection): void {
     const { id, waiting } = connection;
     if (waiting.length === 0 || connection.isAdvancing) return;
     connection.isAdvancing = true;
-    while (this.#isThere(connection)) {
+    while (this.#isOpen(connection)) {
       const [next] = waiting;
       if (next === undefined) {
         this.#host.sockets.resumeReading(id);
@@ -207,19 +205,19 @@ export class KafkaGateway implements ShardFrontEnd {
     connection.isAdvancing = false;
   }
 
-  #noteCongested(connection: Connection): void {
+  #markCongested(connection: Connection): void {
     const { clock } = this.#host;
-    if (this.#congested.size === 0) clock.after(CONGESTED_MS, () => this.#lookAtCongested());
+    if (this.#congested.size === 0) clock.after(CONGESTED_MS, () => this.#retryCongested());
     this.#congested.add(connection);
   }
 
-  #lookAtCongested(): void {
+  #retryCongested(): void {
     const congested = [...this.#congested];
     this.#congested.clear();
     for (const connection of congested) this.#advance(connection);
   }
 
-  #isThere(connection: Connection): boolean {
+  #isOpen(connection: Connection): boolean {
     return this.#connections.get(connection.id) === connection;
   }
 
@@ -232,7 +230,7 @@ export class KafkaGateway implements ShardFrontEnd {
       return;
     }
     if (!head.isKnownVersion || !isServed(api, apiVersion)) {
-      this.#answerUnknownVersion(connection, head);
+      this.#rejectVersion(connection, head);
       return;
     }
     const request = decodeMessage(api.request, apiVersion, bytes, head.bodyStart, end);
@@ -250,11 +248,11 @@ export class KafkaGateway implements ShardFrontEnd {
     const counter = api.key === produceApi.key ? 'produceBytes' : 'requestBytes';
     connection[counter] += end - start;
     connection.order.begin(api.key);
-    if (HURRIED.has(api.key)) for (const hurry of [...onHurry]) hurry();
+    if (URGENT_APIS.has(api.key)) for (const complete of [...onHurry]) complete();
     handler(service, request, info, (response) => {
       this.#host.counters.observe('kafkaRequests', apiIndex(api), this.#nowMs() - startMs);
-      // The client may have gone meanwhile; its id could belong to nobody now.
-      if (!this.#isThere(connection)) return;
+      // The client may have disconnected in the meantime.
+      if (!this.#isOpen(connection)) return;
       connection[counter] -= end - start;
       connection.order.end(api.key);
       this.#respond(connection, slot, api, head, response);
@@ -262,8 +260,8 @@ export class KafkaGateway implements ShardFrontEnd {
     });
   }
 
-  /** What {@link #serve} does, without reading again what was read before. */
-  #produceAgain(
+  /** Shortcut for a Produce that matches the previous one: skips decoding and encoding. */
+  #produceRepeated(
     connection: Connection,
     repeated: RepeatedProduce,
     bytes: Buffer,
@@ -281,16 +279,16 @@ export class KafkaGateway implements ShardFrontEnd {
     const data = { index: partition, records: { bytes, start, length } };
     produceOne(service, repeated, topicName, data, (outcome) => {
       counters.observe('kafkaRequests', PRODUCE_INDEX, this.#nowMs() - startMs);
-      if (!this.#isThere(connection)) return;
+      if (!this.#isOpen(connection)) return;
       connection.produceBytes -= length;
       connection.order.end(produceApi.key);
       if (outcome.error === null) {
         const ready = repeated.acknowledge(batch, outcome);
-        const answer = connection.queue.isNext(slot) ? ready : Buffer.from(ready);
-        this.#fill(connection, slot, { chunks: [answer], totalLength: answer.length });
+        const encoded = connection.queue.isNext(slot) ? ready : Buffer.from(ready);
+        this.#fill(connection, slot, { chunks: [encoded], totalLength: encoded.length });
       } else {
-        const answer = refuseOne(service, topicName, partition, outcome);
-        this.#respond(connection, slot, produceApi, { apiVersion, correlationId }, answer);
+        const response = refuseOne(service, topicName, partition, outcome);
+        this.#respond(connection, slot, produceApi, { apiVersion, correlationId }, response);
       }
       this.#advance(connection);
     });
@@ -312,33 +310,33 @@ export class KafkaGateway implements ShardFrontEnd {
       return;
     }
     try {
-      const answer = encodeResponse(api, head.apiVersion, head.correlationId, response);
-      this.#fill(connection, slot, answer);
+      const encoded = encodeResponse(api, head.apiVersion, head.correlationId, response);
+      this.#fill(connection, slot, encoded);
     } catch (error) {
-      // Something of the client's own is too long to be told back, for one.
+      // For example, a string from the request is too long to echo in the response.
       if (!(error instanceof CodecError)) throw error;
-      this.#refuse(connection, `no answer to ${api.name}: ${error.message}`);
+      this.#refuse(connection, `cannot encode the ${api.name} response: ${error.message}`);
     }
   }
 
-  #fill(connection: Connection, slot: number, answer: Encoded): void {
+  #fill(connection: Connection, slot: number, encoded: Encoded): void {
     const { queue } = connection;
-    const hasRanges = answer.chunks.some((chunk) => !(chunk instanceof Uint8Array));
-    // A range is only good in the turn it was found in.
-    assert(!hasRanges || queue.isNext(slot), 'file ranges leave at once');
-    connection.answerBytes += answer.totalLength;
-    queue.fill(slot, answer);
+    const hasRanges = encoded.chunks.some((chunk) => !(chunk instanceof Uint8Array));
+    // A file range is valid only in the event loop iteration that produced it.
+    assert(!hasRanges || queue.isNext(slot), 'file ranges are sent immediately');
+    connection.responseBytes += encoded.totalLength;
+    queue.fill(slot, encoded);
   }
 
-  /** KIP-511: only ApiVersions has an answer for a version we do not know, in its version 0. */
-  #answerUnknownVersion(connection: Connection, head: RequestHead): void {
+  /** KIP-511: only ApiVersions responds to an unsupported version, using version 0. */
+  #rejectVersion(connection: Connection, head: RequestHead): void {
     if (head.apiKey !== apiVersionsApi.key) {
       this.#refuse(connection, `version ${head.apiVersion} of ${head.api?.name} is not served`);
       return;
     }
     const body = { errorCode: kafkaCode('UNSUPPORTED_VERSION'), apiKeys: advertisedVersions() };
-    const answer = encodeResponse(apiVersionsApi, 0, head.correlationId, body);
-    this.#fill(connection, connection.queue.reserve(), answer);
+    const encoded = encodeResponse(apiVersionsApi, 0, head.correlationId, body);
+    this.#fill(connection, connection.queue.reserve(), encoded);
   }
 
   #refuse(connection: Connection, reason: string): void {
@@ -347,20 +345,20 @@ export class KafkaGateway implements ShardFrontEnd {
       'request refused',
     );
     this.#host.counters.add('refusals', REFUSALS.indexOf('kafka-request'));
-    this.#forget(connection);
+    this.#remove(connection);
     this.#host.sockets.close(connection.id);
   }
 
-  #forget(connection: Connection): void {
+  #remove(connection: Connection): void {
     this.#connections.delete(connection.id);
     this.#congested.delete(connection);
-    for (const tell of [...connection.onGone]) tell();
+    for (const callback of [...connection.onGone]) callback();
   }
 
   #send(connection: Connection, { chunks, totalLength }: Encoded): void {
     const { id } = connection;
     const { sockets } = this.#host;
-    connection.answerBytes -= totalLength;
+    connection.responseBytes -= totalLength;
     for (const chunk of chunks) {
       if (chunk instanceof Uint8Array) {
         sockets.write(id, chunk);

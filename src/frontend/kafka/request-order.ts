@@ -1,8 +1,8 @@
 /**
- * Which requests of one connection may be worked on at once. Promise: they take effect in the order
- * in which they were sent, as in Kafka, which looks at the next one when the last is answered: who
- * deletes records and asks for the first offset without waiting is told the new one. Requests of
- * one API go together; what they change has an order of its own. Shard thread.
+ * Decides which requests of one connection may run concurrently. Requests take effect in the order
+ * sent, as in Kafka, which processes one at a time: a ListOffsets pipelined behind DeleteRecords
+ * sees the new start offset. Requests of the same API may overlap, because their target orders
+ * them. Shard thread.
  */
 import { assert } from '../../base/assert.js';
 import { fetchApi } from '../../protocol/kafka/messages/fetch.js';
@@ -11,28 +11,28 @@ import { joinGroupApi } from '../../protocol/kafka/messages/join-group.js';
 import { leaveGroupApi } from '../../protocol/kafka/messages/leave-group.js';
 import { syncGroupApi } from '../../protocol/kafka/messages/sync-group.js';
 
-/** These may wait for what others do, this client among them, so nothing waits for them. */
-const PATIENT: ReadonlySet<number> = new Set(
+/** These may wait for other requests, even of the same client, so they never block one. */
+const UNORDERED_APIS: ReadonlySet<number> = new Set(
   [fetchApi, joinGroupApi, syncGroupApi, heartbeatApi, leaveGroupApi].map(({ key }) => key),
 );
 
 export class RequestOrder {
-  /** Requests that are worked on, without the patient ones; all of them are of one API. */
+  /** Ordered requests in progress. All have the same API key. */
   #count = 0;
   #apiKey = -1;
 
   mayBegin(apiKey: number): boolean {
-    return this.#count === 0 || apiKey === this.#apiKey || PATIENT.has(apiKey);
+    return this.#count === 0 || apiKey === this.#apiKey || UNORDERED_APIS.has(apiKey);
   }
 
   begin(apiKey: number): void {
     assert(this.mayBegin(apiKey), 'requests begin in their order', { apiKey });
-    if (PATIENT.has(apiKey)) return;
+    if (UNORDERED_APIS.has(apiKey)) return;
     this.#apiKey = apiKey;
     this.#count++;
   }
 
   end(apiKey: number): void {
-    if (!PATIENT.has(apiKey)) this.#count--;
+    if (!UNORDERED_APIS.has(apiKey)) this.#count--;
   }
 }
