@@ -79,6 +79,19 @@ function importViolations(file: SourceFile): string[] {
   });
 }
 
+test('only the registry imports a front end', () => {
+  const folderOf = (path: string | null) => /^src\/frontend\/([^/]+)\//.exec(path ?? '')?.[1];
+  const files = shipped.filter(({ path }) => path !== 'src/frontend/registry.ts');
+  none(
+    files.flatMap(({ path, imports }) =>
+      imports
+        .map((specifier) => resolveImport(path, specifier))
+        .filter((target) => ![undefined, folderOf(path)].includes(folderOf(target)))
+        .map((target) => `${path}: imports ${target}; move shared code to src/service`),
+    ),
+  );
+});
+
 test('every import leads to a file', () => {
   const paths = new Set(sources.map((file) => file.path));
   none(

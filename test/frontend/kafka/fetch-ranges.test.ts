@@ -18,6 +18,7 @@ const BYTES_MAX = 55 << 20;
 
 /** A client of a topic whose every partition has so many bytes for whoever has room for them. */
 class Client {
+  readonly #fetchSessions = new FetchSessions(systemClock);
   readonly #context: ShardService;
   #sessionId = 0;
 
@@ -53,7 +54,7 @@ class Client {
       topics: sessionEpoch > 0 ? [] : [{ topic: 't', partitions }],
     } as unknown as FetchRequest;
     const info: RequestInfo = {
-      ...{ apiVersion: 11, clientId: null, fetchSessions: new FetchSessions(systemClock) },
+      ...{ apiVersion: 11, clientId: null, fetchSessions: this.#fetchSessions },
       ...{ onGone: new Set<() => void>(), onHurry: new Set<() => void>() },
     };
     const responses: FetchResponse[] = [];
