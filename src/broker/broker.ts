@@ -1,9 +1,9 @@
 /**
- * The composition root: one broker, its main thread and its shards. The main thread listens, runs
- * the metadata group, tells shards what the cluster looks like and everybody who leads what.
+ * The composition root of a broker. The main thread accepts connections, runs the metadata group,
+ * sends the cluster image to the shards and announces partition leaders to the other nodes.
  *
- *   starting ──founded──▶ metadata group ──registered, shards follow──▶ running
- *      └──── this disk is not the one that founded ────▶ stranger
+ *     starting ──bootstrapped──▶ metadata group ──registered, shards reconciled──▶ running
+ *        └──── this directory is not an initial voter's ────▶ unadmitted (`stranger`)
  */
 import type { AlarmClock, CallOff } from '../base/clock.js';
 import type { VoterId } from '../base/group.js';
@@ -78,13 +78,13 @@ import { packageVersion } from '../config/package-version.js';
 export type RunningBroker = {
   /** Registered, and every partition that it holds has a leader. */
   readonly isReady: boolean;
-  /** What this node knows of its cluster; null while it starts. */
+  /** This node's view of the cluster; null while it starts. */
   readonly known: Pick<ControlPlane, 'image' | 'leaders'> | null;
-  /** Hands leaders over, closes every log cleanly and ends the threads. */
+  /** Transfers leadership, closes every log cleanly and stops the threads. */
   close(): Promise<void>;
 };
 
-/** What a broker stands on; all of it real unless a test brings its own. */
+/** The dependencies that an in-process test cluster replaces. */
 export type BrokerParts = {
   readonly machine: Machine;
   readonly openDirectory: typeof openNodeDirectory;
@@ -110,14 +110,14 @@ export async function startBroker(
   try {
     return new Broker({ ...config, node }, directory, parts);
   } catch (error) {
-    // No partition was opened yet: what was closed cleanly still is.
+    // No partition has been opened yet, so the previous shutdown still counts as clean.
     if (directory.isCleanStop) directory.markClean();
     directory.release();
     throw error;
   }
 }
 
-/** One group writes here: terms, votes and marks of the metadata. */
+/** This WAL holds only the terms, votes and control entries of the metadata group. */
 const MAIN_WAL_BYTES = 1 << 20;
 
 class Broker implements RunningBroker {
@@ -329,7 +329,6 @@ class Broker implements RunningBroker {
     return this.#metadata?.control ?? null;
   }
 
-  // --- the turn ------------------------------------------------------------------------------
 
   #socketHandler(): SocketHandler {
     return {
@@ -379,7 +378,6 @@ class Broker implements RunningBroker {
     }
   }
 
-  // --- wiring --------------------------------------------------------------------------------
 
   #makeLinks(): PeerLinks {
     return new PeerLinks({
@@ -460,7 +458,7 @@ class Broker implements RunningBroker {
     });
   }
 
-  /** There will be no link with a peer, by its word or by ours. */
+  /** Either side refused the peer connection. */
   #onRefused(peer: NodeId, reason: RefusalReason): void {
     this.#logger.warn({ peer, reason }, 'link refused');
     if (reason === 'other-cluster') this.#founding.onOtherCluster(peer);
@@ -504,7 +502,7 @@ class Broker implements RunningBroker {
       areBatchesLost,
     };
     const pool = this.#parts.startShards(count, common, (error) => {
-      // Its partitions would be silent: the process ends, the others elect new leaders.
+      // Exit the process, so that other nodes elect new leaders for the dead shard's partitions.
       throw error;
     });
     for (const link of pool.links) {
@@ -554,12 +552,11 @@ class Broker implements RunningBroker {
     };
   }
 
-  // --- the metadata group --------------------------------------------------------------------
 
   #onFounded(state: 'founded' | 'stranger'): void {
     if (state === 'stranger') {
       const { directoryId } = this.#meta;
-      this.#logger.error({ directoryId }, 'this directory did not found the cluster: a stranger');
+      this.#logger.error({ directoryId }, 'this directory is not admitted to the cluster');
     }
     this.#metadata = new MetadataGroup({
       config: this.#config,
@@ -577,7 +574,7 @@ class Broker implements RunningBroker {
       repairs: this.#repairs,
       events: this.#controlEvents(),
       wantTurn: () => this.#turn.want(),
-      // Later: whoever tells it would take it for an error of his own.
+      // Thrown asynchronously, so that the caller cannot catch it as an error of its own.
       onFailed: (error) =>
         this.#clock.soon(() => {
           throw error;
@@ -625,7 +622,7 @@ class Broker implements RunningBroker {
     else if (isLostDirectoriesMessage(message)) this.#lost.onMessage(message);
     else if (isForwardMessage(message)) this.#forwarding.onMessage(from, message);
     else if (isControlMessage(message)) this.#control?.onControl(from, message);
-    // A newer node may say more than this one understands, and anybody may say nonsense.
+    // The message is malformed, or comes from a newer version.
     else this.#logger.debug({ from }, 'a control message was ignored');
   }
 

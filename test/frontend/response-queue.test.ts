@@ -1,9 +1,9 @@
-/** Answers leave a connection in the order of its requests. */
+/** Responses are sent in request order. */
 import { ResponseQueue } from '#src/frontend/response-queue.js';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 
-test('answers leave in the order of the requests', () => {
+test('responses are sent in request order', () => {
   const sent: string[] = [];
   const queue = new ResponseQueue<string>((text) => sent.push(text));
   const [a, b, c] = [queue.reserve(), queue.reserve(), queue.reserve()];
@@ -17,7 +17,7 @@ test('answers leave in the order of the requests', () => {
   assert.is(queue.size, 0);
 });
 
-test('a request without an answer only gives up its place', () => {
+test('a request without a response only frees its slot', () => {
   const sent: string[] = [];
   const queue = new ResponseQueue<string>((text) => sent.push(text));
   const [a, b] = [queue.reserve(), queue.reserve()];
@@ -26,7 +26,7 @@ test('a request without an answer only gives up its place', () => {
   assert.equal(sent, ['b']);
 });
 
-test('places go on counting after answers have left', () => {
+test('slot numbers keep increasing after responses are sent', () => {
   const sent: string[] = [];
   const queue = new ResponseQueue<string>((text) => sent.push(text));
   for (let i = 0; i < 100; i++) {

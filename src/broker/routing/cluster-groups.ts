@@ -1,8 +1,7 @@
 /**
- * Group coordinators as the main thread sees them, on whichever shard of whichever node they are:
- * a call goes over the peer link that forwards calls to partitions, for a coordinator is the leader
- * of a partition. (Speaking Kafka to that node's port instead would need an account there.) An
- * answer of null says: nobody coordinates, or nobody knows what became of it. Main thread.
+ * Routes group calls from the main thread to a coordinator on any node. A coordinator is a
+ * partition leader, so calls use the peer link; the Kafka port would require client credentials. A
+ * null response means that there is no coordinator or that the outcome is unknown.
  */
 import { type GroupKey, OFFSETS_TOPIC } from '../../base/group.js';
 import { LEADER_NONE, type NodeId } from '../../base/units.js';
@@ -23,7 +22,7 @@ export type ClusterGroupsOptions = {
   readonly leaders: () => LeaderTable;
   readonly router: PartitionRouter;
   readonly shards: readonly ThreadLink[];
-  /** Asked for late: each of the two knows the other. */
+  /** A function, because the two objects refer to each other. */
   readonly forwarding: () => Forwarding;
 };
 
@@ -47,36 +46,36 @@ export class ClusterGroups {
   ): Promise<GroupCalls[M][1] | null> {
     const group = coordinatorOf(this.#options.image().topics, groupId);
     if (group === null) return Promise.resolve(null);
-    return this.#ask(group, method, request, timeoutMs) as Promise<GroupCalls[M][1] | null>;
+    return this.#route(group, method, request, timeoutMs) as Promise<GroupCalls[M][1] | null>;
   }
 
-  /** Groups of all coordinators; null when one of them does not answer. */
+  /** Lists the groups of all coordinators; null if any does not respond. */
   async list(): Promise<ListGroupsResponse['groups'] | null> {
     const topic = this.#options.image().topics.get(OFFSETS_TOPIC);
     if (topic === undefined) return [];
     // One partition for each node that leads any.
-    const places = new Map<NodeId, GroupKey>();
+    const keyByLeader = new Map<NodeId, GroupKey>();
     for (const { partition } of topic.partitions) {
       const group = { topicId: topic.topicId, partition };
-      places.set(this.#leaderOf(group), group);
+      keyByLeader.set(this.#leaderOf(group), group);
     }
-    const answers = await Promise.all(
-      [...places.values()].map((group) => this.#ask(group, 'list', ALL_GROUPS, LIST_MS)),
+    const responses = await Promise.all(
+      [...keyByLeader.values()].map((group) => this.#route(group, 'list', ALL_GROUPS, LIST_MS)),
     );
-    const lists = answers as (ListGroupsResponse | null)[];
+    const lists = responses as (ListGroupsResponse | null)[];
     if (lists.some((list) => list === null || list.error !== null)) return null;
     return lists.flatMap((list) => list?.groups ?? []);
   }
 
-  /** A call of another node, for a coordinator of this one. */
+  /** Handles a call, possibly from another node, to a coordinator on this node. */
   serve(group: GroupKey, method: string, request: unknown, done: Done): void {
     if (!isGroupRequest(method, request)) done(null);
     else if (method === 'list') {
       listOver(this.#options.shards, [], request as ListGroupsRequest, done);
-    } else this.#callHere(group, method, request, done);
+    } else this.#callLocal(group, method, request, done);
   }
 
-  #ask(group: GroupKey, method: string, request: unknown, timeoutMs: number): Promise<unknown> {
+  #route(group: GroupKey, method: string, request: unknown, timeoutMs: number): Promise<unknown> {
     const { nodeId, forwarding } = this.#options;
     const leader = this.#leaderOf(group);
     return new Promise((resolve) => {
@@ -96,7 +95,7 @@ export class ClusterGroups {
     return this.#options.leaders().leaderOf(topicId, partition);
   }
 
-  #callHere(group: GroupKey, method: string, request: unknown, done: Done): void {
+  #callLocal(group: GroupKey, method: string, request: unknown, done: Done): void {
     const { router, shards } = this.#options;
     const call = { method, group, request };
     shards[router.ownerOf(group)]?.call('group', call, [], (error, response) => {
@@ -105,7 +104,7 @@ export class ClusterGroups {
   }
 }
 
-/** About what a value takes on a link: its bytes and texts. */
+/** Estimates the serialized size of a value. */
 export function bytesIn(value: unknown): number {
   if (typeof value === 'string' || value instanceof Uint8Array) return value.length;
   if (typeof value !== 'object' || value === null) return 8;

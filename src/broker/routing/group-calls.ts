@@ -1,6 +1,6 @@
 /**
- * A shard's group coordinators, and the way to them: calls of members are brought to the one that
- * leads their group on this broker, be it on this shard or on another one. Shard thread.
+ * Creates a shard's group coordinators, and routes each group call to the shard that hosts the
+ * group's coordinator. Shard thread.
  */
 import type { GroupKey } from '../../base/group.js';
 import { randomUuid } from '../../base/uuid.js';
@@ -22,13 +22,12 @@ export type GroupRouterOptions = {
   readonly host: GroupHost;
   readonly image: () => ClusterImage;
   readonly ownerOf: (group: GroupKey) => number;
-  /** Links to the other shards by index; null at this shard's own place. */
+  /** Links to the other shards by index; null at this shard's index. */
   readonly links: readonly (ThreadLink | null)[];
-  /** A thread without coordinators that asks those of this shard: the main thread. */
+  /** The link to the main thread, which calls coordinators but hosts none. */
   readonly asker: ThreadLink;
 };
 
-/** The coordinators of a shard. */
 export function groupHostOf(
   { clock, readRange }: Machine,
   settings: BrokerSettings,
@@ -86,7 +85,7 @@ export class GroupRouter {
     });
   };
 
-  /** Groups of all shards; an error of one of them is the answer. */
+  /** Lists the groups of all shards, or returns the error of one. */
   list(request: ListGroupsRequest, done: (response: ListGroupsResponse) => void): void {
     const { host, links } = this.#options;
     const others = links.filter((link) => link !== null);
@@ -104,7 +103,7 @@ export class GroupRouter {
       done(null);
       return;
     }
-    // Each method takes and gives exactly what `GroupCalls` says of it.
+    // `GroupCalls` defines the request and response type of each method.
     const call = coordinator[method].bind(coordinator) as (
       request: unknown,
       done: (response: unknown) => void,
@@ -113,7 +112,7 @@ export class GroupRouter {
   }
 }
 
-/** Groups of all shards at the end of `links`, and those that are known; an error is the answer. */
+/** Merges `known` with the groups of the shards behind `links`, or returns the error of one. */
 export function listOver(
   links: readonly ThreadLink[],
   known: readonly ListGroupsResponse[],

@@ -1,10 +1,10 @@
-/** Who waits for news of the cluster is woken by them, or by the clock, and only once. */
+/** A waiter is woken exactly once, by a metadata change or by its timeout. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { AlarmClock } from '#src/base/clock.js';
 import { ClusterNews } from '#src/broker/shard/cluster-news.js';
 
-/** Rings, and goes to the sockets, when the test says so. */
+/** A clock whose timers and deferred callbacks the test runs. */
 class Bench {
   readonly alarms = new Set<() => void>();
   readonly woken: string[] = [];
@@ -29,7 +29,7 @@ class Bench {
   }
 }
 
-test('everybody is woken once by what comes in one turn, and nobody is left to the clock', () => {
+test('changes in one iteration wake each waiter once and cancel its timer', () => {
   const bench = new Bench();
   for (const name of ['a', 'b']) bench.wait(name);
   bench.news.tell();
@@ -42,7 +42,7 @@ test('everybody is woken once by what comes in one turn, and nobody is left to t
   assert.is(bench.alarms.size, 0);
 });
 
-test('who waits again while it is woken waits for other news', () => {
+test('a callback that waits again waits for the next change', () => {
   const bench = new Bench();
   bench.news.next(1_000, () => bench.wait('again'));
   bench.news.tell();
@@ -53,7 +53,7 @@ test('who waits again while it is woken waits for other news', () => {
   assert.equal(bench.woken, ['again']);
 });
 
-test('without news the clock wakes, and later news do not', () => {
+test('a waiter that timed out is not woken again', () => {
   const bench = new Bench();
   bench.wait('a');
   for (const ring of [...bench.alarms]) ring();

@@ -1,4 +1,4 @@
-/** The keeper of replicas with a slow disk: what it does while the image goes on. */
+/** Replica reconciliation on a slow disk, while the cluster image changes. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { GroupKey } from '#src/base/group.js';
@@ -25,7 +25,7 @@ const TOPIC = idOf('large', 1);
 const PARTITIONS = 50;
 const nothing = (): void => undefined;
 
-/** Each look at the clock takes a while, so that a slice of work is a few steps. */
+/** Each clock read advances time, so that a time slice holds only a few steps. */
 class SlowClock extends HandClock {
   override monotonicMs(): number {
     this.nowMs += 3;
@@ -35,7 +35,7 @@ class SlowClock extends HandClock {
 
 class Bench {
   readonly disk: MemoryDisk;
-  /** No sync ends while it is. */
+  /** While set, no sync completes. */
   isDiskBusy = false;
   readonly shard: Shard;
   readonly wal: Wal;
@@ -44,7 +44,7 @@ class Bench {
   readonly #later: (() => void)[] = [];
   #image: ClusterImage = imageWithBrokers(3);
 
-  /** A new node, or one that starts again with what an earlier process has left and heard. */
+  /** A new node, or a restart with the disk and image of an earlier process. */
   constructor(before?: Bench) {
     this.#syncs = before === undefined ? [] : before.#syncs;
     before?.disk.crash('all', new Prng(1));
@@ -86,7 +86,7 @@ class Bench {
     return [...this.shard.partitions].length;
   }
 
-  /** Number of the newest wish for a partition. */
+  /** Sequence number of the latest target assignment. */
   wishOf({ topicId, partition }: GroupKey): number {
     return this.#image.topicsById.get(topicId)?.partitions[partition]?.move?.wish ?? -1;
   }
@@ -110,7 +110,7 @@ class Bench {
   }
 }
 
-test('a topic that is deleted while it is made is not made to its end', () => {
+test('deleting a topic stops its creation', () => {
   const bench = new Bench();
   bench.record(createRecord('large', TOPIC, PARTITIONS, [1, 2, 3]));
   while (bench.open < 5) bench.work(1);
@@ -121,7 +121,7 @@ test('a topic that is deleted while it is made is not made to its end', () => {
   assert.equal(bench.disk.list('/node'), ['wal']);
 });
 
-test('a topic whose config changes while it is made is made to its end', () => {
+test('a config change does not stop the creation of a topic', () => {
   const bench = new Bench();
   bench.record(createRecord('large', TOPIC, PARTITIONS, [1, 2, 3]));
   while (bench.open < 5) bench.work(1);
@@ -132,7 +132,7 @@ test('a topic whose config changes while it is made is made to its end', () => {
   for (const { log } of bench.shard.partitions) assert.is(log.config.retentionMs, 1_000);
 });
 
-test('a replica whose empty folder went with the power is opened again', () => {
+test('a replica whose empty directory was lost in a power failure is reopened', () => {
   const group = { topicId: TOPIC, partition: 0 };
   const voters = [1, 2, 3].map((nodeId) => ({ nodeId, directoryId: directoryOf(nodeId) }));
   const move = { kind: 'move-partitions', topicId: TOPIC, voters } as const;
@@ -153,7 +153,7 @@ test('a replica whose empty folder went with the power is opened again', () => {
   assert.is(second.wal.hardState(group)?.term, 7);
 });
 
-test('a replica goes without waiting for the disk, and comes back when it is gone for good', () => {
+test('removal does not block, and the replica is recreated only once it is durable', () => {
   const bench = new Bench();
   const group = { topicId: TOPIC, partition: 0 };
   const voters = [1, 2, 3].map((nodeId) => ({ nodeId, directoryId: directoryOf(nodeId) }));

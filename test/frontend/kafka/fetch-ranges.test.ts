@@ -1,6 +1,6 @@
 /**
- * How many large ranges of files one answer to a Fetch takes: each keeps a descriptor for as long
- * as its client does not read. What is left out has its turn with the next request.
+ * A Fetch response has a limited number of large file ranges, because each holds a descriptor until
+ * the client reads it. Omitted partitions are served by the next request.
  */
 import { systemClock } from '#src/base/clock.js';
 import { FETCH_RANGE_BYTES_MIN, FETCH_RANGES_MAX } from '#src/base/limits.js';
@@ -16,7 +16,7 @@ import * as assert from 'uvu/assert';
 const PARTITIONS = FETCH_RANGES_MAX + 10;
 const BYTES_MAX = 55 << 20;
 
-/** A client of a topic whose every partition has so many bytes for whoever has room for them. */
+/** A client of a topic whose partitions all have the same number of bytes available. */
 class Client {
   readonly #fetchSessions = new FetchSessions(systemClock);
   readonly #context: ShardService;
@@ -42,7 +42,7 @@ class Client {
     } as unknown as ShardService;
   }
 
-  /** Partitions that were answered with records, within the call. */
+  /** The partitions that returned records synchronously. */
   fetch(sessionEpoch: number, shape: Partial<FetchRequest> = {}): number[] {
     const partitions = Array.from({ length: PARTITIONS }, (_, partition) => ({
       ...{ partition, fetchOffset: 0, partitionMaxBytes: 1 << 20 },

@@ -1,6 +1,6 @@
 /**
- * Record batches that lie, in well-formed Produce requests: each is refused with an error that is
- * definite, nothing of it is ever read, and the connection lives on.
+ * Invalid record batches in well-formed Produce requests. Each is rejected with a definite error
+ * and never becomes readable, and the connection stays open.
  */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -33,7 +33,7 @@ test.after(async () => {
   await cluster.down();
 });
 
-/** The batch is refused so that its producer knows it was not written, and was not. */
+/** Asserts that the batch gets a definite error and is not appended. */
 async function refuses(what: string, batch: Buffer | null, error: number): Promise<void> {
   const before = await door.offset(TOPIC, 0, TIMESTAMP_LATEST);
   const answer = await door.produce(TOPIC, 0, batch);

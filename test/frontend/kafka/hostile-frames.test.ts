@@ -1,6 +1,6 @@
 /**
- * Bytes that are no request, against a real broker: each ends as a closed connection with one line
- * in the broker's log, the broker serves on, and nothing is allocated because it was promised.
+ * Malformed frames against a real broker. Each closes its connection with one log line, the broker
+ * keeps serving, and a declared length allocates no memory.
  */
 import { randomBytes } from 'node:crypto';
 import { test } from 'uvu';
@@ -35,7 +35,7 @@ const log = new BrokerLog(cluster.dataDir, 1);
 test.before.each(() => log.skip());
 test.after(() => cluster.down());
 
-/** Says nothing, from beginning to end. */
+/** A connection that never sends anything. */
 const idle = await RawSocket.open(port);
 const idleSinceMs = performance.now();
 

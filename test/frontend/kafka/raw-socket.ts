@@ -1,6 +1,6 @@
 /**
- * A socket that says whatever a test wants it to say, right or wrong, and notes what comes back:
- * whole frames by their length prefix, and the end of the connection.
+ * A socket that sends arbitrary bytes, and records the frames it receives and whether it was
+ * closed.
  */
 import { type Socket, connect } from 'node:net';
 import { waitFor } from '../../support/wait-for.js';

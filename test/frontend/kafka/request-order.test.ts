@@ -20,7 +20,7 @@ test('requests of one API go together, another one waits for all of them', () =>
   assert.not(order.mayBegin(listOffsetsApi.key));
 });
 
-test('who waits for other members holds nobody up, and is not held up', () => {
+test('group membership requests neither block others nor are blocked', () => {
   const order = new RequestOrder();
   order.begin(joinGroupApi.key);
   order.begin(produceApi.key);

@@ -1,7 +1,6 @@
 /**
- * Clients that ask faster than they read. Promise: what a broker holds for them is bounded, however
- * many requests they pipeline, others are served meanwhile, and when they read after all, they get
- * every answer, in order.
+ * Clients that send requests faster than they read responses. The broker's memory stays bounded,
+ * other clients are served, and every response eventually arrives in order.
  */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
