@@ -218,6 +218,15 @@ export function setMaxTimestamp(batch: Uint8Array, timestamp: WallMs, crc: Check
   writeUint32(batch, crc(batch, BATCH_CRC_START, batch.length - BATCH_CRC_START), AT_CRC);
 }
 
+/** Overwrites the header's producer fields and updates the checksum. */
+export function setProducer(batch: Uint8Array, producer: Pick<BatchHeader, 'producerId' | 'producerEpoch' | 'baseSequence'>, crc: Checksum): void {
+  writeInt64(batch, producer.producerId, AT_PRODUCER_ID);
+  batch[AT_PRODUCER_EPOCH] = producer.producerEpoch >> 8;
+  batch[AT_PRODUCER_EPOCH + 1] = producer.producerEpoch;
+  writeUint32(batch, producer.baseSequence, AT_BASE_SEQUENCE);
+  writeUint32(batch, crc(batch, BATCH_CRC_START, batch.length - BATCH_CRC_START), AT_CRC);
+}
+
 function readInt16(bytes: Uint8Array, at: number): number {
   return (((bytes[at] as number) << 24) >> 16) | (bytes[at + 1] as number);
 }

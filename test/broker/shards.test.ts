@@ -6,7 +6,9 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { HttpClient } from '../frontend/http/http-client.js';
 import { TestCluster } from '../support/cluster.js';
+import { waitFor } from '../support/wait-for.js';
 import { changeSetting, killNode } from './admin.js';
 import { askNode } from './node-facts.js';
 import { Recorder } from './recorder.js';
@@ -68,6 +70,37 @@ test('one node with another number of shards than its peers, while records flow'
     assert.is((await askNode(cluster, 2)).counters.length, shards);
     isWriting = false;
     await writing;
+  }
+});
+
+test('forwarded HTTP writes are stored once across shard counts and a leader crash', async () => {
+  await cluster.createTopic('forwarded', PARTITIONS);
+  const http = new HttpClient(cluster);
+  const pathOf = (p: number): string => `/topics/forwarded/partitions/${p}/records`;
+  const written = partitions.map((): number[] => []);
+  const hasWritten = (count: number) => () => written.every(({ length }) => length >= count);
+  let isWriting = true;
+  // Node 2 has four shards and the others have two.
+  const writers = written.map(async (values, p) => {
+    while (isWriting) {
+      const path = `/topics/forwarded/records?partition=${p}`;
+      const { status, json } = await http.post(2, path, `${values.length}`, 'application/json');
+      assert.ok(status < 300, JSON.stringify(json));
+      assert.is(json['offset'], values.length);
+      values.push(values.length);
+    }
+  });
+  const crash = async (): Promise<void> => {
+    await waitFor('writes to every partition', hasWritten(5));
+    await killNode(cluster, 3);
+    isWriting = false;
+  };
+  await Promise.all([...writers, crash()]);
+  await cluster.startNode(3, '--wait-in-sync');
+  for (const [p, values] of written.entries()) {
+    const { json } = await http.ask(3, `${pathOf(p)}?offset=${values.length - 5}`);
+    const records = json['records'] as { value: unknown }[];
+    assert.equal(records.map(({ value }) => Number(value)), values.slice(-5));
   }
 });
 

@@ -84,11 +84,12 @@ export function fillSamples(page: MetricPage, { shards, main }: ScrapeInput): vo
   const produces = partitions.reduce((most, p) => Math.max(most, p.openProduces), 0);
   const polls = partitions.reduce((most, p) => Math.max(most, p.openPolls), 0);
   const calls = shards.map(({ metrics }) => metrics?.threadCalls ?? 0);
+  const forwarded = shards.map(({ metrics }) => metrics?.forwardedCalls ?? 0);
   const queues = [
     ['partition_produces', produces, PARTITION_PRODUCES_MAX],
     ['partition_polls', polls, PARTITION_POLLS_MAX],
     ['thread_calls', Math.max(main.threadCalls, ...calls), THREAD_CALLS_MAX],
-    ['forwarded_calls', main.forwardedCalls, FORWARDED_CALLS_MAX],
+    ['forwarded_calls', Math.max(main.forwardedCalls, ...forwarded), FORWARDED_CALLS_MAX],
   ] as const;
   for (const [queue, length, most] of queues) {
     page.set('lograft_queue_length', { queue }, length);

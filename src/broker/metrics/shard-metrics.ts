@@ -16,6 +16,8 @@ export type ShardMetricFacts = {
   readonly connections: Readonly<Record<string, number>>;
   /** Pending calls on the busiest link to another thread. */
   readonly threadCalls: number;
+  /** Open calls on the busiest RPC connection. */
+  readonly forwardedCalls: number;
   readonly heapUsedBytes: number;
 };
 
@@ -25,6 +27,7 @@ export type ShardMetricParts = {
   readonly groups: GroupHost;
   readonly connections: Readonly<Record<string, number>>;
   readonly links: readonly (ThreadLink | null)[];
+  readonly forwardedCalls: number;
   /** metrics.groups.max */
   readonly groupsMax: number;
 };
@@ -37,6 +40,7 @@ export function shardMetricFacts(parts: ShardMetricParts): ShardMetricFacts {
     groups: groups.facts(groupsMax),
     connections,
     threadCalls: Math.max(0, ...links.map((link) => link?.openCalls ?? 0)),
+    forwardedCalls: parts.forwardedCalls,
     heapUsedBytes: process.memoryUsage().heapUsed,
   };
 }

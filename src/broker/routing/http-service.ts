@@ -13,12 +13,12 @@ import type { LoopMeter } from '../../observability/loop-meter.js';
 import type { ShardCounters } from '../../observability/shard-counters.js';
 import { absentPartition, type ProduceOutcome } from '../../partition/access.js';
 import type { ForwardMessage } from '../../partition/routing/forward-messages.js';
-import { Forwarding } from '../../partition/routing/forwarding.js';
+import type { Forwarding } from '../../partition/routing/forwarding.js';
 import { type HandOverCall, PartitionRouter } from '../../partition/routing/router.js';
 import type { ThreadLink } from '../../partition/routing/thread-link.js';
 import type { BrokerConfig } from '../../config/config.js';
 import { configReader } from '../../config/config-reader.js';
-import { bytesIn, ClusterGroups } from './cluster-groups.js';
+import { type MainForwarding, startMainForwarding } from './main-forwarding.js';
 import { decide } from '../metadata/decisions.js';
 import type { ForwardedFetch, ForwardedProduce } from '../runtime/thread-messages.js';
 import { handlerSettings } from '../shard/shard-context.js';
@@ -54,80 +54,34 @@ export function serveHttp(options: HttpServiceOptions): {
   backend: MainBackend;
 } {
   const { clock, incarnation, shards, send } = options;
-  const router = new PartitionRouter({
-    links: shards.links,
-    local: () => undefined,
-    readRange: () => new Uint8Array(),
-  });
   const known: Known = {
     image: () => options.control()?.image ?? EMPTY_IMAGE,
     leaders: () => options.control()?.leaders ?? NO_LEADERS,
   };
-  const groups = new ClusterGroups({
-    ...known,
-    nodeId: options.config.nodeId,
-    router,
-    shards: shards.links,
-    forwarding: () => forwarding,
-  });
-  const forwarding: Forwarding = new Forwarding({
-    incarnation,
-    clock,
-    local: (group) => router.access(group),
-    localGroup: (group, method, request, done) => {
-      groups.serve(group, method, request, (response) => done(response, bytesIn(response)));
-    },
-    send,
-  });
-  const context = httpContext(options, known, router, forwarding, groups);
+  const { nodeId } = options.config;
+  const main = startMainForwarding({ ...known, nodeId, incarnation, clock, shards: shards.links, send });
+  const context = httpContext(options, known, main);
   for (const link of shards.links) serveShard(link, context);
-  return { forwarding, backend: context };
+  return { forwarding: main.forwarding, backend: context };
 }
 
 /** What a shard wants of partitions that are led elsewhere, for itself or for its clients. */
 function serveShard(link: ThreadLink, context: MainBackend): void {
-  link.onCall('produce-elsewhere', (payload, answer) => {
-    const { group, bytes, options } = payload as ForwardedProduce;
-    const deadlineMs = context.clock.monotonicMs() + options.timeoutMs;
-    const attempt = (done: (outcome: ProduceOutcome) => void): void => {
-      context.partition(group).produce(bytes, 0, bytes.length, options, done);
-    };
-    void untilLed(context, deadlineMs, attempt).then((outcome) => answer(outcome));
-  });
-  link.onCall('hand-over-elsewhere', (payload, answer) => {
-    const { group, to } = payload as HandOverCall;
-    context.partition(group).handOver(to, answer);
-  });
   link.onCall('record-at', (payload, answer) => {
     void recordAt(
       { clock: context.clock, leader: context.partition },
       payload as RecordAtQuestion,
     ).then((found) => answer(found));
   });
-  link.onCall('fetch-elsewhere', (payload, answer) => {
-    const { group, offset, bytesMax: maxBytes } = payload as ForwardedFetch;
-    const request = { offset, maxBytes, isFirst: true, currentLeaderEpoch: -1 };
-    context.partition(group).fetch(request, ({ error, data }) => {
-      if (error === 'OFFSET_OUT_OF_RANGE') answer(new Uint8Array());
-      else answer(data?.kind === 'bytes' ? data.bytes : null);
-    });
-  });
 }
 
 function httpContext(
   options: HttpServiceOptions,
   { image, leaders }: Known,
-  router: PartitionRouter,
-  forwarding: Forwarding,
-  groups: ClusterGroups,
+  { leader, forwarding, groups }: MainForwarding,
 ): MainBackend {
   const { config, clock, control, status, unready, counters, loop, connections, shards } = options;
   const { nodeId } = config;
-  const leader: MainBackend['partition'] = (group) => {
-    const leaderId = leaders().leaderOf(group.topicId, group.partition);
-    if (leaderId === LEADER_NONE) return absentPartition;
-    return leaderId === nodeId ? router.access(group) : forwarding.access(leaderId, group);
-  };
   const { settings } = config.cluster;
   const parts = { nodeId, settings, pool: shards, counters, loop, connections, forwarding };
   const metrics = new Metrics({ ...parts, image, leaders, leader });

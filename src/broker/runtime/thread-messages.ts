@@ -72,23 +72,6 @@ export type MainNotices = {
 /** shard → main, call 'control'. */
 export type ControlCall = { readonly operation: ControlOp; readonly timeoutMs: number };
 
-/** shard → main, call 'produce-elsewhere': for the partition's leader, wherever that is. */
-export type ForwardedProduce = {
-  readonly group: GroupKey;
-  readonly bytes: Uint8Array;
-  readonly options: ProduceOptions;
-};
-
-/**
- * shard → main, call 'fetch-elsewhere': committed batches of the partition's leader. The answer is
- * their bytes, none when the leader has no such offset, or null.
- */
-export type ForwardedFetch = {
-  readonly group: GroupKey;
-  readonly offset: Offset;
-  readonly bytesMax: number;
-};
-
 /** main → shard: the purpose of a status call. */
 export type FactsCall = 'status' | 'metrics';
 export type ShardFacts = {

@@ -2,15 +2,15 @@
 import type { Wal } from '../../log/wal/state/wal.js';
 import type { Repairs } from '../../observability/repairs.js';
 import type { ReadFromLeader } from '../../partition/shard/mender.js';
-import type { ThreadLink } from '../../partition/routing/thread-link.js';
-import type { ForwardedFetch } from '../runtime/thread-messages.js';
+import type { GroupKey } from '../../base/group.js';
+import type { PartitionAccess } from '../../partition/access.js';
 
-/** Through the main thread, which has the links to leaders on other nodes. */
-export function readElsewhere(main: ThreadLink): ReadFromLeader {
-  return (group, offset, bytesMax, done) => {
-    const call: ForwardedFetch = { group, offset, bytesMax };
-    main.call('fetch-elsewhere', call, [], (error, bytes) => {
-      done(error === null ? (bytes as Uint8Array | null) : null);
+export function readFromLeader(leader: (key: GroupKey) => PartitionAccess): ReadFromLeader {
+  return (key, offset, maxBytes, done) => {
+    const request = { offset, maxBytes, isFirst: true, currentLeaderEpoch: -1 };
+    leader(key).fetch(request, ({ error, data }) => {
+      if (error === 'OFFSET_OUT_OF_RANGE') done(new Uint8Array());
+      else done(data?.kind === 'bytes' ? data.bytes : null);
     });
   };
 }

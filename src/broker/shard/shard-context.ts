@@ -9,6 +9,7 @@ import type { ThreadLink } from '../../partition/routing/thread-link.js';
 import type { BrokerConfig } from '../../config/config.js';
 import type { ClusterNews } from './cluster-news.js';
 import type { GroupRouter } from '../routing/group-calls.js';
+import type { ShardForwarding } from './shard-forwarding.js';
 import type { ShardView } from './shard-view.js';
 import type { ControlCall } from '../runtime/thread-messages.js';
 import type { TurnBatches } from '../../partition/turn-batches.js';
@@ -22,6 +23,7 @@ export type ShardContextOptions = {
   readonly view: ShardView;
   readonly news: ClusterNews;
   readonly router: PartitionRouter;
+  readonly forwarding: ShardForwarding;
   readonly groups: GroupRouter;
   readonly configs: ConfigReader;
   readonly counters: ShardCounters;
@@ -43,12 +45,7 @@ export function shardHandlerContext(options: ShardContextOptions): ShardBackend 
     afterNews: (msMax, then) => news.next(msMax, then),
     controllerId: () => view.controllerId,
     partition: (group) => router.access(group),
-    handOver: (group, to, done) => {
-      const call: HandOverCall = { group, to };
-      main.call('hand-over-elsewhere', call, [], (error, isGiving) =>
-        done(error === null && isGiving === true),
-      );
-    },
+    handOver: (group, to, done) => options.forwarding.leader(group).handOver(to, done),
     recordAt: (question, done) => {
       main.call('record-at', question, [], (error, found) => {
         done(error === null ? (found as BatchSearch | null) : null);

@@ -37,8 +37,9 @@ import { LeadershipReporter } from './leadership-reporter.js';
 import { LocalReplicas } from './local-replicas.js';
 import type { Machine } from '../runtime/machine.js';
 import { shardHandlerContext } from './shard-context.js';
-import { noteWal, readElsewhere } from './repair-calls.js';
+import { noteWal, readFromLeader } from './repair-calls.js';
 import { ReplicaKeeper } from './replica-keeper.js';
+import { ShardForwarding } from './shard-forwarding.js';
 import { ShardView } from './shard-view.js';
 import { shardMetricFacts } from '../metrics/shard-metrics.js';
 import type { MeteredDisk } from '../runtime/sync-meter.js';
@@ -81,6 +82,7 @@ export class ShardThread {
   readonly #batches: TurnBatches;
   readonly #frontEnds: ShardFrontEnds;
   readonly #router: PartitionRouter;
+  readonly #forwarding: ShardForwarding;
   readonly #reporter: LeadershipReporter;
   readonly #turn: TurnLoop;
   readonly #stopTicks: CallOff;
@@ -146,11 +148,13 @@ export class ShardThread {
       onNews: () => this.#news.tell(),
       onTopicsDeleted: (names) => {
         this.#groups.topicsDeleted(names);
+        this.#forwarding.onTopicsDeleted();
         this.#counters.retain((topicId) => this.#view.image.topicsById.has(topicId));
       },
     });
     this.#news = new ClusterNews(clock);
     this.#router = this.#makeRouter(this.#others);
+this.#forwarding = new ShardForwarding({ nodeId, clock, main: this.#main, shards: this.#others, peers: this.#links, view: this.#view, router: this.#router, readRange: machine.readRange });
     this.#batches = this.#makeBatches();
     this.#frontEnds = this.#makeFrontEnds();
     this.#listenToMain();
@@ -252,7 +256,7 @@ export class ShardThread {
       copyBytesPerSecond: settings['replica.move.bytes.per.second'] / settings['num.shards'],
       scrubIntervalMs: settings['log.scrub.interval.ms'],
       scrubBytesPerSecond: settings['log.scrub.bytes.per.second'] / settings['num.shards'],
-      readFromLeader: readElsewhere(this.#main),
+      readFromLeader: readFromLeader((key) => this.#forwarding.leader(key)),
       onLeadership: (partition) => {
         this.#reporter.note(partition);
         this.#groups.leadershipChanged(partition);
@@ -274,6 +278,7 @@ export class ShardThread {
       random: new Prng(randomSeed()),
       resolver: new HostResolver(this.#logger),
       beacon: this.#machine.stallBeacon?.(),
+rpc: { clock: this.#clock, serve: (request, respond) => this.#forwarding.rpc.servePeer(request, respond) },
       knobs: peerKnobs(config.cluster.settings),
       wantTurn: () => this.#turn.want(),
       handler: {
@@ -322,11 +327,7 @@ export class ShardThread {
       checksum: recordChecksum,
       seal: (blocks, records) => sealer.seal(blocks, records),
       elsewhere: (group, bytes, options, done) => {
-        const call = { group, bytes: copyBytes(bytes), options } satisfies ForwardedProduce;
-        this.#main.call('produce-elsewhere', call, [call.bytes.buffer], (error, outcome) => {
-          if (error === null) done(outcome as ProduceOutcome);
-          else done(produceFailure('TIMED_OUT', error.message));
-        });
+        this.#forwarding.leader(group).produce(bytes, 0, bytes.length, options, done);
       },
     });
   }
@@ -363,6 +364,7 @@ export class ShardThread {
       view: this.#view,
       news: this.#news,
       router,
+forwarding: this.#forwarding,
       groups,
       counters: this.#counters,
       configs: configReader(config),
@@ -429,6 +431,7 @@ export class ShardThread {
             groups: this.#groups,
             connections,
             links: this.#others,
+forwardedCalls: this.#links.openRpcCalls,
             groupsMax: this.#init.config.cluster.settings['metrics.groups.max'],
           })
         : null;
@@ -442,6 +445,7 @@ export class ShardThread {
   async #close(): Promise<boolean> {
     this.#stopTicks();
     this.#frontEnds.stop();
+    this.#forwarding.close();
     this.#links.close();
     // Connections end with the turn of the loop, and closing many logs is a long one.
     await new Promise<void>((resolve) => this.#clock.soon(resolve));

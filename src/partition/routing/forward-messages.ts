@@ -19,7 +19,7 @@ import type { LeaderEpoch, NodeId, Offset } from '../../base/units.js';
 import type { ExtentRequest, FetchRequest, OffsetQuestion, ProduceOptions } from '../access.js';
 
 /** What a node asks of the leader of a partition. */
-export type Ask =
+export type PartitionRequest =
   | { readonly kind: 'produce'; readonly bytes: Uint8Array; readonly options: ProduceOptions }
   | { readonly kind: 'fetch'; readonly request: FetchRequest }
   | { readonly kind: 'extent'; readonly request: ExtentRequest }
@@ -30,7 +30,10 @@ export type Ask =
       readonly leaderEpoch: LeaderEpoch;
       readonly epoch: LeaderEpoch | -1;
     }
-  | { readonly kind: 'hand-over'; readonly to: NodeId }
+  | { readonly kind: 'hand-over'; readonly to: NodeId };
+
+export type Ask =
+  | PartitionRequest
   /** For the group coordinator that leads with the partition, which checks the request itself. */
   | { readonly kind: 'group'; readonly method: string; readonly request: unknown };
 
@@ -58,7 +61,7 @@ const question = oneOf({
   'max-timestamp': shape({ fromOffset }),
   timestamp: shape({ timestampMs: isInteger, fromOffset }),
 });
-const ask = oneOf({
+const partitionRequests = {
   // Only a broker's own coordinator writes to internal topics, and never through another node.
   produce: shape({
     bytes: isBytes,
@@ -77,8 +80,9 @@ const ask = oneOf({
   offset: shape({ question, epoch: isInteger }),
   'epoch-end': shape({ leaderEpoch: isInteger, epoch: isInteger }),
   'hand-over': shape({ to: isInteger }),
-  group: shape({ method: isText }),
-});
+};
+export const isPartitionRequest = oneOf(partitionRequests);
+const ask = oneOf({ ...partitionRequests, group: shape({ method: isText }) });
 const forwardMessage = oneOf({
   'partition-call': shape({ callId: isText, group, ask }),
   'partition-answer': shape({ callId: isText }),

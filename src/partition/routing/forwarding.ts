@@ -1,40 +1,16 @@
-/**
- * Partitions that another node leads, as the doors of this one see them: a call goes to the leader
- * over the peer link, and its answer comes back. Promises: every call is answered exactly once; a
- * produce that left and was not answered is TIMED_OUT, for nobody here knows what became of it; a
- * message that is none of ours is ignored. Both ends are in this file. Main thread.
- */
-import { type Check, isAnything } from '../../base/checks.js';
 import type { Clock } from '../../base/clock.js';
-import { copyBytes } from '../../base/copy-bytes.js';
 import type { GroupKey } from '../../base/group.js';
-import { FORWARDED_CALLS_MAX, FORWARDED_FETCH_BYTES_MAX } from '../../base/limits.js';
-import type { LeaderEpoch, MonotonicMs, NodeId, Offset } from '../../base/units.js';
+import { FORWARDED_CALLS_MAX } from '../../base/limits.js';
+import type { MonotonicMs, NodeId } from '../../base/units.js';
 import {
-  absentPartition,
-  type EpochEndAnswer,
-  type Extent,
-  type ExtentRequest,
-  extentFailure,
-  type FetchOutcome,
-  type FetchRequest,
-  fetchFailure,
-  type OffsetAnswer,
-  type OffsetQuestion,
-  type PartitionAccess,
-  type ProduceOptions,
-  type ProduceOutcome,
-  produceFailure,
-} from '../access.js';
-import {
-  type Ask,
-  type ForwardMessage,
-  isEpochEndAnswer,
-  isExtent,
-  isFetchOutcome,
-  isOffsetAnswer,
-  isProduceOutcome,
-} from './forward-messages.js';
+  type CancelCall,
+  INDEFINITE,
+  REFUSED,
+  type RpcCallback,
+} from '../../replication/transport/rpc-session.js';
+import { type FetchOutcome, type PartitionAccess } from '../access.js';
+import { type Ask, type ForwardMessage } from './forward-messages.js';
+import { type PartitionCall, servePartition } from './forwarded-partition.js';
 
 export type ForwardingOptions = {
   /** Begins the ids of this process's calls. */
@@ -61,9 +37,6 @@ type Waiting = {
   readonly done: (result: unknown) => void;
 };
 
-/** What an answer may take beyond the time that the leader itself was given. */
-const SLACK_MS = 1_000;
-const READ_MS = 5_000;
 /** An answer that a full link did not take is tried again so long. */
 const ANSWER_MS = 5_000;
 
@@ -91,9 +64,16 @@ export class Forwarding {
     return this.#waiting.size;
   }
 
-  /** The partition as `leader` serves it. */
-  access(leader: NodeId, group: GroupKey): PartitionAccess {
-    return new ForwardedPartition(this, leader, group);
+  callPartition(
+    to: NodeId,
+    { key, request, timeoutMs }: PartitionCall,
+    done: RpcCallback,
+  ): CancelCall {
+    const bytes = request.kind === 'produce' ? request.bytes.length : 0;
+    return this.call(to, key, request, { timeoutMs, bytes }, (response, isSent) => {
+      if (response !== null) done({ error: null, response });
+      else done(isSent ? INDEFINITE : REFUSED);
+    });
   }
 
   /** Returns how to withdraw; `done` gets null when there is no answer, `isSent` says why. */
@@ -168,33 +148,11 @@ export class Forwarding {
       const deadlineMs = this.#options.clock.monotonicMs() + ANSWER_MS;
       this.#sendAnswer({ to: from, message, bytes, deadlineMs });
     };
-    const partition = this.#options.local(group);
-    switch (ask.kind) {
-      case 'produce':
-        partition.produce(ask.bytes, 0, ask.bytes.length, ask.options, (o) => answer(o));
-        return;
-      case 'fetch':
-        partition.fetch(ask.request, (outcome) => answer(outcome, bytesOf(outcome)));
-        return;
-      case 'extent':
-        partition.extent(ask.request, (extent) => answer(extent));
-        return;
-      case 'advance':
-        served.cancel = partition.onAdvance(ask.offset, () => answer(true));
-        return;
-      case 'offset':
-        partition.offsetFor(ask.question, ask.epoch, (found) => answer(found));
-        return;
-      case 'epoch-end':
-        partition.epochEnd(ask.leaderEpoch, ask.epoch, (found) => answer(found));
-        return;
-      case 'hand-over':
-        partition.handOver(ask.to, (isGiving) => answer(isGiving));
-        return;
-      case 'group':
-        this.#options.localGroup(group, ask.method, ask.request, answer);
-        return;
-    }
+    if (ask.kind === 'group')
+      return this.#options.localGroup(group, ask.method, ask.request, answer);
+    served.cancel = servePartition(this.#options.local(group), ask, (response) => {
+      answer(response, ask.kind === 'fetch' ? bytesOf(response as FetchOutcome) : 0);
+    });
   }
 
   #endServed(key: string): void {
@@ -209,98 +167,6 @@ export class Forwarding {
     if (this.#unsent.length < FORWARDED_CALLS_MAX) this.#unsent.push(answer);
   }
 }
-
-class ForwardedPartition implements PartitionAccess {
-  readonly #forwarding: Forwarding;
-  readonly #leader: NodeId;
-  readonly #group: GroupKey;
-
-  constructor(forwarding: Forwarding, leader: NodeId, group: GroupKey) {
-    this.#forwarding = forwarding;
-    this.#leader = leader;
-    this.#group = group;
-  }
-
-  produce(
-    bytes: Uint8Array,
-    start: number,
-    length: number,
-    options: ProduceOptions,
-    done: (outcome: ProduceOutcome) => void,
-  ): void {
-    // The link packs it at the end of the turn, when the caller's bytes may be gone.
-    const copy = copyBytes(bytes, start, start + length);
-    const ask: Ask = { kind: 'produce', bytes: copy, options };
-    const timeoutMs = options.timeoutMs + SLACK_MS;
-    this.#call(ask, { timeoutMs, bytes: length }, isProduceOutcome, (outcome, isSent) => {
-      const error = isSent ? 'TIMED_OUT' : 'NOT_LEADER';
-      done((outcome as ProduceOutcome | null) ?? produceFailure(error, NO_ANSWER));
-    });
-  }
-
-  fetch(request: FetchRequest, done: (outcome: FetchOutcome) => void): void {
-    const maxBytes = Math.min(request.maxBytes, FORWARDED_FETCH_BYTES_MAX);
-    const ask: Ask = { kind: 'fetch', request: { ...request, maxBytes } };
-    this.#call(ask, { timeoutMs: READ_MS }, isFetchOutcome, (outcome) => {
-      done((outcome as FetchOutcome | null) ?? fetchFailure('NOT_LEADER'));
-    });
-  }
-
-  extent(request: ExtentRequest, done: (extent: Extent) => void): void {
-    this.#call({ kind: 'extent', request }, { timeoutMs: READ_MS }, isExtent, (extent) => {
-      done((extent as Extent | null) ?? extentFailure('NOT_LEADER'));
-    });
-  }
-
-  onAdvance(offset: Offset, wake: () => void): () => void {
-    const timeoutMs = Number.POSITIVE_INFINITY;
-    return this.#call({ kind: 'advance', offset }, { timeoutMs }, isAnything, () => wake());
-  }
-
-  offsetFor(
-    question: OffsetQuestion,
-    epoch: LeaderEpoch | -1,
-    done: (answer: OffsetAnswer) => void,
-  ): void {
-    const ask: Ask = { kind: 'offset', question, epoch };
-    this.#call(ask, { timeoutMs: READ_MS }, isOffsetAnswer, (answer) => {
-      if (answer === null) absentPartition.offsetFor(question, epoch, done);
-      else done(answer as OffsetAnswer);
-    });
-  }
-
-  epochEnd(
-    leaderEpoch: LeaderEpoch,
-    epoch: LeaderEpoch | -1,
-    done: (answer: EpochEndAnswer) => void,
-  ): void {
-    const ask: Ask = { kind: 'epoch-end', leaderEpoch, epoch };
-    this.#call(ask, { timeoutMs: READ_MS }, isEpochEndAnswer, (answer) => {
-      if (answer === null) absentPartition.epochEnd(leaderEpoch, epoch, done);
-      else done(answer as EpochEndAnswer);
-    });
-  }
-
-  handOver(to: NodeId, done: (isGiving: boolean) => void): void {
-    this.#call({ kind: 'hand-over', to }, { timeoutMs: READ_MS }, isAnything, (isGiving) => {
-      done(isGiving === true);
-    });
-  }
-
-  /** An answer of the wrong shape is as good as none. */
-  #call(
-    ask: Ask,
-    times: { timeoutMs: number; bytes?: number },
-    isAnswer: Check,
-    done: (result: unknown, isSent: boolean) => void,
-  ): () => void {
-    return this.#forwarding.call(this.#leader, this.#group, ask, times, (result, isSent) => {
-      done(isAnswer(result) ? result : null, isSent);
-    });
-  }
-}
-
-const NO_ANSWER = 'the leader did not answer';
 
 function servedKey(from: NodeId, callId: string): string {
   return `${from}/${callId}`;

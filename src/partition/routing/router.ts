@@ -85,7 +85,12 @@ export class PartitionRouter {
     });
     link.onCall('fetch', (payload, answer) => {
       const { group, request } = payload as FetchCall;
-      find(group).fetch(request, (outcome) => this.#answerFetch(outcome, answer));
+      find(group).fetch(request, (outcome) => {
+        const loaded = loadFetchData(outcome, this.#options.readRange);
+        const { data } = loaded;
+        const isCopy = loaded !== outcome && data?.kind === 'bytes';
+        answer(loaded, isCopy ? [data.bytes.buffer as ArrayBuffer] : []);
+      });
     });
     link.onCall('extent', (payload, answer) => {
       const { group, request } = payload as ExtentCall;
@@ -128,25 +133,17 @@ export class PartitionRouter {
       this.#held.delete(key);
     });
   }
+}
 
-  /** A file range means nothing to another shard's send queue: it gets the bytes themselves. */
-  #answerFetch(
-    outcome: FetchOutcome,
-    answer: (result: unknown, transfer?: readonly ArrayBuffer[]) => void,
-  ): void {
-    if (outcome.data === null || outcome.data.kind === 'bytes') {
-      answer(outcome);
-      return;
-    }
-    const { nextOffset } = outcome.data.range;
-    let bytes: Uint8Array<ArrayBuffer>;
-    try {
-      bytes = readBytes(outcome.data.range, this.#options.readRange);
-    } catch (error) {
-      answer(fetchFailure(readErrorOf(error)));
-      return;
-    }
-    answer({ ...outcome, data: { kind: 'bytes', bytes, nextOffset } }, [bytes.buffer]);
+/** Replaces a file range, which only the owner shard can send, with its bytes. */
+export function loadFetchData(outcome: FetchOutcome, readRange: ReadRange): FetchOutcome {
+  if (outcome.data?.kind !== 'range') return outcome;
+  const { range } = outcome.data;
+  try {
+    const bytes = readBytes(range, readRange);
+    return { ...outcome, data: { kind: 'bytes', bytes, nextOffset: range.nextOffset } };
+  } catch (error) {
+    return fetchFailure(readErrorOf(error));
   }
 }
 
@@ -163,8 +160,7 @@ type EpochEndCall = {
   leaderEpoch: LeaderEpoch;
   currentLeaderEpoch: LeaderEpoch | -1;
 };
-/** The leader, wherever that is, has `to` lead. */
-export type HandOverCall = { readonly group: GroupKey; readonly to: NodeId };
+type HandOverCall = { readonly group: GroupKey; readonly to: NodeId };
 type DeleteCall = { group: GroupKey; before: Offset | -1; timeoutMs: number };
 type PollNotice = { group: GroupKey; offset: Offset; id: number };
 

@@ -12,6 +12,7 @@ import type { RaftMessage } from '../../raft/messages.js';
 import type { HostResolver } from './host-resolver.js';
 import { DEFAULT_PULSE_KNOBS, type PulseKnobs } from './link-pulse.js';
 import type { Beat, PeerHello, RefusalReason } from './peer-frame.js';
+import type { RpcSessionOptions } from './rpc-session.js';
 
 /** Another node: where it listens for peers, and how many shards it has. */
 export type PeerAddress = {
@@ -71,6 +72,7 @@ export type PeerLinksOptions = {
   readonly sockets: Sockets;
   /** Closed with the links. Without one, stall notices are neither sent nor received. */
   readonly beacon?: StallBeacon | undefined;
+  readonly rpc?: Pick<RpcSessionOptions, 'clock' | 'serve'>;
   readonly resolver: HostResolver;
   readonly random: Prng;
   readonly knobs: PeerKnobs;

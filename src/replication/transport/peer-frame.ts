@@ -28,7 +28,10 @@ export const FRAME_REFUSAL = 3;
 export const FRAME_TURN = 4;
 export const FRAME_BEAT = 5;
 export const FRAME_STALL = 6;
-const FRAME_KEEPALIVE = 7;
+export const FRAME_KEEPALIVE = 7;
+export const FRAME_FRAGMENT = 8;
+export const FRAME_LAST_FRAGMENT = 9;
+export const FRAME_CREDIT = 10;
 
 /** The frames of a stall channel are a length and a kind, with no body. */
 export const STALL_NOTICE = Uint8Array.of(0, 0, 0, 1, FRAME_STALL);
@@ -68,7 +71,7 @@ export type Greeting = PeerHello & {
   readonly toNode: NodeId;
   readonly toShard: number;
   /** Absent on the link itself. */
-  readonly channel?: 'stall';
+  readonly channel?: 'stall' | 'rpc';
 };
 
 export type RefusalReason =
@@ -191,7 +194,9 @@ export function acceptHello(
   const { toNode, toShard, channel } = frame.value as Record<string, unknown>;
   if (!isCount(toNode) || !isShard(toShard)) return 'not-a-peer';
   if (channel === undefined) return { ...hello, toNode, toShard };
-  return channel === 'stall' ? { ...hello, toNode, toShard, channel } : 'other-version';
+  return channel === 'stall' || channel === 'rpc'
+    ? { ...hello, toNode, toShard, channel }
+    : 'other-version';
 }
 
 /** The hello in a welcome's header, or why it is none. */

@@ -16,7 +16,7 @@ import type { RaftMessage } from '../../raft/messages.js';
 import { HeardGroups } from './group-numbers.js';
 import { LinkPulse, type PulseKnobs } from './link-pulse.js';
 import { type Beat, encodeBeat, type PeerHello, type RefusalReason } from './peer-frame.js';
-import { PEER_VERSIONS } from './peer-version.js';
+import { PEER_VERSIONS, VERSION_WITH_CHANNELS } from './peer-version.js';
 import { payloadBytes } from './raft-wire.js';
 import { TurnWriter } from './turn-writer.js';
 
@@ -62,6 +62,10 @@ export class PeerLink {
     this.nodeId = nodeId;
     this.shard = shard;
     this.pulse = new LinkPulse(knobs);
+  }
+
+  get hasChannels(): boolean {
+    return this.state === 'up' && this.version >= VERSION_WITH_CHANNELS;
   }
 
   get key(): string {

@@ -35,6 +35,8 @@ import { type LinkState, linkKey, PeerLink } from './peer-link.js';
 import { readTurn, type TurnFrame } from './peer-turn.js';
 import { commonVersion } from './peer-version.js';
 import type { PeerTransport } from '../replica-ports.js';
+import { RpcChannels } from './rpc-channels.js';
+import type { RpcSession } from './rpc-session.js';
 import { StallChannels } from './stall-channels.js';
 
 /** Main threads have one group, and it speaks all the time. */
@@ -57,13 +59,22 @@ export class PeerLinks implements PeerTransport {
   readonly #links = new Map<string, PeerLink>();
   readonly #byConnection = new Map<ConnectionId, PeerLink>();
   readonly #stalls: StallChannels | undefined;
+  readonly #rpc: RpcChannels | undefined;
   #lostDirectories: ReadonlySet<DirectoryId> = new Set();
   #isClosed = false;
 
   constructor(options: PeerLinksOptions) {
     this.#options = options;
     this.#self = options.self;
-    const { sockets, beacon, handler } = options;
+    const { sockets, beacon, handler, rpc } = options;
+    this.#rpc =
+      rpc &&
+      new RpcChannels({
+        ...rpc,
+        sockets,
+        wantFlush: options.wantTurn,
+        greetingFor: (link) => encodeGreeting({ ...this.#greetingFor(link), channel: 'rpc' }),
+      });
     if (beacon === undefined) return;
     this.#stalls = new StallChannels({
       sockets,
@@ -129,6 +140,16 @@ export class PeerLinks implements PeerTransport {
     return isQueued;
   }
 
+  rpcSession(nodeId: NodeId, key: GroupKey): RpcSession | 'legacy' | 'unavailable' {
+    const link = this.#linkFor(nodeId, key);
+    if (link?.state !== 'up') return 'unavailable';
+    return link.hasChannels ? (this.#rpc?.sessionOf(link) ?? 'unavailable') : 'legacy';
+  }
+
+  get openRpcCalls(): number {
+    return this.#rpc?.openCalls ?? 0;
+  }
+
   isUp(nodeId: NodeId): boolean {
     return this.linked().has(nodeId);
   }
@@ -178,11 +199,16 @@ export class PeerLinks implements PeerTransport {
   /** Ends a turn: one frame per link. Call it before anything closes files again. */
   flush(): void {
     for (const link of this.#byConnection.values()) link.flush(this.#options.sockets);
+    this.#rpc?.flush();
   }
 
   /** Whether an event of the socket layer is one of these links'. */
   owns(connId: ConnectionId): boolean {
-    return this.#byConnection.has(connId) || this.#stalls?.owns(connId) === true;
+    return (
+      this.#byConnection.has(connId) ||
+      this.#rpc?.owns(connId) ||
+      this.#stalls?.owns(connId) === true
+    );
   }
 
   /** A greeted connection from another thread of this process (or of this one, see below). */
@@ -199,7 +225,7 @@ export class PeerLinks implements PeerTransport {
       sockets.close(connId);
       return;
     }
-    if (greeting.channel === 'stall') return this.#acceptStallChannel(connId, greeting);
+    if (greeting.channel !== undefined) return this.#acceptChannel(connId, greeting);
     const link = this.#link(greeting.nodeId, greeting.shard);
     this.#drop(link, 'a newer connection');
     sockets.setFrameBytesMax(connId, knobs.frameBytesMax);
@@ -210,6 +236,7 @@ export class PeerLinks implements PeerTransport {
   }
 
   onOpened(connId: ConnectionId): void {
+    if (this.#rpc?.owns(connId)) return this.#rpc.onOpened(connId);
     const link = this.#byConnection.get(connId);
     if (link === undefined) return this.#stalls?.onOpened(connId);
     assert(link.state === 'connecting', 'a dialed connection opens once', { state: link.state });
@@ -221,7 +248,11 @@ export class PeerLinks implements PeerTransport {
 
   onFrame(connId: ConnectionId, bytes: Uint8Array, start: number, length: number): void {
     const link = this.#byConnection.get(connId);
-    if (link === undefined) return this.#stalls?.onFrame(connId, bytes[start]);
+    if (link === undefined) {
+      this.#rpc?.onFrame(connId, bytes.subarray(start, start + length));
+      this.#stalls?.onFrame(connId, bytes[start]);
+      return;
+    }
     link.pulse.heard();
     const beat = link.state === 'up' ? decodeBeat(bytes, start, length) : null;
     if (beat !== null) return this.#options.handler.onBeat?.(link.nodeId, link.shard, beat);
@@ -239,8 +270,9 @@ export class PeerLinks implements PeerTransport {
 
   onClosed(connId: ConnectionId, reason: string): void {
     const link = this.#byConnection.get(connId);
-    if (link === undefined) this.#stalls?.onClosed(connId);
-    else this.#forget(link, reason);
+    if (link !== undefined) return this.#forget(link, reason);
+    this.#rpc?.onClosed(connId);
+    this.#stalls?.onClosed(connId);
   }
 
   onDrained(connId: ConnectionId): void {
@@ -251,6 +283,7 @@ export class PeerLinks implements PeerTransport {
   /** Every tick of the thread: dials, beats, and gives up what is silent. */
   tick(): void {
     this.#stalls?.tick(this.#links.values());
+    this.#rpc?.tick(this.#links.values());
     for (const link of [...this.#links.values()]) {
       if (link.state === 'idle') this.#maybeDial(link);
       else if (link.state === 'up') this.#tickUp(link);
@@ -288,10 +321,11 @@ export class PeerLinks implements PeerTransport {
     return { ...this.#self, toNode: link.nodeId, toShard: link.shard };
   }
 
-  #acceptStallChannel(connId: ConnectionId, { nodeId, shard, incarnation }: Greeting): void {
+  #acceptChannel(connId: ConnectionId, { nodeId, shard, incarnation, channel }: Greeting): void {
     const link = this.#links.get(linkKey(nodeId, shard));
     const isCurrent = link?.peer?.incarnation === incarnation;
-    if (isCurrent && this.#stalls !== undefined) this.#stalls.accept(link, connId);
+    const channels = channel === 'rpc' ? this.#rpc : this.#stalls;
+    if (isCurrent && channels !== undefined) channels.accept(link, connId);
     else this.#options.sockets.close(connId);
   }
 
@@ -375,6 +409,7 @@ export class PeerLinks implements PeerTransport {
     link.attempts = 0;
     link.pulse.reset();
     this.#stalls?.maybeDial(link);
+    this.#rpc?.maybeDial(link);
     this.#noteShards(nodeId, shards);
     this.#options.handler.onLinkUp(nodeId, link.peer);
   }
@@ -456,6 +491,7 @@ export class PeerLinks implements PeerTransport {
     this.#byConnection.delete(link.connId);
     this.#stalls?.close(link);
     link.forget();
+    this.#rpc?.close(link);
     if (wasUp) link.waitTicks = 1;
     if (wasUp) this.#options.handler.onLinkDown(link.nodeId, reason, silentTicks);
   }

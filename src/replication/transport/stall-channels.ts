@@ -10,7 +10,6 @@ import type { ConnectionId, Sockets } from '../../native/sockets.js';
 import type { StallBeacon } from '../../native/stall-beacon.js';
 import { FRAME_STALL, HELLO_BYTES_MAX, KEEPALIVE } from './peer-frame.js';
 import type { PeerLink } from './peer-link.js';
-import { VERSION_WITH_CHANNELS } from './peer-version.js';
 
 /** Keeps an idle channel in the tables of NAT gateways and firewalls. */
 const KEEPALIVE_TICKS = 200;
@@ -57,8 +56,8 @@ export class StallChannels {
   }
 
   maybeDial(link: PeerLink): void {
-    const { dialed, state, version } = link;
-    if (dialed === null || state !== 'up' || version < VERSION_WITH_CHANNELS) return;
+    const { dialed } = link;
+    if (dialed === null || !link.hasChannels) return;
     if (this.covers(link)) return;
     this.close(link);
     const connId = this.#options.sockets.connect(dialed.address, dialed.port);

@@ -9,6 +9,7 @@ import {
   type ProduceOutcome,
 } from '#src/partition/access.js';
 import { type ForwardMessage, isForwardMessage } from '#src/partition/routing/forward-messages.js';
+import { ForwardedPartition } from '#src/partition/routing/forwarded-partition.js';
 import { Forwarding } from '#src/partition/routing/forwarding.js';
 
 const GROUP = { topicId: 'abcdefghijklmnopqrstuv', partition: 3 };
@@ -43,7 +44,9 @@ class Pair {
   cancelled = 0;
   readonly asker = this.#make(1, 2);
   readonly leader = this.#make(2, 1);
-  readonly partition = this.asker.access(2, GROUP);
+  readonly partition = new ForwardedPartition(GROUP, (call, done) =>
+    this.asker.callPartition(2, call, done),
+  );
 
   produce(): ProduceOutcome[] {
     const outcomes: ProduceOutcome[] = [];

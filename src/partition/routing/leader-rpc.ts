@@ -1,0 +1,150 @@
+/**
+ * Calls a method on the shard that leads a partition, from any thread of any node.
+ *
+ *     calling thread ──thread link──▶ owner shard of this node ──RPC──▶ owner shard of the leader
+ *
+ * Each hop is skipped when its ends are the same. The owner shards of a partition are linked
+ * whatever the shard counts of their nodes. To add a method, declare an {@link RpcMethod} and pass
+ * its handler to {@link LeaderRpc.register} on every shard.
+ */
+import { assert } from '../../base/assert.js';
+import { type Check, isCount, isText, shape } from '../../base/checks.js';
+import type { GroupKey } from '../../base/group.js';
+import { shardOf } from '../../base/hash.js';
+import {
+  type CancelCall,
+  INDEFINITE,
+  NOTHING_TO_CANCEL,
+  REFUSED,
+  type RpcCallback,
+  type RpcResult,
+  type RpcSession,
+} from '../../replication/transport/rpc-session.js';
+import { callThread, serveThread } from './thread-calls.js';
+import type { ThreadLink } from './thread-link.js';
+
+/** Requests and responses are plain values: objects, arrays, strings, numbers and bytes. */
+export type RpcMethod<Request, Response> = {
+  /** Sent between nodes. A node refuses a name that it does not know. */
+  readonly name: string;
+  readonly isRequest: Check;
+  readonly isResponse: Check;
+  /** Buffers to move between threads instead of copying them. */
+  requestBuffers?(request: Request): ArrayBuffer[];
+  /** Never set. It gives `call` and `register` the response type. */
+  readonly responseType?: Response;
+};
+
+export type LeaderCall<Request> = {
+  readonly key: GroupKey;
+  readonly request: Request;
+  /** How long to wait for another node. */
+  readonly timeoutMs: number;
+};
+
+export type RpcHandler<Request, Response> = {
+  /** Runs on the presumed leader, and must check that it still leads. */
+  serve(
+    key: GroupKey,
+    request: Request,
+    respond: (response: Response) => void,
+  ): CancelCall | undefined;
+  /** Runs on the caller's owner shard in place of {@link LeaderRpc.send}, for example to retry. */
+  send?(call: LeaderCall<Request>, done: RpcCallback<Response>): CancelCall;
+};
+
+/** How the owner shard reaches a leader. `legacy`: the leader's version has no RPC channel. */
+export type LeaderRoute = RpcSession | 'local' | 'legacy' | 'unavailable';
+
+export type LeaderRpcOptions = {
+  /** Links to this node's shards by index, with null for this thread. */
+  readonly shards: readonly (ThreadLink | null)[];
+  /** Absent on the main thread, which owns no partition. */
+  readonly owner?: { readonly main: ThreadLink; readonly routeTo: (key: GroupKey) => LeaderRoute };
+};
+
+type Registration = { method: RpcMethod<unknown, unknown>; handler: RpcHandler<unknown, unknown> };
+type NamedCall = { name: string; call: LeaderCall<unknown> };
+type Envelope = GroupKey & { name: string; request: unknown };
+
+const isEnvelope = shape({ name: isText, topicId: isText, partition: isCount });
+
+export class LeaderRpc {
+  readonly #options: LeaderRpcOptions;
+  readonly #methods = new Map<string, Registration>();
+
+  constructor(options: LeaderRpcOptions) {
+    this.#options = options;
+    const { shards, owner } = options;
+    if (owner === undefined) return;
+    for (const link of [owner.main, ...shards]) {
+      if (link === null) continue;
+      serveThread(link, 'leader-call', (call, done) => this.#start(call as NamedCall, done));
+    }
+  }
+
+  register<Request, Response>(
+    method: RpcMethod<Request, Response>,
+    handler: RpcHandler<Request, Response>,
+  ): void {
+    assert(!this.#methods.has(method.name), 'duplicate RPC method', { name: method.name });
+    this.#methods.set(method.name, { method, handler });
+  }
+
+  /** `done` runs once, possibly before this returns. Cancelling ends a long poll, not a write. */
+  call<Request, Response>(
+    method: RpcMethod<Request, Response>,
+    call: LeaderCall<Request>,
+    done: RpcCallback<Response>,
+  ): CancelCall {
+    const { shards } = this.#options;
+    const { name } = method;
+    const link = shards[shardOf(call.key.topicId, call.key.partition, shards.length)];
+    const complete = done as RpcCallback;
+    if (link === null || link === undefined) return this.#start({ name, call }, complete);
+    const buffers = method.requestBuffers?.(call.request) ?? [];
+    return callThread(link, 'leader-call', { name, call } satisfies NamedCall, buffers, complete);
+  }
+
+  /** Makes one attempt at the current leader. Owner shard only. */
+  send<Request, Response>(
+    { name, isResponse }: RpcMethod<Request, Response>,
+    { key, request, timeoutMs }: LeaderCall<Request>,
+    done: RpcCallback<Response>,
+  ): CancelCall {
+    const route = this.#options.owner?.routeTo(key) ?? 'unavailable';
+    if (route === 'local') {
+      const respond = (response: unknown) => done({ error: null, response: response as Response });
+      return this.#mustFind(name).handler.serve(key, request, respond) ?? NOTHING_TO_CANCEL;
+    }
+    if (typeof route === 'string') {
+      done(REFUSED);
+      return NOTHING_TO_CANCEL;
+    }
+    const envelope: Envelope = { name, topicId: key.topicId, partition: key.partition, request };
+    return route.call(envelope, timeoutMs, (result) => {
+      const isValid = result.error !== null || isResponse(result.response);
+      done(isValid ? (result as RpcResult<Response>) : INDEFINITE);
+    });
+  }
+
+  /** Serves a request from another node. Returns null for an unknown method or invalid request. */
+  servePeer(envelope: unknown, respond: (response: unknown) => void): CancelCall | null {
+    if (!isEnvelope(envelope)) return null;
+    const { name, topicId, partition, request } = envelope as Envelope;
+    const found = this.#methods.get(name);
+    if (found === undefined || !found.method.isRequest(request)) return null;
+    return found.handler.serve({ topicId, partition }, request, respond) ?? NOTHING_TO_CANCEL;
+  }
+
+  #start({ name, call }: NamedCall, done: RpcCallback): CancelCall {
+    const { method, handler } = this.#mustFind(name);
+    return handler.send?.(call, done) ?? this.send(method, call, done);
+  }
+
+  #mustFind(name: string): Registration {
+    const found = this.#methods.get(name);
+    assert(found !== undefined, 'RPC method is not registered', { name });
+    return found;
+  }
+}
