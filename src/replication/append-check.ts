@@ -1,7 +1,6 @@
 /**
- * Looks at the bytes of an append before anything is appended: whole batches, right CRC, offsets
- * and epoch as the slices say. Bytes that fail become a reason in words, never a throw. Shard
- * thread.
+ * Validates the payload of an append before it is written: complete batches, valid CRCs, and the
+ * offsets and epoch that the slices declare. Never throws. Shard thread.
  */
 import {
   BATCH_BASE_OFFSET,
@@ -16,7 +15,9 @@ import {
 } from '../native/batch.js';
 import type { Append, BatchSlice } from '../raft/messages.js';
 
-/** Why the payload of `message`, which begins at `start`, must not be appended; null when sound. */
+/**
+ * Describes what is wrong with the payload that begins at `start`, or returns null if it is valid.
+ */
 export function appendFault(message: Append, bytes: Uint8Array, start: number): string | null {
   let at = start;
   for (const slice of message.slices) {
@@ -40,7 +41,7 @@ export function sliceBytesStart(message: Append, index: number, start: number): 
   return at;
 }
 
-/** Of a slice that is not sound. */
+/** Describes the first fault of an invalid slice. */
 function sliceFault(slice: BatchSlice, bytes: Uint8Array, start: number): string {
   const end = start + slice.byteLength;
   let expected = slice.from.offset;

@@ -1,22 +1,22 @@
 /**
- * How fast the leaders of a shard send their logs to replicas that are new: so many bytes a
- * second, for all of them together, and whatever is written meanwhile on top, without which a busy
- * partition would never be copied. Who votes is sent everything at once. Shard thread.
+ * A token bucket that throttles replication to new replicas, shared by the leaders of a shard.
+ * Newly produced bytes are added to the budget, or a busy partition would never catch up. Voters
+ * are not throttled. Shard thread.
  */
 import type { Clock } from '../base/clock.js';
 import type { MonotonicMs } from '../base/units.js';
 
-/** What was not used in this time is gone: nothing is made up for later. */
+/** Unused budget accumulates for at most this long. */
 const KEPT_MS = 100;
 
 export class CopyBudget {
   readonly #clock: Clock;
   readonly #bytesPerMs: number;
   #refilledAtMs: MonotonicMs;
-  /** Below zero after an append that was larger than what was left. */
+  /** Negative after an append that exceeded the remaining budget. */
   #bytesLeft = 0;
 
-  /** `bytesPerSecond`: replica.move.bytes.per.second, this shard's part of it. */
+  /** `bytesPerSecond` is this shard's share of replica.move.bytes.per.second. */
   constructor(clock: Clock, bytesPerSecond: number) {
     this.#clock = clock;
     this.#bytesPerMs = bytesPerSecond / 1_000;
@@ -36,7 +36,7 @@ export class CopyBudget {
     this.#bytesLeft -= bytes;
   }
 
-  /** So much was written to a partition that is being copied. */
+  /** Adds the bytes produced to a partition that is being copied. */
   grow(bytes: number): void {
     this.#bytesLeft += bytes;
   }

@@ -1,14 +1,14 @@
 /**
- * Who leads a new group. Placement spreads the first voters over the nodes, but nodes that make a
- * thousand replicas do not come to each at the same moment, and whoever stands in the meantime has
- * to hand over later. Shard thread.
+ * Lets the preferred replica win a new partition's first election. Nodes that create many replicas
+ * open each at a different time, and any other winner would have to transfer leadership later.
+ * Shard thread.
  */
 import type { ReplicaOptions } from './replica-ports.js';
 
-/** So long the first voter is waited for while its node is there. */
+/** How long the others wait for the preferred replica while its node is alive. */
 const FIRST_VOTER_MS = 5_000;
 
-/** Whether the others leave a group without any history to its first voter. */
+/** Whether this replica of a new partition should not campaign yet. */
 export function isLeftToFirst(options: ReplicaOptions, ageMs: number): boolean {
   const { voters, self, group, liveness, hasRoom } = options;
   const [first] = voters;

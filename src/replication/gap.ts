@@ -1,6 +1,6 @@
 /**
- * Notices that the process stood still: each turn looks at the monotonic clock first, before any
- * message is worked on. A ticking thread looks at least every tick. Owner's thread.
+ * Detects that the process was paused. Each loop iteration checks the monotonic clock before it
+ * handles a message, and there is at least one iteration per tick.
  */
 import type { MonotonicMs } from '../base/units.js';
 
@@ -10,13 +10,13 @@ export class GapDetector {
   /** Time between the last two calls of {@link look}. */
   elapsedMs = 0;
 
-  /** `gapMs`: the shortest election timeout; a longer silence is a gap. */
+  /** The threshold is the minimum election timeout. */
   constructor(gapMs: number, nowMs: MonotonicMs) {
     this.#gapMs = gapMs;
     this.#lastMs = nowMs;
   }
 
-  /** True when more than the gap has passed since the last call. */
+  /** Returns true if more than the threshold has passed since the last call. */
   look(nowMs: MonotonicMs): boolean {
     this.elapsedMs = nowMs - this.#lastMs;
     this.#lastMs = nowMs;

@@ -1,11 +1,11 @@
-/** Who holds a leader's log, as replica.lag.time.max.ms means it. Pure. */
+/** Computes the in-sync replica set. Pure. */
 import type { NodeId } from '../base/units.js';
 import type { FollowerStatus } from '../raft/ready.js';
 import type { ReplicaOptions } from './replica-ports.js';
 
 /**
- * Voters that hold, or held within that time, all of the log; the leader first. As in Kafka, one
- * whose node went away is out at once, and in again when it has caught up.
+ * The leader, followed by the voters that were caught up within replica.lag.time.max.ms. As in
+ * Kafka, a replica whose node goes down leaves the set at once and rejoins when it has caught up.
  */
 export function inSyncOf(
   { self, knobs }: Pick<ReplicaOptions, 'self' | 'knobs'>,

@@ -1,6 +1,6 @@
 /**
- * Carries out the core's log writes: takes the batches of the append being received out of its
- * payload, and tells what was appended, cut or replaced. Shard thread.
+ * Performs the log writes that the Raft core requests, taking batches from the payload of the
+ * current append, and reports appends, truncations and resets. Shard thread.
  */
 import { assert } from '../base/assert.js';
 import { isSamePosition } from '../base/position.js';
@@ -10,12 +10,12 @@ import type { Append } from '../raft/messages.js';
 import type { LogWrite } from '../raft/ready.js';
 import { type BatchHeader, emptyHeader, readBatchHeader } from '../records/batch.js';
 import { sliceBytesStart } from './append-check.js';
-import type { Applied } from './applied.js';
+import type { Applied } from './replica-notifications.js';
 import type { ReplicaEvents, ReplicaOptions, StateSnapshots } from './replica-ports.js';
 
 type Payload = { readonly message: Append; readonly bytes: Uint8Array; readonly start: number };
 
-/** Of the batch at hand, whichever replica's: one is written after the other. */
+/** Scratch space shared by all replicas of the thread. */
 const HEADER = emptyHeader();
 
 export class LogWriter {
@@ -57,7 +57,7 @@ export class LogWriter {
         try {
           this.#log.resetTo({ to: write.to, epochs: write.epochs, voters: write.voters });
         } finally {
-          // On a full disk the reset may stand although its checkpoint does not.
+          // On a full disk, the reset can succeed although its checkpoint fails.
           if (isSamePosition(this.#log.logEnd, write.to)) this.#applied.resetTo(write.to);
         }
         return;
@@ -66,7 +66,7 @@ export class LogWriter {
     }
   }
 
-  /** Appends one batch that was checked before; returns how many offsets it takes. */
+  /** Appends one validated batch and returns the number of offsets that it occupies. */
   appendBatch(bytes: Uint8Array, start: number, length: number): number {
     const header = readBatchHeader(bytes, start, HEADER);
     assert(header.sizeBytes === length, 'one batch is appended at a time', {
@@ -84,13 +84,13 @@ export class LogWriter {
 
   #writeBatches(index: number, from: Offset): void {
     const payload = this.#payload;
-    assert(payload !== null, 'batches are written while their bytes are at hand');
+    assert(payload !== null, 'a batch write has a payload');
     const { message, bytes } = payload;
     const slice = message.slices[index];
     assert(slice?.kind === 'batches', 'a write names a slice of batches', { index });
     let at = sliceBytesStart(message, index, payload.start);
     const end = at + slice.byteLength;
-    // What lies before `from` is in the log already: a repeated or overlapping message.
+    // Skip batches that are already in the log: the message may be a duplicate or overlap.
     for (; at < end; at += HEADER.sizeBytes) {
       if (readBatchHeader(bytes, at, HEADER).baseOffset >= from) break;
     }

@@ -1,7 +1,7 @@
 /**
- * Works off a leader's orders: reads slices from the log for followers, captures snapshots and cuts
- * them into chunks. What a link does not take is reported back and read again later; no bytes wait
- * here but a captured snapshot. Shard thread.
+ * Sends what a leader's Raft core requests: log slices and snapshot chunks. A message that a link
+ * refuses is reported to the core and read again later, so only captured snapshots are buffered
+ * here. Shard thread.
  */
 import { assert } from '../base/assert.js';
 import type { GroupKey, VoterId } from '../base/group.js';
@@ -33,27 +33,31 @@ const NOTHING = new Uint8Array(0);
 export class OrderSender {
   readonly #raft: RaftGroup;
   readonly #options: SenderOptions;
-  /** Null until it is needed, as {@link #sizes}: of most groups nobody is ever far behind. */
+  /**
+   * Allocated lazily, like {@link #sizes}, because most partitions never have a lagging follower.
+   */
   #captured: Map<NodeId, Captured> | null = null;
   readonly #mayGo = (to: VoterId, need: Need): boolean =>
     need === 'copy' ? this.#takeCopyTurn(to) : this.#mayGoToSpares();
-  /** A new replica waits until there is budget again: {@link sendAll} is to be called then. */
+  /** A new replica is throttled, so {@link sendAll} must be called again later. */
   isHeldBack = false;
-  /** The next {@link sendAll} is for the spare voters, too. */
+  /** The next {@link sendAll} includes the followers that the quorum does not need. */
   areSparesDue = false;
-  /** Of the log, when each new replica was last sent something. */
+  /** The size of the log at the last send to each new replica. */
   #sizes: Map<NodeId, number> | null = null;
 
   readonly #holdSpares: () => boolean;
 
-  /** `holdSpares`: spare voters lack something; true where `areSparesDue` will be set for them. */
+  /**
+   * `holdSpares` returns true to delay an append to spare followers until `areSparesDue` is set.
+   */
   constructor(raft: RaftGroup, options: SenderOptions, holdSpares: () => boolean) {
     this.#raft = raft;
     this.#holdSpares = holdSpares;
     this.#options = options;
   }
 
-  /** Until there is no order left: windows are full, links refuse, or everything is sent. */
+  /** Sends until everything is out, the windows are full or the links refuse. */
   sendAll(): void {
     this.isHeldBack = false;
     while (true) {
@@ -103,15 +107,15 @@ export class OrderSender {
     const slices = read.map((slice) => describe(slice, ranges));
     if (order.need === 'copy') for (const { length } of ranges) this.#options.copies?.spend(length);
     const isNews = order.from.offset < order.limit.offset || order.from.marks < order.limit.marks;
-    assert(!isNews || slices.length > 0, 'the log has what the core believes it has', { order });
+    assert(!isNews || slices.length > 0, 'the log contains the requested range', { order });
     const message = this.#raft.appendMessage(order.to, slices);
     const isSent = transport.send(order.to.nodeId, group, message, ranges);
     if (!isSent) this.#raft.sendRefused(order.to);
   }
 
   /**
-   * Null while the disk is so full that the log cannot even tidy up for a read, and where the log
-   * is damaged, which the owner is told.
+   * Returns null if the disk is too full to prepare the read, or if the log is corrupt. Corruption
+   * is reported to the owner.
    */
   #read(order: Order & { kind: 'append' }): LogSlice[] | null {
     const { log, events } = this.#options;
@@ -135,7 +139,7 @@ export class OrderSender {
 
   #sendChunk(order: Order & { kind: 'chunk' }): void {
     const captured = this.#captured?.get(order.to.nodeId);
-    assert(captured !== undefined, 'chunks are of a captured snapshot', { to: order.to.nodeId });
+    assert(captured !== undefined, 'a snapshot is captured before it is sent', { to: order.to.nodeId });
     const bytes = captured.bytes.subarray(order.start, order.end);
     const message = this.#raft.snapshotMessage(order.to, order.start, bytes);
     const { transport, group } = this.#options;
@@ -143,7 +147,7 @@ export class OrderSender {
   }
 }
 
-/** The words for a slice; its bytes go to `ranges`. */
+/** Returns the slice's wire descriptor and adds its file range to `ranges`. */
 function describe(slice: LogSlice, ranges: LogRange[]): Slice {
   if (slice.kind === 'mark') return slice;
   ranges.push(slice.range);

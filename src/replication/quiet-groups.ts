@@ -1,15 +1,15 @@
 /**
- * Which groups of a shard are quiet, with whom, and whether the other nodes see it alike. One
- * promise: a word that was lost (a replica ended, was closed and opened again, never heard that its
- * group woke) leaves no group without a leader for longer than a few beats. Shard thread.
+ * Tracks a shard's quiescent partitions and checks that its peers agree. If a replica fails,
+ * reopens or misses a wake-up, its partition is leaderless for at most a few heartbeats. Shard
+ * thread.
  *
- * Beats of a link carry a digest of the groups that the sender leads quietly with the receiver; it
- * compares it with what it quietly follows there. Both change by an addition for each group that
- * comes or goes, so a beat costs the same with ten groups and with ten thousand.
+ * Each link heartbeat carries a digest of the quiescent partitions that the sender leads and the
+ * receiver follows. The digest is a sum that is updated incrementally, so the cost of a heartbeat
+ * does not depend on the number of partitions.
  *
- *     leader  ──[groups, sum, …]──▶  follower    differs three times in a row: what it follows
- *             ◀──[…, isLost]───────              there looks for itself, and its own beats say so;
- *                                                what the leader leads with it speaks again
+ *     leader  ──[groups, sum, …]──▶  follower    After three mismatches in a row, the follower
+ *             ◀──[…, isLost]───────              wakes its replicas and sets `isLost`. The leader
+ *                                                then wakes its own.
  */
 import { fnv1a } from '../base/hash.js';
 import type { GroupKey } from '../base/group.js';
@@ -17,43 +17,43 @@ import { groupText } from '../base/group.js';
 import type { LeaderEpoch, NodeId } from '../base/units.js';
 import type { Beat } from './transport/peer-frame.js';
 
-/** One or two may cross with what they speak of. */
+/** One or two mismatches can result from a heartbeat that crosses a state change. */
 const DIFFERENCES_MAX = 3;
-/** Shards of a node: what a link is named after fits into a number. */
+/** Lets a node id and a shard index share one numeric key. */
 const SHARDS_MAX = 65_536;
 
-/** A replica that went quiet. */
+/** The state in which a replica quiesced. */
 export type Quiet = {
   readonly leaderId: NodeId;
   readonly leaderEpoch: LeaderEpoch;
-  /** Whom the leader has told; a follower's is empty. */
+  /** The followers that the leader notified. Empty on a follower. */
   readonly told: readonly NodeId[];
 };
 
-/** A digest did not fit, here or at the other end. */
+/** Whether the digest mismatch was found locally or by the peer. Appears in logs. */
 export type Cause = 'differ' | 'asked to speak';
 
 export type QuietMember = { readonly group: GroupKey; wake(): void };
 
 export type QuietGroupsOptions = {
   readonly self: NodeId;
-  /** Which shard of another node has a group. */
+  /** The shard that owns the partition on another node. */
   readonly shardAt: (nodeId: NodeId, group: GroupKey) => number;
-  /** For log lines and counters: groups that were woken because of a beat. */
+  /** Reports how many replicas a heartbeat woke, for logs and metrics. */
   readonly onWoken: (nodeId: NodeId, groups: number, why: Cause) => void;
 };
 
-/** What this shard and one of another node have in common. */
+/** The quiescent partitions shared with one shard of another node. */
 class Pair {
-  /** Groups led here, quietly, with a replica there. */
+  /** Led here and followed by the peer. */
   readonly led = new Map<QuietMember, number>();
   ledSum = 0;
-  /** Groups followed here whose quiet leader is there. */
+  /** Followed here and led by the peer. */
   readonly followed = new Map<QuietMember, number>();
   followedSum = 0;
-  /** Digests in a row that did not fit. */
+  /** Consecutive digest mismatches. */
   differences = 0;
-  /** The next beat says that those of the other side do not fit. */
+  /** The next heartbeat reports the mismatch to the peer. */
   isLost = false;
 }
 
@@ -70,7 +70,7 @@ export class QuietGroups {
     return this.#members.size;
   }
 
-  /** A replica went quiet, or quiet anew with another leader; null: it is awake, or is no more. */
+  /** Records that a replica quiesced, or with null that it woke or stopped. */
   note(member: QuietMember, quiet: Quiet | null): void {
     this.#forget(member);
     if (quiet === null) return;
@@ -92,7 +92,7 @@ export class QuietGroups {
     this.#members.set(member, pairs);
   }
 
-  /** What the next beat to a shard of another node says. */
+  /** Builds the next heartbeat for a shard of another node. */
   beat(nodeId: NodeId, shard: number): Beat {
     const pair = this.#pair(nodeId, shard);
     const { isLost, led, ledSum } = pair;
@@ -113,7 +113,7 @@ export class QuietGroups {
   }
 
   #wake(nodeId: NodeId, members: ReadonlyMap<QuietMember, number>, why: Cause): void {
-    // Each leaves the map as it wakes.
+    // Waking a member removes it from the map.
     const all = [...members.keys()];
     for (const member of all) member.wake();
     this.#options.onWoken(nodeId, all.length, why);
@@ -142,7 +142,7 @@ export class QuietGroups {
   }
 }
 
-/** Whatever the order in which they are added up, other groups or other epochs give other sums. */
+/** The sum of these hashes depends on the partitions and epochs, but not on their order. */
 function hashOf(group: GroupKey, leaderEpoch: LeaderEpoch): number {
   return fnv1a(`${groupText(group)}:${leaderEpoch}`);
 }

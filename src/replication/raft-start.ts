@@ -1,4 +1,4 @@
-/** What a replica's Raft core is told: what its logs remember, and how the other nodes are. */
+/** The inputs of a replica's Raft core: recovered state and peer liveness. */
 import type { NodeId } from '../base/units.js';
 import type { RaftConfig } from '../raft/raft-config.js';
 import type { RaftGroup } from '../raft/raft-group.js';
@@ -20,7 +20,7 @@ export function raftConfigOf(options: ReplicaOptions): RaftConfig {
   };
 }
 
-/** What the core may know of the other nodes; null: the group never goes quiet. */
+/** Null if liveness is unknown, in which case the replica never quiesces. */
 export function surroundingsOf(options: ReplicaOptions): Surroundings | null {
   const { liveness, group, knobs, isCrowded = () => false } = options;
   if (liveness === undefined) return null;
@@ -29,7 +29,7 @@ export function surroundingsOf(options: ReplicaOptions): Surroundings | null {
   return { isLive, ticksBehindMax, isCrowded };
 }
 
-/** A new leader has not heard of links that closed before its time. */
+/** A new leader has missed the links that closed before its election. */
 export function tellClosedLinks(raft: RaftGroup, surroundings: Surroundings | null): void {
   for (const { id } of raft.followers()) {
     if (surroundings?.isLive(id.nodeId) === false) raft.peerDown(id.nodeId);
@@ -37,8 +37,8 @@ export function tellClosedLinks(raft: RaftGroup, surroundings: Surroundings | nu
 }
 
 /**
- * Term and vote as the write-ahead log has them. When it lost them (a finding of recovery), nothing
- * may be voted in the newest epoch of the log again.
+ * Reads the term and vote from the WAL. If the WAL lost them, assumes a vote for itself in the
+ * log's newest epoch, so that the replica cannot vote twice.
  */
 function recoveredHardState(options: ReplicaOptions): HardState | null {
   const { wal, group, log, self } = options;

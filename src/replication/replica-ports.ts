@@ -1,7 +1,4 @@
-/**
- * What a replica is made of and what it tells its owner: the ports between the driver and the rooms
- * around it. Types only.
- */
+/** The dependencies of a replica and the events that it reports to its owner. Types only. */
 import type { Clock } from '../base/clock.js';
 import type { GroupKey, VoterId } from '../base/group.js';
 import type { Mark } from '../base/mark.js';
@@ -25,7 +22,7 @@ export type ReplicationKnobs = {
   readonly tickMs: number;
   /** replica.lag.time.max.ms: a follower behind for longer is not in sync. */
   readonly replicaLagMsMax: number;
-  /** With so many groups of a thread awake, those without news rest at once (default 500). */
+  /** With this many active replicas on a thread, idle ones quiesce at once (default 500). */
   readonly crowdMin?: number;
 };
 
@@ -33,52 +30,51 @@ export type ReplicaEvents = {
   /** Role, leader, epoch or serving state changed. */
   onRole(): void;
   onCommitted(highWatermark: Offset): void;
-  /** A batch is in the local log, leader's or follower's; its header is good for the call only. */
+  /**
+   * A batch was appended locally, as leader or follower. The header is valid only during the call.
+   */
   onAppended(batch: Readonly<BatchHeader>): void;
-  /** Batches at or behind `to` are gone from the local log. */
+  /** Batches at or after `to` were removed from the local log. */
   onTruncated(to: Offset): void;
   /** The whole log was replaced by a snapshot. */
   onReset(): void;
   onMarkCommitted(mark: Mark): void;
   /** The replica's synced offset moved. */
   onSynced?(): void;
-  /** The replica has ended; called once. It answers nobody any more. */
+  /** The replica has stopped and handles no more messages. Called once. */
   onFailed(error: Error): void;
-  /**
-   * Bytes at or behind `from` are not what was appended. Who has no answer to that leaves it out:
-   * then the replica ends.
-   */
+  /** The log is corrupt at or after `from`. Without this handler, the replica fails. */
   onDamaged?(from: Offset): void;
-  /** The replica's `drain` has work to do before the turn ends, or as soon as possible. */
+  /** The owner must call `drain` in this loop iteration, or as soon as possible. */
   onDirty(): void;
-  /** It went quiet, or (null) woke or ended; told at once. */
+  /** Called synchronously when the replica quiesces, and with null when it wakes or stops. */
   onQuiet?(quiet: Quiet | null): void;
   /** For log lines and counters. */
   onEvent?(event: RaftEvent | ReplicaEvent): void;
 };
 
-/** What the driver itself has to tell. */
+/** Events of the driver, as opposed to the Raft core. */
 export type ReplicaEvent =
   | { readonly kind: 'append-refused'; readonly from: NodeId; readonly reason: string }
   | { readonly kind: 'storage-full' };
 
 export interface PeerTransport {
   /**
-   * False when the link is down, over its bound, or leads to another directory than `message.to`:
-   * Raft sends again later, from the log. Ranges are read before the turn ends.
+   * Returns false if the link is down, is full, or leads to a different directory than
+   * `message.to`. Raft then resends from the log. Ranges are read before the loop iteration ends.
    */
   send(to: NodeId, group: GroupKey, message: RaftMessage, ranges: readonly LogRange[]): boolean;
 }
 
-/** What is known of the links to the other nodes: without it no group goes quiet. */
+/** The state of the peer links. Without it, replicas never quiesce. */
 export type PeerLiveness = {
-  /** The link for a group stands and is not silent. */
+  /** Whether the partition's link to the node is up and not suspected. */
   isLive(nodeId: NodeId, group: GroupKey): boolean;
-  /** Which shard of another node has a group. */
+  /** The shard that owns the partition on another node. */
   shardAt(nodeId: NodeId, group: GroupKey): number;
 };
 
-/** State beside the log (metadata group only): an ordinary partition's snapshot is empty. */
+/** State that is transferred with a log reset. Without it, snapshots are empty. */
 export type StateSnapshots = {
   /** A committed state: everything below `position`. */
   capture(): { readonly position: Position; readonly bytes: Uint8Array };
@@ -90,27 +86,27 @@ export type ReplicaOptions = {
   readonly group: GroupKey;
   readonly self: VoterId;
   /**
-   * Who votes as long as the log does not say otherwise, in replica order. A self that is not among
-   * them is a learner.
+   * The voters in replica order, unless the log names others. A replica that is not listed is a
+   * learner.
    */
   readonly voters: readonly VoterId[];
   readonly log: PartitionLog;
   readonly wal: Wal;
   readonly transport: PeerTransport;
   readonly liveness?: PeerLiveness | undefined;
-  /** How fast new replicas are sent the log; at once where nobody says. */
+  /** Throttles replication to new replicas. Unlimited by default. */
   readonly copies?: CopyBudget | undefined;
-  /** When voters that no majority needs are sent the log; at once where nobody says. */
+  /** Delays appends to followers that the quorum does not need. No delay by default. */
   readonly spares?: SpareRounds | undefined;
-  /** Many groups of this thread are awake; never so where nobody says. */
+  /** Whether many replicas on this thread are active. False by default. */
   readonly isCrowded?: (() => boolean) | undefined;
   readonly clock: Clock;
-  /** For this replica alone. */
+  /** Not shared with other replicas. */
   readonly random: Prng;
   readonly knobs: ReplicationKnobs;
   readonly durability: () => 'synced' | 'cached';
   readonly events: ReplicaEvents;
-  /** Whether another node's disk has room, as far as is known; true where nobody says. */
+  /** Whether another node is believed to have free disk space. True by default. */
   readonly hasRoom?: ((nodeId: NodeId) => boolean) | undefined;
   /** While true, this replica does not campaign. */
   readonly isDiskHung?: (() => boolean) | undefined;

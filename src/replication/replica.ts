@@ -1,7 +1,7 @@
 /**
- * One replica of a partition: the driver between the pure Raft core, the log, the shard's WAL and
- * the links to other nodes. Promise: the core's `Ready` is worked off in its order, a sync error
- * ends the replica for good, a broken invariant stops this partition, not the node. Shard thread.
+ * One replica of a partition. It drives the pure Raft core against the log, the shard's WAL and the
+ * peer links, processing each `Ready` in order. A sync error or a broken invariant permanently
+ * stops this replica, but not the node. Shard thread.
  */
 import { assert } from '../base/assert.js';
 import { LograftError } from '../base/errors.js';
@@ -22,15 +22,13 @@ import type { Surroundings } from '../raft/rest.js';
 import type { VoterWish } from '../raft/voter-change.js';
 import { stampLeader } from '../records/batch.js';
 import { appendFault } from './append-check.js';
-import { Applied } from './applied.js';
-import { Confirmations } from './confirmations.js';
 import { isLeftToFirst } from './first-voter.js';
 import { inSyncOf } from './in-sync.js';
 import { LogWriter } from './log-writer.js';
 import { OrderSender } from './order-sender.js';
 import { raftConfigOf, surroundingsOf, tellClosedLinks } from './raft-start.js';
 import type { ReplicaEvent, ReplicaOptions } from './replica-ports.js';
-import { RoleTeller } from './role-teller.js';
+import { Applied, Confirmations, RoleTeller } from './replica-notifications.js';
 import { isDiskFull, storageFailure } from './storage-errors.js';
 import { Successors } from './successor.js';
 import { SyncPump } from './sync-pump.js';
@@ -45,7 +43,9 @@ export type {
   StateSnapshots,
 } from './replica-ports.js';
 
-/** A replica whose disk is full does not try to lead, and hands over once, in this time. */
+/**
+ * After a full disk, the replica does not campaign or repeat a leadership transfer for this long.
+ */
 const FULL_MS = 3_000;
 
 export class Replica {
@@ -56,7 +56,7 @@ export class Replica {
   readonly #writer: LogWriter;
   readonly #sender: OrderSender;
   readonly #syncs: SyncPump;
-  /** Producers wait for more than a majority: no voter is spare. */
+  /** Producers wait for more than a majority, so appends to no voter may be delayed. */
   isEverybodyNeeded = false;
   readonly #openedMs: MonotonicMs;
   #isDirty = false;
@@ -69,7 +69,7 @@ export class Replica {
   readonly #teller: RoleTeller;
   readonly #successors = new Successors();
   readonly #surroundings: Surroundings | null;
-  /** The rest that the owner knows of; 0: awake. */
+  /** The quiescence number last reported to the owner, or 0 while active. */
   #quietTold = 0;
 
   constructor(options: ReplicaOptions) {
@@ -96,7 +96,7 @@ export class Replica {
     return this.#failure === null ? this.#raft.role : 'follower';
   }
 
-  /** -1 when nobody is known to lead. */
+  /** -1 if the leader is unknown. */
   get leaderId(): NodeId {
     return this.#failure === null ? this.#raft.leaderId : LEADER_NONE;
   }
@@ -105,7 +105,10 @@ export class Replica {
     return this.#raft.term;
   }
 
-  /** Leader whose epoch start is committed, and no gap in time awaits a quorum's word. */
+  /**
+   * Whether this leader has committed its epoch start and, after a pause, been confirmed by a
+   * quorum.
+   */
   get isServing(): boolean {
     return this.#failure === null && this.#raft.isServingAt(this.#applied.position);
   }
@@ -127,7 +130,9 @@ export class Replica {
     return this.#raft.syncedEnd.offset;
   }
 
-  /** A leader knows that so many voters, itself among them, hold everything below durably. */
+  /**
+   * On a leader, the offset below which `count` voters, counting itself, have synced everything.
+   */
   offsetHeldBy(count: number): Offset {
     const followers = this.#raft.followers().filter(({ isVoter }) => isVoter);
     const ends = [this.localSyncedOffset, ...followers.map(({ match }) => match.offset)];
@@ -138,7 +143,7 @@ export class Replica {
     return this.#raft.isForgetful;
   }
 
-  /** {@link drain} has work; never after a failure or the end. */
+  /** Whether {@link drain} has work. Always false once failed or closed. */
   get isDirty(): boolean {
     return this.#isDirty && this.#failure === null && !this.#isClosed;
   }
@@ -147,7 +152,7 @@ export class Replica {
     return this.#failure;
   }
 
-  /** True when {@link append} would be taken now. */
+  /** Whether {@link append} would accept a batch now. */
   get mayAppend(): boolean {
     return this.#failure === null && !this.#isClosed && this.#raft.mayPropose;
   }
@@ -157,13 +162,13 @@ export class Replica {
    * Throws `NOT_LEADER`, `STORAGE_FULL` or `STORAGE_FAILED`; all three are definite.
    */
   append(bytes: Uint8Array, start: number, length: number): Offset {
-    // A leader at rest is not sure after a gap in time: who comes again finds it awake.
+    // A quiescent leader is unconfirmed after a pause. Wake it so that the client's retry succeeds.
     if (!this.mayAppend && this.isQuiet) this.wake();
-    if (!this.mayAppend) throw new LograftError('NOT_LEADER', 'this replica does not lead');
+    if (!this.mayAppend) throw new LograftError('NOT_LEADER', 'this replica is not the leader');
     if (this.#raft.hasWrites) this.#guard(() => this.#workOff());
-    if (!this.mayAppend) throw new LograftError('NOT_LEADER', 'this replica does not lead');
+    if (!this.mayAppend) throw new LograftError('NOT_LEADER', 'this replica is not the leader');
     const baseOffset = this.#raft.end.offset;
-    assert(isSamePosition(this.#log.logEnd, this.#raft.end), 'log and core end alike', {
+    assert(isSamePosition(this.#log.logEnd, this.#raft.end), 'the log and the Raft core have the same end', {
       log: this.#log.logEnd,
       core: this.#raft.end,
     });
@@ -177,12 +182,12 @@ export class Replica {
     return baseOffset;
   }
 
-  /** As the newest voters mark in the log has them, committed or not. */
+  /** The voters of the newest voters entry in the log, committed or not. */
   get voters(): readonly VoterId[] {
     return this.#raft.voters;
   }
 
-  /** Who is to vote: whichever replica leads sees to it, step by step. */
+  /** Sets the target voters. The leader moves towards them one change at a time. */
   setWish(wish: VoterWish): void {
     this.#raft.setWish(wish);
     this.#markDirty();
@@ -195,20 +200,20 @@ export class Replica {
     return isGivenUp;
   }
 
-  /** Who is sent the log without being meant to vote. */
+  /** Sets the replicas that receive the log but will not become voters. */
   setLearners(ids: readonly VoterId[]): void {
     this.#raft.setLearners(ids);
     this.#markDirty();
   }
 
-  /** Asks the group to move the log start; `onMarkCommitted` tells when it may. */
+  /** Proposes a new log start offset. It takes effect when its control entry commits. */
   proposeLogStart(offset: Offset): boolean {
     if (!this.mayAppend || !this.#raft.proposeLogStart(offset)) return false;
     this.#markDirty();
     return true;
   }
 
-  /** A message from a link, with its payload at `start`; bytes are good for the call only. */
+  /** Handles a peer's message. Its payload begins at `start` and is valid only during the call. */
   receive(message: RaftMessage, bytes: Uint8Array, start: number): void {
     if (this.#failure !== null || this.#isClosed) return;
     this.#guard(() => {
@@ -224,7 +229,7 @@ export class Replica {
         this.#workOff();
         this.#writer.clearPayload();
       } else {
-        // A quiet group does not look at every tick.
+        // A quiescent replica gets no ticks, so its eligibility may be stale.
         if (message.type === 'timeout-now') this.#lookWhetherToStand();
         this.#raft.step(message);
       }
@@ -232,7 +237,7 @@ export class Replica {
     this.#markDirty();
   }
 
-  /** False while there is nothing to be gained by {@link tick}: the group is quiet. */
+  /** False while the replica is quiescent. */
   get needsTicks(): boolean {
     return this.#failure === null && !this.#isClosed && this.#raft.needsTicks;
   }
@@ -241,13 +246,13 @@ export class Replica {
     return this.#failure === null && !this.#isClosed && this.#raft.isQuiet;
   }
 
-  /** The nodes do not agree on who is quiet: this replica looks for itself. */
+  /** Ends quiescence, for example when the nodes disagree about it. */
   wake(): void {
     this.#raft.wake();
     this.#markDirty();
   }
 
-  /** Every `tickMs`, by the shard; for who is quiet it does nothing. */
+  /** Called by the shard every `tickMs`. No effect while quiescent. */
   tick(): void {
     if (!this.needsTicks) return;
     this.#lookWhetherToStand();
@@ -260,13 +265,13 @@ export class Replica {
     else this.#tellQuiet();
   }
 
-  /** The end of a turn: persists, sends, tells. Cheap when there is nothing to do. */
+  /** Persists, sends and notifies at the end of a loop iteration. Cheap when idle. */
   drain(): void {
     if (this.#failure !== null || this.#isClosed) return;
     this.#isDirty = false;
     this.#guard(() => {
       this.#workOff();
-      // Last, so that nothing that was read for a follower is cut or closed in this drain.
+      // Last, so that this drain does not truncate or close a range that was read for a follower.
       this.#raft.setLogStart(this.#log.logStart);
       this.#sender.sendAll();
       this.#workOff();
@@ -275,7 +280,7 @@ export class Replica {
     this.#tellRole();
   }
 
-  /** The time of the spare voters has come, see {@link SpareRounds}. */
+  /** Releases the delayed appends; see {@link SpareRounds}. */
   sendSpares(): void {
     this.#sender.areSparesDue = true;
     this.#markDirty();
@@ -286,7 +291,7 @@ export class Replica {
     this.#linksChanged();
   }
 
-  /** The link stands, but nothing came over it for so many ticks. */
+  /** The link is open, but has received nothing for `ticks`. */
   onLinkSilent(nodeId: NodeId, ticks: number): void {
     this.#raft.peerSilent(nodeId, ticks);
     this.#linksChanged();
@@ -297,25 +302,28 @@ export class Replica {
     this.#raft.peerStalled(nodeId);
   }
 
-  /** The link is up, or takes bytes again after it refused some. */
+  /** The link is up, or writable again after refusing a message. */
   onLinkUp(nodeId: NodeId): void {
     this.#raft.peerUp(nodeId);
     this.#linksChanged();
   }
 
-  /** The clock jumped by more than an election timeout: lead nothing until a quorum confirms. */
+  /**
+   * The process paused for over an election timeout. Stops serving until a quorum confirms the
+   * leader.
+   */
   resumedAfterGap(): void {
     this.#raft.resumedAfterGap();
     this.#linksChanged();
     this.#tellRole();
   }
 
-  /** Voters that hold, or held within replica.lag.time.max.ms, all of the log; the leader first. */
+  /** The in-sync replicas, leader first. Empty on a follower. */
   inSync(): NodeId[] {
     return this.role === 'leader' ? inSyncOf(this.#options, this.#raft.followers()) : [];
   }
 
-  /** What a tick of {@link followerProgress} takes. */
+  /** The length of the ticks in {@link followerProgress}. */
   get tickMs(): number {
     return this.#options.knobs.tickMs;
   }
@@ -324,7 +332,7 @@ export class Replica {
     return this.#raft.followers();
   }
 
-  /** Asks a quorum, in a round begun after this call, whether this replica still leads. */
+  /** Confirms leadership with a heartbeat round that starts after this call. */
   confirmLeadership(done: (isConfirmed: boolean) => void): void {
     const round = this.#failure === null && !this.#isClosed ? this.#raft.requestRound() : -1;
     if (round === -1) {
@@ -336,8 +344,8 @@ export class Replica {
   }
 
   /**
-   * Hands over to `to`, or to the follower that holds most among those that `mayLead`. False when
-   * there is nobody.
+   * Transfers leadership to `to`, or else to the most up-to-date follower that `mayLead`. Returns
+   * false if there is no such target.
    */
   transferLeadership(to?: NodeId, mayLead: (nodeId: NodeId) => boolean = () => true): boolean {
     if (this.role !== 'leader') return false;
@@ -348,12 +356,12 @@ export class Replica {
     return true;
   }
 
-  /** The disk has room again: the replica need not wait any longer before it may lead. */
+  /** The disk has free space again, so the replica may campaign at once. */
   roomAgain(): void {
     this.#fullUntilMs = Number.NEGATIVE_INFINITY;
   }
 
-  /** Leads no more, whether or not anybody has caught up, and lets the others stand first. */
+  /** Steps down even if no follower has caught up, and lets the others campaign first. */
   stepAside(): void {
     if (this.role !== 'leader') return;
     this.#fullUntilMs = this.#options.clock.monotonicMs() + FULL_MS;
@@ -362,13 +370,13 @@ export class Replica {
     this.#markDirty();
   }
 
-  /** This node is about to close: the replica votes and follows on, but does not lead again. */
+  /** The node is shutting down. The replica still votes and follows, but never campaigns again. */
   retire(): void {
     this.#isRetiring = true;
     this.#raft.setMayStand(false);
   }
 
-  /** Stops; the log and the write-ahead log belong to the caller. Waiting confirmations end. */
+  /** Fails pending leadership confirmations. The caller closes the log and the WAL. */
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
@@ -380,7 +388,7 @@ export class Replica {
     return !this.isEverybodyNeeded && this.#options.spares?.hold(this) === true;
   }
 
-  /** Takes Readys until there is none; starts syncs, whose results may come at once. */
+  /** Processes every Ready and starts syncs, which may complete synchronously. */
   #workOff(): void {
     while (true) {
       const ready = this.#raft.takeReady();
@@ -389,7 +397,7 @@ export class Replica {
     }
   }
 
-  /** One Ready, in the order of its contract. */
+  /** The order of these steps is part of the Ready contract. */
   #work(ready: Ready): void {
     const { wal, group, transport } = this.#options;
     if (ready.hardState !== null) wal.setHardState(group, ready.hardState);
@@ -411,7 +419,7 @@ export class Replica {
     }
   }
 
-  /** A sync that was waited for has ended, most likely outside of a turn. */
+  /** Usually runs outside a socket iteration. */
   #onSyncDone(error: Error | null, token: SyncToken | null): void {
     if (this.#isClosed || this.#failure !== null) return;
     if (error !== null) this.#fail(storageFailure(error));
@@ -435,7 +443,7 @@ export class Replica {
     return failure;
   }
 
-  /** Somebody with space should lead; who votes and what is promised does not change. */
+  /** Moves leadership to a node with free space. Voters and acknowledged data are unaffected. */
   #onFull(): void {
     const nowMs = this.#options.clock.monotonicMs();
     if (nowMs < this.#fullUntilMs) return;
@@ -461,7 +469,7 @@ export class Replica {
     this.#options.events.onDirty();
   }
 
-  /** Who slept through it has nothing to say: links come and go for all groups at once. */
+  /** A link event reaches every replica at once, so those that stay quiescent skip the drain. */
   #linksChanged(): void {
     if (!this.isQuiet) this.#markDirty();
   }
@@ -489,7 +497,7 @@ export class Replica {
     this.#options.events.onEvent?.(event);
   }
 
-  /** A broken invariant or a failed disk ends this replica and leaves the node alone. */
+  /** Confines a broken invariant or a disk failure to this replica. */
   #guard(work: () => void): void {
     if (this.#failure !== null) return;
     try {

@@ -1,23 +1,23 @@
 /**
- * When spare voters are sent the log. A majority holds it without them, so no producer waits for
- * them; and one message with what came in a few milliseconds costs their node one turn, and the
- * leader's node one answer, instead of one for each batch. Promise: whatever was held back leaves
- * with the first turn after {@link SPARE_MS}, for all leaders of the shard together. Shard thread.
+ * Batches appends to spare followers, those that the quorum does not need. No producer waits for
+ * them, and one message every few milliseconds costs both nodes less than one per batch. The
+ * delayed appends of all leaders on the shard leave in the first loop iteration after
+ * {@link SPARE_MS}. Shard thread.
  */
 import type { Clock } from '../base/clock.js';
 import type { MonotonicMs } from '../base/units.js';
 
-/** So much longer than the others a follower that is slow or gone may hold up a commit. */
+/** Also the most that a slow or failed follower adds to the commit latency. */
 export const SPARE_MS = 4;
-/** Alarms ring up to a millisecond early. */
+/** Timers can fire up to a millisecond early. */
 const ALARM_MS = SPARE_MS + 1;
 
-/** A leader whose spare voters lack something. */
+/** A leader with delayed appends. */
 export type Sparing = { sendSpares(): void };
 
 export type SpareRoundsOptions = {
   readonly clock: Clock;
-  /** A turn is to end after so long, whether or not anything comes until then. */
+  /** Schedules a loop iteration after the delay, even if no event arrives. */
   readonly wantTurn: (afterMs: number) => void;
 };
 
@@ -30,7 +30,7 @@ export class SpareRounds {
     this.#options = options;
   }
 
-  /** True: {@link Sparing.sendSpares} will be called. */
+  /** Schedules a call of {@link Sparing.sendSpares}. */
   hold(leader: Sparing): true {
     if (this.#held.size === 0) {
       this.#dueMs = this.#options.clock.monotonicMs() + SPARE_MS;
@@ -40,7 +40,7 @@ export class SpareRounds {
     return true;
   }
 
-  /** At the end of a turn, before the leaders are drained. */
+  /** Called at the end of a loop iteration, before the leaders are drained. */
   sendDue(): void {
     const { clock } = this.#options;
     if (this.#held.size === 0 || clock.monotonicMs() < this.#dueMs) return;

@@ -1,13 +1,15 @@
-/** What a disk's errors mean to a replica: a shortage passes, everything else ends it. */
+/**
+ * Classifies disk errors. Resource exhaustion is transient, and anything else stops the replica.
+ */
 import { LograftError } from '../base/errors.js';
 import { isShortage } from '../base/shortage.js';
 
-/** True for an error that says there is no space (or descriptor), from the system or the log. */
+/** Whether the system or the log has run out of disk space or file descriptors. */
 export function isDiskFull(error: unknown): boolean {
   return isShortage(error) || (error as { code?: unknown } | null)?.code === 'STORAGE_FULL';
 }
 
-/** Any other trouble with the disk, as the error that ends a replica. */
+/** Wraps any other disk error. */
 export function storageFailure(cause: unknown): LograftError {
   if (cause instanceof LograftError) return cause;
   const reason = cause instanceof Error ? cause.message : String(cause);

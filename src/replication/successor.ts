@@ -1,6 +1,6 @@
 /**
- * Who should lead next when nobody in particular was named: the voter that would lose least, but
- * not twice in a row one that did not take over. Pure. Shard thread.
+ * Chooses the target of a leadership transfer: the most up-to-date voter, avoiding the one whose
+ * transfer last timed out. Pure.
  */
 import { comparePositions } from '../base/position.js';
 import type { NodeId } from '../base/units.js';
@@ -8,10 +8,9 @@ import type { FollowerStatus, RaftEvent } from '../raft/ready.js';
 import type { ReplicaEvent } from './replica-ports.js';
 
 export class Successors {
-  /** The last one that was asked and did not lead in time. */
   #reluctant: NodeId | null = null;
 
-  /** After a transfer that came to nothing: a disk may be full there, or a thread stopped. */
+  /** The target of an abandoned transfer may have a full disk or a blocked thread. */
   note(event: RaftEvent | ReplicaEvent): void {
     if (event.kind === 'transfer-abandoned') this.#reluctant = event.to.nodeId;
   }

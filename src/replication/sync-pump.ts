@@ -1,8 +1,7 @@
 /**
- * Turns the core's sync tokens into syncs of the log: one runs while the next one gathers, and a
- * newer token replaces an older one that has not started. With `durability=cached` a token of
- * batches alone is done as soon as it is wanted, unless they are not even in the page cache. Shard
- * thread.
+ * Turns the Raft core's sync tokens into log syncs. One sync runs while the next collects writes,
+ * and a newer token replaces one that has not started. With `durability=cached`, a token that
+ * covers only batches completes as soon as they are in the page cache. Shard thread.
  */
 import type { PartitionLog } from '../log/partition-log.js';
 import type { SyncToken } from '../raft/ready.js';
@@ -10,16 +9,16 @@ import type { SyncToken } from '../raft/ready.js';
 export type SyncPumpOptions = {
   readonly log: PartitionLog;
   readonly durability: () => 'synced' | 'cached';
-  /** Told inside {@link SyncPump.start}: the token counts already. */
+  /** Called within {@link SyncPump.start} for a token that needs no sync. */
   readonly onSynced: (token: SyncToken) => void;
   /**
-   * A sync ended; the token is null when it had counted before. That one is told only if it failed
-   * or something waited for it: else it would cost a turn for each batch.
+   * A sync completed. The token is null if it was already passed to `onSynced`. Such a sync is
+   * reported only if it failed or another is waiting, which saves a loop iteration per batch.
    */
   readonly onDone: (error: Error | null, token: SyncToken | null) => void;
 };
 
-/** Syncs in flight of one replica: one runs, one gathers. */
+/** Per replica: one running and one collecting writes. */
 const SYNCS_MAX = 2;
 
 export class SyncPump {
@@ -35,14 +34,14 @@ export class SyncPump {
     this.#wanted = token;
   }
 
-  /** Starts what is wanted, if anything may start; true when the core may have news. */
+  /** Starts the pending sync if possible. Returns true if the core may have a new Ready. */
   start(): boolean {
     const token = this.#wanted;
     if (token === null) return false;
     const { log, durability, onSynced, onDone } = this.#options;
     const isCached = !token.needsWal && durability() === 'cached' && !log.isBehind;
     if (isCached) {
-      // In the page cache is good enough: nobody waits, but the log still notes what was promised.
+      // The page cache suffices, but the log still has to record the acknowledged offset.
       this.#wanted = null;
       onSynced(token);
       if (this.#running > 0) return true;

@@ -1,6 +1,6 @@
 /**
- * What nodes say to each other about a partition that one of them leads, and the checks by which
- * what came over a link is believed. Pure.
+ * Forwarded requests and responses, and their validation. Field names and `kind` values are part of
+ * the peer protocol. Pure.
  */
 import {
   type Check,
@@ -18,7 +18,7 @@ import type { GroupKey } from '../../base/group.js';
 import type { LeaderEpoch, NodeId, Offset } from '../../base/units.js';
 import type { ExtentRequest, FetchRequest, OffsetQuestion, ProduceOptions } from '../access.js';
 
-/** What a node asks of the leader of a partition. */
+/** A request to a partition's leader. */
 export type PartitionRequest =
   | { readonly kind: 'produce'; readonly bytes: Uint8Array; readonly options: ProduceOptions }
   | { readonly kind: 'fetch'; readonly request: FetchRequest }
@@ -34,10 +34,10 @@ export type PartitionRequest =
 
 export type Ask =
   | PartitionRequest
-  /** For the group coordinator that leads with the partition, which checks the request itself. */
+  /** For the group coordinator on the partition's leader, which validates `request` itself. */
   | { readonly kind: 'group'; readonly method: string; readonly request: unknown };
 
-/** `callId` is unique over restarts: an answer to a former life of this process finds nobody. */
+/** `callId` is unique across restarts, so a response to an earlier process matches no call. */
 export type ForwardMessage =
   | {
       readonly kind: 'partition-call';

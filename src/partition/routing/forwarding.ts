@@ -1,3 +1,8 @@
+/**
+ * Forwarding over the main threads' peer links, for group coordinator calls and for nodes that have
+ * no RPC channel (below peer version 5). Every call that is not cancelled completes exactly once.
+ * Both the calling and the serving end are in this file. Main thread.
+ */
 import type { Clock } from '../../base/clock.js';
 import type { GroupKey } from '../../base/group.js';
 import { FORWARDED_CALLS_MAX } from '../../base/limits.js';
@@ -13,31 +18,33 @@ import { type Ask, type ForwardMessage } from './forward-messages.js';
 import { type PartitionCall, servePartition } from './forwarded-partition.js';
 
 export type ForwardingOptions = {
-  /** Begins the ids of this process's calls. */
+  /** The prefix of this process's call ids. */
   readonly incarnation: string;
   readonly clock: Clock;
-  /** Partitions of this node, whichever shard they are on. */
+  /** Finds a partition on any shard of this node. */
   readonly local: (group: GroupKey) => PartitionAccess;
-  /** A call for a group coordinator of this node; null when there is none, or it is nonsense. */
+  /**
+   * Calls a local group coordinator. Responds with null if there is none or the request is invalid.
+   */
   readonly localGroup: (
     group: GroupKey,
     method: string,
     request: unknown,
     done: (response: unknown, bytes: number) => void,
   ) => void;
-  /** False: it did not leave. `bytes` is about its size. */
+  /** Returns false if the message was not sent. `bytes` is its approximate size. */
   readonly send: (to: NodeId, message: ForwardMessage, bytes: number) => boolean;
 };
 
-/** A call of this node that waits for its answer. */
+/** An outgoing call that awaits its response. */
 type Waiting = {
   readonly to: NodeId;
   readonly deadlineMs: MonotonicMs;
-  /** The answer, or null when there will be none. */
+  /** Receives null if there will be no response. */
   readonly done: (result: unknown) => void;
 };
 
-/** An answer that a full link did not take is tried again so long. */
+/** How long a response is retried while the link is full. */
 const ANSWER_MS = 5_000;
 
 type UnsentAnswer = {
@@ -50,7 +57,7 @@ type UnsentAnswer = {
 export class Forwarding {
   readonly #options: ForwardingOptions;
   readonly #waiting = new Map<string, Waiting>();
-  /** Calls of other nodes that are worked on here, by node and id; the value ends a long poll. */
+  /** Incoming calls in progress, by node and call id. `cancel` ends a long poll. */
   readonly #served = new Map<string, { readonly from: NodeId; cancel: () => void }>();
   #unsent: UnsentAnswer[] = [];
   #calls = 0;
@@ -59,7 +66,7 @@ export class Forwarding {
     this.#options = options;
   }
 
-  /** Calls that wait for other nodes; at most FORWARDED_CALLS_MAX. */
+  /** At most FORWARDED_CALLS_MAX. */
   get openCalls(): number {
     return this.#waiting.size;
   }
@@ -76,7 +83,9 @@ export class Forwarding {
     });
   }
 
-  /** Returns how to withdraw; `done` gets null when there is no answer, `isSent` says why. */
+  /**
+   * Returns a cancel function. Without a response, `done` gets null and whether the call was sent.
+   */
   call(
     to: NodeId,
     group: GroupKey,
@@ -134,11 +143,10 @@ export class Forwarding {
     waiting.done(result);
   }
 
-  // --- the leader's end ----------------------------------------------------------------------
 
   #serve(from: NodeId, callId: string, group: GroupKey, ask: Ask): void {
     const key = servedKey(from, callId);
-    // Over the bound nothing is said: the asker's time runs out.
+    // Above the limit, the call is dropped and the caller times out.
     if (this.#served.has(key) || this.#served.size >= FORWARDED_CALLS_MAX) return;
     const served = { from, cancel: () => {} };
     this.#served.set(key, served);

@@ -1,7 +1,6 @@
 /**
- * Finds a partition wherever it lives in this broker: on this shard (a plain call) or on another
- * one (one hop with transferred buffers). Promise: the caller cannot tell the difference but for
- * the time. Shard thread; both ends of the hop are in this file.
+ * Gives access to a partition on any shard of this node: directly on its owner shard, otherwise
+ * through one thread hop with transferred buffers. Both ends of the hop are in this file.
  */
 import { copyBytes } from '../../base/copy-bytes.js';
 import type { GroupKey } from '../../base/group.js';
@@ -36,20 +35,20 @@ import { readErrorOf } from '../storage-code.js';
 import type { ThreadLink } from './thread-link.js';
 
 export type RouterOptions = {
-  /** Links to the shards of this broker by index; null at this shard's own place. */
+  /** Links to this node's shards by index, with null for this shard. */
   readonly links: readonly (ThreadLink | null)[];
-  /** A thread without partitions that asks for those of this shard: the main thread. */
+  /** The link to the main thread, which makes calls but owns no partition. */
   readonly asker?: ThreadLink;
   readonly local: (group: GroupKey) => Partition | undefined;
   readonly readRange: ReadRange;
 };
 
-/** Where a shard's index would stand. */
+/** The main thread's stand-in for a shard index. */
 const ASKER = -1;
 
 export class PartitionRouter {
   readonly #options: RouterOptions;
-  /** Long polls that other shards hold here, by link and id, so that they can be cancelled. */
+  /** Cancel functions of other threads' long polls, by link and id. */
   readonly #held = new Map<string, () => void>();
   readonly #polls = new OpenPolls();
 
@@ -75,7 +74,6 @@ export class PartitionRouter {
     return new RemotePartition(link, group, this.#polls);
   }
 
-  // --- the owner's end of the hop ------------------------------------------------------------
 
   #serve(link: ThreadLink, index: number): void {
     const find = (group: GroupKey): OwnPartition => this.#options.local(group) ?? absentPartition;
@@ -124,7 +122,7 @@ export class PartitionRouter {
         this.#held.delete(key);
         link.notify('wake', id);
       });
-      // Woken already, within the call: there is nothing to cancel.
+      // A poll that completed synchronously needs no cancel function.
       if (!isOver) this.#held.set(key, cancel);
     });
     link.onNotice('cancel-poll', (payload) => {
@@ -164,7 +162,7 @@ type HandOverCall = { readonly group: GroupKey; readonly to: NodeId };
 type DeleteCall = { group: GroupKey; before: Offset | -1; timeoutMs: number };
 type PollNotice = { group: GroupKey; offset: Offset; id: number };
 
-/** Long polls that this shard holds at others. */
+/** This thread's long polls on other shards. */
 class OpenPolls {
   readonly #wakes = new Map<number, () => void>();
   #nextId = 1;
@@ -204,11 +202,11 @@ class RemotePartition implements OwnPartition {
     options: ProduceOptions,
     done: (outcome: ProduceOutcome) => void,
   ): void {
-    // The frame's memory is reused after this turn: the other shard gets a copy of its own.
+    // The frame's buffer is reused after this loop iteration.
     const copy = copyBytes(bytes, start, start + length);
     const call: ProduceCall = { group: this.#group, bytes: copy, options };
     this.#link.call('produce', call, [copy.buffer], (error, result) => {
-      // The other shard may have appended before it ended: indefinite.
+      // Indefinite, because the other shard may have appended the batch before it stopped.
       done(
         error === null ? (result as ProduceOutcome) : produceFailure('TIMED_OUT', error.message),
       );
@@ -216,7 +214,7 @@ class RemotePartition implements OwnPartition {
   }
 
   fetch(request: FetchRequest, done: (outcome: FetchOutcome) => void): void {
-    // What hops lies in memory until the client has taken it; a file range would not.
+    // Unlike a file range, these bytes stay in memory until the client has read them.
     const { offset, isFirst, currentLeaderEpoch } = request;
     const maxBytes = Math.min(request.maxBytes, CLIENT_OUTBOUND_BYTES_MAX);
     const shorter = { offset, maxBytes, isFirst, currentLeaderEpoch };

@@ -1,19 +1,19 @@
 /**
- * Calls between the threads of one broker (main and shards) over a MessagePort: requests with an
- * answer, and one-way notices. Buffers that are named in `transfer` move without a copy. A call is
- * answered exactly once; when the other thread is gone every open call fails.
+ * Calls and one-way notices between the threads of a node, over a MessagePort. Buffers listed in
+ * `transfer` move without a copy. Every call completes exactly once, and open calls fail when the
+ * other thread exits.
  */
 import type { TransferListItem } from 'node:worker_threads';
 import { assert } from '../../base/assert.js';
 import { type ErrorCode, LograftError } from '../../base/errors.js';
 import { THREAD_CALLS_MAX } from '../../base/limits.js';
 
-/** Answers a call; `transfer` lists the buffers of `result` that move with it. */
+/** Responds to a call. `transfer` lists the buffers of `result` to move. */
 export type Answer = (result: unknown, transfer?: readonly TransferListItem[]) => void;
 export type CallHandler = (payload: unknown, answer: Answer) => void;
 export type NoticeHandler = (payload: unknown) => void;
 
-/** A MessagePort, or what stands for one between "threads" that are none. */
+/** A MessagePort, or its single-threaded substitute in lograft/testing. */
 export type ThreadPort = {
   postMessage(message: unknown, transfer?: readonly TransferListItem[]): void;
   on(event: 'message', listener: (message: unknown) => void): unknown;
@@ -47,7 +47,7 @@ export class ThreadLink {
     this.#calls.set(method, handler);
   }
 
-  /** {@link onCall} for work that is a promise; a LograftError travels back as itself. */
+  /** {@link onCall} for an async handler. A LograftError is passed back to the caller. */
   onRequest(method: string, work: (payload: unknown) => Promise<unknown>): void {
     this.#requests.set(method, work);
   }
@@ -56,7 +56,7 @@ export class ThreadLink {
     this.#notices.set(method, handler);
   }
 
-  /** Asks the other thread; `done` gets an error when it failed there or is gone. */
+  /** `done` gets an error if the handler failed or the other thread has exited. */
   call(
     method: string,
     payload: unknown,
@@ -72,7 +72,7 @@ export class ThreadLink {
     this.#port.postMessage({ kind: 'call', id, method, payload } satisfies Wire, transfer);
   }
 
-  /** {@link call} as a promise, for everything that is not on a record's path. */
+  /** {@link call} as a promise, for use off the data path. */
   request(method: string, payload: unknown): Promise<unknown> {
     return new Promise((resolve, reject) => {
       this.call(method, payload, [], (error, result) => {
@@ -86,7 +86,7 @@ export class ThreadLink {
     this.#port.postMessage({ kind: 'notice', method, payload } satisfies Wire, transfer);
   }
 
-  /** Calls without an answer yet; at most THREAD_CALLS_MAX. */
+  /** At most THREAD_CALLS_MAX. */
   get openCalls(): number {
     return this.#pending.size;
   }
@@ -135,7 +135,7 @@ export class ThreadLink {
     }
   }
 
-  /** Only conditions that a caller may meet travel; anything else is a bug and ends the process. */
+  /** Only expected errors go back to the caller. Any other is a bug and ends the process. */
   #sendFailure(id: number, error: unknown): void {
     if (!(error instanceof LograftError)) throw error;
     const { code, message } = error;

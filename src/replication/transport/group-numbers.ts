@@ -1,24 +1,23 @@
 /**
- * Short names for groups on one connection: the first message about a group tells its number, later
- * ones say the number only. Both ends count alike and forget with the connection. Promise: a number
- * means one group as long as the connection lives, whatever the peer sends. Pure.
+ * Numeric aliases for partitions on one connection. The first message about a partition assigns the
+ * next number, and later messages carry only that number. An alias cannot be reassigned and ends
+ * with the connection. Pure.
  */
 import type { GroupKey } from '../../base/group.js';
 import { GroupMap } from '../../base/group-map.js';
 
-/** Groups beyond are told in full each time. */
+/** Further partitions are named in full in every message. */
 const NUMBERS_MAX = 65_536;
 
-/** What we have told. */
 export class ToldGroups {
   readonly #numbers = new GroupMap<number>();
 
-  /** The number that the other side knows, or null. */
+  /** The alias already sent to the peer, or null. */
   find(group: GroupKey): number | null {
     return this.#numbers.get(group) ?? null;
   }
 
-  /** The number to tell with this message; null: no more are given. */
+  /** Assigns the next alias, or returns null at the limit. */
   tell(group: GroupKey): number | null {
     const number = this.#numbers.size;
     if (number >= NUMBERS_MAX) return null;
@@ -31,7 +30,6 @@ export class ToldGroups {
   }
 }
 
-/** What we were told. */
 export class HeardGroups {
   #groups: GroupKey[] = [];
 
@@ -39,7 +37,7 @@ export class HeardGroups {
     return this.#groups[number] ?? null;
   }
 
-  /** False when this is not the number that comes next. */
+  /** Returns false unless `number` is the next in sequence. */
   hear(number: unknown, group: GroupKey): boolean {
     if (number !== this.#groups.length || number >= NUMBERS_MAX) return false;
     this.#groups.push(group);

@@ -1,7 +1,4 @@
-/**
- * What the links of a thread are given and what they tell its owner: addresses, bounds, paces and
- * the handler of everything that arrives. Types and defaults only.
- */
+/** The options, defaults and event handler of a thread's peer links. */
 import type { GroupKey } from '../../base/group.js';
 import { PEER_FRAME_BYTES_MAX } from '../../base/limits.js';
 import type { Prng } from '../../base/prng.js';
@@ -14,7 +11,7 @@ import { DEFAULT_PULSE_KNOBS, type PulseKnobs } from './link-pulse.js';
 import type { Beat, PeerHello, RefusalReason } from './peer-frame.js';
 import type { RpcSessionOptions } from './rpc-session.js';
 
-/** Another node: where it listens for peers, and how many shards it has. */
+/** The peer listener and shard count of another node. */
 export type PeerAddress = {
   readonly nodeId: NodeId;
   /** An IP address or a host name. */
@@ -24,18 +21,18 @@ export type PeerAddress = {
 };
 
 export type PeerKnobs = {
-  /** Bytes that may wait on a link before batches are refused; at most half the layer's bound. */
+  /** Queued bytes above which a link refuses batches. At most half the socket layer's limit. */
   readonly outboundBytesMax: number;
   readonly frameBytesMax: number;
-  /** Pauses between dials grow from one tick to this many. */
+  /** The redial backoff grows from one tick to this many. */
   readonly redialTicksMax: number;
-  /** When an idle link beats, and when one that is silent is suspected and closed. */
+  /** The failure detector's intervals. */
   readonly pulse: PulseKnobs;
-  /** A dialed link that is not welcomed within this is closed, and dialed again. */
+  /** The handshake timeout, after which the link is closed and redialed. */
   readonly greetTicksMax: number;
 };
 
-/** With 50 ms ticks: dials again within 0.5 s, and gives a dial up after 1 s. */
+/** With 50 ms ticks, a link is redialed within 0.5 s and a handshake times out after 1 s. */
 export const DEFAULT_PEER_KNOBS: PeerKnobs = {
   outboundBytesMax: 4 * 1024 * 1024,
   frameBytesMax: PEER_FRAME_BYTES_MAX,
@@ -45,25 +42,22 @@ export const DEFAULT_PEER_KNOBS: PeerKnobs = {
 };
 
 export type PeerLinksHandler = {
-  /** `bytes` are good for the call only; the payload of an append begins at `start`. */
+  /** `bytes` is valid only during the call. The payload of an append begins at `start`. */
   onMessage(group: GroupKey, message: RaftMessage, bytes: Uint8Array, start: number): void;
   onControl?(from: NodeId, message: unknown): void;
   onLinkUp(nodeId: NodeId, peer: PeerHello): void;
-  /** The link closed; for so many ticks of this thread nothing had come over it. */
+  /** The link closed after receiving nothing for `silentTicks`. */
   onLinkDown(nodeId: NodeId, reason: string, silentTicks: number): void;
-  /**
-   * Nothing came over a link for so many ticks of this thread, though it stands: its node may be
-   * gone. Told once until something is heard again.
-   */
+  /** The link is open but has received nothing for `ticks`. Called once per silence. */
   onLinkSilent(nodeId: NodeId, ticks: number): void;
   /** A thread of the peer is blocked, within its grace period. Repeats while that lasts. */
   onPeerStalled?(nodeId: NodeId, shard: number): void;
-  /** What the next beat to a shard of another node says of quiet groups; without it: nothing. */
+  /** The quiescence digest for the next heartbeat. Empty by default. */
   beatFor?(nodeId: NodeId, shard: number): Beat;
   onBeat?(nodeId: NodeId, shard: number, beat: Beat): void;
-  /** A link that refused bytes takes them again. */
+  /** A link that refused a message is writable again. */
   onLinkReady(nodeId: NodeId): void;
-  /** The other node will not have this link (another cluster, another node at that address …). */
+  /** The peer refused the link, for example because it belongs to another cluster. */
   onRefused?(nodeId: NodeId, reason: RefusalReason): void;
 };
 
@@ -77,6 +71,6 @@ export type PeerLinksOptions = {
   readonly random: Prng;
   readonly knobs: PeerKnobs;
   readonly handler: PeerLinksHandler;
-  /** A message waits for the end of a turn, and nobody may have begun one. */
+  /** Schedules a flush for a message that was queued outside a socket iteration. */
   readonly wantTurn: () => void;
 };

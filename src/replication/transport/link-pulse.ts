@@ -1,33 +1,31 @@
 /**
- * How long a link has said and heard nothing, in ticks of the thread that owns it: when it beats,
- * when the node at its other end is suspected to be gone, and when the link is given up. One
- * promise: silence counts only while this thread runs. Each tick is followed by a look at the
- * sockets, so whoever stood still itself reads what came meanwhile before it judges. Pure.
+ * The failure detector of one link. It decides when to send a heartbeat, suspect the peer and close
+ * the link. Silence is counted in ticks of the owning thread, and the sockets are polled between
+ * ticks, so a thread that was itself blocked reads pending data before it suspects a peer. Pure.
  *
- *     heard ──suspectTicks──▶ suspected ──closeTicks──▶ given up
+ *     alive ──suspectTicks──▶ suspected ──closeTicks──▶ closed
  *       ▲                        │
- *       └── a frame, or a part ──┘
+ *       └──── any bytes read ────┘
  */
 import { assert } from '../../base/assert.js';
 
 export type PulseKnobs = {
-  /** A link that said nothing for so long says that it is there. */
+  /** The heartbeat interval of an idle link. */
   readonly beatTicks: number;
-  /** So does a busy one: a beat also says which groups are quiet. */
+  /** The heartbeat interval of a busy link, which still has to send the quiescence digest. */
   readonly beatTicksMax: number;
-  /** Who was not heard for so long may be gone: what it leads looks for another leader. */
+  /** After this much silence, the partitions that the peer leads start elections. */
   readonly suspectTicks: number;
-  /** A link over which nothing came for longer is closed. */
+  /** After this much silence, the link is closed. */
   readonly closeTicks: number;
   /** Stall notices excuse a peer's silence for this long after its last frame. */
   readonly stallTicksMax: number;
 };
 
 /**
- * With 50 ms ticks: beats every 100 ms (every 400 ms where it is busy), suspects after 400 ms, and
- * closes after 1.8 s. The last is short, because a connection over a cut recovers only when TCP
- * sends again, and it waits twice as long each time: a cut of 6 s would keep two nodes apart for
- * 12 s.
+ * With 50 ms ticks: a heartbeat every 100 ms (400 ms when busy), suspicion after 400 ms and a close
+ * after 1.8 s. Closing early avoids TCP's exponential backoff, with which a 6 s network partition
+ * could keep two nodes apart for 12 s.
  */
 export const DEFAULT_PULSE_KNOBS: PulseKnobs = {
   beatTicks: 2,
@@ -37,7 +35,7 @@ export const DEFAULT_PULSE_KNOBS: PulseKnobs = {
   stallTicksMax: 160,
 };
 
-/** What a tick asks of the owner: each silence is told once. */
+/** What the owner must do after a tick. `suspect` is returned once per silence. */
 export type Pulse = 'calm' | 'beat' | 'suspect' | 'close';
 
 export class LinkPulse {
@@ -50,11 +48,10 @@ export class LinkPulse {
 
   constructor(knobs: PulseKnobs) {
     const { beatTicks, suspectTicks, closeTicks } = knobs;
-    assert(beatTicks < suspectTicks && suspectTicks < closeTicks, 'beats, doubt, the end', knobs);
+    assert(beatTicks < suspectTicks && suspectTicks < closeTicks, 'heartbeat interval < suspicion timeout < close timeout', knobs);
     this.#knobs = knobs;
   }
 
-  /** Nothing was heard for so long that the other end may be gone. */
   get isSuspected(): boolean {
     return this.#silentTicks >= this.#knobs.suspectTicks;
   }
@@ -63,7 +60,7 @@ export class LinkPulse {
     return this.#silentTicks;
   }
 
-  /** A frame came, or more of one. */
+  /** A frame or part of one was received. */
   heard(): void {
     this.#silentTicks = 0;
     this.#ticksSinceFrame = 0;
@@ -76,18 +73,16 @@ export class LinkPulse {
     return true;
   }
 
-  /** A frame left. */
   said(): void {
     this.#idleTicks = 0;
   }
 
-  /** A beat left. */
   beaten(): void {
     this.#idleTicks = 0;
     this.#beatTicks = 0;
   }
 
-  /** A new connection. */
+  /** Called for a new connection. */
   reset(): void {
     this.heard();
     this.#idleTicks = 0;
@@ -101,7 +96,7 @@ export class LinkPulse {
     this.#idleTicks++;
     this.#beatTicks++;
     if (this.#silentTicks > closeTicks) return 'close';
-    // A beat that is due waits for the next tick.
+    // A heartbeat that is also due waits for the next tick.
     if (this.#silentTicks === suspectTicks) return 'suspect';
     const isDue = this.#idleTicks >= beatTicks || this.#beatTicks >= beatTicksMax;
     return isDue ? 'beat' : 'calm';

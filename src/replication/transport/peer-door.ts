@@ -1,7 +1,6 @@
 /**
- * Where connections of other nodes arrive: reads the hello of each, and gives it to the thread it
- * names. A connection that does not say who it is in time, or says too much, is closed. Main
- * thread.
+ * The peer listener. It reads each connection's greeting and passes the connection to the thread
+ * that it names. A late or oversized greeting closes the connection. Main thread.
  */
 import type { ConnectionId, Sockets } from '../../native/sockets.js';
 import {
@@ -14,23 +13,23 @@ import {
   refusalOf,
 } from './peer-frame.js';
 
-/** Connections that have not said hello yet. */
+/** The limit on connections that have not sent a greeting. */
 const WAITING_MAX = 256;
-/** Links of other nodes whose refusal is remembered. */
+/** The limit on remembered refusals. */
 const REFUSED_MAX = 1_024;
 
 export type PeerDoorOptions = {
   readonly sockets: Sockets;
-  /** This node as it is now (the cluster id may come late). */
+  /** A function, because the cluster id may be assigned later. */
   readonly self: () => PeerHello;
-  /** Ticks that a connection has for its hello. */
+  /** The timeout for the greeting. */
   readonly helloTicksMax: number;
   /**
-   * Takes a greeted connection: the main thread's links `accept` it, or it is detached and sent,
-   * with `helloBytes` (a copy of the hello's frame), to the shard it asks for.
+   * Passes an accepted connection to the main thread's links or to a shard. `helloBytes` is a copy
+   * of the greeting frame.
    */
   readonly route: (connId: ConnectionId, greeting: Greeting, helloBytes: Uint8Array) => void;
-  /** A node was turned away; `from` is what it says of itself. */
+  /** `from` is the identity that the refused node claims. */
   readonly onRefused?: (from: PeerHello, reason: RefusalReason) => void;
 };
 
@@ -38,7 +37,7 @@ export class PeerDoor {
   readonly #options: PeerDoorOptions;
   /** Ticks left, by connection. */
   readonly #waiting = new Map<ConnectionId, number>();
-  /** Who is turned away comes again several times a second: each reason is told once. */
+  /** A refused node redials several times a second, so each reason is reported only once. */
   readonly #refused = new Map<string, RefusalReason>();
 
   constructor(options: PeerDoorOptions) {

@@ -1,20 +1,21 @@
 /**
- * Frames between two nodes, inside the length that the socket layer puts around every frame:
+ * Frames between nodes. The socket layer prefixes each with its length.
  *
  *     0        1         5          5+H
- *     | kind   | H int32 | header   | payload: the batches of the appends, in their order
+ *     | kind   | H int32 | header   | payload: the batches of the appends, in order
  *     |        |         | msgpack  |
  *
- * hello and welcome name both ends, a refusal says why there will be no link, a turn carries what
- * one loop turn has to say: Raft messages `[topicId, partition, message, number]`, from then on
- * `[number, message]`, and control messages `[message]`.
- * A beat says that its sender is there, and of which groups it is the quiet leader, see
- * quiet-groups.ts. There is little else on an idle link, so nothing is unpacked for it:
+ * Hello and welcome identify the two ends, and a refusal gives the reason for rejecting a link. A
+ * turn frame carries the messages of one loop iteration: Raft messages as `[topicId, partition,
+ * message, alias]` and later `[alias, message]`, and control messages as `[message]`.
+ *
+ * A heartbeat carries the quiescence digest (quiet-groups.ts). It is nearly all the traffic of an
+ * idle link, so it has a fixed layout that needs no msgpack decoding:
  *
  *     0        1              5           9         10
  *     | kind   | groups int32 | sum int32 | is lost |
  *
- * Bytes from outside become null or a fault in words, never a throw. Pure.
+ * The frames of an RPC channel are described in credit-stream.ts. Decoders never throw. Pure.
  */
 import { Packr } from 'msgpackr/pack';
 import { readUint32, writeUint32 } from '../../base/int64.js';
@@ -37,12 +38,12 @@ export const FRAME_CREDIT = 10;
 export const STALL_NOTICE = Uint8Array.of(0, 0, 0, 1, FRAME_STALL);
 export const KEEPALIVE = Uint8Array.of(0, 0, 0, 1, FRAME_KEEPALIVE);
 
-/** kind and header length. */
+/** The kind and the header length. */
 export const FRAME_PREFIX_BYTES = 5;
-/** The same, and the length in front. */
+/** The same, plus the length prefix. */
 export const FRAME_HEAD_BYTES = 4 + FRAME_PREFIX_BYTES;
 const BEAT_BYTES = 10;
-/** A connection that has not been greeted may not send more than this. */
+/** The frame size limit until the handshake completes. */
 export const HELLO_BYTES_MAX = 4096;
 
 const PROTOCOL = 'lograft-peer';
@@ -52,21 +53,21 @@ export const MAIN_SHARD = -1;
 
 /** One end of a link. */
 export type PeerHello = {
-  /** Versions of this protocol that it speaks. */
+  /** The supported protocol versions. */
   readonly versions: VersionRange;
-  /** Null before the cluster has an id; two ids that differ are two clusters. */
+  /** Null until the cluster has an id. */
   readonly clusterId: string | null;
   readonly nodeId: NodeId;
   readonly directoryId: DirectoryId;
-  /** New with every start of the process. */
+  /** Unique to each start of the process. */
   readonly incarnation: string;
-  /** Shard that speaks here; {@link MAIN_SHARD} for the control plane. */
+  /** {@link MAIN_SHARD} for the control plane. */
   readonly shard: number;
-  /** Shards of its node. */
+  /** The node's shard count. */
   readonly shards: number;
 };
 
-/** A hello, and whom it is meant for. */
+/** A hello and its destination. */
 export type Greeting = PeerHello & {
   readonly toNode: NodeId;
   readonly toShard: number;
@@ -80,7 +81,7 @@ export type RefusalReason =
   | 'other-cluster'
   | 'other-node'
   | 'same-node'
-  /** Another process of this node is linked and is heard: one of them runs on a copy. */
+  /** Another live process has this node's identity, so one of them runs on a copied directory. */
   | 'copied-directory'
   | 'no-such-shard'
   /** A forced recovery declared the refused node's directory lost. */
@@ -89,16 +90,16 @@ export type RefusalReason =
 
 export type Refusal = {
   readonly reason: RefusalReason;
-  /** Shards of the refusing node, so that the other one may ask for the right one. */
+  /** The refusing node's shard count, so that the dialer can address the right shard. */
   readonly shards: number;
 };
 
-/** What a shard says of the groups that it leads quietly with a replica at the other end. */
+/** A digest of the quiescent partitions that the sender leads and the receiver follows. */
 export type Beat = {
   readonly groups: number;
-  /** Of a hash of each; modulo 2^32. */
+  /** The sum of their hashes, modulo 2^32. */
   readonly sum: number;
-  /** What the other end said of its own did not fit: they are to speak again. */
+  /** The receiver's own digest did not match, so it must wake the partitions that it leads. */
   readonly isLost: boolean;
 };
 
@@ -109,17 +110,17 @@ export type Header = {
   readonly value: unknown;
 };
 
-/** Kind and header; null when the frame is not one of ours. */
+/** Returns null for a malformed frame. */
 export function decodeFrame(bytes: Uint8Array, start: number, length: number): Header | null {
   const payloadStart = payloadStartOf(bytes, start, length);
   if (payloadStart === -1) return null;
-  // Nobody is trusted before the hello, and few after it.
+  // The bytes are untrusted, so use the validating reader.
   const header = new WireReader(bytes, start + FRAME_PREFIX_BYTES, payloadStart);
   const value = header.value();
   return header.isWhole ? { kind: bytes[start] as number, value } : null;
 }
 
-/** Behind the header; -1 when the frame is shorter than it says. */
+/** The position after the header, or -1 if the frame is truncated. */
 export function payloadStartOf(bytes: Uint8Array, start: number, length: number): number {
   if (length < FRAME_PREFIX_BYTES) return -1;
   const headerBytes = readUint32(bytes, start + 1);
@@ -127,7 +128,7 @@ export function payloadStartOf(bytes: Uint8Array, start: number, length: number)
   return isWhole ? start + FRAME_PREFIX_BYTES + headerBytes : -1;
 }
 
-/** A frame without payload, length in front, ready for a socket. */
+/** Encodes a frame without payload, including its length prefix. */
 export function encodeFrame(kind: number, value: unknown): Buffer {
   const header = packr.pack(value);
   const frame = Buffer.allocUnsafe(FRAME_HEAD_BYTES + header.length);
@@ -136,7 +137,10 @@ export function encodeFrame(kind: number, value: unknown): Buffer {
   return frame;
 }
 
-/** Fills the first bytes of a frame that ends with its header; the payload follows it. */
+/**
+ * Fills in the lengths and the kind. `frame` ends with the header, and the payload is sent after
+ * it.
+ */
 export function writeFrameHead(frame: Uint8Array, kind: number, payloadBytes: number): void {
   writeUint32(frame, frame.length - 4 + payloadBytes, 0);
   frame[4] = kind;
@@ -171,7 +175,7 @@ export function encodeBeat({ groups, sum, isLost }: Beat): Buffer {
   return frame;
 }
 
-/** The beat that a frame is; null when it is another one. */
+/** Returns null unless the frame is a valid heartbeat. */
 export function decodeBeat(bytes: Uint8Array, start: number, length: number): Beat | null {
   const last = bytes[start + BEAT_BYTES - 1];
   if (length !== BEAT_BYTES || bytes[start] !== FRAME_BEAT || (last !== 0 && last !== 1)) {
@@ -181,7 +185,7 @@ export function decodeBeat(bytes: Uint8Array, start: number, length: number): Be
   return { groups, sum: readUint32(bytes, start + 5), isLost: last === 1 };
 }
 
-/** The hello that a frame body holds, or why it holds none. */
+/** Decodes a greeting, or returns the reason to refuse it. */
 export function acceptHello(
   bytes: Uint8Array,
   start: number,
@@ -199,7 +203,7 @@ export function acceptHello(
     : 'other-version';
 }
 
-/** The hello in a welcome's header, or why it is none. */
+/** Validates a decoded hello or welcome, or returns the reason to refuse it. */
 export function toHello(value: unknown): PeerHello | RefusalReason {
   if (typeof value !== 'object' || value === null) return 'not-a-peer';
   const fields = value as Record<string, unknown>;
@@ -214,20 +218,20 @@ export function toHello(value: unknown): PeerHello | RefusalReason {
     isText(incarnation) &&
     isShard(shard) &&
     isCount(shards);
-  // A version that this build does not know may say the rest in another way.
+  // An unknown version may use different fields.
   const isOther = commonVersion(versions, PEER_VERSIONS) === null;
   if (!isSound) return isOther ? 'other-version' : 'not-a-peer';
   return { versions, clusterId, nodeId, directoryId, incarnation, shard, shards };
 }
 
-/** Why a node refuses a greeting; null when it is welcome. */
+/** The reason to refuse a greeting, or null to accept it. */
 export function refusalOf(greeting: Greeting, self: PeerHello): RefusalReason | null {
   if (commonVersion(greeting.versions, self.versions) === null) return 'other-version';
   if (greeting.nodeId === self.nodeId) return 'same-node';
   if (greeting.toNode !== self.nodeId) return 'other-node';
   if (isOtherCluster(greeting.clusterId, self.clusterId)) return 'other-cluster';
   if (greeting.toShard >= self.shards) return 'no-such-shard';
-  // Control planes speak to each other, shards to shards.
+  // Main threads link only to main threads, and shards only to shards.
   const isPair = (greeting.shard === MAIN_SHARD) === (greeting.toShard === MAIN_SHARD);
   return isPair ? null : 'no-such-shard';
 }

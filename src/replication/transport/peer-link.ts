@@ -1,8 +1,7 @@
 /**
- * One link: this thread's connection to one shard of another node. It greets, gathers what a turn
- * has to say and sends it as one frame. Bytes of batches are handed to the socket layer as file
- * ranges, so nothing waits here for a slow peer: above its bound the link refuses, and Raft reads
- * again from the log. Shard thread (main thread for the control plane's links).
+ * This thread's connection to one shard of another node. It collects the messages of a loop
+ * iteration and sends them as one frame. Batches go to the socket layer as file ranges, so a slow
+ * peer costs no memory here: a full link refuses messages, and Raft rereads them from the log.
  *
  *   idle ──dial──▶ connecting ──opened──▶ greeting ──welcome──▶ up
  *    ▲                 └──────── closed, refused, silent ─────────┘
@@ -22,9 +21,9 @@ import { TurnWriter } from './turn-writer.js';
 
 export type LinkState = 'idle' | 'connecting' | 'greeting' | 'up';
 
-/** Small messages still pass when the bound for batches is reached. */
+/** Headroom for small messages once the limit for batches is reached. */
 const SMALL_BYTES_MAX = 1024 * 1024;
-/** A frame goes out before the turn ends when its batches reach this size. */
+/** A frame of this size is sent without waiting for the end of the iteration. */
 const FRAME_PAYLOAD_MAX = 2 * 1024 * 1024;
 
 export class PeerLink {
@@ -35,27 +34,26 @@ export class PeerLink {
   connId = -1;
   /** Where the connection was dialed; null on the accepting side. */
   dialed: { readonly address: string; readonly port: number } | null = null;
-  /** Who answered; null before that. */
+  /** Null until the handshake completes. */
   peer: PeerHello | null = null;
-  /** Of the protocol, as both ends know it; good while the link is up. */
+  /** The negotiated protocol version. Valid while the link is up. */
   version = PEER_VERSIONS.lowest;
-  /** Why the other node would have no link, the last time it was asked. */
+  /** Why the peer refused the last attempt. */
   refusal: RefusalReason | null = null;
-  /** While it is up: what was heard and said lately. */
   readonly pulse: LinkPulse;
   /** Ticks since the dial. */
   greetTicks = 0;
   /** Dials since the link was last up, and ticks until the next one. */
   attempts = 0;
   waitTicks = 0;
-  /** Something was refused because of the bound: its sender wants to hear when there is room. */
+  /** A message was refused, so the handler must be notified when the link is writable again. */
   hasRefused = false;
-  /** Groups that the peer has numbered on this connection. */
+  /** The partition aliases that the peer assigned on this connection. */
   readonly heard = new HeardGroups();
   readonly #frame = new TurnWriter();
   #ranges: LogRange[] = [];
   #rangeBytes = 0;
-  /** What had come of an unfinished frame at the last look. */
+  /** The received size of an incomplete frame at the last tick. */
   #heldBytes = 0;
 
   constructor(nodeId: NodeId, shard: number, knobs: PulseKnobs) {
@@ -72,7 +70,7 @@ export class PeerLink {
     return linkKey(this.nodeId, this.shard);
   }
 
-  /** Takes a message for the next frame; false when the bound is reached. */
+  /** Adds a message to the next frame. Returns false if the link is full. */
   queueRaft(
     sockets: Sockets,
     bytesMax: number,
@@ -98,19 +96,22 @@ export class PeerLink {
     return true;
   }
 
-  /** Sends what was gathered as one frame. */
+  /** Sends the queued messages as one frame. */
   flush(sockets: Sockets): void {
     if (!this.#frame.isEmpty) this.#send(sockets);
   }
 
-  /** "I am here", behind what was gathered before. */
+  /** Sends a heartbeat after the queued messages. */
   beat(sockets: Sockets, beat: Beat): void {
     this.flush(sockets);
     sockets.write(this.connId, encodeBeat(beat));
     this.pulse.beaten();
   }
 
-  /** A large frame may take longer than a silence may: each part of it says that the peer lives. */
+  /**
+   * A large frame can take longer than the suspicion timeout, so partial progress counts as
+   * liveness.
+   */
   hearPart(sockets: Sockets): void {
     const bytes = sockets.heldBytes(this.connId);
     if (bytes > this.#heldBytes) this.pulse.heard();
@@ -121,7 +122,9 @@ export class PeerLink {
     return this.hasRefused && sockets.outboundBytes(this.connId) <= bytesMax / 2;
   }
 
-  /** The connection is gone: what was gathered for it is lost, as messages may be. */
+  /**
+   * Resets the link after its connection closed. Queued messages are dropped, which Raft tolerates.
+   */
   forget(): void {
     this.state = 'idle';
     this.connId = -1;
@@ -133,7 +136,6 @@ export class PeerLink {
     this.#clear();
   }
 
-  /** What the next frame holds so far. */
   get #gatheredBytes(): number {
     return this.#frame.byteLength + this.#rangeBytes;
   }
@@ -147,7 +149,7 @@ export class PeerLink {
   }
 
   #send(sockets: Sockets): void {
-    assert(this.state === 'up', 'only a greeted link carries turns', { state: this.state });
+    assert(this.state === 'up', 'frames are sent only on a link that is up', { state: this.state });
     sockets.write(this.connId, this.#frame.end(this.#rangeBytes));
     for (const { fd, filePosition, length, readWaiting } of this.#ranges) {
       const bytes = readWaiting();

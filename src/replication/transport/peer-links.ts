@@ -1,8 +1,8 @@
 /**
- * All links of one thread. One promise: between this shard and a shard of another node stands at
- * most one link, the node with the larger id dials it again and again, and nothing that an older
- * connection of a peer said is heard after a newer one was welcomed. A closed socket is told at
- * once: that is how a killed leader is noticed. Owner's thread.
+ * The peer links of one thread. There is at most one link to each shard of another node, and the
+ * node with the higher id dials and redials it. Once a new connection is accepted, nothing more is
+ * delivered from the old one. A closed socket is reported immediately, which is how a killed leader
+ * is detected.
  */
 import { assert } from '../../base/assert.js';
 import { type GroupKey, METADATA_GROUP } from '../../base/group.js';
@@ -39,7 +39,7 @@ import { RpcChannels } from './rpc-channels.js';
 import type { RpcSession } from './rpc-session.js';
 import { StallChannels } from './stall-channels.js';
 
-/** Main threads have one group, and it speaks all the time. */
+/** The metadata group, the only one on a main thread, never quiesces. */
 const NO_GROUPS: Beat = { groups: 0, sum: 0, isLost: false };
 
 export type LinkStatus = {
@@ -48,7 +48,7 @@ export type LinkStatus = {
   readonly state: LinkState;
   readonly refusal: RefusalReason | null;
   readonly peer: PeerHello | null;
-  /** Of the protocol, while the link is up. */
+  /** The negotiated protocol version. Valid while the link is up. */
   readonly version: number;
 };
 
@@ -86,7 +86,7 @@ export class PeerLinks implements PeerTransport {
     });
   }
 
-  /** The cluster got its id, or this node adopted it: from now on other clusters are refused. */
+  /** From now on, closes and refuses links to other clusters. */
   setClusterId(clusterId: string): void {
     this.#self = { ...this.#self, clusterId };
     for (const link of this.#links.values()) {
@@ -104,7 +104,7 @@ export class PeerLinks implements PeerTransport {
     }
   }
 
-  /** Whom to keep links with; links to others are closed. */
+  /** Links to nodes that are not listed are closed. */
   setPeers(peers: readonly PeerAddress[]): void {
     this.#peers.clear();
     for (const peer of peers) {
@@ -121,21 +121,21 @@ export class PeerLinks implements PeerTransport {
   send(to: NodeId, group: GroupKey, message: RaftMessage, ranges: readonly LogRange[]): boolean {
     const link = this.#linkFor(to, group);
     if (link === undefined || link.peer === null) return false;
-    // Another directory than the one that votes: a stranger gets nothing.
+    // The node runs on a different directory than the voter, so it has not been admitted.
     if (link.peer.directoryId !== message.to.directoryId) return false;
     const { sockets, knobs } = this.#options;
     return link.queueRaft(sockets, knobs.outboundBytesMax, group, message, ranges);
   }
 
   /**
-   * Any plain value; false when the link is down or over its bound. `bytes`: about how many the
-   * message takes where it is not small.
+   * Sends any plain value. `bytes` is the approximate size of a large one. Returns false if the
+   * link is down or full.
    */
   sendControl(to: NodeId, message: unknown, bytes = 0): boolean {
     const { sockets, knobs, wantTurn } = this.#options;
     const main = this.#links.get(linkKey(to, MAIN_SHARD));
     const isQueued = main?.queueControl(sockets, knobs.outboundBytesMax, message, bytes) ?? false;
-    // A call of another thread comes outside of a turn: it is not to wait for a tick.
+    // A call from another thread arrives outside a socket iteration and must not wait for a tick.
     if (isQueued) wantTurn();
     return isQueued;
   }
@@ -154,26 +154,26 @@ export class PeerLinks implements PeerTransport {
     return this.linked().has(nodeId);
   }
 
-  /** All links stand. */
+  /** Whether every link is up. */
   get isWhole(): boolean {
     return [...this.#links.values()].every(({ state }) => state === 'up');
   }
 
-  /** Nodes that a link stands to. */
+  /** The nodes with at least one link up. */
   linked(): ReadonlySet<NodeId> {
     const up = [...this.#links.values()].filter(({ state }) => state === 'up');
     return new Set(up.map(({ nodeId }) => nodeId));
   }
 
-  /** The link for a group stands and is not silent. */
+  /** Whether the partition's link to the node is up and not suspected. */
   isLive(nodeId: NodeId, group: GroupKey): boolean {
     const link = this.#linkFor(nodeId, group);
     return link !== undefined && link.state === 'up' && !link.pulse.isSuspected;
   }
 
   /**
-   * Whether every linked peer was sent stall notices throughout a gap that has just ended, and so
-   * had no reason to elect another leader. False if the whole process was paused.
+   * Whether every linked peer was sent stall notices throughout the pause that has just ended, and
+   * so had no reason to elect another leader. False if the whole process was paused.
    */
   wasStallAnnounced(gapMs: number, tickMs: number): boolean {
     const stalls = this.#stalls;
@@ -184,7 +184,7 @@ export class PeerLinks implements PeerTransport {
     return up.every((link) => stalls.covers(link));
   }
 
-  /** Which shard of another node has a group. */
+  /** The shard that owns the partition on another node. */
   shardAt(nodeId: NodeId, { topicId, partition }: GroupKey): number {
     return shardOf(topicId, partition, Math.max(1, this.#peers.get(nodeId)?.shards ?? 1));
   }
@@ -196,13 +196,15 @@ export class PeerLinks implements PeerTransport {
     });
   }
 
-  /** Ends a turn: one frame per link. Call it before anything closes files again. */
+  /**
+   * Sends what this loop iteration queued. Call it before closing files that queued ranges refer
+   * to.
+   */
   flush(): void {
     for (const link of this.#byConnection.values()) link.flush(this.#options.sockets);
     this.#rpc?.flush();
   }
 
-  /** Whether an event of the socket layer is one of these links'. */
   owns(connId: ConnectionId): boolean {
     return (
       this.#byConnection.has(connId) ||
@@ -211,12 +213,12 @@ export class PeerLinks implements PeerTransport {
     );
   }
 
-  /** A greeted connection from another thread of this process (or of this one, see below). */
+  /** Takes over a connection whose greeting was read by another thread. */
   adopt(fd: number, greeting: Greeting, leftover?: Uint8Array): void {
     this.accept(this.#options.sockets.adopt(fd, leftover), greeting);
   }
 
-  /** A connection of this layer whose hello was read: welcomes or refuses it. */
+  /** Accepts or refuses a connection whose greeting has been read. */
   accept(connId: ConnectionId, greeting: Greeting): void {
     const { sockets, knobs } = this.#options;
     const reason = this.#isClosed ? 'closing' : this.#refusalOf(greeting);
@@ -280,7 +282,7 @@ export class PeerLinks implements PeerTransport {
     if (link !== undefined) this.#maybeReady(link);
   }
 
-  /** Every tick of the thread: dials, beats, and gives up what is silent. */
+  /** Dials, sends heartbeats and closes silent links. */
   tick(): void {
     this.#stalls?.tick(this.#links.values());
     this.#rpc?.tick(this.#links.values());
@@ -329,7 +331,7 @@ export class PeerLinks implements PeerTransport {
     else this.#options.sockets.close(connId);
   }
 
-  /** The larger id dials. Two shard counts need links only between shards that share partitions. */
+  /** The higher node id dials. Only shards that can own the same partition are linked. */
   #ensureLinks(peer: PeerAddress): void {
     const { nodeId, shard, shards } = this.#self;
     if (shard === MAIN_SHARD) return void this.#link(peer.nodeId, MAIN_SHARD);
@@ -401,7 +403,7 @@ export class PeerLinks implements PeerTransport {
   #welcome(link: PeerLink, peer: PeerHello): void {
     const { versions, clusterId, nodeId, directoryId, incarnation, shard, shards } = peer;
     const version = commonVersion(versions, this.#self.versions);
-    assert(version !== null, 'who is welcome speaks a version that this end knows', versions);
+    assert(version !== null, 'an accepted peer has a common version', versions);
     link.version = version;
     link.peer = { versions, clusterId, nodeId, directoryId, incarnation, shard, shards };
     link.state = 'up';
@@ -415,8 +417,8 @@ export class PeerLinks implements PeerTransport {
   }
 
   /**
-   * A node came back with another number of shards, or came to the cluster after this one had
-   * started: the larger id dials, so its address is not needed here.
+   * Handles a node that restarted with a different shard count or joined later. A node that is
+   * unknown here has dialed in, so its address is not needed.
    */
   #noteShards(nodeId: NodeId, shards: number): void {
     const known = this.#peers.get(nodeId) ?? { nodeId, host: '', port: 0, shards: 0 };
@@ -429,7 +431,7 @@ export class PeerLinks implements PeerTransport {
   #onTurn(link: PeerLink, turn: TurnFrame): string | null {
     const { peer, version, heard } = link;
     assert(peer !== null, 'a link that is up knows its peer');
-    // A handler may close the link, or a newer connection may replace it, in the middle of a turn.
+    // A handler may close or replace the connection in the middle of the frame.
     const isCurrent = (): boolean => link.peer === peer;
     const ends = { peer, self: this.#self, version, heard };
     return readTurn(turn, ends, this.#options.handler, isCurrent);
@@ -447,14 +449,14 @@ export class PeerLinks implements PeerTransport {
     if (reason !== null) return reason;
     if (this.#lostDirectories.has(greeting.directoryId)) return 'lost-directory';
     if (greeting.toShard !== this.#self.shard) return 'no-such-shard';
-    // Only one side dials, or two connections would push each other out for ever.
+    // If both sides dialed, their connections would keep replacing each other.
     if (greeting.nodeId < this.#self.nodeId) return 'other-node';
     return this.#isTwin(greeting) ? 'copied-directory' : null;
   }
 
   /**
-   * A process that has ended leaves a closed link, or a silent one. While it is heard, another one
-   * with its identity could vote a second time.
+   * Detects a second process with the identity of a live peer, which could vote twice. After a real
+   * restart, the old link is closed or silent.
    */
   #isTwin({ nodeId, shard, incarnation }: Greeting): boolean {
     const link = this.#links.get(linkKey(nodeId, shard));
@@ -464,7 +466,7 @@ export class PeerLinks implements PeerTransport {
 
   #linkFor(nodeId: NodeId, group: GroupKey): PeerLink | undefined {
     if (this.#self.shard === MAIN_SHARD) return this.#links.get(linkKey(nodeId, MAIN_SHARD));
-    assert(group.topicId !== METADATA_GROUP.topicId, 'the metadata group speaks on main links');
+    assert(group.topicId !== METADATA_GROUP.topicId, 'the metadata group uses main thread links');
     const shards = this.#peers.get(nodeId)?.shards ?? 0;
     if (shards === 0) return undefined;
     return this.#links.get(linkKey(nodeId, shardOf(group.topicId, group.partition, shards)));

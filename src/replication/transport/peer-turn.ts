@@ -1,6 +1,6 @@
 /**
- * Takes a turn frame apart: the messages of one turn of the other side, each with the place of its
- * batches in the payload. Foreign bytes become a fault in words. Pure but for the handler.
+ * Parses a turn frame into its messages and the positions of their batches in the payload.
+ * Malformed input never throws.
  */
 import type { GroupKey, VoterId } from '../../base/group.js';
 import type { NodeId } from '../../base/units.js';
@@ -10,7 +10,7 @@ import { FRAME_PREFIX_BYTES, type PeerHello, payloadStartOf } from './peer-frame
 import { payloadBytes, readMessage } from './raft-wire.js';
 import { WireReader } from './wire-reader.js';
 
-/** A frame of kind turn, without the length in front. */
+/** A turn frame without its length prefix. */
 export type TurnFrame = {
   readonly bytes: Uint8Array;
   readonly start: number;
@@ -18,12 +18,12 @@ export type TurnFrame = {
 };
 
 export type TurnHandler = {
-  /** `bytes` are good for the call only; the payload of an append begins at `start`. */
+  /** `bytes` is valid only during the call. The payload of an append begins at `start`. */
   onMessage(group: GroupKey, message: RaftMessage, bytes: Uint8Array, start: number): void;
   onControl?(from: NodeId, message: unknown): void;
 };
 
-/** Both ends of a connection, its version, and what the other one has told of groups on it. */
+/** The connection state needed to decode a frame. */
 export type TurnEnds = {
   readonly peer: PeerHello;
   readonly self: PeerHello;
@@ -31,13 +31,12 @@ export type TurnEnds = {
   readonly heard: HeardGroups;
 };
 
-/** The same for all messages of a turn. */
+/** Shared by all messages of a frame. */
 type Link = Pick<TurnEnds, 'version' | 'heard'> & { readonly from: VoterId; readonly to: VoterId };
 
-/** A message of Raft and what it is about. */
 type Said = { readonly group: GroupKey; readonly message: RaftMessage };
 
-/** Hands out what is in the turn as long as `isCurrent`; returns what is wrong with it, or null. */
+/** Delivers the frame's messages while `isCurrent`. Returns a description of a fault, or null. */
 export function readTurn(
   { bytes, start, length }: TurnFrame,
   ends: TurnEnds,
@@ -64,16 +63,16 @@ export function readTurn(
       continue;
     }
     const byteLength = payloadBytes(said.message);
-    if (byteLength > end - at) return 'payload shorter than promised';
+    if (byteLength > end - at) return 'payload shorter than declared';
     handler.onMessage(said.group, said.message, bytes, at);
     at += byteLength;
   }
   from.end(outer);
   if (!from.isWhole) return 'malformed message';
-  return at === end || !isCurrent() ? null : 'payload longer than promised';
+  return at === end || !isCurrent() ? null : 'payload longer than declared';
 }
 
-/** `[number, message]`, or `[topicId, partition, message]` and perhaps the number from now on. */
+/** Reads `[alias, message]`, or `[topicId, partition, message]` with an optional new alias. */
 function readSaid(reader: WireReader, { from, to, version, heard }: Link): Said | null {
   const isShort = reader.left === 2;
   const group = isShort

@@ -1,14 +1,14 @@
 /**
- * Versions of the protocol between nodes. While a cluster is upgraded node by node, two builds talk
- * to each other: each end of a link says which versions it knows, and the link speaks the highest
- * that both do. Whoever writes something new asks the link's version first. Pure.
+ * Versions of the peer protocol. Each end of a link announces a range, and the link uses the
+ * highest common version, which makes rolling upgrades possible. Check the link's version before
+ * sending anything new. Pure.
  *
- *     3   groups that go quiet, and beats that name them
- *     4   voters in appends and in snapshots
- *     5   further connections beside a link, named by `channel` in the greeting
+ *     3   quiescent partitions, and their digest in heartbeats
+ *     4   voters in appends and snapshots
+ *     5   stall and RPC connections beside a link, named by `channel` in the greeting
  *
- * In a hello `version` is the lowest one and `versionMax` the highest. Builds that know version 3
- * only look at the first, and write no second.
+ * In a hello, `version` is the lowest version and `versionMax` the highest. Builds that only
+ * support version 3 neither read nor write `versionMax`.
  */
 
 /** Both inclusive; `lowest <= highest`. */
@@ -19,16 +19,18 @@ export const VERSION_WITH_VOTERS = 4;
 /** From this version on, a greeting may name a channel. */
 export const VERSION_WITH_CHANNELS = 5;
 
-/** What this build speaks. The lowest one goes up when nobody upgrades from its builds any more. */
+/**
+ * The versions of this build. Raise `lowest` only when upgrades from it are no longer supported.
+ */
 export const PEER_VERSIONS: VersionRange = { lowest: 3, highest: VERSION_WITH_CHANNELS };
 
-/** What a link between two ends speaks; null when they have no version in common. */
+/** The highest version in both ranges, or null. */
 export function commonVersion(a: VersionRange, b: VersionRange): number | null {
   const highest = Math.min(a.highest, b.highest);
   return highest >= Math.max(a.lowest, b.lowest) ? highest : null;
 }
 
-/** The range in the fields of a hello; null when it names none. */
+/** Reads the range from a hello. Null if it is missing or invalid. */
 export function toVersions(fields: Readonly<Record<string, unknown>>): VersionRange | null {
   const { version: lowest, versionMax: highest = lowest } = fields;
   const isRange = isVersion(lowest) && isVersion(highest) && lowest <= highest;

@@ -1,7 +1,6 @@
 /**
- * Raft messages ⇄ lists of plain values in msgpack. The two ends of a link know who they are, so
- * `from` and `to` are not repeated; the link adds them from its handshake. Both sides are told the
- * version of the link (peer-version.ts), and write and read the form that belongs to it. Pure.
+ * Encodes Raft messages as msgpack arrays. `from` and `to` are omitted, because the link knows them
+ * from its handshake. The layout depends on the link's version (peer-version.ts). Pure.
  *
  *     [kind, term, fields of the kind …]     position = offset, marks     slices = count, slice …
  */
@@ -39,7 +38,7 @@ export function writeMessage(out: WireWriter, message: RaftMessage, _version: nu
   out.end();
 }
 
-/** Null when what comes next is no message; values that belong to none are refused, too. */
+/** Returns null for a malformed message, including one with extra values. */
 export function readMessage(
   from: WireReader,
   sender: VoterId,
@@ -58,7 +57,7 @@ export function readMessage(
   return from.isFaulty ? null : message;
 }
 
-/** Bytes of batches that travel behind the header for this message. */
+/** The size of the batches that follow the frame header for this message. */
 export function payloadBytes(message: RaftMessage): number {
   if (message.type !== 'append') return 0;
   let bytes = 0;
@@ -239,7 +238,7 @@ function writeMark(out: WireWriter, mark: Mark): void {
 
 function readSlices(r: WireReader): Slice[] {
   const slices: Slice[] = [];
-  // A promised count without values ends with them.
+  // The count is untrusted, so stop when the values run out.
   for (let left = r.integer(0); left > 0 && !r.isFaulty; left--) slices.push(readSlice(r));
   return slices;
 }

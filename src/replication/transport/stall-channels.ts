@@ -1,9 +1,9 @@
 /**
- * Tells a blocked thread from a dead one. Beside each peer link runs a second connection, on which
- * a native thread sends stall notices while the link's own thread is blocked. The link cannot
- * carry them, because it may be blocked in the middle of a frame.
+ * Distinguishes a blocked thread from a dead one. Each peer link has an extra connection, on which
+ * a native thread sends stall notices while the link's own thread is blocked. The link cannot carry
+ * them, because it may be blocked in the middle of a frame.
  *
- * A channel lives and dies with its link, is dialed by the same side, and affects liveness only.
+ * A channel is dialed by the same side as its link, is closed with it, and affects liveness only.
  * Runs on the thread that owns the links.
  */
 import type { ConnectionId, Sockets } from '../../native/sockets.js';
@@ -34,7 +34,7 @@ export class StallChannels {
   readonly #byLink = new Map<PeerLink, Channel>();
   readonly #byConnection = new Map<ConnectionId, Channel>();
   #ticks = 0;
-  /** What the beacon reported on the last two ticks, which may belong to one turn. */
+  /** The beacon's reports from the last two ticks, which may fall in one loop iteration. */
   readonly #silencesMs = [0, 0];
 
   constructor(options: StallChannelsOptions) {
@@ -50,7 +50,7 @@ export class StallChannels {
     return typeof this.#byLink.get(link)?.beaconKey === 'number';
   }
 
-  /** The longest time, since the previous turn began, in which not even the beacon ran. */
+  /** The longest time since the previous iteration began in which not even the beacon ran. */
   recentSilenceMs(): number {
     return Math.max(this.#options.beacon.touch(), ...this.#silencesMs);
   }

@@ -1,6 +1,6 @@
 /**
- * Puts a turn frame together (peer-frame.ts) while the turn goes on: what each message says is
- * written at once, and its group is named as short as the other end knows it. Thread: its owner's.
+ * Builds a turn frame (peer-frame.ts) during a loop iteration. Each message is encoded immediately,
+ * with its partition's alias if the peer knows it.
  */
 import type { GroupKey } from '../../base/group.js';
 import type { RaftMessage } from '../../raft/messages.js';
@@ -18,7 +18,7 @@ export class TurnWriter {
     return this.#isEmpty;
   }
 
-  /** Written so far; 0 when there is nothing to say. */
+  /** 0 if the frame has no message. */
   get byteLength(): number {
     return this.#isEmpty ? 0 : this.#out.length;
   }
@@ -45,7 +45,9 @@ export class TurnWriter {
     out.end();
   }
 
-  /** The frame but for its payload, length in front; good until the next turn begins. */
+  /**
+   * Returns the frame with its length prefix but without the payload. Valid until the next message.
+   */
   end(payloadBytes: number): Uint8Array {
     this.#out.end();
     const { bytes } = this.#out;
@@ -54,7 +56,7 @@ export class TurnWriter {
     return bytes;
   }
 
-  /** The connection is gone, with what it was told. */
+  /** Discards the frame and the aliases when the connection closes. */
   forget(): void {
     this.#isEmpty = true;
     this.#told.clear();

@@ -1,7 +1,7 @@
 /**
- * Takes plain msgpack that a peer sent value by value, in the order in which it must have been
- * written. Promise: never a throw and never more work than there are bytes; from the first value
- * that is another one than was asked for, or lacks, everything is a fault. Thread: its owner's.
+ * Reads untrusted msgpack one value at a time, in the order that the caller expects. It never
+ * throws, and its work is linear in the input. After a missing or mistyped value, every further
+ * read fails.
  */
 import { Packr } from 'msgpackr/pack';
 import { asBuffer } from '../../base/as-buffer.js';
@@ -15,11 +15,11 @@ export class WireReader {
   readonly #bytes: Buffer;
   readonly #end: number;
   #at: number;
-  /** Values still to come in the list that is open. */
+  /** Values remaining in the current array. */
   #left = 1;
   #isFaulty = false;
 
-  /** One value lies in [start, end). */
+  /** [start, end) must hold exactly one value. */
   constructor(bytes: Uint8Array, start: number, end: number) {
     this.#bytes = Buffer.isBuffer(bytes) ? bytes : asBuffer(bytes);
     this.#at = start;
@@ -30,22 +30,22 @@ export class WireReader {
     return this.#isFaulty;
   }
 
-  /** The one value was read, without a fault, and nothing lies behind it. */
+  /** Whether the value was read without a fault or trailing bytes. */
   get isWhole(): boolean {
     return !this.#isFaulty && this.#left === 0 && this.#at === this.#end;
   }
 
-  /** The open list holds no more values. */
+  /** Whether the current array is exhausted. */
   get isAtEnd(): boolean {
     return this.#left === 0;
   }
 
-  /** Values still to come in the open list. */
+  /** Values remaining in the current array. */
   get left(): number {
     return this.#left;
   }
 
-  /** Opens the list that comes next; returns what its {@link end} wants to have. */
+  /** Enters an array. Pass the result to {@link end}. */
   begin(): number {
     const token = this.#token();
     const outer = this.#left;
@@ -56,7 +56,7 @@ export class WireReader {
     return outer;
   }
 
-  /** Whoever wrote the open list wrote nothing that was not asked for. */
+  /** Leaves the array. Unread values are a fault. */
   end(outer: number): void {
     if (this.#left !== 0) this.fail();
     else this.#left = outer;
@@ -83,14 +83,14 @@ export class WireReader {
     return this.#isFaulty ? '' : this.#bytes.toString('utf8', at, at + length);
   }
 
-  /** Bytes of the frame itself, not a copy. */
+  /** A view of the input, not a copy. */
   blob(): Uint8Array {
     const length = this.#sizeOf(this.#token(), 0xc4);
     const at = this.#take(length);
     return this.#isFaulty ? NOTHING : this.#bytes.subarray(at, at + length);
   }
 
-  /** Any plain value, a copy of its own. */
+  /** Any plain value. It shares no memory with the input. */
   value(): unknown {
     const start = this.#at;
     const end = this.#isFaulty ? -1 : plainMsgpackEnd(this.#bytes, start, this.#end);
@@ -113,7 +113,7 @@ export class WireReader {
     this.#at = this.#end;
   }
 
-  /** First byte of the next value of the open list; after a fault one that means nothing. */
+  /** The type byte of the next value, or msgpack's unused byte after a fault. */
   #token(): number {
     if (this.#left === 0 || this.#at >= this.#end) {
       this.fail();
@@ -142,7 +142,7 @@ export class WireReader {
     }
   }
 
-  /** Length behind one of three tokens that follow each other, for 1, 2 and 4 bytes. */
+  /** Reads a length of 1, 2 or 4 bytes, selected by three consecutive type bytes. */
   #sizeOf(token: number, first: number): number {
     if (token >= first && token <= first + 2) return this.#length(1 << (token - first));
     this.fail();

@@ -1,7 +1,6 @@
 /**
- * Plain msgpack, written value by value into one buffer that is used again and again: what links
- * say many times a turn makes no garbage. Promise: any msgpack reader understands it, and takes the
- * numbers for what they were. Thread: its owner's.
+ * Writes standard msgpack one value at a time into a reused buffer, so that frequent messages
+ * allocate nothing.
  *
  *     begin ─▶ integer, flag, text, blob, value, begin … end ─▶ end
  */
@@ -9,18 +8,18 @@ import { Packr } from 'msgpackr/pack';
 import { writeUint32 } from '../../base/int64.js';
 
 const BYTES_MIN = 1 << 10;
-/** A larger buffer is given back when it has been written once. */
+/** A larger buffer is released after one use. */
 const BYTES_KEPT_MAX = 64 << 10;
-/** Token and length of a list or of bytes, at most. */
+/** The type byte and length of an array, string or binary value. */
 const HEAD_BYTES_MAX = 5;
 const packr = new Packr({ useRecords: false });
 
 export class WireWriter {
-  /** The first bytes are left to the owner. */
+  /** The bytes before this position are reserved for the caller's header. */
   readonly #startsAt: number;
   #bytes = Buffer.allocUnsafeSlow(BYTES_MIN);
   #length: number;
-  /** Values so far of the list that is open, and of those around it. */
+  /** The number of values in the current array. #outer is the stack of enclosing arrays. */
   #count = 0;
   readonly #outer: number[] = [];
 
@@ -29,7 +28,7 @@ export class WireWriter {
     this.#length = startsAt;
   }
 
-  /** What was written, and the owner's bytes before it. Good until the next call. */
+  /** The output, including the reserved bytes. Valid until the next call. */
   get bytes(): Uint8Array {
     return this.#bytes.subarray(0, this.#length);
   }
@@ -42,11 +41,11 @@ export class WireWriter {
     if (this.#bytes.length > BYTES_KEPT_MAX) this.#bytes = Buffer.allocUnsafeSlow(BYTES_MIN);
     this.#length = this.#startsAt;
     this.#count = 0;
-    // Nothing is open but where a connection ended in the middle, and to say so is not cheap.
+    // Setting the length is slow, and only needed if a connection closed in the middle of a frame.
     if (this.#outer.length > 0) this.#outer.length = 0;
   }
 
-  /** Opens a list; its length is known at its {@link end}. */
+  /** Opens an array. {@link end} fills in its length. */
   begin(): void {
     this.#outer.push(this.#count + 1, this.#length);
     const at = this.#take(HEAD_BYTES_MAX);
@@ -104,7 +103,7 @@ export class WireWriter {
     this.#bytes.set(packed, at);
   }
 
-  /** Token and length; returns where that many bytes belong. */
+  /** Writes the type byte and length, and returns the position of the contents. */
   #head(token: number, length: number): number {
     const at = this.#take(HEAD_BYTES_MAX + length);
     this.#bytes[at] = token;
