@@ -219,7 +219,11 @@ export function setMaxTimestamp(batch: Uint8Array, timestamp: WallMs, crc: Check
 }
 
 /** Overwrites the header's producer fields and updates the checksum. */
-export function setProducer(batch: Uint8Array, producer: Pick<BatchHeader, 'producerId' | 'producerEpoch' | 'baseSequence'>, crc: Checksum): void {
+export function setProducer(
+  batch: Uint8Array,
+  producer: Pick<BatchHeader, 'producerId' | 'producerEpoch' | 'baseSequence'>,
+  crc: Checksum,
+): void {
   writeInt64(batch, producer.producerId, AT_PRODUCER_ID);
   batch[AT_PRODUCER_EPOCH] = producer.producerEpoch >> 8;
   batch[AT_PRODUCER_EPOCH + 1] = producer.producerEpoch;

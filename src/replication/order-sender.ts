@@ -139,7 +139,9 @@ export class OrderSender {
 
   #sendChunk(order: Order & { kind: 'chunk' }): void {
     const captured = this.#captured?.get(order.to.nodeId);
-    assert(captured !== undefined, 'a snapshot is captured before it is sent', { to: order.to.nodeId });
+    assert(captured !== undefined, 'a snapshot is captured before it is sent', {
+      to: order.to.nodeId,
+    });
     const bytes = captured.bytes.subarray(order.start, order.end);
     const message = this.#raft.snapshotMessage(order.to, order.start, bytes);
     const { transport, group } = this.#options;

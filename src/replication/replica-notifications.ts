@@ -56,14 +56,21 @@ export class Applied {
 
   /** A snapshot replaced the log: everything below `to` is committed, and in the snapshot. */
   resetTo(to: Position): void {
-    assert(comparePositions(this.#position, to) <= 0, 'a snapshot is not behind the commit position', { to });
+    assert(
+      comparePositions(this.#position, to) <= 0,
+      'a snapshot is not behind the commit position',
+      { to },
+    );
     this.#position = to;
     this.#events.onReset();
   }
 
   advance(commit: Position): void {
     const before = this.#position;
-    assert(comparePositions(before, commit) < 0, 'the commit position increases', { before, commit });
+    assert(comparePositions(before, commit) < 0, 'the commit position increases', {
+      before,
+      commit,
+    });
     this.#position = commit;
     if (commit.marks > before.marks) {
       for (const mark of this.#log.marksBetween(before, commit)) this.#events.onMarkCommitted(mark);

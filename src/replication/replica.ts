@@ -168,10 +168,14 @@ export class Replica {
     if (this.#raft.hasWrites) this.#guard(() => this.#workOff());
     if (!this.mayAppend) throw new LograftError('NOT_LEADER', 'this replica is not the leader');
     const baseOffset = this.#raft.end.offset;
-    assert(isSamePosition(this.#log.logEnd, this.#raft.end), 'the log and the Raft core have the same end', {
-      log: this.#log.logEnd,
-      core: this.#raft.end,
-    });
+    assert(
+      isSamePosition(this.#log.logEnd, this.#raft.end),
+      'the log and the Raft core have the same end',
+      {
+        log: this.#log.logEnd,
+        core: this.#raft.end,
+      },
+    );
     stampLeader(bytes, start, baseOffset, this.#raft.term);
     try {
       this.#raft.propose(this.#writer.appendBatch(bytes, start, length));

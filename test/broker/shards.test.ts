@@ -100,7 +100,10 @@ test('forwarded HTTP writes are stored once across shard counts and a leader cra
   for (const [p, values] of written.entries()) {
     const { json } = await http.ask(3, `${pathOf(p)}?offset=${values.length - 5}`);
     const records = json['records'] as { value: unknown }[];
-    assert.equal(records.map(({ value }) => Number(value)), values.slice(-5));
+    assert.equal(
+      records.map(({ value }) => Number(value)),
+      values.slice(-5),
+    );
   }
 });
 

@@ -3,7 +3,8 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { electLeadersApi } from '#src/protocol/kafka/messages/elect-leaders.js';
 import { startCluster } from '#src/testing/start-cluster.js';
-
+import { parseAddress } from '../support/kafka-client.js';
+import { KafkaConnection } from '../support/kafka-connection.js';
 import { kafkaOf, until } from './kafka.js';
 
 test('a restarted follower forwards ElectLeaders to the leader', async () => {
@@ -18,7 +19,8 @@ test('a restarted follower forwards ElectLeaders to the leader', async () => {
     await cluster.start(1);
     await cluster.settle();
     assert.is.not(cluster.leaderOf('orders', 0), 1);
-    const connection = await open(cluster.brokers[0] as string);
+    const address = parseAddress(cluster.brokers[0] as string);
+    const connection = await KafkaConnection.open(address, 'elect');
     const request = { electionType: 0, topicPartitions: null, timeoutMs: 5_000 };
     await until('the preferred leader', async () => {
       await connection.request(electLeadersApi, 2, request);

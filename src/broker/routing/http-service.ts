@@ -7,20 +7,16 @@ import { LEADER_NONE, type NodeId } from '../../base/units.js';
 import type { ControlPlane } from '../../control/control-plane.js';
 import { EMPTY_IMAGE } from '../../control/image/image.js';
 import { LeaderTable } from '../../control/image/leader-table.js';
-import { untilLed } from '../../service/leader-retry.js';
 import { recordAt, type RecordAtQuestion } from '../../service/record-at.js';
 import type { LoopMeter } from '../../observability/loop-meter.js';
 import type { ShardCounters } from '../../observability/shard-counters.js';
-import { absentPartition, type ProduceOutcome } from '../../partition/access.js';
 import type { ForwardMessage } from '../../partition/routing/forward-messages.js';
 import type { Forwarding } from '../../partition/routing/forwarding.js';
-import { type HandOverCall, PartitionRouter } from '../../partition/routing/router.js';
 import type { ThreadLink } from '../../partition/routing/thread-link.js';
 import type { BrokerConfig } from '../../config/config.js';
 import { configReader } from '../../config/config-reader.js';
 import { type MainForwarding, startMainForwarding } from './main-forwarding.js';
 import { decide } from '../metadata/decisions.js';
-import type { ForwardedFetch, ForwardedProduce } from '../runtime/thread-messages.js';
 import { handlerSettings } from '../shard/shard-context.js';
 import { Metrics } from '../metrics/metrics.js';
 import type { ShardPool } from '../shard/shard-pool.js';
@@ -59,7 +55,14 @@ export function serveHttp(options: HttpServiceOptions): {
     leaders: () => options.control()?.leaders ?? NO_LEADERS,
   };
   const { nodeId } = options.config;
-  const main = startMainForwarding({ ...known, nodeId, incarnation, clock, shards: shards.links, send });
+  const main = startMainForwarding({
+    ...known,
+    nodeId,
+    incarnation,
+    clock,
+    shards: shards.links,
+    send,
+  });
   const context = httpContext(options, known, main);
   for (const link of shards.links) serveShard(link, context);
   return { forwarding: main.forwarding, backend: context };

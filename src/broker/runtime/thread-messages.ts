@@ -2,15 +2,14 @@
  * Messages between a broker's main thread and its shards. All of them survive structured cloning.
  * Calls have a response; notices have none.
  */
-import type { GroupKey } from '../../base/group.js';
 import type { LogLevel } from '../../base/log-levels.js';
-import type { DirectoryId, NodeId, Offset, TopicId } from '../../base/units.js';
+import type { DirectoryId, NodeId, TopicId } from '../../base/units.js';
 import type { LeaderFact } from '../../control/announcer.js';
 import type { ImageDelta } from '../../control/image/delta.js';
 import type { LeaderEntry } from '../../control/messages.js';
 import type { ControlOp } from '../../control/operations.js';
 import type { NotedRepair } from '../../observability/repairs.js';
-import type { PartitionFacts, ProduceOptions } from '../../partition/access.js';
+import type { PartitionFacts } from '../../partition/access.js';
 import type { ThreadPort } from '../../partition/routing/thread-link.js';
 import type { Greeting } from '../../replication/transport/peer-frame.js';
 import type { PeerAddress } from '../../replication/transport/link-ports.js';

@@ -4,7 +4,7 @@ import { FEATURE_LEVEL_MAX } from '../../control/image/records.js';
 import type { ConfigReader, HandlerSettings, LogDir, ShardBackend } from '../../service/context.js';
 import type { BatchSearch } from '../../service/record-at.js';
 import type { ShardCounters } from '../../observability/shard-counters.js';
-import type { HandOverCall, PartitionRouter } from '../../partition/routing/router.js';
+import type { PartitionRouter } from '../../partition/routing/router.js';
 import type { ThreadLink } from '../../partition/routing/thread-link.js';
 import type { BrokerConfig } from '../../config/config.js';
 import type { ClusterNews } from './cluster-news.js';

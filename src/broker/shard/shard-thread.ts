@@ -4,7 +4,6 @@
  * and sends once for all of it. What this thread owns is closed here and nowhere else.
  */
 import type { AlarmClock, CallOff } from '../../base/clock.js';
-import { copyBytes } from '../../base/copy-bytes.js';
 import type { VoterId } from '../../base/group.js';
 import { PEER_OUTBOUND_BYTES_MAX } from '../../base/limits.js';
 import { FEATURE_LEVEL_LARGE_BATCHES } from '../../control/image/records.js';
@@ -21,7 +20,6 @@ import type { ThreadLogger } from '../../observability/logger.js';
 import { LoopMeter } from '../../observability/loop-meter.js';
 import { ShardCounters } from '../../observability/shard-counters.js';
 import { TurnBatches } from '../../partition/turn-batches.js';
-import { produceFailure, type ProduceOutcome } from '../../partition/access.js';
 import { PartitionRouter } from '../../partition/routing/router.js';
 import { type Heirs, Shard } from '../../partition/shard/shard.js';
 import { ThreadLink } from '../../partition/routing/thread-link.js';
@@ -49,7 +47,6 @@ import type {
   ShardFacts,
   ShardInit,
   ShardNotices,
-  ForwardedProduce,
 } from '../runtime/thread-messages.js';
 import { startTicks } from '../runtime/ticker.js';
 import { TurnLoop } from '../runtime/turn-loop.js';
@@ -154,7 +151,16 @@ export class ShardThread {
     });
     this.#news = new ClusterNews(clock);
     this.#router = this.#makeRouter(this.#others);
-this.#forwarding = new ShardForwarding({ nodeId, clock, main: this.#main, shards: this.#others, peers: this.#links, view: this.#view, router: this.#router, readRange: machine.readRange });
+    this.#forwarding = new ShardForwarding({
+      nodeId,
+      clock,
+      main: this.#main,
+      shards: this.#others,
+      peers: this.#links,
+      view: this.#view,
+      router: this.#router,
+      readRange: machine.readRange,
+    });
     this.#batches = this.#makeBatches();
     this.#frontEnds = this.#makeFrontEnds();
     this.#listenToMain();
@@ -278,7 +284,10 @@ this.#forwarding = new ShardForwarding({ nodeId, clock, main: this.#main, shards
       random: new Prng(randomSeed()),
       resolver: new HostResolver(this.#logger),
       beacon: this.#machine.stallBeacon?.(),
-rpc: { clock: this.#clock, serve: (request, respond) => this.#forwarding.rpc.servePeer(request, respond) },
+      rpc: {
+        clock: this.#clock,
+        serve: (request, respond) => this.#forwarding.rpc.servePeer(request, respond),
+      },
       knobs: peerKnobs(config.cluster.settings),
       wantTurn: () => this.#turn.want(),
       handler: {
@@ -364,7 +373,7 @@ rpc: { clock: this.#clock, serve: (request, respond) => this.#forwarding.rpc.ser
       view: this.#view,
       news: this.#news,
       router,
-forwarding: this.#forwarding,
+      forwarding: this.#forwarding,
       groups,
       counters: this.#counters,
       configs: configReader(config),
@@ -431,7 +440,7 @@ forwarding: this.#forwarding,
             groups: this.#groups,
             connections,
             links: this.#others,
-forwardedCalls: this.#links.openRpcCalls,
+            forwardedCalls: this.#links.openRpcCalls,
             groupsMax: this.#init.config.cluster.settings['metrics.groups.max'],
           })
         : null;

@@ -143,7 +143,6 @@ export class Forwarding {
     waiting.done(result);
   }
 
-
   #serve(from: NodeId, callId: string, group: GroupKey, ask: Ask): void {
     const key = servedKey(from, callId);
     // Above the limit, the call is dropped and the caller times out.

@@ -74,7 +74,6 @@ export class PartitionRouter {
     return new RemotePartition(link, group, this.#polls);
   }
 
-
   #serve(link: ThreadLink, index: number): void {
     const find = (group: GroupKey): OwnPartition => this.#options.local(group) ?? absentPartition;
     link.onCall('produce', (payload, answer) => {

@@ -48,7 +48,11 @@ export class LinkPulse {
 
   constructor(knobs: PulseKnobs) {
     const { beatTicks, suspectTicks, closeTicks } = knobs;
-    assert(beatTicks < suspectTicks && suspectTicks < closeTicks, 'heartbeat interval < suspicion timeout < close timeout', knobs);
+    assert(
+      beatTicks < suspectTicks && suspectTicks < closeTicks,
+      'heartbeat interval < suspicion timeout < close timeout',
+      knobs,
+    );
     this.#knobs = knobs;
   }
 

@@ -42,7 +42,10 @@ class Fixture {
   });
 
   write(value: string, timeoutMs = 10_000): void {
-    const batch = encodeBatch({ records: [{ key: null, value: Buffer.from(value) }] }, recordChecksum);
+    const batch = encodeBatch(
+      { records: [{ key: null, value: Buffer.from(value) }] },
+      recordChecksum,
+    );
     this.#producer.produce(KEY, batch, { acks: -1, timeoutMs }, (outcome) => {
       assert.not(this.outcomes.has(value), 'a write completes once');
       this.outcomes.set(value, outcome);
@@ -72,7 +75,9 @@ class Fixture {
   }
 
   results(...values: string[]): unknown[] {
-    return values.map((value) => this.outcomes.get(value)).map((outcome) => outcome?.error ?? outcome?.baseOffset);
+    return values
+      .map((value) => this.outcomes.get(value))
+      .map((outcome) => outcome?.error ?? outcome?.baseOffset);
   }
 
   #append(batch: Buffer): ProduceOutcome {
@@ -108,7 +113,10 @@ for (const fault of FAULTS) {
       fixture.deliver(fault);
       fixture.leader = leader;
       fixture.advance();
-      assert.equal(fixture.inFlight.map(({ batch }) => batch), [sent]);
+      assert.equal(
+        fixture.inFlight.map(({ batch }) => batch),
+        [sent],
+      );
       fixture.settle();
       assert.equal(fixture.log, ['a', 'b']);
       assert.equal(fixture.results('a', 'b'), [0, 1]);
@@ -166,14 +174,19 @@ test('random faults never duplicate, reorder or misreport a write', () => {
     let writes = 0;
     while (writes < 60) {
       const step = random.int(0, 10);
-      if (step < 3) fixture.write(`${writes++}${random.int(0, 20) === 0 ? '!' : ''}`, random.int(50, 900));
+      if (step < 3)
+        fixture.write(`${writes++}${random.int(0, 20) === 0 ? '!' : ''}`, random.int(50, 900));
       else if (step < 5) fixture.advance();
       else fixture.deliver(FAULTS[random.int(0, 16)], step === 9 ? 1 : 0);
     }
     fixture.settle();
     const { log, outcomes } = fixture;
     assert.is(outcomes.size, writes, `seed ${seed}`);
-    assert.equal(log, [...new Set(log)].sort((a, b) => Number(a) - Number(b)), `seed ${seed}`);
+    assert.equal(
+      log,
+      [...new Set(log)].sort((a, b) => Number(a) - Number(b)),
+      `seed ${seed}`,
+    );
     for (const [value, { error, baseOffset }] of outcomes) {
       if (error !== 'TIMED_OUT') assert.is(log.indexOf(value), baseOffset, `seed ${seed}`);
     }

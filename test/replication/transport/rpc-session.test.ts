@@ -3,8 +3,18 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { FORWARDED_CALLS_MAX } from '#src/base/limits.js';
 import { WINDOW_BYTES } from '#src/replication/transport/credit-stream.js';
-import { FRAME_CREDIT, FRAME_FRAGMENT, FRAME_LAST_FRAGMENT } from '#src/replication/transport/peer-frame.js';
-import { INDEFINITE, REFUSED, type RpcResult, RpcSession, type RpcSessionOptions } from '#src/replication/transport/rpc-session.js';
+import {
+  FRAME_CREDIT,
+  FRAME_FRAGMENT,
+  FRAME_LAST_FRAGMENT,
+} from '#src/replication/transport/peer-frame.js';
+import {
+  INDEFINITE,
+  REFUSED,
+  type RpcResult,
+  RpcSession,
+  type RpcSessionOptions,
+} from '#src/replication/transport/rpc-session.js';
 
 const MEBIBYTE = Buffer.alloc(2 ** 20, 'abc');
 
@@ -24,7 +34,8 @@ function connect(serve: RpcSessionOptions['serve']) {
   const client = new RpcSession({ clock, serve, wantFlush: () => {} });
   const server = new RpcSession({ clock, serve, wantFlush: () => {} });
   const results: RpcResult[] = [];
-  const call = (request: unknown, from = client) => from.call(request, 100, (result) => results.push(result));
+  const call = (request: unknown, from = client) =>
+    from.call(request, 100, (result) => results.push(result));
   const settle = (): void => {
     for (let bytes = 1; bytes > 0; ) {
       bytes = Math.max(deliver(client, server), deliver(server, client));
@@ -55,7 +66,8 @@ test('messages larger than the window pass in both directions at once', () => {
   call(large);
   call(large, server);
   settle();
-  const isIntact = (result: RpcResult) => result.error === null && large.equals(result.response as Uint8Array);
+  const isIntact = (result: RpcResult) =>
+    result.error === null && large.equals(result.response as Uint8Array);
   assert.equal(results.map(isIntact), [true, true]);
 });
 
@@ -73,7 +85,10 @@ test('requests are not served while their caller takes no responses', () => {
 });
 
 test('calls are refused above the byte limit and the call limit', () => {
-  for (const [request, accepted] of [[MEBIBYTE, 16], [0, FORWARDED_CALLS_MAX]] as const) {
+  for (const [request, accepted] of [
+    [MEBIBYTE, 16],
+    [0, FORWARDED_CALLS_MAX],
+  ] as const) {
     const { results, call, settle } = connect(echo);
     for (let i = 0; i <= accepted; i++) call(request);
     assert.equal(results, [REFUSED]);
@@ -84,7 +99,9 @@ test('calls are refused above the byte limit and the call limit', () => {
 
 test('a cancel, a timeout and a close each release the server', () => {
   const released: unknown[] = [];
-  const { clock, client, server, results, call, settle } = connect((request) => () => released.push(request));
+  const { clock, client, server, results, call, settle } = connect(
+    (request) => () => released.push(request),
+  );
   call('cancelled')();
   call('expired');
   clock.nowMs = 100;
@@ -99,7 +116,13 @@ test('a cancel, a timeout and a close each release the server', () => {
 
 test('an invalid frame closes the session and fails its calls', () => {
   const overCredit = Buffer.alloc(WINDOW_BYTES + 3).fill(FRAME_FRAGMENT, 0, 1);
-  const frames = [[99, 0], [FRAME_CREDIT, 0, 1], [FRAME_FRAGMENT, 2, 1], [FRAME_FRAGMENT, 0], [FRAME_LAST_FRAGMENT, 0, 0xc1]];
+  const frames = [
+    [99, 0],
+    [FRAME_CREDIT, 0, 1],
+    [FRAME_FRAGMENT, 2, 1],
+    [FRAME_FRAGMENT, 0],
+    [FRAME_LAST_FRAGMENT, 0, 0xc1],
+  ];
   for (const frame of [...frames, overCredit]) {
     const { client, results, call } = connect(echo);
     call(1);
