@@ -1,17 +1,16 @@
-# A lograft cluster on this machine: three nodes that only this machine can reach.
+# A local three-node cluster that listens on loopback only.
 #
 #   lograft up                          start it; Ctrl-C stops it
-#   lograft up --set num.partitions=6   the same with another value for one setting
-#   LOGRAFT_NUM_PARTITIONS=6 lograft up the same from the environment
+#   lograft up --set num.partitions=6   override a setting
+#   LOGRAFT_NUM_PARTITIONS=6 lograft up override it from the environment
 #
-# --set wins over the environment, the environment over this file, this file over the defaults.
-# What a setting means, its unit and its bounds: lograft broker --list-settings
+# Precedence: --set, then the environment, then this file, then the built-in defaults.
+# Reference: docs/configuration.md, or `lograft broker --list-settings`.
 
-# Where the nodes keep their data, one folder each; beside this file unless the path is absolute.
+# Data directory, with one subdirectory per node. A relative path is resolved against this file.
 dataDir: data
 
-# Nodes listen here. There is no authentication yet, so anything but a loopback address is refused
-# unless you start with --insecure.
+# Listen address. There is no authentication, so a non-loopback address requires --insecure.
 host: 127.0.0.1
 
 # Node i serves Kafka clients on basePort + i - 1 (9092, 9093, 9094) and the other nodes on
@@ -47,24 +46,23 @@ nodes:
   - id: 2
   - id: 3
 
-# Kafka's settings under Kafka's names, and a few of our own.
+# Broker settings. They have Kafka's names where Kafka has an equivalent.
 settings:
-  # Topics that are created without saying how.
+  # Defaults for new topics.
   auto.create.topics.enable: true
   num.partitions: 1
   default.replication.factor: 3
 
-  # What an acknowledgement with acks=all means: "synced" is on the disk of a majority, "cached" is
-  # in the page cache of a majority, which a power cut of all of them would lose.
+  # With acks=all, "synced" acknowledges a write once a majority has it on disk. "cached" waits only
+  # for their page caches, so the write can be lost if they all lose power.
   durability: synced
 
-  # Records are kept for seven days, however many they are (-1: no limit), and removed a whole
-  # segment file at a time.
+  # Keep records for seven days, with no size limit. Retention deletes whole segments.
   log.retention.ms: 604800000
   log.retention.bytes: -1
   log.segment.bytes: 1073741824
 
-  # The greatest record batch that a client may send.
+  # Maximum size of a record batch.
   message.max.bytes: 1048588
 
   # Threads that own partitions and connections on each node.
@@ -73,8 +71,8 @@ settings:
   # A replica that has not caught up for this long is shown as out of sync.
   replica.lag.time.max.ms: 10000
 
-  # Consumer groups: partitions of the topic that holds their offsets (fixed once it exists), and no
-  # waiting for more members when a group starts, because a developer starts one consumer.
+  # Consumer groups. The partition count of the offsets topic is fixed once it exists. The initial
+  # rebalance is not delayed, so that a single consumer starts immediately.
   offsets.topic.num.partitions: 8
   offsets.topic.replication.factor: 3
   group.initial.rebalance.delay.ms: 0

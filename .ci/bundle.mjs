@@ -16,7 +16,7 @@ const ENTRIES = {
   'shard-worker': 'broker/shard/shard-worker.js',
   'codec-worker': 'pool/codec-worker.js',
   testing: 'testing/start-cluster.js',
-  'demo-judge/main': 'cli/demo-judge/main.js',
+  'demo-verifier/main': 'cli/demo-verifier/main.js',
 };
 
 /** Packages with binaries, or with worker threads that are started from their own files. */

@@ -1,6 +1,6 @@
 /** The service under test: reads `orders` and writes an invoice for each to `invoices`. */
 
-/** Returns how to stop it. */
+/** Returns a function that stops the service. */
 export async function startBilling(kafka) {
   const consumer = kafka.consumer({ groupId: 'billing', maxWaitTimeInMs: 200 });
   const producer = kafka.producer();

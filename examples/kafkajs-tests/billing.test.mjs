@@ -1,4 +1,4 @@
-/** Tests of a service that uses Kafka, without a Kafka: `npm install && npm test`. */
+/** Tests a Kafka service against an in-process cluster: `npm install && npm test`. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -20,7 +20,7 @@ before(async () => {
   kafka = new Kafka({
     brokers: cluster.brokers,
     logLevel: logLevel.NOTHING,
-    // A test need not wait as long as a service would.
+    // Short retry delays keep the tests fast.
     retry: { initialRetryTime: 20, maxRetryTime: 200, retries: 50 },
   });
   producer = kafka.producer();
@@ -62,7 +62,7 @@ test('an order gets its invoice', async () => {
   assert.deepEqual(await invoiceOf(1), { order: 1, cents: 1_000, vat: 190 });
 });
 
-test('orders are billed though the broker that leads them dies', async () => {
+test('orders are billed after the partition leader is killed', async () => {
   const leader = cluster.leaderOf('orders', 0);
   cluster.kill(leader);
   await order(2, 2_000);

@@ -1,7 +1,6 @@
 /**
- * `lograft demo`: three nodes, a producer that never stops, leaders killed and paused, and somebody
- * else's consumer that checks every acknowledged record. Its one promise: it succeeds only if every
- * promise held, and leaves nothing behind but, on failure, the data to look at.
+ * `lograft demo`: produces continuously to three nodes while leaders are killed and paused, then
+ * verifies every acknowledged record. Its temporary directory is kept only on failure.
  */
 import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -28,17 +27,17 @@ import { startNode } from './commands/start.js';
 const TOPIC = 'demo';
 const PARTITIONS = 6;
 const REPLICAS = 3;
-const CALM_MS = 1_000;
+const STEADY_MS = 1_000;
 const RECOVERY_MS_MAX = 20_000;
 const PAUSE_MS = 3_000;
-const JUDGE_MS_MAX = 60_000;
-const JUDGE = fileURLToPath(new URL('./demo-judge/main.js', import.meta.url));
+const VERIFIER_MS_MAX = 60_000;
+const VERIFIER = fileURLToPath(new URL('./demo-verifier/main.js', import.meta.url));
 
 export type DemoOptions = {
   readonly data?: string;
   readonly seed: number;
   readonly rounds: number;
-  /** Test hook: the judge overlooks one record. */
+  /** Test hook: the verifier drops one record. */
   readonly breakPromise?: boolean;
 };
 
@@ -70,8 +69,8 @@ export async function demo(output: Output, options: DemoOptions): Promise<number
   });
   let report: DemoReport | null = null;
   try {
-    const telling = tell({ supervisor, dataDir, random, options, narrate });
-    report = await Promise.race([telling, interrupted]);
+    const running = runDemo({ supervisor, dataDir, random, options, narrate });
+    report = await Promise.race([running, interrupted]);
   } finally {
     await supervisor.stop();
     if (report?.ok !== true) narrate(`the data of all nodes is in ${dataDir}`);
@@ -87,7 +86,7 @@ async function prepare(dataDir: string): Promise<Supervisor> {
   return new Supervisor(planLaunch({ config, data: dataDir, nodes: REPLICAS, basePort }), false);
 }
 
-type Story = {
+type DemoRun = {
   readonly supervisor: Supervisor;
   readonly dataDir: string;
   readonly random: Prng;
@@ -95,8 +94,8 @@ type Story = {
   readonly narrate: Narrate;
 };
 
-async function tell(story: Story): Promise<DemoReport> {
-  const { supervisor, dataDir, narrate, options } = story;
+async function runDemo(run: DemoRun): Promise<DemoReport> {
+  const { supervisor, dataDir, narrate, options } = run;
   narrate('starting three nodes');
   await supervisor.start();
   const cluster = await locateCluster({ data: dataDir });
@@ -104,18 +103,18 @@ async function tell(story: Story): Promise<DemoReport> {
   const client = new KafkaClient({ bootstrap, connectTimeoutMs: 1_000 });
   try {
     const faults = { kill: 0, pause: 0 };
-    const gaps: number[] = [];
+    const pauses: number[] = [];
     const writer = await beginWriting(client, narrate);
     for (let round = 1; round <= options.rounds; round++) {
       const fault = round % 3 === 0 ? 'pause' : 'kill';
-      gaps.push(await playRound(story, cluster, writer, fault));
+      pauses.push(await playRound(run, cluster, writer, fault));
       faults[fault] += 1;
     }
-    await sleep(CALM_MS);
+    await sleep(STEADY_MS);
     await writer.stop();
     narrate(`stopped writing: ${writer.journal.length} records were acknowledged`);
     const brokers = bootstrap.map((a) => `${a.host}:${a.port}`).join(',');
-    const verdict = await askJudge(story, brokers, writer);
+    const verdict = await runVerifier(run, brokers, writer);
     const changed = verdict.changed + writer.reordered;
     const { lost, duplicated } = verdict;
     return {
@@ -126,7 +125,7 @@ async function tell(story: Story): Promise<DemoReport> {
       changed,
       duplicated,
       faults,
-      gapsMs: { p50: percentile(gaps, 0.5), p99: percentile(gaps, 0.99) },
+      gapsMs: { p50: percentile(pauses, 0.5), p99: percentile(pauses, 0.99) },
       ok: lost + changed + duplicated === 0 && writer.journal.length > 0,
     };
   } finally {
@@ -146,14 +145,14 @@ async function beginWriting(client: KafkaClient, narrate: Narrate): Promise<Demo
   await retrying(performance.now() + RECOVERY_MS_MAX, () => client.refresh([TOPIC]));
   const writer = new DemoWriter(client, TOPIC, PARTITIONS);
   writer.start();
-  narrate('writing to all of them with acks=all, without a pause');
-  await sleep(CALM_MS);
+  narrate('writing continuously to all partitions with acks=all');
+  await sleep(STEADY_MS);
   return writer;
 }
 
-/** One fault and the recovery from it; returns how long the partition took no acknowledgement. */
+/** Injects one fault and waits for recovery. Returns how long the partition was unavailable. */
 async function playRound(
-  { random, dataDir, narrate }: Story,
+  { random, dataDir, narrate }: DemoRun,
   cluster: LocatedCluster,
   writer: DemoWriter,
   fault: Extract<Fault, 'kill' | 'pause'>,
@@ -161,7 +160,7 @@ async function playRound(
   const partition = random.int(0, PARTITIONS);
   const current = await locateCluster({ data: dataDir });
   const leader = await findTarget(current, 'leader', { topic: TOPIC, partition });
-  writer.takeGapMs(partition);
+  writer.takePauseMs(partition);
   const pid = await applyFault(leader, fault);
   const begin = performance.now();
   const verb = fault === 'kill' ? 'kill -9' : 'pause (SIGSTOP)';
@@ -169,58 +168,58 @@ async function playRound(
   await nextAck(writer, partition, begin);
   const recoveredMs = performance.now() - begin;
   if (fault === 'pause') {
-    // Long enough for the others to go on without it: it comes back as a leader of the past.
+    // Long enough for a new election, so that the node resumes as a stale leader.
     await sleep(Math.max(0, PAUSE_MS - recoveredMs));
     await applyFault(leader, 'resume');
   } else {
-    await sleep(CALM_MS);
+    await sleep(STEADY_MS);
     await startNode(cluster, leader.id, {
       timeoutMs: RECOVERY_MS_MAX,
       isWaitingForSync: true,
       note: narrate,
     });
   }
-  const gapMs = Math.round(writer.takeGapMs(partition));
-  narrate(`${TOPIC}-${partition} was silent for ${gapMs} ms; node ${leader.id} is back`);
-  await sleep(CALM_MS);
-  return gapMs;
+  const pauseMs = Math.round(writer.takePauseMs(partition));
+  narrate(`${TOPIC}-${partition} was unavailable for ${pauseMs} ms; node ${leader.id} is back`);
+  await sleep(STEADY_MS);
+  return pauseMs;
 }
 
 async function nextAck(writer: DemoWriter, partition: number, after: number): Promise<void> {
-  // Answers that were on their way when the fault came do not count.
+  // Ignore responses that were already in flight at the time of the fault.
   const settled = after + 200;
   while (writer.lastAckAt(partition) < settled) {
     if (performance.now() - after > RECOVERY_MS_MAX) {
       throw new LograftError(
         'PROMISE_BROKEN',
-        `${TOPIC}-${partition} took no record for ${RECOVERY_MS_MAX / 1000} s after the fault`,
+        `${TOPIC}-${partition} accepted no write for ${RECOVERY_MS_MAX / 1000} s after the fault`,
       );
     }
     await sleep(10);
   }
 }
 
-async function askJudge(
-  { dataDir, options, narrate }: Story,
+async function runVerifier(
+  { dataDir, options, narrate }: DemoRun,
   brokers: string,
   writer: DemoWriter,
 ): Promise<Verdict> {
   const journalFile = join(dataDir, 'demo-journal.txt');
   writeFileSync(journalFile, encodeJournal(writer.journal));
-  narrate('a kafkajs consumer in another process reads everything and compares');
+  narrate('verifying all records with a kafkajs consumer in a separate process');
   const hook = options.breakPromise === true ? ['--break-promise'] : [];
   try {
     const { stdout } = await promisify(execFile)(
       process.execPath,
-      [JUDGE, brokers, TOPIC, journalFile, ...hook],
-      { timeout: JUDGE_MS_MAX },
+      [VERIFIER, brokers, TOPIC, journalFile, ...hook],
+      { timeout: VERIFIER_MS_MAX },
     );
     const verdict = JSON.parse(stdout) as Verdict;
-    narrate(`it read ${verdict.read} records`);
+    narrate(`the verifier read ${verdict.read} records`);
     return verdict;
   } catch (cause) {
-    const said = (cause as { stderr?: string }).stderr?.trim() ?? '';
-    throw new LograftError('PROMISE_BROKEN', `the judge gave no verdict: ${said}`, undefined, {
+    const stderr = (cause as { stderr?: string }).stderr?.trim() ?? '';
+    throw new LograftError('PROMISE_BROKEN', `the verifier failed: ${stderr}`, undefined, {
       cause,
     });
   }
@@ -236,7 +235,7 @@ function reportText(report: DemoReport): string {
   return [
     `${acked} records acknowledged; leaders killed: ${faults.kill}, paused: ${faults.pause}`,
     `lost ${lost}, changed ${changed}, duplicated ${duplicated}`,
-    `a partition without its leader: silent ${gapsMs.p50} ms (median), ${gapsMs.p99} ms at most`,
-    ok ? 'every promise held' : 'A PROMISE WAS BROKEN',
+    `unavailable during failover: ${gapsMs.p50} ms median, ${gapsMs.p99} ms maximum`,
+    ok ? 'PASSED: every acknowledged record is intact' : 'FAILED',
   ].join('\n');
 }

@@ -1,7 +1,6 @@
 #!/usr/bin/env node
 /**
- * What npm takes for the command `lograft`. It is there before anything is built: npx looks for it
- * once, and would never find one that comes later.
+ * The `lograft` executable. It must exist before the build, because npx links it only once.
  */
 import { existsSync } from 'node:fs';
 

@@ -1,4 +1,4 @@
-/** Option texts as values; a text that cannot be one is a usage error that names it. */
+/** Parsers for option values. An invalid value is a usage error that names the option. */
 import { LograftError } from '../base/errors.js';
 import { parseQuantity, type Unit, unitAdvice } from '../base/quantities.js';
 import type { RecordHeader } from '../records/batch.js';
@@ -34,7 +34,7 @@ export function quantity(
 export function nodeIds(name: string, text: string): number[] {
   const ids = text.split(',').map((id) => (/^\d+$/.test(id.trim()) ? Number(id) : Number.NaN));
   if (ids.every(Number.isSafeInteger)) return ids;
-  throw usage(`${name} ${text}: expected ids of nodes, such as 1,2,3`);
+  throw usage(`${name} ${text}: expected node ids, such as 1,2,3`);
 }
 
 /** commander calls this once for each time the option is given. */
@@ -112,10 +112,7 @@ export function parseStartOffset(text: string, option = '-o'): StartOffset {
   );
 }
 
-/**
- * The escapes that shells do not turn into characters: `\t`, `\n`, `\r`, `\\` and `\xHH`. Anything
- * else behind a backslash stays as it is.
- */
+/** Expands `\t`, `\n`, `\r`, `\0`, `\\` and `\xHH`. Other backslashes are kept. */
 export function unescape(text: string): string {
   return text.replaceAll(
     /\\(?:x([0-9a-fA-F]{2})|(.))/g,

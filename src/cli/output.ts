@@ -1,8 +1,7 @@
 /**
- * What a command says and where: the result on stdout, everything else on stderr. Its one promise:
- * with `--format json` stdout holds exactly one document (or one a line, for streams) and an error
- * on stderr is one JSON object, so that scripts never parse prose. Control characters are escaped
- * here, because names come from any client of the cluster.
+ * Command output: results on stdout, everything else on stderr. With `--format json`, stdout has
+ * exactly one document (one per line for streams) and an error is one JSON object. Control
+ * characters are escaped here, because names can come from any client of the cluster.
  */
 import { LograftError } from '../base/errors.js';
 import { printable, printableLines } from '../base/printable.js';
@@ -37,7 +36,7 @@ export class Output {
     process.stdout.write(printableLines(text));
   }
 
-  /** A remark for people; scripts that asked for JSON are spared. */
+  /** An informational message, suppressed in JSON mode. */
   note(text: string): void {
     if (!this.isJson) process.stderr.write(`${printableLines(text)}\n`);
   }
@@ -79,7 +78,7 @@ export function errorText(error: unknown, format: Format): string {
       JSON.stringify({ error: { code: code ?? 'FAILED', message, hint: hint ?? null } }),
     );
   }
-  // An error without a code was foreseen by nobody: whoever reports it needs the stack.
+  // An error without a code is unexpected, so print its stack for the bug report.
   const body = code === undefined && error instanceof Error ? (error.stack ?? message) : message;
   return printableLines(hint === undefined ? `lograft: ${body}` : `lograft: ${body}\n  ${hint}`);
 }
@@ -127,7 +126,7 @@ export function formatBytes(bytes: number): string {
   return `${power === 0 ? value : value.toFixed(1)} ${units[power] as string}`;
 }
 
-/** Of this program's errors, of Kafka's and of the system's. */
+/** The code of a lograft, Kafka or system error. */
 function codeOf(error: unknown): string | undefined {
   const code = (error as NodeJS.ErrnoException | null)?.code;
   return typeof code === 'string' ? code : undefined;

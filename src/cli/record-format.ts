@@ -52,7 +52,7 @@ export function compileFormat(format: string, isTerminal = false): RecordFormatt
     const part = LETTERS[letter];
     if (part === undefined) {
       throw usage(
-        `-f ${format}: %${letter} means nothing`,
+        `-f ${format}: unknown placeholder %${letter}`,
         `known: %${Object.keys(LETTERS).join(' %')}`,
       );
     }

@@ -1,4 +1,4 @@
-/** A client of the cluster that the options name, for one command; it is closed when that ends. */
+/** Runs a command with a Kafka client for the selected cluster, and closes it afterwards. */
 import { bootstrapOf, type WhereOptions } from './cluster/locate.js';
 import { explainOutage } from './cluster/outage.js';
 import { KafkaClient } from '../client/client.js';

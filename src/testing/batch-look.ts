@@ -1,6 +1,6 @@
 /**
- * What `native/core/batch_check.cc` does, for disks that are not files: a second implementation of
- * the same look, slow and plain. `test/log/scrub/batch-check.test.ts` holds one against the other.
+ * A simple reimplementation of `native/core/batch_check.cc` for in-memory disks.
+ * `test/log/scrub/batch-check.test.ts` compares the two.
  */
 import { scanBatches } from '../log/segment/batch-scan.js';
 import type { Disk, DiskFile } from '../log/disk/disk.js';
@@ -14,25 +14,25 @@ import { type BatchHeader, nextOffsetOf } from '../records/batch.js';
 
 type Entry = { readonly key: number; readonly value: number };
 
-/** An index file's entries from one on: what must agree with the batches, in their order. */
+/** A cursor over index entries, which are checked in order against the batches. */
 class Entries {
   next: number;
-  isSound: boolean;
+  isValid: boolean;
   readonly #entries: readonly Entry[];
 
   constructor(bytes: Buffer | null, entryBytes: number, next: number, read: (at: number) => Entry) {
     const count = Math.floor((bytes?.length ?? 0) / entryBytes);
-    this.isSound = bytes !== null;
+    this.isValid = bytes !== null;
     this.next = next;
     this.#entries = Array.from({ length: count }, (_, i) => read(i * entryBytes));
   }
 
-  /** Entries up to `key` must be about it and say `value`. */
+  /** Consumes the entries up to `key`. Each must match `key` and `value` exactly. */
   compare(key: number, value: number): void {
     for (let entry; (entry = this.#entries[this.next]) !== undefined; this.next++) {
-      if (!this.isSound || entry.key > key) return;
-      this.isSound = entry.key === key && entry.value === value;
-      if (!this.isSound) return;
+      if (!this.isValid || entry.key > key) return;
+      this.isValid = entry.key === key && entry.value === value;
+      if (!this.isValid) return;
     }
   }
 }
@@ -62,13 +62,13 @@ function entriesOf(disk: Disk, { indexes }: BatchCheck): readonly [Entries, Entr
   ];
 }
 
-/** Blocking; throws what the disk throws. */
+/** Synchronous. Disk errors propagate. */
 export function lookAtBatches(disk: Disk, file: DiskFile, check: BatchCheck): BatchReport {
   const [offsets, times] = entriesOf(disk, check);
   let nextOffset = check.baseOffset;
   let epoch = -1;
   let isOver = false;
-  const judge = (header: BatchHeader, position: number) => {
+  const visit = (header: BatchHeader, position: number) => {
     if (header.baseOffset !== nextOffset) return 'hole';
     const lastOffset = nextOffsetOf(header) - 1;
     isOver = epoch !== -1 && (header.leaderEpoch !== epoch || lastOffset >= check.untilOffset);
@@ -79,7 +79,7 @@ export function lookAtBatches(disk: Disk, file: DiskFile, check: BatchCheck): Ba
     nextOffset = lastOffset + 1;
     return null;
   };
-  const { end, damage } = scanBatches(disk, file, check.from, check.to, 0, judge);
+  const { end, damage } = scanBatches(disk, file, check.from, check.to, 0, visit);
   const kind = damage?.kind === 'zero-tail' ? 'bad-header' : damage?.kind;
   const isKnown = !isOver && BATCH_DAMAGES.includes(kind as BatchDamage);
   return {
@@ -87,8 +87,8 @@ export function lookAtBatches(disk: Disk, file: DiskFile, check: BatchCheck): Ba
     nextOffset,
     epoch,
     damage: isKnown ? (kind as BatchDamage) : null,
-    isOffsetIndexSound: offsets.isSound,
-    isTimeIndexSound: times.isSound,
+    isOffsetIndexSound: offsets.isValid,
+    isTimeIndexSound: times.isValid,
     offsetEntry: offsets.next,
     timeEntry: times.next,
   };

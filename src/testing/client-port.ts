@@ -1,17 +1,16 @@
 /**
- * The port that a node's Kafka clients connect to. It is taken before the node starts, because the
- * node tells its clients where it listens; and it is free while the node is down, so that they are
- * refused as they would be.
+ * A test node's Kafka listener. It is bound before the node starts, because the node advertises the
+ * port, and closed while the node is down, so that connections are refused.
  */
 import { SocketLayer } from '../native/sockets.js';
 
 const SLAB_BYTES = 4 * 1024;
-/** Accepted connections go to a shard: here nothing is read. */
+/** Accepted connections are handed to a shard unread. */
 const NOTHING_READ = { frameBytesMax: 1, outboundBytesMax: 1, slabBytes: SLAB_BYTES };
 
 export class ClientPort {
   readonly port: number;
-  /** Takes the descriptor of a client's connection. Set before the loop turns. */
+  /** Receives each accepted descriptor. Must be set before the next event loop iteration. */
   onAccepted: (fd: number) => void = () => undefined;
   isClosed = false;
   readonly #layer: SocketLayer;

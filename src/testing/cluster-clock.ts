@@ -1,48 +1,49 @@
 /**
- * The time of a test's cluster. It runs with the time of the process, stands still while the
- * process does (a breakpoint, a busy machine), and can be put forward: then everything that is due
- * on the way happens in its order, as fast as it can be computed.
+ * The clock of a test cluster. It follows real time, but stops while the process is stalled by a
+ * breakpoint or a busy machine. Advancing it fires all due timers in order, without waiting.
  */
 import { type AlarmClock, type CallOff, systemClock } from '../base/clock.js';
 import type { MonotonicMs, WallMs } from '../base/units.js';
 import { EventHeap } from './event-heap.js';
 
-/** Nodes look at their clock this often: in such steps none of them misses a look. */
+/** The nodes' tick interval, so that no tick is skipped. */
 const STEP_MS = 50;
-/** So far a way begins, and ends, in steps: elections are over, and what was caused has settled. */
+/** An advance begins and ends with this much time in small steps, so that elections finish. */
 const STEPS_MS = 2_000;
-/** A silence above this is no passing time: nobody could have been woken in it. */
+/** Real time beyond this between two readings is a stall and is not counted. */
 const STALL_MS = 2 * STEP_MS;
 /**
- * In the middle of a way nodes look this seldom. Groups look every fifth time, and believe in no
- * more than a second between two looks.
+ * Step size in the middle of an advance. Groups tick on every fifth step, and count at most one
+ * second between ticks.
  */
 const STRIDE_MS = 200;
-/** No interval of the broker is longer: what is older is so by the wall clock. */
-const WALK_MS_MAX = 660_000;
-/** Turns of the loop that a step may take until nobody has anything to say. */
+/** Longer than any broker interval. Longer durations are measured by the wall clock. */
+const STEPPED_MS_MAX = 660_000;
+/** Event loop iterations allowed per step for pending messages to drain. */
 const TURNS_MAX = 50;
 
 /**
- *     leap of the wall clock │ steps │ strides …                          │ steps
- *     (all but 11 minutes)   │  2 s  │ elections and links hardly notice  │  2 s
+ * The phases of a long advance:
+ *
+ *     wall clock jump      │ small steps │ large steps │ small steps
+ *     (all but 11 minutes) │     2 s     │             │     2 s
  */
 export class ClusterClock {
   readonly #strideMs: number;
-  readonly #alarms = new EventHeap();
+  readonly #timers = new EventHeap();
   #nowMs = 0;
   #seenMs = systemClock.monotonicMs();
-  /** By how much the cluster is ahead of everybody's wall clock. */
+  /** Offset of the cluster's wall clock from the system's. */
   #aheadMs = 0;
   #soon: (() => void)[] = [];
   #timer: NodeJS.Timeout | null = null;
-  /** When the timer rings. */
+  /** When `#timer` fires. */
   #timerMs = 0;
   #isClosed = false;
 
-  /** `gapMs`: after a silence this long a node takes it that it stood still. */
-  constructor(gapMs: number) {
-    this.#strideMs = Math.max(STEP_MS, Math.min(STRIDE_MS, Math.floor(gapMs / 2)));
+  /** `pauseMs`: the time between ticks at which a node concludes that it was paused. */
+  constructor(pauseMs: number) {
+    this.#strideMs = Math.max(STEP_MS, Math.min(STRIDE_MS, Math.floor(pauseMs / 2)));
   }
 
   monotonicMs(): MonotonicMs {
@@ -58,11 +59,11 @@ export class ClusterClock {
 
   at(atMs: MonotonicMs, run: () => void): void {
     if (this.#isClosed) return;
-    this.#alarms.push(atMs, run);
+    this.#timers.push(atMs, run);
     this.#setTimer();
   }
 
-  /** After the sockets of this turn of the loop, in the order asked. */
+  /** Runs callbacks in order, after the I/O of the current event loop iteration. */
   soon(run: () => void): void {
     if (this.#isClosed) return;
     if (this.#soon.length === 0) setImmediate(() => this.#runSoon());
@@ -70,53 +71,53 @@ export class ClusterClock {
   }
 
   /**
-   * Resolves when everything that was due has happened. `ms`: a whole number. The first part of a
-   * long way is a leap that only the wall clock makes, as when a machine sleeps.
+   * Resolves once all due timers have fired. `ms` must be an integer. A long advance starts with a
+   * jump of the wall clock alone, as after a system suspend.
    */
   async advance(ms: number): Promise<void> {
-    const wayMs = Math.min(ms, WALK_MS_MAX);
-    this.#aheadMs += ms - wayMs;
-    for (let leftMs = wayMs; leftMs > 0 && !this.#isClosed; ) {
-      const isMiddle = leftMs > STEPS_MS && wayMs - leftMs >= STEPS_MS;
+    const steppedMs = Math.min(ms, STEPPED_MS_MAX);
+    this.#aheadMs += ms - steppedMs;
+    for (let leftMs = steppedMs; leftMs > 0 && !this.#isClosed; ) {
+      const isMiddle = leftMs > STEPS_MS && steppedMs - leftMs >= STEPS_MS;
       const stepMs = Math.min(leftMs, isMiddle ? this.#strideMs : STEP_MS);
       leftMs -= stepMs;
       this.#nowMs += stepMs;
       this.#aheadMs += stepMs;
-      this.#ringDue();
+      this.#fireDue();
       await this.#settle();
     }
   }
 
-  /** Nothing rings any more. */
+  /** Cancels all timers. */
   close(): void {
     this.#isClosed = true;
     this.#soon = [];
     if (this.#timer !== null) clearTimeout(this.#timer);
   }
 
-  #ring(): void {
+  #fire(): void {
     this.#timer = null;
     try {
-      this.#ringDue();
+      this.#fireDue();
     } finally {
       this.#setTimer();
     }
   }
 
   #setTimer(): void {
-    const { nextMs } = this.#alarms;
+    const { nextMs } = this.#timers;
     const isSet = this.#timer !== null && this.#timerMs <= nextMs;
     if (isSet || this.#isClosed || nextMs === Number.POSITIVE_INFINITY) return;
     if (this.#timer !== null) clearTimeout(this.#timer);
     const nowMs = this.monotonicMs();
-    // Often enough that no silence is taken for a stall.
+    // Wake often enough that idle time is not mistaken for a stall.
     const waitMs = Math.min(Math.max(nextMs - nowMs, 1), STEP_MS);
     this.#timerMs = nowMs + waitMs;
-    this.#timer = setTimeout(() => this.#ring(), waitMs);
+    this.#timer = setTimeout(() => this.#fire(), waitMs);
   }
 
-  #ringDue(): void {
-    while (!this.#isClosed && this.#alarms.nextMs <= this.monotonicMs()) this.#alarms.pop()?.run();
+  #fireDue(): void {
+    while (!this.#isClosed && this.#timers.nextMs <= this.monotonicMs()) this.#timers.pop()?.run();
   }
 
   #runSoon(): void {
@@ -125,7 +126,7 @@ export class ClusterClock {
     for (const run of due) run();
   }
 
-  /** Clients are heard meanwhile. */
+  /** Drains pending callbacks while still serving client I/O. */
   async #settle(): Promise<void> {
     for (let turns = 0; turns < TURNS_MAX; turns++) {
       await new Promise((resolve) => setImmediate(resolve));
@@ -134,11 +135,11 @@ export class ClusterClock {
   }
 }
 
-/** The clock of one life of a node: when it ends, nothing that was set rings. */
+/** The clock of one incarnation of a node. Stopping it cancels all its timers. */
 export class NodeClock implements AlarmClock {
   readonly #clock: ClusterClock;
   readonly #waiting = new Set<CallOff>();
-  #isOver = false;
+  #isStopped = false;
 
   constructor(clock: ClusterClock) {
     this.#clock = clock;
@@ -153,41 +154,41 @@ export class NodeClock implements AlarmClock {
   }
 
   /**
-   * By the time of the process: whoever waits for something once is a client, or waits for one, and
-   * clients would ask again and again while the clock is put forward.
+   * Uses real time. These timers serve client requests, and clients would retry in a tight loop if
+   * their requests expired during an advance.
    */
   after(ms: number, run: () => void): CallOff {
-    const callOff = systemClock.after(ms, () => {
-      this.#waiting.delete(callOff);
+    const cancel = systemClock.after(ms, () => {
+      this.#waiting.delete(cancel);
       run();
     });
-    this.#waiting.add(callOff);
+    this.#waiting.add(cancel);
     return () => {
-      this.#waiting.delete(callOff);
-      callOff();
+      this.#waiting.delete(cancel);
+      cancel();
     };
   }
 
-  /** By the time of the cluster: a clock that is put forward rings on the way. */
+  /** Uses cluster time, so it fires during an advance. */
   wake(ms: number, run: () => void): CallOff {
-    let isOff = false;
+    let isCancelled = false;
     this.#clock.at(this.monotonicMs() + ms, () => {
-      if (!isOff && !this.#isOver) run();
+      if (!isCancelled && !this.#isStopped) run();
     });
     return () => {
-      isOff = true;
+      isCancelled = true;
     };
   }
 
-  /** May be handed on as a function. */
+  /** Bound, so that it can be passed as a callback. */
   readonly soon = (run: () => void): void => {
     this.#clock.soon(() => {
-      if (!this.#isOver) run();
+      if (!this.#isStopped) run();
     });
   };
 
   stop(): void {
-    this.#isOver = true;
-    for (const callOff of this.#waiting) callOff();
+    this.#isStopped = true;
+    for (const cancel of this.#waiting) cancel();
   }
 }

@@ -24,7 +24,7 @@ export function completeOptions(options: ClusterOptions) {
   }
   const { nodes = 3, port = 0, settings = {}, onLog } = options;
   if (!Number.isInteger(nodes) || nodes < 1 || nodes > NODES_MAX) {
-    throw invalid('nodes', nodes, `a test's cluster has 1 to ${NODES_MAX} nodes`);
+    throw invalid('nodes', nodes, `a test cluster has 1 to ${NODES_MAX} nodes`);
   }
   if (!Number.isInteger(port) || port < 0 || port + nodes - 1 > PORT_MAX) {
     throw invalid('port', port, `give 0 for any free ports, or one up to ${PORT_MAX}`);

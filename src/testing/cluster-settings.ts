@@ -1,4 +1,4 @@
-/** The settings of a test's cluster: the product's, but for what only makes tests wait. */
+/** Settings of a test cluster: the production defaults, except those that slow tests down. */
 import { LograftError } from '../base/errors.js';
 import { unitAdvice } from '../base/quantities.js';
 import { foldAliases, INPUT_SHAPES } from '../config/setting-aliases.js';
@@ -10,16 +10,15 @@ import {
   type SettingShape,
 } from '../config/settings.js';
 
-const FOR_TESTS: Partial<BrokerSettings> = {
-  // Nobody else joins a test's group later by chance.
+const TEST_DEFAULTS: Partial<BrokerSettings> = {
   'group.initial.rebalance.delay.ms': 0,
   'offsets.topic.num.partitions': 4,
-  // Clients that a test holds idle while it puts the clock forward.
+  // Advancing the clock must not disconnect idle clients.
   'connections.max.idle.ms': 0,
   'log.retention.check.interval.ms': 1_000,
   'log.wal.file.bytes': 256 << 10,
 };
-/** What a cluster on one thread has one of. */
+/** Settings that a single-threaded cluster cannot change. */
 const FIXED = new Set<string>(['num.shards']);
 
 export type ChosenSettings = {
@@ -27,12 +26,12 @@ export type ChosenSettings = {
   readonly setNames: ReadonlySet<SettingName>;
 };
 
-/** @throws LograftError CONFIG_INVALID naming the setting and what it may be */
+/** @throws LograftError CONFIG_INVALID naming the setting and its allowed values */
 export function settingsFor(
   nodes: number,
   wanted: Readonly<Record<string, string | number | boolean>>,
 ): ChosenSettings {
-  const settings = { ...defaultSettings(), ...FOR_TESTS };
+  const settings = { ...defaultSettings(), ...TEST_DEFAULTS };
   for (const name of ['default.replication.factor', 'offsets.topic.replication.factor'] as const) {
     settings[name] = Math.min(settings[name], nodes);
   }
@@ -42,8 +41,8 @@ export function settingsFor(
     if (shape === undefined || FIXED.has(name)) {
       throw new LograftError(
         'CONFIG_INVALID',
-        `settings: a test's cluster has no setting ${name}`,
-        '"lograft broker --list-settings" lists what there is',
+        `settings: a test cluster has no setting ${name}`,
+        '"lograft broker --list-settings" lists all settings',
       );
     }
     given[name] = canonicalValue(shape, value);
@@ -58,18 +57,18 @@ export function settingsFor(
 
 function checkValue(name: string, shape: SettingShape, value: unknown): void {
   const { type, unit, enum: choices, minimum = 0, maximum = Number.MAX_SAFE_INTEGER } = shape;
-  const isGood = (): boolean => {
+  const isValid = (): boolean => {
     if (type === 'boolean') return typeof value === 'boolean';
     if (choices !== undefined) return choices.includes(String(value));
     if (!Number.isSafeInteger(value)) return false;
     return Number(value) >= minimum && Number(value) <= maximum;
   };
-  if (isGood()) return;
+  if (isValid()) return;
   const range = `a whole number from ${minimum} to ${maximum}${unitAdvice(unit)}`;
   const wanted = type === 'boolean' ? 'true or false' : (choices?.join(' or ') ?? range);
   throw new LograftError(
     'CONFIG_INVALID',
     `settings: ${name} is ${JSON.stringify(value)}`,
-    `it is ${wanted}`,
+    `expected ${wanted}`,
   );
 }

@@ -1,10 +1,8 @@
-/**
- * The nodes of a test's cluster and everything that may happen to them. Whatever a test gets wrong
- * is refused with the value and the way out.
- */
+/** Implements the `TestCluster` API: node lifecycle, fault injection and argument checks. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { LograftError } from '../base/errors.js';
 import { Prng } from '../base/prng.js';
+import { LOG_LEVELS } from '../base/log-levels.js';
 import type { NodeId } from '../base/units.js';
 import type { BrokerConfig, ClusterConfig, NodeConfig } from '../config/config.js';
 import { type Logger, silentLogger } from '../observability/logger.js';
@@ -16,10 +14,10 @@ import type { ClusterOptions, LogLine } from './start-cluster.js';
 import { TestNode } from './test-node.js';
 
 const HOST = '127.0.0.1';
-/** How far the clock is put forward at a time while something is waited for. */
-const LOOK_MS = 50;
+/** How far the clock advances between checks of a condition. */
+const POLL_MS = 50;
 const SETTLE_MS_MAX = 60_000;
-const ROOM = Number.MAX_SAFE_INTEGER / 2;
+const UNLIMITED_BYTES = Number.MAX_SAFE_INTEGER / 2;
 
 export class Cluster {
   readonly clock: { now(): number; advance(ms: number): Promise<void> };
@@ -37,7 +35,7 @@ export class Cluster {
       now: () => this.#clock.wallMs(),
       advance: async (ms) => {
         if (!Number.isSafeInteger(ms) || ms < 0) {
-          throw refused(`the clock can not go on by ${ms} ms`, 'give a whole number, 0 or more');
+          throw invalid(`cannot advance the clock by ${ms} ms`, 'give a whole number, 0 or more');
         }
         await this.#clock.advance(ms);
       },
@@ -77,7 +75,7 @@ export class Cluster {
       const hint = names === '' ? 'there are no topics yet' : `the topics are ${names}`;
       throw new LograftError('NOT_FOUND', `there is no partition ${partition} of ${topic}`, hint);
     }
-    // Who is cut off, or slow, knows an older one.
+    // A partitioned or slow node may report a stale leader.
     const [newest] = known
       .flatMap(({ leaders }) => leaders.get(found.topicId, partition) ?? [])
       .sort((a, b) => b.leaderEpoch - a.leaderEpoch || b.version - a.version);
@@ -95,7 +93,11 @@ export class Cluster {
   async start(nodeId: number | null): Promise<void> {
     const node = this.#node(nodeId);
     if (node.isUp) {
-      throw new LograftError('ALREADY_RUNNING', `node ${nodeId} runs`, 'kill or stop it before');
+      throw new LograftError(
+        'ALREADY_RUNNING',
+        `node ${nodeId} is already running`,
+        'kill or stop it first',
+      );
     }
     await node.start(this.#configOf(node));
   }
@@ -104,13 +106,13 @@ export class Cluster {
     const node = this.#node(nodeId);
     const others = otherId === undefined ? this.#nodes : [this.#node(otherId)];
     if (otherId === nodeId) {
-      throw refused(`node ${nodeId} can not be cut off from itself`, 'name another node, or none');
+      throw invalid(`node ${nodeId} cannot be cut off from itself`, 'name another node, or none');
     }
     for (const other of others) if (other !== node) this.#wires.cut(node.nodeId, other.nodeId);
   }
 
   slowDisk(nodeId: number | null, syncMs: number): void {
-    if (!(syncMs >= 0)) throw refused(`syncMs is ${syncMs}`, 'give milliseconds, 0 or more');
+    if (!(syncMs >= 0)) throw invalid(`syncMs is ${syncMs}`, 'give milliseconds, 0 or more');
     this.#node(nodeId).syncMs = syncMs;
   }
 
@@ -122,7 +124,7 @@ export class Cluster {
     this.#wires.heal();
     for (const node of this.#nodes) {
       node.syncMs = 0;
-      node.freeBytes = ROOM;
+      node.freeBytes = UNLIMITED_BYTES;
     }
   }
 
@@ -137,12 +139,17 @@ export class Cluster {
     this.#isClosed = true;
     for (const node of this.#nodes) node.kill();
     this.#clock.close();
-    // What was closed is gone when the loop has been round.
+    // Handles finish closing in a later event loop iteration.
     await nextTurn();
     await nextTurn();
   }
 
   #add(nodeId: NodeId, port: number, onLog: ClusterOptions['onLog']): void {
+    const { settings, setNames } = this.#chosen;
+    const levelMin = setNames.has('log.level') ? LOG_LEVELS.indexOf(settings['log.level']) : 0;
+    const log = (line: LogLine): void => {
+      if (LOG_LEVELS.indexOf(line.level) >= levelMin) onLog?.(line);
+    };
     const node = new TestNode({
       nodeId,
       host: HOST,
@@ -150,7 +157,7 @@ export class Cluster {
       clock: this.#clock,
       wires: this.#wires,
       random: this.#random,
-      logger: (fields) => (onLog === undefined ? silentLogger : loggerOf(nodeId, fields, onLog)),
+      logger: (fields) => (onLog === undefined ? silentLogger : loggerOf(nodeId, fields, log)),
     });
     this.#nodes.push(node);
   }
@@ -193,18 +200,18 @@ export class Cluster {
     return this.#nodes.filter(({ isUp }) => isUp);
   }
 
-  async #until(isSo: () => boolean, why: () => string): Promise<void> {
-    for (let waitedMs = 0; !isSo(); waitedMs += LOOK_MS) {
+  async #until(isDone: () => boolean, why: () => string): Promise<void> {
+    for (let waitedMs = 0; !isDone(); waitedMs += POLL_MS) {
       if (this.#isClosed) throw new LograftError('CLOSED', 'this cluster was closed meanwhile');
       if (waitedMs >= SETTLE_MS_MAX) {
         const hint = 'a majority of its nodes must run and reach each other: start() and heal()';
         throw new LograftError('TIMED_OUT', why(), hint);
       }
-      await this.#clock.advance(LOOK_MS);
+      await this.#clock.advance(POLL_MS);
     }
   }
 
-  /** What is not as it should be in a cluster at rest; null when all is. */
+  /** Why the cluster has not settled; null if it has. */
   #unsettled(): string | null {
     const running = this.#running();
     for (const { nodeId, broker } of running) {
@@ -222,7 +229,7 @@ export class Cluster {
   }
 }
 
-/** Peers are dialed by their id; nobody listens for HTTP. */
+/** A peer's port is its node id, and there is no HTTP listener. */
 function nodeConfig({ nodeId, port }: TestNode): NodeConfig {
   return {
     id: nodeId,
@@ -250,6 +257,6 @@ function loggerOf(node: NodeId, common: object, onLog: (line: LogLine) => void):
   };
 }
 
-function refused(message: string, hint: string): LograftError {
+function invalid(message: string, hint: string): LograftError {
   return new LograftError('CONFIG_INVALID', message, hint);
 }

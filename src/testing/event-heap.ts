@@ -1,4 +1,4 @@
-/** What will happen when, by (time, sequence): equal times run in the order they were set. */
+/** A min-heap of timed events. Events with equal times run in insertion order. */
 
 type Event = { readonly atMs: number; readonly sequence: number; readonly run: () => void };
 
@@ -6,7 +6,7 @@ export class EventHeap {
   #heap: Event[] = [];
   #sequence = 0;
 
-  /** When the next event is due; never when there is none. */
+  /** When the next event is due; infinity if there is none. */
   get nextMs(): number {
     return this.#heap[0]?.atMs ?? Number.POSITIVE_INFINITY;
   }

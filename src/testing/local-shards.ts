@@ -1,6 +1,6 @@
 /**
- * A broker's shard on the caller's thread. What it and the main "thread" say to each other goes the
- * same way as between real ones: copied, in order, after the turn it was said in.
+ * Runs a broker's shard on the calling thread. Messages behave as between real threads: they are
+ * cloned and delivered in order, in a later event loop iteration.
  */
 import type { TransferListItem } from 'node:worker_threads';
 import { assert } from '../base/assert.js';
@@ -12,7 +12,7 @@ import { ThreadLink, type ThreadPort } from '../partition/routing/thread-link.js
 
 export function localShards(machine: Machine): typeof startShards {
   return (count, common): ShardPool => {
-    assert(count === 1, 'a thread that is no other needs no company', { count });
+    assert(count === 1, 'an in-process node has exactly one shard', { count });
     const counters = new ShardCounters(common.config.cluster.settings['metrics.topics.max']);
     const [here, there] = portPair(machine.clock.soon);
     const link = new ThreadLink(here);
@@ -38,7 +38,7 @@ function portPair(soon: Soon): [ThreadPort, ThreadPort] {
   return [one, other];
 }
 
-/** Stands for a MessagePort. */
+/** A same-thread substitute for MessagePort. */
 class LocalPort implements ThreadPort {
   other: LocalPort | null = null;
   readonly #soon: Soon;
@@ -57,7 +57,7 @@ class LocalPort implements ThreadPort {
   postMessage(message: unknown, transfer: readonly TransferListItem[] = []): void {
     const copy = structuredClone(message, { transfer: transfer as ArrayBuffer[] });
     this.#soon(() => {
-      // Closed meanwhile: nobody hears it.
+      // Dropped if the port has closed.
       if (this.other !== null) this.other.#onMessage(copy);
     });
   }

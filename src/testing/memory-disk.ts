@@ -1,8 +1,8 @@
 /**
- * A disk in memory that forgets like a real one. It keeps, per file and per directory, what is
- * durable and which operations came since, so that a power cut can keep any part of them; what it
- * keeps is drawn from a seed. It also fails on purpose: EIO on sync (pages dropped and marked
- * clean), EIO on read, a full disk, flipped bits. The simulator and the log's tests share it.
+ * An in-memory disk with realistic crash behaviour, also used by the simulator and the log tests.
+ * It tracks the durable state and the unsynced operations of each file and directory, so that a
+ * power failure can keep a seeded subset of them. It also injects faults: EIO on sync (pages
+ * dropped and marked clean), EIO on read, a full disk and flipped bits.
  */
 import type { Prng } from '../base/prng.js';
 import type { BatchCheck, BatchCheckDone } from '../native/batch-check.js';
@@ -30,11 +30,11 @@ export type { Keep };
 export type MemoryDiskOptions = {
   /** Runs a sync's completion later; default: collected until {@link MemoryDisk.drain}. */
   readonly schedule?: (run: () => void) => void;
-  /** Bytes all files together may have. */
+  /** Total size limit of all files. */
   readonly capacityBytes?: number;
-  /** A folder that has always been there, durable. */
+  /** A directory that exists, durably, from the start. */
   readonly root?: string;
-  /** Numbers of open files begin here. */
+  /** The first file descriptor number. */
   readonly firstFd?: number;
 };
 
@@ -50,26 +50,25 @@ export class MemoryDisk extends WriteThrough implements ThreadedDisk {
     failedSyncs: 0,
     fullWrites: 0,
   };
-  /** Bytes all files together may have; lower it to make the disk full. */
+  /** Total size limit of all files. Lower it to fill the disk. */
   capacityBytes: number;
-  /** While true (or matching the path) syncs fail with EIO and the pages are lost. */
+  /** Syncs of matching paths fail with EIO and lose their pages. */
   failSync: RegExp | null = null;
   failRead: RegExp | null = null;
   /** Files and folders that may be open at the same time. */
   descriptorsMax = Number.MAX_SAFE_INTEGER;
-  /** Just when one of these paths is opened there is no descriptor free. */
+  /** Opening a matching path fails with EMFILE. */
   failOpen: RegExp | null = null;
   /**
-   * The process is killed in the middle of its next write: a prefix of it (drawn from here) reaches
-   * the page cache, the write throws, and nothing changes any more until {@link MemoryDisk.crash}.
+   * Simulates a kill during the next write: a random prefix reaches the page cache, the write
+   * throws, and the disk is frozen until {@link MemoryDisk.crash}.
    */
   killInWrite: Prng | null = null;
-  /** Writes that go well before the one of {@link killInWrite}. */
+  /** Writes that succeed before {@link killInWrite} applies. */
   writesUntilKill = 0;
-  /** Each write says that it had to wait. */
+  /** Makes every background write report a stall. */
   hasStalled = false;
-  /** Writes of a thread of this disk, not yet carried out. */
-  #later: (() => void)[] = [];
+  #pendingWrites: (() => void)[] = [];
   readonly #schedule: (run: () => void) => void;
   readonly #due: (() => void)[] = [];
   #root: DirectoryNode = newDirectory();
@@ -78,8 +77,8 @@ export class MemoryDisk extends WriteThrough implements ThreadedDisk {
   #nextFd: number;
   #usedBytes = 0;
   #isDead = false;
-  /** Rises with each crash, so that syncs from before it come to nothing. */
-  #life = 0;
+  /** Incremented by each crash, which invalidates pending syncs. */
+  #generation = 0;
 
   constructor(options: MemoryDiskOptions = {}) {
     super();
@@ -96,31 +95,29 @@ export class MemoryDisk extends WriteThrough implements ThreadedDisk {
     return this.#isDead;
   }
 
-  /** Files open now. */
   get openFiles(): number {
     return this.#open.size;
   }
 
-  /** Bytes of all files together. */
   get usedBytes(): number {
     return this.#usedBytes;
   }
 
-  /** Syncs asked for and not completed (default schedule only). */
+  /** Syncs that have not completed (default schedule only). */
   get pendingSyncs(): number {
     return this.#due.length;
   }
 
-  /** Completes `count` of the waiting syncs, all by default, with those they lead to. */
+  /** Completes `count` pending syncs, by default all, including any that they trigger. */
   drain(count = Number.MAX_SAFE_INTEGER): void {
     for (let i = 0; i < count && this.#due.length > 0; i++) (this.#due.shift() as () => void)();
   }
 
-  /** Loses power, or only the process ('all'). Every open file is closed, nothing calls back. */
+  /** Simulates a power failure, or a process crash ('all'). Closes files and drops callbacks. */
   crash(keep: Keep, prng: Prng): void {
-    this.#life += 1;
+    this.#generation += 1;
     this.#due.length = 0;
-    this.#later = [];
+    this.#pendingWrites = [];
     this.#open = new Map();
     this.#isDead = false;
     this.killInWrite = null;
@@ -129,7 +126,7 @@ export class MemoryDisk extends WriteThrough implements ThreadedDisk {
     this.#usedBytes = crashDirectory(this.#root, keep, prng);
   }
 
-  /** Changes one bit, on the platter and in the page cache. */
+  /** Flips one bit, both on disk and in the page cache. */
   flipBit(path: string, position: number, bit = 0): void {
     const file = this.#mustFile(path);
     for (const { bytes, size } of [file.content, file.durable]) {
@@ -143,7 +140,7 @@ export class MemoryDisk extends WriteThrough implements ThreadedDisk {
     return Buffer.from(bytes.subarray(0, size));
   }
 
-  /** Puts a file there as if it had always been there, durable. */
+  /** Creates a durable file with these contents. */
   plant(path: string, bytes: Uint8Array): void {
     const file = this.openFile(path, 'create');
     this.truncate(file, 0);
@@ -195,10 +192,10 @@ export class MemoryDisk extends WriteThrough implements ThreadedDisk {
 
   writeLater(file: DiskFile, position: number, bytes: Uint8Array, done: WriteDone): void {
     const copy = Buffer.from(bytes);
-    const life = this.#life;
-    this.#later.push(() => done(this.#writeOf(file, position, copy), this.hasStalled));
-    // Whenever the thread comes to something, it is the oldest write.
-    this.#schedule(() => life === this.#life && this.#later.shift()?.());
+    const generation = this.#generation;
+    this.#pendingWrites.push(() => done(this.#writeOf(file, position, copy), this.hasStalled));
+    // Writes complete in FIFO order, however the scheduler orders the callbacks.
+    this.#schedule(() => generation === this.#generation && this.#pendingWrites.shift()?.());
   }
 
   writeApart(file: DiskFile, position: number, bytes: Uint8Array, done: WriteDone): void {
@@ -206,7 +203,7 @@ export class MemoryDisk extends WriteThrough implements ThreadedDisk {
   }
 
   finishWrites(): void {
-    while (this.#later.length > 0) (this.#later.shift() as () => void)();
+    while (this.#pendingWrites.length > 0) (this.#pendingWrites.shift() as () => void)();
   }
 
   endTurn(): void {}
@@ -234,7 +231,7 @@ export class MemoryDisk extends WriteThrough implements ThreadedDisk {
     return count;
   }
 
-  /** What a socket layer would send of a file it only knows by number. */
+  /** Reads by descriptor, in place of sendfile. */
   readFd(fd: number, position: number, length: number): Buffer {
     const open = this.#open.get(fd);
     if (open === undefined) throw errnoError('EBADF', `fd ${fd}`);
@@ -248,7 +245,7 @@ export class MemoryDisk extends WriteThrough implements ThreadedDisk {
     this.#apply(node, { kind: 'truncate', length });
   }
 
-  /** There is room as long as there is room: nothing is set aside. */
+  /** Checks the free space without preallocating. */
   reserve(file: DiskFile, _from: number, length: number): void {
     if (this.freeBytes() < length) throw errnoError('ENOSPC', file.path);
   }
@@ -261,9 +258,9 @@ export class MemoryDisk extends WriteThrough implements ThreadedDisk {
   sync(file: DiskFile, done: SyncDone): void {
     const node = this.#nodeOf(file);
     const upTo = node.kind === 'file' ? node.firstOp + node.ops.length : 0;
-    const life = this.#life;
+    const generation = this.#generation;
     this.#schedule(() => {
-      if (life !== this.#life) return;
+      if (generation !== this.#generation) return;
       done(this.#makeDurable(node, file.path, upTo));
     });
   }
@@ -273,9 +270,9 @@ export class MemoryDisk extends WriteThrough implements ThreadedDisk {
   }
 
   checkBatches(file: DiskFile, check: BatchCheck, done: BatchCheckDone): void {
-    const life = this.#life;
+    const generation = this.#generation;
     this.#schedule(() => {
-      if (life !== this.#life) return;
+      if (generation !== this.#generation) return;
       if (this.failRead?.test(file.path)) done(errnoError('EIO', file.path), null);
       else done(null, lookAtBatches(this, file, check));
     });

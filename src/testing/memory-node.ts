@@ -1,6 +1,6 @@
 /**
- * What a disk in memory keeps per file and per directory: the durable state, the operations since,
- * and which of them a power cut spares. Pure but for the random source it is given.
+ * The inodes of the in-memory disk: their durable state, their unsynced operations, and which of
+ * those survive a power failure. Deterministic for a given random source.
  */
 import type { Prng } from '../base/prng.js';
 
@@ -14,12 +14,12 @@ export type FileOp =
   | { readonly kind: 'write'; readonly position: number; readonly bytes: Buffer }
   | { readonly kind: 'truncate'; readonly length: number };
 
-/** Growing bytes; everything behind `size` is zero. */
+/** A growable buffer. Bytes beyond `size` are zero. */
 type Image = { bytes: Buffer; size: number };
 
 export type FileNode = {
   readonly kind: 'file';
-  /** What readers see: the page cache over the platter. */
+  /** What readers see, including unsynced writes. */
   readonly content: Image;
   readonly durable: Image;
   /** Operations since `durable`, oldest first; `firstOp` is the number of the oldest. */
@@ -44,7 +44,7 @@ export type Node = FileNode | DirectoryNode;
 const PAGE = 4096;
 const IMAGE_BYTES_MIN = 256;
 
-/** Loses power below a directory; returns the bytes of the files that are left. */
+/** Applies a power failure to a directory tree. Returns the size of the surviving files. */
 export function crashDirectory(directory: DirectoryNode, keep: Keep, prng: Prng): number {
   const entries = directory.durable;
   applyNames(entries, chooseOps(directory.ops, keep, prng));
@@ -59,7 +59,7 @@ export function crashDirectory(directory: DirectoryNode, keep: Keep, prng: Prng)
   return bytes;
 }
 
-/** What operations on a directory do to its names, in the order in which they were asked for. */
+/** Applies directory operations in order. */
 export function applyNames(entries: Map<string, Node>, ops: readonly DirectoryOp[]): void {
   for (const op of ops) {
     if (op.kind === 'link') entries.set(op.name, op.node);
@@ -106,10 +106,7 @@ export function copyOf(bytes: Uint8Array, start: number, length: number): Buffer
   return copy;
 }
 
-/**
- * Small ones come out of the shared slab, not each out of memory of its own; large ones are zeros
- * that the system need not write before somebody looks.
- */
+/** Small buffers come from Node's pool. Large ones use lazily zeroed pages. */
 function zeros(length: number): Buffer {
   return length < PAGE ? Buffer.allocUnsafe(length).fill(0) : Buffer.alloc(length);
 }
@@ -130,14 +127,14 @@ export function applyOp(image: Image, op: FileOp): void {
   }
 }
 
-/** Which operations reach the platter before the power is gone. */
+/** Chooses the operations that reach the disk before the power fails. */
 function chooseOps<T>(ops: readonly T[], keep: Keep, prng: Prng): readonly T[] {
   if (keep === 'none') return [];
   if (keep === 'prefix') return ops.slice(0, prng.int(0, ops.length + 1));
   return ops.filter(() => prng.chance(0.5));
 }
 
-/** Breaks writes into what a disk writes at once: pages, or for a prefix a torn last write. */
+/** Splits writes into atomic units: pages, or two random parts for 'prefix'. */
 function tearOps(ops: readonly FileOp[], keep: Keep, prng: Prng): FileOp[] {
   const torn: FileOp[] = [];
   for (const op of ops) {

@@ -1,13 +1,10 @@
-/**
- * Paths on a disk in memory: taken apart once, since the same few are asked for again and again,
- * and named in the errors that a system gives. No state but what was taken apart.
- */
+/** Cached path parsing and errno errors for the in-memory disk. */
 import { FILE_NAME_BYTES_MAX } from '../log/checkpoint/folder-name.js';
 
 export class PathNames {
   readonly #known = new Map<string, readonly string[]>();
 
-  /** The names from the root down. */
+  /** The components of the path. */
   namesOf(path: string): readonly string[] {
     let names = this.#known.get(path);
     if (names === undefined) {

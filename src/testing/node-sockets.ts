@@ -1,7 +1,7 @@
 /**
- * The connections of one "thread" of a node in a test's process. Clients come over real sockets, by
- * the addon as everywhere; the other nodes are at the ends of wires in memory. Both speak in turns:
- * frames first, then `onTurnEnd` once.
+ * The socket layer of one simulated thread of a test node. Clients use real sockets through the
+ * addon, and peers use in-memory connections. Both deliver their frames, then call `onTurnEnd`
+ * once.
  */
 import { assert } from '../base/assert.js';
 import type { NodeId } from '../base/units.js';
@@ -15,22 +15,22 @@ import type { PeerWires, WireEnd, WireOwner } from './peer-wires.js';
 export type NodeSocketsOptions = SocketLayerOptions & {
   readonly nodeId: NodeId;
   readonly wires: PeerWires;
-  /** Ends that are on their way from one thread of the node to another, by a number for each. */
+  /** Connections being transferred between the node's threads, by pseudo-descriptor. */
   readonly inTransit: Map<number, WireEnd>;
   readonly clientPort: ClientPort;
   readonly soon: (run: () => void) => void;
-  /** A file of the node's disk has no descriptor that the system knows. */
+  /** Replaces sendfile, because in-memory files have no OS descriptor. */
   readonly readRange: (fd: number, filePosition: number, length: number) => Uint8Array;
 };
 
-/** Where a node listens. Its peers dial its id; nobody comes by HTTP. */
-const LISTENERS = { peers: 1, clients: 2, nobody: 3 };
+/** Listener ids. The HTTP listener never accepts a connection. */
+const LISTENERS = { peers: 1, clients: 2, http: 3 };
 const LENGTH_BYTES = 4;
 
 export class NodeSockets implements Sockets, WireOwner {
   readonly #o: NodeSocketsOptions;
   readonly #ends = new Map<ConnectionId, WireEnd>();
-  /** Made when the first client comes. */
+  /** Created for the first client connection. */
   #clients: SocketLayer | null = null;
   #isDestroyed = false;
 
@@ -44,7 +44,7 @@ export class NodeSockets implements Sockets, WireOwner {
       wires.listen(nodeId, this);
       return { listenerId: LISTENERS.peers, port };
     }
-    if (port !== clientPort.port) return { listenerId: LISTENERS.nobody, port };
+    if (port !== clientPort.port) return { listenerId: LISTENERS.http, port };
     clientPort.onAccepted = (fd) => handler.onAccepted(fd, LISTENERS.clients);
     return { listenerId: LISTENERS.clients, port };
   }
@@ -72,7 +72,7 @@ export class NodeSockets implements Sockets, WireOwner {
     return end.id;
   }
 
-  /** What was read of a wire stays with it. */
+  /** An in-memory connection keeps its unread bytes, so it has no leftover. */
   detach(connId: ConnectionId): { fd: number; leftover: Buffer } {
     const end = this.#ends.get(connId);
     if (end === undefined) return this.#layer().detach(connId);
@@ -115,7 +115,7 @@ export class NodeSockets implements Sockets, WireOwner {
     this.#layer().setHalfOpen(connId);
   }
 
-  /** Nodes of one process say nothing too long to each other. */
+  /** In-memory connections have no frame limit. */
   setFrameBytesMax(connId: ConnectionId, bytes: number): void {
     if (!this.#ends.has(connId)) this.#clients?.setFrameBytesMax(connId, bytes);
   }
@@ -186,7 +186,7 @@ export class NodeSockets implements Sockets, WireOwner {
       const { rest } = end;
       const frameEnd = rest.length < LENGTH_BYTES ? 0 : LENGTH_BYTES + rest.readInt32BE(0);
       if (frameEnd === 0 || rest.length < frameEnd) break;
-      // Before the handler sees it: it may give the connection away, with what is behind.
+      // Consume the frame first: the handler may detach the connection with its unread bytes.
       end.rest = rest.subarray(frameEnd);
       handler.onFrame(end.id, rest, LENGTH_BYTES, frameEnd - LENGTH_BYTES);
     }
@@ -202,7 +202,7 @@ export class NodeSockets implements Sockets, WireOwner {
   }
 
   #layer(): SocketLayer {
-    assert(!this.#isDestroyed, 'no client comes to a node that is gone');
+    assert(!this.#isDestroyed, 'sockets are not used after destroy');
     this.#clients ??= new SocketLayer(this.#o);
     return this.#clients;
   }

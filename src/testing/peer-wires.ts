@@ -1,18 +1,18 @@
 /**
- * Connections between the nodes of one process: streams of bytes in order, as TCP's are, without a
- * socket. Promise: what was written arrives after the turn of the loop it was written in; a cut
- * holds everything back until it is healed, the news that a connection has ended included.
+ * In-memory, TCP-like byte streams ("wires") between the nodes of a test cluster. Writes are
+ * delivered asynchronously and in order. A network partition ("cut") holds back both data and close
+ * notifications until it heals.
  *
  *     writer ── waiting ──(no cut)──▶ rest ──▶ frames of the owner
  */
 import type { NodeId } from '../base/units.js';
 import type { ConnectionId } from '../native/sockets.js';
 
-/** Whoever holds ends of wires: the connections of a thread. */
+/** The socket layer that owns an endpoint. */
 export type WireOwner = {
-  /** Something to read, or the end of it. */
+  /** Data or end of stream is available. */
   onReadable(end: WireEnd): void;
-  /** A dialed wire stands, or somebody dialed. */
+  /** An outgoing or incoming connection was established. */
   onOpened(end: WireEnd): void;
 };
 
@@ -21,21 +21,21 @@ export type WireEnd = {
   readonly id: ConnectionId;
   readonly nodeId: NodeId;
   other: WireEnd | null;
-  /** Null while it is on its way from one thread to another. */
+  /** Null during a transfer between threads. */
   owner: WireOwner | null;
-  /** Written to the other end, not there yet. */
+  /** Written but not yet delivered. */
   waiting: Buffer[];
   waitingBytes: number;
-  /** Arrived, not read yet. */
+  /** Delivered but not yet read. */
   rest: Buffer;
-  /** This side has ended it: nothing more is written, or read. */
+  /** Closed locally: no more reads or writes. */
   isClosed: boolean;
-  /** The other side has ended it, and everything it wrote before is here. */
+  /** Closed by the peer, and all its data has been delivered. */
   hasEnded: boolean;
-  isCarrying: boolean;
+  isDeliveryScheduled: boolean;
 };
 
-/** Far from the numbers of real connections, which begin at 0. */
+/** Avoids the ids of real connections, which start at 0. */
 const FIRST_ID = 2 ** 40;
 const NOTHING = Buffer.alloc(0);
 
@@ -58,7 +58,7 @@ export class PeerWires {
     this.#listeners.delete(nodeId);
   }
 
-  /** Begins to connect. Over a cut nobody answers: who dials gives up by itself. */
+  /** Starts connecting. Across a cut there is no response, so the caller must time out. */
   connect(from: NodeId, owner: WireOwner, to: NodeId): WireEnd {
     const end = this.#newEnd(from, owner);
     this.#soon(() => {
@@ -82,18 +82,18 @@ export class PeerWires {
     if (end.isClosed || end.hasEnded || bytes.length === 0) return;
     end.waiting.push(Buffer.from(bytes));
     end.waitingBytes += bytes.length;
-    this.#carryLater(end);
+    this.#deliverLater(end);
   }
 
-  /** What was written before still arrives. */
+  /** Earlier writes are still delivered. */
   close(end: WireEnd): void {
     if (end.isClosed) return;
     end.isClosed = true;
     end.rest = NOTHING;
-    this.#carryLater(end);
+    this.#deliverLater(end);
   }
 
-  /** The process of a node is gone, and with it its ends of all wires. */
+  /** Closes the listener and all connections of a node, as process exit does. */
   closeAll(nodeId: NodeId): void {
     this.#listeners.delete(nodeId);
     for (const end of [...this.#ends]) if (end.nodeId === nodeId) this.close(end);
@@ -109,7 +109,7 @@ export class PeerWires {
 
   heal(): void {
     this.#cuts.clear();
-    for (const end of this.#ends) this.#carryLater(end);
+    for (const end of this.#ends) this.#deliverLater(end);
   }
 
   #newEnd(nodeId: NodeId, owner: WireOwner): WireEnd {
@@ -123,22 +123,22 @@ export class PeerWires {
       rest: NOTHING,
       isClosed: false,
       hasEnded: false,
-      isCarrying: false,
+      isDeliveryScheduled: false,
     };
     this.#ends.add(end);
     return end;
   }
 
-  #carryLater(end: WireEnd): void {
-    if (end.isCarrying) return;
-    end.isCarrying = true;
+  #deliverLater(end: WireEnd): void {
+    if (end.isDeliveryScheduled) return;
+    end.isDeliveryScheduled = true;
     this.#soon(() => {
-      end.isCarrying = false;
-      this.#carry(end);
+      end.isDeliveryScheduled = false;
+      this.#deliver(end);
     });
   }
 
-  #carry(end: WireEnd): void {
+  #deliver(end: WireEnd): void {
     const { other, waiting } = end;
     if (other === null) {
       if (end.isClosed) this.#ends.delete(end);

@@ -1,23 +1,22 @@
 /**
- * `lograft/testing`: a whole cluster inside the process of a test. The nodes are the product's own
- * brokers, with their partitions, Raft, control plane and Kafka door; only what they stand on is
- * made for tests: disks in memory, wires between the nodes, and a clock that can be put forward.
- * What stands here is public, and its types need no other file.
+ * The public API of `lograft/testing`: a cluster inside the test process. It runs the production
+ * broker on in-memory disks and peer connections, with a clock that tests can advance. The types
+ * here ship as one declaration file, so they must not refer to other modules.
  */
 import { Cluster } from './cluster.js';
 
 export type ClusterOptions = {
-  /** How many nodes, 1 to 9; their ids begin at 1. Default: 3. */
+  /** Number of nodes, 1 to 9. Ids start at 1. Default: 3. */
   readonly nodes?: number;
-  /** Kafka port of node 1, the others take the next ones. Default: 0, any free ones. */
+  /** Kafka port of node 1; the others use the following ports. Default: 0, any free ports. */
   readonly port?: number;
-  /** Settings under the names that Kafka gives them, for example `{'num.partitions': 6}`. */
+  /** Broker settings, for example `{'num.partitions': 6}`. */
   readonly settings?: Readonly<Record<string, string | number | boolean>>;
-  /** Is given every line that a node logs (`settings: {'log.level': …}` says which). */
+  /** Receives the nodes' log lines: all of them, unless `settings` has a `log.level`. */
   readonly onLog?: (line: LogLine) => void;
 };
 
-/** What a node logs: these fields, and others that depend on the message. */
+/** A log line. Further fields depend on the message. */
 export type LogLine = {
   readonly level: 'debug' | 'info' | 'warn' | 'error';
   readonly node: number;
@@ -26,16 +25,15 @@ export type LogLine = {
 };
 
 /**
- * Time as the nodes see it. It runs with the process, stands still while the process does, and only
- * ever goes forward. Clients have their own time: they notice nothing but what the nodes do.
+ * The nodes' clock. It follows real time, stops while the process is stalled, and never goes back.
+ * Clients keep using real time.
  */
 export type TestClock = {
-  /** Now, in milliseconds since 1970: what a record gets that is appended now. */
+  /** The cluster's current time, in milliseconds since the Unix epoch. */
   now(): number;
   /**
-   * Puts the clock forward and lets everything happen that is due until then: elections, session
-   * timeouts, retention. All but the last eleven minutes of a longer way are one leap of the wall
-   * clock, as if the machine had slept.
+   * Advances the clock and runs everything that becomes due: elections, session timeouts,
+   * retention. All but the last 11 minutes are skipped in one jump, as after a system suspend.
    */
   advance(ms: number): Promise<void>;
 };
@@ -45,35 +43,35 @@ export type TestClock = {
  * (`code` NOT_FOUND, `hint`) for null and for an unknown id.
  */
 export type TestCluster = {
-  /** `host:port` of every node, those that are down included: a client's list of brokers. */
+  /** The bootstrap list: `host:port` of every node, including those that are down. */
   readonly brokers: string[];
   readonly nodeIds: readonly number[];
   readonly clock: TestClock;
-  /** Who leads a partition, or null while nobody does. Throws NOT_FOUND for an unknown one. */
+  /** The leader's id, or null if there is none. Throws NOT_FOUND for an unknown partition. */
   leaderOf(topic: string, partition: number): number | null;
-  /** Ends a node as `kill -9` does; its disk stays. Throws NOT_RUNNING when it is down. */
+  /** Kills a node as `kill -9` does, keeping its disk. Throws NOT_RUNNING if it is down. */
   kill(nodeId: number | null): void;
-  /** Ends a node in good order: its partitions are led elsewhere before. */
+  /** Stops a node gracefully, transferring leadership first. */
   stop(nodeId: number | null): Promise<void>;
   /**
-   * Starts a node that is down, on the disk and the port that it had. It takes part by itself,
-   * which {@link settle} waits for. Throws ALREADY_RUNNING, ADDRESS_IN_USE.
+   * Restarts a node with the same disk and port. Use {@link settle} to wait until it has rejoined.
+   * Throws ALREADY_RUNNING or ADDRESS_IN_USE.
    */
   start(nodeId: number | null): Promise<void>;
-  /** Cuts two nodes off from each other, or one from all; clients still reach them. */
+  /** Disconnects a node from one other node, or from all. Clients can still reach it. */
   cut(nodeId: number | null, otherId?: number | null): void;
-  /** From now on the disk of a node takes so long to make something durable. */
+  /** Makes each sync on the node's disk take `syncMs`. */
   slowDisk(nodeId: number | null, syncMs: number): void;
-  /** Leaves too little room on the disk of a node for it to take records. */
+  /** Fills the node's disk, so that it rejects writes. */
   fillDisk(nodeId: number | null): void;
-  /** Ends every cut, and makes all disks fast and roomy again. Nodes that are down stay down. */
+  /** Undoes `cut`, `slowDisk` and `fillDisk`. Nodes that are down stay down. */
   heal(): void;
   /**
-   * Puts the clock forward until every partition is led by a node that runs. Throws TIMED_OUT,
-   * naming one that is not, after a minute of the cluster's time.
+   * Advances the clock until every partition has a running leader. After a minute of cluster time,
+   * throws TIMED_OUT naming one that has none.
    */
   settle(): Promise<void>;
-  /** Ends all nodes at once. Nothing is left: no port, no timer, no file. */
+  /** Kills all nodes and releases their ports and timers. */
   close(): Promise<void>;
 };
 

@@ -83,7 +83,7 @@ test('what cannot be is refused with the way out', async () => {
   const cases = [
     [['--to', '1,9'], /broker 9, but no such broker/],
     [['--to', '1,1'], /broker 1 more than once/],
-    [['--to', 'here'], /expected ids of nodes/],
+    [['--to', 'here'], /expected node ids/],
     [['--cancel'], /not being changed/],
     [[], /--to 1,2,3, or --cancel/],
   ] as const;

@@ -36,7 +36,7 @@ test('while a node is away no other one is restarted', async () => {
   await cluster.mustRun(['stop', '3']);
   const refused = await cluster.run(['restart', '1']);
   assert.is(refused.status, 3);
-  assert.match(refused.stderr, /node 1 is not restarted while node 3 is away/);
+  assert.match(refused.stderr, /cannot restart node 1 while node 3 is down/);
   assert.match(refused.stderr, /lograft start 3 --wait-in-sync/);
   const again = await cluster.run(['stop', '3']);
   assert.match(again.stderr, /node 3 is not running/);

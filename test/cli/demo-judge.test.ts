@@ -1,9 +1,9 @@
-/** The demo's judge must see every kind of broken promise, or it is none. */
+/** The demo's verifier detects lost, changed and duplicated records. */
 import {
   decodeJournal,
   encodeJournal,
   type JournalEntry,
-  judgePartition,
+  verifyPartition,
   valueOf,
 } from '#src/cli/demo/journal.js';
 import { test } from 'uvu';
@@ -16,11 +16,11 @@ function read(): Map<number, string> {
 }
 
 function judge(values: ReadonlyMap<number, string>, journal = JOURNAL) {
-  const { lost, changed, duplicated } = judgePartition(1, journal, values);
+  const { lost, changed, duplicated } = verifyPartition(1, journal, values);
   return { lost, changed, duplicated };
 }
 
-test('everything there is no fault, nor is a record whose answer got lost', () => {
+test('a complete log passes, even with an unacknowledged record', () => {
   assert.equal(judge(read()), { lost: 0, changed: 0, duplicated: 0 });
   assert.equal(judge(read().set(13, valueOf(1, 3))), { lost: 0, changed: 0, duplicated: 0 });
 });
@@ -46,12 +46,12 @@ test('a record that is there twice is a duplicate', () => {
   assert.equal(judge(read().set(20, valueOf(1, 2))), { lost: 0, changed: 0, duplicated: 1 });
 });
 
-test('a confirmation without an offset only asks that the record is there', () => {
+test('an acknowledgement without an offset only requires the record to exist', () => {
   const journal = JOURNAL.map((entry) => ({ ...entry, offset: -1 }));
   assert.equal(judge(read(), journal), { lost: 0, changed: 0, duplicated: 0 });
 });
 
-test('the journal survives its file', () => {
+test('the journal round-trips through its file format', () => {
   assert.equal(decodeJournal(encodeJournal(JOURNAL)), JOURNAL);
 });
 

@@ -1,4 +1,4 @@
-/** What `lograft doctor` calls wrong, out of made-up answers: each problem with the way out. */
+/** The problems and fixes that `lograft doctor` derives from status responses. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { ClusterStatus, Observed } from '#src/cli/cluster/cluster-status.js';
@@ -9,12 +9,12 @@ const ADDRESSES = { kafka: 'k', peer: 'p', http: 'h', rssBytes: 1 };
 const SOUND = { topic: 'orders', partition: 0, failure: null, logEndOffset: 9, damagedFrom: -1 };
 
 function node(id: number, changes: Partial<NodeStatus> = {}): Observed {
-  const answer = {
+  const response = {
     ...{ nodeId: id, clusterId: 'c', controllerId: 1, state: 'running', isReady: true, pid: id },
     ...{ rssBytes: 1, kafka: 'k', peer: 'p', brokers: [], topics: [], replicas: [SOUND] },
     ...changes,
   } as NodeStatus;
-  return { summary: { id, pid: id, state: 'running', ...ADDRESSES }, answer };
+  return { summary: { id, pid: id, state: 'running', ...ADDRESSES }, response };
 }
 
 function judge(observed: Observed[], changes: Partial<PartitionStatus> = {}): Diagnosis {
@@ -31,7 +31,7 @@ function judge(observed: Observed[], changes: Partial<PartitionStatus> = {}): Di
 
 const REST = [node(2), node(3)];
 
-test('what was mended is told, and is no problem', () => {
+test('repairs are reported but are not problems', () => {
   const repairs = [{ atMs: 5, what: 'index', detail: 'x', topic: 'orders', partition: 0 }];
   const diagnosis = judge([node(1, { repairs }), ...REST]);
   assert.ok(diagnosis.isWell);
@@ -41,7 +41,7 @@ test('what was mended is told, and is no problem', () => {
 test('each problem names its node and the command that helps', () => {
   const stopped = { id: 1, pid: null, state: 'stopped', ...ADDRESSES } as const;
   const cases: readonly (readonly [Diagnosis, string, RegExp])[] = [
-    [judge([{ summary: stopped, answer: null }, ...REST]), 'node', /^lograft start 1$/],
+    [judge([{ summary: stopped, response: null }, ...REST]), 'node', /^lograft start 1$/],
     [judge([node(1, { isDiskLow: true }), ...REST]), 'disk-full', /retention\.bytes/],
     [
       judge([node(1, { replicas: [{ ...SOUND, failure: 'EIO' }] }), ...REST]),
@@ -51,7 +51,7 @@ test('each problem names its node and the command that helps', () => {
     [
       judge([node(1, { replicas: [{ ...SOUND, logEndOffset: 9, damagedFrom: 7 }] }), ...REST]),
       'damaged',
-      /mends it.*lograft log verify \/data\/node-1\/orders-0/,
+      /repair from another replica.*lograft log verify \/data\/node-1\/orders-0/,
     ],
     [judge([node(1), ...REST], { leader: -1 }), 'no-leader', /majority/],
     [judge([node(1), ...REST], { inSync: [1, 3] }), 'not-in-sync', /status/],
@@ -66,7 +66,7 @@ test('each problem names its node and the command that helps', () => {
   }
 });
 
-test('damage in the only replica is nothing to wait for', () => {
+test('corruption of the only replica is reported as unrepairable', () => {
   const alone = judge([node(1, { replicas: [{ ...SOUND, logEndOffset: 9, damagedFrom: 7 }] })], {
     replicas: [1],
     inSync: [1],

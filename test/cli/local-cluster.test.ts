@@ -8,17 +8,17 @@ import { identify, signal, stateOf } from '#src/broker/node/processes.js';
 import {
   type ClusterState,
   clusterFilePath,
-  livingNodes,
+  liveNodes,
   readCluster,
   updateCluster,
   withNode,
 } from '#src/cli/cluster/cluster-file.js';
-import { mergeAnswers } from '#src/cli/cluster/cluster-status.js';
+import { mergeResponses } from '#src/cli/cluster/cluster-status.js';
 import { clusterIdOnDisk, topicsOnDisk } from '#src/cli/cluster/disk-topics.js';
 import { planLaunch } from '#src/cli/cluster/launch.js';
 import type { NodeStatus, PartitionStatus } from '#src/cli/cluster/node-status.js';
 import { checkPorts } from '#src/cli/cluster/ports.js';
-import { endProcesses } from '#src/cli/cluster/shutdown.js';
+import { stopProcesses } from '#src/cli/cluster/shutdown.js';
 import { waitForState } from '#src/cli/cluster/wait.js';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -40,7 +40,7 @@ const STATE: ClusterState = {
   })),
 };
 
-/** A process that does nothing until it is told to end, or not even then. */
+/** A process that idles, and optionally ignores SIGTERM. */
 function sleeper(isStubborn = false) {
   const stubborn = isStubborn ? "process.on('SIGTERM', () => {});" : '';
   const script = `${stubborn} setInterval(() => {}, 1000); process.stdout.write('up');`;
@@ -67,12 +67,12 @@ test('a process is known by its pid and its start time', async () => {
   assert.is(signal(id, 'SIGKILL'), false);
 });
 
-test('ending asks first, wakes the paused and insists with the stubborn', async () => {
+test('shutdown sends SIGTERM, resumes paused processes and falls back to SIGKILL', async () => {
   const [polite, paused, stubborn] = await Promise.all([sleeper(), sleeper(), sleeper(true)]);
   signal(paused, 'SIGSTOP');
   await waitForState(paused, 'paused', 2_000);
   const begin = performance.now();
-  await endProcesses([polite, paused, stubborn], 500);
+  await stopProcesses([polite, paused, stubborn], 500);
   assert.ok(performance.now() - begin < 2_000);
   for (const id of [polite, paused, stubborn]) assert.is(stateOf(id), 'gone');
 });
@@ -93,7 +93,7 @@ test('cluster.json keeps what every concurrent change wrote', async () => {
     [self, self],
   );
   assert.equal(after.launch, STATE.launch);
-  assert.is(livingNodes(after).length, 2);
+  assert.is(liveNodes(after).length, 2);
   const json = JSON.parse(readFileSync(clusterFilePath(dataDir), 'utf8')) as { nodes: object[] };
   assert.is((json.nodes[0] as { pid: number }).pid, process.pid);
 });
@@ -122,11 +122,11 @@ test('the lock of a process that is gone is taken over', async () => {
   assert.equal(readCluster(dataDir), STATE);
 });
 
-test('a damaged cluster.json is named, not guessed at', () => {
+test('a corrupt cluster.json is reported', () => {
   const dataDir = join(root, 'damaged');
   mkdirSync(dataDir);
   writeFileSync(clusterFilePath(dataDir), '{"formatVersion": 99}');
-  assert.throws(() => readCluster(dataDir), /cluster.json is damaged: format version 99/);
+  assert.throws(() => readCluster(dataDir), /cluster.json is corrupt: format version 99/);
 });
 
 test('a used directory is continued with its nodes and ports', async () => {
@@ -176,7 +176,7 @@ function partition(leader: number, leaderEpoch: number, end = -1): PartitionStat
   };
 }
 
-function answer(nodeId: number, controllerId: number, view: PartitionStatus): NodeStatus {
+function response(nodeId: number, controllerId: number, view: PartitionStatus): NodeStatus {
   const topic = { name: 't', topicId: 'id', configs: {}, partitions: [view] };
   return {
     nodeId,
@@ -194,20 +194,20 @@ function answer(nodeId: number, controllerId: number, view: PartitionStatus): No
   };
 }
 
-test('status takes a partition from whoever knows most, offsets from its leader', () => {
-  const answers = [
-    answer(1, 3, partition(2, 4)),
-    answer(2, 3, partition(2, 5, 17)),
-    answer(3, 3, partition(2, 5)),
+test('status uses the highest leader epoch and the offsets of the leader', () => {
+  const responses = [
+    response(1, 3, partition(2, 4)),
+    response(2, 3, partition(2, 5, 17)),
+    response(3, 3, partition(2, 5)),
   ];
-  const merged = mergeAnswers(answers, new Set([1, 2, 3]));
+  const merged = mergeResponses(responses, new Set([1, 2, 3]));
   assert.is(merged.controllerId, 3);
   assert.equal(merged.topics[0]?.partitions[0], partition(2, 5, 17));
 });
 
-test('a node that is gone leads nothing, whatever the others still believe', () => {
-  const answers = [answer(1, 2, partition(2, 5)), answer(3, 2, partition(2, 5))];
-  const merged = mergeAnswers(answers, new Set([1, 3]));
+test('a dead node is never reported as a leader', () => {
+  const responses = [response(1, 2, partition(2, 5)), response(3, 2, partition(2, 5))];
+  const merged = mergeResponses(responses, new Set([1, 3]));
   assert.is(merged.controllerId, -1);
   const [view] = merged.topics[0]?.partitions ?? [];
   assert.is(view?.leader, -1);
@@ -215,7 +215,7 @@ test('a node that is gone leads nothing, whatever the others still believe', () 
   assert.equal(view?.inSync, []);
 });
 
-test('topics are known from their folders when nobody can be asked', () => {
+test('topics are read from disk when no node responds', () => {
   const dataDir = join(root, 'folders');
   const folder = (node: number, name: string, topicId?: string) => {
     const path = join(dataDir, `node-${node}`, name);

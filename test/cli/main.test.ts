@@ -57,12 +57,12 @@ test('usage errors are 2, on stderr', () => {
   }
 });
 
-test("a config of the topic that was given as Kafka's tools take it is not lost", () => {
+test('a topic config passed with --config is rejected with a hint', () => {
   for (const verb of ['create', 'alter']) {
     const topic = ['topic', verb, 't', '--bootstrap', '127.0.0.1:1', '--format', 'json'];
     const { code, stderr } = run(...topic, '--config', 'retention.ms=60000');
     assert.is(code, 2);
-    assert.is(jsonError(stderr).hint, 'for the topic say -c retention.ms=60000');
+    assert.is(jsonError(stderr).hint, 'for a topic config use -c retention.ms=60000');
     assert.is(run(...topic, '-c', 'retention.ms=60000', '--config', 'a.yml').code, 3);
   }
 });
@@ -83,7 +83,7 @@ test('in JSON mode an error is one object, wherever the option stands', () => {
   assert.is(jsonError(run('nope', '--format', 'json').stderr).code, 'USAGE');
 });
 
-test('no cluster is 3, for everything but down', () => {
+test('without a cluster, every command except down exits with 3', () => {
   const commands = [
     ['status'],
     ['kill', '1'],
@@ -101,7 +101,7 @@ test('no cluster is 3, for everything but down', () => {
   assert.equal(JSON.parse(stdout), { stopped: [] });
 });
 
-test('nobody at the address is 3, too', () => {
+test('a refused connection exits with 3', () => {
   const { code, stderr } = run('topic', 'list', '--bootstrap', '127.0.0.1:1', '--format', 'json');
   assert.is(code, 3);
   assert.match(jsonError(stderr).message, /no broker answers \(127.0.0.1:1: .*ECONNREFUSED/);
@@ -122,7 +122,7 @@ test('version and settings', () => {
   assert.match(run('broker', '--list-settings').stdout, /^num\.partitions +1 +count +Partitions/m);
 });
 
-test('the command is there before it is built, and says so', () => {
+test('the executable reports a missing build', () => {
   const { bin } = JSON.parse(readFileSync(join(REPOSITORY, 'package.json'), 'utf8')) as {
     readonly bin: { readonly lograft: string };
   };

@@ -1,4 +1,4 @@
-/** Nodes that come, are emptied, and leave again, as docs/operations.md says it. */
+/** Adding, draining and removing nodes, as described in docs/operations.md. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { TestCluster } from '../support/cluster.js';
@@ -21,12 +21,12 @@ async function mustRefuse(args: readonly string[], expected: RegExp): Promise<vo
   assert.match(stderr, expected);
 }
 
-test('a node that votes, or is not the last, does not leave', async () => {
-  await mustRefuse(['node', 'remove', '3'], /votes in the metadata group\n.*node quorum 1,2/);
-  await mustRefuse(['node', 'remove', '1'], /without gaps, and the last is 3/);
+test('only the last node can be removed, and not while it is a voter', async () => {
+  await mustRefuse(['node', 'remove', '3'], /voter in the metadata quorum\n.*node quorum 1,2/);
+  await mustRefuse(['node', 'remove', '1'], /only the last of several nodes \(3\)/);
 });
 
-test('a node comes, takes replicas, is emptied and leaves', async () => {
+test('a node is added, receives replicas, and is drained and removed', async () => {
   await cluster.mustRun(['node', 'add']);
   await cluster.mustRun(['topic', 'move', TOPIC, '--to', '2,3,4']);
   assert.equal(await holders(), [2, 3, 4]);
@@ -41,13 +41,13 @@ test('a node comes, takes replicas, is emptied and leaves', async () => {
   );
 });
 
-test('one that left comes back as a new member', async () => {
+test('a removed node can be added again', async () => {
   await cluster.mustRun(['node', 'add']);
   await cluster.mustRun(['topic', 'move', TOPIC, '--partition', '0', '--to', '1,2,4']);
   assert.equal((await cluster.consumed(TOPIC)).sort(), [...VALUES].sort());
 });
 
-test('a cluster starts again without one of its founders', async () => {
+test('a cluster starts again without one of its initial voters', async () => {
   await cluster.down();
   const large = await TestCluster.start({ nodes: 4 });
   await large.createTopic(TOPIC, 1);

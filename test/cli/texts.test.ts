@@ -44,15 +44,15 @@ function formatted(format: RecordFormatter, record: LogRecord): string {
   return Buffer.concat(pieces.map((piece) => Buffer.from(piece))).toString();
 }
 
-test("kcat's letters", () => {
+test("kcat's placeholders", () => {
   const line = compileFormat('%t [%p] at %o: %k=%v/%s %S %K %T %h %%\\n');
   const expected = 'orders [3] at 42: k1=wert ü/wert ü 7 2 1700000000123 a=1,b=NULL %\n';
   assert.is(formatted(line, RECORD), expected);
   assert.is(formatted(compileFormat('%k|%v|%K|%S|%h'), NULLS), '||-1|-1|');
   assert.is(formatted(compileFormat('%R'), RECORD), '\0\0\0\x07');
   assert.is(formatted(compileFormat('plain\\t\\x41'), RECORD), 'plain\tA');
-  assert.throws(() => compileFormat('%q'), /%q means nothing/);
-  assert.throws(() => compileFormat('100%'), /means nothing/);
+  assert.throws(() => compileFormat('%q'), /unknown placeholder %q/);
+  assert.throws(() => compileFormat('100%'), /unknown placeholder/);
 });
 
 test('records are escaped for a terminal only', () => {

@@ -1,4 +1,4 @@
-/** cluster.yml and its overrides: what is understood, what is refused and how it is said. */
+/** cluster.yml and its overrides: accepted forms, validation and error messages. */
 import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -66,7 +66,7 @@ test('the packaged cluster.yml is valid and means the defaults it documents', ()
   assert.is(config.settings['group.initial.rebalance.delay.ms'], 0);
 });
 
-test('a node gets the decided configuration back as it was', () => {
+test('the resolved configuration round-trips through config.json', () => {
   const config = load('clusterName: c\n', { sets: ['num.shards=2', 'nodes.1.rack=a'] });
   writeResolvedConfig(config);
   const file = resolvedConfigFile(config.dataDir);
@@ -117,7 +117,7 @@ test('a bad value names its place, itself and what is allowed', () => {
   );
 });
 
-test('every finding is told at once', () => {
+test('all errors are reported together', () => {
   const text = refusal('settings:\n  num.partitions: 0\n  num.shards: 0\n') ?? '';
   assert.is(text.split('\n').length, 2);
 });
@@ -345,7 +345,7 @@ test('every setting has its own variable', () => {
   assert.is(new Set(names).size, SETTINGS.length);
 });
 
-test('every default satisfies its own bounds and has a sentence', () => {
+test('every default satisfies its own bounds and has a description', () => {
   const sets = SETTINGS.map((s) => `${s.name}=${s.defaultValue}`);
   assert.is(refusal('', { sets }), undefined);
   for (const setting of SETTINGS) assert.match(setting.doc, /^[A-Z].*\.$/, setting.name);

@@ -25,7 +25,7 @@ test('a histogram counts each time in the first bucket that it fits', () => {
   }
 });
 
-test('counters lie beside each other without touching', () => {
+test('adjacent counters do not overlap', () => {
   const counters = new ShardCounters(2);
   counters.add('elections', 4, 7);
   counters.add('gcPauses', 0);
@@ -39,7 +39,7 @@ test('counters lie beside each other without touching', () => {
   assert.is(counters.histogram('kafkaRequests', 63).count, 0);
 });
 
-test('topics beyond the bound, and those that are gone, count together', () => {
+test('deleted topics and those above the limit share one slot', () => {
   const counters = new ShardCounters(2);
   const [a, b, c, d] = ['a', 'b', 'c', 'd'].map((id) => counters.topic(id));
   for (const topic of [a, b, c, d]) topic?.in(10, 1);
@@ -92,7 +92,7 @@ test('a reader on another thread sees whole numbers that only grow', async () =>
   assert.ok(moves > 1, 'the reader ran beside the writer');
 });
 
-test('a node that nobody scrapes pays with little memory and no library', () => {
+test('a node that is never scraped uses little memory and no metrics library', () => {
   assert.ok(new ShardCounters(1_000).memory.byteLength < 64 << 10);
   const seen = new Set<string>();
   const queue = ['broker/broker.js', 'broker/shard/shard-worker.js'].map(
@@ -112,7 +112,7 @@ test('a node that nobody scrapes pays with little memory and no library', () => 
   assert.not.ok([...seen].some((name) => name.endsWith('/scrape/scrape.js')));
 });
 
-test('the bits of garbage collections are those of this Node', () => {
+test('the GC type flags match the constants of Node.js', () => {
   const names = Object.entries(constants).flatMap(([name, bit]) => {
     const kind = /^NODE_PERFORMANCE_GC_(MINOR|MAJOR|INCREMENTAL|WEAKCB)$/.exec(name)?.[1];
     return kind === undefined ? [] : [[bit, kind.toLowerCase()] as const];

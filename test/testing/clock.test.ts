@@ -1,7 +1,6 @@
 /**
- * Hours of the cluster in moments of the test: elections, sessions and retention happen because the
- * clock is put forward, with kafkajs as the witness. Where others compute, it has to wait for its
- * turn, time limit: 240 s.
+ * Advancing the clock triggers elections, session expiry and retention, as observed by kafkajs.
+ * Slow on a busy machine, time limit: 240 s.
  */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -17,7 +16,7 @@ test.before(async () => {
 });
 test.after(() => cluster.close());
 
-test('a member that says nothing for its session loses its place', async () => {
+test('a member without heartbeats is removed after its session timeout', async () => {
   const kafka = kafkaOf(cluster);
   const admin = kafka.admin();
   await admin.connect();
@@ -50,7 +49,7 @@ test('retention removes what is old in no time', async () => {
   await Promise.all([admin.disconnect(), producer.disconnect()]);
 });
 
-test('a majority that is gone leads again as soon as it is back', async () => {
+test('a leader is elected as soon as a majority is back', async () => {
   cluster.kill(1);
   cluster.kill(2);
   await cluster.clock.advance(5_000);

@@ -1,7 +1,6 @@
 /**
- * A cluster in the test's own process, used by kafkajs as it comes: records, groups, and nodes that
- * die, are cut off or have a bad disk. What must not be left behind is looked for at the end. Where
- * others compute, it has to wait for its turn, time limit: 240 s.
+ * The in-process cluster with kafkajs: records, groups, node, network and disk faults, and resource
+ * leaks. Slow on a busy machine, time limit: 240 s.
  */
 import { connect } from 'node:net';
 import { test } from 'uvu';
@@ -43,7 +42,7 @@ test('a group reads everything in order though the leader dies', async () => {
   await producer.disconnect();
 });
 
-test('a leader that is cut off is replaced, and what it took alone is no record', async () => {
+test('an isolated leader is replaced, and its uncommitted records are discarded', async () => {
   const kafka = kafkaOf(cluster);
   const admin = kafka.admin();
   await admin.connect();
@@ -82,7 +81,7 @@ test('all nodes are killed at once, and nothing acknowledged is lost', async () 
   await producer.disconnect();
 });
 
-test('a node that stops in good order hands its partitions over', async () => {
+test('a graceful stop transfers leadership', async () => {
   const kafka = kafkaOf(cluster);
   const producer = kafka.producer();
   await producer.connect();
@@ -128,7 +127,7 @@ test('a slow disk makes acknowledgements slow', async () => {
   await producer.disconnect();
 });
 
-test('what a test gets wrong is named, with the way out', async () => {
+test('invalid arguments are rejected with a hint', async () => {
   const fails = async (run: () => unknown, code: string, message: RegExp): Promise<void> => {
     try {
       await run();
@@ -155,11 +154,11 @@ test('what a test gets wrong is named, with the way out', async () => {
   const settings = { 'num.partitons': 3 };
   await fails(() => startCluster({ settings }), 'CONFIG_INVALID', /num\.partitons/);
   const wrong = { 'num.partitions': 0 };
-  await fails(() => startCluster({ settings: wrong }), 'CONFIG_INVALID', /is 0; it is a whole/);
+  await fails(() => startCluster({ settings: wrong }), 'CONFIG_INVALID', /is 0; expected a whole/);
   const port = Number(cluster.brokers[0]?.split(':')[1]);
   await fails(() => startCluster({ port }), 'ADDRESS_IN_USE', new RegExp(`${port}.*another port`));
   await fails(() => cluster.kill(7), 'NOT_FOUND', /no node 7; the nodes are 1, 2, 3/);
-  await fails(() => cluster.start(2), 'ALREADY_RUNNING', /node 2 runs/);
+  await fails(() => cluster.start(2), 'ALREADY_RUNNING', /node 2 is already running/);
   await fails(() => cluster.cut(1, 1), 'CONFIG_INVALID', /itself/);
   await fails(
     () => cluster.leaderOf('nothing', 0),
@@ -169,7 +168,7 @@ test('what a test gets wrong is named, with the way out', async () => {
   await fails(() => cluster.clock.advance(-5), 'CONFIG_INVALID', /-5 ms/);
 });
 
-test('two clusters at a time know nothing of each other, and leave their ports', async () => {
+test('concurrent clusters are independent and release their ports', async () => {
   const lines: LogLine[] = [];
   const other = await startCluster({ nodes: 1, onLog: (line) => lines.push(line) });
   assert.throws(() => other.leaderOf('orders', 0), /no partition 0 of orders/);
@@ -180,6 +179,16 @@ test('two clusters at a time know nothing of each other, and leave their ports',
   const error = await new Promise<Error>((resolve) => socket.once('error', resolve));
   assert.match(error.message, /ECONNREFUSED/);
   await assertClosed(other);
+});
+
+test('log.level filters the lines passed to onLog', async () => {
+  for (const level of ['info', 'warn']) {
+    const seen = new Set<string>();
+    const settings = { 'log.level': level };
+    const other = await startCluster({ nodes: 1, settings, onLog: (line) => seen.add(line.level) });
+    await other.close();
+    assert.is(seen.has('info'), level === 'info');
+  }
 });
 
 test('a cluster that is closed leaves nothing behind', async () => {

@@ -1,6 +1,6 @@
 /**
- * The sample project in examples/kafkajs-tests, run as it lies there, with this checkout in it.
- * Where others compute, it has to wait for its turn, time limit: 240 s.
+ * The sample project in examples/kafkajs-tests, run unchanged against this checkout.
+ * Slow on a busy machine, time limit: 240 s.
  */
 import { cpSync, mkdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';

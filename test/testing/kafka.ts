@@ -3,12 +3,12 @@ import { type Consumer, Kafka, logLevel } from 'kafkajs';
 import type { TestCluster } from '#src/testing/start-cluster.js';
 import { waitFor } from '../support/wait-for.js';
 
-/** As `waitFor`, for what takes its time on a machine that has other things to do. */
+/** As `waitFor`, with a timeout long enough for a busy machine. */
 export function until(what: string, isSo: () => boolean | Promise<boolean>): Promise<boolean> {
   return waitFor(what, isSo, { timeoutMs: 120_000, everyMs: 10 });
 }
 
-/** Retries soon: a test does not wait for what a service would. */
+/** Uses short retry delays. */
 export function kafkaOf(cluster: TestCluster): Kafka {
   const retry = { initialRetryTime: 20, maxRetryTime: 200, retries: 50 };
   return new Kafka({ brokers: cluster.brokers, logLevel: logLevel.NOTHING, retry });
@@ -20,7 +20,7 @@ export type Reader = {
   readonly values: string[];
 };
 
-/** Reads a topic from its beginning as a member of a group; it may forget to say that it lives. */
+/** Reads a topic from its beginning as a member of a group; optionally without heartbeats. */
 export async function readTopic(
   kafka: Kafka,
   topic: string,

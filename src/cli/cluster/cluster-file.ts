@@ -1,7 +1,6 @@
 /**
- * DIR/cluster.json: who runs on this data directory, on which ports, started how. Its one promise:
- * it is replaced whole (written aside, then renamed) and changed only under its lock, so that two
- * commands at the same time never lose each other's pids.
+ * DIR/cluster.json: the processes, ports and launch options of a local cluster. It is replaced
+ * atomically and under a lock, so concurrent commands never lose each other's pids.
  */
 import { linkSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -20,9 +19,9 @@ export type ClusterNode = {
   readonly kafka: Address;
   readonly peer: Address;
   readonly http: Address;
-  /** The last process of this node; whether it lives is asked of the system. */
+  /** The node's most recent process, which may have exited. */
   readonly process: ProcessId | null;
-  /** That process ended by itself with an error; nobody has started another one since. */
+  /** That process exited with an error and has not been restarted. */
   readonly hasFailed: boolean;
   /** Known by address only, so `process` is null even while it runs. Never in cluster.json. */
   readonly isExternal?: true;
@@ -64,17 +63,14 @@ export function readCluster(dataDir: string): ClusterState | null {
   } catch (cause) {
     throw new LograftError(
       'CORRUPT',
-      `${path} is damaged: ${(cause as Error).message}`,
-      'it only notes pids and ports: once no node runs, remove it and start with `lograft up`',
+      `${path} is corrupt: ${(cause as Error).message}`,
+      'it holds only pids and ports: stop all nodes, delete it and run `lograft up`',
       { cause },
     );
   }
 }
 
-/**
- * Replaces the state by what `change` makes of it, under the lock. `change` may throw to leave
- * everything as it is.
- */
+/** Applies `change` under the lock. If `change` throws, the file is left unchanged. */
 export async function updateCluster(
   dataDir: string,
   change: (before: ClusterState | null) => ClusterState,
@@ -84,7 +80,7 @@ export async function updateCluster(
   await takeLock(lock);
   try {
     const after = change(readCluster(dataDir));
-    writeWhole(clusterFilePath(dataDir), `${JSON.stringify(toJson(after), null, 2)}\n`);
+    writeAtomically(clusterFilePath(dataDir), `${JSON.stringify(toJson(after), null, 2)}\n`);
     return after;
   } finally {
     rmSync(lock, { force: true });
@@ -101,14 +97,14 @@ export function withNode(
   return { ...state, nodes };
 }
 
-/** The state when everything has ended. */
+/** The state after shutdown. */
 export function withoutProcesses(state: ClusterState): ClusterState {
   const nodes = state.nodes.map((node) => ({ ...node, process: null }));
   return { ...state, supervisor: null, nodes };
 }
 
-/** Nodes whose process lives (running or paused). */
-export function livingNodes(state: ClusterState): (ClusterNode & { process: ProcessId })[] {
+/** Nodes whose process is running or paused. */
+export function liveNodes(state: ClusterState): (ClusterNode & { process: ProcessId })[] {
   return state.nodes.filter(
     (node): node is ClusterNode & { process: ProcessId } =>
       node.process !== null && stateOf(node.process) !== 'gone',
@@ -164,7 +160,9 @@ function toJson(state: ClusterState): ClusterJson {
 
 function fromJson(json: ClusterJson): ClusterState {
   if (json.formatVersion !== FORMAT_VERSION) {
-    throw new Error(`format version ${json.formatVersion}, this lograft knows ${FORMAT_VERSION}`);
+    throw new Error(
+      `format version ${json.formatVersion}, this release supports ${FORMAT_VERSION}`,
+    );
   }
   return {
     launch: {
@@ -185,13 +183,13 @@ function fromJson(json: ClusterJson): ClusterState {
   };
 }
 
-function writeWhole(path: string, text: string): void {
-  const aside = `${path}.tmp`;
-  writeFileSync(aside, text);
-  renameSync(aside, path);
+function writeAtomically(path: string, text: string): void {
+  const temporary = `${path}.tmp`;
+  writeFileSync(temporary, text);
+  renameSync(temporary, path);
 }
 
-/** The lock is a file that names its owner; one whose owner is gone is taken over. */
+/** The lock file names its owner, so a lock left by a dead process can be taken over. */
 async function takeLock(path: string): Promise<void> {
   const deadline = performance.now() + LOCK_WAIT_MS;
   while (!tryLock(path)) {
@@ -207,17 +205,17 @@ async function takeLock(path: string): Promise<void> {
 }
 
 function tryLock(path: string): boolean {
-  // Written aside and linked, so that the lock is never seen without its owner's name.
-  const aside = `${path}.${process.pid}`;
-  writeFileSync(aside, JSON.stringify(identify(process.pid)));
+  // Linking a temporary file ensures that the lock is never visible without its contents.
+  const temporary = `${path}.${process.pid}`;
+  writeFileSync(temporary, JSON.stringify(identify(process.pid)));
   try {
-    linkSync(aside, path);
+    linkSync(temporary, path);
     return true;
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'EEXIST') return false;
     throw error;
   } finally {
-    rmSync(aside, { force: true });
+    rmSync(temporary, { force: true });
   }
 }
 
@@ -226,7 +224,7 @@ function isAbandoned(path: string): boolean {
     const owner = JSON.parse(readFileSync(path, 'utf8')) as ProcessId;
     return stateOf(owner) === 'gone';
   } catch {
-    // Removed right now; the next try will tell.
+    // The lock was just released; the caller retries.
     return false;
   }
 }

@@ -1,7 +1,6 @@
 /**
- * The cluster's status out of what its nodes say, what the system knows of their processes and what
- * lies on disk. Its one promise: the answer has the shape of the contract however few nodes answer,
- * and the offsets in it are the leader's own.
+ * Builds the cluster status from node responses, process states and the data directory. The result
+ * has the same shape however few nodes respond, and its offsets come from the leaders.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeId } from '../../base/units.js';
@@ -17,8 +16,8 @@ import {
 } from './node-status.js';
 import { residentBytes, stateOf } from '../../broker/node/processes.js';
 
-const ASK_TIMEOUT_MS = 2_000;
-/** A node that takes this much longer than the first is paused or gone. */
+const STATUS_TIMEOUT_MS = 2_000;
+/** How long to wait for the other nodes after the first response. */
 const STRAGGLER_MS = 500;
 
 export type NodeState =
@@ -54,25 +53,25 @@ export type ClusterStatus = {
 export type FeatureLevel = {
   readonly level: number;
   readonly newest: number;
-  /** Nodes that are not known to understand the newest. */
+  /** Nodes that are not known to support the newest level. */
   readonly missing: readonly NodeId[];
 };
 
-/** Asks every node that could answer; the others count as silent. */
+/** Queries all nodes. An unresponsive node is not an error. */
 export async function clusterStatus(
   dataDir: string | null,
   state: ClusterMembers,
-  timeoutMs = ASK_TIMEOUT_MS,
+  timeoutMs = STATUS_TIMEOUT_MS,
 ): Promise<ClusterStatus> {
   return describeCluster(dataDir, state, await observeAll(state, timeoutMs));
 }
 
-/** What is known of each node, and what it says of itself. */
-export type Observed = { readonly summary: NodeSummary; readonly answer: NodeStatus | null };
+/** A node as seen from outside, and its status response if it sent one. */
+export type Observed = { readonly summary: NodeSummary; readonly response: NodeStatus | null };
 
 export function observeAll(
   state: ClusterMembers,
-  timeoutMs = ASK_TIMEOUT_MS,
+  timeoutMs = STATUS_TIMEOUT_MS,
 ): Promise<readonly Observed[]> {
   return Promise.all(state.nodes.map((node) => observe(node, timeoutMs)));
 }
@@ -80,57 +79,60 @@ export function observeAll(
 export function describeCluster(
   dataDir: string | null,
   state: ClusterMembers,
-  asked: readonly Observed[],
+  observed: readonly Observed[],
 ): ClusterStatus {
   const ids = state.nodes.map((node) => node.id);
-  const answers = asked.flatMap(({ answer }) => (answer === null ? [] : [answer]));
+  const responses = observed.flatMap(({ response }) => (response === null ? [] : [response]));
   const reachable = new Set(
-    asked.filter(({ summary }) => isAlive(summary)).map(({ summary }) => summary.id),
+    observed.filter(({ summary }) => isAlive(summary)).map(({ summary }) => summary.id),
   );
-  const view = mergeAnswers(answers, reachable);
+  const view = mergeResponses(responses, reachable);
   return {
     clusterId: view.clusterId ?? (dataDir === null ? null : clusterIdOnDisk(dataDir, ids)),
     controllerId: view.controllerId,
-    nodes: asked.map(({ summary }) => summary),
-    topics: answers.length > 0 || dataDir === null ? view.topics : topicsOnDisk(dataDir, ids),
+    nodes: observed.map(({ summary }) => summary),
+    topics: responses.length > 0 || dataDir === null ? view.topics : topicsOnDisk(dataDir, ids),
     ...(view.strays.length > 0 ? { strays: view.strays } : {}),
-    ...featureLevelOf(answers, ids),
+    ...featureLevelOf(responses, ids),
   };
 }
 
-/** The first release says nothing of levels: it knows one. */
+/** A node that reports no feature level supports level 1. */
 export function featureLevelOf(
-  answers: readonly NodeStatus[],
+  responses: readonly NodeStatus[],
   nodeIds: readonly NodeId[],
 ): { readonly featureLevel?: FeatureLevel } {
-  const newest = Math.max(...answers.map((answer) => answer.featureLevelMax ?? 1));
-  const level = Math.max(...answers.map((answer) => answer.featureLevel ?? 1));
-  // Nobody answers, or there is no cluster yet.
+  const newest = Math.max(...responses.map((response) => response.featureLevelMax ?? 1));
+  const level = Math.max(...responses.map((response) => response.featureLevel ?? 1));
+  // The level is not positive if no node responded or the cluster has not formed.
   if (level <= 0 || level >= newest) return {};
-  const knowing = answers.filter((answer) => answer.featureLevelMax === newest);
-  const missing = nodeIds.filter((id) => !knowing.some(({ nodeId }) => nodeId === id));
+  const upgraded = responses.filter((response) => response.featureLevelMax === newest);
+  const missing = nodeIds.filter((id) => !upgraded.some(({ nodeId }) => nodeId === id));
   return { featureLevel: { level, newest, missing } };
 }
 
-/** For clusters that are known by address only: what the answering nodes say. */
+/** Status of a cluster that is known only by its addresses. */
 export async function statusByAddress(
   addresses: readonly Address[],
-  timeoutMs = ASK_TIMEOUT_MS,
-): Promise<{ readonly answers: readonly NodeStatus[]; readonly topics: readonly TopicStatus[] }> {
-  const answers: NodeStatus[] = [];
-  const asking = addresses.map(async (address) => {
-    answers.push(await askStatus(address, timeoutMs));
+  timeoutMs = STATUS_TIMEOUT_MS,
+): Promise<{ readonly responses: readonly NodeStatus[]; readonly topics: readonly TopicStatus[] }> {
+  const responses: NodeStatus[] = [];
+  const requests = addresses.map(async (address) => {
+    responses.push(await askStatus(address, timeoutMs));
   });
-  const everybody = Promise.allSettled(asking);
-  // Throws what went wrong when there is no answer at all.
-  await Promise.any(asking).catch((error: AggregateError) => {
+  const allSettled = Promise.allSettled(requests);
+  // If no node responds, throw the first error.
+  await Promise.any(requests).catch((error: AggregateError) => {
     throw error.errors[0];
   });
-  await Promise.race([everybody, sleep(STRAGGLER_MS)]);
-  return { answers, topics: mergeAnswers(answers, new Set(answers.map((a) => a.nodeId))).topics };
+  await Promise.race([allSettled, sleep(STRAGGLER_MS)]);
+  return {
+    responses,
+    topics: mergeResponses(responses, new Set(responses.map((a) => a.nodeId))).topics,
+  };
 }
 
-/** The contract's topic object: without what only the CLI needs to know. */
+/** The topic as printed in JSON, without internal fields. */
 export function topicDocument(topic: TopicStatus): TopicStatus {
   const { name, topicId, configs, partitions } = topic;
   return { name, topicId, configs, partitions };
@@ -144,35 +146,35 @@ export type MergedView = {
 };
 
 /**
- * One view of all answers: a topic is as the controller describes it, a partition as whoever knows
- * the highest epoch does. `alive` are the nodes whose process lives: nobody else leads anything.
+ * Merges the responses. Topics come from the controller, and each partition from the node with the
+ * highest leader epoch. A node outside `alive` is never reported as a leader.
  */
-export function mergeAnswers(
-  answers: readonly NodeStatus[],
+export function mergeResponses(
+  responses: readonly NodeStatus[],
   alive: ReadonlySet<NodeId>,
 ): MergedView {
-  const controllerId = agreedController(answers, alive);
-  const byTrust = [...answers].sort(
+  const controllerId = agreedController(responses, alive);
+  const byTrust = [...responses].sort(
     (a, b) => Number(b.nodeId === controllerId) - Number(a.nodeId === controllerId),
   );
   const described = byTrust[0]?.topics ?? [];
   const topics = described.map((topic) => ({
     ...topic,
-    partitions: topic.partitions.map((p) => mergePartition(topic, p, answers, alive)),
+    partitions: topic.partitions.map((p) => mergePartition(topic, p, responses, alive)),
   }));
   return {
-    clusterId: answers.find((a) => a.clusterId !== null)?.clusterId ?? null,
+    clusterId: responses.find((a) => a.clusterId !== null)?.clusterId ?? null,
     controllerId,
     topics: topics.sort((a, b) => (a.name < b.name ? -1 : 1)),
-    strays: answers.flatMap((a) => (a.strays ?? []).map((name) => `node-${a.nodeId}/${name}`)),
+    strays: responses.flatMap((a) => (a.strays ?? []).map((name) => `node-${a.nodeId}/${name}`)),
   };
 }
 
-/** The controller by its own word, else by the word of the most. */
-function agreedController(answers: readonly NodeStatus[], alive: ReadonlySet<NodeId>): NodeId {
-  const named = answers.map((a) => a.controllerId).filter((id) => alive.has(id));
+/** Prefers a node that claims to be the controller, then the one that most nodes name. */
+function agreedController(responses: readonly NodeStatus[], alive: ReadonlySet<NodeId>): NodeId {
+  const named = responses.map((a) => a.controllerId).filter((id) => alive.has(id));
   const votes = (id: NodeId) => named.filter((other) => other === id).length;
-  const claims = answers.filter((a) => a.controllerId === a.nodeId).map((a) => a.nodeId);
+  const claims = responses.filter((a) => a.controllerId === a.nodeId).map((a) => a.nodeId);
   const candidates = claims.length > 0 ? claims : named;
   return [...candidates].sort((a, b) => votes(b) - votes(a))[0] ?? -1;
 }
@@ -180,16 +182,16 @@ function agreedController(answers: readonly NodeStatus[], alive: ReadonlySet<Nod
 function mergePartition(
   topic: TopicStatus,
   described: PartitionStatus,
-  answers: readonly NodeStatus[],
+  responses: readonly NodeStatus[],
   alive: ReadonlySet<NodeId>,
 ): PartitionStatus {
   let best = described;
-  for (const answer of answers) {
-    const other = answer.topics
+  for (const response of responses) {
+    const other = response.topics
       .find((t) => t.topicId === topic.topicId)
       ?.partitions.find((p) => p.partition === described.partition);
     if (other === undefined) continue;
-    const isLeaders = answer.nodeId === other.leader;
+    const isLeaders = response.nodeId === other.leader;
     if (other.leaderEpoch > best.leaderEpoch) best = other;
     else if (other.leaderEpoch === best.leaderEpoch && isLeaders) best = other;
   }
@@ -215,28 +217,28 @@ async function observe(node: ClusterNode, timeoutMs: number): Promise<Observed> 
     rssBytes: pid === null ? 0 : residentBytes(pid),
   });
   if (processState === 'gone') {
-    return { summary: summarize(node.hasFailed ? 'failed' : 'stopped'), answer: null };
+    return { summary: summarize(node.hasFailed ? 'failed' : 'stopped'), response: null };
   }
-  if (processState === 'paused') return { summary: summarize('paused'), answer: null };
+  if (processState === 'paused') return { summary: summarize('paused'), response: null };
   try {
-    const answer = await askStatus(node.kafka, timeoutMs);
-    return { summary: summarize(answer.state), answer };
+    const response = await askStatus(node.kafka, timeoutMs);
+    return { summary: summarize(response.state), response };
   } catch (error) {
-    // It does not listen yet, or it listens and is too busy to answer.
-    return { summary: summarize(isRefused(error) ? 'starting' : 'running'), answer: null };
+    // The node is not listening yet, or is too busy to respond.
+    return { summary: summarize(isRefused(error) ? 'starting' : 'running'), response: null };
   }
 }
 
 async function observeExternal(node: ClusterNode, timeoutMs: number): Promise<Observed> {
   const { id } = node;
   try {
-    const answer = await askStatus(node.kafka, timeoutMs);
-    const { pid, state, rssBytes } = answer;
-    const addresses = addressesOf(answer.members?.find((member) => member.id === id) ?? node);
-    return { summary: { id, pid, state, ...addresses, rssBytes }, answer };
+    const response = await askStatus(node.kafka, timeoutMs);
+    const { pid, state, rssBytes } = response;
+    const addresses = addressesOf(response.members?.find((member) => member.id === id) ?? node);
+    return { summary: { id, pid, state, ...addresses, rssBytes }, response };
   } catch (error) {
     const state = isRefused(error) ? 'stopped' : 'unreachable';
-    return { summary: { id, pid: null, state, ...addressesOf(node), rssBytes: 0 }, answer: null };
+    return { summary: { id, pid: null, state, ...addressesOf(node), rssBytes: 0 }, response: null };
   }
 }
 

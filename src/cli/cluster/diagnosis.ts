@@ -1,8 +1,4 @@
-/**
- * What is wrong in a cluster, out of what its nodes say, and the command that helps. Its one
- * promise: a cluster in which every node runs, every replica follows and no damage is known has no
- * problem. Pure.
- */
+/** Derives problems and suggested fixes from the cluster status, for `lograft doctor`. Pure. */
 import type { NodeId } from '../../base/units.js';
 import type { ClusterStatus, NodeState, Observed } from './cluster-status.js';
 import type { RepairStatus, ReplicaStatus, TopicStatus } from './node-status.js';
@@ -18,10 +14,10 @@ export type ProblemKind =
 
 export type Problem = {
   readonly kind: ProblemKind;
-  /** Null where it is the cluster's as a whole. */
+  /** Null if the problem is not specific to a node. */
   readonly node: NodeId | null;
   readonly what: string;
-  /** A command, or what to do first. */
+  /** The suggested fix. */
   readonly help: string;
 };
 
@@ -30,7 +26,7 @@ export type NodeRepair = RepairStatus & { readonly node: NodeId };
 export type Diagnosis = {
   readonly isWell: boolean;
   readonly problems: readonly Problem[];
-  /** What the nodes that answer have mended since they were started, oldest first. */
+  /** Repairs by the responding nodes since they started, oldest first. */
   readonly repairs: readonly NodeRepair[];
 };
 
@@ -49,8 +45,8 @@ export function diagnose(
     ...(status.strays ?? []).map((name) => strayProblem(dataDir ?? REMOTE_DIR, name)),
   ];
   const repairs = observed
-    .flatMap(({ summary, answer }) =>
-      (answer?.repairs ?? []).map((repair) => ({ node: summary.id, ...repair })),
+    .flatMap(({ summary, response }) =>
+      (response?.repairs ?? []).map((repair) => ({ node: summary.id, ...repair })),
     )
     .sort((a, b) => a.atMs - b.atMs);
   return { isWell: problems.length === 0, problems, repairs };
@@ -63,12 +59,12 @@ const STATE_HELP: Readonly<Record<Exclude<NodeState, 'running'>, (node: NodeId) 
   paused: (node) => `lograft resume ${node}`,
   starting: () => 'wait; it is not a member yet: lograft status',
   stranger: (node) =>
-    `restore node-${node}, or, if it is lost for ever: lograft node replace ${node}`,
+    `restore node-${node}, or, if it is permanently lost: lograft node replace ${node}`,
 };
 
 function nodeProblems(
   dataDir: string | null,
-  { summary, answer }: Observed,
+  { summary, response }: Observed,
   topics: readonly TopicStatus[],
 ): Problem[] {
   const { id: node, state } = summary;
@@ -79,15 +75,15 @@ function nodeProblems(
       ? `on its host, read its log, then: lograft broker --id ${node}`
       : STATE_HELP[state](node);
     problems.push({ kind: 'node', node, what: `is ${state}`, help });
-  } else if (answer === null) {
+  } else if (response === null) {
     const help = `lograft log-level ${node} debug, and read node-${node}/lograft.log`;
     problems.push({ kind: 'node', node, what: 'runs, but does not answer', help });
   }
-  if (answer?.isDiskLow === true) {
+  if (response?.isDiskLow === true) {
     const help = 'free space there, or: lograft topic alter TOPIC -c retention.bytes=BYTES';
     problems.push({ kind: 'disk-full', node, what: 'its disk is almost full', help });
   }
-  for (const replica of answer?.replicas ?? []) {
+  for (const replica of response?.replicas ?? []) {
     const { topic, partition, failure, damagedFrom } = replica;
     const name = `${topic}-${partition}`;
     if (failure !== null) {
@@ -99,8 +95,8 @@ function nodeProblems(
       const what = `${name} is damaged from offset ${damagedFrom} on`;
       const verify = `lograft log verify ${dataDir ?? REMOTE_DIR}/node-${node}/${name}`;
       const help = hasPeers(replica, topics)
-        ? `wait, another replica mends it; if it stays: ${verify}`
-        : `no other replica has it; what is left: ${verify}`;
+        ? `wait for the repair from another replica; if it persists: ${verify}`
+        : `no other replica has a copy; to see what is intact: ${verify}`;
       problems.push({ kind: 'damaged', node, what, help });
     }
   }
@@ -133,6 +129,6 @@ function strayProblem(dataDir: string, name: string): Problem {
     kind: 'stray',
     node,
     what: `${name} was set aside: no topic of this cluster owns it`,
-    help: `when nobody misses it: rm -r ${dataDir}/${name}`,
+    help: `if the data is not needed: rm -r ${dataDir}/${name}`,
   };
 }

@@ -1,6 +1,6 @@
 /**
- * What the folders of a data directory tell about its topics, for when no node can be asked. Reads
- * names and `partition.metadata` only, never a log.
+ * Lists topics from a data directory when no node responds. Reads only directory names and metadata
+ * files, never a log.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -28,12 +28,12 @@ export async function discoverNodes(
   bootstrap: readonly Address[],
   configured: readonly NodeAddresses[] = [],
 ): Promise<ClusterNode[]> {
-  const { answers } = await statusByAddress(bootstrap);
+  const { responses } = await statusByAddress(bootstrap);
   const members = new Map(configured.map((node) => [node.id, node]));
-  for (const answer of answers) {
-    for (const node of answer.members ?? []) {
+  for (const response of responses) {
+    for (const node of response.members ?? []) {
       // A node's own report of its addresses is the most recent.
-      if (node.id === answer.nodeId || !members.has(node.id)) members.set(node.id, node);
+      if (node.id === response.nodeId || !members.has(node.id)) members.set(node.id, node);
     }
   }
   if (members.size === 0) {

@@ -1,6 +1,6 @@
 /**
- * What `up` is going to run: the configuration given now over the one a used directory was started
- * with. Its one promise: a directory is only ever continued with the nodes it was made with.
+ * Combines the options of `up` with those of the data directory's previous launch. An existing
+ * cluster can only be restarted with the same nodes.
  */
 import { existsSync } from 'node:fs';
 import { LograftError } from '../../base/errors.js';
@@ -71,7 +71,7 @@ export function plannedNodes(config: ClusterConfig): ClusterNode[] {
   }));
 }
 
-/** Settings are not carried over: a `--set` that was left out shall not live on unseen. */
+/** `--set` is not carried over, so that an omitted override does not silently stay in effect. */
 function continued(given: LoadOptions, before: Launch): LoadOptions {
   if (given.file !== undefined) return given;
   return {
@@ -87,7 +87,7 @@ function refuseOtherNodes(dataDir: string, before: ClusterState, config: Cluster
   const had = before.nodes.map((node) => node.id).join(', ');
   const wants = config.voters.join(', ');
   if (had === wants) return;
-  // A first start that failed has bound nobody to anything.
+  // If the first start failed before bootstrap, the membership can still change.
   const ids = before.nodes.map((node) => node.id);
   if (clusterIdOnDisk(dataDir, ids) === null) return;
   throw new LograftError(

@@ -1,7 +1,4 @@
-/**
- * Which cluster a command means: `--data`, else the `dataDir` of cluster.yml, or the brokers of
- * `--bootstrap`. The one place that turns these options into a directory or addresses.
- */
+/** Resolves `--data`, cluster.yml and `--bootstrap` to a data directory or broker addresses. */
 import { LograftError } from '../../base/errors.js';
 import type { NodeId } from '../../base/units.js';
 import type { ClusterConfig } from '../../config/config.js';
@@ -15,7 +12,7 @@ import {
   type ClusterMembers,
   type ClusterNode,
   type ClusterState,
-  livingNodes,
+  liveNodes,
   readCluster,
 } from './cluster-file.js';
 import { observeAll } from './cluster-status.js';
@@ -33,7 +30,7 @@ export async function dataDirectoryOf(options: WhereOptions): Promise<string> {
 }
 
 async function configOf(options: WhereOptions): Promise<ClusterConfig> {
-  // The parser and the schema are half of what a command loads, so only when they are needed.
+  // Loaded lazily: the parser and the schema would double the code that a command loads.
   const { loadClusterConfig } = await import('../../config/config.js');
   return loadClusterConfig({
     cwd: process.cwd(),
@@ -91,12 +88,12 @@ async function readLocation(options: WhereOptions): Promise<LocatedCluster | Nod
 
 const HOW_TO_START = 'start it with `lograft up`, or one node with `lograft start`';
 
-/** One at least. Throws LograftError NOT_RUNNING, with `hint`, when no node runs. */
+/** Throws NOT_RUNNING with `hint` if no node is running. */
 export function runningNodes(
   { dataDir, state }: LocatedCluster,
   hint = HOW_TO_START,
 ): ClusterNode[] {
-  const nodes = livingNodes(state);
+  const nodes = liveNodes(state);
   if (nodes.length > 0) return nodes;
   throw new LograftError('NOT_RUNNING', `no node of the cluster in ${dataDir} is running`, hint);
 }
@@ -105,7 +102,7 @@ export function runningNodes(
 export async function availableNodes(cluster: FoundCluster): Promise<ClusterNode[]> {
   if (cluster.dataDir !== null) return runningNodes(cluster);
   const observed = await observeAll(cluster.state);
-  const nodes = cluster.state.nodes.filter((_, i) => observed[i]?.answer !== null);
+  const nodes = cluster.state.nodes.filter((_, i) => observed[i]?.response !== null);
   if (nodes.length > 0) return nodes;
   throw new LograftError('NOT_RUNNING', 'no node responds at its advertised address');
 }
@@ -122,7 +119,7 @@ export async function bootstrapOf(options: WhereOptions): Promise<Address[]> {
   if (options.bootstrap !== undefined) return addresses(options.bootstrap, DEFAULT_BASE_PORT);
   const found = await readLocation(options);
   if (Array.isArray(found)) return found.map((node) => node.kafka);
-  // Nodes that cannot answer come last: asking a paused one costs a time-out.
+  // Try running nodes first, because a paused node costs a timeout.
   const { nodes } = found.state;
   const rank = ({ process: id }: ClusterNode) => Number(id === null || stateOf(id) !== 'running');
   return [...nodes].sort((a, b) => rank(a) - rank(b)).map((node) => node.kafka);

@@ -1,6 +1,6 @@
 /**
- * Orders to one node as a whole (LograftAdmin, a private request on its Kafka port). What there is:
- * `src/broker/admin/admin-commands.ts`.
+ * Sends an admin command to one node through the private LograftAdmin API on its Kafka port. The
+ * commands are defined in `src/broker/admin/admin-commands.ts`.
  */
 import { LograftError } from '../../base/errors.js';
 import { lograftAdminApi } from '../../protocol/kafka/messages/lograft-admin.js';
@@ -12,14 +12,17 @@ const CONNECT_TIMEOUT_MS = 5_000;
 export type NodeCommand = { readonly op: string } & Readonly<Record<string, unknown>>;
 
 /**
- * Returns the node's answer. `who` stands in front of its words when it refuses.
- * @throws LograftError INVALID_REQUEST in the node's words; ConnectionError when it does not answer
+ * Returns the node's response.
+ * @throws LograftError INVALID_REQUEST with the node's message; ConnectionError without a response
  */
-export async function commandNode<Answer>(
+export async function sendAdminCommand<Response>(
   address: Address,
   command: NodeCommand,
-  { timeoutMs = CONNECT_TIMEOUT_MS, who = '' }: { timeoutMs?: number; who?: string } = {},
-): Promise<Answer> {
+  {
+    timeoutMs = CONNECT_TIMEOUT_MS,
+    errorPrefix = '',
+  }: { timeoutMs?: number; errorPrefix?: string } = {},
+): Promise<Response> {
   const connection = await Connection.open(address, {
     clientId: 'lograft-cli',
     connectTimeoutMs: CONNECT_TIMEOUT_MS,
@@ -28,9 +31,9 @@ export async function commandNode<Answer>(
   try {
     const body = { command: JSON.stringify(command) };
     const { errorCode, json } = await connection.request(lograftAdminApi, body);
-    const answer = JSON.parse(json) as Answer & { readonly message?: string };
-    if (errorCode === 0) return answer;
-    throw new LograftError('INVALID_REQUEST', `${who}${answer.message ?? json}`);
+    const response = JSON.parse(json) as Response & { readonly message?: string };
+    if (errorCode === 0) return response;
+    throw new LograftError('INVALID_REQUEST', `${errorPrefix}${response.message ?? json}`);
   } finally {
     connection.close();
   }

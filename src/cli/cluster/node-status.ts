@@ -1,6 +1,6 @@
 /**
- * What one node says of itself (LograftStatus, a private request on its Kafka port). Types and the
- * question; merging the answers is `cluster-status.ts`.
+ * Queries one node through the private LograftStatus API on its Kafka port. `cluster-status.ts`
+ * merges the responses.
  */
 import type { NodeId } from '../../base/units.js';
 import type { NodeAddresses } from '../../broker/admin/node-status.js';
@@ -15,7 +15,7 @@ export type PartitionStatus = {
   readonly leaderEpoch: number;
   readonly replicas: readonly NodeId[];
   readonly inSync: readonly NodeId[];
-  /** Offsets are -1 unless the node that says so leads the partition. */
+  /** Offsets are -1 unless the responding node leads the partition. */
   readonly logStartOffset: number;
   readonly highWatermark: number;
   readonly logEndOffset: number;
@@ -26,17 +26,17 @@ export type TopicStatus = {
   readonly topicId: string;
   readonly configs: Readonly<Record<string, string>>;
   readonly partitions: readonly PartitionStatus[];
-  /** Only in what a node says; the contract's topic object does not have it. */
+  /** Not part of the CLI's JSON output. */
   readonly isInternal?: boolean;
 };
 
 export type NodeStatus = {
   readonly nodeId: NodeId;
-  /** Of its disk. */
+  /** Identifies the node's data directory. */
   readonly directoryId: string;
   readonly clusterId: string | null;
   readonly controllerId: NodeId;
-  /** Who votes in the metadata group, as far as this node knows. */
+  /** Voters of the metadata group, as known to this node. */
   readonly quorum?: readonly NodeId[];
   readonly state: 'running' | 'stranger' | 'starting' | 'failed';
   /** Every local partition is open and the controller knows this incarnation. */
@@ -45,7 +45,7 @@ export type NodeStatus = {
   readonly rssBytes: number;
   readonly kafka: string;
   readonly peer: string;
-  /** What the cluster may do, as this node knows it, and what its build understands. */
+  /** The cluster's active feature level, and the highest that this node supports. */
   readonly featureLevel?: number;
   readonly featureLevelMax?: number;
   readonly brokers: readonly { readonly nodeId: NodeId; readonly isFenced: boolean }[];
@@ -62,15 +62,14 @@ export type NodeStatus = {
 export type ReplicaStatus = {
   readonly topic: string;
   readonly partition: number;
-  /** Behind its newest record. */
   readonly logEndOffset: number;
-  /** Why it stopped, or could not be opened; null for one that works. */
+  /** Why the replica is offline; null if it is healthy. */
   readonly failure: string | null;
-  /** First offset of a batch that is damaged on the node's disk; -1 when none is known. */
+  /** Base offset of a corrupt batch on the node's disk; -1 if none is known. */
   readonly damagedFrom: number;
 };
 
-/** Something that was damaged on the node's disk and is right again. */
+/** A completed repair of corrupt data. */
 export type RepairStatus = {
   readonly atMs: number;
   readonly what: string;
@@ -81,7 +80,7 @@ export type RepairStatus = {
 
 const CLIENT_ID = 'lograft-cli';
 
-/** Throws ConnectionError when the node does not answer in time. */
+/** Throws ConnectionError if the node does not respond in time. */
 export async function askStatus(address: Address, timeoutMs: number): Promise<NodeStatus> {
   const connection = await Connection.open(address, {
     clientId: CLIENT_ID,

@@ -1,4 +1,4 @@
-/** Whether the ports of a cluster are free, asked before anything is started on them. */
+/** Checks that a cluster's ports are free before its nodes start. */
 import { createServer } from 'node:net';
 import { LograftError } from '../../base/errors.js';
 import type { NodeConfig } from '../../config/config.js';
@@ -37,7 +37,7 @@ export async function checkPorts(nodes: readonly Listeners[]): Promise<void> {
   );
 }
 
-/** Error code of listening there for a moment; null when that works. */
+/** Briefly binds the port. Returns the error code, or null on success. */
 function listenFault(host: string, port: number): Promise<string | null> {
   return new Promise((resolve) => {
     const server = createServer();

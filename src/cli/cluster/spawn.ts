@@ -1,6 +1,6 @@
 /**
- * One node as a process of its own: `main.js broker …` in its own session (so that Ctrl-C reaches
- * the supervisor only), both outputs appended to DIR/node-<id>/lograft.log.
+ * Spawns a node as `main.js broker …`, with its output appended to DIR/node-<id>/lograft.log. It
+ * gets its own session, so that Ctrl-C reaches only the supervisor.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, fstatSync, mkdirSync, openSync, readSync } from 'node:fs';
@@ -13,21 +13,18 @@ import { identify, type ProcessId } from '../../broker/node/processes.js';
 import { PROGRAM } from '../program.js';
 
 const LOG_LINES_SHOWN = 5;
-/** An error with its stack, or the last lines. */
-const COMPLAINT_BYTES_MAX = 64 * 1024;
+/** Enough for an error with its stack trace. */
+const LOG_TAIL_BYTES_MAX = 64 * 1024;
 
 export type SpawnedNode = {
   readonly id: NodeId;
   readonly child: ChildProcess;
   readonly process: ProcessId;
-  /** What the node has said since it was spawned: its own error, else its last lines. */
-  complaint(): string;
+  /** The node's fatal error message, or else its last log lines. */
+  exitReason(): string;
 };
 
-/**
- * Runs the node with DIR/config.json, under `supervisor` if there is one. Throws LograftError
- * STORAGE_FAILED when the process cannot even be made.
- */
+/** Runs the node with DIR/config.json. Throws STORAGE_FAILED if spawning fails. */
 export function spawnNode(dataDir: string, id: NodeId, supervisor: ProcessId | null): SpawnedNode {
   const directory = nodeDirectory(dataDir, id);
   mkdirSync(directory, { recursive: true });
@@ -46,7 +43,7 @@ export function spawnNode(dataDir: string, id: NodeId, supervisor: ProcessId | n
   if (found === null) {
     throw new LograftError('STORAGE_FAILED', `cannot start node ${id}: ${process.execPath}`);
   }
-  return { id, child, process: found, complaint: () => complaintIn(logPath, logStart) };
+  return { id, child, process: found, exitReason: () => exitReasonIn(logPath, logStart) };
 }
 
 function brokerArguments(dataDir: string, id: NodeId): string[] {
@@ -65,27 +62,27 @@ function supervisedEnvironment(supervisor: ProcessId | null): NodeJS.ProcessEnv 
   };
 }
 
-function complaintIn(logPath: string, from: number): string {
+function exitReasonIn(logPath: string, from: number): string {
   const lines = readTail(logPath, from).trimEnd().split('\n');
   const own = lines.findIndex((line) => line.startsWith('lograft: '));
   if (own !== -1) return lines.slice(own).join('\n').replace('lograft: ', '');
   return [...lines.slice(-LOG_LINES_SHOWN), `(see ${logPath})`].join('\n');
 }
 
-/** The end of what was written since `from`; nothing when the log is gone, as with its disk. */
+/** The tail of the log after position `from`; empty if the log is unreadable. */
 function readTail(path: string, from: number): string {
   try {
     const file = openSync(path, 'r');
     try {
       const { size } = fstatSync(file);
-      const start = Math.max(from, size - COMPLAINT_BYTES_MAX);
+      const start = Math.max(from, size - LOG_TAIL_BYTES_MAX);
       const bytes = Buffer.alloc(Math.max(0, size - start));
       return bytes.toString('utf8', 0, readSync(file, bytes, 0, bytes.length, start));
     } finally {
       closeSync(file);
     }
   } catch {
-    // Whoever asks has an ended node to report, and no use for another trouble.
+    // The caller is reporting the node's exit, which this error must not mask.
     return '';
   }
 }

@@ -1,7 +1,7 @@
 /**
- * Runs a cluster on this machine: claims the directory, starts its nodes, waits until each can take
- * a produce, and ends them. Its one promise: cluster.json names every process it started before
- * anybody is told that the cluster runs, and nothing is left running when it fails.
+ * Runs a local cluster: claims the data directory, starts the nodes, waits until they accept
+ * writes, and stops them. Every process is recorded in cluster.json before readiness is reported,
+ * and a failed start leaves nothing running.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LograftError } from '../../base/errors.js';
@@ -11,7 +11,7 @@ import { identify, type ProcessId } from '../../broker/node/processes.js';
 import {
   type ClusterState,
   isSupervised,
-  livingNodes,
+  liveNodes,
   readCluster,
   updateCluster,
   withNode,
@@ -20,26 +20,26 @@ import {
 import { type LaunchPlan, plannedNodes } from './launch.js';
 import { askStatus } from './node-status.js';
 import { checkPorts } from './ports.js';
-import { endProcesses } from './shutdown.js';
+import { stopProcesses } from './shutdown.js';
 import { type SpawnedNode, spawnNode } from './spawn.js';
 
-/** A start that opens no replica for so long has failed; one that goes on may take its time. */
+/** Startup fails after this long without opening another replica. */
 const READY_TIMEOUT_MS = 60_000;
-const ASK_TIMEOUT_MS = 10_000;
-const ASK_EVERY_MS = 20;
-/** Of a node with thousands of replicas the question itself is work: it comes less often. */
-const ASK_LATER_MS_A_REPLICA = 0.1;
+const STATUS_TIMEOUT_MS = 10_000;
+const POLL_MS = 20;
+/** Status requests are expensive with thousands of replicas, so polling slows down. */
+const POLL_MS_PER_REPLICA = 0.1;
 
 export class Supervisor {
   readonly dataDir: string;
   readonly #plan: LaunchPlan;
   readonly #isDetached: boolean;
   readonly #spawned: SpawnedNode[] = [];
-  #isEnding = false;
+  #isStopping = false;
   /** Replicas that starting nodes have opened so far. */
   readonly #opened = new Map<NodeId, number>();
-  /** Told when a node ends while the cluster runs; not when it is being ended. */
-  onNodeEnd: (id: NodeId, how: string) => void = () => undefined;
+  /** Called when a node exits, except during {@link stop}. */
+  onNodeExit: (id: NodeId, how: string) => void = () => undefined;
 
   constructor(plan: LaunchPlan, isDetached: boolean) {
     this.dataDir = plan.dataDir;
@@ -47,19 +47,18 @@ export class Supervisor {
     this.#isDetached = isDetached;
   }
 
-  /** Somebody wants the nodes to end. */
-  get isEnding(): boolean {
-    return this.#isEnding;
+  get isStopping(): boolean {
+    return this.#isStopping;
   }
 
-  /** Replicas that are open on all nodes, as far as was heard while they start. */
+  /** Startup progress: the replicas that all nodes have opened so far. */
   get openedReplicas(): number {
     return [...this.#opened.values()].reduce((sum, count) => sum + count, 0);
   }
 
   /**
-   * Starts every node and returns once all can take a produce. Throws LograftError ALREADY_RUNNING,
-   * ADDRESS_IN_USE, TIMED_OUT, or STORAGE_FAILED with a node's own words.
+   * Starts every node and waits until all accept writes. Throws ALREADY_RUNNING, ADDRESS_IN_USE,
+   * TIMED_OUT, or STORAGE_FAILED with the node's error message.
    */
   async start(): Promise<void> {
     const before = readCluster(this.dataDir);
@@ -75,21 +74,21 @@ export class Supervisor {
     }
   }
 
-  /** Ends all nodes of the directory, those that `lograft start` added included. */
-  async stop(politeMs?: number): Promise<void> {
-    this.#isEnding = true;
+  /** Stops all nodes of the directory, including those started by `lograft start`. */
+  async stop(graceMs?: number): Promise<void> {
+    this.#isStopping = true;
     const state = readCluster(this.dataDir);
-    const known = state === null ? [] : livingNodes(state).map((node) => node.process);
-    await endProcesses([...known, ...this.#spawned.map((node) => node.process)], politeMs);
+    const known = state === null ? [] : liveNodes(state).map((node) => node.process);
+    await stopProcesses([...known, ...this.#spawned.map((node) => node.process)], graceMs);
     await updateCluster(this.dataDir, (before) => withoutProcesses(before as ClusterState));
   }
 
-  /** Lets the nodes live on without this process. */
+  /** Lets this process exit while the nodes keep running. */
   release(): void {
     for (const node of this.#spawned) node.child.unref();
   }
 
-  /** Writes cluster.json with this process as the owner, unless somebody else runs there. */
+  /** Records this process as the owner in cluster.json, unless the cluster is running. */
   async #claim(): Promise<void> {
     const { launch, config } = this.#plan;
     await updateCluster(this.dataDir, (before) => {
@@ -120,50 +119,50 @@ export class Supervisor {
   async #waitForNode(node: SpawnedNode): Promise<void> {
     const config = this.#plan.config.nodes.find((n) => n.id === node.id);
     const address = { host: config?.advertisedHost ?? '', port: config?.kafkaPort ?? 0 };
-    let lastWord = 'it does not listen';
+    let lastState = 'it is not listening';
     let deadline = performance.now() + READY_TIMEOUT_MS;
     while (performance.now() < deadline) {
       const askedMs = performance.now();
       let opened = 0;
-      if (this.#isEnding) return;
+      if (this.#isStopping) return;
       if (node.child.exitCode !== null || node.child.signalCode !== null) {
-        throw new LograftError('STORAGE_FAILED', `node ${node.id} ended: ${node.complaint()}`);
+        throw new LograftError('STORAGE_FAILED', `node ${node.id} exited: ${node.exitReason()}`);
       }
       try {
-        const status = await askStatus(address, ASK_TIMEOUT_MS);
-        // A stranger waits for its re-admission; the others carry the cluster.
+        const status = await askStatus(address, STATUS_TIMEOUT_MS);
+        // An unadmitted node waits for `node replace`; the cluster works without it.
         if (status.isReady || status.state === 'stranger') return;
-        lastWord = `it is ${status.state}`;
+        lastState = `it is ${status.state}`;
         opened = status.replicas?.length ?? 0;
         if (opened > (this.#opened.get(node.id) ?? 0)) deadline = askedMs + READY_TIMEOUT_MS;
         this.#opened.set(node.id, opened);
       } catch (error) {
-        lastWord = (error as Error).message;
+        lastState = (error as Error).message;
       }
-      await sleep(Math.max(ASK_EVERY_MS, opened * ASK_LATER_MS_A_REPLICA));
+      await sleep(Math.max(POLL_MS, opened * POLL_MS_PER_REPLICA));
     }
     throw new LograftError(
       'TIMED_OUT',
-      `node ${node.id} came no further for ${READY_TIMEOUT_MS / 1000} s: ${lastWord}`,
+      `node ${node.id} made no progress for ${READY_TIMEOUT_MS / 1000} s: ${lastState}`,
     );
   }
 
   #onExit(node: SpawnedNode, code: number | null, name: NodeJS.Signals | null): void {
-    if (this.#isEnding) return;
+    if (this.#isStopping) return;
     const hasFailed = code !== null && code !== 0;
-    this.onNodeEnd(node.id, hasFailed ? `code ${code}: ${node.complaint()}` : (name ?? 'done'));
+    this.onNodeExit(node.id, hasFailed ? `code ${code}: ${node.exitReason()}` : (name ?? 'done'));
     if (!hasFailed) return;
     updateCluster(this.dataDir, (before) => {
       const state = before as ClusterState;
       const noted = state.nodes.find((n) => n.id === node.id)?.process;
-      // Somebody may have started it again in the meantime.
+      // Another command may have restarted the node.
       return noted?.pid === node.process.pid ? withNode(state, node.id, { hasFailed }) : state;
-    }).catch((error: Error) => this.onNodeEnd(node.id, error.message));
+    }).catch((error: Error) => this.onNodeExit(node.id, error.message));
   }
 }
 
 function refuseRunning(dataDir: string, state: ClusterState): void {
-  const living = livingNodes(state).map((node) => node.id);
+  const living = liveNodes(state).map((node) => node.id);
   if (!isSupervised(state) && living.length === 0) return;
   const what = living.length > 0 ? `nodes ${living.join(', ')}` : 'its supervisor';
   throw new LograftError(

@@ -1,4 +1,4 @@
-/** Waiting for what the system does to a process. */
+/** Polls the state of a process. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type ProcessId, type ProcessState, stateOf } from '../../broker/node/processes.js';
 

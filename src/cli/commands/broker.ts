@@ -1,6 +1,6 @@
 /**
- * `lograft broker`: one node in the foreground, for a host of its own and for the supervisor. Ends
- * cleanly on SIGTERM and SIGINT, and when the supervisor that started it is gone.
+ * `lograft broker`: runs one node in the foreground. It shuts down gracefully on SIGTERM or SIGINT,
+ * or when its supervisor exits.
  */
 import { LograftError } from '../../base/errors.js';
 import type { RunningBroker } from '../../broker/broker.js';
@@ -12,22 +12,22 @@ import type { LaunchOptions } from '../cluster/launch.js';
 import { usage } from '../options.js';
 import { EXIT, errorText, type Output, table } from '../output.js';
 
-/** A close that takes longer hangs; data that was acknowledged is safe without it. */
+/** A longer shutdown is considered hung. Acknowledged data is safe without a clean shutdown. */
 const CLOSE_MS_MAX = 7_000;
 
 export type BrokerOptions = LaunchOptions & {
   readonly id?: number;
   readonly listSettings?: boolean;
-  /** What `lograft up` decided, in place of every other source. */
+  /** The config.json written by `lograft up`. It replaces all other sources. */
   readonly resolved?: string;
 };
 
 export async function broker(output: Output, options: BrokerOptions): Promise<number> {
   if (options.listSettings === true) return listSettings(output);
-  if (options.id === undefined) throw usage('broker: which node? --id N');
+  if (options.id === undefined) throw usage('broker: --id is required');
   const config = brokerConfig(await clusterConfig(output, options), options.id);
-  const ending = endRequest();
-  process.once('uncaughtException', endWithReason);
+  const ending = shutdownRequested();
+  process.once('uncaughtException', exitOnFatalError);
   const { startBroker } = await import('../../broker/broker.js');
   const running = await Promise.race([startBroker(config), ending.then(() => null)]);
   if (running === null) return EXIT.done;
@@ -43,17 +43,17 @@ async function clusterConfig(output: Output, options: BrokerOptions): Promise<Cl
   return loadClusterConfig({ ...loadOptionsOf(options), warn: (text) => output.warn(text) });
 }
 
-/** A thread died or an invariant broke: nothing here can be trusted, the others take over. */
-function endWithReason(error: Error): void {
-  // What nobody foresaw may carry a code of the system, too: without the place it says little.
-  const isForeseen = error instanceof LograftError;
-  const text = isForeseen ? errorText(error, 'text') : `lograft: ${error.stack ?? error.message}`;
+/** After a thread crash or a failed assertion, exit so that the other nodes take over. */
+function exitOnFatalError(error: Error): void {
+  // An unexpected error needs its stack even if it has a system error code.
+  const isExpected = error instanceof LograftError;
+  const text = isExpected ? errorText(error, 'text') : `lograft: ${error.stack ?? error.message}`;
   process.stderr.write(`${text}\n`);
   process.exit(EXIT.failed);
 }
 
-/** Resolves when this process is asked to end, or nobody is left to ask it. */
-function endRequest(): Promise<void> {
+/** Resolves on a termination signal, or when the supervisor exits. */
+function shutdownRequested(): Promise<void> {
   return new Promise((resolve) => {
     watchSupervisor(process.env, resolve);
     process.once('SIGTERM', () => resolve());

@@ -1,6 +1,6 @@
 /**
- * `lograft consume T`: records to standard output, by partition or as a member of a group. Its one
- * promise: a group's offset is stored only after the record has been written out.
+ * `lograft consume`: prints records, by partition or as a group member. An offset is committed only
+ * after its record has been written to stdout.
  */
 import type { LogRecord } from '../../records/records.js';
 import type { WhereOptions } from '../cluster/locate.js';
@@ -27,7 +27,7 @@ export type ConsumeOptions = WhereOptions & {
   readonly group?: string;
   readonly number?: number;
   readonly exit?: boolean;
-  /** Named by its letter: commander names an option without a long form so. */
+  /** The `-f` format, which has no long option name. */
   readonly f?: string;
 };
 
@@ -38,7 +38,7 @@ export async function consume(
 ): Promise<number> {
   const { group } = options;
   if (group !== undefined && options.partition !== undefined) {
-    throw usage('-g and -p exclude each other: the group decides who reads which partition');
+    throw usage('-g and -p cannot be combined: the group assigns the partitions');
   }
   return withClient(options, async (client) => {
     const run = new ConsumeRun(client, topic, options, output);
@@ -80,7 +80,7 @@ class ConsumeRun {
   }
 
   interrupt(): void {
-    // Somebody who asks twice does not want to wait for a tidy end.
+    // A second signal skips the graceful shutdown.
     if (this.#isInterrupted) process.exit(EXIT.failed);
     this.#isInterrupted = true;
     this.#fetcher?.stop();
@@ -102,7 +102,7 @@ class ConsumeRun {
 
   async readAsMember(group: string): Promise<void> {
     const member = new GroupMember(this.#client, group, this.#topic);
-    // One look at the ends, before the first rebalance and valid after all of them.
+    // The end offsets are read once and apply across rebalances.
     const ends = await this.#ends(await this.#partitions());
     member.onRebalance = () => this.#fetcher?.stop();
     try {
@@ -131,7 +131,7 @@ class ConsumeRun {
       lastCommit = performance.now();
       await member.commit(written);
     });
-    // Without partitions there is nothing to read, but perhaps there is after the next rebalance.
+    // A member without partitions may get some in the next rebalance.
     const isIdle = positions.size === 0 && !(this.#options.exit ?? false);
     while (isIdle && !member.isRebalancing && !this.#isDone()) {
       await new Promise((resolve) => setTimeout(resolve, 100));
@@ -139,7 +139,7 @@ class ConsumeRun {
     await member.commit(written);
   }
 
-  /** Reads until the ends, the wanted number, or a stop; `onWritten` gets the positions so far. */
+  /** Reads until `ends`, the record limit or a stop. `onWritten` gets the positions so far. */
   async #read(
     positions: ReadonlyMap<number, number>,
     ends: ReadonlyMap<number, number>,
@@ -153,7 +153,7 @@ class ConsumeRun {
         await onWritten(fetcher.positions);
       },
       onSkip: (partition, from, to) =>
-        this.#output.note(`${this.#topic}-${partition}: offsets ${from} to ${to - 1} are gone`),
+        this.#output.note(`${this.#topic}-${partition}: offsets ${from} to ${to - 1} were deleted`),
     });
     this.#fetcher = fetcher;
     await fetcher.run();

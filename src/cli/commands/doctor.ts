@@ -1,6 +1,6 @@
 /**
- * `lograft doctor`: what is wrong in the cluster, with the command that helps, and what the nodes
- * found damaged on their disks and mended. Changes nothing; ends with 0 when all is well.
+ * `lograft doctor`: reports problems, suggested fixes and recent repairs. It is read-only, and
+ * exits with 0 if the cluster is healthy.
  */
 import { describeCluster, observeAll } from '../cluster/cluster-status.js';
 import { type Diagnosis, diagnose } from '../cluster/diagnosis.js';
@@ -9,16 +9,16 @@ import { EXIT, type Output, table } from '../output.js';
 
 export async function doctor(output: Output, options: WhereOptions): Promise<number> {
   const { dataDir, state } = await findCluster(options);
-  const observed = await output.progress(() => 'asking the nodes', observeAll(state));
+  const observed = await output.progress(() => 'querying nodes', observeAll(state));
   const diagnosis = diagnose(dataDir, describeCluster(dataDir, state, observed), observed);
   output.result(diagnosis, diagnosisText(diagnosis));
   return diagnosis.isWell ? EXIT.done : EXIT.failed;
 }
 
 function diagnosisText({ isWell, problems, repairs }: Diagnosis): string {
-  const blocks = [isWell ? 'all is well' : `${problems.length} problems`];
+  const blocks = [isWell ? 'no problems found' : `${problems.length} problems`];
   if (!isWell) {
-    // A line of its own for the command: it is there to be copied.
+    // The suggested command gets its own line, for copying.
     const lines = problems.map(({ node, what, help }) => {
       return `${node === null ? '' : `node ${node}: `}${what}\n    ${help}`;
     });
@@ -32,7 +32,7 @@ function diagnosisText({ isWell, problems, repairs }: Diagnosis): string {
       topic === undefined ? '-' : `${topic}-${partition}`,
       detail,
     ]);
-    blocks.push(`mended:\n${table(['NODE', 'WHEN', 'WHAT', 'PARTITION', 'DETAIL'], rows)}`);
+    blocks.push(`repairs:\n${table(['NODE', 'WHEN', 'WHAT', 'PARTITION', 'DETAIL'], rows)}`);
   }
   return blocks.join('\n\n');
 }

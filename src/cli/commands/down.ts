@@ -1,28 +1,28 @@
-/** `lograft down`: ends the supervisor, which ends its nodes, and whatever is left without one. */
+/** `lograft down`: stops the supervisor and any remaining nodes. */
 import type { ProcessId } from '../../broker/node/processes.js';
 import { signal } from '../../broker/node/processes.js';
 import { waitForState } from '../cluster/wait.js';
 import {
   type ClusterState,
   isSupervised,
-  livingNodes,
+  liveNodes,
   readCluster,
   updateCluster,
   withoutProcesses,
 } from '../cluster/cluster-file.js';
 import { dataDirectoryOf, type WhereOptions } from '../cluster/locate.js';
-import { endProcesses } from '../cluster/shutdown.js';
+import { stopProcesses } from '../cluster/shutdown.js';
 import { EXIT, type Output } from '../output.js';
 
-/** What the supervisor itself allows for, and a little. */
+/** Slightly longer than the supervisor's own shutdown timeout. */
 const SUPERVISOR_MS = 11_000;
 
 export async function down(output: Output, options: WhereOptions): Promise<number> {
   const dataDir = await dataDirectoryOf(options);
   const state = readCluster(dataDir);
-  const living = state === null ? [] : livingNodes(state);
+  const living = state === null ? [] : liveNodes(state);
   if (state === null || (living.length === 0 && !isSupervised(state))) {
-    output.result({ stopped: [] }, `nothing runs in ${dataDir}`);
+    output.result({ stopped: [] }, `no cluster is running in ${dataDir}`);
     return EXIT.done;
   }
   await output.progress(() => 'stopping', stop(dataDir, state));
@@ -39,6 +39,6 @@ async function stop(dataDir: string, state: ClusterState): Promise<void> {
     const hasEnded = await waitForState(supervisor, 'gone', SUPERVISOR_MS);
     if (!hasEnded) signal(supervisor, 'SIGKILL');
   }
-  await endProcesses(livingNodes(state).map((node) => node.process));
+  await stopProcesses(liveNodes(state).map((node) => node.process));
   await updateCluster(dataDir, (before) => withoutProcesses(before ?? state));
 }

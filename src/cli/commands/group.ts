@@ -80,7 +80,7 @@ export async function deleteGroup(
   });
 }
 
-/** Who finds the group gone when asking again was heard the first time. */
+/** GROUP_ID_NOT_FOUND on a retry means that an earlier attempt succeeded. */
 async function removeGroup(client: KafkaClient, group: string): Promise<void> {
   await retrying(performance.now() + TIMEOUT_MS, async () => {
     const connection = await client.toAddress(await client.coordinatorOf(group));
@@ -117,7 +117,7 @@ async function mustFind(client: KafkaClient, group: string) {
   return found;
 }
 
-/** Only consumers use the format that the assignment is read with. */
+/** Only the consumer protocol has a known assignment format. */
 function assignmentOf(group: DescribedGroup, bytes: Buffer): Assignment {
   return group.protocolType === 'consumer' ? decodeAssignment(bytes) : new Map();
 }
@@ -161,7 +161,7 @@ async function lagsOf(
     for (const partition of numbers) {
       const { committed, memberId } = row(topic, partition);
       const highWatermark = ends.get(partition) as number;
-      // Nothing committed: everything that is there is still to be read.
+      // Without a committed offset, the lag is the whole log.
       const from = committed >= 0 ? committed : (starts.get(partition) as number);
       const lag = Math.max(0, highWatermark - from);
       lags.push({ topic, partition, committedOffset: committed, highWatermark, lag, memberId });

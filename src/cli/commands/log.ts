@@ -1,6 +1,6 @@
 /**
- * `lograft log verify|dump FILE|DIR`: looks at segment files as they lie there, of a running node
- * too. A directory is a partition's folder, or one that holds such folders. Changes nothing.
+ * `lograft log verify|dump`: inspects a segment file, or all segments below a directory. It is
+ * read-only, and safe on a running node.
  */
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -17,14 +17,14 @@ import {
 import { decompress } from '../../pool/codecs.js';
 import { EXIT, type Output, table } from '../output.js';
 
-/** Folders of topics lie in a node's directory, which lies in the cluster's. */
+/** Partition directories are two levels below the cluster's data directory. */
 const DEPTH_MAX = 2;
 const SEGMENT_NAME = /^\d{20}\.log$/;
 
-/** One report for everything that was named; of one file it is the file's own. */
+/** The report for one file, or the totals for a directory. */
 type Report = FileReport & {
   readonly damage: readonly (FileDamage & { readonly file?: string })[];
-  /** Of a directory: each of its segments. */
+  /** For a directory, the report of each segment. */
   readonly files?: readonly FileReport[];
 };
 
@@ -34,7 +34,7 @@ export async function verifyLog(output: Output, target: string): Promise<number>
   return report.damage.length === 0 ? EXIT.done : EXIT.failed;
 }
 
-/** Prints batch by batch, so that a segment of any size passes through little memory. */
+/** Prints batch by batch, so memory use does not depend on the segment size. */
 export async function dumpLog(
   output: Output,
   target: string,
@@ -68,7 +68,7 @@ async function inspect(target: string, options: VerifyOptions): Promise<Report> 
     if (!statSync(path).isDirectory()) return verifyFile(disk, path, options);
     const folders = partitionFolders(path, DEPTH_MAX);
     if (folders.length === 0) {
-      throw new LograftError('NOT_FOUND', `no segment files lie in ${path}`);
+      throw new LograftError('NOT_FOUND', `no segment files in ${path}`);
     }
     return combined(
       path,
@@ -113,7 +113,7 @@ function reportText(report: Report): string {
     String(file.nextOffset),
     String(file.bytes),
     file.damage.length === 0
-      ? 'sound'
+      ? 'valid'
       : file.damage.map(({ kind, position }) => `${kind} at ${position}`).join(', '),
   ]);
   return table(['FILE', 'BATCHES', 'BASE', 'NEXT', 'BYTES', 'STATE'], rows);

@@ -1,6 +1,6 @@
 /**
- * `lograft topic move`: other nodes for the replicas of a topic, or more or fewer of them, while it
- * serves. What was ordered goes on when this command is interrupted.
+ * `lograft topic move`: reassigns replicas or changes the replication factor online. The
+ * reassignment continues if the command is interrupted.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LograftError } from '../../base/errors.js';
@@ -12,7 +12,7 @@ import { nodeIds, usage } from '../options.js';
 import { EXIT, type Output } from '../output.js';
 import { withClient } from '../with-client.js';
 
-const LOOK_MS = 200;
+const POLL_MS = 200;
 
 export type MoveOptions = WhereOptions & {
   readonly to?: string;
@@ -36,23 +36,23 @@ export async function moveCommand(
     }
     const wanted = partitions.filter(({ partition }) => only === undefined || partition === only);
     const moves = wanted.map(({ partition }, i): Move => {
-      return { topic: name, partition, replicas: replicas === null ? null : turned(replicas, i) };
+      return { topic: name, partition, replicas: replicas === null ? null : rotated(replicas, i) };
     });
     await orderMoves(client, moves);
     const isOne = moves.length === 1;
     const what = isOne ? `${name}-${moves[0]?.partition}` : `${moves.length} partitions of ${name}`;
     if (options.wait === false) {
-      output.result({ topic: name, moving: moves.length }, `${what}: ordered`);
+      output.result({ topic: name, moving: moves.length }, `${what}: reassignment submitted`);
       return EXIT.done;
     }
     await awaitMoves(output, client, new Set(moves.map((m) => `${m.topic}-${m.partition}`)));
-    const where = replicas === null ? 'back where it was' : `on ${replicas.join(', ')}`;
+    const where = replicas === null ? 'reassignment cancelled' : `moved to ${replicas.join(', ')}`;
     output.result({ topic: name, moved: moves.length, replicas }, `${what}: ${where}`);
     return EXIT.done;
   });
 }
 
-/** Ends when none of these partitions moves any more. */
+/** Waits until none of these partitions is being reassigned. */
 export async function awaitMoves(
   output: Output,
   client: KafkaClient,
@@ -64,7 +64,7 @@ export async function awaitMoves(
       const moving = await movesUnderWay(client);
       left = moving.filter((key) => keys.has(key)).length;
       if (left === 0) return;
-      await sleep(LOOK_MS);
+      await sleep(POLL_MS);
     }
   })();
   await output.progress(() => `${keys.size - left} of ${keys.size} partitions have moved`, work);
@@ -72,13 +72,13 @@ export async function awaitMoves(
 
 function targetOf({ to, cancel = false }: MoveOptions): readonly NodeId[] | null {
   if (cancel !== (to === undefined)) {
-    throw usage('topic move: where to? --to 1,2,3, or --cancel to end a move');
+    throw usage('topic move: specify either --to 1,2,3, or --cancel');
   }
   return to === undefined ? null : nodeIds('--to', to);
 }
 
-/** The first replica is the preferred leader: each partition has another one. */
-function turned(replicas: readonly NodeId[], by: number): readonly NodeId[] {
+/** Rotating the list spreads the preferred leaders, which are the first replicas. */
+function rotated(replicas: readonly NodeId[], by: number): readonly NodeId[] {
   const at = by % replicas.length;
   return [...replicas.slice(at), ...replicas.slice(0, at)];
 }

@@ -1,7 +1,6 @@
 /**
- * `lograft node add`: one more node for a cluster that `lograft up` started, on the next id and
- * ports. It follows the metadata and takes replicas of new topics; it has no vote in the metadata
- * group, and no replica of what is there, before somebody says so.
+ * `lograft node add`: adds a node with the next id and ports to a local cluster. It gets replicas
+ * of new topics. Existing replicas and metadata voters must be moved explicitly.
  */
 import { LograftError } from '../../base/errors.js';
 import { loadClusterConfig, type NodeConfig } from '../../config/config.js';
@@ -23,7 +22,7 @@ export async function add(output: Output, options: WhereOptions): Promise<number
   const cluster = await locateCluster(options);
   const { dataDir } = cluster;
   const id = cluster.state.nodes.length + 1;
-  // Before the cluster knows of it: a node that cannot start would be in everybody's way.
+  // Check first: a recorded node that cannot start would block later commands.
   await checkPorts([nextNode(dataDir, cluster.state, id)]);
   const state = await updateCluster(dataDir, (before) => withOneMore(dataDir, before, id));
   const starting = startNode({ ...cluster, state }, id, {
@@ -32,7 +31,7 @@ export async function add(output: Output, options: WhereOptions): Promise<number
     note: (text) => output.note(text),
   });
   const pid = await output.progress(() => `starting node ${id}`, starting);
-  output.result({ node: id, pid }, `node ${id}, pid ${pid}: takes replicas now`);
+  output.result({ node: id, pid }, `node ${id}, pid ${pid}: added`);
   return EXIT.done;
 }
 
@@ -50,14 +49,14 @@ function withOneMore(dataDir: string, before: ClusterState | null, id: number): 
   };
 }
 
-/** The nodes run with the settings that `up` checked; only the new one's place is worked out. */
+/** Derives only the new node's addresses. The settings stay those that `up` validated. */
 function nextNode(dataDir: string, before: ClusterState | null, id: number): NodeConfig {
   const known = before?.nodes.map((node) => node.id) ?? [];
   if (before === null || known.some((other, i) => other !== i + 1) || known.length + 1 !== id) {
     throw new LograftError(
       'CONFIG_INVALID',
-      `the nodes are ${known.join(', ')}: only a cluster of nodes 1 to N grows by a command`,
-      'name the node in cluster.yml and start it with `lograft broker`',
+      `the nodes are ${known.join(', ')}: node add requires ids from 1 to N without gaps`,
+      'add the node to cluster.yml and start it with `lograft broker`',
     );
   }
   const { configFile, basePort, isInsecure } = before.launch;

@@ -1,7 +1,4 @@
-/**
- * `lograft node drain`: every replica of a node moves to others, so that it can be stopped for
- * good, or for long. Leaders go with them; nothing is interrupted.
- */
+/** `lograft node drain`: moves all replicas and leaderships off a node, without downtime. */
 import { LograftError } from '../../base/errors.js';
 import type { NodeId } from '../../base/units.js';
 import type { WhereOptions } from '../cluster/locate.js';
@@ -26,16 +23,16 @@ export async function drainCommand(
       await orderMoves(client, moves);
       await awaitMoves(output, client, new Set(moves.map((m) => `${m.topic}-${m.partition}`)));
     }
-    output.note('a vote in the metadata group moves by `lograft node quorum`');
-    const done = `node ${nodeId} holds no replica any more; ${moves.length} partitions moved`;
+    output.note('to change the voters of the metadata quorum, use `lograft node quorum`');
+    const done = `node ${nodeId} is drained; ${moves.length} partitions moved`;
     output.result({ node: nodeId, moved: moves.length }, done);
     return EXIT.done;
   });
 }
 
 /**
- * Another holder for each replica of a node: who holds least so far, and not this partition yet.
- * @throws LograftError INVALID_REQUEST when a partition is everywhere already
+ * Assigns each replica of the node to the least loaded node that lacks the partition.
+ * @throws LograftError INVALID_REQUEST if all other nodes already hold a partition
  */
 export function drainPlan(
   topics: readonly TopicMetadata[],
@@ -52,19 +49,19 @@ export function drainPlan(
     .filter(({ replicas }) => replicas.includes(nodeId))
     .map(({ name, partition, replicas }) => {
       const free = others.filter((id) => !replicas.includes(id));
-      const [heir] = free.sort((a, b) => (held.get(a) ?? 0) - (held.get(b) ?? 0) || a - b);
-      if (heir === undefined) {
+      const [target] = free.sort((a, b) => (held.get(a) ?? 0) - (held.get(b) ?? 0) || a - b);
+      if (target === undefined) {
         throw new LograftError(
           'INVALID_REQUEST',
           `${name}-${partition} has ${replicas.length} replicas, and no other node can take one`,
-          `add a node (lograft node add), or fewer replicas: lograft topic move ${name} --to …`,
+          `add a node (lograft node add), or use fewer replicas: lograft topic move ${name} --to …`,
         );
       }
-      held.set(heir, (held.get(heir) ?? 0) + 1);
+      held.set(target, (held.get(target) ?? 0) + 1);
       return {
         topic: name,
         partition,
-        replicas: replicas.map((id) => (id === nodeId ? heir : id)),
+        replicas: replicas.map((id) => (id === nodeId ? target : id)),
       };
     });
 }

@@ -1,7 +1,4 @@
-/**
- * `lograft node remove`: a node that holds nothing leaves the cluster for good. It is stopped, the
- * others forget it, and its directory stays where it is.
- */
+/** `lograft node remove`: stops and unregisters a drained node. Its data directory is kept. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LograftError } from '../../base/errors.js';
 import type { NodeId } from '../../base/units.js';
@@ -13,7 +10,7 @@ import {
 import {
   type ClusterNode,
   type ClusterState,
-  livingNodes,
+  liveNodes,
   updateCluster,
 } from '../cluster/cluster-file.js';
 import {
@@ -23,7 +20,7 @@ import {
   type WhereOptions,
 } from '../cluster/locate.js';
 import { askStatus } from '../cluster/node-status.js';
-import { endProcesses } from '../cluster/shutdown.js';
+import { stopProcesses } from '../cluster/shutdown.js';
 import { unregisterBroker } from '../../client/admin.js';
 import type { KafkaClient } from '../../client/client.js';
 import { KafkaError } from '../../client/errors.js';
@@ -31,10 +28,10 @@ import { nodeIds } from '../options.js';
 import { EXIT, type Output } from '../output.js';
 import { withClient } from '../with-client.js';
 
-/** More than a broker's session. */
+/** Longer than the broker session timeout. */
 const FENCED_MS_MAX = 30_000;
-const ASK_AGAIN_MS = 250;
-const ASK_TIMEOUT_MS = 5_000;
+const POLL_MS = 250;
+const STATUS_TIMEOUT_MS = 5_000;
 
 export async function removeCommand(
   output: Output,
@@ -56,18 +53,18 @@ export async function removeCommand(
       throw new LograftError('INVALID_REQUEST', message, `lograft node drain ${nodeId}`);
     }
   });
-  const leaving = livingNodes(cluster.state).filter(({ id }) => id === nodeId);
-  await endProcesses(leaving.map((node) => node.process));
+  const leaving = liveNodes(cluster.state).filter(({ id }) => id === nodeId);
+  await stopProcesses(leaving.map((node) => node.process));
   await output.progress(() => 'waiting for the controller', untilFenced(other, nodeId));
-  await withClient(options, (client) => forget(client, nodeId));
+  await withClient(options, (client) => unregister(client, nodeId));
   await updateCluster(cluster.dataDir, (before) => withoutLast(cluster.dataDir, before, nodeId));
   const directory = `${cluster.dataDir}/node-${nodeId}`;
-  output.result({ node: nodeId, directory }, `node ${nodeId} has left; its files: ${directory}`);
+  output.result({ node: nodeId, directory }, `node ${nodeId} removed; data kept in ${directory}`);
   return EXIT.done;
 }
 
-/** A node that never ran is not known to the others. */
-async function forget(client: KafkaClient, nodeId: NodeId): Promise<void> {
+/** A node that never ran is not registered. */
+async function unregister(client: KafkaClient, nodeId: NodeId): Promise<void> {
   try {
     await unregisterBroker(client, nodeId);
   } catch (error) {
@@ -81,29 +78,29 @@ function mustBeLast({ state }: LocatedCluster, nodeId: NodeId): void {
   if (nodeId === last && state.nodes.length > 1) return;
   throw new LograftError(
     'INVALID_REQUEST',
-    `node ${nodeId} cannot leave: nodes are numbered without gaps, and the last is ${last}`,
-    `to have an empty node instead: lograft node drain ${nodeId}`,
+    `cannot remove node ${nodeId}: only the last of several nodes (${last}) can be removed`,
+    `to empty the node instead: lograft node drain ${nodeId}`,
   );
 }
 
 async function mustNotVote({ kafka }: ClusterNode, nodeId: NodeId): Promise<void> {
-  const { quorum = [] } = await askStatus(kafka, ASK_TIMEOUT_MS);
+  const { quorum = [] } = await askStatus(kafka, STATUS_TIMEOUT_MS);
   if (!quorum.includes(nodeId)) return;
   const others = quorum.filter((id) => id !== nodeId).join();
-  const message = `node ${nodeId} votes in the metadata group`;
+  const message = `node ${nodeId} is a voter in the metadata quorum`;
   throw new LograftError('INVALID_REQUEST', message, `lograft node quorum ${others}`);
 }
 
-/** Until its session is over the controller takes it that the node runs. */
+/** The controller considers the node alive until its session expires. */
 async function untilFenced({ kafka }: ClusterNode, nodeId: NodeId): Promise<void> {
   const endMs = performance.now() + FENCED_MS_MAX;
   for (;;) {
-    const { brokers } = await askStatus(kafka, ASK_TIMEOUT_MS);
+    const { brokers } = await askStatus(kafka, STATUS_TIMEOUT_MS);
     if (brokers.find((broker) => broker.nodeId === nodeId)?.isFenced !== false) return;
     if (performance.now() > endMs) {
-      throw new LograftError('TIMED_OUT', `node ${nodeId} still counts as running`, 'try again');
+      throw new LograftError('TIMED_OUT', `node ${nodeId} is not fenced yet`, 'try again');
     }
-    await sleep(ASK_AGAIN_MS);
+    await sleep(POLL_MS);
   }
 }
 

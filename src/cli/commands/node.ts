@@ -1,6 +1,6 @@
 /**
- * `lograft node replace`: a node that lost its disk came back with an empty one, a stranger to the
- * cluster. This lets it in: it is sent what it held before, and then votes and counts again.
+ * `lograft node replace`: admits a node that restarted with an empty disk (state `stranger`). It
+ * copies its replicas from the leaders and then becomes a voter again.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LograftError } from '../../base/errors.js';
@@ -12,15 +12,15 @@ import {
   findCluster,
   type WhereOptions,
 } from '../cluster/locate.js';
-import { commandNode } from '../cluster/node-command.js';
+import { sendAdminCommand } from '../cluster/node-command.js';
 import { askStatus } from '../cluster/node-status.js';
 import { usage } from '../options.js';
 import { EXIT, type Output } from '../output.js';
 
 const TIMEOUT_MS = 5_000;
 /** The cluster may need a while to see that the old process is gone. */
-const ORDER_TIMEOUT_MS = 30_000;
-const LOOK_MS = 200;
+const REPLACE_TIMEOUT_MS = 30_000;
+const POLL_MS = 200;
 
 export type ReplaceOptions = WhereOptions & { readonly wait?: boolean };
 
@@ -29,17 +29,17 @@ export async function replaceCommand(
   text: string,
   options: ReplaceOptions,
 ): Promise<number> {
-  if (!/^\d+$/.test(text)) throw usage(`${text}: expected the id of a node`);
+  if (!/^\d+$/.test(text)) throw usage(`${text}: expected a node id`);
   const nodeId = Number(text);
   const cluster = await findCluster(options);
   const directory = await newDirectoryOf(cluster, nodeId);
   const partitions = await output.progress(
     () => 'waiting for the controller',
-    order(cluster, nodeId, directory),
+    requestReplacement(cluster, nodeId, directory),
   );
-  const what = `node ${nodeId} is let in with its new disk`;
+  const what = `node ${nodeId} is admitted with its new disk`;
   if (options.wait === false) {
-    output.result({ node: nodeId, partitions }, `${what}; ${partitions} partitions follow`);
+    output.result({ node: nodeId, partitions }, `${what}; ${partitions} partitions to copy`);
     return EXIT.done;
   }
   let left = partitions;
@@ -49,27 +49,27 @@ export async function replaceCommand(
       left = outOfSync(topics, nodeId);
       const isMember = nodes.some(({ id, state }) => id === nodeId && state === 'running');
       if (isMember && left === 0) return;
-      await sleep(LOOK_MS);
+      await sleep(POLL_MS);
     }
   })();
-  await output.progress(() => `${what}: ${left} of ${partitions} partitions to go`, work);
+  await output.progress(() => `${what}: ${left} of ${partitions} partitions remaining`, work);
   output.result({ node: nodeId, partitions }, `${what} and holds ${partitions} partitions again`);
   return EXIT.done;
 }
 
-/** @throws LograftError NOT_RUNNING when the node, or all of them, ended meanwhile */
+/** @throws LograftError NOT_RUNNING if the node has exited */
 async function statusWhileItRuns(options: WhereOptions, nodeId: NodeId): Promise<ClusterStatus> {
   const cluster = await findCluster(options);
   const status = await clusterStatus(cluster.dataDir, cluster.state, TIMEOUT_MS);
   if (status.nodes.some(({ id, pid }) => id === nodeId && pid !== null)) return status;
   throw new LograftError(
     'NOT_RUNNING',
-    `node ${nodeId} ended before it held everything`,
-    `it goes on where it was: lograft start ${nodeId} --wait-in-sync`,
+    `node ${nodeId} exited before it caught up`,
+    `to resume: lograft start ${nodeId} --wait-in-sync`,
   );
 }
 
-/** @throws LograftError NOT_FOUND, NOT_RUNNING, INVALID_REQUEST when it is no stranger */
+/** @throws LograftError NOT_FOUND, NOT_RUNNING, or INVALID_REQUEST if it is already admitted */
 async function newDirectoryOf({ state }: FoundCluster, nodeId: NodeId): Promise<string> {
   const node = state.nodes.find(({ id }) => id === nodeId);
   if (node === undefined) {
@@ -77,7 +77,7 @@ async function newDirectoryOf({ state }: FoundCluster, nodeId: NodeId): Promise<
     throw new LograftError('NOT_FOUND', `there is no node ${nodeId}; the nodes are ${known}`);
   }
   const status = await askStatus(node.kafka, TIMEOUT_MS).catch((error: Error) => {
-    const why = `node ${nodeId} does not answer: ${error.message}`;
+    const why = `node ${nodeId} does not respond: ${error.message}`;
     throw new LograftError(
       'NOT_RUNNING',
       why,
@@ -87,17 +87,21 @@ async function newDirectoryOf({ state }: FoundCluster, nodeId: NodeId): Promise<
   if (status.state === 'stranger') return status.directoryId;
   throw new LograftError(
     'INVALID_REQUEST',
-    `node ${nodeId} is ${status.state}, with the disk that the cluster knows`,
-    'only a node that came back with an empty disk needs to be let in',
+    `node ${nodeId} is ${status.state} and its disk is already registered`,
+    'only a node that restarted with an empty disk needs to be replaced',
   );
 }
 
-/** Any other node passes it on to the controller. Returns how many partitions it is about. */
-async function order(cluster: FoundCluster, node: NodeId, directory: string): Promise<number> {
-  const asked = await anotherNode(cluster, node);
+/** Another node forwards the request to the controller. Returns the number of partitions. */
+async function requestReplacement(
+  cluster: FoundCluster,
+  node: NodeId,
+  directory: string,
+): Promise<number> {
+  const peer = await anotherNode(cluster, node);
   const command = { op: 'replace-node', node, directory };
-  const limits = { timeoutMs: ORDER_TIMEOUT_MS };
-  return (await commandNode<{ partitions: number }>(asked.kafka, command, limits)).partitions;
+  const limits = { timeoutMs: REPLACE_TIMEOUT_MS };
+  return (await sendAdminCommand<{ partitions: number }>(peer.kafka, command, limits)).partitions;
 }
 
 function outOfSync(topics: ClusterStatus['topics'], nodeId: NodeId): number {

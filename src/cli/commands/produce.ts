@@ -1,6 +1,6 @@
 /**
- * `lograft produce T`: every line of standard input becomes a record. Reading stops while too much
- * waits for its acknowledgement, so any amount of input passes through bounded memory.
+ * `lograft produce`: writes each line of stdin as a record. Reading pauses while too much data is
+ * unacknowledged, which bounds memory.
  */
 import { randomInt } from 'node:crypto';
 import { ERROR } from '../../protocol/kafka/errors.js';
@@ -19,7 +19,7 @@ import { EXIT, type Output } from '../output.js';
 import { withClient } from '../with-client.js';
 
 const BATCH_BYTES_MAX = 256 * 1024;
-/** Without a key, a partition gets about this much in a row: the Java client's batch.size. */
+/** Bytes of keyless records per partition before switching: the Java client's batch.size. */
 const STICKY_BYTES = 16 * 1024;
 const PENDING_BYTES_MAX = 16 * 1024 * 1024;
 const REQUEST_TIMEOUT_MS = 5_000;
@@ -156,7 +156,7 @@ class ProduceRun {
   }
 }
 
-/** Creates the topic on the way when the cluster allows that. */
+/** Auto-creates the topic if the cluster allows it. */
 async function partitionsOf(client: KafkaClient, topic: string): Promise<number> {
   await retrying(
     performance.now() + CREATE_TIMEOUT_MS,

@@ -1,6 +1,6 @@
 /**
- * `lograft node quorum`: who votes in the metadata group, which knows topics and nodes and elects
- * the controller. It grows and shrinks as a partition does, while everything goes on.
+ * `lograft node quorum`: changes the voters of the metadata group online, as a reassignment of the
+ * metadata partition.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { METADATA_TOPIC } from '../../base/group.js';
@@ -13,8 +13,8 @@ import { nodeIds } from '../options.js';
 import { EXIT, type Output } from '../output.js';
 import { withClient } from '../with-client.js';
 
-const ASK_TIMEOUT_MS = 2_000;
-const LOOK_MS = 200;
+const STATUS_TIMEOUT_MS = 2_000;
+const POLL_MS = 200;
 
 export async function quorumCommand(
   output: Output,
@@ -24,28 +24,28 @@ export async function quorumCommand(
   const wanted = nodeIds('quorum', text);
   return withClient(options, async (client) => {
     await orderMoves(client, [{ topic: METADATA_TOPIC, partition: 0, replicas: wanted }]);
-    await output.progress(() => 'nodes take up the metadata', agreement(options, wanted));
-    output.result({ quorum: wanted }, `nodes ${wanted.join(', ')} vote in the metadata group`);
+    await output.progress(() => 'waiting for the new voters', agreement(options, wanted));
+    output.result({ quorum: wanted }, `metadata quorum voters: ${wanted.join(', ')}`);
     return EXIT.done;
   });
 }
 
 /**
- * Ends when every running voter says so.
- * @throws LograftError NOT_RUNNING when no node runs any more
+ * Waits until every running voter reports the new quorum.
+ * @throws LograftError NOT_RUNNING if no node is running
  */
 async function agreement(options: WhereOptions, wanted: readonly NodeId[]): Promise<void> {
   const isSame = (ids: readonly NodeId[]): boolean =>
     ids.length === wanted.length && ids.every((id) => wanted.includes(id));
   const hasAgreed = async ({ kafka }: ClusterNode): Promise<boolean> => {
-    const status = await askStatus(kafka, ASK_TIMEOUT_MS).catch(() => null);
+    const status = await askStatus(kafka, STATUS_TIMEOUT_MS).catch(() => null);
     return isSame(status?.quorum ?? []);
   };
   for (;;) {
     const nodes = await availableNodes(await findCluster(options));
     const voters = nodes.filter(({ id }) => wanted.includes(id));
-    const answers = await Promise.all(voters.map(hasAgreed));
-    if (answers.every((isAgreed) => isAgreed)) return;
-    await sleep(LOOK_MS);
+    const responses = await Promise.all(voters.map(hasAgreed));
+    if (responses.every((isAgreed) => isAgreed)) return;
+    await sleep(POLL_MS);
   }
 }

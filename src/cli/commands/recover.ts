@@ -1,7 +1,6 @@
 /**
- * `lograft cluster recover`: a majority of nodes is gone for ever, so nobody may lead. Without
- * `--accept-loss` it only says what would be given up; with it, those that are left go on. Its
- * promises: nobody is given up who runs, and nothing changes without the flag.
+ * `lograft cluster recover`: restores availability after the permanent loss of a majority. Without
+ * `--accept-loss` it only reports the possible data loss. A running member cannot be declared lost.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LograftError } from '../../base/errors.js';
@@ -9,14 +8,14 @@ import type { NodeId } from '../../base/units.js';
 import type { ClusterNode } from '../cluster/cluster-file.js';
 import { observeAll, type Observed } from '../cluster/cluster-status.js';
 import { findCluster, type WhereOptions } from '../cluster/locate.js';
-import { commandNode } from '../cluster/node-command.js';
+import { sendAdminCommand } from '../cluster/node-command.js';
 import type { NodeStatus, TopicStatus } from '../cluster/node-status.js';
 import { nodeIds } from '../options.js';
 import { EXIT, type Output } from '../output.js';
 
 const TIMEOUT_MS = 5_000;
-const LED_MS_MAX = 60_000;
-const ASK_AGAIN_MS = 500;
+const RECOVERY_MS_MAX = 60_000;
+const POLL_MS = 500;
 
 export type RecoverOptions = WhereOptions & {
   readonly lost: string;
@@ -27,9 +26,9 @@ export type RecoverOptions = WhereOptions & {
 type Loss = {
   readonly topic: string;
   readonly partition: number;
-  /** Null: no node that is left has it, so nothing of it is. */
+  /** The survivor with the longest log; null if no survivor has a replica. */
   readonly keptBy: NodeId | null;
-  /** What is behind it was on lost nodes alone; -1 while the node that has it only starts. */
+  /** Records from this offset on are lost; -1 while the survivor is still starting. */
   readonly endOffset: number;
 };
 
@@ -41,27 +40,27 @@ export async function recover(output: Output, options: RecoverOptions): Promise<
   const isMetadataLost = survivors.every(({ quorum }) => hasNoMajority(quorum ?? [], lost));
   const document = { lost, isMetadataLost, partitions: losses };
   if (losses.length === 0 && !isMetadataLost) {
-    const text = `a majority is left without ${nodes(lost)}: nothing has to be given up`;
+    const text = `a majority remains without ${nodes(lost)}: no recovery is needed`;
     output.result({ ...document, isDone: false }, text);
     return EXIT.done;
   }
-  const told = lossText(lost, isMetadataLost, losses);
+  const report = lossText(lost, isMetadataLost, losses);
   if (options.acceptLoss !== true) {
     const command = `lograft cluster recover --lost ${lost.join()} --accept-loss`;
-    const text = `${told}\n\nNothing was changed. To go on without them: ${command}`;
+    const text = `${report}\n\nNothing was changed. To continue without them: ${command}`;
     output.result({ ...document, isDone: false }, text);
     return EXIT.done;
   }
-  output.note(told);
+  output.note(report);
   const left = cluster.state.nodes.filter(({ id }) => !lost.includes(id));
-  const recovering = giveUp(left, lost, async () =>
+  const recovering = declareLost(left, lost, async () =>
     survivorsOf(await observeAll(cluster.state, TIMEOUT_MS), lost),
   );
   await output.progress(() => 'electing leaders', recovering);
   const ids = left.map(({ id }) => id);
   const all = cluster.state.nodes.map(({ id }) => id);
   const text = [
-    `${nodes(ids)} ${left.length === 1 ? 'goes' : 'go'} on. Others may return with empty disks:`,
+    `Recovered on ${nodes(ids)}. The lost nodes can rejoin with empty disks:`,
     ...lost.map((id) => `    lograft start ${id} && lograft node replace ${id}`),
     ...(isMetadataLost ? [`    lograft node quorum ${all.join()}`] : []),
   ].join('\n');
@@ -80,22 +79,22 @@ function survivorsOf(observed: readonly Observed[], lost: readonly NodeId[]): No
     }
     if (state === 'stopped' || state === 'failed' || state === 'stranger') continue;
     if (state === 'unreachable') {
-      if (!observed.some(({ answer }) => answer !== null && seesAlive(answer, id))) continue;
+      if (!observed.some(({ response }) => response !== null && seesAlive(response, id))) continue;
       const message = `node ${id} is unreachable from here, but alive for the other nodes`;
       throw new LograftError('INVALID_REQUEST', message);
     }
-    const hint = 'only a node that never comes back is given up';
+    const hint = '--lost is only for nodes that are permanently down';
     throw new LograftError('INVALID_REQUEST', `node ${id} is ${state}`, hint);
   }
   const left = observed.filter(({ summary }) => !lost.includes(summary.id));
   if (left.length === 0) {
-    const hint = 'there is nothing to go on from; begin anew with `lograft up`';
-    throw new LograftError('INVALID_REQUEST', 'every node is given up', hint);
+    const hint = 'recovery needs a surviving node; create a new cluster with `lograft up`';
+    throw new LograftError('INVALID_REQUEST', '--lost lists every node', hint);
   }
-  return left.map(({ summary, answer }) => {
-    if (answer !== null) return answer;
-    const message = `node ${summary.id} is ${summary.state}, and it may have what others have lost`;
-    throw new LograftError('NOT_RUNNING', message, `lograft start ${summary.id}, then again`);
+  return left.map(({ summary, response }) => {
+    if (response !== null) return response;
+    const message = `node ${summary.id} is ${summary.state}, and it may hold data that others lack`;
+    throw new LograftError('NOT_RUNNING', message, `lograft start ${summary.id}, then retry`);
   });
 }
 
@@ -135,41 +134,41 @@ function lossText(
   losses: readonly Loss[],
 ): string {
   const lines = [`Without ${nodes(lost)} there is no majority for`];
-  if (isMetadataLost) lines.push('  the metadata log: what was decided last may be lost');
+  if (isMetadataLost) lines.push('  the metadata log: the latest changes may be lost');
   for (const topic of new Set(losses.map((loss) => loss.topic))) {
     const own = losses.filter((loss) => loss.topic === topic);
     const kept = own.map(({ partition, keptBy, endOffset }) => {
       if (keptBy === null) return `${partition}: everything`;
-      return endOffset < 0 ? `${partition}: unknown yet` : `${partition}: from ${endOffset} on`;
+      return endOffset < 0 ? `${partition}: unknown` : `${partition}: from offset ${endOffset}`;
     });
-    lines.push(`  ${topic}; lost may be, by partition, ${kept.join(', ')}`);
+    lines.push(`  ${topic}; possible loss in partition ${kept.join(', ')}`);
   }
   return lines.join('\n');
 }
 
-/** A leader that has just lost its majority leads for so long, at most, and hears nothing of it. */
+/** The longest that a leader can take to notice that it has lost its majority. */
 const DEPOSED_MS = 3_000;
 
-/** Said again and again: a replica that opens meanwhile has not heard it. */
-async function giveUp(
+/** Repeats the command, because a replica that opens later has missed it. */
+async function declareLost(
   survivors: readonly ClusterNode[],
   lost: readonly NodeId[],
-  look: () => Promise<readonly NodeStatus[]>,
+  poll: () => Promise<readonly NodeStatus[]>,
 ): Promise<void> {
   const command = { op: 'give-up', nodes: lost };
   const beginMs = performance.now();
   for (;;) {
-    await Promise.all(survivors.map(({ kafka }) => commandNode(kafka, command)));
-    await sleep(ASK_AGAIN_MS);
-    const leaderless = leaderlessIn(await look());
+    await Promise.all(survivors.map(({ kafka }) => sendAdminCommand(kafka, command)));
+    await sleep(POLL_MS);
+    const leaderless = leaderlessIn(await poll());
     const passedMs = performance.now() - beginMs;
     if (leaderless === null && passedMs > DEPOSED_MS) return;
-    if (leaderless !== null && passedMs > LED_MS_MAX)
+    if (leaderless !== null && passedMs > RECOVERY_MS_MAX)
       throw new LograftError('TIMED_OUT', leaderless, 'try again');
   }
 }
 
-/** Null when whatever a survivor has is led by one. */
+/** Describes what still lacks a surviving leader; null once recovery is complete. */
 function leaderlessIn(survivors: readonly NodeStatus[]): string | null {
   const ids = survivors.map(({ nodeId }) => nodeId);
   for (const { nodeId, state, controllerId, topics } of survivors) {

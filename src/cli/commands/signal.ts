@@ -1,6 +1,6 @@
 /**
- * `lograft kill|pause|resume`: a fault on purpose, at one node, at the leader of a partition or at
- * the controller. Prints once the system shows the effect, not when the signal was sent.
+ * `lograft kill|pause|resume`: injects a fault into a node, a partition leader or the controller.
+ * Returns once the process state has changed.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LograftError } from '../../base/errors.js';
@@ -52,7 +52,7 @@ export async function sendFault(
   return EXIT.done;
 }
 
-/** Returns the pid once the effect shows. Throws NOT_FOUND for a node that does not run. */
+/** Returns the pid once the signal has taken effect. Throws NOT_FOUND if the node is down. */
 export async function applyFault(node: ClusterNode, fault: Fault): Promise<number> {
   const { process: id } = node;
   const { name, effect } = SIGNALS[fault];
@@ -68,7 +68,7 @@ export async function applyFault(node: ClusterNode, fault: Fault): Promise<numbe
   return id.pid;
 }
 
-/** The node that `target` names. Throws USAGE, NOT_FOUND, or TIMED_OUT when nobody has the role. */
+/** Resolves `target` to a node. Throws USAGE, NOT_FOUND, or TIMED_OUT if no node has the role. */
 export async function findTarget(
   cluster: FoundCluster,
   target: string,
@@ -95,10 +95,10 @@ export async function findTarget(
 function roleFinder(target: string, options: TargetOptions): (status: ClusterStatus) => number {
   if (target === 'controller') return (status) => status.controllerId;
   if (target !== 'leader') {
-    throw usage(`${target}: expected the id of a node, "leader" or "controller"`);
+    throw usage(`${target}: expected a node id, "leader" or "controller"`);
   }
   const { topic, partition = 0 } = options;
-  if (topic === undefined) throw usage('leader: of which topic? --topic T [--partition P]');
+  if (topic === undefined) throw usage('"leader" requires --topic T [--partition P]');
   return (status) => {
     const found = status.topics.find((t) => t.name === topic);
     const isCertain = status.nodes.every((n) => n.state === 'running');

@@ -1,6 +1,6 @@
 /**
- * `lograft start`: one node of a known cluster again, under the supervisor that runs, if one does.
- * Returns when the cluster counts the node as a member again.
+ * `lograft start`: starts a stopped node of a local cluster, under its supervisor if there is one,
+ * and waits until the node has rejoined.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LograftError } from '../../base/errors.js';
@@ -9,7 +9,7 @@ import { stateOf } from '../../broker/node/processes.js';
 import {
   type ClusterState,
   isSupervised,
-  livingNodes,
+  liveNodes,
   readCluster,
   updateCluster,
   withNode,
@@ -23,8 +23,8 @@ import type { Address } from '../../client/address.js';
 import { EXIT, type Output } from '../output.js';
 import { findTarget, type TargetOptions } from './signal.js';
 
-const ASK_TIMEOUT_MS = 2_000;
-const ASK_EVERY_MS = 25;
+const STATUS_TIMEOUT_MS = 2_000;
+const POLL_MS = 25;
 
 export type StartOptions = TargetOptions & {
   readonly waitInSync?: boolean;
@@ -56,8 +56,8 @@ export type StartRequest = {
 };
 
 /**
- * Starts a node and returns its pid once it is registered (or in sync). Throws LograftError
- * ALREADY_RUNNING, ADDRESS_IN_USE, TIMED_OUT, or STORAGE_FAILED with the node's own words.
+ * Starts a node and returns its pid once it is registered (or in sync). Throws ALREADY_RUNNING,
+ * ADDRESS_IN_USE, TIMED_OUT, or STORAGE_FAILED with the node's error message.
  */
 export async function startNode(
   cluster: LocatedCluster,
@@ -74,7 +74,7 @@ export async function startNode(
 async function spawnRecorded(cluster: LocatedCluster, id: NodeId): Promise<SpawnedNode> {
   const { dataDir, state } = cluster;
   const address = state.nodes.find((node) => node.id === id);
-  const isRunning = livingNodes(state).some((node) => node.id === id);
+  const isRunning = liveNodes(state).some((node) => node.id === id);
   if (!isRunning && address !== undefined) {
     await checkPorts([
       {
@@ -111,32 +111,32 @@ async function waitForNode(
   const deadline = performance.now() + request.timeoutMs;
   const address = before.nodes.find((node) => node.id === id)?.kafka as Address;
   let committed: CommittedOffsets | null = null;
-  for (let lastWord = 'it does not listen'; ; await sleep(ASK_EVERY_MS)) {
+  for (let lastState = 'it is not listening'; ; await sleep(POLL_MS)) {
     if (spawned.child.exitCode !== null || spawned.child.signalCode !== null) {
-      throw new LograftError('STORAGE_FAILED', `node ${id} ended: ${spawned.complaint()}`);
+      throw new LograftError('STORAGE_FAILED', `node ${id} exited: ${spawned.exitReason()}`);
     }
     try {
-      const status = await askStatus(address, ASK_TIMEOUT_MS);
+      const status = await askStatus(address, STATUS_TIMEOUT_MS);
       const state = readCluster(dataDir) ?? before;
       if (!hasMajority(state)) {
         const nodes = state.nodes.length;
-        request.note(`node ${id} is up; it waits for a majority of the ${nodes} nodes`);
+        request.note(`node ${id} is up and waiting for a majority of the ${nodes} nodes`);
         return;
       }
-      lastWord = `it is ${status.state}`;
+      lastState = `it is ${status.state}`;
       if (isMember(status)) {
         if (!request.isWaitingForSync) return;
-        lastWord = 'it is not in sync';
-        const now = await clusterStatus(dataDir, state, ASK_TIMEOUT_MS);
+        lastState = 'it is not in sync';
+        const now = await clusterStatus(dataDir, state, STATUS_TIMEOUT_MS);
         if (isInSync(now, id) && holdsAll(status, committed)) return;
         committed = committedOffsets(now, id);
       }
     } catch (error) {
       if (error instanceof LograftError) throw error;
-      lastWord = (error as Error).message;
+      lastState = (error as Error).message;
     }
     if (performance.now() > deadline) {
-      throw new LograftError('TIMED_OUT', `node ${id} is started, but ${lastWord}`);
+      throw new LograftError('TIMED_OUT', `node ${id} is started, but ${lastState}`);
     }
   }
 }
@@ -166,8 +166,8 @@ function committedOffsets(status: ClusterStatus, id: NodeId): CommittedOffsets {
 }
 
 /**
- * Whether the node holds what was committed at the look before: a leader that is new itself calls
- * a replica in sync until it knows better.
+ * Whether the node holds everything that was committed at the previous poll. The in-sync list is
+ * not enough, because a new leader initially assumes that its replicas are in sync.
  */
 function holdsAll({ replicas = [] }: NodeStatus, committed: CommittedOffsets | null): boolean {
   if (committed === null) return false;
@@ -178,5 +178,5 @@ function holdsAll({ replicas = [] }: NodeStatus, committed: CommittedOffsets | n
 }
 
 function hasMajority(state: ClusterState): boolean {
-  return livingNodes(state).length > state.nodes.length / 2;
+  return liveNodes(state).length > state.nodes.length / 2;
 }

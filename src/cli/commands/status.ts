@@ -1,4 +1,4 @@
-/** `lograft status`: nodes, leaders, epochs, offsets; from the nodes, or from disk without them. */
+/** `lograft status`: shows nodes and partitions. Falls back to the disk if no node responds. */
 import {
   clusterStatus,
   type ClusterStatus,
@@ -13,7 +13,7 @@ export type StatusOptions = WhereOptions & { readonly internal?: boolean };
 
 export async function status(output: Output, options: StatusOptions): Promise<number> {
   const { dataDir, state } = await findCluster(options);
-  const all = await output.progress(() => 'asking the nodes', clusterStatus(dataDir, state));
+  const all = await output.progress(() => 'querying nodes', clusterStatus(dataDir, state));
   const shown = {
     ...all,
     topics: visibleTopics(all.topics, options.internal ?? false).map(topicDocument),
@@ -68,14 +68,17 @@ function statusText(status: ClusterStatus, dataDir: string | null): string {
   if (status.topics.length > 0) blocks.push(partitionTable(status.topics));
   if (status.featureLevel !== undefined) blocks.push(levelText(status.featureLevel));
   if (status.strays !== undefined) {
-    blocks.push(`set aside, of a deleted topic or another cluster: ${status.strays.join(', ')}`);
+    blocks.push(
+      `stray directories of a deleted topic or another cluster: ${status.strays.join(', ')}`,
+    );
   }
   return blocks.join('\n\n');
 }
 
 function levelText({ level, newest, missing }: FeatureLevel): string {
-  const who = missing.length === 1 ? `node ${missing[0]} runs` : `nodes ${missing.join(', ')} run`;
-  const when = missing.length === 0 ? 'in a moment' : `when ${who} the new version`;
+  const pendingNodes =
+    missing.length === 1 ? `node ${missing[0]} runs` : `nodes ${missing.join(', ')} run`;
+  const when = missing.length === 0 ? 'in a moment' : `when ${pendingNodes} the new version`;
   return `feature level ${level}; it becomes ${newest} ${when}`;
 }
 

@@ -1,6 +1,6 @@
 /**
- * `lograft topic create|list|describe|alter|delete`. Works over Kafka's requests; the topic object
- * it prints is the one of `status`, gathered from the brokers after the change.
+ * `lograft topic create|list|describe|alter|delete`, over the Kafka protocol. Topics are printed in
+ * the same format as by `status`.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LograftError } from '../../base/errors.js';
@@ -130,12 +130,15 @@ export async function deleteCommand(
 }
 
 /**
- * Kafka's own tools take a topic's configs by `--config`, which here names a cluster.yml for every
- * command: it must not be lost.
+ * Kafka's tools take topic configs with `--config`, which here names a cluster.yml. That mistake is
+ * rejected so that the config is not silently ignored.
  */
 function topicConfigs({ config = '', topicConfig = [] }: CreateOptions): Record<string, string> {
   if (/^[a-z.]+=/.test(config)) {
-    throw usage(`--config ${config}: expected a cluster.yml`, `for the topic say -c ${config}`);
+    throw usage(
+      `--config ${config}: expected a cluster.yml`,
+      `for a topic config use -c ${config}`,
+    );
   }
   return canonicalTopicConfigs(keyValues('-c', topicConfig));
 }
@@ -152,8 +155,8 @@ async function mustFind(client: KafkaClient, name: string): Promise<TopicStatus>
 }
 
 /**
- * The topic once it shows `isExpected` and every partition has a leader with known offsets. What a
- * cluster with nodes missing has to show after ten seconds is shown as it is.
+ * Waits until the topic satisfies `isExpected` and every partition has a leader with known offsets.
+ * On timeout, returns the topic as it is.
  */
 export async function settledTopic(
   client: KafkaClient,
@@ -176,7 +179,6 @@ export async function settledTopic(
 function describeText(topic: TopicStatus): string {
   const configs = Object.entries(topic.configs).map(([key, value]) => `${key}=${value}`);
   const head = `${topic.name}, id ${topic.topicId}`;
-  const settings =
-    configs.length === 0 ? 'every config at its default' : printable(configs.join('  '));
+  const settings = configs.length === 0 ? 'no config overrides' : printable(configs.join('  '));
   return `${head}\n${settings}\n\n${partitionTable([topic])}`;
 }

@@ -1,6 +1,6 @@
 /**
- * `lograft topic trim`: gives up the oldest records of a topic for good, before an offset or a time
- * (DeleteRecords, asked of each partition's leader, through failovers).
+ * `lograft topic trim`: deletes the records before an offset or a time. Sends DeleteRecords to each
+ * partition leader, retrying across failovers.
  */
 import { ERROR } from '../../protocol/kafka/errors.js';
 import { deleteRecordsApi } from '../../protocol/kafka/messages/delete-records.js';
@@ -20,7 +20,7 @@ export type TrimOptions = WhereOptions & {
 
 const REQUEST_MS = 15_000;
 const DEADLINE_MS = 30_000;
-/** DeleteRecords' word for everything that is committed. */
+/** In DeleteRecords, -1 means the high watermark. */
 const ALL = -1;
 
 export async function trimCommand(
@@ -29,7 +29,10 @@ export async function trimCommand(
   { before, partition, ...where }: TrimOptions,
 ): Promise<number> {
   if (before.kind === 'earliest') {
-    throw usage('topic trim: nothing lies before the beginning', 'say --before end for everything');
+    throw usage(
+      'topic trim: there are no records before the beginning',
+      'use --before end to delete all records',
+    );
   }
   return withClient(where, async (client) => {
     const chosen = await client.selectPartitions(name, partition);
@@ -55,7 +58,7 @@ export async function trimCommand(
   });
 }
 
-/** Where the partition begins afterwards. */
+/** Returns the new log start offset. */
 function trimOne(
   client: KafkaClient,
   name: string,
@@ -72,8 +75,8 @@ function trimOne(
     const body = await client.toLeader(name, partition, (connection) =>
       connection.request(deleteRecordsApi, request, 2 * REQUEST_MS),
     );
-    const answer = body.topics[0]?.partitions[0];
-    throwIfError(answer?.errorCode ?? ERROR.UNKNOWN_SERVER_ERROR, `${name}-${partition}`);
-    return answer?.lowWatermark ?? -1;
+    const response = body.topics[0]?.partitions[0];
+    throwIfError(response?.errorCode ?? ERROR.UNKNOWN_SERVER_ERROR, `${name}-${partition}`);
+    return response?.lowWatermark ?? -1;
   });
 }

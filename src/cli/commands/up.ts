@@ -1,14 +1,11 @@
-/**
- * `lograft up`: a cluster on this machine, in the foreground until it is told to end, or (with
- * `--detach`) left alone once it runs.
- */
+/** `lograft up`: runs a local cluster, in the foreground or detached. */
 import { LograftError } from '../../base/errors.js';
 import { formatAddress } from '../../config/addresses.js';
 import { type LaunchOptions, planLaunch } from '../cluster/launch.js';
 import { Supervisor } from '../cluster/supervisor.js';
 import { EXIT, type Output } from '../output.js';
 
-const IMPATIENT_MS = 0;
+const NO_GRACE_MS = 0;
 
 export type UpOptions = LaunchOptions & { readonly detach?: boolean };
 
@@ -17,18 +14,18 @@ export async function up(output: Output, options: UpOptions): Promise<number> {
   for (const warning of plan.warnings) output.warn(warning);
   const isDetached = options.detach ?? false;
   const supervisor = new Supervisor(plan, isDetached);
-  const ending = endOnSignal(supervisor);
+  const ending = stopOnSignal(supervisor);
   const ids = plan.config.voters.join(', ');
   const started = supervisor.start().then(() => 'started' as const);
   const first = await output.progress(
     () => startingLine(ids, supervisor.openedReplicas),
     Promise.race([started, ending]),
   );
-  if (first === 'ended' || supervisor.isEnding) {
+  if (first === 'ended' || supervisor.isStopping) {
     await ending;
-    // Its failure is the consequence of the signal, which has been dealt with.
+    // Startup fails as a result of the signal, so its error is not reported.
     await started.catch(() => undefined);
-    if (isDetached) throw new LograftError('CLOSED', 'the cluster was ended while it started');
+    if (isDetached) throw new LograftError('CLOSED', 'the cluster was stopped during startup');
     return EXIT.done;
   }
   announce(output, plan);
@@ -36,7 +33,7 @@ export async function up(output: Output, options: UpOptions): Promise<number> {
     supervisor.release();
     return EXIT.done;
   }
-  supervisor.onNodeEnd = (id, how) => output.note(`node ${id} ended (${how})`);
+  supervisor.onNodeExit = (id, how) => output.note(`node ${id} exited (${how})`);
   await keepAlive(ending);
   return EXIT.done;
 }
@@ -66,21 +63,21 @@ function announce(output: Output, plan: ReturnType<typeof planLaunch>): void {
   output.note(`data${clusterName === null ? '' : ` of ${clusterName}`} in ${dataDir}`);
 }
 
-/** Resolves when a signal came and everything has ended. A second signal does not wait. */
-function endOnSignal(supervisor: Supervisor): Promise<'ended'> {
+/** Stops the cluster on a signal, then resolves. A second signal kills the nodes immediately. */
+function stopOnSignal(supervisor: Supervisor): Promise<'ended'> {
   return new Promise((resolve, reject) => {
     let signals = 0;
     const onSignal = () => {
       signals += 1;
       if (signals > 2) return;
-      const politeMs = signals === 1 ? undefined : IMPATIENT_MS;
-      supervisor.stop(politeMs).then(() => resolve('ended'), reject);
+      const graceMs = signals === 1 ? undefined : NO_GRACE_MS;
+      supervisor.stop(graceMs).then(() => resolve('ended'), reject);
     };
     for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(name, onSignal);
   });
 }
 
-/** The nodes are processes of their own, so something here must keep the loop turning. */
+/** Keeps the event loop alive, even if all child processes have exited. */
 async function keepAlive(ending: Promise<unknown>): Promise<void> {
   const timer = setInterval(() => undefined, 2 ** 30);
   try {

@@ -1,4 +1,4 @@
-/** `lograft version`: of the package, and of the Node it runs on. */
+/** `lograft version`: prints the versions of lograft and Node.js. */
 import { packageVersion } from '../../config/package-version.js';
 import { EXIT, type Output } from '../output.js';
 

@@ -1,9 +1,9 @@
-/** A base port from which a small cluster finds all its ports free on this machine. */
+/** Finds a base port for which all ports of a small cluster are free. */
 import { randomInt } from 'node:crypto';
 import { LograftError } from '../../base/errors.js';
 import { checkPorts } from '../cluster/ports.js';
 
-/** Below the range from which the system hands out ports of its own. */
+/** Below the ephemeral port range. */
 const LOWEST = 15_000;
 const HIGHEST = 30_000;
 const TRIES = 20;

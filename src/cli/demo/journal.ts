@@ -1,20 +1,18 @@
 /**
- * What the demo's writer and its judge share: how a record looks, and the list of acknowledged ones
- * that goes from one process to the other. A value is its number and filler that follows from the
- * number, so that a single changed byte shows.
+ * The record format and the journal of acknowledged records, shared by the demo's writer and
+ * verifier. A value is derived from its sequence number, so any changed byte is detected.
  */
 import { createHash } from 'node:crypto';
 
 /** One acknowledged record. */
 export type JournalEntry = {
   readonly partition: number;
-  /** -1 when the broker confirmed a repetition without naming the offset. */
+  /** -1 if the broker acknowledged a duplicate without its offset. */
   readonly offset: number;
   /** Number of the record in its partition, from 0. */
   readonly number: number;
 };
 
-/** What the judge finds. */
 export type Verdict = {
   readonly read: number;
   readonly lost: number;
@@ -29,12 +27,12 @@ export function valueOf(partition: number, number: number): string {
   return `${partition}:${number}:${seed.repeat(3).slice(0, FILLER_CHARACTERS)}`;
 }
 
-/** Number in a value that claims to be one of ours; -1 for anything else. */
+/** The sequence number in a value; -1 if the value has another format. */
 export function numberIn(value: string): number {
   return Number(/^\d+:(\d+):/.exec(value)?.[1] ?? -1);
 }
 
-/** One line an entry: smaller than JSON, and a judge in another language could read it. */
+/** One line per entry, which is smaller than JSON. */
 export function encodeJournal(entries: readonly JournalEntry[]): string {
   return entries.map((e) => `${e.partition} ${e.offset} ${e.number}\n`).join('');
 }
@@ -50,11 +48,10 @@ export function decodeJournal(text: string): JournalEntry[] {
 }
 
 /**
- * Compares what was acknowledged with what was read, a partition at a time. `readValues` are the
- * values by offset. Lost: acknowledged and not there. Changed: there with other bytes, or a record
- * that nobody wrote. Duplicated: the same record at a second offset.
+ * Compares a partition's acknowledged records with `readValues`, keyed by offset. A record is lost
+ * if it is missing, changed if its bytes or offset differ, and duplicated if it appears twice.
  */
-export function judgePartition(
+export function verifyPartition(
   partition: number,
   journal: readonly JournalEntry[],
   readValues: ReadonlyMap<number, string>,

@@ -1,6 +1,6 @@
 /**
- * Writes to every partition of the demo's topic without a pause, as an idempotent producer with
- * acks=all, and notes each acknowledgement and the longest silence of each partition.
+ * The demo's idempotent acks=all producer. Records each acknowledgement, and the longest pause
+ * between acknowledgements per partition.
  */
 import type { KafkaClient } from '../../client/client.js';
 import { type BatchOutcome, Producer } from '../../client/producer.js';
@@ -8,37 +8,37 @@ import { type JournalEntry, valueOf } from './journal.js';
 
 const TICK_MS = 5;
 const RECORDS_PER_TICK = 4;
-/** Records of a partition that may wait for their acknowledgement. */
+/** Unacknowledged records per partition. */
 const WAITING_MAX = 400;
 const REQUEST_TIMEOUT_MS = 1_500;
 const DELIVERY_TIMEOUT_MS = 30_000;
 const BATCH_BYTES_MAX = 128 * 1024;
 
-type Lane = {
+type PartitionProgress = {
   nextNumber: number;
   waiting: number;
   lastAckAt: number;
   /** Longest time without an acknowledgement since it was last taken. */
-  longestGapMs: number;
+  longestPauseMs: number;
   lastOffset: number;
 };
 
 export class DemoWriter {
   readonly journal: JournalEntry[] = [];
-  /** Batches that were given up; they may be in the log or not. */
+  /** Records whose delivery failed. They may or may not be in the log. */
   failed = 0;
-  /** Acknowledged offsets that went back although the record came later (never, if all is well). */
+  /** Batches acknowledged out of offset order. Must stay 0. */
   reordered = 0;
   readonly #producer: Producer;
-  readonly #lanes: Lane[];
+  readonly #progress: PartitionProgress[];
   #timer: NodeJS.Timeout | null = null;
 
   constructor(client: KafkaClient, topic: string, partitions: number) {
-    this.#lanes = Array.from({ length: partitions }, () => ({
+    this.#progress = Array.from({ length: partitions }, () => ({
       nextNumber: 0,
       waiting: 0,
       lastAckAt: performance.now(),
-      longestGapMs: 0,
+      longestPauseMs: 0,
       lastOffset: -1,
     }));
     this.#producer = new Producer(client, {
@@ -47,58 +47,58 @@ export class DemoWriter {
       deliveryTimeoutMs: DELIVERY_TIMEOUT_MS,
       requestTimeoutMs: REQUEST_TIMEOUT_MS,
       batchBytesMax: BATCH_BYTES_MAX,
-      onOutcome: (outcome) => this.#note(outcome),
+      onOutcome: (outcome) => this.#onOutcome(outcome),
     });
   }
 
   start(): void {
-    for (const lane of this.#lanes) lane.lastAckAt = performance.now();
+    for (const progress of this.#progress) progress.lastAckAt = performance.now();
     this.#timer = setInterval(() => this.#tick(), TICK_MS);
   }
 
-  /** Stops writing and waits for what is under way. */
+  /** Stops writing and waits for in-flight batches. */
   async stop(): Promise<void> {
     if (this.#timer !== null) clearInterval(this.#timer);
     await this.#producer.drained();
   }
 
-  /** Longest silence of a partition since the last call, the one that still lasts included. */
-  takeGapMs(partition: number): number {
-    const lane = this.#lanes[partition] as Lane;
-    const gap = Math.max(lane.longestGapMs, performance.now() - lane.lastAckAt);
-    lane.longestGapMs = 0;
-    return gap;
+  /** The partition's longest pause since the last call, including the current one. */
+  takePauseMs(partition: number): number {
+    const progress = this.#progress[partition] as PartitionProgress;
+    const pauseMs = Math.max(progress.longestPauseMs, performance.now() - progress.lastAckAt);
+    progress.longestPauseMs = 0;
+    return pauseMs;
   }
 
   lastAckAt(partition: number): number {
-    return (this.#lanes[partition] as Lane).lastAckAt;
+    return (this.#progress[partition] as PartitionProgress).lastAckAt;
   }
 
   #tick(): void {
-    for (const [partition, lane] of this.#lanes.entries()) {
-      for (let i = 0; i < RECORDS_PER_TICK && lane.waiting < WAITING_MAX; i++) {
-        const value = valueOf(partition, lane.nextNumber);
-        lane.nextNumber += 1;
-        lane.waiting += 1;
+    for (const [partition, progress] of this.#progress.entries()) {
+      for (let i = 0; i < RECORDS_PER_TICK && progress.waiting < WAITING_MAX; i++) {
+        const value = valueOf(partition, progress.nextNumber);
+        progress.nextNumber += 1;
+        progress.waiting += 1;
         this.#producer.send(partition, { value, timestamp: Date.now() });
       }
     }
   }
 
-  #note({ partition, records, baseOffset, error }: BatchOutcome): void {
-    const lane = this.#lanes[partition] as Lane;
-    const firstNumber = lane.nextNumber - lane.waiting;
-    lane.waiting -= records.length;
+  #onOutcome({ partition, records, baseOffset, error }: BatchOutcome): void {
+    const progress = this.#progress[partition] as PartitionProgress;
+    const firstNumber = progress.nextNumber - progress.waiting;
+    progress.waiting -= records.length;
     if (error !== null) {
       this.failed += records.length;
       return;
     }
     const now = performance.now();
-    lane.longestGapMs = Math.max(lane.longestGapMs, now - lane.lastAckAt);
-    lane.lastAckAt = now;
+    progress.longestPauseMs = Math.max(progress.longestPauseMs, now - progress.lastAckAt);
+    progress.lastAckAt = now;
     if (baseOffset !== -1) {
-      if (baseOffset <= lane.lastOffset) this.reordered += 1;
-      lane.lastOffset = baseOffset + records.length - 1;
+      if (baseOffset <= progress.lastOffset) this.reordered += 1;
+      progress.lastOffset = baseOffset + records.length - 1;
     }
     for (let i = 0; i < records.length; i++) {
       const offset = baseOffset === -1 ? -1 : baseOffset + i;

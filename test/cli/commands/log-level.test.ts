@@ -1,6 +1,6 @@
 /**
- * What nodes log: nothing a request, a line an election with its reason, and at which level while
- * they run. Three real nodes.
+ * Logging on three real nodes: no line per request, one per election, and level changes at run
+ * time.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -104,7 +104,7 @@ test('an election is one line that says why', async () => {
   assert.is(new Set(terms).size, terms.length, 'one line an election');
 });
 
-test('what cannot be is said', async () => {
+test('an invalid level or node is rejected', async () => {
   const bad = await cluster.run(['log-level', '1', 'loud']);
   assert.is(bad.status, 2);
   assert.match(bad.stderr, /level loud: expected trace, debug, info, warn, error/);
@@ -128,7 +128,7 @@ test('a stall of the disk is one line, however many files wait for it', () => {
   ]);
 });
 
-test('a disk that is slow again and again is told of now and then', () => {
+test('repeated slow-disk warnings are rate limited', () => {
   const told: string[] = [];
   let nowMs = 0;
   const clock: Clock = { monotonicMs: () => nowMs, wallMs: () => nowMs };
@@ -139,7 +139,7 @@ test('a disk that is slow again and again is told of now and then', () => {
   assert.equal(told, [...pair, ...pair]);
 });
 
-test('on a terminal a line is words', () => {
+test('log lines are plain text on a terminal', () => {
   const line = '{"level":"warn","time":"2026-01-02T03:04:05.678Z","node":1,"a":[2],"msg":"slow"}';
   assert.is(lineInWords(line), '03:04:05.678 WARN  slow node=1 a=[2]');
 });

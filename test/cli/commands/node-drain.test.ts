@@ -1,4 +1,4 @@
-/** Where the replicas of a node go that is to be emptied. */
+/** Replica placement when a node is drained. */
 import { drainPlan } from '#src/cli/commands/node-drain.js';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -10,7 +10,7 @@ function topic(name: string, ...replicas: number[][]) {
   return { name, topicId: name, isInternal: false, partitions };
 }
 
-test('each replica goes to who holds least and not the same partition', () => {
+test('each replica moves to the least loaded node that lacks the partition', () => {
   const topics = [topic('a', [3, 1], [1, 2], [2, 3]), topic('b', [3])];
   assert.equal(drainPlan(topics, 3, [1, 2, 4]), [
     { topic: 'a', partition: 0, replicas: [4, 1] },
@@ -23,7 +23,7 @@ test('a node that holds nothing is empty already', () => {
   assert.equal(drainPlan([topic('a', [1])], 3, [1, 2]), []);
 });
 
-test('a partition that is everywhere has nowhere to go', () => {
+test('draining fails if all other nodes hold the partition', () => {
   const plan = () => drainPlan([topic('a', [1, 2, 3])], 3, [1, 2]);
   assert.throws(plan, /a-0 has 3 replicas, and no other node can take one/);
 });

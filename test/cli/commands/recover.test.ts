@@ -1,4 +1,4 @@
-/** A cluster that has lost two of its three disks goes on with the third, and has three again. */
+/** Recovery from the loss of two of three disks, and the return to three nodes. */
 import { cpSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
@@ -32,7 +32,7 @@ async function assertRefusedOnOtherHost(id: number, dataDir = otherHost): Promis
   assert.match(stderr, /was declared lost/);
 }
 
-test('nobody who runs, or is not known, is given up', async () => {
+test('a running or unknown node cannot be declared lost', async () => {
   const running = await recover('--lost', '2', '--accept-loss');
   assert.is(running.status, 1);
   assert.match(running.stderr, /node 2 is running/);
@@ -40,23 +40,23 @@ test('nobody who runs, or is not known, is given up', async () => {
   assert.match(unknown.stderr, /there is no node 7; the nodes are 1, 2, 3/);
 });
 
-test('nothing is given up where a majority is left', async () => {
+test('no recovery is needed while a majority remains', async () => {
   await killNode(cluster, 3);
   const { status, stdout } = await recover('--lost', '3', '--accept-loss');
   assert.is(status, 0);
-  assert.match(stdout, /a majority is left without node 3/);
+  assert.match(stdout, /a majority remains without node 3/);
 });
 
-test('it says what may be lost, and does nothing before that is accepted', async () => {
+test('without --accept-loss it only reports the possible loss', async () => {
   await killNode(cluster, 2);
   const { status, stdout } = await recover('--lost', '2,3');
   assert.is(status, 0);
   assert.match(stdout, /the metadata log/);
-  assert.match(stdout, /kept; lost may be, by partition, 0: from \d+ on, 1: from \d+ on/);
+  assert.match(stdout, /kept; possible loss in partition 0: from offset \d+, 1: from offset \d+/);
   assert.match(stdout, /Nothing was changed/);
 });
 
-test('the node that is left leads, keeps what it has, and takes records', async () => {
+test('the survivor becomes leader, keeps its records and accepts writes', async () => {
   const { status, stderr } = await recover('--lost', '2,3', '--accept-loss');
   assert.is(status, 0, stderr);
   assert.equal((await cluster.consumed(TOPIC)).sort(), [...VALUES].sort());
@@ -74,7 +74,7 @@ test('`start` refuses the old disks', async () => {
   cpSync(join(otherHost, 'node-3'), join(backup, 'node-3'), { recursive: true });
 });
 
-test('it is the same after a restart, which remembers nobody else', async () => {
+test('the recovered membership survives a restart', async () => {
   await killNode(cluster, 1);
   await cluster.startNode(1);
   assert.is((await cluster.consumed(TOPIC)).length, VALUES.length + 1);
@@ -85,7 +85,7 @@ test('old disks that are started on another host stop, and the new records stay'
   assert.ok((await cluster.consumed(TOPIC)).includes('afterwards'));
 });
 
-test('the others come back with new disks, and count', async () => {
+test('the lost nodes rejoin as voters with new disks', async () => {
   for (const id of LOST) {
     await cluster.startNode(id);
     await cluster.mustRun(['node', 'replace', String(id)]);
@@ -97,7 +97,7 @@ test('the others come back with new disks, and count', async () => {
   await cluster.mustRun(['produce', TOPIC], { input: 'with two of three\n' });
 });
 
-test('they start again without the one that founded the cluster with others', async () => {
+test('the rejoined nodes restart without the survivor', async () => {
   for (const id of LOST) await killNode(cluster, id);
   await Promise.all(LOST.map((id) => cluster.startNode(id)));
   await cluster.mustRun(['produce', TOPIC], { input: 'without a founder\n' });

@@ -1,22 +1,26 @@
 /**
- * The judge of `lograft demo`: a process of its own with somebody else's client. It reads the whole
- * topic from the beginning with kafkajs and compares it with the journal of acknowledged records.
+ * The verifier of `lograft demo`: a separate process with an independent client. It reads the whole
+ * topic with kafkajs and compares it with the journal of acknowledged records.
  *
  *     node main.js BROKERS TOPIC JOURNAL [--break-promise]      prints a Verdict as JSON
  *
- * `--break-promise` makes it overlook one record that it reads, as if the cluster had lost it: a
- * judge that then still acquits is none.
+ * `--break-promise` drops one record that was read, to test that the verifier detects a loss.
  */
 import { readFileSync } from 'node:fs';
 import { Kafka, logLevel } from 'kafkajs';
-import { decodeJournal, type JournalEntry, judgePartition, type Verdict } from '../demo/journal.js';
+import {
+  decodeJournal,
+  type JournalEntry,
+  verifyPartition,
+  type Verdict,
+} from '../demo/journal.js';
 
 const READ_TIMEOUT_MS = 45_000;
 
 type Read = Map<number, Map<number, string>>;
 
 async function readTopic(brokers: string[], topic: string): Promise<Read> {
-  const kafka = new Kafka({ clientId: 'judge', brokers, logLevel: logLevel.NOTHING });
+  const kafka = new Kafka({ clientId: 'verifier', brokers, logLevel: logLevel.NOTHING });
   const admin = kafka.admin();
   await admin.connect();
   const ends = new Map(
@@ -26,7 +30,7 @@ async function readTopic(brokers: string[], topic: string): Promise<Read> {
   const read: Read = new Map([...ends.keys()].map((partition) => [partition, new Map()]));
   const unread = new Set([...ends].filter(([, end]) => end > 0).map(([partition]) => partition));
   if (unread.size === 0) return read;
-  const consumer = kafka.consumer({ groupId: `judge-${process.pid}`, maxWaitTimeInMs: 200 });
+  const consumer = kafka.consumer({ groupId: `verifier-${process.pid}`, maxWaitTimeInMs: 200 });
   await consumer.connect();
   await consumer.subscribe({ topic, fromBeginning: true });
   await new Promise<void>((resolve, reject) => {
@@ -55,11 +59,11 @@ type Delivery = {
   readonly message: { readonly offset: string; readonly value: Buffer | null };
 };
 
-function judge(journal: readonly JournalEntry[], read: Read): Verdict {
+function verify(journal: readonly JournalEntry[], read: Read): Verdict {
   const verdict = { read: 0, lost: 0, changed: 0, duplicated: 0 };
   for (const [partition, values] of read) {
     const own = journal.filter((entry) => entry.partition === partition);
-    const found = judgePartition(partition, own, values);
+    const found = verifyPartition(partition, own, values);
     verdict.read += found.read;
     verdict.lost += found.lost;
     verdict.changed += found.changed;
@@ -68,8 +72,8 @@ function judge(journal: readonly JournalEntry[], read: Read): Verdict {
   return verdict;
 }
 
-/** Forgets one record that was acknowledged. */
-function overlookOne(journal: readonly JournalEntry[], read: Read): void {
+/** Simulates the loss of an acknowledged record. */
+function dropOneRecord(journal: readonly JournalEntry[], read: Read): void {
   const victim = journal.find((entry) => entry.offset !== -1);
   if (victim !== undefined) read.get(victim.partition)?.delete(victim.offset);
 }
@@ -82,5 +86,5 @@ const [brokers, topic, journalFile, flag] = process.argv.slice(2) as [
 ];
 const journal = decodeJournal(readFileSync(journalFile, 'utf8'));
 const read = await readTopic(brokers.split(','), topic);
-if (flag === '--break-promise') overlookOne(journal, read);
-process.stdout.write(`${JSON.stringify(judge(journal, read))}\n`);
+if (flag === '--break-promise') dropOneRecord(journal, read);
+process.stdout.write(`${JSON.stringify(verify(journal, read))}\n`);
