@@ -74,7 +74,7 @@ testWith(unsupported, 'tool')('a node outlives its program, which npm replaces',
   renameSync(bundle, `${bundle}-before`);
   const answer = await fetch(`http://127.0.0.1:${cluster.basePort + HTTP_PORT_SHIFT}/openapi.json`);
   assert.is(answer.status, 503);
-  assert.match(await answer.text(), /this node is to be restarted/);
+  assert.match(await answer.text(), /this node must be restarted/);
   renameSync(`${bundle}-before`, bundle);
   await cluster.mustRun(['produce', 'greetings'], { input: 'hello\n' });
   await cluster.mustRun(['restart', '1']);

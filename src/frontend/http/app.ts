@@ -103,10 +103,10 @@ export async function makeApp(
 /** Blocks cross-site requests and DNS rebinding from web pages in a local browser. */
 function refuseStrangers(visitors: Visitors, host?: string, origin?: string): void {
   if (origin !== undefined && !visitors.isOwnPage(origin)) {
-    throw new Problem(403, 'FOREIGN_PAGE', `pages of ${origin} may not ask this node`);
+    throw new Problem(403, 'FOREIGN_PAGE', `requests from the origin ${origin} are not allowed`);
   }
   if (host === undefined || visitors.isOwnHost(host)) return;
-  const text = `this node is not ${host}: ask for its address, or name it so in cluster.yml`;
+  const text = `unknown host ${host}: use the IP address, or set advertisedHost in cluster.yml`;
   throw new Problem(403, 'FOREIGN_HOST', text);
 }
 
@@ -151,7 +151,7 @@ function invalidText(errors: FastifySchemaValidationError[], where: string): Err
   }
   const name = error?.instancePath.slice(1) ?? where;
   const value = JSON.stringify(error?.data)?.slice(0, SHOWN_MAX);
-  const wanted = error?.parentSchema?.description ?? error?.message ?? 'something else';
+  const wanted = error?.parentSchema?.description ?? error?.message ?? 'is not valid';
   return new Error(`the parameter ${name} is ${value}; it ${wanted}`);
 }
 
@@ -179,7 +179,7 @@ function sendError(reply: FastifyReply, error: FastifyError, logger: Logger): Fa
   logger.error({ err: error, code }, 'an HTTP request failed');
   return sendProblem(
     reply,
-    new Problem(500, 'INTERNAL', 'the broker failed to answer this request'),
+    new Problem(500, 'INTERNAL', 'internal error: see the broker log'),
   );
 }
 

@@ -2,7 +2,7 @@
  * The main-thread part of the HTTP front end: Node's server and Fastify, for connections that the
  * fast path does not serve. Fastify loads on the first such request.
  */
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import { createServer, STATUS_CODES, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import {
   HTTP_HEADER_BYTES_MAX,
@@ -71,7 +71,7 @@ export class HttpDoor implements MainFrontEnd {
   async #onRequest(request: IncomingMessage, response: ServerResponse): Promise<void> {
     this.#app ??= loadApp(this.#host, (socket) => this.#sessions.get(socket) as Session);
     const app = await this.#app;
-    if (app === null) refuseForNow(response, 'REPLACED', 'this node is to be restarted');
+    if (app === null) refuseForNow(response, 'REPLACED', 'this node must be restarted');
     else app.handle(request, response);
   }
 }
@@ -90,7 +90,7 @@ async function loadApp(
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
     if (code !== 'ERR_MODULE_NOT_FOUND') throw error;
-    host.logger.error({ reason: message }, 'no HTTP: the program was replaced, restart this node');
+    host.logger.error({ reason: message }, 'cannot serve HTTP: program files changed, restart this node');
     return null;
   }
 }
@@ -114,10 +114,10 @@ function refuse(error: NodeJS.ErrnoException, socket: Socket): void {
     ? `the request's headers are larger than ${HTTP_HEADER_BYTES_MAX} bytes`
     : isLate
       ? 'the request did not arrive in time'
-      : `this is no HTTP/1.1 request: ${error.message}`;
+      : `invalid HTTP/1.1 request: ${error.message}`;
   const body = problemText(status, isLarge ? 'HEADERS_TOO_LARGE' : 'BAD_REQUEST', text, {});
   socket.end(
-    `HTTP/1.1 ${status} ${isLarge ? 'Request Header Fields Too Large' : 'Bad Request'}\r\n` +
+    `HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\n` +
       `content-type: ${PROBLEM_TYPE}\r\nconnection: close\r\n` +
       `content-length: ${Buffer.byteLength(body)}\r\n\r\n${body}`,
   );

@@ -19,35 +19,35 @@ declare module 'fastify' {
 
 const VERSION = '3.1.0';
 const ABOUT =
-  'Any node takes and gives any partition: it asks the leader. Errors are problem documents ' +
-  '(RFC 9457) whose `code` stays the same; 503 says when to come again. Routes under /v3, ' +
-  'consumers and the media types application/vnd.kafka.* have the shapes of the known Kafka ' +
-  'REST proxies, errors included.';
+  'Any node serves any partition by forwarding to its leader. Errors are problem documents ' +
+  '(RFC 9457) with a stable `code`. Transient errors return 503 with Retry-After. Routes under ' +
+  '/v3 and /consumers, and the media types application/vnd.kafka.*, follow the Kafka ' +
+  'REST Proxy API, including its error format.';
 
 const ProblemDocument = Type.Object(
   {
     type: Type.String(),
     title: Type.String(),
     status: Type.Integer(),
-    code: Type.String({ description: 'stays the same: for programs' }),
-    detail: Type.String({ description: 'what is wrong and what to do: for people' }),
+    code: Type.String({ description: 'stable, machine-readable error code' }),
+    detail: Type.String({ description: 'human-readable explanation, which may change' }),
   },
-  { $id: 'Problem', title: 'Problem', description: 'What is wrong, as RFC 9457 writes it.' },
+  { $id: 'Problem', title: 'Problem', description: 'An RFC 9457 problem document.' },
 );
 const ErrorDocument = Type.Object(
   {
-    error_code: Type.Integer({ description: 'the status, or the status and two more digits' }),
+    error_code: Type.Integer({ description: 'the HTTP status, optionally with two more digits' }),
     message: Type.String(),
   },
-  { $id: 'RestError', title: 'RestError', description: 'What is wrong, in the v2 and v3 shapes.' },
+  { $id: 'RestError', title: 'RestError', description: 'A REST Proxy v2 or v3 error.' },
 );
 
 const problem = {
-  description: 'A problem.',
+  description: 'An error.',
   content: content([PROBLEM_TYPE], 'Problem'),
 };
 const restError = {
-  description: 'A problem.',
+  description: 'An error.',
   content: {
     ...content([JSON_TYPE, V2_TYPE, V2_JSON_TYPE], 'RestError'),
     // For requests that do not use a REST Proxy media type.

@@ -6,12 +6,12 @@ export const TopicParams = Type.Object({ topic: Type.String({ description: 'name
 
 export const PartitionParams = Type.Object({
   topic: Type.String({ description: 'name of a topic' }),
-  partition: Type.Integer({ minimum: 0, description: 'must be the number of a partition' }),
+  partition: Type.Integer({ minimum: 0, description: 'must be a partition number' }),
 });
 
 export const OFFSET = Type.String({
   pattern: '^(earliest|latest|[0-9]{1,16})$',
-  description: 'must be earliest, latest or an offset from 0 on',
+  description: 'must be earliest, latest or a non-negative offset',
 });
 
 /** Counts are int32 in Kafka's requests. */

@@ -1,8 +1,7 @@
 /**
- * Whom a browser may speak for. A node on loopback believes everybody on its machine, and a browser
- * brings strangers there: any page may send a plain request to any address, and the name of a
- * stranger's page may lead here, too (DNS rebinding). But a browser tells of which page a request
- * is, and for which name. Pure.
+ * The Host and Origin policy. A node on loopback trusts all local clients, but a local browser also
+ * runs untrusted pages. They can send simple requests to any address, or point their own host name
+ * at loopback (DNS rebinding). The Origin and Host headers reveal both.
  */
 import { isIP } from 'node:net';
 import { isLoopback } from '../../config/addresses.js';
@@ -17,7 +16,7 @@ export type Visitors = {
 
 const EVERYBODY: Visitors = { isOwnHost: () => true, isOwnPage: () => true };
 
-/** Everybody who can reach a node that listens for others is trusted, pages included. */
+/** A node that does not listen on loopback allows every host and origin. */
 export function visitorsOf({ node, cluster }: BrokerConfig): Visitors {
   if (!isLoopback(node.host)) return EVERYBODY;
   const names = new Set(cluster.nodes.map(({ advertisedHost }) => advertisedHost.toLowerCase()));
@@ -35,7 +34,7 @@ export function visitorsOf({ node, cluster }: BrokerConfig): Visitors {
   };
 }
 
-/** In lower case, without port and brackets; null for what is no address of a page ("null"). */
+/** The lower-case host name without port or brackets; null for an opaque origin or invalid URL. */
 function nameIn(url: string): string | null {
   const hostname = URL.canParse(url) ? new URL(url).hostname : '';
   return hostname === '' ? null : hostname.replace(/^\[(.*)\]$/, '$1');

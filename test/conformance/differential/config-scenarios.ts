@@ -3,7 +3,7 @@ import { CONFIG_TYPES } from '#src/frontend/kafka/handlers/configs/config-codes.
 import {
   RESOURCE_BROKER,
   RESOURCE_TOPIC,
-} from '#src/frontend/kafka/handlers/configs/resource-types.js';
+} from '#src/frontend/kafka/handlers/configs/config-codes.js';
 import { alterConfigsApi } from '#src/protocol/kafka/messages/alter-configs.js';
 import { createTopicsApi } from '#src/protocol/kafka/messages/create-topics.js';
 import { describeConfigsApi } from '#src/protocol/kafka/messages/describe-configs.js';

@@ -120,7 +120,7 @@ test('heads that are too large, and requests that never end', async () => {
   );
   const { isEnded, text } = await stalled;
   assert.ok(isEnded, 'who does not end his head is cut off');
-  assert.match(text, /^(HTTP\/1\.1 408 [^]*)?$/);
+  assert.match(text, /^(HTTP\/1\.1 408 Request Timeout[^]*)?$/);
 });
 
 test('Object.prototype property names are not valid values', async () => {

@@ -31,23 +31,23 @@ const UNAVAILABLE = 503;
 /** Status and message of each error. Transient errors return 503, so that clients retry. */
 const PARTITION_PROBLEMS: Readonly<Record<PartitionError, readonly [number, string]>> = {
   UNKNOWN_PARTITION: [404, 'there is no such partition'],
-  NOT_LEADER: [UNAVAILABLE, 'the partition has no leader now'],
-  LEADER_LOST: [UNAVAILABLE, 'the leader changed meanwhile: the records may have been written'],
+  NOT_LEADER: [UNAVAILABLE, 'the partition has no leader'],
+  LEADER_LOST: [UNAVAILABLE, 'the leader has changed: the records may have been written'],
   FENCED_LEADER_EPOCH: [UNAVAILABLE, 'the leader is changing'],
   UNKNOWN_LEADER_EPOCH: [UNAVAILABLE, 'the leader is changing'],
-  OFFSET_OUT_OF_RANGE: [416, 'the log does not have this offset'],
-  OFFSET_NOT_AVAILABLE: [UNAVAILABLE, 'the new leader does not know its end yet'],
-  CORRUPT_MESSAGE: [400, 'the record batch is damaged'],
+  OFFSET_OUT_OF_RANGE: [416, 'the offset is out of range'],
+  OFFSET_NOT_AVAILABLE: [UNAVAILABLE, 'the new leader has no high watermark yet'],
+  CORRUPT_MESSAGE: [400, 'the record batch is corrupt'],
   INVALID_RECORD: [400, 'a record is not valid'],
-  INVALID_TIMESTAMP: [400, 'a timestamp is too far from the time of the broker'],
+  INVALID_TIMESTAMP: [400, 'a timestamp is too far from the broker clock'],
   INTERNAL_TOPIC: [400, 'only brokers write to internal topics'],
-  INVALID_ACKS: [400, 'acks is 0, 1 or all'],
-  MESSAGE_TOO_LARGE: [413, 'the records are larger than the topic takes (max.message.bytes)'],
-  UNSUPPORTED_FOR_MESSAGE_FORMAT: [400, 'the topic does not take such records'],
-  OUT_OF_ORDER_SEQUENCE_NUMBER: [409, 'a sequence number is missing'],
-  INVALID_PRODUCER_EPOCH: [409, 'a newer producer has taken over'],
+  INVALID_ACKS: [400, 'acks must be 0, 1 or all'],
+  MESSAGE_TOO_LARGE: [413, 'the records exceed the size limit of the topic (max.message.bytes)'],
+  UNSUPPORTED_FOR_MESSAGE_FORMAT: [400, 'the record format is not supported'],
+  OUT_OF_ORDER_SEQUENCE_NUMBER: [409, 'the sequence number is out of order'],
+  INVALID_PRODUCER_EPOCH: [409, 'the producer was fenced by a newer epoch'],
   NOT_ENOUGH_REPLICAS: [UNAVAILABLE, 'too few replicas are in sync (min.insync.replicas)'],
-  TIMED_OUT: [UNAVAILABLE, 'no majority answered in time: the records may have been written'],
+  TIMED_OUT: [UNAVAILABLE, 'timed out waiting for a quorum: the records may have been written'],
   STORAGE_FULL: [507, 'the disk of the leader is full'],
   STORAGE_FAILED: [UNAVAILABLE, 'the disk of the leader has failed'],
 };
@@ -65,7 +65,7 @@ export function partitionProblem(
 /** Includes the valid offset range. */
 export function outOfRange({ logStartOffset, highWatermark }: Extent, offset: Offset): Problem {
   const kept = `${logStartOffset} up to, not including, ${highWatermark}`;
-  const range = `it has ${kept}; ${offset} was asked for`;
+  const range = `requested ${offset}, but the log has ${kept}`;
   const details = { logStartOffset, highWatermark };
   return partitionProblem('OFFSET_OUT_OF_RANGE', range, details);
 }

@@ -74,7 +74,7 @@ export async function createTopic(
   refuseUnless(refusal?.error ?? null, refusal?.message ?? null, name);
   const texts = Object.entries(configs).map(([config, value]) => [config, String(value)] as const);
   const asked = {
-    ...{ name, partitions, replicationFactor, assignments: null },
+    name, partitions, replicationFactor, assignments: null,
     configs: Object.fromEntries(texts),
   };
   const { value } = await decided(
@@ -99,7 +99,7 @@ async function decided<T>(call: Promise<T>): Promise<T> {
     return await call;
   } catch (error) {
     if (!(error instanceof LograftError)) throw error;
-    throw new Problem(503, 'TIMED_OUT', `no controller answered in time: ${error.message}`);
+    throw new Problem(503, 'TIMED_OUT', `the controller did not respond: ${error.message}`);
   }
 }
 

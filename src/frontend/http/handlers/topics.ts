@@ -9,7 +9,7 @@ export function topicNamed(context: HttpContext, name: string): TopicImage {
   const topic = context.image().topics.get(name);
   if (topic !== undefined) return topic;
   if (!context.isCurrent()) {
-    throw new Problem(503, 'STARTING', 'this node is starting and does not know the topics yet');
+    throw new Problem(503, 'STARTING', 'this node is starting and has no topic metadata yet');
   }
   const shown = JSON.stringify(name.slice(0, 249));
   throw new Problem(

@@ -23,7 +23,7 @@ const Milliseconds = Type.Union([
 export const NewConsumer = Type.Object(
   {
     name: Type.Optional(
-      Type.String({ pattern: '^[a-zA-Z0-9._-]{1,249}$', description: 'default: a new one' }),
+      Type.String({ pattern: '^[a-zA-Z0-9._-]{1,249}$', description: 'default: generated' }),
     ),
     format: Type.Optional(Type.Enum(['json', 'binary'], { description: 'default: binary' })),
     'auto.offset.reset': Type.Optional(
@@ -32,7 +32,7 @@ export const NewConsumer = Type.Object(
     'auto.commit.enable': Type.Optional(Flag),
     'enable.auto.commit': Type.Optional(Flag),
     'consumer.request.timeout.ms': Type.Optional(Milliseconds),
-    'fetch.min.bytes': Type.Optional(Type.Unknown({ description: 'is not looked at' })),
+    'fetch.min.bytes': Type.Optional(Type.Unknown({ description: 'accepted for compatibility; has no effect' })),
   },
   { additionalProperties: false },
 );
@@ -63,7 +63,7 @@ const TopicPartitionOffset = Type.Object(
   {
     ...topicPartition,
     offset: Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER }),
-    metadata: Type.Optional(Type.String({ description: 'is not kept' })),
+    metadata: Type.Optional(Type.String({ description: 'accepted for compatibility; not stored' })),
   },
   { additionalProperties: false },
 );
@@ -109,7 +109,7 @@ export const RecordsQuery = Type.Object(
 export const ConsumedRecords = Type.Array(
   Type.Object({
     topic: Type.String(),
-    key: Type.Unknown({ description: 'JSON, or bytes as base64; null' }),
+    key: Type.Unknown({ description: 'JSON or base64, depending on the format; may be null' }),
     value: Type.Unknown(),
     partition: Type.Integer(),
     offset: Type.Integer(),

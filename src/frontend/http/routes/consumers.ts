@@ -30,7 +30,7 @@ type Instance = { Params: Static<typeof Shape.InstanceParams> };
 type Read = Instance & { Querystring: Static<typeof Shape.RecordsQuery> };
 
 const v2 = [V2_TYPE];
-const done = restAnswers(204, 'It is done.', null);
+const done = restAnswers(204, 'Success.', null);
 
 export function consumerRoutes(app: FastifyInstance): void {
   const consumers = new Consumers(systemClock);
@@ -47,10 +47,10 @@ export function consumerRoutes(app: FastifyInstance): void {
 
 function instanceRoutes(app: FastifyInstance, consumers: Consumers): void {
   const create = {
-    summary: 'Make a consumer instance on this node (v2).',
+    summary: 'Create a consumer instance on this node (v2).',
     params: Shape.GroupParams,
     requestBody: { [V2_TYPE]: Shape.NewConsumer },
-    response: restAnswers(200, 'Its name, and where its requests go.', Shape.Made, v2),
+    response: restAnswers(200, 'The instance id and its base URI.', Shape.Made, v2),
   };
   app.post<Group>('/consumers/:group', { schema: create }, (request, reply) => {
     const { group: groupId } = request.params;
@@ -73,7 +73,7 @@ function instanceRoutes(app: FastifyInstance, consumers: Consumers): void {
   });
 
   const remove = {
-    summary: 'Delete a consumer instance; the group goes on without it (v2).',
+    summary: 'Delete a consumer instance and leave its group (v2).',
     params: Shape.InstanceParams,
     response: done,
   };
@@ -87,7 +87,7 @@ function subscriptionRoutes(app: FastifyInstance, consumers: Consumers): void {
   const { InstanceParams: params, Subscription, Partitions } = Shape;
   const act = actor(consumers);
   const subscribe = {
-    summary: 'Subscribe to topics, instead of those before: the group shares out partitions (v2).',
+    summary: 'Subscribe to topics, replacing the current subscription (v2).',
     params,
     requestBody: { [V2_TYPE]: Shape.NewSubscription },
     response: done,
@@ -98,7 +98,7 @@ function subscriptionRoutes(app: FastifyInstance, consumers: Consumers): void {
   });
 
   const subscription = {
-    summary: 'What a consumer instance subscribes to (v2).',
+    summary: 'List the subscribed topics (v2).',
     params,
     response: restAnswers(200, 'The topics.', Subscription, v2),
   };
@@ -107,13 +107,13 @@ function subscriptionRoutes(app: FastifyInstance, consumers: Consumers): void {
     return reply.type(V2_TYPE).send({ topics });
   });
 
-  const unsubscribe = { summary: 'End a subscription (v2).', params, response: done };
+  const unsubscribe = { summary: 'Unsubscribe from all topics (v2).', params, response: done };
   app.delete<Instance>(`${INSTANCE}/subscription`, { schema: unsubscribe }, (request, reply) =>
     act(request, reply, (consumer) => consumer.unsubscribe()),
   );
 
   const assign = {
-    summary: 'Assign partitions to a consumer instance without a group sharing them out (v2).',
+    summary: 'Assign partitions manually, without joining the group (v2).',
     params,
     requestBody: { [V2_TYPE]: Partitions },
     response: done,
@@ -124,7 +124,7 @@ function subscriptionRoutes(app: FastifyInstance, consumers: Consumers): void {
   });
 
   const assignments = {
-    summary: 'The partitions that a consumer instance has now (v2).',
+    summary: 'List the assigned partitions (v2).',
     params,
     response: restAnswers(200, 'The partitions.', Partitions, v2),
   };
@@ -137,7 +137,7 @@ function subscriptionRoutes(app: FastifyInstance, consumers: Consumers): void {
 function recordRoutes(app: FastifyInstance, consumers: Consumers): void {
   const types = [V2_JSON_TYPE, V2_BINARY_TYPE];
   const read = {
-    summary: 'The next records of a consumer instance; none when none came in time (v2).',
+    summary: 'Fetch the next records, or an empty list after the timeout (v2).',
     params: Shape.InstanceParams,
     querystring: Shape.RecordsQuery,
     response: restAnswers(200, 'The records.', Shape.ConsumedRecords, types),
@@ -163,7 +163,7 @@ function offsetRoutes(app: FastifyInstance, consumers: Consumers): void {
   const { InstanceParams: params } = Shape;
   const act = actor(consumers);
   const commit = {
-    summary: 'Store offsets (the next to read), or with no body those of all records read (v2).',
+    summary: 'Commit offsets (the next to read), or the current positions without a body (v2).',
     description: 'With the setting http.v2.commit.plus.one, give the last consumed offsets.',
     params,
     requestBody: { [V2_TYPE]: Shape.MaybeOffsets },
@@ -177,7 +177,7 @@ function offsetRoutes(app: FastifyInstance, consumers: Consumers): void {
   });
 
   const committed = {
-    summary: 'Offsets that the group has stored, of the partitions in the body or of all (v2).',
+    summary: 'Get the committed offsets of the given partitions, or of all assigned ones (v2).',
     params,
     requestBody: { [V2_TYPE]: Shape.MaybePartitions },
     response: restAnswers(200, 'The next offsets to read.', Shape.Committed, v2),
@@ -192,7 +192,7 @@ function offsetRoutes(app: FastifyInstance, consumers: Consumers): void {
   });
 
   const seek = {
-    summary: 'Read on from these offsets (v2).',
+    summary: 'Seek to the given offsets (v2).',
     params,
     requestBody: { [V2_TYPE]: Shape.Offsets },
     response: done,
@@ -207,7 +207,7 @@ function offsetRoutes(app: FastifyInstance, consumers: Consumers): void {
     ['end', 'latest'],
   ] as const) {
     const seekTo = {
-      summary: `Read on from the ${place} of these partitions (v2).`,
+      summary: `Seek to the ${place} of the given partitions (v2).`,
       params,
       requestBody: { [V2_TYPE]: Shape.Partitions },
       response: done,

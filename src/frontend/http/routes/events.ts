@@ -26,12 +26,12 @@ const EventsHeaders = Type.Object({
   'last-event-id': Type.Optional(
     Type.String({
       pattern: '^(-1|[0-9]{1,15})?$',
-      description: 'must be the offset of the last record seen; it wins over the query',
+      description: 'must be the offset of the last record seen; overrides the offset parameter',
     }),
   ),
 });
 const schema = {
-  summary: 'Follow a partition: every record from an offset on (default: latest), as it comes.',
+  summary: 'Follow a partition with Server-Sent Events, starting at an offset (default: latest).',
   params: PartitionParams,
   querystring: EventsQuery,
   headers: EventsHeaders,
@@ -102,7 +102,7 @@ function problemOf(error: unknown, logger: Logger): object {
     return { status: error.status, code: error.code, detail: error.message, ...error.details };
   }
   logger.error({ err: error }, 'an event stream failed');
-  return { status: 500, code: 'INTERNAL', detail: 'the broker failed to read on' };
+  return { status: 500, code: 'INTERNAL', detail: 'internal error: see the broker log' };
 }
 
 /** Offset of the next record that the client will see. */
@@ -116,6 +116,6 @@ function resumedAt(lastEventId = ''): number | null {
 }
 
 function tooMany(): Problem {
-  const text = `this node has ${HTTP_EVENT_STREAMS_MAX} event streams already`;
+  const text = `this node has reached its limit of ${HTTP_EVENT_STREAMS_MAX} event streams`;
   return new Problem(503, 'TOO_MANY_STREAMS', text);
 }

@@ -9,24 +9,24 @@ const Health = Type.Object({ status: Type.Literal('ok'), nodeId: Type.Integer() 
 const ClusterDocument = Type.Object({
   nodeId: Type.Integer(),
   clusterId: Type.Union([Type.String(), Type.Null()]),
-  controllerId: Type.Integer({ description: '-1 while nobody is' }),
+  controllerId: Type.Integer({ description: '-1 if there is no controller' }),
   state: Type.String(),
   isReady: Type.Boolean(),
   topics: Type.Array(Type.Object({})),
 });
-const live = { summary: 'Is the process alive?', response: answers(200, 'It is.', Health) };
+const live = { summary: 'Liveness probe.', response: answers(200, 'The process is running.', Health) };
 const ready = {
-  summary: 'Does this node serve?',
-  response: answers(200, 'It does; 503 names what is missing.', Health),
+  summary: 'Readiness probe.',
+  response: answers(200, 'The node is ready. Otherwise 503 lists the reasons.', Health),
 };
 const cluster = {
-  summary: 'This node and the cluster as it sees it.',
-  response: answers(200, 'What `lograft status` is made of.', ClusterDocument),
+  summary: 'The status of this node and its view of the cluster.',
+  response: answers(200, 'The document that `lograft status` reads.', ClusterDocument),
 };
 const METRICS_TYPE = 'text/plain; version=0.0.4; charset=utf-8';
 const metrics = {
-  summary: "This node's numbers in Prometheus' text format.",
-  response: answers(200, 'Each of them is in docs/metrics.md.', Type.String(), [METRICS_TYPE]),
+  summary: 'The metrics of this node in the Prometheus text format.',
+  response: answers(200, 'The metrics listed in docs/metrics.md.', Type.String(), [METRICS_TYPE]),
 };
 
 export function nodeRoutes(app: FastifyInstance): void {

@@ -28,14 +28,14 @@ const ACKS = { '0': 0, '1': 1, all: -1, '-1': -1 } as const;
 const ProduceQuery = Type.Object(
   {
     partition: Type.Optional(
-      Type.Integer({ minimum: 0, description: 'must be the number of a partition' }),
+      Type.Integer({ minimum: 0, description: 'must be a partition number' }),
     ),
     key: Type.Optional(
       Type.String({ description: 'is the key of records that have none of their own' }),
     ),
     acks: Type.Optional(
       Type.Enum(['0', '1', 'all', '-1'], {
-        description: 'must be 0 (nobody), 1 (the leader) or all (a majority, the default)',
+        description: 'must be 0 (none), 1 (the leader) or all (a majority, the default)',
       }),
     ),
     timeout: Type.Optional(
@@ -53,10 +53,10 @@ const Encoding = Type.Optional(Type.Union([Type.Enum(['utf8', 'base64']), Type.N
 const WholeOrNull = Type.Union([Type.Integer({ minimum: 0 }), Type.Null()]);
 const NewRecord = Type.Object({
   key: Type.Optional(Type.Unknown()),
-  value: Type.Optional(Type.Unknown({ description: 'text; other JSON is kept as it was written' })),
+  value: Type.Optional(Type.Unknown({ description: 'a string, or other JSON stored verbatim' })),
   keyEncoding: Encoding,
   valueEncoding: Encoding,
-  headers: Type.Optional(Type.Unknown({ description: 'an object, or a list as a read gives it' })),
+  headers: Type.Optional(Type.Unknown({ description: 'an object, or a list as reads return' })),
   partition: Type.Optional(WholeOrNull),
   timestamp: Type.Optional(WholeOrNull),
 });
@@ -66,17 +66,17 @@ const Placed = Type.Object({
 });
 
 const produceSchema = {
-  summary: 'Write records: one of any bytes, or many as lines or an array of JSON.',
+  summary: 'Write one record of raw bytes, or many as NDJSON or a JSON array.',
   params: TopicParams,
   querystring: ProduceQuery,
   requestBody: {
     [NDJSON_TYPE]: NewRecord,
     [JSON_TYPE]: Type.Array(NewRecord),
-    '*/*': Type.String({ description: 'one record; its content type becomes a header of it' }),
+    '*/*': Type.String({ description: 'one record; its content type is stored as a header' }),
   },
   response: answers(
     200,
-    'Where the records are now.',
+    'The partition and offset of each record.',
     Type.Union([Placed, Type.Object({ records: Type.Array(Placed) })]),
   ),
 };

@@ -31,7 +31,7 @@ const ReadQuery = Type.Object(
 );
 
 const Text = Type.Union([Type.String(), Type.Null()]);
-const Encoding = Type.Optional(Type.Literal('base64', { description: 'when it is no UTF-8' }));
+const Encoding = Type.Optional(Type.Literal('base64', { description: 'set if not valid UTF-8' }));
 const Record = Type.Object({
   offset: Type.Integer(),
   timestamp: Type.Integer({ description: 'milliseconds since 1970' }),
@@ -43,16 +43,16 @@ const Record = Type.Object({
 });
 const Records = Type.Object({
   records: Type.Array(Record),
-  nextOffset: Type.Integer({ description: 'where to read on' }),
+  nextOffset: Type.Integer({ description: 'the offset for the next request' }),
   highWatermark: Type.Integer(),
   logStartOffset: Type.Integer(),
 });
 
 const readSchema = {
-  summary: 'Read records from an offset on; at the end, wait for news.',
+  summary: 'Read records from an offset, with an optional long poll at the log end.',
   params: PartitionParams,
   querystring: ReadQuery,
-  response: answers(200, 'The records, as lines if NDJSON is accepted.', Records, [
+  response: answers(200, 'The records, one per line for NDJSON.', Records, [
     JSON_TYPE,
     NDJSON_TYPE,
   ]),

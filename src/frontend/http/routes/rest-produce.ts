@@ -15,14 +15,14 @@ import { V2_BINARY_TYPE, V2_JSON_TYPE, V2_TYPE } from '../rest-shape.js';
 import { PartitionParams, TopicParams } from '../parameters.js';
 
 const Embedded = Type.Optional(
-  Type.Unknown({ description: 'any JSON, or base64 text; null and nothing are null' }),
+  Type.Unknown({ description: 'any JSON, or base64 text; defaults to null' }),
 );
 const Header = Type.Object({
   key: Type.String(),
   value: Type.Optional(Type.Union([Type.String({ description: 'base64' }), Type.Null()])),
 });
 const fields = { key: Embedded, value: Embedded, headers: Type.Optional(Type.Array(Header)) };
-const SchemaField = Type.Optional(Type.Null({ description: 'there are no schemas here' }));
+const SchemaField = Type.Optional(Type.Null({ description: 'schemas are not supported' }));
 
 function bodyOf<S extends typeof fields>(properties: S) {
   return Type.Object(
@@ -54,7 +54,7 @@ const Produced = Type.Object({
       partition: IntegerOrNull,
       offset: IntegerOrNull,
       error_code: Type.Union([Type.Integer(), Type.Null()], {
-        description: '1: do not try again; 2: it may work later, and may have worked',
+        description: '1: not retriable; 2: retriable, and the record may have been written',
       }),
       error: Type.Union([Type.String(), Type.Null()]),
     }),
@@ -62,16 +62,16 @@ const Produced = Type.Object({
   key_schema_id: Type.Null(),
   value_schema_id: Type.Null(),
 });
-const response = restAnswers(200, 'Where each record is now.', Produced, [V2_TYPE]);
+const response = restAnswers(200, 'The offset or error of each record.', Produced, [V2_TYPE]);
 
 const toTopic = {
-  summary: 'Write records in the shape of the known REST proxies (v2).',
+  summary: 'Write records to a topic (v2).',
   params: TopicParams,
   requestBody: { [V2_JSON_TYPE]: TopicBody, [V2_BINARY_TYPE]: TopicBody },
   response,
 };
 const toPartition = {
-  summary: 'Write records to one partition, in the same shape (v2).',
+  summary: 'Write records to one partition (v2).',
   params: PartitionParams,
   requestBody: { [V2_JSON_TYPE]: PartitionBody, [V2_BINARY_TYPE]: PartitionBody },
   response,
@@ -107,7 +107,7 @@ function formatOf(request: FastifyRequest): EmbeddedFormat {
   if (type === V2_JSON_TYPE) return 'json';
   if (type === V2_BINARY_TYPE) return 'binary';
   const text =
-    `the content type ${JSON.stringify(type)} is not taken here: use ${V2_JSON_TYPE} or ` +
+    `the content type ${JSON.stringify(type)} is not supported here: use ${V2_JSON_TYPE} or ` +
     `${V2_BINARY_TYPE}, or POST to …/records`;
   throw new Problem(415, 'UNSUPPORTED_MEDIA_TYPE', text);
 }

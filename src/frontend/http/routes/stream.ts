@@ -18,10 +18,10 @@ const StreamQuery = Type.Object(
   {
     offset: Type.Optional(OFFSET),
     end: Type.Optional(
-      Type.Integer({ minimum: 0, description: 'must be the offset before which the stream ends' }),
+      Type.Integer({ minimum: 0, description: 'must be the exclusive end offset' }),
     ),
     follow: Type.Optional(
-      Type.Boolean({ description: 'must be true, to go on with what is written later, or false' }),
+      Type.Boolean({ description: 'must be true (continue with new records) or false' }),
     ),
   },
   { additionalProperties: false },
@@ -34,17 +34,17 @@ const StreamHeaders = Type.Object({
   ),
 });
 
-const part = answers(206, 'The part that the header Range asks for.', Type.String(), [
+const part = answers(206, 'The requested byte range.', Type.String(), [
   BATCHES_TYPE,
 ]);
 const schema = {
-  summary: "A partition's own bytes: whole record batches as they lie in the log.",
+  summary: 'Download the raw record batches of a partition.',
   params: PartitionParams,
   querystring: StreamQuery,
   headers: StreamHeaders,
   response: {
     ...part,
-    ...answers(200, 'The batches; headers say which offsets.', Type.String(), [BATCHES_TYPE]),
+    ...answers(200, 'The batches, with offsets in headers.', Type.String(), [BATCHES_TYPE]),
   },
 };
 

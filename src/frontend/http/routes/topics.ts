@@ -19,13 +19,13 @@ import { COUNT_MAX, PartitionParams, TopicParams } from '../parameters.js';
 
 const Partition = Type.Object({
   partition: Type.Integer(),
-  leader: Type.Integer({ description: '-1 while nobody leads' }),
+  leader: Type.Integer({ description: '-1 if there is no leader' }),
   replicas: Type.Array(
     Type.Object({ broker: Type.Integer(), leader: Type.Boolean(), in_sync: Type.Boolean() }),
   ),
 });
 const Configs = Type.Record(Type.String(), Type.String(), {
-  description: "settings of this topic's own, in Kafka's names",
+  description: 'topic-level config overrides, by their Kafka names',
 });
 const Topic = Type.Object({
   name: Type.String(),
@@ -49,14 +49,14 @@ const NewTopic = Type.Object(
 
 /** As in CreateTopics, -1 selects the broker default. */
 function countOr(setting: string) {
-  const description = `default, and what -1 stands for: ${setting}`;
+  const description = `defaults to ${setting} if absent or -1`;
   return Type.Integer({ minimum: -1, maximum: COUNT_MAX, description });
 }
 
 const TYPES = [JSON_TYPE, V2_TYPE];
 
 const list = {
-  summary: 'Names of all topics but the internal ones.',
+  summary: 'List topic names, excluding internal topics.',
   response: answers(200, 'The names.', Type.Array(Type.String()), TYPES),
 };
 const describe = {
@@ -91,12 +91,12 @@ const brokers = {
 const create = {
   summary: 'Create a topic.',
   requestBody: { [JSON_TYPE]: NewTopic },
-  response: answers(201, 'The topic as it is now.', Topic),
+  response: answers(201, 'The created topic.', Topic),
 };
 const remove = {
   summary: 'Delete a topic and its records.',
   params: TopicParams,
-  response: answers(204, 'It is deleted.', null),
+  response: answers(204, 'The topic was deleted.', null),
 };
 
 export function topicRoutes(app: FastifyInstance): void {

@@ -16,7 +16,7 @@ export const TopicParams = Type.Object({
 });
 export const PartitionParams = Type.Object({
   ...TopicParams.properties,
-  partition: Type.Integer({ minimum: 0, description: 'must be the number of a partition' }),
+  partition: Type.Integer({ minimum: 0, description: 'must be a partition number' }),
 });
 export const GroupParams = Type.Object({
   ...inCluster,

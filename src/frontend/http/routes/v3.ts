@@ -37,7 +37,7 @@ export function v3Routes(app: FastifyInstance): void {
 function clusterRoutes(app: FastifyInstance): void {
   const inCluster = { params: Shape.ClusterParams };
   const clusters = {
-    summary: 'The one cluster that there is (v3).',
+    summary: 'List clusters; there is only one (v3).',
     response: restAnswers(200, 'The cluster.', Shape.listOf('KafkaClusterList', Shape.Cluster)),
   };
   app.get('/v3/clusters', { schema: clusters }, ({ service, headers }) => {
@@ -89,7 +89,7 @@ function clusterRoutes(app: FastifyInstance): void {
 function topicRoutes(app: FastifyInstance): void {
   const topics = {
     params: Shape.ClusterParams,
-    summary: 'All topics, the internal ones included (v3).',
+    summary: 'List all topics, including internal ones (v3).',
     response: restAnswers(200, 'The topics.', Shape.listOf('KafkaTopicList', Shape.Topic)),
   };
   app.get<InCluster>(`${CLUSTER}/topics`, { schema: topics }, ({ service, params, headers }) => {
@@ -115,7 +115,7 @@ function topicRoutes(app: FastifyInstance): void {
   const partitions = {
     ...ofTopic,
     summary: 'The partitions of a topic (v3).',
-    response: restAnswers(200, 'They.', Shape.listOf('KafkaPartitionList', Shape.Partition)),
+    response: restAnswers(200, 'The partitions.', Shape.listOf('KafkaPartitionList', Shape.Partition)),
   };
   app.get<OfTopic>(
     `${TOPIC}/partitions`,
@@ -150,8 +150,8 @@ function topicRoutes(app: FastifyInstance): void {
 function configRoutes(app: FastifyInstance): void {
   const configs = {
     params: Shape.TopicParams,
-    summary: 'The settings in force for a topic, and where each comes from (v3).',
-    response: restAnswers(200, 'They.', Shape.listOf('KafkaTopicConfigList', Shape.TopicConfig)),
+    summary: 'The effective configs of a topic, with their sources (v3).',
+    response: restAnswers(200, 'The configs.', Shape.listOf('KafkaTopicConfigList', Shape.TopicConfig)),
   };
   app.get<OfTopic>(`${TOPIC}/configs`, { schema: configs }, ({ service, params, headers }) => {
     const context = contextFor(service, headers);
@@ -206,7 +206,7 @@ function changeRoutes(app: FastifyInstance): void {
   const remove = {
     params: Shape.TopicParams,
     summary: 'Delete a topic and its records (v3).',
-    response: restAnswers(204, 'It is deleted.', null),
+    response: restAnswers(204, 'The topic was deleted.', null),
   };
   app.delete<OfTopic>(TOPIC, { schema: remove }, async ({ service, params }, reply) => {
     V3.mustBeHere(service, params.cluster);
@@ -219,7 +219,7 @@ function groupRoutes(app: FastifyInstance): void {
   const groups = {
     params: Shape.ClusterParams,
     summary: 'The consumer groups of all coordinators (v3).',
-    response: restAnswers(200, 'They.', Shape.listOf('KafkaConsumerGroupList', Shape.Group)),
+    response: restAnswers(200, 'The groups.', Shape.listOf('KafkaConsumerGroupList', Shape.Group)),
   };
   app.get<InCluster>(
     `${CLUSTER}/consumer-groups`,
@@ -244,8 +244,8 @@ function groupRoutes(app: FastifyInstance): void {
 
   const lags = {
     params: Shape.GroupParams,
-    summary: 'How far a group is behind, for each partition it has an offset for (v3).',
-    response: restAnswers(200, 'They.', Shape.listOf('KafkaConsumerLagList', Shape.Lag)),
+    summary: 'The lag of a group in each partition with a committed offset (v3).',
+    response: restAnswers(200, 'The lags.', Shape.listOf('KafkaConsumerLagList', Shape.Lag)),
   };
   app.get<OfGroup>(`${GROUP}/lags`, { schema: lags }, async ({ service, params, headers }) => {
     const context = contextFor(service, headers);
@@ -256,7 +256,7 @@ function groupRoutes(app: FastifyInstance): void {
 
   const lag = {
     params: Shape.LagParams,
-    summary: 'How far a group is behind in one partition (v3).',
+    summary: 'The lag of a group in one partition (v3).',
     response: restAnswers(200, 'The lag.', Shape.Lag),
   };
   app.get<OfLag>(`${GROUP}/lags/:name`, { schema: lag }, async ({ service, params, headers }) => {

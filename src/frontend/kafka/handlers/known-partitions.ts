@@ -1,4 +1,6 @@
 /** Handles requests that name topics or partitions missing from the cluster image. */
+import type { PartitionError } from '../../../partition/access.js';
+import { refuseTopicName } from '../../../control/image/topic-name.js';
 import type { GroupError } from '../../../groups/group-types.js';
 import type { ErrorName } from '../../../protocol/kafka/errors.js';
 import { kafkaCode } from './error-code.js';
@@ -40,4 +42,25 @@ export function codesOf(
       errorCode: codes.get(`${name}/${partitionIndex}`) ?? kafkaCode(otherwise),
     })),
   }));
+}
+
+
+/**
+ * The error code for a topic missing from the image. As in Kafka, an invalid name gets a fatal
+ * error even without auto-creation. A broker whose image is not yet current returns a retriable
+ * one.
+ */
+export function unknownTopic(context: ShardService, name: string): number {
+  const refusal = refuseTopicName(name);
+  if (refusal !== null) return kafkaCode(refusal.error);
+  return kafkaCode(context.isCurrent() ? 'UNKNOWN_TOPIC_OR_PARTITION' : 'LEADER_NOT_AVAILABLE');
+}
+
+
+/**
+ * The error for a partition missing from the image. Clients treat "unknown" as definite, so a
+ * broker whose image is not yet current returns NOT_LEADER instead.
+ */
+export function unknownPartition(context: ShardService): PartitionError {
+  return context.isCurrent() ? 'UNKNOWN_PARTITION' : 'NOT_LEADER';
 }

@@ -65,5 +65,5 @@ export function errorsOf(response: GroupCalls[keyof GroupCalls][1]): GroupError[
 }
 
 export function noCoordinator(groupId: string): Problem {
-  return new Problem(503, 'NO_COORDINATOR', `no coordinator of group ${groupId} answers now`);
+  return new Problem(503, 'NO_COORDINATOR', `the coordinator of group ${groupId} is unavailable`);
 }

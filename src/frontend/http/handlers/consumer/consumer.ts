@@ -90,7 +90,7 @@ export class Consumer {
   /** Runs `work` after all earlier requests have completed. Throws Problem 429. */
   async inTurn<T>(work: () => Promise<T>): Promise<T> {
     if (this.#waiting >= HTTP_CONSUMER_REQUESTS_MAX) {
-      const text = `${this.#waiting} requests wait for this consumer already`;
+      const text = `${this.#waiting} requests are already queued for this consumer`;
       throw new Problem(429, 'TOO_MANY_REQUESTS', text);
     }
     this.#waiting += 1;
@@ -126,7 +126,7 @@ export class Consumer {
   }
 
   async subscribe(request: SubscriptionRequest): Promise<void> {
-    if (this.#isAssigned) throw conflict('it has assigned itself partitions');
+    if (this.#isAssigned) throw conflict('it has manually assigned partitions');
     const subscription = await createSubscription(this.#context, request);
     await this.unsubscribe();
     if (this.#over.signal.aborted) return;
@@ -155,7 +155,7 @@ export class Consumer {
   }
 
   async assign(partitions: readonly TopicPartition[]): Promise<void> {
-    if (this.#subscription !== null) throw conflict('it subscribes to topics');
+    if (this.#subscription !== null) throw conflict('it is subscribed to topics');
     if (partitions.length > HTTP_CONSUMER_PARTITIONS_MAX) {
       throw badRequest(`more than ${HTTP_CONSUMER_PARTITIONS_MAX} partitions`);
     }
@@ -368,5 +368,5 @@ function ownedAmong(assigned: readonly Owned[], wanted: TopicPartition): Owned {
 }
 
 function conflict(why: string): Problem {
-  return new Problem(409, 'SUBSCRIPTION_CONFLICT', `this consumer cannot do both: ${why}`);
+  return new Problem(409, 'SUBSCRIPTION_CONFLICT', `a consumer cannot both subscribe and assign: ${why}`);
 }

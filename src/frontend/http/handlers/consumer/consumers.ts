@@ -35,11 +35,11 @@ export class Consumers {
     const instanceId = name ?? `rest-consumer-${context.nodeId}-${randomUuid()}`;
     const key = keyOf(groupId, instanceId);
     if (this.#consumers.has(key)) {
-      const text = `group ${groupId} has a consumer ${instanceId} on this node already`;
+      const text = `group ${groupId} already has a consumer ${instanceId} on this node`;
       throw new Problem(409, 'CONSUMER_EXISTS', text);
     }
     if (this.#consumers.size >= HTTP_CONSUMERS_MAX) {
-      const text = `this node has ${HTTP_CONSUMERS_MAX} consumers already: delete some`;
+      const text = `this node has reached its limit of ${HTTP_CONSUMERS_MAX} consumers: delete some`;
       throw new Problem(503, 'TOO_MANY_CONSUMERS', text);
     }
     const consumer = new Consumer(context, { ...options, instanceId });
@@ -52,8 +52,8 @@ export class Consumers {
     const consumer = this.#consumers.get(keyOf(groupId, instanceId));
     if (consumer !== undefined) return consumer;
     const text =
-      `group ${groupId} has no consumer ${instanceId} on this node: it lives on the node that ` +
-      'made it (its base_uri), and ends when nobody asks for it for five minutes';
+      `group ${groupId} has no consumer ${instanceId} on this node: an instance exists only ` +
+      'on the node that created it (its base_uri), and expires after five idle minutes';
     throw new Problem(404, 'UNKNOWN_CONSUMER', text);
   }
 

@@ -51,9 +51,9 @@ export async function commitOffsets(
   const [error] = errorsOf(response);
   if (error === undefined) return;
   if (!GENERATION_OVER.has(error)) {
-    throw new Problem(409, error, `the offsets were refused: ${error}`);
+    throw new Problem(409, error, `the offset commit failed: ${error}`);
   }
-  const text = 'the group has rebalanced: the partitions may be with another consumer now';
+  const text = 'the group has rebalanced: the partitions may now belong to another consumer';
   throw new Problem(409, 'REBALANCED', `${text} (${error})`);
 }
 
@@ -76,7 +76,7 @@ export async function committedOffsets(
   if (response === null) throw noCoordinator(groupId);
   const [error] = errorsOf(response);
   if (error !== undefined)
-    throw new Problem(409, error, `no offsets of group ${groupId}: ${error}`);
+    throw new Problem(409, error, `cannot fetch the offsets of group ${groupId}: ${error}`);
   for (const { name: topic, partitions: answered } of response.topics) {
     for (const { partitionIndex: partition, committedOffset: offset, metadata } of answered) {
       if (offset < 0) continue;

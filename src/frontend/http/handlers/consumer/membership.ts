@@ -142,7 +142,7 @@ export class Membership {
     if (synced.error !== null) return this.#refused(synced.error);
     const assignment = readable(() => decodeAssignment(synced.assignment));
     if (assignment === null) {
-      const text = 'the leader of the group assigns in a form that this member does not know';
+      const text = 'the group leader sent an assignment in an unknown format';
       this.failure = new Problem(409, 'UNKNOWN_ASSIGNMENT', text);
     }
     return assignment;
@@ -180,7 +180,7 @@ export class Membership {
   #refused(error: GroupError): null {
     if (error === 'UNKNOWN_MEMBER_ID') this.#memberId = '';
     if (!GENERATION_OVER.has(error)) {
-      const text = `group ${this.#options.groupId} does not take this consumer: ${error}`;
+      const text = `group ${this.#options.groupId} rejected this consumer: ${error}`;
       this.failure = new Problem(409, error, text);
     }
     return null;

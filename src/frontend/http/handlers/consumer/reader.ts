@@ -129,7 +129,7 @@ function isUnavailable({ status, code }: Problem): boolean {
 }
 
 function noOffset({ topic, partition }: Owned, groupId: string): Problem {
-  const text = `group ${groupId} has no offset for ${topic}-${partition}, and its reset is none`;
+  const text = `group ${groupId} has no offset for ${topic}-${partition} (auto.offset.reset=none)`;
   return new Problem(409, 'NO_OFFSET', text);
 }
 

@@ -34,7 +34,7 @@ export async function createSubscription(
     await subscription.refresh();
     return subscription;
   }
-  if (request.length === 0) throw badRequest('a subscription names at least one topic');
+  if (request.length === 0) throw badRequest('a subscription must name at least one topic');
   if (request.length > HTTP_CONSUMER_PARTITIONS_MAX) {
     throw badRequest(`more than ${HTTP_CONSUMER_PARTITIONS_MAX} topics`);
   }

@@ -72,7 +72,7 @@ export function wholeNumber(field: Field, what: string, refusal = badRequest): n
   if (field === undefined) return null;
   const number = field.asNumber();
   if (Number.isSafeInteger(number) && number >= 0) return number;
-  throw refusal(`${what} is ${field.excerpt}, it must be a whole number from 0 on`);
+  throw refusal(`${what} is ${field.excerpt}, it must be a non-negative integer`);
 }
 
 export function checkHeaderCount(count: number, where: string, refusal = badRequest): void {

@@ -52,5 +52,5 @@ export async function* recordsFrom(
 /** A deleted topic also looks leaderless. Throws Problem 404 if it was deleted or re-created. */
 function mustExist(context: HttpContext, topic: string, { topicId }: GroupKey): void {
   if (!context.isCurrent() || topicNamed(context, topic).topicId === topicId) return;
-  throw new Problem(404, 'UNKNOWN_TOPIC', `topic ${topic} was deleted and made again`);
+  throw new Problem(404, 'UNKNOWN_TOPIC', `topic ${topic} was deleted and re-created`);
 }

@@ -21,7 +21,7 @@ export type Group = Awaited<ReturnType<typeof describeGroupV3>>;
 
 export async function listGroupsV3(context: HttpContext, clusterId: string) {
   const listed = await context.listGroups();
-  if (listed === null) throw new Problem(503, 'NO_COORDINATOR', 'a coordinator does not answer');
+  if (listed === null) throw new Problem(503, 'NO_COORDINATOR', 'a coordinator is unavailable');
   const ids = listed.map(({ groupId }) => groupId).sort();
   const groups = await inTurns(ids, (groupId) => describe(context, groupId));
   return groups

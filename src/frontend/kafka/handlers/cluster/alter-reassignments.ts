@@ -19,7 +19,7 @@ type Partition = Topics[number]['partitions'][number];
 const DONE = { errorCode: kafkaCode('NONE'), errorMessage: null };
 const OTHER_NUMBER = {
   errorCode: kafkaCode('INVALID_REPLICATION_FACTOR'),
-  errorMessage: 'the number of replicas would change, which the request rules out',
+  errorMessage: 'the request does not allow changing the replication factor',
 };
 
 export const alterReassignments: Handler<typeof alterReassignmentsApi> = (

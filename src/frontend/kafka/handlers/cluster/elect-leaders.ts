@@ -14,7 +14,7 @@ import type { ErrorName } from '../../../../protocol/kafka/errors.js';
 import { clientWaitMs } from '../client-wait.js';
 import { codeOf, kafkaCode } from '../error-code.js';
 import { distinctPartitions, gatherPartitions } from '../../../../service/gather.js';
-import { unknownPartition } from '../unknown-partition.js';
+import { unknownPartition } from '../known-partitions.js';
 import type { Handler } from '../../handler.js';
 import type { ShardService } from '../../../../service/service.js';
 
@@ -101,7 +101,7 @@ function electPreferred(
   };
   context.handOver({ topicId: topic.topicId, partition }, preferred, (isGiving) => {
     if (isGiving) return look(LOOK_MS);
-    const why = `broker ${preferred} is away, has not caught up, or nobody leads`;
+    const why = `broker ${preferred} is offline or lagging, or the partition has no leader`;
     settle(kafkaCode('PREFERRED_LEADER_NOT_AVAILABLE'), why);
   });
 }

@@ -15,7 +15,7 @@ export const lograftStatus: Handler<typeof lograftStatusApi> = (context, _r, _in
 export const lograftAdmin: Handler<typeof lograftAdminApi> = (context, request, _info, respond) => {
   const { command } = request;
   if (!isCommand(command)) {
-    respond(failure(new LograftError('INVALID_REQUEST', 'a command is a JSON object with an op')));
+    respond(failure(new LograftError('INVALID_REQUEST', 'expected a JSON object with an op')));
     return;
   }
   context.admin(command).then(

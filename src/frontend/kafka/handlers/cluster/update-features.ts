@@ -20,8 +20,8 @@ export const updateFeatures: Handler<typeof updateFeaturesApi> = (
   if (refused !== undefined) {
     const errorMessage =
       refused.feature === FEATURE
-        ? `${FEATURE} is ${featureLevel}; it rises by itself when every node knows the next level.`
-        : `There is no feature ${refused.feature} here.`;
+        ? `${FEATURE} is ${featureLevel}; it is raised automatically once all nodes are upgraded.`
+        : `There is no feature ${refused.feature}.`;
     return respond({ errorCode: kafkaCode('INVALID_UPDATE_VERSION'), errorMessage });
   }
   const done = { errorCode: kafkaCode('NONE'), errorMessage: null };

@@ -6,7 +6,7 @@
 import type { ConfigChange } from '../../../../control/operations.js';
 import { answerControl } from '../control-call.js';
 import { kafkaCode } from '../error-code.js';
-import { RESOURCE_BROKER, RESOURCE_TOPIC } from './resource-types.js';
+import { RESOURCE_BROKER, RESOURCE_TOPIC } from './config-codes.js';
 import type { ShardService } from '../../../../service/service.js';
 
 export type Alteration = {
@@ -27,7 +27,7 @@ type Result = {
 const ALTER_MS_MAX = 30_000;
 
 const BROKER_HINT =
-  'only topic configs can be changed at run time; broker settings stand in cluster.yml';
+  'only topic configs can be changed at run time; change broker settings in cluster.yml';
 
 /** Results that do not need the controller come first in the response. */
 export function alterTopicConfigs(

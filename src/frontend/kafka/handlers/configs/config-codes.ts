@@ -14,3 +14,6 @@ export const CONFIG_TYPES: Readonly<Record<ConfigEntry['type'], number>> = {
   double: 6,
   list: 7,
 };
+
+export const RESOURCE_TOPIC = 2;
+export const RESOURCE_BROKER = 4;

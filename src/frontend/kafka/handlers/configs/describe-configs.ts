@@ -5,10 +5,9 @@ import type {
   DescribeConfigsResponse,
   describeConfigsApi,
 } from '../../../../protocol/kafka/messages/describe-configs.js';
-import { CONFIG_SOURCES, CONFIG_TYPES } from './config-codes.js';
+import { CONFIG_SOURCES, CONFIG_TYPES , RESOURCE_BROKER, RESOURCE_TOPIC } from './config-codes.js';
 import { kafkaCode } from '../error-code.js';
-import { RESOURCE_BROKER, RESOURCE_TOPIC } from './resource-types.js';
-import { unknownTopic } from '../unknown-topic.js';
+import { unknownTopic } from '../known-partitions.js';
 import type { Handler } from '../../handler.js';
 import type { ShardService } from '../../../../service/service.js';
 
@@ -77,7 +76,7 @@ function entriesOf(context: ShardService, resource: Resource): Found {
     return { entries: context.configs.topic(topic.configs, names) };
   }
   if (resourceType !== RESOURCE_BROKER) {
-    const error = `resource type ${resourceType} has no configs here`;
+    const error = `resource type ${resourceType} is not supported`;
     return { error, code: kafkaCode('INVALID_REQUEST') };
   }
   if (resourceName !== '' && resourceName !== String(context.nodeId)) {

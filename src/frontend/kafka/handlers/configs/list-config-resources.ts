@@ -5,7 +5,7 @@ import {
   RESOURCE_CLIENT_METRICS,
 } from '../../../../protocol/kafka/messages/list-config-resources.js';
 import { kafkaCode } from '../error-code.js';
-import { RESOURCE_BROKER, RESOURCE_TOPIC } from './resource-types.js';
+import { RESOURCE_BROKER, RESOURCE_TOPIC } from './config-codes.js';
 import type { Handler } from '../../handler.js';
 import type { ShardService } from '../../../../service/service.js';
 

@@ -27,7 +27,7 @@ import { currentLeader, isLedElsewhere, nodeEndpoints } from '../current-leader.
 import { codeOf, kafkaCode } from '../error-code.js';
 import type { AskedPartition, FetchPlan } from './fetch-sessions.js';
 import { type LostLead, whenSucceeded } from '../topic-waits.js';
-import { unknownPartition } from '../unknown-partition.js';
+import { unknownPartition } from '../known-partitions.js';
 import type { Handler, RequestInfo } from '../../handler.js';
 import type { ShardService } from '../../../../service/service.js';
 

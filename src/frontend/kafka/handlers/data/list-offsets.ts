@@ -14,7 +14,7 @@ import {
 } from '../../../../protocol/kafka/messages/list-offsets.js';
 import { codeOf, kafkaCode } from '../error-code.js';
 import { gatherPartitions } from '../../../../service/gather.js';
-import { unknownPartition } from '../unknown-partition.js';
+import { unknownPartition } from '../known-partitions.js';
 import type { Handler } from '../../handler.js';
 import type { ShardService } from '../../../../service/service.js';
 

@@ -11,7 +11,7 @@ import { clientWaitMs } from '../client-wait.js';
 import { currentLeader, isLedElsewhere, nodeEndpoints } from '../current-leader.js';
 import { codeOf, kafkaCode } from '../error-code.js';
 import { whenSucceeded } from '../topic-waits.js';
-import { unknownPartition } from '../unknown-partition.js';
+import { unknownPartition } from '../known-partitions.js';
 import { type Handler, HangUp } from '../../handler.js';
 import type { ShardService } from '../../../../service/service.js';
 
@@ -72,7 +72,7 @@ export function produceOne(
     return;
   }
   if (records === null) {
-    done(produceFailure('INVALID_RECORD', 'a produce carries one record batch a partition'));
+    done(produceFailure('INVALID_RECORD', 'each partition needs exactly one record batch'));
     return;
   }
   const timeoutMs = clientWaitMs(request.timeoutMs);

@@ -43,10 +43,10 @@ export const findCoordinator: Handler<typeof findCoordinatorApi> = (
 function find(context: ShardService, keyType: number, key: string): Found {
   if (keyType === COORDINATOR_TRANSACTION) {
     // All clients treat this as fatal. librdkafka retries any other error forever.
-    return notFound('TRANSACTIONAL_ID_AUTHORIZATION_FAILED', 'transactions are not served yet');
+    return notFound('TRANSACTIONAL_ID_AUTHORIZATION_FAILED', 'transactions are not supported');
   }
   if (keyType !== COORDINATOR_GROUP) {
-    return notFound('INVALID_REQUEST', `coordinators of type ${keyType} are not served yet`);
+    return notFound('INVALID_REQUEST', `coordinators of type ${keyType} are not supported`);
   }
   const image = context.image();
   const group = coordinatorOf(image.topics, key);

@@ -9,6 +9,6 @@ import type { Handler } from '../../handler.js';
 export const describeAcls: Handler<typeof describeAclsApi> = (_context, _request, _info, respond) =>
   respond({
     errorCode: kafkaCode('SECURITY_DISABLED'),
-    errorMessage: 'there are no users and no permissions',
+    errorMessage: 'ACLs are not supported',
     resources: [],
   });

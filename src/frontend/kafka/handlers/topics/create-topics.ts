@@ -43,7 +43,7 @@ export const createTopics: Handler<typeof createTopicsApi> = (context, request, 
 
 const GAP: Refusal = {
   error: 'INVALID_REPLICA_ASSIGNMENT',
-  message: 'Partitions of a manual assignment must be numbered from 0 on without a gap.',
+  message: 'Partitions of a manual assignment must be numbered consecutively from 0.',
 };
 
 /** The validation that does not need the controller. */

@@ -16,7 +16,7 @@ import { authorizedOperations } from '../security/authorized-operations.js';
 import { describePartition } from './describe-partition.js';
 import { kafkaCode } from '../error-code.js';
 import { whenAllLed, whenCurrent, whenLed } from '../topic-waits.js';
-import { unknownTopic } from '../unknown-topic.js';
+import { unknownTopic } from '../known-partitions.js';
 import type { Handler } from '../../handler.js';
 import type { ShardService } from '../../../../service/service.js';
 
