@@ -29,13 +29,13 @@ import { topicRoutes } from './routes/topics.js';
 import { v3Routes } from './routes/v3.js';
 import type { MainHost } from '../front-end.js';
 import type { Session } from '../../service/session.js';
-import { type Visitors, visitorsOf } from './visitors.js';
+import { type OriginPolicy, originPolicyOf } from './visitors.js';
 import { formatAddress } from '../../config/addresses.js';
 
 /** Fits a topic name of 249 percent-encoded characters. */
 const PARAM_CHARS_MAX = 3 * 249;
 /** Time limit for draining the body of a rejected request. */
-const SWALLOW_MS_MAX = 2_000;
+const DRAIN_MS_MAX = 2_000;
 
 declare module 'fastify' {
   interface FastifyRequest {
@@ -54,7 +54,7 @@ export async function makeApp(
   sessionOf: (socket: Socket) => Session,
 ): Promise<HttpApp> {
   const { logger } = host;
-  const visitors = visitorsOf(host.config);
+  const originPolicy = originPolicyOf(host.config);
   let handle: HttpApp['handle'] = () => {};
   const app = Fastify({
     logger: false,
@@ -72,12 +72,12 @@ export async function makeApp(
   app.removeAllContentTypeParsers();
   app.addContentTypeParser('*', { parseAs: 'buffer' }, (_request, body, done) => done(null, body));
   app.setErrorHandler(async (error: FastifyError, { raw }, reply) => {
-    await swallow(raw);
+    await drainBody(raw);
     return sendError(reply, error, logger);
   });
   app.decorateRequest('service');
   app.addHook('onRequest', async (request) => {
-    refuseStrangers(visitors, request.headers.host, request.headers.origin);
+    checkHostAndOrigin(originPolicy, request.headers.host, request.headers.origin);
     const session = sessionOf(request.socket);
     const { advertised } = session.listener;
     const baseUri = `http://${formatAddress(advertised.host, advertised.port)}`;
@@ -101,11 +101,11 @@ export async function makeApp(
 }
 
 /** Blocks cross-site requests and DNS rebinding from web pages in a local browser. */
-function refuseStrangers(visitors: Visitors, host?: string, origin?: string): void {
-  if (origin !== undefined && !visitors.isOwnPage(origin)) {
+function checkHostAndOrigin(originPolicy: OriginPolicy, host?: string, origin?: string): void {
+  if (origin !== undefined && !originPolicy.isAllowedOrigin(origin)) {
     throw new Problem(403, 'FOREIGN_PAGE', `requests from the origin ${origin} are not allowed`);
   }
-  if (host === undefined || visitors.isOwnHost(host)) return;
+  if (host === undefined || originPolicy.isAllowedHost(host)) return;
   const text = `unknown host ${host}: use the IP address, or set advertisedHost in cluster.yml`;
   throw new Problem(403, 'FOREIGN_HOST', text);
 }
@@ -132,10 +132,10 @@ export async function addRoutes(
  * Drains the body of a rejected request, for a bounded time. Otherwise a client that is still
  * sending could lose the response to a connection reset.
  */
-async function swallow(request: IncomingMessage): Promise<void> {
+async function drainBody(request: IncomingMessage): Promise<void> {
   if (request.complete || request.destroyed) return;
   request.resume();
-  const signal = AbortSignal.timeout(SWALLOW_MS_MAX);
+  const signal = AbortSignal.timeout(DRAIN_MS_MAX);
   await once(request, 'end', { signal }).catch(() => {
     // The response is sent even if the body timed out or failed.
   });
@@ -177,10 +177,7 @@ function sendError(reply: FastifyReply, error: FastifyError, logger: Logger): Fa
     return sendProblem(reply, new Problem(status, 'INVALID_REQUEST', error.message));
   // An unexpected error is a bug. Log the details, but do not expose them to the client.
   logger.error({ err: error, code }, 'an HTTP request failed');
-  return sendProblem(
-    reply,
-    new Problem(500, 'INTERNAL', 'internal error: see the broker log'),
-  );
+  return sendProblem(reply, new Problem(500, 'INTERNAL', 'internal error: see the broker log'));
 }
 
 function sendProblem(reply: FastifyReply, problem: Problem): FastifyReply {

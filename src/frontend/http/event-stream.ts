@@ -67,7 +67,7 @@ export class EventStream {
     if (this.#gone.signal.aborted) return;
     this.#response.writeHead(200, HEAD);
     this.#response.write(`id: ${id}\nretry: ${RECONNECT_MS}\n\n`);
-    this.#heartbeat = setInterval(() => this.#beat(), HTTP_EVENT_HEARTBEAT_MS);
+    this.#heartbeat = setInterval(() => this.#sendHeartbeat(), HTTP_EVENT_HEARTBEAT_MS);
   }
 
   /** Resolves when the client can accept more data or has disconnected. */
@@ -95,7 +95,7 @@ export class EventStream {
     await closed.catch(() => response.destroy());
   }
 
-  #beat(): void {
+  #sendHeartbeat(): void {
     if (this.#isMidEvent) return;
     if (this.#response.writableLength <= HTTP_EVENT_BYTES_MAX) this.#response.write(':\n\n');
   }

@@ -2,7 +2,13 @@
  * The main-thread part of the HTTP front end: Node's server and Fastify, for connections that the
  * fast path does not serve. Fastify loads on the first such request.
  */
-import { createServer, STATUS_CODES, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import {
+  createServer,
+  STATUS_CODES,
+  type IncomingMessage,
+  type Server,
+  type ServerResponse,
+} from 'node:http';
 import type { Socket } from 'node:net';
 import {
   HTTP_HEADER_BYTES_MAX,
@@ -71,7 +77,7 @@ export class HttpDoor implements MainFrontEnd {
   async #onRequest(request: IncomingMessage, response: ServerResponse): Promise<void> {
     this.#app ??= loadApp(this.#host, (socket) => this.#sessions.get(socket) as Session);
     const app = await this.#app;
-    if (app === null) refuseForNow(response, 'REPLACED', 'this node must be restarted');
+    if (app === null) sendUnavailable(response, 'REPLACED', 'this node must be restarted');
     else app.handle(request, response);
   }
 }
@@ -90,12 +96,15 @@ async function loadApp(
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
     if (code !== 'ERR_MODULE_NOT_FOUND') throw error;
-    host.logger.error({ reason: message }, 'cannot serve HTTP: program files changed, restart this node');
+    host.logger.error(
+      { reason: message },
+      'cannot serve HTTP: program files changed, restart this node',
+    );
     return null;
   }
 }
 
-function refuseForNow(response: ServerResponse, code: string, text: string): void {
+function sendUnavailable(response: ServerResponse, code: string, text: string): void {
   if (isEventSource(response.req)) return sendReconnect(response, code);
   const headers = { 'content-type': PROBLEM_TYPE, 'retry-after': RETRY_AFTER_S };
   response.writeHead(503, headers).end(problemText(503, code, text, {}));

@@ -60,21 +60,21 @@ function content(types: readonly string[], schemaId: string) {
 }
 
 /** The response schemas of a route: success in each of `types`, and the error document. */
-export function answers(
+export function responses(
   status: number,
   description: string,
   schema: TSchema | null,
   types: readonly string[] = [JSON_TYPE],
 ) {
-  return { [status]: answerOf(description, schema, types), default: problem };
+  return { [status]: responseOf(description, schema, types), default: problem };
 }
 
-/** Like {@link answers}, with errors in the REST Proxy format. */
-export function restAnswers(...answer: Parameters<typeof answers>) {
-  return { ...answers(...answer), default: restError };
+/** Like {@link responses}, with errors in the REST Proxy format. */
+export function restResponses(...success: Parameters<typeof responses>) {
+  return { ...responses(...success), default: restError };
 }
 
-function answerOf(description: string, schema: TSchema | null, types: readonly string[]) {
+function responseOf(description: string, schema: TSchema | null, types: readonly string[]) {
   if (schema === null) return { type: 'null', description };
   return { description, content: Object.fromEntries(types.map((type) => [type, { schema }])) };
 }
@@ -94,7 +94,7 @@ export async function describeRoutes(app: FastifyInstance, version: string): Pro
     transform: ({ schema, url }) => ({ schema: withBody(schema), url }),
   });
   const summary = 'This document.';
-  const schema = { summary, response: answers(200, 'OpenAPI 3.1.', Type.Object({})) };
+  const schema = { summary, response: responses(200, 'OpenAPI 3.1.', Type.Object({})) };
   app.get('/openapi.json', { schema }, ({ headers }) => ({
     ...app.swagger(),
     servers: [{ url: baseUriOf(headers, '/') }],

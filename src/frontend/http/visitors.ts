@@ -7,27 +7,27 @@ import { isIP } from 'node:net';
 import { isLoopback } from '../../config/addresses.js';
 import type { BrokerConfig } from '../../config/config.js';
 
-export type Visitors = {
+export type OriginPolicy = {
   /** `Host` is an IP address, or a name that another site cannot own. */
-  isOwnHost(host: string): boolean;
+  isAllowedHost(host: string): boolean;
   /** `Origin` is a page served from this machine. */
-  isOwnPage(origin: string): boolean;
+  isAllowedOrigin(origin: string): boolean;
 };
 
-const EVERYBODY: Visitors = { isOwnHost: () => true, isOwnPage: () => true };
+const ALLOW_ALL: OriginPolicy = { isAllowedHost: () => true, isAllowedOrigin: () => true };
 
 /** A node that does not listen on loopback allows every host and origin. */
-export function visitorsOf({ node, cluster }: BrokerConfig): Visitors {
-  if (!isLoopback(node.host)) return EVERYBODY;
+export function originPolicyOf({ node, cluster }: BrokerConfig): OriginPolicy {
+  if (!isLoopback(node.host)) return ALLOW_ALL;
   const names = new Set(cluster.nodes.map(({ advertisedHost }) => advertisedHost.toLowerCase()));
   const isOwnName = (name: string): boolean =>
     name === 'localhost' || name.endsWith('.localhost') || names.has(name);
   return {
-    isOwnHost: (host) => {
+    isAllowedHost: (host) => {
       const name = nameIn(`http://${host}`);
       return name !== null && (isIP(name) !== 0 || isOwnName(name));
     },
-    isOwnPage: (origin) => {
+    isAllowedOrigin: (origin) => {
       const name = nameIn(origin);
       return name !== null && (isLoopback(name) || isOwnName(name));
     },

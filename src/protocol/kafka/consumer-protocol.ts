@@ -65,7 +65,7 @@ export function decodeAssignment(bytes: Buffer): Assignment {
 }
 
 /** Returns null for malformed bytes: clients supply them, and nothing has validated them. */
-export function readable<T>(decode: () => T): T | null {
+export function decodeOrNull<T>(decode: () => T): T | null {
   try {
     return decode();
   } catch (error) {
@@ -86,13 +86,13 @@ export function assignRanges(
 ): Map<string, Assignment> {
   const assignments = new Map(subscribers.map((s) => [s.memberId, new Map<string, number[]>()]));
   for (const [topic, count] of partitionCounts) {
-    const takers = subscribers
+    const memberIds = subscribers
       .filter((s) => s.topics.includes(topic))
       .map((s) => s.memberId)
       .sort();
-    takers.forEach((memberId, i) => {
-      const share = Math.floor(count / takers.length);
-      const extra = count % takers.length;
+    memberIds.forEach((memberId, i) => {
+      const share = Math.floor(count / memberIds.length);
+      const extra = count % memberIds.length;
       const from = i * share + Math.min(i, extra);
       const length = share + (i < extra ? 1 : 0);
       if (length === 0) return;

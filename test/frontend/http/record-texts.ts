@@ -10,7 +10,10 @@ import { JSON_TYPE, NDJSON_TYPE } from '#src/frontend/http/body/body.js';
 import { toUtf8 } from '#src/frontend/http/body/charset.js';
 import { draftsOfMany, formatOf, type ManyFormat } from '#src/frontend/http/body/record-bodies.js';
 import { Problem } from '#src/frontend/http/handlers/problem.js';
-import { type Share, sharesOf } from '#src/frontend/http/handlers/produce/produce.js';
+import {
+  type PartitionRecords,
+  groupByPartition,
+} from '#src/frontend/http/handlers/produce/produce.js';
 import { BatchRules, validateBatch } from '#src/native/batch.js';
 import { crc32c } from '#src/native/crc32c.js';
 import {
@@ -198,14 +201,14 @@ export const bodies: fc.Arbitrary<{ format: ManyFormat; body: Buffer }> = fc.one
 
 // --- the promise ---------------------------------------------------------------------------------
 
-type Read = { readonly shares: Share[] } | { readonly problem: Problem };
+type Read = { readonly shares: PartitionRecords[] } | { readonly problem: Problem };
 
 function readAsDoor(format: ManyFormat, body: Buffer, { partitions, partition }: Asked): Read {
   try {
     const drafts = draftsOfMany(toUtf8(body, ''), format);
     const topic = { name: 't', topicId: 'id', partitions: Array(partitions).fill(null) };
     const rule = { partition, any: ANY, nowMs: NOW_MS };
-    return { shares: sharesOf(topic as unknown as TopicImage, drafts, rule) };
+    return { shares: groupByPartition(topic as unknown as TopicImage, drafts, rule) };
   } catch (error) {
     if (error instanceof Problem) return { problem: error };
     throw error;
@@ -239,7 +242,7 @@ export function mustCutAlike(format: ManyFormat, body: Buffer, question: Asked):
   assert.equal(
     [...(cut.shareOf ?? Array(cut.records).fill(0))],
     Array.from({ length: cut.records }, (_, place) =>
-      shares.findIndex(({ places }) => places.includes(place)),
+      shares.findIndex(({ indexes: places }) => places.includes(place)),
     ),
   );
   cut.shares.forEach(({ blocks, records }, i) => {

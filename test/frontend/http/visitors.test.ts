@@ -2,36 +2,36 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { BrokerConfig } from '#src/config/config.js';
-import { visitorsOf } from '#src/frontend/http/visitors.js';
+import { originPolicyOf } from '#src/frontend/http/visitors.js';
 
 function visitorsAt(host: string, advertisedHost = host) {
   const node = { host, advertisedHost };
-  return visitorsOf({ node, cluster: { nodes: [node] } } as unknown as BrokerConfig);
+  return originPolicyOf({ node, cluster: { nodes: [node] } } as unknown as BrokerConfig);
 }
 
 test('a node is asked for by an address, or by a name that nobody else can have', () => {
-  const { isOwnHost } = visitorsAt('127.0.0.1', 'Logs.internal');
+  const { isAllowedHost } = visitorsAt('127.0.0.1', 'Logs.internal');
   const own = ['127.0.0.1:9293', '[::1]:9293', '10.0.0.7', 'localhost', 'LOCALHOST:1'];
   for (const host of [...own, 'app.localhost', 'logs.internal:9293'])
-    assert.ok(isOwnHost(host), host);
+    assert.ok(isAllowedHost(host), host);
   for (const host of ['evil.example', 'localhost.evil.example:9293', '', ':', 'a b']) {
-    assert.not(isOwnHost(host), host);
+    assert.not(isAllowedHost(host), host);
   }
 });
 
 test('a page is of this machine, or of nobody', () => {
-  const { isOwnPage } = visitorsAt('127.0.0.1');
+  const { isAllowedOrigin } = visitorsAt('127.0.0.1');
   for (const page of ['http://localhost:3000', 'https://127.0.0.1', 'http://[::1]:8080']) {
-    assert.ok(isOwnPage(page), page);
+    assert.ok(isAllowedOrigin(page), page);
   }
   for (const page of ['null', 'https://evil.example', 'http://10.0.0.7', 'file://', '']) {
-    assert.not(isOwnPage(page), page);
+    assert.not(isAllowedOrigin(page), page);
   }
 });
 
 test('who listens for others answers to everybody', () => {
-  const { isOwnHost, isOwnPage } = visitorsAt('0.0.0.0');
-  assert.ok(isOwnHost('logs.example') && isOwnPage('https://app.example'));
+  const { isAllowedHost, isAllowedOrigin } = visitorsAt('0.0.0.0');
+  assert.ok(isAllowedHost('logs.example') && isAllowedOrigin('https://app.example'));
 });
 
 test.run();

@@ -4,7 +4,7 @@
  */
 import { HTTP_HOT_BODY_BYTES_MAX } from '../../../base/limits.js';
 import type { WallMs } from '../../../base/units.js';
-import type { ShareBatch } from '../handlers/produce/produce.js';
+import type { PartitionBatch } from '../handlers/produce/produce.js';
 import {
   type CutBody,
   cutRecords,
@@ -14,7 +14,7 @@ import {
 } from '../../../native/record-cutter.js';
 import type { ManyFormat } from '../body/record-bodies.js';
 
-export type CutAsked = {
+export type NativeParseOptions = {
   readonly format: ManyFormat;
   /** The topic's partition count. */
   readonly partitions: number;
@@ -27,31 +27,31 @@ export type CutAsked = {
 };
 
 /** Returns null if the body needs the general parser, or may need several batches a partition. */
-export function cutBody(
+export function parseBodyNatively(
   body: Buffer,
-  { format, batchBytesMax, ...asked }: CutAsked,
+  { format, batchBytesMax, ...options }: NativeParseOptions,
 ): CutBody | null {
   // The native parser copies the records three times, which is too much memory for a large body.
   if (body.length > HTTP_HOT_BODY_BYTES_MAX) return null;
-  const cut = cutRecords(body, 0, body.length, { ...asked, isArray: format === 'array' });
-  if (cut.fault !== 'NONE') return null;
+  const parsed = cutRecords(body, 0, body.length, { ...options, isArray: format === 'array' });
+  if (parsed.fault !== 'NONE') return null;
   if (
-    cut.shares.every(({ blocks, records }) => sealedBytesMax([blocks], records) <= batchBytesMax)
+    parsed.shares.every(({ blocks, records }) => sealedBytesMax([blocks], records) <= batchBytesMax)
   ) {
-    return cut;
+    return parsed;
   }
-  releaseBlocks(cut);
+  releaseBlocks(parsed);
   return null;
 }
 
 /** Builds one batch per partition and releases the body's native blocks. */
-export function batchesOf(cut: CutBody): ShareBatch[] {
-  const { records, shares, shareOf } = cut;
-  const places = shares.map((): number[] => []);
-  for (let place = 0; place < records; place++) places[shareOf?.[place] ?? 0]?.push(place);
+export function batchesOf(parsed: CutBody): PartitionBatch[] {
+  const { records, shares, shareOf } = parsed;
+  const indexes = shares.map((): number[] => []);
+  for (let index = 0; index < records; index++) indexes[shareOf?.[index] ?? 0]?.push(index);
   const batches = shares.map(({ partition, records: count, blocks }, i) => {
-    return { partition, places: places[i] ?? [], bytes: sealBatch([blocks], count) };
+    return { partition, indexes: indexes[i] ?? [], bytes: sealBatch([blocks], count) };
   });
-  releaseBlocks(cut);
+  releaseBlocks(parsed);
   return batches;
 }

@@ -2,19 +2,19 @@
 import type { MonotonicMs } from '../../../base/units.js';
 import type { ConnectionId, Sockets } from '../../../native/sockets.js';
 import { ResponseQueue } from '../../response-queue.js';
-import { KnownHead } from './known-head.js';
+import { HeadCache } from './known-head.js';
 import type { ShardService } from '../../../service/service.js';
 
 const EMPTY = Buffer.alloc(0);
-const LOOK_AGAIN_MS = 2;
+const POLL_MS = 2;
 /** The slower poll interval used while a task is running. */
-const LOOK_AGAIN_TASK_MS = 100;
+const TASK_POLL_MS = 100;
 
 /** String content must be ASCII. */
-export type HotAnswer = { readonly content: Buffer | string; readonly isLast: boolean };
+export type FastResponse = { readonly content: Buffer | string; readonly isLast: boolean };
 
 /** A long-running request with exclusive use of the connection. */
-export type HotTask = {
+export type ConnectionTask = {
   /** Whether it runs until the client disconnects. */
   readonly isEndless?: boolean;
   /** Called when the socket can accept more output. */
@@ -23,27 +23,27 @@ export type HotTask = {
   end(): void;
 };
 
-export class HotConnection {
+export class FastConnection {
   readonly id: ConnectionId;
   readonly sockets: Sockets;
   readonly service: ShardService;
-  readonly answers: ResponseQueue<HotAnswer>;
-  readonly known = new KnownHead();
+  readonly responses: ResponseQueue<FastResponse>;
+  readonly headCache = new HeadCache();
   activeMs: MonotonicMs;
   /** The connection moves to Fastify once its pending responses are sent. */
-  isLeaving = false;
+  isFallingBack = false;
   /** A request had `Connection: close`, so all later input is discarded (RFC 9112, 9.6). */
   hasFinalRequest = false;
   /** The final response has been written. */
   isClosing = false;
   /** The client has disconnected, so pending requests may never complete. */
-  isGone = false;
+  isDisconnected = false;
   /** No other request is parsed while a task runs. */
-  task: HotTask | null = null;
+  task: ConnectionTask | null = null;
   /** Buffered input is on hold until the earlier responses have been sent. */
   isHeld = false;
   /** Called once when the response queue becomes empty. */
-  onQuiet: (() => void) | null = null;
+  onQueueEmpty: (() => void) | null = null;
   unread: Buffer[] | null = null;
   unreadBytes = 0;
   /** Bytes that must be buffered before the next request is complete. */
@@ -56,18 +56,18 @@ export class HotConnection {
     this.sockets = sockets;
     this.service = service;
     this.activeMs = nowMs;
-    this.answers = new ResponseQueue((answer) => this.#send(answer));
+    this.responses = new ResponseQueue((response) => this.#send(response));
   }
 
   /** No response is pending or queued in the socket layer. */
-  get isQuiet(): boolean {
+  get isFlushed(): boolean {
     return (
-      this.answers.size === 0 && this.task === null && this.sockets.outboundBytes(this.id) === 0
+      this.responses.size === 0 && this.task === null && this.sockets.outboundBytes(this.id) === 0
     );
   }
 
   get isIdle(): boolean {
-    return this.unread === null && this.isQuiet;
+    return this.unread === null && this.isFlushed;
   }
 
   /** Buffers a copy of input that cannot be processed yet. */
@@ -102,26 +102,26 @@ export class HotConnection {
   }
 
   /** Closes the connection once all responses are sent. */
-  closeWhenQuiet(): void {
-    if (this.isLeaving || this.isGone) return;
-    if (this.isQuiet) this.sockets.close(this.id);
+  closeWhenFlushed(): void {
+    if (this.isFallingBack || this.isDisconnected) return;
+    if (this.isFlushed) this.sockets.close(this.id);
     else {
-      const pauseMs = this.task === null ? LOOK_AGAIN_MS : LOOK_AGAIN_TASK_MS;
-      setTimeout(() => this.closeWhenQuiet(), pauseMs);
+      const pauseMs = this.task === null ? POLL_MS : TASK_POLL_MS;
+      setTimeout(() => this.closeWhenFlushed(), pauseMs);
     }
   }
 
-  #send({ content, isLast }: HotAnswer): void {
+  #send({ content, isLast }: FastResponse): void {
     if (typeof content === 'string') this.sockets.writeAscii(this.id, content);
     else this.sockets.write(this.id, content);
     if (isLast) {
       this.isClosing = true;
-      this.closeWhenQuiet();
+      this.closeWhenFlushed();
     }
-    const { onQuiet } = this;
-    if (onQuiet === null || this.answers.size > 0) return;
-    this.onQuiet = null;
+    const { onQueueEmpty } = this;
+    if (onQueueEmpty === null || this.responses.size > 0) return;
+    this.onQueueEmpty = null;
     // The response is flushed at the end of this event loop iteration.
-    setImmediate(onQuiet);
+    setImmediate(onQueueEmpty);
   }
 }

@@ -17,46 +17,46 @@ import type { GroupKey } from '../../../base/group.js';
 import type { MonotonicMs } from '../../../base/units.js';
 import { choosePartition } from '../handlers/produce/place-record.js';
 import type { ConnectionId } from '../../../native/sockets.js';
-import { HotConnection } from './hot-connection.js';
-import { answerProduce } from './hot-produce.js';
-import { answerMany } from './hot-produce-many.js';
-import { type HotRequest, hotRequestOf } from './hot-request.js';
-import { HotRead, type HotReadOptions } from './hot-read.js';
-import { HotStream } from './hot-stream.js';
-import type { UnderstoodHead } from './known-head.js';
+import { FastConnection } from './hot-connection.js';
+import { serveProduce } from './hot-produce.js';
+import { serveProduceMany } from './hot-produce-many.js';
+import { type FastRequest, fastRequestOf } from './hot-request.js';
+import { FastRead, type FastReadOptions } from './hot-read.js';
+import { FastStream } from './hot-stream.js';
+import type { ParsedHead } from './known-head.js';
 import type { ShardService } from '../../../service/service.js';
 import type { ShardFrontEnd, ShardHost } from '../../front-end.js';
-import { type Visitors, visitorsOf } from '../visitors.js';
+import { type OriginPolicy, originPolicyOf } from '../visitors.js';
 
 /** Poll interval for a connection with unsent responses. */
-const LOOK_AGAIN_MS = 5;
+const POLL_MS = 5;
 /** Reading pauses when this much input is buffered behind a running task. */
 const UNREAD_BYTES_MAX = 64 << 10;
 /** The next read request waits while this much output is unsent. */
-const ANSWERS_AHEAD_BYTES = 256 << 10;
+const UNSENT_BYTES_MAX = 256 << 10;
 
 /** `whole` is the complete request, head and body. */
-type Hot = UnderstoodHead & { readonly body: Buffer; readonly whole: Buffer };
+type ParsedRequest = ParsedHead & { readonly body: Buffer; readonly whole: Buffer };
 
 /** The partition is chosen per record. */
 const BY_BODY = 'by-body';
-type HotGroup = GroupKey | typeof BY_BODY;
+type Destination = GroupKey | typeof BY_BODY;
 
 export class HotDoor implements ShardFrontEnd {
   readonly #host: ShardHost;
-  readonly #visitors: Visitors;
-  readonly #connections = new Map<ConnectionId, HotConnection>();
+  readonly #originPolicy: OriginPolicy;
+  readonly #connections = new Map<ConnectionId, FastConnection>();
 
   constructor(host: ShardHost) {
     this.#host = host;
-    this.#visitors = visitorsOf(host.config);
+    this.#originPolicy = originPolicyOf(host.config);
   }
 
   accept(id: ConnectionId, service: ShardService): void {
     const { sockets } = this.#host;
     sockets.setRaw(id);
     sockets.setHalfOpen(id);
-    this.#connections.set(id, new HotConnection(id, sockets, service, this.#nowMs()));
+    this.#connections.set(id, new FastConnection(id, sockets, service, this.#nowMs()));
   }
 
   /** `bytes` is valid until the end of this event loop iteration. */
@@ -64,7 +64,7 @@ export class HotDoor implements ShardFrontEnd {
     const connection = this.#connections.get(id);
     if (connection === undefined || connection.hasFinalRequest) return;
     connection.activeMs = this.#nowMs();
-    const { isLeaving, isHeld, task, unread } = connection;
+    const { isFallingBack: isLeaving, isHeld, task, unread } = connection;
     if (!isLeaving && !isHeld && task === null && unread === null) {
       this.#read(connection, bytes, start, start + length);
       return;
@@ -80,17 +80,17 @@ export class HotDoor implements ShardFrontEnd {
     const connection = this.#connections.get(id);
     if (connection === undefined) return;
     // Node's server reports the error for an incomplete request.
-    if (connection.unread !== null && connection.task === null) this.#leave(connection);
+    if (connection.unread !== null && connection.task === null) this.#fallBack(connection);
     // A half-close is indistinguishable from a disconnect, so an endless stream must stop.
     else if (connection.task?.isEndless === true) this.#host.sockets.close(id);
-    else connection.closeWhenQuiet();
+    else connection.closeWhenFlushed();
   }
 
   onClosed(id: ConnectionId): void {
     const connection = this.#connections.get(id);
     if (connection === undefined) return;
     this.#connections.delete(id);
-    connection.isGone = true;
+    connection.isDisconnected = true;
     connection.task?.end();
   }
 
@@ -106,14 +106,14 @@ export class HotDoor implements ShardFrontEnd {
       // A queue that was never half full emits no drain event.
       connection.task?.pump();
       const isStalled = connection.isStalled(nowMs, HTTP_STREAM_STALL_MS_MAX);
-      const isWorkedOn = connection.isLeaving || connection.isHeld || connection.task !== null;
+      const isWorkedOn = connection.isFallingBack || connection.isHeld || connection.task !== null;
       const isUnfinished = connection.unread !== null && !isWorkedOn;
-      const quietMs = nowMs - connection.activeMs;
-      const isLate = isUnfinished && quietMs > HTTP_HEADERS_MS_MAX;
-      const isIdle = connection.isIdle && quietMs > HTTP_IDLE_MS_MAX;
+      const idleMs = nowMs - connection.activeMs;
+      const isLate = isUnfinished && idleMs > HTTP_HEADERS_MS_MAX;
+      const isIdle = connection.isIdle && idleMs > HTTP_IDLE_MS_MAX;
       if (isStalled || isIdle) this.#host.sockets.close(connection.id);
       // Node's server reports the timeout of an incomplete request.
-      else if (isLate) this.#leave(connection);
+      else if (isLate) this.#fallBack(connection);
     }
   }
 
@@ -126,17 +126,17 @@ export class HotDoor implements ShardFrontEnd {
     return this.#host.clock.monotonicMs();
   }
 
-  #read(connection: HotConnection, bytes: Buffer, start: number, end: number): void {
+  #read(connection: FastConnection, bytes: Buffer, start: number, end: number): void {
     let at = start;
     while (at < end && this.#connections.has(connection.id)) {
-      const understood = this.#understand(connection, bytes, at, end);
-      if (understood === 'incomplete') break;
-      const group = understood === null ? null : this.#groupOf(connection, understood.request);
-      if (understood === null || group === null) {
-        this.#leaveWith(connection, bytes.subarray(at, end));
+      const parsed = this.#parseHead(connection, bytes, at, end);
+      if (parsed === 'incomplete') break;
+      const group = parsed === null ? null : this.#destinationOf(connection, parsed.request);
+      if (parsed === null || group === null) {
+        this.#fallBackWith(connection, bytes.subarray(at, end));
         return;
       }
-      const { head, request } = understood;
+      const { head, request } = parsed;
       if (this.#mustWait(connection, request)) break;
       const bodyStart = at + head.headBytes;
       const bodyEnd = bodyStart + head.contentLength;
@@ -145,9 +145,9 @@ export class HotDoor implements ShardFrontEnd {
         break;
       }
       const body = bytes.subarray(bodyStart, bodyEnd);
-      const hot = { head, request, body, whole: bytes.subarray(at, bodyEnd) };
-      if (!this.#serve(connection, group, hot)) {
-        this.#leaveWith(connection, bytes.subarray(at, end));
+      const complete = { head, request, body, whole: bytes.subarray(at, bodyEnd) };
+      if (!this.#serve(connection, group, complete)) {
+        this.#fallBackWith(connection, bytes.subarray(at, end));
         return;
       }
       if (!head.isKeepAlive) {
@@ -158,67 +158,67 @@ export class HotDoor implements ShardFrontEnd {
       if (connection.task !== null) break;
     }
     if (at < end) connection.keep(bytes.subarray(at, end));
-    if (connection.unreadBytes > HTTP_BODY_BYTES_MAX) this.#leave(connection);
+    if (connection.unreadBytes > HTTP_BODY_BYTES_MAX) this.#fallBack(connection);
   }
 
   /** Parses a request head. Returns null if Fastify must handle the request. */
-  #understand(
-    { known }: HotConnection,
+  #parseHead(
+    { headCache: known }: FastConnection,
     bytes: Buffer,
     start: number,
     end: number,
-  ): UnderstoodHead | 'incomplete' | null {
-    const again = known.find(bytes, start, end);
-    if (again !== null) return again;
+  ): ParsedHead | 'incomplete' | null {
+    const cached = known.find(bytes, start, end);
+    if (cached !== null) return cached;
     const head = readRequestHead(bytes, start, end);
     if (head === 'incomplete') return head;
-    if (head === 'other' || !this.#visitors.isOwnHost(head.host)) return null;
-    const request = hotRequestOf(head);
+    if (head === 'other' || !this.#originPolicy.isAllowedHost(head.host)) return null;
+    const request = fastRequestOf(head);
     if (request === null) return null;
     if (head.contentLength > HTTP_HOT_BODY_BYTES_MAX) return null;
-    const understood = { head, request };
-    known.note(bytes, start, understood);
-    return understood;
+    const parsed = { head, request };
+    known.store(bytes, start, parsed);
+    return parsed;
   }
 
   /** Returns false if Fastify must handle the request. */
-  #serve(connection: HotConnection, group: HotGroup, hot: Hot): boolean {
+  #serve(connection: FastConnection, group: Destination, complete: ParsedRequest): boolean {
     const { counters } = this.#host;
-    const { head, request, body } = hot;
+    const { head, request, body } = complete;
     if (request.kind === 'produce-many') {
-      return answerMany(counters, connection, head, request, body);
+      return serveProduceMany(counters, connection, head, request, body);
     }
     assert(group !== BY_BODY, 'the request names its partition', { kind: request.kind });
     if (request.kind === 'produce') {
-      answerProduce(counters, connection, group, head, request, body);
+      serveProduce(counters, connection, group, head, request, body);
       return true;
     }
     const onEnd = (): void => this.#endTask(connection);
     const task = { context: connection.service, counters, connection, group, head, onEnd };
-    if (request.kind === 'read') return this.#startRead({ request, ...task }, hot);
-    const stream = new HotStream({ request, ...task });
+    if (request.kind === 'read') return this.#startRead({ request, ...task }, complete);
+    const stream = new FastStream({ request, ...task });
     connection.task = stream;
     stream.start();
     return true;
   }
 
   /** Returns false if Fastify must handle the request. */
-  #startRead(task: Omit<HotReadOptions, 'onGivenBack'>, { whole }: Hot): boolean {
+  #startRead(task: Omit<FastReadOptions, 'onFallback'>, { whole }: ParsedRequest): boolean {
     const { connection } = task;
     const copy = Buffer.from(whole);
-    const onGivenBack = (): void => {
+    const onFallback = (): void => {
       connection.task = null;
       connection.putBack(copy);
-      this.#leave(connection);
+      this.#fallBack(connection);
     };
-    const read = new HotRead({ onGivenBack, ...task });
+    const read = new FastRead({ onFallback, ...task });
     connection.task = read;
     if (read.start()) return true;
     connection.task = null;
     return false;
   }
 
-  #endTask(connection: HotConnection): void {
+  #endTask(connection: FastConnection): void {
     connection.task = null;
     this.#host.sockets.resumeReading(connection.id);
     // Deferred, so that the task's response precedes those of the buffered requests.
@@ -229,20 +229,20 @@ export class HotDoor implements ShardFrontEnd {
    * A task writes directly to the socket, so it must wait for all earlier responses. A read also
    * waits while the client has too much unread output.
    */
-  #mustWait(connection: HotConnection, { kind }: HotRequest): boolean {
+  #mustWait(connection: FastConnection, { kind }: FastRequest): boolean {
     const { sockets } = this.#host;
     if (kind === 'produce' || kind === 'produce-many') return false;
     const resume = (): void => this.#resume(connection);
-    if (connection.answers.size > 0) connection.onQuiet = resume;
-    else if (kind === 'stream' || sockets.outboundBytes(connection.id) < ANSWERS_AHEAD_BYTES) {
+    if (connection.responses.size > 0) connection.onQueueEmpty = resume;
+    else if (kind === 'stream' || sockets.outboundBytes(connection.id) < UNSENT_BYTES_MAX) {
       return false;
-    } else setTimeout(resume, LOOK_AGAIN_MS);
+    } else setTimeout(resume, POLL_MS);
     connection.isHeld = true;
     return true;
   }
 
   /** Returns null if this shard cannot serve the request. */
-  #groupOf({ service }: HotConnection, request: HotRequest): HotGroup | null {
+  #destinationOf({ service }: FastConnection, request: FastRequest): Destination | null {
     if (request.kind === 'produce-many') return BY_BODY;
     const group = choosePartition(service, request);
     // A shard cannot send from the segment files of another shard.
@@ -251,8 +251,8 @@ export class HotDoor implements ShardFrontEnd {
   }
 
   /** Processes buffered input. */
-  #resume(connection: HotConnection): void {
-    const isOver = connection.isClosing || connection.isLeaving;
+  #resume(connection: FastConnection): void {
+    const isOver = connection.isClosing || connection.isFallingBack;
     if (!this.#connections.has(connection.id) || isOver) return;
     // Another task has started since this call was scheduled. It resumes the input when it ends.
     if (connection.task !== null) return;
@@ -262,26 +262,27 @@ export class HotDoor implements ShardFrontEnd {
     if (unread.length > 0) this.#read(connection, unread, 0, unread.length);
   }
 
-  #leaveWith(connection: HotConnection, unread: Buffer): void {
+  #fallBackWith(connection: FastConnection, unread: Buffer): void {
     connection.keep(unread);
-    this.#leave(connection);
+    this.#fallBack(connection);
   }
 
-  #leave(connection: HotConnection): void {
-    connection.isLeaving = true;
+  #fallBack(connection: FastConnection): void {
+    connection.isFallingBack = true;
     this.#host.sockets.pauseReading(connection.id);
-    this.#tryLeave(connection);
+    this.#tryFallBack(connection);
   }
 
   /** Waits for the pending responses, because Fastify cannot order its own behind them. */
-  #tryLeave(connection: HotConnection): void {
+  #tryFallBack(connection: FastConnection): void {
     if (!this.#connections.has(connection.id)) return;
-    if (connection.answers.size > 0) connection.onQuiet = () => this.#tryLeave(connection);
-    else if (!connection.isQuiet) setTimeout(() => this.#tryLeave(connection), LOOK_AGAIN_MS);
-    else this.#giveAway(connection);
+    if (connection.responses.size > 0)
+      connection.onQueueEmpty = () => this.#tryFallBack(connection);
+    else if (!connection.isFlushed) setTimeout(() => this.#tryFallBack(connection), POLL_MS);
+    else this.#detach(connection);
   }
 
-  #giveAway(connection: HotConnection): void {
+  #detach(connection: FastConnection): void {
     const { id } = connection;
     if (this.#host.moveToMain(id, connection.takeUnread())) this.#connections.delete(id);
   }

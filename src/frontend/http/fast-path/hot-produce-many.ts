@@ -8,17 +8,17 @@ import { PRODUCE_MS_DEFAULT, topicToWrite } from '../handlers/produce/place-reco
 import { partitionProblem, Problem } from '../handlers/problem.js';
 import { mainProblem } from '../handlers/produce/produce.js';
 import { type CutBody, releaseBlocks } from '../../../native/record-cutter.js';
-import { cutBody } from './cut-bodies.js';
+import { parseBodyNatively } from './cut-bodies.js';
 import { formatOf } from '../body/record-bodies.js';
 import type { RequestHead } from './request-head.js';
-import type { HotConnection } from './hot-connection.js';
+import type { FastConnection } from './hot-connection.js';
 import { okText, PRODUCE, problemBytes } from './hot-produce.js';
-import type { HotProduceMany } from './hot-request.js';
+import type { FastProduceMany } from './hot-request.js';
 import type { ShardCounters } from '../../../observability/shard-counters.js';
 
 /** `offsets` has the base offset for each partition, or null while pending and after a failure. */
-type Placing = {
-  readonly cut: CutBody;
+type PendingWrite = {
+  readonly parsed: CutBody;
   readonly offsets: (Offset | null)[];
   readonly problems: Problem[];
   open: number;
@@ -28,11 +28,11 @@ type Placing = {
  * `body` is valid only during the call. Returns false, without side effects, if Fastify must handle
  * the request.
  */
-export function answerMany(
+export function serveProduceMany(
   counters: ShardCounters,
-  connection: HotConnection,
+  connection: FastConnection,
   { isKeepAlive, contentType }: RequestHead,
-  { topic: name, partition, acks, timeoutMs }: HotProduceMany,
+  { topic: name, partition, acks, timeoutMs }: FastProduceMany,
   body: Buffer,
 ): boolean {
   const { service } = connection;
@@ -41,46 +41,53 @@ export function answerMany(
   if (topic === null || format === null) return false;
   const { topicId, partitions, batchBytesMax, anyPartition } = topic;
   const nowMs = service.clock.wallMs();
-  const cut = cutBody(body, { format, partition, partitions, batchBytesMax, anyPartition, nowMs });
-  if (cut === null) return false;
-  const slot = connection.answers.reserve();
+  const parsed = parseBodyNatively(body, {
+    format,
+    partition,
+    partitions,
+    batchBytesMax,
+    anyPartition,
+    nowMs,
+  });
+  if (parsed === null) return false;
+  const slot = connection.responses.reserve();
   const startMs = connection.activeMs;
-  const { shares } = cut;
+  const { shares } = parsed;
   const offsets = shares.map(() => null);
-  const placing: Placing = { cut, offsets, problems: [], open: shares.length };
-  const wish = { acks, timeoutMs: timeoutMs ?? PRODUCE_MS_DEFAULT };
+  const pending: PendingWrite = { parsed, offsets, problems: [], open: shares.length };
+  const ackOptions = { acks, timeoutMs: timeoutMs ?? PRODUCE_MS_DEFAULT };
   shares.forEach((share, i) => {
     service.publishBlocks(
       { topicId, partition: share.partition },
       share,
-      wish,
+      ackOptions,
       (error, text, offset) => {
-        if (error === null) placing.offsets[i] = offset;
-        else placing.problems.push(partitionProblem(error, text, { partition: share.partition }));
-        placing.open -= 1;
-        if (placing.open > 0) return;
-        releaseBlocks(cut);
+        if (error === null) pending.offsets[i] = offset;
+        else pending.problems.push(partitionProblem(error, text, { partition: share.partition }));
+        pending.open -= 1;
+        if (pending.open > 0) return;
+        releaseBlocks(parsed);
         counters.observe('httpRequests', PRODUCE, service.clock.monotonicMs() - startMs);
-        const content = answerOf(placing, !isKeepAlive);
-        connection.answers.fill(slot, { content, isLast: !isKeepAlive });
+        const content = responseOf(pending, !isKeepAlive);
+        connection.responses.fill(slot, { content, isLast: !isKeepAlive });
       },
     );
   });
   return true;
 }
 
-function answerOf(placing: Placing, isLast: boolean): Buffer | string {
-  const problem = mainProblem(placing.problems);
-  const records = placesText(placing);
+function responseOf(pending: PendingWrite, isLast: boolean): Buffer | string {
+  const problem = mainProblem(pending.problems);
+  const records = offsetsJson(pending);
   if (problem === null) return okText(`{"records":${records}}`, isLast);
   const { status, code, message, details } = problem;
   // Report which records were written. The unacknowledged ones are null.
-  const told = { ...details, records: JSON.parse(records) as unknown };
-  return problemBytes(new Problem(status, code, message, told), isLast);
+  const extensions = { ...details, records: JSON.parse(records) as unknown };
+  return problemBytes(new Problem(status, code, message, extensions), isLast);
 }
 
 /** The partition and offset of each record as JSON, in request order. */
-function placesText({ cut: { records, shares, shareOf }, offsets }: Placing): string {
+function offsetsJson({ parsed: { records, shares, shareOf }, offsets }: PendingWrite): string {
   const next = [...offsets];
   const heads = shares.map(({ partition }) => `{"partition":${partition},"offset":`);
   let text = '';

@@ -1,13 +1,13 @@
 /** Fast path for producing a single record. Shard thread. */
 import { STATUS_CODES } from 'node:http';
 import type { GroupKey } from '../../../base/group.js';
-import { placeRecord } from '../handlers/produce/place-record.js';
+import { enqueueRecord } from '../handlers/produce/place-record.js';
 import { partitionProblem, type Problem } from '../handlers/problem.js';
 import { HTTP_KINDS, type ShardCounters } from '../../../observability/shard-counters.js';
 import { PROBLEM_TYPE, problemText, RETRY_AFTER_S } from '../problem-json.js';
 import type { RequestHead } from './request-head.js';
-import type { HotConnection } from './hot-connection.js';
-import type { HotProduce } from './hot-request.js';
+import type { FastConnection } from './hot-connection.js';
+import type { FastProduce } from './hot-request.js';
 
 export const PRODUCE = HTTP_KINDS.indexOf('produce');
 const OK_HEAD = 'HTTP/1.1 200 OK\r\ncontent-type: application/json; charset=utf-8\r\n';
@@ -15,28 +15,28 @@ const CLOSE = 'connection: close\r\n';
 const OK_HEAD_CLOSING = OK_HEAD + CLOSE;
 
 /** `body` must stay valid until the end of this event loop iteration. */
-export function answerProduce(
+export function serveProduce(
   counters: ShardCounters,
-  connection: HotConnection,
+  connection: FastConnection,
   group: GroupKey,
   { isKeepAlive, contentType }: RequestHead,
-  { key, acks, timeoutMs }: HotProduce,
+  { key, acks, timeoutMs }: FastProduce,
   body: Buffer,
 ): void {
-  const slot = connection.answers.reserve();
+  const slot = connection.responses.reserve();
   const isLast = !isKeepAlive;
   const { service } = connection;
   const startMs = connection.activeMs;
   const { partition } = group;
   const value = service.isOnThisShard(group) ? body : Buffer.from(body);
   const record = { key, contentType, value, acks, timeoutMs };
-  placeRecord(service, group, record, (error, message, offset) => {
+  enqueueRecord(service, group, record, (error, message, offset) => {
     counters.observe('httpRequests', PRODUCE, service.clock.monotonicMs() - startMs);
     const content =
       error === null
         ? okText(`{"partition":${partition},"offset":${offset}}`, isLast)
         : problemBytes(partitionProblem(error, message, { partition }), isLast);
-    connection.answers.fill(slot, { content, isLast });
+    connection.responses.fill(slot, { content, isLast });
   });
 }
 

@@ -6,32 +6,32 @@
 import { HTTP_HOT_READ_BYTES_MAX } from '../../../base/limits.js';
 import type { GroupKey } from '../../../base/group.js';
 import type { MonotonicMs, Offset } from '../../../base/units.js';
-import { onNews } from '../handlers/read/leader-reads.js';
+import { onNewRecords } from '../handlers/read/leader-reads.js';
 import type { BatchRange, FetchOutcome } from '../handlers/read/stream.js';
 import { readAt } from '../../../native/files.js';
 import { takeText, tellRecords, type Told } from '../../../native/record-teller.js';
 import { HTTP_KINDS, type ShardCounters } from '../../../observability/shard-counters.js';
 import { NDJSON_TYPE } from '../body/body.js';
 import type { RequestHead } from './request-head.js';
-import type { HotConnection } from './hot-connection.js';
-import type { HotReadRequest } from './hot-request.js';
+import type { FastConnection } from './hot-connection.js';
+import type { FastReadRequest } from './hot-request.js';
 import type { ShardService } from '../../../service/service.js';
 
-export type HotReadOptions = {
+export type FastReadOptions = {
   readonly context: ShardService;
   readonly counters: ShardCounters;
-  readonly connection: HotConnection;
+  readonly connection: FastConnection;
   readonly group: GroupKey;
   readonly head: RequestHead;
-  readonly request: HotReadRequest;
+  readonly request: FastReadRequest;
   /** Called when the response is ready. */
   readonly onEnd: () => void;
-  /** Called to fall back to Fastify, never before {@link HotRead.start} returns. */
-  readonly onGivenBack: () => void;
+  /** Called to fall back to Fastify, never before {@link FastRead.start} returns. */
+  readonly onFallback: () => void;
 };
 
 /** The encoded records and the fetch that they came from. */
-type Found = { readonly told: Told; readonly outcome: FetchOutcome };
+type Found = { readonly encoded: Told; readonly outcome: FetchOutcome };
 
 const RECORDS = HTTP_KINDS.indexOf('records');
 /** Enough for most requests. A larger read follows if it yields too few records. */
@@ -41,17 +41,17 @@ const NDJSON_CONTENT = `${NDJSON_TYPE}; charset=utf-8`;
 
 /** Scratch buffers. All reads on the thread share them, because each use is synchronous. */
 let batches: Buffer = Buffer.allocUnsafeSlow(FIRST_READ_BYTES);
-let answer: Buffer = Buffer.allocUnsafeSlow(FIRST_READ_BYTES);
+let responseBuffer: Buffer = Buffer.allocUnsafeSlow(FIRST_READ_BYTES);
 
-export class HotRead {
-  readonly #options: HotReadOptions;
+export class FastRead {
+  readonly #options: FastReadOptions;
   readonly #startMs: MonotonicMs;
   readonly #deadlineMs: MonotonicMs;
   #from: Offset = 0;
   #isOver = false;
   #cancelWait: (() => void) | null = null;
 
-  constructor(options: HotReadOptions) {
+  constructor(options: FastReadOptions) {
     this.#options = options;
     this.#startMs = options.connection.activeMs;
     this.#deadlineMs = this.#startMs + options.request.waitMs;
@@ -60,14 +60,14 @@ export class HotRead {
   /** Returns false if Fastify must handle the request. */
   start(): boolean {
     const { offset } = this.#options.request;
-    if (typeof offset === 'number') return this.#lookFrom(offset);
+    if (typeof offset === 'number') return this.#pollFrom(offset);
     let isStarted = false;
     let isTaken = true;
     // The callback is asynchronous if the leader must first confirm its leadership.
     this.#partition().offsetFor({ kind: offset }, -1, (found) => {
       if (this.#isOver) return;
-      isTaken = found.error === null && this.#lookFrom(found.offset);
-      if (isStarted && !isTaken) this.#giveBack();
+      isTaken = found.error === null && this.#pollFrom(found.offset);
+      if (isStarted && !isTaken) this.#fallBack();
     });
     isStarted = true;
     return isTaken;
@@ -87,26 +87,26 @@ export class HotRead {
     return this.#options.context.partition(this.#options.group);
   }
 
-  #lookFrom(offset: Offset): boolean {
+  #pollFrom(offset: Offset): boolean {
     this.#from = offset;
-    return this.#look();
+    return this.#poll();
   }
 
-  #look(): boolean {
+  #poll(): boolean {
     const { clock } = this.#options.context;
     for (;;) {
       const found = this.#read();
       if (found === null) return false;
-      const { told, outcome } = found;
-      const { nextOffset } = told;
-      if (told.records > 0 || clock.monotonicMs() >= this.#deadlineMs) {
-        this.#conclude(found);
+      const { encoded, outcome } = found;
+      const { nextOffset } = encoded;
+      if (encoded.records > 0 || clock.monotonicMs() >= this.#deadlineMs) {
+        this.#complete(found);
         return true;
       }
       // Skip batches that contain no records for the client.
-      const isPassing = nextOffset > this.#from;
+      const hasSkipped = nextOffset > this.#from;
       this.#from = nextOffset;
-      if (isPassing) continue;
+      if (hasSkipped) continue;
       this.#await(Math.max(outcome.highWatermark, nextOffset));
       return true;
     }
@@ -115,7 +115,7 @@ export class HotRead {
   /** Returns null if Fastify must handle the request. */
   #read(): Found | null {
     const first = this.#readBytes(FIRST_READ_BYTES);
-    if (first === null || first.told.records === this.#options.request.max) return first;
+    if (first === null || first.encoded.records === this.#options.request.max) return first;
     const range = rangeOf(first.outcome);
     const isAll = range === null || range.nextOffset >= first.outcome.highWatermark;
     return isAll ? first : this.#readBytes(HTTP_HOT_READ_BYTES_MAX);
@@ -126,8 +126,8 @@ export class HotRead {
     const outcome = this.#fetch(maxBytes);
     if (outcome === null) return null;
     const range = rangeOf(outcome);
-    const told = range === null ? this.#nothing() : this.#tell(range);
-    return told === null ? null : { told, outcome };
+    const encoded = range === null ? this.#nothing() : this.#encode(range);
+    return encoded === null ? null : { encoded, outcome };
   }
 
   #nothing(): Told {
@@ -145,7 +145,7 @@ export class HotRead {
     return found;
   }
 
-  #tell({ length, readWaiting, fd, filePosition }: BatchRange): Told | null {
+  #encode({ length, readWaiting, fd, filePosition }: BatchRange): Told | null {
     const { max, isLines } = this.#options.request;
     const request = { from: this.#from, max, isLines };
     if (length > HTTP_HOT_READ_BYTES_MAX) return null;
@@ -159,27 +159,27 @@ export class HotRead {
   #await(offset: Offset): void {
     const { clock } = this.#options.context;
     const wait = { partition: this.#partition(), clock, offset, deadlineMs: this.#deadlineMs };
-    this.#cancelWait = onNews(wait, () => {
+    this.#cancelWait = onNewRecords(wait, () => {
       this.#cancelWait = null;
-      if (!this.#look()) this.#giveBack();
+      if (!this.#poll()) this.#fallBack();
     });
   }
 
-  #giveBack(): void {
+  #fallBack(): void {
     this.end();
-    this.#options.onGivenBack();
+    this.#options.onFallback();
   }
 
-  #conclude({ told, outcome }: Found): void {
+  #complete({ encoded, outcome }: Found): void {
     const { context, counters, connection, group, head, request, onEnd } = this.#options;
     counters.observe('httpRequests', RECORDS, context.clock.monotonicMs() - this.#startMs);
     const bytes = rangeOf(outcome)?.length ?? 0;
-    if (told.records > 0) context.sent(group.topicId, bytes, told.records);
+    if (encoded.records > 0) context.sent(group.topicId, bytes, encoded.records);
     const isLast = !head.isKeepAlive;
-    const content = answerOf(told, outcome, request.isLines, isLast);
+    const content = responseOf(encoded, outcome, request.isLines, isLast);
     this.end();
     onEnd();
-    connection.answers.fill(connection.answers.reserve(), { content, isLast });
+    connection.responses.fill(connection.responses.reserve(), { content, isLast });
   }
 }
 
@@ -188,27 +188,35 @@ function rangeOf({ data }: FetchOutcome): BatchRange | null {
 }
 
 /** The returned buffer is valid until the next call. */
-function answerOf(told: Told, outcome: FetchOutcome, isLines: boolean, isLast: boolean): Buffer {
+function responseOf(
+  encoded: Told,
+  outcome: FetchOutcome,
+  isLines: boolean,
+  isLast: boolean,
+): Buffer {
   const { highWatermark, logStartOffset } = outcome;
-  const { nextOffset } = told;
-  const places =
+  const { nextOffset } = encoded;
+  const offsets =
     `"nextOffset":${nextOffset},"highWatermark":${highWatermark},` +
     `"logStartOffset":${logStartOffset}}`;
   const before = isLines ? '' : '{"records":[';
-  const after = isLines ? '' : `],${places}`;
-  const bodyBytes = before.length + told.bytes + after.length;
+  const after = isLines ? '' : `],${offsets}`;
+  const bodyBytes = before.length + encoded.bytes + after.length;
   const headText =
     `HTTP/1.1 200 OK\r\nlograft-next-offset: ${nextOffset}\r\n` +
     `lograft-high-watermark: ${highWatermark}\r\nlograft-log-start-offset: ${logStartOffset}\r\n` +
     `content-type: ${isLines ? NDJSON_CONTENT : JSON_CONTENT}\r\n` +
     `${isLast ? 'connection: close\r\n' : ''}content-length: ${bodyBytes}\r\n\r\n${before}`;
-  const size = headText.length + told.bytes + after.length;
+  const size = headText.length + encoded.bytes + after.length;
   // An unusually large buffer is not retained.
   const isUsual = size <= HTTP_HOT_READ_BYTES_MAX;
-  const into = size <= answer.length ? answer : Buffer.allocUnsafeSlow(isUsual ? 2 * size : size);
-  if (isUsual) answer = into;
+  const into =
+    size <= responseBuffer.length
+      ? responseBuffer
+      : Buffer.allocUnsafeSlow(isUsual ? 2 * size : size);
+  if (isUsual) responseBuffer = into;
   into.write(headText, 0, 'latin1');
-  if (told.bytes > 0) takeText(told, into, headText.length);
+  if (encoded.bytes > 0) takeText(encoded, into, headText.length);
   into.write(after, size - after.length, 'latin1');
   return into.subarray(0, size);
 }

@@ -12,7 +12,7 @@ import { bodyKindOf } from '../body/record-bodies.js';
 import { isV2 } from '../rest-shape.js';
 import type { RequestHead } from './request-head.js';
 
-export type HotProduce = {
+export type FastProduce = {
   readonly kind: 'produce';
   readonly topic: string;
   /** Null selects the partition by key, or any partition without a key. */
@@ -23,9 +23,9 @@ export type HotProduce = {
 };
 
 /** The body holds the records, and may name their partitions. */
-export type HotProduceMany = Omit<HotProduce, 'kind'> & { readonly kind: 'produce-many' };
+export type FastProduceMany = Omit<FastProduce, 'kind'> & { readonly kind: 'produce-many' };
 
-export type HotStreamRequest = {
+export type FastStreamRequest = {
   readonly kind: 'stream';
   readonly topic: string;
   readonly partition: number;
@@ -35,7 +35,7 @@ export type HotStreamRequest = {
   readonly isFollowing: boolean;
 };
 
-export type HotReadRequest = {
+export type FastReadRequest = {
   readonly kind: 'read';
   readonly topic: string;
   readonly partition: number;
@@ -48,7 +48,7 @@ export type HotReadRequest = {
   readonly isLines: boolean;
 };
 
-export type HotRequest = HotProduce | HotProduceMany | HotReadRequest | HotStreamRequest;
+export type FastRequest = FastProduce | FastProduceMany | FastReadRequest | FastStreamRequest;
 
 const PRODUCE_PATH = /^\/topics\/([A-Za-z0-9._-]{1,249})\/records$/;
 const STREAM_PATH = /^\/topics\/([A-Za-z0-9._-]{1,249})\/partitions\/(\d{1,9})\/stream$/;
@@ -62,7 +62,7 @@ const ACKS: ReadonlyMap<string, 0 | 1 | -1> = new Map([
   ['-1', -1],
 ]);
 
-export function hotRequestOf(head: RequestHead): HotRequest | null {
+export function fastRequestOf(head: RequestHead): FastRequest | null {
   const query = parametersOf(head.query);
   // A client that accepts REST Proxy media types expects errors in that format.
   if (query === null || isV2(head.accept ?? undefined)) return null;
@@ -74,7 +74,7 @@ export function hotRequestOf(head: RequestHead): HotRequest | null {
 function produceOf(
   head: RequestHead,
   query: Map<string, string>,
-): HotProduce | HotProduceMany | null {
+): FastProduce | FastProduceMany | null {
   const [, topic] = PRODUCE_PATH.exec(head.path) ?? [];
   const contentType = head.contentType ?? '';
   const bodyKind = bodyKindOf(contentType);
@@ -93,7 +93,7 @@ function produceOf(
   return { kind, topic, partition, key, acks, timeoutMs };
 }
 
-function streamOf(head: RequestHead, query: Map<string, string>): HotStreamRequest | null {
+function streamOf(head: RequestHead, query: Map<string, string>): FastStreamRequest | null {
   const [, topic, partition] = STREAM_PATH.exec(head.path) ?? [];
   if (topic === undefined) return null;
   const offset = takeOffset(query);
@@ -113,7 +113,7 @@ function streamOf(head: RequestHead, query: Map<string, string>): HotStreamReque
   };
 }
 
-function readOf(head: RequestHead, query: Map<string, string>): HotReadRequest | null {
+function readOf(head: RequestHead, query: Map<string, string>): FastReadRequest | null {
   const [, topic, partition] = READ_PATH.exec(head.path) ?? [];
   const offset = takeOffset(query);
   const max = takeWhole(query, 'max', READ_RECORDS_DEFAULT);

@@ -10,25 +10,25 @@
 import { HTTP_STREAM_AHEAD_BYTES } from '../../../base/limits.js';
 import type { GroupKey } from '../../../base/group.js';
 import type { MonotonicMs, Offset } from '../../../base/units.js';
-import { onNews } from '../handlers/read/leader-reads.js';
+import { onNewRecords } from '../handlers/read/leader-reads.js';
 import { outOfRange, partitionProblem, Problem } from '../handlers/problem.js';
 import type { Extent } from '../handlers/read/stream.js';
 import { HTTP_KINDS, type ShardCounters } from '../../../observability/shard-counters.js';
 import type { RequestHead } from './request-head.js';
 import { type ByteRange, streamHeaders } from '../stream-range.js';
 import { earlierEndOf, etagOf, selectBytes, type StreamSelection } from '../stream-resume.js';
-import type { HotConnection } from './hot-connection.js';
+import type { FastConnection } from './hot-connection.js';
 import { problemBytes } from './hot-produce.js';
-import type { HotStreamRequest } from './hot-request.js';
+import type { FastStreamRequest } from './hot-request.js';
 import type { ShardService } from '../../../service/service.js';
 
-export type HotStreamOptions = {
+export type FastStreamOptions = {
   readonly context: ShardService;
   readonly counters: ShardCounters;
-  readonly connection: HotConnection;
+  readonly connection: FastConnection;
   readonly group: GroupKey;
   readonly head: RequestHead;
-  readonly request: HotStreamRequest;
+  readonly request: FastStreamRequest;
   /** Called when the stream ends, just before its last bytes are written. */
   readonly onEnd: () => void;
 };
@@ -37,8 +37,8 @@ const STREAM = HTTP_KINDS.indexOf('stream');
 /** Small enough that several ranges fit in HTTP_STREAM_AHEAD_BYTES. */
 const RANGE_BYTES_MAX = 4 << 20;
 
-export class HotStream {
-  readonly #options: HotStreamOptions;
+export class FastStream {
+  readonly #options: FastStreamOptions;
   readonly #slot: number;
   readonly #startMs: MonotonicMs;
   /** The part of the extent to send. */
@@ -51,10 +51,10 @@ export class HotStream {
   #hasBegun = false;
   #cancelWait: (() => void) | null = null;
 
-  constructor(options: HotStreamOptions) {
+  constructor(options: FastStreamOptions) {
     this.#options = options;
     this.#startMs = options.connection.activeMs;
-    this.#slot = options.connection.answers.reserve();
+    this.#slot = options.connection.responses.reserve();
   }
 
   get isEndless(): boolean {
@@ -65,10 +65,10 @@ export class HotStream {
     const { offset } = this.#options.request;
     if (typeof offset === 'number') return this.#begin(offset);
     const partition = this.#partition();
-    partition.offsetFor({ kind: offset }, -1, (answer) => {
-      if (answer.error !== null)
-        this.#conclude(problemBytes(partitionProblem(answer.error, null), false));
-      else this.#begin(answer.offset);
+    partition.offsetFor({ kind: offset }, -1, (result) => {
+      if (result.error !== null)
+        this.#complete(problemBytes(partitionProblem(result.error, null), false));
+      else this.#begin(result.offset);
     });
   }
 
@@ -85,7 +85,7 @@ export class HotStream {
     const { connection } = this.#options;
     const { sockets, id } = connection;
     while (!this.#isOver && sockets.outboundBytes(id) < HTTP_STREAM_AHEAD_BYTES) {
-      if (this.#at >= this.#range.end) return this.#conclude(EMPTY);
+      if (this.#at >= this.#range.end) return this.#complete(EMPTY);
       if (!this.#sendNext()) return;
     }
   }
@@ -116,7 +116,7 @@ export class HotStream {
   }
 
   #respond(selection: StreamSelection | Problem): void {
-    if (selection instanceof Problem) return this.#conclude(problemBytes(selection, false));
+    if (selection instanceof Problem) return this.#complete(problemBytes(selection, false));
     const { connection, request } = this.#options;
     const { extent, range } = selection;
     connection.sockets.write(connection.id, this.#headBytes(extent, range));
@@ -149,7 +149,7 @@ export class HotStream {
       currentLeaderEpoch: -1,
     };
     this.#partition().fetch(request, ({ error, data, highWatermark }) => {
-      if (error !== null || this.#isOver) return this.#cutOff();
+      if (error !== null || this.#isOver) return this.#abort();
       if (data === null || data.kind !== 'range') return this.#await(highWatermark);
       const { fd, filePosition, length, nextOffset, readWaiting } = data.range;
       const from = Math.max(this.#range.start - this.#at, 0);
@@ -170,30 +170,30 @@ export class HotStream {
   }
 
   #await(highWatermark: Offset): void {
-    if (this.#offset >= this.#endOffset) return this.#conclude(EMPTY);
+    if (this.#offset >= this.#endOffset) return this.#complete(EMPTY);
     const offset = Math.max(highWatermark, this.#offset);
     const { clock } = this.#options.context;
     const wait = { partition: this.#partition(), clock, offset, deadlineMs: Infinity };
-    this.#cancelWait = onNews(wait, () => {
+    this.#cancelWait = onNewRecords(wait, () => {
       this.#cancelWait = null;
       this.pump();
     });
   }
 
   /** Aborts after lost leadership, a disk error or retention. The client sees a truncated body. */
-  #cutOff(): void {
+  #abort(): void {
     this.end();
     this.#options.connection.sockets.close(this.#options.connection.id);
   }
 
   /** Completes the response with `bytes`: nothing after a stream, or a whole error response. */
-  #conclude(bytes: Buffer): void {
+  #complete(bytes: Buffer): void {
     const { context, counters, connection, head, onEnd } = this.#options;
     counters.observe('httpRequests', STREAM, context.clock.monotonicMs() - this.#startMs);
     const isLast = !head.isKeepAlive;
     this.end();
     onEnd();
-    connection.answers.fill(this.#slot, { content: bytes, isLast });
+    connection.responses.fill(this.#slot, { content: bytes, isLast });
   }
 }
 

@@ -3,30 +3,30 @@
  * which then needs no parsing. Shard thread.
  */
 import type { RequestHead } from './request-head.js';
-import type { HotRequest } from './hot-request.js';
+import type { FastRequest } from './hot-request.js';
 
 /** Longer heads are not cached. */
-const KNOWN_BYTES_MAX = 512;
+const CACHED_BYTES_MAX = 512;
 
-export type UnderstoodHead = { readonly head: RequestHead; readonly request: HotRequest };
+export type ParsedHead = { readonly head: RequestHead; readonly request: FastRequest };
 
-export class KnownHead {
+export class HeadCache {
   #bytes: Buffer | null = null;
-  #understood: UnderstoodHead | null = null;
+  #parsed: ParsedHead | null = null;
 
   /** Returns the cached result if the input at `start` begins with the cached head. */
-  find(bytes: Buffer, start: number, end: number): UnderstoodHead | null {
+  find(bytes: Buffer, start: number, end: number): ParsedHead | null {
     const known = this.#bytes;
     if (known === null || end - start < known.length) return null;
     const isSame = bytes.compare(known, 0, known.length, start, start + known.length) === 0;
-    return isSame ? this.#understood : null;
+    return isSame ? this.#parsed : null;
   }
 
   /** Caches a copy of the head that begins at `start`. */
-  note(bytes: Buffer, start: number, understood: UnderstoodHead): void {
-    const { headBytes } = understood.head;
-    if (headBytes > KNOWN_BYTES_MAX) return;
+  store(bytes: Buffer, start: number, parsed: ParsedHead): void {
+    const { headBytes } = parsed.head;
+    if (headBytes > CACHED_BYTES_MAX) return;
     this.#bytes = Buffer.from(bytes.subarray(start, start + headBytes));
-    this.#understood = understood;
+    this.#parsed = parsed;
   }
 }

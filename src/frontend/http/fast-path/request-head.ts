@@ -50,7 +50,7 @@ const IN_CONNECTION = 16;
 const IS_HEX = 32;
 const CLASSES = classes();
 
-/** Bits for the recognized headers, each allowed once. UNWELCOME headers rule out the fast path. */
+/** Bits for the recognized headers, each allowed once. The last one forces a fallback. */
 const HOST = 1;
 const CONTENT_LENGTH = 2;
 const CONTENT_TYPE = 4;
@@ -58,8 +58,8 @@ const ACCEPT = 8;
 const RANGE = 16;
 const CONNECTION = 32;
 const IF_RANGE = 64;
-const UNWELCOME = 128;
-const NO_MATTER = 0;
+const UNSUPPORTED_HEADER = 128;
+const IGNORED_HEADER = 0;
 const NAMES_BY_LENGTH = namesByLength([
   ['host', HOST],
   ['content-length', CONTENT_LENGTH],
@@ -68,15 +68,15 @@ const NAMES_BY_LENGTH = namesByLength([
   ['range', RANGE],
   ['if-range', IF_RANGE],
   ['connection', CONNECTION],
-  ['authorization', UNWELCOME],
-  ['content-encoding', UNWELCOME],
-  ['expect', UNWELCOME],
+  ['authorization', UNSUPPORTED_HEADER],
+  ['content-encoding', UNSUPPORTED_HEADER],
+  ['expect', UNSUPPORTED_HEADER],
   // Requests from web pages need the Origin check.
-  ['origin', UNWELCOME],
+  ['origin', UNSUPPORTED_HEADER],
   // Node's parser treats it as an alias of Connection.
-  ['proxy-connection', UNWELCOME],
-  ['transfer-encoding', UNWELCOME],
-  ['upgrade', UNWELCOME],
+  ['proxy-connection', UNSUPPORTED_HEADER],
+  ['transfer-encoding', UNSUPPORTED_HEADER],
+  ['upgrade', UNSUPPORTED_HEADER],
 ]);
 
 const GET = Buffer.from('GET ');
@@ -121,9 +121,9 @@ function readHead(bytes: Buffer, start: number, end: number): RequestHead | Verd
   return head;
 }
 
-type HeadInWork = { -readonly [Field in keyof RequestHead]: RequestHead[Field] };
+type MutableHead = { -readonly [Field in keyof RequestHead]: RequestHead[Field] };
 
-function newHead(isPost: boolean, target: string): HeadInWork {
+function newHead(isPost: boolean, target: string): MutableHead {
   const mark = target.indexOf('?');
   return {
     method: isPost ? 'POST' : 'GET',
@@ -176,7 +176,7 @@ function isDecodable(target: string): boolean {
 }
 
 /** Parses the headers into `head` and returns the position after the empty line. */
-function readHeaders(bytes: Buffer, from: number, end: number, head: HeadInWork): number {
+function readHeaders(bytes: Buffer, from: number, end: number, head: MutableHead): number {
   let seen = 0;
   let count = 0;
   for (let at = from; at < end; count++) {
@@ -189,11 +189,11 @@ function readHeaders(bytes: Buffer, from: number, end: number, head: HeadInWork)
     const colon = nameEndOf(bytes, at, end);
     if (colon < 0) return colon;
     const name = nameOf(bytes, at, colon);
-    if (name === UNWELCOME || (seen & name) !== 0) return OTHER;
+    if (name === UNSUPPORTED_HEADER || (seen & name) !== 0) return OTHER;
     seen |= name;
     const valueEnd = valueEndOf(bytes, colon + 1, end, allowedIn(name));
     if (valueEnd < 0) return valueEnd;
-    if (name !== NO_MATTER && !take(name, bytes, colon + 1, valueEnd, head)) return OTHER;
+    if (name !== IGNORED_HEADER && !take(name, bytes, colon + 1, valueEnd, head)) return OTHER;
     at = lineEndOf(bytes, valueEnd, end);
     if (at < 0) return at;
   }
@@ -230,18 +230,18 @@ function allowedIn(name: number): number {
 
 function nameOf(bytes: Buffer, from: number, end: number): number {
   const candidates = NAMES_BY_LENGTH[end - from];
-  if (candidates === undefined) return NO_MATTER;
+  if (candidates === undefined) return IGNORED_HEADER;
   for (const { lowerCase, name } of candidates) {
     let i = 0;
     // Among token characters, setting this bit changes only capitals, '^' and '_'.
     while (i < lowerCase.length && ((bytes[from + i] as number) | LOWER_CASE) === lowerCase[i]) i++;
     if (i === lowerCase.length) return name;
   }
-  return NO_MATTER;
+  return IGNORED_HEADER;
 }
 
 /** Stores the value of a recognized header. Returns false if it rules out the fast path. */
-function take(name: number, bytes: Buffer, from: number, to: number, head: HeadInWork): boolean {
+function take(name: number, bytes: Buffer, from: number, to: number, head: MutableHead): boolean {
   let start = from;
   let end = to;
   while (start < end && bytes[start] === SPACE) start++;
@@ -266,9 +266,9 @@ function take(name: number, bytes: Buffer, from: number, to: number, head: HeadI
       head.ifRange = textOf(bytes, start, end);
       return true;
     default: {
-      const wish = textOf(bytes, start, end).toLowerCase();
-      head.isKeepAlive = wish === 'keep-alive';
-      return head.isKeepAlive || wish === 'close';
+      const option = textOf(bytes, start, end).toLowerCase();
+      head.isKeepAlive = option === 'keep-alive';
+      return head.isKeepAlive || option === 'close';
     }
   }
 }

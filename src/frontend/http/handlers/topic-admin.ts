@@ -71,30 +71,33 @@ export async function createTopic(
   { name, partitions = -1, replicationFactor = -1, configs = {} }: NewTopic,
 ): Promise<TopicDescription> {
   const refusal = refuseInternalTopic(context.image(), name);
-  refuseUnless(refusal?.error ?? null, refusal?.message ?? null, name);
+  throwIfError(refusal?.error ?? null, refusal?.message ?? null, name);
   const texts = Object.entries(configs).map(([config, value]) => [config, String(value)] as const);
-  const asked = {
-    name, partitions, replicationFactor, assignments: null,
+  const newTopic = {
+    name,
+    partitions,
+    replicationFactor,
+    assignments: null,
     configs: Object.fromEntries(texts),
   };
-  const { value } = await decided(
-    context.control({ kind: 'createTopics', topics: [asked], isValidateOnly: false }, ADMIN_MS),
+  const { value } = await awaitController(
+    context.control({ kind: 'createTopics', topics: [newTopic], isValidateOnly: false }, ADMIN_MS),
   );
   const [created] = value;
-  refuseUnless(created?.error ?? null, created?.message ?? null, name);
+  throwIfError(created?.error ?? null, created?.message ?? null, name);
   return describeTopic(context, topicNamed(context, name));
 }
 
 export async function deleteTopic(context: HttpContext, name: string): Promise<void> {
   topicNamed(context, name);
-  const { value } = await decided(
+  const { value } = await awaitController(
     context.control({ kind: 'deleteTopics', topics: [{ name }] }, ADMIN_MS),
   );
-  refuseUnless(value[0]?.error ?? null, value[0]?.message ?? null, name);
+  throwIfError(value[0]?.error ?? null, value[0]?.message ?? null, name);
 }
 
 /** Maps a failed controller call to 503. The operation may still take effect. */
-async function decided<T>(call: Promise<T>): Promise<T> {
+async function awaitController<T>(call: Promise<T>): Promise<T> {
   try {
     return await call;
   } catch (error) {
@@ -109,7 +112,7 @@ const CONTROL_STATUS: Readonly<Partial<Record<ControlError, number>>> = {
   UNKNOWN_TOPIC_ID: 404,
 };
 
-function refuseUnless(error: ControlError | null, message: string | null, name: string): void {
+function throwIfError(error: ControlError | null, message: string | null, name: string): void {
   if (error === null) return;
   const text = message ?? `topic ${JSON.stringify(name)} was refused`;
   throw new Problem(CONTROL_STATUS[error] ?? 400, error, text);

@@ -32,11 +32,13 @@ export const NewConsumer = Type.Object(
     'auto.commit.enable': Type.Optional(Flag),
     'enable.auto.commit': Type.Optional(Flag),
     'consumer.request.timeout.ms': Type.Optional(Milliseconds),
-    'fetch.min.bytes': Type.Optional(Type.Unknown({ description: 'accepted for compatibility; has no effect' })),
+    'fetch.min.bytes': Type.Optional(
+      Type.Unknown({ description: 'accepted for compatibility; has no effect' }),
+    ),
   },
   { additionalProperties: false },
 );
-export const Made = Type.Object({ instance_id: Type.String(), base_uri: Type.String() });
+export const CreatedConsumer = Type.Object({ instance_id: Type.String(), base_uri: Type.String() });
 
 const Topics = Type.Array(Type.String(), { maxItems: HTTP_CONSUMER_PARTITIONS_MAX });
 export const Subscription = Type.Object({ topics: Topics }, { additionalProperties: false });

@@ -13,7 +13,7 @@ import { Problem } from '../handlers/problem.js';
 import { baseUriOf } from '../base-uri.js';
 import { readBody } from '../body/body.js';
 import { checked, checkedBody } from '../checked.js';
-import { restAnswers } from '../openapi.js';
+import { restResponses } from '../openapi.js';
 import { V2_BINARY_TYPE, V2_JSON_TYPE, V2_TYPE } from '../rest-shape.js';
 import { jsonArray, sendText } from '../body/text-body.js';
 import { systemClock } from '../../../base/clock.js';
@@ -30,7 +30,7 @@ type Instance = { Params: Static<typeof Shape.InstanceParams> };
 type Read = Instance & { Querystring: Static<typeof Shape.RecordsQuery> };
 
 const v2 = [V2_TYPE];
-const done = restAnswers(204, 'Success.', null);
+const done = restResponses(204, 'Success.', null);
 
 export function consumerRoutes(app: FastifyInstance): void {
   const consumers = new Consumers(systemClock);
@@ -50,7 +50,7 @@ function instanceRoutes(app: FastifyInstance, consumers: Consumers): void {
     summary: 'Create a consumer instance on this node (v2).',
     params: Shape.GroupParams,
     requestBody: { [V2_TYPE]: Shape.NewConsumer },
-    response: restAnswers(200, 'The instance id and its base URI.', Shape.Made, v2),
+    response: restResponses(200, 'The instance id and its base URI.', Shape.CreatedConsumer, v2),
   };
   app.post<Group>('/consumers/:group', { schema: create }, (request, reply) => {
     const { group: groupId } = request.params;
@@ -68,8 +68,8 @@ function instanceRoutes(app: FastifyInstance, consumers: Consumers): void {
     const { instanceId } = options;
     const path = `/consumers/${encodeURIComponent(groupId)}/instances/${instanceId}`;
     const baseUri = baseUriOf(request.headers, request.service.baseUri);
-    const made = { instance_id: instanceId, base_uri: `${baseUri}${path}` };
-    return reply.type(V2_TYPE).send(made);
+    const created = { instance_id: instanceId, base_uri: `${baseUri}${path}` };
+    return reply.type(V2_TYPE).send(created);
   });
 
   const remove = {
@@ -100,7 +100,7 @@ function subscriptionRoutes(app: FastifyInstance, consumers: Consumers): void {
   const subscription = {
     summary: 'List the subscribed topics (v2).',
     params,
-    response: restAnswers(200, 'The topics.', Subscription, v2),
+    response: restResponses(200, 'The topics.', Subscription, v2),
   };
   app.get<Instance>(`${INSTANCE}/subscription`, { schema: subscription }, (request, reply) => {
     const topics = find(consumers, request).subscription;
@@ -126,7 +126,7 @@ function subscriptionRoutes(app: FastifyInstance, consumers: Consumers): void {
   const assignments = {
     summary: 'List the assigned partitions (v2).',
     params,
-    response: restAnswers(200, 'The partitions.', Partitions, v2),
+    response: restResponses(200, 'The partitions.', Partitions, v2),
   };
   app.get<Instance>(`${INSTANCE}/assignments`, { schema: assignments }, (request, reply) => {
     const partitions = find(consumers, request).assignments;
@@ -140,7 +140,7 @@ function recordRoutes(app: FastifyInstance, consumers: Consumers): void {
     summary: 'Fetch the next records, or an empty list after the timeout (v2).',
     params: Shape.InstanceParams,
     querystring: Shape.RecordsQuery,
-    response: restAnswers(200, 'The records.', Shape.ConsumedRecords, types),
+    response: restResponses(200, 'The records.', Shape.ConsumedRecords, types),
   };
   // A HEAD request would consume records without returning them.
   const options = { schema: read, exposeHeadRoute: false };
@@ -151,8 +151,8 @@ function recordRoutes(app: FastifyInstance, consumers: Consumers): void {
     const gone = new AbortController();
     reply.raw.once('close', () => gone.abort());
     const { timeout = waitMs, max_bytes: bytesMax = BYTES_DEFAULT } = request.query;
-    const asked = { waitMs: timeout, bytesMax };
-    const records = await consumer.inTurn(() => consumer.records(asked, gone.signal));
+    const limits = { waitMs: timeout, bytesMax };
+    const records = await consumer.enqueue(() => consumer.records(limits, gone.signal));
     // The records are already serialized, which keeps embedded JSON verbatim.
     const body = jsonArray(records, (text) => text);
     return sendText(reply, EMBEDDED_TYPES[format], body);
@@ -180,14 +180,14 @@ function offsetRoutes(app: FastifyInstance, consumers: Consumers): void {
     summary: 'Get the committed offsets of the given partitions, or of all assigned ones (v2).',
     params,
     requestBody: { [V2_TYPE]: Shape.MaybePartitions },
-    response: restAnswers(200, 'The next offsets to read.', Shape.Committed, v2),
+    response: restResponses(200, 'The next offsets to read.', Shape.Committed, v2),
   };
   app.get<Instance>(`${INSTANCE}/offsets`, { schema: committed }, async (request, reply) => {
     // REST proxies accept a body with this GET.
     const body = await readBody(request.raw);
     const { partitions = null } = checked(body, Shape.MaybePartitions);
     const consumer = find(consumers, request);
-    const offsets = await consumer.inTurn(() => consumer.committed(partitions));
+    const offsets = await consumer.enqueue(() => consumer.committed(partitions));
     return reply.type(V2_TYPE).send({ offsets });
   });
 
@@ -261,7 +261,7 @@ function actor(consumers: Consumers) {
     work: (consumer: Consumer) => Promise<void>,
   ): Promise<FastifyReply> => {
     const consumer = find(consumers, request);
-    await consumer.inTurn(() => work(consumer));
+    await consumer.enqueue(() => work(consumer));
     return reply.code(204).send();
   };
 }

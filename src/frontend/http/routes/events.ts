@@ -18,7 +18,7 @@ import { recordText } from '../handlers/read/record-text.js';
 import { partitionOf, topicNamed } from '../handlers/topics.js';
 import type { Logger } from '../../../observability/logger.js';
 import { EventStream, isEventSource, sendReconnect, type ServerEvent } from '../event-stream.js';
-import { answers } from '../openapi.js';
+import { responses } from '../openapi.js';
 import { OFFSET, PartitionParams, offsetOf } from '../parameters.js';
 
 const EventsQuery = Type.Object({ offset: Type.Optional(OFFSET) }, { additionalProperties: false });
@@ -35,7 +35,7 @@ const schema = {
   params: PartitionParams,
   querystring: EventsQuery,
   headers: EventsHeaders,
-  response: answers(
+  response: responses(
     200,
     'Server-sent events named `record`, with the offset as their id and a record as their data.',
     Type.String(),

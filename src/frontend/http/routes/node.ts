@@ -3,7 +3,7 @@ import type { FastifyInstance } from 'fastify';
 import Type from 'typebox';
 import { Problem } from '../handlers/problem.js';
 import { JSON_TYPE } from '../body/body.js';
-import { answers } from '../openapi.js';
+import { responses } from '../openapi.js';
 
 const Health = Type.Object({ status: Type.Literal('ok'), nodeId: Type.Integer() });
 const ClusterDocument = Type.Object({
@@ -14,19 +14,22 @@ const ClusterDocument = Type.Object({
   isReady: Type.Boolean(),
   topics: Type.Array(Type.Object({})),
 });
-const live = { summary: 'Liveness probe.', response: answers(200, 'The process is running.', Health) };
+const live = {
+  summary: 'Liveness probe.',
+  response: responses(200, 'The process is running.', Health),
+};
 const ready = {
   summary: 'Readiness probe.',
-  response: answers(200, 'The node is ready. Otherwise 503 lists the reasons.', Health),
+  response: responses(200, 'The node is ready. Otherwise 503 lists the reasons.', Health),
 };
 const cluster = {
   summary: 'The status of this node and its view of the cluster.',
-  response: answers(200, 'The document that `lograft status` reads.', ClusterDocument),
+  response: responses(200, 'The document that `lograft status` reads.', ClusterDocument),
 };
 const METRICS_TYPE = 'text/plain; version=0.0.4; charset=utf-8';
 const metrics = {
   summary: 'The metrics of this node in the Prometheus text format.',
-  response: answers(200, 'The metrics listed in docs/metrics.md.', Type.String(), [METRICS_TYPE]),
+  response: responses(200, 'The metrics listed in docs/metrics.md.', Type.String(), [METRICS_TYPE]),
 };
 
 export function nodeRoutes(app: FastifyInstance): void {

@@ -16,8 +16,8 @@ import type { RecordDraft } from '../handlers/produce/record-input.js';
 import { batchBytesMaxOf } from '../handlers/produce/split-batches.js';
 import { topicNamed } from '../handlers/topics.js';
 import { JSON_TYPE, NDJSON_TYPE } from '../body/body.js';
-import { batchesOf, cutBody } from '../fast-path/cut-bodies.js';
-import { answers } from '../openapi.js';
+import { batchesOf, parseBodyNatively } from '../fast-path/cut-bodies.js';
+import { responses } from '../openapi.js';
 import { TopicParams } from '../parameters.js';
 import { PROBLEM_TYPE, problemText, RETRY_AFTER_S } from '../problem-json.js';
 import type { ProduceQueue } from '../produce-queue.js';
@@ -74,7 +74,7 @@ const produceSchema = {
     [JSON_TYPE]: Type.Array(NewRecord),
     '*/*': Type.String({ description: 'one record; its content type is stored as a header' }),
   },
-  response: answers(
+  response: responses(
     200,
     'The partition and offset of each record.',
     Type.Union([Placed, Type.Object({ records: Type.Array(Placed) })]),
@@ -127,7 +127,7 @@ function produce(
   if (key !== null) {
     return produceRecords(context, topic, withDefaultKey(draftsOfMany(bytes, format), key), query);
   }
-  const cut = cutBody(bytes, {
+  const parsed = parseBodyNatively(bytes, {
     format,
     partition,
     partitions: topic.partitions.length,
@@ -135,9 +135,9 @@ function produce(
     anyPartition: anyPartition(context, topic),
     nowMs: context.clock.wallMs(),
   });
-  return cut === null
+  return parsed === null
     ? produceRecords(context, topic, draftsOfMany(bytes, format), query)
-    : produceBatches(context, topic, batchesOf(cut), query);
+    : produceBatches(context, topic, batchesOf(parsed), query);
 }
 
 function withDefaultKey(drafts: readonly RecordDraft[], text: string): RecordDraft[] {

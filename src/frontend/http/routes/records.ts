@@ -5,7 +5,7 @@ import { HTTP_RECORDS_MAX, HTTP_WAIT_MS_MAX } from '../../../base/limits.js';
 import { READ_RECORDS_DEFAULT, readRecords } from '../handlers/read/read.js';
 import { partitionOf, topicNamed } from '../handlers/topics.js';
 import { JSON_TYPE, NDJSON_TYPE } from '../body/body.js';
-import { answers } from '../openapi.js';
+import { responses } from '../openapi.js';
 import { OFFSET, PartitionParams, offsetOf } from '../parameters.js';
 import { sendRecords } from '../records-response.js';
 
@@ -52,7 +52,7 @@ const readSchema = {
   summary: 'Read records from an offset, with an optional long poll at the log end.',
   params: PartitionParams,
   querystring: ReadQuery,
-  response: answers(200, 'The records, one per line for NDJSON.', Records, [
+  response: responses(200, 'The records, one per line for NDJSON.', Records, [
     JSON_TYPE,
     NDJSON_TYPE,
   ]),
@@ -70,8 +70,8 @@ export function recordRoutes(app: FastifyInstance): void {
       const { offset = 'earliest', max = READ_RECORDS_DEFAULT, wait = 0 } = query;
       const gone = new AbortController();
       reply.raw.once('close', () => gone.abort());
-      const asked = { offset: offsetOf(offset), max, waitMs: wait };
-      const found = await readRecords(request.service, group, asked, gone.signal);
+      const readQuery = { offset: offsetOf(offset), max, waitMs: wait };
+      const found = await readRecords(request.service, group, readQuery, gone.signal);
       return sendRecords(request, reply, found);
     },
   );

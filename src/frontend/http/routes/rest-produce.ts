@@ -8,7 +8,7 @@ import { readRestRecords } from '../handlers/produce/rest-records.js';
 import { partitionOf, topicNamed } from '../handlers/topics.js';
 import { mediaTypeOf } from '../body/body.js';
 import { toUtf8 } from '../body/charset.js';
-import { restAnswers } from '../openapi.js';
+import { restResponses } from '../openapi.js';
 import { RETRY_AFTER_S } from '../problem-json.js';
 import type { ProduceQueue } from '../produce-queue.js';
 import { V2_BINARY_TYPE, V2_JSON_TYPE, V2_TYPE } from '../rest-shape.js';
@@ -62,7 +62,7 @@ const Produced = Type.Object({
   key_schema_id: Type.Null(),
   value_schema_id: Type.Null(),
 });
-const response = restAnswers(200, 'The offset or error of each record.', Produced, [V2_TYPE]);
+const response = restResponses(200, 'The offset or error of each record.', Produced, [V2_TYPE]);
 
 const toTopic = {
   summary: 'Write records to a topic (v2).',

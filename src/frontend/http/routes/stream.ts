@@ -9,7 +9,7 @@ import type { HttpContext } from '../handlers/context.js';
 import { Problem } from '../handlers/problem.js';
 import { extentOf, streamPieces } from '../handlers/read/stream.js';
 import { partitionOf, topicNamed } from '../handlers/topics.js';
-import { answers } from '../openapi.js';
+import { responses } from '../openapi.js';
 import { OFFSET, offsetOf, PartitionParams } from '../parameters.js';
 import { BATCHES_TYPE, readAhead, skipBytes, streamHeaders } from '../stream-range.js';
 import { earlierEndOf, etagOf, selectBytes, type StreamRequest } from '../stream-resume.js';
@@ -34,9 +34,7 @@ const StreamHeaders = Type.Object({
   ),
 });
 
-const part = answers(206, 'The requested byte range.', Type.String(), [
-  BATCHES_TYPE,
-]);
+const part = responses(206, 'The requested byte range.', Type.String(), [BATCHES_TYPE]);
 const schema = {
   summary: 'Download the raw record batches of a partition.',
   params: PartitionParams,
@@ -44,7 +42,7 @@ const schema = {
   headers: StreamHeaders,
   response: {
     ...part,
-    ...answers(200, 'The batches, with offsets in headers.', Type.String(), [BATCHES_TYPE]),
+    ...responses(200, 'The batches, with offsets in headers.', Type.String(), [BATCHES_TYPE]),
   },
 };
 

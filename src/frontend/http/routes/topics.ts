@@ -1,7 +1,7 @@
 /** Routes that list, describe, create and delete topics, with REST Proxy v2 response bodies. */
 import type { FastifyInstance } from 'fastify';
 import Type, { type Static } from 'typebox';
-import { placeOf } from '../handlers/read/leader-reads.js';
+import { resolveOffset } from '../handlers/read/leader-reads.js';
 import { badRequest } from '../handlers/problem.js';
 import {
   createTopic,
@@ -13,7 +13,7 @@ import { partitionOf, topicNamed } from '../handlers/topics.js';
 import { pathPrefixOf } from '../base-uri.js';
 import { JSON_TYPE } from '../body/body.js';
 import { checkedBody } from '../checked.js';
-import { answers } from '../openapi.js';
+import { responses } from '../openapi.js';
 import { jsonTypeFor, V2_TYPE } from '../rest-shape.js';
 import { COUNT_MAX, PartitionParams, TopicParams } from '../parameters.js';
 
@@ -57,22 +57,22 @@ const TYPES = [JSON_TYPE, V2_TYPE];
 
 const list = {
   summary: 'List topic names, excluding internal topics.',
-  response: answers(200, 'The names.', Type.Array(Type.String()), TYPES),
+  response: responses(200, 'The names.', Type.Array(Type.String()), TYPES),
 };
 const describe = {
   summary: 'A topic with its settings, leaders and replicas.',
   params: TopicParams,
-  response: answers(200, 'The topic.', Topic, TYPES),
+  response: responses(200, 'The topic.', Topic, TYPES),
 };
 const allPartitions = {
   summary: 'The partitions of a topic.',
   params: TopicParams,
-  response: answers(200, 'The partitions.', Type.Array(Partition), TYPES),
+  response: responses(200, 'The partitions.', Type.Array(Partition), TYPES),
 };
 const onePartition = {
   summary: 'One partition of a topic.',
   params: PartitionParams,
-  response: answers(200, 'The partition.', Partition, TYPES),
+  response: responses(200, 'The partition.', Partition, TYPES),
 };
 const Offsets = Type.Object({
   beginning_offset: Type.Integer({ description: 'the log start offset' }),
@@ -81,22 +81,22 @@ const Offsets = Type.Object({
 const offsets = {
   summary: 'The first offset of a partition, and the offset after its last record.',
   params: PartitionParams,
-  response: answers(200, 'The offsets.', Offsets, TYPES),
+  response: responses(200, 'The offsets.', Offsets, TYPES),
 };
 const Brokers = Type.Object({ brokers: Type.Array(Type.Integer()) });
 const brokers = {
   summary: 'Ids of the live brokers.',
-  response: answers(200, 'The ids.', Brokers, TYPES),
+  response: responses(200, 'The ids.', Brokers, TYPES),
 };
 const create = {
   summary: 'Create a topic.',
   requestBody: { [JSON_TYPE]: NewTopic },
-  response: answers(201, 'The created topic.', Topic),
+  response: responses(201, 'The created topic.', Topic),
 };
 const remove = {
   summary: 'Delete a topic and its records.',
   params: TopicParams,
-  response: answers(204, 'The topic was deleted.', null),
+  response: responses(204, 'The topic was deleted.', null),
 };
 
 export function topicRoutes(app: FastifyInstance): void {
@@ -145,8 +145,8 @@ export function topicRoutes(app: FastifyInstance): void {
       const { topic, partition } = request.params;
       const key = partitionOf(topicNamed(request.service, topic), partition);
       // In this order, a concurrent trim cannot put the beginning after the end.
-      const start = await placeOf(request.service, key, 'earliest');
-      const end = await placeOf(request.service, key, 'latest');
+      const start = await resolveOffset(request.service, key, 'earliest');
+      const end = await resolveOffset(request.service, key, 'latest');
       return reply.type(jsonTypeFor(request)).send({ beginning_offset: start, end_offset: end });
     },
   );

@@ -11,7 +11,7 @@ import * as V3 from '../handlers/v3/resources.js';
 import { baseUriOf } from '../base-uri.js';
 import { JSON_TYPE } from '../body/body.js';
 import { checkedBody } from '../checked.js';
-import { restAnswers } from '../openapi.js';
+import { restResponses } from '../openapi.js';
 import * as Shape from './v3-schemas.js';
 
 const CLUSTER = '/v3/clusters/:cluster';
@@ -38,7 +38,7 @@ function clusterRoutes(app: FastifyInstance): void {
   const inCluster = { params: Shape.ClusterParams };
   const clusters = {
     summary: 'List clusters; there is only one (v3).',
-    response: restAnswers(200, 'The cluster.', Shape.listOf('KafkaClusterList', Shape.Cluster)),
+    response: restResponses(200, 'The cluster.', Shape.listOf('KafkaClusterList', Shape.Cluster)),
   };
   app.get('/v3/clusters', { schema: clusters }, ({ service, headers }) => {
     const context = contextFor(service, headers);
@@ -50,21 +50,21 @@ function clusterRoutes(app: FastifyInstance): void {
   const cluster = {
     ...inCluster,
     summary: 'The cluster (v3).',
-    response: restAnswers(200, 'The cluster.', Shape.Cluster),
+    response: restResponses(200, 'The cluster.', Shape.Cluster),
   };
   app.get<InCluster>(CLUSTER, { schema: cluster }, ({ service, params, headers }) => {
     const context = contextFor(service, headers);
-    return V3.describeCluster(context, V3.mustBeHere(context, params.cluster));
+    return V3.describeCluster(context, V3.mustMatchCluster(context, params.cluster));
   });
 
   const brokers = {
     ...inCluster,
     summary: 'The brokers (v3).',
-    response: restAnswers(200, 'The brokers.', Shape.listOf('KafkaBrokerList', Shape.Broker)),
+    response: restResponses(200, 'The brokers.', Shape.listOf('KafkaBrokerList', Shape.Broker)),
   };
   app.get<InCluster>(`${CLUSTER}/brokers`, { schema: brokers }, ({ service, params, headers }) => {
     const context = contextFor(service, headers);
-    const id = V3.mustBeHere(context, params.cluster);
+    const id = V3.mustMatchCluster(context, params.cluster);
     const all = [...context.image().brokers.values()];
     const data = all.map((broker) => V3.describeBroker(context, id, broker));
     return V3.listOf('KafkaBrokerList', V3.urlOf(context, id, ['brokers']), data);
@@ -73,14 +73,14 @@ function clusterRoutes(app: FastifyInstance): void {
   const broker = {
     params: Shape.BrokerParams,
     summary: 'One broker (v3).',
-    response: restAnswers(200, 'The broker.', Shape.Broker),
+    response: restResponses(200, 'The broker.', Shape.Broker),
   };
   app.get<OfBroker>(
     `${CLUSTER}/brokers/:broker`,
     { schema: broker },
     ({ service, params, headers }) => {
       const context = contextFor(service, headers);
-      const id = V3.mustBeHere(context, params.cluster);
+      const id = V3.mustMatchCluster(context, params.cluster);
       return V3.describeBroker(context, id, V3.brokerOf(context, params.broker));
     },
   );
@@ -90,11 +90,11 @@ function topicRoutes(app: FastifyInstance): void {
   const topics = {
     params: Shape.ClusterParams,
     summary: 'List all topics, including internal ones (v3).',
-    response: restAnswers(200, 'The topics.', Shape.listOf('KafkaTopicList', Shape.Topic)),
+    response: restResponses(200, 'The topics.', Shape.listOf('KafkaTopicList', Shape.Topic)),
   };
   app.get<InCluster>(`${CLUSTER}/topics`, { schema: topics }, ({ service, params, headers }) => {
     const context = contextFor(service, headers);
-    const id = V3.mustBeHere(context, params.cluster);
+    const id = V3.mustMatchCluster(context, params.cluster);
     const all = [...context.image().topics.values()];
     const data = all.map((topic) => V3.describeTopicV3(context, id, topic));
     return V3.listOf('KafkaTopicList', V3.urlOf(context, id, ['topics']), data);
@@ -104,25 +104,29 @@ function topicRoutes(app: FastifyInstance): void {
   const topic = {
     ...ofTopic,
     summary: 'One topic (v3).',
-    response: restAnswers(200, 'The topic.', Shape.Topic),
+    response: restResponses(200, 'The topic.', Shape.Topic),
   };
   app.get<OfTopic>(TOPIC, { schema: topic }, ({ service, params, headers }) => {
     const context = contextFor(service, headers);
-    const id = V3.mustBeHere(context, params.cluster);
+    const id = V3.mustMatchCluster(context, params.cluster);
     return V3.describeTopicV3(context, id, topicNamed(context, params.topic));
   });
 
   const partitions = {
     ...ofTopic,
     summary: 'The partitions of a topic (v3).',
-    response: restAnswers(200, 'The partitions.', Shape.listOf('KafkaPartitionList', Shape.Partition)),
+    response: restResponses(
+      200,
+      'The partitions.',
+      Shape.listOf('KafkaPartitionList', Shape.Partition),
+    ),
   };
   app.get<OfTopic>(
     `${TOPIC}/partitions`,
     { schema: partitions },
     ({ service, params, headers }) => {
       const context = contextFor(service, headers);
-      const id = V3.mustBeHere(context, params.cluster);
+      const id = V3.mustMatchCluster(context, params.cluster);
       const image = topicNamed(context, params.topic);
       const data = image.partitions.map(({ partition }) =>
         V3.describePartitionV3(context, id, image, partition),
@@ -135,12 +139,12 @@ function topicRoutes(app: FastifyInstance): void {
   const partition = {
     params: Shape.PartitionParams,
     summary: 'One partition of a topic (v3).',
-    response: restAnswers(200, 'The partition.', Shape.Partition),
+    response: restResponses(200, 'The partition.', Shape.Partition),
   };
   const path = `${TOPIC}/partitions/:partition`;
   app.get<OfPartition>(path, { schema: partition }, ({ service, params, headers }) => {
     const context = contextFor(service, headers);
-    const id = V3.mustBeHere(context, params.cluster);
+    const id = V3.mustMatchCluster(context, params.cluster);
     const image = topicNamed(context, params.topic);
     const { partition: number } = partitionOf(image, params.partition);
     return V3.describePartitionV3(context, id, image, number);
@@ -151,11 +155,15 @@ function configRoutes(app: FastifyInstance): void {
   const configs = {
     params: Shape.TopicParams,
     summary: 'The effective configs of a topic, with their sources (v3).',
-    response: restAnswers(200, 'The configs.', Shape.listOf('KafkaTopicConfigList', Shape.TopicConfig)),
+    response: restResponses(
+      200,
+      'The configs.',
+      Shape.listOf('KafkaTopicConfigList', Shape.TopicConfig),
+    ),
   };
   app.get<OfTopic>(`${TOPIC}/configs`, { schema: configs }, ({ service, params, headers }) => {
     const context = contextFor(service, headers);
-    const id = V3.mustBeHere(context, params.cluster);
+    const id = V3.mustMatchCluster(context, params.cluster);
     const image = topicNamed(context, params.topic);
     const self = V3.urlOf(context, id, ['topics', image.name, 'configs']);
     const data = V3.describeConfigsV3(context, id, image);
@@ -165,14 +173,14 @@ function configRoutes(app: FastifyInstance): void {
   const config = {
     params: Shape.ConfigParams,
     summary: 'One setting of a topic (v3).',
-    response: restAnswers(200, 'The setting.', Shape.TopicConfig),
+    response: restResponses(200, 'The setting.', Shape.TopicConfig),
   };
   app.get<OfConfig>(
     `${TOPIC}/configs/:name`,
     { schema: config },
     ({ service, params, headers }) => {
       const context = contextFor(service, headers);
-      const id = V3.mustBeHere(context, params.cluster);
+      const id = V3.mustMatchCluster(context, params.cluster);
       const all = V3.describeConfigsV3(context, id, topicNamed(context, params.topic));
       const found = all.find(({ name }) => name === params.name);
       return mustFind(found, 'topic setting', params.name);
@@ -185,11 +193,11 @@ function changeRoutes(app: FastifyInstance): void {
     params: Shape.ClusterParams,
     summary: 'Create a topic (v3).',
     requestBody: { [JSON_TYPE]: Shape.NewTopic },
-    response: restAnswers(201, 'The topic.', Shape.Topic),
+    response: restResponses(201, 'The topic.', Shape.Topic),
   };
   app.post<InCluster>(`${CLUSTER}/topics`, { schema: create }, async (request, reply) => {
     const context = contextFor(request.service, request.headers);
-    const id = V3.mustBeHere(context, request.params.cluster);
+    const id = V3.mustMatchCluster(context, request.params.cluster);
     const { topic_name: name, configs = [], ...counts } = checkedBody(request, Shape.NewTopic);
     await createTopic(context, {
       name,
@@ -206,10 +214,10 @@ function changeRoutes(app: FastifyInstance): void {
   const remove = {
     params: Shape.TopicParams,
     summary: 'Delete a topic and its records (v3).',
-    response: restAnswers(204, 'The topic was deleted.', null),
+    response: restResponses(204, 'The topic was deleted.', null),
   };
   app.delete<OfTopic>(TOPIC, { schema: remove }, async ({ service, params }, reply) => {
-    V3.mustBeHere(service, params.cluster);
+    V3.mustMatchCluster(service, params.cluster);
     await deleteTopic(service, params.topic);
     return reply.code(204).send();
   });
@@ -219,14 +227,18 @@ function groupRoutes(app: FastifyInstance): void {
   const groups = {
     params: Shape.ClusterParams,
     summary: 'The consumer groups of all coordinators (v3).',
-    response: restAnswers(200, 'The groups.', Shape.listOf('KafkaConsumerGroupList', Shape.Group)),
+    response: restResponses(
+      200,
+      'The groups.',
+      Shape.listOf('KafkaConsumerGroupList', Shape.Group),
+    ),
   };
   app.get<InCluster>(
     `${CLUSTER}/consumer-groups`,
     { schema: groups },
     async ({ service, params, headers }) => {
       const context = contextFor(service, headers);
-      const id = V3.mustBeHere(context, params.cluster);
+      const id = V3.mustMatchCluster(context, params.cluster);
       const self = V3.urlOf(context, id, ['consumer-groups']);
       return V3.listOf('KafkaConsumerGroupList', self, await listGroupsV3(context, id));
     },
@@ -235,21 +247,21 @@ function groupRoutes(app: FastifyInstance): void {
   const group = {
     params: Shape.GroupParams,
     summary: 'One consumer group (v3).',
-    response: restAnswers(200, 'The group.', Shape.Group),
+    response: restResponses(200, 'The group.', Shape.Group),
   };
   app.get<OfGroup>(GROUP, { schema: group }, ({ service, params, headers }) => {
     const context = contextFor(service, headers);
-    return describeGroupV3(context, V3.mustBeHere(context, params.cluster), params.group);
+    return describeGroupV3(context, V3.mustMatchCluster(context, params.cluster), params.group);
   });
 
   const lags = {
     params: Shape.GroupParams,
     summary: 'The lag of a group in each partition with a committed offset (v3).',
-    response: restAnswers(200, 'The lags.', Shape.listOf('KafkaConsumerLagList', Shape.Lag)),
+    response: restResponses(200, 'The lags.', Shape.listOf('KafkaConsumerLagList', Shape.Lag)),
   };
   app.get<OfGroup>(`${GROUP}/lags`, { schema: lags }, async ({ service, params, headers }) => {
     const context = contextFor(service, headers);
-    const id = V3.mustBeHere(context, params.cluster);
+    const id = V3.mustMatchCluster(context, params.cluster);
     const self = V3.urlOf(context, id, ['consumer-groups', params.group, 'lags']);
     return V3.listOf('KafkaConsumerLagList', self, await lagsOf(context, id, params.group));
   });
@@ -257,11 +269,11 @@ function groupRoutes(app: FastifyInstance): void {
   const lag = {
     params: Shape.LagParams,
     summary: 'The lag of a group in one partition (v3).',
-    response: restAnswers(200, 'The lag.', Shape.Lag),
+    response: restResponses(200, 'The lag.', Shape.Lag),
   };
   app.get<OfLag>(`${GROUP}/lags/:name`, { schema: lag }, async ({ service, params, headers }) => {
     const context = contextFor(service, headers);
-    const all = await lagsOf(context, V3.mustBeHere(context, params.cluster), params.group);
+    const all = await lagsOf(context, V3.mustMatchCluster(context, params.cluster), params.group);
     const found = all.find((one) => `${one.topic_name}-${one.partition_id}` === params.name);
     return mustFind(found, 'committed offset for', params.name);
   });

@@ -2,7 +2,7 @@
 import { LograftError } from '../../../base/errors.js';
 import { kafkaCode } from './error-code.js';
 
-export function answerControl<V>(
+export function onControlResult<V>(
   call: Promise<{ readonly value: V }>,
   done: (value: V) => void,
   failed: (errorCode: number, message: string | null) => void,
@@ -13,8 +13,8 @@ export function answerControl<V>(
       if (!(error instanceof LograftError)) throw error;
       // An oversized request fails permanently. Any other error is a timeout: the operation may
       // still take effect, and the client retries.
-      const isTooMuch = error.code === 'INVALID_REQUEST';
-      failed(kafkaCode(isTooMuch ? 'INVALID_REQUEST' : 'REQUEST_TIMED_OUT'), error.message);
+      const isTooLarge = error.code === 'INVALID_REQUEST';
+      failed(kafkaCode(isTooLarge ? 'INVALID_REQUEST' : 'REQUEST_TIMED_OUT'), error.message);
     },
   );
 }

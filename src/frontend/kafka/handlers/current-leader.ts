@@ -20,7 +20,7 @@ type NodeEndpoint = {
 };
 
 /** The default of the tagged field, so it is not encoded. */
-const NOBODY: CurrentLeader = { leaderId: LEADER_NONE, leaderEpoch: -1 };
+const NO_HINT: CurrentLeader = { leaderId: LEADER_NONE, leaderEpoch: -1 };
 
 /** Whether a retry with another leader or a newer epoch can succeed. */
 export function isLedElsewhere(error: PartitionError | null): boolean {
@@ -34,14 +34,14 @@ export function currentLeader(
   topicId: TopicId | undefined,
   partition: number,
 ): CurrentLeader {
-  if (topicId === undefined || !isLedElsewhere(error)) return NOBODY;
+  if (topicId === undefined || !isLedElsewhere(error)) return NO_HINT;
   const leaders = context.leaders();
   const leaderId = leaderSeenByClients(context.image(), leaders, topicId, partition);
   const entry = leaders.get(topicId, partition);
-  if (entry === undefined || leaderId === LEADER_NONE) return NOBODY;
+  if (entry === undefined || leaderId === LEADER_NONE) return NO_HINT;
   // A client with a stale epoch may still be connected to the leader.
   const isRefused = error !== 'FENCED_LEADER_EPOCH';
-  if (isRefused && leaderId === context.nodeId) return NOBODY;
+  if (isRefused && leaderId === context.nodeId) return NO_HINT;
   return { leaderId, leaderEpoch: entry.leaderEpoch };
 }
 

@@ -8,7 +8,7 @@ import type { ShardService } from '../../../service/service.js';
 
 type Topic<P> = { readonly name: string; readonly partitions: readonly P[] };
 type Partition = { readonly partitionIndex: number };
-type Answered = Partition & { readonly error: GroupError | null };
+type PartitionResult = Partition & { readonly error: GroupError | null };
 
 /** Keeps the partitions that exist, so that the group coordinator never sees the others. */
 export function knownPartitions<P extends Partition>(
@@ -25,17 +25,17 @@ export function knownPartitions<P extends Partition>(
 
 /** An error code for each requested partition: the coordinator's result, or else `otherwise`. */
 export function codesOf(
-  asked: readonly Topic<Partition>[],
-  answered: readonly Topic<Answered>[],
+  requested: readonly Topic<Partition>[],
+  results: readonly Topic<PartitionResult>[],
   otherwise: ErrorName,
 ) {
   const codes = new Map<string, number>();
-  for (const { name, partitions } of answered) {
+  for (const { name, partitions } of results) {
     for (const { partitionIndex, error } of partitions) {
       codes.set(`${name}/${partitionIndex}`, kafkaCode(error ?? 'NONE'));
     }
   }
-  return asked.map(({ name, partitions }) => ({
+  return requested.map(({ name, partitions }) => ({
     name,
     partitions: partitions.map(({ partitionIndex }) => ({
       partitionIndex,
@@ -43,7 +43,6 @@ export function codesOf(
     })),
   }));
 }
-
 
 /**
  * The error code for a topic missing from the image. As in Kafka, an invalid name gets a fatal
@@ -55,7 +54,6 @@ export function unknownTopic(context: ShardService, name: string): number {
   if (refusal !== null) return kafkaCode(refusal.error);
   return kafkaCode(context.isCurrent() ? 'UNKNOWN_TOPIC_OR_PARTITION' : 'LEADER_NOT_AVAILABLE');
 }
-
 
 /**
  * The error for a partition missing from the image. Clients treat "unknown" as definite, so a

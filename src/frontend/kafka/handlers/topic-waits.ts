@@ -39,19 +39,19 @@ function waitUntil(
  * leader in one request instead of retrying a dead node. If a partition has lost its quorum, only
  * the first request waits, so that the topic's other partitions stay quickly accessible.
  */
-export function whenLed(
+export function whenLeadersKnown(
   context: ShardService,
-  asked: readonly NamedTopic[],
+  requested: readonly NamedTopic[],
   then: () => void,
 ): void {
   const leaderless = (): TopicId[] => {
     const image = context.image();
-    return asked.flatMap(({ topicId, name }) => {
+    return requested.flatMap(({ topicId, name }) => {
       const topic = name === null ? image.topicsById.get(topicId) : image.topics.get(name);
       return topic === undefined || isLed(context, topic) ? [] : [topic.topicId];
     });
   };
-  whenNoneLacks(context, leaderless, then);
+  waitWhileLeaderless(context, leaderless, then);
 }
 
 function isLed(context: ShardService, { topicId, partitions }: TopicImage): boolean {
@@ -61,7 +61,7 @@ function isLed(context: ShardService, { topicId, partitions }: TopicImage): bool
 }
 
 /** Waits until `lacking` returns no topics, ignoring those for which an earlier wait timed out. */
-function whenNoneLacks(
+function waitWhileLeaderless(
   context: ShardService,
   lacking: () => readonly TopicId[],
   then: () => void,
@@ -79,22 +79,22 @@ function whenNoneLacks(
 }
 
 /**
- * Like {@link whenLed} for all current topics. Topics created during the wait are omitted, because
- * clients do not expect to see a new topic without leaders.
+ * Like {@link whenLeadersKnown} for all current topics. Topics created during the wait are
+ * omitted, because clients do not expect to see a new topic without leaders.
  */
-export function whenAllLed(
+export function whenAllLeadersKnown(
   context: ShardService,
   then: (topics: readonly TopicImage[]) => void,
 ): void {
-  const asked = [...context.image().topics.values()];
-  whenLed(context, asked, () => {
+  const requested = [...context.image().topics.values()];
+  whenLeadersKnown(context, requested, () => {
     const { topicsById } = context.image();
-    then(asked.flatMap(({ topicId }) => topicsById.get(topicId) ?? []));
+    then(requested.flatMap(({ topicId }) => topicsById.get(topicId) ?? []));
   });
 }
 
 /** A partition that the client wrongly expected this node to lead. */
-export type LostLead = GroupKey & {
+export type LostLeadership = GroupKey & {
   /** The epoch that has ended; -1 means the latest one known to this node. */
   readonly leaderEpoch: LeaderEpoch | -1;
 };
@@ -103,23 +103,23 @@ export type LostLead = GroupKey & {
  * Waits until the new leaders are known, so that an error response can name them. Without a leader
  * hint, some clients take seconds to refresh their metadata.
  */
-export function whenSucceeded(
+export function whenNewLeadersKnown(
   context: ShardService,
-  asked: readonly LostLead[],
+  requested: readonly LostLeadership[],
   then: () => void,
 ): void {
   const leaders = context.leaders();
-  const heard = ({ topicId, partition }: GroupKey): LeaderEpoch | -1 =>
+  const knownEpoch = ({ topicId, partition }: GroupKey): LeaderEpoch | -1 =>
     leaders.get(topicId, partition)?.leaderEpoch ?? -1;
-  const lost = asked.map((lead) =>
-    lead.leaderEpoch === -1 ? { ...lead, leaderEpoch: heard(lead) } : lead,
+  const lost = requested.map((lead) =>
+    lead.leaderEpoch === -1 ? { ...lead, leaderEpoch: knownEpoch(lead) } : lead,
   );
   const unnamed = (): TopicId[] =>
     lost.flatMap((lead) => {
       const { topicId, partition, leaderEpoch } = lead;
       const leaderId = leaderSeenByClients(context.image(), leaders, topicId, partition);
-      const isNews = leaderId !== context.nodeId || heard(lead) > leaderEpoch;
-      return leaderId !== LEADER_NONE && isNews ? [] : [topicId];
+      const hasChanged = leaderId !== context.nodeId || knownEpoch(lead) > leaderEpoch;
+      return leaderId !== LEADER_NONE && hasChanged ? [] : [topicId];
     });
-  whenNoneLacks(context, unnamed, then);
+  waitWhileLeaderless(context, unnamed, then);
 }

@@ -2,15 +2,15 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { HTTP_STREAM_STALL_MS_MAX } from '#src/base/limits.js';
-import { HotConnection } from '#src/frontend/http/fast-path/hot-connection.js';
+import { FastConnection } from '#src/frontend/http/fast-path/hot-connection.js';
 import type { SocketLayer } from '#src/native/sockets.js';
 import { sleep, waitFor } from '../../../support/wait-for.js';
 import type { ShardService } from '#src/service/service.js';
 
-function connection(): { readonly one: HotConnection; readonly queue: { bytes: number } } {
+function connection(): { readonly one: FastConnection; readonly queue: { bytes: number } } {
   const queue = { bytes: 0 };
   const sockets: Partial<SocketLayer> = { outboundBytes: () => queue.bytes };
-  return { one: new HotConnection(1, sockets as SocketLayer, {} as ShardService, 0), queue };
+  return { one: new FastConnection(1, sockets as SocketLayer, {} as ShardService, 0), queue };
 }
 
 test('a slow client is not stalled', () => {
@@ -43,10 +43,10 @@ test('closing waits for a pending response until the client disconnects', async 
     return 1_000;
   };
   const sockets: Partial<SocketLayer> = { outboundBytes };
-  const one = new HotConnection(1, sockets as SocketLayer, {} as ShardService, 0);
-  one.closeWhenQuiet();
+  const one = new FastConnection(1, sockets as SocketLayer, {} as ShardService, 0);
+  one.closeWhenFlushed();
   await waitFor('another look', () => looks > 2, { everyMs: 1 });
-  one.isGone = true;
+  one.isDisconnected = true;
   looks = 0;
   await sleep(30);
   assert.is(looks, 0);

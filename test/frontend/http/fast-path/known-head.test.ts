@@ -1,8 +1,8 @@
 /** The request head cache hits only on identical bytes. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { hotRequestOf } from '#src/frontend/http/fast-path/hot-request.js';
-import { KnownHead } from '#src/frontend/http/fast-path/known-head.js';
+import { fastRequestOf } from '#src/frontend/http/fast-path/hot-request.js';
+import { HeadCache } from '#src/frontend/http/fast-path/known-head.js';
 import { readRequestHead } from '#src/frontend/http/fast-path/request-head.js';
 
 function requestOf(more: string): Buffer {
@@ -10,13 +10,13 @@ function requestOf(more: string): Buffer {
   return Buffer.from(`${head}${more}Content-Length: 4\r\n\r\nbody`);
 }
 
-function noted(bytes: Buffer, start: number): KnownHead {
+function noted(bytes: Buffer, start: number): HeadCache {
   const head = readRequestHead(bytes, start, bytes.length);
   if (typeof head === 'string') throw new Error(head);
-  const request = hotRequestOf(head);
+  const request = fastRequestOf(head);
   if (request === null) throw new Error('the request is hot');
-  const known = new KnownHead();
-  known.note(bytes, start, { head, request });
+  const known = new HeadCache();
+  known.store(bytes, start, { head, request });
   return known;
 }
 

@@ -158,14 +158,14 @@ test('an idle instance expires and leaves its group', async () => {
   world.nowMs = 999;
   consumers.expire();
   assert.is(consumers.size, 2);
-  await used.inTurn(async () => {});
+  await used.enqueue(async () => {});
   world.nowMs = 1_000;
   consumers.expire();
   assert.is(consumers.find('g', 'used'), used);
   assert.is((await refusal(() => consumers.find('g', 'idle'))).code, 'UNKNOWN_CONSUMER');
   await waitFor('a leave', () => world.named('leave').length === 1);
   // One that is being waited for is in use however long that takes.
-  const waiting = used.inTurn(() => new Promise((resolve) => setTimeout(resolve, 50)));
+  const waiting = used.enqueue(() => new Promise((resolve) => setTimeout(resolve, 50)));
   world.nowMs = 9_000;
   consumers.expire();
   assert.is(consumers.size, 1);
@@ -182,8 +182,8 @@ test('instances, and requests for one of them, are bounded', async () => {
   const consumer = consumers.find('g', 'n0');
   const ends: (() => void)[] = [];
   const work = (): Promise<void> => new Promise((resolve) => ends.push(resolve));
-  const waiting = Array.from({ length: HTTP_CONSUMER_REQUESTS_MAX }, () => consumer.inTurn(work));
-  assert.is((await refusal(() => consumer.inTurn(work))).status, 429);
+  const waiting = Array.from({ length: HTTP_CONSUMER_REQUESTS_MAX }, () => consumer.enqueue(work));
+  assert.is((await refusal(() => consumer.enqueue(work))).status, 429);
   for (let i = 0; i < waiting.length; i++) {
     await waitFor('its turn', () => ends.length > 0);
     assert.is(ends.length, 1, 'one after the other');

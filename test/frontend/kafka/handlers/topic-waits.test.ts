@@ -3,7 +3,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { applyRecord } from '#src/control/image/image.js';
 import { LeaderTable } from '#src/control/image/leader-table.js';
-import { whenLed } from '#src/frontend/kafka/handlers/topic-waits.js';
+import { whenLeadersKnown } from '#src/frontend/kafka/handlers/topic-waits.js';
 import { createRecord, idOf, imageWithBrokers } from '../../../control/fixtures.js';
 import type { ShardService } from '#src/service/service.js';
 
@@ -43,7 +43,7 @@ class Bench {
       isLost: (nodeId) => this.lost.has(nodeId),
       afterNews: (_msMax, then) => void this.#waiting.push(then),
     } as Partial<ShardService> as ShardService;
-    whenLed(context, [{ name: 't', topicId: TOPIC }], () => {
+    whenLeadersKnown(context, [{ name: 't', topicId: TOPIC }], () => {
       isAnswered = true;
     });
     return () => isAnswered;

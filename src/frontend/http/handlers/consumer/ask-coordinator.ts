@@ -16,39 +16,39 @@ const MOVED: ReadonlySet<GroupError> = new Set([
   'COORDINATOR_LOAD_IN_PROGRESS',
 ]);
 /** The member's generation has ended, and it must rejoin. */
-export const GENERATION_OVER: ReadonlySet<GroupError> = new Set([
+export const REJOIN_ERRORS: ReadonlySet<GroupError> = new Set([
   'REBALANCE_IN_PROGRESS',
   'ILLEGAL_GENERATION',
   'UNKNOWN_MEMBER_ID',
 ]);
-const ANSWER_MS = 5_000;
+const TIMEOUT_MS = 5_000;
 const RETRY_MS = 100;
 
-export type Times = {
+export type Timeouts = {
   /** Timeout of one attempt. */
-  readonly answerMs: number;
+  readonly timeoutMs: number;
   readonly deadlineMs: MonotonicMs;
 };
 
 /** Returns null at the deadline. The default `times` suit calls that do not await a rebalance. */
-export async function askCoordinator<M extends keyof GroupCalls>(
+export async function callCoordinator<M extends keyof GroupCalls>(
   context: HttpContext,
   method: M,
   request: GroupCalls[M][0],
-  times: Times = timesFrom(context.clock.monotonicMs()),
+  times: Timeouts = defaultTimeouts(context.clock.monotonicMs()),
 ): Promise<GroupCalls[M][1] | null> {
-  const { answerMs, deadlineMs } = times;
+  const { timeoutMs, deadlineMs } = times;
   await ensureOffsetsTopic(context);
   for (;;) {
-    const response = await context.callGroup(method, request.groupId, request, answerMs);
+    const response = await context.callGroup(method, request.groupId, request, timeoutMs);
     if (response !== null && !errorsOf(response).some((error) => MOVED.has(error))) return response;
     if (context.clock.monotonicMs() + RETRY_MS >= deadlineMs) return null;
     await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
   }
 }
 
-function timesFrom(nowMs: MonotonicMs): Times {
-  return { answerMs: ANSWER_MS, deadlineMs: nowMs + ANSWER_MS };
+function defaultTimeouts(nowMs: MonotonicMs): Timeouts {
+  return { timeoutMs: TIMEOUT_MS, deadlineMs: nowMs + TIMEOUT_MS };
 }
 
 type Partitions = readonly { readonly error: GroupError | null }[];

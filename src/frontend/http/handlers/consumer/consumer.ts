@@ -13,7 +13,7 @@ import { identityOf } from '../../../../groups/offsets/topic-identity.js';
 import type { Assignment } from '../../../../protocol/kafka/consumer-protocol.js';
 import type { HttpContext } from '../context.js';
 import { badRequest, Problem } from '../problem.js';
-import { askOffset } from '../read/leader-reads.js';
+import { queryLeaderOffset } from '../read/leader-reads.js';
 import type { EmbeddedFormat } from '../produce/rest-produce.js';
 import { partitionOf, topicNamed } from '../topics.js';
 import type { BodyText } from '../read/record-text.js';
@@ -37,7 +37,7 @@ import {
   type TopicPartition,
   type TopicPartitionOffset,
 } from './owned.js';
-import { findPositions, findRecords, type Found, type Reset, watchNews } from './reader.js';
+import { findPositions, findRecords, type Found, type Reset, watchForRecords } from './reader.js';
 import { createSubscription, type Subscription, type SubscriptionRequest } from './subscription.js';
 
 export type ConsumerOptions = {
@@ -63,7 +63,7 @@ const NOTHING: OwnedMap = new Map();
 export class Consumer {
   readonly options: ConsumerOptions;
   readonly #context: HttpContext;
-  readonly #over = new AbortController();
+  readonly #closed = new AbortController();
   readonly #origins = new OffsetOrigins();
   #membership: Membership | null = null;
   #subscription: Subscription | null = null;
@@ -88,7 +88,7 @@ export class Consumer {
   }
 
   /** Runs `work` after all earlier requests have completed. Throws Problem 429. */
-  async inTurn<T>(work: () => Promise<T>): Promise<T> {
+  async enqueue<T>(work: () => Promise<T>): Promise<T> {
     if (this.#waiting >= HTTP_CONSUMER_REQUESTS_MAX) {
       const text = `${this.#waiting} requests are already queued for this consumer`;
       throw new Problem(429, 'TOO_MANY_REQUESTS', text);
@@ -129,7 +129,7 @@ export class Consumer {
     if (this.#isAssigned) throw conflict('it has manually assigned partitions');
     const subscription = await createSubscription(this.#context, request);
     await this.unsubscribe();
-    if (this.#over.signal.aborted) return;
+    if (this.#closed.signal.aborted) return;
     this.#subscription = subscription;
     const { groupId, instanceId: clientId, clientHost } = this.options;
     this.#membership = new Membership({
@@ -185,9 +185,9 @@ export class Consumer {
       // Discard the records if the assignment changed during the read or the client disconnected.
       const isMine = owned === this.#owned && !gone.aborted;
       const taken = isMine ? this.#take(found, bytesMax) : [];
-      const isOver = gone.aborted || this.#over.signal.aborted;
+      const isOver = gone.aborted || this.#closed.signal.aborted;
       if (taken.length > 0 || isOver || clock.monotonicMs() >= deadlineMs) return taken;
-      await this.#news(owned, deadlineMs, gone);
+      await this.#waitForChange(owned, deadlineMs, gone);
     }
   }
 
@@ -223,7 +223,7 @@ export class Consumer {
     const offsets: TopicPartitionOffset[] = [];
     for (const { topic, partition } of partitions) {
       const group = partitionOf(topicNamed(this.#context, topic), partition);
-      const { offset } = await askOffset(this.#context, group, { kind });
+      const { offset } = await queryLeaderOffset(this.#context, group, { kind });
       offsets.push({ topic, partition, offset });
     }
     await this.seek(offsets);
@@ -231,7 +231,7 @@ export class Consumer {
 
   /** `isAsked`: the client deleted the instance, so all delivered records count as processed. */
   async close(isAsked: boolean): Promise<void> {
-    this.#over.abort();
+    this.#closed.abort();
     this.#wake();
     if (isAsked) this.#markProcessed();
     await this.unsubscribe();
@@ -273,9 +273,9 @@ export class Consumer {
   }
 
   /** Waits for new records, an assignment change, the deadline or a client disconnect. */
-  #news(owned: OwnedMap, deadlineMs: MonotonicMs, gone: AbortSignal): Promise<void> {
+  #waitForChange(owned: OwnedMap, deadlineMs: MonotonicMs, gone: AbortSignal): Promise<void> {
     return new Promise((resolve) => {
-      let isNews = false;
+      let isWoken = false;
       const end = (): void => {
         clearTimeout(timer);
         this.#wakers.delete(wake);
@@ -284,14 +284,14 @@ export class Consumer {
         resolve();
       };
       const wake = (): void => {
-        if (isNews) return;
-        isNews = true;
+        if (isWoken) return;
+        isWoken = true;
         // Avoids a busy loop: a leader that is stepping down wakes every waiter immediately.
         setTimeout(end, PAUSE_MS);
       };
       this.#wakers.add(wake);
       gone.addEventListener('abort', end);
-      const watch = watchNews(this.#context, owned, wake);
+      const watch = watchForRecords(this.#context, owned, wake);
       const leftMs = Math.max(0, deadlineMs - this.#context.clock.monotonicMs());
       const timer = setTimeout(end, Math.min(leftMs, watch.withinMs, TOPIC_CHECK_MS));
     });
@@ -347,14 +347,14 @@ export class Consumer {
   /** Returns the assignment, waiting for a rebalance if necessary. Throws Problem. */
   async #assigned(): Promise<readonly Owned[]> {
     const deadlineMs = this.#context.clock.monotonicMs() + ASSIGNMENT_MS;
-    const gone = this.#over.signal;
+    const gone = this.#closed.signal;
     for (;;) {
       this.#mustRead();
       if (this.#owned !== null) return [...this.#refreshOwned().values()];
       if (gone.aborted || this.#context.clock.monotonicMs() >= deadlineMs) {
         throw new Problem(503, 'REBALANCING', 'the group has not assigned partitions yet');
       }
-      await this.#news(NOTHING, deadlineMs, gone);
+      await this.#waitForChange(NOTHING, deadlineMs, gone);
     }
   }
 }
@@ -368,5 +368,9 @@ function ownedAmong(assigned: readonly Owned[], wanted: TopicPartition): Owned {
 }
 
 function conflict(why: string): Problem {
-  return new Problem(409, 'SUBSCRIPTION_CONFLICT', `a consumer cannot both subscribe and assign: ${why}`);
+  return new Problem(
+    409,
+    'SUBSCRIPTION_CONFLICT',
+    `a consumer cannot both subscribe and assign: ${why}`,
+  );
 }

@@ -39,7 +39,7 @@ export class Consumers {
       throw new Problem(409, 'CONSUMER_EXISTS', text);
     }
     if (this.#consumers.size >= HTTP_CONSUMERS_MAX) {
-      const text = `this node has reached its limit of ${HTTP_CONSUMERS_MAX} consumers: delete some`;
+      const text = `this node has reached its limit of ${HTTP_CONSUMERS_MAX} consumer instances`;
       throw new Problem(503, 'TOO_MANY_CONSUMERS', text);
     }
     const consumer = new Consumer(context, { ...options, instanceId });

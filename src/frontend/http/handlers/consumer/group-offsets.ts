@@ -3,7 +3,7 @@ import type { Offset } from '../../../../base/units.js';
 import { isTopicDeleted } from '../../../../groups/offsets/topic-identity.js';
 import type { HttpContext } from '../context.js';
 import { Problem } from '../problem.js';
-import { askCoordinator, errorsOf, GENERATION_OVER, noCoordinator } from './ask-coordinator.js';
+import { callCoordinator, errorsOf, REJOIN_ERRORS, noCoordinator } from './ask-coordinator.js';
 import type { Identity } from './membership.js';
 import {
   byTopic,
@@ -46,11 +46,11 @@ export async function commitOffsets(
     })),
   }));
   const request = { groupId, ...identity, groupInstanceId: null, retentionTimeMs: -1, topics };
-  const response = await askCoordinator(context, 'commitOffsets', request);
+  const response = await callCoordinator(context, 'commitOffsets', request);
   if (response === null) throw noCoordinator(groupId);
   const [error] = errorsOf(response);
   if (error === undefined) return;
-  if (!GENERATION_OVER.has(error)) {
+  if (!REJOIN_ERRORS.has(error)) {
     throw new Problem(409, error, `the offset commit failed: ${error}`);
   }
   const text = 'the group has rebalanced: the partitions may now belong to another consumer';
@@ -72,13 +72,13 @@ export async function committedOffsets(
       partitionIndexes: ofTopic.map(({ partition }) => partition),
     })) ?? null;
   const request = { groupId, topics };
-  const response = await askCoordinator(context, 'fetchOffsets', request);
+  const response = await callCoordinator(context, 'fetchOffsets', request);
   if (response === null) throw noCoordinator(groupId);
   const [error] = errorsOf(response);
   if (error !== undefined)
     throw new Problem(409, error, `cannot fetch the offsets of group ${groupId}: ${error}`);
-  for (const { name: topic, partitions: answered } of response.topics) {
-    for (const { partitionIndex: partition, committedOffset: offset, metadata } of answered) {
+  for (const { name: topic, partitions: results } of response.topics) {
+    for (const { partitionIndex: partition, committedOffset: offset, metadata } of results) {
       if (offset < 0) continue;
       found.set(ownedKey({ topic, partition }), { topic, partition, offset, metadata });
     }

@@ -14,19 +14,19 @@ import {
   decodeSubscription,
   encodeAssignment,
   encodeSubscription,
-  readable,
+  decodeOrNull,
 } from '../../../../protocol/kafka/consumer-protocol.js';
 import type { GroupCalls } from '../../../../service/context.js';
 import type { HttpContext } from '../context.js';
 import { Problem } from '../problem.js';
-import { askCoordinator, GENERATION_OVER } from './ask-coordinator.js';
+import { callCoordinator, REJOIN_ERRORS } from './ask-coordinator.js';
 import type { Subscription } from './subscription.js';
 
 /** If this node fails, the group evicts its instances after this time. */
 const SESSION_MS = 10_000;
 const REBALANCE_MS = 30_000;
 const HEARTBEAT_MS = 1_000;
-const TROUBLE_MS = 5_000;
+const REQUEST_TIMEOUT_MS = 5_000;
 const RETRY_MS = 100;
 const REFUSED_MS = 1_000;
 /**
@@ -60,14 +60,14 @@ export class Membership {
   #joinedTopics: readonly string[] = [];
   /** Partition counts that the assignment is based on. Empty unless this member is the leader. */
   #assignedCounts: ReadonlyMap<string, number> = new Map();
-  #isOver = false;
+  #isClosed = false;
   #wake: () => void = () => {};
   /** The non-retriable error from joining, or null. */
   failure: Problem | null = null;
 
   constructor(options: MembershipOptions) {
     this.#options = options;
-    void this.#live();
+    void this.#run();
   }
 
   get identity(): Identity {
@@ -76,37 +76,37 @@ export class Membership {
 
   /** Leaves the group, so that it rebalances without waiting for the session timeout. */
   async leave(): Promise<void> {
-    this.#isOver = true;
+    this.#isClosed = true;
     this.#wake();
     await this.#sendLeave();
   }
 
-  async #live(): Promise<void> {
+  async #run(): Promise<void> {
     let last = -1;
-    while (!this.#isOver) {
-      const assignment = await this.#enter();
-      if (this.#isOver) break;
+    while (!this.#isClosed) {
+      const assignment = await this.#join();
+      if (this.#isClosed) break;
       if (assignment === null) {
         await this.#pause(this.failure === null ? RETRY_MS : REFUSED_MS);
         continue;
       }
       this.failure = null;
       this.#options.onAssigned(assignment, this.#generationId === last + 1);
-      await this.#beat();
+      await this.#sendHeartbeats();
       last = this.#memberId === '' ? -1 : this.#generationId;
-      if (!this.#isOver) await this.#options.onRevoked();
+      if (!this.#isClosed) await this.#options.onRevoked();
     }
     // A join that was in flight may have added the member again.
     await this.#sendLeave();
   }
 
   /** Joins and syncs once. Returns null if the attempt must be repeated. */
-  async #enter(): Promise<Assignment | null> {
+  async #join(): Promise<Assignment | null> {
     const { groupId, clientId, clientHost, subscription } = this.#options;
     this.#joinedTopics = subscription.topics;
     this.#assignedCounts = new Map();
     const metadata = encodeSubscription(this.#joinedTopics);
-    const joined = await this.#ask('join', {
+    const joined = await this.#call('join', {
       groupId,
       sessionTimeoutMs: SESSION_MS,
       rebalanceTimeoutMs: REBALANCE_MS,
@@ -122,7 +122,7 @@ export class Membership {
     if (joined === null) return null;
     if (joined.error === 'MEMBER_ID_REQUIRED') {
       this.#memberId = joined.memberId;
-      return this.#isOver ? null : this.#enter();
+      return this.#isClosed ? null : this.#join();
     }
     if (joined.error !== null) return this.#refused(joined.error);
     this.#memberId = joined.memberId;
@@ -132,7 +132,7 @@ export class Membership {
 
   async #sync(joined: GroupCalls['join'][1]): Promise<Assignment | null> {
     const isLeader = joined.leader === joined.memberId;
-    const synced = await this.#ask('sync', {
+    const synced = await this.#call('sync', {
       ...this.#self,
       protocolType: PROTOCOL_TYPE,
       protocolName: joined.protocolName,
@@ -140,7 +140,7 @@ export class Membership {
     });
     if (synced === null) return null;
     if (synced.error !== null) return this.#refused(synced.error);
-    const assignment = readable(() => decodeAssignment(synced.assignment));
+    const assignment = decodeOrNull(() => decodeAssignment(synced.assignment));
     if (assignment === null) {
       const text = 'the group leader sent an assignment in an unknown format';
       this.failure = new Problem(409, 'UNKNOWN_ASSIGNMENT', text);
@@ -151,7 +151,7 @@ export class Membership {
   #assign({ members }: GroupCalls['join'][1]) {
     const subscribers = members.map(({ memberId, metadata }) => ({
       memberId,
-      topics: readable(() => decodeSubscription(metadata)) ?? [],
+      topics: decodeOrNull(() => decodeSubscription(metadata)) ?? [],
     }));
     const names = new Set(subscribers.flatMap((subscriber) => subscriber.topics));
     this.#assignedCounts = this.#partitionCounts(names);
@@ -179,7 +179,7 @@ export class Membership {
 
   #refused(error: GroupError): null {
     if (error === 'UNKNOWN_MEMBER_ID') this.#memberId = '';
-    if (!GENERATION_OVER.has(error)) {
+    if (!REJOIN_ERRORS.has(error)) {
       const text = `group ${this.#options.groupId} rejected this consumer: ${error}`;
       this.failure = new Problem(409, error, text);
     }
@@ -187,11 +187,11 @@ export class Membership {
   }
 
   /** Sends heartbeats until the generation ends or the member leaves. */
-  async #beat(): Promise<void> {
-    while (!this.#isOver) {
+  async #sendHeartbeats(): Promise<void> {
+    while (!this.#isClosed) {
       await this.#pause(HEARTBEAT_MS);
-      if (this.#isOver) return;
-      const response = await this.#ask('heartbeat', this.#self);
+      if (this.#isClosed) return;
+      const response = await this.#call('heartbeat', this.#self);
       const error = response?.error ?? null;
       if (error === 'UNKNOWN_MEMBER_ID') this.#memberId = '';
       // A missing response is ignored: the session timeout decides on membership.
@@ -204,7 +204,7 @@ export class Membership {
     if (memberId === '') return;
     this.#memberId = '';
     const members = [{ memberId, groupInstanceId: null }];
-    await this.#ask('leave', { groupId: this.#options.groupId, members });
+    await this.#call('leave', { groupId: this.#options.groupId, members });
   }
 
   get #self() {
@@ -212,15 +212,15 @@ export class Membership {
     return { groupId, ...this.identity, groupInstanceId: null };
   }
 
-  #ask<M extends keyof GroupCalls>(
+  #call<M extends keyof GroupCalls>(
     method: M,
     request: GroupCalls[M][0],
   ): Promise<GroupCalls[M][1] | null> {
     const { context } = this.#options;
-    const isRound = method === 'join' || method === 'sync';
-    const answerMs = isRound ? REBALANCE_MS + TROUBLE_MS : TROUBLE_MS;
-    const deadlineMs = context.clock.monotonicMs() + TROUBLE_MS;
-    return askCoordinator(context, method, request, { answerMs, deadlineMs });
+    const awaitsRebalance = method === 'join' || method === 'sync';
+    const timeoutMs = awaitsRebalance ? REBALANCE_MS + REQUEST_TIMEOUT_MS : REQUEST_TIMEOUT_MS;
+    const deadlineMs = context.clock.monotonicMs() + REQUEST_TIMEOUT_MS;
+    return callCoordinator(context, method, request, { timeoutMs, deadlineMs });
   }
 
   #pause(ms: number): Promise<void> {

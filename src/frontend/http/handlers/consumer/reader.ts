@@ -6,7 +6,7 @@ import { HTTP_RECORDS_MAX } from '../../../../base/limits.js';
 import { LEADER_NONE, type Offset } from '../../../../base/units.js';
 import type { HttpContext } from '../context.js';
 import { Problem } from '../problem.js';
-import { askOffset } from '../read/leader-reads.js';
+import { queryLeaderOffset } from '../read/leader-reads.js';
 import { readRecords } from '../read/read.js';
 import type { EmbeddedFormat } from '../produce/rest-produce.js';
 import { type CheckedRecord, checkLargeRecords } from './consumed.js';
@@ -23,15 +23,15 @@ export type Found = {
   readonly nextOffset: Offset;
 };
 
-const AT_ONCE = 8;
+const CONCURRENT_READS = 8;
 /** Short, so that one election does not delay the other partitions. */
 const LEADER_MS = 200;
 /** Above this number of partitions, polling replaces high watermark notifications. */
 const WATCHED_MAX = 64;
-const LOOK_MS = 100;
+const POLL_MS = 100;
 
 /** Selects the partition to start with. */
-let turns = 0;
+let rotation = 0;
 
 /** Throws Problem. */
 export async function findRecords(
@@ -40,14 +40,14 @@ export async function findRecords(
   { reset, format, bytesMax }: { reset: Reset; format: EmbeddedFormat; bytesMax: number },
   gone: AbortSignal,
 ): Promise<Found[]> {
-  const all = [...owned.values()].filter((one) => isLed(context, one));
-  turns = (turns + 1) % Number.MAX_SAFE_INTEGER;
-  const first = all.length === 0 ? 0 : turns % all.length;
+  const all = [...owned.values()].filter((one) => hasLeader(context, one));
+  rotation = (rotation + 1) % Number.MAX_SAFE_INTEGER;
+  const first = all.length === 0 ? 0 : rotation % all.length;
   const order = [...all.slice(first), ...all.slice(0, first)];
   const found: Found[] = [];
   let count = 0;
   for (let at = 0, bytes = 0; at < order.length && bytes < bytesMax && !gone.aborted; ) {
-    const some = order.slice(at, at + AT_ONCE);
+    const some = order.slice(at, at + CONCURRENT_READS);
     at += some.length;
     const reads = await Promise.all(some.map((one) => readOne(context, one, reset, gone)));
     for (const read of reads) {
@@ -82,7 +82,7 @@ async function readOne(
     return {
       owned,
       records: [],
-      nextOffset: (await askOffset(context, group, { kind: reset })).offset,
+      nextOffset: (await queryLeaderOffset(context, group, { kind: reset })).offset,
     };
   }
 }
@@ -115,7 +115,7 @@ async function resetOffset(
   kind: 'earliest' | 'latest',
 ): Promise<Offset | null> {
   try {
-    return (await askOffset(context, group, { kind })).offset;
+    return (await queryLeaderOffset(context, group, { kind })).offset;
   } catch (error) {
     // Skip a leaderless partition. The next request retries it.
     if (error instanceof Problem && isUnavailable(error)) return null;
@@ -134,25 +134,25 @@ function noOffset({ topic, partition }: Owned, groupId: string): Problem {
 }
 
 /** Calls `wake` whenever there may be new records. The caller must also poll after `withinMs`. */
-export function watchNews(
+export function watchForRecords(
   context: HttpContext,
   owned: OwnedMap,
   wake: () => void,
 ): { readonly withinMs: number; readonly cancel: () => void } {
   const all = [...owned.values()];
-  const watched = all.filter((one) => one.position !== null && isLed(context, one));
-  if (watched.length > WATCHED_MAX) return { withinMs: LOOK_MS, cancel: () => {} };
+  const watched = all.filter((one) => one.position !== null && hasLeader(context, one));
+  if (watched.length > WATCHED_MAX) return { withinMs: POLL_MS, cancel: () => {} };
   const cancels = watched.map(({ group, position }) =>
     context.leader(group).onAdvance(position ?? 0, wake),
   );
   return {
-    withinMs: watched.length < all.length ? LOOK_MS : Number.POSITIVE_INFINITY,
+    withinMs: watched.length < all.length ? POLL_MS : Number.POSITIVE_INFINITY,
     cancel: () => {
       for (const cancel of cancels) cancel();
     },
   };
 }
 
-function isLed(context: HttpContext, { group }: Owned): boolean {
+function hasLeader(context: HttpContext, { group }: Owned): boolean {
   return context.leaders().leaderOf(group.topicId, group.partition) !== LEADER_NONE;
 }

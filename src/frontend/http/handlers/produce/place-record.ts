@@ -71,7 +71,7 @@ export function recordOf({ key, contentType, value }: PlainRecord) {
 }
 
 /** {@link ShardService.publishRecord} states how long the value must stay unchanged. */
-export function placeRecord(
+export function enqueueRecord(
   context: ShardService,
   group: GroupKey,
   parts: RecordParts,

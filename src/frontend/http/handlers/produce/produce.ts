@@ -27,20 +27,20 @@ export type ProduceQuery = {
 };
 
 /** The location of a written record. The offset may be -1 with acks=0. */
-export type Placed = { readonly partition: number; readonly offset: Offset };
+export type RecordLocation = { readonly partition: number; readonly offset: Offset };
 
 /** The records of a request that go to one partition. */
-export type Share = {
+export type PartitionRecords = {
   readonly partition: number;
   /** Their indexes in the request. */
-  readonly places: number[];
+  readonly indexes: number[];
   readonly records: RecordInput[];
 };
 
 /** The records of one partition, encoded as a batch. */
-export type ShareBatch = Omit<Share, 'records'> & { readonly bytes: Uint8Array };
+export type PartitionBatch = Omit<PartitionRecords, 'records'> & { readonly bytes: Uint8Array };
 
-export type ShareRule = {
+export type PartitioningRule = {
   /** The default partition. Null selects it by key, or `any` without a key. */
   readonly partition: number | null;
   readonly any: number;
@@ -49,12 +49,14 @@ export type ShareRule = {
 };
 
 /** One entry for each record, in request order. */
-export type ProduceResult = readonly (Placed | Problem)[];
+export type ProduceResult = readonly (RecordLocation | Problem)[];
 
 /** Batches are encoded on demand, so that a partition holds only one in memory. */
 type PendingBatch = { readonly count: number; readonly encode: () => Uint8Array };
 
-type PartitionWrite = Omit<Share, 'records'> & { readonly batches: PendingBatch[] | Problem };
+type PartitionWrite = Omit<PartitionRecords, 'records'> & {
+  readonly batches: PendingBatch[] | Problem;
+};
 
 /** Throws Problem when nothing was written. */
 export async function produceRecords(
@@ -68,7 +70,7 @@ export async function produceRecords(
   const any = anyPartition(context, topic);
   const rule = { partition: query.partition, any, nowMs: context.clock.wallMs() };
   const batchBytesMax = batchBytesMaxOf(context.configs, topic);
-  const writes = sharesOf(topic, drafts, rule).map((share) => {
+  const writes = groupByPartition(topic, drafts, rule).map((share) => {
     return { ...share, batches: planBatches(share, batchBytesMax) };
   });
   return writePartitions(context, topic, writes, query);
@@ -78,12 +80,16 @@ export async function produceRecords(
 export async function produceBatches(
   context: HttpContext,
   topic: TopicImage,
-  batches: readonly ShareBatch[],
+  batches: readonly PartitionBatch[],
   query: ProduceQuery,
 ): Promise<ProduceResult> {
   writable(topic);
-  const writes = batches.map(({ partition, places, bytes }) => {
-    return { partition, places, batches: [{ count: places.length, encode: () => bytes }] };
+  const writes = batches.map(({ partition, indexes, bytes }) => {
+    return {
+      partition,
+      indexes,
+      batches: [{ count: indexes.length, encode: () => bytes }],
+    };
   });
   return writePartitions(context, topic, writes, query);
 }
@@ -98,7 +104,7 @@ export function mainProblem(result: ProduceResult): Problem | null {
 }
 
 function planBatches(
-  { partition, places, records }: Share,
+  { partition, indexes, records }: PartitionRecords,
   batchBytesMax: number,
 ): PendingBatch[] | Problem {
   const split = splitBatches(records, batchBytesMax);
@@ -107,7 +113,8 @@ function planBatches(
       return { count: batch.length, encode: () => encodeBatch({ records: batch }, recordChecksum) };
     });
   }
-  const subject = records.length === 1 ? 'the record batch' : `record ${places[split.index]} alone`;
+  const subject =
+    records.length === 1 ? 'the record batch' : `record ${indexes[split.index]} alone`;
   const text = `${subject} has ${split.batchBytes} bytes, max.message.bytes is ${batchBytesMax}`;
   return partitionProblem('MESSAGE_TOO_LARGE', text, { partition });
 }
@@ -119,15 +126,15 @@ async function writePartitions(
   { acks, timeoutMs, onSubmitted }: ProduceQuery,
 ): Promise<ProduceResult> {
   const deadlineMs = context.clock.monotonicMs() + timeoutMs;
-  const count = writes.reduce((sum, { places }) => sum + places.length, 0);
-  const result = new Array<Placed | Problem>(count);
+  const count = writes.reduce((sum, { indexes }) => sum + indexes.length, 0);
+  const result = new Array<RecordLocation | Problem>(count);
   const running = writes.map(async (write) => {
     const group = partitionOf(topic, write.partition);
     const outcomes = await writePartition(write, (bytes) =>
       produceBatch(context, group, bytes, acks, deadlineMs),
     );
-    for (const [i, place] of write.places.entries())
-      result[place] = outcomes[i] as Placed | Problem;
+    for (const [i, recordIndex] of write.indexes.entries())
+      result[recordIndex] = outcomes[i] as RecordLocation | Problem;
   });
   if (writes.every(({ batches }) => batches instanceof Problem || batches.length === 1)) {
     onSubmitted();
@@ -138,16 +145,16 @@ async function writePartitions(
 
 /** Waits for each batch before sending the next, so that a failure leaves no gap. */
 async function writePartition(
-  { partition, places, batches }: PartitionWrite,
+  { partition, indexes, batches }: PartitionWrite,
   send: (bytes: Uint8Array) => Promise<ProduceOutcome>,
 ): Promise<ProduceResult> {
-  if (batches instanceof Problem) return places.map(() => batches);
-  const placed: Placed[] = [];
+  if (batches instanceof Problem) return indexes.map(() => batches);
+  const placed: RecordLocation[] = [];
   for (const { count, encode } of batches) {
     const { error, message, baseOffset } = await send(encode());
     if (error !== null) {
       const problem = partitionProblem(error, message, { partition });
-      return places.map((_, i) => placed[i] ?? problem);
+      return indexes.map((_, i) => placed[i] ?? problem);
     }
     for (let i = 0; i < count; i++) {
       placed.push({ partition, offset: baseOffset < 0 ? -1 : baseOffset + i });
@@ -171,18 +178,18 @@ function produceBatch(
 }
 
 /** Groups records by partition, in order of appearance. Throws Problem 404 for an unknown one. */
-export function sharesOf(
+export function groupByPartition(
   topic: TopicImage,
   drafts: readonly RecordDraft[],
-  { partition, any, nowMs }: ShareRule,
-): Share[] {
-  const shares = new Map<number, Share>();
-  drafts.forEach((draft, place) => {
+  { partition, any, nowMs }: PartitioningRule,
+): PartitionRecords[] {
+  const shares = new Map<number, PartitionRecords>();
+  drafts.forEach((draft, recordIndex) => {
     const chosen = draft.partition ?? partition ?? byKey(topic, draft.input.key) ?? any;
     partitionOf(topic, chosen);
-    const share = shares.get(chosen) ?? { partition: chosen, places: [], records: [] };
+    const share = shares.get(chosen) ?? { partition: chosen, indexes: [], records: [] };
     shares.set(chosen, share);
-    share.places.push(place);
+    share.indexes.push(recordIndex);
     share.records.push({ timestamp: nowMs, ...draft.input });
   });
   return [...shares.values()];
@@ -194,18 +201,18 @@ function byKey(topic: TopicImage, key: RecordInput['key']): number | null {
   return partitionOfKey(bytes, topic.partitions.length);
 }
 
-let turns = 0;
+let rotation = 0;
 
 /** Picks round-robin, preferring partitions led by this node, then those that have a leader. */
 export function anyPartition(context: HttpContext, topic: TopicImage): number {
   const count = topic.partitions.length;
-  turns = (turns + 1) % Number.MAX_SAFE_INTEGER;
+  rotation = (rotation + 1) % Number.MAX_SAFE_INTEGER;
   let led: number | null = null;
   for (let i = 0; i < count; i++) {
-    const partition = (turns + i) % count;
+    const partition = (rotation + i) % count;
     const leader = context.leaders().leaderOf(topic.topicId, partition);
     if (leader === context.nodeId) return partition;
     if (leader !== LEADER_NONE) led ??= partition;
   }
-  return led ?? turns % count;
+  return led ?? rotation % count;
 }

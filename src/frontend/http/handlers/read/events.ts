@@ -4,7 +4,7 @@
  */
 import { HTTP_RECORDS_MAX } from '../../../../base/limits.js';
 import type { GroupKey } from '../../../../base/group.js';
-import type { Place } from './leader-reads.js';
+import type { StartOffset } from './leader-reads.js';
 import type { HttpContext } from '../context.js';
 import { Problem } from '../problem.js';
 import { readPages, type ReadQuery, type ReadResult } from './read.js';
@@ -13,7 +13,7 @@ import { topicNamed } from '../topics.js';
 export type EventSource = {
   readonly topic: string;
   readonly group: GroupKey;
-  readonly from: Place;
+  readonly from: StartOffset;
 };
 
 /** The fetch is repeated at this interval, in case the leader has failed silently. */

@@ -16,36 +16,36 @@ import { untilLed } from '../../../../service/leader-retry.js';
 import { outOfRange, partitionProblem } from '../problem.js';
 import type { PartitionReader } from '../../../../service/service.js';
 
-export type Place = Offset | 'earliest' | 'latest';
+export type StartOffset = Offset | 'earliest' | 'latest';
 
 /** The size of one fetch, unless its first batch is larger. */
 const FETCH_BYTES_MAX = 1 << 20;
 /** A waiting reader polls at least this often, even without a notification. */
-const LOOK_MS_MAX = 30_000;
+const POLL_MS_MAX = 30_000;
 /** How long a read waits for an election. */
 export const LEADER_MS_MAX = 5_000;
 
 /** Resolves `earliest` and `latest` to the current offset. */
-export async function placeOf(
+export async function resolveOffset(
   context: HttpContext,
   group: GroupKey,
-  place: Place,
+  start: StartOffset,
 ): Promise<Offset> {
-  if (typeof place === 'number') return place;
-  return (await askOffset(context, group, { kind: place })).offset;
+  if (typeof start === 'number') return start;
+  return (await queryLeaderOffset(context, group, { kind: start })).offset;
 }
 
-export async function askOffset(
+export async function queryLeaderOffset(
   context: HttpContext,
   group: GroupKey,
-  question: OffsetQuestion,
+  query: OffsetQuestion,
 ): Promise<OffsetAnswer> {
   const deadlineMs = context.clock.monotonicMs() + LEADER_MS_MAX;
-  const answer = await untilLed<OffsetAnswer>(context, deadlineMs, (done) => {
-    context.leader(group).offsetFor(question, -1, done);
+  const result = await untilLed<OffsetAnswer>(context, deadlineMs, (done) => {
+    context.leader(group).offsetFor(query, -1, done);
   });
-  if (answer.error !== null) throw partitionProblem(answer.error, null);
-  return answer;
+  if (result.error !== null) throw partitionProblem(result.error, null);
+  return result;
 }
 
 /**
@@ -81,7 +81,7 @@ export type Wait = {
  * Calls `wake` once, asynchronously, when the high watermark passes `offset` or the wait times out.
  * Returns a function that cancels the wait.
  */
-export function onNews({ partition, clock, offset, deadlineMs }: Wait, wake: () => void) {
+export function onNewRecords({ partition, clock, offset, deadlineMs }: Wait, wake: () => void) {
   let isOver = false;
   const end = (): void => {
     isOver = true;
@@ -93,7 +93,7 @@ export function onNews({ partition, clock, offset, deadlineMs }: Wait, wake: () 
     end();
     wake();
   };
-  const leftMs = Math.min(deadlineMs - clock.monotonicMs(), LOOK_MS_MAX);
+  const leftMs = Math.min(deadlineMs - clock.monotonicMs(), POLL_MS_MAX);
   const timer = setTimeout(pass, Math.max(0, leftMs));
   // Deferred, so that `wake` runs neither inside the commit path nor before this function returns.
   const cancel = partition.onAdvance(offset, () => setImmediate(pass));
@@ -101,7 +101,7 @@ export function onNews({ partition, clock, offset, deadlineMs }: Wait, wake: () 
 }
 
 /** Waits until the high watermark passes `offset`, the wait times out or the client disconnects. */
-export function newsOf(
+export function waitForRecords(
   context: HttpContext,
   group: GroupKey,
   offset: Offset,
@@ -115,7 +115,10 @@ export function newsOf(
       resolve();
     };
     const { clock } = context;
-    const cancel = onNews({ partition: context.leader(group), clock, offset, deadlineMs }, end);
+    const cancel = onNewRecords(
+      { partition: context.leader(group), clock, offset, deadlineMs },
+      end,
+    );
     gone.addEventListener('abort', end, { once: true });
   });
 }

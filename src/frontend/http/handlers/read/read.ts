@@ -5,14 +5,20 @@
 import type { Offset } from '../../../../base/units.js';
 import type { GroupKey } from '../../../../base/group.js';
 import type { HttpContext } from '../context.js';
-import { fetchFrom, LEADER_MS_MAX, newsOf, type Place, placeOf } from './leader-reads.js';
+import {
+  fetchFrom,
+  LEADER_MS_MAX,
+  waitForRecords,
+  type StartOffset,
+  resolveOffset,
+} from './leader-reads.js';
 import { type RecordPage, recordPages, UnreadableBatch } from '../../../../service/record-pages.js';
 import { Problem } from '../problem.js';
 
 export const READ_RECORDS_DEFAULT = 500;
 
 export type ReadQuery = {
-  readonly offset: Place;
+  readonly offset: StartOffset;
   /** Maximum number of records. */
   readonly max: number;
   readonly waitMs: number;
@@ -49,7 +55,7 @@ export async function* readPages(
 ): AsyncGenerator<ReadResult, void> {
   const { clock } = context;
   const deadlineMs = clock.monotonicMs() + waitMs;
-  let from = await placeOf(context, group, offset);
+  let from = await resolveOffset(context, group, offset);
   for (;;) {
     const outcome = await fetchFrom(context, group, from, leaderMs);
     const { highWatermark, logStartOffset } = outcome;
@@ -67,7 +73,7 @@ export async function* readPages(
     if (hasYielded) return;
     // Skip batches that contain no records for the client.
     if (from > fetchedFrom) continue;
-    await newsOf(context, group, Math.max(highWatermark, from), deadlineMs, gone);
+    await waitForRecords(context, group, Math.max(highWatermark, from), deadlineMs, gone);
   }
 }
 

@@ -8,7 +8,13 @@ import type { Offset } from '../../../../base/units.js';
 import type { Extent, FetchData, FetchOutcome } from '../../../../partition/access.js';
 import { BATCH_HEADER_BYTES, nextOffsetOf, readBatchHeader } from '../../../../records/batch.js';
 import type { HttpContext } from '../context.js';
-import { fetchFrom, LEADER_MS_MAX, newsOf, type Place, placeOf } from './leader-reads.js';
+import {
+  fetchFrom,
+  LEADER_MS_MAX,
+  waitForRecords,
+  type StartOffset,
+  resolveOffset,
+} from './leader-reads.js';
 import { untilLed } from '../../../../service/leader-retry.js';
 import { outOfRange, partitionProblem } from '../problem.js';
 
@@ -18,7 +24,7 @@ export type { Extent, FetchOutcome };
 export type BatchRange = Extract<FetchData, { kind: 'range' }>['range'];
 
 export type StreamQuery = {
-  readonly offset: Place;
+  readonly offset: StartOffset;
   /** Includes the batches that end at or before this offset; null means the high watermark. */
   readonly end: Offset | null;
   /** Whether to continue with new records until the client disconnects. */
@@ -31,7 +37,7 @@ export async function extentOf(
   group: GroupKey,
   { offset, end }: StreamQuery,
 ): Promise<Extent> {
-  const from = await placeOf(context, group, offset);
+  const from = await resolveOffset(context, group, offset);
   const deadlineMs = context.clock.monotonicMs() + LEADER_MS_MAX;
   const extent = await untilLed<Extent>(context, deadlineMs, (done) => {
     context.leader(group).extent({ offset: from, endOffset: end }, done);
@@ -55,7 +61,7 @@ export async function* streamPieces(
     const outcome = await fetchFrom(context, group, offset);
     const { data, highWatermark } = outcome;
     if (data === null || data.kind !== 'bytes') {
-      await newsOf(context, group, Math.max(highWatermark, offset), Infinity, gone);
+      await waitForRecords(context, group, Math.max(highWatermark, offset), Infinity, gone);
       continue;
     }
     const piece = batchesBelow(data.bytes, isFollowing ? Infinity : nextOffset);

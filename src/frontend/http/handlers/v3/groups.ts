@@ -5,17 +5,17 @@
 import { LEADER_NONE, type NodeId } from '../../../../base/units.js';
 import type { DescribedGroup } from '../../../../groups/group-types.js';
 import { coordinatorOf } from '../../../../coordinator/coordinator-of.js';
-import { decodeAssignment, readable } from '../../../../protocol/kafka/consumer-protocol.js';
-import { askCoordinator, noCoordinator } from '../consumer/ask-coordinator.js';
+import { decodeAssignment, decodeOrNull } from '../../../../protocol/kafka/consumer-protocol.js';
+import { callCoordinator, noCoordinator } from '../consumer/ask-coordinator.js';
 import { committedOffsets } from '../consumer/group-offsets.js';
 import { ownedKey } from '../consumer/owned.js';
 import type { HttpContext } from '../context.js';
 import { Problem } from '../problem.js';
-import { askOffset } from '../read/leader-reads.js';
+import { queryLeaderOffset } from '../read/leader-reads.js';
 import { related, resource } from './resources.js';
 
 /** Concurrent calls to other nodes per request. */
-const AT_ONCE = 32;
+const CONCURRENT_CALLS = 32;
 
 export type Group = Awaited<ReturnType<typeof describeGroupV3>>;
 
@@ -23,7 +23,7 @@ export async function listGroupsV3(context: HttpContext, clusterId: string) {
   const listed = await context.listGroups();
   if (listed === null) throw new Problem(503, 'NO_COORDINATOR', 'a coordinator is unavailable');
   const ids = listed.map(({ groupId }) => groupId).sort();
-  const groups = await inTurns(ids, (groupId) => describe(context, groupId));
+  const groups = await mapInChunks(ids, (groupId) => describe(context, groupId));
   return groups
     .filter(({ groupState }) => groupState !== 'Dead')
     .map((group) => groupResource(context, clusterId, group));
@@ -40,17 +40,17 @@ export async function lagsOf(context: HttpContext, clusterId: string, groupId: s
   const readers = new Map<string, DescribedGroup['members'][number]>();
   for (const member of members) {
     // Groups of another protocol type use a different assignment format.
-    const assignment = readable(() => decodeAssignment(member.memberAssignment)) ?? [];
+    const assignment = decodeOrNull(() => decodeAssignment(member.memberAssignment)) ?? [];
     for (const [topic, partitions] of assignment) {
       for (const partition of partitions) readers.set(ownedKey({ topic, partition }), member);
     }
   }
   const committed = [...(await committedOffsets(context, groupId, null)).values()];
-  const lags = await inTurns(committed, async ({ topic, partition, offset }) => {
+  const lags = await mapInChunks(committed, async ({ topic, partition, offset }) => {
     const image = context.image().topics.get(topic);
     if (image?.partitions[partition] === undefined) return null;
     const group = { topicId: image.topicId, partition };
-    const { offset: end } = await askOffset(context, group, { kind: 'latest' });
+    const { offset: end } = await queryLeaderOffset(context, group, { kind: 'latest' });
     const reader = readers.get(ownedKey({ topic, partition }));
     const path = ['consumer-groups', groupId, 'lags', `${topic}-${partition}`];
     return {
@@ -101,15 +101,15 @@ async function existing(context: HttpContext, groupId: string): Promise<Describe
 }
 
 async function describe(context: HttpContext, groupId: string): Promise<DescribedGroup> {
-  const group = await askCoordinator(context, 'describe', { groupId });
+  const group = await callCoordinator(context, 'describe', { groupId });
   if (group === null) throw noCoordinator(groupId);
   return group;
 }
 
-async function inTurns<T, R>(items: readonly T[], ask: (item: T) => Promise<R>): Promise<R[]> {
-  const answers: R[] = [];
-  for (let at = 0; at < items.length; at += AT_ONCE) {
-    answers.push(...(await Promise.all(items.slice(at, at + AT_ONCE).map(ask))));
+async function mapInChunks<T, R>(items: readonly T[], call: (item: T) => Promise<R>): Promise<R[]> {
+  const results: R[] = [];
+  for (let at = 0; at < items.length; at += CONCURRENT_CALLS) {
+    results.push(...(await Promise.all(items.slice(at, at + CONCURRENT_CALLS).map(call))));
   }
-  return answers;
+  return results;
 }

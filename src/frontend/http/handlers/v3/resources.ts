@@ -17,7 +17,7 @@ export type Resource<K extends string> = {
 export type Path = readonly (string | number)[];
 
 /** Throws Problem: 404 for another cluster's id, 503 before this one's is known. */
-export function mustBeHere(context: HttpContext, clusterId: string): string {
+export function mustMatchCluster(context: HttpContext, clusterId: string): string {
   const known = context.image().clusterId;
   if (known === null) throw new Problem(503, 'STARTING', 'the cluster has no id yet');
   if (known === clusterId) return known;

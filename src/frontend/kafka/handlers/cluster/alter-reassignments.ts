@@ -8,7 +8,7 @@ import type {
   alterReassignmentsApi,
 } from '../../../../protocol/kafka/messages/alter-reassignments.js';
 import { clientWaitMs } from '../client-wait.js';
-import { answerControl } from '../control-call.js';
+import { onControlResult } from '../control-call.js';
 import { kafkaCode } from '../error-code.js';
 import type { Handler } from '../../handler.js';
 import type { ShardService } from '../../../../service/service.js';
@@ -17,7 +17,7 @@ type Topics = AlterReassignmentsRequest['topics'];
 type Partition = Topics[number]['partitions'][number];
 
 const DONE = { errorCode: kafkaCode('NONE'), errorMessage: null };
-const OTHER_NUMBER = {
+const REPLICATION_FACTOR_CHANGED = {
   errorCode: kafkaCode('INVALID_REPLICATION_FACTOR'),
   errorMessage: 'the request does not allow changing the replication factor',
 };
@@ -31,7 +31,7 @@ export const alterReassignments: Handler<typeof alterReassignmentsApi> = (
   const { allowReplicationFactorChange, topics } = request;
   const refused = allowReplicationFactorChange ? new Set<Partition>() : resized(context, topics);
   const timeoutMs = clientWaitMs(request.timeoutMs);
-  answerControl(
+  onControlResult(
     context.control({ kind: 'movePartitions', topics: movesOf(topics, refused) }, timeoutMs),
     (results) => {
       const responses = byTopic(topics, refused, results);
@@ -73,7 +73,7 @@ function byTopic(
     name,
     partitions: partitions.map((partition) => {
       const { partitionIndex } = partition;
-      if (refused.has(partition)) return { partitionIndex, ...OTHER_NUMBER };
+      if (refused.has(partition)) return { partitionIndex, ...REPLICATION_FACTOR_CHANGED };
       const { error = null, message = null } = results[at++] ?? {};
       return { partitionIndex, errorCode: kafkaCode(error ?? 'NONE'), errorMessage: message };
     }),

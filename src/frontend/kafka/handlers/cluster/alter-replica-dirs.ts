@@ -18,13 +18,13 @@ export const alterReplicaDirs: Handler<typeof alterReplicaDirsApi> = (
   _info,
   respond,
 ) => {
-  const answer = (codeIn: (path: string) => ErrorName): void =>
+  const reply = (codeIn: (path: string) => ErrorName): void =>
     respond({ results: resultsOf(context, dirs, codeIn) });
   context.logDir().then(
-    (own) => answer((path) => (resolve(path) === own.path ? 'NONE' : 'LOG_DIR_NOT_FOUND')),
+    (own) => reply((path) => (resolve(path) === own.path ? 'NONE' : 'LOG_DIR_NOT_FOUND')),
     (error: unknown) => {
       if (!(error instanceof LograftError)) throw error;
-      answer(() => 'KAFKA_STORAGE_ERROR');
+      reply(() => 'KAFKA_STORAGE_ERROR');
     },
   );
 };

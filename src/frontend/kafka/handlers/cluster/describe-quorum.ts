@@ -9,13 +9,13 @@ import type {
   DescribeQuorumResponse,
   describeQuorumApi,
 } from '../../../../protocol/kafka/messages/describe-quorum.js';
-import { answerControl } from '../control-call.js';
+import { onControlResult } from '../control-call.js';
 import { kafkaCode } from '../error-code.js';
 import { distinctPartitions } from '../../../../service/gather.js';
 import type { Handler } from '../../handler.js';
 
 /** Includes retries after a controller election. */
-const ANSWER_WAIT_MS = 10_000;
+const TIMEOUT_MS = 10_000;
 /** The listener name reported for the peer port. */
 const LISTENER = 'PEER';
 
@@ -28,14 +28,14 @@ export const describeQuorum: Handler<typeof describeQuorumApi> = (
   _info,
   respond,
 ) => {
-  const asked = distinctPartitions(
+  const requested = distinctPartitions(
     request.topics.map(({ topicName, partitions }) => [
       topicName,
       partitions.map(({ partitionIndex }) => partitionIndex),
     ]),
   );
-  const answer = (known: Partition | null, nodes: DescribeQuorumResponse['nodes'] = []): void => {
-    const topics = asked.map(({ name, partitions }) => ({
+  const reply = (known: Partition | null, nodes: DescribeQuorumResponse['nodes'] = []): void => {
+    const topics = requested.map(({ name, partitions }) => ({
       topicName: name,
       partitions: partitions.map((index) =>
         known !== null && isMetadata(name, index) ? known : unknown(index),
@@ -43,13 +43,13 @@ export const describeQuorum: Handler<typeof describeQuorumApi> = (
     }));
     respond({ errorCode: kafkaCode('NONE'), errorMessage: null, topics, nodes });
   };
-  const isMetadataAsked = asked.some(({ name, partitions }) =>
+  const includesMetadata = requested.some(({ name, partitions }) =>
     partitions.some((index) => isMetadata(name, index)),
   );
-  if (!isMetadataAsked) return answer(null);
-  answerControl(
-    context.control({ kind: 'describeQuorum' }, ANSWER_WAIT_MS),
-    (facts) => answer(describe(facts), nodesOf(context.image(), facts)),
+  if (!includesMetadata) return reply(null);
+  onControlResult(
+    context.control({ kind: 'describeQuorum' }, TIMEOUT_MS),
+    (status) => reply(describe(status), nodesOf(context.image(), status)),
     (errorCode, errorMessage) => respond({ errorCode, errorMessage, topics: [] }),
   );
 };
@@ -71,12 +71,12 @@ function unknown(partitionIndex: number): Partition {
   };
 }
 
-function describe({ voters, observers, ...facts }: QuorumFacts): Partition {
+function describe({ voters, observers, ...status }: QuorumFacts): Partition {
   return {
     partitionIndex: METADATA_GROUP.partition,
     errorCode: kafkaCode('NONE'),
     errorMessage: null,
-    ...facts,
+    ...status,
     currentVoters: replicasOf(voters),
     observers: replicasOf(observers),
   };

@@ -24,7 +24,7 @@ type Result = Results[number]['partitionResult'][number];
 const PREFERRED = 0;
 const UNCLEAN = 1;
 /** The initial poll interval for the new leader. It doubles after each poll. */
-const LOOK_MS = 20;
+const POLL_MS = 20;
 
 export const electLeaders: Handler<typeof electLeadersApi> = (
   context,
@@ -32,9 +32,9 @@ export const electLeaders: Handler<typeof electLeadersApi> = (
   _info,
   respond,
 ) => {
-  const answer = (name: ErrorName, results: Results): void =>
+  const reply = (name: ErrorName, results: Results): void =>
     respond({ errorCode: kafkaCode(name), replicaElectionResults: results });
-  if (electionType !== PREFERRED && electionType !== UNCLEAN) return answer('INVALID_REQUEST', []);
+  if (electionType !== PREFERRED && electionType !== UNCLEAN) return reply('INVALID_REQUEST', []);
   const waitMs = clientWaitMs(timeoutMs);
   const deadlineMs = context.clock.monotonicMs() + waitMs;
   gatherPartitions<number, Result>(
@@ -44,22 +44,23 @@ export const electLeaders: Handler<typeof electLeadersApi> = (
         done({ partitionId: partition, errorCode, errorMessage });
       const topic = context.image().topics.get(name);
       if (topic?.partitions[partition] === undefined) settle(codeOf(unknownPartition(context)));
-      else if (electionType === UNCLEAN) settle(kafkaCode(uncleanly(context, topic, partition)));
+      else if (electionType === UNCLEAN)
+        settle(kafkaCode(uncleanElectionError(context, topic, partition)));
       else electPreferred(context, topic, partition, deadlineMs, settle);
     },
     (topics) => {
       const results = topics.map(({ name, partitions }) => {
         return { topic: name, partitionResult: partitions };
       });
-      answer('NONE', topicPartitions === null ? newsOf(results) : results);
+      reply('NONE', topicPartitions === null ? omitUnneeded(results) : results);
     },
   );
 };
 
-function topicsOf(context: ShardService, asked: ElectLeadersRequest['topicPartitions']) {
-  if (asked !== null) {
+function topicsOf(context: ShardService, requested: ElectLeadersRequest['topicPartitions']) {
+  if (requested !== null) {
     // A repeated partition gets one election.
-    return distinctPartitions(asked.map(({ topic, partitions }) => [topic, partitions]));
+    return distinctPartitions(requested.map(({ topic, partitions }) => [topic, partitions]));
   }
   return [...context.image().topics.values()].map(({ name, partitions }) => ({
     name,
@@ -68,16 +69,21 @@ function topicsOf(context: ShardService, asked: ElectLeadersRequest['topicPartit
 }
 
 /** A request for all partitions omits those that needed no election. */
-function newsOf(results: Results): Results {
-  const isNews = ({ errorCode }: Result): boolean => errorCode !== kafkaCode('ELECTION_NOT_NEEDED');
+function omitUnneeded(results: Results): Results {
+  const wasNeeded = ({ errorCode }: Result): boolean =>
+    errorCode !== kafkaCode('ELECTION_NOT_NEEDED');
   return results
     .map(({ topic, partitionResult }) => {
-      return { topic, partitionResult: partitionResult.filter(isNews) };
+      return { topic, partitionResult: partitionResult.filter(wasNeeded) };
     })
     .filter(({ partitionResult }) => partitionResult.length > 0);
 }
 
-function uncleanly(context: ShardService, topic: TopicImage, partition: number): ErrorName {
+function uncleanElectionError(
+  context: ShardService,
+  topic: TopicImage,
+  partition: number,
+): ErrorName {
   const isLed = leaderOf(context, topic, partition) !== LEADER_NONE;
   return isLed ? 'ELECTION_NOT_NEEDED' : 'ELIGIBLE_LEADERS_NOT_AVAILABLE';
 }
@@ -93,14 +99,14 @@ function electPreferred(
   const preferred = topic.partitions[partition]?.replicas[0]?.nodeId ?? LEADER_NONE;
   const isElected = (): boolean => leaderOf(context, topic, partition) === preferred;
   if (isElected()) return settle(kafkaCode('ELECTION_NOT_NEEDED'));
-  const look = (pauseMs: number): void => {
+  const poll = (pauseMs: number): void => {
     const leftMs = deadlineMs - context.clock.monotonicMs();
     if (isElected()) settle(kafkaCode('NONE'));
     else if (leftMs <= 0) settle(kafkaCode('REQUEST_TIMED_OUT'));
-    else context.clock.after(Math.min(pauseMs, leftMs), () => look(pauseMs * 2));
+    else context.clock.after(Math.min(pauseMs, leftMs), () => poll(pauseMs * 2));
   };
   context.handOver({ topicId: topic.topicId, partition }, preferred, (isGiving) => {
-    if (isGiving) return look(LOOK_MS);
+    if (isGiving) return poll(POLL_MS);
     const why = `broker ${preferred} is offline or lagging, or the partition has no leader`;
     settle(kafkaCode('PREFERRED_LEADER_NOT_AVAILABLE'), why);
   });

@@ -17,13 +17,13 @@ export const listReassignments: Handler<typeof listReassignmentsApi> = (
   respond,
 ) => {
   const { topics } = context.image();
-  const asked =
+  const requested =
     request.topics === null
       ? [...topics.values()].map((topic) => ({ topic, indexes: null }))
       : request.topics.map(({ name, partitionIndexes }) => {
           return { topic: topics.get(name), indexes: new Set(partitionIndexes) };
         });
-  const moving = asked.flatMap(({ topic, indexes }) => {
+  const moving = requested.flatMap(({ topic, indexes }) => {
     return topic === undefined ? [] : movingOf(topic, indexes);
   });
   respond({ errorCode: kafkaCode('NONE'), errorMessage: null, topics: moving });
@@ -39,12 +39,12 @@ function movingOf(topic: TopicImage, indexes: ReadonlySet<number> | null): Topic
 }
 
 function describe(image: PartitionImage): TopicResponse['partitions'][number] {
-  const wished = image.replicas.map(({ nodeId }) => nodeId);
+  const target = image.replicas.map(({ nodeId }) => nodeId);
   const voting = votersOf(image).map(({ nodeId }) => nodeId);
   return {
     partitionIndex: image.partition,
     replicas: holdersOf(image).map(({ nodeId }) => nodeId),
-    addingReplicas: wished.filter((id) => !voting.includes(id)),
-    removingReplicas: voting.filter((id) => !wished.includes(id)),
+    addingReplicas: target.filter((id) => !voting.includes(id)),
+    removingReplicas: voting.filter((id) => !target.includes(id)),
   };
 }

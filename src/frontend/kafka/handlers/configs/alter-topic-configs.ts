@@ -4,7 +4,7 @@
  * a no-op, because kafka-reassign-partitions.sh does that to clear throttles.
  */
 import type { ConfigChange } from '../../../../control/operations.js';
-import { answerControl } from '../control-call.js';
+import { onControlResult } from '../control-call.js';
 import { kafkaCode } from '../error-code.js';
 import { RESOURCE_BROKER, RESOURCE_TOPIC } from './config-codes.js';
 import type { ShardService } from '../../../../service/service.js';
@@ -48,7 +48,7 @@ export function alterTopicConfigs(
   }
   if (accepted.length === 0) return respond({ responses: settled });
   const topics = accepted.map(({ resourceName, changes }) => ({ name: resourceName, changes }));
-  answerControl(
+  onControlResult(
     context.control({ kind: 'alterConfigs', topics, isValidateOnly }, ALTER_MS_MAX),
     (outcomes) => {
       const results = outcomes.map(({ error, message }, i) =>

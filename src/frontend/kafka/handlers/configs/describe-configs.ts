@@ -5,7 +5,7 @@ import type {
   DescribeConfigsResponse,
   describeConfigsApi,
 } from '../../../../protocol/kafka/messages/describe-configs.js';
-import { CONFIG_SOURCES, CONFIG_TYPES , RESOURCE_BROKER, RESOURCE_TOPIC } from './config-codes.js';
+import { CONFIG_SOURCES, CONFIG_TYPES, RESOURCE_BROKER, RESOURCE_TOPIC } from './config-codes.js';
 import { kafkaCode } from '../error-code.js';
 import { unknownTopic } from '../known-partitions.js';
 import type { Handler } from '../../handler.js';

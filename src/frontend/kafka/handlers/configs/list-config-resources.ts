@@ -28,12 +28,12 @@ export const listConfigResources: Handler<typeof listConfigResourcesApi> = (
   { apiVersion },
   respond,
 ) => {
-  const asked = apiVersion === 0 ? [RESOURCE_CLIENT_METRICS] : resourceTypes;
-  if (asked.some((type) => !KNOWN_TYPES.includes(type))) {
+  const requested = apiVersion === 0 ? [RESOURCE_CLIENT_METRICS] : resourceTypes;
+  if (requested.some((type) => !KNOWN_TYPES.includes(type))) {
     respond({ errorCode: kafkaCode('UNSUPPORTED_VERSION'), configResources: [] });
     return;
   }
-  const types = asked.length === 0 ? KNOWN_TYPES : [...new Set(asked)];
+  const types = requested.length === 0 ? KNOWN_TYPES : [...new Set(requested)];
   const configResources = types.flatMap((resourceType): Resource[] =>
     namesOf(context, resourceType).map((resourceName) => ({ resourceName, resourceType })),
   );

@@ -15,10 +15,10 @@ import type { ShardService } from '../../../../service/service.js';
  * Kafka trims the leader's log first and applies the timeout only to followers, so 0 works with one
  * replica. Here every trim is committed through Raft, and needs time for one round.
  */
-const DECISION_MS_MIN = 1_000;
+const TIMEOUT_MS_MIN = 1_000;
 
-type Asked = DeleteRecordsRequest['topics'][number]['partitions'][number];
-type Answered = DeleteRecordsResponse['topics'][number]['partitions'][number];
+type PartitionRequest = DeleteRecordsRequest['topics'][number]['partitions'][number];
+type PartitionResponse = DeleteRecordsResponse['topics'][number]['partitions'][number];
 
 export const deleteRecords: Handler<typeof deleteRecordsApi> = (
   context,
@@ -26,10 +26,10 @@ export const deleteRecords: Handler<typeof deleteRecordsApi> = (
   _info,
   respond,
 ) => {
-  const timeoutMs = Math.max(clientWaitMs(request.timeoutMs), DECISION_MS_MIN);
-  gatherPartitions<Asked, Answered>(
+  const timeoutMs = Math.max(clientWaitMs(request.timeoutMs), TIMEOUT_MS_MIN);
+  gatherPartitions<PartitionRequest, PartitionResponse>(
     request.topics,
-    (name, asked, done) => deleteOne(context, name, asked, timeoutMs, done),
+    (name, requested, done) => deleteOne(context, name, requested, timeoutMs, done),
     (topics) => respond({ topics }),
   );
 };
@@ -37,9 +37,9 @@ export const deleteRecords: Handler<typeof deleteRecordsApi> = (
 function deleteOne(
   context: ShardService,
   name: string,
-  { partitionIndex, offset }: Asked,
+  { partitionIndex, offset }: PartitionRequest,
   timeoutMs: number,
-  done: (answer: Answered) => void,
+  done: (response: PartitionResponse) => void,
 ): void {
   const topic = context.image().topics.get(name);
   const refuse = (errorCode: number): void => done({ partitionIndex, lowWatermark: -1, errorCode });

@@ -12,7 +12,7 @@ import { unknownPartition } from '../known-partitions.js';
 import type { Handler } from '../../handler.js';
 import type { ShardService } from '../../../../service/service.js';
 
-type Answered = DescribeProducersResponse['topics'][number]['partitions'][number];
+type PartitionResponse = DescribeProducersResponse['topics'][number]['partitions'][number];
 
 /** The coordinator epoch of a producer that has never completed a transaction. */
 const NO_TRANSACTION = -1;
@@ -23,7 +23,7 @@ export const describeProducers: Handler<typeof describeProducersApi> = (
   _info,
   respond,
 ) => {
-  gatherPartitions<number, Answered>(
+  gatherPartitions<number, PartitionResponse>(
     distinctPartitions(request.topics.map((topic) => [topic.name, topic.partitionIndexes])),
     (name, partitionIndex, done) => describeOne(context, name, partitionIndex, done),
     (topics) => respond({ topics }),
@@ -34,7 +34,7 @@ function describeOne(
   context: ShardService,
   name: string,
   partitionIndex: number,
-  done: (answer: Answered) => void,
+  done: (response: PartitionResponse) => void,
 ): void {
   const topic = context.image().topics.get(name);
   if (topic?.partitions[partitionIndex] === undefined) {

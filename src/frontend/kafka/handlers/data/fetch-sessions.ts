@@ -9,16 +9,16 @@ import { FETCH_SESSION_PARTITIONS_MAX, FETCH_SESSIONS_MAX } from '../../../../ba
 import type { MonotonicMs, Offset } from '../../../../base/units.js';
 import type { FetchRequest, FetchResponse } from '../../../../protocol/kafka/messages/fetch.js';
 
-export type AskedPartition = FetchRequest['topics'][number]['partitions'][number];
+export type FetchPartition = FetchRequest['topics'][number]['partitions'][number];
 type TopicResponse = FetchResponse['responses'][number];
 type PartitionResponse = TopicResponse['partitions'][number];
 
 /** Identified by name up to version 12, and by id in later versions. */
-export type AskedTopic = { readonly topic: string; readonly topicId: string };
+export type FetchTopic = { readonly topic: string; readonly topicId: string };
 
 /** A partition to fetch, from the request or from its session. */
-export type FetchWish = AskedTopic & {
-  partition: AskedPartition;
+export type FetchTarget = FetchTopic & {
+  partition: FetchPartition;
   /** The values last sent to the client. -1 forces the partition into the next response. */
   highWatermark: Offset;
   logStartOffset: Offset;
@@ -30,18 +30,18 @@ type Session = {
   readonly isByTopicId: boolean;
   /** The session epoch expected in the next request. */
   epoch: number;
-  readonly wishes: Map<string, FetchWish>;
+  readonly targets: Map<string, FetchTarget>;
   usedMs: MonotonicMs;
 };
 
 /** The partitions that one request fetches, and how to build its response. */
 export type FetchPlan = {
-  readonly wishes: readonly FetchWish[];
+  readonly targets: readonly FetchTarget[];
   /** Takes one result per partition, in the plan's order. */
-  respond(answers: readonly PartitionResponse[]): Pick<FetchResponse, 'sessionId' | 'responses'>;
+  respond(results: readonly PartitionResponse[]): Pick<FetchResponse, 'sessionId' | 'responses'>;
 };
 
-export type SessionFault =
+export type SessionError =
   | 'FETCH_SESSION_ID_NOT_FOUND'
   | 'INVALID_FETCH_SESSION_EPOCH'
   | 'FETCH_SESSION_TOPIC_ID_ERROR';
@@ -67,68 +67,70 @@ export class FetchSessions {
   }
 
   /** Applies a request to its session, and returns the fetch plan or a session error. */
-  plan(request: FetchRequest, isByTopicId: boolean): FetchPlan | SessionFault {
+  plan(request: FetchRequest, isByTopicId: boolean): FetchPlan | SessionError {
     const { sessionId, sessionEpoch } = request;
     if (sessionEpoch === EPOCH_FINAL || sessionEpoch === EPOCH_INITIAL) {
       this.#drop(sessionId);
-      const wishes = wishesOf(request);
+      const targets = targetsOf(request);
       const isWanted = sessionEpoch === EPOCH_INITIAL;
-      return isWanted ? this.#begin(wishes, isByTopicId) : wholePlan(0, wishes);
+      return isWanted ? this.#create(targets, isByTopicId) : fullPlan(0, targets);
     }
     const session = this.#sessions.get(sessionId);
     if (session === undefined) return 'FETCH_SESSION_ID_NOT_FOUND';
     if (session.epoch !== sessionEpoch) return 'INVALID_FETCH_SESSION_EPOCH';
     if (session.isByTopicId !== isByTopicId) return 'FETCH_SESSION_TOPIC_ID_ERROR';
-    return this.#goOn(session, request);
+    return this.#update(session, request);
   }
 
-  #begin(wishes: readonly FetchWish[], isByTopicId: boolean): FetchPlan {
-    if (wishes.length === 0 || !this.#makeRoom(wishes.length)) return wholePlan(0, wishes);
+  #create(targets: readonly FetchTarget[], isByTopicId: boolean): FetchPlan {
+    if (targets.length === 0 || !this.#evictFor(targets.length)) return fullPlan(0, targets);
     const session: Session = {
       id: this.#newId(),
       isByTopicId,
       epoch: 1,
-      wishes: new Map(wishes.map((wish) => [keyOf(wish, wish.partition.partition), wish])),
+      targets: new Map(
+        targets.map((target) => [keyOf(target, target.partition.partition), target]),
+      ),
       usedMs: this.#clock.monotonicMs(),
     };
     this.#sessions.set(session.id, session);
-    this.#partitions += session.wishes.size;
-    return wholePlan(session.id, wishes);
+    this.#partitions += session.targets.size;
+    return fullPlan(session.id, targets);
   }
 
-  #goOn(session: Session, request: FetchRequest): FetchPlan {
+  #update(session: Session, request: FetchRequest): FetchPlan {
     session.epoch = session.epoch === INT32_MAX ? 1 : session.epoch + 1;
     session.usedMs = this.#clock.monotonicMs();
     this.#sessions.delete(session.id);
     this.#sessions.set(session.id, session);
-    const before = session.wishes.size;
-    for (const wish of wishesOf(request)) {
-      const key = keyOf(wish, wish.partition.partition);
-      const known = session.wishes.get(key);
-      if (known === undefined) session.wishes.set(key, wish);
-      else known.partition = wish.partition;
+    const before = session.targets.size;
+    for (const target of targetsOf(request)) {
+      const key = keyOf(target, target.partition.partition);
+      const known = session.targets.get(key);
+      if (known === undefined) session.targets.set(key, target);
+      else known.partition = target.partition;
     }
     for (const topic of request.forgottenTopicsData) {
-      for (const partition of topic.partitions) session.wishes.delete(keyOf(topic, partition));
+      for (const partition of topic.partitions) session.targets.delete(keyOf(topic, partition));
     }
-    this.#partitions += session.wishes.size - before;
-    const isTooMuch = this.#partitions > FETCH_SESSION_PARTITIONS_MAX;
-    const wishes = [...session.wishes.values()];
+    this.#partitions += session.targets.size - before;
+    const isTooLarge = this.#partitions > FETCH_SESSION_PARTITIONS_MAX;
+    const targets = [...session.targets.values()];
     // An empty or oversized session is closed with a full response.
-    if (wishes.length > 0 && !isTooMuch) return newsPlan(session, wishes);
+    if (targets.length > 0 && !isTooLarge) return incrementalPlan(session, targets);
     this.#drop(session.id);
-    return wholePlan(0, wishes);
+    return fullPlan(0, targets);
   }
 
   #drop(id: number): void {
     const session = this.#sessions.get(id);
     if (session === undefined) return;
     this.#sessions.delete(id);
-    this.#partitions -= session.wishes.size;
+    this.#partitions -= session.targets.size;
   }
 
   /** Evicts idle sessions. Returns false if the new session still does not fit. */
-  #makeRoom(partitions: number): boolean {
+  #evictFor(partitions: number): boolean {
     const isFull = (): boolean =>
       this.#sessions.size >= FETCH_SESSIONS_MAX ||
       this.#partitions + partitions > FETCH_SESSION_PARTITIONS_MAX;
@@ -149,15 +151,15 @@ export class FetchSessions {
 }
 
 /** Within a request and its session all topics have names, or all have ids. */
-function nameOf({ topic, topicId }: AskedTopic): string {
+function nameOf({ topic, topicId }: FetchTopic): string {
   return topic === '' ? topicId : topic;
 }
 
-function keyOf(topic: AskedTopic, partition: number): string {
+function keyOf(topic: FetchTopic, partition: number): string {
   return `${nameOf(topic)}/${partition}`;
 }
 
-function wishesOf({ topics }: FetchRequest): FetchWish[] {
+function targetsOf({ topics }: FetchRequest): FetchTarget[] {
   return topics.flatMap(({ topic, topicId, partitions }) =>
     partitions.map((partition) => {
       return { topic, topicId, partition, highWatermark: -1, logStartOffset: -1 };
@@ -166,13 +168,13 @@ function wishesOf({ topics }: FetchRequest): FetchWish[] {
 }
 
 /** A full fetch, whose response includes every partition. */
-function wholePlan(sessionId: number, wishes: readonly FetchWish[]): FetchPlan {
+function fullPlan(sessionId: number, targets: readonly FetchTarget[]): FetchPlan {
   return {
-    wishes,
-    respond: (answers) => {
+    targets,
+    respond: (results) => {
       const responses = new Responses();
-      for (const [i, wish] of wishes.entries()) {
-        responses.add(wish, answers[i] as PartitionResponse);
+      for (const [i, target] of targets.entries()) {
+        responses.add(target, results[i] as PartitionResponse);
       }
       return { sessionId, responses: responses.topics };
     },
@@ -180,29 +182,32 @@ function wholePlan(sessionId: number, wishes: readonly FetchWish[]): FetchPlan {
 }
 
 /** Omits unchanged partitions. Those that returned records move to the end, for fairness. */
-function newsPlan({ id, wishes: all }: Session, wishes: readonly FetchWish[]): FetchPlan {
+function incrementalPlan(
+  { id, targets: all }: Session,
+  targets: readonly FetchTarget[],
+): FetchPlan {
   return {
-    wishes,
-    respond: (answers) => {
+    targets,
+    respond: (results) => {
       const responses = new Responses();
-      for (const [i, wish] of wishes.entries()) {
-        const answer = answers[i] as PartitionResponse;
-        if (!isNews(wish, answer)) continue;
-        responses.add(wish, answer);
-        const key = keyOf(wish, wish.partition.partition);
-        if (hasRecords(answer) && all.delete(key)) all.set(key, wish);
+      for (const [i, target] of targets.entries()) {
+        const result = results[i] as PartitionResponse;
+        if (!hasChanged(target, result)) continue;
+        responses.add(target, result);
+        const key = keyOf(target, target.partition.partition);
+        if (hasRecords(result) && all.delete(key)) all.set(key, target);
       }
       return { sessionId: id, responses: responses.topics };
     },
   };
 }
 
-function isNews(wish: FetchWish, answer: PartitionResponse): boolean {
+function hasChanged(target: FetchTarget, result: PartitionResponse): boolean {
   return (
-    answer.errorCode !== 0 ||
-    hasRecords(answer) ||
-    answer.highWatermark !== wish.highWatermark ||
-    answer.logStartOffset !== wish.logStartOffset
+    result.errorCode !== 0 ||
+    hasRecords(result) ||
+    result.highWatermark !== target.highWatermark ||
+    result.logStartOffset !== target.logStartOffset
   );
 }
 
@@ -215,16 +220,16 @@ function hasRecords({ records }: PartitionResponse): boolean {
  * ones have the records and clients process them first. A topic can therefore appear twice.
  */
 class Responses {
-  readonly topics: (AskedTopic & { readonly partitions: PartitionResponse[] })[] = [];
+  readonly topics: (FetchTopic & { readonly partitions: PartitionResponse[] })[] = [];
 
-  add(wish: FetchWish, answer: PartitionResponse): void {
-    const isError = answer.errorCode !== 0;
+  add(target: FetchTarget, result: PartitionResponse): void {
+    const isError = result.errorCode !== 0;
     // After an error, the next successful result must be sent even if it is unchanged.
-    wish.highWatermark = isError ? -1 : answer.highWatermark;
-    wish.logStartOffset = isError ? -1 : (answer.logStartOffset ?? -1);
-    const { topic, topicId } = wish;
+    target.highWatermark = isError ? -1 : result.highWatermark;
+    target.logStartOffset = isError ? -1 : (result.logStartOffset ?? -1);
+    const { topic, topicId } = target;
     const last = this.topics.at(-1);
-    if (last !== undefined && nameOf(last) === nameOf(wish)) last.partitions.push(answer);
-    else this.topics.push({ topic, topicId, partitions: [answer] });
+    if (last !== undefined && nameOf(last) === nameOf(target)) last.partitions.push(result);
+    else this.topics.push({ topic, topicId, partitions: [result] });
   }
 }

@@ -25,8 +25,8 @@ import {
 import { clientWaitMs } from '../client-wait.js';
 import { currentLeader, isLedElsewhere, nodeEndpoints } from '../current-leader.js';
 import { codeOf, kafkaCode } from '../error-code.js';
-import type { AskedPartition, FetchPlan } from './fetch-sessions.js';
-import { type LostLead, whenSucceeded } from '../topic-waits.js';
+import type { FetchPartition, FetchPlan } from './fetch-sessions.js';
+import { type LostLeadership, whenNewLeadersKnown } from '../topic-waits.js';
 import { unknownPartition } from '../known-partitions.js';
 import type { Handler, RequestInfo } from '../../handler.js';
 import type { ShardService } from '../../../../service/service.js';
@@ -34,7 +34,7 @@ import type { ShardService } from '../../../../service/service.js';
 type Wanted = {
   /** Null when the image has no such partition. */
   readonly group: GroupKey | null;
-  readonly partition: AskedPartition;
+  readonly partition: FetchPartition;
   /** The topic id is unknown, for example because the topic was re-created. */
   readonly isUnknownId: boolean;
 };
@@ -62,11 +62,11 @@ class FetchPoll {
   readonly #wanted: readonly Wanted[];
   readonly #bytesMax: number;
   #cancels: (() => void)[] = [];
-  #callOff: CallOff | null = null;
+  #cancelTimer: CallOff | null = null;
   #attempts = 0;
   #isAttempting = false;
   /** The wait has expired or was cut short, so the next attempt responds. */
-  #isOver = false;
+  #isExpired = false;
   /** Polling has stopped, because the result is final or the client disconnected. */
   #isEnded = false;
 
@@ -86,7 +86,7 @@ class FetchPoll {
     const image = context.image();
     // Take a snapshot, because a later request may update the session while this one is pending.
     const isById = isByTopicId(info);
-    this.#wanted = plan.wishes.map(({ topic, topicId, partition }) => {
+    this.#wanted = plan.targets.map(({ topic, topicId, partition }) => {
       const known = isById ? image.topicsById.get(topicId) : image.topics.get(topic);
       const isKnown = known?.partitions[partition.partition] !== undefined;
       const group = isKnown ? { topicId: known.topicId, partition: partition.partition } : null;
@@ -96,16 +96,16 @@ class FetchPoll {
 
   start(): void {
     const waitMs = clientWaitMs(this.#request.maxWaitMs);
-    this.#isOver = waitMs === 0;
+    this.#isExpired = waitMs === 0;
     this.#attempt();
     if (this.#isEnded) return;
     this.#info.onGone.add(this.#end);
-    this.#info.onHurry.add(this.#waitNoMore);
-    this.#callOff = this.#context.clock.after(waitMs, this.#waitNoMore);
+    this.#info.onHurry.add(this.#expire);
+    this.#cancelTimer = this.#context.clock.after(waitMs, this.#expire);
   }
 
-  readonly #waitNoMore = (): void => {
-    this.#isOver = true;
+  readonly #expire = (): void => {
+    this.#isExpired = true;
     this.#attempt();
   };
 
@@ -115,35 +115,39 @@ class FetchPoll {
     this.#isAttempting = true;
     this.#attempts++;
     this.#cancelPolls();
-    const found = new Found(this.#bytesMax);
+    const pass = new FetchPass(this.#bytesMax);
     const next = (): void => {
-      while (found.outcomes.length < this.#wanted.length) {
+      while (pass.outcomes.length < this.#wanted.length) {
         let isPending = true;
         let isLater = false;
-        this.#ask(this.#wanted[found.outcomes.length] as Wanted, found, (outcome) => {
-          found.add(outcome);
+        this.#fetchPartition(this.#wanted[pass.outcomes.length] as Wanted, pass, (outcome) => {
+          pass.add(outcome);
           isPending = false;
           if (isLater) next();
         });
         isLater = true;
         if (isPending) {
-          found.hasWaited = true;
+          pass.hasWaited = true;
           return;
         }
       }
       this.#isAttempting = false;
-      this.#decide(found);
+      this.#decide(pass);
     };
     next();
   }
 
-  #ask({ group, partition }: Wanted, found: Found, done: (outcome: FetchOutcome) => void): void {
+  #fetchPartition(
+    { group, partition }: Wanted,
+    pass: FetchPass,
+    done: (outcome: FetchOutcome) => void,
+  ): void {
     if (group === null) {
-      found.asked.push(null);
+      pass.requests.push(null);
       done(fetchFailure(unknownPartition(this.#context)));
       return;
     }
-    const { bytesLeft, isEmpty } = found;
+    const { bytesLeft, isEmpty } = pass;
     const request: PartitionFetch = {
       offset: partition.fetchOffset,
       // The first batch may exceed the limits, so that the consumer makes progress (KIP-74).
@@ -151,21 +155,21 @@ class FetchPoll {
       isFirst: isEmpty,
       currentLeaderEpoch: partition.currentLeaderEpoch,
     };
-    found.asked.push(request);
+    pass.requests.push(request);
     this.#context.partition(group).fetch(request, done);
   }
 
-  #decide(found: Found): void {
+  #decide(pass: FetchPass): void {
     if (this.#isEnded) return;
-    const { outcomes, bytes, bytesLeft } = found;
+    const { outcomes, bytes, bytesLeft } = pass;
     const hasError = outcomes.some(
       ({ error }) => error !== null && error !== 'OFFSET_NOT_AVAILABLE',
     );
     // Waiting cannot grow a full response, even if it is below `minBytes`.
-    const isEnough = bytes >= this.#request.minBytes || bytesLeft === 0 || found.hasBacklog;
-    if (this.#isOver || hasError || isEnough || outcomes.length === 0) {
+    const isEnough = bytes >= this.#request.minBytes || bytesLeft === 0 || pass.hasBacklog;
+    if (this.#isExpired || hasError || isEnough || outcomes.length === 0) {
       this.#end();
-      this.#whenLeadersNamed(found, () => this.#answer(found));
+      this.#whenLeadersNamed(pass, () => this.#sendResponse(pass));
       return;
     }
     let isWoken = false;
@@ -186,50 +190,50 @@ class FetchPoll {
     });
   }
 
-  #whenLeadersNamed(found: Found, then: () => void): void {
-    const lost = found.outcomes.flatMap(({ error }, i): LostLead[] => {
+  #whenLeadersNamed(pass: FetchPass, then: () => void): void {
+    const lost = pass.outcomes.flatMap(({ error }, i): LostLeadership[] => {
       const { group, partition } = this.#wanted[i] as Wanted;
       const { currentLeaderEpoch: leaderEpoch } = partition;
       return isLedElsewhere(error) && group !== null ? [{ ...group, leaderEpoch }] : [];
     });
     if (lost.length === 0) return then();
     // File ranges are valid only in this event loop iteration.
-    found.hasWaited = true;
-    whenSucceeded(this.#context, lost, then);
+    pass.hasWaited = true;
+    whenNewLeadersKnown(this.#context, lost, then);
   }
 
-  #answer(found: Found): void {
-    const outcomes = found.hasWaited ? this.#refreshed(found) : found.outcomes;
+  #sendResponse(pass: FetchPass): void {
+    const outcomes = pass.hasWaited ? this.#refreshed(pass) : pass.outcomes;
     this.#count(outcomes);
-    const answers = outcomes.map((outcome, i) =>
+    const results = outcomes.map((outcome, i) =>
       this.#describe(this.#wanted[i] as Wanted, outcome),
     );
-    const leaders = answers.flatMap((answer) => answer.currentLeader?.leaderId ?? []);
+    const leaders = results.flatMap((result) => result.currentLeader?.leaderId ?? []);
     this.#respond({
       errorCode: kafkaCode('NONE'),
       nodeEndpoints: nodeEndpoints(this.#context, leaders),
-      ...this.#plan.respond(answers),
+      ...this.#plan.respond(results),
     });
   }
 
   #describe({ group, partition, isUnknownId }: Wanted, outcome: FetchOutcome): PartitionResponse {
-    const answer = describe(partition.partition, outcome);
+    const result = describe(partition.partition, outcome);
     if (isUnknownId && outcome.error === 'UNKNOWN_PARTITION') {
-      return { ...answer, errorCode: kafkaCode('UNKNOWN_TOPIC_ID') };
+      return { ...result, errorCode: kafkaCode('UNKNOWN_TOPIC_ID') };
     }
-    if (outcome.error === null || group === null) return answer;
+    if (outcome.error === null || group === null) return result;
     const leader = currentLeader(this.#context, outcome.error, group.topicId, group.partition);
-    return { ...answer, currentLeader: leader };
+    return { ...result, currentLeader: leader };
   }
 
   /**
    * Fetches file ranges again after an asynchronous wait, because they are valid for only one event
    * loop iteration. Only this shard's partitions return ranges, and they do so synchronously.
    */
-  #refreshed({ outcomes, asked }: Found): FetchOutcome[] {
+  #refreshed({ outcomes, requests }: FetchPass): FetchOutcome[] {
     return outcomes.map((outcome, i) => {
       const { group } = this.#wanted[i] as Wanted;
-      const request = asked[i] ?? null;
+      const request = requests[i] ?? null;
       if (group === null || request === null || outcome.data?.kind !== 'range') return outcome;
       let again = outcome;
       this.#context.partition(group).fetch(request, (fresh) => {
@@ -254,8 +258,8 @@ class FetchPoll {
     this.#isEnded = true;
     this.#cancelPolls();
     this.#info.onGone.delete(this.#end);
-    this.#info.onHurry.delete(this.#waitNoMore);
-    this.#callOff?.();
+    this.#info.onHurry.delete(this.#expire);
+    this.#cancelTimer?.();
   };
 
   #cancelPolls(): void {
@@ -265,10 +269,10 @@ class FetchPoll {
 }
 
 /** The results of one pass over the partitions. */
-class Found {
+class FetchPass {
   readonly outcomes: FetchOutcome[] = [];
   /** The request sent to each partition; null for an unknown partition. */
-  readonly asked: (PartitionFetch | null)[] = [];
+  readonly requests: (PartitionFetch | null)[] = [];
   bytes = 0;
   /** Whether the event loop has run since the first result. */
   hasWaited = false;
@@ -299,7 +303,7 @@ class Found {
   get hasBacklog(): boolean {
     if (this.isEmpty) return false;
     return this.outcomes.some(({ data, highWatermark }, i) => {
-      const nextOffset = data === null ? this.asked[i]?.offset : nextOffsetOf(data);
+      const nextOffset = data === null ? this.requests[i]?.offset : nextOffsetOf(data);
       return nextOffset !== undefined && nextOffset < highWatermark;
     });
   }

@@ -10,7 +10,7 @@ import { kafkaCode } from '../error-code.js';
 import type { Handler } from '../../handler.js';
 
 const UNSET = -1;
-const NOBODY = { producerId: UNSET, producerEpoch: UNSET };
+const NO_PRODUCER = { producerId: UNSET, producerEpoch: UNSET };
 
 export const initProducerId: Handler<typeof initProducerIdApi> = (
   context,
@@ -19,19 +19,19 @@ export const initProducerId: Handler<typeof initProducerIdApi> = (
   respond,
 ) => {
   if ((request.producerId === UNSET) !== (request.producerEpoch === UNSET)) {
-    respond({ errorCode: kafkaCode('INVALID_REQUEST'), ...NOBODY });
+    respond({ errorCode: kafkaCode('INVALID_REQUEST'), ...NO_PRODUCER });
     return;
   }
   if (request.transactionalId !== null) {
     // All clients treat this as fatal, but would retry COORDINATOR_NOT_AVAILABLE forever.
-    respond({ errorCode: kafkaCode('TRANSACTIONAL_ID_AUTHORIZATION_FAILED'), ...NOBODY });
+    respond({ errorCode: kafkaCode('TRANSACTIONAL_ID_AUTHORIZATION_FAILED'), ...NO_PRODUCER });
     return;
   }
   context.nextProducerId().then(
     (fresh) => respond({ errorCode: kafkaCode('NONE'), producerId: fresh, producerEpoch: 0 }),
     (error: unknown) => {
       if (!(error instanceof LograftError)) throw error;
-      respond({ errorCode: kafkaCode('COORDINATOR_LOAD_IN_PROGRESS'), ...NOBODY });
+      respond({ errorCode: kafkaCode('COORDINATOR_LOAD_IN_PROGRESS'), ...NO_PRODUCER });
     },
   );
 };

@@ -18,32 +18,32 @@ import { unknownPartition } from '../known-partitions.js';
 import type { Handler } from '../../handler.js';
 import type { ShardService } from '../../../../service/service.js';
 
-type Asked = ListOffsetsRequest['topics'][number]['partitions'][number];
-type Answered = ListOffsetsResponse['topics'][number]['partitions'][number];
+type PartitionRequest = ListOffsetsRequest['topics'][number]['partitions'][number];
+type PartitionResponse = ListOffsetsResponse['topics'][number]['partitions'][number];
 
 /** The lookup for a special timestamp, and the first version that supports it. */
-type Special = { readonly since: number; readonly question: OffsetQuestion };
+type Special = { readonly since: number; readonly query: OffsetQuestion };
 
 const SPECIAL: ReadonlyMap<number, Special> = new Map<number, Special>([
-  [TIMESTAMP_LATEST, { since: 1, question: { kind: 'latest' } }],
-  [TIMESTAMP_EARLIEST, { since: 1, question: { kind: 'earliest' } }],
-  [TIMESTAMP_MAX, { since: 7, question: { kind: 'max-timestamp' } }],
+  [TIMESTAMP_LATEST, { since: 1, query: { kind: 'latest' } }],
+  [TIMESTAMP_EARLIEST, { since: 1, query: { kind: 'earliest' } }],
+  [TIMESTAMP_MAX, { since: 7, query: { kind: 'max-timestamp' } }],
   // There is no tiered storage, so the whole log is local.
-  [TIMESTAMP_EARLIEST_LOCAL, { since: 8, question: { kind: 'earliest' } }],
-  [TIMESTAMP_LATEST_TIERED, { since: 9, question: { kind: 'earliest' } }],
-  [TIMESTAMP_EARLIEST_PENDING, { since: 11, question: { kind: 'earliest' } }],
+  [TIMESTAMP_EARLIEST_LOCAL, { since: 8, query: { kind: 'earliest' } }],
+  [TIMESTAMP_LATEST_TIERED, { since: 9, query: { kind: 'earliest' } }],
+  [TIMESTAMP_EARLIEST_PENDING, { since: 11, query: { kind: 'earliest' } }],
 ]);
 const OF_REMOTE_STORAGE = new Set([TIMESTAMP_LATEST_TIERED, TIMESTAMP_EARLIEST_PENDING]);
 
 export const listOffsets: Handler<typeof listOffsetsApi> = (context, request, info, respond) => {
   const repeated = repeatedKeys(request.topics);
-  gatherPartitions<Asked, Answered>(
+  gatherPartitions<PartitionRequest, PartitionResponse>(
     request.topics,
-    (name, asked, done) => {
-      const { partitionIndex } = asked;
+    (name, requested, done) => {
+      const { partitionIndex } = requested;
       const isRepeated = repeated.has(keyOf(name, partitionIndex));
       if (isRepeated) done({ partitionIndex, errorCode: kafkaCode('INVALID_REQUEST') });
-      else askOne(context, info.apiVersion, name, asked, done);
+      else lookUpPartition(context, info.apiVersion, name, requested, done);
     },
     (topics) => respond({ topics }),
   );
@@ -67,30 +67,30 @@ function keyOf(topic: string, partition: number): string {
   return `${partition} ${topic}`;
 }
 
-function askOne(
+function lookUpPartition(
   context: ShardService,
   apiVersion: number,
   name: string,
-  asked: Asked,
-  done: (answer: Answered) => void,
+  requested: PartitionRequest,
+  done: (result: PartitionResponse) => void,
 ): void {
-  const { partitionIndex } = asked;
+  const { partitionIndex } = requested;
   const topic = context.image().topics.get(name);
   if (topic?.partitions[partitionIndex] === undefined) {
     done({ partitionIndex, errorCode: codeOf(unknownPartition(context)) });
     return;
   }
-  const question = questionOf(asked.timestamp, apiVersion);
-  if (question === null) {
+  const query = queryOf(requested.timestamp, apiVersion);
+  if (query === null) {
     done({ partitionIndex, errorCode: kafkaCode('UNSUPPORTED_VERSION') });
     return;
   }
   const group = { topicId: topic.topicId, partition: partitionIndex };
-  findOffset(context, group, question, asked.currentLeaderEpoch, (answer) => {
+  findOffset(context, group, query, requested.currentLeaderEpoch, (result) => {
     // There is no remote offset. The lookup only verified leadership.
-    const isNowhere = answer.error === null && OF_REMOTE_STORAGE.has(asked.timestamp);
-    if (isNowhere) return done({ partitionIndex, errorCode: kafkaCode('NONE') });
-    done(describe(partitionIndex, answer));
+    const isRemoteOffset = result.error === null && OF_REMOTE_STORAGE.has(requested.timestamp);
+    if (isRemoteOffset) return done({ partitionIndex, errorCode: kafkaCode('NONE') });
+    done(describe(partitionIndex, result));
   });
 }
 
@@ -101,42 +101,42 @@ function askOne(
 function findOffset(
   context: ShardService,
   group: GroupKey,
-  question: OffsetQuestion,
+  query: OffsetQuestion,
   leaderEpoch: number,
-  done: (answer: OffsetAnswer) => void,
+  done: (result: OffsetAnswer) => void,
 ): void {
-  context.partition(group).offsetFor(question, leaderEpoch, (answer) => {
-    if (answer.isRough === undefined) return done(answer);
-    const timestampMs = question.kind === 'timestamp' ? question.timestampMs : answer.timestampMs;
-    context.recordAt({ group, offset: answer.offset, timestampMs }, (search) => {
+  context.partition(group).offsetFor(query, leaderEpoch, (result) => {
+    if (result.isRough === undefined) return done(result);
+    const timestampMs = query.kind === 'timestamp' ? query.timestampMs : result.timestampMs;
+    context.recordAt({ group, offset: result.offset, timestampMs }, (search) => {
       // If the batch cannot be read now, the consumer starts a little early.
-      if (search === null || 'match' in search) return done({ ...answer, ...search?.match });
-      const rest = { ...question, fromOffset: search.nextOffset };
+      if (search === null || 'match' in search) return done({ ...result, ...search?.match });
+      const rest = { ...query, fromOffset: search.nextOffset };
       findOffset(context, group, rest, leaderEpoch, (later) => {
         const { newest } = search;
         const isMax =
-          question.kind === 'max-timestamp' &&
+          query.kind === 'max-timestamp' &&
           later.error === null &&
           newest.timestampMs >= Math.max(later.timestampMs, 0);
-        done(isMax ? { ...answer, ...newest } : later);
+        done(isMax ? { ...result, ...newest } : later);
       });
     });
   });
 }
 
 /** Null for special timestamps of later versions. */
-function questionOf(timestamp: number, apiVersion: number): OffsetQuestion | null {
+function queryOf(timestamp: number, apiVersion: number): OffsetQuestion | null {
   if (timestamp >= 0) return { kind: 'timestamp', timestampMs: timestamp };
   const special = SPECIAL.get(timestamp);
-  return special === undefined || apiVersion < special.since ? null : special.question;
+  return special === undefined || apiVersion < special.since ? null : special.query;
 }
 
-function describe(partitionIndex: number, answer: OffsetAnswer): Answered {
+function describe(partitionIndex: number, result: OffsetAnswer): PartitionResponse {
   return {
     partitionIndex,
-    errorCode: answer.error === null ? kafkaCode('NONE') : codeOf(answer.error),
-    timestamp: answer.timestampMs,
-    offset: answer.offset,
-    leaderEpoch: answer.leaderEpoch,
+    errorCode: result.error === null ? kafkaCode('NONE') : codeOf(result.error),
+    timestamp: result.timestampMs,
+    offset: result.offset,
+    leaderEpoch: result.leaderEpoch,
   };
 }

@@ -10,8 +10,8 @@ import { unknownPartition } from '../known-partitions.js';
 import type { Handler } from '../../handler.js';
 import type { ShardService } from '../../../../service/service.js';
 
-type Asked = OffsetForLeaderEpochRequest['topics'][number]['partitions'][number];
-type Answered = OffsetForLeaderEpochResponse['topics'][number]['partitions'][number];
+type PartitionRequest = OffsetForLeaderEpochRequest['topics'][number]['partitions'][number];
+type PartitionResponse = OffsetForLeaderEpochResponse['topics'][number]['partitions'][number];
 
 export const offsetForLeaderEpoch: Handler<typeof offsetForLeaderEpochApi> = (
   context,
@@ -19,20 +19,20 @@ export const offsetForLeaderEpoch: Handler<typeof offsetForLeaderEpochApi> = (
   _info,
   respond,
 ) => {
-  gatherPartitions<Asked, Answered>(
+  gatherPartitions<PartitionRequest, PartitionResponse>(
     request.topics.map(({ topic, partitions }) => ({ name: topic, partitions })),
-    (name, asked, done) => askOne(context, name, asked, done),
+    (name, requested, done) => lookUpPartition(context, name, requested, done),
     (topics) => {
       respond({ topics: topics.map(({ name, partitions }) => ({ topic: name, partitions })) });
     },
   );
 };
 
-function askOne(
+function lookUpPartition(
   context: ShardService,
   name: string,
-  { partition, leaderEpoch, currentLeaderEpoch }: Asked,
-  done: (answer: Answered) => void,
+  { partition, leaderEpoch, currentLeaderEpoch }: PartitionRequest,
+  done: (result: PartitionResponse) => void,
 ): void {
   const topic = context.image().topics.get(name);
   if (topic?.partitions[partition] === undefined) {
@@ -42,8 +42,8 @@ function askOne(
   }
   context
     .partition({ topicId: topic.topicId, partition })
-    .epochEnd(leaderEpoch, currentLeaderEpoch, (answer) => {
-      const errorCode = answer.error === null ? kafkaCode('NONE') : codeOf(answer.error);
-      done({ partition, errorCode, leaderEpoch: answer.leaderEpoch, endOffset: answer.endOffset });
+    .epochEnd(leaderEpoch, currentLeaderEpoch, (result) => {
+      const errorCode = result.error === null ? kafkaCode('NONE') : codeOf(result.error);
+      done({ partition, errorCode, leaderEpoch: result.leaderEpoch, endOffset: result.endOffset });
     });
 }

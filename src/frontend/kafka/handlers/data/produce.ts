@@ -10,7 +10,7 @@ import type {
 import { clientWaitMs } from '../client-wait.js';
 import { currentLeader, isLedElsewhere, nodeEndpoints } from '../current-leader.js';
 import { codeOf, kafkaCode } from '../error-code.js';
-import { whenSucceeded } from '../topic-waits.js';
+import { whenNewLeadersKnown } from '../topic-waits.js';
 import { unknownPartition } from '../known-partitions.js';
 import { type Handler, HangUp } from '../../handler.js';
 import type { ShardService } from '../../../../service/service.js';
@@ -27,7 +27,8 @@ export const produce: Handler<typeof produceApi> = (context, request, _info, res
   const settle = (): void => {
     waiting--;
     if (waiting > 0) return;
-    if (request.acks !== 0) respond(error === null ? { responses } : refer(context, responses));
+    if (request.acks !== 0)
+      respond(error === null ? { responses } : withEndpoints(context, responses));
     // With acks=0, only a closed connection makes the producer refresh its metadata.
     else respond(error === null ? null : new HangUp(`produce with acks=0 failed: ${error}`));
   };
@@ -85,7 +86,8 @@ export function produceOne(
     { acks: request.acks as Acks, timeoutMs },
     (outcome) => {
       const isLost = isLedElsewhere(outcome.error);
-      if (isLost) whenSucceeded(context, [{ ...group, leaderEpoch: -1 }], () => done(outcome));
+      if (isLost)
+        whenNewLeadersKnown(context, [{ ...group, leaderEpoch: -1 }], () => done(outcome));
       else done(outcome);
     },
   );
@@ -99,11 +101,14 @@ export function refuseOne(
   outcome: ProduceOutcome,
 ): ProduceResponse {
   const partitionResponses = [describeError(context, name, index, outcome)];
-  return refer(context, [{ name, partitionResponses }]);
+  return withEndpoints(context, [{ name, partitionResponses }]);
 }
 
 /** Adds the endpoints of the hinted leaders to the response (KIP-951). */
-function refer(context: ShardService, responses: ProduceResponse['responses']): ProduceResponse {
+function withEndpoints(
+  context: ShardService,
+  responses: ProduceResponse['responses'],
+): ProduceResponse {
   const leaders = responses.flatMap(({ partitionResponses }) =>
     partitionResponses.map((partition) => partition.currentLeader?.leaderId ?? LEADER_NONE),
   );

@@ -17,24 +17,24 @@ export const describeGroups: Handler<typeof describeGroupsApi> = (
   { apiVersion },
   respond,
 ) => {
-  const isAsked = request.includeAuthorizedOperations;
+  const includesOperations = request.includeAuthorizedOperations;
   const orMissing = (group: Group): Group => (apiVersion < 6 ? group : missing(group));
   gather<string, Group>(
     // Deduplicated, so that a small request cannot cause a huge response.
     [...new Set(request.groups)],
     (groupId, done) =>
       context.callGroup('describe', groupId, { groupId }, (response) =>
-        done(orMissing(describe(response ?? elsewhere(groupId), isAsked))),
+        done(orMissing(describe(response ?? elsewhere(groupId), includesOperations))),
       ),
     (groups) => respond({ groups }),
   );
 };
 
-function describe({ error, ...group }: DescribedGroup, isAsked: boolean): Group {
+function describe({ error, ...group }: DescribedGroup, includesOperations: boolean): Group {
   return {
     ...group,
     errorCode: kafkaCode(error ?? 'NONE'),
-    authorizedOperations: authorizedOperations('group', isAsked && error === null),
+    authorizedOperations: authorizedOperations('group', includesOperations && error === null),
   };
 }
 

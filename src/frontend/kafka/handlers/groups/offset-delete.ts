@@ -13,7 +13,7 @@ const ELSEWHERE: OffsetDeleteResponse = { error: 'NOT_COORDINATOR', topics: [] }
 export const offsetDelete: Handler<typeof offsetDeleteApi> = (context, request, _info, respond) => {
   const { groupId, topics } = request;
   const known = knownPartitions(context, topics);
-  const answer = ({ error, topics: deleted }: OffsetDeleteResponse): void => {
+  const reply = ({ error, topics: deleted }: OffsetDeleteResponse): void => {
     const isDone = error === null;
     respond({
       errorCode: kafkaCode(error ?? 'NONE'),
@@ -22,6 +22,6 @@ export const offsetDelete: Handler<typeof offsetDeleteApi> = (context, request, 
   };
   // Called even without known partitions, because GROUP_ID_NOT_FOUND takes precedence.
   context.callGroup('deleteOffsets', groupId, { groupId, topics: known }, (response) =>
-    answer(response ?? ELSEWHERE),
+    reply(response ?? ELSEWHERE),
   );
 };

@@ -1,7 +1,7 @@
 /** OffsetFetch: the committed offsets of a group, or of several groups since version 8. */
 import type {
   OffsetFetchResponse as GroupOffsets,
-  OffsetFetchRequest as GroupQuestion,
+  OffsetFetchRequest as GroupQuery,
 } from '../../../../groups/group-types.js';
 import type {
   OffsetFetchResponse,
@@ -24,34 +24,34 @@ const MOVED = new HangUp('its group has moved to another coordinator');
 export const offsetFetch: Handler<typeof offsetFetchApi> = (context, request, info, respond) => {
   if (info.apiVersion < 8) {
     const { groupId } = request;
-    const topics = distinctQuestions(request.topics);
-    ask(context, { groupId, topics }, (group) => {
+    const topics = distinctTopics(request.topics);
+    fetchGroup(context, { groupId, topics }, (group) => {
       if (group === null) respond(MOVED);
       else respond(info.apiVersion < 2 ? spreadError(group, topics) : { ...group, groups: [] });
     });
     return;
   }
-  gather<GroupQuestion, Group | null>(
+  gather<GroupQuery, Group | null>(
     distinctGroups(request.groups),
-    (question, done) => ask(context, question, done),
-    (answers) => {
-      const groups = answers.filter((group) => group !== null);
-      respond(groups.length < answers.length ? MOVED : { topics: [], groups });
+    (query, done) => fetchGroup(context, query, done),
+    (results) => {
+      const groups = results.filter((group) => group !== null);
+      respond(groups.length < results.length ? MOVED : { topics: [], groups });
     },
   );
 };
 
 /** A repeated group appears once in the response, with all of its offsets. */
-function distinctGroups(questions: readonly GroupQuestion[]): GroupQuestion[] {
-  const found = new Map<string, GroupQuestion>();
-  for (const { groupId, topics } of questions) {
-    found.set(groupId, { groupId, topics: found.has(groupId) ? null : distinctQuestions(topics) });
+function distinctGroups(queries: readonly GroupQuery[]): GroupQuery[] {
+  const found = new Map<string, GroupQuery>();
+  for (const { groupId, topics } of queries) {
+    found.set(groupId, { groupId, topics: found.has(groupId) ? null : distinctTopics(topics) });
   }
   return [...found.values()];
 }
 
 /** Removes duplicates, which could turn a small request into a huge response of offset metadata. */
-function distinctQuestions(topics: GroupQuestion['topics']): GroupQuestion['topics'] {
+function distinctTopics(topics: GroupQuery['topics']): GroupQuery['topics'] {
   if (topics === null) return null;
   return distinctPartitions(
     topics.map(({ name, partitionIndexes }) => [name, partitionIndexes]),
@@ -59,13 +59,13 @@ function distinctQuestions(topics: GroupQuestion['topics']): GroupQuestion['topi
 }
 
 /** Passes null to `done` if this node stopped being the coordinator during the call. */
-function ask(
+function fetchGroup(
   context: ShardService,
-  question: GroupQuestion,
+  query: GroupQuery,
   done: (group: Group | null) => void,
 ): void {
-  const { groupId } = question;
-  context.callGroup('fetchOffsets', groupId, question, (response) => {
+  const { groupId } = query;
+  context.callGroup('fetchOffsets', groupId, query, (response) => {
     if (response?.error === 'NOT_COORDINATOR') done(null);
     else done(describe(response ?? { groupId, error: 'NOT_COORDINATOR', topics: [] }));
   });
@@ -86,10 +86,10 @@ function describe({ groupId, error, topics }: GroupOffsets): Group {
 }
 
 /** Version 1 has no top-level error, so every partition carries it instead of "no offset". */
-function spreadError(group: Group, asked: GroupQuestion['topics']): OffsetFetchResponse {
+function spreadError(group: Group, requested: GroupQuery['topics']): OffsetFetchResponse {
   if (group.errorCode === kafkaCode('NONE')) return { topics: group.topics ?? [], groups: [] };
   const errorCode = group.errorCode ?? kafkaCode('NONE');
-  const topics = (asked ?? []).map(({ name, partitionIndexes }) => ({
+  const topics = (requested ?? []).map(({ name, partitionIndexes }) => ({
     name,
     partitions: partitionIndexes.map((partitionIndex) => ({
       partitionIndex,

@@ -24,8 +24,8 @@ const ALL = {
   cluster: bitsOf([CREATE, ALTER, DESCRIBE, CLUSTER_ACTION, ...CONFIGS, IDEMPOTENT_WRITE]),
 };
 
-export function authorizedOperations(kind: keyof typeof ALL, isAsked: boolean): number {
-  return isAsked ? ALL[kind] : OPERATIONS_UNKNOWN;
+export function authorizedOperations(kind: keyof typeof ALL, isRequested: boolean): number {
+  return isRequested ? ALL[kind] : OPERATIONS_UNKNOWN;
 }
 
 function bitsOf(operations: readonly number[]): number {

@@ -1,7 +1,7 @@
 /** CreatePartitions: raises the partition count of topics. */
 import type { createPartitionsApi } from '../../../../protocol/kafka/messages/create-partitions.js';
 import { clientWaitMs } from '../client-wait.js';
-import { answerControl } from '../control-call.js';
+import { onControlResult } from '../control-call.js';
 import { kafkaCode } from '../error-code.js';
 import type { Handler } from '../../handler.js';
 
@@ -17,7 +17,7 @@ export const createPartitions: Handler<typeof createPartitionsApi> = (
     assignments: assignments === null ? null : assignments.map(({ brokerIds }) => brokerIds),
   }));
   const timeoutMs = clientWaitMs(request.timeoutMs);
-  answerControl(
+  onControlResult(
     context.control(
       { kind: 'createPartitions', topics, isValidateOnly: request.validateOnly },
       timeoutMs,

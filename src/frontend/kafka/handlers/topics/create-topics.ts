@@ -8,32 +8,32 @@ import type {
 } from '../../../../protocol/kafka/messages/create-topics.js';
 import { clientWaitMs } from '../client-wait.js';
 import { CONFIG_SOURCES } from '../configs/config-codes.js';
-import { answerControl } from '../control-call.js';
+import { onControlResult } from '../control-call.js';
 import { kafkaCode } from '../error-code.js';
 import { refuseInternalTopic } from '../../../../service/internal-topics.js';
 import type { Handler } from '../../handler.js';
 import type { ShardService } from '../../../../service/service.js';
 
-type TopicAsked = CreateTopicsRequest['topics'][number];
+type RequestedTopic = CreateTopicsRequest['topics'][number];
 type TopicResult = CreateTopicsResponse['topics'][number];
 
 export const createTopics: Handler<typeof createTopicsApi> = (context, request, _info, respond) => {
   const refusals: TopicResult[] = [];
   const topics: NewTopic[] = [];
-  for (const asked of request.topics) {
-    const refusal = refusalOf(context, asked);
-    if (refusal === null) topics.push(newTopic(asked));
-    else refusals.push(refused(asked.name, kafkaCode(refusal.error), refusal.message));
+  for (const requested of request.topics) {
+    const refusal = refusalOf(context, requested);
+    if (refusal === null) topics.push(newTopic(requested));
+    else refusals.push(refused(requested.name, kafkaCode(refusal.error), refusal.message));
   }
   const timeoutMs = clientWaitMs(request.timeoutMs);
-  answerControl(
+  onControlResult(
     context.control(
       { kind: 'createTopics', topics, isValidateOnly: request.validateOnly },
       timeoutMs,
     ),
     (results) => {
-      const made = results.map((result) => describe(context, request, result));
-      respond({ topics: [...refusals, ...made] });
+      const created = results.map((result) => describe(context, request, result));
+      respond({ topics: [...refusals, ...created] });
     },
     (code, message) => {
       respond({ topics: [...refusals, ...topics.map(({ name }) => refused(name, code, message))] });
@@ -47,31 +47,33 @@ const GAP: Refusal = {
 };
 
 /** The validation that does not need the controller. */
-function refusalOf(context: ShardService, asked: TopicAsked): Refusal | null {
-  if (hasGap(asked)) return GAP;
-  return refuseInternalTopic(context.image(), asked.name) ?? refuseNoValue(asked);
+function refusalOf(context: ShardService, requested: RequestedTopic): Refusal | null {
+  if (hasGap(requested)) return GAP;
+  return refuseInternalTopic(context.image(), requested.name) ?? refuseNoValue(requested);
 }
 
-function refuseNoValue({ configs }: TopicAsked): Refusal | null {
+function refuseNoValue({ configs }: RequestedTopic): Refusal | null {
   const names = configs.filter(({ value }) => value === null).map(({ name }) => name);
   if (names.length === 0) return null;
   const message = `Null value not supported for topic configs: ${names.join(', ')}`;
   return { error: 'INVALID_CONFIG', message };
 }
 
-function hasGap({ assignments }: TopicAsked): boolean {
+function hasGap({ assignments }: RequestedTopic): boolean {
   const indexes = new Set(assignments.map(({ partitionIndex }) => partitionIndex));
   return assignments.some((_, i) => !indexes.has(i));
 }
 
-function newTopic(asked: TopicAsked): NewTopic {
-  const byPartition = [...asked.assignments].sort((a, b) => a.partitionIndex - b.partitionIndex);
+function newTopic(requested: RequestedTopic): NewTopic {
+  const byPartition = [...requested.assignments].sort(
+    (a, b) => a.partitionIndex - b.partitionIndex,
+  );
   return {
-    name: asked.name,
-    partitions: asked.numPartitions,
-    replicationFactor: asked.replicationFactor,
+    name: requested.name,
+    partitions: requested.numPartitions,
+    replicationFactor: requested.replicationFactor,
     assignments: byPartition.length === 0 ? null : byPartition.map(({ brokerIds }) => brokerIds),
-    configs: Object.fromEntries(asked.configs.map(({ name, value }) => [name, value ?? ''])),
+    configs: Object.fromEntries(requested.configs.map(({ name, value }) => [name, value ?? ''])),
   };
 }
 
@@ -81,7 +83,7 @@ function describe(
   result: CreatedTopic,
 ): TopicResult {
   const { name, topicId, error, message, partitions, replicationFactor } = result;
-  const asked = request.topics.find((topic) => topic.name === name);
+  const requested = request.topics.find((topic) => topic.name === name);
   return {
     name,
     topicId: topicId ?? ZERO_UUID,
@@ -90,12 +92,12 @@ function describe(
     numPartitions: partitions,
     replicationFactor,
     // The Java admin client expects the configs of every created topic (KIP-525).
-    configs: error === null && asked !== undefined ? configsOf(context, asked) : [],
+    configs: error === null && requested !== undefined ? configsOf(context, requested) : [],
   };
 }
 
-function configsOf(context: ShardService, asked: TopicAsked): TopicResult['configs'] {
-  return context.configs.topic(newTopic(asked).configs, null).map((entry) => ({
+function configsOf(context: ShardService, requested: RequestedTopic): TopicResult['configs'] {
+  return context.configs.topic(newTopic(requested).configs, null).map((entry) => ({
     name: entry.name,
     // Kafka echoes the text that was sent here, and the parsed value in DescribeConfigs.
     value: entry.synonyms[0]?.value ?? entry.value,

@@ -7,7 +7,7 @@ import type {
   deleteTopicsApi,
 } from '../../../../protocol/kafka/messages/delete-topics.js';
 import { clientWaitMs } from '../client-wait.js';
-import { answerControl } from '../control-call.js';
+import { onControlResult } from '../control-call.js';
 import { kafkaCode } from '../error-code.js';
 import type { Handler } from '../../handler.js';
 
@@ -23,7 +23,7 @@ export const deleteTopics: Handler<typeof deleteTopicsApi> = (context, request, 
     else refused.push({ name, topicId, errorCode: kafkaCode('INVALID_REQUEST'), errorMessage });
   }
   const timeoutMs = clientWaitMs(request.timeoutMs);
-  answerControl(
+  onControlResult(
     context.control({ kind: 'deleteTopics', topics }, timeoutMs),
     (results) => {
       const responses = results.map(({ name, topicId, error, message }) => ({

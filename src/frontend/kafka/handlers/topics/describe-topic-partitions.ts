@@ -9,7 +9,7 @@ import type {
 import { authorizedOperations } from '../security/authorized-operations.js';
 import { describePartition } from './describe-partition.js';
 import { kafkaCode } from '../error-code.js';
-import { whenAllLed, whenCurrent, whenLed } from '../topic-waits.js';
+import { whenAllLeadersKnown, whenCurrent, whenLeadersKnown } from '../topic-waits.js';
 import { unknownTopic } from '../known-partitions.js';
 import type { Handler } from '../../handler.js';
 import type { ShardService } from '../../../../service/service.js';
@@ -27,31 +27,31 @@ export const describeTopicPartitions: Handler<typeof describeTopicPartitionsApi>
   respond,
 ) => {
   const { topics, cursor, responsePartitionLimit } = request;
-  const asked = [...new Set(topics.map(({ name }) => name))];
-  if (cursor !== null && !isWithin(cursor, asked)) {
+  const requested = [...new Set(topics.map(({ name }) => name))];
+  if (cursor !== null && !isWithin(cursor, requested)) {
     const errorCode = kafkaCode('INVALID_REQUEST');
-    const names = asked.length === 0 ? [cursor.topicName] : asked;
+    const names = requested.length === 0 ? [cursor.topicName] : requested;
     return respond({ topics: names.map((name) => ({ ...NO_TOPIC, errorCode, name })) });
   }
   const limit = Math.min(Math.max(responsePartitionLimit, 1), PARTITIONS_MAX);
   whenCurrent(context, () => {
-    const answer = (names: readonly string[]): void => {
+    const reply = (names: readonly string[]): void => {
       const left = names.filter((name) => cursor === null || name >= cursor.topicName).sort();
       respond(pageOf(context, left, cursor, limit));
     };
-    if (asked.length === 0) {
-      whenAllLed(context, (all) => answer(all.map(({ name }) => name)));
+    if (requested.length === 0) {
+      whenAllLeadersKnown(context, (all) => reply(all.map(({ name }) => name)));
       return;
     }
-    const waited = asked.map((name) => ({ name, topicId: ZERO_UUID }));
-    whenLed(context, waited, () => answer(asked));
+    const waited = requested.map((name) => ({ name, topicId: ZERO_UUID }));
+    whenLeadersKnown(context, waited, () => reply(requested));
   });
 };
 
 /** A cursor must point into one of the requested topics. */
-function isWithin(cursor: NonNullable<Cursor>, asked: readonly string[]): boolean {
-  const isAsked = asked.length === 0 || asked.includes(cursor.topicName);
-  return isAsked && cursor.partitionIndex >= 0;
+function isWithin(cursor: NonNullable<Cursor>, requested: readonly string[]): boolean {
+  const isRequested = requested.length === 0 || requested.includes(cursor.topicName);
+  return isRequested && cursor.partitionIndex >= 0;
 }
 
 function pageOf(
@@ -61,21 +61,21 @@ function pageOf(
   limit: number,
 ): DescribeTopicPartitionsResponse {
   const topics: Topic[] = [];
-  let room = limit;
+  let remaining = limit;
   for (const topicName of names) {
-    if (room === 0) return { topics, nextCursor: { topicName, partitionIndex: 0 } };
+    if (remaining === 0) return { topics, nextCursor: { topicName, partitionIndex: 0 } };
     const topic = context.image().topics.get(topicName);
     if (topic === undefined) {
       topics.push({ ...NO_TOPIC, errorCode: unknownTopic(context, topicName), name: topicName });
       continue;
     }
     const from = topicName === cursor?.topicName ? cursor.partitionIndex : 0;
-    const end = Math.min(from + room, topic.partitions.length);
+    const end = Math.min(from + remaining, topic.partitions.length);
     topics.push(describeTopic(context, topic, from, end));
     if (end < topic.partitions.length) {
       return { topics, nextCursor: { topicName, partitionIndex: end } };
     }
-    room -= Math.max(end - from, 0);
+    remaining -= Math.max(end - from, 0);
   }
   return { topics };
 }

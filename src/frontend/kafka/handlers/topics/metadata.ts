@@ -15,13 +15,13 @@ import type {
 import { authorizedOperations } from '../security/authorized-operations.js';
 import { describePartition } from './describe-partition.js';
 import { kafkaCode } from '../error-code.js';
-import { whenAllLed, whenCurrent, whenLed } from '../topic-waits.js';
+import { whenAllLeadersKnown, whenCurrent, whenLeadersKnown } from '../topic-waits.js';
 import { unknownTopic } from '../known-partitions.js';
 import type { Handler } from '../../handler.js';
 import type { ShardService } from '../../../../service/service.js';
 
 type TopicResponse = MetadataResponse['topics'][number];
-type TopicAsked = NonNullable<MetadataRequest['topics']>[number];
+type RequestedTopic = NonNullable<MetadataRequest['topics']>[number];
 
 /** How long a client waits for a topic that its own request created. */
 const AUTO_CREATE_WAIT_MS = 5_000;
@@ -30,54 +30,54 @@ const AUTO_CREATE_WAIT_MS = 5_000;
 const BY_TOPIC_ID_FROM = 12;
 
 export const metadata: Handler<typeof metadataApi> = (context, request, info, respond) => {
-  const asked = askedTopics(request, info.apiVersion);
-  if (info.apiVersion < BY_TOPIC_ID_FROM && asked?.some(({ name }) => name === null)) {
+  const requested = requestedTopics(request, info.apiVersion);
+  if (info.apiVersion < BY_TOPIC_ID_FROM && requested?.some(({ name }) => name === null)) {
     const errorCode = kafkaCode('INVALID_REQUEST');
-    const topics = asked.map(({ topicId }) => ({ ...NO_TOPIC, errorCode, name: '', topicId }));
+    const topics = requested.map(({ topicId }) => ({ ...NO_TOPIC, errorCode, name: '', topicId }));
     respond(describe(context, request, topics));
     return;
   }
-  whenCurrent(context, () => answerAsked(context, request, asked, respond));
+  whenCurrent(context, () => respondWithTopics(context, request, requested, respond));
 };
 
-function answerAsked(
+function respondWithTopics(
   context: ShardService,
   request: MetadataRequest,
-  asked: readonly TopicAsked[] | null,
+  requested: readonly RequestedTopic[] | null,
   respond: (response: MetadataResponse) => void,
 ): void {
-  if (asked === null) {
-    whenAllLed(context, (all) => {
+  if (requested === null) {
+    whenAllLeadersKnown(context, (all) => {
       const topics = all.map((topic) => knownTopic(context, topic));
       respond(describe(context, request, topics));
     });
     return;
   }
-  const missing = missingNames(context.image(), asked);
+  const missing = missingNames(context.image(), requested);
   const mayCreate =
     missing.length > 0 && request.allowAutoTopicCreation && context.settings.isAutoCreate;
-  const answer = (refused: ReadonlyMap<string, number>): void => {
-    const topics = asked.map((topic) => describeAsked(context, topic, refused));
+  const reply = (refused: ReadonlyMap<string, number>): void => {
+    const topics = requested.map((topic) => describeRequested(context, topic, refused));
     respond(describe(context, request, topics));
   };
   if (mayCreate) {
     void autoCreate(context, missing).then((refused) =>
-      whenLed(context, asked, () => answer(refused)),
+      whenLeadersKnown(context, requested, () => reply(refused)),
     );
   } else {
-    whenLed(context, asked, () => answer(NOBODY_REFUSED));
+    whenLeadersKnown(context, requested, () => reply(NO_CREATE_ERRORS));
   }
 }
 
-const NOBODY_REFUSED: ReadonlyMap<string, number> = new Map();
+const NO_CREATE_ERRORS: ReadonlyMap<string, number> = new Map();
 
 /**
  * Returns null for all topics: a null list, or an empty one in version 0. Duplicates are removed as
  * in Kafka, which bounds the response size. A topic id takes precedence over a name.
  */
-function askedTopics({ topics }: MetadataRequest, apiVersion: number): TopicAsked[] | null {
+function requestedTopics({ topics }: MetadataRequest, apiVersion: number): RequestedTopic[] | null {
   if (topics === null || (apiVersion === 0 && topics.length === 0)) return null;
-  const byKey = new Map<string, TopicAsked>();
+  const byKey = new Map<string, RequestedTopic>();
   for (const { name, topicId } of topics) {
     if (name === null || topicId !== ZERO_UUID) byKey.set(`id ${topicId}`, { name: null, topicId });
     else byKey.set(`name ${name}`, { name, topicId });
@@ -86,8 +86,8 @@ function askedTopics({ topics }: MetadataRequest, apiVersion: number): TopicAske
 }
 
 /** Excludes internal topics, which brokers create with their own configs. */
-function missingNames(image: ClusterImage, asked: readonly TopicAsked[]): string[] {
-  const names = asked.map(({ name }) => name).filter((name) => name !== null);
+function missingNames(image: ClusterImage, requested: readonly RequestedTopic[]): string[] {
+  const names = requested.map(({ name }) => name).filter((name) => name !== null);
   const isMissing = (name: string): boolean => image.topics.get(name) === undefined;
   return [...new Set(names)].filter((name) => isMissing(name) && !isInternalTopic(name));
 }
@@ -117,8 +117,8 @@ async function autoCreate(
   } catch (error) {
     if (!(error instanceof LograftError)) throw error;
     // An oversized request fails permanently. Otherwise there is no controller, so clients retry.
-    const isTooMuch = error.code === 'INVALID_REQUEST';
-    const code = kafkaCode(isTooMuch ? 'INVALID_REQUEST' : 'LEADER_NOT_AVAILABLE');
+    const isTooLarge = error.code === 'INVALID_REQUEST';
+    const code = kafkaCode(isTooLarge ? 'INVALID_REQUEST' : 'LEADER_NOT_AVAILABLE');
     return new Map(names.map((name) => [name, code]));
   }
 }
@@ -148,13 +148,13 @@ function describe(
   };
 }
 
-function describeAsked(
+function describeRequested(
   context: ShardService,
-  asked: TopicAsked,
+  requested: RequestedTopic,
   refused: ReadonlyMap<string, number>,
 ): TopicResponse {
   const image = context.image();
-  const { name, topicId } = asked;
+  const { name, topicId } = requested;
   if (name === null) {
     const topic = image.topicsById.get(topicId);
     return topic === undefined

@@ -41,7 +41,7 @@ function planOf(sessions: FetchSessions, asked: FetchRequest): FetchPlan {
 /** Answers every wish, those named with records; returns the session and who was told. */
 function told(plan: FetchPlan, full: readonly number[] = []): { id: number; told: number[] } {
   const { sessionId, responses } = plan.respond(
-    plan.wishes.map(({ partition: { partition } }) =>
+    plan.targets.map(({ partition: { partition } }) =>
       full.includes(partition) ? withRecords(partition) : answer(partition),
     ),
   );
@@ -84,7 +84,9 @@ test('partitions that returned records move to the end', () => {
   const sessions = new FetchSessions(new HandClock());
   const id = begun(sessions, [0, 1, 2]);
   told(planOf(sessions, request(id, 1)), [0]);
-  const order = planOf(sessions, request(id, 2)).wishes.map(({ partition }) => partition.partition);
+  const order = planOf(sessions, request(id, 2)).targets.map(
+    ({ partition }) => partition.partition,
+  );
   assert.equal(order, [1, 2, 0]);
 });
 
@@ -109,7 +111,7 @@ test('partitions can be added, updated and removed', () => {
   const id = begun(sessions, [0, 1]);
   const changed = planOf(sessions, request(id, 1, [1, 2], [0], 77));
   assert.equal(
-    changed.wishes.map(({ partition }) => [partition.partition, partition.fetchOffset]),
+    changed.targets.map(({ partition }) => [partition.partition, partition.fetchOffset]),
     [
       [1, 77],
       [2, 77],
@@ -136,7 +138,7 @@ test('a session cannot switch between topic names and ids', () => {
   const asked = request(0, 0, [0]);
   const topics = ['a', 'b'].map((topicId) => ({ ...asked.topics[0], topic: '', topicId }));
   const first = sessions.plan({ ...asked, topics } as FetchRequest, true) as FetchPlan;
-  const { sessionId = 0, responses } = first.respond(first.wishes.map(() => answer(0)));
+  const { sessionId = 0, responses } = first.respond(first.targets.map(() => answer(0)));
   assert.equal(
     responses.map(({ topicId, partitions }) => [topicId, partitions.length]),
     [
@@ -148,7 +150,7 @@ test('a session cannot switch between topic names and ids', () => {
   const forgottenTopicsData = [{ topic: '', topicId: 'a', partitions: [0] }];
   const next = sessions.plan({ ...request(sessionId, 1), forgottenTopicsData }, true) as FetchPlan;
   assert.equal(
-    next.wishes.map(({ topicId }) => topicId),
+    next.targets.map(({ topicId }) => topicId),
     ['b'],
   );
 });
