@@ -1,9 +1,7 @@
 /**
- * Producers that live through the death of a node: one record in flight per partition; on an error
- * or a lost connection the partition's leader is looked up again (once for all who ask at the same
- * time, as clients do it) and the record is sent again, with hardly a pause. Its promise: a gap is
- * the time between two acknowledgements as a client sees it, with everything that a client must do
- * in between.
+ * Producers that survive a node failure, with one record in flight per partition. After an error
+ * they share one metadata lookup and resend. A pause is the time between two acknowledgements,
+ * including the lookup and reconnection.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ERROR, errorInfo } from '#src/protocol/kafka/errors.js';
@@ -17,12 +15,12 @@ import { Meter } from '#src/loadgen/meter.js';
 import { PRODUCE_VERSION, PreparedProduce, recordBatch } from '#src/loadgen/requests.js';
 import type { Address } from '#src/client/address.js';
 
-/** Longer than any peer needs to give a dead replica up. */
+/** Longer than any peer takes to drop a dead replica. */
 const PRODUCE_TIMEOUT_MS = 30_000;
 const RECOVERY_TIMEOUT_MS = 60_000;
 const RETRY_MS = 5;
 const CHECK_MS = 20;
-/** A partition is well when its last acknowledgement is not older than this. */
+/** A partition is healthy if its last acknowledgement is at most this old. */
 const FRESH_MS = 500;
 
 /** `killed` resolves at the moment of the kill. */
@@ -96,7 +94,7 @@ class PartitionWriter {
   readonly #answerMsMax: number;
   #connection: FrameSocket | null = null;
   #correlationId = 0;
-  /** Ends the wait for the answer that is on the way: null is well, else the reason. */
+  /** Completes the in-flight request with an error, or null on success. */
   #settle: (fault: string | null) => void = () => undefined;
   #isStopping = false;
   #lastAckMs = -Infinity;
@@ -131,7 +129,7 @@ class PartitionWriter {
     this.#settle('stopped');
   }
 
-  /** Errors are what this job is about: they are tried again, not counted. */
+  /** Errors are expected here, so they are retried and not counted. */
   async run(): Promise<void> {
     while (!this.#isStopping) {
       const sentMs = performance.now();

@@ -1,7 +1,4 @@
-/**
- * The generator process as its parent sees it. Its promise: `result` always settles, and nothing of
- * the process is left when it has.
- */
+/** Runs one load generator job in a child process. `result` always settles. */
 import { type ChildProcess, fork } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import type { JobResult } from '#src/loadgen/jobs.js';
@@ -29,15 +26,14 @@ export class GeneratorProcess {
         else reject(new Error(`the generator failed: ${message.message}`));
       });
     });
-    this.#tell({ kind: 'job', job });
+    this.#send({ kind: 'job', job });
   }
 
-  /** Says that a node was killed just now. */
-  sayKilled(): void {
-    this.#tell({ kind: 'killed' });
+  notifyKilled(): void {
+    this.#send({ kind: 'killed' });
   }
 
-  #tell(message: ToGenerator): void {
+  #send(message: ToGenerator): void {
     this.#child.send(message);
   }
 }

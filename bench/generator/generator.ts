@@ -1,6 +1,6 @@
 /**
- * Entry of the generator process: one job, one result, end. A process of its own shares neither a
- * loop nor a heap with whoever watches the brokers. It dies with the process that started it.
+ * Entry point of the generator process, which runs one job. A separate process shares no event loop
+ * or heap with the code that samples the brokers. It exits with its parent.
  */
 import { runConsume } from '#src/loadgen/consume-job.js';
 import { runFailover } from './failover-job.js';
@@ -12,9 +12,9 @@ import { runNats } from './nats-job.js';
 import { runRdkafka } from './rdkafka-job.js';
 import { runProduce } from '#src/loadgen/produce-job.js';
 
-let sayKilled: () => void = () => undefined;
+let notifyKilled: () => void = () => undefined;
 const killed = new Promise<void>((resolve) => {
-  sayKilled = resolve;
+  notifyKilled = resolve;
 });
 
 function runJob(job: Job, events: JobEvents): Promise<JobResult> {
@@ -42,22 +42,22 @@ function recoveryOf({ route, topic }: FollowingJob): Recovery<ProduceLane> | nul
   return { relocate, signal: new AbortController().signal };
 }
 
-function tell(message: FromGenerator, onSent?: () => void): void {
+function send(message: FromGenerator, onSent?: () => void): void {
   process.send?.(message, undefined, undefined, onSent);
 }
 
 function fail(error: unknown): void {
   const message = error instanceof Error ? (error.stack ?? error.message) : String(error);
-  tell({ kind: 'failed', message }, () => process.exit(1));
+  send({ kind: 'failed', message }, () => process.exit(1));
 }
 
 process.on('uncaughtException', fail);
 process.on('disconnect', () => process.exit(1));
 process.on('message', (message: ToGenerator) => {
-  if (message.kind === 'killed') return sayKilled();
-  const events: JobEvents = { onWindow: (isOpen) => tell({ kind: 'window', isOpen }) };
+  if (message.kind === 'killed') return notifyKilled();
+  const events: JobEvents = { onWindow: (isOpen) => send({ kind: 'window', isOpen }) };
   runJob(message.job, events).then(
-    (result) => tell({ kind: 'result', result }, () => process.exit(0)),
+    (result) => send({ kind: 'result', result }, () => process.exit(0)),
     fail,
   );
 });

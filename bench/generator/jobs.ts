@@ -1,13 +1,10 @@
-/**
- * What the generator process is asked to do and what it answers: plain objects, they travel between
- * processes as JSON. The jobs that users have, too, are in src/cli/load.
- */
+/** JSON messages to and from the generator process. Jobs shared with the CLI are in src/loadgen. */
 import type { ConsumeJob, JobResult, ProduceJob, Window } from '#src/loadgen/jobs.js';
 import type { Address } from '#src/client/address.js';
 
 /**
- * One record in flight per partition, whatever happens. Ends when `settleMs` have passed since it
- * was told of the kill and every partition is being acknowledged again.
+ * Keeps one record in flight per partition. Ends once `settleMs` have passed since the kill and
+ * every partition has recovered.
  */
 export type FailoverJob = {
   readonly kind: 'failover';
@@ -16,11 +13,11 @@ export type FailoverJob = {
   readonly partitions: number;
   readonly recordBytes: number;
   readonly settleMs: number;
-  /** Who hears nothing for so long looks for another leader. */
+  /** Response timeout, after which the producer looks up the leader again. */
   readonly answerMsMax: number;
 };
 
-/** Where to ask who leads when a leader has changed; a lane that is lost without it stays so. */
+/** With `route`, a lane reconnects to the new leader after an error. */
 export type FollowingJob = ProduceJob & {
   readonly route?: {
     readonly bootstrap: readonly Address[];
@@ -32,7 +29,7 @@ export type FollowingJob = ProduceJob & {
 /** Records of a size that is known. */
 export type CatchUpJob = ConsumeJob & { readonly recordBytes: number };
 
-/** One producer on librdkafka, a process of its own; its records take the partitions by turns. */
+/** One librdkafka producer process, writing to the partitions round-robin. */
 export type RdkafkaJob = {
   readonly kind: 'rdkafka';
   /** Path of what was compiled. */
@@ -45,10 +42,10 @@ export type RdkafkaJob = {
   readonly window: Window;
 };
 
-/** Publishers to JetStream; each keeps `inFlight` on the way to one stream, closed loop. */
+/** Publishers to JetStream; each keeps `inFlight` in flight to one stream, closed loop. */
 export type NatsJob = {
   readonly kind: 'nats';
-  /** Of each stream its subject, and where its leader listens. */
+  /** The subject and leader address of each stream. */
   readonly lanes: readonly { readonly subject: string; readonly address: Address }[];
   readonly inFlight: number;
   readonly recordBytes: number;

@@ -1,7 +1,6 @@
 /**
- * Publishers to JetStream in a closed loop: each lane keeps its number of publishes on the way to
- * one stream. Its promise: every publish is answered by an acknowledgement with a sequence number
- * of its own, or the run has a fault.
+ * Closed-loop JetStream publishers, one lane per stream. A publish that is not acknowledged with a
+ * unique sequence number is a fault.
  */
 import { randomBytes } from 'node:crypto';
 import type { JobEvents, JobResult } from '#src/loadgen/jobs.js';
@@ -28,7 +27,7 @@ class Publisher {
   readonly #job: NatsJob;
   readonly #index: number;
   readonly #meter: Meter;
-  /** By place in flight: the bytes of its publish, and when it was sent; 0 when it is free. */
+  /** Per in-flight slot: the encoded publish and its send time (0 if the slot is free). */
   #publishes: readonly Buffer[] = [];
   readonly #sentMs: Float64Array;
   #connection: NatsConnection | null = null;

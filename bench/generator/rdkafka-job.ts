@@ -1,7 +1,4 @@
-/**
- * Runs the producer on librdkafka and makes the result of a job of what it says. Its promise: a
- * delivery that was not reported, or reported as failed, is a fault.
- */
+/** Runs the librdkafka producer and parses its output. A failed or missing delivery is a fault. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
@@ -10,7 +7,7 @@ import type { RdkafkaJob } from './jobs.js';
 
 const NO_LATENCIES = { p50Us: 0, p99Us: 0, p999Us: 0, maxUs: 0 };
 
-type Said = {
+type Printed = {
   readonly recordsPerPartition: number[];
   readonly faults: Record<string, number>;
   /** Inside the window. */
@@ -25,7 +22,7 @@ export async function runRdkafka(job: RdkafkaJob, events: JobEvents): Promise<Jo
     stdio: ['ignore', 'pipe', 2],
   });
   process.once('exit', () => child.kill('SIGKILL'));
-  const said: Said = {
+  const said: Printed = {
     recordsPerPartition: new Array<number>(partitions).fill(0),
     faults: {},
     totals: null,
@@ -56,7 +53,7 @@ function linesOf({ stdout }: ChildProcess): AsyncIterable<string> {
   return createInterface({ input: stdout });
 }
 
-function onLine(line: string, said: Said, events: JobEvents): void {
+function onLine(line: string, said: Printed, events: JobEvents): void {
   const [kind, first = '', ...rest] = line.split(' ');
   switch (kind) {
     case 'open':

@@ -1,7 +1,6 @@
 /**
- * The producer on librdkafka (rdkafka-producer.cc), compiled where librdkafka and its header are:
- * in the package for Node that `.ci/run` builds, or on the system. A program and not that package
- * itself, whose calls into C, one for each record, would be what is measured.
+ * Compiles rdkafka-producer.cc against the librdkafka built by `.ci/run`, or the system's. The Node
+ * binding is not used, because its per-record calls would be the bottleneck.
  */
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
@@ -26,7 +25,7 @@ export function missingRdkafka(): string | null {
   return `librdkafka is neither in ${BUILT} (.ci/run builds it) nor a package: librdkafka-dev`;
 }
 
-/** Path of the program; it goes with this process. */
+/** Path of the executable, which is deleted when this process exits. */
 export function rdkafkaProgram(): string {
   if (program !== null) return program;
   const folder = mkdtempSync(join(tmpdir(), 'lograft-rdkafka-'));

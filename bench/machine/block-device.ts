@@ -1,8 +1,6 @@
 /**
- * What the kernel counts of the block device that holds a folder. Its promise: the number is bytes
- * that the device was given, not pages that a process made dirty: a file that is deleted before
- * the kernel writes it back adds nothing. The device belongs to the whole machine, so everybody's
- * writes are in it; the bench keeps the machine quiet.
+ * Bytes written to the block device that holds a directory, by all processes. Dirty pages do not
+ * count until writeback, so a file deleted before then adds nothing.
  */
 import { readFileSync, statSync } from 'node:fs';
 

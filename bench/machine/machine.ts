@@ -1,4 +1,4 @@
-/** The machine that a bench runs on: what it says of itself, and its memory touched once. */
+/** Describes the machine and pre-faults its memory. */
 import { spawnSync } from 'node:child_process';
 import { availableParallelism, cpus, freemem, release, totalmem } from 'node:os';
 
@@ -16,7 +16,7 @@ export function describeMachine(): Record<string, string | number> {
   };
 }
 
-/** How a run measured, for people; the names are words of the document. */
+/** The run's settings as printed in docs/benchmarks.md. */
 export function settingsOf(size: {
   readonly rounds: number;
   readonly warmupMs: number;
@@ -25,12 +25,12 @@ export function settingsOf(size: {
   const { rounds, warmupMs, measureMs } = size;
   return {
     rounds,
-    'warm-up': `${warmupMs / MS_PER_SECOND} s`,
+    'lead-in': `${warmupMs / MS_PER_SECOND} s`,
     window: `${measureMs / MS_PER_SECOND} s`,
   };
 }
 
-/** Writes to so much memory once (half of what is free at most), in a process that ends then. */
+/** Pre-faults up to half of the free memory in a short-lived process. */
 export function touchMemory(bytes: number): void {
   const gibibytes = Math.floor(Math.min(bytes, freemem() / 2) / GIB);
   if (gibibytes === 0) return;

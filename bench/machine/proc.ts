@@ -1,7 +1,4 @@
-/**
- * What Linux says of processes and of the machine, out of /proc. Sums and differences only: the
- * brokers are not asked, so that every system is measured the same way.
- */
+/** Process and machine counters from /proc, so that every system is measured the same way. */
 import { readFileSync, readdirSync } from 'node:fs';
 import { cpus } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -28,10 +25,10 @@ export async function coresTaken(pids: readonly number[], ms: number): Promise<n
   return (cpuSecondsOf(pids) - before) / (ms / 1e3);
 }
 
-/** Thread → how often it gave its core away or lost it, since it started. */
+/** Thread → voluntary and involuntary context switches since it started. */
 export type Switches = ReadonlyMap<string, number>;
 
-/** Of every thread that lives; Linux counts them nowhere per process. */
+/** Linux only reports these per thread. */
 export function switchesOf(pids: readonly number[]): Switches {
   return new Map(
     pids.flatMap((pid) => {
@@ -41,7 +38,7 @@ export function switchesOf(pids: readonly number[]): Switches {
   );
 }
 
-/** Those of the threads that lived at the end; what ended in between took its count with it. */
+/** Threads that exited between the samples are not counted. */
 export function switchesBetween(before: Switches, after: Switches): number {
   return sum([...after].map(([thread, count]) => count - (before.get(thread) ?? 0)));
 }
@@ -65,7 +62,7 @@ export function largestResidentBytes(pids: readonly number[]): number {
   return Math.max(...resident) * KIB;
 }
 
-/** Share of the machine's CPU time that nobody used over the next `ms`: 1 is a quiet machine. */
+/** Idle share of the machine's CPU time over the next `ms`, from 0 to 1. */
 export async function idleShare(ms: number): Promise<number> {
   const before = cpuTimes();
   await sleep(ms);

@@ -1,7 +1,7 @@
 /** Port numbers for clusters: a base port below the ephemeral range whose neighbours are free. */
 import { createServer } from 'node:net';
 
-/** The blocks end where those of the tests begin: there nobody would notice who else has chosen. */
+/** This range ends below the ports that the tests use. */
 const FIRST_PORT = 2_000;
 const STEP = 300;
 const STEPS = 40;

@@ -1,6 +1,6 @@
 /**
- * The slow paths of a Kafka client, for set-up and checking: one connection per call. Nothing here
- * is measured, except that the start of a cluster is timed until `produceOne` succeeds.
+ * Kafka requests for setup and verification. Each uses a new connection and fresh metadata, because
+ * workloads kill and pause brokers between calls.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ERROR, errorInfo } from '#src/protocol/kafka/errors.js';
@@ -18,7 +18,7 @@ import type { Address } from '#src/client/address.js';
 export type PartitionView = {
   readonly partition: number;
   readonly leaderId: number;
-  /** Null while nobody leads. */
+  /** Null while the partition has no leader. */
   readonly leader: Address | null;
   readonly replicas: readonly number[];
   readonly inSync: readonly number[];
@@ -107,7 +107,7 @@ export function awaitInSync(
   return awaitAll(bootstrap, topic, ({ replicas, inSync }) => inSync.length === replicas.length);
 }
 
-/** The same, and each partition is led by its first replica: no leader will move by itself. */
+/** Also waits for preferred leaders, so that no leader rebalance is pending. */
 export function awaitSettled(
   bootstrap: readonly Address[],
   topic: string,
@@ -183,13 +183,14 @@ export async function produceOne(bootstrap: readonly Address[], topic: string): 
   if (errorCode !== ERROR.NONE) throw new Error(`${topic}-0: ${errorInfo(errorCode).name}`);
 }
 
-/** Tries again until it works; the last error is told when time is up. */
+/** Retries until success. On timeout, the last error becomes the cause. */
 export async function retry<T>(
   what: string,
   attempt: () => Promise<T>,
   everyMs: number = POLL_MS,
+  timeoutMs: number = READY_TIMEOUT_MS,
 ): Promise<T> {
-  const endMs = performance.now() + READY_TIMEOUT_MS;
+  const endMs = performance.now() + timeoutMs;
   for (;;) {
     try {
       return await attempt();

@@ -33,10 +33,17 @@ const CONTROLLER_OFFSET = 10;
 const PORT_OFFSETS = NODE_IDS.flatMap((id) => [id - 1, CONTROLLER_OFFSET + id - 1]);
 /** What kafka-server-start.sh and kafka-run-class.sh give the JVM. */
 const JVM = [
-  ...['-server', '-Xmx1G', '-Xms1G', '-XX:+UseG1GC', '-XX:MaxGCPauseMillis=20'],
-  ...['-XX:InitiatingHeapOccupancyPercent=35', '-XX:+ExplicitGCInvokesConcurrent'],
+  '-server',
+  '-Xmx1G',
+  '-Xms1G',
+  '-XX:+UseG1GC',
+  '-XX:MaxGCPauseMillis=20',
+  '-XX:InitiatingHeapOccupancyPercent=35',
+  '-XX:+ExplicitGCInvokesConcurrent',
 ];
 const PORT_POLL_MS = 20;
+/** Three JVMs can take minutes to start on a small, busy machine. */
+const START_TIMEOUT_MS = 240_000;
 
 export const kafkaPeer: Peer = {
   name: 'kafka',
@@ -87,7 +94,8 @@ export async function launchKafka(
   const start = async (id: number): Promise<void> => {
     const node = startNode(directory, id);
     nodes.set(id, node);
-    await retry(`Kafka's node ${id}`, () => connectOnce(node, basePort + id - 1), PORT_POLL_MS);
+    const probe = () => connectOnce(node, basePort + id - 1);
+    await retry(`Kafka's node ${id}`, probe, PORT_POLL_MS, START_TIMEOUT_MS);
   };
   const stop = (id: number): void => {
     killQuietly(nodes.get(id)?.pid as number);

@@ -1,12 +1,12 @@
 /**
- * lograft as its user starts it: the command line of this checkout, three detached nodes in a
- * folder of their own. Settings of the user's own cluster in the environment are left out.
+ * Starts three lograft nodes through a checkout's CLI, ignoring LOGRAFT_* environment variables.
  */
 import { execFile } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { usage } from '#src/cli/options.js';
 import { freeBasePort } from './free-ports.js';
 import {
   type Cluster,
@@ -20,8 +20,7 @@ import {
 const run = promisify(execFile);
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
-const MAIN = join(ROOT, 'dist/bundle/main.js');
-const CONFIG = join(ROOT, 'cluster.yml');
+const MAIN = 'dist/bundle/main.js';
 const NODE_IDS = [1, 2, 3];
 const PEER_PORT_OFFSET = 100;
 const HTTP_PORT_OFFSET = 200;
@@ -31,7 +30,7 @@ const PORT_OFFSETS = NODE_IDS.flatMap((id) => [
   HTTP_PORT_OFFSET + id,
 ]);
 const ELECTIONS = /^lograft_elections_total\{.*\} (\d+)$/gm;
-/** Old data goes soon, and leaders are where they shall be soon after a topic was created. */
+/** Makes retention and preferred leader election prompt. */
 const SETTINGS = [
   'log.retention.check.interval.ms=500',
   'leader.imbalance.check.interval.seconds=1',
@@ -51,16 +50,31 @@ export const lograftPeer: Peer = {
     durability === 'synced'
       ? 'synced: on the disk of a majority'
       : 'cached: in the page cache of a majority',
-  launch,
+  launch: (directory) => launch(ROOT, directory),
 };
 
-async function launch(directory: string): Promise<Cluster> {
+/** Another built checkout, which is only read. Throws LograftError USAGE. */
+export function baselinePeer(checkout: string): Peer {
+  if (!existsSync(join(checkout, MAIN))) {
+    throw usage(`--against ${checkout}: ${MAIN} is missing`, 'run `npm run build` there');
+  }
+  return {
+    ...lograftPeer,
+    name: 'baseline',
+    label: `lograft in ${checkout}`,
+    launch: (directory) => launch(checkout, directory),
+  };
+}
+
+async function launch(checkout: string, directory: string): Promise<Cluster> {
   const basePort = await freeBasePort(PORT_OFFSETS);
   const lograft = async (...args: readonly string[]): Promise<void> => {
-    await run(process.execPath, [MAIN, ...args, '--data', directory], { env: cleanEnvironment() });
+    await run(process.execPath, [join(checkout, MAIN), ...args, '--data', directory], {
+      env: cleanEnvironment(),
+    });
   };
   const settings = SETTINGS.flatMap((setting) => ['--set', setting]);
-  const base = ['--config', CONFIG, '--base-port', String(basePort)];
+  const base = ['--config', join(checkout, 'cluster.yml'), '--base-port', String(basePort)];
   return track(directory, {
     directory,
     bootstrap: NODE_IDS.map((id) => ({ host: '127.0.0.1', port: basePort + id - 1 })),
@@ -78,18 +92,18 @@ async function launch(directory: string): Promise<Cluster> {
   });
 }
 
-/** All reasons together: also a leadership that was handed over stops acks for a moment. */
+/** Includes leadership transfers, which also pause acknowledgements. */
 async function countElections(basePort: number): Promise<number> {
   const counts = NODE_IDS.map(async (id) => {
     const url = `http://127.0.0.1:${basePort + HTTP_PORT_OFFSET + id}/metrics`;
     const samples = [...(await (await fetch(url)).text()).matchAll(ELECTIONS)];
-    if (samples.length === 0) throw new Error(`${url} does not tell of elections`);
+    if (samples.length === 0) throw new Error(`${url} has no election counter`);
     return samples.reduce((total, [, count]) => total + Number(count), 0);
   });
   return (await Promise.all(counts)).reduce((total, count) => total + count, 0);
 }
 
-/** The file in which the command line notes what it started; nothing before it did. */
+/** Empty until the CLI has written cluster.json. */
 function readPids(directory: string): Map<number, number> {
   const path = join(directory, 'cluster.json');
   if (!existsSync(path)) return new Map();

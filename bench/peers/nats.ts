@@ -17,11 +17,11 @@ const SERVER = join(HOME, 'nats-server');
 const FETCH = fileURLToPath(new URL('../../../.ci/fetch-nats', import.meta.url));
 
 const NODE_IDS = [1, 2, 3];
-/** Between each other, this far above the ports of clients. */
+/** Offset of the route ports from the client ports. */
 const ROUTE_OFFSET = 10;
 const PORT_OFFSETS = NODE_IDS.flatMap((id) => [id - 1, ROUTE_OFFSET + id - 1]);
 const READY_POLL_MS = 20;
-/** A server that knows no leader yet leaves a question without an answer. */
+/** A server without a known leader does not respond at all. */
 const UNHEARD_MS = 500;
 
 export const natsPeer: Peer = {

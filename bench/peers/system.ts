@@ -1,6 +1,5 @@
 /**
- * What a system under test is: how to get it, start three nodes of it, hurt it and be rid of it.
- * Everything measured goes through the Kafka protocol and /proc, so that this is all that differs.
+ * The interface to a system under test: install it, start three nodes, inject faults and clean up.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -12,24 +11,24 @@ export type Durability = 'cached' | 'synced';
 
 /** Three running nodes, numbered 1 to 3. */
 export type Cluster = {
-  /** Where all of its data lies. */
+  /** Data directory of all nodes. */
   readonly directory: string;
   readonly bootstrap: readonly Address[];
   /** When the command that starts it was given. */
   readonly commandMs: number;
-  /** Settles when it says of itself that it is up, or that it will not be. */
+  /** Resolves when the cluster is up, and rejects if it fails to start. */
   readonly ready: Promise<void>;
   /** Processes of all nodes that run, one each. */
   pids(): readonly number[];
-  /** Elections that its nodes won since they started; null when it does not tell. */
+  /** Elections won since startup, or null if the system does not report them. */
   elections(): Promise<number | null>;
   /** kill -9. */
   kill(nodeId: number): void;
-  /** SIGSTOP; returns what lets it go on. */
+  /** Sends SIGSTOP and returns a function that resumes the node. */
   pause(nodeId: number): () => void;
   restart(nodeId: number): Promise<void>;
   stop(): Promise<void>;
-  /** At once and without waiting, for when this process ends early. */
+  /** Kills all nodes synchronously, for use in an exit handler. */
   abandon(): void;
 };
 
@@ -42,7 +41,7 @@ export type Peer = {
   topicConfigs(durability: Durability): Readonly<Record<string, string>>;
   /** What an acknowledgement with acks=all means at that durability. */
   describe(durability: Durability): string;
-  /** Gives the command that starts an empty cluster, and returns at once. */
+  /** Starts an empty cluster without waiting for it to be ready. */
   launch(directory: string): Promise<Cluster>;
 };
 
@@ -81,10 +80,10 @@ export class System {
 
 const running = new Set<Cluster>();
 
-/** Sees to it that neither the cluster nor its folder outlives its `stop`, or this process. */
+/** Removes the cluster and its directory on `stop` or process exit. */
 export function track(directory: string, cluster: Cluster): Cluster {
   running.add(cluster);
-  // Who waits for it sees why it did not start; until then that is nobody's rejection.
+  // Avoids an unhandled rejection before the caller awaits `ready`.
   cluster.ready.catch(() => undefined);
   return {
     ...cluster,

@@ -1,37 +1,45 @@
-/**
- * The folder with what full runs measured, one document per workload id, and the page that is made
- * of them. A later run of a workload replaces its document; the page is always written as a whole.
- */
-import { existsSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
+/** Stores one result per workload in bench/results and regenerates the tables in the manual. */
+import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { type Result, formatDocument } from './document.js';
+import { type Result, formatResults } from './document.js';
 
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
-const RESULTS = `${ROOT}bench/results/`;
-const NOTES = `${ROOT}bench/notes/`;
-const DOCUMENT = `${ROOT}docs/benchmarks.md`;
+const RESULTS = 'bench/results';
+const DOCUMENT = 'docs/benchmarks.md';
+const MARKER = '<!-- The rest of this page is generated from bench/results. -->';
 
-/** Keeps the results, then writes the page anew from all that are kept. */
-export function keepResults(results: readonly Result[]): void {
-  mkdirSync(RESULTS, { recursive: true });
-  for (const result of results) {
-    writeFileSync(`${RESULTS}${result.id}.json`, `${JSON.stringify(result, null, 2)}\n`);
+/** Replaces the stored result, unless a system has no majority of valid runs. */
+export function publish(name: string, result: Result, root = ROOT): void {
+  if (!hasEnoughValidRuns(result)) {
+    console.error(`${name} is not published: too few valid runs`);
+    return;
   }
-  writeDocument();
+  writeFileSync(join(root, RESULTS, `${name}.json`), `${JSON.stringify(result, null, 2)}\n`);
+  writeDocument(root);
 }
 
-export function writeDocument(): void {
-  writeFileSync(DOCUMENT, makeDocument());
+export function writeDocument(root = ROOT): void {
+  writeFileSync(join(root, DOCUMENT), makeDocument(root));
 }
 
-/** The page as it should be now. */
-export function makeDocument(): string {
-  const results = readdirSync(RESULTS)
+/** The current page with its tables regenerated. */
+export function makeDocument(root = ROOT): string {
+  const results = readdirSync(join(root, RESULTS))
     .filter((name) => name.endsWith('.json'))
-    .map((name) => JSON.parse(readFileSync(RESULTS + name, 'utf8')) as Result);
-  const notes = results.flatMap(({ id }) => {
-    const path = `${NOTES}${id}.md`;
-    return existsSync(path) ? [[id, readFileSync(path, 'utf8')] as const] : [];
+    .sort()
+    .map((name) => JSON.parse(readFileSync(join(root, RESULTS, name), 'utf8')) as Result);
+  const [prose] = readFileSync(join(root, DOCUMENT), 'utf8').split(MARKER);
+  return `${prose}${MARKER}\n\n${formatResults(results)}\n`;
+}
+
+function hasEnoughValidRuns(result: Result): boolean {
+  return ('scenarios' in result ? result.scenarios : result.workloads).every(({ runs }) => {
+    const margins = new Map<string, number>();
+    for (const run of runs) {
+      const system = 'side' in run ? run.side : run.system;
+      margins.set(system, (margins.get(system) ?? 0) + (run.faults.length === 0 ? 1 : -1));
+    }
+    return [...margins.values()].every((margin) => margin > 0);
   });
-  return formatDocument(results, new Map(notes));
 }

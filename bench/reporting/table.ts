@@ -1,6 +1,6 @@
-/** The report as text for people: one block per workload, then the goals. Pure. */
-import type { Report, Row, Spread, SystemName, Verdict, WorkloadReport } from './report.js';
-import type { Metric } from '../workloads/workload.js';
+/** Formats a report for the terminal. Pure. */
+import type { Report, Row, Spread, SystemName, WorkloadReport } from './report.js';
+import type { Metric, RunOutcome } from '../workloads/workload.js';
 
 const NAME_COLUMNS = 40;
 const CELL_COLUMNS = 28;
@@ -12,23 +12,28 @@ export function formatReport(report: Report): string {
   return [
     `${systems}, ${report.size} size, ${report.startedAt}`,
     machine.join(', '),
-    'median (least to greatest) of the runs, systems taking turns; ratio is lograft / its peer',
+    'median (range) of alternating runs; ratio is lograft / its peer',
     '',
     ...report.workloads.flatMap(formatWorkload),
-    ...formatGoals(report.goals),
     '',
   ].join('\n');
 }
 
 function formatWorkload(report: WorkloadReport): string[] {
-  const { id, title, durability, acknowledged, rows, runs } = report;
+  const { name, warmUps, title, durability, acknowledged, rows, runs } = report;
   const meaning = Object.entries(acknowledged).map(([name, text]) => `  ${name} acks: ${text}`);
-  const idle = runs.map(({ idleBefore }) => Math.round(idleBefore * PERCENT));
+  const idle = runs
+    .filter(({ round }) => round > 0)
+    .map(({ idleBefore }) => Math.round(idleBefore * PERCENT));
   const systems = Object.keys(acknowledged) as SystemName[];
   const head = ['', ...systems, ...(systems.length > 1 ? ['ratio'] : [])];
   return [
-    `${id}  ${title} (${durability})`,
+    `${name}: ${title} (${durability})`,
     ...meaning,
+    ...Object.entries(warmUps).map(
+      ([system, { seconds, isSteady }]) =>
+        `  ${system} was ${isSteady ? 'steady' : 'UNSTEADY'} after ${seconds} s of warm-up`,
+    ),
     `  CPU idle before the runs: ${idle.join(', ')} %`,
     line(head),
     ...rows.map((row) => formatRow(row, systems)),
@@ -55,12 +60,11 @@ export function formatSpread(spread: Spread | null): string {
   return `${formatNumber(median)} (${formatNumber(min)} to ${formatNumber(max)})`;
 }
 
-export function formatGoals(goals: readonly Verdict[]): string[] {
-  return goals.map(({ id, text, measured, isMet }) => {
-    const word = isMet === null ? 'not judged' : isMet ? 'met' : 'MISSED';
-    const value = measured === null ? '' : `, measured ${formatNumber(measured)}`;
-    return `goal ${id} ${word}: ${text}${value}`;
-  });
+export function formatRun(metrics: readonly Metric[], { values, faults }: RunOutcome): string {
+  const figures = metrics
+    .filter(({ name }) => values[name] !== undefined)
+    .map(({ name, unit }) => `${name} ${formatNumber(values[name] as number)} ${unit}`);
+  return [...figures, ...faults.map((fault) => `INVALID: ${fault}`)].join(', ');
 }
 
 export function line(cells: readonly string[]): string {
@@ -69,7 +73,7 @@ export function line(cells: readonly string[]): string {
   return `  ${name.padEnd(NAME_COLUMNS)}${padded.join('')}`.trimEnd();
 }
 
-/** Three digits that mean something; counts as they are. */
+/** About three significant digits. Integers are unchanged. */
 export function formatNumber(value: number): string {
   if (Number.isInteger(value)) return String(value);
   if (value >= 100) return value.toFixed(0);

@@ -1,4 +1,4 @@
-/** Records that lie in a topic before it is read: written as fast as it goes, and counted. */
+/** Fills a topic for the fetch workloads and verifies the record count. */
 import { faultsOfFollowing } from './following.js';
 import type { FollowingJob } from '../generator/jobs.js';
 import { awaitSettled, endOffsets } from '../peers/kafka-calls.js';
@@ -10,15 +10,20 @@ export const BACKLOG_RECORD_BYTES = 1024;
 const RECORDS_PER_BATCH = 63;
 
 /** Spreads `bytes` over the partitions of an empty topic. */
-export async function fillTopic(cluster: Cluster, topic: string, bytes: number): Promise<void> {
+export async function fillTopic(
+  cluster: Cluster,
+  topic: string,
+  bytes: number,
+  recordsPerBatch = RECORDS_PER_BATCH,
+): Promise<void> {
   const views = await awaitSettled(cluster.bootstrap, topic);
-  const batchBytes = RECORDS_PER_BATCH * BACKLOG_RECORD_BYTES;
+  const batchBytes = recordsPerBatch * BACKLOG_RECORD_BYTES;
   const job: FollowingJob = {
     kind: 'produce',
     topic,
     lanes: producerPerPartition(views),
     inFlight: 4,
-    recordsPerBatch: RECORDS_PER_BATCH,
+    recordsPerBatch,
     recordBytes: BACKLOG_RECORD_BYTES,
     window: { warmupMs: 0, measureMs: 0 },
     batchesMax: Math.ceil(bytes / views.length / batchBytes),
@@ -27,6 +32,6 @@ export async function fillTopic(cluster: Cluster, topic: string, bytes: number):
   const { result } = await measureJob(cluster, job);
   const nothing = views.map(() => 0);
   const after = await endOffsets(cluster.bootstrap, topic);
-  const faults = faultsOfFollowing(result, RECORDS_PER_BATCH, nothing, after);
+  const faults = faultsOfFollowing(result, recordsPerBatch, nothing, after);
   if (faults.length > 0) throw new Error(`${topic} could not be filled: ${faults.join(', ')}`);
 }

@@ -1,6 +1,6 @@
 /**
- * W6, the second half: what producers lose while somebody reads a backlog that has to come from the
- * disk. Each round measures the same load twice, without the reader and beside it.
+ * Measures how much a consumer reading from disk slows producers. Each round runs the same load
+ * without and with the consumer.
  */
 import { spawnSync } from 'node:child_process';
 import { BACKLOG_RECORD_BYTES, fillTopic } from './backlog.js';
@@ -22,10 +22,11 @@ import {
 
 const MB = 1e6;
 
-const KEPT: Metric = { name: 'kept of the rate without it', unit: '%', better: 'higher' };
+const KEPT: Metric = { name: 'share of the baseline rate', unit: '%', better: 'higher' };
 const READ: Metric = { name: 'read from the disk', unit: 'MB/s', better: 'higher' };
 
 export const COLD_READER: Workload = {
+  name: 'cold-reader',
   id: 'W6',
   key: 'W6-cold',
   title: '64 KiB batches of 1 KiB records, beside a reader whose backlog is not in the page cache',
@@ -46,7 +47,7 @@ async function prepare(system: System, size: Size): Promise<Prepared> {
     await load.close();
     await backlog.close();
   };
-  return { run: () => runPair(load, backlog, size), close };
+  return { ...load, run: () => runPair(load, backlog, size), close };
 }
 
 async function runPair(load: Prepared, backlog: Topic, size: Size): Promise<RunOutcome> {

@@ -1,7 +1,6 @@
 /**
- * W8: the leader of partition 0 is killed, or stands still, while a record per partition is on the
- * way, and how long each partition's producer then sees no acknowledgement. After each run the node
- * is there again.
+ * Kills or pauses the leader of partition 0 and measures how long each partition's producer waits
+ * for an acknowledgement. The node is restored after each run.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { GeneratorProcess } from '../generator/generator-process.js';
@@ -25,10 +24,10 @@ const RECORD_BYTES = 1024;
 /** Load goes on this long before the kill. */
 const BEFORE_KILL_MS = 300;
 
-/** Of any partition; and of those that the killed node led. */
-export const LONGEST_GAP: Metric = { name: 'longest gap', unit: 'ms', better: 'lower' };
-export const MEDIAN_GAP: Metric = { name: 'median gap', unit: 'ms', better: 'lower' };
-const SLOW_GAP: Metric = { name: 'gap at 99 %', unit: 'ms', better: 'lower' };
+/** The maximum covers all partitions; the percentiles cover those the node led. */
+export const LONGEST_GAP: Metric = { name: 'longest pause', unit: 'ms', better: 'lower' };
+export const MEDIAN_GAP: Metric = { name: 'median pause', unit: 'ms', better: 'lower' };
+const SLOW_GAP: Metric = { name: 'p99 pause', unit: 'ms', better: 'lower' };
 const SLOW_SHARE = 0.99;
 
 type Blow = {
@@ -42,7 +41,7 @@ const KILL: Blow = {
     cluster.kill(nodeId);
     return () => cluster.restart(nodeId);
   },
-  // Its connections say at once that it is gone.
+  // A killed node's connections close immediately, so no short timeout is needed.
   answerMsMax: 30_000,
 };
 
@@ -57,22 +56,31 @@ const PAUSE: Blow = {
 const ID = 'W8';
 
 export const FAILOVERS: readonly Workload[] = [
-  failover('W8', 'kill -9 of a leader, time without acknowledgements', KILL),
-  failover('W8-stop', 'SIGSTOP of a leader, time without acknowledgements', PAUSE),
-  again('W8-50', 'kill -9 of a leader again and again, gaps of the partitions that it led'),
+  failover('failover-kill', 'W8', 'kill -9 of a leader, time without acknowledgements', KILL),
+  failover(
+    'failover-pause',
+    'W8-stop',
+    'SIGSTOP of a leader, time without acknowledgements',
+    PAUSE,
+  ),
+  again(
+    'failover-repeated',
+    'W8-50',
+    'repeated kill -9 of a leader, time without acknowledgements',
+  ),
 ];
 
-function failover(key: string, title: string, blow: Blow): Workload {
+function failover(name: string, key: string, title: string, blow: Blow): Workload {
   const run = async (topic: Topic, { afterKillMs }: Size): Promise<RunOutcome> => {
     const { gapsMs, ledMs, faults } = await strikeOnce(topic, blow, afterKillMs);
     const values = { [LONGEST_GAP.name]: Math.max(...gapsMs), [MEDIAN_GAP.name]: median(ledMs) };
     return { values, faults };
   };
-  return { ...workload(run), key, title, metrics: [LONGEST_GAP, MEDIAN_GAP] };
+  return { ...workload(run), name, key, title, metrics: [LONGEST_GAP, MEDIAN_GAP] };
 }
 
-/** One run of many kills, for what happens now and then; a peer takes ten seconds for each. */
-function again(key: string, title: string): Workload {
+/** Repeats the kill to expose the tail. Kafka is omitted: each failover takes it ten seconds. */
+function again(name: string, key: string, title: string): Workload {
   const run = async (topic: Topic, { afterKillMs, kills }: Size): Promise<RunOutcome> => {
     const ledMs: number[] = [];
     const faults: string[] = [];
@@ -86,7 +94,7 @@ function again(key: string, title: string): Workload {
     return { values: { [MEDIAN_GAP.name]: median(ledMs), [SLOW_GAP.name]: slow }, faults };
   };
   const metrics = [MEDIAN_GAP, SLOW_GAP];
-  return { ...workload(run), key, title, metrics, isAlone: true, rounds: 1 };
+  return { ...workload(run), name, key, title, metrics, isAlone: true, rounds: 1 };
 }
 
 function workload(
@@ -120,7 +128,7 @@ async function strikeOnce(
   const before = await endOffsets(bootstrap, topic);
   const job: FailoverJob = {
     kind: 'failover',
-    // Who stands still answers no questions either.
+    // A paused node would not respond to Metadata either.
     bootstrap: bootstrap.filter((_, i) => i + 1 !== victim),
     topic,
     partitions: views.length,
@@ -133,11 +141,11 @@ async function strikeOnce(
   const generator = new GeneratorProcess(job, () => {
     killing ??= sleep(BEFORE_KILL_MS).then(() => {
       remedies.push(strike(cluster, victim));
-      generator.sayKilled();
+      generator.notifyKilled();
     });
   });
   const result = await generator.result;
-  // Of those that went on: who comes back may take itself for the leader for a while.
+  // Query the survivors: the restored node may briefly act as a stale leader.
   const after = await endOffsets(job.bootstrap, topic);
   for (const bringBack of remedies) await bringBack();
   await awaitInSync(bootstrap, topic);

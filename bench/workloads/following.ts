@@ -1,14 +1,11 @@
-/**
- * How a load is judged that goes on with the new leader where one has changed, as clients do: it
- * loses nothing but time, and counts.
- */
+/** Validates a load that follows leader changes. These cost time but do not invalidate the run. */
 import type { JobResult } from '#src/loadgen/jobs.js';
 import { countFaults, faultsOf } from './workload.js';
 
 /** What a former leader answers. */
 const REFUSED = 'NOT_LEADER_OR_FOLLOWER';
 
-/** `before`, `after`: where the partitions ended. */
+/** `before` and `after` are the partitions' end offsets. */
 export function faultsOfFollowing(
   result: JobResult,
   recordsPerBatch: number,

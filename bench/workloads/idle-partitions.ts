@@ -1,7 +1,6 @@
 /**
- * W7: what partitions cost that nobody uses. Each round measures the same load twice, without the
- * idle partitions and with them, so that what is left of it is a ratio of neighbours in time; then
- * the load stops, and what the nodes still take is what idle partitions cost.
+ * Measures the cost of idle partitions. Each round runs the same load without and with them, then
+ * measures CPU usage with no load.
  */
 import {
   CPU_PER_MILLION,
@@ -23,7 +22,7 @@ import type { Metric, Prepared, RunOutcome, Size, Workload } from './workload.js
 const ID = 'W7';
 const PERCENT = 100;
 
-export const KEPT: Metric = { name: 'kept of the rate without them', unit: '%', better: 'higher' };
+export const KEPT: Metric = { name: 'share of the baseline rate', unit: '%', better: 'higher' };
 const CREATED: Metric = { name: 'created, with all leaders', unit: 'ms', better: 'lower' };
 
 export const IDLE_PARTITIONS: readonly Workload[] = [
@@ -36,16 +35,25 @@ function beside(key: string, count: number): Workload {
   const prepare = async (system: System, size: Size): Promise<Prepared> => {
     const load = await openLoad(system, ID, 'cached', SIXTEEN, size);
     const partitions = Math.min(count, size.partitionsMax);
-    return { run: () => runPair(system, load, partitions, size), close: load.close };
+    return { ...load, run: () => runPair(system, load, partitions, size) };
   };
   return {
+    name: `idle-partitions-${count}`,
     id: ID,
     key,
-    title: `one 1 KiB record a request, 16 x 1 in flight, beside ${count} idle partitions`,
+    title: `one 1 KiB record per request, 16 x 1 in flight, beside ${count} idle partitions`,
     durability: 'cached',
     metrics: [
-      ...[KEPT, RECORD_RATE, P50, P99, CPU_PER_MILLION, SWITCHES_PER_REQUEST],
-      ...[IDLE_CPU, RESIDENT, ELECTIONS, CREATED],
+      KEPT,
+      RECORD_RATE,
+      P50,
+      P99,
+      CPU_PER_MILLION,
+      SWITCHES_PER_REQUEST,
+      IDLE_CPU,
+      RESIDENT,
+      ELECTIONS,
+      CREATED,
     ],
     prepare,
   };

@@ -1,7 +1,6 @@
 /**
- * One run of the generator with the brokers watched from outside: their CPU, context switches and
- * the disk between the opening and the closing of its window, their memory at its end, and the
- * elections of the whole run.
+ * Runs one generator job and samples the brokers: CPU time, context switches and disk writes over
+ * the window, memory at its end, and elections over the whole run.
  */
 import { deviceBytesWritten } from '../machine/block-device.js';
 import { GeneratorProcess } from '../generator/generator-process.js';
@@ -21,7 +20,6 @@ const MB = 1e6;
 const GB = 1e9;
 const PERCENT = 100;
 
-/** What a run of the generator yields; a workload names those that say something about it. */
 export const THROUGHPUT: Metric = { name: 'throughput', unit: 'MB/s', better: 'higher' };
 export const RECORD_RATE: Metric = { name: 'records', unit: 'k/s', better: 'higher' };
 export const P50: Metric = { name: 'p50', unit: 'µs', better: 'lower' };
@@ -33,36 +31,31 @@ export const CPU_PER_MILLION: Metric = {
   unit: 's',
   better: 'lower',
 };
-/** Of all threads of the brokers, given away and lost together. */
+/** Voluntary and involuntary, across all broker threads. */
 export const SWITCHES_PER_REQUEST: Metric = {
   name: 'context switches per request',
   unit: '',
   better: 'lower',
 };
 /**
- * What the block device of the data was given during the window: by the brokers, the file system's
- * journal and whoever else writes to it. Dirty pages that wait for their writeback when the window
- * closes are not in it, nor are files that retention deleted before theirs: a run without syncs may
- * show little. Not measured where no single block device lies below the folder.
+ * Includes the file system journal and other processes, but not dirty pages, so a run without syncs
+ * may show little. Absent if the directory has no single block device.
  */
 export const DEVICE_WRITES: Metric = {
   name: 'block device writes, whole machine',
   unit: 'MB',
   better: 'lower',
 };
-/**
- * Leaders that were elected from before the load to after it, warm-up included. Zero in a healthy
- * run; another number does not make the run invalid, but a reader has to know of it.
- */
+/** Includes the lead-in. Elections are reported but do not invalidate a run. */
 export const ELECTIONS: Metric = { name: 'elections', unit: '', better: 'lower' };
-/** Near a whole core it is the generator that is measured. */
+/** Near 100 %, the generator is the bottleneck. */
 export const GENERATOR_CPU: Metric = {
   name: 'load generator',
   unit: '% of a core',
   better: 'lower',
 };
-/** The rate of the whole window by that of its first sixth: what buffers hid at first. */
-export const SUSTAINED: Metric = { name: 'kept of the first sixth', unit: '%', better: 'higher' };
+/** The window's rate relative to its first sixth, which shows slowdown as buffers fill. */
+export const SUSTAINED: Metric = { name: 'share of the initial rate', unit: '%', better: 'higher' };
 export const RESIDENT: Metric = { name: 'RSS of the largest node', unit: 'MB', better: 'lower' };
 
 export type MeasuredRun = { readonly result: JobResult; readonly values: Values };
@@ -113,7 +106,7 @@ function sampleOf(cluster: Cluster): Sample {
   };
 }
 
-/** Percent that is left of a figure of the run without something when it is there. */
+/** A metric of the disturbed run as a percentage of the undisturbed run. */
 export function keptOf({ name }: Metric, without: Values, beside: Values): number {
   return ((beside[name] ?? Number.NaN) / (without[name] ?? Number.NaN)) * PERCENT;
 }
@@ -125,7 +118,7 @@ function sustained({ recordsBySixth: parts }: JobResult): Values {
   return { [SUSTAINED.name]: (all / parts.length / first) * PERCENT };
 }
 
-/** Empty where the counter is not to be had. */
+/** Empty if the counter is unavailable. */
 function difference(
   { name }: Metric,
   before: number | null,

@@ -1,7 +1,6 @@
 /**
- * W2n and W5n: W2 and W5 beside NATS JetStream. A stream of three replicas stands for a partition;
- * JetStream takes messages one by one, so as many of them are on the way as lograft has records in
- * its batches.
+ * Throughput and latency beside NATS JetStream, with one three-replica stream per partition.
+ * JetStream takes single messages, so it gets as many in flight as lograft's batches hold.
  */
 import { boundedConfigs } from '#src/loadgen/bounded-configs.js';
 import type { Address } from '#src/client/address.js';
@@ -30,6 +29,7 @@ import {
   type RunOutcome,
   type Size,
   type Workload,
+  preparedLoad,
   countFaults,
   faultsOf,
 } from './workload.js';
@@ -40,28 +40,35 @@ const REPLICAS = 3;
 const MACHINE: readonly Metric[] = [GENERATOR_CPU, DEVICE_WRITES, RESIDENT, ELECTIONS];
 
 export const NATS_WORKLOADS: readonly Workload[] = [
-  beside('W2n', '1 KiB records, 6 x 315 on the way; lograft: in 64 KiB batches', KIB_64, [
-    ...[THROUGHPUT, RECORD_RATE, CPU_PER_GB, ...MACHINE],
-  ]),
-  beside('W5n', 'one 200 B record in flight', ALONE, [
-    ...[RECORD_RATE, P50, P99, P999, CPU_PER_MILLION, ...MACHINE],
+  beside(
+    'produce-nats',
+    'W2n',
+    '1 KiB records, 6 x 315 in flight; lograft: in 64 KiB batches',
+    KIB_64,
+    [THROUGHPUT, RECORD_RATE, CPU_PER_GB, ...MACHINE],
+  ),
+  beside('latency-nats', 'W5n', 'one 200 B record in flight', ALONE, [
+    RECORD_RATE,
+    P50,
+    P99,
+    P999,
+    CPU_PER_MILLION,
+    ...MACHINE,
   ]),
 ];
 
-function beside(id: string, title: string, load: Load, metrics: readonly Metric[]): Workload {
+function beside(
+  name: string,
+  id: string,
+  title: string,
+  load: Load,
+  metrics: readonly Metric[],
+): Workload {
   const prepare = (system: System, size: Size): Promise<Prepared> =>
-    system.peer.name === 'nats' ? openStreams(system, id, load, size) : openLograft(system, size);
-  const openLograft = async (system: System, size: Size): Promise<Prepared> => {
-    const { run, close } = await openLoad(system, id, 'cached', load, size);
-    return {
-      run: async () => {
-        const { values, faults } = await run();
-        return { values, faults };
-      },
-      close,
-    };
-  };
-  return { id, key: id, title, durability: 'cached', metrics, beside: 'nats', prepare };
+    system.peer.name === 'nats'
+      ? openStreams(system, id, load, size)
+      : openLoad(system, id, 'cached', load, size);
+  return { name, id, key: id, title, durability: 'cached', metrics, beside: 'nats', prepare };
 }
 
 async function openStreams(system: System, id: string, load: Load, size: Size): Promise<Prepared> {
@@ -73,11 +80,7 @@ async function openStreams(system: System, id: string, load: Load, size: Size): 
   };
   const maxBytes = Number(boundedConfigs(load.partitions)['retention.bytes']);
   for (const name of names) await createStream(cluster, name, maxBytes);
-  const settleMs = system.isWarm ? size.settleMs : size.firstSettleMs;
-  system.isWarm = true;
-  if (settleMs > 0) await runOnce(cluster, names, load, { warmupMs: 0, measureMs: settleMs });
-  const { warmupMs, measureMs } = size;
-  return { run: () => runOnce(cluster, names, load, { warmupMs, measureMs }), close };
+  return preparedLoad((window) => runOnce(cluster, names, load, window), size, close);
 }
 
 async function createStream(cluster: Cluster, name: string, maxBytes: number): Promise<void> {
@@ -99,7 +102,11 @@ async function runOnce(
     address: cluster.bootstrap[nodeNamed(group?.leader ?? '')] as Address,
   }));
   const job: NatsJob = {
-    ...{ kind: 'nats', lanes, inFlight: inFlight * recordsPerBatch, recordBytes, window },
+    kind: 'nats',
+    lanes,
+    inFlight: inFlight * recordsPerBatch,
+    recordBytes,
+    window,
   };
   const { result, values } = await measureJob(cluster, job);
   const after = await infosOf(cluster, names);

@@ -1,7 +1,5 @@
 /**
- * W1 to W5: producers in a closed loop. They differ in the size of a record and of a request, in
- * how many are on the way over how many connections and partitions, and in what an acknowledgement
- * promises.
+ * Closed-loop produce workloads, varying in record size, batch size, concurrency and durability.
  */
 import { boundedConfigs } from '#src/loadgen/bounded-configs.js';
 import type { ProduceLane } from '#src/loadgen/jobs.js';
@@ -34,20 +32,25 @@ import {
   type Size,
   type Values,
   type Workload,
+  preparedLoad,
 } from './workload.js';
 
 export type Load = {
   readonly partitions: number;
   /** Null: one to the leader of each partition. */
   readonly connections: number | null;
-  /** Requests that each connection keeps on the way. */
+  /** Requests that each connection keeps in flight. */
   readonly inFlight: number;
   readonly recordsPerBatch: number;
   readonly recordBytes: number;
 };
 
 const MACHINE: readonly Metric[] = [
-  ...[SWITCHES_PER_REQUEST, GENERATOR_CPU, DEVICE_WRITES, RESIDENT, ELECTIONS],
+  SWITCHES_PER_REQUEST,
+  GENERATOR_CPU,
+  DEVICE_WRITES,
+  RESIDENT,
+  ELECTIONS,
 ];
 const BULK: readonly Metric[] = [THROUGHPUT, RECORD_RATE, P50, P99, CPU_PER_GB, ...MACHINE];
 const SINGLE: readonly Metric[] = [RECORD_RATE, P50, P99, P999, CPU_PER_MILLION, ...MACHINE];
@@ -68,35 +71,84 @@ export const ALONE: Load = {
   inFlight: 1,
   recordBytes: 200,
 };
-/** As many requests on the way as a broker could want, whatever the number of partitions. */
+/** As many requests in flight as a broker could want, whatever the number of partitions. */
 const MANY: Load = { ...KIB_64, partitions: 64, connections: 64, inFlight: 1 };
 const ONE_PARTITION: Load = { ...KIB_64, partitions: 1, connections: 6 };
 
 const BATCHES = '64 KiB batches of 1 KiB records';
 
 export const PRODUCE_WORKLOADS: readonly Workload[] = [
-  produce('W1-64k', '64 KiB batches of 100 B records', 'cached', KIB_64_OF_100, BULK),
-  produce('W1-1m', '1 MB batches of 100 B records', 'cached', MB_OF_100, BULK),
-  produce('W2-64k', BATCHES, 'cached', KIB_64, BULK),
-  produce('W2-1m', '1 MB batches of 1 KiB records', 'cached', MB, BULK),
+  produce(
+    'small-records-64k',
+    'W1-64k',
+    '64 KiB batches of 100 B records',
+    'cached',
+    KIB_64_OF_100,
+    BULK,
+  ),
+  produce('small-records-1m', 'W1-1m', '1 MB batches of 100 B records', 'cached', MB_OF_100, BULK),
+  produce('produce-64k', 'W2-64k', BATCHES, 'cached', KIB_64, BULK),
+  produce('produce-1m', 'W2-1m', '1 MB batches of 1 KiB records', 'cached', MB, BULK),
   forAMinute(
-    produce('W2-60s', `${BATCHES}, for 60 s`, 'cached', KIB_64, [
-      ...[THROUGHPUT, SUSTAINED, P50, P99, CPU_PER_GB, ...MACHINE],
+    produce('produce-sustained', 'W2-60s', `${BATCHES}, for 60 s`, 'cached', KIB_64, [
+      THROUGHPUT,
+      SUSTAINED,
+      P50,
+      P99,
+      CPU_PER_GB,
+      ...MACHINE,
     ]),
   ),
-  produce('W3-16x1', 'one 1 KiB record a request, 16 x 1 in flight', 'cached', SIXTEEN, SINGLE),
-  produce('W3-100x5', 'one 1 KiB record a request, 100 x 5 in flight', 'cached', HUNDRED, SINGLE),
-  produce('W4-1', `${BATCHES}, 1 partition, 6 x 5 in flight`, 'synced', ONE_PARTITION, BULK),
+  produce(
+    'single-record',
+    'W3-16x1',
+    'one 1 KiB record per request, 16 x 1 in flight',
+    'cached',
+    SIXTEEN,
+    SINGLE,
+  ),
+  produce(
+    'single-record-pipelined',
+    'W3-100x5',
+    'one 1 KiB record per request, 100 x 5 in flight',
+    'cached',
+    HUNDRED,
+    SINGLE,
+  ),
+  produce('produce-64k-synced', 'W4-6', BATCHES, 'synced', KIB_64, BULK),
+  produce(
+    'synced-partitions-1',
+    'W4-1',
+    `${BATCHES}, 1 partition, 6 x 5 in flight`,
+    'synced',
+    ONE_PARTITION,
+    BULK,
+  ),
   ...[64, 256, 1_000].map((partitions) => {
     const title = `${BATCHES}, ${partitions} partitions, 64 x 1 in flight`;
-    return produce(`W4-${partitions}`, title, 'synced', { ...MANY, partitions }, BULK);
+    return produce(
+      `synced-partitions-${partitions}`,
+      `W4-${partitions}`,
+      title,
+      'synced',
+      { ...MANY, partitions },
+      BULK,
+    );
   }),
-  produce('W4-100x5', 'one 1 KiB record a request, 100 x 5 in flight', 'synced', HUNDRED, SINGLE),
-  produce('W4-1x1', 'one 200 B record in flight', 'synced', ALONE, SINGLE),
-  produce('W5', 'one 200 B record in flight', 'cached', ALONE, SINGLE),
+  produce(
+    'single-record-synced',
+    'W4-100x5',
+    'one 1 KiB record per request, 100 x 5 in flight',
+    'synced',
+    HUNDRED,
+    SINGLE,
+  ),
+  produce('latency-synced', 'W4-1x1', 'one 200 B record in flight', 'synced', ALONE, SINGLE),
+  produce('latency', 'W5', 'one 200 B record in flight', 'cached', ALONE, SINGLE),
 ];
 
 function produce(
+  name: string,
   key: string,
   title: string,
   durability: Durability,
@@ -106,7 +158,7 @@ function produce(
   const id = key.split('-')[0] as string;
   const prepare = (system: System, size: Size): Promise<Prepared> =>
     openLoad(system, id, durability, load, size);
-  return { id, key, title, durability, metrics, prepare };
+  return { name, id, key, title, durability, metrics, prepare };
 }
 
 function forAMinute(workload: Workload): Workload {
@@ -115,7 +167,7 @@ function forAMinute(workload: Workload): Workload {
   return { ...workload, prepare };
 }
 
-/** A topic that has been under this load for a while; each run is checked against the log. */
+/** Creates a topic for the load. Each run is checked against the log. */
 export async function openLoad(
   system: System,
   id: string,
@@ -125,27 +177,8 @@ export async function openLoad(
 ): Promise<Prepared> {
   const partitions = Math.min(load.partitions, size.partitionsMax);
   const configs = boundedConfigs(partitions);
-  const topic = await openTopic(system, id, { partitions, durability, configs }, (made) => {
-    const settleMs = system.isWarm ? size.settleMs : size.firstSettleMs;
-    system.isWarm = true;
-    return settle(made, load, durability, settleMs);
-  });
-  const { warmupMs, measureMs } = size;
-  return {
-    run: () => runOnce(topic, load, durability, { warmupMs, measureMs }),
-    close: topic.close,
-  };
-}
-
-/** What goes wrong here is no news: each run is judged by itself. */
-async function settle(
-  topic: Topic,
-  load: Load,
-  durability: Durability,
-  measureMs: number,
-): Promise<void> {
-  if (measureMs === 0) return;
-  await runOnce(topic, load, durability, { warmupMs: 0, measureMs });
+  const topic = await openTopic(system, id, { partitions, durability, configs });
+  return preparedLoad((window) => runOnce(topic, load, durability, window), size, topic.close);
 }
 
 async function runOnce(
@@ -159,7 +192,12 @@ async function runOnce(
   const lanes = await lanesOf(topic, load);
   const before = await endOffsets(cluster.bootstrap, name);
   const job: FollowingJob = {
-    ...{ kind: 'produce', topic: name, lanes, inFlight, recordsPerBatch, recordBytes },
+    kind: 'produce',
+    topic: name,
+    lanes,
+    inFlight,
+    recordsPerBatch,
+    recordBytes,
     ...{ window, batchesMax: null, route: { bootstrap: cluster.bootstrap, connections } },
   };
   const measured = await measureJob(cluster, job);
@@ -171,8 +209,8 @@ async function runOnce(
 }
 
 /**
- * A majority has each record on its disk, so the device was given all of it twice at least. Once is
- * asked for: records that were written before the window may be acknowledged in it.
+ * Checks that acknowledged data reached the device. A majority writes it at least twice, but only
+ * once is required, because some records were written before the window opened.
  */
 export function syncFaults(values: Values, acknowledgedBytes: number): string[] {
   const written = values[DEVICE_WRITES.name];

@@ -1,6 +1,5 @@
 /**
- * W1c: the load of W1 through librdkafka, the client that most of the world's programs use: what a
- * standard client gets out of each system. Its queue never runs dry, so there are no latencies.
+ * Throughput with a standard client, librdkafka. Its queue is always full, so latency is omitted.
  */
 import { boundedConfigs } from '#src/loadgen/bounded-configs.js';
 import type { RdkafkaJob } from '../generator/jobs.js';
@@ -23,6 +22,7 @@ import {
   type RunOutcome,
   type Size,
   type Workload,
+  preparedLoad,
   countFaults,
   faultsOf,
 } from './workload.js';
@@ -32,14 +32,12 @@ const RECORD_BYTES = 100;
 const LINGER_MS = 5;
 
 export const RDKAFKA: Workload = {
+  name: 'librdkafka',
   id: 'W1c',
   key: 'W1c',
   title: `100 B records through librdkafka, linger ${LINGER_MS} ms`,
   durability: 'cached',
-  metrics: [
-    ...[THROUGHPUT, RECORD_RATE, CPU_PER_GB],
-    ...[GENERATOR_CPU, DEVICE_WRITES, RESIDENT, ELECTIONS],
-  ],
+  metrics: [THROUGHPUT, RECORD_RATE, CPU_PER_GB, GENERATOR_CPU, DEVICE_WRITES, RESIDENT, ELECTIONS],
   missing: missingRdkafka,
   prepare,
 };
@@ -47,18 +45,12 @@ export const RDKAFKA: Workload = {
 async function prepare(system: System, size: Size): Promise<Prepared> {
   const { durability } = RDKAFKA;
   const configs = boundedConfigs(PARTITIONS);
-  const topic = await openTopic(
-    system,
-    RDKAFKA.id,
-    { partitions: PARTITIONS, durability, configs },
-    async (made) => {
-      const settleMs = system.isWarm ? size.settleMs : size.firstSettleMs;
-      system.isWarm = true;
-      if (settleMs > 0) await runOnce(made, { warmupMs: 0, measureMs: settleMs });
-    },
-  );
-  const { warmupMs, measureMs } = size;
-  return { run: () => runOnce(topic, { warmupMs, measureMs }), close: topic.close };
+  const topic = await openTopic(system, RDKAFKA.id, {
+    partitions: PARTITIONS,
+    durability,
+    configs,
+  });
+  return preparedLoad((window) => runOnce(topic, window), size, topic.close);
 }
 
 async function runOnce(
@@ -69,8 +61,14 @@ async function runOnce(
   await awaitSettled(bootstrap, name);
   const before = await endOffsets(bootstrap, name);
   const job: RdkafkaJob = {
-    ...{ kind: 'rdkafka', program: rdkafkaProgram(), bootstrap, topic: name },
-    ...{ partitions: PARTITIONS, recordBytes: RECORD_BYTES, lingerMs: LINGER_MS, window },
+    kind: 'rdkafka',
+    program: rdkafkaProgram(),
+    bootstrap,
+    topic: name,
+    partitions: PARTITIONS,
+    recordBytes: RECORD_BYTES,
+    lingerMs: LINGER_MS,
+    window,
   };
   const { result, values } = await measureJob(cluster, job);
   const after = await endOffsets(bootstrap, name);

@@ -1,7 +1,6 @@
 /**
- * W9: from the command that starts three nodes to the first acknowledged record of a client that
- * has been trying since, and what the nodes take when nobody uses them. A new cluster every time;
- * Kafka's formatting of its folders comes before the command and is not counted.
+ * Time from starting a new three-node cluster to its first acknowledged record, then its idle
+ * memory and CPU usage. Kafka's storage formatting is not counted.
  */
 import { createTopic, produceOne, retry } from '../peers/kafka-calls.js';
 import { RESIDENT } from './measured-run.js';
@@ -20,6 +19,7 @@ export const IDLE_CPU: Metric = {
 };
 
 export const START: Workload = {
+  name: 'startup',
   id: 'W9',
   key: 'W9',
   title: 'command to first acknowledged record, then idle',

@@ -1,7 +1,6 @@
 /**
- * A topic for a workload. Its promises: it is ready to be loaded when it is handed out, its data
- * is bounded alike on every system, and nothing of it is left on any disk once it was closed, nor
- * when it could not be made ready.
+ * Creates a workload's topic and waits until it is ready. Its files are removed on close, or if
+ * setup fails.
  */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';

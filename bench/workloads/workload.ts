@@ -1,35 +1,38 @@
-/**
- * What a workload is: prepared once per system, then run round by round, the systems taking turns.
- * The sizes lie here too, so that smoke and full differ in numbers only and never in code.
- */
+/** The workload interface and run sizes. Smoke and full runs use the same workload code. */
 import type { PeerName } from '../reporting/report.js';
 import type { Durability, System } from '../peers/system.js';
-import type { JobResult } from '#src/loadgen/jobs.js';
+import type { IdlePolicy } from '../machine/idle.js';
+import type { WarmUpLimits } from './warm-up.js';
+import type { JobResult, Window } from '#src/loadgen/jobs.js';
 
-export type Size = {
+/** A JVM needs far longer than the other systems, especially for its first workload. */
+type WarmUpPlan =
+  | { readonly fixedMs: number }
+  | {
+      readonly sliceMs: number;
+      readonly coldJvm: WarmUpLimits;
+      readonly jvm: WarmUpLimits;
+      readonly other: WarmUpLimits;
+    };
+
+export type Size = IdlePolicy & {
   readonly rounds: number;
-  /** Load before anything is measured: on a fresh cluster (JITs settle), and per workload. */
-  readonly firstSettleMs: number;
-  readonly settleMs: number;
-  /** Of each run: load before its window, and the window. */
+  readonly warmUpPlan: WarmUpPlan | null;
+  /** Unmeasured lead-in before each run's window. */
   readonly warmupMs: number;
   readonly measureMs: number;
-  /** The window of the workload that looks for what slows down after a while. */
+  /** Window of `produce-sustained`. */
   readonly sustainedMs: number;
-  /** What the catch-up consumers find. */
+  /** Backlog of the fetch workloads. */
   readonly backlogBytes: number;
-  /** Of a topic; a workload that wants more gets so many. */
+  /** Caps the partition count of every topic. */
   readonly partitionsMax: number;
   /** How long a new cluster is left alone before its memory is read. */
   readonly idleMs: number;
   /** How long load goes on after a kill, at least. */
   readonly afterKillMs: number;
-  /** Of the workload that kills again and again. */
+  /** Kills in `failover-repeated`. */
   readonly kills: number;
-  /** How long the machine is watched before each run. */
-  readonly watchMs: number;
-  /** Whether the disk is idle, too, when a run begins. */
-  readonly isDiskSettled: boolean;
   /** Touched before the first run: memory that a virtual machine never used is slow. */
   readonly touchBytes: number;
 };
@@ -38,8 +41,8 @@ const MIB = 2 ** 20;
 
 export const SMOKE: Size = {
   rounds: 1,
-  firstSettleMs: 0,
-  settleMs: 0,
+  warmUpPlan: null,
+  isIdleRequired: false,
   warmupMs: 100,
   measureMs: 300,
   sustainedMs: 600,
@@ -55,8 +58,13 @@ export const SMOKE: Size = {
 
 export const FULL: Size = {
   rounds: 3,
-  firstSettleMs: 60_000,
-  settleMs: 8_000,
+  warmUpPlan: {
+    sliceMs: 5_000,
+    coldJvm: { minMs: 180_000, maxMs: 360_000 },
+    jvm: { minMs: 30_000, maxMs: 120_000 },
+    other: { minMs: 20_000, maxMs: 60_000 },
+  },
+  isIdleRequired: true,
   warmupMs: 2_000,
   measureMs: 8_000,
   sustainedMs: 60_000,
@@ -68,6 +76,32 @@ export const FULL: Size = {
   watchMs: 1_000,
   isDiskSettled: true,
   touchBytes: 8_192 * MIB,
+};
+
+/** Fits four workloads into about eight minutes, half of it warm-up. */
+export const HEADLINE: Size = {
+  ...FULL,
+  warmUpPlan: {
+    sliceMs: 3_000,
+    coldJvm: { minMs: 90_000, maxMs: 110_000 },
+    jvm: { minMs: 20_000, maxMs: 32_000 },
+    other: { minMs: 12_000, maxMs: 20_000 },
+  },
+  warmupMs: 500,
+  measureMs: 3_000,
+  watchMs: 500,
+};
+
+/** For two builds of lograft: both get the same warm-up and go first equally often. */
+export const COMPARISON: Size = {
+  ...FULL,
+  rounds: 4,
+  warmUpPlan: { fixedMs: 5_000 },
+  warmupMs: 200,
+  measureMs: 1_500,
+  watchMs: 200,
+  isDiskSettled: false,
+  touchBytes: 1_024 * MIB,
 };
 
 export type Metric = {
@@ -88,14 +122,17 @@ export type RunOutcome = {
 /** A workload made ready on one system. */
 export type Prepared = {
   run(): Promise<RunOutcome>;
+  /** Applies the load for warm-up. Absent if the workload measures no rate. */
+  readonly warm?: (ms: number) => Promise<RunOutcome>;
   /** Removes what was prepared. */
   close(): Promise<void>;
 };
 
 export type Workload = {
-  /** As in the list of workloads: W2, W4, … Variants share the id. */
+  readonly name: string;
+  /** Alias for a group of workloads, such as W2. */
   readonly id: string;
-  /** Of this variant alone: W2-64k. */
+  /** Alias for this workload, such as W2-64k. */
   readonly key: string;
   readonly title: string;
   readonly durability: Durability;
@@ -104,12 +141,24 @@ export type Workload = {
   readonly beside?: PeerName;
   /** It runs without its peer. */
   readonly isAlone?: boolean;
-  /** At most; default as the size says. */
+  /** Caps the number of rounds. */
   readonly rounds?: number;
   /** Why this machine can not run it; null, or no such function, when it can. */
   missing?(): string | null;
   prepare(system: System, size: Size): Promise<Prepared>;
 };
+
+export function preparedLoad(
+  run: (window: Window) => Promise<RunOutcome>,
+  { warmupMs, measureMs }: Size,
+  close: Prepared['close'],
+): Prepared {
+  return {
+    run: () => run({ warmupMs, measureMs }),
+    warm: (ms) => run({ warmupMs: 0, measureMs: ms }),
+    close,
+  };
+}
 
 /** Faults of the generator as sentences. */
 export function faultsOf(result: JobResult): string[] {
@@ -117,8 +166,8 @@ export function faultsOf(result: JobResult): string[] {
 }
 
 /**
- * Says so when the log does not hold what was acknowledged, no more and no less; of what was
- * refused after a leader had fallen, some may have been written all the same.
+ * Checks that each log grew by its acknowledged count. Up to `refused` more records are allowed,
+ * because a request that failed during a leader change may still have been written.
  */
 export function countFaults(
   before: readonly number[],

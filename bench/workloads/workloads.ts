@@ -1,4 +1,4 @@
-/** Every workload but those by HTTP, in the order in which a run takes them. */
+/** All workloads except `http` and the `--against` set, in run order. */
 import { CATCH_UP } from './catch-up.js';
 import { COLD_READER } from './cold-reader.js';
 import { FAILOVERS } from './failover.js';
@@ -8,6 +8,14 @@ import { PRODUCE_WORKLOADS } from './produce.js';
 import { RDKAFKA } from './rdkafka.js';
 import { START } from './start.js';
 import type { Workload } from './workload.js';
+
+/** Small requests go first, because they trigger the JVM's compilation soonest. */
+export const HEADLINE_NAMES = [
+  'single-record-pipelined',
+  'produce-64k',
+  'produce-64k-synced',
+  'produce-1m',
+];
 
 export const WORKLOADS: readonly Workload[] = [
   START,

@@ -32,7 +32,6 @@ type Report = {
   readonly size: string;
   readonly isValid: boolean;
   readonly scenarios: readonly Scenario[];
-  readonly goals: readonly object[];
 };
 
 function bench(...args: readonly string[]) {
@@ -44,7 +43,7 @@ test('every scenario on three nodes, beside node:http and nginx', async () => {
   const { status, stdout, stderr } = await bench('W10', '--smoke', '--format', 'json');
   assert.is(status, 0, stderr + stdout);
   const report = JSON.parse(stdout) as Report;
-  assert.equal([report.size, report.isValid, report.goals], ['smoke', true, []]);
+  assert.equal([report.size, report.isValid], ['smoke', true]);
   assert.equal(
     report.scenarios.map(({ id }) => id),
     SCENARIOS,
@@ -64,10 +63,10 @@ test('every scenario on three nodes, beside node:http and nginx', async () => {
   }
 });
 
-test('W10 runs by itself', async () => {
+test('http runs by itself', async () => {
   const { status, stderr } = await bench('W10', 'W2');
   assert.is(status, 2);
-  assert.match(stderr, /W10 runs by itself/);
+  assert.match(stderr, /http runs by itself/);
 });
 
 test.run();

@@ -3,7 +3,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 
 type Options = {
-  readonly isKept: boolean;
+  readonly isPublished: boolean;
   readonly isHttp: boolean;
   readonly workloads: readonly { readonly key: string }[];
   readonly size: { readonly rounds: number; readonly measureMs: number };
@@ -16,7 +16,9 @@ const { readOptions } = (await import(new URL('../../bench/options.js', import.m
 
 const keysOf = (...args: readonly string[]) => readOptions(args).workloads.map(({ key }) => key);
 
-test('workloads by id, by variant, and by the goal that they serve', () => {
+test('workloads are selected by name or alias', () => {
+  assert.equal(keysOf('produce-64k', 'latency'), ['W2-64k', 'W5']);
+  assert.equal(keysOf('--headline'), ['W3-100x5', 'W2-64k', 'W4-6', 'W2-1m']);
   assert.equal(keysOf('W3'), ['W3-16x1', 'W3-100x5']);
   assert.equal(keysOf('W4-64', '--workload', 'W9'), ['W9', 'W4-64']);
   assert.equal(keysOf('W12'), keysOf('W2'));
@@ -24,20 +26,29 @@ test('workloads by id, by variant, and by the goal that they serve', () => {
   assert.ok(keysOf().length > keysOf('W3').length);
 });
 
-test('only whole runs are kept', () => {
-  for (const args of [[], ['--full'], ['W3', 'W4'], ['W10'], ['--rounds', '5']]) {
-    assert.ok(readOptions(args).isKept, args.join(' '));
+test('only complete runs on an idle machine are published', () => {
+  for (const args of [
+    [],
+    ['--full'],
+    ['--headline'],
+    ['latency'],
+    ['W3', 'W4'],
+    ['W10'],
+    ['--rounds', '5'],
+  ]) {
+    assert.ok(readOptions(args).isPublished, args.join(' '));
   }
   for (const args of [
     ['--smoke'],
     ['--alone'],
     ['--rounds', '1'],
     ['--seconds', '60'],
-    ['W4-64'],
+    ['--allow-busy'],
+    ['--against', '.'],
     ['W10', '--smoke'],
     ['W10', '--rounds', '2'],
   ]) {
-    assert.not.ok(readOptions(args).isKept, args.join(' '));
+    assert.not.ok(readOptions(args).isPublished, args.join(' '));
   }
 });
 
@@ -50,8 +61,8 @@ test('what makes no sense is refused', () => {
   for (const [args, message] of [
     [['W77'], /no workload W77/],
     [['W3-17'], /no workload W3-17/],
-    [['W10', 'W3'], /W10 runs by itself/],
-    [['W10', '--seconds', '1'], /W10 has its own times/],
+    [['W10', 'W3'], /http runs by itself/],
+    [['W10', '--seconds', '1'], /http does not support --seconds/],
     [['--rounds', '0'], /--rounds 0: expected a whole number, at least 1/],
     [['--seconds', 'x'], /--seconds x: expected a whole number/],
     [['--smoke', '--full'], /not both/],

@@ -1,4 +1,4 @@
-/** From runs to medians, ratios and verdicts. */
+/** From runs to medians, ratios and tables. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 
@@ -18,28 +18,14 @@ type WorkloadReport = {
     readonly ratio: number | null;
   }[];
 };
-type Verdict = {
-  readonly id: string;
-  readonly workload: string;
-  readonly text: string;
-  readonly measured: number | null;
-  readonly isMet: boolean | null;
-};
-type Goal = {
-  readonly keys: readonly string[];
-  readonly against?: readonly string[];
-  readonly metric: string;
-};
 
 // The bench is a TypeScript project of its own, which the tests do not compile against.
 const load = (file: string): Promise<unknown> =>
   import(new URL(`../../bench/${file}`, import.meta.url).href);
-const { GOALS } = (await load('reporting/goals.js')) as { GOALS: readonly Goal[] };
 const { WORKLOADS } = (await load('workloads/workloads.js')) as {
-  WORKLOADS: readonly { key: string; metrics: readonly { name: string }[] }[];
+  WORKLOADS: readonly { key: string; name: string }[];
 };
-const { judge, median, reportWorkload } = (await load('reporting/report.js')) as {
-  judge(goals: readonly object[], reports: readonly WorkloadReport[]): Verdict[];
+const { median, reportWorkload } = (await load('reporting/report.js')) as {
   median(values: readonly number[]): number;
   reportWorkload(workload: object, acknowledged: object, runs: readonly Run[]): WorkloadReport;
 };
@@ -90,51 +76,12 @@ test('a run with a fault gives no number and makes the workload invalid', () => 
   assert.not.ok(reportWorkload(workload, {}, []).isValid);
 });
 
-test('goals are met, missed or not judged', () => {
-  const verdicts = (runs: readonly Run[]) =>
-    judge(GOALS, [reportWorkload(workload, {}, runs)]).map(({ isMet }) => isMet);
-  // At least 750 MB/s, seven times Kafka's, three times at each system's best.
-  assert.equal(verdicts([run('lograft', 800), run('kafka', 100)]), [true, true, true]);
-  assert.equal(verdicts([run('lograft', 600), run('kafka', 100)]), [false, false, true]);
-  assert.equal(verdicts([run('lograft', 800)]), [true, null, null]);
-  assert.is(judge(GOALS, []).length, 0);
-});
-
-test('the best of each system is judged, whichever workload has it', () => {
-  const reports = [
-    reportWorkload(workload, {}, [run('lograft', 800), run('kafka', 100)]),
-    reportWorkload({ ...workload, key: 'W2-1m' }, {}, [run('lograft', 700), run('kafka', 250)]),
-  ];
-  const best = judge(GOALS, reports).find(({ text }) => text.includes(' or '));
-  assert.is(best?.measured, 800 / 250);
-});
-
-test('a synced goal is judged beside what Kafka does without syncs, in the same run', () => {
-  const synced = { ...workload, id: 'W4', key: 'W4-64', durability: 'synced' };
-  const reports = [
-    reportWorkload(workload, {}, [run('kafka', 100)]),
-    reportWorkload(synced, {}, [run('lograft', 500), run('kafka', 40)]),
-  ];
-  const verdict = judge(GOALS, reports).find(({ text }) => text.includes('with batches (cached)'));
-  assert.equal([verdict?.id, verdict?.workload, verdict?.measured], ['W4', 'W4', 5]);
-  const alone = judge(GOALS, reports.slice(1)).find(({ text }) => text.includes('not measured'));
-  assert.is(alone?.isMet, null);
-});
-
-test('every goal is about a metric that its workload has', () => {
-  for (const { keys, against = [], metric } of GOALS) {
-    for (const key of [...keys, ...against]) {
-      const found = WORKLOADS.find((one) => one.key === key);
-      assert.ok(
-        found?.metrics.some(({ name }) => name === metric),
-        `${key} ${metric}`,
-      );
-    }
-  }
+test('workload names and aliases are unique', () => {
+  assert.is(new Set(WORKLOADS.map(({ name }) => name)).size, WORKLOADS.length);
   assert.is(new Set(WORKLOADS.map(({ key }) => key)).size, WORKLOADS.length);
 });
 
-test('the table says it all', () => {
+test('the table shows systems, figures and invalid runs', () => {
   const missed = [run('lograft', 150), run('kafka', 100), run('kafka', 1, 'lost 3 records')];
   const workloads = [
     reportWorkload(workload, { lograft: 'a majority', kafka: 'everywhere' }, missed),
@@ -145,7 +92,6 @@ test('the table says it all', () => {
     machine: { cores: 2 },
     systems: { lograft: 'lograft 1', kafka: 'Kafka 2' },
     workloads,
-    goals: judge(GOALS, workloads),
     isValid: false,
   };
   const text = formatReport(report);
@@ -153,7 +99,6 @@ test('the table says it all', () => {
   assert.match(text, /kafka acks: everywhere/);
   assert.match(text, /throughput, MB\/s +150 \(150 to 150\) +100 \(100 to 100\) +1\.50 ×/);
   assert.match(text, /INVALID: kafka, round 1: lost 3 records/);
-  assert.match(text, /goal W2 MISSED: .* at least 7 × Kafka's, measured 1\.50/);
 });
 
 test('numbers have three digits', () => {

@@ -27,7 +27,19 @@ const { isNatsBuilt } = (await import(
 const NATS = 'NATS JetStream 2.11.4';
 const WORKLOADS = [
   ...['W9', 'W1-64k', 'W1-1m', 'W2-64k', 'W2-1m', 'W2-60s', 'W3-16x1', 'W3-100x5'],
-  ...['W4-1', 'W4-64', 'W4-256', 'W4-1000', 'W4-100x5', 'W4-1x1', 'W5', 'W1c', 'W6', 'W6-cold'],
+  ...[
+    'W4-6',
+    'W4-1',
+    'W4-64',
+    'W4-256',
+    'W4-1000',
+    'W4-100x5',
+    'W4-1x1',
+    'W5',
+    'W1c',
+    'W6',
+    'W6-cold',
+  ],
   ...['W7', 'W7-10000', 'W8', 'W8-stop', 'W8-50', 'W2n', 'W5n'],
 ];
 
@@ -70,7 +82,7 @@ test('every workload on three nodes', async () => {
   assert.equal(readdirSync(directory), []);
   rmdirSync(directory);
   assert.is(status, 0, stderr + stdout);
-  assert.is(/^W1c .* is left out: /m.test(stderr), missing !== null, stderr);
+  assert.is(/^librdkafka is skipped: /m.test(stderr), missing !== null, stderr);
   const report = JSON.parse(stdout) as Report;
   assert.is(report.size, 'smoke');
   assert.ok(report.isValid);
@@ -103,10 +115,21 @@ test('every workload on three nodes', async () => {
   }
 });
 
+test('--against reports CPU per request for both checkouts', async () => {
+  if (process.platform !== 'linux') return;
+  const checkout = fileURLToPath(new URL('../../..', import.meta.url));
+  const { status, stdout, stderr } = await bench('--smoke', '--against', checkout, 'cpu-fetch');
+  assert.is(status, 0, stderr + stdout);
+  assert.match(stdout, /lograft +baseline +ratio\n +broker CPU per million requests/);
+});
+
 test('what does not exist is a usage error, help is none', async () => {
   for (const [args, text] of [
-    [['--workload', 'W77'], /^lograft: no workload W77\n {2}there are W9, W1, /],
-    [['--speed', '9'], /^lograft: unknown option '--speed'\n {2}--help lists what there is\n$/],
+    [['--workload', 'W77'], /^lograft: no workload W77\n {2}--help lists the workloads/],
+    [
+      ['--speed', '9'],
+      /^lograft: unknown option '--speed'\n {2}--help lists the options and workloads\n$/,
+    ],
     [['--rounds', 'x'], /^lograft: --rounds x: expected a whole number, at least 1\n$/],
   ] as const) {
     const { status, stdout, stderr } = await bench(...args);
@@ -116,7 +139,7 @@ test('what does not exist is a usage error, help is none', async () => {
   }
   const help = await bench('--help', '--smoke');
   assert.equal([help.status, help.stderr], [0, '']);
-  assert.match(help.stdout, /Usage: npm run bench -- .*IDs: W9, W1, W2/s);
+  assert.match(help.stdout, /Usage: npm run bench -- .*produce-64k +W2-64k/s);
 });
 
 test.run();

@@ -1,7 +1,6 @@
 /**
- * What any broker in Node is measured against: a node:http server that takes the bytes of a
- * request, throws them away and answers 200 with as many bytes as a broker would. A process of its
- * own; its parent is told the port, and its end is the server's.
+ * The HTTP baseline: a node:http server that discards each body and returns a response of the
+ * broker's size. It runs as a child process and exits with its parent.
  */
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';

@@ -1,7 +1,6 @@
 /**
- * A reader that asks for the same bytes over and over on one connection and throws them away: one
- * buffer, which the socket fills again and again. What is measured is the sender. Its promise:
- * every answer is 200 and as long as it said, or there is a fault.
+ * Downloads one URL repeatedly into a reused buffer, to measure the sender. A status other than 200
+ * or a truncated body is a fault.
  */
 import { type Socket, connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';

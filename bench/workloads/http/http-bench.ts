@@ -1,28 +1,22 @@
-/**
- * W10: lograft's HTTP door under autocannon, beside a bare node:http server and nginx, in one run
- * on one machine. Its promises are those of the bench: sides take turns, each run is checked, and
- * everything that was started is gone at the end.
- */
-import { spawnSync } from 'node:child_process';
+/** The `http` workload: lograft, node:http and nginx under the same load in alternating runs. */
 import { describeMachine, settingsOf, touchMemory } from '../../machine/machine.js';
 import { lograftPeer } from '../../peers/lograft.js';
-import { idleShare } from '../../machine/proc.js';
-import { formatNumber } from '../../reporting/table.js';
+import { type IdlePolicy, runWhenIdle } from '../../machine/idle.js';
+import { formatRun } from '../../reporting/table.js';
 import { HTTP_FAILOVER } from './http-failover.js';
 import {
   type HttpReport,
   type HttpRun,
   type ScenarioReport,
-  judgeHttp,
   reportScenario,
 } from './http-report.js';
-import type { RunOutcome } from '../workload.js';
 import { type HttpScenario, type Side, scenariosOf } from './http-scenarios.js';
 import { HTTP_FULL, HTTP_SMOKE, type HttpSetup, openSetup } from './http-setup.js';
 
 export type HttpBenchOptions = {
   readonly isSmoke: boolean;
-  /** Null: as many as the size says. */
+  readonly size: Pick<IdlePolicy, 'isIdleRequired'>;
+  /** Null selects the default. */
   readonly rounds: number | null;
   readonly directory: string | undefined;
 };
@@ -30,7 +24,11 @@ export type HttpBenchOptions = {
 export async function runHttpBench(options: HttpBenchOptions): Promise<HttpReport> {
   const { isSmoke, rounds, directory } = options;
   const base = isSmoke ? HTTP_SMOKE : HTTP_FULL;
-  const size = { ...base, rounds: rounds ?? base.rounds };
+  const size = {
+    ...base,
+    rounds: rounds ?? base.rounds,
+    isIdleRequired: options.size.isIdleRequired,
+  };
   const startedAt = new Date().toISOString();
   touchMemory(size.touchBytes);
   const setup = await openSetup(size, directory);
@@ -59,12 +57,11 @@ export async function runHttpBench(options: HttpBenchOptions): Promise<HttpRepor
       ...(nginx === null ? {} : { nginx: nginx.label }),
     },
     scenarios: reports,
-    goals: isSmoke ? [] : judgeHttp(reports),
     isValid: reports.every(({ isValid }) => isValid),
   };
 }
 
-/** Round 0: as the others, and only what went wrong is kept. */
+/** Warm-up, reported as round 0 only if it fails. */
 async function settle(
   setup: HttpSetup,
   scenarios: readonly HttpScenario[],
@@ -79,7 +76,7 @@ async function settle(
   }
 }
 
-/** Who begins changes from round to round. */
+/** The order alternates between rounds. */
 function sidesOf({ peer }: HttpScenario, { nginx }: HttpSetup, round: number): readonly Side[] {
   if (peer === null || (peer === 'nginx' && nginx === null)) return ['lograft'];
   return round % 2 === 1 ? ['lograft', 'peer'] : ['peer', 'lograft'];
@@ -91,20 +88,12 @@ async function runOnce(
   side: Side,
   round: number,
 ): Promise<HttpRun> {
-  const { watchMs, isDiskSettled } = setup.size;
-  if (isDiskSettled) spawnSync('sync');
-  const idleBefore = await idleShare(watchMs);
-  const failed = (error: unknown): RunOutcome => ({ values: {}, faults: [String(error)] });
-  const { values, faults } = await scenario.run(setup, side).catch(failed);
+  const outcome = await runWhenIdle(setup.size, () => scenario.run(setup, side));
   const name = side === 'peer' ? scenario.peer : side;
-  const said = scenario.metrics
-    .filter((metric) => values[metric.name] !== undefined)
-    .map(
-      (metric) => `${metric.name} ${formatNumber(values[metric.name] as number)} ${metric.unit}`,
-    );
-  const text = [said.join(', '), ...faults].join('; INVALID: ');
-  process.stderr.write(`W10 round ${round}, ${scenario.id}, ${name}: ${text}\n`);
-  return { side, round, idleBefore, values, faults };
+  console.error(
+    `http round ${round}, ${scenario.id}, ${name}: ${formatRun(scenario.metrics, outcome)}`,
+  );
+  return { side, round, ...outcome };
 }
 
 function reportOf(

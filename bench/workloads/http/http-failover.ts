@@ -8,7 +8,7 @@ import type { RunOutcome } from '../workload.js';
 import type { LoadJob } from './http-jobs.js';
 import { HttpProcess } from './http-process.js';
 import { type HttpScenario, leaderOf, sentences, windowOf } from './http-scenarios.js';
-import { type HttpSetup, TEXT, doorOf } from './http-setup.js';
+import { type HttpSetup, TEXT, httpUrlOf } from './http-setup.js';
 
 const PARTITION = 0;
 const CONNECTIONS = 20;
@@ -39,9 +39,13 @@ async function killOnce(setup: HttpSetup): Promise<RunOutcome> {
   const { measureMs } = windowOf(setup);
   const job: LoadJob = {
     kind: 'load',
-    urls: others.map((id) => `${doorOf(cluster, id)}${path}`),
+    urls: others.map((id) => `${httpUrlOf(cluster, id)}${path}`),
     method: 'POST',
-    ...{ contentType: null, body: TEXT, connections: CONNECTIONS, pipelining: 1, rate: null },
+    contentType: null,
+    body: TEXT,
+    connections: CONNECTIONS,
+    pipelining: 1,
+    rate: null,
     window: { warmupMs: 0, measureMs: BEFORE_KILL_MS + AFTER_KILL_MS + measureMs },
   };
   const endOf = async () => (await endOffsets(bootstrap, topic))[PARTITION] as number;

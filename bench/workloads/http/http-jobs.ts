@@ -1,7 +1,4 @@
-/**
- * What the processes of the HTTP workload are asked to do and what they answer: plain objects, they
- * travel between processes as JSON.
- */
+/** JSON messages to and from the HTTP load processes. */
 
 /** Load before the window, and the window; what is under way at its end is waited for. */
 export type HttpWindow = { readonly warmupMs: number; readonly measureMs: number };
@@ -15,7 +12,7 @@ export type LoadJob = {
   readonly body: string | null;
   readonly connections: number;
   readonly pipelining: number;
-  /** Requests a second of all connections; null: as many as are answered. */
+  /** Total requests per second. Null selects a closed loop. */
   readonly rate: number | null;
   readonly window: HttpWindow;
 };
@@ -29,7 +26,7 @@ export type LoadResult = {
   /** Of the whole run, with everything before and behind the window. */
   readonly sent: number;
   readonly statuses: Readonly<Record<string, number>>;
-  /** Not 200, and nothing that says when to come again. */
+  /** Error responses without a Retry-After header. */
   readonly withoutRetryAfter: number;
   /** From the first answer that was not 200 to the last one. */
   readonly refusedMs: number;
@@ -58,10 +55,9 @@ export type DrainResult = {
 export type HttpJob = LoadJob | DrainJob;
 export type ResultOf<J extends HttpJob> = J extends LoadJob ? LoadResult : DrainResult;
 
-/** From the process that has a job. */
 export type FromWorker =
   | { readonly kind: 'window'; readonly isOpen: boolean }
   | { readonly kind: 'result'; readonly result: LoadResult | DrainResult };
 
-/** To it: the job, then perhaps the wish that its window ends now. */
+/** The job, optionally followed by a request to stop early. */
 export type ToWorker = HttpJob | { readonly kind: 'stop' };

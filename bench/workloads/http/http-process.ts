@@ -1,7 +1,4 @@
-/**
- * A process with one HTTP job as its parent sees it. Its promise: `result` always settles, and
- * nothing of the process is left when it has.
- */
+/** Runs one HTTP job in a child process. `result` settles after the process has exited. */
 import { type ChildProcess, fork } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import type { FromWorker, HttpJob, ResultOf, ToWorker } from './http-jobs.js';
@@ -17,7 +14,7 @@ export class HttpProcess<J extends HttpJob> {
     this.#child = fork(WORKER, { stdio: ['ignore', 2, 2, 'ipc'] });
     this.result = new Promise((resolve, reject) => {
       this.#child.once('error', reject);
-      // Comes behind the listener of a result, which then has settled it.
+      // 'close' follows 'exit', so this has no effect after a successful result.
       this.#child.once('close', (status, signal) =>
         reject(new Error(`the process of a ${job.kind} ended with ${signal ?? `exit ${status}`}`)),
       );
@@ -26,15 +23,15 @@ export class HttpProcess<J extends HttpJob> {
         else this.#child.once('exit', () => resolve(message.result as ResultOf<J>));
       });
     });
-    this.#tell(job);
+    this.#send(job);
   }
 
   /** Ends the window now. */
   stop(): void {
-    if (this.#child.connected) this.#tell({ kind: 'stop' });
+    if (this.#child.connected) this.#send({ kind: 'stop' });
   }
 
-  #tell(message: ToWorker): void {
+  #send(message: ToWorker): void {
     this.#child.send(message);
   }
 }

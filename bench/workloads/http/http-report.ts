@@ -1,15 +1,8 @@
-/** From runs of the HTTP scenarios to a document, and the document as text for people. Pure. */
-import {
-  type Spread,
-  type Verdict,
-  isMet,
-  ratioOf,
-  spreadOfValues,
-} from '../../reporting/report.js';
-import { formatGoals, formatNumber, formatSpread, line, rowName } from '../../reporting/table.js';
+/** Aggregates and formats the runs of the HTTP scenarios. Pure. */
+import { type Spread, ratioOf, spreadOfValues } from '../../reporting/report.js';
+import { formatNumber, formatSpread, line, rowName } from '../../reporting/table.js';
 import type { Metric, RunOutcome } from '../workload.js';
-import { REQUESTS, RECORDS, STREAMED, type HttpScenario, type Side } from './http-scenarios.js';
-import { produceId } from './http-scenarios.js';
+import type { HttpScenario, Side } from './http-scenarios.js';
 
 export type HttpRun = RunOutcome & {
   readonly side: Side;
@@ -28,9 +21,9 @@ export type HttpRow = Metric & {
 export type ScenarioReport = {
   readonly id: string;
   readonly title: string;
-  /** Name of what stands beside lograft; null when nothing does. */
+  /** Null if the scenario has no peer. */
   readonly peer: string | null;
-  /** Why what should stand beside it does not. */
+  /** Why the peer was skipped. */
   readonly skipped: string | null;
   readonly isValid: boolean;
   readonly rows: readonly HttpRow[];
@@ -45,28 +38,10 @@ export type HttpReport = {
   readonly settings: Readonly<Record<string, string | number>>;
   readonly systems: Readonly<Record<string, string>>;
   readonly scenarios: readonly ScenarioReport[];
-  readonly goals: readonly Verdict[];
   readonly isValid: boolean;
 };
 
-type HttpGoal = {
-  readonly id: string;
-  readonly metric: string;
-  readonly of: 'ratio' | 'value';
-  readonly bound: { readonly atLeast: number } | { readonly atMost: number };
-};
-
-export const HTTP_GOALS: readonly HttpGoal[] = [
-  { id: produceId(100, 1), metric: REQUESTS.name, of: 'ratio', bound: { atLeast: 0.7 } },
-  { id: 'ndjson', metric: RECORDS.name, of: 'value', bound: { atLeast: 400 } },
-  { id: 'stream', metric: STREAMED.name, of: 'value', bound: { atLeast: 3 } },
-  { id: 'stream', metric: STREAMED.name, of: 'ratio', bound: { atLeast: 0.9 } },
-  { id: 'stream', metric: 'CPU per GB', of: 'value', bound: { atMost: 0.35 } },
-  { id: 'beside', metric: 'p99', of: 'value', bound: { atMost: 10_000 } },
-  { id: 'failover', metric: 'time with 503', of: 'value', bound: { atMost: 2_000 } },
-];
-
-/** Runs with faults are listed, but no number is drawn from them. */
+/** Invalid runs are listed but excluded from the figures. */
 export function reportScenario(
   { id, title, metrics }: Pick<HttpScenario, 'id' | 'title' | 'metrics'>,
   peer: string | null,
@@ -86,29 +61,14 @@ export function reportScenario(
   return { id, title, peer, skipped, isValid, rows, runs };
 }
 
-export function judgeHttp(scenarios: readonly ScenarioReport[]): Verdict[] {
-  return HTTP_GOALS.flatMap(({ id, metric, of, bound }) => {
-    const scenario = scenarios.find((found) => found.id === id);
-    const row = scenario?.rows.find(({ name }) => name === metric);
-    if (scenario === undefined || row === undefined) return [];
-    const measured = (of === 'ratio' ? row.ratio : row.lograft?.median) ?? null;
-    const [words, value] =
-      'atLeast' in bound ? ['at least', bound.atLeast] : ['at most', bound.atMost];
-    const unit = of === 'ratio' ? `× ${scenario.peer ?? 'its peer'}` : row.unit;
-    const text = `${scenario.title}: ${metric} ${words} ${value} ${unit}`;
-    return [{ id: 'W10', workload: 'W10', text, measured, isMet: isMet({ bound }, measured) }];
-  });
-}
-
 export function formatHttpReport(report: HttpReport): string {
   const machine = Object.entries(report.machine).map(([name, value]) => `${name} ${value}`);
   return [
     `${Object.values(report.systems).join(' beside ')}, ${report.size} size, ${report.startedAt}`,
     machine.join(', '),
-    'median (least to greatest) of the runs, sides taking turns; ratio is lograft / its peer',
+    'median (range) of alternating runs; ratio is lograft / its peer',
     '',
     ...report.scenarios.flatMap(formatScenario),
-    ...formatGoals(report.goals),
     '',
   ].join('\n');
 }
@@ -117,7 +77,7 @@ function formatScenario({ title, peer, skipped, rows, runs }: ScenarioReport): s
   const idle = runs.map(({ idleBefore }) => Math.round(idleBefore * 100));
   const hasPeer = peer !== null && skipped === null;
   return [
-    `W10  ${title}`,
+    `http: ${title}`,
     ...(skipped === null ? [] : [`  ${skipped}`]),
     `  CPU idle before the runs: ${idle.join(', ')} %`,
     line(['', 'lograft', ...(hasPeer ? [peer, 'ratio'] : [])]),

@@ -1,7 +1,6 @@
 /**
- * What is measured by HTTP, on lograft and on what stands beside it, each with what makes a run
- * invalid: a request without an answer, an answer other than 200, a log that holds another count
- * than was acknowledged, a stream of another length.
+ * The HTTP scenarios. A run is invalid after a missing response, a status other than 200, or a
+ * wrong record count or stream length.
  */
 import { statSync } from 'node:fs';
 import { awaitSettled, endOffsets } from '../../peers/kafka-calls.js';
@@ -17,7 +16,7 @@ import {
   STREAM_FILE,
   TEXT,
   TEXT_RECORDS,
-  doorOf,
+  httpUrlOf,
 } from './http-setup.js';
 
 export type Side = 'lograft' | 'peer';
@@ -25,23 +24,22 @@ export type Side = 'lograft' | 'peer';
 export type HttpScenario = {
   readonly id: string;
   readonly title: string;
-  /** What stands beside lograft; null: nothing does the same. */
+  /** Null if there is no comparable peer. */
   readonly peer: 'node:http' | 'nginx' | null;
   readonly metrics: readonly Metric[];
   run(setup: HttpSetup, side: Side): Promise<RunOutcome>;
 };
 
-export const REQUESTS: Metric = { name: 'requests', unit: '/s', better: 'higher' };
-export const RECORDS: Metric = { name: 'records', unit: 'k/s', better: 'higher' };
-export const STREAMED: Metric = { name: 'stream', unit: 'GB/s', better: 'higher' };
-const CPU: Metric = { ...CPU_PER_MILLION, name: 'CPU per million requests' };
+const REQUESTS: Metric = { name: 'requests', unit: '/s', better: 'higher' };
+const RECORDS: Metric = { name: 'records', unit: 'k/s', better: 'higher' };
+const STREAMED: Metric = { name: 'stream', unit: 'GB/s', better: 'higher' };
+export const HTTP_CPU: Metric = { ...CPU_PER_MILLION, name: 'CPU per million requests' };
 const CPU_GB: Metric = { ...CPU_PER_GB, name: 'CPU per GB' };
 const NODE_IDS = [1, 2, 3];
 const PIPELINING = [1, 10];
 const GB = 1e9;
 
-/** The one of the sweep that has a goal: id of the scenario. */
-export function produceId(connections: number, pipelining: number): string {
+function produceId(connections: number, pipelining: number): string {
   return `produce-${connections}x${pipelining}`;
 }
 
@@ -53,18 +51,20 @@ export function scenariosOf({ sweep, connections, rate }: HttpSize): HttpScenari
       id: 'ndjson',
       title: `produce NDJSON of ${TEXT_RECORDS} x 200 B, ${connections} connections`,
       peer: 'node:http',
-      metrics: [RECORDS, P50, P99, CPU],
+      metrics: [RECORDS, P50, P99, HTTP_CPU],
       run: (setup, side) =>
         produce(setup, side, 'cached', {
-          ...{ contentType: 'application/x-ndjson', body: LINES },
-          ...{ connections, pipelining: 1 },
+          contentType: 'application/x-ndjson',
+          body: LINES,
+          connections,
+          pipelining: 1,
         }),
     },
     {
       id: 'records',
       title: `read ${TEXT_RECORDS} x 200 B as JSON, ${connections} connections`,
       peer: null,
-      metrics: [REQUESTS, RECORDS, P50, P99, CPU],
+      metrics: [REQUESTS, RECORDS, P50, P99, HTTP_CPU],
       run: (setup) => readRecords(setup, connections),
     },
     {
@@ -101,7 +101,7 @@ function produceOne(
     id: isCached ? produceId(connections, pipelining) : `${durability}-${connections}`,
     title: `produce 200 B (${durability}), ${connections} connections, pipelining ${pipelining}`,
     peer: isCached ? 'node:http' : null,
-    metrics: [REQUESTS, P50, P99, CPU],
+    metrics: [REQUESTS, P50, P99, HTTP_CPU],
     run: (setup, side) =>
       produce(setup, side, durability, { contentType: null, body: TEXT, connections, pipelining }),
   };
@@ -125,7 +125,7 @@ async function produce(
   const urls =
     side === 'peer'
       ? [`http://127.0.0.1:${bare.port}${path}`]
-      : NODE_IDS.map((id) => `${doorOf(cluster, id)}${path}`);
+      : NODE_IDS.map((id) => `${httpUrlOf(cluster, id)}${path}`);
   const window = windowOf(setup);
   const job: LoadJob = { kind: 'load', urls, method: 'POST', rate: null, window, ...load };
   const perRequest = load.contentType === null ? 1 : TEXT_RECORDS;
@@ -139,7 +139,7 @@ type Measured = RunOutcome & { readonly result: LoadResult };
 
 /** The log grew by what was acknowledged, no more and no less. */
 export async function counted(
-  { cluster: { bootstrap } }: HttpSetup,
+  { cluster: { bootstrap } }: Pick<HttpSetup, 'cluster'>,
   topic: string,
   perRequest: number,
   act: () => Promise<Measured>,
@@ -152,7 +152,7 @@ export async function counted(
   return { values, faults: [...faults, ...lost] };
 }
 
-async function measureLoad(
+export async function measureLoad(
   job: LoadJob,
   pids: () => readonly number[],
   perRequest: number,
@@ -164,7 +164,7 @@ async function measureLoad(
     [RECORDS.name]: (rate * perRequest) / 1e3,
     [P50.name]: result.p50Us,
     [P99.name]: result.p99Us,
-    [CPU.name]: cpuSeconds / (result.answeredInWindow / 1e6),
+    [HTTP_CPU.name]: cpuSeconds / (result.answeredInWindow / 1e6),
   };
   return { values, faults: loadFaults(result), result };
 }
@@ -197,7 +197,7 @@ export function sentences(faults: Readonly<Record<string, number>>): string[] {
 async function readRecords(setup: HttpSetup, connections: number): Promise<RunOutcome> {
   const { cluster, topics } = setup;
   const path = `/topics/${topics.texts}/partitions/0/records?offset=0&max=${TEXT_RECORDS}`;
-  const urls = NODE_IDS.map((id) => `${doorOf(cluster, id)}${path}`);
+  const urls = NODE_IDS.map((id) => `${httpUrlOf(cluster, id)}${path}`);
   const answer = (await (await fetch(urls[0] as string)).json()) as { records?: unknown[] };
   const count = answer.records?.length;
   if (count !== TEXT_RECORDS) return { values: {}, faults: [`an answer holds ${count} records`] };
@@ -227,7 +227,7 @@ async function drainOf(setup: HttpSetup, side: Side): Promise<DrainJob> {
   const { cluster, nginx, topics } = setup;
   const leaderId = await leaderOf(setup, topics.stream, 0);
   const isPeer = side === 'peer' && nginx !== null;
-  const { hostname, port } = new URL(doorOf(cluster, leaderId));
+  const { hostname, port } = new URL(httpUrlOf(cluster, leaderId));
   return {
     kind: 'drain',
     host: hostname,
@@ -237,7 +237,7 @@ async function drainOf(setup: HttpSetup, side: Side): Promise<DrainJob> {
   };
 }
 
-/** Node that leads a partition of the topic, once all is calm. */
+/** The partition's leader, once preferred leaders are in place. */
 export async function leaderOf(
   { cluster: { bootstrap } }: HttpSetup,
   topic: string,
@@ -250,7 +250,7 @@ export async function leaderOf(
 async function produceAtRate(setup: HttpSetup, rate: number): Promise<RunOutcome> {
   const leaderId = await leaderOf(setup, setup.topics.stream, 0);
   const path = `/topics/${setup.topics.cached}/records`;
-  const urls = [`${doorOf(setup.cluster, leaderId)}${path}`];
+  const urls = [`${httpUrlOf(setup.cluster, leaderId)}${path}`];
   const load = { contentType: null, body: TEXT, connections: 40, pipelining: 1 };
   const window = windowOf(setup);
   const job: LoadJob = { kind: 'load', urls, method: 'POST', rate, window, ...load };

@@ -1,12 +1,13 @@
 /**
- * What the HTTP scenarios share: three nodes with their topics, a bare node:http server, nginx over
- * a file with the very bytes that a stream answers with. Started once, gone with `close`.
+ * Shared setup of the HTTP scenarios: three nodes and their topics, a node:http server, and nginx
+ * serving a copy of the stream.
  */
 import { createWriteStream, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import type { ReadableStream } from 'node:stream/web';
+import type { IdlePolicy } from '../../machine/idle.js';
 import { fillTopic } from '../backlog.js';
 import { awaitSettled, createTopic } from '../../peers/kafka-calls.js';
 import { lograftPeer } from '../../peers/lograft.js';
@@ -20,21 +21,19 @@ const MIB = 2 ** 20;
 const SHORT_LIVED = { 'retention.bytes': String(64 * MIB), 'segment.bytes': String(16 * MIB) };
 const KEPT = { 'retention.bytes': '-1', 'segment.bytes': String(128 * MIB) };
 
-export type HttpSize = {
+export type HttpSize = IdlePolicy & {
   readonly rounds: number;
-  /** Of each scenario but the last, before the first round: JITs settle. */
+  /** Warm-up for each scenario except failover. */
   readonly settleMs: number;
   readonly warmupMs: number;
   readonly measureMs: number;
-  /** Of the sweep, and of everything else. */
+  /** Connection counts for the produce sweep. */
   readonly sweep: readonly number[];
   readonly connections: number;
   /** What a stream gives. */
   readonly streamBytes: number;
   /** Requests a second beside a stream. */
   readonly rate: number;
-  readonly watchMs: number;
-  readonly isDiskSettled: boolean;
   readonly touchBytes: number;
 };
 
@@ -49,6 +48,7 @@ export const HTTP_SMOKE: HttpSize = {
   rate: 400,
   watchMs: 50,
   isDiskSettled: false,
+  isIdleRequired: false,
   touchBytes: 0,
 };
 
@@ -63,6 +63,7 @@ export const HTTP_FULL: HttpSize = {
   rate: 2_000,
   watchMs: 500,
   isDiskSettled: true,
+  isIdleRequired: true,
   touchBytes: 4_096 * MIB,
 };
 
@@ -91,8 +92,8 @@ export const STREAM_FILE = 'stream.batches';
 export const TEXT_RECORDS = 100;
 const VALUE_BYTES = 200;
 
-/** Of one node; its HTTP door listens beside its Kafka door. */
-export function doorOf({ bootstrap }: Cluster, nodeId: number): string {
+/** Base URL of a node's HTTP listener. */
+export function httpUrlOf({ bootstrap }: Cluster, nodeId: number): string {
   const { host, port } = bootstrap[0] as { host: string; port: number };
   return `http://${host}:${port + HTTP_PORT_OFFSET + nodeId}`;
 }
@@ -139,7 +140,7 @@ async function createTopics({ bootstrap }: Cluster): Promise<HttpTopics> {
 }
 
 async function writeTexts(cluster: Cluster, topic: string): Promise<void> {
-  const response = await fetch(`${doorOf(cluster, 1)}/topics/${topic}/records`, {
+  const response = await fetch(`${httpUrlOf(cluster, 1)}/topics/${topic}/records`, {
     method: 'POST',
     headers: { 'content-type': 'application/x-ndjson' },
     body: LINES,
@@ -148,7 +149,7 @@ async function writeTexts(cluster: Cluster, topic: string): Promise<void> {
 }
 
 async function saveStream(cluster: Cluster, topic: string, path: string): Promise<void> {
-  const response = await fetch(`${doorOf(cluster, 1)}/topics/${topic}/partitions/0/stream`);
+  const response = await fetch(`${httpUrlOf(cluster, 1)}/topics/${topic}/partitions/0/stream`);
   if (response.status !== 200) throw new Error(`the stream: ${await response.text()}`);
   const body = Readable.fromWeb(response.body as ReadableStream);
   await pipeline(body, createWriteStream(path));

@@ -1,19 +1,18 @@
 /**
- * The process of one HTTP job: autocannon, or a reader that throws everything away. A process of
- * its own, so that neither waits for the other, nor for what measures them.
+ * Entry point of an HTTP job's process, which keeps it independent of other jobs and of sampling.
  */
 import type { FromWorker, ToWorker } from './http-jobs.js';
 import { runDrain } from './drain.js';
 
-function tell(message: FromWorker): void {
+function send(message: FromWorker): void {
   process.send?.(message);
 }
 
-// Whoever asked has its answer, or is gone.
+// The parent has received the result or has exited.
 process.once('disconnect', () => process.exit());
 
 const stopping = new AbortController();
-const onWindow = (isOpen: boolean): void => tell({ kind: 'window', isOpen });
+const onWindow = (isOpen: boolean): void => send({ kind: 'window', isOpen });
 
 process.on('message', async (message: ToWorker) => {
   if (message.kind === 'stop') {
@@ -26,6 +25,6 @@ process.on('message', async (message: ToWorker) => {
   const result = isLoad
     ? await (await import('./load.js')).runLoad(message, parts)
     : await runDrain(message, parts);
-  tell({ kind: 'result', result });
+  send({ kind: 'result', result });
   process.disconnect();
 });

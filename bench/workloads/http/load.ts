@@ -1,7 +1,6 @@
 /**
- * autocannon with one job. It sends and reads; what it sent, what was answered and when is counted
- * here, at its clients' events, for its own numbers leave out what is under way at the end. Its
- * promise: at the end every request was answered, or is counted as a fault.
+ * Runs autocannon and counts requests from its client events, because its own totals omit requests
+ * in flight at the end. A request without a response is a fault.
  */
 import { createRequire } from 'node:module';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -34,7 +33,7 @@ const FOREVER_S = 3_600;
 /** Of one request; then it counts as lost. */
 const ANSWER_TIMEOUT_S = 20;
 const SAMPLE_MS = 100;
-/** A connection sends its share of a second at once: so many parts begin one after another. */
+/** autocannon sends each second's requests in a burst, so this many instances are staggered. */
 const PARTS_OF_A_SECOND = 20;
 
 type LoadParts = {

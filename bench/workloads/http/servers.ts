@@ -1,7 +1,4 @@
-/**
- * The two servers that stand beside lograft: a bare node:http server, and nginx with sendfile over
- * one file. Their promise: each runs in a process of its own and ends with this one.
- */
+/** Starts the HTTP peers, node:http and nginx with sendfile. Both exit with this process. */
 import { type ChildProcess, fork, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
