@@ -7,7 +7,7 @@ import type { VoterId } from './group.js';
 import type { Position } from './position.js';
 import type { LeaderEpoch, Offset } from './units.js';
 
-type MarkBase = {
+type ControlEntryBase = {
   /** Epoch of the leader that wrote it. */
   readonly epoch: LeaderEpoch;
   /** The position before the entry. See {@link positionAfterMark}. */
@@ -15,16 +15,16 @@ type MarkBase = {
 };
 
 /** A new leader's first entry. */
-export type EpochStartMark = MarkBase & { readonly kind: 'epoch-start' };
+export type EpochStartEntry = ControlEntryBase & { readonly kind: 'epoch-start' };
 
 /** Moves logStartOffset once committed: everything below is gone for clients. */
-export type LogStartMark = MarkBase & {
+export type LogStartEntry = ControlEntryBase & {
   readonly kind: 'log-start';
   readonly logStartOffset: Offset;
 };
 
 /** A new voter set. It takes effect when appended, before it is committed. */
-export type VotersMark = MarkBase & {
+export type VotersMark = ControlEntryBase & {
   readonly kind: 'voters';
   /** In replica order. */
   readonly voters: readonly VoterId[];
@@ -32,7 +32,7 @@ export type VotersMark = MarkBase & {
   readonly wish: number;
 };
 
-export type Mark = EpochStartMark | LogStartMark | VotersMark;
+export type Mark = EpochStartEntry | LogStartEntry | VotersMark;
 
 export function positionAfterMark(mark: Mark): Position {
   return { offset: mark.at.offset, marks: mark.at.marks + 1 };

@@ -15,7 +15,7 @@ import { BATCH_HEADER_BYTES } from './batch.js';
 import { NATIVE_CONSTANTS } from './constants.js';
 
 /** The order must match the C++ enum. */
-const CUT_FAULTS = Object.freeze([
+const PARSE_FAULTS = Object.freeze([
   'NONE',
   'NOT_UTF8',
   'NOT_JSON',
@@ -27,9 +27,9 @@ const CUT_FAULTS = Object.freeze([
   'UNUSUAL',
 ] as const);
 
-export type CutFault = (typeof CUT_FAULTS)[number];
+export type CutFault = (typeof PARSE_FAULTS)[number];
 
-export type CutRequest = {
+export type BlockParseRequest = {
   /** A JSON array; otherwise one record per line. */
   readonly isArray: boolean;
   readonly partitions: number;
@@ -41,7 +41,7 @@ export type CutRequest = {
 };
 
 /** The records of one partition. */
-export type CutShare = {
+export type PartitionBlocks = {
   readonly partition: number;
   readonly records: number;
   readonly blocks: Uint8Array;
@@ -51,7 +51,7 @@ export type CutBody = {
   readonly fault: 'NONE';
   readonly records: number;
   /** In the order in which their partitions appear. */
-  readonly shares: readonly CutShare[];
+  readonly shares: readonly PartitionBlocks[];
   /** For each record, its index in `shares`; null if there is only one partition. */
   readonly shareOf: Int32Array | null;
   /** The buffer that backs the blocks. */
@@ -77,26 +77,26 @@ const fields = new Int32Array(HEAD_FIELDS + (SHARE_FIELDS + 1) * NATIVE_CONSTANT
 native.setCutFields(fields);
 
 /** Free block buffers, reused to reduce garbage collection. */
-const places: Buffer[] = [];
+const freeBuffers: Buffer[] = [];
 
 export function cutRecords(
   bytes: Uint8Array,
   start: number,
   length: number,
-  { isArray, partitions, partition, anyPartition, nowMs }: CutRequest,
+  { isArray, partitions, partition, anyPartition, nowMs }: BlockParseRequest,
 ): CutBody | CutFailure {
   const any = anyPartition ?? -1;
   // Clamping is safe: no partition has such a large index.
   const wanted = Math.min(partition ?? -1, INT32_MAX);
   const code = native.cutRecords(bytes, start, length, isArray, partitions, wanted, any, nowMs);
-  const fault = CUT_FAULTS[code] ?? 'UNUSUAL';
+  const fault = PARSE_FAULTS[code] ?? 'UNUSUAL';
   if (fault !== 'NONE') return { fault, place: fields[AT_PLACE] as number };
   const blockBytes = fields[AT_BYTES] as number;
-  const place = placeFor(blockBytes);
+  const place = bufferFor(blockBytes);
   native.takeBlocks(place.subarray(0, blockBytes));
   const records = fields[AT_RECORDS] as number;
   const shareCount = fields[AT_SHARES] as number;
-  const shares: CutShare[] = [];
+  const shares: PartitionBlocks[] = [];
   let field = HEAD_FIELDS;
   let at = 0;
   for (let i = 0; i < shareCount; i++, field += SHARE_FIELDS) {
@@ -115,7 +115,7 @@ export function cutRecords(
 /** Returns the buffer to the pool. The blocks must not be used afterwards. */
 export function releaseBlocks({ place }: CutBody): void {
   const isUsual = place.length === HTTP_BLOCK_PLACE_BYTES;
-  if (isUsual && places.length < HTTP_BLOCK_PLACES_MAX) places.push(place);
+  if (isUsual && freeBuffers.length < HTTP_BLOCK_PLACES_MAX) freeBuffers.push(place);
 }
 
 /** One uncompressed batch of all the records in `blocks`, in their order. */
@@ -144,7 +144,7 @@ export function sealedBytesMax(blocks: readonly Uint8Array[], records: number): 
   return size + records * NATIVE_CONSTANTS.RECORD_GROWTH_MAX;
 }
 
-function placeFor(bytes: number): Buffer {
+function bufferFor(bytes: number): Buffer {
   if (bytes > HTTP_BLOCK_PLACE_BYTES) return Buffer.allocUnsafeSlow(bytes);
-  return places.pop() ?? Buffer.allocUnsafeSlow(HTTP_BLOCK_PLACE_BYTES);
+  return freeBuffers.pop() ?? Buffer.allocUnsafeSlow(HTTP_BLOCK_PLACE_BYTES);
 }

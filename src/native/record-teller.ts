@@ -7,7 +7,7 @@ import type { Offset } from '../base/units.js';
 import { native } from './addon.js';
 import { NATIVE_CONSTANTS } from './constants.js';
 
-export type TellRequest = {
+export type JsonEncodeRequest = {
   /** The first offset to encode. */
   readonly from: Offset;
   /** The maximum number of records. */
@@ -37,7 +37,7 @@ export function tellRecords(
   bytes: Uint8Array,
   start: number,
   length: number,
-  { from, max, isLines }: TellRequest,
+  { from, max, isLines }: JsonEncodeRequest,
 ): Told | null {
   if (native.tellRecords(bytes, start, length, from, max, isLines) !== DONE) return null;
   return {

@@ -24,7 +24,7 @@ const BACKLOG_DEFAULT = 511;
 const SCRATCH_BYTES = 4 * 1024;
 const OUTSIDE_TURN = -1;
 /** No connection has this id. */
-const NOBODY: ConnectionId = -1;
+const NO_CONNECTION: ConnectionId = -1;
 /** Frame buffers up to this size are reused. */
 const BIG_FRAME_KEEP_MAX = 4 * 1024 * 1024;
 
@@ -145,7 +145,7 @@ export class SocketLayer {
   adopt(fd: number, leftover?: Uint8Array): ConnectionId {
     if (this.#isDestroyed) {
       closeSync(fd);
-      return NOBODY;
+      return NO_CONNECTION;
     }
     return native.socketsAdopt(this.#handle, fd, leftover);
   }
@@ -356,7 +356,9 @@ export class SocketLayer {
 
 /** Has the same code as the native error for a closed connection. */
 function notConnected(): NodeJS.ErrnoException {
-  return Object.assign(new Error('ENOTCONN: the socket layer is closed, detach'), { code: 'ENOTCONN' });
+  return Object.assign(new Error('ENOTCONN: the socket layer is closed, detach'), {
+    code: 'ENOTCONN',
+  });
 }
 
 function roundUpToPowerOfTwo(value: number): number {

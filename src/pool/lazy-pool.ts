@@ -16,16 +16,16 @@ export type LazyPoolOptions = {
   readonly waitingMax: number;
 };
 
-export class LazyPool<Task, Answer> {
+export class LazyPool<Task, Result> {
   readonly #options: LazyPoolOptions;
-  #pool: Promise<Piscina<Task, Answer>> | null = null;
+  #pool: Promise<Piscina<Task, Result>> | null = null;
 
   constructor(options: LazyPoolOptions) {
     this.#options = options;
   }
 
   /** @throws LograftError TIMED_OUT if the queue is full, or CORRUPT with the worker's message */
-  async run(task: Task): Promise<Answer> {
+  async run(task: Task): Promise<Result> {
     const { name, waitingMax } = this.#options;
     this.#pool ??= this.#start();
     const pool = await this.#pool;
@@ -40,7 +40,7 @@ export class LazyPool<Task, Answer> {
     }
   }
 
-  async #start(): Promise<Piscina<Task, Answer>> {
+  async #start(): Promise<Piscina<Task, Result>> {
     const { Piscina } = await import('piscina');
     const { file, threadsMax, waitingMax } = this.#options;
     return new Piscina({

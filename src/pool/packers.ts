@@ -7,7 +7,7 @@ import { assert } from '../base/assert.js';
 import { XERIAL_MAGIC } from './snappy.js';
 import { loadZstd } from './zstd.js';
 
-type Pack = (plain: Uint8Array, level?: number) => Uint8Array | Promise<Uint8Array>;
+type Compressor = (plain: Uint8Array, level?: number) => Uint8Array | Promise<Uint8Array>;
 
 /** Kafka's default for compression.zstd.level. */
 const ZSTD_LEVEL = 3;
@@ -19,12 +19,12 @@ const XERIAL_BLOCK_BYTES = 32 * 1024;
 const XERIAL_VERSIONS = Buffer.from([0, 0, 0, 1, 0, 0, 0, 1]);
 
 /** By the codec's number in a batch's attributes. */
-const PACKERS: readonly (Pack | null)[] = [
+const COMPRESSORS: readonly (Compressor | null)[] = [
   null,
   (plain, level) => zlib.gzipSync(plain, { level }),
-  packSnappy,
+  compressSnappy,
   (plain) => compressFrameSync(asBuffer(plain)),
-  packZstd,
+  compressZstd,
 ];
 
 /** `level` applies to gzip and zstd; without it, each uses Kafka's default. */
@@ -33,12 +33,12 @@ export async function compress(
   plain: Uint8Array,
   level?: number,
 ): Promise<Uint8Array> {
-  const pack = PACKERS[codec] ?? null;
-  assert(pack !== null, 'the codec has a compressor', { codec });
-  return await pack(plain, level);
+  const compressor = COMPRESSORS[codec] ?? null;
+  assert(compressor !== null, 'the codec has a compressor', { codec });
+  return await compressor(plain, level);
 }
 
-function packSnappy(plain: Uint8Array): Buffer {
+function compressSnappy(plain: Uint8Array): Buffer {
   const parts: Buffer[] = [XERIAL_MAGIC, XERIAL_VERSIONS];
   for (let at = 0; at < plain.length; at += XERIAL_BLOCK_BYTES) {
     const block = compressSync(asBuffer(plain.subarray(at, at + XERIAL_BLOCK_BYTES)));
@@ -49,7 +49,7 @@ function packSnappy(plain: Uint8Array): Buffer {
   return Buffer.concat(parts);
 }
 
-async function packZstd(plain: Uint8Array, level = ZSTD_LEVEL): Promise<Uint8Array> {
+async function compressZstd(plain: Uint8Array, level = ZSTD_LEVEL): Promise<Uint8Array> {
   // Node has it from 22.15 on.
   const { zstdCompressSync } = zlib as {
     zstdCompressSync?: (bytes: Uint8Array, options: object) => Buffer;

@@ -32,7 +32,7 @@ export class Core {
   /** Ticks since the group was opened. The core has no other clock. */
   nowTick = 0;
   /** How many times this replica has become quiescent. */
-  quiets = 0;
+  quiescenceCount = 0;
   #hard: HardState;
   /** The hard state must be handed to the driver. */
   #isHardDirty = false;
@@ -42,18 +42,20 @@ export class Core {
   #outbox: RaftMessage[] = [];
   #events: RaftEvent[] = [];
   /** Identifies this replica's data loss until a leader confirms recovery; 0 if not recovering. */
-  #forgetNonce: number;
-  #hasRemembered = false;
-  /** Set by {@link giveUp}: no replica with a longer log will return. */
-  #isAsWholeAsCanBe = false;
-  #wish: VoterWish | null = null;
+  #recoveryNonce: number;
+  #hasRecovered = false;
+  /** Set by {@link declareLost}: no replica with a longer log will return. */
+  #isLongestSurvivingLog = false;
+  #target: VoterWish | null = null;
   /** Replicas that receive the log but are not meant to vote. */
   learners: readonly VoterId[] = [];
-  /** After {@link giveUp}, only `left` vote for as long as the log's voters are `named`. */
-  #survivors: { readonly named: readonly VoterId[]; readonly left: readonly VoterId[] } | null =
-    null;
+  /** After {@link declareLost}, only `remaining` vote for as long as the log's voters are `loggedVoters`. */
+  #survivors: {
+    readonly loggedVoters: readonly VoterId[];
+    readonly remaining: readonly VoterId[];
+  } | null = null;
   /** The voter list for which `#isVoter` was computed. */
-  #judged: readonly VoterId[] = [];
+  #isVoterComputedFor: readonly VoterId[] = [];
   #isVoter = false;
 
   constructor(config: RaftConfig) {
@@ -62,7 +64,7 @@ export class Core {
     this.#hard = config.hardState ?? { term: 0, votedFor: null };
     // Recovered state may exist only in the page cache, so write it again before relying on it.
     if (config.hardState !== null) this.#noteHardChange();
-    this.#forgetNonce = config.isForgetful ? config.random.int(1, 2 ** 31) : 0;
+    this.#recoveryNonce = config.isForgetful ? config.random.int(1, 2 ** 31) : 0;
     assert(
       config.log.epochs.every((entry) => entry.epoch <= this.#hard.term),
       'epochs <= term',
@@ -85,59 +87,62 @@ export class Core {
    * declared lost, until a leader removes them in the log too.
    */
   get voters(): readonly VoterId[] {
-    const { named } = this;
+    const { loggedVoters } = this;
     const survivors = this.#survivors;
-    return survivors?.named === named ? survivors.left : named;
+    return survivors?.loggedVoters === loggedVoters ? survivors.remaining : loggedVoters;
   }
 
   /** The voters according to the log, including nodes declared lost. */
-  get named(): readonly VoterId[] {
+  get loggedVoters(): readonly VoterId[] {
     return this.log.voters.newest?.voters ?? this.config.voters;
   }
 
   /** Declares nodes lost. Returns false if a majority, or no voter at all, remains without them. */
-  giveUp(nodeIds: readonly NodeId[]): boolean {
-    const { named, isInPart, isVoter } = this;
-    this.#isAsWholeAsCanBe = true;
-    const left = named.filter(({ nodeId }) => !nodeIds.includes(nodeId));
-    if (left.length === 0 || left.length * 2 > named.length) return isInPart && isVoter;
-    this.#survivors = { named, left };
+  declareLost(nodeIds: readonly NodeId[]): boolean {
+    const { loggedVoters, hasPartialLog, isVoter } = this;
+    this.#isLongestSurvivingLog = true;
+    const remaining = loggedVoters.filter(({ nodeId }) => !nodeIds.includes(nodeId));
+    if (remaining.length === 0 || remaining.length * 2 > loggedVoters.length)
+      return hasPartialLog && isVoter;
+    this.#survivors = { loggedVoters, remaining };
     return true;
   }
 
   /** False for a learner, which receives the log but neither campaigns nor counts for a quorum. */
   get isVoter(): boolean {
     const { voters } = this;
-    if (voters !== this.#judged) {
-      this.#judged = voters;
+    if (voters !== this.#isVoterComputedFor) {
+      this.#isVoterComputedFor = voters;
       this.#isVoter = isAmong(voters, this.self);
     }
     return this.#isVoter;
   }
 
   /** The target voters; null if none were set or the log already follows a newer target. */
-  get wish(): VoterWish | null {
-    const isOld = (this.#wish?.number ?? 0) < (this.log.voters.newest?.wish ?? 0);
-    return isOld ? null : this.#wish;
+  get target(): VoterWish | null {
+    const isOld = (this.#target?.number ?? 0) < (this.log.voters.newest?.wish ?? 0);
+    return isOld ? null : this.#target;
   }
 
   /** Returns false unless the target is newer than the current one. */
-  takeWish(wish: VoterWish): boolean {
-    assert(wish.voters.length > 0, 'the target voter set is not empty', { number: wish.number });
-    if (wish.number <= (this.#wish?.number ?? 0)) return false;
-    this.#wish = wish;
+  setTarget(target: VoterWish): boolean {
+    assert(target.voters.length > 0, 'the target voter set is not empty', {
+      number: target.number,
+    });
+    if (target.number <= (this.#target?.number ?? 0)) return false;
+    this.#target = target;
     return true;
   }
 
   /** Whether the latest voters entry, which may be uncommitted, matches the target. */
-  get isWishMet(): boolean {
-    const { wish } = this;
+  get isTargetReached(): boolean {
+    const { target } = this;
     const newest = this.log.voters.newest;
-    if (wish === null) return true;
-    if (newest === null || newest.wish !== wish.number) return false;
+    if (target === null) return true;
+    if (newest === null || newest.wish !== target.number) return false;
     return (
-      newest.voters.length === wish.voters.length &&
-      wish.voters.every((id) => isAmong(newest.voters, id))
+      newest.voters.length === target.voters.length &&
+      target.voters.every((id) => isAmong(newest.voters, id))
     );
   }
 
@@ -145,18 +150,18 @@ export class Core {
     return this.#hard.votedFor;
   }
 
-  get isForgetful(): boolean {
-    return this.#forgetNonce !== 0;
+  get isRecovering(): boolean {
+    return this.#recoveryNonce !== 0;
   }
 
   /** The replica holds only a prefix of the group's log, so its voter list may be outdated. */
-  get isInPart(): boolean {
-    const mayGrow = this.isForgetful && this.config.isLate && !this.#isAsWholeAsCanBe;
+  get hasPartialLog(): boolean {
+    const mayGrow = this.isRecovering && this.config.isLate && !this.#isLongestSurvivingLog;
     return mayGrow && !isSamePosition(this.log.end, ORIGIN);
   }
 
-  get forgetNonce(): number {
-    return this.#forgetNonce;
+  get recoveryNonce(): number {
+    return this.#recoveryNonce;
   }
 
   /** Whether the current term and vote would survive a power failure. */
@@ -165,7 +170,7 @@ export class Core {
   }
 
   /** Rejects an implausibly large term. Persisting it would leave no terms for future elections. */
-  believes({ type, from, term }: RaftMessage): boolean {
+  isPlausibleTerm({ type, from, term }: RaftMessage): boolean {
     if (term <= Math.max(LIKELY_TERM_MAX, this.#hard.term + NEAR_TERMS_MAX)) return true;
     this.emit({ kind: 'malformed', from, detail: `${type} of term ${term}` });
     return false;
@@ -193,10 +198,10 @@ export class Core {
   }
 
   /** Ends the recovering state, once the replica again holds everything it may have lost. */
-  remember(): void {
-    assert(this.#forgetNonce !== 0, 'only a recovering replica completes recovery');
-    this.#forgetNonce = 0;
-    this.#hasRemembered = true;
+  completeRecovery(): void {
+    assert(this.#recoveryNonce !== 0, 'only a recovering replica completes recovery');
+    this.#recoveryNonce = 0;
+    this.#hasRecovered = true;
     this.#noteHardChange();
     this.emit({ kind: 'remembered' });
   }
@@ -240,7 +245,7 @@ export class Core {
       this.#isHardDirty ||
       this.#outbox.length > 0 ||
       this.#events.length > 0 ||
-      this.#hasRemembered ||
+      this.#hasRecovered ||
       this.log.hasWork
     );
   }
@@ -251,9 +256,9 @@ export class Core {
     return this.#hard;
   }
 
-  takeRemembered(): boolean {
-    const hasRemembered = this.#hasRemembered;
-    this.#hasRemembered = false;
+  takeRecovered(): boolean {
+    const hasRemembered = this.#hasRecovered;
+    this.#hasRecovered = false;
     return hasRemembered;
   }
 

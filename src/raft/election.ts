@@ -19,13 +19,13 @@ import { majorityOf } from './quorum.js';
 import type { ElectionReason } from './ready.js';
 
 /** A pre-vote refused this recently is re-evaluated when the leader is lost. */
-const ASKED_TICKS = 2;
+const RECONSIDER_TICKS = 2;
 /** Pre-votes that start within this window count as simultaneous, and one candidate yields. */
 const CONTEST_TICKS = 2;
 /** Quick retries of a failed pre-vote before falling back to the election timeout. */
 const QUICK_RETRIES_MAX = 3;
 
-type Answer = {
+type VoteResponse = {
   readonly isGranted: boolean;
   readonly hasLeader: boolean;
   readonly isForgetful: boolean;
@@ -40,7 +40,7 @@ type Ballot = {
   readonly nonce: number;
   readonly isRecovery: boolean;
   readonly startTick: number;
-  readonly answers: Map<NodeId, Answer>;
+  readonly responses: Map<NodeId, VoteResponse>;
   /** The candidate's own vote counts once it is durable. */
   hasOwnVote: boolean;
 };
@@ -51,7 +51,7 @@ export class Election {
   readonly #core: Core;
   #ballot: Ballot | null = null;
   /** The election deadline. */
-  #standTick: number;
+  #campaignTick: number;
   #heardLeaderTick = Number.NEGATIVE_INFINITY;
   /** Like `#heardLeaderTick`, but stall notices do not advance it. */
   #leaderMessageTick = Number.NEGATIVE_INFINITY;
@@ -66,21 +66,21 @@ export class Election {
 
   constructor(core: Core) {
     this.#core = core;
-    this.#standTick = core.nowTick + this.#firstTimeout();
+    this.#campaignTick = core.nowTick + this.#firstTimeout();
   }
 
-  get isStanding(): boolean {
+  get isCampaigning(): boolean {
     return this.#ballot !== null;
   }
 
   /** Whether the leader was in contact so recently that votes must be refused. */
-  get hearsLeader(): boolean {
+  get hasLiveLeader(): boolean {
     const { nowTick, config } = this.#core;
     return nowTick - this.#heardLeaderTick < config.knobs.electionTicksMin;
   }
 
   get isDue(): boolean {
-    return this.#core.nowTick >= this.#standTick && this.#unsyncedVoteTick === null;
+    return this.#core.nowTick >= this.#campaignTick && this.#unsyncedVoteTick === null;
   }
 
   /** Resets the election timer on a message from the current leader. */
@@ -89,7 +89,7 @@ export class Election {
     this.#heardLeaderTick = this.#core.nowTick;
     this.#leaderMessageTick = this.#core.nowTick;
     this.#unsyncedVoteTick = null;
-    this.#standTick = this.#core.nowTick + this.#randomTimeout();
+    this.#campaignTick = this.#core.nowTick + this.#randomTimeout();
     this.#quickRetries = 0;
     this.#hasYielded = false;
     this.#reason = 'timeout';
@@ -99,7 +99,7 @@ export class Election {
     const { nowTick, config } = this.#core;
     if (nowTick - this.#leaderMessageTick >= config.knobs.stallTicksMax) return;
     this.#heardLeaderTick = nowTick;
-    this.#standTick = nowTick + this.#randomTimeout();
+    this.#campaignTick = nowTick + this.#randomTimeout();
   }
 
   /**
@@ -111,10 +111,10 @@ export class Election {
     const others = voters.filter((voter) => !isSameVoter(voter, leader));
     this.#heardLeaderTick = Number.NEGATIVE_INFINITY;
     this.#reason = reason;
-    this.#standTick = Math.min(this.#standTick, nowTick + this.#turnTicks(others));
+    this.#campaignTick = Math.min(this.#campaignTick, nowTick + this.#staggerTicks(others));
     const refused = this.#refused;
     this.#refused = null;
-    if (refused === null || nowTick - refused.atTick > ASKED_TICKS) return;
+    if (refused === null || nowTick - refused.atTick > RECONSIDER_TICKS) return;
     this.onPreVote(refused.message, false);
   }
 
@@ -130,18 +130,18 @@ export class Election {
   onIdle(): void {
     this.#ballot = null;
     this.#heardLeaderTick = Number.NEGATIVE_INFINITY;
-    this.#standTick = this.#core.nowTick + this.#randomTimeout();
+    this.#campaignTick = this.#core.nowTick + this.#randomTimeout();
   }
 
   /** After a process pause, restarts the timer so that buffered messages are read first. */
-  onGap(): void {
-    this.#standTick = this.#core.nowTick + this.#randomTimeout();
+  onPause(): void {
+    this.#campaignTick = this.#core.nowTick + this.#randomTimeout();
   }
 
   /** Cancels any campaign and restarts the timer, for example while the disk is full. */
   postpone(): void {
     this.#ballot = null;
-    this.#standTick = this.#core.nowTick + this.#randomTimeout();
+    this.#campaignTick = this.#core.nowTick + this.#randomTimeout();
   }
 
   startPreVote(): ElectionOutcome {
@@ -157,7 +157,7 @@ export class Election {
         nonce: ballot.nonce,
         lastEpoch: log.lastEpoch,
         lastPosition: log.end,
-        isForgetful: this.#core.isForgetful,
+        isForgetful: this.#core.isRecovering,
       };
       this.#core.sendEarly(voter, { type: 'pre-vote', ...body }, term + 1);
     }
@@ -168,7 +168,7 @@ export class Election {
   startVote(isTransfer: boolean, isRecovery: boolean): void {
     const core = this.#core;
     assert(core.isVoter, 'only voters campaign');
-    assert(!core.isForgetful || isRecovery, 'a recovering replica needs a recovery election');
+    assert(!core.isRecovering || isRecovery, 'a recovering replica needs a recovery election');
     if (isTransfer) this.#reason = 'transfer';
     else if (isRecovery) this.#reason = 'recovery';
     core.enterTerm(core.term + 1);
@@ -195,7 +195,7 @@ export class Election {
     const ballot = this.#ballot;
     if (ballot === null || ballot.phase !== 'pre-vote') return 'none';
     if (ballot.nonce !== message.nonce || !isAmong(this.#core.voters, message.from)) return 'none';
-    ballot.answers.set(message.from.nodeId, message);
+    ballot.responses.set(message.from.nodeId, message);
     return this.#evaluate();
   }
 
@@ -204,7 +204,7 @@ export class Election {
     if (ballot === null || ballot.phase !== 'vote') return 'none';
     if (!isAmong(this.#core.voters, message.from)) return 'none';
     assert(message.term === this.#core.term, 'responses of other terms were dropped');
-    ballot.answers.set(message.from.nodeId, {
+    ballot.responses.set(message.from.nodeId, {
       isGranted: message.isGranted,
       hasLeader: false,
       isForgetful: false,
@@ -216,36 +216,36 @@ export class Election {
 
   /** Responds to a pre-vote without changing the term or the vote. */
   onPreVote(message: PreVote, isLeader: boolean): void {
-    const { log, term, isForgetful } = this.#core;
-    const hasLeader = isLeader || this.hearsLeader;
-    const isLongEnough = this.#isLogEnough(message.lastEpoch, message.lastPosition);
+    const { log, term, isRecovering } = this.#core;
+    const hasLeader = isLeader || this.hasLiveLeader;
+    const isLongEnough = this.#isUpToDate(message.lastEpoch, message.lastPosition);
     const isGranted =
-      !isForgetful &&
+      !isRecovering &&
       !message.isForgetful &&
       !hasLeader &&
       isLongEnough &&
       message.term > term &&
-      this.#givesWay(message);
+      this.#yieldsTo(message);
     this.#refused = hasLeader ? { message, atTick: this.#core.nowTick } : null;
-    if (!hasLeader && !isLongEnough) this.#standSoon();
-    const body = { nonce: message.nonce, isGranted, hasLeader, isForgetful };
+    if (!hasLeader && !isLongEnough) this.#campaignSoon();
+    const body = { nonce: message.nonce, isGranted, hasLeader, isForgetful: isRecovering };
     const own = { lastEpoch: log.lastEpoch, lastPosition: log.end };
     this.#core.sendEarly(message.from, { type: 'pre-voted', ...body, ...own }, term);
   }
 
   /** The caller has entered the term of the request. */
   onVote(message: Vote): void {
-    const { votedFor, isForgetful, term } = this.#core;
+    const { votedFor, isRecovering, term } = this.#core;
     assert(message.term === term, 'requests of other terms were dropped', { term });
     const isFree = votedFor === null || isSameVoter(votedFor, message.from);
     const isGranted =
       isFree &&
-      (!isForgetful || message.isRecovery) &&
-      this.#isLogEnough(message.lastEpoch, message.lastPosition);
+      (!isRecovering || message.isRecovery) &&
+      this.#isUpToDate(message.lastEpoch, message.lastPosition);
     if (isGranted) {
       this.#castVote(message.from);
       this.#ballot = null;
-      this.#standTick = this.#core.nowTick + this.#randomTimeout();
+      this.#campaignTick = this.#core.nowTick + this.#randomTimeout();
     }
     this.#core.send(message.from, { type: 'voted', isGranted });
   }
@@ -266,15 +266,15 @@ export class Election {
     const syncTicks = nowTick - this.#unsyncedVoteTick;
     this.#unsyncedVoteTick = null;
     if (2 * syncTicks < config.knobs.electionTicksMin) return;
-    this.#standTick += syncTicks + Math.min(syncTicks, config.knobs.stallTicksMax);
+    this.#campaignTick += syncTicks + Math.min(syncTicks, config.knobs.stallTicksMax);
   }
 
-  #isLogEnough(epoch: LeaderEpoch, end: Position): boolean {
+  #isUpToDate(epoch: LeaderEpoch, end: Position): boolean {
     return this.#core.log.isAtMost(epoch, end);
   }
 
   /** Breaks a tie between simultaneous pre-votes: the longer log wins, then the lower node id. */
-  #givesWay(message: PreVote): boolean {
+  #yieldsTo(message: PreVote): boolean {
     const ballot = this.#ballot;
     const { nowTick, self, log } = this.#core;
     if (ballot === null || ballot.phase !== 'pre-vote') return true;
@@ -285,16 +285,16 @@ export class Election {
     if (!this.#hasYielded) {
       this.#hasYielded = true;
       this.#ballot = null;
-      this.#standTick = nowTick + this.#retryTicks();
+      this.#campaignTick = nowTick + this.#retryTicks();
     }
     return true;
   }
 
   /** Campaigns early, because a replica with a shorter log is campaigning. */
-  #standSoon(): void {
-    if (this.#core.isForgetful || this.#ballot !== null) return;
+  #campaignSoon(): void {
+    if (this.#core.isRecovering || this.#ballot !== null) return;
     const soon = this.#core.nowTick + 1 + this.#core.config.random.int(0, 2);
-    this.#standTick = Math.min(this.#standTick, soon);
+    this.#campaignTick = Math.min(this.#campaignTick, soon);
   }
 
   #open(phase: Ballot['phase'], isRecovery: boolean): Ballot {
@@ -305,12 +305,12 @@ export class Election {
       nonce: config.random.int(1, 2 ** 31),
       isRecovery,
       startTick: nowTick,
-      answers: new Map(),
+      responses: new Map(),
       hasOwnVote: false,
     };
     const isQuick = phase === 'pre-vote' && this.#quickRetries < QUICK_RETRIES_MAX;
     if (isQuick) this.#quickRetries++;
-    this.#standTick = nowTick + (isQuick ? this.#retryTicks() : this.#randomTimeout());
+    this.#campaignTick = nowTick + (isQuick ? this.#retryTicks() : this.#randomTimeout());
     this.#ballot = ballot;
     return ballot;
   }
@@ -320,13 +320,13 @@ export class Election {
     assert(ballot !== null, 'an open ballot is counted');
     assert(ballot.term === this.#core.term, 'a ballot ends with its term', { term: ballot.term });
     const { voters } = this.#core;
-    const granted = [...ballot.answers.values()].filter((answer) => answer.isGranted).length;
+    const granted = [...ballot.responses.values()].filter((response) => response.isGranted).length;
     if (ballot.phase === 'vote') {
       const votes = granted + (ballot.hasOwnVote ? 1 : 0);
       if (ballot.isRecovery) return votes === voters.length ? 'recovery-won' : 'none';
       return votes >= majorityOf(voters.length) ? 'won' : 'none';
     }
-    const own = this.#core.isForgetful ? 0 : 1;
+    const own = this.#core.isRecovering ? 0 : 1;
     if (own === 1 && granted + own >= majorityOf(voters.length)) return 'campaign';
     return this.#mayRecover(ballot) ? 'recovery-campaign' : 'none';
   }
@@ -336,16 +336,16 @@ export class Election {
    * recovering to form a majority, and this log is the longest.
    */
   #mayRecover(ballot: Ballot): boolean {
-    const { voters, log, self, isForgetful, isInPart } = this.#core;
-    if (isInPart) return false;
-    let kept = isForgetful ? 0 : 1;
+    const { voters, log, self, isRecovering, hasPartialLog } = this.#core;
+    if (hasPartialLog) return false;
+    let kept = isRecovering ? 0 : 1;
     for (const voter of voters) {
       if (isSameVoter(voter, self)) continue;
-      const answer = ballot.answers.get(voter.nodeId);
-      if (answer === undefined || answer.hasLeader) return false;
-      if (!answer.isForgetful) kept++;
+      const response = ballot.responses.get(voter.nodeId);
+      if (response === undefined || response.hasLeader) return false;
+      if (!response.isForgetful) kept++;
       const order =
-        answer.lastEpoch - log.lastEpoch || comparePositions(answer.lastPosition, log.end);
+        response.lastEpoch - log.lastEpoch || comparePositions(response.lastPosition, log.end);
       if (order > 0 || (order === 0 && voter.nodeId < self.nodeId)) return false;
     }
     return kept < majorityOf(voters.length);
@@ -354,11 +354,11 @@ export class Election {
   /** A pre-vote cannot disrupt a live leader, so a starting replica need not wait. */
   #firstTimeout(): number {
     const { config, voters } = this.#core;
-    return config.knobs.isEager ? 1 + this.#turnTicks(voters) : this.#randomTimeout();
+    return config.knobs.isEager ? 1 + this.#staggerTicks(voters) : this.#randomTimeout();
   }
 
   /** Staggers campaigns in voter order. The first voter does not wait. */
-  #turnTicks(voters: readonly VoterId[]): number {
+  #staggerTicks(voters: readonly VoterId[]): number {
     const { config, self } = this.#core;
     const index = voters.findIndex((voter) => isSameVoter(voter, self));
     return index < 1 ? 0 : index * config.knobs.standTicks + config.random.int(0, 2);

@@ -18,7 +18,7 @@ export class EpochHistory {
   constructor(entries: readonly EpochEntry[]) {
     this.#entries = [...entries];
     for (let i = 1; i < entries.length; i++) {
-      assertRises(entries[i - 1] as EpochEntry, entries[i] as EpochEntry);
+      assertIncreasing(entries[i - 1] as EpochEntry, entries[i] as EpochEntry);
     }
   }
 
@@ -63,7 +63,7 @@ export class EpochHistory {
 
   append(entry: EpochEntry): void {
     const last = this.#entries.at(-1);
-    if (last !== undefined) assertRises(last, entry);
+    if (last !== undefined) assertIncreasing(last, entry);
     // concat allocates the exact length; push would reserve 16 more slots.
     this.#entries = this.#entries.concat(entry);
   }
@@ -82,7 +82,7 @@ export class EpochHistory {
    * which `epoch` ends at `end`. Null if this history has no epoch that low, so a snapshot is
    * needed.
    */
-  meet(epoch: LeaderEpoch, end: Position, logEnd: Position): Position | null {
+  lastCommonPosition(epoch: LeaderEpoch, end: Position, logEnd: Position): Position | null {
     const own = this.largestAtMost(epoch);
     if (own === EPOCH_NONE) return null;
     const ownEnd = this.endOf(own, logEnd);
@@ -97,8 +97,11 @@ export class EpochHistory {
   }
 }
 
-function assertRises(before: EpochEntry, after: EpochEntry): void {
-  assert(after.epoch > before.epoch, 'epochs increase', { before: before.epoch, after: after.epoch });
+function assertIncreasing(before: EpochEntry, after: EpochEntry): void {
+  assert(after.epoch > before.epoch, 'epochs increase', {
+    before: before.epoch,
+    after: after.epoch,
+  });
   assert(comparePositions(before.start, after.start) < 0, 'epoch starts increase', {
     before: before.start,
     after: after.start,

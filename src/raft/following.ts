@@ -35,7 +35,7 @@ type Assembly = {
   receivedBytes: number;
 };
 
-export class Following {
+export class Follower {
   readonly #core: Core;
   /** The latest heartbeat round of this term. Responses echo it to confirm the leadership. */
   #round = 0;
@@ -45,7 +45,7 @@ export class Following {
   /** The leader of the current term; null while unknown. */
   leader: VoterId | null = null;
   /** The leader announced quiescence and this replica agreed. */
-  isQuiet = false;
+  isQuiescent = false;
 
   constructor(core: Core) {
     this.#core = core;
@@ -54,7 +54,7 @@ export class Following {
   /** Resets the state for a new term or a newly discovered leader. */
   follow(leader: VoterId | null): void {
     this.leader = leader;
-    this.isQuiet = false;
+    this.isQuiescent = false;
     this.#round = 0;
     this.#isAckDue = false;
     this.#assembly = null;
@@ -69,7 +69,7 @@ export class Following {
     }
     const { prevEpoch, prevPosition } = message;
     if (!log.hasEntryAt(prevEpoch, prevPosition)) {
-      this.#answer(log.rejectionOf(prevEpoch, prevPosition));
+      this.#respond(log.rejectionOf(prevEpoch, prevPosition));
       return;
     }
     log.accept(prevPosition, message.slices);
@@ -81,16 +81,16 @@ export class Following {
     this.#noteLeader(message);
     this.#learnCommit(message.commit);
     if (message.isQuiet && this.#agrees(message.commit)) {
-      this.isQuiet = true;
-      this.#core.quiets++;
-    } else this.#answer(null);
+      this.isQuiescent = true;
+      this.#core.quiescenceCount++;
+    } else this.#respond(null);
   }
 
   /** Whether the local log ends exactly at `end` and is fully synced and committed. */
   #agrees(end: Position): boolean {
-    const { log, isForgetful, isHardStateDurable } = this.#core;
+    const { log, isRecovering, isHardStateDurable } = this.#core;
     const all = [log.end, log.matched, log.synced, log.commit];
-    return !isForgetful && isHardStateDurable && all.every((own) => isSamePosition(own, end));
+    return !isRecovering && isHardStateDurable && all.every((own) => isSamePosition(own, end));
   }
 
   onChunk(message: SnapshotChunk): void {
@@ -123,19 +123,19 @@ export class Following {
   }
 
   /** Sends the current term to a stale leader, so that it steps down. */
-  answerStale(from: VoterId): void {
-    const forgetful = this.#core.forgetNonce;
+  respondToStaleLeader(from: VoterId): void {
+    const forgetful = this.#core.recoveryNonce;
     const nothing = { match: ORIGIN, received: ORIGIN, rejection: null };
     this.#core.send(from, { type: 'appended', round: 0, forgetful, ...nothing });
   }
 
   #noteLeader(message: Append | Heartbeat | SnapshotChunk): void {
     assert(message.term === this.#core.term, 'leaders of other terms are not followed');
-    this.isQuiet = false;
+    this.isQuiescent = false;
     this.#round = Math.max(this.#round, message.round);
     if (message.type === 'snapshot') return;
-    const nonce = this.#core.forgetNonce;
-    if (nonce !== 0 && message.remembered === nonce) this.#core.remember();
+    const nonce = this.#core.recoveryNonce;
+    if (nonce !== 0 && message.remembered === nonce) this.#core.completeRecovery();
   }
 
   #learnCommit(commit: Position): void {
@@ -148,10 +148,10 @@ export class Following {
     const { log } = this.#core;
     const isDurable = comparePositions(log.synced, log.matched) >= 0;
     this.#isAckDue = !isDurable;
-    if (!this.#isAckDue) this.#answer(null);
+    if (!this.#isAckDue) this.#respond(null);
   }
 
-  #answer(rejection: Rejection | null): void {
+  #respond(rejection: Rejection | null): void {
     const { log, self, term } = this.#core;
     assert(this.leader !== null, 'responses go to a known leader');
     const match = minPosition(log.synced, log.matched);
@@ -164,7 +164,7 @@ export class Following {
       round: this.#round,
       match,
       received: log.matched,
-      forgetful: this.#core.forgetNonce,
+      forgetful: this.#core.recoveryNonce,
       rejection,
     });
   }
@@ -176,7 +176,7 @@ export class Following {
     const isSane =
       totalBytes <= this.#core.config.knobs.snapshotBytesMax &&
       end <= totalBytes &&
-      epochsRise(chunk.epochs, position);
+      epochsIncrease(chunk.epochs, position);
     if (!isSane) {
       this.#core.emit({ kind: 'malformed', from: chunk.from, detail: 'snapshot' });
       return null;
@@ -236,7 +236,7 @@ function isNextEpoch(slice: Slice, epoch: Term, term: Term): boolean {
   return isStart ? next > epoch : next === epoch;
 }
 
-function epochsRise(epochs: readonly EpochEntry[], below: Position): boolean {
+function epochsIncrease(epochs: readonly EpochEntry[], below: Position): boolean {
   let epoch = EPOCH_NONE;
   let last: Position | null = null;
   for (const entry of epochs) {

@@ -22,14 +22,14 @@ import {
 import { Peers } from './peers.js';
 import type { Progress } from './progress.js';
 import { quorumNumber, quorumPosition } from './quorum.js';
-import { crowdPauseTicks } from './raft-config.js';
+import { busyHeartbeatDelayTicks } from './raft-config.js';
 import type { FollowerStatus, Need, Order } from './ready.js';
-import { Rest, type Surroundings } from './rest.js';
+import { Quiescence, type Surroundings } from './rest.js';
 import { Transfer } from './transfer.js';
 import { VoterChanges } from './voter-changes.js';
 
 /** A follower that missed this many heartbeats cannot be a leadership transfer target. */
-const SUCCESSOR_BEATS = 3;
+const MISSED_HEARTBEATS_MAX = 3;
 
 export class Leadership {
   readonly #core: Core;
@@ -40,38 +40,38 @@ export class Leadership {
   #isRoundDue = false;
   /** The latest round requested to confirm leadership. */
   #wantedRound = 0;
-  #isCommitUntold = false;
-  #nextBeatTick = 0;
+  #isCommitUnannounced = false;
+  #nextHeartbeatTick = 0;
   readonly #transfer: Transfer;
   readonly #changes: VoterChanges;
-  readonly #rest: Rest;
+  readonly #quiescence: Quiescence;
   /** After a process pause, the leader does not serve until this round is confirmed. */
-  #gapRound = 0;
+  #pauseRound = 0;
 
   /** Appends the epoch start. The caller has won an election in the core's term. */
   constructor(core: Core) {
     this.#core = core;
     this.#transfer = new Transfer(core);
     const at = core.log.end;
-    core.log.appendMark({ kind: 'epoch-start', epoch: core.term, at });
-    this.#leaveOutLost();
+    core.log.appendControlEntry({ kind: 'epoch-start', epoch: core.term, at });
+    this.#removeLostVoters();
     this.#servingFrom = core.log.end;
     this.#peers = new Peers(core, at);
-    this.#rest = new Rest(core, this.#peers.byNode);
+    this.#quiescence = new Quiescence(core, this.#peers.byNode);
     this.#changes = new VoterChanges(core, this.#peers, {
       isOpen: () => this.isServingAt(core.log.commit) && !this.isTransferring,
       isHeard: (progress) => this.#isHeard(progress),
-      handOverTo: (nodeId) => this.transferTo(nodeId),
+      transferTo: (nodeId) => this.transferTo(nodeId),
     });
     this.#isRoundDue = true;
   }
 
   /** Records the removal of lost voters in the log, so that it survives a restart. */
-  #leaveOutLost(): void {
-    const { log, term: epoch, voters, named } = this.#core;
-    if (voters === named) return;
+  #removeLostVoters(): void {
+    const { log, term: epoch, voters, loggedVoters } = this.#core;
+    if (voters === loggedVoters) return;
     const wish = log.voters.newest?.wish ?? 0;
-    log.appendMark({ kind: 'voters', epoch, at: log.end, voters, wish });
+    log.appendControlEntry({ kind: 'voters', epoch, at: log.end, voters, wish });
     this.#core.emit({ kind: 'voters', voters });
   }
 
@@ -81,15 +81,15 @@ export class Leadership {
    * clients must never see less than an earlier leader exposed.
    */
   isServingAt(commit: Position): boolean {
-    return comparePositions(commit, this.#servingFrom) >= 0 && this.isConfirmedSinceGap;
+    return comparePositions(commit, this.#servingFrom) >= 0 && this.isConfirmedSincePause;
   }
 
-  get isConfirmedSinceGap(): boolean {
-    return this.#gapRound === 0 || this.confirmedRound >= this.#gapRound;
+  get isConfirmedSincePause(): boolean {
+    return this.#pauseRound === 0 || this.confirmedRound >= this.#pauseRound;
   }
 
-  get isBeatDue(): boolean {
-    return this.#isRoundDue || this.#isCommitUntold;
+  get isHeartbeatDue(): boolean {
+    return this.#isRoundDue || this.#isCommitUnannounced;
   }
 
   get isTransferring(): boolean {
@@ -112,30 +112,30 @@ export class Leadership {
 
   /** The followers notified of quiescence; null while the group is active. */
   get quietPeers(): readonly NodeId[] | null {
-    return this.#rest.told;
+    return this.#quiescence.notified;
   }
 
   /** Announces quiescence if no work is pending. Returns whether it did. */
-  maybeRest(surroundings: Surroundings): boolean {
-    const isBusy = this.isBeatDue || this.isTransferring || this.#changes.isUnderWay;
-    const isAsked = !this.isConfirmedSinceGap || this.confirmedRound < this.#wantedRound;
+  maybeRest(context: Surroundings): boolean {
+    const isBusy = this.isHeartbeatDue || this.isTransferring || this.#changes.isUnderWay;
+    const isAsked = !this.isConfirmedSincePause || this.confirmedRound < this.#wantedRound;
     if (isBusy || isAsked || this.quietPeers !== null) return false;
-    const told = this.#rest.begin(surroundings);
-    if (told === null) return false;
-    for (const nodeId of told) {
+    const notified = this.#quiescence.begin(context);
+    if (notified === null) return false;
+    for (const nodeId of notified) {
       const progress = this.#peers.byNode.get(nodeId);
-      if (progress !== undefined) this.#beat(progress, true);
+      if (progress !== undefined) this.#sendHeartbeat(progress, true);
     }
     return true;
   }
 
   /** Leaves quiescence and schedules a heartbeat round. */
   wake(): void {
-    if (this.#rest.wake()) this.#isRoundDue = true;
+    if (this.#quiescence.wake()) this.#isRoundDue = true;
   }
 
-  onGap(): void {
-    this.#gapRound = this.quietPeers === null ? this.requestRound() : Number.POSITIVE_INFINITY;
+  onPause(): void {
+    this.#pauseRound = this.quietPeers === null ? this.requestRound() : Number.POSITIVE_INFINITY;
   }
 
   /**
@@ -145,8 +145,8 @@ export class Leadership {
   tick(isCrowded: boolean): boolean {
     const { nowTick, config } = this.#core;
     if (!this.#hasMajority) return this.#resign();
-    const pauseTicks = isCrowded ? crowdPauseTicks(config.knobs) : 0;
-    if (nowTick >= this.#nextBeatTick + pauseTicks) this.#isRoundDue = true;
+    const pauseTicks = isCrowded ? busyHeartbeatDelayTicks(config.knobs) : 0;
+    if (nowTick >= this.#nextHeartbeatTick + pauseTicks) this.#isRoundDue = true;
     this.#transfer.tick();
     if (this.#changes.takeStep()) this.maybeCommit();
     return true;
@@ -175,7 +175,7 @@ export class Leadership {
    */
   #resign(): false {
     const [best] = this.#peers.voters
-      .filter((progress): progress is Progress => progress?.forgetful === 0)
+      .filter((progress): progress is Progress => progress?.recoveryNonce === 0)
       .sort((a, b) => comparePositions(b.match, a.match) || b.lastHeardTick - a.lastHeardTick);
     if (best !== undefined) this.#core.send(best.id, { type: 'timeout-now' });
     return false;
@@ -186,7 +186,7 @@ export class Leadership {
     const { log, term, config } = this.#core;
     const positions = this.#peers.voters.map((progress) => {
       if (progress === null) return log.synced;
-      return progress.forgetful === 0 ? progress.match : ORIGIN;
+      return progress.recoveryNonce === 0 ? progress.match : ORIGIN;
     });
     const reached = quorumPosition(positions);
     if (comparePositions(reached, log.commit) <= 0) return;
@@ -194,7 +194,7 @@ export class Leadership {
     if (!isOwnTerm) return;
     const hasMoved = log.commitTo(reached);
     assert(hasMoved, 'the commit position advances');
-    if (config.knobs.isCommitAnnounced) this.#isCommitUntold = true;
+    if (config.knobs.isCommitAnnounced) this.#isCommitUnannounced = true;
   }
 
   onAppended(message: Appended): void {
@@ -203,11 +203,11 @@ export class Leadership {
     // A follower that accepts quiescence does not respond.
     this.wake();
     progress.onHeard(message.round, this.#core.nowTick);
-    if (message.forgetful !== 0 && message.forgetful !== progress.forgetful) {
-      progress.restartForgetful(message.forgetful, this.#core.log.end);
+    if (message.forgetful !== 0 && message.forgetful !== progress.recoveryNonce) {
+      progress.startRecovery(message.forgetful, this.#core.log.end);
       return;
     }
-    if (message.forgetful === 0) progress.forgetful = 0;
+    if (message.forgetful === 0) progress.recoveryNonce = 0;
     if (message.rejection === null) {
       const { match, received, round } = message;
       progress.onAccepted(match, received, round, this.#round);
@@ -222,7 +222,7 @@ export class Leadership {
     const meeting =
       rejection.epoch === EPOCH_NONE
         ? rejection.end
-        : log.epochs.meet(rejection.epoch, rejection.end, log.end);
+        : log.epochs.lastCommonPosition(rejection.epoch, rejection.end, log.end);
     if (progress.onRejected(rejection.position, meeting, round)) {
       this.#core.emit({
         kind: 'follower-lost-data',
@@ -291,7 +291,7 @@ export class Leadership {
    */
   transferTo(nodeId: NodeId): boolean {
     const progress = this.#peers.byNode.get(nodeId);
-    if (progress === undefined || !progress.isVoter || progress.forgetful !== 0) return false;
+    if (progress === undefined || !progress.isVoter || progress.recoveryNonce !== 0) return false;
     if (this.isTransferring || !this.#isHeard(progress)) return false;
     this.wake();
     this.#transfer.begin(progress);
@@ -303,31 +303,31 @@ export class Leadership {
   }
 
   /** Called when the target voters or the learners change. */
-  onWish(): void {
-    this.#peers.follow(this.#core.log.end);
+  onTargetChanged(): void {
+    this.#peers.refresh(this.#core.log.end);
     this.wake();
   }
 
   /** Queues due heartbeats, and TimeoutNow for a transfer target. */
-  flushBeats(): void {
+  flushHeartbeats(): void {
     this.#transfer.maybeAsk();
     if (this.#isRoundDue) {
       this.#isRoundDue = false;
       this.#round++;
-      this.#gapRound = Math.min(this.#gapRound, this.#round);
-      this.#nextBeatTick = this.#core.nowTick + this.#core.config.knobs.heartbeatTicks;
-      this.#rest.onRound(this.#round);
-    } else if (!this.#isCommitUntold) return;
-    this.#isCommitUntold = false;
-    for (const progress of this.#peers.byNode.values()) this.#beat(progress, false);
+      this.#pauseRound = Math.min(this.#pauseRound, this.#round);
+      this.#nextHeartbeatTick = this.#core.nowTick + this.#core.config.knobs.heartbeatTicks;
+      this.#quiescence.onRound(this.#round);
+    } else if (!this.#isCommitUnannounced) return;
+    this.#isCommitUnannounced = false;
+    for (const progress of this.#peers.byNode.values()) this.#sendHeartbeat(progress, false);
   }
 
-  #beat(progress: Progress, isQuiet: boolean): void {
+  #sendHeartbeat(progress: Progress, isQuiet: boolean): void {
     const { log, nowTick } = this.#core;
-    const { remembered } = progress;
+    const remembered = progress.recoveredNonce;
     const body = { round: this.#round, commit: log.commit, remembered, isQuiet };
     this.#core.send(progress.id, { type: 'heartbeat', ...body });
-    progress.onBeat(this.#round, log.end, nowTick);
+    progress.onHeartbeatSent(this.#round, log.end, nowTick);
   }
 
   /** Returns the sends that require reading the log; see {@link Order}. */
@@ -354,8 +354,8 @@ export class Leadership {
       return { kind: 'chunk', to: progress.id, start, end };
     }
     if (!progress.mayAppend(config.knobs)) return null;
-    const isNews = comparePositions(progress.next, log.end) < 0;
-    if (progress.state === 'replicate' && !isNews) return null;
+    const hasNewEntries = comparePositions(progress.next, log.end) < 0;
+    if (progress.state === 'replicate' && !hasNewEntries) return null;
     return {
       kind: 'append',
       to: progress.id,
@@ -387,7 +387,7 @@ export class Leadership {
       prevPosition,
       slices,
       commit: log.commit,
-      remembered: progress.remembered,
+      remembered: progress.recoveredNonce,
     };
   }
 
@@ -436,7 +436,7 @@ export class Leadership {
 
   #isHeard(progress: Progress): boolean {
     const { nowTick, config } = this.#core;
-    return progress.wasHeardWithin(SUCCESSOR_BEATS * config.knobs.heartbeatTicks, nowTick);
+    return progress.wasHeardWithin(MISSED_HEARTBEATS_MAX * config.knobs.heartbeatTicks, nowTick);
   }
 
   /** Appends a log-start entry. Clients see the new start once it is committed. */
@@ -444,7 +444,7 @@ export class Leadership {
     const { log, term } = this.#core;
     assert(logStartOffset <= log.commit.offset, 'log start <= high watermark', { logStartOffset });
     this.wake();
-    log.appendMark({ kind: 'log-start', epoch: term, at: log.end, logStartOffset });
+    log.appendControlEntry({ kind: 'log-start', epoch: term, at: log.end, logStartOffset });
   }
 
   /** Rejects a response that claims more than the leader has. */

@@ -25,9 +25,9 @@ export type BatchSlice = {
   readonly byteLength: number;
 };
 
-export type MarkSlice = { readonly kind: 'mark'; readonly mark: Mark };
+export type ControlEntrySlice = { readonly kind: 'mark'; readonly mark: Mark };
 
-export type Slice = BatchSlice | MarkSlice;
+export type Slice = BatchSlice | ControlEntrySlice;
 
 type Envelope = {
   readonly from: VoterId;

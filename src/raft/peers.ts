@@ -23,7 +23,7 @@ export class Peers {
   /** `next`: where the first probes begin. */
   constructor(core: Core, next: Position) {
     this.#core = core;
-    this.follow(next);
+    this.refresh(next);
   }
 
   get byNode(): ReadonlyMap<NodeId, Progress> {
@@ -35,10 +35,10 @@ export class Peers {
   }
 
   /** Rebuilds the targets after the voters, target voters or learners changed. */
-  follow(next: Position): void {
-    const { voters, learners, wish, self } = this.#core;
+  refresh(next: Position): void {
+    const { voters, learners, target, self } = this.#core;
     const wanted = new Map<NodeId, VoterId>();
-    const all = [...voters, ...learners, ...(wish?.voters ?? [])];
+    const all = [...voters, ...learners, ...(target?.voters ?? [])];
     for (const id of all) wanted.set(id.nodeId, id);
     wanted.delete(self.nodeId);
     for (const nodeId of this.#byNode.keys()) if (!wanted.has(nodeId)) this.#byNode.delete(nodeId);

@@ -23,7 +23,7 @@ import type { FollowerStatus } from './ready.js';
 type InFlight = { readonly end: Position; readonly bytes: number };
 
 /** The position that the follower must have received when it responds to this heartbeat round. */
-type Beat = { round: number; next: Position };
+type SentHeartbeat = { round: number; next: Position };
 
 /** The leader's log end at a tick. A follower that reaches it was in sync as of that tick. */
 type Goal = { readonly end: Position; readonly tick: number };
@@ -56,11 +56,11 @@ export class Progress {
   /** The link to its node went silent, and the follower has not responded since. */
   isSilent = false;
   /** Whether it responded in this term. Until then, `lastHeardTick` is the creation tick. */
-  #hasAnswered = false;
+  #hasResponded = false;
   ackedRound = 0;
   /** The nonce of a recovering follower, which counts only after it has caught up; otherwise 0. */
-  forgetful = 0;
-  rememberAt: Position = ORIGIN;
+  recoveryNonce = 0;
+  recoveredAt: Position = ORIGIN;
   /** Null while the driver has not captured one yet. */
   transfer: SnapshotTransfer | null = null;
   /**
@@ -75,7 +75,7 @@ export class Progress {
   /** Its link closed and it has not responded since. */
   #isAway = false;
   #goal: Goal | null = null;
-  #beat: Beat = { round: 0, next: ORIGIN };
+  #heartbeat: SentHeartbeat = { round: 0, next: ORIGIN };
   #inflight: InFlight[] = [];
   #inflightBytes = 0;
 
@@ -100,8 +100,8 @@ export class Progress {
   }
 
   /** The follower's recovery nonce once it has caught up; otherwise 0. */
-  get remembered(): number {
-    return comparePositions(this.match, this.rememberAt) >= 0 ? this.forgetful : 0;
+  get recoveredNonce(): number {
+    return comparePositions(this.match, this.recoveredAt) >= 0 ? this.recoveryNonce : 0;
   }
 
   /** Whether the flow control window allows another append. */
@@ -116,7 +116,7 @@ export class Progress {
 
   /** Whether the follower counts towards commits, is reachable and accepts more appends. */
   isKeepingUp(knobs: RaftKnobs): boolean {
-    const isCounted = this.state === 'replicate' && this.forgetful === 0;
+    const isCounted = this.state === 'replicate' && this.recoveryNonce === 0;
     return isCounted && !this.isSilent && this.mayAppend(knobs);
   }
 
@@ -138,11 +138,11 @@ export class Progress {
   }
 
   /** Records a sent heartbeat. Its response shows whether all earlier appends arrived. */
-  onBeat(round: number, logEnd: Position, nowTick: number): void {
+  onHeartbeatSent(round: number, logEnd: Position, nowTick: number): void {
     // Keep the goal until it is reached. Under load the log end keeps moving, so a follower whose
     // sync outlasts a heartbeat interval would otherwise never be in sync.
     this.#goal ??= { end: logEnd, tick: nowTick };
-    if (this.#beat.round <= this.ackedRound) this.#beat = { round, next: this.next };
+    if (this.#heartbeat.round <= this.ackedRound) this.#heartbeat = { round, next: this.next };
   }
 
   status(nowTick: number, isHeard: boolean): FollowerStatus {
@@ -151,21 +151,21 @@ export class Progress {
       isVoter: this.isVoter,
       state: this.state,
       match: this.match,
-      isForgetful: this.forgetful !== 0,
+      isForgetful: this.recoveryNonce !== 0,
       ticksBehind: nowTick - this.caughtUpTick,
       hasCaughtUp: this.hasCaughtUp,
       hasLeft: this.hasLeft,
       isHeard,
-      ticksUnheard: this.#hasAnswered ? nowTick - this.lastHeardTick : null,
+      ticksUnheard: this.#hasResponded ? nowTick - this.lastHeardTick : null,
     };
   }
 
   wasHeardWithin(ticks: number, nowTick: number): boolean {
-    return this.#hasAnswered && nowTick - this.lastHeardTick <= ticks;
+    return this.#hasResponded && nowTick - this.lastHeardTick <= ticks;
   }
 
   onHeard(round: number, nowTick: number): void {
-    this.#hasAnswered = true;
+    this.#hasResponded = true;
     this.isSilent = false;
     if (this.#isAway) {
       this.#isAway = false;
@@ -231,7 +231,8 @@ export class Progress {
     this.next = maxPosition(this.next, received);
     this.#freeTo(received);
     const isLost =
-      this.ackedRound >= this.#beat.round && comparePositions(received, this.#beat.next) < 0;
+      this.ackedRound >= this.#heartbeat.round &&
+      comparePositions(received, this.#heartbeat.next) < 0;
     if (isLost) this.becomeProbe();
   }
 
@@ -250,7 +251,7 @@ export class Progress {
     } else if (comparePositions(position, this.next) !== 0) {
       return false;
     }
-    const isLoss = isBelowMatch && this.forgetful === 0;
+    const isLoss = isBelowMatch && this.recoveryNonce === 0;
     const isCloser = meeting !== null && comparePositions(meeting, position) < 0;
     const guess = isCloser ? meeting : ORIGIN;
     if (isBelowMatch) this.match = minPosition(this.match, guess);
@@ -260,10 +261,10 @@ export class Progress {
   }
 
   /** The follower restarted and may have lost acknowledged entries. */
-  restartForgetful(nonce: number, logEnd: Position): void {
+  startRecovery(nonce: number, logEnd: Position): void {
     assert(nonce !== 0, 'a recovery nonce is not zero');
-    this.forgetful = nonce;
-    this.rememberAt = logEnd;
+    this.recoveryNonce = nonce;
+    this.recoveredAt = logEnd;
     this.hasCaughtUp = false;
     this.match = ORIGIN;
     this.becomeProbe();
@@ -277,7 +278,7 @@ export class Progress {
     this.transfer = null;
     this.#clearFlight();
     // Earlier appends are being resent and must not be detected as lost again.
-    this.#beat.next = ORIGIN;
+    this.#heartbeat.next = ORIGIN;
   }
 
   becomeSnapshot(): void {

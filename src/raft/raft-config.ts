@@ -82,11 +82,11 @@ export type RaftConfig = {
 };
 
 /** Extra heartbeat delay when many groups are active. Two still fit in an election timeout. */
-export function crowdPauseTicks({ heartbeatTicks, electionTicksMin }: RaftKnobs): number {
+export function busyHeartbeatDelayTicks({ heartbeatTicks, electionTicksMin }: RaftKnobs): number {
   return Math.max(0, Math.min(heartbeatTicks, (electionTicksMin >> 1) - heartbeatTicks));
 }
 
-export function assertKnobs(knobs: RaftKnobs): void {
+export function assertTuning(knobs: RaftKnobs): void {
   const { heartbeatTicks, electionTicksMin, electionTicksMax } = knobs;
   assert(heartbeatTicks > 0, 'the heartbeat interval is positive', { heartbeatTicks });
   assert(electionTicksMin > heartbeatTicks, 'the election timeout exceeds the heartbeat interval', {

@@ -15,7 +15,7 @@ import { comparePositions, type Position } from '../base/position.js';
 import { LEADER_NONE, type NodeId, type Offset } from '../base/units.js';
 import { Core } from './core.js';
 import { Election, type ElectionOutcome } from './election.js';
-import { Following } from './following.js';
+import { Follower } from './following.js';
 import { Leadership } from './leadership.js';
 import {
   type Append,
@@ -28,7 +28,7 @@ import {
   type TimeoutNow,
   type Vote,
 } from './messages.js';
-import { assertKnobs, type RaftConfig } from './raft-config.js';
+import { assertTuning, type RaftConfig } from './raft-config.js';
 import type {
   ElectionReason,
   FollowerStatus,
@@ -45,27 +45,27 @@ import type { VoterWish } from './voter-change.js';
 export class RaftGroup {
   readonly #core: Core;
   readonly #election: Election;
-  readonly #following: Following;
+  readonly #follower: Follower;
   #leadership: Leadership | null = null;
-  #mayStand = true;
+  #mayCampaign = true;
 
   constructor(config: RaftConfig) {
-    assertKnobs(config.knobs);
+    assertTuning(config.knobs);
     this.#core = new Core(config);
     this.#election = new Election(this.#core);
-    this.#following = new Following(this.#core);
+    this.#follower = new Follower(this.#core);
   }
 
   get role(): RaftRole {
     if (this.#leadership !== null) return 'leader';
     if (!this.#core.isVoter) return 'learner';
-    return this.#election.isStanding ? 'candidate' : 'follower';
+    return this.#election.isCampaigning ? 'candidate' : 'follower';
   }
 
   /** The leader of the current term, if known. */
   get leaderId(): NodeId {
     if (this.#leadership !== null) return this.#core.self.nodeId;
-    return this.#following.leader?.nodeId ?? LEADER_NONE;
+    return this.#follower.leader?.nodeId ?? LEADER_NONE;
   }
 
   get term(): Term {
@@ -86,7 +86,7 @@ export class RaftGroup {
   }
 
   get isForgetful(): boolean {
-    return this.#core.isForgetful;
+    return this.#core.isRecovering;
   }
 
   /** Whether this is a leader whose epoch start is below `commit`, confirmed since any pause. */
@@ -97,7 +97,7 @@ export class RaftGroup {
   /** Whether this leader accepts entries: not during a transfer, nor unconfirmed after a pause. */
   get mayPropose(): boolean {
     const leadership = this.#leadership;
-    return leadership !== null && !leadership.isTransferring && leadership.isConfirmedSinceGap;
+    return leadership !== null && !leadership.isTransferring && leadership.isConfirmedSincePause;
   }
 
   /** The latest round that a majority acknowledged; 0 unless leader. See {@link requestRound}. */
@@ -108,7 +108,7 @@ export class RaftGroup {
   /** A quiescent replica counts no ticks and sends no messages. */
   get isQuiet(): boolean {
     return this.#leadership === null
-      ? this.#following.isQuiet
+      ? this.#follower.isQuiescent
       : this.#leadership.quietPeers !== null;
   }
 
@@ -123,7 +123,7 @@ export class RaftGroup {
 
   /** Identifies the current period of quiescence: increases each time, and is 0 while active. */
   get quietNumber(): number {
-    return this.isQuiet ? this.#core.quiets : 0;
+    return this.isQuiet ? this.#core.quiescenceCount : 0;
   }
 
   /** See {@link RaftConfig.voters}. */
@@ -132,8 +132,8 @@ export class RaftGroup {
   }
 
   /** Sets the target voters. Called on all replicas, so that any later leader can apply them. */
-  setWish(wish: VoterWish): void {
-    if (this.#core.takeWish(wish)) this.#leadership?.onWish();
+  setWish(target: VoterWish): void {
+    if (this.#core.setTarget(target)) this.#leadership?.onTargetChanged();
   }
 
   /** Sets the permanent learners. Called on all replicas. */
@@ -141,7 +141,7 @@ export class RaftGroup {
     const { learners } = this.#core;
     if (ids.length === learners.length && ids.every((id) => isAmong(learners, id))) return;
     this.#core.learners = ids;
-    this.#leadership?.onWish();
+    this.#leadership?.onTargetChanged();
   }
 
   /**
@@ -150,7 +150,7 @@ export class RaftGroup {
    * survivor, and never for a node that may return. Returns false if nothing changes.
    */
   giveUp(nodeIds: readonly NodeId[]): boolean {
-    if (this.#leadership !== null || !this.#core.giveUp(nodeIds)) return false;
+    if (this.#leadership !== null || !this.#core.declareLost(nodeIds)) return false;
     this.wake();
     this.#core.emit({ kind: 'possible-data-loss', from: this.#core.log.end });
     return true;
@@ -165,15 +165,15 @@ export class RaftGroup {
    * must then report link changes through {@link peerDown}, {@link peerUp}, {@link peerSilent} and
    * {@link wake}. Other activity wakes the group automatically.
    */
-  maybeRest(surroundings: Surroundings): boolean {
-    return this.#leadership?.maybeRest(surroundings) ?? false;
+  maybeRest(context: Surroundings): boolean {
+    return this.#leadership?.maybeRest(context) ?? false;
   }
 
   /** Leaves quiescence, for example because the nodes disagree on which groups are quiescent. */
   wake(): void {
     this.#leadership?.wake();
-    if (!this.#following.isQuiet) return;
-    this.#following.isQuiet = false;
+    if (!this.#follower.isQuiescent) return;
+    this.#follower.isQuiescent = false;
     this.#election.postpone();
   }
 
@@ -181,14 +181,14 @@ export class RaftGroup {
   tick(isCrowded = false): void {
     if (!this.needsTicks) return;
     this.#core.nowTick++;
-    if (this.#leadership === null) this.#maybeStand();
+    if (this.#leadership === null) this.#maybeCampaign();
     else if (!this.#leadership.tick(isCrowded)) this.#stopLeading('no-majority');
   }
 
-  #maybeStand(): void {
+  #maybeCampaign(): void {
     if (!this.#core.isVoter || !this.#election.isDue) return;
-    if (!this.#mayStand) return this.#election.postpone();
-    this.#following.follow(null);
+    if (!this.#mayCampaign) return this.#election.postpone();
+    this.#follower.follow(null);
     this.#onOutcome(this.#election.startPreVote());
   }
 
@@ -200,7 +200,7 @@ export class RaftGroup {
   step(message: RaftMessage): void {
     const { self } = this.#core;
     if (!isSameVoter(message.to, self) || isSameVoter(message.from, self)) return;
-    if (!this.#core.believes(message)) return;
+    if (!this.#core.isPlausibleTerm(message)) return;
     if (message.type === 'pre-vote') return this.#onPreVote(message);
     if (message.type === 'vote') return this.#onVote(message);
     // A response from a non-member must not advance the term.
@@ -209,7 +209,7 @@ export class RaftGroup {
     if (message.term < this.#core.term) {
       // Pre-vote responses are valid in any term. Other older messages are stale.
       if (message.type === 'pre-voted') this.#onMessage(message);
-      else if (isLeaderMessage(message)) this.#following.answerStale(message.from);
+      else if (isLeaderMessage(message)) this.#follower.respondToStaleLeader(message.from);
       return;
     }
     this.#onMessage(message);
@@ -226,13 +226,13 @@ export class RaftGroup {
     this.#core.releaseHeld();
     this.#onOutcome(this.#election.onDurable());
     if (this.#leadership !== null) this.#leadership.maybeCommit();
-    else this.#following.onSynced();
+    else this.#follower.onSynced();
   }
 
   /** The disk is full and some writes failed. The log now covers [start, end). */
   writesFailed(start: Position, end: Position): void {
     assert(this.#leadership === null, 'a leader writes before it proposes');
-    this.#core.log.retreatTo(start, end);
+    this.#core.log.rollBackTo(start, end);
   }
 
   /**
@@ -241,7 +241,7 @@ export class RaftGroup {
    */
   peerDown(nodeId: NodeId, silentTicks = 0): void {
     this.#leadership?.peerDown(nodeId, silentTicks);
-    if (this.#loseLeader(nodeId, 'link-closed')) this.#maybeStand();
+    if (this.#loseLeader(nodeId, 'link-closed')) this.#maybeCampaign();
   }
 
   /**
@@ -251,7 +251,7 @@ export class RaftGroup {
    */
   peerSilent(nodeId: NodeId, ticks: number): void {
     this.#leadership?.peerSilent(nodeId, ticks);
-    if (this.#loseLeader(nodeId, 'link-silent')) this.#maybeStand();
+    if (this.#loseLeader(nodeId, 'link-silent')) this.#maybeCampaign();
   }
 
   /**
@@ -272,8 +272,8 @@ export class RaftGroup {
   /** The process paused for over an election timeout. A quiescent leader reconfirms on waking. */
   resumedAfterGap(): void {
     // A quiescent follower has no timer and relies on link events to detect leader loss.
-    if (this.#leadership !== null) this.#leadership.onGap();
-    else if (!this.isQuiet) this.#election.onGap();
+    if (this.#leadership !== null) this.#leadership.onPause();
+    else if (!this.isQuiet) this.#election.onPause();
   }
 
   /** Records that the leader appended a batch of `records` records in the current term. */
@@ -314,13 +314,13 @@ export class RaftGroup {
   }
 
   /** Allows or forbids campaigning, for example while the disk is full. Voting is unaffected. */
-  setMayStand(mayStand: boolean): void {
-    this.#mayStand = mayStand;
+  setMayStand(mayCampaign: boolean): void {
+    this.#mayCampaign = mayCampaign;
   }
 
   /** Whether {@link takeReady} would return something; cheap. */
   get hasWork(): boolean {
-    return this.#core.hasWork || (this.#leadership?.isBeatDue ?? false);
+    return this.#core.hasWork || (this.#leadership?.isHeartbeatDue ?? false);
   }
 
   /** Whether log writes are pending. They must be done before the leader appends another batch. */
@@ -331,13 +331,13 @@ export class RaftGroup {
   /** Work to do, in the order of its fields; null when there is none. */
   takeReady(): Ready | null {
     const core = this.#core;
-    this.#leadership?.flushBeats();
+    this.#leadership?.flushHeartbeats();
     if (!core.hasWork) return null;
     const writes = core.log.takeWrites();
     return {
       hardState: core.takeHardState(),
       writes,
-      hasRemembered: core.takeRemembered(),
+      hasRemembered: core.takeRecovered(),
       sync: core.log.takeSync(),
       messages: core.takeMessages(),
       // Reported in the next Ready, once these writes have succeeded.
@@ -376,9 +376,9 @@ export class RaftGroup {
 
   /** Returns whether that node was the leader. */
   #loseLeader(nodeId: NodeId, reason: ElectionReason): boolean {
-    const leader = this.#following.leader;
+    const leader = this.#follower.leader;
     if (this.#leadership !== null || leader === null || leader.nodeId !== nodeId) return false;
-    this.#following.follow(null);
+    this.#follower.follow(null);
     this.#election.onLeaderLost(leader, reason);
     return true;
   }
@@ -395,14 +395,14 @@ export class RaftGroup {
       case 'snapshot-received':
         return this.#leadership?.onSnapshotReceived(message);
       case 'append':
-        this.#hearLeader(message.from);
-        return this.#following.onAppend(message);
+        this.#onLeaderMessage(message.from);
+        return this.#follower.onAppend(message);
       case 'heartbeat':
-        this.#hearLeader(message.from);
-        return this.#following.onHeartbeat(message);
+        this.#onLeaderMessage(message.from);
+        return this.#follower.onHeartbeat(message);
       case 'snapshot':
-        this.#hearLeader(message.from);
-        return this.#following.onChunk(message);
+        this.#onLeaderMessage(message.from);
+        return this.#follower.onChunk(message);
       case 'timeout-now':
         return this.#onTimeoutNow(message);
       default:
@@ -414,16 +414,16 @@ export class RaftGroup {
   #enterTerm(message: RaftMessage): void {
     if (this.#leadership !== null) this.#stopLeading('higher-term');
     this.#core.enterTerm(message.term);
-    this.#following.follow(null);
+    this.#follower.follow(null);
     this.#election.onIdle();
   }
 
-  #hearLeader(from: VoterId): void {
+  #onLeaderMessage(from: VoterId): void {
     assert(this.#leadership === null, 'one leader per term (R1)', { term: this.#core.term });
-    const known = this.#following.leader;
+    const known = this.#follower.leader;
     if (known === null) {
       this.#core.log.resetMatched();
-      this.#following.follow(from);
+      this.#follower.follow(from);
     } else {
       assert(isSameVoter(known, from), 'one leader per term (R1)', { term: this.#core.term });
     }
@@ -431,7 +431,7 @@ export class RaftGroup {
   }
 
   #onPreVote(message: PreVote): void {
-    const leader = this.#following.leader;
+    const leader = this.#follower.leader;
     // A pre-vote from the leader means that it stepped down, even though its link is up.
     const isLeaders = leader !== null && isSameVoter(leader, message.from);
     if (isLeaders && message.term > this.#core.term) {
@@ -447,7 +447,7 @@ export class RaftGroup {
       this.#core.send(message.from, { type: 'voted', isGranted: false });
       return;
     }
-    const hasLeader = this.#leadership !== null || this.#election.hearsLeader;
+    const hasLeader = this.#leadership !== null || this.#election.hasLiveLeader;
     if (message.term > term) {
       if (hasLeader && !message.isTransfer) return;
       this.#enterTerm(message);
@@ -456,16 +456,16 @@ export class RaftGroup {
   }
 
   #onTimeoutNow(message: TimeoutNow): void {
-    const leader = this.#following.leader;
+    const leader = this.#follower.leader;
     const isLeaders = leader !== null && isSameVoter(leader, message.from);
-    const { isVoter: isOwnVoter, isForgetful } = this.#core;
+    const { isVoter: isOwnVoter, isRecovering } = this.#core;
     if (!isLeaders) return;
-    if (isOwnVoter && !isForgetful && this.#mayStand) this.#startVote(true, false);
+    if (isOwnVoter && !isRecovering && this.#mayCampaign) this.#startVote(true, false);
     else this.#core.send(message.from, { type: 'voted', isGranted: false });
   }
 
   #startVote(isTransfer: boolean, isRecovery: boolean): void {
-    this.#following.follow(null);
+    this.#follower.follow(null);
     this.#election.startVote(isTransfer, isRecovery);
   }
 
@@ -481,7 +481,7 @@ export class RaftGroup {
         return this.#lead();
       case 'recovery-won': {
         this.#core.emit({ kind: 'possible-data-loss', from: this.#core.log.end });
-        if (this.#core.isForgetful) this.#core.remember();
+        if (this.#core.isRecovering) this.#core.completeRecovery();
         return this.#lead();
       }
       default:
@@ -492,11 +492,11 @@ export class RaftGroup {
   #lead(): void {
     const core = this.#core;
     assert(this.#leadership === null, 'a leader does not win another election');
-    assert(core.isVoter && !core.isForgetful, 'a leader is a voter and is not recovering');
+    assert(core.isVoter && !core.isRecovering, 'a leader is a voter and is not recovering');
     assert(core.log.lastEpoch < core.term, 'a leader opens a new epoch (R7)', { term: core.term });
     assert(comparePositions(core.log.commit, core.log.end) <= 0, 'commit <= end');
     const reason = this.#election.onWon();
-    this.#following.follow(null);
+    this.#follower.follow(null);
     this.#leadership = new Leadership(core);
     core.emit({ kind: 'leader', term: core.term, reason });
   }

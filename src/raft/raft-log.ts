@@ -37,13 +37,13 @@ type Replaced = {
   readonly start: Position;
   readonly end: Position;
   readonly commit: Position;
-  readonly told: Position;
+  readonly reportedCommit: Position;
   readonly epochs: EpochHistory;
   readonly voters: VoterHistory;
 };
 
 /** The log metadata that comes with a snapshot. */
-type Rebirth = {
+type LogReset = {
   readonly to: Position;
   readonly epochs: readonly EpochEntry[];
   readonly voters: VotersMark | null;
@@ -55,7 +55,7 @@ export class RaftLog {
   #synced: Position = ORIGIN;
   #commit: Position;
   /** The commit position last reported to the driver. */
-  #told: Position;
+  #reportedCommit: Position;
   #matched: Position;
   #epochs: EpochHistory;
   #voters: VoterHistory;
@@ -73,7 +73,7 @@ export class RaftLog {
     this.#end = end;
     // Until a leader reports more, only entries below the log start are known to be committed.
     this.#commit = start;
-    this.#told = start;
+    this.#reportedCommit = start;
     this.#matched = start;
     this.#epochs = new EpochHistory(epochs);
     this.#voters = new VoterHistory(voters);
@@ -142,8 +142,10 @@ export class RaftLog {
   }
 
   /** Appends a control entry and queues its write. */
-  appendMark(mark: Mark): void {
-    assert(isSamePosition(mark.at, this.#end), 'a control entry is appended at the log end', { at: mark.at });
+  appendControlEntry(mark: Mark): void {
+    assert(isSamePosition(mark.at, this.#end), 'a control entry is appended at the log end', {
+      at: mark.at,
+    });
     if (mark.kind === 'epoch-start') this.#epochs.append({ epoch: mark.epoch, start: mark.at });
     else assert(mark.epoch === this.lastEpoch, 'a control entry has the last epoch', { mark });
     if (mark.kind === 'voters') this.#voters.append(mark);
@@ -197,7 +199,7 @@ export class RaftLog {
       if (comparePositions(from, this.#end) < 0) this.#truncateTo(from);
     }
     if (slice.kind === 'mark') {
-      this.appendMark(slice.mark);
+      this.appendControlEntry(slice.mark);
       return;
     }
     assert(isSamePosition(from, this.#end), 'batches follow the log', { from, end: this.#end });
@@ -230,7 +232,7 @@ export class RaftLog {
       to: formatPosition(to),
       commit: formatPosition(this.#commit),
     });
-    assert(comparePositions(to, this.#matched) >= 0, "matched entries are never truncated", {
+    assert(comparePositions(to, this.#matched) >= 0, 'matched entries are never truncated', {
       to: formatPosition(to),
       matched: formatPosition(this.#matched),
     });
@@ -244,15 +246,17 @@ export class RaftLog {
   }
 
   /** Replaces everything by a snapshot that ends at `to`. */
-  reset({ to, epochs, voters }: Rebirth, state: Uint8Array): void {
-    assert(comparePositions(to, this.#commit) > 0, 'a snapshot is ahead of the commit position', { to });
+  reset({ to, epochs, voters }: LogReset, state: Uint8Array): void {
+    assert(comparePositions(to, this.#commit) > 0, 'a snapshot is ahead of the commit position', {
+      to,
+    });
     this.#rememberReplaced(to);
     this.#epochs = new EpochHistory(epochs);
     this.#voters = new VoterHistory(voters === null ? [] : [voters]);
     this.#start = to;
     this.#end = to;
     this.#commit = to;
-    this.#told = to;
+    this.#reportedCommit = to;
     this.#matched = to;
     this.#synced = ORIGIN;
     this.#generation++;
@@ -271,7 +275,7 @@ export class RaftLog {
         start: this.#start,
         end: this.#end,
         commit: this.#commit,
-        told: this.#told,
+        reportedCommit: this.#reportedCommit,
         epochs: this.#epochs,
         voters: this.#voters,
       };
@@ -279,10 +283,12 @@ export class RaftLog {
   }
 
   /** Rolls back to the range that is on disk after a failed write. */
-  retreatTo(start: Position, end: Position): void {
-    this.#maybeTakeBack(start);
+  rollBackTo(start: Position, end: Position): void {
+    this.#maybeUndoReset(start);
     assert(comparePositions(end, this.#end) <= 0, 'a failed write adds nothing', { end });
-    assert(comparePositions(end, this.#told) >= 0, 'applied entries were written', { end });
+    assert(comparePositions(end, this.#reportedCommit) >= 0, 'applied entries were written', {
+      end,
+    });
     this.#epochs.truncateTo(end);
     this.#voters.truncateTo(end);
     this.#end = end;
@@ -294,7 +300,7 @@ export class RaftLog {
   }
 
   /** Restores the previous state if a snapshot could not be written. */
-  #maybeTakeBack(start: Position): void {
+  #maybeUndoReset(start: Position): void {
     const before = this.#replaced;
     if (before === null || comparePositions(start, before.by) >= 0) return;
     this.#replaced = null;
@@ -303,7 +309,7 @@ export class RaftLog {
     this.#start = before.start;
     this.#end = before.end;
     this.#commit = before.commit;
-    this.#told = before.told;
+    this.#reportedCommit = before.reportedCommit;
     this.#matched = before.commit;
   }
 
@@ -340,23 +346,23 @@ export class RaftLog {
   /** Returns whether anything became durable that was not before. */
   onSynced(token: SyncToken): boolean {
     assert(token.walSequence <= this.#walSequence, 'a token was handed out');
-    const isWalNews = token.walSequence > this.#walSynced;
-    if (isWalNews) this.#walSynced = token.walSequence;
-    if (token.generation !== this.#generation) return isWalNews;
+    const hasWalAdvanced = token.walSequence > this.#walSynced;
+    if (hasWalAdvanced) this.#walSynced = token.walSequence;
+    if (token.generation !== this.#generation) return hasWalAdvanced;
     assert(comparePositions(token.position, this.#end) <= 0, 'synced <= end', { token });
-    if (comparePositions(token.position, this.#synced) <= 0) return isWalNews;
+    if (comparePositions(token.position, this.#synced) <= 0) return hasWalAdvanced;
     this.#synced = token.position;
     return true;
   }
 
   /** The commit position when it moved since the last call. */
   takeCommit(): Position | null {
-    if (isSamePosition(this.#told, this.#commit)) return null;
-    assert(comparePositions(this.#told, this.#commit) < 0, 'commit never goes back', {
-      from: this.#told,
+    if (isSamePosition(this.#reportedCommit, this.#commit)) return null;
+    assert(comparePositions(this.#reportedCommit, this.#commit) < 0, 'commit never goes back', {
+      from: this.#reportedCommit,
       to: this.#commit,
     });
-    this.#told = this.#commit;
+    this.#reportedCommit = this.#commit;
     return this.#commit;
   }
 
@@ -371,7 +377,9 @@ export class RaftLog {
   /** Whether any of the take methods would return something. */
   get hasWork(): boolean {
     return (
-      this.#writes.length > 0 || this.#isSyncWanted || !isSamePosition(this.#told, this.#commit)
+      this.#writes.length > 0 ||
+      this.#isSyncWanted ||
+      !isSamePosition(this.#reportedCommit, this.#commit)
     );
   }
 

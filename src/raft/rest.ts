@@ -24,27 +24,27 @@ export type Surroundings = {
 
 type Settled = { readonly end: Position; readonly round: number; readonly sinceTick: number };
 
-export class Rest {
+export class Quiescence {
   readonly #core: Core;
   readonly #members: ReadonlyMap<NodeId, Progress>;
   /** The first heartbeat round that announced `end` as committed. */
   #settled: Settled | null = null;
   /** The followers notified of quiescence; null while active. */
-  #told: readonly NodeId[] | null = null;
+  #notified: readonly NodeId[] | null = null;
 
   constructor(core: Core, members: ReadonlyMap<NodeId, Progress>) {
     this.#core = core;
     this.#members = members;
   }
 
-  get told(): readonly NodeId[] | null {
-    return this.#told;
+  get notified(): readonly NodeId[] | null {
+    return this.#notified;
   }
 
   /** Returns false if the group was already active. */
   wake(): boolean {
-    if (this.#told === null) return false;
-    this.#told = null;
+    if (this.#notified === null) return false;
+    this.#notified = null;
     this.#settled = null;
     return true;
   }
@@ -60,13 +60,13 @@ export class Rest {
   }
 
   /** Enters quiescence and returns the followers to notify, or null if it is too early. */
-  begin(surroundings: Surroundings): readonly NodeId[] | null {
-    const quietTicks = surroundings.isCrowded() ? 0 : this.#core.config.knobs.quietTicks;
-    const told = this.#isOwnSideSettled(quietTicks) ? this.#listeners(surroundings) : null;
-    if (told === null) return null;
-    this.#told = told;
-    this.#core.quiets++;
-    return told;
+  begin(context: Surroundings): readonly NodeId[] | null {
+    const quietTicks = context.isCrowded() ? 0 : this.#core.config.knobs.quietTicks;
+    const notified = this.#isOwnSideSettled(quietTicks) ? this.#liveFollowers(context) : null;
+    if (notified === null) return null;
+    this.#notified = notified;
+    this.#core.quiescenceCount++;
+    return notified;
   }
 
   #isOwnSideSettled(quietTicks: number): boolean {
@@ -84,26 +84,26 @@ export class Rest {
   }
 
   /** The live members; null if one has not caught up or they are not a majority. */
-  #listeners({ isLive, ticksBehindMax }: Surroundings): readonly NodeId[] | null {
+  #liveFollowers({ isLive, ticksBehindMax }: Surroundings): readonly NodeId[] | null {
     const { nowTick, voters } = this.#core;
-    const told: NodeId[] = [];
+    const notified: NodeId[] = [];
     let votersHere = 1;
     for (const [nodeId, progress] of this.#members) {
       const isBehind = progress.isBehind(ticksBehindMax, nowTick);
       if (isLive(nodeId)) {
         // A follower that just reconnected would stay out of sync for as long as ticks are stopped.
         if (!this.#isSettled(progress) || isBehind) return null;
-        told.push(nodeId);
+        notified.push(nodeId);
         if (progress.isVoter) votersHere++;
       } else if (!isBehind) return null;
     }
-    return votersHere >= majorityOf(voters.length) ? told : null;
+    return votersHere >= majorityOf(voters.length) ? notified : null;
   }
 
   #isSettled(progress: Progress): boolean {
     const { log } = this.#core;
     const isReached = isSamePosition(progress.match, log.end) && progress.state === 'replicate';
     const hasAnswered = progress.ackedRound >= (this.#settled?.round ?? 0);
-    return isReached && hasAnswered && progress.forgetful === 0;
+    return isReached && hasAnswered && progress.recoveryNonce === 0;
   }
 }

@@ -24,7 +24,7 @@ export type VoterWish = {
 export type VoterView = {
   readonly self: VoterId;
   readonly voters: readonly VoterId[];
-  readonly wish: readonly VoterId[];
+  readonly target: readonly VoterId[];
   /** Whether a replica responds and lacks only in-flight entries. True for the leader. */
   readonly isInSync: (id: VoterId) => boolean;
 };
@@ -34,21 +34,21 @@ export type VoterStep = readonly VoterId[] | 'hand-over' | null;
 
 /** The next voters; null while nothing can be done. */
 export function nextVoters(view: VoterView): VoterStep {
-  const { voters, wish } = view;
-  const extra = voters.filter((id) => !isAmong(wish, id));
-  const missing = wish.filter((id) => !isAmong(voters, id));
-  if (extra.length === 0 && missing.length === 0) return wish;
+  const { voters, target } = view;
+  const extra = voters.filter((id) => !isAmong(target, id));
+  const missing = target.filter((id) => !isAmong(voters, id));
+  if (extra.length === 0 && missing.length === 0) return target;
   const joiner = missing.find(view.isInSync);
   // A replaced disk never returns and only enlarges the quorum, so remove it first.
   const replaced = extra.find(({ nodeId }) => joiner?.nodeId === nodeId);
   if (replaced !== undefined) return without(view, [replaced]);
-  if (missing.length === 0 || voters.length > wish.length) return without(view, extra);
-  return joiner === undefined ? null : inOrderOf(wish, [...voters, joiner]);
+  if (missing.length === 0 || voters.length > target.length) return without(view, extra);
+  return joiner === undefined ? null : inOrderOf(target, [...voters, joiner]);
 }
 
 /** Removes one voter: lagging ones first, the leader last. The rest must be able to commit. */
 function without(
-  { self, voters, wish, isInSync }: VoterView,
+  { self, voters, target, isInSync }: VoterView,
   extra: readonly VoterId[],
 ): VoterStep {
   const others = extra.filter((id) => !isSameVoter(id, self));
@@ -56,11 +56,11 @@ function without(
   if (leaver === undefined) return 'hand-over';
   const left = voters.filter((id) => !isSameVoter(id, leaver));
   if (left.filter(isInSync).length * 2 <= left.length) return null;
-  return inOrderOf(wish, left);
+  return inOrderOf(target, left);
 }
 
 /** Order decides which voter campaigns first, so target voters come first, in target order. */
-function inOrderOf(wish: readonly VoterId[], voters: readonly VoterId[]): readonly VoterId[] {
-  const wished = wish.filter((id) => isAmong(voters, id));
-  return [...wished, ...voters.filter((id) => !isAmong(wish, id))];
+function inOrderOf(target: readonly VoterId[], voters: readonly VoterId[]): readonly VoterId[] {
+  const targeted = target.filter((id) => isAmong(voters, id));
+  return [...targeted, ...voters.filter((id) => !isAmong(target, id))];
 }

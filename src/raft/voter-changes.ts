@@ -17,7 +17,7 @@ export type ChangesHost = {
   /** The follower responded recently. */
   readonly isHeard: (progress: Progress) => boolean;
   /** False when that node cannot take over now. */
-  readonly handOverTo: (nodeId: NodeId) => boolean;
+  readonly transferTo: (nodeId: NodeId) => boolean;
 };
 
 export class VoterChanges {
@@ -33,7 +33,7 @@ export class VoterChanges {
 
   /** Steps remain, although the next may have to wait for a learner. */
   get isUnderWay(): boolean {
-    return !this.#core.isWishMet;
+    return !this.#core.isTargetReached;
   }
 
   /** Returns true if a voters entry was appended. */
@@ -41,35 +41,35 @@ export class VoterChanges {
     const next = this.#next();
     if (next === null) return false;
     const core = this.#core;
-    const { wish } = core;
-    assert(wish !== null, 'a voter change has a target');
+    const { target } = core;
+    assert(target !== null, 'a voter change has a target');
     if (next === 'hand-over') {
-      const heir = wish.voters.find(({ nodeId }) => this.#host.handOverTo(nodeId));
-      if (heir !== undefined) core.emit({ kind: 'leaving', to: heir });
+      const successor = target.voters.find(({ nodeId }) => this.#host.transferTo(nodeId));
+      if (successor !== undefined) core.emit({ kind: 'leaving', to: successor });
       return false;
     }
     const { log, term: epoch } = core;
-    log.appendMark({ kind: 'voters', epoch, at: log.end, voters: next, wish: wish.number });
+    log.appendControlEntry({ kind: 'voters', epoch, at: log.end, voters: next, wish: target.number });
     core.emit({ kind: 'voters', voters: next });
-    this.#peers.follow(log.end);
+    this.#peers.refresh(log.end);
     return true;
   }
 
   #next(): VoterStep {
-    const { log, voters, self, wish, isWishMet } = this.#core;
-    if (wish === null || isWishMet) return null;
+    const { log, voters, self, target, isTargetReached } = this.#core;
+    if (target === null || isTargetReached) return null;
     if (!this.#host.isOpen()) return null;
     const last = log.voters.newest;
     const isOpen = last !== null && comparePositions(log.commit, last.at) <= 0;
     if (isOpen) return null;
     const isInSync = (id: VoterId): boolean => isSameVoter(id, self) || this.#isInSync(id);
-    return nextVoters({ self, voters, wish: wish.voters, isInSync });
+    return nextVoters({ self, voters, target: target.voters, isInSync });
   }
 
   /** Whether the follower was caught up recently. */
   #isInSync(id: VoterId): boolean {
     const progress = this.#peers.of(id);
-    if (progress === null || progress.forgetful !== 0 || !progress.hasCaughtUp) return false;
+    if (progress === null || progress.recoveryNonce !== 0 || !progress.hasCaughtUp) return false;
     const ticksBehind = this.#core.nowTick - progress.caughtUpTick;
     return this.#host.isHeard(progress) && ticksBehind < this.#core.config.knobs.electionTicksMin;
   }

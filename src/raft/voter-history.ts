@@ -7,31 +7,35 @@ import type { VotersMark } from '../base/mark.js';
 import { comparePositions, type Position } from '../base/position.js';
 
 export class VoterHistory {
-  #marks: readonly VotersMark[];
+  #entries: readonly VotersMark[];
 
-  constructor(marks: readonly VotersMark[]) {
-    this.#marks = marks;
+  constructor(entries: readonly VotersMark[]) {
+    this.#entries = entries;
   }
 
   /** Null while the initial voters apply. */
   get newest(): VotersMark | null {
-    return this.#marks.at(-1) ?? null;
+    return this.#entries.at(-1) ?? null;
   }
 
-  append(mark: VotersMark): void {
+  append(entry: VotersMark): void {
     const { newest } = this;
-    assert(newest === null || comparePositions(newest.at, mark.at) < 0, 'voters entries are in log order', { mark });
-    assert(mark.voters.length > 0, 'a group has voters', { mark });
-    this.#marks = [...this.#marks, mark];
+    assert(
+      newest === null || comparePositions(newest.at, entry.at) < 0,
+      'voters entries are in log order',
+      { entry },
+    );
+    assert(entry.voters.length > 0, 'a group has voters', { entry });
+    this.#entries = [...this.#entries, entry];
   }
 
   /** Removes the entries at or after `position`. */
   truncateTo(position: Position): void {
-    this.#marks = this.#marks.filter(({ at }) => comparePositions(at, position) < 0);
+    this.#entries = this.#entries.filter(({ at }) => comparePositions(at, position) < 0);
   }
 
   /** The entry to include in a snapshot that ends at `position`. */
   below(position: Position): VotersMark | null {
-    return this.#marks.findLast(({ at }) => comparePositions(at, position) < 0) ?? null;
+    return this.#entries.findLast(({ at }) => comparePositions(at, position) < 0) ?? null;
   }
 }

@@ -120,7 +120,7 @@ test('two logs meet at the end of their common prefix, a round an epoch at most'
       if (isInside && follows.epochEndingAt(probe) === epoch) break;
       const hint = follows.largestAtMost(epoch);
       const end = hint === EPOCH_NONE ? ORIGIN : follows.endOf(hint, endOf(follower));
-      const meeting = leads.meet(hint, end, endOf(leader)) ?? ORIGIN;
+      const meeting = leads.lastCommonPosition(hint, end, endOf(leader)) ?? ORIGIN;
       assert.ok(comparePositions(meeting, probe) < 0, 'each round comes closer');
       probe = meeting;
       rounds++;

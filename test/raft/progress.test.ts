@@ -15,7 +15,7 @@ function mostBehind(syncTicks: number): number {
   for (let tick = 1; tick <= 1_000; tick++) {
     const end = at(10 * tick);
     progress.onSent(end, 1, tick);
-    if (tick % BEAT_TICKS === 0) progress.onBeat(tick / BEAT_TICKS, end, tick);
+    if (tick % BEAT_TICKS === 0) progress.onHeartbeatSent(tick / BEAT_TICKS, end, tick);
     const round = Math.floor(tick / BEAT_TICKS);
     progress.onHeard(round, tick);
     progress.onAccepted(at(10 * Math.max(0, tick - syncTicks)), end, round, round);
@@ -40,15 +40,15 @@ test('one whose link closed is out of sync until it has what there is at its ret
     progress.onHeard(round, round);
     progress.onAccepted(at(match), at(match), round, round);
   };
-  progress.onBeat(1, at(10), 1);
+  progress.onHeartbeatSent(1, at(10), 1);
   hears(10, 1);
   assert.not.ok(progress.isBehind(1_000, 1));
   progress.leave(1);
   assert.ok(progress.isBehind(1_000, 1), 'at once');
-  progress.onBeat(2, at(11), 2);
+  progress.onHeartbeatSent(2, at(11), 2);
   hears(11, 3);
   assert.ok(progress.isBehind(1_000, 3), 'it has the log as it was when it left');
-  progress.onBeat(4, at(50), 4);
+  progress.onHeartbeatSent(4, at(50), 4);
   hears(49, 4);
   assert.ok(progress.isBehind(1_000, 4));
   hears(50, 5);

@@ -32,7 +32,7 @@ test('with everybody in sync the wish comes true, one voter at a time', () => {
     let now: readonly VoterId[] = first;
     for (let steps = 0; steps < STEPS_MAX; steps++) {
       if (distance(now, wish) === 0) return;
-      const next = nextVoters({ self, voters: now, wish, isInSync });
+      const next = nextVoters({ self, voters: now, target: wish, isInSync });
       if (next === 'hand-over') {
         const heir = now.find((one) => isAmong(wish, one));
         assert.ok(heir, 'somebody can take over');
@@ -60,15 +60,15 @@ test('nobody who is behind comes in, and nobody leaves whom the others need', ()
   const [one, two, three, four] = ids as [VoterId, VoterId, VoterId, VoterId];
   const view = { self: one, voters: [one, two, three] };
   const but = (missing: VoterId) => (other: VoterId) => !isSameVoter(other, missing);
-  assert.is(nextVoters({ ...view, wish: [one, two, four], isInSync: but(four) }), null);
-  assert.is(nextVoters({ ...view, wish: [one, two], isInSync: but(two) }), null);
-  assert.equal(nextVoters({ ...view, wish: [one, two], isInSync: but(three) }), [one, two]);
+  assert.is(nextVoters({ ...view, target: [one, two, four], isInSync: but(four) }), null);
+  assert.is(nextVoters({ ...view, target: [one, two], isInSync: but(two) }), null);
+  assert.equal(nextVoters({ ...view, target: [one, two], isInSync: but(three) }), [one, two]);
 });
 
 test('the last step is taken even when nobody comes or goes: it names the wish', () => {
   const [one, two] = [1, 2].map((nodeId) => ({ nodeId, directoryId: 'a' })) as [VoterId, VoterId];
   const view = { self: one, voters: [one, two], isInSync: () => true };
-  assert.equal(nextVoters({ ...view, wish: [two, one] }), [two, one]);
+  assert.equal(nextVoters({ ...view, target: [two, one] }), [two, one]);
 });
 
 test.run();

@@ -117,7 +117,7 @@ test('varints of every size, and their ends', () => {
   }
   const endless = new Uint8Array(11).fill(0xff);
   assert.throws(() => new VarintReader(endless, 0, 11).next(), /more than ten/);
-  assert.throws(() => new VarintReader(endless, 0, 3).next(), /ends behind/);
+  assert.throws(() => new VarintReader(endless, 0, 3).next(), /extends past the end/);
 });
 
 test('64-bit integers at the edges', () => {

@@ -97,7 +97,7 @@ test('an order to cut what is committed stops that partition, with both numbers'
   assert.is(partition?.replica.highWatermark, 1);
 
   bench.lead(lied, LIAR, 2);
-  assert.match(String(partition?.failure), /committed entries are never cut \(R10\)/);
+  assert.match(String(partition?.failure), /committed entries are never truncated \(R10\)/);
   assert.is(partition?.log.logEnd.offset, 1, 'nothing was cut');
   const [line] = bench.errors;
   assert.is(bench.errors.length, 1);

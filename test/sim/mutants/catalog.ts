@@ -104,7 +104,9 @@ export const MUTANTS: readonly Mutant[] = [
     name: 'quiescent-ignores-leader-loss',
     killedBy: { seed: 40 },
     isQuick: true,
-    patches: [{ in: 'src/raft', find: 'leader.nodeId !== nodeId', replace: '$& || this.isQuiet' }],
+    patches: [
+      { in: 'src/raft', find: 'leader.nodeId !== nodeId', replace: '$& || !this.needsTicks' },
+    ],
   },
   {
     name: 'quiescent-ignores-step-down',
@@ -168,7 +170,7 @@ export const MUTANTS: readonly Mutant[] = [
     name: 'old-voters-recover',
     killedBy: { test: 'test/raft/voter-safety.test.ts' },
     isQuick: true,
-    patches: [{ in: 'src/raft', find: 'if (isInPart) return false;', replace: '' }],
+    patches: [{ in: 'src/raft', find: 'if (hasPartialLog) return false;', replace: '' }],
   },
 
   // Storage
