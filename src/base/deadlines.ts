@@ -1,12 +1,10 @@
 /**
- * Deadlines of members and groups on the coordinator's own time. Moving one later costs a field
- * write (heartbeats do it all the time); the heap is touched only when its entry comes up. Removed
- * deadlines leave their entry behind, and the heap is rebuilt when those outnumber the rest.
- *
- * Pure; time is what `expire` is told.
+ * A heap of deadlines. Postponing one, as every heartbeat does, only writes a field; the heap is
+ * updated when the old entry reaches the top. Cancelled deadlines leave stale entries, and the heap
+ * is rebuilt when those are the majority. Pure: the caller passes the time to `expire`.
  */
 
-/** Below this size a heap full of leftovers is not worth a rebuild. */
+/** Smaller heaps are not worth rebuilding. */
 const HEAP_KEPT_MIN = 64;
 
 export type Deadline = {
@@ -21,7 +19,7 @@ type Entry = { readonly at: number; readonly deadline: Deadline };
 
 export class Deadlines {
   #heap: Entry[] = [];
-  /** Heap entries that still speak for their deadline. */
+  /** Heap entries that are not stale. */
   #live = 0;
 
   readonly #onNewEarliest: (() => void) | undefined;

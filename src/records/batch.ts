@@ -1,23 +1,29 @@
 /**
- * The record batch, version 2: the unit of everything. Read, written and stamped here for tools,
- * internal topics and tests; on the hot path native code does the same over the bytes in place.
+ * Kafka's record batch format, version 2, for tools, internal topics and tests. The fast path uses
+ * native code instead.
  *
  *   0          8        12       16      17      21      23         27          35          43
  *   | baseOffset | length | epoch | magic | crc32c | attrs | lastDelta | baseTime  | maxTime   |
  *   43           51          53          57          61
  *   | producerId | prodEpoch | baseSeq   | records   | records …
  *
- * `length` counts what is behind it. The CRC covers everything from `attrs` on: base offset and
- * leader epoch lie in front of it, so a leader stamps them without touching the checksum.
- * attrs: bits 0–2 codec, 3 LogAppendTime, 4 transactional, 5 control, 6 delete horizon.
+ * `length` counts the bytes after it. The CRC covers everything from `attrs` on, so a leader can
+ * set the base offset and leader epoch without recomputing it. attrs: bits 0–2 codec, 3
+ * LogAppendTime, 4 transactional, 5 control, 6 delete horizon.
  */
 import { assert } from '../base/assert.js';
 import { readInt64, readUint32, writeInt64, writeUint32 } from '../base/int64.js';
 import type { LeaderEpoch, Offset, WallMs } from '../base/units.js';
-import { measureRecord, recordBytes, writeRecord } from './record-writer.js';
+import {
+  measureRecord,
+  type RecordHeader,
+  type RecordInput,
+  recordBytes,
+  writeRecord,
+} from './record-writer.js';
 
 export const BATCH_HEADER_BYTES = 61;
-/** Bytes in front of what `length` counts. */
+/** The leading bytes that `length` does not count. */
 const BATCH_PREFIX_BYTES = 12;
 export const BATCH_CRC_START = 21;
 
@@ -40,11 +46,11 @@ export const CONTROL_BIT = 0x20;
 
 export type BatchHeader = {
   baseOffset: Offset;
-  /** Bytes of the whole batch, the first 12 too. */
+  /** The size of the whole batch, including the 12-byte prefix. */
   sizeBytes: number;
   leaderEpoch: LeaderEpoch;
   magic: number;
-  /** uint32, as the header claims. */
+  /** The stored CRC as uint32, not verified. */
   crc: number;
   attributes: number;
   lastOffsetDelta: number;
@@ -56,14 +62,7 @@ export type BatchHeader = {
   recordCount: number;
 };
 
-export type RecordHeader = { readonly key: string; readonly value: Uint8Array | null };
-
-export type RecordInput = {
-  readonly key?: Uint8Array | string | null;
-  readonly value: Uint8Array | string | null;
-  readonly headers?: readonly RecordHeader[];
-  readonly timestamp?: WallMs;
-};
+export type { RecordHeader, RecordInput };
 
 export type BatchInput = {
   readonly records: readonly RecordInput[];
@@ -72,14 +71,14 @@ export type BatchInput = {
   readonly producerId?: number;
   readonly producerEpoch?: number;
   readonly baseSequence?: number;
-  /** Codec and flags; the caller compresses nothing here, codec bits must be 0. */
+  /** Flags. The codec bits must be 0. */
   readonly attributes?: number;
 };
 
-/** Checksum of a range as uint32; given from outside, because this room may not load the addon. */
+/** The checksum of a range as uint32. Injected, because this module must not load the addon. */
 export type Checksum = (bytes: Uint8Array, start: number, length: number) => number;
 
-/** An all-zero header to be filled again and again by {@link readBatchHeader}. */
+/** A zeroed header for reuse with {@link readBatchHeader}. */
 export function emptyHeader(): BatchHeader {
   return {
     baseOffset: 0,
@@ -98,7 +97,7 @@ export function emptyHeader(): BatchHeader {
   };
 }
 
-/** Reads the 61 bytes at `start`, which must be there; says nothing about their truth. */
+/** Reads the 61-byte header at `start` without validating it. */
 export function readBatchHeader(
   bytes: Uint8Array,
   start: number,
@@ -121,7 +120,7 @@ export function readBatchHeader(
   return into;
 }
 
-/** True when the fields can be those of a batch: magic, length and offsets make sense. */
+/** Sanity-checks the magic, length, offsets and epoch. */
 export function isPlausible(header: BatchHeader): boolean {
   return (
     header.magic === 2 &&
@@ -137,7 +136,7 @@ export function nextOffsetOf(header: BatchHeader): Offset {
   return header.baseOffset + header.lastOffsetDelta + 1;
 }
 
-/** True when the checksum of a whole batch at `start` matches; the batch's bytes must be there. */
+/** Verifies the CRC. The whole batch must be in `bytes`. */
 export function isSound(bytes: Uint8Array, start: number, sizeBytes: number, crc: Checksum) {
   return (
     crc(bytes, start + BATCH_CRC_START, sizeBytes - BATCH_CRC_START) ===
@@ -145,7 +144,7 @@ export function isSound(bytes: Uint8Array, start: number, sizeBytes: number, crc
   );
 }
 
-/** Writes what a leader owns of a batch; the checksum does not cover it. */
+/** Sets the fields that the leader assigns. The CRC does not cover them. */
 export function stampLeader(
   bytes: Uint8Array,
   start: number,
@@ -157,8 +156,8 @@ export function stampLeader(
 }
 
 /**
- * A whole uncompressed batch, in bytes that `take` gives: exactly as many as it is asked for, each
- * of them is written. Records without a timestamp take -1, "none".
+ * Encodes an uncompressed batch. `take` must allocate exactly the requested size, and every byte is
+ * overwritten. A missing timestamp is encoded as -1.
  */
 export function encodeBatch(
   input: BatchInput,
@@ -191,12 +190,12 @@ export function encodeBatch(
   return bytes;
 }
 
-/** By its number in the attributes; 0 is none. */
+/** The compression codec in the attributes; 0 is none. */
 export function codecOf(bytes: Uint8Array, start = 0): number {
   return readInt16(bytes, start + AT_ATTRIBUTES) & CODEC_MASK;
 }
 
-/** The batch with its records packed by another codec: only length and checksum are new. */
+/** Copies a batch with a recompressed payload, updating its codec, length and CRC. */
 export function repackBatch(
   batch: Uint8Array,
   codec: number,

@@ -1,8 +1,16 @@
 /** Encodes records. Sizes are computed first, so the buffer is allocated and written once. Pure. */
 import { Buffer } from 'node:buffer';
 import type { WallMs } from '../base/units.js';
-import type { RecordHeader, RecordInput } from './batch.js';
 import { varintBytes, writeVarint } from './varint.js';
+
+export type RecordHeader = { readonly key: string; readonly value: Uint8Array | null };
+
+export type RecordInput = {
+  readonly key?: Uint8Array | string | null;
+  readonly value: Uint8Array | string | null;
+  readonly headers?: readonly RecordHeader[];
+  readonly timestamp?: WallMs;
+};
 
 /** A record with its strings encoded and its size computed. */
 export type Measured = {
