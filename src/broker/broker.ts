@@ -41,7 +41,7 @@ import { DiskRoom, isDiskRoomMessage } from './node/disk-room.js';
 import { Founding, isFoundingMessage } from './metadata/founding.js';
 import { FrontDoor } from './routing/front-door.js';
 import { Handover, isClosingMessage } from './node/handover.js';
-import { serveHttp } from './routing/http-service.js';
+import { startMainBackend } from './routing/http-service.js';
 import { joinCluster, takeIdentity } from './node/identity.js';
 import { peerKnobs, replicationKnobs, TICK_MS } from './runtime/knobs.js';
 import { LeaderBalancer } from './node/leader-balancer.js';
@@ -130,24 +130,24 @@ class Broker implements RunningBroker {
   readonly #counters: ShardCounters;
   readonly #loop: LoopMeter;
   readonly #repairs: Repairs;
-  readonly #noteIdentity = (detail: string): void =>
+  readonly #reportIdentityRepair = (detail: string): void =>
     this.#repairs.note({ what: 'identity', detail });
   readonly #incarnation = randomUuid();
   readonly #random = new Prng(crypto.getRandomValues(new Uint32Array(1))[0] as number);
   #meta: MetaProperties;
   readonly #sockets: Sockets;
   readonly #links: PeerLinks;
-  readonly #door: FrontDoor;
+  readonly #acceptor: FrontDoor;
   readonly #frontEnds: MainFrontEnds;
   readonly #forwarding: Forwarding;
   readonly #shards: ShardPool;
   readonly #handover: Handover;
   readonly #lost: LostDirectories;
-  readonly #founding: Founding;
+  readonly #bootstrap: Founding;
   readonly #producerIds: ProducerIds;
   readonly #steady: SteadyNodes;
   readonly #balancer: LeaderBalancer;
-  readonly #diskRoom: DiskRoom;
+  readonly #diskSpace: DiskRoom;
   readonly #turn: TurnLoop;
   readonly #readiness: Readiness;
   readonly #wal: Wal;
@@ -169,12 +169,12 @@ class Broker implements RunningBroker {
     this.#metered = machine.disk(this.#counters, this.#logger);
     this.#disk = this.#metered.disk;
     this.#repairs = new Repairs(clock, this.#logger, this.#counters);
-    this.#meta = takeIdentity(this.#disk, config, this.#noteIdentity);
+    this.#meta = takeIdentity(this.#disk, config, this.#reportIdentityRepair);
     this.#lost = this.#openLostDirectories();
     this.#turn = new TurnLoop({
       clock,
       gapMs: knobs.raft.electionTicksMin * TICK_MS,
-      onGap: (elapsedMs) => this.#onGap(elapsedMs),
+      onGap: (elapsedMs) => this.#onPause(elapsedMs),
       onEnd: () => this.#drain(),
     });
     this.#producerIds = new ProducerIds(nodeId);
@@ -188,12 +188,12 @@ class Broker implements RunningBroker {
       handler: this.#socketHandler(),
     });
     this.#links = this.#makeLinks();
-    this.#door = this.#makeDoor(shards);
-    this.#door.listenForPeers(node);
-    this.#door.listenForClients(machine.frontEnds, node);
+    this.#acceptor = this.#makeAcceptor(shards);
+    this.#acceptor.listenForPeers(node);
+    this.#acceptor.listenForClients(machine.frontEnds, node);
     this.#shards = this.#startShards(shards, this.#settleWals(shards));
     this.#fenceLostDirectories();
-    const { forwarding, backend } = this.#serveHttp();
+    const { forwarding, backend } = this.#startBackend();
     this.#forwarding = forwarding;
     this.#frontEnds = new MainFrontEnds(machine.frontEnds, clock, {
       config,
@@ -201,15 +201,15 @@ class Broker implements RunningBroker {
       version: packageVersion(),
       service: (session) => new MainService(backend, session),
     });
-    this.#diskRoom = this.#makeDiskRoom();
+    this.#diskSpace = this.#makeDiskSpace();
     this.#steady = new SteadyNodes(clock);
     this.#balancer = new LeaderBalancer({
       self: nodeId,
       clock,
       settings: cluster.settings,
       steady: this.#steady,
-      hasRoom: (id) => !this.#diskRoom.isLow(id),
-      transfer: (transfer) => this.#tellAll('transfer', transfer),
+      hasRoom: (id) => !this.#diskSpace.isLow(id),
+      transfer: (transfer) => this.#notifyShards('transfer', transfer),
     });
     this.#handover = new Handover({
       self: nodeId,
@@ -218,11 +218,11 @@ class Broker implements RunningBroker {
       shards: this.#shards,
       steady: this.#steady,
     });
-    this.#founding = this.#makeFounding();
+    this.#bootstrap = this.#makeBootstrap();
     const peers = peersOf(config, shards);
     this.#links.setPeers(peers);
-    this.#tellAll('peers', peers);
-    this.#founding.start();
+    this.#notifyShards('peers', peers);
+    this.#bootstrap.start();
     this.#stopTicks = startTicks({
       clock,
       turn: this.#turn,
@@ -240,7 +240,7 @@ class Broker implements RunningBroker {
     if (advice !== null) this.#logger.warn({ directory: this.#config.nodeDir }, advice);
   }
 
-  #makeFounding(): Founding {
+  #makeBootstrap(): Founding {
     const { nodeDir, cluster } = this.#config;
     return new Founding({
       self: this.#self,
@@ -248,8 +248,8 @@ class Broker implements RunningBroker {
       disk: this.#disk,
       directory: nodeDir,
       send: (to, message) => this.#links.sendControl(to, message),
-      onMended: this.#noteIdentity,
-      onDecided: (state) => this.#onFounded(state),
+      onMended: this.#reportIdentityRepair,
+      onDecided: (state) => this.#onBootstrapped(state),
     });
   }
 
@@ -274,11 +274,11 @@ class Broker implements RunningBroker {
   #fenceLostDirectories(): void {
     const { ids } = this.#lost;
     this.#links.setLostDirectories(ids);
-    this.#tellAll('lost-directories', ids);
+    this.#notifyShards('lost-directories', ids);
     for (const nodeId of this.#links.linked()) this.#lost.sendTo(nodeId);
   }
 
-  #makeDiskRoom(): DiskRoom {
+  #makeDiskSpace(): DiskRoom {
     const { nodeId, nodeDir, cluster } = this.#config;
     return new DiskRoom({
       self: nodeId,
@@ -286,7 +286,7 @@ class Broker implements RunningBroker {
       freeBytesMin: cluster.settings['log.free.bytes.min'],
       freeBytes: () => this.#disk.freeBytes(nodeDir),
       send: (to, message) => this.#links.sendControl(to, message),
-      onChange: (low) => this.#tellAll('low-disks', low),
+      onChange: (low) => this.#notifyShards('low-disks', low),
     });
   }
 
@@ -301,17 +301,17 @@ class Broker implements RunningBroker {
   async close(): Promise<void> {
     this.#logger.info({}, 'closing');
     this.#readiness.close(this.#control);
-    this.#door.close();
+    this.#acceptor.close();
     await this.#frontEnds.close();
     await this.#handover.run(this.#metadata);
     this.#stopTicks();
-    const areWhole = await this.#shards.requestAll('close', null);
+    const closedCleanly = await this.#shards.requestAll('close', null);
     this.#metadata?.close();
     this.#links.close();
     this.#sockets.destroy();
     this.#wal.closeCleanly();
     await this.#metered.shutDown();
-    if (areWhole.every((isWhole) => isWhole === true)) this.#directory.markClean();
+    if (closedCleanly.every((isClean) => isClean === true)) this.#directory.markClean();
     await this.#shards.close();
     this.#directory.release();
     this.#logger.info({}, 'closed');
@@ -329,30 +329,29 @@ class Broker implements RunningBroker {
     return this.#metadata?.control ?? null;
   }
 
-
   #socketHandler(): SocketHandler {
     return {
       onFrame: (connId, bytes, start, length) => {
         this.#turn.begin();
-        const { peers } = this.#door;
+        const { peers } = this.#acceptor;
         if (peers.owns(connId)) peers.onFrame(connId, bytes, start, length);
         else this.#links.onFrame(connId, bytes, start, length);
       },
       onTurnEnd: () => this.#turn.end(),
       onOpened: (connId) => {
         if (this.#links.owns(connId)) this.#links.onOpened(connId);
-        else this.#door.peers.onOpened(connId);
+        else this.#acceptor.peers.onOpened(connId);
       },
-      onAccepted: (fd, listenerId) => this.#door.onAccepted(fd, listenerId),
+      onAccepted: (fd, listenerId) => this.#acceptor.onAccepted(fd, listenerId),
       onClosed: (connId, reason) => {
-        this.#door.peers.onClosed(connId);
+        this.#acceptor.peers.onClosed(connId);
         this.#links.onClosed(connId, reason);
       },
       onDrained: (connId) => this.#links.onDrained(connId),
     };
   }
 
-  #onGap(elapsedMs: number): void {
+  #onPause(elapsedMs: number): void {
     if (!this.#links.wasStallAnnounced(elapsedMs, TICK_MS))
       this.#metadata?.replica.resumedAfterGap();
   }
@@ -366,9 +365,9 @@ class Broker implements RunningBroker {
 
   #tick(): void {
     this.#links.tick();
-    this.#door.tick();
+    this.#acceptor.tick();
     this.#wal.tick();
-    this.#diskRoom.tick();
+    this.#diskSpace.tick();
     this.#forwarding.tick();
     this.#metadata?.tick();
     if (this.#control !== null) {
@@ -377,7 +376,6 @@ class Broker implements RunningBroker {
       if (this.#readiness.isComplete) this.#directory.settleLosses();
     }
   }
-
 
   #makeLinks(): PeerLinks {
     return new PeerLinks({
@@ -396,15 +394,15 @@ class Broker implements RunningBroker {
         onLinkUp: (peer) => {
           this.#logger.info({ peer }, 'peer up');
           this.#lost.sendTo(peer);
-          this.#founding.onLinkUp(peer);
-          this.#diskRoom.onLinkUp(peer);
+          this.#bootstrap.onLinkUp(peer);
+          this.#diskSpace.onLinkUp(peer);
           this.#metadata?.replica.onLinkUp(peer);
           this.#control?.onLinkUp(peer);
         },
         onLinkDown: (peer, reason) => {
           this.#logger.info({ peer, reason }, 'peer down');
           this.#handover.onLinkDown(peer);
-          this.#diskRoom.onLinkDown(peer);
+          this.#diskSpace.onLinkDown(peer);
           this.#forwarding.onLinkDown(peer);
           this.#metadata?.replica.onLinkDown(peer);
           this.#control?.onLinkDown(peer);
@@ -423,7 +421,7 @@ class Broker implements RunningBroker {
     });
   }
 
-  #makeDoor(shards: number): FrontDoor {
+  #makeAcceptor(shards: number): FrontDoor {
     return new FrontDoor({
       sockets: this.#sockets,
       logger: this.#logger,
@@ -432,18 +430,18 @@ class Broker implements RunningBroker {
       // All threads load together, so an upgrade of the files cannot leave only some without code.
       onFirstClient: ({ protocol }) => {
         this.#frontEnds.load(protocol);
-        this.#tellAll('load-front-end', protocol);
+        this.#notifyShards('load-front-end', protocol);
       },
-      clientToShard: (shard, fd, listener) => this.#tellShard(shard, 'client', { fd, listener }),
+      clientToShard: (shard, fd, listener) => this.#notifyShard(shard, 'client', { fd, listener }),
       peerToShard: (shard, fd, greeting, leftover) =>
-        this.#tellShard(shard, 'peer', { fd, greeting, leftover }),
+        this.#notifyShard(shard, 'peer', { fd, greeting, leftover }),
       peerToMain: (connId, greeting) => this.#links.accept(connId, greeting),
       onPeerRefused: ({ nodeId }, reason) => this.#onRefused(nodeId, reason),
     });
   }
 
-  #serveHttp(): ReturnType<typeof serveHttp> {
-    return serveHttp({
+  #startBackend(): ReturnType<typeof startMainBackend> {
+    return startMainBackend({
       config: this.#config,
       clock: this.#clock,
       connections: () => this.#frontEnds.connections,
@@ -461,7 +459,7 @@ class Broker implements RunningBroker {
   /** Either side refused the peer connection. */
   #onRefused(peer: NodeId, reason: RefusalReason): void {
     this.#logger.warn({ peer, reason }, 'link refused');
-    if (reason === 'other-cluster') this.#founding.onOtherCluster(peer);
+    if (reason === 'other-cluster') this.#bootstrap.onOtherCluster(peer);
     if (reason === 'lost-directory') this.#lost.onRefused();
     if (reason === 'copied-directory') {
       const { directoryId } = this.#meta;
@@ -519,31 +517,37 @@ class Broker implements RunningBroker {
       serve('control', (call) => decide(this.#control, this.#clock, call as ControlCall));
       serve('producer-id', () => this.#producerIds.next(this.#control));
       serve('status', () => this.#status());
-      serve('log-dir', async () => describeLogDir(this.#config.nodeDir, await this.#shardFacts()));
-      serve('admin', (text) => obey(this.#commanded, text as string));
+      serve('log-dir', async () =>
+        describeLogDir(this.#config.nodeDir, await this.#shardStatuses()),
+      );
+      serve('admin', (text) => obey(this.#adminTarget, text as string));
     }
     return pool;
   }
 
-  #tellAll<N extends keyof ShardNotices>(name: N, notice: ShardNotices[N]): void {
+  #notifyShards<N extends keyof ShardNotices>(name: N, notice: ShardNotices[N]): void {
     this.#shards.notifyAll(name, notice);
   }
 
-  #tellShard<N extends keyof ShardNotices>(shard: number, name: N, notice: ShardNotices[N]): void {
+  #notifyShard<N extends keyof ShardNotices>(
+    shard: number,
+    name: N,
+    notice: ShardNotices[N],
+  ): void {
     this.#shards.links[shard]?.notify(name, notice);
   }
 
-  get #commanded(): CommandedNode {
+  get #adminTarget(): CommandedNode {
     return {
       nodeId: this.#config.nodeId,
       clock: this.#clock,
       logger: this.#logger,
       control: this.#control,
-      tellShards: (name, notice) => this.#tellAll(name, notice),
+      tellShards: (name, notice) => this.#notifyShards(name, notice),
       giveUp: (nodeIds) => {
         if (this.#metadata === null) return;
         const { control, replica } = this.#metadata;
-        const voters = [...this.#founding.voters, ...replica.voters];
+        const voters = [...this.#bootstrap.voters, ...replica.voters];
         // Durable before any group elects a leader without them.
         this.#lost.add(directoriesOf(nodeIds, control.image, voters));
         replica.giveUp(nodeIds);
@@ -552,8 +556,7 @@ class Broker implements RunningBroker {
     };
   }
 
-
-  #onFounded(state: 'founded' | 'stranger'): void {
+  #onBootstrapped(state: 'founded' | 'stranger'): void {
     if (state === 'stranger') {
       const { directoryId } = this.#meta;
       this.#logger.error({ directoryId }, 'this directory is not admitted to the cluster');
@@ -564,7 +567,7 @@ class Broker implements RunningBroker {
       self: this.#self,
       incarnation: this.#incarnation,
       clusterId: this.#meta.clusterId,
-      voters: this.#founding.voters,
+      voters: this.#bootstrap.voters,
       disk: this.#disk,
       clock: this.#clock,
       wal: this.#wal,
@@ -580,7 +583,7 @@ class Broker implements RunningBroker {
           throw error;
         }),
     });
-    this.#tellAll('image', { delta: this.#metadata.control.fullDelta(), isCurrent: false });
+    this.#notifyShards('image', { delta: this.#metadata.control.fullDelta(), isCurrent: false });
     this.#metadata.start(this.#disk);
     for (const nodeId of this.#links.linked()) this.#control?.onLinkUp(nodeId);
   }
@@ -590,14 +593,14 @@ class Broker implements RunningBroker {
       onImage: (image, delta) => {
         if (image.clusterId !== null && this.#meta.clusterId === null) this.#join(image.clusterId);
         const isCurrent = this.#control?.registration === 'registered';
-        if (isCurrent) this.#founding.belongs();
+        if (isCurrent) this.#bootstrap.belongs();
         this.#steady.onImage(image);
-        this.#tellAll('image', { delta, isCurrent });
+        this.#notifyShards('image', { delta, isCurrent });
       },
-      onLeaders: (entries) => this.#tellAll('leaders', entries),
+      onLeaders: (entries) => this.#notifyShards('leaders', entries),
       onDamaged: (detail) => this.#repairs.note({ what: 'metadata', detail }),
       onState: () => {
-        this.#tellAll('controller', this.#control?.controllerId ?? LEADER_NONE);
+        this.#notifyShards('controller', this.#control?.controllerId ?? LEADER_NONE);
       },
       onFailed: (error) => {
         throw error;
@@ -611,14 +614,14 @@ class Broker implements RunningBroker {
   #join(clusterId: string): void {
     this.#meta = joinCluster(this.#disk, this.#config, this.#meta, clusterId);
     this.#links.setClusterId(clusterId);
-    this.#tellAll('cluster-id', clusterId);
+    this.#notifyShards('cluster-id', clusterId);
     this.#logger.info({ clusterId }, 'cluster id');
   }
 
   #onControl(from: number, message: unknown): void {
     if (isClosingMessage(message)) this.#handover.onClosing(from);
-    else if (isDiskRoomMessage(message)) this.#diskRoom.onMessage(from, message);
-    else if (isFoundingMessage(message)) this.#founding.onMessage(from, message);
+    else if (isDiskRoomMessage(message)) this.#diskSpace.onMessage(from, message);
+    else if (isFoundingMessage(message)) this.#bootstrap.onMessage(from, message);
     else if (isLostDirectoriesMessage(message)) this.#lost.onMessage(message);
     else if (isForwardMessage(message)) this.#forwarding.onMessage(from, message);
     else if (isControlMessage(message)) this.#control?.onControl(from, message);
@@ -626,27 +629,27 @@ class Broker implements RunningBroker {
     else this.#logger.debug({ from }, 'a control message was ignored');
   }
 
-  async #shardFacts(): Promise<ShardFacts[]> {
+  async #shardStatuses(): Promise<ShardFacts[]> {
     return (await this.#shards.requestAll('facts', 'status' satisfies FactsCall)) as ShardFacts[];
   }
 
   async #status(): Promise<string> {
     return nodeStatus({
-      shards: await this.#shardFacts(),
+      shards: await this.#shardStatuses(),
       config: this.#config,
       directoryId: this.#meta.directoryId,
       state: this.#state(),
       isReady: this.#readiness.isReady,
       control: this.#control,
       repairs: this.#repairs.newest,
-      isDiskLow: this.#diskRoom.isLow(this.#config.nodeId),
+      isDiskLow: this.#diskSpace.isLow(this.#config.nodeId),
     });
   }
 
   #state(): NodeState {
     const registration = this.#control?.registration;
     if (registration === 'registered') return 'running';
-    const isStranger = this.#founding.state === 'stranger' || registration === 'stranger';
-    return isStranger ? 'stranger' : 'starting';
+    const isUnadmitted = this.#bootstrap.state === 'stranger' || registration === 'stranger';
+    return isUnadmitted ? 'stranger' : 'starting';
   }
 }

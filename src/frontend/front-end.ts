@@ -18,7 +18,7 @@ export type FrontEnd = {
   /** The protocol's name in error messages. */
   readonly title: string;
   /** The port to listen on; null disables the front end on that node. */
-  port(node: NodeConfig): number | null;
+  port(node: Pick<NodeConfig, 'id' | 'host' | 'kafkaPort' | 'httpPort'>): number | null;
   /** Defaults to the listen port. */
   advertisedPort?(node: NodeConfig): number;
   /** Loads the code at startup instead of on the first connection. */

@@ -85,6 +85,7 @@ export type Backend = {
   controllerId(): NodeId;
   /** On a shard, this node's replica. On the main thread, the leader on any node. */
   partition(key: GroupKey): PartitionAccess;
+  leader(key: GroupKey): PartitionAccess;
   control(operation: ControlOp, timeoutMs: number): Promise<unknown>;
   status(): Promise<string>;
 };

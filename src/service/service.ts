@@ -84,6 +84,11 @@ export class Service<B extends Backend = Backend> {
     this.backend.partition(key).produce(bytes, start, length, options, done);
   }
 
+  /** Read access to the leader on any node. Without a leader, reads fail with NOT_LEADER. */
+  leader(key: GroupKey): PartitionReader {
+    return this.backend.leader(key);
+  }
+
   /** Accounts for records that were sent to the client. */
   sent(topicId: TopicId, bytes: number, records: number): void {
     this.backend.counters.topic(topicId).out(bytes, records);
@@ -203,11 +208,6 @@ export class ShardService extends Service<ShardBackend> {
 
 /** The service on the main thread. It reaches leaders and coordinators on any node. */
 export class MainService extends Service<MainBackend> {
-  /** Read access to the partition's leader. Without one, reads fail with NOT_LEADER. */
-  leader(key: GroupKey): PartitionReader {
-    return this.backend.partition(key);
-  }
-
   /** Whether this process has seen a topic of this name deleted; true if it cannot tell. */
   wasTopicDeleted(name: string): Promise<boolean> {
     return this.backend.wasTopicDeleted(name);

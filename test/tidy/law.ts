@@ -48,7 +48,7 @@ export const IMPORT_LAW: Readonly<Record<string, readonly string[]>> = {
   broker: ['*'],
   client: ['protocol', 'pool', 'native', 'records', 'base'],
   loadgen: ['client', 'protocol', 'native', 'records', 'base'],
-  cli: ['loadgen', 'client', 'broker', 'config', 'protocol', 'pool', ...ENGINE],
+  cli: ['loadgen', 'client', 'broker', 'frontend', 'config', 'protocol', 'pool', ...ENGINE],
   testing: ['broker', 'config', 'partition', ...ENGINE],
 };
 

@@ -1,6 +1,6 @@
 /**
- * What the HTTP door sees of this broker, and the way to leaders on other nodes. Its one promise:
- * any node answers for any partition. Main thread.
+ * Builds the service layer's backend for the main thread. It reaches every partition and group
+ * coordinator through its leader, so any node can serve any request.
  */
 import type { AlarmClock } from '../../base/clock.js';
 import { LEADER_NONE, type NodeId } from '../../base/units.js';
@@ -22,65 +22,62 @@ import { Metrics } from '../metrics/metrics.js';
 import type { ShardPool } from '../shard/shard-pool.js';
 import type { MainBackend } from '../../service/context.js';
 
-export type HttpServiceOptions = {
+export type MainBackendOptions = {
   readonly config: BrokerConfig;
   readonly clock: AlarmClock;
   readonly connections: () => Readonly<Record<string, number>>;
   readonly incarnation: string;
   readonly shards: ShardPool;
-  /** What the main thread counts. */
+  /** The main thread's own counters. */
   readonly counters: ShardCounters;
   readonly loop: LoopMeter;
   /** Null while the node does not know its cluster. */
   readonly control: () => ControlPlane | null;
   readonly status: () => Promise<string>;
   readonly unready: () => readonly string[];
-  /** False: it did not leave. */
+  /** Returns false if the message was not sent. */
   readonly send: (to: NodeId, message: ForwardMessage, bytes: number) => boolean;
 };
 
 const NO_LEADERS = new LeaderTable();
 
-/** The cluster, empty before this node knows it. */
-type Known = Pick<MainBackend, 'image' | 'leaders'>;
+/** Empty until this node has joined its cluster. */
+type ClusterView = Pick<MainBackend, 'image' | 'leaders'>;
 
-/** Opens the door; returns what brings calls to other nodes and back. */
-export function serveHttp(options: HttpServiceOptions): {
+/** The caller passes ticks and peer messages to the returned `forwarding`. */
+export function startMainBackend(options: MainBackendOptions): {
   forwarding: Forwarding;
   backend: MainBackend;
 } {
   const { clock, incarnation, shards, send } = options;
-  const known: Known = {
+  const view: ClusterView = {
     image: () => options.control()?.image ?? EMPTY_IMAGE,
     leaders: () => options.control()?.leaders ?? NO_LEADERS,
   };
   const { nodeId } = options.config;
   const main = startMainForwarding({
-    ...known,
+    ...view,
     nodeId,
     incarnation,
     clock,
     shards: shards.links,
     send,
   });
-  const context = httpContext(options, known, main);
-  for (const link of shards.links) serveShard(link, context);
-  return { forwarding: main.forwarding, backend: context };
+  const backend = createBackend(options, view, main);
+  for (const link of shards.links) serveRecordSearch(link, backend);
+  return { forwarding: main.forwarding, backend };
 }
 
-/** What a shard wants of partitions that are led elsewhere, for itself or for its clients. */
-function serveShard(link: ThreadLink, context: MainBackend): void {
-  link.onCall('record-at', (payload, answer) => {
-    void recordAt(
-      { clock: context.clock, leader: context.partition },
-      payload as RecordAtQuestion,
-    ).then((found) => answer(found));
+/** Searches compressed batches by timestamp on behalf of a shard. */
+function serveRecordSearch(link: ThreadLink, backend: MainBackend): void {
+  link.onCall('record-at', (payload, respond) => {
+    void recordAt(backend, payload as RecordAtQuestion).then((found) => respond(found));
   });
 }
 
-function httpContext(
-  options: HttpServiceOptions,
-  { image, leaders }: Known,
+function createBackend(
+  options: MainBackendOptions,
+  { image, leaders }: ClusterView,
   { leader, forwarding, groups }: MainForwarding,
 ): MainBackend {
   const { config, clock, control, status, unready, counters, loop, connections, shards } = options;
@@ -106,6 +103,7 @@ function httpContext(
     control: (operation, timeoutMs) => decide(control(), clock, { operation, timeoutMs }),
     status,
     partition: leader,
+    leader,
     unready,
     metrics: () => metrics.page(),
     counters,

@@ -1,4 +1,4 @@
-/** How a shard that mends its disk reaches a leader, and says what its write-ahead log did. */
+/** Wiring for corruption repair: reads from a partition's leader, and reports WAL repairs. */
 import type { Wal } from '../../log/wal/state/wal.js';
 import type { Repairs } from '../../observability/repairs.js';
 import type { ReadFromLeader } from '../../partition/shard/mender.js';

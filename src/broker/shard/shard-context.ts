@@ -1,4 +1,4 @@
-/** What handlers of one shard see of the broker, put together from the rooms. Shard thread. */
+/** Builds the service layer's backend for one shard. */
 import type { AlarmClock } from '../../base/clock.js';
 import { FEATURE_LEVEL_MAX } from '../../control/image/records.js';
 import type { ConfigReader, HandlerSettings, LogDir, ShardBackend } from '../../service/context.js';
@@ -44,6 +44,7 @@ export function shardHandlerContext(options: ShardContextOptions): ShardBackend 
     isLost: (nodeId) => view.isLost(nodeId),
     afterNews: (msMax, then) => news.next(msMax, then),
     controllerId: () => view.controllerId,
+    leader: (key) => options.forwarding.leader(key),
     partition: (group) => router.access(group),
     handOver: (group, to, done) => options.forwarding.leader(group).handOver(to, done),
     recordAt: (question, done) => {

@@ -1,7 +1,6 @@
 /**
- * A shard thread: puts the rooms of the data plane together around one event loop.
- * Promise: one turn of the loop reads every socket, decides in TypeScript, and then writes, syncs
- * and sends once for all of it. What this thread owns is closed here and nowhere else.
+ * Wires the data plane of one shard around its event loop, and owns its resources. Each iteration
+ * reads all sockets and processes their input, then writes, syncs and sends once for all of it.
  */
 import type { AlarmClock, CallOff } from '../../base/clock.js';
 import type { VoterId } from '../../base/group.js';
@@ -53,7 +52,7 @@ import { TurnLoop } from '../runtime/turn-loop.js';
 import { ShardFrontEnds } from '../routing/shard-front-ends.js';
 import type { ShardBackend } from '../../service/context.js';
 
-/** Ticks between two looks at in-sync sets, idle connections and the like. */
+/** Interval of the periodic checks, such as in-sync sets and idle connections. */
 const HOUSEKEEPING_TICKS = 5;
 
 export class ShardThread {
@@ -67,14 +66,14 @@ export class ShardThread {
   readonly #loop: LoopMeter;
   readonly #others: readonly (ThreadLink | null)[];
   readonly #wal: Wal;
-  readonly #batchWal: BatchWal;
+  readonly #dataWal: BatchWal;
   readonly #sockets: Sockets;
   readonly #links: PeerLinks;
   readonly #shard: Shard;
   readonly #groups: GroupHost;
   readonly #view: ShardView;
-  readonly #news: ClusterNews;
-  readonly #keeper: ReplicaKeeper;
+  readonly #waiters: ClusterNews;
+  readonly #reconciler: ReplicaKeeper;
   readonly #local: LocalReplicas;
   readonly #batches: TurnBatches;
   readonly #frontEnds: ShardFrontEnds;
@@ -104,7 +103,7 @@ export class ShardThread {
     this.#turn = new TurnLoop({
       clock,
       gapMs: replicationKnobs(settings).raft.electionTicksMin * TICK_MS,
-      onGap: (elapsedMs) => this.#onGap(elapsedMs),
+      onGap: (elapsedMs) => this.#onPause(elapsedMs),
       onEnd: () => this.#drain(),
     });
     this.#sockets = machine.sockets({
@@ -119,37 +118,23 @@ export class ShardThread {
       fileBytes: settings['log.wal.file.bytes'],
     };
     this.#wal = Wal.open(wal);
-    this.#batchWal = BatchWal.open({ ...wal, filesMax: settings['log.wal.batch.files.max'] });
-    this.#reporter = new LeadershipReporter((facts) => this.#tell('leadership', facts));
+    this.#dataWal = BatchWal.open({ ...wal, filesMax: settings['log.wal.batch.files.max'] });
+    this.#reporter = new LeadershipReporter((facts) => this.#notifyMain('leadership', facts));
     this.#groups = groupHostOf(machine, settings, this.#logger, () => this.#view);
     this.#shard = this.#makeShard(self);
     this.#local = new LocalReplicas(this.#disk, nodeDir, this.#logger);
     this.#local.scan(index, shards);
-    this.#keeper = new ReplicaKeeper({
-      index,
-      shards,
-      self,
-      clock,
-      shard: this.#shard,
-      wal: this.#wal,
-      batches: this.#batchWal,
-      local: this.#local,
-      defaults: topicDefaults(cluster),
-      logger: this.#logger,
-      wish: () => this.#view,
-      later: clock.soon,
-      onSettled: () => this.#tellReconciled(),
-    });
+    this.#reconciler = this.#makeReconciler(self, shards);
     this.#view = new ShardView({
-      keeper: this.#keeper,
-      onNews: () => this.#news.tell(),
+      keeper: this.#reconciler,
+      onNews: () => this.#waiters.tell(),
       onTopicsDeleted: (names) => {
         this.#groups.topicsDeleted(names);
         this.#forwarding.onTopicsDeleted();
         this.#counters.retain((topicId) => this.#view.image.topicsById.has(topicId));
       },
     });
-    this.#news = new ClusterNews(clock);
+    this.#waiters = new ClusterNews(clock);
     this.#router = this.#makeRouter(this.#others);
     this.#forwarding = new ShardForwarding({
       nodeId,
@@ -177,8 +162,6 @@ export class ShardThread {
     return this.#machine.clock;
   }
 
-  // --- the turn ------------------------------------------------------------------------------
-
   #socketHandler(): SocketHandler {
     return {
       onFrame: (connId, bytes, start, length) => {
@@ -197,12 +180,12 @@ export class ShardThread {
     };
   }
 
-  #onGap(elapsedMs: number): void {
+  #onPause(elapsedMs: number): void {
     if (this.#links.wasStallAnnounced(elapsedMs, TICK_MS)) {
       this.#logger.warn({ ms: Math.round(elapsedMs) }, 'shard thread was blocked');
       return;
     }
-    this.#logger.warn({}, 'the process stood still: leading nothing until a quorum confirms');
+    this.#logger.warn({}, 'process was paused: leadership is suspended until a quorum confirms it');
     this.#shard.resumedAfterGap();
   }
 
@@ -221,18 +204,36 @@ export class ShardThread {
       stalledMs > this.#init.config.cluster.settings['raft.stall.timeout.ms'],
     );
     this.#shard.tick();
-    if (this.#ticks % HOUSEKEEPING_TICKS === 0) this.#keepHouse();
+    if (this.#ticks % HOUSEKEEPING_TICKS === 0) this.#runHousekeeping();
   }
 
-  #keepHouse(): void {
+  #runHousekeeping(): void {
     const nowMs = this.#clock.monotonicMs();
     this.#groups.tick(nowMs);
-    this.#keeper.tick(nowMs);
+    this.#reconciler.tick(nowMs);
     this.#shard.visit((partition) => this.#reporter.note(partition));
     this.#frontEnds.tick();
   }
 
-  // --- wiring --------------------------------------------------------------------------------
+  #makeReconciler(self: VoterId, shards: number): ReplicaKeeper {
+    const { index, config } = this.#init;
+    const clock = this.#clock;
+    return new ReplicaKeeper({
+      index,
+      shards,
+      self,
+      clock,
+      shard: this.#shard,
+      wal: this.#wal,
+      batches: this.#dataWal,
+      local: this.#local,
+      defaults: topicDefaults(config.cluster),
+      logger: this.#logger,
+      wish: () => this.#view,
+      later: clock.soon,
+      onSettled: () => this.#reportReconciled(),
+    });
+  }
 
   #makeShard(self: VoterId): Shard {
     const { config, isCleanStop, isPageCacheLost, areBatchesLost } = this.#init;
@@ -242,7 +243,7 @@ export class ShardThread {
       directory: config.nodeDir,
       disk: this.#disk,
       wal: this.#wal,
-      batches: this.#batchWal,
+      batches: this.#dataWal,
       areBatchesLost,
       codecs: this.#machine.codecs,
       segmentAge: this.#machine.segmentAge,
@@ -267,7 +268,7 @@ export class ShardThread {
         this.#reporter.note(partition);
         this.#groups.leadershipChanged(partition);
       },
-      onDamaged: (group, from) => this.#keeper.reopen(group, from),
+      onDamaged: (group, from) => this.#reconciler.reopen(group, from),
       wantTurn: (afterMs) => this.#turn.want(afterMs),
     });
     noteWal(this.#wal, shard.repairs);
@@ -324,8 +325,8 @@ export class ShardThread {
       logger: this.#logger,
       counters: this.#counters,
       sockets: this.#sockets,
-      backend: this.#makeContext(this.#others),
-      sendToMain: (client) => this.#tell('client', client),
+      backend: this.#makeBackend(this.#others),
+      sendToMain: (client) => this.#notifyMain('client', client),
     });
   }
 
@@ -346,7 +347,7 @@ export class ShardThread {
       links: others,
       asker: this.#main,
       local: (group) => {
-        // Requests also come from timers and from other shards, outside of a socket's turn.
+        // Requests also come from timers and other shards, so check for a process pause here too.
         this.#turn.look();
         return this.#shard.find(group);
       },
@@ -354,7 +355,7 @@ export class ShardThread {
     });
   }
 
-  #makeContext(others: readonly (ThreadLink | null)[]): ShardBackend {
+  #makeBackend(others: readonly (ThreadLink | null)[]): ShardBackend {
     const { config } = this.#init;
     const router = this.#router;
     const groups = new GroupRouter({
@@ -371,7 +372,7 @@ export class ShardThread {
       clock: this.#clock,
       main: this.#main,
       view: this.#view,
-      news: this.#news,
+      news: this.#waiters,
       router,
       forwarding: this.#forwarding,
       groups,
@@ -400,29 +401,29 @@ export class ShardThread {
     this.#on('transfer', ({ topicId, partition, to }) => {
       this.#shard.find({ topicId, partition })?.replica.transferLeadership(to);
     });
-    this.#main.onCall('barrier', (_payload, answer) => answer(null));
-    this.#main.onCall('facts', (use, answer) => answer(this.#facts(use as FactsCall)));
-    this.#main.onCall('retire', (heirs, answer) => {
-      answer(this.#shard.retire(heirs as Heirs));
+    this.#main.onCall('barrier', (_payload, respond) => respond(null));
+    this.#main.onCall('facts', (use, respond) => respond(this.#status(use as FactsCall)));
+    this.#main.onCall('retire', (targets, respond) => {
+      respond(this.#shard.retire(targets as Heirs));
     });
-    this.#main.onCall('close', (_payload, answer) => void this.#close().then(answer));
+    this.#main.onCall('close', (_payload, respond) => void this.#close().then(respond));
   }
 
   #on<N extends keyof ShardNotices>(name: N, handler: (notice: ShardNotices[N]) => void): void {
     this.#main.onNotice(name, (payload) => handler(payload as ShardNotices[N]));
   }
 
-  #tell<N extends keyof MainNotices>(name: N, notice: MainNotices[N]): void {
+  #notifyMain<N extends keyof MainNotices>(name: N, notice: MainNotices[N]): void {
     this.#main.notify(name, notice);
   }
 
-  #tellReconciled(): void {
+  #reportReconciled(): void {
     const { appliedOffset } = this.#view.image;
-    const unopened = this.#keeper.failures().length;
-    this.#tell('reconciled', { shard: this.#init.index, offset: appliedOffset, unopened });
+    const unopened = this.#reconciler.failures().length;
+    this.#notifyMain('reconciled', { shard: this.#init.index, offset: appliedOffset, unopened });
   }
 
-  #facts(use: FactsCall): ShardFacts {
+  #status(use: FactsCall): ShardFacts {
     const sockets = this.#sockets.counters();
     const syncCount = this.#metered.syncCount();
     const { connections } = this.#frontEnds;
@@ -431,7 +432,7 @@ export class ShardThread {
     const { quietCount: quietReplicas } = this.#shard;
     const counters = { ...sockets, ...fileCounters(), syncCount, clients, quietReplicas };
     const strays = this.#init.index === 0 ? this.#local.strays() : [];
-    const partitions = [...this.#shard.facts(), ...this.#keeper.failures()];
+    const partitions = [...this.#shard.facts(), ...this.#reconciler.failures()];
     const metrics =
       use === 'metrics'
         ? shardMetricFacts({
@@ -448,23 +449,23 @@ export class ShardThread {
   }
 
   /**
-   * Closes logs and files so that the next start finds everything in order. False: what could not
-   * be synced is in the write-ahead log, where the next start must look.
+   * Closes all logs and files. Returns false if some data is durable only in the WAL, which the
+   * next start must then replay.
    */
   async #close(): Promise<boolean> {
     this.#stopTicks();
     this.#frontEnds.stop();
     this.#forwarding.close();
     this.#links.close();
-    // Connections end with the turn of the loop, and closing many logs is a long one.
+    // Sockets close at the end of the iteration, so yield before the slow work of closing logs.
     await new Promise<void>((resolve) => this.#clock.soon(resolve));
-    const isWhole = this.#shard.closeAll() && this.#keeper.failures().length === 0;
-    this.#keeper.close();
+    const isClean = this.#shard.closeAll() && this.#reconciler.failures().length === 0;
+    this.#reconciler.close();
     this.#wal.closeCleanly();
-    this.#batchWal.closeAbruptly();
+    this.#dataWal.closeAbruptly();
     await this.#metered.shutDown();
     this.#sockets.destroy();
-    return isWhole;
+    return isClean;
   }
 }
 

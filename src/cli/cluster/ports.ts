@@ -2,6 +2,7 @@
 import { createServer } from 'node:net';
 import { LograftError } from '../../base/errors.js';
 import type { NodeConfig } from '../../config/config.js';
+import { FRONT_ENDS } from '../../frontend/registry.js';
 
 export type Listeners = Pick<NodeConfig, 'id' | 'host' | 'kafkaPort' | 'peerPort' | 'httpPort'>;
 
@@ -11,9 +12,12 @@ export type Listeners = Pick<NodeConfig, 'id' | 'host' | 'kafkaPort' | 'peerPort
  */
 export async function checkPorts(nodes: readonly Listeners[]): Promise<void> {
   const wanted = nodes.flatMap((node) => [
-    { host: node.host, port: node.kafkaPort, purpose: `Kafka of node ${node.id}` },
+    ...FRONT_ENDS.flatMap((frontEnd) => {
+      const port = frontEnd.port(node);
+      const purpose = `${frontEnd.title} of node ${node.id}`;
+      return port === null ? [] : [{ host: node.host, port, purpose }];
+    }),
     { host: node.host, port: node.peerPort, purpose: `peers of node ${node.id}` },
-    { host: node.host, port: node.httpPort, purpose: `HTTP of node ${node.id}` },
   ]);
   if (new Set(wanted.map(({ host, port }) => `${host}:${port}`)).size < wanted.length) {
     throw new LograftError(

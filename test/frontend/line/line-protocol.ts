@@ -70,7 +70,7 @@ export class LineProtocol implements ShardFrontEnd {
         isFirst: true,
         currentLeaderEpoch: -1,
       };
-      service.partition(key).fetch(request, ({ error, data }) => {
+      service.leader(key).fetch(request, ({ error, data }) => {
         if (data === null) respond(error ?? 'END');
         else void valueAt(data, request.offset).then(respond);
       });
