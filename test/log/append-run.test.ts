@@ -1,4 +1,4 @@
-/** Batches that come together are written together, and each counts by itself. */
+/** Several batches appended with one write. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { readBatchHeader } from '#src/records/batch.js';
@@ -6,7 +6,7 @@ import { MemoryDisk } from '#src/testing/memory-disk.js';
 import { Prng } from '#src/base/prng.js';
 import { Bench, DIRECTORY, makeBatch, sync } from './support.js';
 
-test('a run of batches is one write, and each batch of it is as if it came alone', () => {
+test('a run of batches takes one write and equals separate appends', () => {
   for (const segmentBytes of [400, 1 << 20]) {
     const disk = new MemoryDisk();
     const bench = new Bench(disk).open({ config: { segmentBytes } });
@@ -29,7 +29,7 @@ test('a run of batches is one write, and each batch of it is as if it came alone
   }
 });
 
-test('of a run that is broken off only what was appended stays', () => {
+test('an interrupted run keeps only the appended batches', () => {
   const disk = new MemoryDisk();
   const bench = new Bench(disk).open();
   bench.startEpoch(1);
@@ -67,7 +67,7 @@ test('a roll in the middle of a run leaves the old segment without the rest', ()
   assert.equal(sizes, [lengths[0] + lengths[1], lengths[2]]);
 });
 
-test('what a power cut brings back of it costs no acknowledged batch', () => {
+test('leftover bytes of a run lose no acknowledged batch after a power failure', () => {
   const seen = new Set<string>();
   for (let seed = 1; seed <= 40; seed++) {
     const disk = new MemoryDisk();

@@ -1,7 +1,4 @@
-/**
- * A topic becomes `synced`, or `cached`, while a node is down: what the node's log may have lost
- * goes by what the topic was when it was written.
- */
+/** After a durability change, recovery uses the setting under which the data was written. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { Prng } from '#src/base/prng.js';
@@ -27,7 +24,7 @@ function cutPower(bench: Bench, disk: MemoryDisk, config: LogConfig): void {
   bench.open({ config, isPageCacheLost: true });
 }
 
-test('what was acknowledged from the page cache may be lost, synced though the topic is', () => {
+test('data acknowledged while cached can be lost after a switch to synced', () => {
   const disk = new MemoryDisk();
   const bench = new Bench(disk).open({ config: cached });
   bench.startEpoch(1);
@@ -37,7 +34,7 @@ test('what was acknowledged from the page cache may be lost, synced though the t
   assert.ok(bench.kinds().includes('page-cache-lost'));
 });
 
-test('a topic that became cached is known to have been, whatever the metadata of old says', () => {
+test('a switch to cached is remembered even with stale metadata', () => {
   const disk = new MemoryDisk();
   const bench = new Bench(disk).open({ config: synced });
   bench.startEpoch(1);
@@ -50,7 +47,7 @@ test('a topic that became cached is known to have been, whatever the metadata of
   assert.ok(bench.log.isForgetful);
 });
 
-test('once everything of before is synced, a topic that became synced forgets nothing', () => {
+test('after a switch to synced and a full sync, nothing is lost', () => {
   const disk = new MemoryDisk();
   const bench = new Bench(disk).open({ config: cached });
   bench.startEpoch(1);

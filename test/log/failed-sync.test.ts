@@ -1,8 +1,4 @@
-/**
- * A sync that failed has lost pages that still look written: the kernel marks them clean, keeps
- * them in its cache, and the next sync goes well without them. A process that starts anew on such a
- * disk must not take what it reads there for durable.
- */
+/** After a failed sync the kernel keeps lost pages as clean, so a restart must not trust them. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { Prng } from '#src/base/prng.js';
@@ -49,7 +45,7 @@ for (const config of [{}, { segmentBytes: 600 }]) {
   });
 }
 
-test('a sync that ran beside a failed one counts for nothing', () => {
+test('a sync concurrent with a failed one fails too', () => {
   const disk = new MemoryDisk();
   const bench = new Bench(disk).open();
   bench.startEpoch(1);

@@ -1,7 +1,4 @@
-/**
- * What acknowledgements from the page cache do not wait for: words of other logs, and marks that a
- * power cut may take. What recovery makes of a log that has lost one.
- */
+/** WAL records that `cached` acknowledgements do not sync, and recovery after losing one. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Position } from '#src/base/position.js';
@@ -46,7 +43,7 @@ function acknowledged({ log }: Bench): Position | null {
   return position;
 }
 
-test('words of another log are not waited for', () => {
+test('an acknowledgement does not wait for WAL records of another log', () => {
   const { bench } = begin();
   bench.wal.setHardState({ ...GROUP, partition: 7 }, { term: 3, votedFor: null });
   bench.wal.flush(() => assert.unreachable('the disk is busy'));
@@ -57,7 +54,7 @@ test('words of another log are not waited for', () => {
   assert.is(acknowledged(bench), null, 'its own ones are');
 });
 
-test('a log-start mark is waited for in the first segment only', () => {
+test('a log-start entry is synced only in the first segment', () => {
   const { disk, bench } = begin();
   moveStart(bench, 4);
   assert.is(acknowledged(bench), null);
@@ -70,7 +67,7 @@ test('a log-start mark is waited for in the first segment only', () => {
   assert.is(disk.counters.syncs, syncs);
 });
 
-test('batches behind a mark that the power took are given up, those before it are not', () => {
+test('recovery truncates at a control entry lost in a power failure', () => {
   const { disk, bench } = begin();
   beginSegment(bench, disk);
   assert.equal(acknowledged(bench), { offset: 11, marks: 1 });
@@ -87,7 +84,7 @@ test('batches behind a mark that the power took are given up, those before it ar
   assert.ok(bench.log.isForgetful);
 });
 
-test('a topic that becomes synced has its marks on the disk', () => {
+test('a switch to synced flushes the control entries', () => {
   const { disk, bench } = begin();
   beginSegment(bench, disk);
   moveStart(bench, 6);

@@ -1,8 +1,7 @@
 /**
- * The log against a list of entries. From a seed: appends, marks, truncations, resets, syncs,
- * kills, power cuts that keep any part of what was not synced, clean stops. After each restart the
- * log is a prefix of what was once there, it holds everything that was told durable or says that it
- * is forgetful, and after a kill it is never forgetful.
+ * Seeded model test: appends, control entries, truncations, resets, syncs, crashes, power
+ * failures and clean shutdowns. After each restart the log is a prefix of an earlier state, and
+ * either holds everything reported durable or is recovering. A crash never makes it recovering.
  */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -308,7 +307,7 @@ class Story {
   }
 }
 
-test('seeds: the log is what the model says, whatever happens', () => {
+test('seeds: the log matches the model', () => {
   const total = { ...NO_COUNTS };
   const from = Number(process.env['LOGRAFT_TEST_SEED'] ?? 1_000);
   for (let seed = from; seed < from + 150; seed++) {

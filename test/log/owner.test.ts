@@ -1,4 +1,4 @@
-/** Whose folder it is: the checkpoint has a checksum, the file that names the topic has none. */
+/** Directory ownership: the checkpoint has a checksum, partition.metadata does not. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { folderOwner } from '#src/log/recovery/recovery-state.js';
@@ -17,7 +17,7 @@ function closedLog(): MemoryDisk {
   return disk;
 }
 
-test('name-restored: a flipped bit in the name does not take a folder from its topic', () => {
+test('name-restored: a corrupt partition.metadata does not change the owner', () => {
   const disk = closedLog();
   disk.plant(NAME_FILE, Buffer.from(`version: 0\ntopic_id: ${OTHER}`));
   assert.is(folderOwner(disk, DIRECTORY), TOPIC_ID);
@@ -29,7 +29,7 @@ test('name-restored: a flipped bit in the name does not take a folder from its t
   assert.equal(new Bench(disk).open({ isCleanStop: true }).kinds(), ['clean-stop']);
 });
 
-test('without a checkpoint the name decides', () => {
+test('without a checkpoint, partition.metadata decides', () => {
   const disk = closedLog();
   disk.unlink(`${DIRECTORY}/replica-state`);
   assert.is(folderOwner(disk, DIRECTORY), TOPIC_ID);

@@ -1,4 +1,4 @@
-/** One replica's log on a disk of memory: appending, marks, cutting, syncing, reading. */
+/** A replica's log on an in-memory disk: appends, truncations, syncs and reads. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Position } from '#src/base/position.js';
@@ -26,7 +26,7 @@ function synced(bench: Bench, disk: MemoryDisk): Position {
   return result as Position;
 }
 
-test('an empty log starts and ends at 0, and a mark takes no offset', () => {
+test('an empty log starts and ends at 0, and a control entry takes no offset', () => {
   const bench = new Bench(new MemoryDisk()).open();
   assert.equal(bench.log.logEnd, { offset: 0, marks: 0 });
   bench.startEpoch(1);
@@ -82,7 +82,7 @@ test('a range never reaches beyond the end it is given', () => {
   }
 });
 
-test('slices give marks and batches in order, one epoch each', () => {
+test('slices hold control entries and batches in order, one epoch each', () => {
   const disk = new MemoryDisk();
   const bench = new Bench(disk).open({ config: small });
   const { log } = bench;
@@ -130,7 +130,7 @@ test('slices give marks and batches in order, one epoch each', () => {
   assert.is(log.slicesBetween({ offset: 5, marks: 1 }, log.logEnd, 1).length, 3);
 });
 
-test('truncation removes batches and marks, and the log goes on from there', () => {
+test('truncation removes batches and control entries, and appends continue from there', () => {
   const bench = new Bench(new MemoryDisk()).open({ config: small });
   const { log } = bench;
   bench.startEpoch(1);
@@ -175,7 +175,7 @@ test('synced means on disk: a power cut after done loses nothing', () => {
   assert.is(bench.log.isForgetful, false);
 });
 
-test('cached syncs marks but not batches', () => {
+test('cached syncs control entries but not batches', () => {
   const disk = new MemoryDisk();
   const bench = new Bench(disk).open({ config: { durability: 'cached' } });
   bench.startEpoch(1);
@@ -206,7 +206,7 @@ test('a sync under way proves nothing about what replaces a truncated tail', () 
   assert.equal(synced(bench, disk), { offset: 6, marks: 2 });
 });
 
-test('after a failed sync the log takes nothing, and says why', () => {
+test('after a failed sync the log rejects writes with the cause', () => {
   const disk = new MemoryDisk();
   const bench = new Bench(disk).open();
   bench.startEpoch(1);
@@ -226,7 +226,7 @@ test('after a failed sync the log takes nothing, and says why', () => {
   assert.is(bench.log.failure?.code, 'STORAGE_FAILED');
 });
 
-test('a full disk refuses the batch, keeps what was there, and heals', () => {
+test('a full disk rejects the batch and leaves the log usable', () => {
   const disk = new MemoryDisk();
   const bench = new Bench(disk).open();
   bench.startEpoch(1);
@@ -270,7 +270,7 @@ test('the log start moves for clients at once, and segments go when that is dura
   bench.append();
 });
 
-test('a reset forgets everything and starts at a given place', () => {
+test('a reset discards everything and starts at a given position', () => {
   const disk = new MemoryDisk();
   const bench = new Bench(disk).open({ config: small });
   bench.startEpoch(1);
@@ -303,7 +303,7 @@ test('segments roll by size and by time', () => {
   assert.is(logs(), 4);
 });
 
-test('time finds the first record at or after it, below the given end', () => {
+test('a timestamp lookup finds the first matching record below the end offset', () => {
   const bench = new Bench(new MemoryDisk()).open({ config: small });
   const { log } = bench;
   bench.startEpoch(1);
@@ -329,7 +329,7 @@ test('time finds the first record at or after it, below the given end', () => {
   assert.is(log.offsetForTimestamp(0)?.offset, 151);
 });
 
-test('times that go back are found too', () => {
+test('a timestamp lookup handles out-of-order timestamps', () => {
   const bench = new Bench(new MemoryDisk()).open({ config: small });
   bench.startEpoch(1);
   const times = Array.from({ length: 80 }, (_, i) => (i === 30 ? 9_000 : 1_000 + i));

@@ -1,4 +1,4 @@
-/** A reset of the log and the stops that come after it: what is older goes, what is newer stays. */
+/** Recovery after a log reset. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { Prng } from '#src/base/prng.js';

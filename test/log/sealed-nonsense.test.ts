@@ -1,7 +1,4 @@
-/**
- * Bytes whose checksum holds and whose content is nonsense all the same: one chance in four billion
- * for rot, a certainty for a bug of another version. They are refused as a whole.
- */
+/** Malformed data with a valid checksum, as a bug in another version could write, is rejected. */
 import { decodeCheckpoint, encodeCheckpoint, newState } from '#src/log/checkpoint/replica-state.js';
 import {
   decodeFrame,
@@ -22,7 +19,7 @@ const RESET: WalFrame = {
   op: { kind: 'reset', to: { offset: 5, marks: 1 }, epochs: [], voters: null },
 };
 
-test('a frame of the write-ahead log is as long as its kind says', () => {
+test('a WAL frame must have the length of its kind', () => {
   const bytes = encodeFrame(RESET);
   sealFrame(bytes, 0, PLACE);
   assert.equal(decodeFrame(bytes, 0), RESET);
@@ -39,7 +36,7 @@ test('a frame of the write-ahead log is as long as its kind says', () => {
   }
 });
 
-test('a count of entries that are not there ends with the frame', () => {
+test('an excessive entry count stops at the end of the frame', () => {
   const bytes = encodeFrame(RESET);
   const countAt = bytes.readUInt32BE(4) - 8;
   writeInt64(bytes, 2 ** 50, countAt);

@@ -1,4 +1,4 @@
-/** A log that can open nothing for a while, or not read: it refuses, forgets nothing, and heals. */
+/** A log that temporarily cannot open or read files rejects changes and loses nothing. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { Prng } from '#src/base/prng.js';
@@ -98,7 +98,7 @@ test('a roll that fails half-way leaves nothing that looks like a segment', () =
   }
 });
 
-test('a sync that finds no free descriptor is begun again with the next turn', () => {
+test('a sync without a free descriptor is retried in the next iteration', () => {
   const disk = new MemoryDisk();
   const files = new FileCache(disk);
   files.beginTurn();
@@ -124,7 +124,7 @@ test('a sync that finds no free descriptor is begun again with the next turn', (
   assert.is(disk.openFiles, openFiles);
 });
 
-test('a truncation cannot be refused: without a free descriptor it ends the log', () => {
+test('a truncation without a free descriptor fails the log', () => {
   const disk = new MemoryDisk();
   const bench = new Bench(disk).open({ config: small });
   bench.startEpoch(1);

@@ -1,4 +1,4 @@
-/** What the tests of the log room share: batches of a known size and a log on a disk of memory. */
+/** Shared fixtures: batches of a known size and a log on an in-memory disk. */
 import * as assert from 'uvu/assert';
 import type { Clock } from '#src/base/clock.js';
 import type { EpochEntry } from '#src/base/position.js';

@@ -1,4 +1,4 @@
-/** What is made durable when nobody waits for it. */
+/** Background syncs of sealed segments. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { Prng } from '#src/base/prng.js';
@@ -7,7 +7,7 @@ import { Bench, DIRECTORY, HandClock } from './support.js';
 
 const small = { segmentBytes: 1_000, indexIntervalBytes: 100 };
 
-test('cached syncs sealed segments in their own time, and never those that are gone', () => {
+test('cached syncs sealed segments after a delay, and skips deleted ones', () => {
   const disk = new MemoryDisk();
   const clock = new HandClock();
   const config = { ...small, durability: 'cached' } as const;

@@ -1,4 +1,4 @@
-/** What a truncation takes along, and what a power cut may bring back of it. */
+/** Truncated entries do not reappear after a power failure. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { Prng } from '#src/base/prng.js';

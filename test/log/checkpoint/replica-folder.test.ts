@@ -1,4 +1,4 @@
-/** The small files of a partition's folder: when they are written. */
+/** When a partition directory's metadata files are written. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { Prng } from '#src/base/prng.js';
@@ -48,7 +48,7 @@ test('a log in which nothing happens writes no checkpoint', () => {
   assert.is(syncsOf(checkpoint), 0);
 });
 
-test('a log without batches has a name, and nothing that must be synced', () => {
+test('an empty log has partition.metadata and needs no sync', () => {
   const disk = new MemoryDisk();
   const bench = new Bench(disk).open({ config: small });
   const { syncs } = disk.counters;
@@ -73,7 +73,7 @@ test('a log without batches has a name, and nothing that must be synced', () => 
   assert.equal(bench.log.logEnd, { offset: 1, marks: 1 });
 });
 
-test('many marks get files with a checkpoint of their own time, if the disk has room', () => {
+test('the periodic checkpoint creates files for many control entries, space permitting', () => {
   const disk = new MemoryDisk();
   const bench = new Bench(disk).open({ config: small });
   for (let epoch = 1; epoch <= 64; epoch++) bench.startEpoch(epoch);
@@ -91,7 +91,7 @@ test('many marks get files with a checkpoint of their own time, if the disk has 
   assert.is(bench.log.isForgetful, false);
 });
 
-test('a checkpoint lets go of many marks of a log without batches', () => {
+test('a checkpoint drops the WAL records of a log without batches', () => {
   const disk = new MemoryDisk();
   const bench = new Bench(disk).open({ config: small });
   for (let epoch = 1; epoch <= 65; epoch++) bench.startEpoch(epoch);

@@ -1,7 +1,4 @@
-/**
- * A file system that is busy with itself makes everybody wait who makes or syncs a file: what a log
- * does meanwhile, on a disk in memory.
- */
+/** A log on a file system where creating and syncing files is slow. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { FileToMake } from '#src/log/disk/disk.js';
@@ -35,7 +32,7 @@ function append(bench: Bench, valueBytes: number): void {
   bench.log.appendBatch(bytes, 0, bytes.length, header);
 }
 
-test('a large segment grows on until the next one can be made', () => {
+test('a large segment keeps growing until the next one is ready', () => {
   const disk = new MoodyDisk();
   const bench = new Bench(disk).open({ config: { segmentBytes: 4 * MIB } });
   bench.startEpoch(0);
@@ -46,7 +43,7 @@ test('a large segment grows on until the next one can be made', () => {
   assert.equal(segmentsOf(disk), [FIRST, segmentPath(DIRECTORY, 8, 'log')]);
 });
 
-test('but not for ever', () => {
+test('a deferred roll is bounded', () => {
   const disk = new MoodyDisk();
   const bench = new Bench(disk).open({ config: { segmentBytes: 4 * MIB } });
   bench.startEpoch(0);
@@ -54,7 +51,7 @@ test('but not for ever', () => {
   assert.is(segmentsOf(disk).length, 2);
 });
 
-test('a small one is rolled to the byte', () => {
+test('a small segment rolls exactly at its limit', () => {
   const disk = new MoodyDisk();
   const bench = new Bench(disk).open({ config: { segmentBytes: 64 << 10 } });
   bench.startEpoch(0);
@@ -62,7 +59,7 @@ test('a small one is rolled to the byte', () => {
   assert.is(segmentsOf(disk).length, 4);
 });
 
-test('the first batches wait in memory until the folder says whose it is', () => {
+test('the first batches are buffered until partition.metadata is synced', () => {
   const inner = new MemoryDisk();
   const bench = new Bench(new WriteBehind({ disk: inner, clock: new HandClock() })).open();
   bench.startEpoch(0);

@@ -13,7 +13,7 @@ function cacheOf(): { disk: MemoryDisk; files: FileCache } {
   return { disk, files: new FileCache(disk) };
 }
 
-test('a forgotten file can be read until its turn is over, and no longer', () => {
+test('a forgotten file stays open until the end of the iteration', () => {
   const { disk, files } = cacheOf();
   const file = files.open(PATH);
   disk.writeAt(file, 0, Buffer.from('old'), 0, 3);
@@ -40,7 +40,7 @@ test('a forgotten file that is being synced is closed after that', () => {
   assert.is(disk.openFiles, 0);
 });
 
-test('files are removed a few a turn, and all of a folder when somebody wants their names', () => {
+test('unlinks are rate-limited, unless the paths are about to be reused', () => {
   const { disk, files } = cacheOf();
   const paths = Array.from({ length: 20 }, (_, i) => `/data/${i}`);
   for (const path of paths) disk.close(disk.openFile(path, 'create'));
@@ -56,7 +56,7 @@ test('files are removed a few a turn, and all of a folder when somebody wants th
   assert.is(disk.openFiles, 0);
 });
 
-test('nothing is removed from a folder that was closed: it may belong to somebody else', () => {
+test('closing a directory cancels its pending unlinks', () => {
   const { disk, files } = cacheOf();
   files.beginTurn();
   files.remove(PATH);

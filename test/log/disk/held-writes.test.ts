@@ -1,9 +1,9 @@
-/** Files that somebody holds back: when they are written, and who hears of it. */
+/** Writes to a file under Disk.hold. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { Bench, PATH } from './write-bench.js';
 
-test('a file that is held is written when it is let go, others meanwhile', () => {
+test('a held file is written on release and does not delay other files', () => {
   const bench = new Bench();
   const { disk, inner } = bench;
   const file = disk.openFile(PATH, 'create');
@@ -30,7 +30,7 @@ test('a file that is held is written when it is let go, others meanwhile', () =>
   assert.is(bench.inFile, 'abcd');
 });
 
-test('whoever needs a held file in place has it settled first', () => {
+test('a blocking call resolves the hold first', () => {
   const bench = new Bench();
   const { disk } = bench;
   const file = disk.openFile(PATH, 'create');
@@ -52,7 +52,7 @@ test('whoever needs a held file in place has it settled first', () => {
   assert.is(settled, 2, 'also without a name');
 });
 
-test('what a held file waited for in vain fails with it', () => {
+test('releasing a hold with an error fails its writes', () => {
   const bench = new Bench();
   const { disk } = bench;
   const file = disk.openFile(PATH, 'create');

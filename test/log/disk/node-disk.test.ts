@@ -1,4 +1,4 @@
-/** The log on the real disk: the same words, real files, syncs on their own thread. */
+/** The log on real files, with native sync threads. */
 import { spawnSync } from 'node:child_process';
 import {
   ftruncateSync,
@@ -88,7 +88,7 @@ test('after a clean stop 10 GiB open in well under a second', async () => {
   await disk.shutDown();
 });
 
-test('a failing write is told as what it is', async () => {
+test('a failed write reports its cause', async () => {
   const disk = new NodeDisk();
   const root = tempDir('disk');
   const file = disk.openFile(join(root, 'f'), 'create');

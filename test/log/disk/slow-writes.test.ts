@@ -51,7 +51,7 @@ test('synced waits for the disk', () => {
   assert.ok(inner.counters.syncs > syncs);
 });
 
-test('what can not be written fails its acknowledgement, also a cached one', () => {
+test('a failed write fails its acknowledgement, even for a cached topic', () => {
   const { inner, bench } = begin('cached');
   let failure: Error | null = null;
   bench.append();
@@ -64,7 +64,7 @@ test('what can not be written fails its acknowledgement, also a cached one', () 
   assert.throws(() => bench.append(), /STORAGE_FAILED|cannot be written/);
 });
 
-test('a batch behind a new log start waits for that to be durable, and nobody else does', () => {
+test('a batch after a log-start entry is buffered until the entry is durable', () => {
   const inner = new MemoryDisk();
   const disk = new WriteBehind({ disk: inner, clock: new HandClock() });
   const bench = new Bench(disk).open({ config: { durability: 'cached' } });
@@ -90,7 +90,7 @@ test('a batch behind a new log start waits for that to be durable, and nobody el
   assert.equal(inner.contents(path), Buffer.concat([first, second]));
 });
 
-test('a range lies in the file, or waits, and is whole either way', () => {
+test('a range is complete whether it is in the file or buffered', () => {
   const { inner, bench, filed } = begin('cached');
   const waiting = Buffer.concat([bench.append(), bench.append()]);
   const { log } = bench;
@@ -108,7 +108,7 @@ test('a range lies in the file, or waits, and is whole either way', () => {
   assert.is(locate(0).nextOffset, 4);
 });
 
-test('a log that is opened again removes nothing before the disk knows of its start', () => {
+test('a reopened log syncs its start offset before deleting segments', () => {
   const inner = new MemoryDisk();
   const disk = new WriteBehind({ disk: inner, clock: new HandClock() });
   const config = { segmentBytes: 1_000 };

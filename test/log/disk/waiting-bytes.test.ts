@@ -1,4 +1,4 @@
-/** Copies that wait: they stay as they are, and their memory comes again. */
+/** The pool of write buffers. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { WaitingBytes, type WaitingCopy } from '#src/log/disk/waiting-bytes.js';
@@ -6,7 +6,7 @@ import { WaitingBytes, type WaitingCopy } from '#src/log/disk/waiting-bytes.js';
 const KIB = 1 << 10;
 const textOf = ({ bytes }: WaitingCopy): string => bytes.toString('latin1', 0, 4);
 
-test('a copy stays as it is until it is given back, whatever comes after it', () => {
+test('a copy is unchanged until it is released', () => {
   const waiting = new WaitingBytes();
   const copies: { readonly copy: WaitingCopy; readonly text: string }[] = [];
   const source = Buffer.alloc(100 * KIB);
@@ -19,7 +19,7 @@ test('a copy stays as it is until it is given back, whatever comes after it', ()
   }
 });
 
-test('memory is used again, however much passes through it', () => {
+test('blocks are reused', () => {
   const waiting = new WaitingBytes();
   const blocks = new Set<ArrayBufferLike>();
   const source = Buffer.alloc(64 * KIB, 'x');
@@ -33,7 +33,7 @@ test('memory is used again, however much passes through it', () => {
   assert.ok(blocks.size <= 6, `${blocks.size} blocks for 6.4 MB at a time`);
 });
 
-test('what is larger than a block waits, too', () => {
+test('a write larger than a block is buffered too', () => {
   const waiting = new WaitingBytes();
   const small = waiting.copy(Buffer.from('smal'));
   const large = waiting.copy(Buffer.alloc(5_000 * KIB, 'large'));

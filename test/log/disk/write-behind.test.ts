@@ -1,8 +1,4 @@
-/**
- * Writes that wait for a slow disk, on a disk in memory: what was written is read at once, syncs
- * come after their writes, names and descriptors may go meanwhile, and a write that fails is heard
- * of by whoever rests on it.
- */
+/** Buffered writes on a slow disk: reads, sync order, renames and failures. */
 import { WRITE_BEHIND_BYTES_MAX } from '#src/base/limits.js';
 import type { DiskFile } from '#src/log/disk/disk.js';
 import { test } from 'uvu';
@@ -18,7 +14,7 @@ test('a fast disk is written at once', () => {
   assert.is(disk.writtenTo(file), Infinity);
 });
 
-test('small writes of a turn that follow each other become one', () => {
+test('small contiguous writes in one iteration are coalesced', () => {
   const bench = new Bench();
   const { disk, inner } = bench;
   const [a, b] = [PATH, '/data/b'].map((path) => disk.openFile(path, 'create'));
@@ -35,7 +31,7 @@ test('small writes of a turn that follow each other become one', () => {
   assert.not(disk.isBehind);
 });
 
-test('whoever could notice that a write is held back has it written first', () => {
+test('any call that could observe a coalesced write flushes it', () => {
   const look: readonly ((bench: Bench, file: DiskFile) => void)[] = [
     (bench, file) => assert.is(bench.read(file), 'onetwo'),
     ({ disk }, file) => disk.sync(file, () => {}),
@@ -63,7 +59,7 @@ test('whoever could notice that a write is held back has it written first', () =
   }
 });
 
-test('what was held back and can not be written is heard of by who rests on it', () => {
+test('a failed coalesced write is reported to its waiters', () => {
   const bench = new Bench();
   const { disk, inner } = bench;
   const file = disk.openFile(PATH, 'create');
@@ -80,7 +76,7 @@ test('what was held back and can not be written is heard of by who rests on it',
   assert.throws(() => bench.write(file, 'three', 6), /a buffered write failed/);
 });
 
-test('without room nothing is held back: a full disk is met where it can be refused', () => {
+test('writes are not coalesced on a nearly full disk', () => {
   const bench = new Bench();
   const file = bench.disk.openFile(PATH, 'create');
   bench.inner.capacityBytes = 1 << 20;
@@ -89,7 +85,7 @@ test('without room nothing is held back: a full disk is met where it can be refu
   assert.is(bench.inFile, 'onetwo');
 });
 
-test('after a slow write the next ones wait, and are read as if they did not', () => {
+test('writes after a stall are buffered and readable', () => {
   const bench = new Bench();
   const { disk, inner } = bench;
   const file = bench.begin();
@@ -111,7 +107,7 @@ test('after a slow write the next ones wait, and are read as if they did not', (
   assert.is(bench.read(file), 'first second third fourth');
 });
 
-test('overwritten and far away pieces are read, too', () => {
+test('overlapping and sparse buffered writes are readable', () => {
   const bench = new Bench();
   const file = bench.begin('0123456789');
   bench.write(file, 'ab', 2);
@@ -122,7 +118,7 @@ test('overwritten and far away pieces are read, too', () => {
   assert.is(bench.inFile, '01ac456789\0\0far');
 });
 
-test('it is calm again when nothing waits and no write was slow for a while', () => {
+test('slow mode ends once the buffer is empty and writes stop stalling', () => {
   const bench = new Bench();
   const { disk, inner } = bench;
   const file = bench.begin();
@@ -141,7 +137,7 @@ test('it is calm again when nothing waits and no write was slow for a while', ()
   assert.is(bench.inFile, 'first xyz!');
 });
 
-test('a sync covers what was written before it, and is told after that', () => {
+test('a sync completes after all earlier writes', () => {
   const bench = new Bench();
   const { disk, inner } = bench;
   const file = bench.begin();
@@ -161,7 +157,7 @@ test('a sync covers what was written before it, and is told after that', () => {
   assert.is(heard.at(-1), 'nothing waits');
 });
 
-test('whoever blocks gets what was written before', () => {
+test('a blocking call flushes earlier writes', () => {
   const bench = new Bench();
   const { disk } = bench;
   const file = bench.begin();
@@ -176,7 +172,7 @@ test('whoever blocks gets what was written before', () => {
   assert.is(bench.read(file), 'first abXY');
 });
 
-test('whoever blocks waits for his own file only', () => {
+test('a blocking call waits only for its own file', () => {
   const bench = new Bench();
   const { disk, inner } = bench;
   const file = bench.begin();
@@ -220,7 +216,7 @@ test('a descriptor stays open until its writes are done, a name may change or go
   assert.is(inner.contents('/data/moved').toString(), 'new');
 });
 
-test('a folder takes what waits for its files along', () => {
+test('buffered writes follow their directory', () => {
   const bench = new Bench();
   const { disk, inner } = bench;
   bench.begin();
@@ -236,7 +232,7 @@ test('a folder takes what waits for its files along', () => {
   assert.is(inner.openFiles, 1);
 });
 
-test('after a failed write nothing of the file counts, and everybody hears of it', () => {
+test('a failed write fails all later operations on the file', () => {
   const bench = new Bench();
   const { disk, inner } = bench;
   const file = bench.begin();
@@ -276,7 +272,7 @@ test('after a failed write nothing of the file counts, and everybody hears of it
   assert.is(inner.contents('/data/b').toString(), 'fineand well');
 });
 
-test('who opens a log anew does not miss what could not be written there before', () => {
+test('reopening a log clears its earlier write failures', () => {
   const bench = new Bench();
   const { disk, inner } = bench;
   const file = bench.begin();
@@ -295,7 +291,7 @@ test('who opens a log anew does not miss what could not be written there before'
   assert.is(bench.inFile, 'first more');
 });
 
-test('a file whose sync failed is not synced again, also by who waited for his writes', () => {
+test('a failed sync is never retried, even by a queued request', () => {
   const bench = new Bench();
   const file = bench.begin();
   const errors: (string | null)[] = [];
@@ -323,7 +319,7 @@ test('a file whose sync failed is not synced again, also by who waited for his w
   assert.is(errors.at(-1), null);
 });
 
-test('who waits, blocking, hears of others later', () => {
+test('other failures are deferred during a blocking call', () => {
   const bench = new Bench();
   const { disk, inner } = bench;
   const file = bench.begin();
@@ -341,7 +337,7 @@ test('who waits, blocking, hears of others later', () => {
   assert.instance(heard, Error);
 });
 
-test('a full disk refuses while it can, and so does the bound on memory', () => {
+test('buffering is limited by free space and the memory bound', () => {
   const bench = new Bench();
   const { disk, inner } = bench;
   const file = bench.begin();
@@ -361,7 +357,7 @@ test('a full disk refuses while it can, and so does the bound on memory', () => 
   assert.is(inner.contents(PATH).length, 8 + 5 * piece.length);
 });
 
-test('what is written soon waits for no other write, and syncs wait for it', () => {
+test('writeSoon is independent of other writes, and syncs wait for it', () => {
   const bench = new Bench();
   const { disk, inner } = bench;
   const file = disk.openFile(PATH, 'create');

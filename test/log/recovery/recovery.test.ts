@@ -1,4 +1,4 @@
-/** One test per row of the table in src/log/recovery/recovery.ts, each told as what happened to a disk. */
+/** One test per row of the table in src/log/recovery/recovery.ts. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { Prng } from '#src/base/prng.js';
@@ -81,7 +81,7 @@ test('torn-tail: a kill in the middle of a write', () => {
   assert.equal(bench.log.logEnd, { offset: 5, marks: 1 });
 });
 
-test('torn-tail: below what was promised it is a loss', () => {
+test('torn-tail: below promisedOffset it is data loss', () => {
   const { disk, bench } = story(5);
   cutBytes(disk, lastLog(disk), 1);
   kill(disk);
@@ -91,7 +91,7 @@ test('torn-tail: below what was promised it is a loss', () => {
   assert.is(bench.log.logEnd.offset, 4);
 });
 
-test('forgetful stays forgetful over restarts, until a leader has healed it', () => {
+test('the recovering flag survives restarts until it is cleared', () => {
   const { disk, bench } = story(5);
   cutBytes(disk, lastLog(disk), 1);
   kill(disk);
@@ -118,7 +118,7 @@ test('zero-tail: a power cut leaves zeros, a kill does not', () => {
   }
 });
 
-test('bad-crc-last: torn by a power cut, damage after a kill or below a promise', () => {
+test('bad-crc-last: only a power failure explains it, and only above promisedOffset', () => {
   for (const [isPageCacheLost, isSynced] of [
     [true, false],
     [false, false],
@@ -139,7 +139,7 @@ test('bad-crc-last: torn by a power cut, damage after a kill or below a promise'
   }
 });
 
-test('bad-crc-middle: what is given up is kept beside the segment', () => {
+test('bad-crc-middle: discarded bytes are saved next to the segment', () => {
   const { disk, bench } = story(20, {});
   const path = lastLog(disk);
   const before = disk.contents(path);
@@ -190,7 +190,7 @@ test('truncate-replayed: the truncation was durable, the shorter file was not', 
   assert.equal(bench.log.logEnd, { offset: 2, marks: 2 });
 });
 
-test('unknown-epoch: the batch is newer than any mark that survived', () => {
+test('unknown-epoch: the batch is newer than any surviving control entry', () => {
   const { disk, bench } = story(5);
   bench.startEpoch(4);
   bench.append({ valueBytes: 100 });
@@ -202,7 +202,7 @@ test('unknown-epoch: the batch is newer than any mark that survived', () => {
   assert.equal(bench.log.logEnd, { offset: 5, marks: 1 });
 });
 
-test('segment-missing: in the middle, believed or not', () => {
+test('segment-missing: in the middle, trusted or not', () => {
   for (const isCheckpointed of [true, false]) {
     const { disk, bench } = story(20);
     if (isCheckpointed) {
@@ -242,7 +242,7 @@ test('synced-bytes-missing: the log ends at a batch, but too early', () => {
   assert.is(bench.log.logEnd.offset, 4);
 });
 
-test('mark-beyond-end: the WAL outlived the batches before its mark', () => {
+test('mark-beyond-end: a control entry outlived the batches before it', () => {
   const { disk, bench } = story(5);
   for (let i = 0; i < 3; i++) bench.append({ valueBytes: 100 });
   bench.startEpoch(3);
@@ -290,7 +290,7 @@ for (const suffix of ['index', 'timeindex'] as const) {
   }
 }
 
-test('left-over-file: half-written files and lonely indexes go', () => {
+test('left-over-file: temporary files and orphaned indexes are removed', () => {
   const { disk, bench } = story(5);
   const strange = ['replica-state.tmp', '00000000000000000099.index', `${'0'.repeat(20)}.log.swap`];
   for (const name of strange) disk.plant(`${DIRECTORY}/${name}`, Buffer.from('x'));
@@ -300,7 +300,7 @@ test('left-over-file: half-written files and lonely indexes go', () => {
   for (const name of strange) assert.not(disk.exists(`${DIRECTORY}/${name}`));
 });
 
-test('state-lost: one rotten copy of the checkpoint is harmless, two cost the marks', () => {
+test('state-lost: the checkpoint survives one corrupt copy but not two', () => {
   const { disk, bench } = story(20);
   bench.startEpoch(5);
   bench.append({ valueBytes: 100 });
@@ -343,7 +343,7 @@ test('folder-lost: the WAL knows a replica whose folder is gone', () => {
   assert.equal(bench.log.logEnd, { offset: 0, marks: 0 });
 });
 
-test('page-cache-lost: a cached replica is forgetful after a power cut, not after a kill', () => {
+test('page-cache-lost: a cached replica is recovering after a power failure, not a kill', () => {
   const config = { ...small, durability: 'cached' } as const;
   const { disk, bench } = story(20, config);
   kill(disk);

@@ -1,7 +1,4 @@
-/**
- * The native look at batches says the same as the plain one, of sound files and of damaged ones:
- * simulated disks use the latter.
- */
+/** The native batch check agrees with the TypeScript one that simulated disks use. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
@@ -42,7 +39,7 @@ function lookNatively(file: DiskFile, check: BatchCheck): Promise<BatchReport> {
   });
 }
 
-test('both say the same of whatever lies there', async () => {
+test('both checks agree on valid and corrupt files', async () => {
   const random = new Prng(7);
   // More than what is read at once, in a few of the runs.
   const [small, huge] = [segment(10), segment(300_000)];
@@ -93,7 +90,7 @@ test('both say the same of whatever lies there', async () => {
   }
 });
 
-test('a file that cannot be read is an error of this look alone', async () => {
+test('an unreadable file fails only its own check', async () => {
   const check = { from: 0, to: 100, baseOffset: 0, untilOffset: 9, segmentBase: 0, indexes: null };
   const error = await lookNatively({ fd: 999_999, path: '' }, check).catch((e: unknown) => e);
   assert.is((error as NodeJS.ErrnoException).code, 'EBADF');

@@ -1,4 +1,4 @@
-/** The scrub finds what changed under a closed log, and nothing else. */
+/** The scrubber finds and repairs corruption, without false positives. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { DamagedLogError } from '#src/log/disk/storage-error.js';
@@ -33,7 +33,7 @@ function closedLog(): MemoryDisk {
   return disk;
 }
 
-test('a sound log has no damage, however small the pieces are', () => {
+test('a valid log passes at any chunk size', () => {
   for (const bytesMax of [1, 60, 499, 700, 1 << 20]) {
     const bench = new Bench(closedLog()).open({ isCleanStop: true });
     scrubAll(bench, bytesMax);
@@ -57,7 +57,7 @@ test('a flipped bit is found wherever it is: in the payload, in a base offset, i
   }
 });
 
-test('a follower is not sent a batch whose place has changed, but told of damage', () => {
+test('reading a corrupt batch for a follower reports corruption', () => {
   for (const bytesMax of [1, 600, 1 << 20]) {
     const disk = closedLog();
     // Bit 32 of the second batch's base offset: far behind the end of the log.
@@ -78,7 +78,7 @@ function openClean(disk: MemoryDisk): Bench {
   return new Bench(disk).open({ isCleanStop: true });
 }
 
-test('whichever bit of a batch flips, its header included, the right bytes are put back', () => {
+test('any flipped bit in a batch is repaired', () => {
   const sound = closedLog().contents(FIRST_SEGMENT);
   const bits = BATCH_BYTES * 8;
   // Every byte of the header, and some of the records.
@@ -99,7 +99,7 @@ test('whichever bit of a batch flips, its header included, the right bytes are p
   }
 });
 
-test('nothing takes the place of damaged bytes but the committed batches that were there', () => {
+test('a repair accepts only the matching committed batches', () => {
   const disk = closedLog();
   const sound = disk.contents(FIRST_SEGMENT);
   const bench = openClean(disk);
@@ -121,7 +121,7 @@ test('nothing takes the place of damaged bytes but the committed batches that we
   assert.is(scrub.finding?.offset, 1);
 });
 
-test('whichever bit of an index flips, it is made anew, or only leads a longer way', () => {
+test('any flipped bit in an index causes a rebuild or is harmless', () => {
   const config = { segmentBytes: 4_000, indexIntervalBytes: 0 };
   const closed = (): MemoryDisk => {
     const disk = new MemoryDisk();
@@ -147,7 +147,7 @@ test('whichever bit of an index flips, it is made anew, or only leads a longer w
   }
 });
 
-test('a wrong time index leads nobody past the record that was asked for', () => {
+test('a corrupt time index never skips the requested record', () => {
   const config = { segmentBytes: 1 << 20, indexIntervalBytes: 0 };
   const disk = new MemoryDisk();
   const bench = new Bench(disk).open({ config });
@@ -166,7 +166,7 @@ test('a wrong time index leads nobody past the record that was asked for', () =>
   }
 });
 
-test('a replica opened with the damaged offset gives up what lies behind, and says so', () => {
+test('reopening with suspectFrom truncates at the corruption and reports it', () => {
   const disk = closedLog();
   disk.flipBit(FIRST_SEGMENT, 600);
   const bench = new Bench(disk).open({ isCleanStop: true });
@@ -198,7 +198,7 @@ test('another pass finds what changed after the first one, also in newer batches
   assert.ok((log.scrub.finding?.offset ?? 0) > from);
 });
 
-test('what is cut, appended or dropped meanwhile is no damage', () => {
+test('concurrent truncations, appends and deletions are not corruption', () => {
   const bench = new Bench(closedLog()).open({ isCleanStop: true, config: { segmentBytes: 2_000 } });
   const { log } = bench;
   look(bench, 100);

@@ -18,7 +18,7 @@ function planted(...parts: Uint8Array[]): MemoryDisk {
 const batch = (baseOffset: number, leaderEpoch = 1, valueBytes = 50) =>
   makeBatch({ baseOffset, leaderEpoch, valueBytes, records: 2 });
 
-test('a whole file', () => {
+test('a valid file', () => {
   const report = verifyFile(planted(batch(100), batch(102), batch(104, 3)), PATH);
   assert.equal(report, {
     file: PATH,
@@ -38,7 +38,7 @@ test('an empty file, and one that is not a log', () => {
   assert.is(garbage.batches, 0);
 });
 
-test('each damage has its place and kind, and what lies behind is read on', () => {
+test('each corruption is reported with position and kind, and the scan continues', () => {
   const size = batch(100).length;
   const flipped = batch(102);
   flipped[size - 1] = (flipped[size - 1] as number) ^ 1;
@@ -77,13 +77,13 @@ test('a batch larger than any buffer is checked in pieces', () => {
   assert.equal(verifyFile(planted(big), PATH).damage, [{ position: 0, kind: 'bad-crc' }]);
 });
 
-test('a length that promises two gigabytes costs nothing', () => {
+test('a length field of two gigabytes is harmless', () => {
   const lying = batch(100);
   lying.writeInt32BE(2 ** 31 - 1, 8);
   assert.equal(verifyFile(planted(lying), PATH).damage, [{ position: 0, kind: 'torn-tail' }]);
 });
 
-test('dump tells batches and records', () => {
+test('dump lists batches and records', () => {
   const batches: BatchReport[] = [];
   verifyFile(planted(batch(100), batch(102)), PATH, {
     hasRecords: true,
@@ -101,7 +101,7 @@ test('dump tells batches and records', () => {
   assert.match(value, /^v-1-100;/);
 });
 
-test('a folder: every file, and that each goes on where the last one ended', () => {
+test('a directory: every file is verified, and their offsets are contiguous', () => {
   const disk = new MemoryDisk();
   const bench = new Bench(disk).open({ config: { segmentBytes: 600 } });
   bench.startEpoch(1);

@@ -1,11 +1,11 @@
-/** An index is derived: what a full disk loses of its file is written again. */
+/** Index files on a full disk. */
 import { OffsetIndex } from '#src/log/segment/index-file.js';
 import { segmentPath } from '#src/log/segment/names.js';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { Bench } from '../disk/write-bench.js';
 
-test('an index whose writes were taken and lost is whole again when there is room', () => {
+test('an index whose buffered writes failed is rewritten once there is space', () => {
   const bench = new Bench();
   const { disk, inner } = bench;
   bench.begin();

@@ -1,4 +1,4 @@
-/** What a start after a crash makes of the log of all batches, row by row of its table. */
+/** Replay of the data WAL after a crash. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { Prng } from '#src/base/prng.js';
@@ -34,12 +34,12 @@ function placeOf(disk: MemoryDisk, batch: Uint8Array): number {
   return at;
 }
 
-test('nothing to do when there is nothing', () => {
+test('an empty WAL replays nothing', () => {
   const bench = new Bench(new MemoryDisk()).open({ batches });
   assert.equal(bench.drained, { batches: 0, bytes: 0, isDamaged: false });
 });
 
-test('a group that was being written ends where it is torn', () => {
+test('replay stops at a torn write', () => {
   const disk = new MemoryDisk();
   const bench = new Bench(disk).open({ batches });
   bench.startEpoch(1);
@@ -59,7 +59,7 @@ test('a group that was being written ends where it is torn', () => {
   assert.not(again.log.isForgetful);
 });
 
-test('a broken batch that was synced is damage, and its replica is forgetful', () => {
+test('a corrupt synced batch makes its replica recovering', () => {
   const disk = crashed(6);
   disk.flipBit(FIRST, placeOf(disk, Buffer.from('v-1-4;')));
   const again = reopened(disk);
@@ -68,7 +68,7 @@ test('a broken batch that was synced is damage, and its replica is forgetful', (
   assert.ok(again.log.isForgetful);
 });
 
-test('a broken frame in front of one that says it was synced is damage', () => {
+test('an invalid frame below a later syncedTo is corruption', () => {
   const disk = crashed(6);
   const at = placeOf(disk, Buffer.from('v-1-3;'));
   // The header of the next frame.
@@ -79,7 +79,7 @@ test('a broken frame in front of one that says it was synced is damage', () => {
   assert.ok(again.log.isForgetful);
 });
 
-test('a drain that was broken off is begun again', () => {
+test('an interrupted replay can be repeated', () => {
   const disk = crashed(6);
   disk.failSync = /\.log$/;
   assert.throws(() => reopened(disk));
@@ -91,7 +91,7 @@ test('a drain that was broken off is begun again', () => {
   assert.not(again.log.isForgetful);
 });
 
-test('a new run makes the former one void', () => {
+test('a new run invalidates the previous one', () => {
   const disk = crashed(6);
   reopened(disk);
   disk.crash('none', new Prng(0));
@@ -100,7 +100,7 @@ test('a new run makes the former one void', () => {
   assert.is(again.log.logEnd.offset, 6);
 });
 
-test('a file whose name was not on disk when the process was killed is one to rely on', () => {
+test('a file with an unsynced directory entry is made durable after a kill', () => {
   const disk = new MemoryDisk();
   const bench = new Bench(disk).open({ batches });
   bench.startEpoch(1);
@@ -123,7 +123,7 @@ test('a file whose name was not on disk when the process was killed is one to re
   assert.is(reopened(disk).log.logEnd.offset, synced.offset);
 });
 
-test('a folder that is gone gets nothing, and its replica says so', () => {
+test('a missing directory is skipped, and its replica reports the loss', () => {
   const disk = new MemoryDisk();
   const bench = new Bench(disk).open({ batches });
   bench.startEpoch(1);
@@ -153,7 +153,7 @@ test('files of another size are taken over', () => {
   assert.is(smaller.log.logEnd.offset, 6);
 });
 
-test('what retention has removed does not come back, and needs no room', () => {
+test('segments deleted by retention are not restored', () => {
   const config = { segmentBytes: 600 };
   for (const keep of ['all', 'none'] as const) {
     const disk = new MemoryDisk();

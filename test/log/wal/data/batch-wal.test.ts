@@ -1,4 +1,4 @@
-/** The log of all batches of a shard: what a commit is worth, and what becomes of full files. */
+/** The data WAL: commits and file recycling. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { Prng } from '#src/base/prng.js';
@@ -57,7 +57,7 @@ test('a commit makes batches durable without a sync of their segment', () => {
   assert.not(again.log.isForgetful);
 });
 
-test('full files go oldest first, whichever sync the disk ends first', () => {
+test('files are recycled oldest first, in any order of sync completion', () => {
   const due: (() => void)[] = [];
   const disk = new MemoryDisk({ schedule: (run) => due.push(run) });
   const endAll = (): void => {
@@ -86,7 +86,7 @@ test('full files go oldest first, whichever sync the disk ends first', () => {
   assert.equal([again.drained?.isDamaged, again.log.logEnd.offset], [false, 40]);
 });
 
-test('large and small batches lie one behind the other, over several files', () => {
+test('large and small batches span several files', () => {
   const disk = new MemoryDisk();
   const bench = new Bench(disk).open({ batches: { fileBytes: 256 << 10, filesMax: 8 } });
   bench.startEpoch(1);
@@ -105,7 +105,7 @@ test('large and small batches lie one behind the other, over several files', () 
   assert.ok(bytes.equals(Buffer.concat(all)));
 });
 
-test('without room the segment is synced, and nothing is promised too early', () => {
+test('a full WAL falls back to syncing the segment', () => {
   const disk = new MemoryDisk();
   const bench = new Bench(disk).open({ batches: { fileBytes: 1_024, filesMax: 2 } });
   bench.startEpoch(1);
@@ -147,7 +147,7 @@ test('full files are free again when segments are synced, and only then', () => 
   assert.not(again.log.isForgetful);
 });
 
-test('power that goes in the first write of a file that is used again is no damage', () => {
+test('a power failure in the first write to a recycled file is not corruption', () => {
   const two = { fileBytes: 16 << 10, filesMax: 2 };
   for (let seed = 0; seed < 150; seed++) {
     const disk = new MemoryDisk();
@@ -191,7 +191,7 @@ test('what was truncated does not come back', () => {
   assert.ok(bytes.subarray(bytes.length - kept.length).equals(kept));
 });
 
-test('much of one partition alone is written once', () => {
+test('heavy writes to one partition bypass the WAL', () => {
   const disk = new MemoryDisk();
   const large = { fileBytes: 8 << 20, filesMax: 4 };
   const bench = new Bench(disk).open({ batches: large });
@@ -232,7 +232,7 @@ test('a failed sync fails the log, and is not tried again', () => {
   assert.is(disk.counters.syncs, syncs);
 });
 
-test('a group that is gone leaves nothing that could come back', () => {
+test('a removed partition is not replayed', () => {
   const disk = new MemoryDisk();
   disk.makeDirectory(WAL);
   const wal = BatchWal.open({ disk, directory: WAL, ...batches });
@@ -257,7 +257,7 @@ test('a file that was not finished when the disk was full is removed, and the no
   assert.equal(disk.list(WAL), []);
 });
 
-test('a full disk at the start leaves a log without room', () => {
+test('the WAL opens without files on a full disk', () => {
   const disk = new MemoryDisk({ capacityBytes: 1_000 });
   disk.makeDirectory(WAL);
   const wal = BatchWal.open({ disk, directory: WAL, ...batches });

@@ -1,4 +1,4 @@
-/** The write-ahead log: what is flushed survives anything, what a file held before does not. */
+/** The state WAL: flushed records survive, and stale frames are never replayed. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { Prng } from '#src/base/prng.js';
@@ -37,7 +37,7 @@ test('a flushed vote survives a power cut, an unflushed one does not', () => {
   assert.is(wal.hardState(group(1)), null);
 });
 
-test('many callers share one sync, and nobody is told early', () => {
+test('callers share one sync, and none completes early', () => {
   const disk = new MemoryDisk();
   const wal = open(disk);
   assert.is(flushed(wal, disk), null);
@@ -56,7 +56,7 @@ test('many callers share one sync, and nobody is told early', () => {
   assert.is(disk.counters.syncs - before, 2);
 });
 
-test('files take turns; what they held before is never replayed', () => {
+test('files alternate, and their old contents are never replayed', () => {
   const disk = new MemoryDisk();
   let wal = open(disk, 4 << 10);
   for (let term = 1; term <= 2_000; term++) {
@@ -176,7 +176,7 @@ test('a broken frame at the end is a torn tail', () => {
   assert.is(open(disk).hardState(group(0))?.term, 2);
 });
 
-test('a broken frame that a later one calls synced is damage, and the log says so', () => {
+test('an invalid frame below a later syncedTo is reported as corruption', () => {
   for (const position of [0, 30, 100, 200]) {
     const { disk, path } = twoVotes();
     for (const each of [path, `${path}.copy`]) disk.flipBit(each, position);
@@ -191,7 +191,7 @@ function mustRefuse(disk: MemoryDisk): void {
   );
 }
 
-test('whichever bit of a vote rots, it is taken from the copy', () => {
+test('any flipped bit in a vote is repaired from the mirror', () => {
   const { used } = twoVotes();
   let mended = 0;
   for (let bit = 0; bit < used * 8; bit += 5) {
@@ -206,7 +206,7 @@ test('whichever bit of a vote rots, it is taken from the copy', () => {
   assert.ok(mended > 100);
 });
 
-test('a copy that missed the last use of a file does not bring old votes back', () => {
+test('a stale mirror does not restore old votes', () => {
   const disk = new MemoryDisk();
   const path = `${DIRECTORY}/00000000.wal`;
   let wal = open(disk);
@@ -267,7 +267,7 @@ test('another number of shards: every group is found where it now belongs, after
   }
 });
 
-test('seeds: power that goes in the start that follows a kill takes no votes', () => {
+test('seeds: a power failure while restarting from a kill loses no votes', () => {
   const [groups, fileBytes] = [120, 32 << 10];
   for (let seed = 0; seed < 60; seed++) {
     const prng = new Prng(seed);
