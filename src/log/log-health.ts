@@ -43,16 +43,16 @@ export class LogHealth {
     try {
       return change();
     } catch (error) {
-      throw this.judge(error, what);
+      throw this.classify(error, what);
     }
   }
 
   /** For changes that Raft already treats as done: even a full disk fails the log. */
-  changeOrEnd(what: string, change: () => void): void {
+  changeOrFail(what: string, change: () => void): void {
     try {
       change();
     } catch (error) {
-      const failure = this.judge(error, what);
+      const failure = this.classify(error, what);
       if (!(failure instanceof LograftError) || failure.code !== 'STORAGE_FULL') throw failure;
       const { message, hint } = failure;
       throw this.fail(new LograftError('STORAGE_FAILED', message, hint, { cause: error }));
@@ -64,7 +64,7 @@ export class LogHealth {
     try {
       change();
     } catch (error) {
-      const failure = this.judge(error, what);
+      const failure = this.classify(error, what);
       if (!(failure instanceof LograftError)) throw failure;
     }
   }
@@ -79,7 +79,7 @@ export class LogHealth {
   }
 
   /** Returns the error to throw, and fails the log if it is fatal. */
-  judge(error: unknown, what: string): unknown {
+  classify(error: unknown, what: string): unknown {
     const failure = asStorageError(error, `${what} ${this.#name}`);
     if (!(failure instanceof LograftError) || failure.code === 'STORAGE_FULL') return failure;
     return this.fail(failure);

@@ -21,11 +21,11 @@ import type {
   LogExtent,
   LogRange,
   LogSlice,
-  ReadWaiting,
+  ReadBuffered,
   TimestampOffset,
   Boundary,
 } from './log-types.js';
-import type { Segment, SegmentHome } from './segment/segment.js';
+import type { Segment, SegmentContext } from './segment/segment.js';
 import { DamagedLogError } from './disk/storage-error.js';
 import type { LogConfig } from './log-config.js';
 import type { RecentBatches } from './segment/recent-batches.js';
@@ -36,8 +36,8 @@ const WARM_SEGMENTS_MAX = 4;
 /** Slices per append to a follower. The byte limit does not bound control entries. */
 const SLICES_MAX = 1_024;
 /** Limit on one read from the write buffer, unless a single batch is larger. */
-const WAITING_BYTES_MAX = 1 << 20;
-const NOTHING_WAITS: ReadWaiting = () => null;
+const BUFFERED_BYTES_MAX = 1 << 20;
+const NOTHING_BUFFERED: ReadBuffered = () => null;
 
 type OffsetRange = { readonly startOffset: Offset; readonly endOffset: Offset };
 
@@ -51,7 +51,7 @@ type Log = { readonly logEnd: Position; readonly config: LogConfig };
  * own hidden class, about 1 KB per log.
  */
 export class LogView {
-  readonly home: SegmentHome;
+  readonly home: SegmentContext;
   /** Oldest first, never empty; the last one is active. */
   readonly segments: readonly Segment[];
   readonly state: ReplicaState;
@@ -60,7 +60,7 @@ export class LogView {
 
   constructor(
     log: Log,
-    home: SegmentHome,
+    home: SegmentContext,
     segments: readonly Segment[],
     state: ReplicaState,
     recent: RecentBatches,
@@ -126,15 +126,15 @@ export class LogReader {
       comparePositions(to, logEnd) <= 0;
     assert(isKept, 'the slice is in the log', { from, to, start: state.start, logEnd });
     const slices: LogSlice[] = [];
-    let markIndex = this.#firstMarkFrom(from);
+    let entryIndex = this.#firstControlEntryFrom(from);
     let at = from;
     let bytesLeft = maxBytes;
     while (comparePositions(at, to) < 0 && slices.length < SLICES_MAX) {
-      const mark: Mark | undefined = state.marks[markIndex];
+      const mark: Mark | undefined = state.marks[entryIndex];
       if (mark !== undefined && comparePositions(mark.at, at) === 0) {
         slices.push({ kind: 'mark', mark });
         at = positionAfterMark(mark);
-        markIndex += 1;
+        entryIndex += 1;
         continue;
       }
       if (bytesLeft <= 0) break;
@@ -236,14 +236,14 @@ export class LogReader {
     const below = segment.timeIndex.lookupBelow(timestamp);
     if (below === null || below.lastOffset >= segment.nextOffset) return 0;
     const { filePosition } = this.#boundaryOf(segment, below.lastOffset);
-    let isTrue = false;
+    let isValid = false;
     this.#walk(segment, filePosition, (header) => {
-      isTrue = nextOffsetOf(header) - 1 === below.lastOffset;
-      isTrue &&= header.maxTimestamp === below.timestamp;
+      isValid = nextOffsetOf(header) - 1 === below.lastOffset;
+      isValid &&= header.maxTimestamp === below.timestamp;
       return false;
     });
     // A corrupt index entry could skip the record, so scan the whole segment.
-    return isTrue ? filePosition : 0;
+    return isValid ? filePosition : 0;
   }
 
   /** The first record of a batch at or after `timestamp` that a client may see. */
@@ -317,7 +317,9 @@ export class LogReader {
     return {
       fd: file.fd,
       path: file.path,
-      readWaiting: isInFile ? NOTHING_WAITS : this.#waiting(file, start.filePosition, length),
+      readWaiting: isInFile
+        ? NOTHING_BUFFERED
+        : this.#bufferedReader(file, start.filePosition, length),
       filePosition: start.filePosition,
       length,
       baseOffset: start.offset,
@@ -326,7 +328,7 @@ export class LogReader {
   }
 
   /** Reads lazily, since most ranges located while the disk is slow are not sent immediately. */
-  #waiting(file: DiskFile, from: FilePosition, length: number): ReadWaiting {
+  #bufferedReader(file: DiskFile, from: FilePosition, length: number): ReadBuffered {
     const { disk } = this.#view.home;
     return () => {
       if (disk.writtenTo(file) >= from + length) return null;
@@ -390,7 +392,7 @@ export class LogReader {
     return segments[low] as Segment;
   }
 
-  #firstMarkFrom(from: Position): number {
+  #firstControlEntryFrom(from: Position): number {
     const { marks } = this.#view.state;
     // Followers usually read the tail, so search backwards.
     let i = marks.length;
@@ -402,7 +404,7 @@ export class LogReader {
 /** The maximum end of a range, which should not span both the file and the write buffer. */
 function limitOf(from: FilePosition, maxBytes: number, writtenTo: FilePosition): FilePosition {
   if (from < writtenTo) return Math.min(from + maxBytes, writtenTo);
-  return from + Math.min(maxBytes, WAITING_BYTES_MAX);
+  return from + Math.min(maxBytes, BUFFERED_BYTES_MAX);
 }
 
 /** Estimates from the header alone the first timestamp >= `timestamp`, starting at `offset`. */

@@ -7,7 +7,7 @@ import type { FilePosition, LeaderEpoch, NodeId, Offset, WallMs } from '../base/
  * Returns a range's bytes if some are still in the write buffer, valid until the next call for any
  * range. Usually returns null, meaning that the range can be read from its file.
  */
-export type ReadWaiting = () => Uint8Array | null;
+export type ReadBuffered = () => Uint8Array | null;
 
 /**
  * Contiguous whole batches in one file. `fd` stays open until the end of the current event loop
@@ -16,7 +16,7 @@ export type ReadWaiting = () => Uint8Array | null;
 export type LogRange = {
   readonly fd: number;
   readonly path: string;
-  readonly readWaiting: ReadWaiting;
+  readonly readWaiting: ReadBuffered;
   readonly filePosition: FilePosition;
   readonly length: number;
   /** Offset of the first record of the first batch. */

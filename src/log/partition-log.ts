@@ -22,11 +22,11 @@ import {
   isSamePosition,
 } from '../base/position.js';
 import type { LeaderEpoch, Offset, TopicId, WallMs } from '../base/units.js';
-import { BatchCover } from './wal/data/batch-cover.js';
+import { DataWalCoverage } from './wal/data/batch-cover.js';
 import { epochEnd, epochEndingAt } from './epoch-history.js';
 import { FileCache } from './disk/file-cache.js';
 import type { LogConfig } from './log-config.js';
-import { HiddenMarks } from './hidden-marks.js';
+import { ControlBarrier } from './hidden-marks.js';
 import { LogHealth } from './log-health.js';
 import { LogReader, LogView } from './log-reader.js';
 import { LogScrub } from './scrub/log-scrub.js';
@@ -46,15 +46,15 @@ import { ReplicaFolder } from './checkpoint/replica-folder.js';
 import {
   type ReplicaState,
   applyOp,
-  cachedWord,
-  placeBefore,
+  durabilityChangeOp,
+  positionBefore,
   votersOf,
 } from './checkpoint/replica-state.js';
 import { proposeLogStart, type SegmentFile } from './retention.js';
-import type { Segment, SegmentHome } from './segment/segment.js';
+import type { Segment, SegmentContext } from './segment/segment.js';
 import { SegmentList } from './segment/segment-list.js';
 import { asStorageError } from './disk/storage-error.js';
-import { type SyncDone, SyncLedger } from './sync-ledger.js';
+import { type SyncDone, SyncTracker } from './sync-ledger.js';
 import type { Wal } from './wal/state/wal.js';
 import type { Clock } from '../base/clock.js';
 import type { Decompress } from '../records/records.js';
@@ -102,20 +102,20 @@ export class PartitionLog {
   /** The background corruption check, driven by the log's owner. */
   readonly scrub: LogScrub;
   readonly #group: GroupKey;
-  readonly #home: SegmentHome;
+  readonly #context: SegmentContext;
   readonly #wal: Wal;
-  readonly #cover: BatchCover;
+  readonly #coverage: DataWalCoverage;
   readonly #state: ReplicaState;
   readonly #segments: SegmentList;
   readonly #recent = new RecentBatches();
   readonly #reader: LogReader;
-  readonly #ledger: SyncLedger;
+  readonly #syncTracker: SyncTracker;
   readonly #health: LogHealth;
   readonly #folder: ReplicaFolder;
   #config: LogConfig;
   /** The position after the last entry. Invariant: matches the segments and `state.endMarks`. */
   #logEnd: Position;
-  readonly #hiddenMarks: HiddenMarks;
+  readonly #barrier: ControlBarrier;
 
   /** Opens a replica's folder and recovers it; DIRECTORY_FOREIGN when it is another topic's. */
   static open(options: PartitionLogOptions): PartitionLog {
@@ -137,19 +137,19 @@ export class PartitionLog {
     this.#wal = wal;
     this.#config = options.config;
     const { onIndexRebuilt } = options;
-    this.#home = { disk, clock, files, directory, topicId, onIndexRebuilt };
-    this.#hiddenMarks = new HiddenMarks({ disk, wal });
+    this.#context = { disk, clock, files, directory, topicId, onIndexRebuilt };
+    this.#barrier = new ControlBarrier({ disk, wal });
     this.#health = new LogHealth(directory);
-    const recovered = recoverReplica({ ...options, home: this.#home, group: this.#group });
+    const recovered = recoverReplica({ ...options, home: this.#context, group: this.#group });
     this.findings = recovered.findings;
     this.#state = recovered.state;
-    this.#segments = new SegmentList(this.#home, recovered.segments);
+    this.#segments = new SegmentList(this.#context, recovered.segments);
     this.#logEnd = { offset: this.#segments.endOffset, marks: this.#state.endMarks };
-    const view = new LogView(this, this.#home, this.#segments.all, this.#state, this.#recent);
+    const view = new LogView(this, this.#context, this.#segments.all, this.#state, this.#recent);
     this.#reader = new LogReader(view, options.decompress);
     this.scrub = new LogScrub(view, this.#health);
-    this.#cover = new BatchCover({ batches, group: this.#group, state: this.#state });
-    this.#ledger = new SyncLedger({
+    this.#coverage = new DataWalCoverage({ batches, group: this.#group, state: this.#state });
+    this.#syncTracker = new SyncTracker({
       disk,
       files,
       wal,
@@ -158,13 +158,13 @@ export class PartitionLog {
       group: this.#group,
       state: this.#state,
       segments: this.#segments,
-      cover: this.#cover,
+      cover: this.#coverage,
       isClean: recovered.isClean,
       synced: recovered.synced,
       failed: (error) => this.#health.fail(error),
     });
     this.#folder = new ReplicaFolder({
-      home: this.#home,
+      home: this.#context,
       group: this.#group,
       wal,
       state: this.#state,
@@ -174,12 +174,12 @@ export class PartitionLog {
       promisedOffset: recovered.checkpointPromise,
       batches,
     });
-    this.#cover.begin(this.#logEnd.offset, (done) => {
+    this.#coverage.begin(this.#logEnd.offset, (done) => {
       // A sync of a failed log proves nothing, even if it succeeds.
       if (this.failure !== null) done(null);
-      else this.#ledger.syncSegments(this.#logEnd, done);
+      else this.#syncTracker.syncSegments(this.#logEnd, done);
     });
-    this.#sayCached();
+    this.#recordDurability();
   }
 
   get config(): LogConfig {
@@ -202,7 +202,7 @@ export class PartitionLog {
 
   /** Everything before this was made durable, as the topic defines it. */
   get synced(): Position {
-    return this.#ledger.synced;
+    return this.#syncTracker.synced;
   }
 
   /** The last epoch that starts before {@link logStart}, and all later ones. */
@@ -236,20 +236,20 @@ export class PartitionLog {
 
   /** The reason why the log rejects writes, or null. */
   get failure(): LograftError | null {
-    return this.#health.failure ?? this.#wal.failure ?? this.#cover.failure;
+    return this.#health.failure ?? this.#wal.failure ?? this.#coverage.failure;
   }
 
   setConfig(config: LogConfig): void {
     this.#config = config;
-    if (this.#sayCached()) this.#health.attempt('sync', () => this.#wal.flushNow());
+    if (this.#recordDurability()) this.#health.attempt('sync', () => this.#wal.flushNow());
   }
 
   /** Records the durability setting, which recovery needs. Returns false if it is unchanged. */
-  #sayCached(): boolean {
+  #recordDurability(): boolean {
     const isCached = this.#config.durability === 'cached';
-    const word = cachedWord(this.#state, isCached, this.#logEnd.offset);
-    if (word !== null) this.#apply(word);
-    return word !== null;
+    const op = durabilityChangeOp(this.#state, isCached, this.#logEnd.offset);
+    if (op !== null) this.#apply(op);
+    return op !== null;
   }
 
   epochEndingAt(p: Position): LeaderEpoch {
@@ -269,7 +269,7 @@ export class PartitionLog {
    * STORAGE_FULL with the log unchanged, or STORAGE_FAILED if the log has failed.
    */
   appendBatch(bytes: Uint8Array, start: number, length: number, header: AppendHeader): void {
-    this.#mustTake();
+    this.#checkWritable();
     const { offset, marks } = this.#logEnd;
     const { leaderEpoch, lastOffsetDelta, maxTimestamp } = header;
     assert(readInt64(bytes, start) === offset, 'a batch begins where the log ends', {
@@ -289,12 +289,12 @@ export class PartitionLog {
       active.write(bytes, start, length);
       const place = { segmentBase: active.baseOffset, filePosition: active.sizeBytes };
       // The data WAL would bypass the control entry barrier.
-      const isCovered = this.#config.durability === 'synced' && this.#hiddenMarks.isEmpty;
-      this.#cover.add(isCovered, place, bytes, start, length);
+      const isCovered = this.#config.durability === 'synced' && this.#barrier.isEmpty;
+      this.#coverage.add(isCovered, place, bytes, start, length);
       this.#recent.push(offset, active.sizeBytes);
       active.accept(length, nextOffset, maxTimestamp, this.#config.indexIntervalBytes);
     } catch (error) {
-      throw this.#health.judge(error, 'append to');
+      throw this.#health.classify(error, 'append to');
     }
     this.#logEnd = { offset: nextOffset, marks };
     this.#folder.writeEpochs();
@@ -305,14 +305,14 @@ export class PartitionLog {
    * an error, the batches appended so far remain.
    */
   appendRun(bytes: Uint8Array, start: number, length: number, append: () => void): void {
-    this.#mustTake();
+    this.#checkWritable();
     const { active } = this.#segments;
     if (active.sizeBytes + length > this.#config.segmentBytes) return append();
     try {
       this.#holdBack(active);
       active.writeAhead(bytes, start, length);
     } catch (error) {
-      throw this.#health.judge(error, 'append to');
+      throw this.#health.classify(error, 'append to');
     }
     try {
       append();
@@ -323,7 +323,7 @@ export class PartitionLog {
 
   /** Appends a control entry. It becomes durable with {@link syncTo} or a WAL flush. */
   appendMark(mark: Mark): void {
-    this.#mustTake();
+    this.#checkWritable();
     assert(isSamePosition(mark.at, this.#logEnd), 'a control entry is appended at the log end', {
       at: mark.at,
       logEnd: this.#logEnd,
@@ -331,10 +331,10 @@ export class PartitionLog {
     // Recovery allows for a lost log-start entry only if a segment has a nonzero base offset.
     const isRolled = this.#segments.active.baseOffset > 0;
     const isCached = this.#config.durability === 'cached';
-    const isLoose = mark.kind === 'log-start' && isCached && isRolled;
-    this.#apply({ kind: 'mark', mark }, isLoose);
-    if (mark.kind === 'epoch-start') this.#folder.changeEpochs();
-    else this.#hiddenMarks.add(isLoose);
+    const isCacheOnly = mark.kind === 'log-start' && isCached && isRolled;
+    this.#apply({ kind: 'mark', mark }, isCacheOnly);
+    if (mark.kind === 'epoch-start') this.#folder.invalidateEpochs();
+    else this.#barrier.add(isCacheOnly);
     this.#logEnd = { offset: this.#logEnd.offset, marks: this.#state.endMarks };
     this.#folder.maybeCheckpoint();
   }
@@ -344,42 +344,42 @@ export class PartitionLog {
    * data was recorded as durable, or includes a log-start or voters entry.
    */
   truncateTo(p: Position): void {
-    this.#mustTake();
+    this.#checkWritable();
     const isInside =
       comparePositions(p, this.#state.start) >= 0 && comparePositions(p, this.#logEnd) <= 0;
     assert(isInside, 'truncation inside the log', { to: p, logEnd: this.#logEnd });
     if (isSamePosition(p, this.#logEnd)) return;
-    this.#health.changeOrEnd('truncate', () => {
+    this.#health.changeOrFail('truncate', () => {
       const isBetween = this.#reader.baseOffsetOf(p.offset) === p.offset;
       assert(isBetween, 'truncation between batches', { to: p });
       const removed = this.#reader.marksBetween(p, this.#logEnd);
-      if (removed.some(({ kind }) => kind !== 'epoch-start')) this.#cutFilesFirst(p);
+      if (removed.some(({ kind }) => kind !== 'epoch-start')) this.#truncateFilesDurably(p);
       const evidence = Math.max(this.#folder.promisedOffset, this.#wal.promisedOffset(this.#group));
       this.#apply({ kind: 'truncate', to: p });
       if (evidence > p.offset) this.#wal.flushNow();
-      this.#cutFiles(p);
-      this.#cover.truncateTo(p.offset);
+      this.#truncateFiles(p);
+      this.#coverage.truncateTo(p.offset);
     });
     this.#logEnd = p;
-    this.#ledger.truncateTo(p);
-    this.#folder.changeEpochs();
+    this.#syncTracker.truncateTo(p);
+    this.#folder.invalidateEpochs();
   }
 
   /** Discards all entries and restarts the log at a new position. Blocks. */
-  resetTo(rebirth: Rebirth): void {
-    const { to: p } = rebirth;
-    this.#mustTake();
+  resetTo(reset: Rebirth): void {
+    const { to: p } = reset;
+    this.#checkWritable();
     this.#health.change('reset', () => {
-      this.#apply({ kind: 'reset', ...rebirth });
-      this.#cover.truncateNow(0);
+      this.#apply({ kind: 'reset', ...reset });
+      this.#coverage.truncateNow(0);
       this.#wal.flushNow();
       this.#recent.clear();
       this.#segments.resetTo(p.offset);
       this.#logEnd = p;
-      this.#ledger.resetTo(p);
+      this.#syncTracker.resetTo(p);
       this.#folder.checkpointNow();
     });
-    this.#folder.changeEpochs();
+    this.#folder.invalidateEpochs();
   }
 
   /** Discards an unusable log, so that the leader replicates it again. */
@@ -395,8 +395,8 @@ export class PartitionLog {
    * log.
    */
   syncTo(done: SyncDone): void {
-    if (this.failure !== null) return done(this.failure, this.#ledger.synced);
-    this.#ledger.sync(this.#logEnd, this.#config.durability === 'synced', done);
+    if (this.failure !== null) return done(this.failure, this.#syncTracker.synced);
+    this.#syncTracker.sync(this.#logEnd, this.#config.durability === 'synced', done);
   }
 
   /**
@@ -457,7 +457,7 @@ export class PartitionLog {
 
   /** Hides records below `offset`, and deletes whole segments once that is durable. */
   setLogStart(offset: Offset): void {
-    this.#mustTake();
+    this.#checkWritable();
     if (offset <= this.#state.logStartOffset) return;
     assert(offset <= this.#logEnd.offset, 'the log start lies in the log', {
       offset,
@@ -465,7 +465,7 @@ export class PartitionLog {
     });
     this.#health.change('move the start of', () => {
       if (offset === this.#logEnd.offset && !this.#segments.active.isEmpty) this.#roll();
-      const start = placeBefore(this.#state, this.#reader.baseOffsetOf(offset));
+      const start = positionBefore(this.#state, this.#reader.baseOffsetOf(offset));
       this.#apply({ kind: 'log-start', logStartOffset: offset, start });
       this.#wal.flush((error) => {
         if (error !== null || this.#health.isClosed) return;
@@ -482,17 +482,17 @@ export class PartitionLog {
   /** Call periodically to bound how much recovery must replay and scan. */
   checkpoint(): void {
     if (this.failure !== null) return;
-    this.#health.attempt('create the files of', () => this.#folder.maybeMakeFiles());
+    this.#health.attempt('create the files of', () => this.#folder.maybeCreateFiles());
     if (!this.#folder.isChanged) return;
     this.#health.attempt('checkpoint', () => this.#segments.active.flushIndexes());
-    this.#folder.settleEpochs();
+    this.#folder.flushEpochs();
     this.#health.attempt('sync', () => this.#syncSealed());
-    if (this.#folder.hasNews) this.#folder.checkpoint();
+    if (this.#folder.isCheckpointStale) this.#folder.checkpoint();
   }
 
   /** Rewrites corrupt metadata files and returns their names. */
   mendFolder(): string[] {
-    return this.failure === null ? this.#folder.mend() : [];
+    return this.failure === null ? this.#folder.repair() : [];
   }
 
   /**
@@ -503,7 +503,7 @@ export class PartitionLog {
     if (this.#health.isClosed) return;
     try {
       if (this.failure === null && this.#folder.isChanged)
-        this.#health.change('close', () => this.#settle());
+        this.#health.change('close', () => this.#flushForClose());
     } finally {
       this.closeAbruptly();
     }
@@ -511,38 +511,38 @@ export class PartitionLog {
 
   /** Closes the files without syncing, as a process crash would. */
   closeAbruptly(): void {
-    this.#cover.close();
+    this.#coverage.close();
     this.#health.close();
     this.#folder.close();
-    this.#ledger.close();
-    this.#home.files.closeUnder(this.directory);
+    this.#syncTracker.close();
+    this.#context.files.closeUnder(this.directory);
   }
 
-  #settle(): void {
-    this.#home.files.removeUnder(this.directory);
+  #flushForClose(): void {
+    this.#context.files.removeUnder(this.directory);
     this.#segments.active.flushIndexes(true);
-    this.#ledger.syncNow(this.#logEnd);
+    this.#syncTracker.syncNow(this.#logEnd);
     this.#folder.closeCleanly();
   }
 
   #roll(): void {
     this.#recent.clear();
-    this.#ledger.noteSealed(this.#segments.roll(this.#logEnd.offset));
+    this.#syncTracker.noteSealed(this.#segments.roll(this.#logEnd.offset));
     if (this.#config.durability === 'synced') this.#folder.checkpoint();
     else this.#syncSealed();
   }
 
   #syncSealed(): void {
-    this.#ledger.syncSealed(() => this.#folder.checkpoint());
+    this.#syncTracker.syncSealed(() => this.#folder.checkpoint());
   }
 
   #holdBack(active: Segment): void {
-    if (this.#hiddenMarks.isEmpty) return;
+    if (this.#barrier.isEmpty) return;
     if (!active.hasFiles) active.create();
-    this.#hiddenMarks.holdBack(active.file);
+    this.#barrier.holdBack(active.file);
   }
 
-  #cutFiles(p: Position): void {
+  #truncateFiles(p: Position): void {
     if (p.offset >= this.#segments.endOffset) return;
     this.#recent.clear();
     this.#segments.truncateTo(p.offset, this.#config.indexIntervalBytes);
@@ -553,21 +553,21 @@ export class PartitionLog {
    * not if the removed control entry left the epoch unchanged. In that case the batches must be
    * removed durably first.
    */
-  #cutFilesFirst(p: Position): void {
+  #truncateFilesDurably(p: Position): void {
     this.#apply({ kind: 'unpromise', offset: p.offset });
     this.#wal.flushNow();
-    this.#cover.truncateNow(p.offset);
-    this.#cutFiles(p);
-    this.#ledger.syncSegmentsNow();
+    this.#coverage.truncateNow(p.offset);
+    this.#truncateFiles(p);
+    this.#syncTracker.syncSegmentsNow();
   }
 
-  #apply(op: ReplicaOp, isLoose = false): void {
+  #apply(op: ReplicaOp, isCacheOnly = false): void {
     this.#folder.change();
-    this.#wal.append(this.#group, op, isLoose);
+    this.#wal.append(this.#group, op, isCacheOnly);
     applyOp(this.#state, op);
   }
 
-  #mustTake(): void {
+  #checkWritable(): void {
     const { failure } = this;
     if (failure !== null) throw failure;
   }

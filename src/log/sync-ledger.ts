@@ -8,7 +8,7 @@ import type { GroupKey } from '../base/group.js';
 import { type Position, maxPosition, minPosition } from '../base/position.js';
 import { isShortage } from '../base/shortage.js';
 import type { MonotonicMs } from '../base/units.js';
-import type { BatchCover } from './wal/data/batch-cover.js';
+import type { DataWalCoverage } from './wal/data/batch-cover.js';
 import type { BatchWal } from './wal/data/batch-wal.js';
 import type { Disk, DiskFile } from './disk/disk.js';
 import type { FileCache } from './disk/file-cache.js';
@@ -26,7 +26,7 @@ const SEALED_MS = 5_000;
 /** `synced`: everything before it is durable, as the topic's durability defines it. */
 export type SyncDone = (error: Error | null, synced: Position) => void;
 
-export type LedgerOptions = {
+export type SyncTrackerOptions = {
   readonly disk: Disk;
   readonly files: FileCache;
   readonly clock: Clock;
@@ -35,7 +35,7 @@ export type LedgerOptions = {
   readonly state: ReplicaState;
   readonly segments: SegmentList;
   readonly batches: BatchWal | undefined;
-  readonly cover: BatchCover;
+  readonly cover: DataWalCoverage;
   /** The log was opened after a clean shutdown. */
   readonly isClean: boolean;
   /** The durable position at open. */
@@ -44,8 +44,8 @@ export type LedgerOptions = {
   failed(error: Error): void;
 };
 
-/** A pending call of {@link SyncLedger.sync} or {@link SyncLedger.syncSegments}. */
-type Ticket = {
+/** A pending call of {@link SyncTracker.sync} or {@link SyncTracker.syncSegments}. */
+type SyncRequest = {
   /** The position to report as durable, if any. Truncations lower it. */
   promised: Position | null;
   /** The position up to which segments are being synced, if any. Truncations lower it. */
@@ -57,10 +57,10 @@ type Ticket = {
   readonly done: SyncDone;
 };
 
-export class SyncLedger {
-  readonly #o: LedgerOptions;
+export class SyncTracker {
+  readonly #o: SyncTrackerOptions;
   /** Stays short because syncs are shared. */
-  #tickets: readonly Ticket[] = [];
+  #requests: readonly SyncRequest[] = [];
   /** Sealed segments waiting for a sync, oldest first. */
   readonly #sealed: { readonly segment: Segment; readonly atMs: MonotonicMs }[] = [];
   #synced: Position;
@@ -74,7 +74,7 @@ export class SyncLedger {
   #failure: Error | null = null;
   #isClosed = false;
 
-  constructor(options: LedgerOptions) {
+  constructor(options: SyncTrackerOptions) {
     this.#o = options;
     this.#synced = options.synced;
     this.#change = options.isClean ? 0 : 1;
@@ -98,42 +98,42 @@ export class SyncLedger {
       if (!withSegments && this.#failure === null) waiting = this.#o.segments.waiting();
     } catch (error) {
       for (const { settle } of items) settle(error as Error);
-      return this.#putOff(error as Error, position, withSegments, done);
+      return this.#retryLater(error as Error, position, withSegments, done);
     }
-    const isKept = wal.isKept(group);
+    const isPersisted = wal.isPersisted(group);
     const isCommitted = this.#isCommitted(withSegments);
     // Fast path, usual for `cached` topics: nothing to wait for.
     const files = items.length + waiting.length;
-    if (files === 0 && isKept && isCommitted && this.#failure === null) {
+    if (files === 0 && isPersisted && isCommitted && this.#failure === null) {
       this.#advance(position, segments);
       return done(null, this.#synced);
     }
-    const ticket = this.#open(position, segments, files + 2, done);
-    this.#await(ticket, waiting, (file, done) => disk.whenWritten(file, done));
-    this.#await(ticket, items, (file, done) => disk.sync(file, done));
-    if (isKept) this.#settle(ticket, null);
-    else wal.keep(group, (error) => this.#settle(ticket, error));
-    if (isCommitted) this.#settle(ticket, null);
-    else batches?.commit((error) => this.#settle(ticket, error));
+    const request = this.#open(position, segments, files + 2, done);
+    this.#await(request, waiting, (file, done) => disk.whenWritten(file, done));
+    this.#await(request, items, (file, done) => disk.sync(file, done));
+    if (isPersisted) this.#settle(request, null);
+    else wal.persist(group, (error) => this.#settle(request, error));
+    if (isCommitted) this.#settle(request, null);
+    else batches?.commit((error) => this.#settle(request, error));
   }
 
   /** Even `cached` topics wait for truncations, or replay could overwrite acknowledged data. */
   #isCommitted(withSegments: boolean): boolean {
     const { batches, group } = this.#o;
     if (batches === undefined) return true;
-    return withSegments ? batches.isCommitted : batches.isSettled(group);
+    return withSegments ? batches.isCommitted : batches.isTruncationDurable(group);
   }
 
   /** Retries {@link sync} in the next event loop iteration if descriptors have run out. */
-  #putOff(error: Error, position: Position, withSegments: boolean, done: SyncDone): void {
+  #retryLater(error: Error, position: Position, withSegments: boolean, done: SyncDone): void {
     // The ticket tracks truncations until the retry.
-    const ticket = this.#open(position, null, 1, done);
+    const request = this.#open(position, null, 1, done);
     const again = (): void => {
-      this.#forget(ticket);
-      if (!this.#isClosed) this.sync(ticket.promised ?? position, withSegments, done);
+      this.#forget(request);
+      if (!this.#isClosed) this.sync(request.promised ?? position, withSegments, done);
     };
     if (isShortage(error) && this.#o.files.runNextTurn(again)) return;
-    this.#forget(ticket);
+    this.#forget(request);
     done(error, this.#synced);
   }
 
@@ -153,43 +153,43 @@ export class SyncLedger {
       if (!this.#isClosed && this.#failure === null) this.#advance(null, position);
       return done(null);
     }
-    const ticket = this.#open(null, position, items.length, done);
-    this.#await(ticket, items, (file, done) => this.#o.disk.syncLater(file, done));
+    const request = this.#open(null, position, items.length, done);
+    this.#await(request, items, (file, done) => this.#o.disk.syncLater(file, done));
   }
 
   #await(
-    ticket: Ticket,
+    request: SyncRequest,
     items: readonly SyncItem[],
     begin: (file: DiskFile, done: (error: Error | null) => void) => void,
   ): void {
     for (const { file, settle } of items) {
       begin(file, (error) => {
         settle(error);
-        this.#settle(ticket, error);
+        this.#settle(request, error);
       });
     }
   }
 
   /** Committing the data WAL is enough to make all batches durable. */
   get #isCovered(): boolean {
-    return this.#o.cover.isWhole && this.#syncedChange === this.#change;
+    return this.#o.cover.isComplete && this.#syncedChange === this.#change;
   }
 
   #open(promised: Position | null, segments: Position | null, left: number, done: SyncDone) {
-    const ticket = { promised, segments, change: this.#change, left, error: null, done };
-    this.#tickets = [...this.#tickets, ticket];
-    return ticket;
+    const request = { promised, segments, change: this.#change, left, error: null, done };
+    this.#requests = [...this.#requests, request];
+    return request;
   }
 
-  #forget(ticket: Ticket): void {
-    this.#tickets = this.#tickets.filter((other) => other !== ticket);
+  #forget(request: SyncRequest): void {
+    this.#requests = this.#requests.filter((other) => other !== request);
   }
 
   /** Empty after a failure, since a retried sync would succeed despite the lost pages. */
   #itemsOf(withSegments: boolean): SyncItem[] {
     if (this.#failure !== null) return [];
     const { segments } = this.#o;
-    return withSegments ? segments.unsynced() : segments.unnamed();
+    return withSegments ? segments.unsynced() : segments.unsyncedIdentity();
   }
 
   /**
@@ -248,9 +248,9 @@ export class SyncLedger {
   truncateTo(p: Position): void {
     this.#change += 1;
     this.#synced = minPosition(this.#synced, p);
-    for (const ticket of this.#tickets) {
-      if (ticket.promised !== null) ticket.promised = minPosition(ticket.promised, p);
-      if (ticket.segments !== null) ticket.segments = minPosition(ticket.segments, p);
+    for (const request of this.#requests) {
+      if (request.promised !== null) request.promised = minPosition(request.promised, p);
+      if (request.segments !== null) request.segments = minPosition(request.segments, p);
     }
   }
 
@@ -258,9 +258,9 @@ export class SyncLedger {
   resetTo(p: Position): void {
     this.#change += 1;
     this.#synced = p;
-    for (const ticket of this.#tickets) {
-      if (ticket.promised !== null) ticket.promised = p;
-      if (ticket.segments !== null) ticket.segments = p;
+    for (const request of this.#requests) {
+      if (request.promised !== null) request.promised = p;
+      if (request.segments !== null) request.segments = p;
     }
   }
 
@@ -268,27 +268,27 @@ export class SyncLedger {
     this.#isClosed = true;
   }
 
-  #settle(ticket: Ticket, error: Error | null): void {
-    ticket.left -= 1;
-    ticket.error ??= error ?? this.#failure;
+  #settle(request: SyncRequest, error: Error | null): void {
+    request.left -= 1;
+    request.error ??= error ?? this.#failure;
     if (error !== null) this.#failure ??= error;
-    if (ticket.left > 0) return;
-    this.#forget(ticket);
+    if (request.left > 0) return;
+    this.#forget(request);
     if (this.#isClosed) {
       // After a close, only the data WAL still waits for the syncs that it requested.
-      if (ticket.promised === null) ticket.done(ticket.error, this.#synced);
+      if (request.promised === null) request.done(request.error, this.#synced);
       return;
     }
-    if (ticket.error !== null) {
-      this.#fail(ticket.error);
-      ticket.done(ticket.error, this.#synced);
+    if (request.error !== null) {
+      this.#fail(request.error);
+      request.done(request.error, this.#synced);
       return;
     }
-    if (ticket.segments !== null) {
-      this.#syncedChange = Math.max(this.#syncedChange, ticket.change);
+    if (request.segments !== null) {
+      this.#syncedChange = Math.max(this.#syncedChange, request.change);
     }
-    this.#advance(ticket.promised, ticket.segments);
-    ticket.done(null, this.#synced);
+    this.#advance(request.promised, request.segments);
+    request.done(null, this.#synced);
   }
 
   #fail(error: Error): void {

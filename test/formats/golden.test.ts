@@ -23,8 +23,8 @@ import {
   KIND_BATCH,
   KIND_FILE_END,
   KIND_FILE_START,
-  KIND_NOTHING,
-  KIND_VOID,
+  KIND_NOOP,
+  KIND_TRUNCATE,
   writeFrameHeader,
 } from '#src/log/wal/data/batch-frame.js';
 import { encodeFrame, sealFrames, type WalFrame } from '#src/log/wal/state/wal-frame.js';
@@ -83,7 +83,7 @@ pin('state WAL frames', () => {
 });
 
 pin('data WAL frames', () =>
-  ([KIND_FILE_START, KIND_FILE_END, KIND_NOTHING, KIND_BATCH, KIND_VOID] as const).map((kind) => {
+  ([KIND_FILE_START, KIND_FILE_END, KIND_NOOP, KIND_BATCH, KIND_TRUNCATE] as const).map((kind) => {
     const bytes = Buffer.alloc(128);
     const fields = { kind, group, segmentBase: 5, filePosition: 6, bodyBytes: 30 };
     return hex(

@@ -16,7 +16,7 @@ export type CheckpointerHost = {
   /** Returns the current state to write. */
   capture(): Checkpoint;
   /** Files to sync before the checkpoint is written: truncated segments and the directory. */
-  filesFirst(): SyncItem[];
+  filesToSyncFirst(): SyncItem[];
   /** Called once the checkpoint is durable. */
   written(checkpoint: Checkpoint): void;
   failed(error: Error): void;
@@ -27,7 +27,7 @@ export class Checkpointer {
   #isRunning = false;
   #isWanted = false;
   /** Incremented by a blocking write, which cancels an asynchronous write in progress. */
-  #turn = 0;
+  #generation = 0;
   #isClosed = false;
 
   constructor(host: CheckpointerHost) {
@@ -46,9 +46,9 @@ export class Checkpointer {
   /** Writes a checkpoint, blocking. Throws errno errors. */
   writeNow(): void {
     const { disk, directory } = this.#host;
-    this.#turn += 1;
+    this.#generation += 1;
     this.#isRunning = false;
-    for (const { file, settle } of this.#host.filesFirst()) {
+    for (const { file, settle } of this.#host.filesToSyncFirst()) {
       disk.syncNow(file);
       settle(null);
     }
@@ -72,7 +72,7 @@ export class Checkpointer {
   }
 
   #syncFirst(): void {
-    const files = this.#host.filesFirst();
+    const files = this.#host.filesToSyncFirst();
     let left = files.length;
     if (left === 0) return this.#writeState();
     for (const { file, settle } of files) {
@@ -103,7 +103,7 @@ export class Checkpointer {
     const { disk, directory } = this.#host;
     const bytes = encodeCheckpoint(checkpoint);
     const path = `${directory}/${REPLICA_STATE}.tmp`;
-    disk.forgetLost(path);
+    disk.clearWriteFailure(path);
     const file = disk.openFile(path, 'create');
     try {
       disk.truncate(file, 0);
@@ -116,10 +116,10 @@ export class Checkpointer {
   }
 
   #syncLater(file: DiskFile, settle: SyncItem['settle'], then: () => void): void {
-    const turn = this.#turn;
+    const generation = this.#generation;
     this.#host.disk.syncLater(file, (error) => {
       settle(error);
-      if (this.#isClosed || turn !== this.#turn) return;
+      if (this.#isClosed || generation !== this.#generation) return;
       if (error !== null) {
         this.#isRunning = false;
         this.#host.failed(error);

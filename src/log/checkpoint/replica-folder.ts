@@ -6,16 +6,16 @@ import type { GroupKey } from '../../base/group.js';
 import type { Offset } from '../../base/units.js';
 import type { BatchWal } from '../wal/data/batch-wal.js';
 import { Checkpointer } from './checkpointer.js';
-import { EpochFile, isMetadataSound, writePartitionMetadata } from '../segment/kafka-files.js';
+import { EpochFile, isMetadataValid, writePartitionMetadata } from '../segment/kafka-files.js';
 import type { LogHealth } from '../log-health.js';
 import { EPOCH_CHECKPOINT, PARTITION_METADATA, REPLICA_STATE } from '../segment/names.js';
-import { isCheckpointWhole, type ReplicaState } from './replica-state.js';
-import type { SegmentHome } from '../segment/segment.js';
+import { isCheckpointValid, type ReplicaState } from './replica-state.js';
+import type { SegmentContext } from '../segment/segment.js';
 import type { SegmentList } from '../segment/segment-list.js';
 import type { Wal } from '../wal/state/wal.js';
 
 export type ReplicaFolderOptions = {
-  readonly home: SegmentHome;
+  readonly home: SegmentContext;
   readonly group: GroupKey;
   readonly wal: Wal;
   readonly state: ReplicaState;
@@ -62,7 +62,7 @@ export class ReplicaFolder {
   }
 
   /** The checkpoint on disk is out of date. */
-  get hasNews(): boolean {
+  get isCheckpointStale(): boolean {
     return this.#checkpointedChanges !== this.#changes;
   }
 
@@ -77,7 +77,7 @@ export class ReplicaFolder {
   }
 
   /** Marks the epoch file as stale until {@link writeEpochs}. */
-  changeEpochs(): void {
+  invalidateEpochs(): void {
     this.#epochFile.isCurrent = false;
   }
 
@@ -96,14 +96,14 @@ export class ReplicaFolder {
 
   /**
    * Starts a checkpoint if many operations have accumulated. A log without files waits for
-   * {@link maybeMakeFiles}, which blocks and may fail: appending a control entry must do neither.
+   * {@link maybeCreateFiles}, which blocks and may fail: appending a control entry must do neither.
    */
   maybeCheckpoint(): void {
     if (!this.#o.segments.isBare && this.#hasManyOps) this.checkpoint();
   }
 
   /** Creates an empty log's files if it needs a checkpoint. Blocks; throws errno errors. */
-  maybeMakeFiles(): void {
+  maybeCreateFiles(): void {
     const { active, isBare } = this.#o.segments;
     if (isBare && this.#isChanged && this.#hasManyOps) active.create();
   }
@@ -130,13 +130,13 @@ export class ReplicaFolder {
 
   /** Records a clean close, so the next open skips the scan. Everything must already be synced. */
   closeCleanly(): void {
-    this.settleEpochs();
+    this.flushEpochs();
     this.#isClosing = true;
     this.#checkpointer.writeNow();
   }
 
   /** Updates the epoch file, including the log start offset. */
-  settleEpochs(): void {
+  flushEpochs(): void {
     if (!this.#epochFile.isExact(this.#o.state.logStartOffset)) this.#writeEpochs();
   }
 
@@ -144,13 +144,13 @@ export class ReplicaFolder {
    * Verifies the metadata files, rewrites the corrupt ones and returns their names. Throws
    * STORAGE_FAILED if they cannot be read.
    */
-  mend(): string[] {
+  repair(): string[] {
     const { home, group, segments, health } = this.#o;
     const { disk, directory } = home;
     if (segments.isBare) return [];
-    const isNamed = health.read(() => isMetadataSound(disk, directory, group.topicId));
-    const hasEpochs = health.read(() => this.#epochFile.isSound());
-    const hasState = health.read(() => isCheckpointWhole(disk, `${directory}/${REPLICA_STATE}`));
+    const isNamed = health.read(() => isMetadataValid(disk, directory, group.topicId));
+    const hasEpochs = health.read(() => this.#epochFile.isValid());
+    const hasState = health.read(() => isCheckpointValid(disk, `${directory}/${REPLICA_STATE}`));
     if (!hasEpochs) this.#writeEpochs();
     if (!isNamed) {
       const rewrite = () => writePartitionMetadata(disk, directory, group.topicId);
@@ -188,7 +188,7 @@ export class ReplicaFolder {
           closed: this.#isClosing ? { logEndOffset: segments.endOffset } : null,
         };
       },
-      filesFirst: () => segments.unsyncedCuts(),
+      filesToSyncFirst: () => segments.unsyncedTruncations(),
       written: (checkpoint) => {
         this.#promisedOffset = checkpoint.state.promisedOffset;
         this.#checkpointedChanges = this.#capturedChanges;

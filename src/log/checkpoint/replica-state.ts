@@ -40,7 +40,7 @@ export type ReplicaState = {
   promisedOffset: Offset;
   /**
    * Unsynced records below this offset may have been acknowledged from the page cache.
-   * {@link EVERYTHING} while the topic is `cached`. If absent, the topic's setting applies.
+   * {@link ALL_OFFSETS} while the topic is `cached`. If absent, the topic's setting applies.
    */
   cachedBelow?: Offset;
   /** The replica is recovering: it may have lost acknowledged data that a leader must restore. */
@@ -49,7 +49,7 @@ export type ReplicaState = {
   isLate?: boolean;
 };
 
-export const EVERYTHING: Offset = Number.MAX_SAFE_INTEGER;
+export const ALL_OFFSETS: Offset = Number.MAX_SAFE_INTEGER;
 
 export type SegmentSummary = {
   readonly baseOffset: Offset;
@@ -94,9 +94,9 @@ export function newState(): ReplicaState {
 export function applyOp(state: ReplicaState, op: ReplicaOp): void {
   switch (op.kind) {
     case 'mark':
-      return applyMark(state, op.mark);
+      return applyControlEntry(state, op.mark);
     case 'truncate':
-      return cutState(state, op.to);
+      return truncateState(state, op.to);
     case 'cached':
       state.cachedBelow = op.below;
       return;
@@ -111,7 +111,7 @@ export function applyOp(state: ReplicaState, op: ReplicaOp): void {
       state.marks = [];
       state.epochs = [...op.epochs];
       state.votersBefore = op.voters ?? undefined;
-      if (state.cachedBelow !== EVERYTHING) delete state.cachedBelow;
+      if (state.cachedBelow !== ALL_OFFSETS) delete state.cachedBelow;
       state.syncedOffset = op.to.offset;
       state.promisedOffset = op.to.offset;
       return;
@@ -140,17 +140,17 @@ export function applyOp(state: ReplicaState, op: ReplicaOp): void {
  * Returns the operation that records a durability change at offset `end`, or null if there is no
  * change. It is persisted because the setting may change again while the node is down.
  */
-export function cachedWord(
+export function durabilityChangeOp(
   { cachedBelow }: ReplicaState,
   isCached: boolean,
   end: Offset,
 ): ReplicaOp | null {
-  if ((cachedBelow === EVERYTHING) === isCached) return null;
-  return { kind: 'cached', below: isCached ? EVERYTHING : end };
+  if ((cachedBelow === ALL_OFFSETS) === isCached) return null;
+  return { kind: 'cached', below: isCached ? ALL_OFFSETS : end };
 }
 
 /** Whether a power failure can lose acknowledged data. `isCached` is the current setting. */
-export function restsOnCache(
+export function dependsOnPageCache(
   { cachedBelow, syncedOffset }: ReplicaState,
   isCached: boolean,
 ): boolean {
@@ -164,24 +164,24 @@ export function votersOf({ votersBefore, marks }: ReplicaState): VotersMark[] {
 }
 
 /** The position of the first entry at `offset`, which is a batch boundary or the log end. */
-export function placeBefore({ marks, endMarks }: ReplicaState, offset: Offset): Position {
+export function positionBefore({ marks, endMarks }: ReplicaState, offset: Offset): Position {
   let behind = 0;
   while (behind < marks.length && (marks.at(-1 - behind) as Mark).at.offset >= offset) behind++;
   return { offset, marks: endMarks - behind };
 }
 
 /** Removes control entries and epochs at or after `to`, and caps the durability offsets. */
-function cutState(state: ReplicaState, to: Position): void {
+function truncateState(state: ReplicaState, to: Position): void {
   state.marks = state.marks.filter(({ at }) => comparePositions(at, to) < 0);
   state.epochs = truncateEpochs(state.epochs, to);
   state.endMarks = to.marks;
-  const { cachedBelow = EVERYTHING } = state;
-  if (cachedBelow !== EVERYTHING) state.cachedBelow = Math.min(cachedBelow, to.offset);
+  const { cachedBelow = ALL_OFFSETS } = state;
+  if (cachedBelow !== ALL_OFFSETS) state.cachedBelow = Math.min(cachedBelow, to.offset);
   state.syncedOffset = Math.min(state.syncedOffset, to.offset);
   state.promisedOffset = Math.min(state.promisedOffset, to.offset);
 }
 
-function applyMark(state: ReplicaState, mark: Mark): void {
+function applyControlEntry(state: ReplicaState, mark: Mark): void {
   assert(mark.at.marks === state.endMarks, 'control entries are numbered consecutively', {
     marks: mark.at.marks,
     endMarks: state.endMarks,
@@ -233,7 +233,7 @@ function decodeCopy(bytes: Buffer, start: number): Checkpoint | null {
 }
 
 /** False if any byte of either copy is corrupt. True if the file does not exist. */
-export function isCheckpointWhole(disk: Disk, path: string): boolean {
+export function isCheckpointValid(disk: Disk, path: string): boolean {
   if (disk.fileSize(path) < 0) return true;
   const bytes = readWhole(disk, path);
   const checkpoint = decodeCheckpoint(bytes);

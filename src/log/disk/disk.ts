@@ -15,9 +15,9 @@ export type OpenMode = 'read' | 'existing' | 'create';
 export type SyncDone = (error: Error | null) => void;
 
 /** Releases a {@link Disk.hold}. With an error, the held writes fail. */
-export type LetGo = (error: Error | null) => void;
+export type ReleaseHold = (error: Error | null) => void;
 
-export type FileToMake = {
+export type FileToCreate = {
   readonly path: string;
   /** Bytes to preallocate without changing the file size; may be 0. */
   readonly reservedBytes: number;
@@ -55,11 +55,11 @@ export interface Disk {
    * Creates empty files in the background. `done` reports only whether they exist, since the caller
    * falls back to creating them itself. May call back synchronously.
    */
-  makeFilesLater(files: readonly FileToMake[], done: (areThere: boolean) => void): void;
+  createFilesLater(files: readonly FileToCreate[], done: (areCreated: boolean) => void): void;
   /** Unlinks in the background. Always calls `done`, possibly synchronously. */
   unlinkLater(path: string, done: () => void): void;
   /** Files are being created or removed in the directory, so another change would block. */
-  isChangingNames(directory: string): boolean;
+  isDirectoryBusy(directory: string): boolean;
   /** Size in bytes, or -1 when there is no such file. */
   fileSize(path: string): number;
   /** Position of the first buffered write, or Infinity. Only {@link readAt} sees data past it. */
@@ -71,7 +71,7 @@ export interface Disk {
    * needs them written sooner, the disk calls `settle`, which must make that safe before it
    * returns. A disk without a buffer calls `settle` immediately.
    */
-  hold(file: DiskFile, settle: () => void): LetGo;
+  hold(file: DiskFile, settle: () => void): ReleaseHold;
   /**
    * Syncs a file or directory; concurrent calls share one fsync. Always calls back asynchronously.
    * Never retry after an error: the kernel has discarded the dirty pages.
@@ -103,7 +103,7 @@ export interface Disk {
    * Clears the failure of buffered writes to a file, or to all files under a directory. Returns
    * true if there was one, in which case the caller must rewrite the whole file.
    */
-  forgetLost(path: string): boolean;
+  clearWriteFailure(path: string): boolean;
   /**
    * A background {@link removeTree}, for a path that is never reused. Best effort: `done` is called
    * even if files remain, and process exit may interrupt it.
@@ -147,7 +147,7 @@ export abstract class WriteThrough {
     done(null);
   }
 
-  makeFilesLater(_files: readonly FileToMake[], done: (areThere: boolean) => void): void {
+  createFilesLater(_files: readonly FileToCreate[], done: (areCreated: boolean) => void): void {
     done(false);
   }
 
@@ -156,11 +156,11 @@ export abstract class WriteThrough {
     done();
   }
 
-  isChangingNames(_directory: string): boolean {
+  isDirectoryBusy(_directory: string): boolean {
     return false;
   }
 
-  forgetLost(_path: string): boolean {
+  clearWriteFailure(_path: string): boolean {
     return false;
   }
 
@@ -168,7 +168,7 @@ export abstract class WriteThrough {
     this.writeAt(file, position, bytes, 0, bytes.length);
   }
 
-  hold(_file: DiskFile, settle: () => void): LetGo {
+  hold(_file: DiskFile, settle: () => void): ReleaseHold {
     settle();
     return () => {};
   }
@@ -195,46 +195,46 @@ export function makeDurableDirectory(disk: Disk, path: string): void {
 }
 
 /** Base class for a Disk decorator, with the methods that are delegated unchanged. */
-export abstract class DiskInFront<Behind extends Disk> {
-  protected readonly behind: Behind;
+export abstract class DelegatingDisk<Inner extends Disk> {
+  protected readonly inner: Inner;
 
-  constructor(behind: Behind) {
-    this.behind = behind;
+  constructor(inner: Inner) {
+    this.inner = inner;
   }
 
   openFile(path: string, mode: OpenMode): DiskFile {
-    return this.behind.openFile(path, mode);
+    return this.inner.openFile(path, mode);
   }
 
   reserve(file: DiskFile, from: number, length: number): void {
-    this.behind.reserve(file, from, length);
+    this.inner.reserve(file, from, length);
   }
 
-  makeFilesLater(files: readonly FileToMake[], done: (areThere: boolean) => void): void {
-    this.behind.makeFilesLater(files, done);
+  createFilesLater(files: readonly FileToCreate[], done: (areCreated: boolean) => void): void {
+    this.inner.createFilesLater(files, done);
   }
 
-  isChangingNames(directory: string): boolean {
-    return this.behind.isChangingNames(directory);
+  isDirectoryBusy(directory: string): boolean {
+    return this.inner.isDirectoryBusy(directory);
   }
 
   syncDirectory(path: string): void {
-    this.behind.syncDirectory(path);
+    this.inner.syncDirectory(path);
   }
 
   makeDirectory(path: string): void {
-    this.behind.makeDirectory(path);
+    this.inner.makeDirectory(path);
   }
 
   list(path: string): string[] {
-    return this.behind.list(path);
+    return this.inner.list(path);
   }
 
   exists(path: string): boolean {
-    return this.behind.exists(path);
+    return this.inner.exists(path);
   }
 
   freeBytes(path: string): number {
-    return this.behind.freeBytes(path);
+    return this.inner.freeBytes(path);
   }
 }

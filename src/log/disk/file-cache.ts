@@ -15,9 +15,9 @@ type Entry = {
   holds: number;
   usedMs: number;
   /** When the entry was last moved in the LRU order. */
-  placedMs: number;
+  reorderedMs: number;
   /** Closed as soon as nothing holds it. */
-  isDoomed: boolean;
+  isClosePending: boolean;
   /** The file was unlinked or replaced. */
   isForgotten: boolean;
 };
@@ -26,7 +26,7 @@ type Entry = {
 const GRACE_MS = 2_000;
 const FILES_MAX = 1_024;
 /** Granularity of the LRU order. Reordering on every access would dominate its cost. */
-const PLACE_MS = 100;
+const REORDER_MS = 100;
 /** Concurrent unlinks. Kept low because reusing one of the paths waits for all of them. */
 const REMOVALS_MAX = 12;
 
@@ -34,15 +34,15 @@ export class FileCache {
   readonly #disk: Disk;
   readonly #clock: Clock;
   readonly #filesMax: number;
-  /** By path, least recently used first, see {@link PLACE_MS}. */
+  /** By path, least recently used first, see {@link REORDER_MS}. */
   readonly #open = new Map<string, Entry>();
   /** Removed from the cache, and closed in the next iteration. */
-  #leaving: Entry[] = [];
+  #closing: Entry[] = [];
   /** The owner calls {@link beginTurn}. */
   #hasTurns = false;
   readonly #waiting: (() => void)[] = [];
   /** Paths waiting to be unlinked. */
-  #doomed: string[] = [];
+  #pendingUnlinks: string[] = [];
   #removing = 0;
 
   constructor(disk: Disk, clock: Clock = systemClock, filesMax = FILES_MAX) {
@@ -55,18 +55,18 @@ export class FileCache {
   open(path: string): DiskFile {
     const nowMs = this.#clock.monotonicMs();
     let entry = this.#open.get(path);
-    if (entry !== undefined && nowMs - entry.placedMs < PLACE_MS) {
+    if (entry !== undefined && nowMs - entry.reorderedMs < REORDER_MS) {
       entry.usedMs = nowMs;
       return entry.file;
     }
     if (entry === undefined) {
       this.#closeOld(nowMs);
       const file = this.#disk.openFile(path, 'existing');
-      const state = { isPinned: false, isDoomed: false, isForgotten: false };
-      entry = { file, holds: 0, usedMs: nowMs, placedMs: nowMs, ...state };
+      const state = { isPinned: false, isClosePending: false, isForgotten: false };
+      entry = { file, holds: 0, usedMs: nowMs, reorderedMs: nowMs, ...state };
     } else this.#open.delete(path);
     entry.usedMs = nowMs;
-    entry.placedMs = nowMs;
+    entry.reorderedMs = nowMs;
     this.#open.set(path, entry);
     return entry.file;
   }
@@ -84,7 +84,7 @@ export class FileCache {
     entry.holds += 1;
     return () => {
       entry.holds -= 1;
-      if (entry.isDoomed) this.#close(entry);
+      if (entry.isClosePending) this.#close(entry);
     };
   }
 
@@ -94,7 +94,7 @@ export class FileCache {
     if (entry === undefined) return;
     this.#open.delete(path);
     entry.isForgotten = true;
-    this.#leaving.push(entry);
+    this.#closing.push(entry);
   }
 
   /**
@@ -103,10 +103,10 @@ export class FileCache {
    */
   beginTurn(): void {
     this.#hasTurns = true;
-    for (const entry of this.#leaving) this.#close(entry);
-    this.#leaving = [];
+    for (const entry of this.#closing) this.#close(entry);
+    this.#closing = [];
     for (const run of this.#waiting.splice(0)) run();
-    if (this.#doomed.length > 0) this.#removeSome();
+    if (this.#pendingUnlinks.length > 0) this.#removeSome();
   }
 
   /**
@@ -114,17 +114,17 @@ export class FileCache {
    * disk, so many blocking ones would trigger elections. Recovery removes any left by a crash.
    */
   remove(path: string): void {
-    if (this.#hasTurns) this.#doomed.push(path);
+    if (this.#hasTurns) this.#pendingUnlinks.push(path);
     else this.#unlink(path);
   }
 
   /** Runs a directory's pending unlinks now, so that the paths can be reused. */
   removeUnder(directory: string): void {
-    for (const path of this.#takeDoomed(directory)) this.#unlink(path);
+    for (const path of this.#takePendingUnlinks(directory)) this.#unlink(path);
   }
 
   #removeSome(): void {
-    for (const path of this.#doomed.splice(0, REMOVALS_MAX - this.#removing)) {
+    for (const path of this.#pendingUnlinks.splice(0, REMOVALS_MAX - this.#removing)) {
       this.forget(path);
       this.#removing += 1;
       this.#disk.unlinkLater(path, () => {
@@ -143,10 +143,11 @@ export class FileCache {
     }
   }
 
-  #takeDoomed(directory: string): string[] {
+  #takePendingUnlinks(directory: string): string[] {
     const isUnder = (path: string): boolean => path.startsWith(`${directory}/`);
-    const taken = this.#doomed.filter(isUnder);
-    if (taken.length > 0) this.#doomed = this.#doomed.filter((path) => !isUnder(path));
+    const taken = this.#pendingUnlinks.filter(isUnder);
+    if (taken.length > 0)
+      this.#pendingUnlinks = this.#pendingUnlinks.filter((path) => !isUnder(path));
     return taken;
   }
 
@@ -164,7 +165,7 @@ export class FileCache {
    * background, since freeing a deleted topic's space can take 200 ms.
    */
   closeUnder(directory: string): void {
-    this.#takeDoomed(directory);
+    this.#takePendingUnlinks(directory);
     const prefix = `${directory}/`;
     for (const [path, entry] of this.#open) {
       if (!path.startsWith(prefix)) continue;
@@ -172,7 +173,7 @@ export class FileCache {
       entry.isForgotten = true;
       this.#close(entry);
     }
-    this.#leaving = this.#leaving.filter((entry) => {
+    this.#closing = this.#closing.filter((entry) => {
       const isHere = entry.file.path.startsWith(prefix);
       if (isHere) this.#close(entry);
       return !isHere;
@@ -180,13 +181,13 @@ export class FileCache {
   }
 
   #close(entry: Entry): void {
-    if (entry.holds > 0) entry.isDoomed = true;
+    if (entry.holds > 0) entry.isClosePending = true;
     else if (entry.isForgotten) this.#disk.closeLater(entry.file);
     else this.#disk.close(entry.file);
   }
 
   #closeOld(nowMs: number): void {
-    this.#leaving = this.#leaving.filter((entry) => {
+    this.#closing = this.#closing.filter((entry) => {
       const isOver = nowMs - entry.usedMs > GRACE_MS;
       if (isOver) this.#close(entry);
       return !isOver;

@@ -4,13 +4,13 @@ import type { MonotonicMs } from '../../base/units.js';
 import type { Disk } from './disk.js';
 
 /** Too short for writes to use up the margin that callers keep. */
-const LOOK_MS = 10;
+const TTL_MS = 10;
 
-export class FreeRoom {
+export class FreeSpaceCache {
   readonly #disk: Pick<Disk, 'freeBytes'>;
   readonly #clock: Clock;
   #bytes = 0;
-  #lookedMs: MonotonicMs = Number.NEGATIVE_INFINITY;
+  #refreshedMs: MonotonicMs = Number.NEGATIVE_INFINITY;
 
   constructor(disk: Pick<Disk, 'freeBytes'>, clock: Clock) {
     this.#disk = disk;
@@ -20,8 +20,8 @@ export class FreeRoom {
   /** Free bytes on the file system that contains `path`. */
   bytesAt(path: string): number {
     const nowMs = this.#clock.monotonicMs();
-    if (nowMs - this.#lookedMs < LOOK_MS) return this.#bytes;
-    this.#lookedMs = nowMs;
+    if (nowMs - this.#refreshedMs < TTL_MS) return this.#bytes;
+    this.#refreshedMs = nowMs;
     this.#bytes = this.#disk.freeBytes(path);
     return this.#bytes;
   }

@@ -1,26 +1,26 @@
 /**
  * Creates and unlinks files in order on a lazily started background thread. Call
- * {@link NameThread.settle} before reusing a path, or a pending unlink may remove the new file.
+ * {@link DirectoryThread.awaitUnlink} before reusing a path, or a pending unlink may remove the new file.
  */
 import { SyncThread } from '../../native/sync-thread.js';
-import { type FileToMake, parentOf } from './disk.js';
+import { type FileToCreate, parentOf } from './disk.js';
 
-export class NameThread {
+export class DirectoryThread {
   #thread: SyncThread | null = null;
   readonly #removing = new Set<string>();
   /** Number of pending operations per directory. */
   readonly #changing = new Map<string, number>();
 
   /** `done` reports whether all files were created. */
-  make(files: readonly FileToMake[], done: (areThere: boolean) => void): void {
+  make(files: readonly FileToCreate[], done: (areCreated: boolean) => void): void {
     let left = files.length;
-    let areThere = true;
+    let areCreated = true;
     for (const { path, reservedBytes } of files) {
       const end = this.#begin(path);
       this.#running.make(path, reservedBytes, (error) => {
         end();
-        areThere &&= error === null;
-        if (--left === 0) done(areThere);
+        areCreated &&= error === null;
+        if (--left === 0) done(areCreated);
       });
     }
   }
@@ -41,7 +41,7 @@ export class NameThread {
   }
 
   /** Blocks until a pending unlink of `path` completes. */
-  settle(path: string): void {
+  awaitUnlink(path: string): void {
     if (this.#removing.size > 0 && this.#removing.has(path)) this.#thread?.finish();
   }
 

@@ -28,10 +28,17 @@ import {
   writeAt,
 } from '../../native/files.js';
 import { SyncThread } from '../../native/sync-thread.js';
-import type { DiskFile, FileToMake, OpenMode, SyncDone, ThreadedDisk, WriteDone } from './disk.js';
+import type {
+  DiskFile,
+  FileToCreate,
+  OpenMode,
+  SyncDone,
+  ThreadedDisk,
+  WriteDone,
+} from './disk.js';
 import { parentOf, WriteThrough } from './disk.js';
 import { IoWatchdog } from './io-watchdog.js';
-import { NameThread } from './name-thread.js';
+import { DirectoryThread } from './name-thread.js';
 
 const FLAGS: Readonly<Record<OpenMode, string | number>> = {
   read: 'r',
@@ -52,8 +59,8 @@ export class NodeDisk extends WriteThrough implements ThreadedDisk {
   readonly #urgent = new SyncThread();
   /** Started lazily, since a fast disk never needs it. */
   #writer: SyncThread | null = null;
-  #apart: SyncThread | null = null;
-  readonly #names = new NameThread();
+  #independentWriter: SyncThread | null = null;
+  readonly #directories = new DirectoryThread();
   readonly #syncWatchdog = new IoWatchdog();
   readonly #writeWatchdog = new IoWatchdog();
   #stalledWrites = 0;
@@ -66,7 +73,7 @@ export class NodeDisk extends WriteThrough implements ThreadedDisk {
   }
 
   openFile(path: string, mode: OpenMode): DiskFile {
-    this.#names.settle(path);
+    this.#directories.awaitUnlink(path);
     return { fd: openSync(path, FLAGS[mode], 0o644), path };
   }
 
@@ -102,8 +109,8 @@ export class NodeDisk extends WriteThrough implements ThreadedDisk {
   }
 
   writeApart(file: DiskFile, position: number, bytes: Uint8Array, done: WriteDone): void {
-    this.#apart ??= new SyncThread();
-    this.#apart.write(file.fd, position, bytes, (error) => {
+    this.#independentWriter ??= new SyncThread();
+    this.#independentWriter.write(file.fd, position, bytes, (error) => {
       this.#writeWatchdog.completed();
       done(error, false);
     });
@@ -112,7 +119,7 @@ export class NodeDisk extends WriteThrough implements ThreadedDisk {
 
   finishWrites(): void {
     this.#writer?.finish();
-    this.#apart?.finish();
+    this.#independentWriter?.finish();
   }
 
   readAt(file: DiskFile, position: number, bytes: Uint8Array, start: number, length: number) {
@@ -128,16 +135,16 @@ export class NodeDisk extends WriteThrough implements ThreadedDisk {
   }
 
   /** Creating a file can block for two seconds while the file system's journal is busy. */
-  override makeFilesLater(files: readonly FileToMake[], done: (are: boolean) => void): void {
-    this.#names.make(files, done);
+  override createFilesLater(files: readonly FileToCreate[], done: (are: boolean) => void): void {
+    this.#directories.make(files, done);
   }
 
   override unlinkLater(path: string, done: () => void): void {
-    this.#names.remove(path, done);
+    this.#directories.remove(path, done);
   }
 
-  override isChangingNames(directory: string): boolean {
-    return this.#names.isChanging(directory);
+  override isDirectoryBusy(directory: string): boolean {
+    return this.#directories.isChanging(directory);
   }
 
   fileSize(path: string): number {
@@ -165,16 +172,16 @@ export class NodeDisk extends WriteThrough implements ThreadedDisk {
     return Math.max(this.#syncWatchdog.tick(), this.#writeWatchdog.tick());
   }
 
-  get #beside(): SyncThread {
+  get #backgroundThread(): SyncThread {
     return (this.#background ??= new SyncThread({ isApart: true }));
   }
 
   syncLater(file: DiskFile, done: SyncDone): void {
-    this.#beside.sync(file.fd, done);
+    this.#backgroundThread.sync(file.fd, done);
   }
 
   checkBatches(file: DiskFile, check: BatchCheck, done: BatchCheckDone): void {
-    this.#beside.check(file.fd, check, done);
+    this.#backgroundThread.check(file.fd, check, done);
   }
 
   endTurn(): void {
@@ -190,12 +197,12 @@ export class NodeDisk extends WriteThrough implements ThreadedDisk {
   }
 
   rename(from: string, to: string): void {
-    this.#names.settle(to);
-    letGoOf(to, () => renameSync(from, to));
+    this.#directories.awaitUnlink(to);
+    freeInBackground(to, () => renameSync(from, to));
   }
 
   unlink(path: string): void {
-    letGoOf(path, () => rmSync(path, { force: true }));
+    freeInBackground(path, () => rmSync(path, { force: true }));
   }
 
   makeDirectory(path: string): void {
@@ -237,8 +244,8 @@ export class NodeDisk extends WriteThrough implements ThreadedDisk {
   /** Finishes the syncs in flight and ends the threads. */
   async shutDown(): Promise<void> {
     await this.#writer?.close();
-    await this.#apart?.close();
-    await this.#names.close();
+    await this.#independentWriter?.close();
+    await this.#directories.close();
     await this.#urgent.close();
     await this.#background?.close();
   }
@@ -248,16 +255,16 @@ export class NodeDisk extends WriteThrough implements ThreadedDisk {
  * Keeps a file open while it is unlinked or replaced, so that its blocks are freed by a background
  * close. Freeing them can take 100 ms on a busy disk.
  */
-function letGoOf(path: string, takeAway: () => void): void {
-  const fd = openIfThere(path);
+function freeInBackground(path: string, remove: () => void): void {
+  const fd = tryOpen(path);
   try {
-    takeAway();
+    remove();
   } finally {
     if (fd !== null) close(fd, () => {});
   }
 }
 
-function openIfThere(path: string): number | null {
+function tryOpen(path: string): number | null {
   try {
     return openSync(path, 'r');
   } catch {

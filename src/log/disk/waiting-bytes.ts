@@ -12,15 +12,15 @@ const SPARES_MIN = 4;
 
 type Block = { readonly bytes: Buffer; usedBytes: number; copies: number };
 
-export type WaitingCopy = { readonly bytes: Buffer; readonly block: Block };
+export type PooledCopy = { readonly bytes: Buffer; readonly block: Block };
 
-export class WaitingBytes {
+export class WriteBufferPool {
   /** The block being filled. */
   #current: Block | null = null;
   readonly #spares: Block[] = [];
   #joined = Buffer.alloc(0);
 
-  copy(bytes: Uint8Array): WaitingCopy {
+  copy(bytes: Uint8Array): PooledCopy {
     const { length } = bytes;
     const block = this.#blockWith(length);
     const copy = block.bytes.subarray(block.usedBytes, block.usedBytes + length);
@@ -30,7 +30,7 @@ export class WaitingBytes {
     return { bytes: copy, block };
   }
 
-  giveBack({ block }: WaitingCopy): void {
+  release({ block }: PooledCopy): void {
     block.copies -= 1;
     if (block.copies > 0) return;
     block.usedBytes = 0;
@@ -38,7 +38,7 @@ export class WaitingBytes {
   }
 
   /** Concatenates copies. The result is valid until the next call. */
-  join(copies: readonly WaitingCopy[]): Buffer {
+  join(copies: readonly PooledCopy[]): Buffer {
     const [first] = copies;
     if (copies.length === 1 && first !== undefined) return first.bytes;
     const length = copies.reduce((sum, { bytes }) => sum + bytes.length, 0);

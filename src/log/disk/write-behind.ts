@@ -3,7 +3,7 @@
  * further writes are buffered, merged where contiguous, and issued on a background thread. Writes
  * to a held file ({@link Disk.hold}) are buffered too.
  *
- *   normal ──a write stalls──▶ slow ──buffer empty, no stall for CALM_MS──▶ normal
+ *   normal ──a write stalls──▶ slow ──buffer empty, no stall for STALL_FREE_MS──▶ normal
  *
  * `readAt` sees every write immediately, and a sync covers all earlier writes. After a write fails,
  * nothing more is written to that file and its syncs fail.
@@ -21,22 +21,22 @@ import type { BatchCheck, BatchCheckDone } from '../../native/batch-check.js';
 import {
   type Disk,
   type DiskFile,
-  type LetGo,
+  type ReleaseHold,
   type SyncDone,
   type ThreadedDisk,
-  DiskInFront,
+  DelegatingDisk,
 } from './disk.js';
-import { WaitingBytes } from './waiting-bytes.js';
-import { FreeRoom } from './free-room.js';
-import { type Held, WriteGather } from './write-gather.js';
-import { type Piece, WriteTrail } from './write-trail.js';
+import { WriteBufferPool } from './waiting-bytes.js';
+import { FreeSpaceCache } from './free-room.js';
+import { type CoalescedWrite, WriteCoalescer } from './write-gather.js';
+import { type BufferedWrite, WriteQueue } from './write-trail.js';
 
-const CALM_MS = 1_000;
+const STALL_FREE_MS = 1_000;
 /** With less free space than this, writes are not buffered, so that the caller sees ENOSPC. */
-const ROOM_BYTES_MIN = 16 << 20;
+const FREE_BYTES_MIN = 16 << 20;
 
 type Use = {
-  readonly trail: WriteTrail;
+  readonly queue: WriteQueue;
   /** Number of buffered writes. */
   count: number;
   /** Close the descriptor after the last write. */
@@ -50,37 +50,37 @@ export type WriteBehindOptions = {
   readonly onSlow?: (isSlow: boolean) => void;
 };
 
-export class WriteBehind extends DiskInFront<ThreadedDisk> implements Disk {
+export class WriteBehind extends DelegatingDisk<ThreadedDisk> implements Disk {
   readonly #o: WriteBehindOptions;
-  readonly #trails = new Map<string, WriteTrail>();
+  readonly #queues = new Map<string, WriteQueue>();
   /** Descriptors with buffered writes. */
   readonly #uses = new Map<number, Use>();
   /** Open files on which a sync has failed. */
   readonly #unsyncable = new WeakMap<DiskFile, Error>();
-  readonly #gather = new WriteGather();
-  readonly #copies = new WaitingBytes();
-  readonly #room: FreeRoom;
+  readonly #coalescer = new WriteCoalescer();
+  readonly #copies = new WriteBufferPool();
+  readonly #freeSpace: FreeSpaceCache;
   #waitingBytes = 0;
   #isSlow = false;
   #slowMs: MonotonicMs = 0;
   /** Queues with writes that have not been submitted. */
-  readonly #ready = new Set<WriteTrail>();
+  readonly #ready = new Set<WriteQueue>();
   /** Writes in flight. */
   #running = 0;
   /** A blocking call is in progress, so failure callbacks are deferred. */
   #isBlocking = false;
-  readonly #owed: (() => void)[] = [];
+  readonly #deferred: (() => void)[] = [];
 
   constructor(options: WriteBehindOptions) {
     super(options.disk);
     this.#o = options;
-    this.#room = new FreeRoom(options.disk, options.clock);
+    this.#freeSpace = new FreeSpaceCache(options.disk, options.clock);
   }
 
   get isBehind(): boolean {
     this.endTurn();
-    if (this.#trails.size === 0) return false;
-    for (const { pieces } of this.#trails.values()) if (pieces.length > 0) return true;
+    if (this.#queues.size === 0) return false;
+    for (const { pieces } of this.#queues.values()) if (pieces.length > 0) return true;
     return false;
   }
 
@@ -94,192 +94,198 @@ export class WriteBehind extends DiskInFront<ThreadedDisk> implements Disk {
 
   writtenTo(file: DiskFile): number {
     this.endTurn();
-    return this.#trailOf(file)?.writtenTo ?? Number.POSITIVE_INFINITY;
+    return this.#queueOf(file)?.writtenTo ?? Number.POSITIVE_INFINITY;
   }
 
   whenWritten(file: DiskFile, done: SyncDone): void {
-    this.#whenWritten(file, done, (told) => told(null));
+    this.#whenWritten(file, done, (callback) => callback(null));
   }
 
-  hold(file: DiskFile, settle: () => void): LetGo {
+  hold(file: DiskFile, settle: () => void): ReleaseHold {
     this.endTurn();
-    const trail = this.#trailOf(file) ?? this.#begin(file.path);
+    const queue = this.#queueOf(file) ?? this.#begin(file.path);
     const hold = { settle };
-    trail.holds.add(hold);
-    this.#ready.delete(trail);
+    queue.holds.add(hold);
+    this.#ready.delete(queue);
     return (error) => {
-      if (!trail.holds.delete(hold)) return;
-      if (error !== null) this.#fail(trail, error);
-      this.#goOn(trail);
+      if (!queue.holds.delete(hold)) return;
+      if (error !== null) this.#fail(queue, error);
+      this.#resume(queue);
     };
   }
 
   writeAt(file: DiskFile, position: number, bytes: Uint8Array, start: number, length: number) {
-    if (!this.#isSlow && this.#trailOf(file) === undefined) {
-      return this.#writeCalm(file, position, bytes, start, length);
+    if (!this.#isSlow && this.#queueOf(file) === undefined) {
+      return this.#writeOrCoalesce(file, position, bytes, start, length);
     }
     this.endTurn();
     if (this.#waitingBytes + length > WRITE_BEHIND_BYTES_MAX) this.finish();
-    const trail = this.#trailOf(file);
-    if (trail?.failure != null) throw trail.failure;
-    if (!this.#mayWait(trail, file, length)) {
-      this.#finishTrail(trail);
+    const queue = this.#queueOf(file);
+    if (queue?.failure != null) throw queue.failure;
+    if (!this.#mayBuffer(queue, file, length)) {
+      this.#flushQueue(queue);
       return this.#writeNow(file, position, bytes, start, length);
     }
     const taken = bytes.subarray(start, start + length);
-    this.#take(trail ?? this.#begin(file.path), file, position, taken);
+    this.#enqueue(queue ?? this.#begin(file.path), file, position, taken);
   }
 
   writeSoon(file: DiskFile, position: number, bytes: Uint8Array): void {
     this.endTurn();
     if (this.#waitingBytes + bytes.length > WRITE_BEHIND_BYTES_MAX) this.finish();
-    const trail = this.#trailOf(file);
-    if (trail?.failure != null) throw trail.failure;
-    const into = trail ?? this.#begin(file.path);
-    into.isApart = true;
-    this.#take(into, file, position, bytes);
+    const queue = this.#queueOf(file);
+    if (queue?.failure != null) throw queue.failure;
+    const into = queue ?? this.#begin(file.path);
+    into.isIndependent = true;
+    this.#enqueue(into, file, position, bytes);
   }
 
   endTurn(): void {
-    this.#gather.take((held) => this.#writeHeld(held));
+    this.#coalescer.take((held) => this.#writeHeld(held));
   }
 
   readAt(file: DiskFile, position: number, bytes: Uint8Array, start: number, length: number) {
     this.endTurn();
-    const count = this.behind.readAt(file, position, bytes, start, length);
-    return this.#trailOf(file)?.overlay(position, bytes, start, length, count) ?? count;
+    const count = this.inner.readAt(file, position, bytes, start, length);
+    return this.#queueOf(file)?.overlay(position, bytes, start, length, count) ?? count;
   }
 
   sync(file: DiskFile, done: SyncDone): void {
-    this.#whenWritten(file, done, (told) => this.behind.sync(file, told));
+    this.#whenWritten(file, done, (callback) => this.inner.sync(file, callback));
   }
 
   syncLater(file: DiskFile, done: SyncDone): void {
-    this.#whenWritten(file, done, (told) => this.behind.syncLater(file, told));
+    this.#whenWritten(file, done, (callback) => this.inner.syncLater(file, callback));
   }
 
   checkBatches(file: DiskFile, check: BatchCheck, done: BatchCheckDone): void {
     this.endTurn();
     this.#afterWrites(file, (error) => {
-      if (error === null) this.behind.checkBatches(file, check, done);
+      if (error === null) this.inner.checkBatches(file, check, done);
       else done(error, null);
     });
   }
 
   syncNow(file: DiskFile): void {
     this.endTurn();
-    this.#finishTrail(this.#trailOf(file));
-    this.behind.syncNow(file);
+    this.#flushQueue(this.#queueOf(file));
+    this.inner.syncNow(file);
   }
 
   truncate(file: DiskFile, length: number): void {
     this.endTurn();
-    this.#finishTrail(this.#trailOf(file));
-    this.behind.truncate(file, length);
+    this.#flushQueue(this.#queueOf(file));
+    this.inner.truncate(file, length);
   }
 
   close(file: DiskFile): void {
     this.endTurn();
     const use = this.#uses.get(file.fd);
-    if (use === undefined) this.behind.close(file);
+    if (use === undefined) this.inner.close(file);
     else use.isClosing = true;
   }
 
   closeLater(file: DiskFile): void {
     this.endTurn();
     if (this.#uses.has(file.fd)) this.close(file);
-    else this.behind.closeLater(file);
+    else this.inner.closeLater(file);
   }
 
   fileSize(path: string): number {
     this.endTurn();
-    return Math.max(this.behind.fileSize(path), this.#trails.get(path)?.end ?? -1);
+    return Math.max(this.inner.fileSize(path), this.#queues.get(path)?.end ?? -1);
   }
 
   rename(from: string, to: string): void {
     this.endTurn();
-    this.behind.rename(from, to);
-    this.#leave(to);
-    for (const [path, trail] of [...this.#trails]) {
+    this.inner.rename(from, to);
+    this.#detach(to);
+    for (const [path, queue] of [...this.#queues]) {
       if (path !== from && !path.startsWith(`${from}/`)) continue;
-      this.#trails.delete(path);
-      this.#trails.set(to + path.slice(from.length), trail);
+      this.#queues.delete(path);
+      this.#queues.set(to + path.slice(from.length), queue);
     }
   }
 
   unlink(path: string): void {
     this.endTurn();
-    this.behind.unlink(path);
-    this.#leave(path);
+    this.inner.unlink(path);
+    this.#detach(path);
   }
 
   removeTree(path: string): void {
     this.endTurn();
-    this.behind.removeTree(path);
-    this.#leave(path);
+    this.inner.removeTree(path);
+    this.#detach(path);
   }
 
   removeTreeLater(path: string, done: () => void): void {
     this.endTurn();
-    this.behind.removeTreeLater(path, done);
-    this.#leave(path);
+    this.inner.removeTreeLater(path, done);
+    this.#detach(path);
   }
 
   unlinkLater(path: string, done: () => void): void {
     this.endTurn();
-    this.behind.unlinkLater(path, done);
-    this.#leave(path);
+    this.inner.unlinkLater(path, done);
+    this.#detach(path);
   }
 
-  forgetLost(path: string): boolean {
-    const before = this.#trails.size;
-    this.#leave(path, ({ failure }) => failure !== null);
-    return this.#trails.size < before;
+  clearWriteFailure(path: string): boolean {
+    const before = this.#queues.size;
+    this.#detach(path, ({ failure }) => failure !== null);
+    return this.#queues.size < before;
   }
 
   /** Blocks until all buffered writes complete or fail. Used at exit and on a full buffer. */
   finish(): void {
     this.endTurn();
     // Include unlinked files.
-    const used = Array.from(this.#uses.values(), ({ trail }) => trail);
-    for (const trail of new Set([...this.#trails.values(), ...used])) this.#settle(trail);
-    while (this.#waitingBytes > 0) this.#block(() => this.behind.finishWrites());
+    const used = Array.from(this.#uses.values(), ({ queue }) => queue);
+    for (const queue of new Set([...this.#queues.values(), ...used])) this.#resolveHolds(queue);
+    while (this.#waitingBytes > 0) this.#block(() => this.inner.finishWrites());
   }
 
   /** Issues a file's first write directly and coalesces the contiguous ones that follow. */
-  #writeCalm(file: DiskFile, position: number, bytes: Uint8Array, start: number, length: number) {
-    const gather = this.#gather;
-    if (gather.fits(file, position, length) && this.#mayHold(file, length)) {
-      return gather.hold(file, bytes, start, length);
+  #writeOrCoalesce(
+    file: DiskFile,
+    position: number,
+    bytes: Uint8Array,
+    start: number,
+    length: number,
+  ) {
+    const coalescer = this.#coalescer;
+    if (coalescer.fits(file, position, length) && this.#mayCoalesce(file, length)) {
+      return coalescer.hold(file, bytes, start, length);
     }
-    gather.takeOf(file, (held) => this.#writeHeld(held));
+    coalescer.takeOf(file, (held) => this.#writeHeld(held));
     this.#writeNow(file, position, bytes, start, length);
-    if (!this.#isSlow) gather.note(file, position + length);
+    if (!this.#isSlow) coalescer.note(file, position + length);
   }
 
-  #writeHeld({ file, position, bytes }: Held): void {
+  #writeHeld({ file, position, bytes }: CoalescedWrite): void {
     try {
       this.#writeNow(file, position, bytes, 0, bytes.length);
     } catch {
       // The write was already accepted. Retry in the background, where a sync reports the result.
-      this.#take(this.#trailOf(file) ?? this.#begin(file.path), file, position, bytes);
+      this.#enqueue(this.#queueOf(file) ?? this.#begin(file.path), file, position, bytes);
     }
   }
 
   /** A coalesced write cannot be rejected later, so a nearly full disk is written directly. */
-  #mayHold({ path }: DiskFile, length: number): boolean {
-    if (this.#gather.heldBytes + length > ROOM_BYTES_MIN) return false;
-    return this.#room.bytesAt(path) >= 2 * ROOM_BYTES_MIN;
+  #mayCoalesce({ path }: DiskFile, length: number): boolean {
+    if (this.#coalescer.heldBytes + length > FREE_BYTES_MIN) return false;
+    return this.#freeSpace.bytesAt(path) >= 2 * FREE_BYTES_MIN;
   }
 
-  #mayWait(trail: WriteTrail | undefined, { path }: DiskFile, length: number): boolean {
-    if (trail?.isHeld !== true && !this.#isSlow && this.#waitingBytes === 0) return false;
-    return this.behind.freeBytes(path) >= this.#waitingBytes + length + ROOM_BYTES_MIN;
+  #mayBuffer(queue: WriteQueue | undefined, { path }: DiskFile, length: number): boolean {
+    if (queue?.isHeld !== true && !this.#isSlow && this.#waitingBytes === 0) return false;
+    return this.inner.freeBytes(path) >= this.#waitingBytes + length + FREE_BYTES_MIN;
   }
 
   #writeNow(file: DiskFile, position: number, bytes: Uint8Array, start: number, length: number) {
-    this.behind.writeAt(file, position, bytes, start, length);
-    if (this.behind.hasStalled) this.#noteSlow();
+    this.inner.writeAt(file, position, bytes, start, length);
+    if (this.inner.hasStalled) this.#noteSlow();
   }
 
   #noteSlow(): void {
@@ -289,135 +295,135 @@ export class WriteBehind extends DiskInFront<ThreadedDisk> implements Disk {
     this.#o.onSlow?.(true);
   }
 
-  #maybeCalm(): void {
+  #maybeLeaveSlowMode(): void {
     if (!this.#isSlow || this.#waitingBytes > 0) return;
-    if (this.#o.clock.monotonicMs() - this.#slowMs < CALM_MS) return;
+    if (this.#o.clock.monotonicMs() - this.#slowMs < STALL_FREE_MS) return;
     this.#isSlow = false;
     this.#copies.shrink();
     this.#o.onSlow?.(false);
   }
 
   /** Prefers the descriptor, which identifies the file even after a rename or unlink. */
-  #trailOf({ fd, path }: DiskFile): WriteTrail | undefined {
-    return this.#uses.get(fd)?.trail ?? this.#trails.get(path);
+  #queueOf({ fd, path }: DiskFile): WriteQueue | undefined {
+    return this.#uses.get(fd)?.queue ?? this.#queues.get(path);
   }
 
-  #begin(path: string): WriteTrail {
-    const trail = new WriteTrail();
-    this.#trails.set(path, trail);
-    return trail;
+  #begin(path: string): WriteQueue {
+    const queue = new WriteQueue();
+    this.#queues.set(path, queue);
+    return queue;
   }
 
-  #take(trail: WriteTrail, file: DiskFile, position: number, bytes: Uint8Array): void {
+  #enqueue(queue: WriteQueue, file: DiskFile, position: number, bytes: Uint8Array): void {
     const use = this.#uses.get(file.fd);
-    if (use === undefined) this.#uses.set(file.fd, { trail, count: 1, isClosing: false });
+    if (use === undefined) this.#uses.set(file.fd, { queue, count: 1, isClosing: false });
     else use.count += 1;
     this.#waitingBytes += bytes.length;
-    trail.pieces.push({ file, position, ...this.#copies.copy(bytes) });
-    if (trail.isHeld) return;
-    this.#ready.add(trail);
+    queue.pieces.push({ file, position, ...this.#copies.copy(bytes) });
+    if (queue.isHeld) return;
+    this.#ready.add(queue);
     this.#start();
   }
 
   /** Resumes writing once the last hold is released. */
-  #goOn(trail: WriteTrail): void {
-    if (trail.isHeld || trail.failure !== null) return;
-    if (trail.isDone) this.#forget(trail);
-    else if (trail.pieces.length > trail.underWay) {
-      this.#ready.add(trail);
+  #resume(queue: WriteQueue): void {
+    if (queue.isHeld || queue.failure !== null) return;
+    if (queue.isDone) this.#forget(queue);
+    else if (queue.pieces.length > queue.inFlight) {
+      this.#ready.add(queue);
       this.#start();
     }
   }
 
   /** Resolves all holds, blocking. */
-  #settle(trail: WriteTrail): void {
-    for (const hold of [...trail.holds]) {
+  #resolveHolds(queue: WriteQueue): void {
+    for (const hold of [...queue.holds]) {
       try {
         hold.settle();
       } catch (error) {
-        this.#fail(trail, error as Error);
+        this.#fail(queue, error as Error);
       }
-      trail.holds.delete(hold);
+      queue.holds.delete(hold);
     }
-    this.#goOn(trail);
+    this.#resume(queue);
   }
 
   /** Submits one write per file. Writes that arrive meanwhile are merged in the next round. */
   #start(): void {
     if (this.#isBlocking) return;
     const isFree = this.#running === 0;
-    for (const trail of [...this.#ready]) {
-      if (trail.isApart ? trail.underWay === 0 : isFree) this.#handOver(trail);
+    for (const queue of [...this.#ready]) {
+      if (queue.isIndependent ? queue.inFlight === 0 : isFree) this.#submit(queue);
     }
   }
 
-  #handOver(trail: WriteTrail): void {
-    const pieces = trail.next();
-    const { file, position } = pieces[0] as Piece;
-    trail.underWay = pieces.length;
-    if (pieces.length === trail.pieces.length) this.#ready.delete(trail);
-    const weight = trail.isApart ? 0 : 1;
+  #submit(queue: WriteQueue): void {
+    const pieces = queue.next();
+    const { file, position } = pieces[0] as BufferedWrite;
+    queue.inFlight = pieces.length;
+    if (pieces.length === queue.pieces.length) this.#ready.delete(queue);
+    const weight = queue.isIndependent ? 0 : 1;
     const done = (error: Error | null, hasStalled: boolean): void => {
       this.#running -= weight;
       if (hasStalled) this.#noteSlow();
-      this.#onWritten(trail, pieces.length, error);
+      this.#onWritten(queue, pieces.length, error);
       this.#start();
-      this.#maybeCalm();
+      this.#maybeLeaveSlowMode();
     };
     try {
       const bytes = this.#copies.join(pieces);
-      if (trail.isApart) this.behind.writeApart(file, position, bytes, done);
-      else this.behind.writeLater(file, position, bytes, done);
+      if (queue.isIndependent) this.inner.writeApart(file, position, bytes, done);
+      else this.inner.writeLater(file, position, bytes, done);
       this.#running += weight;
     } catch (error) {
       // The writes were already accepted, so report the failure to current and future waiters.
-      this.#fail(trail, error as Error);
+      this.#fail(queue, error as Error);
     }
   }
 
-  #onWritten(trail: WriteTrail, count: number, error: Error | null): void {
-    trail.underWay = 0;
-    if (error !== null) return this.#fail(trail, error);
-    for (const piece of trail.takeWritten(count)) {
+  #onWritten(queue: WriteQueue, count: number, error: Error | null): void {
+    queue.inFlight = 0;
+    if (error !== null) return this.#fail(queue, error);
+    for (const piece of queue.takeWritten(count)) {
       this.#release(piece);
-      this.#copies.giveBack(piece);
+      this.#copies.release(piece);
     }
-    if (trail.isDone && !trail.isHeld) this.#forget(trail);
+    if (queue.isDone && !queue.isHeld) this.#forget(queue);
     if (this.#waitingBytes === 0 && !this.#isSlow) this.#copies.shrink();
-    this.#tell(trail);
+    this.#notify(queue);
   }
 
-  #fail(trail: WriteTrail, cause: Error): void {
-    trail.fail(cause);
-    this.#ready.delete(trail);
-    for (const piece of trail.pieces) this.#release(piece);
-    this.#tell(trail);
+  #fail(queue: WriteQueue, cause: Error): void {
+    queue.fail(cause);
+    this.#ready.delete(queue);
+    for (const piece of queue.pieces) this.#release(piece);
+    this.#notify(queue);
   }
 
-  #release({ file, bytes }: Piece): void {
+  #release({ file, bytes }: BufferedWrite): void {
     this.#waitingBytes -= bytes.length;
     const use = this.#uses.get(file.fd);
     if (use === undefined || --use.count > 0) return;
     this.#uses.delete(file.fd);
-    if (use.isClosing) this.behind.close(file);
+    if (use.isClosing) this.inner.close(file);
   }
 
-  #forget(trail: WriteTrail): void {
-    this.#ready.delete(trail);
-    for (const [path, other] of this.#trails) {
-      if (other === trail) this.#trails.delete(path);
+  #forget(queue: WriteQueue): void {
+    this.#ready.delete(queue);
+    for (const [path, other] of this.#queues) {
+      if (other === queue) this.#queues.delete(path);
     }
   }
 
-  #tell(trail: WriteTrail): void {
-    const { failure } = trail;
-    for (const run of trail.due()) {
-      if (failure !== null && this.#isBlocking) this.#owed.push(() => run(failure));
+  #notify(queue: WriteQueue): void {
+    const { failure } = queue;
+    for (const run of queue.due()) {
+      if (failure !== null && this.#isBlocking) this.#deferred.push(() => run(failure));
       else run(failure);
     }
   }
 
-  #whenWritten(file: DiskFile, done: SyncDone, sync: (told: SyncDone) => void): void {
+  #whenWritten(file: DiskFile, done: SyncDone, sync: (callback: SyncDone) => void): void {
     const then = (error: Error | null): void => {
       if (error === null) this.#sync(file, done, sync);
       else done(error);
@@ -428,16 +434,16 @@ export class WriteBehind extends DiskInFront<ThreadedDisk> implements Disk {
 
   /** Calls `run` synchronously if nothing is buffered. */
   #afterWrites(file: DiskFile, run: (error: Error | null) => void): void {
-    const trail = this.#trailOf(file);
-    if (trail === undefined || trail.isDone) return run(null);
-    if (trail.failure === null) trail.await(run);
-    else this.#soon(() => run(trail.failure));
+    const queue = this.#queueOf(file);
+    if (queue === undefined || queue.isDone) return run(null);
+    if (queue.failure === null) queue.await(run);
+    else this.#defer(() => run(queue.failure));
   }
 
   /** Never retries a failed sync: the kernel would report success despite the lost pages. */
-  #sync(file: DiskFile, done: SyncDone, sync: (told: SyncDone) => void): void {
+  #sync(file: DiskFile, done: SyncDone, sync: (callback: SyncDone) => void): void {
     const failure = this.#unsyncable.get(file);
-    if (failure !== undefined) return this.#soon(() => done(failure));
+    if (failure !== undefined) return this.#defer(() => done(failure));
     sync((error) => {
       if (error !== null) this.#unsyncable.set(file, error);
       done(error);
@@ -445,48 +451,48 @@ export class WriteBehind extends DiskInFront<ThreadedDisk> implements Disk {
   }
 
   /** Flushes one file's buffered writes, blocking. Throws if any has failed. */
-  #finishTrail(trail: WriteTrail | undefined): void {
-    if (trail === undefined) return;
-    this.#settle(trail);
+  #flushQueue(queue: WriteQueue | undefined): void {
+    if (queue === undefined) return;
+    this.#resolveHolds(queue);
     this.#block(() => {
-      if (trail.underWay > 0) this.behind.finishWrites();
-      while (trail.failure === null && trail.pieces.length > 0) this.#writeOldest(trail);
+      if (queue.inFlight > 0) this.inner.finishWrites();
+      while (queue.failure === null && queue.pieces.length > 0) this.#writeOldest(queue);
     });
-    if (trail.failure !== null) throw trail.failure;
+    if (queue.failure !== null) throw queue.failure;
   }
 
-  #writeOldest(trail: WriteTrail): void {
-    const pieces = trail.next();
-    const { file, position } = pieces[0] as Piece;
+  #writeOldest(queue: WriteQueue): void {
+    const pieces = queue.next();
+    const { file, position } = pieces[0] as BufferedWrite;
     let failure: Error | null = null;
     try {
       const bytes = this.#copies.join(pieces);
-      this.behind.writeAt(file, position, bytes, 0, bytes.length);
+      this.inner.writeAt(file, position, bytes, 0, bytes.length);
     } catch (error) {
       failure = error as Error;
     }
-    this.#onWritten(trail, pieces.length, failure);
+    this.#onWritten(queue, pieces.length, failure);
   }
 
   #block(wait: () => void): void {
     this.#isBlocking = true;
     wait();
     this.#isBlocking = false;
-    for (const tell of this.#owed.splice(0)) this.#soon(tell);
+    for (const callback of this.#deferred.splice(0)) this.#defer(callback);
     this.#start();
   }
 
   /** Detaches queues from a removed path. Their writes and callbacks still complete. */
-  #leave(name: string, isDue: (trail: WriteTrail) => boolean = () => true): void {
-    for (const [path, trail] of this.#trails) {
+  #detach(name: string, isDue: (queue: WriteQueue) => boolean = () => true): void {
+    for (const [path, queue] of this.#queues) {
       const isUnder = path === name || path.startsWith(`${name}/`);
-      if (isUnder && isDue(trail)) this.#trails.delete(path);
+      if (isUnder && isDue(queue)) this.#queues.delete(path);
     }
   }
 
-  #soon(run: () => void): void {
-    this.behind.writeLater({ fd: -1, path: '' }, 0, new Uint8Array(), () => {
-      if (this.#isBlocking) this.#owed.push(run);
+  #defer(run: () => void): void {
+    this.inner.writeLater({ fd: -1, path: '' }, 0, new Uint8Array(), () => {
+      if (this.#isBlocking) this.#deferred.push(run);
       else run();
     });
   }

@@ -1,6 +1,6 @@
 /**
  * Coalesces small contiguous writes within one event loop iteration to save system calls.
- * {@link WriteGather.take} returns all buffered bytes in file order; the caller does the I/O.
+ * {@link WriteCoalescer.take} returns all buffered bytes in file order; the caller does the I/O.
  *
  * The first write to a file in an iteration is only recorded, so a file that is written once is
  * written immediately and without a copy.
@@ -13,7 +13,11 @@ const RUN_BYTES_MAX = 64 << 10;
 /** Buffers kept for reuse. */
 const SPARES_MAX = 16;
 
-export type Held = { readonly file: DiskFile; readonly position: number; readonly bytes: Buffer };
+export type CoalescedWrite = {
+  readonly file: DiskFile;
+  readonly position: number;
+  readonly bytes: Buffer;
+};
 
 type Run = {
   readonly file: DiskFile;
@@ -24,7 +28,7 @@ type Run = {
   length: number;
 };
 
-export class WriteGather {
+export class WriteCoalescer {
   /** By descriptor. */
   readonly #runs = new Map<number, Run>();
   readonly #spares: Buffer[] = [];
@@ -58,23 +62,23 @@ export class WriteGather {
   }
 
   /** Passes all buffered writes to `write` and resets. `bytes` is valid only during the call. */
-  take(write: (held: Held) => void): void {
+  take(write: (held: CoalescedWrite) => void): void {
     if (this.#runs.size === 0) return;
     if (this.#heldBytes === 0) return this.#runs.clear();
     const runs = [...this.#runs.values()];
     this.#runs.clear();
-    for (const run of runs) this.#show(run, write);
+    for (const run of runs) this.#emit(run, write);
   }
 
   /** Like {@link take}, for one file. */
-  takeOf({ fd }: DiskFile, write: (held: Held) => void): void {
+  takeOf({ fd }: DiskFile, write: (held: CoalescedWrite) => void): void {
     const run = this.#runs.get(fd);
     if (run === undefined) return;
     this.#runs.delete(fd);
-    this.#show(run, write);
+    this.#emit(run, write);
   }
 
-  #show({ file, end, buffer, length }: Run, write: (held: Held) => void): void {
+  #emit({ file, end, buffer, length }: Run, write: (held: CoalescedWrite) => void): void {
     if (buffer === null) return;
     this.#heldBytes -= length;
     write({ file, position: end - length, bytes: buffer.subarray(0, length) });

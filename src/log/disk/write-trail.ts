@@ -1,12 +1,12 @@
 /** One file's queue of buffered writes, oldest first, and the callbacks waiting for them. */
 import { LograftError } from '../../base/errors.js';
 import type { DiskFile } from './disk.js';
-import type { WaitingCopy } from './waiting-bytes.js';
+import type { PooledCopy } from './waiting-bytes.js';
 
 /** Maximum size of a merged write. */
 const WRITE_BYTES_MAX = 4 << 20;
 
-export type Piece = WaitingCopy & { readonly file: DiskFile; readonly position: number };
+export type BufferedWrite = PooledCopy & { readonly file: DiskFile; readonly position: number };
 
 /** Keeps the writes in memory. `settle` blocks until it is safe to issue them. */
 export type Hold = { readonly settle: () => void };
@@ -17,12 +17,12 @@ type Waiter = {
   readonly run: (error: Error | null) => void;
 };
 
-export class WriteTrail {
-  /** The first {@link underWay} are being written. */
-  readonly pieces: Piece[] = [];
-  underWay = 0;
+export class WriteQueue {
+  /** The first {@link inFlight} are being written. */
+  readonly pieces: BufferedWrite[] = [];
+  inFlight = 0;
   /** Uses the second writer thread, independently of other files. */
-  isApart = false;
+  isIndependent = false;
   /** Set when a write fails. Later writes are rejected. */
   failure: LograftError | null = null;
   /** Nothing is written while a hold exists. */
@@ -74,13 +74,13 @@ export class WriteTrail {
   }
 
   /** The oldest contiguous writes. */
-  next(): readonly Piece[] {
+  next(): readonly BufferedWrite[] {
     const { pieces } = this;
-    const { file, position, bytes } = pieces[0] as Piece;
+    const { file, position, bytes } = pieces[0] as BufferedWrite;
     let length = bytes.length;
     let count = 1;
     for (; count < pieces.length; count++) {
-      const piece = pieces[count] as Piece;
+      const piece = pieces[count] as BufferedWrite;
       const isNext = piece.file.fd === file.fd && piece.position === position + length;
       if (!isNext || length + piece.bytes.length > WRITE_BYTES_MAX) break;
       length += piece.bytes.length;
@@ -89,7 +89,7 @@ export class WriteTrail {
   }
 
   /** Dequeues `count` completed writes. */
-  takeWritten(count: number): readonly Piece[] {
+  takeWritten(count: number): readonly BufferedWrite[] {
     this.#written += count;
     return this.pieces.splice(0, count);
   }
@@ -100,7 +100,7 @@ export class WriteTrail {
     const what = `a buffered write failed: ${cause.message}`;
     const hint = 'check the disk, then restart the node';
     this.failure = new LograftError('STORAGE_FAILED', what, hint, { cause });
-    this.underWay = 0;
+    this.inFlight = 0;
   }
 
   /** Registers a callback for when all writes queued so far have completed or failed. */

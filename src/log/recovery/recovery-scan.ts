@@ -9,27 +9,27 @@ import { type DamageKind, findSoundBatch, scanBatches } from '../segment/batch-s
 import { epochDamage } from '../epoch-history.js';
 import type { RecoveryCase, RecoveryFinding } from '../log-types.js';
 import { segmentPath } from '../segment/names.js';
-import type { Found } from './recovery-state.js';
+import type { StoredReplica } from './recovery-state.js';
 import type { SegmentSummary } from '../checkpoint/replica-state.js';
-import { Segment, type SegmentHome } from '../segment/segment.js';
+import { Segment, type SegmentContext } from '../segment/segment.js';
 
 /** The end of the valid prefix, if data after it is corrupt or missing. */
-export type LogCut = {
+export type TruncationPoint = {
   readonly kind: RecoveryCase;
   /** First offset that is lost. */
   readonly offset: Offset;
   /** A valid batch follows the corruption. */
-  readonly hasSoundBehind: boolean;
+  readonly hasValidBatchAfter: boolean;
 };
 
 export type ScannedLog = {
   /** Segments to keep, oldest first; may be empty. */
   readonly segments: Segment[];
   /** Segments after the truncation point or entirely below the log start. */
-  readonly doomed: Offset[];
+  readonly obsolete: Offset[];
   /** Sealed segments with trailing bytes. */
   readonly overlong: Segment[];
-  readonly cut: LogCut | null;
+  readonly cut: TruncationPoint | null;
 };
 
 /**
@@ -39,19 +39,19 @@ export type ScannedLog = {
 const CHECKED_BYTES = 64 << 20;
 
 export type ScanOptions = {
-  readonly home: SegmentHome;
-  readonly found: Found;
+  readonly home: SegmentContext;
+  readonly found: StoredReplica;
   readonly indexIntervalBytes: number;
   /** Segments that end after this offset are always verified. */
   readonly suspectFrom?: Offset | undefined;
   /** After this offset, control entries may have been lost undetectably. Default: none lost. */
-  readonly marksKnownTo?: Offset | undefined;
+  readonly controlEntriesKnownTo?: Offset | undefined;
 };
 
 export function scanSegments(options: ScanOptions, findings: RecoveryFinding[]): ScannedLog {
   const { home, found, suspectFrom = Number.POSITIVE_INFINITY } = options;
   const { start, promisedOffset } = found.state;
-  const { kept, doomed } = splitAtStart(found);
+  const { kept, obsolete } = splitAtStart(found);
   const segments: Segment[] = [];
   const overlong: Segment[] = [];
   // Without a state, the first segment defines the log start.
@@ -61,45 +61,49 @@ export function scanSegments(options: ScanOptions, findings: RecoveryFinding[]):
   for (const [i, baseOffset] of kept.entries()) {
     const behind = kept.slice(i);
     if (baseOffset !== expected) {
-      const hasSoundBehind = behind.some((base) => hasSoundBatch(home, base));
+      const hasValidBatchAfter = behind.some((base) => hasValidBatch(home, base));
       const kind = 'segment-missing';
       return {
         segments,
         overlong,
-        doomed: [...doomed, ...behind],
-        cut: { kind, offset: expected, hasSoundBehind },
+        obsolete: [...obsolete, ...behind],
+        cut: { kind, offset: expected, hasValidBatchAfter },
       };
     }
     const segment = new Segment(home, baseOffset);
     segments.push(segment);
     const next = kept[i + 1];
     const isChecked = i >= checkedFrom || suspectFrom < (next ?? Number.POSITIVE_INFINITY);
-    const believed = believedSummary(options, baseOffset, next, findings);
-    if (isChecked || believed === null) {
+    const trusted = trustedSummary(options, baseOffset, next, findings);
+    if (isChecked || trusted === null) {
       const cut = scanSegment(options, segment, isChecked, findings, next);
       const isWhole = cut !== null && segment.nextOffset === next;
       if (isWhole) {
         overlong.push(segment);
         findings.push({ kind: 'left-over-bytes', detail: `segment ${baseOffset}` });
       } else if (cut !== null) {
-        const hasSoundBehind =
-          cut.hasSoundBehind || behind.slice(1).some((base) => hasSoundBatch(home, base));
-        const all = [...doomed, ...behind.slice(1)];
-        return { segments, overlong, doomed: all, cut: { ...cut, hasSoundBehind } };
+        const hasValidBatchAfter =
+          cut.hasValidBatchAfter || behind.slice(1).some((base) => hasValidBatch(home, base));
+        const all = [...obsolete, ...behind.slice(1)];
+        return { segments, overlong, obsolete: all, cut: { ...cut, hasValidBatchAfter } };
       }
-    } else segment.adopt(believed, next as Offset);
+    } else segment.adopt(trusted, next as Offset);
     expected = segment.nextOffset;
   }
   const isShort = expected < promisedOffset;
-  const cut = { kind: 'synced-bytes-missing', offset: expected, hasSoundBehind: false } as const;
-  return { segments, overlong, doomed, cut: isShort ? cut : null };
+  const cut = {
+    kind: 'synced-bytes-missing',
+    offset: expected,
+    hasValidBatchAfter: false,
+  } as const;
+  return { segments, overlong, obsolete, cut: isShort ? cut : null };
 }
 
 /**
  * Separates out files left over from retention or a reset. Since the reset, the log start may have
  * advanced into the first segment written after it.
  */
-function splitAtStart({ state, resetTo, baseOffsets }: Found) {
+function splitAtStart({ state, resetTo, baseOffsets }: StoredReplica) {
   const startOffset = state.start.offset;
   const kept = baseOffsets.filter((base, i) => {
     const next = baseOffsets[i + 1];
@@ -107,11 +111,11 @@ function splitAtStart({ state, resetTo, baseOffsets }: Found) {
     if (resetTo !== null && base < resetTo) return false;
     return next === undefined || next > startOffset;
   });
-  return { kept, doomed: baseOffsets.filter((base) => !kept.includes(base)) };
+  return { kept, obsolete: baseOffsets.filter((base) => !kept.includes(base)) };
 }
 
 /** Index of the first segment to verify even if synced; see {@link CHECKED_BYTES}. */
-function firstChecked(home: SegmentHome, kept: readonly Offset[]): number {
+function firstChecked(home: SegmentContext, kept: readonly Offset[]): number {
   let bytes = 0;
   for (let i = kept.length - 1; i >= 0; i--) {
     bytes += fileBytesOf(home, kept[i] as Offset);
@@ -121,7 +125,7 @@ function firstChecked(home: SegmentHome, kept: readonly Offset[]): number {
 }
 
 /** Returns the summary of a sealed, fully synced segment whose size matches the checkpoint. */
-function believedSummary(
+function trustedSummary(
   { home, found }: ScanOptions,
   baseOffset: Offset,
   nextBase: Offset | undefined,
@@ -152,12 +156,12 @@ function scanSegment(
   isChecked: boolean,
   findings: RecoveryFinding[],
   nextBase: Offset | undefined,
-): LogCut | null {
+): TruncationPoint | null {
   const { home, found, indexIntervalBytes } = options;
   const fileBytes = fileBytesOf(home, segment.baseOffset);
   const syncedOffset = found.isStateLost ? 0 : found.state.syncedOffset;
-  const believedTo = isChecked ? 0 : syncedOffset;
-  const resumed = segment.resume(fileBytes, believedTo);
+  const trustedTo = isChecked ? 0 : syncedOffset;
+  const resumed = segment.resume(fileBytes, trustedTo);
   if (!resumed.isOffsetIndexSound) findings.push(indexFinding('offset-index-rebuilt', segment));
   if (!resumed.isTimeIndexSound) findings.push(indexFinding('time-index-rebuilt', segment));
   const { disk } = home;
@@ -166,33 +170,38 @@ function scanSegment(
     segment.file,
     segment.sizeBytes,
     fileBytes,
-    believedTo,
+    trustedTo,
     (header) => {
       if (segment.nextOffset === nextBase) return 'hole';
-      const isKnown = header.baseOffset < (options.marksKnownTo ?? Number.POSITIVE_INFINITY);
-      const kind = isKnown ? judgeBatch(found, segment.nextOffset, header) : 'unknown-marks';
+      const isKnown =
+        header.baseOffset < (options.controlEntriesKnownTo ?? Number.POSITIVE_INFINITY);
+      const kind = isKnown ? checkBatch(found, segment.nextOffset, header) : 'unknown-marks';
       if (kind === null) segment.acceptHeader(header, indexIntervalBytes);
       return kind;
     },
   );
   if (segment.nextOffset <= syncedOffset) segment.markSynced(segment.sizeBytes, 0);
   // An earlier truncation may be only in the page cache, so force a sync of the file.
-  segment.cuts += 1;
+  segment.truncations += 1;
   if (result.damage === null) return null;
   const { kind, position } = result.damage;
   const { file, nextOffset } = segment;
-  const hasSoundBehind = findSoundBatch(disk, file, position, fileBytes, nextOffset) !== null;
+  const hasValidBatchAfter = findSoundBatch(disk, file, position, fileBytes, nextOffset) !== null;
   const isReplay =
     kind === 'stale-epoch' && found.truncatedAt.some((offset) => offset <= segment.nextOffset);
   return {
-    kind: isReplay ? 'truncate-replayed' : caseOf(kind, hasSoundBehind),
+    kind: isReplay ? 'truncate-replayed' : caseOf(kind, hasValidBatchAfter),
     offset: segment.nextOffset,
-    hasSoundBehind,
+    hasValidBatchAfter,
   };
 }
 
 /** Checks that a batch has the next offset and matches the epoch history. */
-function judgeBatch(found: Found, nextOffset: Offset, header: BatchHeader): DamageKind | null {
+function checkBatch(
+  found: StoredReplica,
+  nextOffset: Offset,
+  header: BatchHeader,
+): DamageKind | null {
   const { epochs, start } = found.state;
   if (header.baseOffset !== nextOffset) return 'hole';
   if (found.isStateLost) return learnEpoch(epochs, header);
@@ -210,19 +219,19 @@ function learnEpoch(epochs: EpochEntry[], header: BatchHeader): DamageKind | nul
   return null;
 }
 
-function caseOf(kind: DamageKind, hasSoundBehind: boolean): RecoveryCase {
+function caseOf(kind: DamageKind, hasValidBatchAfter: boolean): RecoveryCase {
   if (kind !== 'bad-crc' && kind !== 'bad-header') return kind;
-  return hasSoundBehind ? 'bad-crc-middle' : 'bad-crc-last';
+  return hasValidBatchAfter ? 'bad-crc-middle' : 'bad-crc-last';
 }
 
-function hasSoundBatch(home: SegmentHome, baseOffset: Offset): boolean {
+function hasValidBatch(home: SegmentContext, baseOffset: Offset): boolean {
   const fileBytes = fileBytesOf(home, baseOffset);
   if (fileBytes === 0) return false;
   const file = new Segment(home, baseOffset).file;
   return findSoundBatch(home.disk, file, -1, fileBytes, baseOffset) !== null;
 }
 
-function fileBytesOf(home: SegmentHome, baseOffset: Offset): number {
+function fileBytesOf(home: SegmentContext, baseOffset: Offset): number {
   return Math.max(0, home.disk.fileSize(segmentPath(home.directory, baseOffset, 'log')));
 }
 

@@ -32,7 +32,7 @@ import {
 import type { Wal } from '../wal/state/wal.js';
 import type { SequencedOp } from '../wal/state/wal-recovery.js';
 
-export type Found = {
+export type StoredReplica = {
   readonly state: ReplicaState;
   /** Null if missing or corrupt. */
   readonly checkpoint: Checkpoint | null;
@@ -58,7 +58,7 @@ type FindOptions = {
   readonly wal: Wal;
 };
 
-export function findReplica(options: FindOptions, findings: RecoveryFinding[]): Found {
+export function findReplica(options: FindOptions, findings: RecoveryFinding[]): StoredReplica {
   const { disk, directory, group, wal } = options;
   const names = disk.list(directory);
   if (names.length === 0) disk.makeDirectory(directory);

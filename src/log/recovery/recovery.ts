@@ -58,16 +58,16 @@ import type { Disk, DiskFile } from '../disk/disk.js';
 import type { LogConfig } from '../log-config.js';
 import type { RecoveryFinding, ReplicaOp } from '../log-types.js';
 import { REPLICA_STATE, segmentPath } from '../segment/names.js';
-import { type LogCut, type ScannedLog, scanSegments } from './recovery-scan.js';
-import { type Found, findReplica } from './recovery-state.js';
+import { type TruncationPoint, type ScannedLog, scanSegments } from './recovery-scan.js';
+import { type StoredReplica, findReplica } from './recovery-state.js';
 import {
   type ReplicaState,
   applyOp,
   encodeCheckpoint,
-  placeBefore,
-  restsOnCache,
+  positionBefore,
+  dependsOnPageCache,
 } from '../checkpoint/replica-state.js';
-import { Segment, type SegmentHome } from '../segment/segment.js';
+import { Segment, type SegmentContext } from '../segment/segment.js';
 import { summaryOf } from '../segment/segment-list.js';
 import type { Wal } from '../wal/state/wal.js';
 
@@ -78,7 +78,7 @@ export type RecoveryOptions = {
   readonly group: GroupKey;
   readonly config: LogConfig;
   readonly wal: Wal;
-  readonly home: SegmentHome;
+  readonly home: SegmentContext;
   readonly isCleanStop: boolean;
   readonly isPageCacheLost: boolean;
   readonly areBatchesLost?: boolean | undefined;
@@ -100,14 +100,14 @@ export type RecoveredReplica = {
 
 export function recoverReplica(options: RecoveryOptions): RecoveredReplica {
   const findings: RecoveryFinding[] = [];
-  options.home.disk.forgetLost(options.home.directory);
+  options.home.disk.clearWriteFailure(options.home.directory);
   const found = findReplica(options, findings);
   const isNew = found.isBare && found.state.opSequence === 0;
-  if (isNew && options.isLate === true) beLate(options, found.state);
+  if (isNew && options.isLate === true) recordLateJoin(options, found.state);
   const checkpointPromise = found.checkpoint?.state.promisedOffset ?? 0;
   const { suspectFrom } = options;
-  const isBelieved = options.isCleanStop && suspectFrom === undefined;
-  const clean = isBelieved ? adoptClean(options, found) : null;
+  const isTrusted = options.isCleanStop && suspectFrom === undefined;
+  const clean = isTrusted ? adoptClean(options, found) : null;
   if (clean !== null) {
     findings.push({ kind: 'clean-stop', detail: '' });
     const synced = { offset: endOffsetOf(clean), marks: found.state.endMarks };
@@ -115,8 +115,14 @@ export function recoverReplica(options: RecoveryOptions): RecoveredReplica {
     return { state, segments: clean, findings, synced, checkpointPromise, isClean: true };
   }
   const indexIntervalBytes = options.config.indexIntervalBytes;
-  const marksKnownTo = marksKnownIn(options, found);
-  const scan = { home: options.home, found, indexIntervalBytes, suspectFrom, marksKnownTo };
+  const controlEntriesKnownTo = controlEntriesKnownIn(options, found);
+  const scan = {
+    home: options.home,
+    found,
+    indexIntervalBytes,
+    suspectFrom,
+    controlEntriesKnownTo,
+  };
   const scanned = scanSegments(scan, findings);
   return new Repair(options, found, scanned, findings).run();
 }
@@ -125,18 +131,18 @@ export function recoverReplica(options: RecoveryOptions): RecoveredReplica {
  * A `cached` topic does not sync log-start entries, except in its first segment. A power failure
  * can lose such an entry but keep later batches, whose positions would then be wrong.
  */
-function marksKnownIn(
+function controlEntriesKnownIn(
   { isPageCacheLost, config }: RecoveryOptions,
-  { baseOffsets, state }: Found,
+  { baseOffsets, state }: StoredReplica,
 ): Offset | undefined {
   const isRolled = baseOffsets.some((baseOffset) => baseOffset > 0);
-  const isCached = restsOnCache(state, config.durability === 'cached');
+  const isCached = dependsOnPageCache(state, config.durability === 'cached');
   const mayMiss = isPageCacheLost && isCached && isRolled;
   return mayMiss ? state.promisedOffset : undefined;
 }
 
 /** Needs no sync: if these records are lost, the replica is new again at the next open. */
-function beLate({ wal, group }: RecoveryOptions, state: ReplicaState): void {
+function recordLateJoin({ wal, group }: RecoveryOptions, state: ReplicaState): void {
   for (const op of [{ kind: 'forgetful', isForgetful: true }, { kind: 'late' }] as const) {
     wal.append(group, op);
     applyOp(state, op);
@@ -144,7 +150,7 @@ function beLate({ wal, group }: RecoveryOptions, state: ReplicaState): void {
 }
 
 /** Returns the checkpoint's segments if the directory still matches it. */
-function adoptClean({ disk, home }: RecoveryOptions, found: Found): Segment[] | null {
+function adoptClean({ disk, home }: RecoveryOptions, found: StoredReplica): Segment[] | null {
   const { checkpoint, isStateLost, baseOffsets, truncatedAt, resetTo } = found;
   if (found.isBare) return [bareSegment(home)];
   if (isStateLost || checkpoint === null || checkpoint.closed === null) return null;
@@ -170,14 +176,14 @@ function adoptClean({ disk, home }: RecoveryOptions, found: Found): Segment[] | 
 /** Applies the result of the scan to the files and the replica state. */
 class Repair {
   readonly #o: RecoveryOptions;
-  readonly #found: Found;
+  readonly #found: StoredReplica;
   readonly #state: ReplicaState;
   readonly #scanned: ScannedLog;
   readonly #findings: RecoveryFinding[];
 
   constructor(
     options: RecoveryOptions,
-    found: Found,
+    found: StoredReplica,
     scanned: ScannedLog,
     findings: RecoveryFinding[],
   ) {
@@ -191,7 +197,7 @@ class Repair {
   run(): RecoveredReplica {
     const { cut } = this.#scanned;
     const reasons = this.#reasons(cut);
-    if (cut !== null) this.#find(cut.kind, `first lost offset ${cut.offset}`);
+    if (cut !== null) this.#report(cut.kind, `first lost offset ${cut.offset}`);
     const isDamage = cut !== null && reasons.length > 0;
     if (reasons.length > 0 && !this.#state.isForgetful) {
       this.#apply({ kind: 'forgetful', isForgetful: true });
@@ -201,11 +207,11 @@ class Repair {
     for (const segment of this.#scanned.overlong) {
       segment.truncateTo(segment.end(), this.#o.config.indexIntervalBytes);
     }
-    if (cut !== null) this.#cutFiles(isDamage);
-    else this.#removeDoomed();
-    const segments = this.#openEnd();
-    this.#rewriteUnproven(segments);
-    this.#cutMarks(endOffsetOf(segments));
+    if (cut !== null) this.#truncateFiles(isDamage);
+    else this.#removeObsolete();
+    const segments = this.#ensureActiveSegment();
+    this.#rewriteUnsynced(segments);
+    this.#truncateControlEntries(endOffsetOf(segments));
     return {
       state: this.#state,
       segments,
@@ -217,18 +223,18 @@ class Repair {
   }
 
   /** The reasons why acknowledged data may be lost; empty if there are none. */
-  #reasons(cut: LogCut | null): string[] {
+  #reasons(cut: TruncationPoint | null): string[] {
     const { isPageCacheLost, areBatchesLost, config } = this.#o;
     const { promisedOffset, endMarks } = this.#state;
     const reasons: string[] = [];
     if (this.#found.isFolderLost) reasons.push('folder-lost');
     else if (this.#found.isStateLost) reasons.push('state-lost');
-    const hasLived = endMarks > 0 || promisedOffset > 0;
+    const hasHistory = endMarks > 0 || promisedOffset > 0;
     const isSynced = config.durability === 'synced';
-    const isCached = restsOnCache(this.#state, !isSynced);
-    if (isPageCacheLost && isCached && hasLived) reasons.push('page-cache-lost');
-    if (areBatchesLost === true && isSynced && hasLived) reasons.push('batches-lost');
-    for (const reason of reasons) this.#find(reason as RecoveryFinding['kind'], 'forgetful');
+    const isCached = dependsOnPageCache(this.#state, !isSynced);
+    if (isPageCacheLost && isCached && hasHistory) reasons.push('page-cache-lost');
+    if (areBatchesLost === true && isSynced && hasHistory) reasons.push('batches-lost');
+    for (const reason of reasons) this.#report(reason as RecoveryFinding['kind'], 'forgetful');
     if (cut === null) return reasons;
     if (cut.offset < promisedOffset) reasons.push('promised');
     else if (!isExplained(cut, isPageCacheLost)) reasons.push('unexplained');
@@ -256,7 +262,7 @@ class Repair {
     wal.dropOps(group, state.opSequence);
   }
 
-  #cutFiles(isDamage: boolean): void {
+  #truncateFiles(isDamage: boolean): void {
     const { disk, home, config } = this.#o;
     const last = this.#scanned.segments.at(-1);
     if (last !== undefined) {
@@ -265,13 +271,13 @@ class Repair {
       if (fileBytes > last.sizeBytes) last.truncateTo(last.end(), config.indexIntervalBytes);
     }
     if (isDamage) {
-      for (const base of this.#scanned.doomed) {
+      for (const base of this.#scanned.obsolete) {
         const path = segmentPath(home.directory, base, 'log');
         home.files.forget(path);
         disk.rename(path, `${path}.0.cut`);
       }
     }
-    this.#removeDoomed();
+    this.#removeObsolete();
   }
 
   /** Saves discarded bytes that may have been acknowledged, for manual recovery. */
@@ -286,11 +292,11 @@ class Repair {
     }
   }
 
-  #removeDoomed(): void {
+  #removeObsolete(): void {
     const { disk, home, wal } = this.#o;
     // This process may have advanced the log start and closed the log before that was synced.
-    if (this.#scanned.doomed.length > 0) wal.flushNow();
-    for (const base of this.#scanned.doomed) {
+    if (this.#scanned.obsolete.length > 0) wal.flushNow();
+    for (const base of this.#scanned.obsolete) {
       for (const suffix of ['log', 'index', 'timeindex']) {
         const path = segmentPath(home.directory, base, suffix);
         home.files.forget(path);
@@ -300,13 +306,13 @@ class Repair {
   }
 
   /** Ensures that the log has an active segment and does not end before its start. */
-  #openEnd(): Segment[] {
+  #ensureActiveSegment(): Segment[] {
     const { home } = this.#o;
     const { start } = this.#state;
     const { segments } = this.#scanned;
     if (segments.length > 0 && endOffsetOf(segments) >= start.offset) return segments;
-    for (const segment of segments) this.#scanned.doomed.push(segment.baseOffset);
-    this.#removeDoomed();
+    for (const segment of segments) this.#scanned.obsolete.push(segment.baseOffset);
+    this.#removeObsolete();
     if (this.#found.isBare) return [bareSegment(home)];
     const empty = new Segment(home, start.offset);
     empty.create();
@@ -314,7 +320,7 @@ class Repair {
   }
 
   /** Not needed after a page cache loss, when the scan has read from the disk itself. */
-  #rewriteUnproven(segments: readonly Segment[]): void {
+  #rewriteUnsynced(segments: readonly Segment[]): void {
     const { config, isPageCacheLost } = this.#o;
     const { isStateLost } = this.#found;
     if (isPageCacheLost || config.durability !== 'synced') return;
@@ -328,13 +334,13 @@ class Repair {
   }
 
   /** Drops control entries past the last surviving batch. */
-  #cutMarks(endOffset: Offset): void {
+  #truncateControlEntries(endOffset: Offset): void {
     const state = this.#state;
     const beyond = state.marks.find(({ at }) => at.offset > endOffset);
     const to = { offset: endOffset, marks: beyond?.at.marks ?? state.endMarks };
-    if (beyond !== undefined) this.#find('mark-beyond-end', formatPosition(beyond.at));
-    const saidOffset = Math.max(state.promisedOffset, state.syncedOffset);
-    const isTooMuch = beyond !== undefined || saidOffset > endOffset;
+    if (beyond !== undefined) this.#report('mark-beyond-end', formatPosition(beyond.at));
+    const recordedOffset = Math.max(state.promisedOffset, state.syncedOffset);
+    const isTooMuch = beyond !== undefined || recordedOffset > endOffset;
     if (isTooMuch && comparePositions(to, state.start) >= 0) this.#apply({ kind: 'truncate', to });
     state.logStartOffset = Math.min(state.logStartOffset, endOffset);
   }
@@ -343,7 +349,7 @@ class Repair {
     const { config } = this.#o;
     const { syncedOffset, start } = this.#state;
     const counted = config.durability === 'synced' ? syncedOffset : endOffset;
-    return placeBefore(this.#state, Math.max(start.offset, Math.min(counted, endOffset)));
+    return positionBefore(this.#state, Math.max(start.offset, Math.min(counted, endOffset)));
   }
 
   #apply(op: ReplicaOp): void {
@@ -351,13 +357,13 @@ class Repair {
     applyOp(this.#state, op);
   }
 
-  #find(kind: RecoveryFinding['kind'], detail: string): void {
+  #report(kind: RecoveryFinding['kind'], detail: string): void {
     this.#findings.push({ kind, detail });
   }
 }
 
 /** The segment of a replica that has no batches yet. */
-function bareSegment(home: SegmentHome): Segment {
+function bareSegment(home: SegmentContext): Segment {
   const segment = new Segment(home, 0);
   segment.hasFiles = false;
   return segment;
@@ -382,11 +388,14 @@ function copyBytes(
 }
 
 /** Rule 2: whether this kind of shutdown can cause the corruption. */
-function isExplained({ kind, hasSoundBehind }: LogCut, isPageCacheLost: boolean): boolean {
+function isExplained(
+  { kind, hasValidBatchAfter }: TruncationPoint,
+  isPageCacheLost: boolean,
+): boolean {
   if (kind === 'unknown-epoch' || kind === 'unknown-marks') return true;
   if (kind === 'truncate-replayed') return true;
-  if (isPageCacheLost) return !hasSoundBehind;
-  return kind === 'torn-tail' && !hasSoundBehind;
+  if (isPageCacheLost) return !hasValidBatchAfter;
+  return kind === 'torn-tail' && !hasValidBatchAfter;
 }
 
 function endOffsetOf(segments: readonly Segment[]): Offset {

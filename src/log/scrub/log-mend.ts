@@ -16,7 +16,7 @@ import { epochDamage } from '../epoch-history.js';
 import type { LogView } from '../log-reader.js';
 import type { Segment } from '../segment/segment.js';
 
-export type Mended =
+export type RepairResult =
   /** `bytes` bytes are repaired, up to `nextOffset`. */
   | { readonly kind: 'mended'; readonly bytes: number; readonly nextOffset: Offset }
   /** The leader's copy of the first batch is corrupt too. */
@@ -25,7 +25,7 @@ export type Mended =
   | { readonly kind: 'unfit' };
 
 /** The start of the corruption. */
-export type Gap = {
+export type RepairTarget = {
   readonly segment: Segment;
   readonly position: FilePosition;
   readonly offset: Offset;
@@ -34,14 +34,18 @@ export type Gap = {
 };
 
 /** Finds the prefix of `bytes` that can be written at the start of the corruption. */
-export function soundBytes({ state }: LogView, gap: Gap, bytes: Uint8Array): Mended {
-  const { segment, position, committed } = gap;
+export function validRepairPrefix(
+  { state }: LogView,
+  target: RepairTarget,
+  bytes: Uint8Array,
+): RepairResult {
+  const { segment, position, committed } = target;
   const header = emptyHeader();
   const endOffset = Math.min(committed, segment.nextOffset);
-  const roomBytes = Math.min(bytes.length, segment.sizeBytes - position);
-  let { offset } = gap;
+  const availableBytes = Math.min(bytes.length, segment.sizeBytes - position);
+  let { offset } = target;
   let at = 0;
-  while (at + BATCH_HEADER_BYTES <= roomBytes) {
+  while (at + BATCH_HEADER_BYTES <= availableBytes) {
     readBatchHeader(bytes, at, header);
     const { sizeBytes } = header;
     const isWhole = isPlausible(header) && at + sizeBytes <= bytes.length;
@@ -51,7 +55,7 @@ export function soundBytes({ state }: LogView, gap: Gap, bytes: Uint8Array): Men
     }
     const isNext = header.baseOffset === offset && nextOffsetOf(header) <= endOffset;
     const isOfEpoch = epochDamage(state.epochs, state.start.offset, header) === null;
-    if (!isNext || !isOfEpoch || at + sizeBytes > roomBytes) break;
+    if (!isNext || !isOfEpoch || at + sizeBytes > availableBytes) break;
     at += sizeBytes;
     offset = nextOffsetOf(header);
   }

@@ -13,7 +13,7 @@ import type { BatchReport } from '../../native/batch-check.js';
 import type { DamageKind } from '../segment/batch-scan.js';
 import { epochOfOffset } from '../epoch-history.js';
 import type { LogHealth } from '../log-health.js';
-import { type Mended, soundBytes } from './log-mend.js';
+import { type RepairResult, validRepairPrefix } from './log-mend.js';
 import type { LogView } from '../log-reader.js';
 import { OFFSET_ENTRY_BYTES, TIME_ENTRY_BYTES } from '../segment/index-file.js';
 import { segmentPath } from '../segment/names.js';
@@ -23,25 +23,25 @@ import type { Segment } from '../segment/segment.js';
 export type ScrubFinding = { readonly kind: DamageKind; readonly offset: Offset };
 
 /** `bytes` is the approximate amount scanned. */
-export type LookDone = (error: Error | null, bytes: number) => void;
+export type ScanDone = (error: Error | null, bytes: number) => void;
 
-const NOWHERE = { offsetEntry: 0, timeEntry: 0 };
+const FIRST_ENTRIES = { offsetEntry: 0, timeEntry: 0 };
 
 export class LogScrub {
   readonly #view: LogView;
   readonly #health: LogHealth;
   /** Remaining segments, oldest first. The last one is being scanned. */
-  #left: Segment[];
+  #remaining: Segment[];
   #position: FilePosition = 0;
   /** The size of the current segment when its scan started. */
   #limit: FilePosition = 0;
   #nextOffset: Offset = 0;
   /** The next index entries to compare, or null to skip this segment's indexes. */
-  #entries: typeof NOWHERE | null = NOWHERE;
+  #entries: typeof FIRST_ENTRIES | null = FIRST_ENTRIES;
   /** The segment's truncation count. Its scan restarts if this changes. */
-  #cuts = -1;
+  #truncations = -1;
   /** Chunk size multiplier, doubled until the current batch fits. */
-  #stretch = 1;
+  #chunkScale = 1;
   #finding: ScrubFinding | null = null;
   /** An offset reported as corrupt, which is checked before the full pass. */
   #searched: Offset | null = null;
@@ -51,12 +51,12 @@ export class LogScrub {
   constructor(view: LogView, health: LogHealth) {
     this.#view = view;
     this.#health = health;
-    this.#left = [...view.segments];
+    this.#remaining = [...view.segments];
   }
 
   /** The pass is complete or paused. */
   get isDone(): boolean {
-    return this.#left.length === 0 || this.#finding !== null;
+    return this.#remaining.length === 0 || this.#finding !== null;
   }
 
   /** The corruption at which the pass is paused. */
@@ -70,7 +70,7 @@ export class LogScrub {
 
   /** Starts a new pass over the current segments. */
   restart(): void {
-    this.#left = [...this.#view.segments];
+    this.#remaining = [...this.#view.segments];
     this.#forget();
     this.#searched = null;
   }
@@ -80,7 +80,7 @@ export class LogScrub {
     const { segments } = this.#view;
     const segment = segments.findLast(({ baseOffset }) => baseOffset <= offset);
     if (segment === undefined) return this.restart();
-    this.#left = [...segments.filter((other) => other !== segment), segment];
+    this.#remaining = [...segments.filter((other) => other !== segment), segment];
     this.#forget();
     this.#searched = offset;
   }
@@ -89,13 +89,14 @@ export class LogScrub {
    * Starts verifying about `bytesMax` more bytes and calls `done` asynchronously. Returns false if
    * there is nothing to verify. Throws STORAGE_FAILED.
    */
-  look(bytesMax: number, done: LookDone): boolean {
+  look(bytesMax: number, done: ScanDone): boolean {
     while (!this.isDone) {
-      const segment = this.#left.at(-1) as Segment;
+      const segment = this.#remaining.at(-1) as Segment;
       const isHere = this.#has(segment);
-      if (isHere && segment.cuts !== this.#cuts) this.#health.read(() => this.#begin(segment));
+      if (isHere && segment.truncations !== this.#truncations)
+        this.#health.read(() => this.#begin(segment));
       if (isHere && this.#position < this.#limit) {
-        this.#ask(segment, bytesMax * this.#stretch, done);
+        this.#scanChunk(segment, bytesMax * this.#chunkScale, done);
         return true;
       }
       if (isHere) this.#health.read(() => this.#compareEnds(segment));
@@ -109,16 +110,16 @@ export class LogScrub {
    * affects nothing else. Uses only batches up to `committed`, this replica's high watermark.
    * Throws STORAGE_FAILED.
    */
-  mend(bytes: Uint8Array, committed: Offset): Mended {
-    const segment = this.#left.at(-1);
+  mend(bytes: Uint8Array, committed: Offset): RepairResult {
+    const segment = this.#remaining.at(-1);
     if (this.#finding === null || segment === undefined) return { kind: 'unfit' };
-    if (segment.cuts !== this.#cuts) return { kind: 'unfit' };
-    const room = { segment, position: this.#position, offset: this.#nextOffset, committed };
-    const mended = soundBytes(this.#view, room, bytes);
-    if (mended.kind !== 'mended') return mended;
+    if (segment.truncations !== this.#truncations) return { kind: 'unfit' };
+    const target = { segment, position: this.#position, offset: this.#nextOffset, committed };
+    const result = validRepairPrefix(this.#view, target, bytes);
+    if (result.kind !== 'mended') return result;
     const { disk } = this.#view.home;
     this.#health.change('repair', () => {
-      disk.writeAt(segment.file, this.#position, bytes, 0, mended.bytes);
+      disk.writeAt(segment.file, this.#position, bytes, 0, result.bytes);
       const release = segment.hold();
       disk.syncLater(segment.file, (error) => {
         release();
@@ -126,10 +127,10 @@ export class LogScrub {
       });
     });
     this.#finding = null;
-    return mended;
+    return result;
   }
 
-  #ask(segment: Segment, bytesMax: number, done: LookDone): void {
+  #scanChunk(segment: Segment, bytesMax: number, done: ScanDone): void {
     const from = this.#position;
     const to = Math.min(this.#limit, from + bytesMax);
     const { disk } = this.#view.home;
@@ -153,10 +154,11 @@ export class LogScrub {
     const pass = this.#pass;
     disk.checkBatches(file, check, (error, report) => {
       release();
-      const isCurrent = pass === this.#pass && segment.cuts === this.#cuts && this.#has(segment);
+      const isCurrent =
+        pass === this.#pass && segment.truncations === this.#truncations && this.#has(segment);
       const take = (): void => {
         if (error !== null) throw error;
-        if (report !== null && isCurrent) this.#take(segment, report, to);
+        if (report !== null && isCurrent) this.#onReport(segment, report, to);
       };
       done(this.#health.isClosed ? null : this.#failureOf(take), to - from);
     });
@@ -177,7 +179,7 @@ export class LogScrub {
     return segment.hasFiles && this.#view.segments.includes(segment);
   }
 
-  #take(segment: Segment, report: BatchReport, to: FilePosition): void {
+  #onReport(segment: Segment, report: BatchReport, to: FilePosition): void {
     const { epochs, start } = this.#view.state;
     const expected = epochOfOffset(epochs, report.nextOffset - 1);
     // The history may be pruned below the log start.
@@ -186,7 +188,7 @@ export class LogScrub {
       return this.#stop(report.epoch < expected ? 'stale-epoch' : 'unknown-epoch');
     }
     // The chunk may end inside a batch, even its first one.
-    this.#stretch = report.end === this.#position ? this.#stretch * 2 : 1;
+    this.#chunkScale = report.end === this.#position ? this.#chunkScale * 2 : 1;
     this.#position = report.end;
     this.#nextOffset = report.nextOffset;
     if (this.#entries !== null) this.#compare(segment, report);
@@ -225,7 +227,7 @@ export class LogScrub {
   #stop(kind: DamageKind): void {
     this.#finding = { kind, offset: this.#nextOffset };
     this.#searched = null;
-    this.#stretch = 1;
+    this.#chunkScale = 1;
   }
 
   #begin(segment: Segment): void {
@@ -236,21 +238,21 @@ export class LogScrub {
     this.#position = near.filePosition;
     this.#nextOffset = near.offset;
     this.#limit = segment.sizeBytes;
-    this.#cuts = segment.cuts;
-    this.#stretch = 1;
-    this.#entries = segment.areIndexesFiled && this.#searched === null ? NOWHERE : null;
+    this.#truncations = segment.truncations;
+    this.#chunkScale = 1;
+    this.#entries = segment.areIndexesFlushed && this.#searched === null ? FIRST_ENTRIES : null;
   }
 
   #next(): void {
     // The reported corruption was not found, so scan the whole log.
     if (this.#searched !== null) return this.restart();
-    this.#left.pop();
-    this.#cuts = -1;
+    this.#remaining.pop();
+    this.#truncations = -1;
   }
 
   #forget(): void {
     this.#finding = null;
-    this.#cuts = -1;
+    this.#truncations = -1;
     this.#pass += 1;
   }
 }

@@ -28,7 +28,7 @@ export type DamageKind =
 export type Damage = { readonly position: FilePosition; readonly kind: DamageKind };
 
 /** Checks a well-formed batch in context. Returns null to accept it, or a kind to stop. */
-export type JudgeBatch = (header: BatchHeader, filePosition: FilePosition) => DamageKind | null;
+export type CheckBatch = (header: BatchHeader, filePosition: FilePosition) => DamageKind | null;
 
 export type ScanResult = {
   /** Where the last accepted batch ends. */
@@ -100,13 +100,13 @@ export function scanBatches(
   from: FilePosition,
   end: FilePosition,
   checksumsFrom: Offset,
-  judge: JudgeBatch,
+  check: CheckBatch,
 ): ScanResult {
   const window = new Window(disk, file, from, end);
   const header = emptyHeader();
   let position = from;
   while (position < end) {
-    const kind = lookAt(window, position, end, checksumsFrom, header) ?? judge(header, position);
+    const kind = verifyAt(window, position, end, checksumsFrom, header) ?? check(header, position);
     if (kind !== null) {
       // The first bytes of a torn header are zeros too.
       const isZero = kind === 'bad-header' && isAllZero(window, position, end);
@@ -138,13 +138,13 @@ export function findSoundBatch(
     }
     readBatchHeader(window.bytes, window.indexOf(candidate), header);
     const isLikely = header.baseOffset >= minOffset && isPlausible(header);
-    if (isLikely && lookAt(window, candidate, end, 0, header) === null) return candidate;
+    if (isLikely && verifyAt(window, candidate, end, 0, header) === null) return candidate;
     at = candidate + 1;
   }
   return null;
 }
 
-function lookAt(
+function verifyAt(
   window: Window,
   position: FilePosition,
   end: FilePosition,

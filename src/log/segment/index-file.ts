@@ -78,14 +78,14 @@ class EntryFile {
   }
 
   /** The file matches memory. */
-  get isFiled(): boolean {
+  get isFlushed(): boolean {
     return this.#written === this.count && this.#onDisk === this.count;
   }
 
   /** Brings the file up to date. With `sync` it is also durable afterwards. */
   flush(disk: Disk, sync: boolean): void {
     // A buffered write may have failed on a full disk. Rewrite the index; the log is unaffected.
-    if (disk.forgetLost(this.path)) this.#forgetFile(disk);
+    if (disk.clearWriteFailure(this.path)) this.#forgetFile(disk);
     const size = this.count * this.entryBytes;
     const from = this.#written * this.entryBytes;
     const isLonger = this.#onDisk > this.count;
@@ -198,8 +198,8 @@ export class OffsetIndex {
     return position < logBytes && this.baseOffset + offset < nextOffset;
   }
 
-  get isFiled(): boolean {
-    return this.#file.isFiled;
+  get isFlushed(): boolean {
+    return this.#file.isFlushed;
   }
 
   flush(disk: Disk, sync = false): void {
@@ -292,8 +292,8 @@ export class TimeIndex {
     return this.baseOffset + offset < nextOffset;
   }
 
-  get isFiled(): boolean {
-    return this.#file.isFiled;
+  get isFlushed(): boolean {
+    return this.#file.isFlushed;
   }
 
   flush(disk: Disk, sync = false): void {

@@ -57,7 +57,7 @@ export class EpochFile {
   }
 
   /** False if the file is missing or corrupt. */
-  isSound(): boolean {
+  isValid(): boolean {
     if (!this.isCurrent) return true;
     const isThere = this.#disk.fileSize(this.#path) >= 0;
     return isThere && crcOf(readWhole(this.#disk, this.#path)) === this.#crc;
@@ -113,7 +113,7 @@ export function syncPartitionMetadata(disk: Disk, directory: string, topicId: To
 }
 
 /** Whether `partition.metadata` has exactly the expected contents. */
-export function isMetadataSound(disk: Disk, directory: string, topicId: TopicId): boolean {
+export function isMetadataValid(disk: Disk, directory: string, topicId: TopicId): boolean {
   const path = `${directory}/${PARTITION_METADATA}`;
   return disk.fileSize(path) >= 0 && readWhole(disk, path).toString() === metadataText(topicId);
 }
@@ -144,7 +144,7 @@ export function readPartitionTopicId(disk: Disk, directory: string): TopicId | n
 /** Avoids truncating to zero, which makes the file system flush the file on close. */
 function writeInPlace(disk: Disk, path: string, text: string): DiskFile {
   const bytes = Buffer.from(text);
-  disk.forgetLost(path);
+  disk.clearWriteFailure(path);
   const file = disk.openFile(path, 'create');
   try {
     disk.writeAt(file, 0, bytes, 0, bytes.length);

@@ -8,20 +8,20 @@ import type { MonotonicMs, Offset, WallMs } from '../../base/units.js';
 import { type DiskFile, parentOf } from '../disk/disk.js';
 import type { LogConfig } from '../log-config.js';
 import { PARTITION_METADATA, segmentPath } from './names.js';
-import { spareFiles, Segment, type SegmentHome } from './segment.js';
+import { spareFiles, Segment, type SegmentContext } from './segment.js';
 import type { SegmentSummary } from '../checkpoint/replica-state.js';
 
 /** Offsets in a segment's indexes, and positions in its file, are int32. */
 const INT32_MAX = 2 ** 31 - 1;
 const INDEX_ENTRY_BYTES = 8;
 const TIME_ENTRY_BYTES = 12;
-/** Segments of at least this size may defer a roll, by at most {@link PATIENCE_BYTES}. */
-const PATIENT_BYTES_MIN = 1 << 20;
-const PATIENCE_BYTES = 256 << 20;
+/** Segments of at least this size may defer a roll, by at most {@link OVERSHOOT_BYTES_MAX}. */
+const DEFERRED_ROLL_BYTES_MIN = 1 << 20;
+const OVERSHOOT_BYTES_MAX = 256 << 20;
 /** A new segment preallocates space for this long at the recent write rate. */
-const AHEAD_MS = 30_000;
+const PREALLOCATE_MS = 30_000;
 /** Preallocate only if this multiple of the size is free. */
-const ROOM_SHARE = 16;
+const FREE_SPACE_FACTOR = 16;
 
 /** A file to sync. `settle` records the result and releases the file. */
 export type SyncItem = {
@@ -34,20 +34,20 @@ type Opener = () => SyncItem;
 
 export class SegmentList {
   readonly all: Segment[];
-  readonly #home: SegmentHome;
+  readonly #context: SegmentContext;
   /** Number of directory changes, and how many of them are synced. */
   #folderChanges = 0;
   #folderSynced = 0;
   /** Files for the next segment, requested when the active one fills. */
-  #spares: { isAnswered: boolean; areThere: boolean } | null = null;
+  #spares: { isAnswered: boolean; areCreated: boolean } | null = null;
   /** Number of leading sealed segments known to be synced. */
   #cleanSegments = 0;
   /** When the active segment was created or opened. */
   #activeSinceMs: MonotonicMs;
 
-  constructor(home: SegmentHome, segments: readonly Segment[]) {
+  constructor(home: SegmentContext, segments: readonly Segment[]) {
     assert(segments.length > 0, 'a log has a segment');
-    this.#home = home;
+    this.#context = home;
     this.all = [...segments];
     this.#activeSinceMs = home.clock.monotonicMs();
     for (const sealed of segments.slice(0, -1)) sealed.seal();
@@ -92,41 +92,44 @@ export class SegmentList {
   /** The jitter is a hash, so it differs between partitions and survives a restart. */
   #ageMsMax({ segmentMs, segmentJitterMs }: LogConfig): number {
     if (segmentJitterMs === 0) return segmentMs;
-    const hash = fnv1a(`${this.active.baseOffset}:${this.#home.directory}`);
+    const hash = fnv1a(`${this.active.baseOffset}:${this.#context.directory}`);
     return segmentMs - Math.floor((hash / 2 ** 32) * Math.min(segmentJitterMs, segmentMs));
   }
 
   /** Lets a large segment grow past its limit until the next can be created without blocking. */
   #limitOf({ segmentBytes }: LogConfig, sizeBytes: number): number {
-    const { disk, directory } = this.#home;
+    const { disk, directory } = this.#context;
     const limit = Math.min(segmentBytes, INT32_MAX);
-    if (sizeBytes <= limit || segmentBytes < PATIENT_BYTES_MIN) return limit;
+    if (sizeBytes <= limit || segmentBytes < DEFERRED_ROLL_BYTES_MIN) return limit;
     if (this.#spares === null) {
-      const spares = { isAnswered: false, areThere: false };
+      const spares = { isAnswered: false, areCreated: false };
       this.#spares = spares;
-      disk.makeFilesLater(spareFiles(directory, this.#bytesAhead(limit)), (areThere) => {
-        Object.assign(spares, { isAnswered: true, areThere });
-      });
+      disk.createFilesLater(
+        spareFiles(directory, this.#preallocationBytes(limit)),
+        (areCreated) => {
+          Object.assign(spares, { isAnswered: true, areCreated });
+        },
+      );
     }
-    const isReady = this.#spares.isAnswered && !disk.isChangingNames(directory);
-    return isReady ? limit : Math.min(segmentBytes + PATIENCE_BYTES, INT32_MAX);
+    const isReady = this.#spares.isAnswered && !disk.isDirectoryBusy(directory);
+    return isReady ? limit : Math.min(segmentBytes + OVERSHOOT_BYTES_MAX, INT32_MAX);
   }
 
-  #bytesAhead(limit: number): number {
-    const { disk, directory, clock } = this.#home;
+  #preallocationBytes(limit: number): number {
+    const { disk, directory, clock } = this.#context;
     const ageMs = Math.max(1, clock.monotonicMs() - this.#activeSinceMs);
-    const bytes = Math.min(limit, Math.floor((limit * AHEAD_MS) / ageMs));
-    return disk.freeBytes(directory) < bytes * ROOM_SHARE ? 0 : bytes;
+    const bytes = Math.min(limit, Math.floor((limit * PREALLOCATE_MS) / ageMs));
+    return disk.freeBytes(directory) < bytes * FREE_SPACE_FACTOR ? 0 : bytes;
   }
 
   /** Seals the active segment and starts the next one at `offset`. Returns the sealed one. */
   roll(offset: Offset): Segment {
     const sealed = this.active;
-    const hasSpares = this.#spares?.areThere === true;
+    const hasSpares = this.#spares?.areCreated === true;
     this.#spares = null;
-    this.#activeSinceMs = this.#home.clock.monotonicMs();
+    this.#activeSinceMs = this.#context.clock.monotonicMs();
     sealed.endAhead();
-    const next = new Segment(this.#home, offset);
+    const next = new Segment(this.#context, offset);
     next.create(hasSpares);
     this.#folderChanges += 1;
     this.all.push(next);
@@ -142,7 +145,7 @@ export class SegmentList {
       this.#unlink(this.all.pop() as Segment);
     }
     // If a deleted segment reappeared after the truncated one, recovery would see a hole.
-    if (isAcross) this.#home.disk.syncDirectory(this.#home.directory);
+    if (isAcross) this.#context.disk.syncDirectory(this.#context.directory);
     const { active } = this;
     const boundary = active.boundaryOf(offset, indexIntervalBytes);
     active.truncateTo(boundary, indexIntervalBytes);
@@ -150,8 +153,8 @@ export class SegmentList {
 
   /** Unlinks everything and starts over, empty, at `offset`. */
   resetTo(offset: Offset): void {
-    this.#home.files.removeUnder(this.#home.directory);
-    const next = new Segment(this.#home, offset);
+    this.#context.files.removeUnder(this.#context.directory);
+    const next = new Segment(this.#context, offset);
     next.create();
     const old = this.all.splice(0, this.all.length, next);
     for (const segment of old) if (segment.baseOffset !== offset) this.#unlink(segment);
@@ -163,7 +166,8 @@ export class SegmentList {
   dropBelow(offset: Offset): void {
     this.#cleanSegments = 0;
     while (this.all.length > 1 && (this.all[0] as Segment).nextOffset <= offset) {
-      for (const path of this.#pathsOf(this.all.shift() as Segment)) this.#home.files.remove(path);
+      for (const path of this.#pathsOf(this.all.shift() as Segment))
+        this.#context.files.remove(path);
       this.#folderChanges += 1;
     }
   }
@@ -173,8 +177,8 @@ export class SegmentList {
   }
 
   /** Files to sync before a checkpoint drops the truncation records. */
-  unsyncedCuts(): SyncItem[] {
-    const cut = this.all.filter((segment) => segment.hasUnsyncedCut);
+  unsyncedTruncations(): SyncItem[] {
+    const cut = this.all.filter((segment) => segment.hasUnsyncedTruncation);
     return openAll([...cut.map(openerOf), ...this.#changedFolders()]);
   }
 
@@ -193,14 +197,14 @@ export class SegmentList {
   }
 
   /** Files that identify a new directory's topic. Even `cached` topics must sync these. */
-  unnamed(): SyncItem[] {
+  unsyncedIdentity(): SyncItem[] {
     return this.#folderSynced === 0 ? openAll(this.#changedFolders()) : [];
   }
 
   /** Directories with unsynced entries. */
   #changedFolders(): Opener[] {
     if (this.#folderSynced === this.#folderChanges || this.isBare) return [];
-    const { disk, directory } = this.#home;
+    const { disk, directory } = this.#context;
     const changes = this.#folderChanges;
     const paths = [directory];
     // The first sync also covers the directory's own entry and `partition.metadata`.
@@ -221,7 +225,7 @@ export class SegmentList {
 
   /** This log's segments with buffered writes. Other files on the disk are irrelevant. */
   #behind(): Segment[] {
-    const { disk } = this.#home;
+    const { disk } = this.#context;
     if (!disk.isBehind) return [];
     return this.#dirty().filter(({ file, sizeBytes }) => disk.writtenTo(file) < sizeBytes);
   }
@@ -240,7 +244,7 @@ export class SegmentList {
   }
 
   #unlink(segment: Segment): void {
-    const { disk, files } = this.#home;
+    const { disk, files } = this.#context;
     files.forget(segment.path);
     for (const path of this.#pathsOf(segment)) disk.unlink(path);
     this.#folderChanges += 1;
@@ -248,7 +252,7 @@ export class SegmentList {
 
   /** The log file comes first, since recovery removes an orphaned index. */
   #pathsOf({ baseOffset }: Segment): string[] {
-    const { directory } = this.#home;
+    const { directory } = this.#context;
     return ['log', 'index', 'timeindex'].map((suffix) =>
       segmentPath(directory, baseOffset, suffix),
     );
@@ -277,7 +281,7 @@ function openerOf(segment: Segment): Opener {
 
 /** A sync of the segment as it is now. */
 export function itemOf(segment: Segment): SyncItem {
-  const { file, sizeBytes, cuts } = segment;
+  const { file, sizeBytes, truncations: cuts } = segment;
   const release = segment.hold();
   return {
     file,

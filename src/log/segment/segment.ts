@@ -9,7 +9,7 @@ import { isShortage } from '../../base/shortage.js';
 import type { FilePosition, Offset, WallMs, TopicId } from '../../base/units.js';
 import { type BatchHeader, nextOffsetOf } from '../../records/batch.js';
 import { headerAt, walkBatches } from './batch-walk.js';
-import type { DiskFile, Disk, FileToMake } from '../disk/disk.js';
+import type { DiskFile, Disk, FileToCreate } from '../disk/disk.js';
 import { type OffsetEntry, OffsetIndex, TimeIndex } from './index-file.js';
 import { segmentPath } from './names.js';
 import type { SegmentSummary } from '../checkpoint/replica-state.js';
@@ -24,7 +24,7 @@ import { beginPartitionMetadata, writePartitionMetadata } from './kafka-files.js
 const INDEX_GAP_BYTES_MAX = 16 << 20;
 
 /** What all segments of a log share. */
-export type SegmentHome = {
+export type SegmentContext = {
   readonly disk: Disk;
   readonly clock: Clock;
   readonly files: FileCache;
@@ -58,13 +58,13 @@ export class Segment {
   /** False until the first write creates the files. */
   hasFiles = true;
   /** Truncation count. A truncation invalidates syncs that started before it. */
-  cuts = 0;
-  readonly #home: SegmentHome;
+  truncations = 0;
+  readonly #context: SegmentContext;
   /** When retention first looked at the segment after its last append. */
   #unchangedSinceMs: WallMs | null = null;
   /** Built lazily, since most partitions of a large cluster are never written. */
   #path: string | null = null;
-  #cutsSynced = 0;
+  #truncationsSynced = 0;
   #isPinned = false;
   /** The end of the data written by {@link writeAhead} but not yet accepted. */
   #aheadTo: FilePosition = 0;
@@ -74,8 +74,8 @@ export class Segment {
   /** Where the last lookup ended, which is where a sequential consumer continues. */
   #hint: Boundary;
 
-  constructor(home: SegmentHome, baseOffset: Offset) {
-    this.#home = home;
+  constructor(home: SegmentContext, baseOffset: Offset) {
+    this.#context = home;
     this.baseOffset = baseOffset;
     this.nextOffset = baseOffset;
     this.offsetIndex = new OffsetIndex(home.directory, baseOffset);
@@ -84,17 +84,17 @@ export class Segment {
   }
 
   get path(): string {
-    this.#path ??= segmentPath(this.#home.directory, this.baseOffset, 'log');
+    this.#path ??= segmentPath(this.#context.directory, this.baseOffset, 'log');
     return this.#path;
   }
 
   get file(): DiskFile {
-    return this.#home.files.open(this.path);
+    return this.#context.files.open(this.path);
   }
 
   /** Keeps the file open for a sync on another thread until the returned function is called. */
   hold(): () => void {
-    return this.#home.files.hold(this.path);
+    return this.#context.files.hold(this.path);
   }
 
   get isEmpty(): boolean {
@@ -103,19 +103,19 @@ export class Segment {
 
   /** True when the file differs from what is on disk. */
   get isDirty(): boolean {
-    return this.syncedBytes < this.sizeBytes || this.hasUnsyncedCut;
+    return this.syncedBytes < this.sizeBytes || this.hasUnsyncedTruncation;
   }
 
   /** A power failure could undo a truncation. */
-  get hasUnsyncedCut(): boolean {
-    return this.#cutsSynced < this.cuts;
+  get hasUnsyncedTruncation(): boolean {
+    return this.#truncationsSynced < this.truncations;
   }
 
   /** Creates the three files, replacing any existing ones. `hasSpares`: use precreated files. */
   create(hasSpares = false): void {
-    this.#home.files.forget(this.path);
-    makeSegmentFiles(this.#home, this.baseOffset, hasSpares);
-    if (!this.hasFiles) nameFolderFirst(this.#home, this.file);
+    this.#context.files.forget(this.path);
+    makeSegmentFiles(this.#context, this.baseOffset, hasSpares);
+    if (!this.hasFiles) holdUntilTopicIdSynced(this.#context, this.file);
     this.hasFiles = true;
   }
 
@@ -133,7 +133,7 @@ export class Segment {
    * from the segment's new end.
    */
   resume(fileBytes: number, offset: Offset): ResumedIndexes {
-    const { disk } = this.#home;
+    const { disk } = this.#context;
     this.#isLoaded = true;
     this.#restart();
     const anyOffset = Number.MAX_SAFE_INTEGER;
@@ -171,7 +171,7 @@ export class Segment {
 
   /** Drops what was written ahead and not accepted. */
   endAhead(): void {
-    if (this.#aheadTo > this.sizeBytes) this.#home.disk.truncate(this.file, this.sizeBytes);
+    if (this.#aheadTo > this.sizeBytes) this.#context.disk.truncate(this.file, this.sizeBytes);
     this.#aheadTo = 0;
   }
 
@@ -181,9 +181,9 @@ export class Segment {
     if (!this.hasFiles) this.create();
     const { file } = this;
     try {
-      this.#home.disk.writeAt(file, this.sizeBytes, bytes, start, length);
+      this.#context.disk.writeAt(file, this.sizeBytes, bytes, start, length);
     } catch (error) {
-      this.#home.disk.truncate(file, this.sizeBytes);
+      this.#context.disk.truncate(file, this.sizeBytes);
       throw storageError(error, `append to ${this.path}`);
     }
   }
@@ -213,35 +213,35 @@ export class Segment {
   }
 
   /** Records a completed sync, given the size and truncation count at its start. */
-  markSynced(sizeBytes: number, cuts: number): void {
-    if (cuts !== this.cuts) return;
-    this.#cutsSynced = cuts;
+  markSynced(sizeBytes: number, truncations: number): void {
+    if (truncations !== this.truncations) return;
+    this.#truncationsSynced = truncations;
     this.syncedBytes = Math.max(this.syncedBytes, sizeBytes);
     if (this.#isPinned && !this.isDirty) {
       this.#isPinned = false;
-      this.#home.files.setPinned(this.path, false);
+      this.#context.files.setPinned(this.path, false);
     }
   }
 
   /** Loads the indexes from their files, or rebuilds them from the log. True when rebuilt. */
   load(indexIntervalBytes: number): boolean {
     if (this.#isLoaded) return false;
-    const { disk } = this.#home;
-    const isSound =
+    const { disk } = this.#context;
+    const isValid =
       this.offsetIndex.load(disk, this.sizeBytes, this.nextOffset) &&
       this.timeIndex.load(disk, this.nextOffset) &&
       this.#isIndexed(indexIntervalBytes);
-    if (!isSound) {
+    if (!isValid) {
       this.rebuildIndexes(indexIntervalBytes);
-      this.#tellRebuilt();
+      this.#notifyRebuilt();
     }
     this.#isLoaded = true;
-    return !isSound;
+    return !isValid;
   }
 
   /** Sealing and a clean close both write the maximum timestamp as the last time index entry. */
   #isIndexed(indexIntervalBytes: number): boolean {
-    const gapBytes = this.#bytesBehindIndex();
+    const gapBytes = this.#unindexedBytes();
     const last = this.timeIndex.last();
     if (gapBytes > indexIntervalBytes + INDEX_GAP_BYTES_MAX) return false;
     if ((last?.timestamp ?? -1) !== this.maxTimestamp) return false;
@@ -256,7 +256,7 @@ export class Segment {
    * indexes remain unloaded.
    */
   rebuildIndexes(indexIntervalBytes: number): void {
-    const { disk } = this.#home;
+    const { disk } = this.#context;
     const { maxTimestamp, maxTimestampOffset, firstTimestamp } = this;
     const end = this.end();
     this.offsetIndex.reset(disk);
@@ -280,8 +280,8 @@ export class Segment {
   }
 
   /** The index files are up to date, so they can be compared with the log. */
-  get areIndexesFiled(): boolean {
-    return !this.#isLoaded || (this.offsetIndex.isFiled && this.timeIndex.isFiled);
+  get areIndexesFlushed(): boolean {
+    return !this.#isLoaded || (this.offsetIndex.isFlushed && this.timeIndex.isFlushed);
   }
 
   /** Like {@link rebuildIndexes}, but does nothing if the segment is corrupt. */
@@ -294,11 +294,11 @@ export class Segment {
       throw error;
     }
     if (!wasLoaded) this.release();
-    this.#tellRebuilt();
+    this.#notifyRebuilt();
   }
 
-  #tellRebuilt(): void {
-    this.#home.onIndexRebuilt?.(segmentPath(this.#home.directory, this.baseOffset, 'index'));
+  #notifyRebuilt(): void {
+    this.#context.onIndexRebuilt?.(segmentPath(this.#context.directory, this.baseOffset, 'index'));
   }
 
   /** The nearest indexed boundary at or before `offset`, or the start of a corrupt segment. */
@@ -318,7 +318,7 @@ export class Segment {
    */
   forRetention(): RetainedSegment {
     if (this.maxTimestamp >= 0) return this;
-    this.#unchangedSinceMs ??= this.#home.clock.wallMs();
+    this.#unchangedSinceMs ??= this.#context.clock.wallMs();
     const { nextOffset, sizeBytes } = this;
     return { nextOffset, sizeBytes, maxTimestamp: this.#unchangedSinceMs };
   }
@@ -355,8 +355,8 @@ export class Segment {
   flushIndexes(isSealing = false): void {
     if (!this.#isLoaded) return;
     if (isSealing) this.timeIndex.maybeAppend(this.maxTimestamp, this.maxTimestampOffset);
-    this.offsetIndex.flush(this.#home.disk);
-    this.timeIndex.flush(this.#home.disk);
+    this.offsetIndex.flush(this.#context.disk);
+    this.timeIndex.flush(this.#context.disk);
   }
 
   /**
@@ -403,8 +403,8 @@ export class Segment {
   /** Truncates the segment at a batch boundary. It becomes the active segment. */
   truncateTo(boundary: Boundary, indexIntervalBytes: number): void {
     this.load(indexIntervalBytes);
-    this.#home.disk.truncate(this.file, boundary.filePosition);
-    this.cuts += 1;
+    this.#context.disk.truncate(this.file, boundary.filePosition);
+    this.truncations += 1;
     if (!this.#isPinned) this.#pin();
     this.offsetIndex.truncateTo(boundary.filePosition);
     this.timeIndex.truncateTo(boundary.offset);
@@ -412,14 +412,14 @@ export class Segment {
     this.syncedBytes = Math.min(this.syncedBytes, this.sizeBytes);
     this.nextOffset = boundary.offset;
     this.#hint = { offset: this.baseOffset, filePosition: 0 };
-    this.#bytesSinceIndexEntry = this.#bytesBehindIndex();
+    this.#bytesSinceIndexEntry = this.#unindexedBytes();
     const isMaxGone = this.maxTimestampOffset >= boundary.offset;
     if (isMaxGone && !this.#reloadTimestamps()) this.rebuildIndexes(indexIntervalBytes);
   }
 
   #pin(): void {
     this.#isPinned = true;
-    this.#home.files.setPinned(this.path, true);
+    this.#context.files.setPinned(this.path, true);
   }
 
   /**
@@ -443,7 +443,7 @@ export class Segment {
       return true;
     });
     this.#readFirstTimestamp();
-    this.#bytesSinceIndexEntry = this.#bytesBehindIndex();
+    this.#bytesSinceIndexEntry = this.#unindexedBytes();
     return isFound;
   }
 
@@ -454,7 +454,7 @@ export class Segment {
     });
   }
 
-  #bytesBehindIndex(): number {
+  #unindexedBytes(): number {
     const { count } = this.offsetIndex;
     return this.sizeBytes - (count === 0 ? 0 : this.offsetIndex.entry(count - 1).filePosition);
   }
@@ -480,19 +480,19 @@ export class Segment {
     const indexed = this.#batchAt(entry, this.sizeBytes);
     if (indexed !== null) return indexed;
     this.rebuildIndexes(indexIntervalBytes);
-    this.#tellRebuilt();
+    this.#notifyRebuilt();
     return start;
   }
 
   /** The boundary that an index entry points to, or null if it does not match the batch there. */
   #batchAt({ lastOffset, filePosition }: OffsetEntry, fileBytes: number): Boundary | null {
-    const header = headerAt(this.#home.disk, this.file, filePosition, fileBytes);
+    const header = headerAt(this.#context.disk, this.file, filePosition, fileBytes);
     if (header === null || nextOffsetOf(header) - 1 !== lastOffset) return null;
     return { offset: header.baseOffset, filePosition };
   }
 
   #walk(from: FilePosition, visit: Parameters<typeof walkBatches>[4]): FilePosition {
-    return walkBatches(this.#home.disk, this.file, from, this.end(), visit);
+    return walkBatches(this.#context.disk, this.file, from, this.end(), visit);
   }
 
   #restart(): void {
@@ -518,7 +518,7 @@ function sparePaths(directory: string): string[] {
  * The files to precreate for the next segment. Preallocation raises throughput by a quarter and
  * avoids write stalls in the block allocator (1.5 s on a busy disk).
  */
-export function spareFiles(directory: string, logBytes: number): FileToMake[] {
+export function spareFiles(directory: string, logBytes: number): FileToCreate[] {
   return sparePaths(directory).map((path, i) => {
     return { path, reservedBytes: SUFFIXES[i] === 'log' ? logBytes : 0 };
   });
@@ -529,7 +529,7 @@ export function spareFiles(directory: string, logBytes: number): FileToMake[] {
  * leaves only orphaned indexes and the previous segment can keep growing.
  */
 function makeSegmentFiles(
-  { disk, directory }: SegmentHome,
+  { disk, directory }: SegmentContext,
   baseOffset: Offset,
   hasSpares: boolean,
 ): void {
@@ -551,16 +551,16 @@ function makeSegmentFiles(
  * Buffers writes to the first segment until `partition.metadata` is synced, so that batches never
  * exist without a topic id. Blocking instead costs 500 ms per new partition on a busy disk.
  */
-function nameFolderFirst({ disk, directory, topicId }: SegmentHome, log: DiskFile): void {
+function holdUntilTopicIdSynced({ disk, directory, topicId }: SegmentContext, log: DiskFile): void {
   const file = beginPartitionMetadata(disk, directory, topicId);
   let isNamed = false;
-  const letGo = disk.hold(log, () => {
+  const release = disk.hold(log, () => {
     writePartitionMetadata(disk, directory, topicId);
     isNamed = true;
   });
   if (isNamed) return disk.close(file);
   disk.syncLater(file, (error) => {
     disk.close(file);
-    letGo(error);
+    release(error);
   });
 }

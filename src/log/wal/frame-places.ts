@@ -9,7 +9,7 @@ const ZEROS = Buffer.alloc(ZERO_BLOCK_BYTES);
 const STEP = 8;
 
 /** The next candidate after `at`. `isZeroBlock` tests for a full block of zeros at `start`. */
-export function nextFramePlace(at: number, isZeroBlock: (start: number) => boolean): number {
+export function nextFramePosition(at: number, isZeroBlock: (start: number) => boolean): number {
   let next = at + STEP;
   while (next % ZERO_BLOCK_BYTES === 0 && isZeroBlock(next)) next += ZERO_BLOCK_BYTES;
   return next;

@@ -1,7 +1,7 @@
 /** A log on a file system where creating and syncing files is slow. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { FileToMake } from '#src/log/disk/disk.js';
+import type { FileToCreate } from '#src/log/disk/disk.js';
 import { segmentPath } from '#src/log/segment/names.js';
 import { WriteBehind } from '#src/log/disk/write-behind.js';
 import { MemoryDisk } from '#src/testing/memory-disk.js';
@@ -14,7 +14,7 @@ const FIRST = segmentPath(DIRECTORY, 0, 'log');
 class MoodyDisk extends MemoryDisk {
   readonly #waiting: (() => void)[] = [];
 
-  override makeFilesLater(files: readonly FileToMake[], done: (are: boolean) => void): void {
+  override createFilesLater(files: readonly FileToCreate[], done: (are: boolean) => void): void {
     this.#waiting.push(() => {
       for (const { path } of files) this.close(this.openFile(path, 'create'));
       done(true);

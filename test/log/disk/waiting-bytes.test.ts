@@ -1,40 +1,40 @@
 /** The pool of write buffers. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { WaitingBytes, type WaitingCopy } from '#src/log/disk/waiting-bytes.js';
+import { WriteBufferPool, type PooledCopy } from '#src/log/disk/waiting-bytes.js';
 
 const KIB = 1 << 10;
-const textOf = ({ bytes }: WaitingCopy): string => bytes.toString('latin1', 0, 4);
+const textOf = ({ bytes }: PooledCopy): string => bytes.toString('latin1', 0, 4);
 
 test('a copy is unchanged until it is released', () => {
-  const waiting = new WaitingBytes();
-  const copies: { readonly copy: WaitingCopy; readonly text: string }[] = [];
+  const waiting = new WriteBufferPool();
+  const copies: { readonly copy: PooledCopy; readonly text: string }[] = [];
   const source = Buffer.alloc(100 * KIB);
   for (let i = 0; i < 500; i++) {
     const text = String(1000 + i);
     source.write(text, 10, 'latin1');
     copies.push({ copy: waiting.copy(source.subarray(10, ((i * 7) % 90) * KIB + 14)), text });
-    if (i % 3 > 0) waiting.giveBack((copies.shift() as (typeof copies)[0]).copy);
+    if (i % 3 > 0) waiting.release((copies.shift() as (typeof copies)[0]).copy);
     for (const { copy, text: expected } of copies) assert.is(textOf(copy), expected);
   }
 });
 
 test('blocks are reused', () => {
-  const waiting = new WaitingBytes();
+  const waiting = new WriteBufferPool();
   const blocks = new Set<ArrayBufferLike>();
   const source = Buffer.alloc(64 * KIB, 'x');
-  const held: WaitingCopy[] = [];
+  const held: PooledCopy[] = [];
   for (let i = 0; i < 2_000; i++) {
     const copy = waiting.copy(source);
     blocks.add(copy.bytes.buffer);
     held.push(copy);
-    if (held.length > 100) waiting.giveBack(held.shift() as WaitingCopy);
+    if (held.length > 100) waiting.release(held.shift() as PooledCopy);
   }
   assert.ok(blocks.size <= 6, `${blocks.size} blocks for 6.4 MB at a time`);
 });
 
 test('a write larger than a block is buffered too', () => {
-  const waiting = new WaitingBytes();
+  const waiting = new WriteBufferPool();
   const small = waiting.copy(Buffer.from('smal'));
   const large = waiting.copy(Buffer.alloc(5_000 * KIB, 'large'));
   assert.is(large.bytes.length, 5_000 * KIB);

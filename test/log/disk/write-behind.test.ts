@@ -281,10 +281,10 @@ test('reopening a log clears its earlier write failures', () => {
   inner.drain();
   inner.capacityBytes = Number.MAX_SAFE_INTEGER;
   disk.close(file);
-  assert.is(disk.forgetLost('/dat'), false);
+  assert.is(disk.clearWriteFailure('/dat'), false);
   const again = disk.openFile(PATH, 'create');
   assert.throws(() => bench.write(again, 'more', 6), /cannot be written/);
-  assert.is(disk.forgetLost('/data'), true);
+  assert.is(disk.clearWriteFailure('/data'), true);
   assert.is(bench.read(again), 'first ');
   bench.write(again, 'more', 6);
   disk.finish();

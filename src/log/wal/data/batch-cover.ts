@@ -7,24 +7,24 @@ import type { GroupKey } from '../../../base/group.js';
 import { readInt64 } from '../../../base/int64.js';
 import type { Offset } from '../../../base/units.js';
 import type { BatchOwner } from './batch-files.js';
-import type { BatchPlace, BatchWal } from './batch-wal.js';
+import type { BatchLocation, BatchWal } from './batch-wal.js';
 import type { ReplicaState } from '../../checkpoint/replica-state.js';
 
-export type BatchCoverOptions = {
+export type DataWalCoverageOptions = {
   /** Without a data WAL, segments are synced directly. */
   readonly batches: BatchWal | undefined;
   readonly group: GroupKey;
   readonly state: ReplicaState;
 };
 
-export class BatchCover implements BatchOwner {
-  readonly #o: BatchCoverOptions;
+export class DataWalCoverage implements BatchOwner {
+  readonly #o: DataWalCoverageOptions;
   /** All batches from this offset on are in the data WAL. Null if the last batch is not. */
   #from: Offset | null = null;
   /** Set by {@link begin}. */
   syncSegments: BatchOwner['syncSegments'] = (done) => done(null);
 
-  constructor(options: BatchCoverOptions) {
+  constructor(options: DataWalCoverageOptions) {
     this.#o = options;
   }
 
@@ -33,7 +33,7 @@ export class BatchCover implements BatchOwner {
   }
 
   /** Every batch is either in a synced segment or in the data WAL. */
-  get isWhole(): boolean {
+  get isComplete(): boolean {
     const { state } = this.#o;
     if (this.#from === null) return false;
     return this.#from <= state.syncedOffset;
@@ -53,7 +53,7 @@ export class BatchCover implements BatchOwner {
   /** Call after writing a batch to its segment. `isWanted`: also append it to the data WAL. */
   add(
     isWanted: boolean,
-    place: BatchPlace,
+    place: BatchLocation,
     bytes: Uint8Array,
     start: number,
     length: number,
@@ -67,7 +67,7 @@ export class BatchCover implements BatchOwner {
   /** Records a truncation, which becomes durable with the next commit. */
   truncateTo(offset: Offset): void {
     const { batches, group } = this.#o;
-    batches?.takeBack(group, offset);
+    batches?.truncate(group, offset);
     if (this.#from !== null && this.#from > offset) this.#from = null;
   }
 

@@ -14,16 +14,16 @@
 import { type GroupKey, groupText } from '../../../base/group.js';
 import { GroupMap } from '../../../base/group-map.js';
 import type { Offset } from '../../../base/units.js';
-import { batchFileNames, readFileStart } from './batch-files.js';
-import { type BatchFrame, type FileReading, readBatchFile } from './batch-file-reader.js';
-import { KIND_BATCH, KIND_VOID } from './batch-frame.js';
+import { dataWalFileNames, readFileStart } from './batch-files.js';
+import { type BatchFrame, type FileReading, readDataWalFile } from './batch-file-reader.js';
+import { KIND_BATCH, KIND_TRUNCATE } from './batch-frame.js';
 import type { Disk, DiskFile } from '../../disk/disk.js';
 import { REPLICA_STATE, segmentPath } from '../../segment/names.js';
 import { applyOp, readCheckpoint } from '../../checkpoint/replica-state.js';
 import { recoverWal, type SequencedOp, type WalGroup, walPaths } from '../state/wal-recovery.js';
 import { BatchFault, BatchRules, validateBatch } from '../../../native/batch.js';
 
-export type DrainOptions = {
+export type ReplayOptions = {
   readonly disk: Disk;
   /** Folder of one shard's write-ahead log. */
   readonly directory: string;
@@ -40,27 +40,27 @@ export type Drained = {
 };
 
 /** By {@link groupText}. */
-type Words = ReadonlyMap<string, WalGroup>;
+type PartitionStates = ReadonlyMap<string, WalGroup>;
 
 /** Limit on open segments. */
 const OPEN_MAX = 64;
 
-export function drainBatchWal(options: DrainOptions): Drained {
+export function drainBatchWal(options: ReplayOptions): Drained {
   const { disk, directory } = options;
   const readings = newestRun(disk, directory);
   const { frames, isDamaged } = framesOf(readings);
-  const drain = new Drain(options, frames.size === 0 ? null : wordsIn(options));
+  const replay = new Replay(options, frames.size === 0 ? null : readStateWal(options));
   try {
-    for (const list of frames.values()) drain.group(list);
+    for (const list of frames.values()) replay.group(list);
   } finally {
-    drain.close();
+    replay.close();
   }
-  return { batches: drain.batches, bytes: drain.bytes, isDamaged: isDamaged || drain.isDamaged };
+  return { batches: replay.batches, bytes: replay.bytes, isDamaged: isDamaged || replay.isDamaged };
 }
 
 /** The latest run's files from its highest `validFrom` on, oldest first. */
 function newestRun(disk: Disk, directory: string): FileReading[] {
-  const starts = batchFileNames(disk, directory).flatMap((name) => {
+  const starts = dataWalFileNames(disk, directory).flatMap((name) => {
     const path = `${directory}/${name}`;
     const file = disk.openFile(path, 'read');
     try {
@@ -76,7 +76,7 @@ function newestRun(disk: Disk, directory: string): FileReading[] {
   return ofRun
     .filter(({ start }) => start.place >= validFrom)
     .sort((a, b) => a.start.place - b.start.place)
-    .map(({ path, start }) => readBatchFile(disk, path, start.place));
+    .map(({ path, start }) => readDataWalFile(disk, path, start.place));
 }
 
 /** The live frames of each partition, up to the first invalid frame. */
@@ -95,7 +95,7 @@ function framesOf(readings: readonly FileReading[]) {
 function take(frames: GroupMap<BatchFrame[]>, frame: BatchFrame): void {
   const list = frames.get(frame.group) ?? [];
   if (frame.kind === KIND_BATCH) list.push(frame);
-  if (frame.kind !== KIND_VOID) frames.set(frame.group, list);
+  if (frame.kind !== KIND_TRUNCATE) frames.set(frame.group, list);
   else
     frames.set(
       frame.group,
@@ -104,19 +104,19 @@ function take(frames: GroupMap<BatchFrame[]>, frame: BatchFrame): void {
 }
 
 /** Writes batches to segments; keeps some of them open, and syncs each before it is closed. */
-class Drain {
+class Replay {
   batches = 0;
   bytes = 0;
   isDamaged = false;
-  readonly #o: DrainOptions;
+  readonly #o: ReplayOptions;
   readonly #sources = new Map<string, DiskFile>();
   readonly #targets = new Map<string, DiskFile>();
   readonly #folders = new Set<string>();
-  readonly #words: Words | null;
+  readonly #states: PartitionStates | null;
 
-  constructor(options: DrainOptions, words: Words | null) {
+  constructor(options: ReplayOptions, states: PartitionStates | null) {
     this.#o = options;
-    this.#words = words;
+    this.#states = states;
   }
 
   group(frames: readonly BatchFrame[]): void {
@@ -134,8 +134,8 @@ class Drain {
   }
 
   #firstKept(folder: string, group: GroupKey, frames: readonly BatchFrame[]): Offset {
-    if (this.#words === null) return 0;
-    const ops = this.#words.get(groupText(group))?.ops ?? [];
+    if (this.#states === null) return 0;
+    const ops = this.#states.get(groupText(group))?.ops ?? [];
     return firstKept(this.#o.disk, folder, ops, frames);
   }
 
@@ -180,7 +180,7 @@ class Drain {
 }
 
 /** Reads the shard's state WAL. Returns null if it is corrupt. */
-function wordsIn({ disk, directory }: DrainOptions): Words | null {
+function readStateWal({ disk, directory }: ReplayOptions): PartitionStates | null {
   try {
     return recoverWal(disk, walPaths(directory)).groups;
   } catch {

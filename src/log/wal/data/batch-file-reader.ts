@@ -13,12 +13,12 @@ import {
   type FrameHeader,
   KIND_BATCH,
   KIND_FILE_END,
-  KIND_VOID,
-  type Place,
+  KIND_TRUNCATE,
+  type WalPosition,
   readFrameHeader,
 } from './batch-frame.js';
 import type { Disk, DiskFile } from '../../disk/disk.js';
-import { isZeroBlockOf, nextFramePlace, ZERO_BLOCK_BYTES } from '../frame-places.js';
+import { isZeroBlockOf, nextFramePosition, ZERO_BLOCK_BYTES } from '../frame-places.js';
 
 export type BatchFrame = {
   readonly kind: number;
@@ -31,7 +31,7 @@ export type BatchFrame = {
   readonly path: string;
   readonly bodyPosition: FilePosition;
   readonly bodyBytes: number;
-  readonly end: Place;
+  readonly end: WalPosition;
   /** A later frame records that this one was synced. */
   readonly isProven: boolean;
 };
@@ -39,18 +39,18 @@ export type BatchFrame = {
 /** The valid prefix of a file. */
 export type FileReading = {
   readonly frames: readonly BatchFrame[];
-  readonly startsAt: Place;
+  readonly startsAt: WalPosition;
   /** The position at which the next file must start. */
-  readonly end: Place;
+  readonly end: WalPosition;
   /** The highest `syncedTo` of any frame, including those after the valid prefix. */
-  readonly syncedTo: Place;
+  readonly syncedTo: WalPosition;
 };
 
 const WINDOW_BYTES = 256 << 10;
 const HEADER_BYTES = FRAME_HEADER_BYTES_MAX + COVERED_BODY_BYTES;
 
 /** `startsAt` is the WAL position in the file's first frame. */
-export function readBatchFile(disk: Disk, path: string, startsAt: Place): FileReading {
+export function readDataWalFile(disk: Disk, path: string, startsAt: WalPosition): FileReading {
   const file = disk.openFile(path, 'read');
   try {
     return read(new Window(disk, file, disk.fileSize(path)), path, startsAt);
@@ -59,7 +59,7 @@ export function readBatchFile(disk: Disk, path: string, startsAt: Place): FileRe
   }
 }
 
-function read(window: Window, path: string, startsAt: Place): FileReading {
+function read(window: Window, path: string, startsAt: WalPosition): FileReading {
   const frames: BatchFrame[] = [];
   let syncedTo = 0;
   let at = 0;
@@ -74,7 +74,7 @@ function read(window: Window, path: string, startsAt: Place): FileReading {
     at += align(header.length);
   }
   const end = startsAt + at;
-  if (!isEnded) syncedTo = Math.max(syncedTo, provenBehind(window, startsAt, at));
+  if (!isEnded) syncedTo = Math.max(syncedTo, syncedToAfter(window, startsAt, at));
   return { frames, startsAt, end, syncedTo };
 }
 
@@ -85,12 +85,12 @@ function frameOf(
   header: FrameHeader,
 ): BatchFrame | null {
   const { kind, group, segmentBase, filePosition, bodyBytes, place, length } = header;
-  if (kind !== KIND_BATCH && kind !== KIND_VOID) return null;
+  if (kind !== KIND_BATCH && kind !== KIND_TRUNCATE) return null;
   const bodyPosition = at + FRAME_FIXED_BYTES + group.topicId.length;
   return {
     kind,
     group,
-    baseOffset: kind === KIND_VOID ? segmentBase : window.int64At(bodyPosition),
+    baseOffset: kind === KIND_TRUNCATE ? segmentBase : window.int64At(bodyPosition),
     segmentBase,
     filePosition,
     path,
@@ -102,11 +102,11 @@ function frameOf(
 }
 
 /** The highest `syncedTo` among valid frames after `from`, or 0. */
-function provenBehind(window: Window, startsAt: Place, from: FilePosition): Place {
+function syncedToAfter(window: Window, startsAt: WalPosition, from: FilePosition): WalPosition {
   const isZeroBlock = (start: number): boolean => window.hasZeroBlock(start);
   let syncedTo = 0;
   let at = from;
-  for (; at + FRAME_FIXED_BYTES <= window.fileBytes; at = nextFramePlace(at, isZeroBlock)) {
+  for (; at + FRAME_FIXED_BYTES <= window.fileBytes; at = nextFramePosition(at, isZeroBlock)) {
     // A cheap test that rejects almost every position.
     if (window.int64At(at + 8) !== startsAt + at) continue;
     const header = window.headerAt(at, startsAt + at);
@@ -131,23 +131,23 @@ class Window {
     this.#bytes = Buffer.alloc(Math.min(WINDOW_BYTES, Math.max(HEADER_BYTES, fileBytes)));
   }
 
-  headerAt(at: FilePosition, place: Place): FrameHeader | null {
-    this.#show(at, HEADER_BYTES);
+  headerAt(at: FilePosition, place: WalPosition): FrameHeader | null {
+    this.#load(at, HEADER_BYTES);
     return readFrameHeader(this.#bytes.subarray(0, this.#count), at - this.#start, place);
   }
 
   int64At(at: FilePosition): number {
-    this.#show(at, 8);
+    this.#load(at, 8);
     return readInt64(this.#bytes, at - this.#start);
   }
 
   hasZeroBlock(at: FilePosition): boolean {
     if (at + ZERO_BLOCK_BYTES > this.fileBytes) return false;
-    this.#show(at, ZERO_BLOCK_BYTES);
+    this.#load(at, ZERO_BLOCK_BYTES);
     return isZeroBlockOf(this.#bytes, at - this.#start);
   }
 
-  #show(at: FilePosition, length: number): void {
+  #load(at: FilePosition, length: number): void {
     const end = Math.min(at + length, this.fileBytes);
     if (at >= this.#start && end <= this.#start + this.#count) return;
     this.#start = at;

@@ -7,7 +7,12 @@ import type { GroupKey } from '../../../base/group.js';
 import { GroupMap } from '../../../base/group-map.js';
 import { readInt64 } from '../../../base/int64.js';
 import type { FilePosition, Offset } from '../../../base/units.js';
-import { FRAME_FIXED_BYTES, KIND_FILE_START, type Place, readFrameHeader } from './batch-frame.js';
+import {
+  FRAME_FIXED_BYTES,
+  KIND_FILE_START,
+  type WalPosition,
+  readFrameHeader,
+} from './batch-frame.js';
 import type { Disk, DiskFile } from '../../disk/disk.js';
 
 /** A log that writes to the data WAL. */
@@ -18,17 +23,17 @@ export type BatchOwner = {
   syncSegments(done: (error: Error | null) => void): void;
 };
 
-export type BatchFile = {
+export type DataWalFile = {
   readonly file: DiskFile;
   /** WAL position of the first byte. */
-  startsAt: Place;
+  startsAt: WalPosition;
   usedBytes: number;
   isUnsynced: boolean;
   /** Base offset of each partition's last live batch in this file. */
   readonly lastOffsets: LastOffsets;
 };
 
-export type BatchFilesOptions = {
+export type DataWalFilesOptions = {
   readonly disk: Disk;
   readonly directory: string;
   readonly fileBytes: number;
@@ -36,7 +41,11 @@ export type BatchFilesOptions = {
 };
 
 /** A file's first frame. Data before `validFrom` is in synced segments or was truncated. */
-export type FileStart = { readonly run: number; readonly place: Place; readonly validFrom: Place };
+export type FileStart = {
+  readonly run: number;
+  readonly place: WalPosition;
+  readonly validFrom: WalPosition;
+};
 
 const START_BODY_BYTES = 8;
 /** Bytes of the first frame, aligned. */
@@ -47,10 +56,10 @@ const CHUNK_BYTES = 64 << 10;
 /** Calls to skip before retrying after the disk was too full for a new file. */
 const RETRY_CALLS = 200;
 /** Add a file only if this many would fit, since segments have priority for space. */
-const ROOM_FILES = 16;
+const FREE_SPACE_FACTOR = 16;
 const NAME = /^\d{8}\.batches$/;
 
-export function batchFileNames(disk: Disk, directory: string): string[] {
+export function dataWalFileNames(disk: Disk, directory: string): string[] {
   return disk.list(directory).filter((name) => NAME.test(name));
 }
 
@@ -65,19 +74,19 @@ export function readFileStart(disk: Disk, file: DiskFile): FileStart | null {
   return { run: header.segmentBase, place, validFrom: readInt64(bytes, FRAME_FIXED_BYTES) };
 }
 
-export class BatchFiles {
+export class DataWalFiles {
   readonly filesMax: number;
   readonly fileBytes: number;
   /** Identifies this run; higher than that of any existing file. */
   readonly run: number;
   /** Greater than any WAL position in an existing file. */
-  readonly firstPlace: Place;
+  readonly firstPlace: WalPosition;
   /** Files in use, oldest first. The last one is current. */
-  readonly live: BatchFile[] = [];
+  readonly live: DataWalFile[] = [];
   readonly #disk: Disk;
   readonly #directory: string;
   /** In order of reuse. */
-  readonly #free: BatchFile[] = [];
+  readonly #free: DataWalFile[] = [];
   /** Files that become free once their start frame is erased, oldest first. */
   readonly #retiring: DiskFile[] = [];
   #canRetire = true;
@@ -86,7 +95,7 @@ export class BatchFiles {
   #waitCalls = 0;
   #isClosed = false;
 
-  constructor({ disk, directory, fileBytes, filesMax }: BatchFilesOptions) {
+  constructor({ disk, directory, fileBytes, filesMax }: DataWalFilesOptions) {
     this.#disk = disk;
     this.#directory = directory;
     this.fileBytes = fileBytes;
@@ -102,7 +111,7 @@ export class BatchFiles {
   }
 
   /** The file that is being written; null before the first one. */
-  get current(): BatchFile | null {
+  get current(): DataWalFile | null {
     return this.live.at(-1) ?? null;
   }
 
@@ -111,8 +120,8 @@ export class BatchFiles {
   }
 
   /** Switches to the oldest free file. */
-  next(place: Place): BatchFile {
-    const file = this.#free.shift() as BatchFile;
+  next(place: WalPosition): DataWalFile {
+    const file = this.#free.shift() as DataWalFile;
     file.startsAt = place;
     file.usedBytes = 0;
     file.isUnsynced = false;
@@ -141,7 +150,7 @@ export class BatchFiles {
   prepare(): void {
     if (this.hasFree || this.#isPreparing || this.#count >= this.filesMax) return;
     if (--this.#waitCalls > 0) return;
-    const file = this.#tryMake(ROOM_FILES);
+    const file = this.#tryMake(FREE_SPACE_FACTOR);
     if (file === null) return;
     this.#isPreparing = true;
     const end = (isDone: boolean): void => {
@@ -169,7 +178,7 @@ export class BatchFiles {
   }
 
   /** Files that were written since the last call. */
-  takeUnsynced(): BatchFile[] {
+  takeUnsynced(): DataWalFile[] {
     const files = this.live.filter(({ isUnsynced }) => isUnsynced);
     for (const file of files) file.isUnsynced = false;
     return files;
@@ -195,7 +204,7 @@ export class BatchFiles {
   /** Recycles the oldest full files whose batches are all in synced segments. */
   release(owners: GroupMap<BatchOwner>): void {
     while (this.live.length > 1) {
-      const oldest = this.live[0] as BatchFile;
+      const oldest = this.live[0] as DataWalFile;
       if (isNeeded(oldest, owners)) return;
       // A pending commit would otherwise complete without syncing this file.
       if (oldest.isUnsynced) return;
@@ -237,9 +246,9 @@ export class BatchFiles {
     }
   }
 
-  #openPresent(): { file: DiskFile; start: FileStart | null; end: Place }[] {
+  #openPresent(): { file: DiskFile; start: FileStart | null; end: WalPosition }[] {
     const found = [];
-    for (const name of batchFileNames(this.#disk, this.#directory)) {
+    for (const name of dataWalFileNames(this.#disk, this.#directory)) {
       const path = `${this.#directory}/${name}`;
       const bytes = this.#disk.fileSize(path);
       this.#count = Math.max(this.#count, Number.parseInt(name, 10) + 1);
@@ -254,11 +263,11 @@ export class BatchFiles {
   }
 
   /** Creates a full-size file. Returns null on failure, which is not fatal. */
-  #tryMake(roomFiles: number): DiskFile | null {
+  #tryMake(freeSpaceFactor: number): DiskFile | null {
     const path = `${this.#directory}/${String(this.#count).padStart(8, '0')}.batches`;
     this.#waitCalls = RETRY_CALLS;
     try {
-      if (this.#disk.freeBytes(this.#directory) < this.fileBytes * roomFiles) return null;
+      if (this.#disk.freeBytes(this.#directory) < this.fileBytes * freeSpaceFactor) return null;
       const file = this.#disk.openFile(path, 'create');
       if (!this.#tryGrow(file, 0)) return null;
       this.#waitCalls = 0;
@@ -291,7 +300,7 @@ export class BatchFiles {
   }
 }
 
-function isNeeded({ lastOffsets }: BatchFile, owners: GroupMap<BatchOwner>): boolean {
+function isNeeded({ lastOffsets }: DataWalFile, owners: GroupMap<BatchOwner>): boolean {
   for (const { group, lastOffset } of lastOffsets.values()) {
     const owner = owners.get(group);
     if (owner === undefined || owner.segmentsSyncedTo <= lastOffset) return true;
@@ -299,7 +308,7 @@ function isNeeded({ lastOffsets }: BatchFile, owners: GroupMap<BatchOwner>): boo
   return false;
 }
 
-function newFile(file: DiskFile): BatchFile {
+function newFile(file: DiskFile): DataWalFile {
   return { file, startsAt: 0, usedBytes: 0, isUnsynced: false, lastOffsets: new LastOffsets() };
 }
 

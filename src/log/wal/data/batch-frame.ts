@@ -28,25 +28,25 @@ const ALIGNMENT = 8;
 export const KIND_FILE_START = 1;
 export const KIND_FILE_END = 2;
 /** Carries only its `syncedTo`. */
-export const KIND_NOTHING = 3;
+export const KIND_NOOP = 3;
 export const KIND_BATCH = 4;
 /** A truncation: cancels the partition's earlier frames from offset `segmentBase` on. */
-export const KIND_VOID = 5;
+export const KIND_TRUNCATE = 5;
 
 export type FrameKind =
   | typeof KIND_FILE_START
   | typeof KIND_FILE_END
-  | typeof KIND_NOTHING
+  | typeof KIND_NOOP
   | typeof KIND_BATCH
-  | typeof KIND_VOID;
+  | typeof KIND_TRUNCATE;
 
 /** A byte position in the concatenation of all files that the WAL has ever written. */
-export type Place = number;
+export type WalPosition = number;
 
 export type FrameHeader = {
   readonly kind: number;
-  readonly place: Place;
-  readonly syncedTo: Place;
+  readonly place: WalPosition;
+  readonly syncedTo: WalPosition;
   /** The frame with its body, not aligned. */
   readonly length: number;
   readonly bodyBytes: number;
@@ -57,7 +57,7 @@ export type FrameHeader = {
 };
 
 /** The header fields that do not depend on the frame's position. */
-export type FrameWords = {
+export type FrameFields = {
   readonly kind: FrameKind;
   readonly group: GroupKey;
   readonly segmentBase: number;
@@ -81,29 +81,29 @@ export function align(length: number): number {
 export function writeFrameHeader(
   into: Uint8Array,
   at: number,
-  words: FrameWords,
-  place: Place,
-  syncedTo: Place,
+  fields: FrameFields,
+  place: WalPosition,
+  syncedTo: WalPosition,
   body: Uint8Array,
   bodyStart: number,
 ): number {
-  const { topicId, partition } = words.group;
+  const { topicId, partition } = fields.group;
   const headerBytes = FRAME_FIXED_BYTES + topicId.length;
-  writeUint32(into, headerBytes + words.bodyBytes, at + 4);
+  writeUint32(into, headerBytes + fields.bodyBytes, at + 4);
   writeInt64(into, place, at + 8);
   writeInt64(into, syncedTo, at + 16);
-  into[at + 24] = words.kind;
+  into[at + 24] = fields.kind;
   into[at + 25] = FRAME_VERSION;
   into[at + 26] = 0;
   into[at + 27] = topicId.length;
   writeUint32(into, partition, at + 28);
-  writeInt64(into, words.segmentBase, at + 32);
-  writeUint32(into, words.filePosition, at + 40);
-  writeUint32(into, words.bodyBytes, at + 44);
+  writeInt64(into, fields.segmentBase, at + 32);
+  writeUint32(into, fields.filePosition, at + 40);
+  writeUint32(into, fields.bodyBytes, at + 44);
   for (let i = 0; i < topicId.length; i++) {
     into[at + FRAME_FIXED_BYTES + i] = topicId.charCodeAt(i);
   }
-  const covered = Math.min(COVERED_BODY_BYTES, words.bodyBytes);
+  const covered = Math.min(COVERED_BODY_BYTES, fields.bodyBytes);
   for (let i = 0; i < covered; i++) into[at + headerBytes + i] = body[bodyStart + i] as number;
   writeUint32(into, crc32c(into, at + 4, headerBytes - 4 + covered), at);
   return headerBytes;
@@ -113,7 +113,11 @@ export function writeFrameHeader(
  * Returns the header at `at`, or null if it is invalid or its WAL position is not `place`. `bytes`
  * needs to contain only the checksummed prefix of the body.
  */
-export function readFrameHeader(bytes: Uint8Array, at: number, place: Place): FrameHeader | null {
+export function readFrameHeader(
+  bytes: Uint8Array,
+  at: number,
+  place: WalPosition,
+): FrameHeader | null {
   if (at + FRAME_FIXED_BYTES > bytes.length) return null;
   if (readInt64(bytes, at + 8) !== place || bytes[at + 25] !== FRAME_VERSION) return null;
   const textBytes = bytes[at + 27] as number;

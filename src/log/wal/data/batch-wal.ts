@@ -17,9 +17,9 @@ import { GroupMap } from '../../../base/group-map.js';
 import { readInt64, writeInt64 } from '../../../base/int64.js';
 import type { FilePosition, Offset } from '../../../base/units.js';
 import {
-  type BatchFile,
+  type DataWalFile,
   type BatchOwner,
-  BatchFiles,
+  DataWalFiles,
   FILE_START_BYTES,
   LastOffsets,
 } from './batch-files.js';
@@ -28,18 +28,18 @@ import {
   FRAME_FIXED_BYTES,
   FRAME_HEADER_BYTES_MAX,
   type FrameKind,
-  type FrameWords,
+  type FrameFields,
   frameBytes,
   KIND_BATCH,
   KIND_FILE_END,
   KIND_FILE_START,
-  KIND_NOTHING,
-  KIND_VOID,
-  type Place,
+  KIND_NOOP,
+  KIND_TRUNCATE,
+  type WalPosition,
   writeFrameHeader,
 } from './batch-frame.js';
 import type { Disk } from '../../disk/disk.js';
-import { NarrowLoad } from './narrow-load.js';
+import { WalBypass } from './narrow-load.js';
 
 export type BatchWalOptions = {
   readonly disk: Disk;
@@ -52,19 +52,19 @@ export type BatchWalOptions = {
 };
 
 /** A batch's location in its partition's segments. */
-export type BatchPlace = {
+export type BatchLocation = {
   readonly segmentBase: Offset;
   readonly filePosition: FilePosition;
 };
 
 export type CommitDone = (error: Error | null) => void;
 
-type Waiter = { readonly to: Place; readonly done: CommitDone };
+type Waiter = { readonly to: WalPosition; readonly done: CommitDone };
 
 const FILE_BYTES = 8 << 20;
 const FILES_MAX = 32;
 /** Size of the buffer for uncommitted frames. Large batches bypass it. */
-const GATHERED_BYTES_MAX = 256 << 10;
+const BUFFER_BYTES = 256 << 10;
 const COPIED_BYTES_MAX = 32 << 10;
 /** Start syncing segments when this fraction of `filesMax` is in use. */
 const LIVE_SHARE = 1 / 4;
@@ -75,25 +75,25 @@ const NO_BODY = Buffer.alloc(0);
 
 export class BatchWal {
   readonly #disk: Disk;
-  readonly #files: BatchFiles;
+  readonly #files: DataWalFiles;
   readonly #owners = new GroupMap<BatchOwner>();
   /** The offsets that replay could find for each partition, even in freed files. */
   readonly #lastOffsets = new LastOffsets();
   /** The WAL position after each partition's pending truncation frame. */
-  readonly #takenBack = new GroupMap<Place>();
+  readonly #truncations = new GroupMap<WalPosition>();
   /** Frames of the current file, from `#writtenTo` on. */
-  readonly #gathered: Buffer;
-  #gatheredBytes = 0;
+  readonly #buffer: Buffer;
+  #bufferedBytes = 0;
   #writtenTo: FilePosition = 0;
   /** The position after the last frame. */
-  #place: Place;
+  #position: WalPosition;
   /** The position that a commit must sync. Later frames need not be durable. */
-  #wantedTo: Place;
+  #wantedTo: WalPosition;
   /** The synced position, and its value as recorded in the latest frame. */
-  #syncedTo: Place;
-  #toldSyncedTo: Place;
+  #syncedTo: WalPosition;
+  #recordedSyncedTo: WalPosition;
   #waiting: Waiter[] = [];
-  readonly #narrow = new NarrowLoad();
+  readonly #bypass = new WalBypass();
   #isSyncing = false;
   #isReclaiming = false;
   #failure: LograftError | null = null;
@@ -114,12 +114,12 @@ export class BatchWal {
   private constructor(options: BatchWalOptions) {
     const { disk, directory, fileBytes = FILE_BYTES, filesMax = FILES_MAX } = options;
     this.#disk = disk;
-    this.#files = new BatchFiles({ disk, directory, fileBytes, filesMax });
-    this.#place = this.#files.firstPlace;
-    this.#wantedTo = this.#place;
-    this.#syncedTo = this.#place;
-    this.#toldSyncedTo = this.#place;
-    this.#gathered = Buffer.alloc(GATHERED_BYTES_MAX);
+    this.#files = new DataWalFiles({ disk, directory, fileBytes, filesMax });
+    this.#position = this.#files.firstPlace;
+    this.#wantedTo = this.#position;
+    this.#syncedTo = this.#position;
+    this.#recordedSyncedTo = this.#position;
+    this.#buffer = Buffer.alloc(BUFFER_BYTES);
   }
 
   /** The reason why the WAL rejects writes, or null. */
@@ -133,15 +133,15 @@ export class BatchWal {
   }
 
   /** The partition's truncations are durable, so replay cannot restore the removed batches. */
-  isSettled(group: GroupKey): boolean {
-    const place = this.#takenBack.get(group);
+  isTruncationDurable(group: GroupKey): boolean {
+    const place = this.#truncations.get(group);
     return place === undefined || (this.#failure === null && place <= this.#syncedTo);
   }
 
   /** Registers a partition's log and discards its frames from offset `end` on. */
   register(group: GroupKey, owner: BatchOwner, end: Offset): void {
     this.#owners.set(group, owner);
-    this.takeBack(group, end);
+    this.truncate(group, end);
   }
 
   unregister(group: GroupKey): void {
@@ -151,7 +151,7 @@ export class BatchWal {
   /** Discards all batches of a partition that was removed from this node. */
   remove(group: GroupKey): void {
     this.#owners.delete(group);
-    this.takeBack(group, 0);
+    this.truncate(group, 0);
   }
 
   /**
@@ -160,18 +160,18 @@ export class BatchWal {
    */
   append(
     group: GroupKey,
-    place: BatchPlace,
+    place: BatchLocation,
     bytes: Uint8Array,
     start: number,
     length: number,
   ): boolean {
     if (this.#failure !== null) return false;
-    this.#narrow.note(group, length);
-    if (this.#narrow.isNow) return false;
+    this.#bypass.note(group, length);
+    if (this.#bypass.isActive) return false;
     const file = this.#fileWith(frameBytes(group, length));
     if (file === null) return false;
-    this.#say(file, { kind: KIND_BATCH, group, ...place, bodyBytes: length }, bytes, start);
-    this.#wantedTo = this.#place;
+    this.#appendFrame(file, { kind: KIND_BATCH, group, ...place, bodyBytes: length }, bytes, start);
+    this.#wantedTo = this.#position;
     const baseOffset = readInt64(bytes, start);
     file.lastOffsets.set(group, baseOffset);
     this.#lastOffsets.set(group, baseOffset);
@@ -179,7 +179,7 @@ export class BatchWal {
   }
 
   /** Discards a partition's batches at or after `from`. Durable with the next commit. */
-  takeBack(group: GroupKey, from: Offset): void {
+  truncate(group: GroupKey, from: Offset): void {
     if (this.#failure !== null || !this.#lastOffsets.lower(group, from)) return;
     this.#files.forget(group, from);
     const file = this.#fileWith(frameBytes(group, 0), true);
@@ -187,10 +187,10 @@ export class BatchWal {
       // Replay would restore the truncated batches, so the WAL is no longer safe to use.
       return this.#fail(new Error('no space to record a truncation'));
     }
-    const words = { kind: KIND_VOID, group, segmentBase: from, filePosition: 0, bodyBytes: 0 };
-    this.#say(file, words as FrameWords, NO_BODY, 0);
-    this.#wantedTo = this.#place;
-    this.#takenBack.set(group, this.#place);
+    const fields = { kind: KIND_TRUNCATE, group, segmentBase: from, filePosition: 0, bodyBytes: 0 };
+    this.#appendFrame(file, fields as FrameFields, NO_BODY, 0);
+    this.#wantedTo = this.#position;
+    this.#truncations.set(group, this.#position);
   }
 
   /** Makes all appends so far durable. Calls share syncs. May call back synchronously. */
@@ -204,8 +204,8 @@ export class BatchWal {
   /** A blocking {@link commit}. Throws if the WAL has failed. */
   commitNow(): void {
     if (this.#failure === null && !this.isCommitted) {
-      this.#flushGathered();
-      const target = this.#place;
+      this.#flushBuffer();
+      const target = this.#position;
       try {
         // Include files with a sync in flight, since its completion is not awaited.
         for (const { file } of this.#files.live) this.#disk.syncNow(file);
@@ -220,14 +220,14 @@ export class BatchWal {
   /** Call about every 50 ms. Prepares free files and records the synced position. */
   tick(): void {
     if (this.#failure !== null || this.#isClosed) return;
-    this.#narrow.tick();
+    this.#bypass.tick();
     this.#files.prepare();
     if (this.#files.live.length > this.#files.filesMax * LIVE_SHARE) this.reclaim();
-    if (this.#isSyncing || !this.isCommitted || this.#toldSyncedTo >= this.#syncedTo) return;
+    if (this.#isSyncing || !this.isCommitted || this.#recordedSyncedTo >= this.#syncedTo) return;
     const file = this.#fileWith(FRAME_FIXED_BYTES);
     if (file === null) return;
-    this.#sayMark(file, KIND_NOTHING);
-    this.#flushGathered();
+    this.#appendControlFrame(file, KIND_NOOP);
+    this.#flushBuffer();
   }
 
   /** Syncs segments and recycles files. Call periodically to bound the replay time. */
@@ -261,77 +261,77 @@ export class BatchWal {
   #begin(): void {
     if (!this.#files.ensureFree()) return;
     this.#beginFile();
-    this.#flushGathered();
+    this.#flushBuffer();
     if (this.#failure !== null) throw this.#failure;
     for (const { file } of this.#files.takeUnsynced()) this.#disk.syncNow(file);
-    this.#syncedTo = this.#place;
+    this.#syncedTo = this.#position;
   }
 
   /** Returns a file with `bytes` free, switching files if necessary, or null. */
-  #fileWith(bytes: number, isNeeded = false): BatchFile | null {
+  #fileWith(bytes: number, isNeeded = false): DataWalFile | null {
     const { current, fileBytes } = this.#files;
     // Leave space for the end-of-file frame.
     const fits = (usedBytes: number): boolean => usedBytes + bytes + FRAME_FIXED_BYTES <= fileBytes;
     if (current !== null && fits(current.usedBytes)) return current;
     const hasFree = this.#files.hasFree || (isNeeded && this.#files.ensureFree());
     if (!fits(FILE_START_BYTES) || !hasFree) return null;
-    if (current !== null) this.#sayMark(current, KIND_FILE_END);
-    this.#flushGathered();
+    if (current !== null) this.#appendControlFrame(current, KIND_FILE_END);
+    this.#flushBuffer();
     const file = this.#beginFile();
     this.#files.prepare();
     return file;
   }
 
-  #beginFile(): BatchFile {
-    const file = this.#files.next(this.#place);
+  #beginFile(): DataWalFile {
+    const file = this.#files.next(this.#position);
     this.#writtenTo = 0;
-    const oldest = this.#files.live[0] as BatchFile;
+    const oldest = this.#files.live[0] as DataWalFile;
     const validFrom = Buffer.alloc(8);
     writeInt64(validFrom, oldest.startsAt, 0);
-    this.#sayMark(file, KIND_FILE_START, this.#files.run, validFrom);
+    this.#appendControlFrame(file, KIND_FILE_START, this.#files.run, validFrom);
     return file;
   }
 
-  #sayMark(file: BatchFile, kind: FrameKind, value = 0, body = NO_BODY): void {
+  #appendControlFrame(file: DataWalFile, kind: FrameKind, value = 0, body = NO_BODY): void {
     const bodyBytes = body.length;
-    const words = { kind, group: NO_GROUP, segmentBase: value, filePosition: 0, bodyBytes };
-    this.#say(file, words, body, 0);
+    const fields = { kind, group: NO_GROUP, segmentBase: value, filePosition: 0, bodyBytes };
+    this.#appendFrame(file, fields, body, 0);
   }
 
-  #say(file: BatchFile, words: FrameWords, body: Uint8Array, bodyStart: number): void {
-    const { bodyBytes, group } = words;
+  #appendFrame(file: DataWalFile, fields: FrameFields, body: Uint8Array, bodyStart: number): void {
+    const { bodyBytes, group } = fields;
     const length = frameBytes(group, bodyBytes);
     const isCopied = bodyBytes <= COPIED_BYTES_MAX;
     const needed = isCopied ? length : FRAME_HEADER_BYTES_MAX + COVERED_BODY_BYTES;
-    if (this.#gatheredBytes + needed > GATHERED_BYTES_MAX) this.#flushGathered();
-    const into = this.#gathered;
-    const at = this.#gatheredBytes;
+    if (this.#bufferedBytes + needed > BUFFER_BYTES) this.#flushBuffer();
+    const into = this.#buffer;
+    const at = this.#bufferedBytes;
     const syncedTo = this.#syncedTo;
-    const header = writeFrameHeader(into, at, words, this.#place, syncedTo, body, bodyStart);
-    this.#toldSyncedTo = syncedTo;
+    const header = writeFrameHeader(into, at, fields, this.#position, syncedTo, body, bodyStart);
+    this.#recordedSyncedTo = syncedTo;
     file.usedBytes += length;
     file.isUnsynced = true;
-    this.#place += length;
+    this.#position += length;
     if (isCopied) {
       into.set(body.subarray(bodyStart, bodyStart + bodyBytes), at + header);
-      this.#gatheredBytes += length;
+      this.#bufferedBytes += length;
       return;
     }
-    this.#gatheredBytes += header;
-    this.#flushGathered();
+    this.#bufferedBytes += header;
+    this.#flushBuffer();
     this.#write(file, body, bodyStart, bodyBytes);
     this.#writtenTo = file.usedBytes;
   }
 
   /** Writes the buffered frames to the current file. */
-  #flushGathered(): void {
+  #flushBuffer(): void {
     const { current } = this.#files;
-    if (this.#gatheredBytes === 0 || current === null) return;
-    this.#write(current, this.#gathered, 0, this.#gatheredBytes);
-    this.#gatheredBytes = 0;
+    if (this.#bufferedBytes === 0 || current === null) return;
+    this.#write(current, this.#buffer, 0, this.#bufferedBytes);
+    this.#bufferedBytes = 0;
   }
 
-  #write(file: BatchFile, bytes: Uint8Array, start: number, length: number): void {
+  #write(file: DataWalFile, bytes: Uint8Array, start: number, length: number): void {
     if (this.#failure !== null) return;
     try {
       this.#disk.writeAt(file.file, this.#writtenTo, bytes, start, length);
@@ -342,10 +342,10 @@ export class BatchWal {
   }
 
   #startSync(): void {
-    this.#flushGathered();
+    this.#flushBuffer();
     if (this.#failure !== null) return this.#settle();
     this.#isSyncing = true;
-    const target = this.#place;
+    const target = this.#position;
     const files = this.#files.takeUnsynced();
     assert(files.length > 0, 'a pending commit has an unsynced file', { target });
     let left = files.length;
@@ -370,7 +370,7 @@ export class BatchWal {
       if (this.#failure !== null || waiter.to <= this.#syncedTo) waiter.done(this.#failure);
       else this.#waiting.push(waiter);
     }
-    if (this.isCommitted) this.#takenBack.clear();
+    if (this.isCommitted) this.#truncations.clear();
     if (this.#waiting.length > 0 && !this.#isSyncing) this.#startSync();
   }
 

@@ -7,14 +7,14 @@ import type { GroupKey } from '../../../base/group.js';
 const GROUPS_MAX = 2;
 const BYTES_MIN = 2 << 20;
 
-export class NarrowLoad {
+export class WalBypass {
   /** Traffic since the last tick. */
   readonly #groups = new Set<GroupKey>();
   #bytes = 0;
-  #isNow = false;
+  #isActive = false;
 
-  get isNow(): boolean {
-    return this.#isNow;
+  get isActive(): boolean {
+    return this.#isActive;
   }
 
   note(group: GroupKey, bytes: number): void {
@@ -23,7 +23,7 @@ export class NarrowLoad {
   }
 
   tick(): void {
-    this.#isNow = this.#groups.size <= GROUPS_MAX && this.#bytes >= BYTES_MIN;
+    this.#isActive = this.#groups.size <= GROUPS_MAX && this.#bytes >= BYTES_MIN;
     this.#groups.clear();
     this.#bytes = 0;
   }

@@ -6,12 +6,12 @@
  */
 import { readWhole } from '../../../base/small-file.js';
 import type { Disk, DiskFile } from '../../disk/disk.js';
-import { isZeroBlockOf, nextFramePlace } from '../frame-places.js';
-import { alignFrame, type FramePlace, frameAt } from './wal-frame.js';
+import { isZeroBlockOf, nextFramePosition } from '../frame-places.js';
+import { alignFrame, type FramePosition, frameAt } from './wal-frame.js';
 
-type Frame = FramePlace & { readonly length: number };
+type Frame = FramePosition & { readonly length: number };
 
-export class WalCopy {
+export class WalMirror {
   readonly #disk: Disk;
   readonly #paths: readonly string[];
   readonly #files = new Map<string, DiskFile>();
@@ -39,10 +39,10 @@ export class WalCopy {
 }
 
 /** Reads one file's frames, replacing invalid ones from the mirror. */
-export class KeptFrames {
+export class MirroredFrames {
   readonly bytes: Buffer;
   /** Replaced frames that a valid one follows, which indicates corruption, not a torn tail. */
-  mended = 0;
+  repaired = 0;
   readonly #copy: Buffer;
   #taken = 0;
 
@@ -55,25 +55,26 @@ export class KeptFrames {
   at(position: number, generation: number | null): Frame | null {
     const own = frameAt(this.bytes, position, position);
     if (own !== null && (generation === null || own.generation === generation)) {
-      this.mended += this.#taken;
+      this.repaired += this.#taken;
       this.#taken = 0;
       return own;
     }
-    const kept = frameAt(this.#copy, position, position);
+    const mirrored = frameAt(this.#copy, position, position);
     const wanted = generation ?? this.#newest();
-    const isOfUse = kept !== null && (generation === null || kept.generation === generation);
-    const end = kept === null ? 0 : position + alignFrame(kept.length);
-    if (!isOfUse || kept.generation < wanted || end > this.bytes.length) return null;
+    const isOfUse =
+      mirrored !== null && (generation === null || mirrored.generation === generation);
+    const end = mirrored === null ? 0 : position + alignFrame(mirrored.length);
+    if (!isOfUse || mirrored.generation < wanted || end > this.bytes.length) return null;
     this.#copy.copy(this.bytes, position, position, end);
     this.#taken += 1;
-    return kept;
+    return mirrored;
   }
 
   /** The primary's latest generation, which a stale mirror must not override. */
   #newest(): number {
     const isZeroBlock = (start: number): boolean => isZeroBlockOf(this.bytes, start);
     let newest = 0;
-    for (let at = 0; at < this.bytes.length; at = nextFramePlace(at, isZeroBlock)) {
+    for (let at = 0; at < this.bytes.length; at = nextFramePosition(at, isZeroBlock)) {
       newest = Math.max(newest, frameAt(this.bytes, at, at)?.generation ?? 0);
     }
     return newest;

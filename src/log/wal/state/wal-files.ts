@@ -4,7 +4,7 @@
  */
 import type { FilePosition } from '../../../base/units.js';
 import type { Disk, DiskFile } from '../../disk/disk.js';
-import { WalCopy } from './wal-copy.js';
+import { WalMirror } from './wal-copy.js';
 
 /** Larger chunks create large folios, which make later small writes more expensive. */
 const CHUNK_BYTES = 64 << 10;
@@ -13,7 +13,7 @@ export class WalFiles {
   readonly #disk: Disk;
   readonly #directory: string;
   readonly #paths: readonly string[];
-  readonly #copy: WalCopy;
+  readonly #copy: WalMirror;
   readonly #files: DiskFile[] = [];
   readonly #sizes: number[] = [];
 
@@ -21,7 +21,7 @@ export class WalFiles {
     this.#disk = disk;
     this.#directory = directory;
     this.#paths = paths;
-    this.#copy = new WalCopy(disk, paths);
+    this.#copy = new WalMirror(disk, paths);
   }
 
   /** Opens or creates both files with at least `fileBytes` each. */
@@ -55,13 +55,13 @@ export class WalFiles {
    * with the previous state in the file to be overwritten next. The bytes are rewritten because a
    * sync alone succeeds even if an earlier failed sync dropped pages.
    */
-  renew(slot: number, bytes: Uint8Array): void {
+  rewrite(slot: number, bytes: Uint8Array): void {
     this.#disk.writeAt(this.at(slot), 0, bytes, 0, bytes.length);
     this.#disk.syncNow(this.at(slot));
   }
 
   /** Keeps the file well above the snapshot size, or the WAL would switch files constantly. */
-  makeRoom(slot: number, stateBytes: number): void {
+  ensureCapacity(slot: number, stateBytes: number): void {
     if (this.sizeOf(slot) >= stateBytes * 2) return;
     try {
       this.#grow(slot, stateBytes * 4);

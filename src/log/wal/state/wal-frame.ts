@@ -30,21 +30,21 @@ const ALIGNMENT = 8;
 
 const KIND_FILE_START = 1;
 const KIND_SNAPSHOT_END = 2;
-const KIND_NOTHING = 3;
+const KIND_NOOP = 3;
 const KIND_HARD_STATE = 4;
 const KIND_OPERATION = 5;
 const KIND_GROUP = 6;
 const KIND_REMOVED = 7;
 
-const OP_MARK_EPOCH_START = 1;
-const OP_MARK_LOG_START = 2;
+const OP_ENTRY_EPOCH_START = 1;
+const OP_ENTRY_LOG_START = 2;
 const OP_TRUNCATE = 3;
 const OP_RESET = 4;
 const OP_LOG_START = 5;
 const OP_SYNCED = 6;
-const OP_FORGETFUL = 7;
+const OP_RECOVERING = 7;
 const OP_UNPROMISE = 8;
-const OP_MARK_VOTERS = 9;
+const OP_ENTRY_VOTERS = 9;
 /** A reset with a voters entry. Others use {@link OP_RESET}, which older versions can read. */
 const OP_RESET_VOTERS = 10;
 /** Encoded as negative log start offsets, which older versions ignore. */
@@ -67,7 +67,7 @@ export type WalFrame =
   | { readonly kind: 'group'; readonly group: GroupKey; readonly sequence: number }
   | { readonly kind: 'removed'; readonly group: GroupKey };
 
-export type FramePlace = {
+export type FramePosition = {
   readonly generation: number;
   readonly filePosition: number;
   readonly syncedTo: number;
@@ -101,7 +101,7 @@ export function encodeFrame(frame: WalFrame): Buffer {
 }
 
 /** Sets the position fields and the checksum of the frame at `start`. */
-export function sealFrame(bytes: Uint8Array, start: number, place: FramePlace): void {
+export function sealFrame(bytes: Uint8Array, start: number, place: FramePosition): void {
   const length = readUint32(bytes, start + 4);
   writeUint32(bytes, place.generation, start + 8);
   writeUint32(bytes, place.filePosition, start + 12);
@@ -110,7 +110,7 @@ export function sealFrame(bytes: Uint8Array, start: number, place: FramePlace): 
 }
 
 /** Concatenates and seals frames to be written at `place`. */
-export function sealFrames(frames: readonly Uint8Array[], place: FramePlace): Buffer {
+export function sealFrames(frames: readonly Uint8Array[], place: FramePosition): Buffer {
   const bytes = Buffer.concat(frames);
   for (let at = 0, i = 0; i < frames.length; at += (frames[i++] as Uint8Array).length) {
     sealFrame(bytes, at, { ...place, filePosition: place.filePosition + at });
@@ -123,7 +123,7 @@ export function frameAt(
   bytes: Uint8Array,
   start: number,
   filePosition: number,
-): (FramePlace & { readonly length: number }) | null {
+): (FramePosition & { readonly length: number }) | null {
   if (start + FRAME_HEADER_BYTES > bytes.length) return null;
   if (readUint32(bytes, start + 12) !== filePosition) return null;
   const length = readUint32(bytes, start + 4);
@@ -146,7 +146,7 @@ export function decodeFrame(bytes: Uint8Array, start: number): WalFrame | null {
   const kind = bytes[start + 20];
   if (kind === KIND_FILE_START) return { kind: 'file-start' };
   if (kind === KIND_SNAPSHOT_END) return { kind: 'snapshot-end' };
-  if (kind === KIND_NOTHING) return { kind: 'nothing' };
+  if (kind === KIND_NOOP) return { kind: 'nothing' };
   const textStart = start + FRAME_HEADER_BYTES;
   const textLength = ((bytes[start + 22] as number) << 8) | (bytes[start + 23] as number);
   const end = start + readUint32(bytes, start + 4);
@@ -198,7 +198,7 @@ function writeBody(body: number[], frame: WalFrame): number {
     case 'snapshot-end':
       return KIND_SNAPSHOT_END;
     case 'nothing':
-      return KIND_NOTHING;
+      return KIND_NOOP;
     case 'removed':
       return KIND_REMOVED;
     case 'group':
@@ -217,7 +217,7 @@ function writeBody(body: number[], frame: WalFrame): number {
 function writeOp(body: number[], op: ReplicaOp): void {
   switch (op.kind) {
     case 'mark':
-      return writeMark(body, op.mark);
+      return writeControlEntry(body, op.mark);
     case 'truncate':
       body.push(OP_TRUNCATE, op.to.offset, op.to.marks);
       return;
@@ -237,7 +237,7 @@ function writeOp(body: number[], op: ReplicaOp): void {
       body.push(OP_SYNCED, op.syncedOffset, op.promisedOffset);
       return;
     case 'forgetful':
-      body.push(OP_FORGETFUL, op.isForgetful ? 1 : 0);
+      body.push(OP_RECOVERING, op.isForgetful ? 1 : 0);
       return;
     case 'late':
       body.push(OP_LOG_START, LATE, 0, 0);
@@ -247,14 +247,14 @@ function writeOp(body: number[], op: ReplicaOp): void {
   }
 }
 
-function writeMark(body: number[], mark: Mark): void {
+function writeControlEntry(body: number[], mark: Mark): void {
   if (mark.kind === 'voters') {
-    body.push(OP_MARK_VOTERS);
+    body.push(OP_ENTRY_VOTERS);
     writeVoters(body, mark);
     return;
   }
   const { kind, epoch, at } = mark;
-  body.push(kind === 'epoch-start' ? OP_MARK_EPOCH_START : OP_MARK_LOG_START, epoch);
+  body.push(kind === 'epoch-start' ? OP_ENTRY_EPOCH_START : OP_ENTRY_LOG_START, epoch);
   body.push(at.offset, at.marks, mark.kind === 'log-start' ? mark.logStartOffset : -1);
 }
 
@@ -266,10 +266,10 @@ function writeVoters(body: number[], { epoch, at, wish, voters }: VotersMark): v
 function readOp(cursor: Cursor): ReplicaOp | null {
   const kind = cursor.next();
   switch (kind) {
-    case OP_MARK_EPOCH_START:
-    case OP_MARK_LOG_START:
-      return { kind: 'mark', mark: readMark(cursor, kind) };
-    case OP_MARK_VOTERS:
+    case OP_ENTRY_EPOCH_START:
+    case OP_ENTRY_LOG_START:
+      return { kind: 'mark', mark: readControlEntry(cursor, kind) };
+    case OP_ENTRY_VOTERS:
       return { kind: 'mark', mark: readVoters(cursor) };
     case OP_TRUNCATE:
       return { kind: 'truncate', to: cursor.position() };
@@ -295,18 +295,18 @@ function readOp(cursor: Cursor): ReplicaOp | null {
     }
     case OP_SYNCED:
       return { kind: 'synced', syncedOffset: cursor.next(), promisedOffset: cursor.next() };
-    case OP_FORGETFUL:
+    case OP_RECOVERING:
       return { kind: 'forgetful', isForgetful: cursor.next() === 1 };
     default:
       return null;
   }
 }
 
-function readMark(cursor: Cursor, kind: number): Mark {
+function readControlEntry(cursor: Cursor, kind: number): Mark {
   const epoch = cursor.next();
   const at = cursor.position();
   const logStartOffset = cursor.next();
-  return kind === OP_MARK_EPOCH_START
+  return kind === OP_ENTRY_EPOCH_START
     ? { kind: 'epoch-start', epoch, at }
     : { kind: 'log-start', epoch, at, logStartOffset };
 }

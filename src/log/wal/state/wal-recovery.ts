@@ -18,9 +18,9 @@ import { type GroupKey, groupText } from '../../../base/group.js';
 import { listWith } from '../../../base/list-with.js';
 import { readUint32 } from '../../../base/int64.js';
 import type { Disk } from '../../disk/disk.js';
-import { isZeroBlockOf, nextFramePlace } from '../frame-places.js';
+import { isZeroBlockOf, nextFramePosition } from '../frame-places.js';
 import type { HardState, ReplicaOp } from '../../log-types.js';
-import { KeptFrames } from './wal-copy.js';
+import { MirroredFrames } from './wal-copy.js';
 import { type WalFrame, alignFrame, decodeFrame, encodeFrame, frameAt } from './wal-frame.js';
 
 export type SequencedOp = { readonly sequence: number; readonly op: ReplicaOp };
@@ -44,7 +44,7 @@ export type WalState = {
   /** The slot's contents if no frame records that they were synced, otherwise null. */
   readonly unproven: Uint8Array | null;
   /** Number of corrupt frames repaired from the mirror. */
-  readonly mended: number;
+  readonly repaired: number;
 };
 
 /** The valid prefix of a file. */
@@ -59,7 +59,7 @@ type FileReading = {
   /** A frame records that the snapshot was synced. */
   readonly isProven: boolean;
   /** Number of corrupt frames repaired from the mirror. */
-  readonly mended: number;
+  readonly repaired: number;
 };
 
 const SLOT_NAMES = ['00000000.wal', '00000001.wal'];
@@ -86,12 +86,12 @@ export function recoverWal(disk: Disk, paths: readonly string[]): WalState {
     generation,
     slot: best === null ? -1 : best.slot,
     unproven: best === null || best.isProven ? null : best.bytes.subarray(0, best.end),
-    mended: best?.mended ?? 0,
+    repaired: best?.repaired ?? 0,
   };
 }
 
 function readFile(disk: Disk, path: string, slot: number): FileReading {
-  const frames = new KeptFrames(disk, path);
+  const frames = new MirroredFrames(disk, path);
   const { bytes } = frames;
   const first = frames.at(0, null);
   const startsFile = first !== null && decodeFrame(bytes, 0)?.kind === 'file-start';
@@ -104,7 +104,7 @@ function readFile(disk: Disk, path: string, slot: number): FileReading {
       end: 0,
       isComplete: false,
       isProven: false,
-      mended: 0,
+      repaired: 0,
     };
   }
   const generation = first.generation;
@@ -118,7 +118,7 @@ function readFile(disk: Disk, path: string, slot: number): FileReading {
     isComplete ||= decodeFrame(bytes, end)?.kind === 'snapshot-end';
     end += alignFrame(frame.length);
   }
-  return { slot, path, bytes, generation, end, isComplete, isProven, mended: frames.mended };
+  return { slot, path, bytes, generation, end, isComplete, isProven, repaired: frames.repaired };
 }
 
 /** Throws if a frame past the valid prefix proves corruption. Returns the highest generation. */
@@ -128,7 +128,7 @@ function checkRest(reading: FileReading, best: FileReading | null): number {
   const since = reading.generation > 0 ? reading.generation : (best?.generation ?? 0) + 1;
   const isZeroBlock = (start: number): boolean => isZeroBlockOf(bytes, start);
   let highest = 0;
-  for (let at = end; at < bytes.length; at = nextFramePlace(at, isZeroBlock)) {
+  for (let at = end; at < bytes.length; at = nextFramePosition(at, isZeroBlock)) {
     const frame = frameAt(bytes, at, at);
     if (frame === null) continue;
     highest = Math.max(highest, frame.generation);

@@ -68,7 +68,7 @@ export class Wal {
   #pendingBytes = 0;
   /** Each partition's latest synced offsets, included in the next write. */
   readonly #notes = new GroupMap<Note>();
-  readonly #awaited = new AwaitedWords();
+  readonly #awaited = new PendingRecords();
   /** Target of the current file's sync in flight, or NaN. */
   #syncingTo = Number.NaN;
   #isSyncing = false;
@@ -83,7 +83,7 @@ export class Wal {
     const wal = new Wal(disk, directory);
     try {
       wal.#files.open(fileBytes);
-      if (wal.#unproven !== null) wal.#files.renew(wal.#slot, wal.#unproven);
+      if (wal.#unproven !== null) wal.#files.rewrite(wal.#slot, wal.#unproven);
       wal.#unproven = null;
       wal.flushNow();
     } catch (error) {
@@ -99,7 +99,7 @@ export class Wal {
     const paths = walPaths(directory);
     const state = recoverWal(disk, paths);
     this.#files = new WalFiles(disk, directory, paths);
-    this.mendedFrames = state.mended;
+    this.mendedFrames = state.repaired;
     this.#groups = state.groups;
     this.#unproven = state.unproven;
     this.#generation = state.generation;
@@ -123,7 +123,7 @@ export class Wal {
    * Whether all records that the partition's acknowledgements depend on are persisted. This
    * excludes `log-start` operations, which only segment deletion waits for.
    */
-  isKept(group: GroupKey): boolean {
+  isPersisted(group: GroupKey): boolean {
     return this.#failure === null && !this.#awaited.has(group);
   }
 
@@ -143,7 +143,7 @@ export class Wal {
   /** Durable with the next {@link flush}. */
   setHardState(group: GroupKey, hardState: HardState): void {
     groupIn(this.#groups, group).hardState = hardState;
-    this.#awaited.say(group, false);
+    this.#awaited.add(group, false);
     this.#push({ kind: 'hard-state', group, hardState });
   }
 
@@ -173,15 +173,15 @@ export class Wal {
 
   /**
    * Appends an operation and returns its sequence number. Durable with the next {@link flush}.
-   * `isLoose`: acknowledgements need it only in the page cache.
+   * `isCacheOnly`: acknowledgements need it only in the page cache.
    */
-  append(group: GroupKey, op: ReplicaOp, isLoose = false): number {
+  append(group: GroupKey, op: ReplicaOp, isCacheOnly = false): number {
     // Pending synced offsets would be wrong if written after a truncation.
     this.#notes.delete(group);
     const entry = groupIn(this.#groups, group);
     const sequence = entry.sequence + 1;
     appendOp(entry, sequence, op);
-    if (op.kind !== 'log-start') this.#awaited.say(group, isLoose);
+    if (op.kind !== 'log-start') this.#awaited.add(group, isCacheOnly);
     this.#push({ kind: 'operation', group, sequence, op });
     return sequence;
   }
@@ -207,7 +207,7 @@ export class Wal {
     const own = this.#groups.get(groupText(key));
     if (other === undefined || (own !== undefined && !isOlder(own, other))) return;
     this.#groups.set(groupText(key), { ...other, ops: [...other.ops] });
-    this.#awaited.say(key, false);
+    this.#awaited.add(key, false);
     for (const frame of framesOf(other)) this.#push(frame);
   }
 
@@ -233,15 +233,15 @@ export class Wal {
   /** Calls `done` once all records so far are in the page cache. */
   write(done: FlushDone): void {
     if (this.#failure !== null || !this.#tryWrite()) return done(this.#failure);
-    const words = this.#awaited.count;
+    const records = this.#awaited.count;
     this.#disk.whenWritten(this.#current, (error) => {
-      if (error === null) this.#awaited.written(words);
+      if (error === null) this.#awaited.written(records);
       done(error);
     });
   }
 
-  /** Calls `done` once the partition's records so far satisfy {@link isKept}. */
-  keep(group: GroupKey, done: FlushDone): void {
+  /** Calls `done` once the partition's records so far satisfy {@link isPersisted}. */
+  persist(group: GroupKey, done: FlushDone): void {
     if (this.#awaited.needsDisk(group)) this.flush(done);
     else this.write(done);
   }
@@ -304,7 +304,7 @@ export class Wal {
     const target = this.#writePosition;
     this.#syncingTo = target;
     const generation = this.#generation;
-    const words = this.#awaited.count;
+    const records = this.#awaited.count;
     this.#disk.sync(this.#current, (error) => {
       this.#isSyncing = false;
       this.#syncingTo = Number.NaN;
@@ -312,7 +312,7 @@ export class Wal {
       if (error !== null) this.#fail(error);
       else {
         if (generation === this.#generation) this.#syncedTo = Math.max(this.#syncedTo, target);
-        this.#awaited.synced(words);
+        this.#awaited.synced(records);
       }
       this.#settle();
     });
@@ -375,7 +375,7 @@ export class Wal {
     this.#pending = encodeState(this.#groups.values());
     this.#pendingBytes = this.#pending.reduce((sum, frame) => sum + frame.length, 0);
     const slot = this.#slot === 0 ? 1 : 0;
-    this.#files.makeRoom(slot, this.#pendingBytes);
+    this.#files.ensureCapacity(slot, this.#pendingBytes);
     this.#slot = slot;
     this.#generation += 1;
     this.#syncingTo = Number.NaN;
@@ -395,16 +395,16 @@ export class Wal {
   }
 }
 
-type Word = { readonly group: GroupKey; readonly number: number };
+type PendingRecord = { readonly group: GroupKey; readonly number: number };
 
 /**
  * Tracks the records that block each partition's acknowledgements until they are synced or, where
  * that suffices, in the page cache.
  */
-class AwaitedWords {
+class PendingRecords {
   /** The latest record of each partition. */
-  readonly #forDisk = new GroupMap<Word>();
-  readonly #forCache = new GroupMap<Word>();
+  readonly #forDisk = new GroupMap<PendingRecord>();
+  readonly #forCache = new GroupMap<PendingRecord>();
   #count = 0;
 
   /** Number of records so far. A write or sync started now covers them all. */
@@ -420,8 +420,8 @@ class AwaitedWords {
     return this.#forDisk.size > 0 && this.#forDisk.has(group);
   }
 
-  say(group: GroupKey, isLoose: boolean): void {
-    (isLoose ? this.#forCache : this.#forDisk).set(group, { group, number: ++this.#count });
+  add(group: GroupKey, isCacheOnly: boolean): void {
+    (isCacheOnly ? this.#forCache : this.#forDisk).set(group, { group, number: ++this.#count });
   }
 
   forget(group: GroupKey): void {
@@ -441,7 +441,7 @@ class AwaitedWords {
   }
 }
 
-function drop(words: GroupMap<Word>, count: number): void {
-  if (words.size === 0) return;
-  for (const { group, number } of [...words.values()]) if (number <= count) words.delete(group);
+function drop(records: GroupMap<PendingRecord>, count: number): void {
+  if (records.size === 0) return;
+  for (const { group, number } of [...records.values()]) if (number <= count) records.delete(group);
 }
