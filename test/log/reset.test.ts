@@ -1,4 +1,4 @@
-/** Recovery after a log reset. */
+/** Recovery after a log reset drops older data and keeps newer data. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { Prng } from '#src/base/prng.js';

@@ -1,6 +1,7 @@
 /**
  * Creates and unlinks files in order on a lazily started background thread. Call
- * {@link DirectoryThread.awaitUnlink} before reusing a path, or a pending unlink may remove the new file.
+ * {@link DirectoryThread.awaitUnlink} before reusing a path, or a pending unlink may remove the
+ * new file.
  */
 import { SyncThread } from '../../native/sync-thread.js';
 import { type FileToCreate, parentOf } from './disk.js';

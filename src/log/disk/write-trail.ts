@@ -97,7 +97,7 @@ export class WriteQueue {
   /** Marks the file as failed. Buffered bytes remain readable. */
   fail(cause: Error): void {
     // Even ENOSPC is fatal here, because the write was already accepted.
-    const what = `a buffered write failed: ${cause.message}`;
+    const what = `buffered data cannot be written: ${cause.message}`;
     const hint = 'check the disk, then restart the node';
     this.failure = new LograftError('STORAGE_FAILED', what, hint, { cause });
     this.inFlight = 0;

@@ -1,4 +1,4 @@
-/** The pool of write buffers. */
+/** Reuse of the pooled blocks that hold buffered writes. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { WriteBufferPool, type PooledCopy } from '#src/log/disk/waiting-bytes.js';

@@ -72,8 +72,8 @@ test('a failed coalesced write is reported to its waiters', () => {
   const heard: (Error | null)[] = [];
   disk.sync(file, (error) => heard.push(error));
   inner.drain();
-  assert.match(heard[0]?.message ?? '', /a buffered write failed/);
-  assert.throws(() => bench.write(file, 'three', 6), /a buffered write failed/);
+  assert.match(heard[0]?.message ?? '', /buffered data cannot be written/);
+  assert.throws(() => bench.write(file, 'three', 6), /buffered data cannot be written/);
 });
 
 test('writes are not coalesced on a nearly full disk', () => {

@@ -1,4 +1,4 @@
-/** Index files on a full disk. */
+/** Index files are rewritten after a full disk loses their writes. */
 import { OffsetIndex } from '#src/log/segment/index-file.js';
 import { segmentPath } from '#src/log/segment/names.js';
 import { test } from 'uvu';
