@@ -6,12 +6,13 @@
 import type { ReplicaOptions } from './replica-ports.js';
 
 /** How long the others wait for the preferred replica while its node is alive. */
-const FIRST_VOTER_MS = 5_000;
+const PREFERRED_WAIT_MS = 5_000;
 
 /** Whether this replica of a new partition should not campaign yet. */
-export function isLeftToFirst(options: ReplicaOptions, ageMs: number): boolean {
+export function defersToPreferredReplica(options: ReplicaOptions, ageMs: number): boolean {
   const { voters, self, group, liveness, hasRoom } = options;
   const [first] = voters;
-  if (first === undefined || first.nodeId === self.nodeId || ageMs > FIRST_VOTER_MS) return false;
+  if (first === undefined || first.nodeId === self.nodeId || ageMs > PREFERRED_WAIT_MS)
+    return false;
   return liveness?.isLive(first.nodeId, group) === true && hasRoom?.(first.nodeId) !== false;
 }

@@ -5,14 +5,14 @@
 import type { MonotonicMs } from '../base/units.js';
 
 export class GapDetector {
-  readonly #gapMs: number;
+  readonly #thresholdMs: number;
   #lastMs: MonotonicMs;
   /** Time between the last two calls of {@link look}. */
   elapsedMs = 0;
 
   /** The threshold is the minimum election timeout. */
-  constructor(gapMs: number, nowMs: MonotonicMs) {
-    this.#gapMs = gapMs;
+  constructor(thresholdMs: number, nowMs: MonotonicMs) {
+    this.#thresholdMs = thresholdMs;
     this.#lastMs = nowMs;
   }
 
@@ -20,6 +20,6 @@ export class GapDetector {
   look(nowMs: MonotonicMs): boolean {
     this.elapsedMs = nowMs - this.#lastMs;
     this.#lastMs = nowMs;
-    return this.elapsedMs > this.#gapMs;
+    return this.elapsedMs > this.#thresholdMs;
   }
 }

@@ -10,7 +10,7 @@ import type { Append } from '../raft/messages.js';
 import type { LogWrite } from '../raft/ready.js';
 import { type BatchHeader, emptyHeader, readBatchHeader } from '../records/batch.js';
 import { sliceBytesStart } from './append-check.js';
-import type { Applied } from './replica-notifications.js';
+import type { CommitNotifier } from './replica-notifications.js';
 import type { ReplicaEvents, ReplicaOptions, StateSnapshots } from './replica-ports.js';
 
 type Payload = { readonly message: Append; readonly bytes: Uint8Array; readonly start: number };
@@ -22,10 +22,10 @@ export class LogWriter {
   readonly #log: PartitionLog;
   readonly #events: ReplicaEvents;
   readonly #snapshots: StateSnapshots | undefined;
-  readonly #applied: Applied;
+  readonly #applied: CommitNotifier;
   #payload: Payload | null = null;
 
-  constructor({ log, events, snapshots }: ReplicaOptions, applied: Applied) {
+  constructor({ log, events, snapshots }: ReplicaOptions, applied: CommitNotifier) {
     this.#log = log;
     this.#events = events;
     this.#snapshots = snapshots;

@@ -30,17 +30,17 @@ type Captured = { readonly position: Position; readonly bytes: Uint8Array };
 
 const NOTHING = new Uint8Array(0);
 
-export class OrderSender {
+export class AppendSender {
   readonly #raft: RaftGroup;
   readonly #options: SenderOptions;
   /**
    * Allocated lazily, like {@link #sizes}, because most partitions never have a lagging follower.
    */
   #captured: Map<NodeId, Captured> | null = null;
-  readonly #mayGo = (to: VoterId, need: Need): boolean =>
-    need === 'copy' ? this.#takeCopyTurn(to) : this.#mayGoToSpares();
+  readonly #maySend = (to: VoterId, need: Need): boolean =>
+    need === 'copy' ? this.#hasCopyBudget(to) : this.#maySendToSpares();
   /** A new replica is throttled, so {@link sendAll} must be called again later. */
-  isHeldBack = false;
+  isThrottled = false;
   /** The next {@link sendAll} includes the followers that the quorum does not need. */
   areSparesDue = false;
   /** The size of the log at the last send to each new replica. */
@@ -59,20 +59,20 @@ export class OrderSender {
 
   /** Sends until everything is out, the windows are full or the links refuse. */
   sendAll(): void {
-    this.isHeldBack = false;
+    this.isThrottled = false;
     while (true) {
-      const orders = this.#raft.takeOrders(this.#mayGo);
+      const orders = this.#raft.takeOrders(this.#maySend);
       if (orders.length === 0) break;
-      for (const order of orders) this.#workOff(order);
+      for (const order of orders) this.#execute(order);
     }
     this.areSparesDue = false;
   }
 
-  #mayGoToSpares(): boolean {
+  #maySendToSpares(): boolean {
     return this.areSparesDue || !this.#holdSpares();
   }
 
-  #takeCopyTurn({ nodeId }: VoterId): boolean {
+  #hasCopyBudget({ nodeId }: VoterId): boolean {
     const { copies, log } = this.#options;
     if (copies === undefined) return true;
     const { sizeBytes } = log;
@@ -80,11 +80,11 @@ export class OrderSender {
     copies.grow(Math.max(0, sizeBytes - (this.#sizes.get(nodeId) ?? sizeBytes)));
     this.#sizes.set(nodeId, sizeBytes);
     if (!copies.isSpent) return true;
-    this.isHeldBack = true;
+    this.isThrottled = true;
     return false;
   }
 
-  #workOff(order: Order): void {
+  #execute(order: Order): void {
     switch (order.kind) {
       case 'append':
         this.#captured?.delete(order.to.nodeId);
@@ -106,8 +106,9 @@ export class OrderSender {
     const ranges: LogRange[] = [];
     const slices = read.map((slice) => describe(slice, ranges));
     if (order.need === 'copy') for (const { length } of ranges) this.#options.copies?.spend(length);
-    const isNews = order.from.offset < order.limit.offset || order.from.marks < order.limit.marks;
-    assert(!isNews || slices.length > 0, 'the log contains the requested range', { order });
+    const hasEntries =
+      order.from.offset < order.limit.offset || order.from.marks < order.limit.marks;
+    assert(!hasEntries || slices.length > 0, 'the log contains the requested range', { order });
     const message = this.#raft.appendMessage(order.to, slices);
     const isSent = transport.send(order.to.nodeId, group, message, ranges);
     if (!isSent) this.#raft.sendRefused(order.to);

@@ -27,29 +27,29 @@ export type Quiet = {
   readonly leaderId: NodeId;
   readonly leaderEpoch: LeaderEpoch;
   /** The followers that the leader notified. Empty on a follower. */
-  readonly told: readonly NodeId[];
+  readonly notified: readonly NodeId[];
 };
 
 /** Whether the digest mismatch was found locally or by the peer. Appears in logs. */
-export type Cause = 'differ' | 'asked to speak';
+export type WakeCause = 'differ' | 'asked to speak';
 
-export type QuietMember = { readonly group: GroupKey; wake(): void };
+export type QuiescentReplica = { readonly group: GroupKey; wake(): void };
 
-export type QuietGroupsOptions = {
+export type QuiescenceTrackerOptions = {
   readonly self: NodeId;
   /** The shard that owns the partition on another node. */
   readonly shardAt: (nodeId: NodeId, group: GroupKey) => number;
   /** Reports how many replicas a heartbeat woke, for logs and metrics. */
-  readonly onWoken: (nodeId: NodeId, groups: number, why: Cause) => void;
+  readonly onWoken: (nodeId: NodeId, groups: number, why: WakeCause) => void;
 };
 
 /** The quiescent partitions shared with one shard of another node. */
 class Pair {
   /** Led here and followed by the peer. */
-  readonly led = new Map<QuietMember, number>();
+  readonly led = new Map<QuiescentReplica, number>();
   ledSum = 0;
   /** Followed here and led by the peer. */
-  readonly followed = new Map<QuietMember, number>();
+  readonly followed = new Map<QuiescentReplica, number>();
   followedSum = 0;
   /** Consecutive digest mismatches. */
   differences = 0;
@@ -58,11 +58,11 @@ class Pair {
 }
 
 export class QuietGroups {
-  readonly #options: QuietGroupsOptions;
-  readonly #members = new Map<QuietMember, readonly Pair[]>();
+  readonly #options: QuiescenceTrackerOptions;
+  readonly #members = new Map<QuiescentReplica, readonly Pair[]>();
   readonly #pairs = new Map<number, Pair>();
 
-  constructor(options: QuietGroupsOptions) {
+  constructor(options: QuiescenceTrackerOptions) {
     this.#options = options;
   }
 
@@ -71,14 +71,14 @@ export class QuietGroups {
   }
 
   /** Records that a replica quiesced, or with null that it woke or stopped. */
-  note(member: QuietMember, quiet: Quiet | null): void {
+  note(member: QuiescentReplica, state: Quiet | null): void {
     this.#forget(member);
-    if (quiet === null) return;
+    if (state === null) return;
     const { self, shardAt } = this.#options;
     const { group } = member;
-    const sum = hashOf(group, quiet.leaderEpoch);
-    const isLed = quiet.leaderId === self;
-    const others = isLed ? quiet.told : [quiet.leaderId];
+    const sum = hashOf(group, state.leaderEpoch);
+    const isLed = state.leaderId === self;
+    const others = isLed ? state.notified : [state.leaderId];
     const pairs = others.map((nodeId) => this.#pair(nodeId, shardAt(nodeId, group)));
     for (const pair of pairs) {
       if (isLed) {
@@ -112,14 +112,14 @@ export class QuietGroups {
     if (isLost) this.#wake(nodeId, pair.led, 'asked to speak');
   }
 
-  #wake(nodeId: NodeId, members: ReadonlyMap<QuietMember, number>, why: Cause): void {
+  #wake(nodeId: NodeId, members: ReadonlyMap<QuiescentReplica, number>, why: WakeCause): void {
     // Waking a member removes it from the map.
     const all = [...members.keys()];
     for (const member of all) member.wake();
     this.#options.onWoken(nodeId, all.length, why);
   }
 
-  #forget(member: QuietMember): void {
+  #forget(member: QuiescentReplica): void {
     const pairs = this.#members.get(member);
     if (pairs === undefined) return;
     this.#members.delete(member);

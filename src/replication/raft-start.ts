@@ -21,7 +21,7 @@ export function raftConfigOf(options: ReplicaOptions): RaftConfig {
 }
 
 /** Null if liveness is unknown, in which case the replica never quiesces. */
-export function surroundingsOf(options: ReplicaOptions): Surroundings | null {
+export function quiescenceContextOf(options: ReplicaOptions): Surroundings | null {
   const { liveness, group, knobs, isCrowded = () => false } = options;
   if (liveness === undefined) return null;
   const ticksBehindMax = knobs.replicaLagMsMax / knobs.tickMs;
@@ -30,9 +30,9 @@ export function surroundingsOf(options: ReplicaOptions): Surroundings | null {
 }
 
 /** A new leader has missed the links that closed before its election. */
-export function tellClosedLinks(raft: RaftGroup, surroundings: Surroundings | null): void {
+export function reportClosedLinks(raft: RaftGroup, context: Surroundings | null): void {
   for (const { id } of raft.followers()) {
-    if (surroundings?.isLive(id.nodeId) === false) raft.peerDown(id.nodeId);
+    if (context?.isLive(id.nodeId) === false) raft.peerDown(id.nodeId);
   }
 }
 

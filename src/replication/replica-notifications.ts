@@ -7,7 +7,7 @@ import type { RaftRole } from '../raft/ready.js';
 import type { ReplicaEvents } from './replica-ports.js';
 
 /** Reports each change of role, leader, epoch or serving state once. */
-export class RoleTeller {
+export class RoleNotifier {
   readonly #events: ReplicaEvents;
   #role: RaftRole;
   #leaderId: NodeId = LEADER_NONE;
@@ -20,7 +20,7 @@ export class RoleTeller {
     this.#leaderEpoch = leaderEpoch;
   }
 
-  tell(role: RaftRole, leaderId: NodeId, leaderEpoch: LeaderEpoch, isServing: boolean): void {
+  notify(role: RaftRole, leaderId: NodeId, leaderEpoch: LeaderEpoch, isServing: boolean): void {
     const isSame =
       role === this.#role &&
       leaderId === this.#leaderId &&
@@ -39,7 +39,7 @@ export class RoleTeller {
  * The commit position reported to the owner. It never decreases, and control entries are reported
  * before the high watermark that follows them.
  */
-export class Applied {
+export class CommitNotifier {
   readonly #log: PartitionLog;
   readonly #events: ReplicaEvents;
   #position: Position;
@@ -73,7 +73,8 @@ export class Applied {
     });
     this.#position = commit;
     if (commit.marks > before.marks) {
-      for (const mark of this.#log.marksBetween(before, commit)) this.#events.onMarkCommitted(mark);
+      for (const entry of this.#log.marksBetween(before, commit))
+        this.#events.onMarkCommitted(entry);
     }
     if (commit.offset > before.offset) this.#events.onCommitted(commit.offset);
   }

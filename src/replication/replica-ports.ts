@@ -38,7 +38,7 @@ export type ReplicaEvents = {
   onTruncated(to: Offset): void;
   /** The whole log was replaced by a snapshot. */
   onReset(): void;
-  onMarkCommitted(mark: Mark): void;
+  onMarkCommitted(entry: Mark): void;
   /** The replica's synced offset moved. */
   onSynced?(): void;
   /** The replica has stopped and handles no more messages. Called once. */
@@ -48,7 +48,7 @@ export type ReplicaEvents = {
   /** The owner must call `drain` in this loop iteration, or as soon as possible. */
   onDirty(): void;
   /** Called synchronously when the replica quiesces, and with null when it wakes or stops. */
-  onQuiet?(quiet: Quiet | null): void;
+  onQuiet?(state: Quiet | null): void;
   /** For log lines and counters. */
   onEvent?(event: RaftEvent | ReplicaEvent): void;
 };

@@ -22,16 +22,16 @@ import type { Surroundings } from '../raft/rest.js';
 import type { VoterWish } from '../raft/voter-change.js';
 import { stampLeader } from '../records/batch.js';
 import { appendFault } from './append-check.js';
-import { isLeftToFirst } from './first-voter.js';
+import { defersToPreferredReplica } from './first-voter.js';
 import { inSyncOf } from './in-sync.js';
 import { LogWriter } from './log-writer.js';
-import { OrderSender } from './order-sender.js';
-import { raftConfigOf, surroundingsOf, tellClosedLinks } from './raft-start.js';
+import { AppendSender } from './order-sender.js';
+import { raftConfigOf, quiescenceContextOf, reportClosedLinks } from './raft-start.js';
 import type { ReplicaEvent, ReplicaOptions } from './replica-ports.js';
-import { Applied, Confirmations, RoleTeller } from './replica-notifications.js';
+import { CommitNotifier, Confirmations, RoleNotifier } from './replica-notifications.js';
 import { isDiskFull, storageFailure } from './storage-errors.js';
-import { Successors } from './successor.js';
-import { SyncPump } from './sync-pump.js';
+import { TransferTargets } from './successor.js';
+import { SyncPipeline } from './sync-pump.js';
 
 export type {
   PeerLiveness,
@@ -54,8 +54,8 @@ export class Replica {
   readonly #raft: RaftGroup;
   readonly #log: PartitionLog;
   readonly #writer: LogWriter;
-  readonly #sender: OrderSender;
-  readonly #syncs: SyncPump;
+  readonly #sender: AppendSender;
+  readonly #syncs: SyncPipeline;
   /** Producers wait for more than a majority, so appends to no voter may be delayed. */
   isEverybodyNeeded = false;
   readonly #openedMs: MonotonicMs;
@@ -64,13 +64,13 @@ export class Replica {
   #isRetiring = false;
   #failure: Error | null = null;
   readonly #confirmations = new Confirmations();
-  readonly #applied: Applied;
+  readonly #applied: CommitNotifier;
   #fullUntilMs: MonotonicMs = Number.NEGATIVE_INFINITY;
-  readonly #teller: RoleTeller;
-  readonly #successors = new Successors();
-  readonly #surroundings: Surroundings | null;
+  readonly #notifier: RoleNotifier;
+  readonly #transferTargets = new TransferTargets();
+  readonly #quiescenceContext: Surroundings | null;
   /** The quiescence number last reported to the owner, or 0 while active. */
-  #quietTold = 0;
+  #reportedQuiescence = 0;
 
   constructor(options: ReplicaOptions) {
     this.#options = options;
@@ -78,17 +78,17 @@ export class Replica {
     this.#openedMs = options.clock.monotonicMs();
     this.#log = options.log;
     this.#raft = new RaftGroup(raftConfigOf(options));
-    this.#applied = new Applied(this.#log, options.events, this.#raft.commit);
+    this.#applied = new CommitNotifier(this.#log, options.events, this.#raft.commit);
     this.#writer = new LogWriter(options, this.#applied);
-    this.#sender = new OrderSender(this.#raft, options, () => this.#holdSpares());
-    this.#syncs = new SyncPump({
+    this.#sender = new AppendSender(this.#raft, options, () => this.#holdSpares());
+    this.#syncs = new SyncPipeline({
       log: this.#log,
       durability: options.durability,
       onSynced: (token) => this.#onSynced(token),
       onDone: (error, token) => this.#onSyncDone(error, token),
     });
-    this.#surroundings = surroundingsOf(options);
-    this.#teller = new RoleTeller(options.events, this.role, this.leaderEpoch);
+    this.#quiescenceContext = quiescenceContextOf(options);
+    this.#notifier = new RoleNotifier(options.events, this.role, this.leaderEpoch);
     this.#markDirty();
   }
 
@@ -165,7 +165,7 @@ export class Replica {
     // A quiescent leader is unconfirmed after a pause. Wake it so that the client's retry succeeds.
     if (!this.mayAppend && this.isQuiet) this.wake();
     if (!this.mayAppend) throw new LograftError('NOT_LEADER', 'this replica is not the leader');
-    if (this.#raft.hasWrites) this.#guard(() => this.#workOff());
+    if (this.#raft.hasWrites) this.#guard(() => this.#processReadys());
     if (!this.mayAppend) throw new LograftError('NOT_LEADER', 'this replica is not the leader');
     const baseOffset = this.#raft.end.offset;
     assert(
@@ -192,16 +192,16 @@ export class Replica {
   }
 
   /** Sets the target voters. The leader moves towards them one change at a time. */
-  setWish(wish: VoterWish): void {
-    this.#raft.setWish(wish);
+  setWish(target: VoterWish): void {
+    this.#raft.setWish(target);
     this.#markDirty();
   }
 
   /** See {@link RaftGroup.giveUp}. */
   giveUp(nodeIds: readonly NodeId[]): boolean {
-    const isGivenUp = this.#raft.giveUp(nodeIds);
+    const isDeclared = this.#raft.giveUp(nodeIds);
     this.#markDirty();
-    return isGivenUp;
+    return isDeclared;
   }
 
   /** Sets the replicas that receive the log but will not become voters. */
@@ -230,11 +230,11 @@ export class Replica {
         }
         this.#writer.setPayload(message, bytes, start);
         this.#raft.step(message);
-        this.#workOff();
+        this.#processReadys();
         this.#writer.clearPayload();
       } else {
         // A quiescent replica gets no ticks, so its eligibility may be stale.
-        if (message.type === 'timeout-now') this.#lookWhetherToStand();
+        if (message.type === 'timeout-now') this.#updateEligibility();
         this.#raft.step(message);
       }
     });
@@ -259,14 +259,14 @@ export class Replica {
   /** Called by the shard every `tickMs`. No effect while quiescent. */
   tick(): void {
     if (!this.needsTicks) return;
-    this.#lookWhetherToStand();
+    this.#updateEligibility();
     this.#guard(() => {
-      const surroundings = this.#surroundings;
-      const isAtRest = surroundings !== null && this.#raft.maybeRest(surroundings);
-      if (!isAtRest) this.#raft.tick(surroundings?.isCrowded());
+      const context = this.#quiescenceContext;
+      const hasQuiesced = context !== null && this.#raft.maybeRest(context);
+      if (!hasQuiesced) this.#raft.tick(context?.isCrowded());
     });
-    if (this.#raft.hasWork || this.#sender.isHeldBack) this.#markDirty();
-    else this.#tellQuiet();
+    if (this.#raft.hasWork || this.#sender.isThrottled) this.#markDirty();
+    else this.#reportQuiescence();
   }
 
   /** Persists, sends and notifies at the end of a loop iteration. Cheap when idle. */
@@ -274,14 +274,14 @@ export class Replica {
     if (this.#failure !== null || this.#isClosed) return;
     this.#isDirty = false;
     this.#guard(() => {
-      this.#workOff();
+      this.#processReadys();
       // Last, so that this drain does not truncate or close a range that was read for a follower.
       this.#raft.setLogStart(this.#log.logStart);
       this.#sender.sendAll();
-      this.#workOff();
+      this.#processReadys();
     });
     this.#settleConfirmations();
-    this.#tellRole();
+    this.#reportRole();
   }
 
   /** Releases the delayed appends; see {@link SpareRounds}. */
@@ -319,7 +319,7 @@ export class Replica {
   resumedAfterGap(): void {
     this.#raft.resumedAfterGap();
     this.#linksChanged();
-    this.#tellRole();
+    this.#reportRole();
   }
 
   /** The in-sync replicas, leader first. Empty on a follower. */
@@ -354,7 +354,7 @@ export class Replica {
   transferLeadership(to?: NodeId, mayLead: (nodeId: NodeId) => boolean = () => true): boolean {
     if (this.role !== 'leader') return false;
     if (to !== undefined && this.#options.hasRoom?.(to) === false) return false;
-    const successor = to ?? this.#successors.best(this.#raft.followers(), mayLead);
+    const successor = to ?? this.#transferTargets.best(this.#raft.followers(), mayLead);
     if (successor === null || !this.#raft.transferTo(successor)) return false;
     this.#markDirty();
     return true;
@@ -384,7 +384,7 @@ export class Replica {
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    this.#tellQuiet();
+    this.#reportQuiescence();
     this.#settleConfirmations();
   }
 
@@ -393,16 +393,16 @@ export class Replica {
   }
 
   /** Processes every Ready and starts syncs, which may complete synchronously. */
-  #workOff(): void {
+  #processReadys(): void {
     while (true) {
       const ready = this.#raft.takeReady();
-      if (ready !== null) this.#work(ready);
+      if (ready !== null) this.#process(ready);
       else if (!this.#syncs.start()) return;
     }
   }
 
   /** The order of these steps is part of the Ready contract. */
-  #work(ready: Ready): void {
+  #process(ready: Ready): void {
     const { wal, group, transport } = this.#options;
     if (ready.hardState !== null) wal.setHardState(group, ready.hardState);
     if (ready.writes.length > 0) this.#write(ready);
@@ -462,12 +462,12 @@ export class Replica {
     this.#confirmations.settle(isLost ? null : this.#raft.confirmedRound, this.#raft.term);
   }
 
-  #tellRole(): void {
-    this.#teller.tell(this.role, this.leaderId, this.leaderEpoch, this.isServing);
+  #reportRole(): void {
+    this.#notifier.notify(this.role, this.leaderId, this.leaderEpoch, this.isServing);
   }
 
   #markDirty(): void {
-    this.#tellQuiet();
+    this.#reportQuiescence();
     if (this.#isDirty || this.#isClosed || this.#failure !== null) return;
     this.#isDirty = true;
     this.#options.events.onDirty();
@@ -478,26 +478,27 @@ export class Replica {
     if (!this.isQuiet) this.#markDirty();
   }
 
-  #lookWhetherToStand(): void {
+  #updateEligibility(): void {
     const nowMs = this.#options.clock.monotonicMs();
-    const isNew = this.#raft.term === 0 && isLeftToFirst(this.#options, nowMs - this.#openedMs);
+    const isNew =
+      this.#raft.term === 0 && defersToPreferredReplica(this.#options, nowMs - this.#openedMs);
     const isDiskUsable = nowMs >= this.#fullUntilMs && this.#options.isDiskHung?.() !== true;
     this.#raft.setMayStand(isDiskUsable && !this.#isRetiring && !isNew);
   }
 
-  #tellQuiet(): void {
+  #reportQuiescence(): void {
     const { isQuiet } = this;
     const number = isQuiet ? this.#raft.quietNumber : 0;
-    if (number === this.#quietTold) return;
-    this.#quietTold = number;
+    if (number === this.#reportedQuiescence) return;
+    this.#reportedQuiescence = number;
     const { leaderId, leaderEpoch } = this;
-    const quiet = isQuiet ? { leaderId, leaderEpoch, told: this.#raft.quietPeers } : null;
-    this.#options.events.onQuiet?.(quiet);
+    const state = isQuiet ? { leaderId, leaderEpoch, notified: this.#raft.quietPeers } : null;
+    this.#options.events.onQuiet?.(state);
   }
 
   #emit(event: RaftEvent | ReplicaEvent): void {
-    if (event.kind === 'leader') tellClosedLinks(this.#raft, this.#surroundings);
-    this.#successors.note(event);
+    if (event.kind === 'leader') reportClosedLinks(this.#raft, this.#quiescenceContext);
+    this.#transferTargets.note(event);
     this.#options.events.onEvent?.(event);
   }
 
@@ -514,9 +515,9 @@ export class Replica {
   #fail(error: Error): void {
     if (this.#failure !== null || this.#isClosed) return;
     this.#failure = error;
-    this.#tellQuiet();
+    this.#reportQuiescence();
     this.#settleConfirmations();
-    this.#tellRole();
+    this.#reportRole();
     this.#options.events.onFailed(error);
   }
 }

@@ -2,39 +2,39 @@
  * Batches appends to spare followers, those that the quorum does not need. No producer waits for
  * them, and one message every few milliseconds costs both nodes less than one per batch. The
  * delayed appends of all leaders on the shard leave in the first loop iteration after
- * {@link SPARE_MS}. Shard thread.
+ * {@link APPEND_DELAY_MS}. Shard thread.
  */
 import type { Clock } from '../base/clock.js';
 import type { MonotonicMs } from '../base/units.js';
 
 /** Also the most that a slow or failed follower adds to the commit latency. */
-export const SPARE_MS = 4;
+export const APPEND_DELAY_MS = 4;
 /** Timers can fire up to a millisecond early. */
-const ALARM_MS = SPARE_MS + 1;
+const TIMER_MS = APPEND_DELAY_MS + 1;
 
 /** A leader with delayed appends. */
-export type Sparing = { sendSpares(): void };
+export type DelayingLeader = { sendSpares(): void };
 
-export type SpareRoundsOptions = {
+export type DelayedAppendsOptions = {
   readonly clock: Clock;
   /** Schedules a loop iteration after the delay, even if no event arrives. */
   readonly wantTurn: (afterMs: number) => void;
 };
 
 export class SpareRounds {
-  readonly #options: SpareRoundsOptions;
-  #held = new Set<Sparing>();
+  readonly #options: DelayedAppendsOptions;
+  #held = new Set<DelayingLeader>();
   #dueMs: MonotonicMs = 0;
 
-  constructor(options: SpareRoundsOptions) {
+  constructor(options: DelayedAppendsOptions) {
     this.#options = options;
   }
 
-  /** Schedules a call of {@link Sparing.sendSpares}. */
-  hold(leader: Sparing): true {
+  /** Schedules a call of {@link DelayingLeader.sendSpares}. */
+  hold(leader: DelayingLeader): true {
     if (this.#held.size === 0) {
-      this.#dueMs = this.#options.clock.monotonicMs() + SPARE_MS;
-      this.#options.wantTurn(ALARM_MS);
+      this.#dueMs = this.#options.clock.monotonicMs() + APPEND_DELAY_MS;
+      this.#options.wantTurn(TIMER_MS);
     }
     this.#held.add(leader);
     return true;

@@ -7,17 +7,17 @@ import type { NodeId } from '../base/units.js';
 import type { FollowerStatus, RaftEvent } from '../raft/ready.js';
 import type { ReplicaEvent } from './replica-ports.js';
 
-export class Successors {
-  #reluctant: NodeId | null = null;
+export class TransferTargets {
+  #lastFailed: NodeId | null = null;
 
   /** The target of an abandoned transfer may have a full disk or a blocked thread. */
   note(event: RaftEvent | ReplicaEvent): void {
-    if (event.kind === 'transfer-abandoned') this.#reluctant = event.to.nodeId;
+    if (event.kind === 'transfer-abandoned') this.#lastFailed = event.to.nodeId;
   }
 
   best(followers: readonly FollowerStatus[], mayLead: (nodeId: NodeId) => boolean): NodeId | null {
-    const isWilling = (nodeId: NodeId): boolean => nodeId !== this.#reluctant && mayLead(nodeId);
-    return bestFollower(followers, isWilling) ?? bestFollower(followers, mayLead);
+    const isPreferred = (nodeId: NodeId): boolean => nodeId !== this.#lastFailed && mayLead(nodeId);
+    return bestFollower(followers, isPreferred) ?? bestFollower(followers, mayLead);
   }
 }
 

@@ -6,10 +6,10 @@
 import type { PartitionLog } from '../log/partition-log.js';
 import type { SyncToken } from '../raft/ready.js';
 
-export type SyncPumpOptions = {
+export type SyncPipelineOptions = {
   readonly log: PartitionLog;
   readonly durability: () => 'synced' | 'cached';
-  /** Called within {@link SyncPump.start} for a token that needs no sync. */
+  /** Called within {@link SyncPipeline.start} for a token that needs no sync. */
   readonly onSynced: (token: SyncToken) => void;
   /**
    * A sync completed. The token is null if it was already passed to `onSynced`. Such a sync is
@@ -21,12 +21,12 @@ export type SyncPumpOptions = {
 /** Per replica: one running and one collecting writes. */
 const SYNCS_MAX = 2;
 
-export class SyncPump {
-  readonly #options: SyncPumpOptions;
+export class SyncPipeline {
+  readonly #options: SyncPipelineOptions;
   #wanted: SyncToken | null = null;
   #running = 0;
 
-  constructor(options: SyncPumpOptions) {
+  constructor(options: SyncPipelineOptions) {
     this.#options = options;
   }
 

@@ -1,11 +1,11 @@
-/** A new group is led by its first voter, also when that comes to it late. */
+/** The preferred replica leads a new partition, even if it opens late. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { ReplicaCluster } from './replica-cluster.js';
 
 const SECOND_TICKS = 20;
 
-test('the others wait for a first voter whose node is there', () => {
+test('the others wait for a preferred replica whose node is alive', () => {
   const cluster = new ReplicaCluster(3, { isLive: () => true });
   cluster.lost.add(1);
   cluster.tick(4 * SECOND_TICKS);
@@ -14,21 +14,21 @@ test('the others wait for a first voter whose node is there', () => {
   assert.is(cluster.elect().nodeId, 1);
 });
 
-test('but not for ever', () => {
+test('the wait is limited', () => {
   const cluster = new ReplicaCluster(3, { isLive: () => true });
   cluster.lost.add(1);
   cluster.tick(8 * SECOND_TICKS);
   assert.not.equal(cluster.leader.nodeId, 1);
 });
 
-test('nor for one whose node is away', () => {
+test('there is no wait if its node is down', () => {
   const cluster = new ReplicaCluster(3, { isLive: (nodeId) => nodeId !== 1 });
   cluster.lost.add(1);
   cluster.tick(2 * SECOND_TICKS);
   assert.not.equal(cluster.leader.nodeId, 1);
 });
 
-test('a group with a history is led by whoever stands first', () => {
+test('an existing partition is led by the first replica to campaign', () => {
   const cluster = new ReplicaCluster(3, { isLive: () => true });
   const old = cluster.elect();
   cluster.lost.add(old.nodeId);

@@ -1,7 +1,7 @@
-/** Digests of two shards: alike while they see the same groups as quiet; what follows if not. */
+/** The quiescence digests of two shards, and what happens when they differ. */
 import type { GroupKey } from '#src/base/group.js';
 import type { Beat } from '#src/replication/transport/peer-frame.js';
-import { type Quiet, QuietGroups, type QuietMember } from '#src/replication/quiet-groups.js';
+import { type Quiet, QuietGroups, type QuiescentReplica } from '#src/replication/quiet-groups.js';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 
@@ -13,7 +13,7 @@ class Side {
   readonly nodeId: number;
   readonly woken: string[] = [];
   readonly groups: QuietGroups;
-  readonly #members = new Map<number, QuietMember>();
+  readonly #members = new Map<number, QuiescentReplica>();
 
   constructor(nodeId: number) {
     this.nodeId = nodeId;
@@ -36,16 +36,16 @@ class Side {
     this.note(partition, {
       leaderId: this.nodeId,
       leaderEpoch,
-      told: [1, 2].filter((id) => id !== this.nodeId),
+      notified: [1, 2].filter((id) => id !== this.nodeId),
     });
   }
 
   follow(leaderId: number, partition: number, leaderEpoch = 1): void {
-    this.note(partition, { leaderId, leaderEpoch, told: [] });
+    this.note(partition, { leaderId, leaderEpoch, notified: [] });
   }
 }
 
-/** Node 1 beats to node 2, on the link of even partitions, `times` times. */
+/** Sends heartbeats from node 1 to node 2 on the link of the even partitions. */
 function beat(from: Side, to: Side, times = 1): Beat {
   let said: Beat = { groups: 0, sum: 0, isLost: false };
   for (let i = 0; i < times; i++) {
@@ -55,7 +55,7 @@ function beat(from: Side, to: Side, times = 1): Beat {
   return said;
 }
 
-test('who sees the same groups as quiet, in whatever order, wakes nobody', () => {
+test('equal sets wake no replica, whatever their order', () => {
   const [one, two] = [new Side(1), new Side(2)];
   for (const partition of [0, 2, 4, 1]) one.lead(partition, 7 + partition);
   for (const partition of [4, 1, 0, 2]) two.follow(1, partition, 7 + partition);
@@ -97,7 +97,7 @@ test('each difference is noticed: one too many, one too few, another epoch, anot
   }
 });
 
-test('differences that come and go wake nobody', () => {
+test('transient mismatches wake no replica', () => {
   const [one, two] = [new Side(1), new Side(2)];
   for (let i = 0; i < 10; i++) {
     one.lead(0);

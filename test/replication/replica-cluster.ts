@@ -8,7 +8,7 @@ import type { RaftMessage } from '#src/raft/messages.js';
 import { DEFAULT_RAFT_KNOBS } from '#src/raft/raft-config.js';
 import { encodeBatch } from '#src/records/batch.js';
 import { Replica, type StateSnapshots } from '#src/replication/replica.js';
-import { SPARE_MS, SpareRounds } from '#src/replication/spare-rounds.js';
+import { APPEND_DELAY_MS, SpareRounds } from '#src/replication/spare-rounds.js';
 import { MemoryDisk } from '#src/testing/memory-disk.js';
 
 type Waiting = { readonly message: RaftMessage; readonly payload: Buffer };
@@ -152,7 +152,7 @@ export class ReplicaCluster {
 
   /** The time of the spare voters has come. */
   sendSpares(): void {
-    this.nowMs += SPARE_MS;
+    this.nowMs += APPEND_DELAY_MS;
     for (const { spares } of this.members) spares.sendDue();
     this.run();
   }

@@ -1,11 +1,11 @@
-/** The driver on real logs: what is written, synced, sent and told, and how it ends badly. */
+/** The replica driver on real logs: writes, syncs, messages, events and failures. */
 import type { Position } from '#src/base/position.js';
 import type { StateSnapshots } from '#src/replication/replica.js';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { append, batch, ReplicaCluster } from './replica-cluster.js';
 
-test('a sole voter leads, commits and never shows a mark to readers', () => {
+test('a sole voter leads, commits and hides control entries from readers', () => {
   const cluster = new ReplicaCluster(1);
   const { replica, log } = cluster.elect();
   assert.is(replica.highWatermark, 0);
@@ -20,7 +20,7 @@ test('a sole voter leads, commits and never shows a mark to readers', () => {
   assert.is(log.logEnd.offset, 4);
 });
 
-test('three replicas agree; followers hear of batches, commits and who leads', () => {
+test('three replicas agree, and followers report batches, commits and the leader', () => {
   const cluster = new ReplicaCluster(3);
   const leader = cluster.elect();
   append(leader, 'a', 2);
@@ -36,7 +36,7 @@ test('three replicas agree; followers hear of batches, commits and who leads', (
   assert.equal(follower?.replica.inSync(), []);
 });
 
-test('a leader knows from the start whose node is away: it comes back out of sync', () => {
+test('a new leader treats a node that is already down as out of sync', () => {
   let isThirdLive = false;
   const cluster = new ReplicaCluster(3, { isLive: (nodeId) => nodeId !== 3 || isThirdLive });
   cluster.lost.add(3);
@@ -103,7 +103,7 @@ test('a new leader serves nothing before it shows all that was committed before'
   assert.is(Math.min(...seen), 5);
 });
 
-test('cached batches count when written; marks and votes still wait for the disk', () => {
+test('cached batches count when written; control entries and votes wait for a sync', () => {
   const cluster = new ReplicaCluster(3, { durability: 'cached' });
   cluster.tick(40, false);
   assert.ok(
@@ -116,7 +116,7 @@ test('cached batches count when written; marks and votes still wait for the disk
   assert.is(leader.replica.highWatermark, 1);
 });
 
-test('a payload that was changed on the way is refused, and comes again', () => {
+test('a payload corrupted in transit is refused and resent', () => {
   const cluster = new ReplicaCluster(3);
   const leader = cluster.elect();
   let left = 2;
@@ -133,7 +133,7 @@ test('a payload that was changed on the way is refused, and comes again', () => 
   assert.is(leader.replica.highWatermark, 1);
 });
 
-test('a deposed leader loses what it alone had, and says where', () => {
+test('a deposed leader truncates its unreplicated batches and reports the offset', () => {
   const cluster = new ReplicaCluster(3);
   const old = cluster.elect();
   append(old, 'kept');
@@ -153,7 +153,7 @@ test('a deposed leader loses what it alone had, and says where', () => {
   assert.is(old.replica.highWatermark, 2);
 });
 
-test('leadership is confirmed by a round begun after the question, or denied', () => {
+test('only a round that starts after the request confirms leadership', () => {
   const cluster = new ReplicaCluster(3);
   const leader = cluster.elect();
   const answers: boolean[] = [];
@@ -184,7 +184,7 @@ test('leadership moves on request within a few messages', () => {
   assert.is(cluster.leader.replica.highWatermark, 1);
 });
 
-test('a full disk refuses definitely, leadership moves, and all is well with space', () => {
+test('a full disk refuses appends, moves leadership and recovers with free space', () => {
   const cluster = new ReplicaCluster(3);
   const old = cluster.elect();
   append(old, 'a');
@@ -208,7 +208,7 @@ test('a full disk refuses definitely, leadership moves, and all is well with spa
   assert.is(old.log.logEnd.offset, 2);
 });
 
-test('with room again a replica leads again, and need not wait for it', () => {
+test('a replica may lead as soon as its disk has free space', () => {
   const cluster = new ReplicaCluster(3);
   const old = cluster.elect();
   old.disk.capacityBytes = 0;
@@ -228,7 +228,7 @@ test('with room again a replica leads again, and need not wait for it', () => {
   assert.is(cluster.leader, old);
 });
 
-test('who did not take over when asked is not the next one to be asked', () => {
+test('the target of a failed transfer is not chosen next', () => {
   const cluster = new ReplicaCluster(3);
   const old = cluster.elect();
   const mayLead = (): boolean => true;
@@ -267,7 +267,7 @@ test('a failed sync ends the replica for good, and nothing is acknowledged', () 
   assert.is(old.told.filter((line) => line.startsWith('failed')).length, 1);
 });
 
-test('the log start moves on every replica after its mark is committed', () => {
+test('the log start moves on every replica once its control entry commits', () => {
   const cluster = new ReplicaCluster(3);
   const leader = cluster.elect();
   append(leader, 'a', 4);
@@ -309,7 +309,7 @@ test('a follower below the log start gets the captured state in pieces, then the
   assert.is(late.log.logEnd.offset, 12);
 });
 
-test('a snapshot that finds no room leaves the log as it was, and comes again', () => {
+test('a snapshot on a full disk leaves the log unchanged and is resent', () => {
   const state = Buffer.from('state');
   const place = { isFull: true, refused: 0, installed: 0 };
   const snapshots = (nodeId: number): StateSnapshots => ({
@@ -344,7 +344,7 @@ test('a snapshot that finds no room leaves the log as it was, and comes again', 
   assert.is(late.replica.highWatermark, 14);
 });
 
-test('after a gap in time a leader takes and serves nothing until a quorum has answered', () => {
+test('after a pause, a leader serves nothing until a quorum confirms it', () => {
   const cluster = new ReplicaCluster(3);
   const { replica } = cluster.elect();
   replica.resumedAfterGap();

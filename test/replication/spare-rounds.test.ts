@@ -1,11 +1,11 @@
-/** Who is sent a leader's log at once, who a little later, and when everybody has it. */
-import { SPARE_MS, SpareRounds } from '#src/replication/spare-rounds.js';
+/** Delayed appends to followers that the quorum does not need. */
+import { APPEND_DELAY_MS, SpareRounds } from '#src/replication/spare-rounds.js';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { HandClock } from '../log/support.js';
 import { append, type Member, ReplicaCluster } from './replica-cluster.js';
 
-/** A cluster in which everybody holds everything, its leader, and the others in replica order. */
+/** A caught-up cluster, its leader, and the followers in replica order. */
 function settled(size: number): { cluster: ReplicaCluster; leader: Member; others: Member[] } {
   const cluster = new ReplicaCluster(size, { areSparesHeld: true });
   const leader = cluster.elect();
@@ -18,7 +18,7 @@ function ends(members: readonly Member[]): number[] {
   return members.map(({ log }) => log.logEnd.offset);
 }
 
-test('a majority is sent a batch at once, and the rest what came meanwhile', () => {
+test('a majority gets a batch at once, and the others after a delay', () => {
   const { cluster, leader, others } = settled(5);
   for (const text of ['a', 'b', 'c']) {
     append(leader, text);
@@ -30,7 +30,7 @@ test('a majority is sent a batch at once, and the rest what came meanwhile', () 
   assert.equal(ends(others), [3, 3, 3, 3]);
 });
 
-test('no voter is spare when one that comes before it is gone', () => {
+test('no append is delayed when an earlier voter is down', () => {
   const { cluster, leader, others } = settled(3);
   const [first, last] = others as [Member, Member];
   cluster.lost.add(first.nodeId);
@@ -41,7 +41,7 @@ test('no voter is spare when one that comes before it is gone', () => {
   assert.equal(ends([first, last]), [0, 1]);
 });
 
-test('one that is gone without a word holds up a commit until the next round', () => {
+test('a silently failed follower delays a commit until the next round', () => {
   const { cluster, leader, others } = settled(3);
   cluster.lost.add((others[0] as Member).nodeId);
   append(leader, 'a');
@@ -59,7 +59,7 @@ test('no voter is spare when producers wait for all', () => {
   assert.equal(ends(others), [1, 1]);
 });
 
-test('all leaders of a shard share a round, and a turn comes for it', () => {
+test('all leaders of a shard share one timer', () => {
   const clock = new HandClock();
   const wanted: number[] = [];
   const told: string[] = [];
@@ -67,7 +67,7 @@ test('all leaders of a shard share a round, and a turn comes for it', () => {
   const a = { sendSpares: () => told.push('a') };
   const b = { sendSpares: () => told.push('b') };
   rounds.hold(a);
-  clock.nowMs += SPARE_MS - 1;
+  clock.nowMs += APPEND_DELAY_MS - 1;
   rounds.hold(b);
   rounds.hold(a);
   rounds.sendDue();
@@ -77,7 +77,7 @@ test('all leaders of a shard share a round, and a turn comes for it', () => {
   rounds.sendDue();
   assert.equal(told, ['a', 'b']);
   assert.is(wanted.length, 1);
-  assert.ok((wanted[0] ?? 0) > SPARE_MS, 'alarms ring early');
+  assert.ok((wanted[0] ?? 0) > APPEND_DELAY_MS, 'alarms ring early');
 });
 
 test.run();

@@ -121,13 +121,13 @@ export const isExtent = shape({
   logStartOffset: isInteger,
   leaderEpoch: isInteger,
 });
-export const isOffsetAnswer = shape({
+export const isOffsetResult = shape({
   error: isErrorName,
   offset: isInteger,
   timestampMs: isInteger,
   leaderEpoch: isInteger,
 });
-export const isEpochEndAnswer = shape({
+export const isEpochEndResult = shape({
   error: isErrorName,
   leaderEpoch: isInteger,
   endOffset: isInteger,

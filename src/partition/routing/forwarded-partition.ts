@@ -31,10 +31,10 @@ import {
   produceFailure,
 } from '../access.js';
 import {
-  isEpochEndAnswer,
+  isEpochEndResult,
   isExtent,
   isFetchOutcome,
-  isOffsetAnswer,
+  isOffsetResult,
   isPartitionRequest,
   isProduceOutcome,
   type PartitionRequest,
@@ -104,7 +104,7 @@ export class ForwardedPartition implements PartitionAccess {
     epoch: LeaderEpoch | -1,
     done: (result: OffsetAnswer) => void,
   ): void {
-    this.#call({ kind: 'offset', question, epoch }, isOffsetAnswer, noOffset, done);
+    this.#call({ kind: 'offset', question, epoch }, isOffsetResult, noOffset, done);
   }
 
   epochEnd(
@@ -112,7 +112,7 @@ export class ForwardedPartition implements PartitionAccess {
     epoch: LeaderEpoch | -1,
     done: (result: EpochEndAnswer) => void,
   ): void {
-    this.#call({ kind: 'epoch-end', leaderEpoch, epoch }, isEpochEndAnswer, noEpochEnd, done);
+    this.#call({ kind: 'epoch-end', leaderEpoch, epoch }, isEpochEndResult, noEpochEnd, done);
   }
 
   handOver(to: NodeId, done: (isStarted: boolean) => void): void {

@@ -45,9 +45,9 @@ type Waiting = {
 };
 
 /** How long a response is retried while the link is full. */
-const ANSWER_MS = 5_000;
+const RESPONSE_RETRY_MS = 5_000;
 
-type UnsentAnswer = {
+type UnsentResponse = {
   readonly to: NodeId;
   readonly message: ForwardMessage;
   readonly bytes: number;
@@ -59,7 +59,7 @@ export class Forwarding {
   readonly #waiting = new Map<string, Waiting>();
   /** Incoming calls in progress, by node and call id. `cancel` ends a long poll. */
   readonly #served = new Map<string, { readonly from: NodeId; cancel: () => void }>();
-  #unsent: UnsentAnswer[] = [];
+  #unsent: UnsentResponse[] = [];
   #calls = 0;
 
   constructor(options: ForwardingOptions) {
@@ -131,8 +131,8 @@ export class Forwarding {
     for (const [callId, { deadlineMs }] of this.#waiting) {
       if (nowMs >= deadlineMs) this.#settle(callId, null);
     }
-    for (const answer of this.#unsent.splice(0)) {
-      if (nowMs < answer.deadlineMs) this.#sendAnswer(answer);
+    for (const reply of this.#unsent.splice(0)) {
+      if (nowMs < reply.deadlineMs) this.#sendResponse(reply);
     }
   }
 
@@ -149,16 +149,16 @@ export class Forwarding {
     if (this.#served.has(key) || this.#served.size >= FORWARDED_CALLS_MAX) return;
     const served = { from, cancel: () => {} };
     this.#served.set(key, served);
-    const answer = (result: unknown, bytes = 0): void => {
+    const reply = (result: unknown, bytes = 0): void => {
       if (!this.#served.delete(key)) return;
       const message: ForwardMessage = { kind: 'partition-answer', callId, result };
-      const deadlineMs = this.#options.clock.monotonicMs() + ANSWER_MS;
-      this.#sendAnswer({ to: from, message, bytes, deadlineMs });
+      const deadlineMs = this.#options.clock.monotonicMs() + RESPONSE_RETRY_MS;
+      this.#sendResponse({ to: from, message, bytes, deadlineMs });
     };
     if (ask.kind === 'group')
-      return this.#options.localGroup(group, ask.method, ask.request, answer);
+      return this.#options.localGroup(group, ask.method, ask.request, reply);
     served.cancel = servePartition(this.#options.local(group), ask, (response) => {
-      answer(response, ask.kind === 'fetch' ? bytesOf(response as FetchOutcome) : 0);
+      reply(response, ask.kind === 'fetch' ? bytesOf(response as FetchOutcome) : 0);
     });
   }
 
@@ -168,10 +168,10 @@ export class Forwarding {
     served?.cancel();
   }
 
-  #sendAnswer(answer: UnsentAnswer): void {
-    const { to, message, bytes } = answer;
+  #sendResponse(reply: UnsentResponse): void {
+    const { to, message, bytes } = reply;
     if (this.#options.send(to, message, bytes)) return;
-    if (this.#unsent.length < FORWARDED_CALLS_MAX) this.#unsent.push(answer);
+    if (this.#unsent.length < FORWARDED_CALLS_MAX) this.#unsent.push(reply);
   }
 }
 

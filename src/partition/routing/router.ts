@@ -44,7 +44,7 @@ export type RouterOptions = {
 };
 
 /** The main thread's stand-in for a shard index. */
-const ASKER = -1;
+const MAIN_THREAD = -1;
 
 export class PartitionRouter {
   readonly #options: RouterOptions;
@@ -59,7 +59,7 @@ export class PartitionRouter {
       link.onNotice('wake', (payload) => this.#polls.wake(payload as number));
       this.#serve(link, index);
     });
-    if (options.asker !== undefined) this.#serve(options.asker, ASKER);
+    if (options.asker !== undefined) this.#serve(options.asker, MAIN_THREAD);
   }
 
   /** Index of the shard that owns a partition of this broker. */
@@ -71,46 +71,46 @@ export class PartitionRouter {
     const owner = this.ownerOf(group);
     const link = this.#options.links[owner];
     if (link === null || link === undefined) return this.#options.local(group) ?? absentPartition;
-    return new RemotePartition(link, group, this.#polls);
+    return new OtherShardPartition(link, group, this.#polls);
   }
 
   #serve(link: ThreadLink, index: number): void {
     const find = (group: GroupKey): OwnPartition => this.#options.local(group) ?? absentPartition;
-    link.onCall('produce', (payload, answer) => {
+    link.onCall('produce', (payload, respond) => {
       const { group, bytes, options } = payload as ProduceCall;
-      find(group).produce(bytes, 0, bytes.length, options, answer);
+      find(group).produce(bytes, 0, bytes.length, options, respond);
     });
-    link.onCall('fetch', (payload, answer) => {
+    link.onCall('fetch', (payload, respond) => {
       const { group, request } = payload as FetchCall;
       find(group).fetch(request, (outcome) => {
         const loaded = loadFetchData(outcome, this.#options.readRange);
         const { data } = loaded;
         const isCopy = loaded !== outcome && data?.kind === 'bytes';
-        answer(loaded, isCopy ? [data.bytes.buffer as ArrayBuffer] : []);
+        respond(loaded, isCopy ? [data.bytes.buffer as ArrayBuffer] : []);
       });
     });
-    link.onCall('extent', (payload, answer) => {
+    link.onCall('extent', (payload, respond) => {
       const { group, request } = payload as ExtentCall;
-      find(group).extent(request, answer);
+      find(group).extent(request, respond);
     });
-    link.onCall('offset', (payload, answer) => {
+    link.onCall('offset', (payload, respond) => {
       const { group, question, currentLeaderEpoch } = payload as OffsetCall;
-      find(group).offsetFor(question, currentLeaderEpoch, answer);
+      find(group).offsetFor(question, currentLeaderEpoch, respond);
     });
-    link.onCall('epoch-end', (payload, answer) => {
+    link.onCall('epoch-end', (payload, respond) => {
       const { group, leaderEpoch, currentLeaderEpoch } = payload as EpochEndCall;
-      find(group).epochEnd(leaderEpoch, currentLeaderEpoch, answer);
+      find(group).epochEnd(leaderEpoch, currentLeaderEpoch, respond);
     });
-    link.onCall('hand-over', (payload, answer) => {
-      const { group, to } = payload as HandOverCall;
-      find(group).handOver(to, answer);
+    link.onCall('hand-over', (payload, respond) => {
+      const { group, to } = payload as TransferCall;
+      find(group).handOver(to, respond);
     });
-    link.onCall('delete-records', (payload, answer) => {
+    link.onCall('delete-records', (payload, respond) => {
       const { group, before, timeoutMs } = payload as DeleteCall;
-      find(group).deleteRecords(before, timeoutMs, answer);
+      find(group).deleteRecords(before, timeoutMs, respond);
     });
-    link.onCall('producers', (payload, answer) => {
-      find(payload as GroupKey).producersKnown(answer);
+    link.onCall('producers', (payload, respond) => {
+      find(payload as GroupKey).producersKnown(respond);
     });
     link.onNotice('poll', (payload) => {
       const { group, offset, id } = payload as PollNotice;
@@ -157,7 +157,7 @@ type EpochEndCall = {
   leaderEpoch: LeaderEpoch;
   currentLeaderEpoch: LeaderEpoch | -1;
 };
-type HandOverCall = { readonly group: GroupKey; readonly to: NodeId };
+type TransferCall = { readonly group: GroupKey; readonly to: NodeId };
 type DeleteCall = { group: GroupKey; before: Offset | -1; timeoutMs: number };
 type PollNotice = { group: GroupKey; offset: Offset; id: number };
 
@@ -183,7 +183,7 @@ class OpenPolls {
   }
 }
 
-class RemotePartition implements OwnPartition {
+class OtherShardPartition implements OwnPartition {
   readonly #link: ThreadLink;
   readonly #group: GroupKey;
   readonly #polls: OpenPolls;
@@ -241,7 +241,7 @@ class RemotePartition implements OwnPartition {
   offsetFor(
     question: OffsetQuestion,
     currentLeaderEpoch: LeaderEpoch | -1,
-    done: (answer: OffsetAnswer) => void,
+    done: (respond: OffsetAnswer) => void,
   ): void {
     const call: OffsetCall = { group: this.#group, question, currentLeaderEpoch };
     this.#link.call('offset', call, [], (error, result) => {
@@ -252,7 +252,7 @@ class RemotePartition implements OwnPartition {
   epochEnd(
     leaderEpoch: LeaderEpoch,
     currentLeaderEpoch: LeaderEpoch | -1,
-    done: (answer: EpochEndAnswer) => void,
+    done: (respond: EpochEndAnswer) => void,
   ): void {
     const call: EpochEndCall = { group: this.#group, leaderEpoch, currentLeaderEpoch };
     this.#link.call('epoch-end', call, [], (error, result) => {
@@ -261,7 +261,7 @@ class RemotePartition implements OwnPartition {
   }
 
   handOver(to: NodeId, done: (isGiving: boolean) => void): void {
-    const call: HandOverCall = { group: this.#group, to };
+    const call: TransferCall = { group: this.#group, to };
     this.#link.call('hand-over', call, [], (error, isGiving) => {
       done(error === null && isGiving === true);
     });
@@ -278,7 +278,7 @@ class RemotePartition implements OwnPartition {
     });
   }
 
-  producersKnown(done: (answer: ProducersAnswer) => void): void {
+  producersKnown(done: (respond: ProducersAnswer) => void): void {
     this.#link.call('producers', this.#group, [], (error, result) => {
       done(error === null ? (result as ProducersAnswer) : noProducers);
     });

@@ -9,8 +9,8 @@ import { type ErrorCode, LograftError } from '../../base/errors.js';
 import { THREAD_CALLS_MAX } from '../../base/limits.js';
 
 /** Responds to a call. `transfer` lists the buffers of `result` to move. */
-export type Answer = (result: unknown, transfer?: readonly TransferListItem[]) => void;
-export type CallHandler = (payload: unknown, answer: Answer) => void;
+export type Respond = (result: unknown, transfer?: readonly TransferListItem[]) => void;
+export type CallHandler = (payload: unknown, respond: Respond) => void;
 export type NoticeHandler = (payload: unknown) => void;
 
 /** A MessagePort, or its single-threaded substitute in lograft/testing. */

@@ -9,7 +9,7 @@ import { GroupMap } from '../../base/group-map.js';
 /** Further partitions are named in full in every message. */
 const NUMBERS_MAX = 65_536;
 
-export class ToldGroups {
+export class SentAliases {
   readonly #numbers = new GroupMap<number>();
 
   /** The alias already sent to the peer, or null. */
@@ -18,7 +18,7 @@ export class ToldGroups {
   }
 
   /** Assigns the next alias, or returns null at the limit. */
-  tell(group: GroupKey): number | null {
+  assign(group: GroupKey): number | null {
     const number = this.#numbers.size;
     if (number >= NUMBERS_MAX) return null;
     this.#numbers.set(group, number);
@@ -38,7 +38,7 @@ export class HeardGroups {
   }
 
   /** Returns false unless `number` is the next in sequence. */
-  hear(number: unknown, group: GroupKey): boolean {
+  add(number: unknown, group: GroupKey): boolean {
     if (number !== this.#groups.length || number >= NUMBERS_MAX) return false;
     this.#groups.push(group);
     return true;

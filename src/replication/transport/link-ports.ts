@@ -7,7 +7,7 @@ import type { Sockets } from '../../native/sockets.js';
 import type { StallBeacon } from '../../native/stall-beacon.js';
 import type { RaftMessage } from '../../raft/messages.js';
 import type { HostResolver } from './host-resolver.js';
-import { DEFAULT_PULSE_KNOBS, type PulseKnobs } from './link-pulse.js';
+import { DEFAULT_PULSE_KNOBS, type FailureDetectorTuning } from './link-pulse.js';
 import type { Beat, PeerHello, RefusalReason } from './peer-frame.js';
 import type { RpcSessionOptions } from './rpc-session.js';
 
@@ -27,7 +27,7 @@ export type PeerKnobs = {
   /** The redial backoff grows from one tick to this many. */
   readonly redialTicksMax: number;
   /** The failure detector's intervals. */
-  readonly pulse: PulseKnobs;
+  readonly pulse: FailureDetectorTuning;
   /** The handshake timeout, after which the link is closed and redialed. */
   readonly greetTicksMax: number;
 };
@@ -54,7 +54,7 @@ export type PeerLinksHandler = {
   onPeerStalled?(nodeId: NodeId, shard: number): void;
   /** The quiescence digest for the next heartbeat. Empty by default. */
   beatFor?(nodeId: NodeId, shard: number): Beat;
-  onBeat?(nodeId: NodeId, shard: number, beat: Beat): void;
+  onBeat?(nodeId: NodeId, shard: number, heartbeat: Beat): void;
   /** A link that refused a message is writable again. */
   onLinkReady(nodeId: NodeId): void;
   /** The peer refused the link, for example because it belongs to another cluster. */

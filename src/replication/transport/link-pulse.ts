@@ -9,11 +9,11 @@
  */
 import { assert } from '../../base/assert.js';
 
-export type PulseKnobs = {
+export type FailureDetectorTuning = {
   /** The heartbeat interval of an idle link. */
-  readonly beatTicks: number;
+  readonly heartbeatTicks: number;
   /** The heartbeat interval of a busy link, which still has to send the quiescence digest. */
-  readonly beatTicksMax: number;
+  readonly heartbeatTicksMax: number;
   /** After this much silence, the partitions that the peer leads start elections. */
   readonly suspectTicks: number;
   /** After this much silence, the link is closed. */
@@ -27,37 +27,37 @@ export type PulseKnobs = {
  * after 1.8 s. Closing early avoids TCP's exponential backoff, with which a 6 s network partition
  * could keep two nodes apart for 12 s.
  */
-export const DEFAULT_PULSE_KNOBS: PulseKnobs = {
-  beatTicks: 2,
-  beatTicksMax: 8,
+export const DEFAULT_PULSE_KNOBS: FailureDetectorTuning = {
+  heartbeatTicks: 2,
+  heartbeatTicksMax: 8,
   suspectTicks: 8,
   closeTicks: 36,
   stallTicksMax: 160,
 };
 
 /** What the owner must do after a tick. `suspect` is returned once per silence. */
-export type Pulse = 'calm' | 'beat' | 'suspect' | 'close';
+export type DetectorAction = 'calm' | 'beat' | 'suspect' | 'close';
 
 export class LinkPulse {
-  readonly #knobs: PulseKnobs;
+  readonly #tuning: FailureDetectorTuning;
   #silentTicks = 0;
   /** Like `#silentTicks`, but stall notices do not reset it. */
   #ticksSinceFrame = 0;
   #idleTicks = 0;
-  #beatTicks = 0;
+  #ticksSinceHeartbeat = 0;
 
-  constructor(knobs: PulseKnobs) {
-    const { beatTicks, suspectTicks, closeTicks } = knobs;
+  constructor(tuning: FailureDetectorTuning) {
+    const { heartbeatTicks, suspectTicks, closeTicks } = tuning;
     assert(
-      beatTicks < suspectTicks && suspectTicks < closeTicks,
+      heartbeatTicks < suspectTicks && suspectTicks < closeTicks,
       'heartbeat interval < suspicion timeout < close timeout',
-      knobs,
+      tuning,
     );
-    this.#knobs = knobs;
+    this.#tuning = tuning;
   }
 
   get isSuspected(): boolean {
-    return this.#silentTicks >= this.#knobs.suspectTicks;
+    return this.#silentTicks >= this.#tuning.suspectTicks;
   }
 
   get silentTicks(): number {
@@ -72,7 +72,7 @@ export class LinkPulse {
 
   /** The peer is alive, but its thread is blocked. Returns false once the grace period is over. */
   excuseStall(): boolean {
-    if (this.#ticksSinceFrame >= this.#knobs.stallTicksMax) return false;
+    if (this.#ticksSinceFrame >= this.#tuning.stallTicksMax) return false;
     this.#silentTicks = 0;
     return true;
   }
@@ -83,26 +83,27 @@ export class LinkPulse {
 
   beaten(): void {
     this.#idleTicks = 0;
-    this.#beatTicks = 0;
+    this.#ticksSinceHeartbeat = 0;
   }
 
   /** Called for a new connection. */
   reset(): void {
     this.heard();
     this.#idleTicks = 0;
-    this.#beatTicks = 0;
+    this.#ticksSinceHeartbeat = 0;
   }
 
-  tick(): Pulse {
-    const { beatTicks, beatTicksMax, suspectTicks, closeTicks } = this.#knobs;
+  tick(): DetectorAction {
+    const { heartbeatTicks, heartbeatTicksMax, suspectTicks, closeTicks } = this.#tuning;
     this.#silentTicks++;
     this.#ticksSinceFrame++;
     this.#idleTicks++;
-    this.#beatTicks++;
+    this.#ticksSinceHeartbeat++;
     if (this.#silentTicks > closeTicks) return 'close';
     // A heartbeat that is also due waits for the next tick.
     if (this.#silentTicks === suspectTicks) return 'suspect';
-    const isDue = this.#idleTicks >= beatTicks || this.#beatTicks >= beatTicksMax;
+    const isDue =
+      this.#idleTicks >= heartbeatTicks || this.#ticksSinceHeartbeat >= heartbeatTicksMax;
     return isDue ? 'beat' : 'calm';
   }
 }

@@ -18,7 +18,7 @@ const WAITING_MAX = 256;
 /** The limit on remembered refusals. */
 const REFUSED_MAX = 1_024;
 
-export type PeerDoorOptions = {
+export type PeerListenerOptions = {
   readonly sockets: Sockets;
   /** A function, because the cluster id may be assigned later. */
   readonly self: () => PeerHello;
@@ -34,13 +34,13 @@ export type PeerDoorOptions = {
 };
 
 export class PeerDoor {
-  readonly #options: PeerDoorOptions;
+  readonly #options: PeerListenerOptions;
   /** Ticks left, by connection. */
   readonly #waiting = new Map<ConnectionId, number>();
   /** A refused node redials several times a second, so each reason is reported only once. */
   readonly #refused = new Map<string, RefusalReason>();
 
-  constructor(options: PeerDoorOptions) {
+  constructor(options: PeerListenerOptions) {
     this.#options = options;
   }
 
@@ -67,14 +67,14 @@ export class PeerDoor {
       const refusal = { reason: reason ?? 'not-a-peer', shards: self().shards } as const;
       sockets.write(connId, encodeRefusal(refusal));
       sockets.close(connId);
-      if (typeof greeting !== 'string') this.#tellRefusal(greeting, refusal.reason);
+      if (typeof greeting !== 'string') this.#reportRefusal(greeting, refusal.reason);
       return;
     }
     this.#refused.delete(linkOf(greeting));
     route(connId, greeting, new Uint8Array(bytes.subarray(start, start + length)));
   }
 
-  #tellRefusal(from: Greeting, reason: RefusalReason): void {
+  #reportRefusal(from: Greeting, reason: RefusalReason): void {
     if (this.#refused.get(linkOf(from)) === reason) return;
     if (this.#refused.size >= REFUSED_MAX) this.#refused.clear();
     this.#refused.set(linkOf(from), reason);

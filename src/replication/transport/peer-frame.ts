@@ -27,7 +27,7 @@ export const FRAME_HELLO = 1;
 export const FRAME_WELCOME = 2;
 export const FRAME_REFUSAL = 3;
 export const FRAME_TURN = 4;
-export const FRAME_BEAT = 5;
+export const FRAME_HEARTBEAT = 5;
 export const FRAME_STALL = 6;
 export const FRAME_KEEPALIVE = 7;
 export const FRAME_FRAGMENT = 8;
@@ -42,7 +42,7 @@ export const KEEPALIVE = Uint8Array.of(0, 0, 0, 1, FRAME_KEEPALIVE);
 export const FRAME_PREFIX_BYTES = 5;
 /** The same, plus the length prefix. */
 export const FRAME_HEAD_BYTES = 4 + FRAME_PREFIX_BYTES;
-const BEAT_BYTES = 10;
+const HEARTBEAT_BYTES = 10;
 /** The frame size limit until the handshake completes. */
 export const HELLO_BYTES_MAX = 4096;
 
@@ -117,7 +117,7 @@ export function decodeFrame(bytes: Uint8Array, start: number, length: number): H
   // The bytes are untrusted, so use the validating reader.
   const header = new WireReader(bytes, start + FRAME_PREFIX_BYTES, payloadStart);
   const value = header.value();
-  return header.isWhole ? { kind: bytes[start] as number, value } : null;
+  return header.isComplete ? { kind: bytes[start] as number, value } : null;
 }
 
 /** The position after the header, or -1 if the frame is truncated. */
@@ -166,9 +166,9 @@ export function encodeRefusal(refusal: Refusal): Buffer {
 }
 
 export function encodeBeat({ groups, sum, isLost }: Beat): Buffer {
-  const frame = Buffer.allocUnsafe(4 + BEAT_BYTES);
-  frame.writeInt32BE(BEAT_BYTES, 0);
-  frame[4] = FRAME_BEAT;
+  const frame = Buffer.allocUnsafe(4 + HEARTBEAT_BYTES);
+  frame.writeInt32BE(HEARTBEAT_BYTES, 0);
+  frame[4] = FRAME_HEARTBEAT;
   frame.writeUInt32BE(groups, 5);
   frame.writeUInt32BE(sum, 9);
   frame[13] = isLost ? 1 : 0;
@@ -177,8 +177,12 @@ export function encodeBeat({ groups, sum, isLost }: Beat): Buffer {
 
 /** Returns null unless the frame is a valid heartbeat. */
 export function decodeBeat(bytes: Uint8Array, start: number, length: number): Beat | null {
-  const last = bytes[start + BEAT_BYTES - 1];
-  if (length !== BEAT_BYTES || bytes[start] !== FRAME_BEAT || (last !== 0 && last !== 1)) {
+  const last = bytes[start + HEARTBEAT_BYTES - 1];
+  if (
+    length !== HEARTBEAT_BYTES ||
+    bytes[start] !== FRAME_HEARTBEAT ||
+    (last !== 0 && last !== 1)
+  ) {
     return null;
   }
   const groups = readUint32(bytes, start + 1);
@@ -211,7 +215,7 @@ export function toHello(value: unknown): PeerHello | RefusalReason {
   const versions = toVersions(fields);
   if (versions === null) return 'not-a-peer';
   const { clusterId, nodeId, directoryId, incarnation, shard, shards } = fields;
-  const isSound =
+  const isValid =
     (clusterId === null || isText(clusterId)) &&
     isCount(nodeId) &&
     isText(directoryId) &&
@@ -220,7 +224,7 @@ export function toHello(value: unknown): PeerHello | RefusalReason {
     isCount(shards);
   // An unknown version may use different fields.
   const isOther = commonVersion(versions, PEER_VERSIONS) === null;
-  if (!isSound) return isOther ? 'other-version' : 'not-a-peer';
+  if (!isValid) return isOther ? 'other-version' : 'not-a-peer';
   return { versions, clusterId, nodeId, directoryId, incarnation, shard, shards };
 }
 

@@ -13,7 +13,7 @@ import type { LogRange } from '../../log/log-types.js';
 import type { Sockets } from '../../native/sockets.js';
 import type { RaftMessage } from '../../raft/messages.js';
 import { HeardGroups } from './group-numbers.js';
-import { LinkPulse, type PulseKnobs } from './link-pulse.js';
+import { LinkPulse, type FailureDetectorTuning } from './link-pulse.js';
 import { type Beat, encodeBeat, type PeerHello, type RefusalReason } from './peer-frame.js';
 import { PEER_VERSIONS, VERSION_WITH_CHANNELS } from './peer-version.js';
 import { payloadBytes } from './raft-wire.js';
@@ -40,26 +40,26 @@ export class PeerLink {
   version = PEER_VERSIONS.lowest;
   /** Why the peer refused the last attempt. */
   refusal: RefusalReason | null = null;
-  readonly pulse: LinkPulse;
+  readonly detector: LinkPulse;
   /** Ticks since the dial. */
-  greetTicks = 0;
+  handshakeTicks = 0;
   /** Dials since the link was last up, and ticks until the next one. */
   attempts = 0;
   waitTicks = 0;
   /** A message was refused, so the handler must be notified when the link is writable again. */
   hasRefused = false;
   /** The partition aliases that the peer assigned on this connection. */
-  readonly heard = new HeardGroups();
+  readonly aliases = new HeardGroups();
   readonly #frame = new TurnWriter();
   #ranges: LogRange[] = [];
   #rangeBytes = 0;
   /** The received size of an incomplete frame at the last tick. */
   #heldBytes = 0;
 
-  constructor(nodeId: NodeId, shard: number, knobs: PulseKnobs) {
+  constructor(nodeId: NodeId, shard: number, tuning: FailureDetectorTuning) {
     this.nodeId = nodeId;
     this.shard = shard;
-    this.pulse = new LinkPulse(knobs);
+    this.detector = new LinkPulse(tuning);
   }
 
   get hasChannels(): boolean {
@@ -79,20 +79,22 @@ export class PeerLink {
     ranges: readonly LogRange[],
   ): boolean {
     const bytes = payloadBytes(message) + (message.type === 'snapshot' ? message.bytes.length : 0);
-    if (!this.#hasRoom(sockets, bytes > 0 ? bytesMax : bytesMax + SMALL_BYTES_MAX)) return false;
+    if (!this.#hasCapacity(sockets, bytes > 0 ? bytesMax : bytesMax + SMALL_BYTES_MAX))
+      return false;
     this.#frame.raft(group, message, this.version);
     for (const range of ranges) {
       this.#ranges.push(range);
       this.#rangeBytes += range.length;
     }
-    if (this.#gatheredBytes >= FRAME_PAYLOAD_MAX) this.flush(sockets);
+    if (this.#queuedBytes >= FRAME_PAYLOAD_MAX) this.flush(sockets);
     return true;
   }
 
   queueControl(sockets: Sockets, bytesMax: number, message: unknown, bytes: number): boolean {
-    if (!this.#hasRoom(sockets, bytes > 0 ? bytesMax : bytesMax + SMALL_BYTES_MAX)) return false;
+    if (!this.#hasCapacity(sockets, bytes > 0 ? bytesMax : bytesMax + SMALL_BYTES_MAX))
+      return false;
     this.#frame.control(message);
-    if (this.#gatheredBytes >= FRAME_PAYLOAD_MAX) this.flush(sockets);
+    if (this.#queuedBytes >= FRAME_PAYLOAD_MAX) this.flush(sockets);
     return true;
   }
 
@@ -102,47 +104,47 @@ export class PeerLink {
   }
 
   /** Sends a heartbeat after the queued messages. */
-  beat(sockets: Sockets, beat: Beat): void {
+  heartbeat(sockets: Sockets, heartbeat: Beat): void {
     this.flush(sockets);
-    sockets.write(this.connId, encodeBeat(beat));
-    this.pulse.beaten();
+    sockets.write(this.connId, encodeBeat(heartbeat));
+    this.detector.beaten();
   }
 
   /**
    * A large frame can take longer than the suspicion timeout, so partial progress counts as
    * liveness.
    */
-  hearPart(sockets: Sockets): void {
+  notePartialFrame(sockets: Sockets): void {
     const bytes = sockets.heldBytes(this.connId);
-    if (bytes > this.#heldBytes) this.pulse.heard();
+    if (bytes > this.#heldBytes) this.detector.heard();
     this.#heldBytes = bytes;
   }
 
-  hasRoomAgain(sockets: Sockets, bytesMax: number): boolean {
+  isWritableAgain(sockets: Sockets, bytesMax: number): boolean {
     return this.hasRefused && sockets.outboundBytes(this.connId) <= bytesMax / 2;
   }
 
   /**
    * Resets the link after its connection closed. Queued messages are dropped, which Raft tolerates.
    */
-  forget(): void {
+  reset(): void {
     this.state = 'idle';
     this.connId = -1;
     this.peer = null;
     this.hasRefused = false;
     this.#heldBytes = 0;
-    this.heard.clear();
-    this.#frame.forget();
+    this.aliases.clear();
+    this.#frame.reset();
     this.#clear();
   }
 
-  get #gatheredBytes(): number {
+  get #queuedBytes(): number {
     return this.#frame.byteLength + this.#rangeBytes;
   }
 
-  #hasRoom(sockets: Sockets, bytesMax: number): boolean {
+  #hasCapacity(sockets: Sockets, bytesMax: number): boolean {
     if (this.state !== 'up') return false;
-    const waiting = sockets.outboundBytes(this.connId) + this.#gatheredBytes;
+    const waiting = sockets.outboundBytes(this.connId) + this.#queuedBytes;
     if (waiting < bytesMax) return true;
     this.hasRefused = true;
     return false;
@@ -156,7 +158,7 @@ export class PeerLink {
       if (bytes !== null) sockets.write(this.connId, bytes);
       else sockets.writeRange(this.connId, fd, filePosition, length);
     }
-    this.pulse.said();
+    this.detector.said();
     this.#clear();
   }
 

@@ -81,7 +81,7 @@ export class PeerLinks implements PeerTransport {
       beacon,
       greetingFor: (link) => encodeGreeting({ ...this.#greetingFor(link), channel: 'stall' }),
       onNotice: (link) => {
-        if (link.pulse.excuseStall()) handler.onPeerStalled?.(link.nodeId, link.shard);
+        if (link.detector.excuseStall()) handler.onPeerStalled?.(link.nodeId, link.shard);
       },
     });
   }
@@ -168,17 +168,17 @@ export class PeerLinks implements PeerTransport {
   /** Whether the partition's link to the node is up and not suspected. */
   isLive(nodeId: NodeId, group: GroupKey): boolean {
     const link = this.#linkFor(nodeId, group);
-    return link !== undefined && link.state === 'up' && !link.pulse.isSuspected;
+    return link !== undefined && link.state === 'up' && !link.detector.isSuspected;
   }
 
   /**
    * Whether every linked peer was sent stall notices throughout the pause that has just ended, and
    * so had no reason to elect another leader. False if the whole process was paused.
    */
-  wasStallAnnounced(gapMs: number, tickMs: number): boolean {
+  wasStallAnnounced(pauseMs: number, tickMs: number): boolean {
     const stalls = this.#stalls;
     const { stallTicksMax, suspectTicks } = this.#options.knobs.pulse;
-    if (stalls === undefined || gapMs >= stallTicksMax * tickMs) return false;
+    if (stalls === undefined || pauseMs >= stallTicksMax * tickMs) return false;
     if (stalls.recentSilenceMs() >= suspectTicks * tickMs) return false;
     const up = [...this.#links.values()].filter(({ state }) => state === 'up');
     return up.every((link) => stalls.covers(link));
@@ -255,14 +255,15 @@ export class PeerLinks implements PeerTransport {
       this.#stalls?.onFrame(connId, bytes[start]);
       return;
     }
-    link.pulse.heard();
-    const beat = link.state === 'up' ? decodeBeat(bytes, start, length) : null;
-    if (beat !== null) return this.#options.handler.onBeat?.(link.nodeId, link.shard, beat);
+    link.detector.heard();
+    const heartbeat = link.state === 'up' ? decodeBeat(bytes, start, length) : null;
+    if (heartbeat !== null)
+      return this.#options.handler.onBeat?.(link.nodeId, link.shard, heartbeat);
     // The dialing side can refuse too, after it has read our welcome.
     if (link.state === 'greeting' || bytes[start] === FRAME_REFUSAL) {
       const frame = decodeFrame(bytes, start, length);
       if (frame === null) this.#drop(link, 'malformed frame');
-      else this.#onAnswer(link, frame.kind, frame.value);
+      else this.#onHandshakeResponse(link, frame.kind, frame.value);
       return;
     }
     const isTurn = bytes[start] === FRAME_TURN;
@@ -272,7 +273,7 @@ export class PeerLinks implements PeerTransport {
 
   onClosed(connId: ConnectionId, reason: string): void {
     const link = this.#byConnection.get(connId);
-    if (link !== undefined) return this.#forget(link, reason);
+    if (link !== undefined) return this.#onDisconnected(link, reason);
     this.#rpc?.onClosed(connId);
     this.#stalls?.onClosed(connId);
   }
@@ -289,21 +290,22 @@ export class PeerLinks implements PeerTransport {
     for (const link of [...this.#links.values()]) {
       if (link.state === 'idle') this.#maybeDial(link);
       else if (link.state === 'up') this.#tickUp(link);
-      else if (++link.greetTicks > this.#options.knobs.greetTicksMax) this.#drop(link, 'silent');
+      else if (++link.handshakeTicks > this.#options.knobs.greetTicksMax)
+        this.#drop(link, 'silent');
     }
   }
 
   #tickUp(link: PeerLink): void {
     const { sockets, handler } = this.#options;
-    link.hearPart(sockets);
-    switch (link.pulse.tick()) {
+    link.notePartialFrame(sockets);
+    switch (link.detector.tick()) {
       case 'close':
         return this.#drop(link, 'silent');
       case 'suspect':
-        handler.onLinkSilent(link.nodeId, link.pulse.silentTicks);
+        handler.onLinkSilent(link.nodeId, link.detector.silentTicks);
         break;
       case 'beat':
-        link.beat(sockets, handler.beatFor?.(link.nodeId, link.shard) ?? NO_GROUPS);
+        link.heartbeat(sockets, handler.beatFor?.(link.nodeId, link.shard) ?? NO_GROUPS);
         break;
       case 'calm':
     }
@@ -357,13 +359,13 @@ export class PeerLinks implements PeerTransport {
     const address = resolver.addressOf(peer.host, link.attempts);
     if (address === null) return;
     link.state = 'connecting';
-    link.greetTicks = 0;
+    link.handshakeTicks = 0;
     link.dialed = { address, port: peer.port };
     link.connId = sockets.connect(address, peer.port);
     this.#byConnection.set(link.connId, link);
   }
 
-  #onAnswer(link: PeerLink, kind: number, value: unknown): void {
+  #onHandshakeResponse(link: PeerLink, kind: number, value: unknown): void {
     if (kind === FRAME_REFUSAL) {
       const { reason, shards } = toRefusal(value);
       this.#onRefused(link, reason, shards);
@@ -393,11 +395,11 @@ export class PeerLinks implements PeerTransport {
   }
 
   #onRefused(link: PeerLink, reason: RefusalReason, shards: number): void {
-    const isNews = link.refusal !== reason;
+    const isNew = link.refusal !== reason;
     link.refusal = reason;
     this.#drop(link, `refused: ${reason}`);
     if (reason === 'no-such-shard' && shards > 0) this.#noteShards(link.nodeId, shards);
-    if (isNews) this.#options.handler.onRefused?.(link.nodeId, reason);
+    if (isNew) this.#options.handler.onRefused?.(link.nodeId, reason);
   }
 
   #welcome(link: PeerLink, peer: PeerHello): void {
@@ -409,7 +411,7 @@ export class PeerLinks implements PeerTransport {
     link.state = 'up';
     link.refusal = null;
     link.attempts = 0;
-    link.pulse.reset();
+    link.detector.reset();
     this.#stalls?.maybeDial(link);
     this.#rpc?.maybeDial(link);
     this.#noteShards(nodeId, shards);
@@ -429,17 +431,17 @@ export class PeerLinks implements PeerTransport {
   }
 
   #onTurn(link: PeerLink, turn: TurnFrame): string | null {
-    const { peer, version, heard } = link;
+    const { peer, version, aliases } = link;
     assert(peer !== null, 'a link that is up knows its peer');
     // A handler may close or replace the connection in the middle of the frame.
     const isCurrent = (): boolean => link.peer === peer;
-    const ends = { peer, self: this.#self, version, heard };
+    const ends = { peer, self: this.#self, version, aliases };
     return readTurn(turn, ends, this.#options.handler, isCurrent);
   }
 
   #maybeReady(link: PeerLink): void {
     const { sockets, knobs, handler } = this.#options;
-    if (!link.hasRoomAgain(sockets, knobs.outboundBytesMax)) return;
+    if (!link.isWritableAgain(sockets, knobs.outboundBytesMax)) return;
     link.hasRefused = false;
     handler.onLinkReady(link.nodeId);
   }
@@ -451,16 +453,16 @@ export class PeerLinks implements PeerTransport {
     if (greeting.toShard !== this.#self.shard) return 'no-such-shard';
     // If both sides dialed, their connections would keep replacing each other.
     if (greeting.nodeId < this.#self.nodeId) return 'other-node';
-    return this.#isTwin(greeting) ? 'copied-directory' : null;
+    return this.#isDuplicateProcess(greeting) ? 'copied-directory' : null;
   }
 
   /**
    * Detects a second process with the identity of a live peer, which could vote twice. After a real
    * restart, the old link is closed or silent.
    */
-  #isTwin({ nodeId, shard, incarnation }: Greeting): boolean {
+  #isDuplicateProcess({ nodeId, shard, incarnation }: Greeting): boolean {
     const link = this.#links.get(linkKey(nodeId, shard));
-    if (link === undefined || link.state !== 'up' || link.pulse.isSuspected) return false;
+    if (link === undefined || link.state !== 'up' || link.detector.isSuspected) return false;
     return link.peer?.incarnation !== incarnation;
   }
 
@@ -483,16 +485,16 @@ export class PeerLinks implements PeerTransport {
   #drop(link: PeerLink, reason: string): void {
     if (link.connId < 0) return;
     const { connId } = link;
-    this.#forget(link, reason);
+    this.#onDisconnected(link, reason);
     this.#options.sockets.close(connId);
   }
 
-  #forget(link: PeerLink, reason: string): void {
+  #onDisconnected(link: PeerLink, reason: string): void {
     const wasUp = link.state === 'up';
-    const { silentTicks } = link.pulse;
+    const { silentTicks } = link.detector;
     this.#byConnection.delete(link.connId);
     this.#stalls?.close(link);
-    link.forget();
+    link.reset();
     this.#rpc?.close(link);
     if (wasUp) link.waitTicks = 1;
     if (wasUp) this.#options.handler.onLinkDown(link.nodeId, reason, silentTicks);

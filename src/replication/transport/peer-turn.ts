@@ -28,13 +28,16 @@ export type TurnEnds = {
   readonly peer: PeerHello;
   readonly self: PeerHello;
   readonly version: number;
-  readonly heard: HeardGroups;
+  readonly aliases: HeardGroups;
 };
 
 /** Shared by all messages of a frame. */
-type Link = Pick<TurnEnds, 'version' | 'heard'> & { readonly from: VoterId; readonly to: VoterId };
+type Link = Pick<TurnEnds, 'version' | 'aliases'> & {
+  readonly from: VoterId;
+  readonly to: VoterId;
+};
 
-type Said = { readonly group: GroupKey; readonly message: RaftMessage };
+type PartitionMessage = { readonly group: GroupKey; readonly message: RaftMessage };
 
 /** Delivers the frame's messages while `isCurrent`. Returns a description of a fault, or null. */
 export function readTurn(
@@ -46,41 +49,44 @@ export function readTurn(
   let at = payloadStartOf(bytes, start, length);
   if (at === -1) return 'malformed frame';
   const end = start + length;
-  const { peer, self, version, heard } = ends;
-  const link: Link = { from: voterOf(peer), to: voterOf(self), version, heard };
+  const { peer, self, version, aliases } = ends;
+  const link: Link = { from: voterOf(peer), to: voterOf(self), version, aliases };
   const from = new WireReader(bytes, start + FRAME_PREFIX_BYTES, at);
   const outer = from.begin();
   while (!from.isAtEnd) {
     if (!isCurrent()) return null;
     const item = from.begin();
     const isControl = from.left === 1;
-    const said = isControl ? null : readSaid(from, link);
+    const parsed = isControl ? null : readPartitionMessage(from, link);
     const control = isControl ? from.value() : null;
     from.end(item);
     if (from.isFaulty) break;
-    if (said === null) {
+    if (parsed === null) {
       handler.onControl?.(peer.nodeId, control);
       continue;
     }
-    const byteLength = payloadBytes(said.message);
+    const byteLength = payloadBytes(parsed.message);
     if (byteLength > end - at) return 'payload shorter than declared';
-    handler.onMessage(said.group, said.message, bytes, at);
+    handler.onMessage(parsed.group, parsed.message, bytes, at);
     at += byteLength;
   }
   from.end(outer);
-  if (!from.isWhole) return 'malformed message';
+  if (!from.isComplete) return 'malformed message';
   return at === end || !isCurrent() ? null : 'payload longer than declared';
 }
 
 /** Reads `[alias, message]`, or `[topicId, partition, message]` with an optional new alias. */
-function readSaid(reader: WireReader, { from, to, version, heard }: Link): Said | null {
+function readPartitionMessage(
+  reader: WireReader,
+  { from, to, version, aliases }: Link,
+): PartitionMessage | null {
   const isShort = reader.left === 2;
   const group = isShort
-    ? heard.find(reader.integer(0))
+    ? aliases.find(reader.integer(0))
     : { topicId: reader.text(), partition: reader.integer(0) };
   const message = readMessage(reader, from, to, version);
   const isNumbered = !isShort && !reader.isAtEnd;
-  const isKnown = group !== null && (!isNumbered || heard.hear(reader.integer(0), group));
+  const isKnown = group !== null && (!isNumbered || aliases.add(reader.integer(0), group));
   if (isKnown && message !== null && !reader.isFaulty) return { group, message };
   reader.fail();
   return null;

@@ -154,7 +154,7 @@ export class RpcSession {
     if (bytes === null) return null;
     const reader = new WireReader(bytes, 0, bytes.length);
     const message = reader.value();
-    if (reader.isWhole && isMessage(message)) return message;
+    if (reader.isComplete && isMessage(message)) return message;
     this.close();
     return null;
   }

@@ -4,14 +4,14 @@
  */
 import type { GroupKey } from '../../base/group.js';
 import type { RaftMessage } from '../../raft/messages.js';
-import { ToldGroups } from './group-numbers.js';
+import { SentAliases } from './group-numbers.js';
 import { FRAME_HEAD_BYTES, FRAME_TURN, writeFrameHead } from './peer-frame.js';
 import { writeMessage } from './raft-wire.js';
 import { WireWriter } from './wire-writer.js';
 
 export class TurnWriter {
   readonly #out = new WireWriter(FRAME_HEAD_BYTES);
-  readonly #told = new ToldGroups();
+  readonly #aliases = new SentAliases();
   #isEmpty = true;
 
   get isEmpty(): boolean {
@@ -25,7 +25,7 @@ export class TurnWriter {
 
   raft(group: GroupKey, message: RaftMessage, version: number): void {
     const out = this.#beginItem();
-    const known = this.#told.find(group);
+    const known = this.#aliases.find(group);
     if (known !== null) {
       out.integer(known);
       writeMessage(out, message, version);
@@ -33,7 +33,7 @@ export class TurnWriter {
       out.text(group.topicId);
       out.integer(group.partition);
       writeMessage(out, message, version);
-      const number = this.#told.tell(group);
+      const number = this.#aliases.assign(group);
       if (number !== null) out.integer(number);
     }
     out.end();
@@ -57,9 +57,9 @@ export class TurnWriter {
   }
 
   /** Discards the frame and the aliases when the connection closes. */
-  forget(): void {
+  reset(): void {
     this.#isEmpty = true;
-    this.#told.clear();
+    this.#aliases.clear();
   }
 
   #beginItem(): WireWriter {

@@ -31,7 +31,7 @@ export class WireReader {
   }
 
   /** Whether the value was read without a fault or trailing bytes. */
-  get isWhole(): boolean {
+  get isComplete(): boolean {
     return !this.#isFaulty && this.#left === 0 && this.#at === this.#end;
   }
 

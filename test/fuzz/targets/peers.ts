@@ -56,7 +56,7 @@ function receive(frame: Buffer): void {
       },
       onControl: (_from: number, message: unknown) => void isControlMessage(message),
     };
-    const ends = { peer: PEER, self: SELF, version: VERSION, heard: new HeardGroups() };
+    const ends = { peer: PEER, self: SELF, version: VERSION, aliases: new HeardGroups() };
     readTurn({ bytes: frame, start: 0, length: frame.length }, ends, handler, () => true);
   });
 }

@@ -1,4 +1,4 @@
-/** Calls to leaders on other nodes: one answer each, whatever becomes of the link. */
+/** Forwarding over main thread links: every call completes once, whatever happens to the link. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import {
@@ -99,7 +99,7 @@ class Pair {
   }
 }
 
-test('a produce reaches the leader, and its answer the asker', () => {
+test('a produce reaches the leader and its response returns', () => {
   const pair = new Pair();
   const outcomes = pair.produce();
   assert.equal(outcomes, []);
@@ -108,7 +108,7 @@ test('a produce reaches the leader, and its answer the asker', () => {
   assert.equal(outcomes, [WRITTEN]);
 });
 
-test('what waits for its link is no view of the bytes that the caller uses again', () => {
+test('a queued produce does not share the buffer of its caller', () => {
   const pair = new Pair();
   pair.produce();
   const [message] = pair.sent;
@@ -116,7 +116,7 @@ test('what waits for its link is no view of the bytes that the caller uses again
   assert.is.not(message.ask.bytes.buffer, BYTES.buffer);
 });
 
-test('what never left is refused, what left and got no answer is unknown', () => {
+test('an unsent produce is refused, and one without a response is indefinite', () => {
   const pair = new Pair();
   pair.isUp = false;
   assert.is(pair.produce()[0]?.error, 'NOT_LEADER');
@@ -135,7 +135,7 @@ test('what never left is refused, what left and got no answer is unknown', () =>
   assert.is(lost.length + late.length, 2, 'each is answered once');
 });
 
-test('an answer that the link does not take is sent when it does', () => {
+test('a response is retried while the link is full', () => {
   const pair = new Pair();
   const outcomes = pair.produce();
   pair.isUp = false;
@@ -146,7 +146,7 @@ test('an answer that the link does not take is sent when it does', () => {
   assert.equal(outcomes, [WRITTEN]);
 });
 
-test('a fetch is bounded; a long poll wakes once and can be withdrawn', () => {
+test('a fetch is bounded; a long poll wakes once and can be cancelled', () => {
   const pair = new Pair();
   const fetched: FetchOutcome[] = [];
   const request = { offset: 0, maxBytes: 1 << 30, isFirst: true, currentLeaderEpoch: -1 };
@@ -170,7 +170,7 @@ test('a fetch is bounded; a long poll wakes once and can be withdrawn', () => {
   assert.is(wakes, 2, 'and hears of it');
 });
 
-test('offsets and epochs are asked the same way', () => {
+test('offset and epoch lookups are forwarded', () => {
   const pair = new Pair();
   const answers: unknown[] = [];
   pair.partition.offsetFor({ kind: 'latest' }, -1, (answer) => answers.push(answer.offset));
@@ -184,7 +184,7 @@ test('offsets and epochs are asked the same way', () => {
   assert.equal(answers, [5, 8, { ...EXTENT, firstOffset: 3 }, ...refused]);
 });
 
-test('a leader is asked to hand over', () => {
+test('a leadership transfer is forwarded', () => {
   const pair = new Pair();
   const answers: boolean[] = [];
   const ask = (to: number): void => pair.partition.handOver(to, (given) => answers.push(given));
@@ -195,7 +195,7 @@ test('a leader is asked to hand over', () => {
   assert.equal(answers, [true, false, false]);
 });
 
-test('a coordinator is asked as the leader of its partition', () => {
+test('a group call reaches the leader of the coordinator partition', () => {
   const pair = new Pair();
   const answers: unknown[] = [];
   const ask = { kind: 'group', method: 'heartbeat', request: { memberId: 'm' } } as const;
@@ -207,7 +207,7 @@ test('a coordinator is asked as the leader of its partition', () => {
   assert.equal(answers, [{ group: GROUP, method: ask.method, request: ask.request }, null]);
 });
 
-test('nonsense is no message, and an answer of another shape is none', () => {
+test('malformed messages and responses are rejected', () => {
   const call = { kind: 'partition-call', callId: 'a:1', group: GROUP };
   const write = { kind: 'produce', bytes: BYTES, options: OPTIONS };
   assert.ok(isForwardMessage({ ...call, ask: write }));

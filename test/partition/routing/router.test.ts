@@ -1,4 +1,4 @@
-/** The hop between shards: two routers joined by a channel, with partitions that a test plays. */
+/** The thread hop between two routers, with fake partitions. */
 import { MessageChannel } from 'node:worker_threads';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -17,7 +17,7 @@ import { PartitionRouter } from '#src/partition/routing/router.js';
 import { ThreadLink } from '#src/partition/routing/thread-link.js';
 import { waitFor } from '../../support/wait-for.js';
 
-/** Where the range of an answer lies. */
+/** The file range that a fetch returns. */
 const PLACE = {
   path: '',
   readWaiting: () => null,
@@ -33,7 +33,7 @@ const PRODUCED: ProduceOutcome = {
 const OPTIONS: ProduceOptions = { acks: -1, timeoutMs: 1_000 };
 const REQUEST: FetchRequest = { offset: 0, maxBytes: 1_000, isFirst: true, currentLeaderEpoch: -1 };
 
-/** A partition that notes what it is asked and answers what the test wants. */
+/** A partition that records its calls and returns prepared results. */
 class PlayedPartition implements OwnPartition {
   produced: Uint8Array[] = [];
   asked: FetchRequest[] = [];
@@ -127,7 +127,7 @@ function pair(): Pair {
   return { routers, groups, played, close: () => links[0].close() };
 }
 
-test('a partition of this shard is asked directly: the call returns with the answer', () => {
+test('a partition on this shard responds synchronously', () => {
   const { routers, groups, played, close } = pair();
   let outcome: FetchOutcome | null = null;
   routers[0].access(groups[0]).fetch(REQUEST, (o) => {
@@ -149,7 +149,7 @@ test('produce hops with a copy: the frame may be reused at once', async () => {
   close();
 });
 
-test('a fetched range comes back as bytes, no more than may lie in memory', async () => {
+test('a fetched range is returned as bytes, up to the memory limit', async () => {
   const { routers, groups, played, close } = pair();
   const range = { ...PLACE, fd: 3 };
   played[1].outcome = { ...played[1].outcome, data: { kind: 'range', range } };
@@ -164,7 +164,7 @@ test('a fetched range comes back as bytes, no more than may lie in memory', asyn
   close();
 });
 
-test('a range that the disk refuses is the trouble of one fetch, not of the thread', async () => {
+test('a read error fails one fetch, not the thread', async () => {
   const { routers, groups, played, close } = pair();
   const range = { ...PLACE, fd: BAD_FD };
   played[1].outcome = { ...played[1].outcome, data: { kind: 'range', range } };
@@ -210,14 +210,14 @@ test('a long poll is woken across the hop, once, and a cancelled one never', asy
   close();
 });
 
-test('a poll that is woken within the call is told so across the hop', async () => {
+test('a poll that completes synchronously wakes the other shard', async () => {
   const { routers, groups, played, close } = pair();
   played[1].isPast = true;
   await new Promise<void>((resolve) => routers[0].access(groups[1]).onAdvance(0, resolve));
   close();
 });
 
-test('a partition that nobody holds: not the leader, at once or after a hop', async () => {
+test('an absent partition returns NOT_LEADER on either shard', async () => {
   const { routers, close } = pair();
   for (const partition of [1_000, 1_001, 1_002, 1_003]) {
     const access = routers[0].access({ topicId: 'abcdefghijklmnopqrstuv', partition });
@@ -232,7 +232,7 @@ test('a partition that nobody holds: not the leader, at once or after a hop', as
   close();
 });
 
-test('when the other shard ends, what was produced there may be written: indefinite', async () => {
+test('a produce is indefinite when the other shard exits', async () => {
   const { routers, groups, played, close } = pair();
   const produced = new Promise<ProduceOutcome>((resolve) => {
     played[1].produce = () => undefined;

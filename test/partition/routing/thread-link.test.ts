@@ -23,7 +23,7 @@ function call(link: ThreadLink, method: string, payload: unknown): Promise<unkno
   });
 }
 
-test('answers find their calls, in whatever order they come', async () => {
+test('responses match their calls in any order', async () => {
   const { here, there, close } = ends();
   const held: (() => void)[] = [];
   there.onCall('double', (payload, answer) => {
@@ -51,7 +51,7 @@ test('buffers move in both directions', async () => {
   close();
 });
 
-test('promises answer too, and a LograftError travels as itself', async () => {
+test('async handlers respond, and a LograftError reaches the caller', async () => {
   const { here, there, close } = ends();
   there.onRequest('work', async (payload) => `${payload as string}!`);
   there.onRequest('fail', async () => {
@@ -72,7 +72,7 @@ test('promises answer too, and a LograftError travels as itself', async () => {
   close();
 });
 
-test('notices come in order and are not answered', async () => {
+test('notices arrive in order and have no response', async () => {
   const { here, there, close } = ends();
   const heard: unknown[] = [];
   const all = new Promise<void>((resolve) => {
@@ -87,7 +87,7 @@ test('notices come in order and are not answered', async () => {
   close();
 });
 
-test('when the other end goes, every open call fails once', async () => {
+test('every open call fails once when the other end closes', async () => {
   const { here, there } = ends();
   there.onCall('never', () => undefined);
   const answers = [call(here, 'never', 1), call(here, 'never', 2)];
@@ -98,7 +98,7 @@ test('when the other end goes, every open call fails once', async () => {
   }
 });
 
-test('open calls are bounded, and room comes back with the answers', async () => {
+test('open calls are limited, and responses free capacity', async () => {
   const { here, there, close } = ends();
   there.onCall('now', (_payload, answer) => answer(null));
   const answers = Array.from({ length: THREAD_CALLS_MAX }, () => call(here, 'now', null));

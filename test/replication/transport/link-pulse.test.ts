@@ -1,15 +1,21 @@
-/** When a link beats, doubts and gives up, in ticks. */
+/** The failure detector: heartbeats, suspicion and closing, in ticks. */
 import {
   DEFAULT_PULSE_KNOBS,
   LinkPulse,
-  type Pulse,
+  type DetectorAction,
 } from '#src/replication/transport/link-pulse.js';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 
-const KNOBS = { beatTicks: 2, beatTicksMax: 7, suspectTicks: 5, closeTicks: 9, stallTicksMax: 20 };
+const KNOBS = {
+  heartbeatTicks: 2,
+  heartbeatTicksMax: 7,
+  suspectTicks: 5,
+  closeTicks: 9,
+  stallTicksMax: 20,
+};
 
-function ticks(pulse: LinkPulse, count: number): Pulse[] {
+function ticks(pulse: LinkPulse, count: number): DetectorAction[] {
   return Array.from({ length: count }, () => {
     const what = pulse.tick();
     if (what === 'beat') pulse.beaten();
@@ -17,7 +23,7 @@ function ticks(pulse: LinkPulse, count: number): Pulse[] {
   });
 }
 
-test('an idle link beats, doubts once, beats on, and is given up', () => {
+test('a silent link sends heartbeats, is suspected once and is then closed', () => {
   const pulse = new LinkPulse(KNOBS);
   const first = ['calm', 'beat', 'calm', 'beat', 'suspect', 'beat', 'calm', 'beat', 'calm'];
   assert.equal(ticks(pulse, 9), first);
@@ -25,7 +31,7 @@ test('an idle link beats, doubts once, beats on, and is given up', () => {
   assert.equal(ticks(pulse, 1), ['close']);
 });
 
-test('a busy link beats now and then', () => {
+test('a busy link sends heartbeats less often', () => {
   const pulse = new LinkPulse(KNOBS);
   for (let i = 1; i <= 21; i++) {
     pulse.heard();
@@ -34,7 +40,7 @@ test('a busy link beats now and then', () => {
   }
 });
 
-test('who is heard again is suspected anew only after a whole silence', () => {
+test('a received frame restarts the suspicion timeout', () => {
   const pulse = new LinkPulse(KNOBS);
   ticks(pulse, 6);
   assert.ok(pulse.isSuspected);
@@ -44,9 +50,9 @@ test('who is heard again is suspected anew only after a whole silence', () => {
   assert.equal(ticks(pulse, 1), ['suspect']);
 });
 
-test('two beats may be late, and a third, before anybody doubts', () => {
-  const { beatTicks, suspectTicks, closeTicks } = DEFAULT_PULSE_KNOBS;
-  assert.ok(suspectTicks >= 4 * beatTicks);
+test('three heartbeats can be late without suspicion', () => {
+  const { heartbeatTicks: heartbeatTicks, suspectTicks, closeTicks } = DEFAULT_PULSE_KNOBS;
+  assert.ok(suspectTicks >= 4 * heartbeatTicks);
   assert.ok(closeTicks >= 4 * suspectTicks);
 });
 

@@ -1,4 +1,4 @@
-/** Who is turned away at the door of the peers, and how often that is told. */
+/** How the peer listener reports refused connections. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Sockets } from '#src/native/sockets.js';
@@ -6,7 +6,7 @@ import { PeerDoor } from '#src/replication/transport/peer-door.js';
 import { encodeGreeting, type Greeting } from '#src/replication/transport/peer-frame.js';
 import { GREETING } from '../raft-values.js';
 
-test('a reason is told once, and again after a change', () => {
+test('a refusal is reported once, and again when its reason changes', () => {
   const told: string[] = [];
   const door = new PeerDoor({
     sockets: {

@@ -22,7 +22,7 @@ const TICK_MS = 5;
 const GROUP = { topicId: 'dG9waWN0b3BpY3RvcGljdA', partition: 0 };
 const MiB = 1024 * 1024;
 
-/** A node with its door and its main thread's links, all on this test's loop. */
+/** A node with a peer listener and main thread links, on the event loop of the test. */
 class TestNode {
   readonly hello: PeerHello;
   readonly sockets: SocketLayer;
@@ -152,7 +152,7 @@ function heartbeat(from: TestNode, to: TestNode): RaftMessage {
   };
 }
 
-test('two nodes greet each other, whoever comes first, and talk both ways', async () => {
+test('two nodes connect in either start order and exchange messages', async () => {
   const [one, two] = [new TestNode(1), new TestNode(2)] as const;
   await withNodes([one, two], async () => {
     one.meet(two);
@@ -202,7 +202,7 @@ test('an append carries its batches as a file range behind the header', async ()
   rmSync(folder, { recursive: true });
 });
 
-test('a message for another directory is not sent: a wiped disk is a stranger', async () => {
+test('a message for another directory id is not sent', async () => {
   const [one, two] = [new TestNode(1), new TestNode(2)] as const;
   await withNodes([one, two], async () => {
     one.meet(two);
@@ -235,7 +235,7 @@ test('a dead peer is noticed at once, and found again when it is back', async ()
   });
 });
 
-test('a copy of a node is refused as long as the node itself is heard', async () => {
+test('a copy of a node is refused while the original is alive', async () => {
   const [one, two, copy] = [
     new TestNode(1),
     new TestNode(2),
@@ -255,7 +255,7 @@ test('a copy of a node is refused as long as the node itself is heard', async ()
   });
 });
 
-test('a link over which nothing comes is closed within two seconds of ticks', async () => {
+test('a silent link is closed within two seconds of ticks', async () => {
   const [one, two] = [new TestNode(1), new TestNode(2)] as const;
   await withNodes([one, two], async () => {
     one.meet(two);
@@ -280,7 +280,7 @@ test('a link over which nothing comes is closed within two seconds of ticks', as
   });
 });
 
-test('a dial that nobody welcomes is given up and tried again', async () => {
+test('a handshake times out and is retried', async () => {
   let dials = 0;
   const mute = createServer((socket) => {
     dials += 1;
@@ -299,7 +299,7 @@ test('a dial that nobody welcomes is given up and tried again', async () => {
   await new Promise((resolve) => mute.close(resolve));
 });
 
-test('another cluster is refused, and the refused side says so once', async () => {
+test('another cluster is refused, and the refusal is reported once', async () => {
   const [one, two] = [new TestNode(1, 'one'), new TestNode(2, 'two')] as const;
   await withNodes([one, two], async () => {
     one.meet(two);
@@ -323,7 +323,7 @@ test('a node that learns its cluster id drops links into other clusters', async 
   });
 });
 
-test('two builds speak the highest version that both know, or have no link', async () => {
+test('a link uses the highest common version, or is refused', async () => {
   const newer = new TestNode(3, 'c', 'first', { lowest: 5, highest: 7 });
   const both = new TestNode(2, 'c', 'first', { lowest: 3, highest: 5 });
   const older = new TestNode(1, 'c', 'first', { lowest: 3, highest: 3 });
@@ -339,7 +339,7 @@ test('two builds speak the highest version that both know, or have no link', asy
   });
 });
 
-test('a connection that says something else, or nothing, is closed', async () => {
+test('a connection without a valid greeting is closed', async () => {
   const one = new TestNode(1);
   const closed: string[] = [];
   const raw: SocketLayer = new SocketLayer({
@@ -365,7 +365,7 @@ test('a connection that says something else, or nothing, is closed', async () =>
   raw.destroy();
 });
 
-test('a link over its bound refuses batches and says when it takes them again', async () => {
+test('a full link refuses batches and reports when it is writable', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'lograft-links-'));
   const path = join(folder, 'segment');
   writeFileSync(path, Buffer.alloc(MiB));

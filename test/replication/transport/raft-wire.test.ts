@@ -1,4 +1,4 @@
-/** Raft messages survive the wire, and bytes that are none become null, whatever they are. */
+/** Raft messages round-trip, and malformed input decodes to null. */
 import {
   acceptHello,
   decodeFrame,
@@ -14,7 +14,7 @@ import * as assert from 'uvu/assert';
 import { GREETING, raftMessages } from '../raft-values.js';
 import { bytesOf, messageIn, messageOf, valuesOf } from './wire-values.js';
 
-test('every message comes back as it was', () => {
+test('every message round-trips', () => {
   const property = fc.property(raftMessages, (message) => {
     assert.equal(messageIn(bytesOf(message)), message);
     // As builds say it that leave all of it to the library.
@@ -23,7 +23,7 @@ test('every message comes back as it was', () => {
   fc.assert(property, { numRuns: 3_000, seed: 1 });
 });
 
-test('values that are no message become null', () => {
+test('malformed messages decode to null', () => {
   const property = fc.property(raftMessages, fc.nat(30), fc.anything(), (message, at, foreign) => {
     const values = valuesOf(message);
     values.splice(at % (values.length + 1), 1, foreign);
@@ -38,7 +38,7 @@ test('values that are no message become null', () => {
   }
 });
 
-test('a promised count without values allocates nothing and is refused', () => {
+test('a count without values is refused and allocates nothing', () => {
   const append = [4, 1, 0, -1, 0, 0, 0, 0, 0, Number.MAX_SAFE_INTEGER];
   assert.is(messageOf(append), null);
 });
@@ -73,7 +73,7 @@ test('a hello names both ends, and is refused with a reason', () => {
   assert.is(acceptHello(http, 0, http.length), 'not-a-peer');
 });
 
-test('builds that know one version only understand a hello, and are understood', () => {
+test('the hello is compatible with single-version builds', () => {
   const frame = encodeGreeting(GREETING).subarray(4);
   const fields = decodeFrame(frame, 0, frame.length)?.value as Record<string, unknown>;
   assert.is(fields['version'], 3, 'all that a build of version 3 looks at');

@@ -1,4 +1,4 @@
-/** A link over a slow network: a large frame that comes little by little is no silence. */
+/** A large frame that arrives slowly does not count as silence. */
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { Prng } from '#src/base/prng.js';
@@ -26,7 +26,7 @@ function helloOf(nodeId: number): PeerHello {
   return { versions: PEER_VERSIONS, clusterId: 'c', nodeId, directoryId, ...ends };
 }
 
-/** The links of node 2, and what they tell of others. */
+/** The links of node 2 and the events that they report. */
 function openLinks(log: string[]): { sockets: SocketLayer; links: PeerLinks } {
   const sockets: SocketLayer = new SocketLayer({
     frameBytesMax: 8 * MiB,
@@ -58,7 +58,7 @@ function openLinks(log: string[]): { sockets: SocketLayer; links: PeerLinks } {
   return { sockets, links };
 }
 
-test('who sends a large frame slowly is heard all the while, and no longer', async () => {
+test('a peer counts as alive only while its large frame makes progress', async () => {
   const log: string[] = [];
   const { sockets, links } = openLinks(log);
   const server = createServer().listen(0, '127.0.0.1');

@@ -1,4 +1,4 @@
-/** Turns of any size and kind come out at the other end as they went in. */
+/** Turn frames of any size and content round-trip. */
 import { HeardGroups } from '#src/replication/transport/group-numbers.js';
 import type { PeerHello } from '#src/replication/transport/peer-frame.js';
 import { readTurn } from '#src/replication/transport/peer-turn.js';
@@ -28,7 +28,7 @@ const turns = fc.array(fc.array(fc.oneof(control, raft), { minLength: 1, maxLeng
   maxLength: 4,
 });
 
-test('what a turn says is what the other end hears, in its order', () => {
+test('the messages of a frame arrive unchanged and in order', () => {
   const property = fc.property(turns, (list) => {
     const out = new TurnWriter();
     const heard = new HeardGroups();
@@ -40,7 +40,7 @@ test('what a turn says is what the other end hears, in its order', () => {
       }
       const payload = items.reduce((sum, item) => sum + payloadOf(item), 0);
       // Sizes of batches are as random as the rest; only small ones are worth sending.
-      if (payload > 1_000) return out.forget();
+      if (payload > 1_000) return out.reset();
       const frame = Buffer.concat([out.end(payload), Buffer.alloc(payload)]);
       assert.is(frame.readInt32BE(0), frame.length - 4);
       const said: unknown[] = [];
@@ -49,7 +49,7 @@ test('what a turn says is what the other end hears, in its order', () => {
         onControl: (_from: number, message: unknown) => said.push(message),
       };
       const turn = { bytes: frame, start: 4, length: frame.length - 4 };
-      const ends = { peer: PEER, self: SELF, version: VERSION, heard };
+      const ends = { peer: PEER, self: SELF, version: VERSION, aliases: heard };
       assert.is(
         readTurn(turn, ends, handler, () => true),
         null,
