@@ -1,6 +1,6 @@
 /**
- * One node of a test's cluster: a disk in memory that outlives its processes, and the broker that
- * runs on it now, if any. The broker is the product's own; what it stands on is made here.
+ * One node of a test cluster: an in-memory disk that survives restarts, and the production broker
+ * running on it.
  */
 import type { Prng } from '../base/prng.js';
 import type { NodeId } from '../base/units.js';
@@ -21,7 +21,7 @@ import type { PeerWires, WireEnd } from './peer-wires.js';
 export type TestNodeOptions = {
   readonly nodeId: NodeId;
   readonly host: string;
-  /** 0: the system chooses, once. */
+  /** With 0, the OS picks a port, which is reused after restarts. */
   readonly port: number;
   readonly clock: ClusterClock;
   readonly wires: PeerWires;
@@ -29,7 +29,7 @@ export type TestNodeOptions = {
   readonly logger: (fields: object) => Logger;
 };
 
-/** Descriptors that no real file has: whoever took them for one would be told. */
+/** Far above real descriptors, so that passing one to the OS by mistake fails. */
 const FIRST_FD = 2 ** 30;
 
 export class TestNode {
@@ -37,12 +37,12 @@ export class TestNode {
   readonly directory: string;
   readonly #o: TestNodeOptions;
   readonly #disk: MemoryDisk;
-  /** How long the disk takes to make something durable. */
+  /** Simulated sync latency. */
   syncMs = 0;
-  /** The disk's threads come to one thing after another. */
+  /** When the disk becomes idle. It runs one operation at a time. */
   #diskFreeMs = 0;
   #clientPort: ClientPort;
-  #life: Life | null = null;
+  #incarnation: Incarnation | null = null;
   #isCleanStop = false;
 
   /** @throws LograftError ADDRESS_IN_USE */
@@ -68,18 +68,18 @@ export class TestNode {
   }
 
   get isUp(): boolean {
-    return this.#life !== null;
+    return this.#incarnation !== null;
   }
 
   get broker(): RunningBroker | null {
-    return this.#life?.broker ?? null;
+    return this.#incarnation?.broker ?? null;
   }
 
   get freeBytes(): number {
     return this.#disk.freeBytes();
   }
 
-  /** Everything on the disk stays; this much may be written beside it. */
+  /** Adjusts the capacity, keeping existing files. */
   set freeBytes(bytes: number) {
     this.#disk.capacityBytes = this.#disk.usedBytes + bytes;
   }
@@ -87,11 +87,11 @@ export class TestNode {
   async start(config: BrokerConfig): Promise<void> {
     const { host, clock } = this.#o;
     if (this.#clientPort.isClosed) this.#clientPort = new ClientPort(host, this.port);
-    const life: Life = { clock: new NodeClock(clock), sockets: [], broker: null };
-    const machine = this.#machine(life);
-    this.#life = life;
+    const incarnation: Incarnation = { clock: new NodeClock(clock), sockets: [], broker: null };
+    const machine = this.#machine(incarnation);
+    this.#incarnation = incarnation;
     try {
-      life.broker = await startBroker(config, {
+      incarnation.broker = await startBroker(config, {
         machine,
         openDirectory: (path) => this.#openDirectory(path),
         startShards: localShards(machine),
@@ -102,24 +102,24 @@ export class TestNode {
     }
   }
 
-  /** In good order: leaders go to other nodes first. */
+  /** Stops gracefully, transferring leadership first. */
   async stop(): Promise<void> {
-    await this.#life?.broker?.close();
+    await this.#incarnation?.broker?.close();
     this.kill();
   }
 
-  /** As `kill -9`: what was written stays, and nothing that was under way ends. */
+  /** Like `kill -9`: completed writes are kept, and pending operations never finish. */
   kill(): void {
     const { wires, random } = this.#o;
     this.#clientPort.close();
-    this.#life?.clock.stop();
-    for (const sockets of this.#life?.sockets ?? []) sockets.destroy();
-    this.#life = null;
+    this.#incarnation?.clock.stop();
+    for (const sockets of this.#incarnation?.sockets ?? []) sockets.destroy();
+    this.#incarnation = null;
     wires.closeAll(this.nodeId);
     this.#disk.crash('all', random);
   }
 
-  #machine({ clock, sockets }: Life): Machine {
+  #machine({ clock, sockets }: Incarnation): Machine {
     const { nodeId, wires, logger } = this.#o;
     const inTransit = new Map<number, WireEnd>();
     const readRange: Machine['readRange'] = (fd, filePosition, length) =>
@@ -147,7 +147,7 @@ export class TestNode {
     };
   }
 
-  /** Nothing but this process uses it, and no page cache is lost. */
+  /** Needs no lock or reboot detection: the disk is private and never loses its page cache. */
   #openDirectory(path: string): NodeDirectory {
     const isCleanStop = this.#isCleanStop;
     this.#isCleanStop = false;
@@ -166,8 +166,8 @@ export class TestNode {
   }
 }
 
-/** What ends with the broker's process. */
-type Life = {
+/** State that is discarded when the node stops. */
+type Incarnation = {
   readonly clock: NodeClock;
   readonly sockets: NodeSockets[];
   broker: RunningBroker | null;
