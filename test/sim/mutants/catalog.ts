@@ -70,7 +70,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'watermark-without-min',
-    killedBy: { seed: 6 },
+    killedBy: { seed: 7 },
     isQuick: true,
     patches: [
       {
@@ -234,7 +234,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'data-wal-not-truncated',
     killedBy: { seed: 286 },
-    patches: [{ in: 'src/log', find: 'batches?.takeBack(group, offset);', replace: '' }],
+    patches: [{ in: 'src/log', find: 'batches?.truncate(group, offset);', replace: '' }],
   },
   {
     name: 'data-wal-gap-ignored',
