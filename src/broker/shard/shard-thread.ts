@@ -136,16 +136,7 @@ export class ShardThread {
     });
     this.#waiters = new ClusterNews(clock);
     this.#router = this.#makeRouter(this.#others);
-    this.#forwarding = new ShardForwarding({
-      nodeId,
-      clock,
-      main: this.#main,
-      shards: this.#others,
-      peers: this.#links,
-      view: this.#view,
-      router: this.#router,
-      readRange: machine.readRange,
-    });
+    this.#forwarding = this.#makeForwarding();
     this.#batches = this.#makeBatches();
     this.#frontEnds = this.#makeFrontEnds();
     this.#listenToMain();
@@ -339,6 +330,19 @@ export class ShardThread {
       elsewhere: (group, bytes, options, done) => {
         this.#forwarding.leader(group).produce(bytes, 0, bytes.length, options, done);
       },
+    });
+  }
+
+  #makeForwarding(): ShardForwarding {
+    return new ShardForwarding({
+      nodeId: this.#init.config.nodeId,
+      clock: this.#clock,
+      main: this.#main,
+      shards: this.#others,
+      peers: this.#links,
+      view: this.#view,
+      router: this.#router,
+      readRange: this.#machine.readRange,
     });
   }
 
