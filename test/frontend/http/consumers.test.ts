@@ -1,7 +1,4 @@
-/**
- * Consumer instances by HTTP on three real nodes: members of real groups, beside a client that
- * speaks Kafka, wherever the coordinator is.
- */
+/** REST Proxy v2 consumers on three nodes, including groups shared with a Kafka client. */
 import { Kafka, logLevel } from 'kafkajs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -87,7 +84,7 @@ async function produce(values: readonly string[], partition: number | null = nul
   assert.is(status, 200, JSON.stringify(json));
 }
 
-test('one instance: subscribe, read, commit; the next one reads on', async () => {
+test('an instance subscribes, reads and commits, and its successor resumes', async () => {
   const values = ['{"n":12345678901234567890}', '"b"', 'null', '3.0', '[]', 'true'];
   await produce(values);
   const first = await Instance.make(2, 'one', { 'auto.commit.enable': 'false' });
@@ -188,7 +185,7 @@ test('two instances on two nodes and a kafkajs consumer share a group', async ()
   await instances[1]?.delete();
 });
 
-test('partitions by hand: beginning, end and anywhere between', async () => {
+test('manual assignment and seeking', async () => {
   const instance = await Instance.make(3, 'by-hand', { format: 'binary' });
   assert.is((await instance.get('records')).status, 409);
   const partitions = [{ topic: 'plain', partition: 0 }];
@@ -220,11 +217,11 @@ test('partitions by hand: beginning, end and anywhere between', async () => {
   await json.post('positions/beginning', { partitions });
   const none = await json.get('records?timeout=5000', JSON_V2);
   assert.equal([none.status, none.json['error_code']], [422, 422]);
-  assert.match(String(none.json['message']), /plain-0 at offset \d+ is no JSON/);
+  assert.match(String(none.json['message']), /plain-0 at offset \d+ is not JSON/);
   await json.delete();
 });
 
-test('what is wrong has its number', async () => {
+test('errors have REST Proxy codes', async () => {
   const post = (path: string, body: string): Promise<Answer> => http.post(1, path, body, V2);
   const cases: [string, string, number, number][] = [
     ['/consumers/g', '{"name":"a"}', 200, 0],
@@ -393,7 +390,7 @@ async function coordinatorNodes(): Promise<number[]> {
   return partitions.sort((a, b) => a.partitionId - b.partitionId).map(({ leader }) => leader);
 }
 
-test('the coordinator is killed: the member goes on with the next one', async () => {
+test('a member continues after its coordinator is killed', async () => {
   const leaders = await coordinatorNodes();
   const groups = Array.from({ length: 50 }, (_, i) => `lost-${i}`);
   // Another node coordinates than the one the instance lives on, and the latter stays.

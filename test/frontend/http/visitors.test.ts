@@ -1,4 +1,4 @@
-/** Which pages, and which names, a node on loopback answers to. */
+/** The Host and Origin headers that a node accepts. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { BrokerConfig } from '#src/config/config.js';
@@ -9,7 +9,7 @@ function visitorsAt(host: string, advertisedHost = host) {
   return originPolicyOf({ node, cluster: { nodes: [node] } } as unknown as BrokerConfig);
 }
 
-test('a node is asked for by an address, or by a name that nobody else can have', () => {
+test('Host must be an IP address, localhost or an advertised host', () => {
   const { isAllowedHost } = visitorsAt('127.0.0.1', 'Logs.internal');
   const own = ['127.0.0.1:9293', '[::1]:9293', '10.0.0.7', 'localhost', 'LOCALHOST:1'];
   for (const host of [...own, 'app.localhost', 'logs.internal:9293'])
@@ -19,7 +19,7 @@ test('a node is asked for by an address, or by a name that nobody else can have'
   }
 });
 
-test('a page is of this machine, or of nobody', () => {
+test('Origin must be local', () => {
   const { isAllowedOrigin } = visitorsAt('127.0.0.1');
   for (const page of ['http://localhost:3000', 'https://127.0.0.1', 'http://[::1]:8080']) {
     assert.ok(isAllowedOrigin(page), page);
@@ -29,7 +29,7 @@ test('a page is of this machine, or of nobody', () => {
   }
 });
 
-test('who listens for others answers to everybody', () => {
+test('a node that is not on loopback allows every host and origin', () => {
   const { isAllowedHost, isAllowedOrigin } = visitorsAt('0.0.0.0');
   assert.ok(isAllowedHost('logs.example') && isAllowedOrigin('https://app.example'));
 });

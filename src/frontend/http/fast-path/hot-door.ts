@@ -163,12 +163,12 @@ export class HotDoor implements ShardFrontEnd {
 
   /** Parses a request head. Returns null if Fastify must handle the request. */
   #parseHead(
-    { headCache: known }: FastConnection,
+    { headCache }: FastConnection,
     bytes: Buffer,
     start: number,
     end: number,
   ): ParsedHead | 'incomplete' | null {
-    const cached = known.find(bytes, start, end);
+    const cached = headCache.find(bytes, start, end);
     if (cached !== null) return cached;
     const head = readRequestHead(bytes, start, end);
     if (head === 'incomplete') return head;
@@ -177,7 +177,7 @@ export class HotDoor implements ShardFrontEnd {
     if (request === null) return null;
     if (head.contentLength > HTTP_HOT_BODY_BYTES_MAX) return null;
     const parsed = { head, request };
-    known.store(bytes, start, parsed);
+    headCache.store(bytes, start, parsed);
     return parsed;
   }
 

@@ -162,7 +162,7 @@ export function testFeatures({ door: { connection } }: Plane): void {
       const [code, message] = await order(name, level + 1, version);
       assert.is(code, ERROR.INVALID_UPDATE_VERSION);
       assert.match(String(message), /raised automatically/);
-      const unknown = [ERROR.INVALID_UPDATE_VERSION, 'There is no feature group.version here.', 0];
+      const unknown = [ERROR.INVALID_UPDATE_VERSION, 'There is no feature group.version.', 0];
       assert.equal(await order('group.version', 1, version), unknown);
     }
   });

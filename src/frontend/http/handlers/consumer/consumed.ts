@@ -91,7 +91,7 @@ function jsonOf(bytes: Uint8Array | null, what: string): string {
 }
 
 function notJson(what: string): Problem {
-  const text = `${what} is no JSON: read with format binary, or move on with …/positions`;
+  const text = `${what} is not JSON: read with format binary, or skip it with …/positions`;
   return new Problem(422, 'NOT_JSON', text);
 }
 

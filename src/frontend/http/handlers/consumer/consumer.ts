@@ -229,11 +229,11 @@ export class Consumer {
     await this.seek(offsets);
   }
 
-  /** `isAsked`: the client deleted the instance, so all delivered records count as processed. */
-  async close(isAsked: boolean): Promise<void> {
+  /** `isExplicit`: the client deleted the instance, so all delivered records count as processed. */
+  async close(isExplicit: boolean): Promise<void> {
     this.#closed.abort();
     this.#wake();
-    if (isAsked) this.#markProcessed();
+    if (isExplicit) this.#markProcessed();
     await this.unsubscribe();
   }
 
