@@ -1,7 +1,7 @@
 /**
- * Tells every linked node who leads the partitions of this node: changes at once, everything when a
- * link comes up, and a slice of it every few seconds in case something was lost. What waits for a
- * link is one entry per partition, the newest, so a slow node costs no queue.
+ * Announces the leadership of this node's partitions to every connected node: changes immediately,
+ * the full table on connect, and a slice every few seconds in case a message was lost. Only the
+ * latest entry per partition is queued, so a slow peer needs bounded memory.
  */
 import { groupText } from '../base/group.js';
 import type { MonotonicMs, NodeId, TopicId } from '../base/units.js';
@@ -9,25 +9,25 @@ import { LeaderTable } from './image/leader-table.js';
 import { ANNOUNCE_ENTRIES_MAX, REFRESH_ENTRIES_MAX, REFRESH_INTERVAL_MS } from './limits.js';
 import type { LeaderEntry, LeadersMessage } from './messages.js';
 
-/** A leadership fact as a shard tells it; the announcer adds the version. */
+/** A leadership update from a shard. The announcer adds the version. */
 export type LeaderFact = Omit<LeaderEntry, 'version'>;
 
 type Entries = Map<string, LeaderEntry>;
 
 export type AnnouncerOptions = {
   readonly self: NodeId;
-  /** False: the link is over its bound, try again later. */
+  /** Returns false if the link is congested; the message is retried later. */
   readonly send: (to: NodeId, message: LeadersMessage) => boolean;
 };
 
 export class Announcer {
   readonly #options: AnnouncerOptions;
-  /** What this node has told: partitions it leads, or gave up last. */
+  /** The partitions that this node leads or last resigned from. */
   readonly #own = new LeaderTable();
-  /** What each linked node has not been told yet. */
-  readonly #untold = new Map<NodeId, Entries>();
+  /** Entries not yet sent, per connected node. */
+  readonly #unsent = new Map<NodeId, Entries>();
   #version = 0;
-  /** Where the next refresh goes on. */
+  /** Start of the next refresh slice. */
   #cursor: Iterator<LeaderEntry>;
   #refreshedAtMs: MonotonicMs = 0;
 
@@ -36,33 +36,33 @@ export class Announcer {
     this.#cursor = this.#own.entries();
   }
 
-  /** Takes facts about partitions of this node; returns them as entries for its own table. */
-  announce(facts: readonly LeaderFact[]): LeaderEntry[] {
-    const entries = facts.map((fact) => ({ ...fact, version: ++this.#version }));
+  /** Queues updates for all peers and returns them as entries for the local table. */
+  announce(updates: readonly LeaderFact[]): LeaderEntry[] {
+    const entries = updates.map((update) => ({ ...update, version: ++this.#version }));
     this.#own.merge(entries);
-    for (const untold of this.#untold.values()) addTo(untold, entries);
+    for (const unsent of this.#unsent.values()) addTo(unsent, entries);
     return entries;
   }
 
-  /** Forgets a deleted topic; entries on their way are ignored by whoever knows the deletion. */
+  /** Queued entries may still be sent. Nodes that have applied the deletion ignore them. */
   removeTopic(topicId: TopicId): void {
     this.#own.removeTopic(topicId);
   }
 
   onLinkUp(nodeId: NodeId): void {
-    const untold: Entries = new Map();
-    addTo(untold, this.#own.entries());
-    this.#untold.set(nodeId, untold);
-    this.#tell(nodeId);
+    const unsent: Entries = new Map();
+    addTo(unsent, this.#own.entries());
+    this.#unsent.set(nodeId, unsent);
+    this.#sendTo(nodeId);
   }
 
   onLinkDown(nodeId: NodeId): void {
-    this.#untold.delete(nodeId);
+    this.#unsent.delete(nodeId);
   }
 
-  /** Sends what is untold; at the end of a turn and on every tick. */
+  /** Sends queued entries. Called after each announcement and on every tick. */
   flush(): void {
-    for (const nodeId of this.#untold.keys()) this.#tell(nodeId);
+    for (const nodeId of this.#unsent.keys()) this.#sendTo(nodeId);
   }
 
   tick(nowMs: MonotonicMs): void {
@@ -83,20 +83,20 @@ export class Announcer {
       }
       slice.push(next.value);
     }
-    for (const untold of this.#untold.values()) addTo(untold, slice);
+    for (const unsent of this.#unsent.values()) addTo(unsent, slice);
   }
 
-  #tell(nodeId: NodeId): void {
-    const untold = this.#untold.get(nodeId);
-    while (untold !== undefined && untold.size > 0) {
-      const keys = [...untold.keys()].slice(0, ANNOUNCE_ENTRIES_MAX);
-      const entries = keys.map((key) => untold.get(key) as LeaderEntry);
+  #sendTo(nodeId: NodeId): void {
+    const unsent = this.#unsent.get(nodeId);
+    while (unsent !== undefined && unsent.size > 0) {
+      const keys = [...unsent.keys()].slice(0, ANNOUNCE_ENTRIES_MAX);
+      const entries = keys.map((key) => unsent.get(key) as LeaderEntry);
       if (!this.#options.send(nodeId, { kind: 'leaders', entries })) return;
-      for (const key of keys) untold.delete(key);
+      for (const key of keys) unsent.delete(key);
     }
   }
 }
 
-function addTo(untold: Entries, entries: Iterable<LeaderEntry>): void {
-  for (const entry of entries) untold.set(groupText(entry), entry);
+function addTo(unsent: Entries, entries: Iterable<LeaderEntry>): void {
+  for (const entry of entries) unsent.set(groupText(entry), entry);
 }

@@ -1,8 +1,8 @@
 /**
- * The control plane of one node, on its main thread: it applies what the metadata group commits,
- * publishes images, forwards operations to the controller (the metadata group's serving leader, be
- * it this node or another) and is the controller when this node leads. Driven from outside: the
- * broker passes in commits, messages, links and ticks; nothing here owns a timer or a socket.
+ * The control plane of one node. It applies committed metadata, publishes cluster images and
+ * forwards operations to the controller, which is the serving leader of the metadata group and may
+ * be this node. It owns no timers or sockets: the broker passes in commits, messages, link events
+ * and ticks. Main thread.
  */
 import { assert } from '../base/assert.js';
 import type { Clock } from '../base/clock.js';
@@ -33,15 +33,15 @@ import { type Fate, Requests } from './requests.js';
 import { Settle } from './settle.js';
 
 export type ControlEvents = {
-  /** A new image, in order; `delta` is what shards need to follow. */
+  /** Called for each new image, in order. Shards update their copies from `delta`. */
   onImage(image: ClusterImage, delta: ImageDelta): void;
-  /** Leader entries that changed something here: for every shard's LeaderTable. */
+  /** Changed leader entries, for each shard's LeaderTable. */
   onLeaders(entries: readonly LeaderEntry[]): void;
   /** The controller or this node's registration changed. */
   onState(): void;
   /** The metadata cannot be applied (a newer format, another cluster's): the node must stop. */
   onFailed(error: LograftError): void;
-  /** A snapshot on this node's disk had rotted, and was done without. */
+  /** A corrupt local snapshot was skipped. */
   onDamaged?(name: string): void;
   /** Call `done` when every shard has processed all that was published before. */
   barrier(done: () => void): void;
@@ -53,13 +53,13 @@ export type ControlSettings = {
   readonly heartbeatIntervalMs: number;
   /** `metadata.log.max.record.bytes.between.snapshots` */
   readonly snapshotBytesMax: number;
-  /** Highest feature level that this process understands. */
+  /** Highest feature level that this process supports. */
   readonly featureLevelMax: number;
 };
 
 export type ControlPlaneOptions = {
   readonly self: VoterId;
-  /** What this process registers as. */
+  /** The registration of this process. */
   readonly broker: Omit<RegisterBrokerOp, 'kind' | 'nodeId' | 'directoryId'>;
   /** From `meta.properties`; null in a fresh directory. */
   readonly clusterId: string | null;
@@ -69,11 +69,11 @@ export type ControlPlaneOptions = {
   readonly clock: Clock;
   readonly transport: ControlTransport;
   readonly disk: ControlDisk;
-  /** The metadata log's folder: snapshots lie beside its segments. */
+  /** The metadata log's directory, which also holds the snapshots. */
   readonly directory: string;
   readonly events: ControlEvents;
   readonly logger: Logger;
-  /** Runs something after what runs now and before anything else: `queueMicrotask`. */
+  /** Schedules a microtask. */
   readonly soon: (run: () => void) => void;
 };
 
@@ -100,7 +100,7 @@ export class ControlPlane {
   #hintId: NodeId = LEADER_NONE;
   readonly #linked = new Set<NodeId>();
 
-  /** Reads the newest snapshot of the metadata folder. */
+  /** Loads the latest metadata snapshot. */
   constructor(options: ControlPlaneOptions) {
     const { self, clock, transport, events, newUuid, soon } = options;
     const { disk, directory, logger, settings } = options;
@@ -114,7 +114,7 @@ export class ControlPlane {
     this.#requests = new Requests({
       clock,
       newRequestId: newUuid,
-      controllerId: () => this.#askedId,
+      controllerId: () => this.#requestTargetId,
       send: (to, requestId, op) => this.#sendRequest(to, requestId, op),
     });
     this.#settle = new Settle({
@@ -131,12 +131,13 @@ export class ControlPlane {
       broker: options.broker,
       ...settings,
       clock,
-      controllerId: () => this.#askedId,
+      controllerId: () => this.#requestTargetId,
       appliedOffset: () => this.image.appliedOffset,
       register: (op, done) => this.ask(op, REGISTRATION_TIMEOUT_MS, done),
       sendHeartbeat: (to, message) => this.#sendHeartbeat(to, message),
       onState: () => events.onState(),
-      ...{ soon, logger },
+      soon,
+      logger,
     });
     this.snapshots = {
       capture: () => this.#state.capture(),
@@ -145,16 +146,16 @@ export class ControlPlane {
   }
 
   /**
-   * Joins the metadata group's replica and log; the replica's events lead to {@link onCommitted}
-   * and {@link onRole} from now on.
-   * @throws LograftError CORRUPT when log and snapshots leave a gap
+   * Connects the metadata replica and log. The caller then forwards the replica's events to
+   * {@link onCommitted} and {@link onRole}.
+   * @throws LograftError CORRUPT if there is a gap between the snapshot and the log
    */
   attach(replica: MetadataReplica, log: MetadataLog): void {
     assert(this.#replica === null, 'a control plane has one replica');
     this.#state.attach(log);
     this.#replica = replica;
     this.#log = log;
-    this.#tellQuorum();
+    this.#updateQuorum();
     this.onCommitted();
   }
 
@@ -162,7 +163,7 @@ export class ControlPlane {
     return this.#state.image;
   }
 
-  /** The whole image for a shard that starts now; entries of `leaders` go with it. */
+  /** The full image for a starting shard, which also needs the entries of `leaders`. */
   fullDelta(): FullDelta {
     return this.#state.fullDelta();
   }
@@ -172,21 +173,21 @@ export class ControlPlane {
     return this.#state.renew(done);
   }
 
-  /** Leader of the metadata group as far as known here; -1 for nobody. */
+  /** The metadata group's leader, or -1 if unknown. */
   get controllerId(): NodeId {
     return this.#replica?.leaderId ?? LEADER_NONE;
   }
 
   /**
-   * The controller; or somebody who may know it: nobody speaks to a node that has not registered
-   * and does not vote, or not any more.
+   * The controller, or else a node that can redirect to it. An unregistered non-voter receives no
+   * Raft messages, so it cannot learn the leader from its replica.
    */
-  get #askedId(): NodeId {
+  get #requestTargetId(): NodeId {
     const { controllerId } = this;
     return controllerId === LEADER_NONE ? this.#hintId : controllerId;
   }
 
-  /** Who votes in the metadata group, as this node's log of it says. */
+  /** The metadata group's voters according to the local log. */
   get quorum(): readonly VoterId[] {
     return this.#replica?.voters ?? [];
   }
@@ -196,17 +197,17 @@ export class ControlPlane {
   }
 
   /**
-   * Has the controller decide and commit an operation. Resolves with its per-topic outcomes;
-   * rejects with LograftError TIMED_OUT when the outcome is unknown.
+   * Submits an operation to the controller and resolves with its committed result. Rejects with
+   * TIMED_OUT if the outcome is unknown.
    */
   request<K extends ControlOp['kind']>(
     op: Extract<ControlOp, { readonly kind: K }>,
     timeoutMs: number,
   ): Promise<ControlResult<K>> {
     return new Promise((resolve, reject) => {
-      this.ask<K>(op, timeoutMs, (fate) => {
-        if (fate instanceof LograftError) reject(fate);
-        else resolve(fate);
+      this.ask<K>(op, timeoutMs, (result) => {
+        if (result instanceof LograftError) reject(result);
+        else resolve(result);
       });
     });
   }
@@ -215,9 +216,9 @@ export class ControlPlane {
   ask<K extends ControlOp['kind']>(
     op: Extract<ControlOp, { readonly kind: K }>,
     timeoutMs: number,
-    done: (fate: ControlResult<K> | LograftError) => void,
+    done: (result: ControlResult<K> | LograftError) => void,
   ): void {
-    this.#requests.ask(op, timeoutMs, done as (fate: Fate) => void);
+    this.#requests.ask(op, timeoutMs, done as (result: Fate) => void);
   }
 
   /**
@@ -291,7 +292,7 @@ export class ControlPlane {
         this.#settle.onSettled(from, message.id);
         return;
       default:
-        // A newer node may say more than this one understands.
+        // Newer nodes may send unknown message kinds.
         return;
     }
   }
@@ -305,7 +306,7 @@ export class ControlPlane {
 
   onLinkDown(nodeId: NodeId): void {
     this.#linked.delete(nodeId);
-    // Another one knows who leads now.
+    // Any other connected node can redirect to the controller.
     if (this.#hintId === nodeId) this.#hintId = [...this.#linked][0] ?? LEADER_NONE;
     this.#announcer.onLinkDown(nodeId);
     this.#settle.onLinkDown(nodeId);
@@ -333,15 +334,15 @@ export class ControlPlane {
     this.#membership.setReady(isReady);
   }
 
-  /** Deletions committed below `offset` are done on this node's disk. */
+  /** Records that topic deletions below `offset` have been carried out on the local disk. */
   setReconciled(offset: Offset): void {
     this.#membership.setReconciled(offset);
   }
 
-  /** Leadership facts of this node's own partitions, as its shards tell them. */
-  announceLeaders(facts: readonly LeaderFact[]): void {
-    // A replica that closes because its topic is gone says so when nobody knows the topic any more.
-    const known = facts.filter(({ topicId }) => this.image.topicsById.has(topicId));
+  /** Publishes leadership updates from the local shards. */
+  announceLeaders(updates: readonly LeaderFact[]): void {
+    // A replica of a deleted topic reports its closing after the topic has left the image.
+    const known = updates.filter(({ topicId }) => this.image.topicsById.has(topicId));
     this.#mergeLeaders(this.#announcer.announce(known));
     this.#announcer.flush();
   }
@@ -353,7 +354,7 @@ export class ControlPlane {
     this.#settle.close();
   }
 
-  /** Throws on to the replica, which must not reset its log to a snapshot that was not taken. */
+  /** Rethrows, so that the replica does not reset its log to a snapshot that was not installed. */
   #install(position: Position, bytes: Uint8Array): void {
     try {
       const delta = this.#state.install(position, bytes);
@@ -368,18 +369,18 @@ export class ControlPlane {
     const { image } = this;
     this.#checkClusterId(image);
     if (delta.kind === 'full') this.leaders.removeDeleted(image);
-    else this.#forgetLeadersOf(delta.records);
+    else this.#removeLeadersOf(delta.records);
     this.#membership.onImage(image);
-    this.#tellQuorum();
+    this.#updateQuorum();
     this.#options.events.onImage(image, delta);
     this.#settle.onProgress();
   }
 
   /**
-   * Every broker follows the metadata, whether it votes or not. Later: the replica may be in the
-   * middle of telling what it committed.
+   * Passes the target voters to the replica and makes all other brokers learners. Deferred, because
+   * this may run inside the replica's commit callback.
    */
-  #tellQuorum(): void {
+  #updateQuorum(): void {
     const { quorum, brokers } = this.image;
     const replica = this.#replica;
     if (replica === null) return;
@@ -390,7 +391,7 @@ export class ControlPlane {
     });
   }
 
-  #forgetLeadersOf(records: Extract<ImageDelta, { kind: 'records' }>['records']): void {
+  #removeLeadersOf(records: Extract<ImageDelta, { kind: 'records' }>['records']): void {
     for (const record of records) {
       if (record.kind !== 'delete-topic') continue;
       this.leaders.removeTopic(record.topicId);
@@ -408,7 +409,7 @@ export class ControlPlane {
     );
   }
 
-  /** Becomes the controller, or stops being it. */
+  /** Starts or stops the active controller to match the replica's role. */
   #followRole(): void {
     const replica = this.#replica;
     const log = this.#log;
@@ -416,7 +417,7 @@ export class ControlPlane {
     const { self, clock, topics, settings, clusterId, newUuid } = this.#options;
     const { logger, soon } = this.#options;
     const { isServing } = replica;
-    // Decisions rest on the newest image, so nothing that was appended before may still be open.
+    // Decisions need the latest image, so the whole log must be applied first.
     const hasAll = this.image.appliedOffset === replica.logEnd.offset;
     const epoch = replica.leaderEpoch;
     if (this.#active !== null && (!isServing || this.#active.epoch !== epoch)) {
@@ -446,8 +447,8 @@ export class ControlPlane {
   }
 
   /**
-   * Appends come after the turn that made this node the controller, as with every local request and
-   * heartbeat: the replica may be in the middle of telling what it committed.
+   * Deferred like local requests and heartbeats: it appends, which must not happen inside the
+   * replica's commit callback.
    */
   #begin(controller: ActiveController): void {
     if (this.#active?.controller !== controller) return;

@@ -1,7 +1,6 @@
 /**
- * Spreads leaders back after a failover: each node looks at the partitions it leads and gives those
- * away whose preferred leader (first replica) is live and in sync. Pure; each leader moves only its
- * own partitions, a few at a time, so no two nodes ever decide about the same one.
+ * Plans leadership transfers back to preferred leaders that are live and in sync. Each node plans
+ * only for the partitions it leads, a few at a time, so plans never conflict. Pure.
  */
 import type { GroupKey } from '../base/group.js';
 import type { NodeId } from '../base/units.js';
@@ -16,12 +15,12 @@ export type BalanceInput = {
   readonly self: NodeId;
   /** Nodes that were live long enough to be trusted with leadership again. */
   readonly isSteady: (nodeId: NodeId) => boolean;
-  /** Partitions that came back, or never went, and are left where they are for a while. */
+  /** Whether the partition is backing off after a transfer that failed or did not last. */
   readonly isResting?: (group: GroupKey) => boolean;
   readonly transfersMax: number;
 };
 
-/** Transfers that this node asks of its own partitions, at most `transfersMax`. */
+/** Returns at most `transfersMax` transfers. */
 export function balanceLeaders(input: BalanceInput): LeaderTransfer[] {
   const transfers: LeaderTransfer[] = [];
   for (const topic of input.image.topicsById.values()) {

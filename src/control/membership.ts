@@ -1,7 +1,6 @@
 /**
- * This node's own place in the cluster: it registers as a new process, tells the controller that it
- * lives and how far it has come, and learns whether it belongs at all. Main thread, driven by ticks
- * and, where others wait for this node, by the end of the turn.
+ * This broker's lifecycle: registers the process with the controller and sends heartbeats with its
+ * progress. Driven by ticks; urgent heartbeats are sent from a microtask. Main thread.
  */
 import type { Clock } from '../base/clock.js';
 import { LograftError } from '../base/errors.js';
@@ -14,13 +13,13 @@ import type { HeartbeatMessage } from './messages.js';
 import type { ControlResult, RegisterBrokerOp } from './operations.js';
 
 /**
- * pending: not yet in the image as this process; registered: it is, so the image is newer than any
- * folder of this node; stranger: the node id belongs to another directory, until somebody says that
- * this one takes its place.
+ * - `pending`: this process is not in the image yet.
+ * - `registered`: it is, so the image is newer than any local partition directory.
+ * - `stranger`: not admitted. The node id belongs to another directory until that is replaced.
  */
 export type Registration = 'pending' | 'registered' | 'stranger';
 
-export type RegistrationFate = ControlResult<'registerBroker'> | LograftError;
+export type RegistrationResult = ControlResult<'registerBroker'> | LograftError;
 
 export type MembershipOptions = {
   readonly self: VoterId;
@@ -30,11 +29,11 @@ export type MembershipOptions = {
   readonly clock: Clock;
   readonly controllerId: () => NodeId;
   readonly appliedOffset: () => Offset;
-  readonly register: (op: RegisterBrokerOp, done: (fate: RegistrationFate) => void) => void;
-  /** False: it did not leave, try again. */
+  readonly register: (op: RegisterBrokerOp, done: (result: RegistrationResult) => void) => void;
+  /** Returns false if the heartbeat was not sent. */
   readonly sendHeartbeat: (to: NodeId, message: HeartbeatMessage) => boolean;
   readonly onState: () => void;
-  /** Runs something when the turn is over. */
+  /** Schedules a microtask. */
   readonly soon: (run: () => void) => void;
   readonly logger: Logger;
 };
@@ -47,7 +46,7 @@ export class Membership {
   #heartbeatAtMs: MonotonicMs = -Infinity;
   #isReady = false;
   #reconciledOffset: Offset = 0;
-  #isLookDue = false;
+  #isTickScheduled = false;
 
   constructor(options: MembershipOptions) {
     this.#options = options;
@@ -67,13 +66,15 @@ export class Membership {
     this.#reconciledOffset = Math.max(this.#reconciledOffset, offset);
   }
 
-  /** There is news for the controller, or of it: no tick is waited for, nor the interval. */
+  /**
+   * Sends a heartbeat without waiting for the interval, after a change of state or of controller.
+   */
   heartbeatSoon(): void {
     this.#heartbeatAtMs = -Infinity;
-    if (this.#isLookDue) return;
-    this.#isLookDue = true;
+    if (this.#isTickScheduled) return;
+    this.#isTickScheduled = true;
     this.#options.soon(() => {
-      this.#isLookDue = false;
+      this.#isTickScheduled = false;
       this.tick(this.#options.clock.monotonicMs());
     });
   }
@@ -103,21 +104,24 @@ export class Membership {
     if (nowMs - this.#registerAtMs < pauseMs) return;
     this.#registerAtMs = nowMs;
     this.#isRegistering = true;
-    register({ kind: 'registerBroker', ...self, ...broker }, (fate) => {
+    register({ kind: 'registerBroker', ...self, ...broker }, (result) => {
       this.#isRegistering = false;
-      if (!(fate instanceof LograftError)) {
-        if (fate.value.isStranger) this.#becomeStranger(fate.value.message);
-      } else if (fate.code !== 'CLOSED') {
-        const { code, message } = fate;
+      if (!(result instanceof LograftError)) {
+        if (result.value.isStranger) this.#onNotAdmitted(result.value.message);
+      } else if (result.code !== 'CLOSED') {
+        const { code, message } = result;
         this.#options.logger.warn({ code, reason: message }, 'not registered yet');
       }
     });
   }
 
-  #becomeStranger(reason: string | null): void {
+  #onNotAdmitted(reason: string | null): void {
     if (this.#registration !== 'pending') return;
     this.#registration = 'stranger';
-    this.#options.logger.error({ reason }, 'this node is a stranger: it neither votes nor counts');
+    this.#options.logger.error(
+      { reason },
+      'node not admitted: its id belongs to another directory',
+    );
     this.#options.onState();
   }
 
@@ -126,7 +130,7 @@ export class Membership {
     const to = this.#options.controllerId();
     if (this.#registration !== 'registered' || to === LEADER_NONE) return;
     if (nowMs - this.#heartbeatAtMs < heartbeatIntervalMs) return;
-    const hasLeft = this.#options.sendHeartbeat(to, {
+    const isSent = this.#options.sendHeartbeat(to, {
       kind: 'heartbeat',
       ...self,
       incarnation: broker.incarnation,
@@ -135,6 +139,6 @@ export class Membership {
       isReady: this.#isReady,
       featureLevelMax,
     });
-    if (hasLeft) this.#heartbeatAtMs = nowMs;
+    if (isSent) this.#heartbeatAtMs = nowMs;
   }
 }

@@ -1,10 +1,8 @@
 /**
- * Whether a value that came over a peer link is a control message: every field that the control
- * plane will look at, to the last level. What is not is ignored by the caller, like a message that
- * was lost; a malformed one must never throw on the main thread. Pure.
+ * Validates every field of a control message from a peer, so that a malformed one cannot throw on
+ * the main thread. The caller drops invalid messages. Pure.
  *
- * The value of an answer is not looked at: only an answer to a request of this very process, named
- * by a random id, is read at all.
+ * A response's value is not validated. It is read only if its random id matches a pending request.
  */
 import {
   type Check,
@@ -81,7 +79,7 @@ const answer = oneOf({
   busy: isAnything,
 });
 
-const voterFact = shape({
+const voterReport = shape({
   voters: listOf(shape({ nodeId: isCount, directoryId: isUuidText })),
   followed: isCount,
   marks: isCount,
@@ -93,7 +91,7 @@ const leaderEntry = shape({
   leaderEpoch: isInteger,
   inSync: listOf(isInteger),
   version: isInteger,
-  voters: (value) => value === undefined || voterFact(value),
+  voters: (value) => value === undefined || voterReport(value),
 });
 
 const message = oneOf({
@@ -113,7 +111,7 @@ const message = oneOf({
   settled: shape({ id: isCount }),
 } satisfies Record<ControlMessage['kind'], Check>);
 
-/** False for kinds that only a newer version knows, too. */
+/** Also false for message kinds of newer releases. */
 export function isControlMessage(value: unknown): value is ControlMessage {
   return message(value);
 }

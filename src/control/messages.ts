@@ -1,63 +1,66 @@
 /**
- * Control messages between the main threads of two nodes: plain objects, packed by the peer link.
- * Every request carries an id and may be lost; whoever asks asks again.
+ * Control messages between the main threads of two nodes. The peer link serializes them, so field
+ * names are part of the protocol. Messages may be lost; the sender of a request retries with the
+ * same id.
  */
 import type { VoterId } from '../base/group.js';
 import type { DirectoryId, LeaderEpoch, NodeId, Offset, TopicId } from '../base/units.js';
 import type { ControlOp } from './operations.js';
 
-/** Ask the controller. `requestId` stays the same over retries and controllers. */
+/** A request to the controller. `requestId` is stable across retries and controller changes. */
 export type RequestMessage = {
   readonly kind: 'request';
   readonly requestId: string;
   readonly op: ControlOp;
 };
 
-/** `offset` and `value` as in ControlResult, or why there is none. */
+/** A ControlResult, or the reason why the request was not processed. */
 export type ResponseMessage = {
   readonly kind: 'response';
   readonly requestId: string;
   readonly answer:
     | { readonly kind: 'done'; readonly offset: Offset; readonly value: unknown }
-    /** Not the serving controller (any more): ask `leaderId`, or wait when it is -1. */
+    /** Retry at `leaderId`, or wait if it is -1. */
     | { readonly kind: 'not-controller'; readonly leaderId: NodeId }
     | { readonly kind: 'busy' };
 };
 
-/** "I live": sent by every registered broker to the controller, also at once when asked. */
+/** Sent by every registered broker to the controller, periodically and on state changes. */
 export type HeartbeatMessage = {
   readonly kind: 'heartbeat';
   readonly nodeId: NodeId;
   readonly directoryId: DirectoryId;
   readonly incarnation: string;
-  /** The image of this node is applied up to here. */
+  /** Applied offset of the sender's image. */
   readonly appliedOffset: Offset;
-  /** Deletions committed below are done on this node's disk. */
+  /** The sender has carried out the topic deletions below this offset. */
   readonly reconciledOffset: Offset;
   /** False while starting and while shutting down: a broker that is not ready is fenced. */
   readonly isReady: boolean;
-  /** Highest feature level that it understands; the first release does not say it. */
+  /** Highest feature level that the sender supports. The first release omits it. */
   readonly featureLevelMax?: number;
 };
 
-/** One leader fact; `version` orders facts of one epoch, in which only one node tells them. */
+/**
+ * A partition's leadership. `version` orders the entries of an epoch, which all come from one node.
+ */
 export type LeaderEntry = {
   readonly topicId: TopicId;
   readonly partition: number;
-  /** -1 when the leader of that epoch gave up. */
+  /** -1 if the leader of that epoch resigned. */
   readonly leaderId: NodeId;
   readonly leaderEpoch: LeaderEpoch;
   readonly inSync: readonly NodeId[];
   readonly version: number;
-  /** Who votes since which committed mark; absent while the founders do. */
+  /** The last committed voter change. Absent while the partition has its initial voters. */
   readonly voters?: VoterFact;
 };
 
 export type VoterFact = {
   readonly voters: readonly VoterId[];
-  /** Number of the wish that they follow. */
+  /** Version of the target assignment that the change was made for. */
   readonly followed: number;
-  /** Marks in the partition's log up to and with this change. */
+  /** Control entries in the partition's log up to and including this change. */
   readonly marks: number;
 };
 
@@ -67,7 +70,8 @@ export type LeadersMessage = {
 };
 
 /**
- * "Tell me when you have applied `offset` and know a serving leader of every partition of these."
+ * Requests `settled` once the receiver has applied `offset` and knows a serving leader for every
+ * partition of the topics.
  */
 export type SettleMessage = {
   readonly kind: 'settle';

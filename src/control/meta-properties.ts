@@ -1,6 +1,6 @@
 /**
- * `meta.properties`: whose directory this is, in Kafka's form and names. A directory belongs to one
- * cluster, one node and one directory id for ever; any doubt stops the start and names both sides.
+ * `meta.properties` identifies a data directory, in Kafka's format. It binds the directory
+ * permanently to one cluster, node and directory id. A mismatch aborts startup with both values.
  *
  *     version=1                      Kafka's version of this file
  *     cluster.id=<22 characters>     absent until the first leader has named the cluster
@@ -20,7 +20,7 @@ export const META_PROPERTIES = 'meta.properties';
 export type MetaProperties = {
   readonly nodeId: NodeId;
   readonly directoryId: DirectoryId;
-  /** Null in a directory that never heard from its cluster. */
+  /** Null until the node has learned its cluster id. */
   readonly clusterId: string | null;
 };
 
@@ -28,18 +28,18 @@ const KAFKA_VERSION = '1';
 const FORMAT_VERSION = 1;
 
 /**
- * Null when the directory has none: it is new. `onMended` hears that the file had rotted and was
- * taken from its copy.
+ * Returns null for a new directory. The callback reports a corrupt file that was repaired from its
+ * copy.
  */
 export function readMetaProperties(
   disk: ControlDisk,
   directory: string,
-  onMended?: (name: string) => void,
+  onRepaired?: (name: string) => void,
 ): MetaProperties | null {
   const path = `${directory}/${META_PROPERTIES}`;
   if (disk.fileSize(path) < 0) return null;
   const { text, isMended } = readKeptText(disk, directory, META_PROPERTIES);
-  if (isMended) onMended?.(META_PROPERTIES);
+  if (isMended) onRepaired?.(META_PROPERTIES);
   const values = parse(text, path);
   checkVersions(values, path);
   const nodeId = Number(values.get('node.id') ?? Number.NaN);
@@ -71,17 +71,17 @@ export type DirectoryExpectation = {
   readonly nodeId: NodeId;
   /** The directory holds logs already (the metadata log or partitions). */
   readonly hasData: boolean;
-  /** Cluster id that the operator or a peer states; null when nobody does. */
+  /** The cluster id given by the operator or a peer, if any. */
   readonly clusterId: string | null;
 };
 
-/** @throws LograftError DIRECTORY_FOREIGN when the directory is not what this node may use */
+/** @throws LograftError DIRECTORY_FOREIGN if the directory may belong to another node or cluster */
 export function checkDirectory(meta: MetaProperties | null, expected: DirectoryExpectation): void {
   const { directory, nodeId, hasData, clusterId } = expected;
   if (meta === null) {
     if (!hasData) return;
     throw foreign(
-      `${directory} holds data but no ${META_PROPERTIES}, so it is unknown whose they are`,
+      `${directory} holds data but no ${META_PROPERTIES}, so its owner is unknown`,
       `restore ${META_PROPERTIES}, or start with an empty data directory`,
     );
   }

@@ -1,11 +1,10 @@
 /**
- * The metadata group's state machine on this node: the image, fed from committed batches of the
- * log, and its snapshots. The log is kept from the last snapshot but one on, so that a damaged
- * newest snapshot costs a longer replay and nothing else. Main thread.
+ * The metadata group's state machine: builds the image from committed batches and manages its
+ * snapshots. Main thread.
  *
- *   start     newest valid snapshot, then the log behind it as it is found committed
- *   bound     after so many bytes or records a new snapshot, the log trimmed behind the older one
- *   behind    a node below the leader's log start takes the leader's image as its own snapshot
+ * Startup loads the latest valid snapshot and replays the log after it. The log is retained from
+ * the previous snapshot, so corruption of the latest only lengthens the replay. A node that falls
+ * behind the leader's log start installs the leader's image as a snapshot.
  */
 import { assert } from '../base/assert.js';
 import { LograftError } from '../base/errors.js';
@@ -35,12 +34,12 @@ import {
 
 export type MetadataStateOptions = {
   readonly disk: ControlDisk;
-  /** Folder of the metadata log. */
+  /** Directory of the metadata log. */
   readonly directory: string;
   /** Setting `metadata.log.max.record.bytes.between.snapshots`. */
   readonly snapshotBytesMax: number;
   readonly logger: Logger;
-  /** A snapshot had rotted: an older one and the log stand in for it. */
+  /** Reports a corrupt snapshot. An older one and the log are used instead. */
   readonly onDamaged?: ((name: string) => void) | undefined;
 };
 
@@ -49,7 +48,7 @@ export class MetadataState {
   #image: ClusterImage = EMPTY_IMAGE;
   /** A committed position whose offset is the image's. */
   #position: Position = ORIGIN;
-  /** Epoch of the last commit applied; names snapshots. */
+  /** Leader epoch at the last applied commit, used in snapshot file names. */
   #leaderEpoch: LeaderEpoch = 0;
   #log: MetadataLog | null = null;
   #bytesSinceSnapshot = 0;
@@ -65,9 +64,7 @@ export class MetadataState {
     return this.#image;
   }
 
-  /**
-   * @throws LograftError CORRUPT when the log begins behind the newest snapshot that can be read
-   */
+  /** @throws LograftError CORRUPT if the log starts after the latest readable snapshot */
   attach(log: MetadataLog): void {
     if (log.logStartOffset > this.#image.appliedOffset) {
       throw new LograftError(
@@ -81,8 +78,8 @@ export class MetadataState {
   }
 
   /**
-   * Applies one stretch of committed batches below `end`; null when there is nothing left. Call
-   * until then, and {@link settleAt} at the end.
+   * Applies a bounded run of committed batches below `end`. Call until it returns null, then call
+   * {@link settleAt}.
    */
   applyNext(end: Offset): RecordsDelta | null {
     const from = this.#image.appliedOffset;
@@ -100,7 +97,9 @@ export class MetadataState {
     return { kind: 'records', from, to: this.#image.appliedOffset, records: applied };
   }
 
-  /** Everything committed is applied and this is where: snapshots may be taken here. */
+  /**
+   * Records the commit position that the image has reached, and writes a snapshot if one is due.
+   */
   settleAt(position: Position, leaderEpoch: LeaderEpoch): void {
     if (position.offset !== this.#image.appliedOffset) return;
     this.#position = position;
@@ -112,8 +111,8 @@ export class MetadataState {
   }
 
   /**
-   * Writes a snapshot of now, although none is due. `done` gets the offset where it ends, or -1.
-   * False when it cannot be taken at this moment.
+   * Forces a snapshot. `done` receives its end offset, or -1 on failure. Returns false if a
+   * snapshot cannot start now.
    */
   renew(done: (offset: Offset) => void): boolean {
     if (this.#isWriting || this.#position.offset !== this.#image.appliedOffset) return false;
@@ -129,17 +128,17 @@ export class MetadataState {
   }
 
   /**
-   * Makes a leader's snapshot this node's own: durable as a file first, then the image. The caller
-   * then resets the log; a crash in between finds a snapshot ahead of the log, which is harmless.
-   * @returns the new image, or null when this node already has more
-   * @throws LograftError CORRUPT when the bytes are not what the leader wrote
+   * Persists the leader's snapshot, then adopts its image. The caller resets the log afterwards. A
+   * crash in between leaves a snapshot ahead of the log, which is harmless.
+   * @returns the new image, or null if this node has already applied that far
+   * @throws LograftError CORRUPT if the snapshot is corrupt
    */
   install(position: Position, bytes: Uint8Array): FullDelta | null {
     const snapshot = decodeSnapshot(bytes);
     if ('damage' in snapshot) {
       throw new LograftError('CORRUPT', `received metadata snapshot: ${snapshot.damage}`);
     }
-    assert(snapshot.position.offset === position.offset, 'a snapshot is for its position', {
+    assert(snapshot.position.offset === position.offset, 'snapshot position mismatch', {
       stated: position.offset,
       holds: snapshot.position.offset,
     });
@@ -153,7 +152,7 @@ export class MetadataState {
   }
 
   fullDelta(): FullDelta {
-    // A copy of its own: posting a view to a shard would copy the packer's whole buffer.
+    // Copied, because posting a view to a shard would clone the encoder's whole buffer.
     const bytes = new Uint8Array(encodeImage(this.#image));
     return { kind: 'full', to: this.#image.appliedOffset, bytes };
   }
@@ -171,7 +170,7 @@ export class MetadataState {
         this.#take(snapshot);
         return;
       }
-      logger.error({ path, damage: snapshot.damage }, 'metadata snapshot is damaged, moved aside');
+      logger.error({ path, damage: snapshot.damage }, 'metadata snapshot is corrupt, moved aside');
       this.#options.onDamaged?.(name);
       disk.rename(path, `${path}.damaged`);
     }
@@ -184,11 +183,11 @@ export class MetadataState {
   }
 
   #current(): Snapshot {
-    assert(this.#position.offset === this.#image.appliedOffset, 'a snapshot is of a whole commit');
+    assert(this.#position.offset === this.#image.appliedOffset, 'snapshot not at a commit point');
     return { position: this.#position, leaderEpoch: this.#leaderEpoch, image: this.#image };
   }
 
-  #writeSnapshot(told: (error: Error | null) => void = () => {}): void {
+  #writeSnapshot(onWritten: (error: Error | null) => void = () => {}): void {
     const { disk, directory, logger } = this.#options;
     const snapshot = this.#current();
     this.#isWriting = true;
@@ -196,11 +195,11 @@ export class MetadataState {
     this.#recordsSinceSnapshot = 0;
     const done = (error: Error | null): void => {
       this.#isWriting = false;
-      // The next one is due after the same growth again; until then the log keeps what is needed.
+      // A failed snapshot is retried when the next is due. The log is not trimmed until then.
       const failure = error ?? this.#tryTrimBehind();
       if (failure !== null)
         logger.error({ directory, reason: failure.message }, 'metadata snapshot failed');
-      told(failure);
+      onWritten(failure);
     };
     try {
       writeAtomicallyLater(disk, directory, snapshotName(snapshot), encodeSnapshot(snapshot), done);

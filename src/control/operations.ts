@@ -1,13 +1,12 @@
 /**
- * What may be asked of the controller, and the answers: plain objects that cross threads and nodes
- * unchanged. Error names are Kafka's; `message` is null when there is nothing to say (clients
- * compare).
+ * Controller operations and their results: plain objects that are sent between threads and nodes.
+ * Error names are Kafka's. An absent `message` is null, since clients compare it.
  */
 import type { VoterId } from '../base/group.js';
 import type { DirectoryId, LeaderEpoch, NodeId, Offset, TopicId, WallMs } from '../base/units.js';
 import type { Endpoint } from './image/records.js';
 
-/** The closed set of errors the controller answers with, under Kafka's names. */
+/** The errors that the controller returns. */
 export type ControlError =
   | 'INVALID_TOPIC_EXCEPTION'
   | 'TOPIC_ALREADY_EXISTS'
@@ -27,7 +26,7 @@ export type ControlError =
 
 export type Refusal = { readonly error: ControlError; readonly message: string | null };
 
-/** `error: null` means done. */
+/** `error: null` means success. */
 export type Outcome = { readonly error: ControlError | null; readonly message: string | null };
 
 export type NewTopic = {
@@ -104,29 +103,29 @@ export type MovePartitionsOp = {
     readonly name: string;
     readonly partitions: readonly {
       readonly partition: number;
-      /** Node ids, preferred leader first; null: leave the replicas where they are now. */
+      /** Node ids, preferred leader first. Null cancels the ongoing reassignment. */
       readonly replicas: readonly NodeId[] | null;
     }[];
   }[];
 };
 
-/** A node came back with an empty disk, which is to hold what the old one held. */
+/** Assigns the replicas of a node's lost disk to its new, empty one. */
 export type ReplaceNodeOp = {
   readonly kind: 'replaceNode';
   readonly nodeId: NodeId;
-  /** Of the new disk. */
+  /** The new directory. */
   readonly directoryId: DirectoryId;
 };
 
-/** A node is gone for good: it leaves the list of brokers. */
+/** Removes a decommissioned broker. */
 export type UnregisterBrokerOp = { readonly kind: 'unregisterBroker'; readonly nodeId: NodeId };
 
-/** How the metadata group is doing: answered by its leader, and decides nothing. */
+/** Reads the metadata group's replication status from its leader. */
 export type DescribeQuorumOp = { readonly kind: 'describeQuorum' };
 
 export type ControlOp = DecidedOp | DescribeQuorumOp;
 
-/** What the controller decides over the image. */
+/** The operations that can write metadata records. */
 export type DecidedOp =
   | CreateTopicsOp
   | DeleteTopicsOp
@@ -157,11 +156,11 @@ export type NamedOutcome = Outcome & { readonly name: string };
 export type MovedPartition = NamedOutcome & { readonly partition: number };
 
 export type QuorumReplica = VoterId & {
-  /** On its disk, as far as the leader knows. */
+  /** The synced log end, as known to the leader. */
   readonly logEndOffset: Offset;
-  /** When the leader last heard of it; -1: not in this leader epoch. */
+  /** Time of its last message to the leader; -1 if none in this leader epoch. */
   readonly heardAtMs: WallMs;
-  /** When it last held everything that the leader had then; -1: not in this leader epoch. */
+  /** When it was last caught up; -1 if never in this leader epoch. */
   readonly caughtUpAtMs: WallMs;
 };
 
@@ -170,24 +169,24 @@ export type QuorumFacts = {
   readonly leaderId: NodeId;
   readonly leaderEpoch: LeaderEpoch;
   readonly highWatermark: Offset;
-  /** The leader is among them. */
+  /** Includes the leader. */
   readonly voters: readonly QuorumReplica[];
-  /** Those who are sent the log and do not vote. */
+  /** Non-voting replicas. */
   readonly observers: readonly QuorumReplica[];
 };
 
-/** Answer of each operation; per topic in the order asked. */
+/** The result of each operation. Per-topic results are in request order. */
 export type ControlResults = {
   createTopics: readonly CreatedTopic[];
   deleteTopics: readonly DeletedTopicResult[];
   createPartitions: readonly NamedOutcome[];
   alterConfigs: readonly NamedOutcome[];
-  /** `isStranger`: the node id belongs to another directory; this one neither votes nor counts. */
+  /** `isStranger` (a wire key): not admitted, because the node id belongs to another directory. */
   registerBroker: Outcome & { readonly isStranger: boolean };
   allocateProducerIds: Outcome & { readonly firstProducerId: number; readonly count: number };
-  /** Decided, not done: the replicas follow by and by. */
+  /** Success means that the target is committed. Replicas move asynchronously. */
   movePartitions: readonly MovedPartition[];
-  /** `partitions`: how many the new disk is to hold. */
+  /** `partitions` is the number of replicas assigned to the new disk. */
   replaceNode: Outcome & { readonly partitions: number };
   unregisterBroker: Outcome;
   describeQuorum: QuorumFacts;

@@ -1,7 +1,6 @@
 /**
- * What the control plane needs from other rooms, as narrow shapes that the composition root fills
- * in: the metadata group's replica and log, a disk for two small files, and a way to other nodes.
- * Tests fill them with fakes; nothing here has behaviour.
+ * The interfaces that the control plane depends on: the metadata replica and log, a disk and a
+ * transport. The broker supplies the implementations, and tests supply fakes.
  */
 import type { VoterId } from '../base/group.js';
 import type { Position } from '../base/position.js';
@@ -14,23 +13,23 @@ import type { ControlMessage } from './messages.js';
 export type MetadataReplica = {
   readonly leaderId: NodeId;
   readonly leaderEpoch: LeaderEpoch;
-  /** Leader whose epoch start is committed: only then are decisions made. */
+  /** True on a leader whose first entry of the epoch is committed. The controller requires it. */
   readonly isServing: boolean;
   readonly highWatermark: Offset;
   readonly commitPosition: Position;
   readonly logEnd: Position;
   readonly voters: readonly VoterId[];
-  /** Milliseconds of a tick, for what {@link followerProgress} says. */
+  /** Tick length, the unit of the times in {@link followerProgress}. */
   readonly tickMs: number;
-  /** The others as this leader sees them; nobody when it does not lead. */
+  /** Empty unless this replica is the leader. */
   followerProgress(): readonly FollowerStatus[];
-  /** Who is to vote in the group; the leader sees to it. */
+  /** Sets the target voters, which the leader converges on. */
   setWish(wish: Quorum): void;
-  /** Who is sent the log without being meant to vote. */
+  /** Sets the non-voting replicas. */
   setLearners(ids: readonly VoterId[]): void;
   /** Stamps and appends one batch; returns its base offset. Throws `NOT_LEADER`. */
   append(bytes: Uint8Array, start: number, length: number): Offset;
-  /** Answers whether a quorum, asked after this call, still follows this leader. */
+  /** Reports whether a quorum still followed this leader after the call. */
   confirmLeadership(done: (isConfirmed: boolean) => void): void;
 };
 
@@ -42,12 +41,12 @@ export type MetadataBatch = {
   readonly sizeBytes: number;
 };
 
-/** The metadata group's log and its batch format (records and log rooms, joined by the broker). */
+/** The metadata group's log and its batch encoding. */
 export type MetadataLog = {
   readonly logStartOffset: Offset;
   /** Whole batches from `from` on that end at or before `end`; at least one if there is one. */
   read(from: Offset, end: Offset, maxBytes: number): MetadataBatch[];
-  /** Drops whole segments below `offset`: a snapshot holds what they said. */
+  /** Deletes whole segments below `offset`, which a snapshot must cover. */
   trimTo(offset: Offset): void;
   /** One record batch (v2, no compression) with these record values. */
   encodeBatch(values: readonly Uint8Array[], timestampMs: WallMs): Uint8Array;
@@ -63,7 +62,7 @@ export type ControlDisk = {
   readAt(file: ControlFile, at: number, bytes: Uint8Array, start: number, length: number): number;
   /** -1 when there is no such file. */
   fileSize(path: string): number;
-  /** Durable some time later; `done` never runs before the call returns. */
+  /** Syncs asynchronously. `done` never runs before the call returns. */
   syncLater(file: ControlFile, done: (error: Error | null) => void): void;
   syncNow(file: ControlFile): void;
   syncDirectory(path: string): void;
@@ -73,8 +72,8 @@ export type ControlDisk = {
   list(path: string): string[];
 };
 
-/** Control messages between nodes: ordered while a link stands, lost when it falls. */
+/** Messages are ordered within a connection and may be lost when it closes. */
 export type ControlTransport = {
-  /** False when the link is down or over its bound; the control plane tries again later. */
+  /** Returns false if the link is down or congested. The control plane retries. */
   sendControl(to: NodeId, message: ControlMessage): boolean;
 };

@@ -1,7 +1,4 @@
-/**
- * How the metadata group is doing, as its leader tells it: every figure is the leader's own, times
- * are on its clock. Pure.
- */
+/** The metadata group's replication status from the leader's view and on its clock. Pure. */
 import type { VoterId } from '../base/group.js';
 import type { WallMs } from '../base/units.js';
 import type { FollowerStatus } from '../raft/ready.js';
@@ -11,7 +8,7 @@ import type { MetadataReplica } from './ports.js';
 export function quorumFacts(replica: MetadataReplica, self: VoterId, nowMs: WallMs): QuorumFacts {
   const { leaderEpoch, highWatermark, logEnd, tickMs } = replica;
   const before = (ticks: number): WallMs => nowMs - ticks * tickMs;
-  const factsOf = (follower: FollowerStatus): QuorumReplica => ({
+  const statusOf = (follower: FollowerStatus): QuorumReplica => ({
     ...follower.id,
     logEndOffset: follower.match.offset,
     heardAtMs: follower.ticksUnheard === null ? -1 : before(follower.ticksUnheard),
@@ -23,7 +20,7 @@ export function quorumFacts(replica: MetadataReplica, self: VoterId, nowMs: Wall
     leaderId: self.nodeId,
     leaderEpoch,
     highWatermark,
-    voters: [own, ...followers.filter(({ isVoter }) => isVoter).map(factsOf)],
-    observers: followers.filter(({ isVoter }) => !isVoter).map(factsOf),
+    voters: [own, ...followers.filter(({ isVoter }) => isVoter).map(statusOf)],
+    observers: followers.filter(({ isVoter }) => !isVoter).map(statusOf),
   };
 }

@@ -1,21 +1,19 @@
 /**
- * What this node must do so that its replicas match the image. Pure. The rule (invariant M3):
- * create only what the image names for this node's directory, delete only what a committed deletion
- * of that topic id says; what the image does not know is never deleted, only moved aside, and not
- * even that before the image is current.
+ * Plans the actions that make the local replicas match the image. Invariant M3: a replica is
+ * created only if the image assigns it to this data directory, and deleted only after a committed
+ * deletion or reassignment. Pure.
  *
- *   folder's topic id is …          then
- *   in the image, names us          keep
- *   in the image, names others      delete, once the partition's own log has left us out, too
- *   … and never moved               stray: somebody copied it here
- *   in the deleted topics           delete
- *   in neither, image not current   wait: the image may be older than the folder
- *   in neither, image current       stray: aside, shown in status, never deleted by guess
+ *     local replica                       action
+ *     assigned to this node               keep
+ *     reassigned to other nodes           delete, once the partition's voters exclude it too
+ *     assigned elsewhere, never moved     stray: it was copied here
+ *     topic has a tombstone               delete
+ *     unknown topic, image not current    wait: the image may be older than the replica
+ *     unknown topic, image current        stray: moved aside and shown in status, never deleted
  *
- * Replicas are created only from a current image too: an older one may name a topic that this node
- * has already deleted before its restart, and an empty replica of it would have forgotten its
- * votes. A re-created topic has another id, so its old folder is deleted (or stray) and its new one
- * created; deletions and strays come first in the list because both want the same folder name.
+ * Creation also needs a current image. A stale one may list a topic that this node deleted before
+ * it restarted, and an empty replica would have lost its votes. A re-created topic has a new id but
+ * the same directory names, so deletions and strays precede creations.
  */
 import type { VoterId } from '../base/group.js';
 import { isAmong } from '../base/group.js';
@@ -23,10 +21,10 @@ import type { TopicId } from '../base/units.js';
 import type { ClusterImage, TopicImage } from './image/image.js';
 import { holdersOf, isNeededAt } from './image/moves.js';
 
-/** A replica that has a folder on this node, whether it is open or not. */
+/** A replica with a local directory, open or not. */
 export type LocalReplica = {
   readonly topicId: TopicId;
-  /** Name in the folder's name. */
+  /** The topic name in the directory name. */
   readonly topic: string;
   readonly partition: number;
 };
@@ -39,30 +37,33 @@ export type ReconcileInput = {
   readonly image: ClusterImage;
   readonly self: VoterId;
   readonly local: readonly LocalReplica[];
-  /** The image holds this process's own registration, so it is newer than any folder here. */
+  /** The image contains this process's registration, so it is newer than any local replica. */
   readonly isCurrent: boolean;
-  /** Only these topics are looked at; null for all. */
+  /** The topics to reconcile; null for all. */
   readonly topicIds: ReadonlySet<TopicId> | null;
 };
 
 export function reconcile(input: ReconcileInput): ReconcileAction[] {
   const { local, topicIds } = input;
-  const looked = topicIds === null ? local : local.filter((r) => topicIds.has(r.topicId));
+  const selected = topicIds === null ? local : local.filter((r) => topicIds.has(r.topicId));
   const have = new Set<string>();
   const actions: ReconcileAction[] = [];
-  for (const replica of looked) {
-    const fate = fateOf(replica, input);
-    if (fate === 'keep') have.add(`${replica.topicId}:${replica.partition}`);
-    else actions.push({ ...replica, kind: fate });
+  for (const replica of selected) {
+    const disposition = dispositionOf(replica, input);
+    if (disposition === 'keep') have.add(`${replica.topicId}:${replica.partition}`);
+    else actions.push({ ...replica, kind: disposition });
   }
   if (!input.isCurrent) return actions;
   for (const topic of namedTopics(input)) actions.push(...missingOf(topic, input.self, have));
   return actions;
 }
 
-type Fate = 'keep' | 'delete' | 'stray' | 'wait';
+type Disposition = 'keep' | 'delete' | 'stray' | 'wait';
 
-function fateOf(replica: LocalReplica, { image, self, isCurrent }: ReconcileInput): Fate {
+function dispositionOf(
+  replica: LocalReplica,
+  { image, self, isCurrent }: ReconcileInput,
+): Disposition {
   const topic = image.topicsById.get(replica.topicId);
   if (topic === undefined) {
     if (image.deletedTopics.has(replica.topicId)) return 'delete';

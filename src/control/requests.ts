@@ -1,7 +1,7 @@
 /**
- * Operations that this node wants done, until the controller has answered: sent to whoever leads
- * now, sent again with the same request id when that changes or nothing is heard, given up at the
- * deadline. A retry is safe because the controller remembers outcomes by request id.
+ * This node's pending controller requests. Each is resent with the same id after a controller
+ * change or a retry interval, until its deadline. Retries are safe because the controller stores
+ * results by request id.
  */
 import { Packr } from 'msgpackr/pack';
 import type { Clock } from '../base/clock.js';
@@ -14,20 +14,20 @@ import type { ControlOp, ControlResult } from './operations.js';
 export type RequestsOptions = {
   readonly clock: Clock;
   readonly newRequestId: () => string;
-  /** The controller as far as known; -1 for nobody. */
+  /** The current controller, or -1 if unknown. */
   readonly controllerId: () => NodeId;
-  /** Hands a request to the controller, here or elsewhere; it may be lost. */
+  /** Sends to a local or remote controller. The request may be lost. */
   readonly send: (to: NodeId, requestId: string, op: ControlOp) => void;
 };
 
-/** How an operation ends; TIMED_OUT: the outcome is unknown. */
+/** With TIMED_OUT, the operation may still take effect. */
 export type Fate = ControlResult<ControlOp['kind']> | LograftError;
 
 type Pending = {
   readonly op: ControlOp;
   readonly deadlineMs: MonotonicMs;
   readonly timeoutMs: number;
-  readonly done: (fate: Fate) => void;
+  readonly done: (result: Fate) => void;
   sentTo: NodeId;
   sentAtMs: MonotonicMs;
 };
@@ -43,15 +43,15 @@ export class Requests {
     this.#options = options;
   }
 
-  /** `done` is called once, with the answer or TIMED_OUT, INVALID_REQUEST or CLOSED. */
-  ask(op: ControlOp, timeoutMs: number, done: (fate: Fate) => void): void {
+  /** Calls `done` once, with the result or TIMED_OUT, INVALID_REQUEST or CLOSED. */
+  ask(op: ControlOp, timeoutMs: number, done: (result: Fate) => void): void {
     if (this.#isClosed) return done(closing());
     if (this.#pending.size >= REQUESTS_PENDING_MAX) {
-      return done(new LograftError('TIMED_OUT', `${this.#pending.size} operations already wait`));
+      return done(new LograftError('TIMED_OUT', `${this.#pending.size} operations are pending`));
     }
     if (packr.pack(op).length > METADATA_BATCH_BYTES_MAX) {
-      const reason = `${op.kind} asks for too much at once`;
-      return done(new LograftError('INVALID_REQUEST', reason, 'split it'));
+      const reason = `${op.kind} request is too large`;
+      return done(new LograftError('INVALID_REQUEST', reason, 'split it into smaller requests'));
     }
     const deadlineMs = this.#options.clock.monotonicMs() + timeoutMs;
     const requestId = this.#options.newRequestId();
@@ -61,24 +61,24 @@ export class Requests {
   }
 
   /**
-   * Only who was asked last is believed: another controller, asked since, may do what an older one
-   * has refused.
+   * Accepts a response only from the latest recipient: a newer controller may carry out a request
+   * that an older one rejected.
    */
   onAnswer(from: NodeId, requestId: string, answer: Answer): void {
     const pending = this.#pending.get(requestId);
     if (pending === undefined || answer.kind === 'busy' || from !== pending.sentTo) return;
     if (answer.kind === 'not-controller') {
-      // Asked again when the leader is known to have changed, or at the next retry.
+      // Resend now if the controller has changed, otherwise at the next retry.
       if (this.#options.controllerId() !== pending.sentTo) this.#maybeSend(requestId, pending);
       return;
     }
     this.#pending.delete(requestId);
-    // The operation's kind decides the shape of its value; both ends are this program.
+    // The operation's kind determines the shape of the value.
     const result = { offset: answer.offset, value: answer.value };
     pending.done(result as ControlResult<ControlOp['kind']>);
   }
 
-  /** Sends what is due and gives up what is late; also when the controller may have changed. */
+  /** Resends and times out requests. Also called when the controller may have changed. */
   tick(): void {
     const nowMs = this.#options.clock.monotonicMs();
     for (const [requestId, pending] of this.#pending) {
@@ -91,14 +91,14 @@ export class Requests {
       done(
         new LograftError(
           'TIMED_OUT',
-          `${op.kind} was not answered within ${timeoutMs} ms`,
-          'a majority of the nodes must run; the operation may still take effect',
+          `${op.kind} timed out after ${timeoutMs} ms`,
+          'a majority of the nodes must be running; the operation may still take effect',
         ),
       );
     }
   }
 
-  /** A controller has just begun to serve: what it ignored before is sent again. */
+  /** Resends all requests, which a controller may have rejected before it became active. */
   retryNow(): void {
     for (const [requestId, pending] of this.#pending) {
       pending.sentAtMs = -Infinity;

@@ -1,11 +1,10 @@
 /**
- * "Everybody knows": after an operation, the node that asked for it waits until every live broker
- * has applied it and knows a serving leader of each new partition, so that a client finds its topic
- * whichever broker it asks next. Bounded: at the deadline the answer is false and the client
- * retries.
+ * Waits for a metadata change to propagate: until every live broker has applied it and knows a
+ * serving leader for each new partition. A client then finds its topic on any broker. The wait
+ * fails at its deadline, and the client retries.
  *
- *   asker  ── settle { id, offset, topicIds } ──▶  every live broker
- *          ◀─ settled { id } ──                    once its image and leader table are there
+ *     requester ── settle { id, offset, topicIds } ──▶ every live broker
+ *               ◀─ settled { id } ──────────────────── once its image and leaders are current
  */
 import type { Clock } from '../base/clock.js';
 import type { MonotonicMs, NodeId, Offset, TopicId } from '../base/units.js';
@@ -14,8 +13,8 @@ import { hasLeaders, type LeaderTable } from './image/leader-table.js';
 import { REQUEST_RETRY_MS, REQUESTS_PENDING_MAX, SETTLE_WAIT_MS_MAX } from './limits.js';
 import type { ControlMessage, SettleMessage } from './messages.js';
 
-/** Attempts in a row, REQUEST_RETRY_MS apart, after which a broker without a link is left out. */
-const UNREACHABLE_ASKS = 2;
+/** Consecutive failed sends, REQUEST_RETRY_MS apart, after which a broker is skipped. */
+const FAILED_SENDS_MAX = 2;
 
 export type SettleOptions = {
   readonly self: NodeId;
@@ -23,22 +22,22 @@ export type SettleOptions = {
   readonly image: () => ClusterImage;
   readonly table: LeaderTable;
   readonly send: (to: NodeId, message: ControlMessage) => boolean;
-  /** Calls back when every shard of this node has what the main thread has now. */
+  /** Calls back when all local shards have caught up with the main thread. */
   readonly barrier: (done: () => void) => void;
 };
 
-type Asked = {
+type Wait = {
   readonly message: SettleMessage;
   readonly deadlineMs: MonotonicMs;
   readonly done: (isSettled: boolean) => void;
-  readonly answered: Set<NodeId>;
-  /** How often in a row a broker could not be asked because its link is down. */
+  readonly confirmed: Set<NodeId>;
+  /** Consecutive failed sends per broker. */
   readonly unreachable: Map<NodeId, number>;
-  askedAtMs: MonotonicMs;
+  sentAtMs: MonotonicMs;
 };
 
-/** Another broker's question that cannot be answered yet. */
-type Owed = {
+/** A received request whose condition is not met yet. */
+type InboundRequest = {
   readonly from: NodeId;
   readonly message: SettleMessage;
   readonly deadlineMs: MonotonicMs;
@@ -48,9 +47,9 @@ type Owed = {
 
 export class Settle {
   readonly #options: SettleOptions;
-  readonly #asked = new Map<number, Asked>();
-  #owed: Owed[] = [];
-  /** By node: whoever asked before the last loss of a link is another process now, maybe. */
+  readonly #waits = new Map<number, Wait>();
+  #inbound: InboundRequest[] = [];
+  /** Disconnects per node. A request from before a disconnect may be from an earlier process. */
   readonly #linksLost = new Map<NodeId, number>();
   #nextId = 1;
 
@@ -58,110 +57,117 @@ export class Settle {
     this.#options = options;
   }
 
-  /** True once every live broker knows; false after `timeoutMs` (at most SETTLE_WAIT_MS_MAX). */
+  /**
+   * Yields true once all live brokers confirm, or false at the timeout (at most
+   * SETTLE_WAIT_MS_MAX).
+   */
   everywhere(
     offset: Offset,
     topicIds: readonly TopicId[],
     timeoutMs: number,
     done: (isSettled: boolean) => void,
   ): void {
-    if (this.#asked.size >= REQUESTS_PENDING_MAX) return done(false);
+    if (this.#waits.size >= REQUESTS_PENDING_MAX) return done(false);
     const id = this.#nextId++;
     const deadlineMs = this.#options.clock.monotonicMs() + Math.min(timeoutMs, SETTLE_WAIT_MS_MAX);
     const message = { kind: 'settle', id, offset, topicIds } as const;
-    this.#asked.set(id, {
+    this.#waits.set(id, {
       message,
       deadlineMs,
       done,
-      answered: new Set(),
+      confirmed: new Set(),
       unreachable: new Map(),
-      askedAtMs: -Infinity,
+      sentAtMs: -Infinity,
     });
-    this.#pursue(id);
+    this.#poll(id);
     this.onSettle(this.#options.self, message);
   }
 
   onSettle(from: NodeId, message: SettleMessage): void {
-    const isKnown = this.#owed.some((owed) => owed.from === from && owed.message.id === message.id);
-    if (isKnown || this.#owed.length >= REQUESTS_PENDING_MAX) return;
+    const isKnown = this.#inbound.some(
+      (request) => request.from === from && request.message.id === message.id,
+    );
+    if (isKnown || this.#inbound.length >= REQUESTS_PENDING_MAX) return;
     const deadlineMs = this.#options.clock.monotonicMs() + SETTLE_WAIT_MS_MAX;
-    const owed = { from, message, deadlineMs, topicIndex: 0 };
-    if (!this.#maybeAnswer(owed)) this.#owed.push(owed);
+    const request = { from, message, deadlineMs, topicIndex: 0 };
+    if (!this.#maybeRespond(request)) this.#inbound.push(request);
   }
 
   onSettled(from: NodeId, id: number): void {
-    this.#asked.get(id)?.answered.add(from);
-    this.#pursue(id);
+    this.#waits.get(id)?.confirmed.add(from);
+    this.#poll(id);
   }
 
-  /** Whoever asked may come back as another process, with the same ids for other questions. */
+  /** Drops the peer's requests: it may restart and reuse their ids. */
   onLinkDown(nodeId: NodeId): void {
     this.#linksLost.set(nodeId, this.#lossesOf(nodeId) + 1);
-    this.#owed = this.#owed.filter(({ from }) => from !== nodeId);
+    this.#inbound = this.#inbound.filter(({ from }) => from !== nodeId);
   }
 
   /** The image or the leader table has changed. */
   onProgress(): void {
-    if (this.#owed.length > 0) this.#owed = this.#owed.filter((owed) => !this.#maybeAnswer(owed));
-    for (const id of this.#asked.keys()) this.#pursue(id);
+    if (this.#inbound.length > 0)
+      this.#inbound = this.#inbound.filter((request) => !this.#maybeRespond(request));
+    for (const id of this.#waits.keys()) this.#poll(id);
   }
 
   tick(): void {
     const nowMs = this.#options.clock.monotonicMs();
-    if (this.#owed.length > 0) this.#owed = this.#owed.filter((owed) => nowMs < owed.deadlineMs);
-    for (const [id, { deadlineMs, done }] of this.#asked) {
+    if (this.#inbound.length > 0)
+      this.#inbound = this.#inbound.filter((request) => nowMs < request.deadlineMs);
+    for (const [id, { deadlineMs, done }] of this.#waits) {
       if (nowMs < deadlineMs) {
-        this.#pursue(id);
+        this.#poll(id);
         continue;
       }
-      this.#asked.delete(id);
+      this.#waits.delete(id);
       done(false);
     }
   }
 
   close(): void {
-    const asked = [...this.#asked.values()];
-    this.#asked.clear();
-    this.#owed = [];
-    for (const { done } of asked) done(false);
+    const wait = [...this.#waits.values()];
+    this.#waits.clear();
+    this.#inbound = [];
+    for (const { done } of wait) done(false);
   }
 
-  /** Asks those live brokers that have not answered, or resolves when there are none. */
-  #pursue(id: number): void {
-    const asked = this.#asked.get(id);
-    if (asked === undefined) return;
+  /** Sends to the live brokers that have not confirmed, or completes the wait if there are none. */
+  #poll(id: number): void {
+    const wait = this.#waits.get(id);
+    if (wait === undefined) return;
     const { self, clock, image, send } = this.#options;
-    // Whoever must have answered: this node, and each broker that clients may be sent to.
+    // This node and every broker that is advertised to clients.
     const wanted = new Set([self, ...liveBrokers(image()).map(({ nodeId }) => nodeId)]);
     const missing = [...wanted].filter(
-      (nodeId) => !asked.answered.has(nodeId) && !isGone(asked, nodeId),
+      (nodeId) => !wait.confirmed.has(nodeId) && !isUnreachable(wait, nodeId),
     );
     if (missing.length === 0) {
-      this.#asked.delete(id);
-      asked.done(true);
+      this.#waits.delete(id);
+      wait.done(true);
       return;
     }
     const nowMs = clock.monotonicMs();
-    if (nowMs - asked.askedAtMs < REQUEST_RETRY_MS) return;
-    asked.askedAtMs = nowMs;
+    if (nowMs - wait.sentAtMs < REQUEST_RETRY_MS) return;
+    wait.sentAtMs = nowMs;
     for (const nodeId of missing) {
       if (nodeId === self) continue;
-      const isAsked = send(nodeId, asked.message);
-      asked.unreachable.set(nodeId, isAsked ? 0 : (asked.unreachable.get(nodeId) ?? 0) + 1);
+      const isSent = send(nodeId, wait.message);
+      wait.unreachable.set(nodeId, isSent ? 0 : (wait.unreachable.get(nodeId) ?? 0) + 1);
     }
   }
 
-  #maybeAnswer(owed: Owed): boolean {
+  #maybeRespond(request: InboundRequest): boolean {
     const { image, table, barrier } = this.#options;
-    const { offset, topicIds } = owed.message;
+    const { offset, topicIds } = request.message;
     if (image().appliedOffset < offset) return false;
-    while (owed.topicIndex < topicIds.length) {
-      if (!hasLeaders(image(), table, topicIds[owed.topicIndex] as TopicId)) return false;
-      owed.topicIndex++;
+    while (request.topicIndex < topicIds.length) {
+      if (!hasLeaders(image(), table, topicIds[request.topicIndex] as TopicId)) return false;
+      request.topicIndex++;
     }
-    const losses = this.#lossesOf(owed.from);
+    const losses = this.#lossesOf(request.from);
     barrier(() => {
-      if (this.#lossesOf(owed.from) === losses) this.#answer(owed);
+      if (this.#lossesOf(request.from) === losses) this.#respond(request);
     });
     return true;
   }
@@ -170,14 +176,14 @@ export class Settle {
     return this.#linksLost.get(nodeId) ?? 0;
   }
 
-  #answer({ from, message }: Owed): void {
+  #respond({ from, message }: InboundRequest): void {
     const { self, send } = this.#options;
     if (from === self) this.onSettled(self, message.id);
     else send(from, { kind: 'settled', id: message.id });
   }
 }
 
-/** A killed broker's link is down long before its session ends: it is not waited for. */
-function isGone(asked: Asked, nodeId: NodeId): boolean {
-  return (asked.unreachable.get(nodeId) ?? 0) >= UNREACHABLE_ASKS;
+/** A crashed broker disconnects long before its session expires, and is not waited for. */
+function isUnreachable(wait: Wait, nodeId: NodeId): boolean {
+  return (wait.unreachable.get(nodeId) ?? 0) >= FAILED_SENDS_MAX;
 }

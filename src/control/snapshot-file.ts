@@ -1,8 +1,6 @@
 /**
- * A snapshot of the cluster image: the same bytes in the file `<offset>-<epoch>.checkpoint` beside
- * the metadata log and in the message to a node that fell behind. Its one promise: bytes that are
- * not exactly what was written are refused as a whole, never read as an image with something
- * missing.
+ * The format of a cluster image snapshot, used both for `<offset>-<epoch>.checkpoint` files and for
+ * transfer to a lagging node. A corrupt or truncated snapshot is rejected as a whole.
  *
  *      0        4         8              40        48       56        60
  *      ┌────────┬─────────┬──────────────┬─────────┬────────┬─────────┬────────┬─────────────┐
@@ -11,7 +9,8 @@
  *      └────────┴─────────┴──────────────┴─────────┴────────┴─────────┴────────┴─────────────┘
  *                                        64 = start of the image; all numbers big-endian
  *
- * A strong hash rather than a CRC: snapshots are few, and a wrong one would mislead a whole node.
+ * `marks` counts control entries. SHA-256 is used instead of a CRC because snapshots are rare and
+ * an undetected error would affect the whole node.
  */
 import { createHash } from 'node:crypto';
 import { assert } from '../base/assert.js';
@@ -49,10 +48,10 @@ export function encodeSnapshot({ position, leaderEpoch, image }: Snapshot): Buff
   return bytes;
 }
 
-/** What is wrong with bytes that are not a whole snapshot. */
+/** Describes why a snapshot is corrupt. */
 export type Damage = { readonly damage: string };
 
-/** @throws LograftError CORRUPT when the bytes are whole but of a newer format */
+/** @throws LograftError CORRUPT if the snapshot is intact but has a newer format */
 export function decodeSnapshot(source: Uint8Array): Snapshot | Damage {
   const bytes = Buffer.from(source.buffer, source.byteOffset, source.byteLength);
   if (bytes.length < HEADER_BYTES) return { damage: `only ${bytes.length} bytes` };
@@ -80,7 +79,7 @@ export function snapshotName({ position, leaderEpoch }: Omit<Snapshot, 'image'>)
   return `${offset}-${String(leaderEpoch).padStart(10, '0')}.checkpoint`;
 }
 
-/** Snapshot files of a folder listing, newest first. */
+/** The snapshot files in a directory listing, newest first. */
 export function snapshotNames(listing: readonly string[]): string[] {
   return listing
     .filter((name) => NAME.test(name))
@@ -88,7 +87,6 @@ export function snapshotNames(listing: readonly string[]): string[] {
     .reverse();
 }
 
-/** Offset that a snapshot's file name states. */
 export function snapshotOffset(name: string): number {
   return Number(NAME.exec(name)?.[1]);
 }

@@ -1,6 +1,6 @@
 /**
- * By which checks a coordinator believes a call that came from another node, and a node the answer
- * to its own. Shapes only: what is in them is judged where clients' requests are. Pure.
+ * Validates the shape of group requests and responses forwarded between nodes. The coordinator
+ * validates their content as it does for any client. Pure.
  */
 import {
   type Check,

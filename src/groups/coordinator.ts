@@ -69,7 +69,7 @@ export class GroupCoordinator {
     const { groups } = this.#mustLead();
     let group = groups.get(groupId);
     if (group === undefined) {
-      // A member id that we gave out belongs to a group that we know.
+      // A member id cannot be valid for an unknown group.
       const error = memberId === '' ? null : 'UNKNOWN_MEMBER_ID';
       if (error !== null || groups.size >= GROUPS_MAX) {
         done(joinFailure(error ?? 'COORDINATOR_NOT_AVAILABLE', memberId));
@@ -83,7 +83,8 @@ export class GroupCoordinator {
   }
 
   sync(request: api.SyncRequest, done: Done<api.SyncResponse>): void {
-    // Java's consumers fail on "loading" here. They join again, and there they know to wait.
+    // The Java consumer fails on COORDINATOR_LOAD_IN_PROGRESS in SyncGroup, but retries it in
+    // JoinGroup.
     if (this.runtime.state === 'loading') return done(syncFailure('REBALANCE_IN_PROGRESS'));
     const refusal = this.#refusal(request.groupId, true);
     const group = this.#group(request.groupId);
@@ -109,7 +110,7 @@ export class GroupCoordinator {
 
   // --- offsets -----------------------------------------------------------------------------
 
-  /** Answered when a quorum has the offsets. */
+  /** Responds after the records are committed. */
   commitOffsets(request: api.OffsetCommitRequest, done: Done<api.OffsetCommitResponse>): void {
     const { groupId } = request;
     const catalog = this.#options.catalog();
@@ -118,7 +119,7 @@ export class GroupCoordinator {
     let group = this.#group(groupId);
     if (refusal === null) {
       if (group !== undefined) refusal = group.acceptCommit(request);
-      // Who names a generation believes in a group that is not here.
+      // An unknown group has no generation.
       else if (request.generationId >= 0) refusal = 'ILLEGAL_GENERATION';
       else if (this.#mustLead().groups.size >= GROUPS_MAX) refusal = 'COORDINATOR_NOT_AVAILABLE';
     }
@@ -143,8 +144,8 @@ export class GroupCoordinator {
   }
 
   /**
-   * Answered after a quorum confirmed this leader, so that every commit acknowledged before the
-   * request began is seen, whoever acknowledged it (G4, R13).
+   * Confirms leadership first, so that the response reflects every offset commit that any
+   * coordinator acknowledged before the request (G4, R13).
    */
   fetchOffsets(request: api.OffsetFetchRequest, done: Done<api.OffsetFetchResponse>): void {
     const { groupId } = request;
@@ -176,7 +177,7 @@ export class GroupCoordinator {
     deleteOffsets(request, this.#group(request.groupId), this.#mustLead().ledger, done);
   }
 
-  /** Topics that are gone take their offsets along. */
+  /** Deletes the offsets of these topics. */
   topicsDeleted(names: ReadonlySet<string>): void {
     this.runtime.machine?.topicsDeleted(names);
   }
@@ -197,10 +198,10 @@ export class GroupCoordinator {
     else done(group.describe());
   }
 
-  /** Removes an empty group with its offsets; answered when a quorum has that. */
+  /** Deletes an empty group and its offsets. Responds after the tombstones are committed. */
   deleteGroup({ groupId }: api.GroupNamed, done: Done<api.DeleteGroupResponse>): void {
     const refusal = this.#refusal(groupId, false);
-    // Whose session is over is no member, also before the next tick says so.
+    // Remove members whose session has expired even if the timer has not fired yet.
     if (refusal === null) {
       const { env } = this.#mustLead();
       env.deadlines.expire(env.now());
@@ -210,7 +211,7 @@ export class GroupCoordinator {
       done({ error: refusal ?? 'GROUP_ID_NOT_FOUND' });
       return;
     }
-    // Who was only given an id is no member yet, and may never become one.
+    // Pending members do not block deletion: they may never join.
     if (group.state !== 'Empty') {
       done({ error: 'NON_EMPTY_GROUP' });
       return;
@@ -221,14 +222,12 @@ export class GroupCoordinator {
     );
   }
 
-  // --- inside ------------------------------------------------------------------------------
-
-  /** Why nothing can be answered for this group now. Also moves group time on. */
+  /** The checks common to all requests. */
   #refusal(groupId: string, needsName: boolean): api.GroupError | null {
     const { state } = this.runtime;
     if (state === 'inactive') return 'NOT_COORDINATOR';
     if (state === 'loading') return 'COORDINATOR_LOAD_IN_PROGRESS';
-    // Old consumers without a group may commit under the empty name, nothing else may use it.
+    // The empty group id is valid only where older consumers without a group use it.
     if (needsName && groupId === '') return 'INVALID_GROUP_ID';
     if (Buffer.byteLength(groupId) > GROUP_ID_BYTES_MAX) return 'INVALID_GROUP_ID';
     return null;

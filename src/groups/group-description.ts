@@ -1,24 +1,23 @@
 /** Groups as ListGroups and DescribeGroups show them. Pure. */
-import type { ClassicGroup } from './classic/classic-group.js';
 import {
   type DescribedGroup,
   EMPTY_BYTES,
   type GroupError,
+  type GroupState,
   type ListGroupsRequest,
   type ListGroupsResponse,
 } from './group-types.js';
 import type { Rebalance } from './classic/rebalance.js';
 
-/** A group as DescribeGroups shows it. */
-export function describeGroup(round: Rebalance): DescribedGroup {
-  const { state, protocolName, members } = round;
-  // Metadata and assignments belong to a generation: outside of one they are not shown.
+export function describeGroup(group: Rebalance): DescribedGroup {
+  const { state, protocolName, members } = group;
+  // Metadata and assignments are valid only in a stable generation.
   const isStable = state === 'Stable';
   return {
     error: null,
-    groupId: round.groupId,
+    groupId: group.groupId,
     groupState: state,
-    protocolType: round.protocolType ?? '',
+    protocolType: group.protocolType ?? '',
     protocolData: isStable ? (protocolName ?? '') : '',
     members: Array.from(members.all(), (member) => ({
       memberId: member.memberId,
@@ -31,7 +30,7 @@ export function describeGroup(round: Rebalance): DescribedGroup {
   };
 }
 
-/** A group that is not here is dead, says Kafka; with an error nothing is known of it. */
+/** Kafka describes an unknown group as Dead, and leaves the state empty on an error. */
 export function deadGroup(groupId: string, error: GroupError | null): DescribedGroup {
   return {
     error,
@@ -44,7 +43,7 @@ export function deadGroup(groupId: string, error: GroupError | null): DescribedG
 }
 
 export function listGroups(
-  groups: Iterable<ClassicGroup>,
+  groups: Iterable<{ groupId: string; protocolType: string; state: GroupState }>,
   { statesFilter }: ListGroupsRequest,
 ): ListGroupsResponse['groups'] {
   const wanted = new Set(statesFilter.map((state) => state.trim().toLowerCase()));

@@ -1,4 +1,4 @@
-/** What a group needs of its coordinator: time, deadlines, settings and its place in the log. */
+/** The services that a coordinator provides to each group. */
 import type { Deadlines } from '../base/deadlines.js';
 import type { GroupMetadata } from './group-records.js';
 import type { GroupError, GroupSettings } from './group-types.js';
@@ -8,14 +8,14 @@ export type StoreDone = (error: GroupError | null) => void;
 export type GroupEnvironment = {
   readonly settings: GroupSettings;
   readonly deadlines: Deadlines;
-  /** Group time in ms; only differences count. */
+  /** Coordinator time in ms. Only differences are meaningful. */
   now(): number;
   /** For timestamps in records. */
   wallMs(): number;
-  /** Writes the group's record; `done` is called once, with null when a quorum has it. */
+  /** Writes the group's record. Calls `done` once, with null after the commit. */
   store(groupId: string, value: GroupMetadata, done: StoreDone | null): void;
-  /** Asks a quorum whether this coordinator is still the group's; `done` may be called at once. */
+  /** Confirms the coordinator's leadership with a quorum. `done` may run synchronously. */
   confirm(done: (isCoordinator: boolean) => void): void;
-  /** Nobody is a member or about to be one: the group may be forgotten if nothing else needs it. */
+  /** The group has neither members nor pending members, and may be dropped. */
   onDeserted(groupId: string): void;
 };

@@ -1,4 +1,4 @@
-/** Groups with members and committed offsets, for metrics. Bounded: what is left out is told. */
+/** Member counts and committed offsets of groups, for metrics. */
 import type { GroupCoordinator } from './coordinator.js';
 
 export type GroupFacts = {
@@ -13,7 +13,7 @@ export type GroupFacts = {
 
 export type GroupsFacts = { readonly groups: readonly GroupFacts[]; readonly leftOut: number };
 
-/** At most `groupsMax` groups, in the order in which the coordinators know them. */
+/** Returns the first `groupsMax` groups and the number omitted. */
 export function groupFacts(
   coordinators: Iterable<GroupCoordinator>,
   groupsMax: number,

@@ -48,16 +48,16 @@ export type RecordKey =
       readonly partition: number;
     }
   | { readonly kind: 'group'; readonly groupId: string }
-  /** Written by another version: kept out of our state, as Kafka does. */
+  /** An unknown key version, which is ignored as in Kafka. */
   | { readonly kind: 'unknown'; readonly version: number };
 
 export type CommittedOffset = {
   readonly offset: number;
-  /** -1 when the client did not say. */
+  /** -1 if the client sent none. */
   readonly leaderEpoch: number;
   readonly metadata: string;
   readonly commitTimestamp: number;
-  /** Wall time at which it may go, as an old client asked; -1: by the broker's retention. */
+  /** Expiry wall time requested by an older client; -1 for the broker's retention. */
   readonly expireTimestamp: number;
   /** The topic that the offset belongs to. Absent if an older release stored the offset. */
   readonly identity?: TopicIdentity;
@@ -80,8 +80,8 @@ export type GroupMetadata = {
   readonly protocol: string | null;
   readonly leader: string | null;
   /**
-   * Wall time of the last change of state. -1 with members says that the generation is open: its
-   * members were told to join, and no assignment was handed out yet.
+   * Wall time of the last state change. In a group with members, -1 marks an open generation: the
+   * join phase is complete, but there is no assignment yet.
    */
   readonly currentStateTimestamp: number;
   readonly members: readonly MemberMetadata[];
@@ -320,7 +320,7 @@ class Reader {
 
   text(): string {
     const value = this.nullableText();
-    if (value === null) throw corrupt(this.#what, 'a null string where none may be');
+    if (value === null) throw corrupt(this.#what, 'unexpected null string');
     return value;
   }
 

@@ -1,8 +1,7 @@
 /**
- * What goes in and out of a group coordinator: plain objects whose fields carry the names of
- * Kafka's message definitions, with errors as Kafka's error names (`null` is NONE). Handlers only
- * rename `error` to `errorCode`. Buffers in a request may be views of a frame: what is kept is
- * copied. Buffers in an answer belong to the coordinator and must not be written to.
+ * Requests and responses of the group coordinator, with Kafka's field and error names (`null` is
+ * NONE). Request buffers may be views of a frame, so the coordinator copies what it keeps. Response
+ * buffers belong to the coordinator and must not be modified.
  */
 import type { TopicIdentity } from './offsets/topic-identity.js';
 
@@ -44,7 +43,7 @@ export type GroupSettings = {
 
 export type ClientContext = {
   readonly clientId: string;
-  /** As Java writes an address that it has no name for, and so all tools know it: `/127.0.0.1`. */
+  /** In Java's format for an unresolved address, which tools expect: `/127.0.0.1`. */
   readonly clientHost: string;
 };
 
@@ -61,7 +60,7 @@ export type JoinRequest = {
   readonly protocols: readonly JoinProtocol[];
   /** Version 4 and up: a first join gets an id and MEMBER_ID_REQUIRED (KIP-394). */
   readonly requireKnownMemberId: boolean;
-  /** Version 9 and up: a returning static leader is told to keep the assignment (KIP-814). */
+  /** Version 9 and up: a returning static leader can skip the assignment (KIP-814). */
   readonly supportSkippingAssignment: boolean;
 };
 
@@ -79,7 +78,7 @@ export type JoinResponse = {
   readonly leader: string;
   readonly skipAssignment: boolean;
   readonly memberId: string;
-  /** Everybody, for the leader; empty for the others. */
+  /** All members for the leader; empty for the others. */
   readonly members: readonly JoinedMember[];
 };
 
@@ -130,7 +129,7 @@ export type LeaveResponse = {
 
 export type OffsetCommitRequest = {
   readonly groupId: string;
-  /** -1 of a consumer that is no group member. */
+  /** -1 for a consumer that is not a group member. */
   readonly generationId: number;
   readonly memberId: string;
   readonly groupInstanceId: string | null;
@@ -175,7 +174,9 @@ export type OffsetFetchRequest = {
 
 export type OffsetFetchResponse = {
   readonly groupId: string;
-  /** With an error there are no topics: no client may take a missing offset for "none". */
+  /**
+   * On an error `topics` is empty, so that a client cannot mistake it for "no committed offset".
+   */
   readonly error: GroupError | null;
   readonly topics: readonly {
     readonly name: string;
@@ -221,7 +222,7 @@ export type DescribedGroup = {
   }[];
 };
 
-/** The whole of a request to describe or to delete one group. */
+/** A request to describe or delete one group. */
 export type GroupNamed = { readonly groupId: string };
 
 export type DeleteGroupResponse = { readonly error: GroupError | null };

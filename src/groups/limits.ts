@@ -1,6 +1,6 @@
 /**
- * Bounds of the group coordinator that are not settings. Each names what happens at the bound, so
- * that a flood of groups, members or offsets ends in an error code and never in memory.
+ * Fixed limits of the group coordinator. Too many groups, members or offsets produce an error code
+ * instead of exhausting memory.
  */
 import { DEFAULT_RUNTIME_TUNING, type RuntimeTuning } from '../coordinator/limits.js';
 
@@ -9,13 +9,12 @@ const KiB = 1024;
 /** Groups of one coordinator; a further one is refused with COORDINATOR_NOT_AVAILABLE. */
 export const GROUPS_MAX = 20_000;
 
-/** Offsets one coordinator holds over all its groups; a new one beyond is refused. */
+/** Offsets per coordinator. Further ones get INVALID_COMMIT_OFFSET_SIZE. */
 export const OFFSETS_MAX = 1_000_000;
 
 /**
- * What the members of one group take in its metadata record: ids, subscriptions in the protocol
- * that was chosen, assignments. A member beyond is refused with GROUP_MAX_SIZE_REACHED, an
- * assignment with MESSAGE_TOO_LARGE.
+ * Size of the member ids, subscriptions and assignments in a group's record. Above it, a join fails
+ * with GROUP_MAX_SIZE_REACHED and an assignment with MESSAGE_TOO_LARGE.
  */
 export const GROUP_RECORD_BYTES_MAX = 1_000_000;
 
@@ -40,21 +39,21 @@ export const TEXT_BYTES_MAX = 32_000;
 /** The longest string of the Kafka protocol. Unlike a client id, a group id gets no suffix. */
 export const GROUP_ID_BYTES_MAX = 32_767;
 
-/** Groups looked at in one tick of the offset expiry. */
+/** Groups checked for expired offsets per tick. */
 export const EXPIRY_STEP_GROUPS = 500;
 
 /** Offsets checked against the cluster's topics in one step. */
 export const SWEEP_STEP_OFFSETS = 2_000;
 
-/** Pause between two rounds of the offset expiry (Kafka's offsets.retention.check.interval.ms). */
+/** Interval between offset expiry passes (Kafka's offsets.retention.check.interval.ms). */
 export const EXPIRY_INTERVAL_MS = 10 * 60_000;
 
 /** A first JoinGroup may wait this long (Kafka's value); its sender cannot heartbeat yet. */
 export const NEW_MEMBER_JOIN_TIMEOUT_MS = 5 * 60_000;
 
 /**
- * A round waits this long for a client that was given a member id and has to come back with it:
- * many times a round trip. Who comes later begins another round, which costs the others a join.
+ * How long a rebalance waits for a client to rejoin with its new member id: many round trips. A
+ * later join triggers another rebalance.
  */
 export const PENDING_MEMBER_WAIT_MS = 1_000;
 

@@ -1,9 +1,10 @@
 /**
- * The controller while this node leads the metadata group: one operation at a time is decided over
- * the newest image (committed or not), appended as one batch, and answered once it is committed and
- * applied. Made when the leader serves and has applied everything, thrown away when it no longer
- * leads; what was open is then answered "not the controller", and its outcome is learnt from the
- * successor.
+ * The controller for one leader epoch of the metadata group. Each operation is evaluated against
+ * the latest image, including uncommitted records, and appended as one batch. The response follows
+ * once that batch is committed and applied.
+ *
+ * Created when the leader is serving and has applied its whole log. When leadership ends, pending
+ * requests get `not-controller` and learn their outcome by retrying at the next controller.
  */
 import { assert } from '../../base/assert.js';
 import type { Clock } from '../../base/clock.js';
@@ -44,14 +45,14 @@ export type ActiveControllerOptions = {
   readonly clock: Clock;
   readonly context: TopicDecisionContext;
   readonly sessionTimeoutMs: number;
-  /** Of this process, and the level of a cluster that it founds. */
+  /** Highest level that this process supports, and the level of a cluster that it bootstraps. */
   readonly featureLevelMax: number;
   /** Committed by the first leader of a cluster that has no id yet. */
   readonly newClusterId: () => string;
   readonly logger: Logger;
 };
 
-type OpenAnswer = {
+type PendingResponse = {
   readonly requestId: string;
   readonly endOffset: Offset;
   readonly value: unknown;
@@ -62,19 +63,19 @@ export class ActiveController {
   readonly #options: ActiveControllerOptions;
   readonly #liveness: Liveness;
   readonly #levels: FeatureLevels;
-  /** The newest image, with everything appended. Invariant: its applied offset is the log's end. */
+  /** Includes uncommitted records. Invariant: its applied offset is the log end offset. */
   #image: ClusterImage;
   /** Waiting for their commit, by ascending `endOffset`. */
-  #open: OpenAnswer[] = [];
-  /** Requests that wait for a commit or a confirmation: a retry of one changes nothing. */
+  #pending: PendingResponse[] = [];
+  /** Requests awaiting a commit or leadership confirmation. Their retries are ignored. */
   readonly #inFlight = new Set<string>();
-  readonly #told = new ToldAnswers();
+  readonly #responses = new ToldAnswers();
   #tickedAtMs: MonotonicMs;
-  #forgottenAtMs: MonotonicMs;
-  #lookAtMs: MonotonicMs = 0;
+  #prunedAtMs: MonotonicMs;
+  #refreshAtMs: MonotonicMs = 0;
   #appliedOffset: Offset;
-  /** After the log refused a batch, nothing of the controller's own is tried before this. */
-  #restUntilMs: MonotonicMs = 0;
+  /** The controller writes no records of its own before this time, after a rejected append. */
+  #backoffUntilMs: MonotonicMs = 0;
   #isClosed = false;
 
   constructor(options: ActiveControllerOptions) {
@@ -85,10 +86,10 @@ export class ActiveController {
     this.#liveness = new Liveness(options.sessionTimeoutMs, nowMs);
     this.#levels = new FeatureLevels(options.featureLevelMax);
     this.#tickedAtMs = nowMs;
-    this.#forgottenAtMs = nowMs;
+    this.#prunedAtMs = nowMs;
   }
 
-  /** Commits what every cluster has from its first moment. */
+  /** Writes the cluster id and feature level of a new cluster. */
   start(): void {
     if (this.#image.clusterId !== null) return;
     this.#appendRecords([
@@ -97,12 +98,12 @@ export class ActiveController {
     ]);
   }
 
-  /** Decides an operation; `done` is called once, now or later, unless the request is in flight. */
+  /** Calls `done` once, possibly synchronously, unless this request id is already in flight. */
   handle(requestId: string, op: ControlOp, done: (answer: Answer) => void): void {
     if (this.#inFlight.has(requestId)) return;
-    const told = this.#told.find(requestId);
-    if (told !== undefined) {
-      done({ kind: 'done', offset: told.endOffset, value: told.value });
+    const cached = this.#responses.find(requestId);
+    if (cached !== undefined) {
+      done({ kind: 'done', offset: cached.endOffset, value: cached.value });
       return;
     }
     if (this.#inFlight.size >= REQUESTS_PENDING_MAX) {
@@ -116,30 +117,32 @@ export class ActiveController {
       return;
     }
     this.#inFlight.add(requestId);
-    const open = { requestId, endOffset, value: decision.value, done };
-    if (decision.values.length > 0) this.#open.push(open);
-    else this.#answerConfirmed(open);
+    const pending = { requestId, endOffset, value: decision.value, done };
+    if (decision.values.length > 0) this.#pending.push(pending);
+    else this.#respondAfterConfirmation(pending);
   }
 
   heard(message: HeartbeatMessage): void {
     const nowMs = this.#options.clock.monotonicMs();
     this.#liveness.heard(message, nowMs);
     this.#levels.heard(message, nowMs);
-    this.#judge();
+    this.#updateFencing();
   }
 
   onBrokerStalled(nodeId: NodeId): void {
     this.#liveness.extendSession(nodeId, this.#options.clock.monotonicMs());
   }
 
-  /** Leaders tell who votes in their partitions; what cannot be recorded now is looked at again. */
+  /**
+   * Records the voter changes that partition leaders report. Skipped ones are retried periodically.
+   */
   onLeaders(entries: Iterable<LeaderEntry>): void {
-    if (this.#options.clock.monotonicMs() < this.#restUntilMs) return;
+    if (this.#options.clock.monotonicMs() < this.#backoffUntilMs) return;
     const records: PartitionVotersRecord[] = [];
-    for (const { topicId, partition, voters: fact } of entries) {
+    for (const { topicId, partition, voters: report } of entries) {
       const known = this.#image.topicsById.get(topicId)?.partitions[partition];
-      if (fact === undefined || !isNews(known, fact.marks)) continue;
-      records.push({ kind: 'partition-voters', topicId, partition, ...fact });
+      if (report === undefined || !isNews(known, report.marks)) continue;
+      records.push({ kind: 'partition-voters', topicId, partition, ...report });
       if (records.length >= FACTS_A_BATCH_MAX) break;
     }
     if (records.length > 0) this.#appendRecords(records);
@@ -150,33 +153,36 @@ export class ActiveController {
     if (nowMs - this.#tickedAtMs > this.#options.sessionTimeoutMs / 2)
       this.#liveness.forgive(nowMs);
     this.#tickedAtMs = nowMs;
-    this.#judge();
+    this.#updateFencing();
     this.#maybeRaiseLevel(nowMs);
-    if (nowMs >= this.#lookAtMs) {
-      this.#lookAtMs = nowMs + REFRESH_INTERVAL_MS;
+    if (nowMs >= this.#refreshAtMs) {
+      this.#refreshAtMs = nowMs + REFRESH_INTERVAL_MS;
       this.onLeaders(this.#options.leaders.entries());
     }
-    if (nowMs - this.#forgottenAtMs < FORGET_INTERVAL_MS) return;
-    this.#forgottenAtMs = nowMs;
-    this.#forgetDeleted();
+    if (nowMs - this.#prunedAtMs < FORGET_INTERVAL_MS) return;
+    this.#prunedAtMs = nowMs;
+    this.#pruneTombstones();
   }
 
-  /** Answers what is committed and applied below `offset`. */
+  /** Responds to the requests whose records are applied below `offset`. */
   onApplied(offset: Offset): void {
     this.#appliedOffset = offset;
     let count = 0;
-    while (count < this.#open.length && (this.#open[count] as OpenAnswer).endOffset <= offset)
+    while (
+      count < this.#pending.length &&
+      (this.#pending[count] as PendingResponse).endOffset <= offset
+    )
       count++;
     if (count === 0) return;
-    for (const open of this.#open.splice(0, count)) this.#answer(open);
+    for (const pending of this.#pending.splice(0, count)) this.#respond(pending);
   }
 
   close(leaderId: NodeId): void {
     this.#isClosed = true;
-    const open = this.#open;
-    this.#open = [];
+    const pending = this.#pending;
+    this.#pending = [];
     this.#inFlight.clear();
-    for (const { done } of open) done({ kind: 'not-controller', leaderId });
+    for (const { done } of pending) done({ kind: 'not-controller', leaderId });
   }
 
   #decide(requestId: string, op: ControlOp): Decision {
@@ -184,36 +190,36 @@ export class ActiveController {
     if (op.kind === 'describeQuorum') {
       return { values: [], image: this.#image, value: quorumFacts(replica, self, clock.wallMs()) };
     }
-    const asked = { ...context, quorum: replica.voters };
-    return decide(this.#image, requestId, op, asked);
+    const moveContext = { ...context, quorum: replica.voters };
+    return decide(this.#image, requestId, op, moveContext);
   }
 
   /**
-   * An answer that commits nothing still has to be true: a deposed leader must not say "exists"
-   * from an old image (invariant R13), and what it rests on must be committed.
+   * A response without a write needs confirmed leadership, so that a deposed leader does not
+   * respond from a stale image (R13). It also waits until the records it depends on are committed.
    */
-  #answerConfirmed(open: OpenAnswer): void {
+  #respondAfterConfirmation(pending: PendingResponse): void {
     this.#options.replica.confirmLeadership((isConfirmed) => {
       if (this.#isClosed || !isConfirmed) {
-        this.#inFlight.delete(open.requestId);
-        open.done({ kind: 'not-controller', leaderId: this.#options.replica.leaderId });
+        this.#inFlight.delete(pending.requestId);
+        pending.done({ kind: 'not-controller', leaderId: this.#options.replica.leaderId });
         return;
       }
-      this.#told.add(open.requestId, open);
-      this.#open.push(open);
-      this.#open.sort((a, b) => a.endOffset - b.endOffset);
+      this.#responses.add(pending.requestId, pending);
+      this.#pending.push(pending);
+      this.#pending.sort((a, b) => a.endOffset - b.endOffset);
       this.onApplied(this.#appliedOffset);
     });
   }
 
-  #answer({ requestId, endOffset, value, done }: OpenAnswer): void {
+  #respond({ requestId, endOffset, value, done }: PendingResponse): void {
     this.#inFlight.delete(requestId);
     done({ kind: 'done', offset: endOffset, value });
   }
 
-  #judge(): void {
+  #updateFencing(): void {
     const nowMs = this.#options.clock.monotonicMs();
-    if (nowMs < this.#restUntilMs) return;
+    if (nowMs < this.#backoffUntilMs) return;
     const records = this.#liveness.judge(this.#image, nowMs);
     if (records.length === 0 || !this.#appendRecords(records)) return;
     for (const { kind, nodeId, incarnation } of records) {
@@ -222,15 +228,15 @@ export class ActiveController {
     }
   }
 
-  /** By itself and never down: what a level allows may be in use from its commit on. */
+  /** The level rises automatically and never falls: its features may be in use once it commits. */
   #maybeRaiseLevel(nowMs: MonotonicMs): void {
     const level = this.#levels.allowed(this.#image, nowMs);
-    if (level === this.#image.featureLevel || nowMs < this.#restUntilMs) return;
+    if (level === this.#image.featureLevel || nowMs < this.#backoffUntilMs) return;
     if (!this.#appendRecords([{ kind: 'feature-level', level }])) return;
     this.#options.logger.info({ level, allows: FEATURES[level] }, 'feature level raised');
   }
 
-  #forgetDeleted(): void {
+  #pruneTombstones(): void {
     if (this.#image.deletedTopics.size === 0) return;
     const through = this.#liveness.reconciledEverywhere(this.#image);
     for (const { deletedAt } of this.#image.deletedTopics.values()) {
@@ -248,7 +254,7 @@ export class ActiveController {
     return this.#append(draft.values, draft.image);
   }
 
-  /** One batch in the metadata log; false when the log does not take it now. */
+  /** Appends one batch. Returns false if the log rejects it. */
   #append(values: readonly Uint8Array[], image: ClusterImage): boolean {
     const { replica, log, clock, logger } = this.#options;
     const batch = log.encodeBatch(values, clock.wallMs());
@@ -257,7 +263,7 @@ export class ActiveController {
       baseOffset = replica.append(batch, 0, batch.length);
     } catch (error) {
       if (!(error instanceof LograftError)) throw error;
-      this.#restUntilMs = clock.monotonicMs() + APPEND_REST_MS;
+      this.#backoffUntilMs = clock.monotonicMs() + APPEND_REST_MS;
       logger.warn({ code: error.code, reason: error.message }, 'metadata log refused a batch');
       return false;
     }

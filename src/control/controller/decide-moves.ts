@@ -1,6 +1,6 @@
 /**
- * What the controller decides about replicas that move: reassignments (KIP-455) and new disks. Only
- * the wish is decided here; `moves.ts` says how it comes true. Pure.
+ * Controller operations that move replicas: reassignment (KIP-455), disk replacement and broker
+ * removal. They set only the target assignment; `moves.ts` describes how it takes effect. Pure.
  */
 import { isSameVoter, METADATA_TOPIC, type VoterId } from '../../base/group.js';
 import type { NodeId } from '../../base/units.js';
@@ -20,14 +20,14 @@ import type {
 } from '../operations.js';
 import { effectiveConfigs } from '../image/topic-config.js';
 
-type Wanted = MovePartitionsOp['topics'][number]['partitions'][number];
+type Reassignment = MovePartitionsOp['topics'][number]['partitions'][number];
 
 export type MoveContext = TopicDecisionContext & {
-  /** Who votes in the metadata group. */
+  /** The metadata group's current voters. */
   readonly quorum: readonly VoterId[];
 };
 
-/** Null when everybody in the cluster understands that voters change. */
+/** Null if the cluster's feature level allows voter changes. */
 function refuseLevel({ featureLevel }: ClusterImage): Refusal | null {
   if (featureLevel >= FEATURE_LEVEL_VOTERS) return null;
   return {
@@ -38,7 +38,7 @@ function refuseLevel({ featureLevel }: ClusterImage): Refusal | null {
   };
 }
 
-/** One result a partition, in the order asked. */
+/** Returns one result per partition, in request order. */
 export function decideMovePartitions(
   draft: Draft,
   op: MovePartitionsOp,
@@ -57,7 +57,7 @@ export function decideMovePartitions(
           : targetOf(draft.image, topic, known, wanted, context);
       const place = { name, partition: wanted.partition };
       if ('error' in replicas) return { ...place, ...replicas };
-      if (!isThere(known as PartitionImage, replicas)) {
+      if (!isCurrentTarget(known as PartitionImage, replicas)) {
         moved.push([wanted.partition, replicas.map((id) => table.indexOf(id))]);
       }
       return { ...place, error: null, message: null };
@@ -70,8 +70,8 @@ export function decideMovePartitions(
   });
 }
 
-/** The metadata group is moved like a partition, and its voters are no replicas of a topic. */
-function moveQuorum(draft: Draft, { partition, replicas }: Wanted): MovedPartition {
+/** The metadata group is reassigned through the same API, but has its own record type. */
+function moveQuorum(draft: Draft, { partition, replicas }: Reassignment): MovedPartition {
   const place = { name: METADATA_TOPIC, partition };
   const voters = quorumOf(draft.image, partition, replicas);
   if ('error' in voters) return { ...place, ...voters };
@@ -88,8 +88,8 @@ function quorumOf(
   if (tooOld !== null) return tooOld;
   if (partition !== 0) return UNKNOWN_TOPIC;
   const problem =
-    replicas === null ? 'nobody.' : assignmentProblem(image, replicas, replicas.length);
-  if (problem !== null) return refuse(`The metadata group would be held by ${problem}`);
+    replicas === null ? 'no replicas.' : assignmentProblem(image, replicas, replicas.length);
+  if (problem !== null) return refuse(`The metadata quorum assignment includes ${problem}`);
   return votersAt(image, replicas ?? []);
 }
 
@@ -99,19 +99,19 @@ function votersAt(image: ClusterImage, nodeIds: readonly NodeId[]): readonly Vot
   });
 }
 
-/** After a majority was given up the voters are others than ever was wished for. */
-function isThere(partition: PartitionImage, replicas: readonly VoterId[]): boolean {
-  const { replicas: wished, move } = partition;
+/** Whether the target is unchanged. Voters forced after the loss of a majority match no target. */
+function isCurrentTarget(partition: PartitionImage, replicas: readonly VoterId[]): boolean {
+  const { replicas: target, move } = partition;
   if (move?.wish === 0) return false;
-  const isSame = wished.length === replicas.length;
-  return isSame && replicas.every((id, i) => isSameVoter(id, wished[i] as VoterId));
+  const isSame = target.length === replicas.length;
+  return isSame && replicas.every((id, i) => isSameVoter(id, target[i] as VoterId));
 }
 
 function targetOf(
   image: ClusterImage,
   topic: TopicImage,
   partition: PartitionImage,
-  { replicas }: Wanted,
+  { replicas }: Reassignment,
   context: TopicDecisionContext,
 ): readonly VoterId[] | Refusal {
   const tooOld = refuseLevel(image);
@@ -129,17 +129,19 @@ function targetOf(
   if (replicas.length < minInSync) {
     return refuse(
       `${replicas.length} replica(s) are fewer than min.insync.replicas (${minInSync}), which ` +
-        'acks=all asks for. Lower it first.',
+        'acks=all requires. Lower it first.',
     );
   }
   return votersAt(image, replicas);
 }
 
-/** Back to where the move began; to those that vote now if one of the others has left since. */
+/**
+ * The replicas from before the move, or the current voters if one of those has been unregistered.
+ */
 function cancelled(image: ClusterImage, partition: PartitionImage): readonly VoterId[] | Refusal {
   const before = partition.move?.before?.map(({ nodeId }) => nodeId);
-  const isThere = before?.every((nodeId) => image.brokers.has(nodeId)) === true;
-  if (isMoving(partition)) return isThere ? votersAt(image, before) : votersOf(partition);
+  const areRegistered = before?.every((nodeId) => image.brokers.has(nodeId)) === true;
+  if (isMoving(partition)) return areRegistered ? votersAt(image, before) : votersOf(partition);
   return {
     error: 'NO_REASSIGNMENT_IN_PROGRESS',
     message: 'The replicas of this partition are not being changed.',
@@ -150,7 +152,7 @@ function refuse(message: string): Refusal {
   return { error: 'INVALID_REPLICA_ASSIGNMENT', message };
 }
 
-/** The node's new disk takes over whatever its old one held or voted for. */
+/** Assigns the replicas and metadata vote of a node's old directory to its new one. */
 export function decideReplaceNode(
   draft: Draft,
   { nodeId, directoryId }: ReplaceNodeOp,
@@ -159,7 +161,7 @@ export function decideReplaceNode(
   const { image } = draft;
   const voters = image.quorum?.voters ?? quorum;
   const known = image.brokers.get(nodeId);
-  // It may have lost its disk between the founding and its first registration.
+  // The node may have lost its disk between bootstrap and its first registration.
   const old = voters.find((id) => id.nodeId === nodeId && id.directoryId !== directoryId);
   const isKnown = known?.directoryId === directoryId && old === undefined;
   const refusal = refuseLevel(image) ?? refuseReplacement(nodeId, known, isKnown, directoryId);
@@ -175,7 +177,7 @@ export function decideReplaceNode(
   return { error: null, message: null, ...full, partitions };
 }
 
-/** Only who is down and holds nothing may go: whoever comes back registers anew. */
+/** Only a fenced broker without replicas can be removed. If it restarts, it registers again. */
 export function decideUnregister(
   draft: Draft,
   { nodeId }: UnregisterBrokerOp,
@@ -183,12 +185,12 @@ export function decideUnregister(
 ): ControlResults['unregisterBroker'] {
   const { image } = draft;
   const problem =
-    refuseLevel(image) ?? refuseLeaving(image, nodeId, image.quorum?.voters ?? quorum);
+    refuseLevel(image) ?? refuseUnregister(image, nodeId, image.quorum?.voters ?? quorum);
   if (problem !== null) return problem;
   return { error: null, message: null, ...draft.add({ kind: 'unregister-broker', nodeId }) };
 }
 
-function refuseLeaving(
+function refuseUnregister(
   image: ClusterImage,
   nodeId: NodeId,
   quorum: readonly VoterId[],
@@ -206,9 +208,11 @@ function refuseLeaving(
     return refused(`Broker ${nodeId} holds replicas of ${held.name}; move them first.`);
   }
   if (isNamed(quorum)) {
-    return refused(`Broker ${nodeId} votes in the metadata group; let others do that first.`);
+    return refused(
+      `Broker ${nodeId} votes in the metadata group; remove it from the quorum first.`,
+    );
   }
-  return known.isFenced ? null : refused(`Broker ${nodeId} runs; stop it first.`);
+  return known.isFenced ? null : refused(`Broker ${nodeId} is running; stop it first.`);
 }
 
 function refuseReplacement(
@@ -221,7 +225,7 @@ function refuseReplacement(
     return { error: 'INVALID_REQUEST', message: `No node ${nodeId} has ever been registered.` };
   }
   if (isKnown) {
-    const message = `Directory ${directoryId} is that of node ${nodeId} already.`;
+    const message = `Directory ${directoryId} already belongs to node ${nodeId}.`;
     return { error: 'INVALID_REQUEST', message };
   }
   if (known.isFenced || known.directoryId === directoryId) return null;

@@ -1,7 +1,6 @@
 /**
- * What the controller decides about topics: names, placement, limits, in Kafka's order of checks
- * and with its error names. Pure: a draft over an image in, records in the draft and one result per
- * topic out.
+ * Controller operations on topics. Validates names, placement and limits in Kafka's order and with
+ * its error names, adds records to the draft, and returns one result per topic. Pure.
  */
 import type { VoterId } from '../../base/group.js';
 import type { NodeId, TopicId } from '../../base/units.js';
@@ -26,7 +25,7 @@ import { changeConfigs, refuseConfigs, type TopicDefaults } from '../image/topic
 import { refuseCollision, refuseTopicName } from '../image/topic-name.js';
 
 export type TopicDecisionContext = {
-  /** What -1 stands for (`num.partitions`, `default.replication.factor`). */
+  /** Used when a request gives -1 (`num.partitions`, `default.replication.factor`). */
   readonly partitionsDefault: number;
   readonly replicationFactorDefault: number;
   readonly topicDefaults: TopicDefaults;
@@ -181,9 +180,9 @@ function addPartitions(
 ): Refusal | null {
   const { image } = draft;
   const topic = image.topics.get(name);
-  // The code says it all: Kafka sends no words, and clients put in their own.
+  // Kafka sends no message with this error; clients supply their own.
   if (topic === undefined) return { error: 'UNKNOWN_TOPIC_OR_PARTITION', message: null };
-  // A group belongs to the partition that its name hashes to: with more of them it loses its past.
+  // Group ids hash to partitions, so adding partitions would separate groups from their offsets.
   const internal = refuseInternal(topic);
   if (internal !== null) return internal;
   const { topicId } = topic;
@@ -246,7 +245,7 @@ function resolve(
   return placement;
 }
 
-/** What is wrong with the nodes of a manual assignment, as the end of a sentence; or null. */
+/** Describes why a manual assignment is invalid, as the end of a sentence. Null if it is valid. */
 export function assignmentProblem(
   image: ClusterImage,
   nodeIds: readonly NodeId[],

@@ -1,7 +1,7 @@
 /**
- * The controller's decisions: an operation and the newest image in, one batch of records and the
- * answer out. Pure but for the topic ids it is given. The answer of an operation that a blind retry
- * would get wrong ("already exists" for one's own topic) is committed with it.
+ * Evaluates a controller operation against an image, producing one batch of records and a result.
+ * The result of a non-idempotent operation is committed in that batch, so that a retry does not
+ * fail with "already exists". Pure, apart from the injected topic id generator.
  */
 import { Packr } from 'msgpackr/pack';
 import { assert, unreachable } from '../../base/assert.js';
@@ -51,7 +51,7 @@ export function decide(
   const value = decideInto(draft, op, context);
   const isDry = 'isValidateOnly' in op && op.isValidateOnly;
   if (isDry || draft.values.length === 0) return { values: [], image, value };
-  if (isWrongOnRetry(op)) draft.addOutcome(requestId, packr.pack(value));
+  if (needsStoredResult(op)) draft.addOutcome(requestId, packr.pack(value));
   return { values: draft.values, image: draft.image, value };
 }
 
@@ -85,14 +85,14 @@ function decideInto(
 }
 
 /** Registering again is idempotent, and a second block of producer ids only wastes the first. */
-function isWrongOnRetry({ kind }: DecidedOp): boolean {
+function needsStoredResult({ kind }: DecidedOp): boolean {
   return kind !== 'registerBroker' && kind !== 'allocateProducerIds';
 }
 
 /**
- * A node id belongs to the directory that registered first: replicas and votes name both. Another
- * directory is a stranger (a wiped disk, or a second node with the same id); the same directory may
- * come back as a new process at any time, because its lock lets only one run.
+ * A node id is bound to the first directory that registers it, because replicas and votes name
+ * both. Any other directory (a wiped disk or a duplicate node id) is not admitted. The same
+ * directory may register again at any time: its lock allows only one process.
  */
 function decideRegisterBroker(
   draft: Draft,
@@ -104,7 +104,7 @@ function decideRegisterBroker(
       error: 'DUPLICATE_BROKER_REGISTRATION',
       message:
         `Node ${op.nodeId} is registered with directory ${known.directoryId}, ` +
-        `directory ${op.directoryId} is a stranger.`,
+        `so directory ${op.directoryId} is not admitted.`,
       isStranger: true,
     };
   }

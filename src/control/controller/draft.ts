@@ -1,7 +1,6 @@
 /**
- * One operation while it is decided: records are added one by one and each is applied to a private
- * image at once, so that the next item of the same operation sees it. The image handed in is not
- * touched; the draft becomes one batch, or nothing. Pure.
+ * Collects the records of one controller operation. Each is applied to a private image immediately,
+ * so later items of the operation see it. A draft is appended as one batch or discarded. Pure.
  */
 import { applyRecord, type ClusterImage } from '../image/image.js';
 import { METADATA_BATCH_BYTES_MAX } from '../limits.js';
@@ -27,7 +26,7 @@ export class Draft {
     return this.#values;
   }
 
-  /** Adds a record, unless the batch would grow beyond its bound: then says so and adds nothing. */
+  /** Returns an error and adds nothing if the batch would exceed its size limit. */
   add(record: MetadataRecord): Refusal | null {
     const value = encodeRecord(record);
     if (this.#bytes + value.length > METADATA_BATCH_BYTES_MAX) {
@@ -40,7 +39,7 @@ export class Draft {
     return null;
   }
 
-  /** The answer belongs to the batch whatever its size; it is bounded by the request's frame. */
+  /** The result is exempt from the batch limit. The request size bounds it. */
   addOutcome(requestId: string, result: Uint8Array): void {
     const record = { kind: 'outcome', requestId, result } as const;
     this.#push(record, encodeRecord(record));

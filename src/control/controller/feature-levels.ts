@@ -1,26 +1,25 @@
 /**
- * Which feature level every broker understands, as the controller hears it with their heartbeats:
- * not from the metadata log, where a build that knows no levels would lose it with its next
- * snapshot. Pure but for the times it is given.
+ * Tracks the feature level that each broker supports. Levels come from heartbeats and are not
+ * stored in the metadata log, because an older release would drop them from its snapshots. Pure.
  */
 import type { MonotonicMs, NodeId } from '../../base/units.js';
 import type { BrokerImage, ClusterImage } from '../image/image.js';
 import { FEATURE_ABSENCE_MS } from '../limits.js';
 import type { HeartbeatMessage } from '../messages.js';
 
-/** What builds understand that do not say it. */
+/** Assumed for releases that report no level. */
 const FIRST_LEVEL = 1;
 
-type Word = {
+type Report = {
   readonly incarnation: string;
   readonly level: number;
-  readonly heardAtMs: MonotonicMs;
+  readonly reportedAtMs: MonotonicMs;
 };
 
 export class FeatureLevels {
-  /** Of this process. */
+  /** Highest level that this process supports. */
   readonly #levelMax: number;
-  readonly #words = new Map<NodeId, Word>();
+  readonly #reports = new Map<NodeId, Report>();
 
   constructor(levelMax: number) {
     this.#levelMax = levelMax;
@@ -28,31 +27,30 @@ export class FeatureLevels {
 
   heard({ nodeId, incarnation, featureLevelMax }: HeartbeatMessage, nowMs: MonotonicMs): void {
     const level = featureLevelMax ?? FIRST_LEVEL;
-    this.#words.set(nodeId, { incarnation, level, heardAtMs: nowMs });
+    this.#reports.set(nodeId, { incarnation, level, reportedAtMs: nowMs });
   }
 
   /**
-   * The level that the cluster may have now; never below the one it has. A broker that is down
-   * counts with what it last said, because it may come back as it was; but a dead one must not hold
-   * the others back for ever.
+   * The highest level that all brokers support, and at least the current one. A stopped broker may
+   * restart on the same release, so its last report counts until FEATURE_ABSENCE_MS has passed.
    */
   allowed(image: ClusterImage, nowMs: MonotonicMs): number {
     if (image.brokers.size === 0) return image.featureLevel;
     let allowed = this.#levelMax;
     for (const broker of image.brokers.values()) {
-      const { level, heardAtMs } = this.#wordOf(broker, nowMs);
-      const isGone = broker.isFenced && nowMs - heardAtMs > FEATURE_ABSENCE_MS;
+      const { level, reportedAtMs } = this.#reportOf(broker, nowMs);
+      const isGone = broker.isFenced && nowMs - reportedAtMs > FEATURE_ABSENCE_MS;
       if (!isGone) allowed = Math.min(allowed, level);
     }
     return Math.max(allowed, image.featureLevel);
   }
 
-  /** A process that has not said anything yet may be of any build. */
-  #wordOf({ nodeId, incarnation }: BrokerImage, nowMs: MonotonicMs): Word {
-    const known = this.#words.get(nodeId);
+  /** A process that has not sent a heartbeat yet could be of any release. */
+  #reportOf({ nodeId, incarnation }: BrokerImage, nowMs: MonotonicMs): Report {
+    const known = this.#reports.get(nodeId);
     if (known?.incarnation === incarnation) return known;
-    const none = { incarnation, level: 0, heardAtMs: nowMs };
-    this.#words.set(nodeId, none);
+    const none = { incarnation, level: 0, reportedAtMs: nowMs };
+    this.#reports.set(nodeId, none);
     return none;
   }
 }

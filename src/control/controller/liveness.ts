@@ -1,7 +1,6 @@
 /**
- * Who lives, as the controller sees it: heartbeats in, records that fence and unfence brokers out.
- * Sessions are kept in memory only; a new controller (and one that was paused) gives every broker a
- * whole session timeout before it judges. Pure but for the times it is given.
+ * Tracks broker sessions from heartbeats and produces fence and unfence records. Sessions are held
+ * in memory only, so a new or resumed controller grants every broker a full session timeout. Pure.
  */
 import type { MonotonicMs, NodeId, Offset } from '../../base/units.js';
 import type { BrokerImage, ClusterImage } from '../image/image.js';
@@ -10,7 +9,7 @@ import type { FenceBrokerRecord } from '../image/records.js';
 
 type Session = {
   readonly incarnation: string;
-  readonly heardAtMs: MonotonicMs;
+  readonly heartbeatAtMs: MonotonicMs;
   readonly appliedOffset: Offset;
   readonly reconciledOffset: Offset;
   readonly isReady: boolean;
@@ -19,19 +18,19 @@ type Session = {
 export class Liveness {
   readonly #sessionTimeoutMs: number;
   readonly #sessions = new Map<NodeId, Session>();
-  /** Nobody's silence counts from before this moment. */
-  #judgedSinceMs: MonotonicMs;
+  /** Session timeouts run from this time at the earliest. */
+  #timeoutsStartMs: MonotonicMs;
 
   constructor(sessionTimeoutMs: number, nowMs: MonotonicMs) {
     this.#sessionTimeoutMs = sessionTimeoutMs;
-    this.#judgedSinceMs = nowMs;
+    this.#timeoutsStartMs = nowMs;
   }
 
   heard(message: HeartbeatMessage, nowMs: MonotonicMs): void {
     const { incarnation, appliedOffset, reconciledOffset, isReady } = message;
     this.#sessions.set(message.nodeId, {
       incarnation,
-      heardAtMs: nowMs,
+      heartbeatAtMs: nowMs,
       appliedOffset,
       reconciledOffset,
       isReady,
@@ -41,16 +40,18 @@ export class Liveness {
   /** The broker is alive, but the thread that sends its heartbeats is blocked. */
   extendSession(nodeId: NodeId, nowMs: MonotonicMs): void {
     const session = this.#sessions.get(nodeId);
-    if (session === undefined || nowMs - session.heardAtMs > this.#sessionTimeoutMs) return;
-    this.#sessions.set(nodeId, { ...session, heardAtMs: nowMs });
+    if (session === undefined || nowMs - session.heartbeatAtMs > this.#sessionTimeoutMs) return;
+    this.#sessions.set(nodeId, { ...session, heartbeatAtMs: nowMs });
   }
 
-  /** This process did not run for a while, so it could not hear: everyone starts afresh. */
+  /**
+   * Restarts all session timeouts after a pause in which this process could not receive heartbeats.
+   */
   forgive(nowMs: MonotonicMs): void {
-    this.#judgedSinceMs = nowMs;
+    this.#timeoutsStartMs = nowMs;
   }
 
-  /** Records that bring `isFenced` of every broker in line with what was heard. */
+  /** Returns records for the brokers whose `isFenced` no longer matches their session. */
   judge(image: ClusterImage, nowMs: MonotonicMs): FenceBrokerRecord[] {
     const records: FenceBrokerRecord[] = [];
     for (const broker of image.brokers.values()) {
@@ -62,7 +63,9 @@ export class Liveness {
     return records;
   }
 
-  /** Deletions below this are done on every registered broker; 0 while one has not said so. */
+  /**
+   * Every registered broker has carried out the deletions below this offset. 0 until all report.
+   */
   reconciledEverywhere(image: ClusterImage): Offset {
     let through = image.appliedOffset;
     for (const broker of image.brokers.values()) {
@@ -71,19 +74,19 @@ export class Liveness {
     return through;
   }
 
-  /** Null: too early to say. */
+  /** Null keeps the current state. */
   #shouldFence(broker: BrokerImage, nowMs: MonotonicMs): boolean | null {
     const session = this.#sessionOf(broker);
-    const heardAtMs = Math.max(session?.heardAtMs ?? 0, this.#judgedSinceMs);
-    if (nowMs - heardAtMs > this.#sessionTimeoutMs) return true;
+    const heartbeatAtMs = Math.max(session?.heartbeatAtMs ?? 0, this.#timeoutsStartMs);
+    if (nowMs - heartbeatAtMs > this.#sessionTimeoutMs) return true;
     if (session === undefined) return null;
     if (!session.isReady) return true;
     if (!broker.isFenced) return false;
-    const isFresh = nowMs - session.heardAtMs <= this.#sessionTimeoutMs;
+    const isFresh = nowMs - session.heartbeatAtMs <= this.#sessionTimeoutMs;
     return isFresh && session.appliedOffset > broker.registeredAt ? false : null;
   }
 
-  /** Heartbeats of an earlier process on the same node say nothing about this one. */
+  /** Ignores heartbeats from an earlier incarnation of the node. */
   #sessionOf(broker: BrokerImage): Session | undefined {
     const session = this.#sessions.get(broker.nodeId);
     return session?.incarnation === broker.incarnation ? session : undefined;

@@ -1,12 +1,11 @@
 /**
- * Which directories hold a new partition, preferred leader first. Pure and deterministic: the same
- * brokers and loads give the same answer. Leaders of one topic are spread to within one of each
- * other; the replicas of a partition stand in as many racks as there are, evenly.
+ * Assigns the replicas of new partitions, preferred leader first. A topic's leader counts differ by
+ * at most one between brokers, and each partition's replicas are spread evenly over the racks. Pure
+ * and deterministic.
  *
- * Fenced brokers follow Kafka's KRaft placer: they count towards the replication factor and may
- * hold a follower when there are not enough live ones, but never get the preferred leader. Beyond
- * Kafka, live brokers must be a majority of each partition's replicas, because a partition here
- * needs a majority to elect a leader.
+ * As in KRaft, fenced brokers count towards the replication factor and get followers if there are
+ * too few live brokers, but never a preferred leader. Unlike in Kafka, a majority of each
+ * partition's replicas must be live, since it could not elect a leader otherwise.
  */
 import type { VoterId } from '../../base/group.js';
 import type { NodeId } from '../../base/units.js';
@@ -19,7 +18,7 @@ export type PlacementBroker = Pick<BrokerImage, 'nodeId' | 'directoryId' | 'rack
 export type PlacementRequest = {
   readonly brokers: readonly PlacementBroker[];
   readonly loads: ReadonlyMap<NodeId, BrokerLoad>;
-  /** Partitions that the topic already has; its spread goes on from there. */
+  /** The topic's existing partitions, which count towards its balance. */
   readonly existing: readonly (readonly VoterId[])[];
   readonly partitions: number;
   readonly replicationFactor: number;
@@ -78,7 +77,7 @@ function candidatesOf({ brokers, loads, existing }: PlacementRequest): Candidate
     .sort((a, b) => a.nodeId - b.nodeId)
     .map((broker) => ({
       broker,
-      // A broker without a rack stands in one of its own.
+      // A broker without a rack counts as its own rack.
       rack: broker.rack ?? `\u0000node-${broker.nodeId}`,
       topicLeaders: inTopic.get(broker.nodeId)?.leaders ?? 0,
       topicReplicas: inTopic.get(broker.nodeId)?.replicas ?? 0,
@@ -110,7 +109,7 @@ function placeOne(candidates: readonly Candidate[], replicationFactor: number): 
 
 type Order = (a: Candidate, b: Candidate) => number;
 
-/** The topic's own spread first: a new broker must not get all leaders of the next topic. */
+/** Balance within the topic comes first, so that a new broker does not get all of its leaders. */
 const leaderOrder: Order = (a, b) =>
   a.topicLeaders - b.topicLeaders ||
   a.leaders - b.leaders ||
@@ -128,7 +127,7 @@ function followerOrder(chosen: readonly Candidate[]): Order {
     a.broker.nodeId - b.broker.nodeId;
 }
 
-/** First of the least; `candidates` is not empty. */
+/** The first minimum. `candidates` must not be empty. */
 function least(candidates: readonly Candidate[], order: Order): Candidate {
   return candidates.reduce((best, candidate) => (order(candidate, best) < 0 ? candidate : best));
 }

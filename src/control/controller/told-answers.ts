@@ -1,8 +1,7 @@
 /**
- * Answers that committed nothing, by request id, for as long as a retry of the request may still be
- * on its way. Promise: what was refused once is not done later because the same request came twice.
- * (An answer that committed something is remembered in the image.) Two generations, bounded in
- * count and bytes; in memory, for one term of one controller. Main thread.
+ * Caches the responses that wrote no records, by request id, so that a delayed duplicate of a
+ * rejected request cannot succeed. Results of writes are stored in the image instead. Holds two
+ * generations, bounded in count and bytes, for one controller epoch. Main thread.
  */
 import { Packr } from 'msgpackr/pack';
 import type { Offset } from '../../base/units.js';

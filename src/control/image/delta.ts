@@ -1,7 +1,7 @@
 /**
- * Images travel between threads as deltas: the decoded records of committed batches, or a whole
- * image. A shard applies them with the same pure function as the main thread, so its image is the
- * same value a moment later (invariant M1). Both forms survive structured clone.
+ * Image updates sent between threads: the decoded records of committed batches, or a full image.
+ * Shards apply them with the same pure function as the main thread and so reach the same image
+ * (M1). Both forms survive structured clone.
  */
 import { assert } from '../../base/assert.js';
 import type { Offset, TopicId } from '../../base/units.js';
@@ -17,7 +17,7 @@ export type RecordsDelta = {
   readonly records: readonly MetadataRecord[];
 };
 
-/** A whole image (start-up, or a snapshot taken from the leader); bytes of `encodeImage`. */
+/** A full image from `encodeImage`, sent at startup or after installing a snapshot. */
 export type FullDelta = { readonly kind: 'full'; readonly to: Offset; readonly bytes: Uint8Array };
 
 export type ImageDelta = RecordsDelta | FullDelta;
@@ -37,7 +37,7 @@ export function applyDelta(image: ClusterImage, delta: ImageDelta): ClusterImage
 /** Ids of topics created, changed or deleted by a delta. */
 export function touchedTopics(delta: ImageDelta): TouchedTopics {
   if (delta.kind === 'full') return 'everything';
-  // A node's new disk takes over in whatever topics the old one was in.
+  // A replaced directory can affect any topic.
   if (delta.records.some(({ kind }) => kind === 'replace-directory')) return 'everything';
   const touched = new Set<TopicId>();
   for (const record of delta.records) if ('topicId' in record) touched.add(record.topicId);

@@ -24,8 +24,8 @@ import { FEATURE_LEVEL_VOTERS } from './records.js';
 import { foldTopicName } from './topic-name.js';
 
 /**
- * Version 1 differs in nothing but its number: the first release reads version 0 without a look at
- * the feature level, and must not start above the level that it knows.
+ * Version 1 has the layout of version 0. The first release does not check the feature level of a
+ * version 0 image, so the version number keeps it from starting at a level it does not support.
  */
 const IMAGE_VERSION_MAX = 1;
 
@@ -36,11 +36,11 @@ type PackedTopic = {
   /** Sorted by name. */
   readonly configs: readonly (readonly [string, string])[];
   readonly partitions: readonly (readonly number[])[];
-  /** Of partitions whose replicas were changed; absent where there are none. */
+  /** Reassigned partitions. Absent if there are none. */
   readonly moves?: readonly PackedMove[];
 };
 
-/** Partition, wish, the wish that its voters follow, marks, voters; replicas before the move. */
+/** The partition, then `wish`, `followed`, `marks`, `voters` and `before` of its PartitionMove. */
 type PackedMove = readonly [
   number,
   number,
@@ -56,7 +56,7 @@ type PackedImage = {
   readonly featureLevel: number;
   readonly appliedOffset: Offset;
   readonly nextProducerId: number;
-  /** Absent while the founders are to vote in the metadata group. */
+  /** Absent while the metadata group has its initial voters. */
   readonly quorum?: Quorum;
   readonly brokers: readonly BrokerImage[];
   readonly voters: readonly VoterId[];
@@ -94,10 +94,7 @@ export function encodeImage(image: ClusterImage): Buffer {
   return packr.pack(packed);
 }
 
-/**
- * Reads what `encodeImage` wrote. Throws `CORRUPT` for a newer version or feature level; the caller
- * checks the sum.
- */
+/** Throws `CORRUPT` for a newer version or feature level. The caller verifies the checksum. */
 export function decodeImage(bytes: Uint8Array): ClusterImage {
   const packed = packr.unpack(bytes) as PackedImage;
   if (![0, IMAGE_VERSION_MAX].includes(packed.version)) {

@@ -1,8 +1,7 @@
 /**
- * The cluster image: everything the metadata log has decided up to `appliedOffset`, as one
- * immutable value. `applyRecord` is pure and total order in, same image out (invariants R5 and M1),
- * on the main thread and, through deltas, on every shard. Applying one record shares everything it
- * does not change.
+ * The cluster image: the state of the metadata log up to `appliedOffset`, as an immutable value
+ * with structural sharing. `applyRecord` is pure, so the same records give the same image on every
+ * node and thread (R5, M1).
  */
 import { assert, unreachable } from '../../base/assert.js';
 import { LograftError } from '../../base/errors.js';
@@ -16,7 +15,7 @@ import {
 } from '../limits.js';
 import { type BrokerLoad, withLoad } from './load.js';
 import {
-  type PartitionMove,
+  type PartitionAssignment,
   withMovedLoad,
   withNewDirectory,
   withVoters,
@@ -54,18 +53,9 @@ export type BrokerImage = {
   readonly registeredAt: Offset;
 };
 
-export type PartitionImage = {
-  readonly partition: number;
-  /**
-   * The wish: who is to hold the partition, preferred leader first. Invariant: not empty, and names
-   * no node twice.
-   */
-  readonly replicas: readonly VoterId[];
-  /** Null while `replicas` are those that the partition was founded with. */
-  readonly move: PartitionMove | null;
-};
+export type PartitionImage = PartitionAssignment;
 
-/** Who is to vote in the metadata group; see `src/raft/voter-change.ts`. */
+/** The metadata group's target voters and the version of that target. */
 export type Quorum = { readonly voters: readonly VoterId[]; readonly number: number };
 
 export type TopicImage = {
@@ -86,8 +76,8 @@ export type TopicImage = {
 export type DeletedTopic = { readonly topicId: TopicId; readonly deletedAt: Offset };
 
 /**
- * Answers of recent operations by request id (msgpack bytes), in two generations: bounded in count
- * and bytes without a clock, so that every replica forgets the same ones.
+ * Results of recent operations by request id, as msgpack. Two generations bound the count and bytes
+ * without a clock, so every replica evicts the same results.
  */
 export type RecentOutcomes = {
   readonly current: PersistentMap<Uint8Array>;
@@ -108,15 +98,15 @@ export type ClusterImage = {
   readonly deletedTopics: PersistentMap<DeletedTopic>;
   /** Derived, sum over all topics. */
   readonly partitionCount: number;
-  /** Derived: what each broker is to lead and hold. */
+  /** Derived: preferred leaders and replicas assigned to each broker. */
   readonly loads: ReadonlyMap<NodeId, BrokerLoad>;
   /**
    * Derived: topic names with `.` or `_` by their folded form, so that a collision is one look-up.
    */
   readonly foldedNames: PersistentMap<string>;
-  /** Null while the founders are to vote in the metadata group. */
+  /** Null while the metadata group has its initial voters. */
   readonly quorum: Quorum | null;
-  /** Invariant M4: never goes down; ids below belong to blocks already given. */
+  /** Invariant M4: never decreases. Lower ids are already allocated. */
   readonly nextProducerId: number;
   readonly outcomes: RecentOutcomes;
 };
@@ -148,12 +138,12 @@ export function liveBrokers(image: ClusterImage): BrokerImage[] {
     .sort((a, b) => a.nodeId - b.nodeId);
 }
 
-/** Answer remembered for a request id, if the operation was committed not too long ago. */
+/** The stored result of a recently committed operation. */
 export function rememberedOutcome(image: ClusterImage, requestId: string): Uint8Array | undefined {
   return image.outcomes.current.get(requestId) ?? image.outcomes.previous.get(requestId);
 }
 
-/** The image after the records of one batch that lies at `baseOffset`. */
+/** Applies the batch at `baseOffset`. */
 export function applyBatch(
   image: ClusterImage,
   records: readonly MetadataRecord[],
@@ -168,9 +158,7 @@ export function applyBatch(
   return next;
 }
 
-/**
- * The image after the record at `image.appliedOffset`. Pure; throws when the record cannot follow.
- */
+/** Applies the record at `image.appliedOffset`. Throws if it is inconsistent with the image. */
 export function applyRecord(image: ClusterImage, record: MetadataRecord): ClusterImage {
   const changed = change(image, record);
   return { ...changed, appliedOffset: image.appliedOffset + 1 };
@@ -224,7 +212,7 @@ function change(image: ClusterImage, record: MetadataRecord): ClusterImage {
   }
 }
 
-/** @throws LograftError CORRUPT when the cluster may do what this program does not understand */
+/** @throws LograftError CORRUPT if this release does not support the level */
 export function checkFeatureLevel(level: number): void {
   if (level <= FEATURE_LEVEL_MAX) return;
   throw new LograftError(
@@ -299,7 +287,7 @@ function movePartitions(image: ClusterImage, record: MovePartitionsRecord): Clus
   return replaceTopic(image, topic, withWish(topic, record, image.appliedOffset + 1));
 }
 
-/** A fact that comes when its topic is gone already says nothing. */
+/** Ignored if the topic has been deleted. */
 function setVoters(image: ClusterImage, record: PartitionVotersRecord): ClusterImage {
   const topic = image.topicsById.get(record.topicId);
   return topic === undefined ? image : replaceTopic(image, topic, withVoters(topic, record));
@@ -307,24 +295,24 @@ function setVoters(image: ClusterImage, record: PartitionVotersRecord): ClusterI
 
 function replaceDirectory(image: ClusterImage, record: ReplaceDirectoryRecord): ClusterImage {
   const { nodeId, from, to, quorum } = record;
-  const wish = image.appliedOffset + 1;
+  const targetVersion = image.appliedOffset + 1;
   const old = { nodeId, directoryId: from };
   const brokers = new Map(image.brokers);
   const broker = brokers.get(nodeId);
-  // Nobody is this broker until the new disk's process registers.
+  // The broker has no incarnation until the process on the new disk registers.
   if (broker !== undefined && from !== to) {
     brokers.set(nodeId, { ...broker, directoryId: to, incarnation: '', isFenced: true });
   }
-  let next: ClusterImage = { ...image, brokers, quorum: { voters: quorum, number: wish } };
+  let next: ClusterImage = { ...image, brokers, quorum: { voters: quorum, number: targetVersion } };
   if (from === to) return next;
   for (const topic of image.topicsById.values()) {
-    const moved = withNewDirectory(topic, old, to, wish);
+    const moved = withNewDirectory(topic, old, to, targetVersion);
     if (moved !== null) next = replaceTopic(next, topic, moved);
   }
   return next;
 }
 
-/** The same topic with other replicas, as many partitions as before. */
+/** For replica changes only: the partition count must stay the same. */
 function replaceTopic(image: ClusterImage, before: TopicImage, after: TopicImage): ClusterImage {
   if (after === before) return image;
   return {
@@ -378,8 +366,8 @@ function forgetDeleted(image: ClusterImage, through: Offset): ClusterImage {
 }
 
 /**
- * A broker that never comes back must not make tombstones grow for ever. Forgetting the oldest is
- * safe: a folder that neither the image nor a tombstone names is moved aside as stray, not deleted.
+ * Bounds the tombstones if a broker never returns. Dropping the oldest is safe: a directory that is
+ * in neither the image nor a tombstone is moved aside as stray, not deleted.
  */
 function boundDeleted(deleted: PersistentMap<DeletedTopic>): PersistentMap<DeletedTopic> {
   if (deleted.size <= DELETED_TOPICS_MAX) return deleted;

@@ -1,8 +1,7 @@
 /**
- * Who leads what, as the partitions themselves tell it: the fact beside the image's wish. Entries
- * are merged so that order of arrival does not matter: a higher leader epoch wins, and within one
- * epoch (one leader, invariant R1) the higher version. One table on the main thread, a copy on each
- * shard.
+ * The current partition leaders, as they announce themselves. The image has only preferred leaders.
+ * Merging is independent of arrival order: the higher leader epoch wins, then the higher version
+ * (an epoch has one leader, R1). The main thread and each shard hold a copy.
  */
 import type { NodeId, TopicId } from '../../base/units.js';
 import { LEADER_NONE } from '../../base/units.js';
@@ -11,24 +10,24 @@ import type { LeaderEntry } from '../messages.js';
 
 export class LeaderTable {
   readonly #topics = new Map<TopicId, Map<number, LeaderEntry>>();
-  readonly #hopeless = new Set<TopicId>();
+  readonly #waitTimedOut = new Set<TopicId>();
 
   get(topicId: TopicId, partition: number): LeaderEntry | undefined {
     return this.#topics.get(topicId)?.get(partition);
   }
 
-  /** Who leads the partition as far as it was told; -1 for nobody. */
+  /** The last announced leader, or -1. */
   leaderOf(topicId: TopicId, partition: number): NodeId {
     return this.get(topicId, partition)?.leaderId ?? LEADER_NONE;
   }
 
-  /** Somebody has waited in vain for the leaders of a topic, and there was no news of it since. */
+  /** Whether a wait for the topic's leaders timed out and no update has arrived since. */
   isHopeless(topicId: TopicId): boolean {
-    return this.#hopeless.has(topicId);
+    return this.#waitTimedOut.has(topicId);
   }
 
   noteHopeless(topicId: TopicId): void {
-    this.#hopeless.add(topicId);
+    this.#waitTimedOut.add(topicId);
   }
 
   /** Merges entries and returns those that changed something (to be passed on to the shards). */
@@ -38,17 +37,16 @@ export class LeaderTable {
 
   removeTopic(topicId: TopicId): void {
     this.#topics.delete(topicId);
-    this.#hopeless.delete(topicId);
+    this.#waitTimedOut.delete(topicId);
   }
 
-  /** Drops topics that the image says are deleted. */
+  /** Drops the topics that have a tombstone in the image. */
   removeDeleted(image: ClusterImage): void {
     for (const topicId of this.#topics.keys()) {
       if (image.deletedTopics.has(topicId)) this.removeTopic(topicId);
     }
   }
 
-  /** Everything, for a shard or a node that starts with nothing. */
   *entries(): Generator<LeaderEntry> {
     for (const partitions of this.#topics.values()) yield* partitions.values();
   }
@@ -58,13 +56,13 @@ export class LeaderTable {
     const known = partitions.get(entry.partition);
     if (known !== undefined && !isNewer(entry, known)) return false;
     partitions.set(entry.partition, entry);
-    this.#hopeless.delete(entry.topicId);
+    this.#waitTimedOut.delete(entry.topicId);
     this.#topics.set(entry.topicId, partitions);
     return true;
   }
 }
 
-/** What Metadata says of a partition: -1 when the leader is unknown, gone or fenced. */
+/** The leader for Metadata responses: -1 if it is unknown, unregistered or fenced. */
 export function leaderSeenByClients(
   image: ClusterImage,
   table: LeaderTable,
@@ -78,8 +76,8 @@ export function leaderSeenByClients(
 }
 
 /**
- * Who is in sync, as Metadata says it. A leader waits a while for one that went silent; clients
- * hear at once, as from Kafka, that a fenced broker is not.
+ * The ISR for Metadata responses. As in Kafka, a fenced broker is excluded immediately, even if the
+ * leader has not timed it out yet.
  */
 export function inSyncSeenByClients(
   image: ClusterImage,

@@ -1,14 +1,10 @@
-/**
- * How many partitions each broker leads (by preference) and holds: what placement evens out. Pure.
- */
+/** Counts the preferred leaders and replicas of each broker, which placement balances. Pure. */
 import type { VoterId } from '../../base/group.js';
 import type { NodeId } from '../../base/units.js';
 
 export type BrokerLoad = { readonly leaders: number; readonly replicas: number };
 
-/**
- * `loads` with these replica lists added (`sign` 1) or taken away (-1); brokers at zero leave it.
- */
+/** Adds (`sign` 1) or subtracts (-1) replica lists. Brokers without replicas are removed. */
 export function withLoad(
   loads: ReadonlyMap<NodeId, BrokerLoad>,
   partitions: readonly (readonly VoterId[])[],

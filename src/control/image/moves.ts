@@ -1,52 +1,62 @@
 /**
- * Partitions whose replicas change: the wish beside the fact. The metadata log says who is to hold
- * a partition; the partition's own log says who votes in it, and its leader brings the second in
- * line with the first, one voter at a time (`src/raft/voter-change.ts`). What it has committed it
- * tells, and that is recorded here. Pure.
+ * Reassignment state. The metadata log holds a partition's target assignment, and the partition's
+ * own log holds its voters. The leader moves the voters towards the target one at a time and
+ * announces each committed change, which the controller records. Pure.
  *
- *     wish    move-partitions ──▶ replicas, wish number ──▶ every shard's replica
- *     fact    partition-voters ◀── controller ◀── leader facts ◀── leader's committed voters mark
+ *     target   move-partitions ──▶ replicas, target version ──▶ each replica
+ *     voters   partition-voters ◀── controller ◀── announcement ◀── committed control entry
  *
- * A node removes its replica only when a fact that follows the newest wish leaves it out, and the
- * wish does too: then no leader will ever want it again, not even one that has not heard of the
- * wish yet, for the fact lies in the log that it had to hold to be elected.
+ * A node deletes its replica only if both the latest target and a voter set committed for that
+ * target exclude it. No later leader can need it then, even one with stale metadata, because every
+ * electable replica has that voter change in its log.
  */
 import { isAmong, isSameVoter, type VoterId } from '../../base/group.js';
 import type { Offset } from '../../base/units.js';
-import type { PartitionImage, TopicImage } from './image.js';
 import { type BrokerLoad, withLoad } from './load.js';
 import type { NodeId } from '../../base/units.js';
 import type { MovePartitionsRecord, PartitionVotersRecord } from './records.js';
 
-/** What is known of a partition whose replicas were changed at least once. */
+/** State of a partition that has been reassigned at least once. */
 export type PartitionMove = {
-  /** Number of the newest wish: the offset behind its record. */
+  /** Version of the latest target assignment: the offset after its metadata record. */
   readonly wish: number;
-  /** Who votes; the founders until a leader has told of a change. */
+  /** The last reported voters, initially those that the partition was created with. */
   readonly voters: readonly VoterId[];
-  /** The wish that these follow. */
+  /** Version of the target for which `voters` was committed. */
   readonly followed: number;
-  /** Where that change lies in the partition's log, in marks; 0 for the founders. */
+  /** Control entries in the partition's log up to that voter change; 0 for the initial voters. */
   readonly marks: number;
-  /** Replicas when the move under way began: a cancelled one goes back to them. */
+  /** The replicas before the ongoing reassignment. Cancelling it restores them. */
   readonly before: readonly VoterId[] | null;
 };
 
-/** Who votes in a partition, as far as the controller was told. */
-export function votersOf({ replicas, move }: PartitionImage): readonly VoterId[] {
+export type PartitionAssignment = {
+  readonly partition: number;
+  /**
+   * The target assignment, preferred leader first. Invariant: not empty, and no node appears twice.
+   */
+  readonly replicas: readonly VoterId[];
+  /** Null if the partition was never reassigned. */
+  readonly move: PartitionMove | null;
+};
+
+type AssignedTopic = { readonly partitions: readonly PartitionAssignment[] };
+
+/** The partition's voters as last reported to the controller. */
+export function votersOf({ replicas, move }: PartitionAssignment): readonly VoterId[] {
   return move === null ? replicas : move.voters;
 }
 
-/** Everybody who holds the partition or is to hold it, the wished-for ones first. */
-export function holdersOf(partition: PartitionImage): readonly VoterId[] {
+/** The target replicas, followed by the voters that are being removed. */
+export function holdersOf(partition: PartitionAssignment): readonly VoterId[] {
   const { replicas, move } = partition;
   if (move === null) return replicas;
   const leaving = move.voters.filter((id) => !isAmong(replicas, id));
-  // A node that got a new disk is named once.
+  // A node with a replaced disk is listed once.
   return [...replicas, ...leaving.filter((id) => !replicas.some((r) => r.nodeId === id.nodeId))];
 }
 
-export function isMoving({ replicas, move }: PartitionImage): boolean {
+export function isMoving({ replicas, move }: PartitionAssignment): boolean {
   if (move === null) return false;
   const isSame = move.voters.length === replicas.length;
   return (
@@ -54,85 +64,85 @@ export function isMoving({ replicas, move }: PartitionImage): boolean {
   );
 }
 
-/** Whether this directory has, or is to have, a replica that somebody counts on. */
-export function isNeededAt(partition: PartitionImage, self: VoterId): boolean {
+/** Whether this directory's replica is, or may still become, a voter. */
+export function isNeededAt(partition: PartitionAssignment, self: VoterId): boolean {
   const { replicas, move } = partition;
   if (isAmong(replicas, self)) return true;
   return move !== null && (isAmong(move.voters, self) || move.followed < move.wish);
 }
 
-/** Whether a replica that is made now may vote at once: it was there from the beginning. */
-export function isFounder(partition: PartitionImage, self: VoterId): boolean {
+/** Whether a newly created replica is an initial voter, and so may vote immediately. */
+export function isFounder(partition: PartitionAssignment, self: VoterId): boolean {
   return (partition.move?.marks ?? 0) === 0 && isAmong(votersOf(partition), self);
 }
 
-/** The partitions of a topic after a new wish, whose record lies before `wish`. */
-export function withWish(
-  topic: TopicImage,
+/** Applies new target assignments with the given version. */
+export function withWish<T extends AssignedTopic>(
+  topic: T,
   { voters, partitions }: MovePartitionsRecord,
   wish: Offset,
-): TopicImage {
+): T {
   const changed = [...topic.partitions];
   for (const [partition, indexes] of partitions) {
     const before = changed[partition];
     if (before === undefined) continue;
     const replicas = indexes.map((index) => voters[index] as VoterId);
-    changed[partition] = wished(before, replicas, wish);
+    changed[partition] = retarget(before, replicas, wish);
   }
   return { ...topic, partitions: changed };
 }
 
-function wished(
-  before: PartitionImage,
+function retarget(
+  before: PartitionAssignment,
   replicas: readonly VoterId[],
   wish: Offset,
-): PartitionImage {
-  const fact = before.move ?? { voters: before.replicas, followed: 0, marks: 0, before: null };
-  const origin = isMoving(before) ? fact.before : before.replicas;
-  return { ...before, replicas, move: { ...fact, wish, before: origin } };
+): PartitionAssignment {
+  const state = before.move ?? { voters: before.replicas, followed: 0, marks: 0, before: null };
+  const origin = isMoving(before) ? state.before : before.replicas;
+  return { ...before, replicas, move: { ...state, wish, before: origin } };
 }
 
-/** A node has a new disk: it is to hold what its old one held. Null where it held nothing. */
-export function withNewDirectory(
-  topic: TopicImage,
+/** Reassigns the replicas of a node's old directory to its new one. Null if it had none. */
+export function withNewDirectory<T extends AssignedTopic>(
+  topic: T,
   old: VoterId,
   directoryId: string,
   wish: Offset,
-): TopicImage | null {
+): T | null {
   if (!topic.partitions.some(({ replicas }) => isAmong(replicas, old))) return null;
   const partitions = topic.partitions.map((partition) => {
     const { replicas } = partition;
     if (!isAmong(replicas, old)) return partition;
     const renamed = replicas.map((id) => (isSameVoter(id, old) ? { ...id, directoryId } : id));
-    return wished(partition, renamed, wish);
+    return retarget(partition, renamed, wish);
   });
   return { ...topic, partitions };
 }
 
-/** True when a leader tells of a change that is not recorded yet. */
-export function isNews(partition: PartitionImage | undefined, marks: number): boolean {
+/** Whether a reported voter change is later than the recorded one. */
+export function isNews(partition: PartitionAssignment | undefined, marks: number): boolean {
   return partition !== undefined && marks > (partition.move?.marks ?? 0);
 }
 
-export function withVoters(
-  topic: TopicImage,
+export function withVoters<T extends AssignedTopic>(
+  topic: T,
   { partition, voters, followed, marks }: PartitionVotersRecord,
-): TopicImage {
+): T {
   const before = topic.partitions[partition];
   if (before === undefined || !isNews(before, marks)) return topic;
   const wish = before.move?.wish ?? 0;
   const partitions = [...topic.partitions];
-  const fact = { wish, voters, followed, marks, before: before.move?.before ?? null };
-  const isOver = !isMoving({ ...before, move: fact });
-  partitions[partition] = { ...before, move: isOver ? { ...fact, before: null } : fact };
+  const state = { wish, voters, followed, marks, before: before.move?.before ?? null };
+  const isOver = !isMoving({ ...before, move: state });
+  partitions[partition] = { ...before, move: isOver ? { ...state, before: null } : state };
   return { ...topic, partitions };
 }
 
-/** Loads after the wishes for a topic's partitions have changed. */
+/** Broker loads after a change of the topic's target assignments. */
 export function withMovedLoad(
   loads: ReadonlyMap<NodeId, BrokerLoad>,
-  before: TopicImage,
-  after: TopicImage,
+  before: AssignedTopic,
+  after: AssignedTopic,
 ): ReadonlyMap<NodeId, BrokerLoad> {
   const changed = after.partitions.filter((partition, i) => partition !== before.partitions[i]);
   const left = changed.map(({ partition }) => before.partitions[partition]?.replicas ?? []);

@@ -1,7 +1,7 @@
 /**
- * An immutable map with string keys: fixed buckets, copied on write. Changing one key copies the
- * bucket table (a few KiB) and one small bucket, never the other entries, so an old version stays
- * valid for whoever holds it. Reads like a `ReadonlyMap`; the iteration order is unspecified.
+ * An immutable map with string keys and a fixed number of copy-on-write buckets. An update copies
+ * the bucket table (a few KiB) and one bucket, so older versions stay valid. Iteration order is
+ * unspecified.
  */
 import { fnv1a } from '../../base/hash.js';
 
@@ -22,7 +22,7 @@ export class PersistentMap<V> implements ReadonlyMap<string, V> {
     return new PersistentMap<V>(new Array(BUCKETS).fill(undefined), 0);
   }
 
-  /** Builds from entries in one go; a later entry wins over an earlier one of the same key. */
+  /** The last entry of a key wins. */
   static from<V>(entries: Iterable<readonly [string, V]>): PersistentMap<V> {
     const buckets: (Map<string, V> | undefined)[] = new Array(BUCKETS).fill(undefined);
     let size = 0;

@@ -1,11 +1,11 @@
 /**
- * The metadata log's records: what the cluster has decided, in order. One record is the value of
- * one Kafka record; one operation is one record batch, so it commits whole or not at all.
+ * The records of the metadata log. Each is the value of one Kafka record. An operation is one
+ * batch, so it commits atomically.
  *
- *   value = msgpack map { kind, version, ...fields }   (useRecords: false, self-contained)
+ *     value = msgpack map { kind, version, ...fields }   (useRecords: false, self-contained)
  *
- * A kind or version this program does not know stops it: skipping a decision would make its image
- * differ from the others' (invariant R5). Runs on any thread; pure.
+ * An unknown kind or version stops the node, because skipping it would make its image diverge (R5).
+ * Pure.
  */
 import { Packr } from 'msgpackr/pack';
 import { LograftError } from '../../base/errors.js';
@@ -15,13 +15,13 @@ import type { DirectoryId, NodeId, Offset, TopicId } from '../../base/units.js';
 
 export type Endpoint = { readonly host: string; readonly port: number };
 
-/** The first leader of the metadata group names the cluster; committed once. */
+/** Written once, by the first controller. */
 export type ClusterIdRecord = { readonly kind: 'cluster-id'; readonly clusterId: string };
 
-/** Which record kinds may be written from here on; a node that does not know the level stops. */
+/** Enables the features of a level. A node that does not support it stops. */
 export type FeatureLevelRecord = { readonly kind: 'feature-level'; readonly level: number };
 
-/** A broker process introduces itself; it stays fenced until it has caught up and is ready. */
+/** Registers a broker process. It stays fenced until it has caught up and is ready. */
 export type RegisterBrokerRecord = {
   readonly kind: 'register-broker';
   readonly nodeId: NodeId;
@@ -64,8 +64,8 @@ export type AddPartitionsRecord = {
 };
 
 /**
- * Who is to hold these partitions from now on: number of the partition, then its replicas as
- * indexes into `voters`, preferred leader first.
+ * New target assignments. Each is a partition index and its replicas as indexes into `voters`,
+ * preferred leader first.
  */
 export type MovePartitionsRecord = {
   readonly kind: 'move-partitions';
@@ -74,35 +74,32 @@ export type MovePartitionsRecord = {
   readonly partitions: readonly (readonly [number, readonly number[]])[];
 };
 
-/** What a partition's leader told: these vote since a mark of its log that is committed. */
+/** A committed voter change, as reported by the partition's leader. */
 export type PartitionVotersRecord = {
   readonly kind: 'partition-voters';
   readonly topicId: TopicId;
   readonly partition: number;
   readonly voters: readonly VoterId[];
-  /** Number of the wish that they follow. */
+  /** Version of the target assignment that the change was made for. */
   readonly followed: number;
-  /** Marks in the partition's log up to and with this one: a later change has more. */
+  /** Control entries in the partition's log up to and including this change. Orders the changes. */
   readonly marks: number;
 };
 
-/**
- * A node lost its disk and goes on with a new one, which is to hold what the old one held, and to
- * vote in the metadata group if that did.
- */
+/** Transfers the replicas and metadata vote of a node's lost directory to its new one. */
 export type ReplaceDirectoryRecord = {
   readonly kind: 'replace-directory';
   readonly nodeId: NodeId;
   readonly from: DirectoryId;
   readonly to: DirectoryId;
-  /** Who is to vote in the metadata group from now on. */
+  /** The metadata group's new target voters. */
   readonly quorum: readonly VoterId[];
 };
 
-/** Who is to vote in the metadata group from now on. */
+/** Sets the metadata group's target voters. */
 export type QuorumRecord = { readonly kind: 'quorum'; readonly voters: readonly VoterId[] };
 
-/** The node is gone for good, and holds nothing. */
+/** Removes a decommissioned broker that holds no replicas. */
 export type UnregisterBrokerRecord = {
   readonly kind: 'unregister-broker';
   readonly nodeId: NodeId;
@@ -110,7 +107,7 @@ export type UnregisterBrokerRecord = {
 
 export type DeleteTopicRecord = { readonly kind: 'delete-topic'; readonly topicId: TopicId };
 
-/** Every broker has removed what was deleted below `through`: its tombstones may go. */
+/** Drops the tombstones below `through`, once every broker has carried out those deletions. */
 export type ForgetDeletedRecord = { readonly kind: 'forget-deleted'; readonly through: Offset };
 
 /** The topic's whole set of dynamic configs after the change. */
@@ -127,7 +124,7 @@ export type ProducerIdBlockRecord = {
   readonly count: number;
 };
 
-/** Answer of an operation, beside its records, so that a retry hears the answer and not a lie. */
+/** An operation's result, committed with its records so that a retry gets the same result. */
 export type OutcomeRecord = {
   readonly kind: 'outcome';
   readonly requestId: string;

@@ -1,7 +1,6 @@
 /**
- * The registry of topic configs, under Kafka's names: type, bounds, default, meaning, and what this
- * version does not do. A config is accepted, described and documented exactly when it stands here.
- * Where a broker setting holds the default, only its name stands here. Pure data.
+ * The topic configs under Kafka's names, with type, bounds, default and description. Validation,
+ * DescribeConfigs and the documentation all derive from this list.
  */
 
 export type TopicConfigType = 'boolean' | 'string' | 'int' | 'long' | 'double' | 'list';
@@ -18,7 +17,7 @@ export type TopicConfigInfo = {
   readonly max: number | null;
   /** Accepted values (of each element, for a list); null for any. */
   readonly choices: readonly string[] | null;
-  /** Said when a value that Kafka knows is refused here. */
+  /** Error message for a value outside `choices`. */
   readonly refusal: string | null;
   readonly doc: string;
 };
@@ -37,7 +36,7 @@ function compaction(name: string, doc: string, part: Part): TopicConfigInfo {
   return config(name, 'long', `${doc} Without effect until compaction exists.`, part);
 }
 
-/** Kafka's tool for moves clears these when it is done. */
+/** Accepted because kafka-reassign-partitions clears these after a reassignment. */
 function throttled(whose: string): TopicConfigInfo {
   const doc = 'Without effect: replica.move.bytes.per.second bounds every move.';
   return config(`${whose}.replication.throttled.replicas`, 'list', doc, { fixedDefault: '' });
@@ -71,7 +70,7 @@ export const TOPIC_CONFIGS: readonly TopicConfigInfo[] = [
   config(
     'compression.type',
     'string',
-    'How batches are compressed in the log; producer: as they come.',
+    'Codec of stored batches; producer keeps the original codec.',
     {
       brokerSetting: 'compression.type',
       choices: ['producer', 'uncompressed', 'gzip', 'snappy', 'lz4', 'zstd'],
@@ -129,15 +128,10 @@ export const TOPIC_CONFIGS: readonly TopicConfigInfo[] = [
     fixedDefault: '9223372036854775807',
     min: 1,
   }),
-  config(
-    'max.message.bytes',
-    'int',
-    'Greatest record batch (as sent, compressed) that is accepted.',
-    {
-      brokerSetting: 'message.max.bytes',
-      min: 0,
-    },
-  ),
+  config('max.message.bytes', 'int', 'Maximum size of a record batch after compression.', {
+    brokerSetting: 'message.max.bytes',
+    min: 0,
+  }),
   config(
     'message.timestamp.after.max.ms',
     'long',
@@ -182,7 +176,7 @@ export const TOPIC_CONFIGS: readonly TopicConfigInfo[] = [
   config(
     'min.insync.replicas',
     'int',
-    'Replicas in sync that acks=all asks for; a majority is needed in any case.',
+    'In-sync replicas required for acks=all. A majority is always required.',
     {
       brokerSetting: 'min.insync.replicas',
       min: 1,
@@ -217,19 +211,14 @@ export const TOPIC_CONFIGS: readonly TopicConfigInfo[] = [
       min: -1,
     },
   ),
-  config(
-    'segment.bytes',
-    'int',
-    'A segment that would grow beyond this is closed and the next one begun.',
-    {
-      brokerSetting: 'log.segment.bytes',
-      min: 1024,
-    },
-  ),
+  config('segment.bytes', 'int', 'A segment rolls before it exceeds this size.', {
+    brokerSetting: 'log.segment.bytes',
+    min: 1024,
+  }),
   config(
     'segment.index.bytes',
     'int',
-    "Greatest size of a segment's offset index; a full one closes the segment.",
+    "Maximum size of a segment's offset index. A full index rolls the segment.",
     {
       brokerSetting: 'log.index.size.max.bytes',
       min: 1024,

@@ -1,7 +1,4 @@
-/**
- * Topic configs at work: checking what a client sets, changing a topic's set step by step, the
- * values in force, and what DescribeConfigs says of each (value, source, synonyms). Pure.
- */
+/** Validates, alters, resolves and describes topic configs. Pure. */
 import { CONFIG_VALUE_LENGTH_MAX } from '../limits.js';
 import type { ConfigChange, Refusal } from '../operations.js';
 import {
@@ -40,12 +37,12 @@ export type ConfigEntry = {
   readonly isDefault: boolean;
   readonly isReadOnly: boolean;
   readonly isSensitive: boolean;
-  /** From the value in force down to the default; the first is the entry itself. */
+  /** From the effective value down to the default. */
   readonly synonyms: readonly ConfigSynonym[];
   readonly documentation: string;
 };
 
-/** First reason why these may not be a topic's configs; null when they may. */
+/** Returns the first validation error, or null. */
 export function refuseConfigs(configs: Configs): Refusal | null {
   for (const [name, value] of Object.entries(configs)) {
     const info = topicConfigByName(name);
@@ -56,7 +53,7 @@ export function refuseConfigs(configs: Configs): Refusal | null {
   return null;
 }
 
-/** A topic's configs after IncrementalAlterConfigs' changes, or the first reason against them. */
+/** Applies IncrementalAlterConfigs changes. Returns the new configs or the first error. */
 export function changeConfigs(
   configs: Configs,
   changes: readonly ConfigChange[],
@@ -79,7 +76,7 @@ export function changeConfigs(
 }
 
 /**
- * Value in force of every topic config; int64 values beyond a safe integer are cut to the largest.
+ * The effective value of every topic config. int64 values are clamped to the largest safe integer.
  */
 export function effectiveConfigs(
   configs: Configs,
@@ -88,12 +85,12 @@ export function effectiveConfigs(
   return Object.fromEntries(
     TOPIC_CONFIGS.map((info) => [
       info.name,
-      cutToSafe(info, valueInForce(info, configs, defaults)),
+      clampToSafe(info, effectiveValue(info, configs, defaults)),
     ]),
   );
 }
 
-/** What DescribeConfigs answers for a topic; `names` null for all. Unknown names are left out. */
+/** A topic's DescribeConfigs entries. Null `names` selects all; unknown names are omitted. */
 export function describeConfigs(
   configs: Configs,
   defaults: TopicDefaults,
@@ -150,7 +147,7 @@ function synonymsOf(
   return synonyms;
 }
 
-function valueInForce(info: TopicConfigInfo, configs: Configs, defaults: TopicDefaults): string {
+function effectiveValue(info: TopicConfigInfo, configs: Configs, defaults: TopicDefaults): string {
   return (synonymsOf(info, configs, defaults) as [ConfigSynonym])[0].value;
 }
 
@@ -158,13 +155,13 @@ function badRequest(message: string): Refusal {
   return { error: 'INVALID_REQUEST', message };
 }
 
-/** Changes `next` in place; returns what is wrong with the change, else null. */
+/** Modifies `next` in place. Returns an error message or null. */
 function applyChange(
   next: Map<string, string>,
   { name, operation, value }: ConfigChange,
   defaults: TopicDefaults,
 ): string | null {
-  // Only a deletion comes without a value. What never was there may be deleted, as in Kafka.
+  // Only a deletion has no value. As in Kafka, deleting an unset config succeeds.
   if (operation === 'delete' || value === null) {
     next.delete(name);
     return null;
@@ -177,7 +174,7 @@ function applyChange(
   }
   if (info.type !== 'list')
     return `Config value ${operation} is not allowed for config key: ${name}`;
-  const before = elementsOf(next.get(name) ?? valueInForce(info, {}, defaults));
+  const before = elementsOf(next.get(name) ?? effectiveValue(info, {}, defaults));
   const named = elementsOf(value);
   const kept = before.filter((element) => !named.includes(element));
   next.set(name, (operation === 'append' ? [...kept, ...named] : kept).join(','));
@@ -237,7 +234,7 @@ function canonical({ type }: TopicConfigInfo, value: string): string {
   }
 }
 
-function cutToSafe({ type }: TopicConfigInfo, value: string): string {
+function clampToSafe({ type }: TopicConfigInfo, value: string): string {
   if (type !== 'long') return value.trim();
   return String(Math.min(Number(value), Number.MAX_SAFE_INTEGER));
 }

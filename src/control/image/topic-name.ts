@@ -4,7 +4,7 @@ import type { Refusal } from '../operations.js';
 const NAME_LENGTH_MAX = 249;
 const LEGAL = /^[a-zA-Z0-9._-]+$/;
 
-/** Why a topic may not have this name; null when it may. */
+/** Returns null if the name is valid. */
 export function refuseTopicName(name: string): Refusal | null {
   const problem = problemOf(name);
   return problem === null ? null : { error: 'INVALID_TOPIC_EXCEPTION', message: problem };
@@ -18,7 +18,7 @@ export function foldTopicName(name: string): string | null {
   return /[._]/.test(name) ? name.replaceAll('.', '_') : null;
 }
 
-/** `folded`: folded form → name of every topic there is. */
+/** `folded` maps the folded names of existing topics to their real names. */
 export function refuseCollision(folded: ReadonlyMap<string, string>, name: string): Refusal | null {
   const own = foldTopicName(name);
   const other = own === null ? undefined : folded.get(own);

@@ -1,9 +1,7 @@
 /**
- * One classic consumer group: what each request does and when it is answered. Which one is refused
- * is in group-rules.ts, the rounds themselves are in rebalance.ts. Join and sync answer through
- * `done`, exactly once, at once or later.
- *
- * Pure; belongs to one coordinator, on the thread of its partition.
+ * Request handling for one group of the classic protocol. Validation is in group-rules.ts and the
+ * state transitions are in rebalance.ts. Join and sync call `done` exactly once, possibly
+ * synchronously. Pure.
  */
 import { joinResponseOf } from './generation.js';
 import type { GroupMetadata } from '../group-records.js';
@@ -46,20 +44,20 @@ import { Rebalance } from './rebalance.js';
 export class ClassicGroup {
   readonly groupId: string;
   readonly #env: GroupEnvironment;
-  readonly #round: Rebalance;
-  /** Text after the client's name in a new member id; unique and hard to guess. */
+  readonly #group: Rebalance;
+  /** Returns a unique, unguessable suffix for a member id. */
   readonly #newId: () => string;
 
   constructor(groupId: string, env: GroupEnvironment, newId: () => string) {
     this.groupId = groupId;
     this.#env = env;
     this.#newId = newId;
-    this.#round = new Rebalance(groupId, env);
+    this.#group = new Rebalance(groupId, env);
   }
 
-  /** Takes the group up from its record, for a coordinator that just loaded it. */
+  /** Restores the group from its metadata record. */
   restore(metadata: GroupMetadata): void {
-    this.#round.restore(metadata);
+    this.#group.restore(metadata);
   }
 
   // --- JoinGroup ---------------------------------------------------------------------------
@@ -67,9 +65,9 @@ export class ClassicGroup {
   /** The coordinator has checked group id and session timeout. */
   join(request: JoinRequest, context: ClientContext, done: JoinDone): void {
     const { memberId } = request;
-    const round = this.#round;
-    if (!this.#hasRoom(memberId, done)) return;
-    if (!supports(round, request)) {
+    const group = this.#group;
+    if (!this.#checkCapacity(memberId, done)) return;
+    if (!supports(group, request)) {
       done(joinFailure('INCONSISTENT_GROUP_PROTOCOL', memberId));
       return;
     }
@@ -78,14 +76,14 @@ export class ClassicGroup {
       this.#joinNew(request, terms, context, done);
       return;
     }
-    if (round.pending.has(memberId)) {
+    if (group.pending.has(memberId)) {
       // A pending member got its id by a dynamic join: it cannot have become static since.
       if (request.groupInstanceId !== null) done(joinFailure('UNKNOWN_MEMBER_ID', memberId));
       else this.#addMember({ memberId, groupInstanceId: null, ...context }, request, terms, done);
       return;
     }
-    const error = memberError(round.members, memberId, request.groupInstanceId);
-    const member = round.members.get(memberId);
+    const error = memberError(group.members, memberId, request.groupInstanceId);
+    const member = group.members.get(memberId);
     if (error !== null || member === undefined) {
       done(joinFailure(error ?? 'UNKNOWN_MEMBER_ID', memberId));
       return;
@@ -98,15 +96,15 @@ export class ClassicGroup {
     const memberId = `${groupInstanceId ?? context.clientId}-${this.#newId()}`;
     const identity = { memberId, groupInstanceId, ...context };
     if (groupInstanceId !== null) {
-      const holder = this.#round.members.staticMemberId(groupInstanceId);
-      const old = holder === undefined ? undefined : this.#round.members.get(holder);
+      const holder = this.#group.members.staticMemberId(groupInstanceId);
+      const old = holder === undefined ? undefined : this.#group.members.get(holder);
       if (old === undefined) this.#addMember(identity, request, terms, done);
       else this.#replaceStatic(old, identity, request, terms, done);
       return;
     }
     if (request.requireKnownMemberId) {
-      // KIP-394: a client that never hears this answer leaves no ghost among the members.
-      this.#round.pending.add(memberId, request.sessionTimeoutMs);
+      // KIP-394: if this response is lost, no orphaned member is left in the group.
+      this.#group.pending.add(memberId, request.sessionTimeoutMs);
       done(joinFailure('MEMBER_ID_REQUIRED', memberId));
       return;
     }
@@ -119,71 +117,75 @@ export class ClassicGroup {
     terms: MemberTerms,
     done: JoinDone,
   ): void {
-    const round = this.#round;
-    if (!round.members.hasBytesFor(identity, terms, null)) {
+    const group = this.#group;
+    if (!group.members.hasBytesFor(identity, terms, null)) {
       done(joinFailure('GROUP_MAX_SIZE_REACHED', ''));
       return;
     }
-    const member = round.createMember(identity, terms);
-    round.addMember(member, request.protocolType);
-    round.members.awaitJoin(member, done);
-    round.touch(member, NEW_MEMBER_JOIN_TIMEOUT_MS);
-    round.rebalanceOrComplete();
+    const member = group.createMember(identity, terms);
+    group.addMember(member, request.protocolType);
+    group.members.awaitJoin(member, done);
+    group.touch(member, NEW_MEMBER_JOIN_TIMEOUT_MS);
+    group.rebalanceOrComplete();
   }
 
-  /** A member that is known joins again: a new round only if something can change by it. */
+  /** Handles a join from a known member. Rebalances only if the assignment could change. */
   #rejoin(member: GroupMember, terms: MemberTerms, done: JoinDone): void {
-    const round = this.#round;
+    const group = this.#group;
     const isSame = isSameProtocols(member.terms.protocols, terms.protocols);
-    const isLeader = round.leaderId === member.memberId;
-    switch (round.state) {
+    const isLeader = group.leaderId === member.memberId;
+    switch (group.state) {
       case 'PreparingRebalance':
         break;
       case 'CompletingRebalance':
-        // Its answer may have been lost on the way: the same generation again.
+        // The previous response may have been lost, so return the same generation.
         if (!isSame) break;
-        if (!round.isOpening) return this.#joinAgain(member, done);
+        if (!group.isOpening) return this.#repeatJoinResponse(member, done);
         return this.#awaitJoin(member, done);
       case 'Stable':
-        // A leader may want a round for reasons that are not in its metadata (new partitions).
+        // The leader may need a rebalance without a metadata change, as for new partitions.
         if (isLeader || !isSame) break;
-        return this.#joinAgain(member, done);
+        return this.#repeatJoinResponse(member, done);
       default:
         done(joinFailure('UNKNOWN_MEMBER_ID', member.memberId));
         return;
     }
     if (!this.#setTerms(member, terms, done)) return;
     this.#awaitJoin(member, done);
-    round.rebalanceOrComplete();
+    group.rebalanceOrComplete();
   }
 
-  #joinAgain(member: GroupMember, done: JoinDone): void {
+  #repeatJoinResponse(member: GroupMember, done: JoinDone): void {
     const { memberId } = member;
     this.#confirm(member, (error, isOver) => {
       if (error !== null) done(joinFailure(error, memberId));
-      else if (!isOver) done(joinResponseOf(this.#round, member));
-      // Its client gave up on this request and sent another.
+      else if (!isOver) done(joinResponseOf(this.#group, member));
+      // The client abandoned this request and sent another.
       else if (member.join !== null) done(joinFailure('REBALANCE_IN_PROGRESS', memberId));
-      // A round began, where it counts. Some clients take an error for the end of their session.
-      else if (this.#hasRoom(memberId, done)) this.#rejoin(member, member.terms, done);
+      // Join the rebalance that has started. Some clients treat an error as the end of their
+      // session.
+      else if (this.#checkCapacity(memberId, done)) this.#rejoin(member, member.terms, done);
     });
   }
 
   /**
-   * Before old news is told again: another coordinator may have later ones by now (G1, G2).
-   * `isOver`: so is the generation that was to be told.
+   * Confirms leadership before repeating a response, since another coordinator may have a later
+   * generation (G1, G2). `isOver` is true if the generation ended in the meantime.
    */
-  #confirm(member: GroupMember, answer: (error: GroupError | null, isOver: boolean) => void): void {
-    const round = this.#round;
-    const { generation } = round;
+  #confirm(
+    member: GroupMember,
+    respond: (error: GroupError | null, isOver: boolean) => void,
+  ): void {
+    const group = this.#group;
+    const { generation } = group;
     this.#env.confirm((isCoordinator) => {
-      const isOver = round.state === 'PreparingRebalance' || round.generation !== generation;
-      const error = memberError(round.members, member.memberId, member.groupInstanceId);
-      answer(isCoordinator ? error : 'NOT_COORDINATOR', isOver);
+      const isOver = group.state === 'PreparingRebalance' || group.generation !== generation;
+      const error = memberError(group.members, member.memberId, member.groupInstanceId);
+      respond(isCoordinator ? error : 'NOT_COORDINATOR', isOver);
     });
   }
 
-  /** A static member restarted and took its place back under a new id (KIP-345). */
+  /** Replaces a restarted static member's old id with a new one (KIP-345). */
   #replaceStatic(
     old: GroupMember,
     identity: MemberIdentity,
@@ -191,51 +193,51 @@ export class ClassicGroup {
     terms: MemberTerms,
     done: JoinDone,
   ): void {
-    const round = this.#round;
-    if (!round.members.hasBytesFor(identity, terms, old)) {
+    const group = this.#group;
+    if (!group.members.hasBytesFor(identity, terms, old)) {
       done(joinFailure('GROUP_MAX_SIZE_REACHED', ''));
       return;
     }
-    const oldLeaderId = round.leaderId ?? '';
-    const member = round.createMember(identity, terms);
-    round.replaceMember(old, member);
+    const oldLeaderId = group.leaderId ?? '';
+    const member = group.createMember(identity, terms);
+    group.replaceMember(old, member);
     this.#awaitJoin(member, done);
-    if (round.state === 'PreparingRebalance') {
-      round.completeIfAllJoined();
+    if (group.state === 'PreparingRebalance') {
+      group.completeIfAllJoined();
       return;
     }
-    if (round.state !== 'Stable' || round.members.selectProtocol() !== round.protocolName) {
+    if (group.state !== 'Stable' || group.members.selectProtocol() !== group.protocolName) {
       // The leader may be assigning to the old id right now, or the protocol changes.
-      round.prepare();
+      group.prepare();
       return;
     }
-    round.storeUnchanged((error) => {
-      const answer = round.members.takeJoin(member);
-      round.touch(member);
-      if (answer === null) return;
+    group.storeUnchanged((error) => {
+      const respond = group.members.takeJoin(member);
+      group.touch(member);
+      if (respond === null) return;
       if (error !== null) {
-        answer(joinFailure(error, ''));
+        respond(joinFailure(error, ''));
         return;
       }
-      const response = joinResponseOf(round, member);
-      // An old client that hears it leads would assign anew while nobody else takes part: it is
-      // told the old id leads (Kafka's way). A new one is told to skip the assignment (KIP-814).
-      answer(
+      const response = joinResponseOf(group, member);
+      // An older client that is named leader would compute an assignment outside a rebalance, so as
+      // in Kafka the old id is returned as leader. Newer clients skip the assignment (KIP-814).
+      respond(
         request.supportSkippingAssignment
-          ? { ...response, skipAssignment: round.leaderId === member.memberId }
+          ? { ...response, skipAssignment: group.leaderId === member.memberId }
           : { ...response, leader: oldLeaderId, members: [] },
       );
     });
   }
 
   #awaitJoin(member: GroupMember, done: JoinDone): void {
-    // Its client gave up on an earlier request; that one still needs an answer on its connection.
-    this.#round.members.takeJoin(member)?.(joinFailure('REBALANCE_IN_PROGRESS', member.memberId));
-    this.#round.members.awaitJoin(member, done);
+    // An earlier request that the client abandoned still needs a response on its connection.
+    this.#group.members.takeJoin(member)?.(joinFailure('REBALANCE_IN_PROGRESS', member.memberId));
+    this.#group.members.awaitJoin(member, done);
   }
 
   #setTerms(member: GroupMember, terms: MemberTerms, done: JoinDone): boolean {
-    const { members } = this.#round;
+    const { members } = this.#group;
     if (!members.hasBytesFor(member, terms, member)) {
       done(joinFailure('GROUP_MAX_SIZE_REACHED', member.memberId));
       return false;
@@ -244,14 +246,14 @@ export class ClassicGroup {
     return true;
   }
 
-  /** Who came back too late for a place is no member any longer. */
-  #hasRoom(memberId: string, done: JoinDone): boolean {
-    const round = this.#round;
-    if (hasRoomFor(round, memberId, this.#env.settings.groupMaxSize)) return true;
-    round.pending.drop(memberId);
-    const member = round.members.get(memberId);
-    if (member !== undefined) round.dropMember(member);
-    round.completeIfAllJoined();
+  /** If the group is full, removes the member and fails its join. */
+  #checkCapacity(memberId: string, done: JoinDone): boolean {
+    const group = this.#group;
+    if (hasRoomFor(group, memberId, this.#env.settings.groupMaxSize)) return true;
+    group.pending.drop(memberId);
+    const member = group.members.get(memberId);
+    if (member !== undefined) group.dropMember(member);
+    group.completeIfAllJoined();
     done(joinFailure('GROUP_MAX_SIZE_REACHED', ''));
     return false;
   }
@@ -259,17 +261,17 @@ export class ClassicGroup {
   // --- SyncGroup, Heartbeat, LeaveGroup ----------------------------------------------------
 
   sync(request: SyncRequest, done: SyncDone): void {
-    const round = this.#round;
-    const member = round.members.get(request.memberId);
-    const error = syncError(round, request);
+    const group = this.#group;
+    const member = group.members.get(request.memberId);
+    const error = syncError(group, request);
     if (error !== null || member === undefined) {
       done(syncFailure(error ?? 'UNKNOWN_MEMBER_ID'));
       return;
     }
-    round.syncArrived(member);
-    if (round.state === 'Stable') {
+    group.syncArrived(member);
+    if (group.state === 'Stable') {
       return this.#confirm(member, (changed, isOver) => {
-        const { protocolType, protocolName } = round;
+        const { protocolType, protocolName } = group;
         const { assignment } = member;
         if (changed !== null) done(syncFailure(changed));
         else if (isOver) done(syncFailure('REBALANCE_IN_PROGRESS'));
@@ -278,116 +280,116 @@ export class ClassicGroup {
     }
     member.sync?.(syncFailure('REBALANCE_IN_PROGRESS'));
     member.sync = done;
-    if (round.leaderId === member.memberId) this.#assign(request);
+    if (group.leaderId === member.memberId) this.#assign(request);
   }
 
   #assign(request: SyncRequest): void {
-    const round = this.#round;
+    const group = this.#group;
     const assignments = new Map<string, Buffer>();
-    let bytes = round.members.recordBytes(round.protocolName ?? '');
+    let bytes = group.members.recordBytes(group.protocolName ?? '');
     for (const { memberId, assignment } of request.assignments) {
-      if (!round.members.has(memberId)) continue;
+      if (!group.members.has(memberId)) continue;
       bytes += assignment.length;
       assignments.set(memberId, Buffer.from(assignment));
     }
     if (bytes > GROUP_RECORD_BYTES_MAX) {
-      round.giveUpAssignment('MESSAGE_TOO_LARGE');
+      group.giveUpAssignment('MESSAGE_TOO_LARGE');
       return;
     }
-    round.storeAssignment(assignments);
+    group.storeAssignment(assignments);
   }
 
   heartbeat(request: HeartbeatRequest): GroupError | null {
-    const { state, generation, members } = this.#round;
-    const error = memberError(this.#round.members, request.memberId, request.groupInstanceId);
+    const { state, generation, members } = this.#group;
+    const error = memberError(this.#group.members, request.memberId, request.groupInstanceId);
     if (error !== null) return error;
     if (request.generationId !== generation) return 'ILLEGAL_GENERATION';
     const member = members.get(request.memberId);
     if (member === undefined) return 'UNKNOWN_MEMBER_ID';
-    this.#round.touch(member);
+    this.#group.touch(member);
     return state === 'PreparingRebalance' ? 'REBALANCE_IN_PROGRESS' : null;
   }
 
   leave(request: LeaveRequest): LeaveResponse {
-    const round = this.#round;
-    const { size } = round.members;
+    const group = this.#group;
+    const { size } = group.members;
     const members = request.members.map(({ memberId, groupInstanceId }) => ({
       memberId,
       groupInstanceId,
       error: this.#leaveOne(memberId, groupInstanceId),
     }));
-    const isGathering = round.state === 'PreparingRebalance';
-    if (isGathering || round.members.size < size) round.rebalanceOrComplete();
-    round.noteDeserted();
+    const isPreparing = group.state === 'PreparingRebalance';
+    if (isPreparing || group.members.size < size) group.rebalanceOrComplete();
+    group.noteDeserted();
     return { error: null, members };
   }
 
   #leaveOne(memberId: string, groupInstanceId: string | null): GroupError | null {
-    const round = this.#round;
-    if (round.pending.has(memberId)) {
-      round.pending.drop(memberId);
+    const group = this.#group;
+    if (group.pending.has(memberId)) {
+      group.pending.drop(memberId);
       return null;
     }
     // An administrator removes a static member by its instance id alone.
     const holder =
       memberId === '' && groupInstanceId !== null
-        ? (round.members.staticMemberId(groupInstanceId) ?? '')
+        ? (group.members.staticMemberId(groupInstanceId) ?? '')
         : memberId;
-    const error = memberError(round.members, holder, groupInstanceId);
+    const error = memberError(group.members, holder, groupInstanceId);
     if (error !== null) return error;
-    const member = round.members.get(holder);
-    if (member !== undefined) round.dropMember(member);
+    const member = group.members.get(holder);
+    if (member !== undefined) group.dropMember(member);
     return null;
   }
 
   // --- offsets -----------------------------------------------------------------------------
 
-  /** May these offsets be committed now? An accepted commit also keeps its member alive. */
+  /** Validates an offset commit. An accepted commit also renews the member's session. */
   acceptCommit(request: CommitIdentity): GroupError | null {
-    const error = commitError(this.#round, request);
-    const member = this.#round.members.get(request.memberId);
-    if (error === null && member !== undefined) this.#round.touch(member);
+    const error = commitError(this.#group, request);
+    const member = this.#group.members.get(request.memberId);
+    if (error === null && member !== undefined) this.#group.touch(member);
     return error;
   }
 
   /** See {@link unusedSince}. */
   unusedSince(topic: string, commitTimestamp: number): number | null {
-    return unusedSince(this.#round, topic, commitTimestamp);
+    return unusedSince(this.#group, topic, commitTimestamp);
   }
 
   isSubscribedTo(topic: string): boolean {
-    return isSubscribedTo(this.#round, topic);
+    return isSubscribedTo(this.#group, topic);
   }
 
   // --- views -------------------------------------------------------------------------------
 
   get state(): Rebalance['state'] {
-    return this.#round.state;
+    return this.#group.state;
   }
 
   get memberCount(): number {
-    return this.#round.members.size;
+    return this.#group.members.size;
   }
 
   get generation(): number {
-    return this.#round.generation;
+    return this.#group.generation;
   }
 
   get protocolType(): string {
-    return this.#round.protocolType ?? '';
+    return this.#group.protocolType ?? '';
   }
 
-  /** No members and none on the way: it may be deleted. */
+  /** The group has neither members nor pending members, and may be deleted. */
   get isDeserted(): boolean {
-    return this.#round.state === 'Empty' && this.#round.pending.size === 0;
+    return this.#group.state === 'Empty' && this.#group.pending.size === 0;
   }
 
   describe(): DescribedGroup {
-    return describeGroup(this.#round);
+    return describeGroup(this.#group);
   }
 
-  /** Ends the group in memory; everybody who waits hears `error`. */
+  /** Marks the group Dead and fails its waiting requests with `error`. */
   kill(error: GroupError): void {
-    this.#round.kill(error);
+    this.#group.kill(error);
   }
 }

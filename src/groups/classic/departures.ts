@@ -1,14 +1,14 @@
 /**
- * Members that went while their group gathers for a new round. The log still has them; unless it is
- * told, the next coordinator takes them back, and its rounds wait for them until their sessions
- * end. Nobody waits for these records, and one is on its way at a time: many may go at once. Pure.
+ * Persists member departures during PreparingRebalance. Otherwise the next coordinator would
+ * restore those members and wait for their sessions to expire. No request waits for these writes.
+ * Only one is in flight at a time, since many members may leave together. Pure.
  */
 import type { GroupMember } from './members.js';
 
 export class Departures {
-  /** Writes the group without who went, of whom `last` is named; calls `done` once. */
+  /** Writes the group without its departed members, the latest being `last`. Calls `done` once. */
   readonly #write: (last: GroupMember, done: () => void) => void;
-  /** Null when the log knows of all. */
+  /** Null if every departure has been written. */
   #last: GroupMember | null = null;
   #isWriting = false;
 
@@ -20,7 +20,7 @@ export class Departures {
     this.#last = member;
   }
 
-  /** The round is over: its own record says who is there. */
+  /** Called when the join phase ends, since the new generation's record lists the members. */
   forget(): void {
     this.#last = null;
   }

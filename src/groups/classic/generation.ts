@@ -1,20 +1,25 @@
-/**
- * A generation as others see it: in the log, and in the answers to its members. Pure functions of
- * the group's rounds.
- */
+/** Builds the metadata records and JoinGroup responses of a generation. Pure. */
 import { subscribedTopics } from './consumer-subscription.js';
 import type { GroupMetadata, MemberMetadata } from '../group-records.js';
 import { EMPTY_BYTES, type JoinedMember, type JoinResponse } from '../group-types.js';
-import type { GroupMember } from './members.js';
-import type { Rebalance } from './rebalance.js';
+import type { GroupMember, Members } from './members.js';
+
+type Generation = {
+  readonly generation: number;
+  readonly members: Members;
+  readonly protocolType: string | null;
+  readonly protocolName: string | null;
+  readonly leaderId: string | null;
+  readonly stateTimestamp: number;
+};
 
 /** The group's record with these assignments. */
 export function metadataOf(
-  round: Rebalance,
+  group: Generation,
   assignments: ReadonlyMap<string, Buffer>,
   currentStateTimestamp: number,
 ): GroupMetadata {
-  const { members, protocolType, protocolName, generation, leaderId } = round;
+  const { members, protocolType, protocolName, generation, leaderId } = group;
   return {
     protocolType: protocolType ?? '',
     generation,
@@ -22,27 +27,27 @@ export function metadataOf(
     leader: leaderId,
     currentStateTimestamp,
     members: Array.from(members.all(), (member) =>
-      memberMetadata(round, member, assignments.get(member.memberId) ?? EMPTY_BYTES),
+      memberMetadata(group, member, assignments.get(member.memberId) ?? EMPTY_BYTES),
     ),
   };
 }
 
 /**
- * The record while a round gathers because members went. The last of them stays in it with a
- * session of 0 ms, which no member has: whoever takes the group up begins the round again.
+ * The record for a rebalance caused by departures. The last departed member is kept with the
+ * otherwise invalid session timeout 0, which makes the next coordinator restart the rebalance.
  */
-export function metadataWithout(round: Rebalance, gone: GroupMember): GroupMetadata {
-  const last = memberMetadata(round, gone, EMPTY_BYTES);
+export function metadataWithout(group: Generation, gone: GroupMember): GroupMetadata {
+  const last = memberMetadata(group, gone, EMPTY_BYTES);
   const members = [{ ...last, sessionTimeoutMs: 0, subscription: EMPTY_BYTES }];
-  for (const member of round.members.all()) {
-    // Who is new may not know its id yet, and joins anew.
-    if (!member.isNew) members.push(memberMetadata(round, member, member.assignment));
+  for (const member of group.members.all()) {
+    // A new member may not know its id yet, and will join again.
+    if (!member.isNew) members.push(memberMetadata(group, member, member.assignment));
   }
-  return { ...metadataOf(round, new Map(), round.stateTimestamp), members };
+  return { ...metadataOf(group, new Map(), group.stateTimestamp), members };
 }
 
 function memberMetadata(
-  { protocolName }: Rebalance,
+  { protocolName }: Generation,
   { memberId, groupInstanceId, clientId, clientHost, terms }: GroupMember,
   assignment: Buffer,
 ): MemberMetadata {
@@ -52,9 +57,9 @@ function memberMetadata(
   return { ...identity, rebalanceTimeoutMs, sessionTimeoutMs, subscription, assignment };
 }
 
-/** A successful answer to a join of the current generation; its leader hears of everybody. */
-export function joinResponseOf(round: Rebalance, { memberId }: GroupMember): JoinResponse {
-  const { generation, protocolType, protocolName, leaderId } = round;
+/** A successful JoinGroup response. Only the leader receives the member list. */
+export function joinResponseOf(group: Generation, { memberId }: GroupMember): JoinResponse {
+  const { generation, protocolType, protocolName, leaderId } = group;
   return {
     error: null,
     generationId: generation,
@@ -63,14 +68,14 @@ export function joinResponseOf(round: Rebalance, { memberId }: GroupMember): Joi
     leader: leaderId ?? '',
     skipAssignment: false,
     memberId,
-    members: leaderId === memberId ? joinedMembers(round) : [],
+    members: leaderId === memberId ? joinedMembers(group) : [],
   };
 }
 
-/** Topics that the members of a consumer group read; null when somebody's cannot be read. */
-export function topicsOf(round: Rebalance): ReadonlySet<string> | null {
+/** The union of the members' subscriptions; null if one cannot be parsed. */
+export function topicsOf(group: Generation): ReadonlySet<string> | null {
   const topics = new Set<string>();
-  for (const { metadata } of joinedMembers(round)) {
+  for (const { metadata } of joinedMembers(group)) {
     const subscribed = subscribedTopics(metadata);
     if (subscribed === null) return null;
     for (const topic of subscribed) topics.add(topic);
@@ -78,7 +83,7 @@ export function topicsOf(round: Rebalance): ReadonlySet<string> | null {
   return topics;
 }
 
-function joinedMembers({ members, protocolName }: Rebalance): JoinedMember[] {
+function joinedMembers({ members, protocolName }: Generation): JoinedMember[] {
   return Array.from(members.all(), ({ memberId, groupInstanceId, terms }) => ({
     memberId,
     groupInstanceId,

@@ -1,6 +1,6 @@
 /**
- * Which request a classic group refuses, and with which error. Kafka's rules in Kafka's order of
- * checks: clients depend on which error comes first. Nothing here changes anything. Pure.
+ * Request validation for classic groups. The checks run in Kafka's order, because clients depend on
+ * which error comes first. Pure.
  */
 import { CONSUMER_PROTOCOL_TYPE } from './consumer-subscription.js';
 import type {
@@ -14,14 +14,14 @@ import { MEMBER_PROTOCOLS_MAX, TEXT_BYTES_MAX } from '../limits.js';
 import type { Members } from './members.js';
 import type { Rebalance } from './rebalance.js';
 
-/** Who commits offsets. */
+/** The sender of an offset commit. */
 export type CommitIdentity = {
   readonly generationId: number;
   readonly memberId: string;
   readonly groupInstanceId: string | null;
 };
 
-/** What a join must fulfil whatever group it is for. */
+/** The JoinGroup checks that do not depend on the group. */
 export function joinRefusal(
   request: JoinRequest & ClientContext,
   settings: GroupSettings,
@@ -38,7 +38,7 @@ export function joinRefusal(
   return texts.some((text) => Buffer.byteLength(text) > TEXT_BYTES_MAX) ? 'INVALID_REQUEST' : null;
 }
 
-/** Is it who it says it is? A static member that was replaced is fenced (KIP-345). */
+/** Validates a member's identity. A replaced static member is fenced (KIP-345). */
 export function memberError(
   members: Members,
   memberId: string,
@@ -52,7 +52,7 @@ export function memberError(
   return members.has(memberId) ? null : 'UNKNOWN_MEMBER_ID';
 }
 
-/** group.max.size, counted as Kafka does: in a round only those who came back take a place. */
+/** Enforces group.max.size. As in Kafka, only rejoined members count during a rebalance. */
 export function hasRoomFor(
   { members, state, pending }: Rebalance,
   memberId: string,
@@ -71,7 +71,7 @@ export function hasRoomFor(
   }
 }
 
-/** Can this member take part in the group's protocol? */
+/** Whether the member's protocols are compatible with the group's. */
 export function supports(
   { state, members, protocolType }: Rebalance,
   request: JoinRequest,
@@ -83,8 +83,8 @@ export function supports(
   return members.supportsAny(request.protocols.map((protocol) => protocol.name));
 }
 
-export function syncError(round: Rebalance, request: SyncRequest): GroupError | null {
-  const { state, generation, protocolType, protocolName, isOpening, members } = round;
+export function syncError(group: Rebalance, request: SyncRequest): GroupError | null {
+  const { state, generation, protocolType, protocolName, isOpening, members } = group;
   if (state === 'Empty') return 'UNKNOWN_MEMBER_ID';
   const error = memberError(members, request.memberId, request.groupInstanceId);
   if (error !== null) return error;
@@ -95,7 +95,7 @@ export function syncError(round: Rebalance, request: SyncRequest): GroupError | 
   if (request.protocolName !== null && request.protocolName !== protocolName) {
     return 'INCONSISTENT_GROUP_PROTOCOL';
   }
-  // Nobody was told of the opening generation yet: whoever names it is guessing.
+  // No member can know a generation whose record is not committed yet.
   return state === 'PreparingRebalance' || isOpening ? 'REBALANCE_IN_PROGRESS' : null;
 }
 
@@ -104,7 +104,7 @@ export function commitError(
   request: CommitIdentity,
 ): GroupError | null {
   const { generationId, memberId, groupInstanceId } = request;
-  // Consumers that assign themselves, and administrators, commit while nobody is a member.
+  // Manually assigned consumers and admin clients may commit while the group is empty.
   if (generationId < 0 && state === 'Empty') return null;
   if (generationId < 0 && memberId === '' && groupInstanceId === null) return 'UNKNOWN_MEMBER_ID';
   const error = memberError(members, memberId, groupInstanceId);
@@ -128,7 +128,7 @@ export function unusedSince(
   return topics.has(topic) ? null : commitTimestamp;
 }
 
-/** True when a member reads the topic, or may. */
+/** True if a member subscribes to the topic, or the subscriptions are unknown. */
 export function isSubscribedTo({ state, topics, protocolType }: Rebalance, topic: string): boolean {
   if (state === 'Empty') return false;
   return topics === null ? protocolType === CONSUMER_PROTOCOL_TYPE : topics.has(topic);

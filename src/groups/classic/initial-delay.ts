@@ -1,6 +1,6 @@
 /**
- * How long the first round of an empty group gathers (KIP-134): `group.initial.rebalance.delay.ms`,
- * and again as long whenever somebody came meanwhile, up to the longest rebalance timeout. Pure.
+ * Delays the first rebalance of an empty group by `group.initial.rebalance.delay.ms` (KIP-134). The
+ * delay repeats while new members arrive, up to the rebalance timeout. Pure.
  */
 
 export class InitialDelay {
@@ -8,7 +8,7 @@ export class InitialDelay {
   #restMs = 0;
   #hasNewcomer = false;
 
-  /** The first wait. */
+  /** Returns the first delay. */
   begin(delayMs: number, rebalanceTimeoutMs: number): number {
     this.#delayMs = delayMs;
     this.#restMs = Math.max(rebalanceTimeoutMs - delayMs, 0);
@@ -20,7 +20,7 @@ export class InitialDelay {
     this.#hasNewcomer = true;
   }
 
-  /** A wait is over: the next one, or null when the round is to begin. */
+  /** Returns the next delay, or null if the join phase should complete. */
   next(delayMs: number): number | null {
     if (!this.#hasNewcomer || this.#restMs === 0) return null;
     const nextMs = Math.min(delayMs, this.#restMs);

@@ -1,7 +1,6 @@
 /**
- * The members of one classic group and what they can agree on. Promise: the counts (who waits for a
- * join, who speaks which protocol, bytes) always equal what a walk over the members would give.
- * Pure; knows nothing of states, generations or time.
+ * The members of a classic group, and protocol selection. Invariant: the cached counts of waiting
+ * joins, protocol support and bytes match the members. Pure.
  */
 import { assert } from '../../base/assert.js';
 import type { Deadline } from '../../base/deadlines.js';
@@ -34,11 +33,11 @@ export type MemberTerms = {
 export type GroupMember = MemberIdentity & {
   terms: MemberTerms;
   assignment: Buffer;
-  /** Its JoinGroup that waits for an answer; set through {@link Members} only. */
+  /** The waiting JoinGroup. Set only through {@link Members}. */
   join: JoinDone | null;
-  /** Its SyncGroup that waits for the leader's assignment. */
+  /** The SyncGroup waiting for the leader's assignment. */
   sync: SyncDone | null;
-  /** True until its first join is answered: it knows no id yet and cannot heartbeat. */
+  /** True until its first join completes. It may not know its id and cannot send heartbeats. */
   isNew: boolean;
   readonly session: Deadline;
 };
@@ -62,14 +61,14 @@ export function newMember(
 }
 
 export class Members {
-  /** In the order of joining; the first takes over when a leader goes. */
+  /** In join order. The first member succeeds a departing leader. */
   readonly #byId = new Map<string, GroupMember>();
   readonly #staticIds = new Map<string, string>();
   /** How many members support each protocol, and the bytes of their metadata for it. */
   readonly #support = new Map<string, { readonly members: number; readonly bytes: number }>();
   #awaitingJoin = 0;
   #identityBytes = 0;
-  /** Of all protocols together. */
+  /** Summed over all protocols. */
   #metadataBytes = 0;
 
   get size(): number {
@@ -81,15 +80,15 @@ export class Members {
     return this.#awaitingJoin;
   }
 
-  /** What the members take in the record of a group that speaks this protocol, unassigned. */
+  /** Size of the members in the group's record under this protocol, without assignments. */
   recordBytes(protocolName: string): number {
     return this.#identityBytes + (this.#support.get(protocolName)?.bytes ?? 0);
   }
 
   /**
-   * True when this member may come, or take the place of `old`. The record has the metadata of the
-   * chosen protocol only, which is one that the member offers. Who brings no more than was there
-   * is always welcome.
+   * Whether adding the member, or replacing `old` with it, stays within the size limits. The record
+   * holds only the selected protocol, which can be any that the member offers. A change that adds
+   * no bytes is always accepted.
    */
   hasBytesFor(identity: MemberIdentity, terms: MemberTerms, old: GroupMember | null): boolean {
     const growth = identityBytes(identity) - (old === null ? 0 : identityBytes(old));
@@ -130,7 +129,7 @@ export class Members {
     if (member.join !== null) this.#awaitingJoin += 1;
   }
 
-  /** The caller has answered its waiters. */
+  /** The caller must have completed the member's waiting requests. */
   remove(member: GroupMember): void {
     assert(member.join === null && member.sync === null, 'a removed member waits', {
       memberId: member.memberId,
@@ -151,7 +150,7 @@ export class Members {
     member.join = done;
   }
 
-  /** Takes the waiting JoinGroup, if there is one, so that it is answered once. */
+  /** Removes and returns the waiting JoinGroup, so that it completes only once. */
   takeJoin(member: GroupMember): JoinDone | null {
     const done = member.join;
     if (done !== null) this.#awaitingJoin -= 1;
@@ -159,14 +158,16 @@ export class Members {
     return done;
   }
 
-  /** A leader must be one that joined: `preferred` if it waits, else the first that does. */
+  /**
+   * Picks the leader among the joined members: `preferred` if it has joined, otherwise the first.
+   */
   firstWaiting(preferred: string | null): string | null {
     if (preferred !== null && (this.get(preferred)?.join ?? null) !== null) return preferred;
     for (const { memberId, join } of this.all()) if (join !== null) return memberId;
     return null;
   }
 
-  /** True when a member that offers `names` could join those who are here. */
+  /** Whether all members support at least one of `names`. */
   supportsAny(names: Iterable<string>): boolean {
     for (const name of names) {
       if ((this.#support.get(name)?.members ?? 0) === this.size) return true;
@@ -174,7 +175,9 @@ export class Members {
     return false;
   }
 
-  /** The protocol that everybody supports and most prefer; the first voted for in a tie. */
+  /**
+   * The most preferred protocol among those that all members support. The first vote breaks a tie.
+   */
   selectProtocol(): string {
     const votes = new Map<string, number>();
     for (const member of this.all()) {
@@ -214,7 +217,7 @@ export class Members {
   }
 }
 
-/** What a member takes in the group's record, metadata and assignment excluded. */
+/** A member's size in the group's record, without metadata and assignment. */
 function identityBytes(identity: MemberIdentity): number {
   return (
     24 +
@@ -231,7 +234,6 @@ function metadataBytes({ protocols }: MemberTerms): number {
   return bytes;
 }
 
-/** What a member brings with its request. */
 export function termsOf(request: JoinRequest): MemberTerms {
   return {
     rebalanceTimeoutMs: request.rebalanceTimeoutMs,

@@ -1,13 +1,12 @@
 /**
- * Member ids of one group that were given out with MEMBER_ID_REQUIRED and that no client has
- * brought back yet (KIP-394).
+ * Member ids returned with MEMBER_ID_REQUIRED that no client has joined with yet (KIP-394).
  *
- *     add ──▶ awaited ──PENDING_MEMBER_WAIT_MS──▶ late ──session timeout──▶ forgotten
+ *     add ──▶ awaited ──PENDING_MEMBER_WAIT_MS──▶ late ──session timeout──▶ expired
  *
- * A round waits for who is awaited, so that members that start together share one. But the answer
- * with the id may have been lost with its connection, and then nobody ever brings it. Kafka's
- * rounds stand still for such a ghost until its session ends; clients whose own joins are cut off
- * meanwhile give up. Who is late may still come, and begins another round. Pure.
+ * A rebalance waits for awaited ids, so that members starting together share it. If the response
+ * was lost, the id is never used. Kafka then stalls the rebalance for the session timeout, and
+ * other clients can time out. Here a late member can still join, but triggers another rebalance.
+ * Pure.
  */
 import type { Deadline } from '../../base/deadlines.js';
 import type { GroupEnvironment } from '../group-environment.js';
@@ -17,23 +16,23 @@ type Pending = { isAwaited: boolean; readonly deadline: Deadline };
 
 export class PendingMembers {
   readonly #env: Pick<GroupEnvironment, 'deadlines' | 'now'>;
-  /** Time made somebody late or forgotten. */
-  readonly #onFewer: () => void;
+  /** Called when an id becomes late or expires. */
+  readonly #onTimeout: () => void;
   readonly #byId = new Map<string, Pending>();
   /** `0 <= awaited <= size` */
   #awaited = 0;
 
   constructor(env: Pick<GroupEnvironment, 'deadlines' | 'now'>, onFewer: () => void) {
     this.#env = env;
-    this.#onFewer = onFewer;
+    this.#onTimeout = onFewer;
   }
 
-  /** Those that may still come. */
+  /** Ids that can still join. */
   get size(): number {
     return this.#byId.size;
   }
 
-  /** Those that a round waits for. */
+  /** Ids that a rebalance waits for. */
   get awaited(): number {
     return this.#awaited;
   }
@@ -47,10 +46,10 @@ export class PendingMembers {
     const waitMs = Math.min(PENDING_MEMBER_WAIT_MS, sessionTimeoutMs);
     const deadline = deadlines.create(() => {
       if (pending.isAwaited && waitMs < sessionTimeoutMs) {
-        this.#giveUpOn(pending);
+        this.#stopAwaiting(pending);
         this.#setIn(deadline, sessionTimeoutMs - waitMs);
       } else this.drop(memberId);
-      this.#onFewer();
+      this.#onTimeout();
     });
     const pending: Pending = { isAwaited: true, deadline };
     this.#byId.set(memberId, pending);
@@ -58,11 +57,10 @@ export class PendingMembers {
     this.#setIn(deadline, waitMs);
   }
 
-  /** It came, or it never will. */
   drop(memberId: string): void {
     const pending = this.#byId.get(memberId);
     if (pending === undefined) return;
-    this.#giveUpOn(pending);
+    this.#stopAwaiting(pending);
     this.#env.deadlines.cancel(pending.deadline);
     this.#byId.delete(memberId);
   }
@@ -71,7 +69,7 @@ export class PendingMembers {
     for (const memberId of [...this.#byId.keys()]) this.drop(memberId);
   }
 
-  #giveUpOn(pending: Pending): void {
+  #stopAwaiting(pending: Pending): void {
     if (pending.isAwaited) this.#awaited -= 1;
     pending.isAwaited = false;
   }

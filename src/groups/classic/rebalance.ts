@@ -1,18 +1,16 @@
 /**
- * The rounds of one classic group: who is a member, which generation they are in, and when a round
- * begins, completes or is given up. Which request may do what is decided in classic-group.ts.
+ * The state transitions of a classic group: membership, generations and rebalances.
  *
- *                    join from nobody                    everybody rejoined, or time is up
- *     Empty ──────────────────────▶ PreparingRebalance ───────────────────────▶ CompletingRebalance
- *       ▲                              │    ▲    ▲                                  │          │
- *       └── nobody is left ────────────┘    │    └── member joins, leaves, dies, ───┘          │
- *                                           │        or changes what it offers       the leader's
- *                                           └────────────────── Stable ◀──────────── assignment
+ *           first join                     all rejoined, or timeout
+ *     Empty ─────────▶ PreparingRebalance ─────────────────────────▶ CompletingRebalance
+ *       ▲                │    ▲    ▲                                    │       │
+ *       └── no members ──┘    │    └── membership or metadata change ───┘       │
+ *                             └──────────── Stable ◀──── leader's assignment ───┘
  *
- * Promise beyond Kafka's: a generation is in the log, committed, before any member hears of it, so
- * generations rise over a failover too, whatever the old coordinator handed out (G2). Such an open
- * generation is written without assignments and marked by timestamp -1; the next coordinator takes
- * it up where it was. Pure: time comes from the environment, effects leave through it.
+ * Unlike in Kafka, a generation is committed before any member receives it, so generations also
+ * increase across a failover (G2). This open generation is written without assignments and with
+ * timestamp -1, and the next coordinator resumes it. Pure: time and writes go through the
+ * environment.
  */
 import { assert } from '../../base/assert.js';
 import { CONSUMER_PROTOCOL_TYPE } from './consumer-subscription.js';
@@ -43,26 +41,26 @@ export class Rebalance {
   readonly members = new Members();
   readonly pending: PendingMembers;
   state: GroupState = 'Empty';
-  /** Only rises (G2), except when an expired group begins anew. */
+  /** Only increases (G2), unless the group expires and is created again. */
   generation = 0;
   protocolType: string | null = null;
   protocolName: string | null = null;
   leaderId: string | null = null;
-  /** Wall time of the last change of state; -1 if the record did not say. */
+  /** Wall time of the last state change; -1 if the record has none. */
   stateTimestamp: number;
   /** Topics of all members; null when that is not known. */
   topics: ReadonlySet<string> | null = null;
   /** CompletingRebalance: the record that opens the generation is not committed yet. */
   isOpening = false;
-  /** CompletingRebalance: the leader's assignment is on its way into the log. */
+  /** CompletingRebalance: the leader's assignment is being written. */
   isStoring = false;
   readonly #env: GroupEnvironment;
   readonly #joinDeadline: Deadline;
   readonly #syncDeadline: Deadline;
-  /** Members that know the generation and have not asked for their assignment. */
+  /** Members of this generation that have not sent SyncGroup yet. */
   readonly #pendingSync = new Set<string>();
-  /** Changes with the state: an answer of the log to an earlier round finds another number. */
-  #round = 0;
+  /** Incremented on each transition, so that callbacks of earlier writes can be ignored. */
+  #stateVersion = 0;
   /** PreparingRebalance began in Empty. */
   #isInitial = false;
   readonly #initialDelay = new InitialDelay();
@@ -72,8 +70,8 @@ export class Rebalance {
     this.groupId = groupId;
     this.#env = env;
     this.stateTimestamp = env.wallMs();
-    this.#joinDeadline = env.deadlines.create(() => this.#joinTimeIsUp());
-    this.#syncDeadline = env.deadlines.create(() => this.#syncTimeIsUp());
+    this.#joinDeadline = env.deadlines.create(() => this.#onJoinTimeout());
+    this.#syncDeadline = env.deadlines.create(() => this.#onSyncTimeout());
     this.pending = new PendingMembers(env, () => {
       this.completeIfAllJoined();
       this.noteDeserted();
@@ -83,7 +81,7 @@ export class Rebalance {
     );
   }
 
-  /** Takes up a group as its record describes it. */
+  /** Restores the group from its metadata record. */
   restore(metadata: GroupMetadata): void {
     const { protocol } = metadata;
     this.generation = metadata.generation;
@@ -107,12 +105,12 @@ export class Rebalance {
       this.#transition('CompletingRebalance');
       this.#expectSyncs();
     }
-    const isGathering = staying.length < metadata.members.length;
-    if (isGathering || this.members.size > this.#env.settings.groupMaxSize) this.prepare();
+    const wasPreparing = staying.length < metadata.members.length;
+    if (wasPreparing || this.members.size > this.#env.settings.groupMaxSize) this.prepare();
   }
 
   createMember(identity: MemberIdentity, terms: MemberTerms): GroupMember {
-    const session = this.#env.deadlines.create(() => this.#sessionIsOver(member));
+    const session = this.#env.deadlines.create(() => this.#onSessionTimeout(member));
     const member = newMember(identity, terms, session);
     return member;
   }
@@ -125,10 +123,10 @@ export class Rebalance {
     if (this.state === 'PreparingRebalance') this.#initialDelay.noteNewcomer();
   }
 
-  /** A restarted static member: a new id in the old one's place, whose last owner is fenced. */
+  /** Replaces a restarted static member and fences its previous instance. */
   replaceMember(old: GroupMember, replacement: GroupMember): void {
-    this.#answerBoth(old, 'FENCED_INSTANCE_ID', old.memberId);
-    this.#forget(old);
+    this.#failWaiting(old, 'FENCED_INSTANCE_ID', old.memberId);
+    this.#remove(old);
     replacement.assignment = old.assignment;
     replacement.isNew = old.isNew;
     this.members.add(replacement);
@@ -136,17 +134,17 @@ export class Rebalance {
     this.touch(replacement);
   }
 
-  /** Removes a member; whatever it waits for ends with UNKNOWN_MEMBER_ID, so that it joins anew. */
+  /** Removes a member. Its waiting requests fail with UNKNOWN_MEMBER_ID, so that it joins again. */
   dropMember(member: GroupMember): void {
-    this.#answerBoth(member, 'UNKNOWN_MEMBER_ID', '');
-    this.#forget(member);
+    this.#failWaiting(member, 'UNKNOWN_MEMBER_ID', '');
+    this.#remove(member);
     if (!member.isNew) this.#departures.note(member);
     if (this.leaderId !== member.memberId) return;
     const next = this.members.all().next().value;
     this.leaderId = next === undefined ? null : next.memberId;
   }
 
-  /** The member lives: its session ends `timeoutMs` from now. */
+  /** Renews the member's session. */
   touch(member: GroupMember, timeoutMs: number = member.terms.sessionTimeoutMs): void {
     this.#env.deadlines.set(member.session, this.#env.now() + timeoutMs);
   }
@@ -156,16 +154,14 @@ export class Rebalance {
     this.#env.onDeserted(this.groupId);
   }
 
-  // --- rounds ------------------------------------------------------------------------------
-
-  /** After members came, went or changed: a new round, or the end of the one that gathers. */
+  /** After a membership change, starts a rebalance or tries to complete the current join phase. */
   rebalanceOrComplete(): void {
     if (this.state === 'PreparingRebalance') this.completeIfAllJoined();
     else this.prepare();
     this.#departures.store();
   }
 
-  /** Begins a round: everybody has to join again. */
+  /** Starts a rebalance, in which all members must rejoin. */
   prepare(): void {
     assert(this.state !== 'Dead' && this.state !== 'PreparingRebalance', 'cannot rebalance', {
       groupId: this.groupId,
@@ -177,11 +173,11 @@ export class Rebalance {
     this.#env.deadlines.cancel(this.#syncDeadline);
     this.#transition('PreparingRebalance');
     this.#isInitial = wasEmpty;
-    if (wasCompleting) this.#answerSyncs('REBALANCE_IN_PROGRESS');
+    if (wasCompleting) this.#completeSyncs('REBALANCE_IN_PROGRESS');
     const timeoutMs = this.members.rebalanceTimeoutMs();
     const delayMs = this.#env.settings.groupInitialRebalanceDelayMs;
-    // An empty group waits for its delay, not for its members: nobody knows who they will be.
-    const isReady = wasEmpty ? delayMs === 0 : this.#hasEverybodyJoined();
+    // An empty group has no known members to wait for, so it waits for the initial delay.
+    const isReady = wasEmpty ? delayMs === 0 : this.#haveAllJoined();
     if (isReady) this.#completeJoin();
     else if (wasEmpty)
       this.#setIn(this.#joinDeadline, this.#initialDelay.begin(delayMs, timeoutMs));
@@ -190,23 +186,24 @@ export class Rebalance {
 
   completeIfAllJoined(): void {
     if (this.state !== 'PreparingRebalance' || this.#isInitial) return;
-    if (this.#hasEverybodyJoined()) this.#completeJoin();
+    if (this.#haveAllJoined()) this.#completeJoin();
   }
 
-  /** This member has the generation and asks for its assignment. */
   syncArrived(member: GroupMember): void {
     this.#pendingSync.delete(member.memberId);
     if (this.#pendingSync.size === 0) this.#env.deadlines.cancel(this.#syncDeadline);
   }
 
-  /** Writes the leader's assignment; when a quorum has it, the group is stable and all are told. */
+  /**
+   * Writes the leader's assignment. On commit the group becomes Stable and waiting syncs complete.
+   */
   storeAssignment(assignments: ReadonlyMap<string, Buffer>): void {
     if (this.isStoring) return;
     this.isStoring = true;
-    const round = this.#round;
+    const version = this.#stateVersion;
     const value = metadataOf(this, assignments, this.#env.wallMs());
     this.#env.store(this.groupId, value, (error) => {
-      if (round !== this.#round) return;
+      if (version !== this.#stateVersion) return;
       if (error !== null) {
         this.giveUpAssignment(error);
         return;
@@ -215,28 +212,28 @@ export class Rebalance {
         member.assignment = assignments.get(member.memberId) ?? EMPTY_BYTES;
       }
       this.#transition('Stable');
-      this.#answerSyncs(null);
+      this.#completeSyncs(null);
     });
   }
 
-  /** The assignment cannot be kept: all who wait for it are told, and a new round begins. */
+  /** Fails the waiting SyncGroup requests and starts a new rebalance. */
   giveUpAssignment(error: GroupError): void {
-    this.#answerSyncs(error);
+    this.#completeSyncs(error);
     this.prepare();
   }
 
-  /** Writes the group as it is (a static member's new id). `done` is dropped if a round begins. */
+  /** Persists a static member's new id. `done` is not called if a rebalance starts first. */
   storeUnchanged(done: StoreDone): void {
-    const round = this.#round;
+    const version = this.#stateVersion;
     const assignments = new Map<string, Buffer>();
     for (const member of this.members.all()) assignments.set(member.memberId, member.assignment);
     const value = metadataOf(this, assignments, this.stateTimestamp);
     this.#env.store(this.groupId, value, (error) => {
-      if (round === this.#round) done(error);
+      if (version === this.#stateVersion) done(error);
     });
   }
 
-  /** The coordinator lost the group or deletes it: nobody may wait here any longer. */
+  /** Fails all waiting requests, when the group is deleted or the coordinator loses leadership. */
   kill(error: GroupError): void {
     this.#transition('Dead');
     const { deadlines } = this.#env;
@@ -245,12 +242,12 @@ export class Rebalance {
     this.pending.clear();
     for (const member of this.members.all()) {
       deadlines.cancel(member.session);
-      this.#answerBoth(member, error, member.memberId);
+      this.#failWaiting(member, error, member.memberId);
     }
   }
 
   #transition(state: GroupState): void {
-    this.#round += 1;
+    this.#stateVersion += 1;
     this.state = state;
     this.stateTimestamp = this.#env.wallMs();
     this.isOpening = false;
@@ -258,7 +255,7 @@ export class Rebalance {
     if (state !== 'PreparingRebalance') this.#departures.forget();
   }
 
-  #joinTimeIsUp(): void {
+  #onJoinTimeout(): void {
     if (this.state !== 'PreparingRebalance') return;
     const delayMs = this.#env.settings.groupInitialRebalanceDelayMs;
     const nextMs = this.#isInitial ? this.#initialDelay.next(delayMs) : null;
@@ -268,7 +265,8 @@ export class Rebalance {
 
   #completeJoin(): void {
     this.#env.deadlines.cancel(this.#joinDeadline);
-    // Static members keep their place until their session ends; the others had their time.
+    // Dynamic members that did not rejoin are removed. Static ones stay until their session
+    // expires.
     for (const member of [...this.members.all()]) {
       if (member.join === null && member.groupInstanceId === null) this.dropMember(member);
     }
@@ -278,7 +276,8 @@ export class Rebalance {
     }
     const leaderId = this.members.firstWaiting(this.leaderId);
     if (leaderId === null) {
-      // Only static members are left and none came: their sessions decide.
+      // Only static members remain and none has rejoined. Wait for a join or for their sessions to
+      // expire.
       this.#setIn(this.#joinDeadline, this.members.rebalanceTimeoutMs());
       return;
     }
@@ -296,19 +295,19 @@ export class Rebalance {
     this.leaderId = null;
     this.#readTopics();
     this.#transition('Empty');
-    // Nobody waits for this one. Without it a failover brings the last members back for the rest
-    // of their sessions, which is safe.
+    // No request waits for this write. If it is lost, a failover restores the last members until
+    // their sessions expire, which is safe.
     const value = metadataOf(this, new Map(), this.stateTimestamp);
     this.#env.store(this.groupId, value, null);
     this.noteDeserted();
   }
 
-  /** Makes the generation known to the quorum, then to the members. */
+  /** Commits the new generation, then responds to the waiting joins. */
   #open(): void {
     this.isOpening = true;
-    const round = this.#round;
+    const version = this.#stateVersion;
     const opened: StoreDone = (error) => {
-      if (round !== this.#round) return;
+      if (version !== this.#stateVersion) return;
       this.isOpening = false;
       for (const member of this.members.all()) {
         const done = this.members.takeJoin(member);
@@ -328,7 +327,7 @@ export class Rebalance {
     this.#setIn(this.#syncDeadline, this.members.rebalanceTimeoutMs());
   }
 
-  #syncTimeIsUp(): void {
+  #onSyncTimeout(): void {
     if (this.#pendingSync.size === 0) return;
     if (this.state !== 'CompletingRebalance' && this.state !== 'Stable') return;
     for (const memberId of [...this.#pendingSync]) {
@@ -338,14 +337,14 @@ export class Rebalance {
     this.rebalanceOrComplete();
   }
 
-  #sessionIsOver(member: GroupMember): void {
-    // Who waits for an answer cannot heartbeat; a first join however is given up after a while.
+  #onSessionTimeout(member: GroupMember): void {
+    // A member blocked in a join or sync cannot send heartbeats. Only a first join times out.
     if (!member.isNew && (member.join !== null || member.sync !== null)) return;
     this.dropMember(member);
     this.rebalanceOrComplete();
   }
 
-  #answerSyncs(error: GroupError | null): void {
+  #completeSyncs(error: GroupError | null): void {
     for (const member of this.members.all()) {
       if (error !== null) member.assignment = EMPTY_BYTES;
       const done = member.sync;
@@ -361,7 +360,7 @@ export class Rebalance {
     }
   }
 
-  #answerBoth(member: GroupMember, error: GroupError, memberId: string): void {
+  #failWaiting(member: GroupMember, error: GroupError, memberId: string): void {
     const join = this.members.takeJoin(member);
     const { sync } = member;
     member.sync = null;
@@ -369,13 +368,13 @@ export class Rebalance {
     if (sync !== null) sync(syncFailure(error));
   }
 
-  #forget(member: GroupMember): void {
+  #remove(member: GroupMember): void {
     this.#env.deadlines.cancel(member.session);
     this.#pendingSync.delete(member.memberId);
     this.members.remove(member);
   }
 
-  #hasEverybodyJoined(): boolean {
+  #haveAllJoined(): boolean {
     return this.members.awaitingJoin === this.members.size && this.pending.awaited === 0;
   }
 

@@ -1,7 +1,7 @@
 /**
- * Drops offsets that nobody has used for `offsets.retention.minutes`, and groups that are empty and
- * have no offset left (KIP-211), or that somebody wants deleted. A round looks at every group, some
- * per tick. Promise: a group whose removal the log did not take is handed back. Pure.
+ * Expires offsets unused for `offsets.retention.minutes` and empty groups without offsets
+ * (KIP-211), and deletes groups on request. Each pass checks all groups, a bounded number per tick.
+ * A group is restored if its tombstones fail to commit. Pure.
  */
 import type { WallMs } from '../../base/units.js';
 import type { ClassicGroup } from '../classic/classic-group.js';
@@ -12,39 +12,39 @@ import { EXPIRY_INTERVAL_MS, EXPIRY_STEP_GROUPS } from '../limits.js';
 
 type Groups = Map<string, ClassicGroup>;
 
-/** Outlives the leaderships: many short ones would else put every round off. */
+/** Shared across leader epochs, so that frequent elections cannot postpone expiry forever. */
 export class ExpiryTimes {
-  /** In group time, which begins at 0 and stands still while another broker leads. */
-  nextRoundAt = EXPIRY_INTERVAL_MS;
+  /** In coordinator time, which starts at 0 and stops while another broker leads. */
+  nextPassAt = EXPIRY_INTERVAL_MS;
 }
 
 export class OffsetExpiry {
   readonly #ledger: Ledger;
   readonly #times: ExpiryTimes;
-  readonly #takeBack: (groupId: string) => void;
-  #round: IterableIterator<ClassicGroup> | null = null;
+  readonly #restoreGroup: (groupId: string) => void;
+  #pass: IterableIterator<ClassicGroup> | null = null;
 
-  /** `takeBack`: the group is not removed after all. */
-  constructor(ledger: Ledger, times: ExpiryTimes, takeBack: (groupId: string) => void) {
+  /** The callback restores a group whose removal failed. */
+  constructor(ledger: Ledger, times: ExpiryTimes, restoreGroup: (groupId: string) => void) {
     this.#ledger = ledger;
     this.#times = times;
-    this.#takeBack = takeBack;
+    this.#restoreGroup = restoreGroup;
   }
 
-  /** One bounded step. `now` is group time, `wallMs` is what records are stamped with. */
+  /** One bounded step. `now` is coordinator time; `wallMs` is compared with record timestamps. */
   step(now: number, wallMs: WallMs, retentionMs: number, groups: Groups): void {
-    if (this.#round === null) {
-      if (now < this.#times.nextRoundAt) return;
-      this.#times.nextRoundAt = now + EXPIRY_INTERVAL_MS;
-      // Those that are there now: one that is handed back waits for the next round.
-      this.#round = [...groups.values()].values();
+    if (this.#pass === null) {
+      if (now < this.#times.nextPassAt) return;
+      this.#times.nextPassAt = now + EXPIRY_INTERVAL_MS;
+      // Iterate over a copy, so that a restored group waits for the next pass.
+      this.#pass = [...groups.values()].values();
     }
     const changes: Change[] = [];
     const removed: string[] = [];
     for (let i = 0; i < EXPIRY_STEP_GROUPS; i++) {
-      const { value: group, done } = this.#round.next();
+      const { value: group, done } = this.#pass.next();
       if (done === true) {
-        this.#round = null;
+        this.#pass = null;
         break;
       }
       if (groups.get(group.groupId) !== group) continue;
@@ -56,19 +56,19 @@ export class OffsetExpiry {
     if (changes.length > 0) this.#write(changes, removed, null);
   }
 
-  /** Removes a deserted group with its offsets. */
+  /** Removes an empty group and its offsets. */
   remove(group: ClassicGroup, groups: Groups, done: AppendDone): void {
     this.#write(this.#end(group, groups), [group.groupId], done);
   }
 
   #write(changes: readonly Change[], removed: readonly string[], done: AppendDone | null): void {
     this.#ledger.write(changes, (error, baseOffset) => {
-      if (error !== null) for (const groupId of removed) this.#takeBack(groupId);
+      if (error !== null) for (const groupId of removed) this.#restoreGroup(groupId);
       done?.(error, baseOffset);
     });
   }
 
-  /** Out of memory; what it has in the log is given as removals. */
+  /** Removes the group from memory and returns the tombstones for its records. */
   #end(group: ClassicGroup, groups: Groups): Change[] {
     const { groupId } = group;
     groups.delete(groupId);

@@ -1,4 +1,4 @@
-/** What requests about committed offsets do to a ledger: plans and answers, no state. Pure. */
+/** OffsetCommit, OffsetFetch and OffsetDelete as stateless functions over the ledger. */
 import { CONSUMER_PROTOCOL_TYPE } from '../classic/consumer-subscription.js';
 import type { WallMs } from '../../base/units.js';
 import type { ClassicGroup } from '../classic/classic-group.js';
@@ -28,11 +28,11 @@ type RequestedPartition = OffsetCommitRequest['topics'][number]['partitions'][nu
 
 export type CommitPlan = {
   readonly changes: readonly Change[];
-  /** The answer, with the log's error (or none) for every partition that was to be written. */
+  /** Builds the response, with the write's outcome for every accepted partition. */
   answer(logError: string | null): OffsetCommitResponse;
 };
 
-/** Which offsets of a commit are written and which are refused one by one. */
+/** Validates each partition of an offset commit and collects the records to write. */
 export function planCommit(
   request: OffsetCommitRequest,
   ledger: Ledger,
@@ -89,7 +89,7 @@ function topicOfCommit(
   return isReplaced || isTopicDeleted(catalog, name, requested) ? 'UNKNOWN_TOPIC_ID' : requested;
 }
 
-/** Clients say Long.MAX_VALUE for "never". */
+/** Clients send Long.MAX_VALUE for "never". */
 function expiryOf(retentionTimeMs: number, nowMs: WallMs): number {
   if (retentionTimeMs === -1) return -1;
   return Math.min(nowMs + retentionTimeMs, Number.MAX_SAFE_INTEGER);
@@ -100,7 +100,7 @@ function commitErrorOf(error: string): GroupError {
   return groupError === 'MESSAGE_TOO_LARGE' ? 'INVALID_COMMIT_OFFSET_SIZE' : groupError;
 }
 
-/** The same error for all that was asked. */
+/** Fails every partition of the request with `error`. */
 export function allPartitions(
   request: OffsetCommitRequest,
   error: GroupError,
@@ -144,7 +144,7 @@ function committedOffset(
   };
 }
 
-/** What a quorum has; commits on their way are not seen. */
+/** Returns committed offsets only, not those in flight. */
 export function fetchOffsets(
   request: OffsetFetchRequest,
   offsets: OffsetStore,
@@ -189,7 +189,7 @@ function fetched(partitionIndex: number, committed: CommittedOffset | null): Fet
   };
 }
 
-/** The answer comes later: nothing of the request may be looked at by then. */
+/** The response is built asynchronously, when the request may no longer be valid. */
 export function copyTopics(topics: OffsetFetchRequest['topics']): OffsetFetchRequest['topics'] {
   if (topics === null) return null;
   return topics.map(({ partitionIndexes, ...topic }) => ({
@@ -198,7 +198,7 @@ export function copyTopics(topics: OffsetFetchRequest['topics']): OffsetFetchReq
   }));
 }
 
-/** OffsetDelete: not of topics that a member reads, nor from groups we cannot look into. */
+/** Rejects subscribed topics, and non-empty groups of a protocol type other than `consumer`. */
 export function deleteOffsets(
   request: OffsetDeleteRequest,
   group: ClassicGroup | undefined,

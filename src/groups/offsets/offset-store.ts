@@ -1,10 +1,7 @@
 /**
- * The committed offsets of a coordinator's groups. Two values are kept of each: `committed`, which
- * a quorum has and readers see, and `newest`, the last one appended, which a snapshot of the
- * coordinator must copy so that the newest record of a key stays the newest. Pure.
- *
- * Promise: after every append is answered, `committed` equals what a fresh load of the log gives,
- * and `newest` equals `committed`.
+ * The offsets of a coordinator's groups. Each key has two values: `committed`, which readers see,
+ * and `newest`, the last one appended. A snapshot copies `newest`, so that it does not undo a write
+ * in flight. Invariant: the two are equal while no append is in flight. Pure.
  */
 import { assert } from '../../base/assert.js';
 import { type CommittedOffset, offsetValueBytes } from '../group-records.js';
@@ -16,7 +13,7 @@ type Slot = {
   /** Null: no offset, or removed. */
   committed: CommittedOffset | null;
   newest: CommittedOffset | null;
-  /** Appends that are not answered yet. */
+  /** Appends that have not completed. */
   inFlight: number;
 };
 
@@ -34,12 +31,12 @@ export class OffsetStore {
   #liveBytes = 0;
   #inFlight = 0;
 
-  /** Offsets whose newest value lives: what a snapshot has to copy. */
+  /** Number of offsets that a snapshot would copy. */
   get liveCount(): number {
     return this.#liveCount;
   }
 
-  /** About what those take in the log. */
+  /** Their approximate size in the log. */
   get liveBytes(): number {
     return this.#liveBytes;
   }
@@ -90,7 +87,7 @@ export class OffsetStore {
     this.#dropIfUnused(key, slot);
   }
 
-  /** A record with this value was given to the log. One `settled` must follow. */
+  /** Records an append in flight. Exactly one call of `settled` must follow. */
   appended(key: OffsetKey, value: CommittedOffset | null): void {
     const slot = this.#makeSlot(key);
     slot.inFlight += 1;
@@ -98,16 +95,16 @@ export class OffsetStore {
     this.#setNewest(key, slot, value);
   }
 
-  /** The log answered that append; answers come in the order of the appends that succeed. */
+  /** Completes an append. Successful appends complete in order. */
   settled(key: OffsetKey, value: CommittedOffset | null, isCommitted: boolean): void {
     const slot = this.#slot(key);
-    assert(slot !== undefined && slot.inFlight > 0, 'an offset commit is answered twice');
+    assert(slot !== undefined && slot.inFlight > 0, 'an offset commit completed twice');
     if (isCommitted) slot.committed = value;
     slot.inFlight -= 1;
     this.#inFlight -= 1;
     if (slot.inFlight > 0) return;
-    // A failed append may still be committed one day; nobody was told so, and until it is read
-    // from the log again what is committed for certain counts.
+    // A failed append may still commit, but it was not acknowledged. The last value known to be
+    // committed applies until the next load.
     this.#setNewest(key, slot, slot.committed);
     this.#dropIfUnused(key, slot);
   }

@@ -312,7 +312,7 @@ test('a node id belongs to the directory that registered first', () => {
   assert.is(story.image.brokers.get(1)?.isFenced, true);
   const stranger = story.run({ ...me, directoryId: 'wiped', incarnation: 'third-run' });
   assert.is(stranger.isStranger, true);
-  assert.match(stranger.message ?? '', /wiped is a stranger/);
+  assert.match(stranger.message ?? '', /wiped is not admitted/);
   assert.is(story.image.brokers.get(1)?.incarnation, 'second-run');
 });
 

@@ -43,7 +43,7 @@ export const CONTROL_BRANCHES: readonly string[] = [
   'metadata log refused a batch',
   'snapshot-read',
   'snapshot-installed',
-  'metadata snapshot is damaged, moved aside',
+  'metadata snapshot is corrupt, moved aside',
   // Brokers
   'broker is fenced',
   'broker is live',
