@@ -184,7 +184,7 @@ function load(): NativeAddon {
     if (loaded.constants[name] === value) continue;
     throw new LograftError(
       'NATIVE_MISSING',
-      `the native addon is from a different build: ${name} is ${loaded.constants[name]}, not ${value}`,
+      `the native addon is out of date: ${name} is ${loaded.constants[name]}, not ${value}`,
       BUILD_COMMAND,
     );
   }

@@ -49,7 +49,7 @@ export class Core {
   #target: VoterWish | null = null;
   /** Replicas that receive the log but are not meant to vote. */
   learners: readonly VoterId[] = [];
-  /** After {@link declareLost}, only `remaining` vote for as long as the log's voters are `loggedVoters`. */
+  /** After {@link declareLost}, only `remaining` vote until the log has other voters. */
   #survivors: {
     readonly loggedVoters: readonly VoterId[];
     readonly remaining: readonly VoterId[];

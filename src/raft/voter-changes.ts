@@ -49,7 +49,13 @@ export class VoterChanges {
       return false;
     }
     const { log, term: epoch } = core;
-    log.appendControlEntry({ kind: 'voters', epoch, at: log.end, voters: next, wish: target.number });
+    log.appendControlEntry({
+      kind: 'voters',
+      epoch,
+      at: log.end,
+      voters: next,
+      wish: target.number,
+    });
     core.emit({ kind: 'voters', voters: next });
     this.#peers.refresh(log.end);
     return true;

@@ -59,7 +59,10 @@ export function readRecord(
   const length = reader.next();
   const end = reader.at + length;
   if (length < 0 || end > reader.end) {
-    throw new LograftError('CORRUPT', `a record of ${length} bytes extends past the end of its batch`);
+    throw new LograftError(
+      'CORRUPT',
+      `a record of ${length} bytes extends past the end of its batch`,
+    );
   }
   reader.at += 1;
   const timestampDelta = reader.next();

@@ -29,7 +29,8 @@ export class VarintReader {
   }
 
   #byte(): number {
-    if (this.at >= this.end) throw new LograftError('CORRUPT', 'a varint extends past the end of its batch');
+    if (this.at >= this.end)
+      throw new LograftError('CORRUPT', 'a varint extends past the end of its batch');
     return this.bytes[this.at++] as number;
   }
 
@@ -37,7 +38,10 @@ export class VarintReader {
   take(length: number): Uint8Array | null {
     if (length < 0) return null;
     if (length > this.end - this.at) {
-      throw new LograftError('CORRUPT', `a field of ${length} bytes extends past the end of its batch`);
+      throw new LograftError(
+        'CORRUPT',
+        `a field of ${length} bytes extends past the end of its batch`,
+      );
     }
     this.at += length;
     return this.bytes.subarray(this.at - length, this.at);

@@ -8,7 +8,7 @@ export const MUTANTS: readonly Mutant[] = [
   // Raft
   {
     name: 'vote-without-log-check',
-    killedBy: { seed: 5 },
+    killedBy: { seed: 1 },
     isQuick: true,
     patches: [{ in: 'src/raft', find: 'this.#core.log.isAtMost(epoch, end)', replace: 'true' }],
   },
@@ -24,7 +24,6 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'count-self-before-sync',
     killedBy: { seed: 1 },
-    isQuick: true,
     patches: [{ in: 'src/raft', find: 'return log.synced;', replace: 'return log.end;' }],
   },
   {
@@ -58,7 +57,6 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'same-term-after-restart',
     killedBy: { seed: 1 },
-    isQuick: true,
     patches: [
       {
         in: 'src/raft',
@@ -71,7 +69,6 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'watermark-without-min',
     killedBy: { seed: 7 },
-    isQuick: true,
     patches: [
       {
         in: 'src/raft',
@@ -82,7 +79,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'serving-before-commit-reported',
-    killedBy: { seed: 104 },
+    killedBy: { seed: 333 },
     patches: [
       {
         in: 'src/raft',
@@ -111,7 +108,6 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'quiescent-ignores-step-down',
     killedBy: { seed: 40 },
-    isQuick: true,
     patches: [
       { in: 'src/raft', find: "this.#loseLeader(leader.nodeId, 'timeout');", replace: '' },
       { in: 'src/replication', find: 'const isSame = groups ===', replace: 'return; $&' },
@@ -120,7 +116,6 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'deferred-appends-not-sent',
     killedBy: { seed: 3 },
-    isQuick: true,
     patches: [{ in: 'src/replication', find: 'leader.sendSpares();', replace: ';' }],
   },
   {
@@ -274,7 +269,6 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'duplicate-before-commit',
     killedBy: { seed: 1 },
-    isQuick: true,
     patches: [
       {
         in: 'src/partition',
@@ -296,7 +290,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'latest-before-first-commit',
-    killedBy: { seed: 12 },
+    killedBy: { seed: 1 },
     isQuick: true,
     patches: [
       {
@@ -322,14 +316,13 @@ export const MUTANTS: readonly Mutant[] = [
   // Consumer groups
   {
     name: 'offset-commit-acked-before-commit',
-    killedBy: { seed: 105 },
+    killedBy: { seed: 30 },
     isQuick: true,
     patches: [{ in: 'src/coordinator', find: 'acks: -1', replace: 'acks: 1' }],
   },
   {
     name: 'empty-offset-while-loading',
     killedBy: { seed: 19 },
-    isQuick: true,
     patches: [
       {
         in: 'src/groups',
@@ -341,7 +334,6 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'generation-not-persisted',
     killedBy: { seed: 3 },
-    isQuick: true,
     patches: [
       {
         in: 'src/groups',
@@ -382,7 +374,6 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'offset-of-deleted-topic',
     killedBy: { seed: 35 },
-    isQuick: true,
     patches: [
       { in: 'src/groups', find: 'sweep.isStale(catalog, topic, committed)', replace: 'false' },
     ],
@@ -392,7 +383,6 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'controller-decides-before-applied',
     killedBy: { seed: 1, profile: 'control' },
-    isQuick: true,
     patches: [
       {
         in: 'src/control',
@@ -426,8 +416,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'outcome-not-remembered',
-    killedBy: { seed: 4, profile: 'control' },
-    isQuick: true,
+    killedBy: { seed: 3, profile: 'control' },
     patches: [{ in: 'src/control', find: 'isWrongOnRetry(op)', replace: 'false' }],
   },
   {
