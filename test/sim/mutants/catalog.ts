@@ -327,7 +327,7 @@ export const MUTANTS: readonly Mutant[] = [
       {
         in: 'src/groups',
         find: 'if (refusal !== null) { done({ groupId,',
-        replace: 'if (refusal !== null && this.#leadership === null) { done({ groupId,',
+        replace: "if (refusal === 'NOT_COORDINATOR') { done({ groupId,",
       },
     ],
   },
@@ -354,9 +354,9 @@ export const MUTANTS: readonly Mutant[] = [
     patches: [
       {
         in: 'src/groups',
-        find: '(this.#round, request); const member',
+        find: '(this.#group, request); const member',
         replace:
-          '(this.#round, { ...request, generationId: this.#round.generation }); const member',
+          '(this.#group, { ...request, generationId: this.#group.generation }); const member',
       },
     ],
   },
@@ -402,8 +402,8 @@ export const MUTANTS: readonly Mutant[] = [
     patches: [
       {
         in: 'src/control',
-        find: 'if (decision.values.length > 0) this.#open.push(open);',
-        replace: 'return this.#answer(open); $&',
+        find: 'if (decision.values.length > 0) this.#pending.push(pending);',
+        replace: 'return this.#respond(pending); $&',
       },
     ],
   },
@@ -411,18 +411,24 @@ export const MUTANTS: readonly Mutant[] = [
     name: 'response-without-confirmation',
     killedBy: { seed: 1, profile: 'control' },
     patches: [
-      { in: 'src/control', find: 'this.#answerConfirmed(open);', replace: 'this.#answer(open);' },
+      {
+        in: 'src/control',
+        find: 'this.#respondAfterConfirmation(pending);',
+        replace: 'this.#respond(open);',
+      },
     ],
   },
   {
     name: 'outcome-not-remembered',
     killedBy: { seed: 3, profile: 'control' },
-    patches: [{ in: 'src/control', find: 'isWrongOnRetry(op)', replace: 'false' }],
+    patches: [{ in: 'src/control', find: 'needsStoredResult(op)', replace: 'false' }],
   },
   {
     name: 'refusal-not-remembered',
     killedBy: { seed: 5, profile: 'control' },
-    patches: [{ in: 'src/control', find: 'this.#told.add(open.requestId, open);', replace: '' }],
+    patches: [
+      { in: 'src/control', find: 'this.#responses.add(pending.requestId, pending);', replace: '' },
+    ],
   },
   {
     name: 'producer-block-before-commit',
@@ -430,8 +436,8 @@ export const MUTANTS: readonly Mutant[] = [
     patches: [
       {
         in: 'src/control',
-        find: 'if (decision.values.length > 0) this.#open.push(open);',
-        replace: "if (op.kind === 'allocateProducerIds') return this.#answer(open); $&",
+        find: 'if (decision.values.length > 0) this.#pending.push(pending);',
+        replace: "if (op.kind === 'allocateProducerIds') return this.#respond(pending); $&",
       },
     ],
   },
