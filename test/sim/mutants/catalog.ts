@@ -414,7 +414,7 @@ export const MUTANTS: readonly Mutant[] = [
       {
         in: 'src/control',
         find: 'this.#respondAfterConfirmation(pending);',
-        replace: 'this.#respond(open);',
+        replace: 'this.#respond(pending);',
       },
     ],
   },
