@@ -178,7 +178,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'index-not-truncated',
-    killedBy: { seed: 225 },
+    killedBy: { seed: 333 },
     patches: [
       { in: 'src/log', find: 'this.offsetIndex.truncateTo(boundary.filePosition);', replace: '' },
       { in: 'src/log', find: 'this.timeIndex.truncateTo(boundary.offset);', replace: '' },
@@ -362,7 +362,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'offset-fetch-unconfirmed',
-    killedBy: { seed: 24 },
+    killedBy: { seed: 404 },
     patches: [
       {
         in: 'src/coordinator',
