@@ -112,6 +112,9 @@ function parseConfig(text: string): void {
   assert.equal(pristine, []);
 }
 
+// Schemas are compiled on first use, which must not count as the allocation of an input.
+parseClusterFile('cluster.yml', textOf(), []);
+
 export const SMALL_FILE_TARGETS = [
   target('replica-state', () =>
     fc.property(checkpoints, oneEdit, headerLine, (checkpoint, damage, line) => {
