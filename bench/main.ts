@@ -2,7 +2,7 @@
  * `npm run bench`: measures lograft and its peers in alternating runs on this machine. The exit
  * code is 1 if any run is invalid. All clusters and their data are removed on exit.
  */
-import { endWith } from '#src/cli/command-line.js';
+import { exitWithError } from '#src/cli/command-line.js';
 import { usage } from '#src/cli/options.js';
 import { EXIT } from '#src/cli/output.js';
 import { runHttpBench } from './workloads/http/http-bench.js';
@@ -124,5 +124,5 @@ try {
   process.exitCode = isValid ? EXIT.done : EXIT.failed;
 } catch (error) {
   // Exit explicitly, because running nodes would keep the process alive.
-  endWith(error, 'text', '--help lists the options and workloads');
+  exitWithError(error, 'text', '--help lists the options and workloads');
 }

@@ -10,19 +10,19 @@ export type Clock = {
 };
 
 /** Cancels the timer. No effect if it has fired. */
-export type CallOff = () => void;
+export type CancelTimer = () => void;
 
 /** A clock with timers. Advancing a test clock fires the timers that become due. */
-export type AlarmClock = Clock & {
+export type TimerClock = Clock & {
   /** Runs a callback once after `ms` milliseconds. */
-  after(ms: number, run: () => void): CallOff;
+  after(ms: number, run: () => void): CancelTimer;
   /** Like {@link after}, for periodic work that schedules its own next run. */
-  wake(ms: number, run: () => void): CallOff;
+  wake(ms: number, run: () => void): CancelTimer;
   /** Runs a callback after the event loop has polled for I/O. */
   soon(run: () => void): void;
 };
 
-function after(ms: number, run: () => void): CallOff {
+function after(ms: number, run: () => void): CancelTimer {
   const timer = setTimeout(run, ms);
   return () => clearTimeout(timer);
 }
@@ -30,7 +30,7 @@ function after(ms: number, run: () => void): CallOff {
 /**
  * Imports `performance` because the global is a getter, and this runs several times per request.
  */
-export const systemClock: AlarmClock = {
+export const systemClock: TimerClock = {
   monotonicMs: () => performance.now(),
   wallMs: () => Date.now(),
   after,

@@ -1,10 +1,10 @@
 /**
  * A map keyed by partition. Every peer message does a lookup, so it avoids building key strings.
  */
-import type { GroupKey } from './group.js';
+import type { PartitionKey } from './group.js';
 import type { TopicId } from './units.js';
 
-export class GroupMap<T> {
+export class PartitionMap<T> {
   readonly #topics = new Map<TopicId, Map<number, T>>();
   #size = 0;
 
@@ -12,15 +12,15 @@ export class GroupMap<T> {
     return this.#size;
   }
 
-  get({ topicId, partition }: GroupKey): T | undefined {
+  get({ topicId, partition }: PartitionKey): T | undefined {
     return this.#topics.get(topicId)?.get(partition);
   }
 
-  has(group: GroupKey): boolean {
+  has(group: PartitionKey): boolean {
     return this.#topics.get(group.topicId)?.has(group.partition) ?? false;
   }
 
-  set({ topicId, partition }: GroupKey, value: T): void {
+  set({ topicId, partition }: PartitionKey, value: T): void {
     let partitions = this.#topics.get(topicId);
     if (partitions === undefined) {
       partitions = new Map();
@@ -30,7 +30,7 @@ export class GroupMap<T> {
     partitions.set(partition, value);
   }
 
-  delete({ topicId, partition }: GroupKey): boolean {
+  delete({ topicId, partition }: PartitionKey): boolean {
     const partitions = this.#topics.get(topicId);
     if (partitions?.delete(partition) !== true) return false;
     this.#size--;

@@ -1,13 +1,13 @@
 /** Identifiers of partitions, each of which is a Raft group, and of their voters. */
 import type { DirectoryId, NodeId, TopicId } from './units.js';
 
-export type GroupKey = { readonly topicId: TopicId; readonly partition: number };
+export type PartitionKey = { readonly topicId: TopicId; readonly partition: number };
 
 /** A node and its log directory. A node with a wiped disk is a different voter. */
 export type VoterId = { readonly nodeId: NodeId; readonly directoryId: DirectoryId };
 
 /** The string form, for map keys and log lines. */
-export function groupText(group: GroupKey): string {
+export function formatPartitionKey(group: PartitionKey): string {
   return `${group.topicId}:${group.partition}`;
 }
 
@@ -20,7 +20,7 @@ export function isAmong(ids: readonly VoterId[], id: VoterId): boolean {
 }
 
 /** The metadata group lives on the main thread; its topic id is fixed (KRaft uses the same one). */
-export const METADATA_GROUP: GroupKey = { topicId: 'AAAAAAAAAAAAAAAAAAAAAQ', partition: 0 };
+export const METADATA_GROUP: PartitionKey = { topicId: 'AAAAAAAAAAAAAAAAAAAAAQ', partition: 0 };
 export const METADATA_TOPIC = '__cluster_metadata';
 
 /** Stores consumer group state. The leaders of its partitions are the group coordinators. */

@@ -10,16 +10,16 @@ import { createHash } from 'node:crypto';
 import { LograftError } from './errors.js';
 import { readWhole, type SmallFileDisk, writeAtomically } from './small-file.js';
 
-export type KeptText = {
+export type ChecksummedText = {
   readonly text: string;
   /** The file was corrupt and has been restored from its copy. */
-  readonly isMended: boolean;
+  readonly isRepaired: boolean;
 };
 
 const LAST_LINE = /^# checksum ([0-9a-f]{16})\n$/m;
 
 /** Durable when it returns. `text` ends with a line feed. */
-export function keepText<F>(
+export function writeChecksummedText<F>(
   disk: SmallFileDisk<F>,
   directory: string,
   name: string,
@@ -31,17 +31,21 @@ export function keepText<F>(
 }
 
 /** The file must exist. Throws CORRUPT if both it and its copy are corrupt. */
-export function readKeptText<F>(disk: SmallFileDisk<F>, directory: string, name: string): KeptText {
+export function readChecksummedText<F>(
+  disk: SmallFileDisk<F>,
+  directory: string,
+  name: string,
+): ChecksummedText {
   const path = `${directory}/${name}`;
   const bytes = readWhole(disk, path);
   const own = checkedText(bytes);
-  if (own !== null) return { text: own, isMended: false };
+  if (own !== null) return { text: own, isRepaired: false };
   const copy = `${directory}/${copyOf(name)}`;
   const kept = disk.fileSize(copy) > 0 ? readWhole(disk, copy) : null;
   const text = kept === null ? null : checkedText(kept);
   // The same length as the copy indicates a corrupt checksum line, not a manual edit.
   const hasLastLine = LAST_LINE.test(bytes.toString()) || bytes.length === kept?.length;
-  if (!hasLastLine) return { text: bytes.toString(), isMended: false };
+  if (!hasLastLine) return { text: bytes.toString(), isRepaired: false };
   if (kept === null || text === null) {
     throw new LograftError(
       'CORRUPT',
@@ -50,7 +54,7 @@ export function readKeptText<F>(disk: SmallFileDisk<F>, directory: string, name:
     );
   }
   writeAtomically(disk, directory, name, kept);
-  return { text, isMended: true };
+  return { text, isRepaired: true };
 }
 
 /** The text before a valid checksum line; otherwise null. */

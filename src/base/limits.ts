@@ -84,7 +84,7 @@ export const SHUTDOWN_SUCCESSORS_MS = 500;
  * How long the broker then keeps serving metadata. librdkafka refreshes 250 ms after an error and
  * may have no other connection, because it retries restarted nodes only after seconds.
  */
-export const SHUTDOWN_FAREWELL_MS = 400;
+export const SHUTDOWN_LINGER_MS = 400;
 
 /** Body of one HTTP request, before and after decompression and conversion to UTF-8. */
 export const HTTP_BODY_BYTES_MAX = 16 * MiB;
@@ -125,17 +125,17 @@ export const HTTP_JSON_DEPTH_MAX = 1_000;
 export const HTTP_WAIT_MS_MAX = 30_000;
 
 /** Largest request body on the fast path. Larger ones go to Fastify. */
-export const HTTP_HOT_BODY_BYTES_MAX = 1 * MiB;
+export const HTTP_FAST_PATH_BODY_BYTES_MAX = 1 * MiB;
 
 /** Most log bytes encoded as JSON on the fast path. Larger reads go to Fastify. */
-export const HTTP_HOT_READ_BYTES_MAX = 1 * MiB;
+export const HTTP_FAST_PATH_READ_BYTES_MAX = 1 * MiB;
 
 /** Largest batch built from the records of one event loop iteration, unless it has one record. */
 export const HTTP_TURN_BATCH_BYTES_MAX = 512 * KiB;
 
 /** Size of a buffer for a request's parsed records, and how many a thread keeps for reuse. */
-export const HTTP_BLOCK_PLACE_BYTES = 64 * KiB;
-export const HTTP_BLOCK_PLACES_MAX = 64;
+export const HTTP_BLOCK_BUFFER_BYTES = 64 * KiB;
+export const HTTP_BLOCK_BUFFERS_MAX = 64;
 
 /** Bytes of a stream that wait in the socket layer: file ranges, which take no memory. */
 export const HTTP_STREAM_AHEAD_BYTES = 12 * MiB;

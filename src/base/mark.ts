@@ -10,7 +10,7 @@ import type { LeaderEpoch, Offset } from './units.js';
 type ControlEntryBase = {
   /** Epoch of the leader that wrote it. */
   readonly epoch: LeaderEpoch;
-  /** The position before the entry. See {@link positionAfterMark}. */
+  /** The position before the entry. See {@link positionAfterEntry}. */
   readonly at: Position;
 };
 
@@ -24,7 +24,7 @@ export type LogStartEntry = ControlEntryBase & {
 };
 
 /** A new voter set. It takes effect when appended, before it is committed. */
-export type VotersMark = ControlEntryBase & {
+export type VotersEntry = ControlEntryBase & {
   readonly kind: 'voters';
   /** In replica order. */
   readonly voters: readonly VoterId[];
@@ -32,8 +32,8 @@ export type VotersMark = ControlEntryBase & {
   readonly wish: number;
 };
 
-export type Mark = EpochStartEntry | LogStartEntry | VotersMark;
+export type ControlEntry = EpochStartEntry | LogStartEntry | VotersEntry;
 
-export function positionAfterMark(mark: Mark): Position {
+export function positionAfterEntry(mark: ControlEntry): Position {
   return { offset: mark.at.offset, marks: mark.at.marks + 1 };
 }

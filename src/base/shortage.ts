@@ -10,7 +10,7 @@ export function isNoDescriptor(error: unknown): boolean {
   return NO_DESCRIPTOR.has(codeOf(error));
 }
 
-export function isShortage(error: unknown): boolean {
+export function isResourceExhausted(error: unknown): boolean {
   return NO_SPACE.has(codeOf(error)) || isNoDescriptor(error);
 }
 

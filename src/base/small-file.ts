@@ -18,7 +18,7 @@ export type SmallFileDisk<F> = {
 };
 
 /** The suffix of temporary files. Leftovers can be ignored. */
-export const UNFINISHED = '.tmp';
+export const TEMPORARY_SUFFIX = '.tmp';
 
 export function readWhole<F>(disk: SmallFileDisk<F>, path: string): Buffer {
   const file = disk.openFile(path, 'read');
@@ -38,7 +38,7 @@ export function writeAtomically<F>(
   name: string,
   bytes: Uint8Array,
 ): void {
-  const file = beginFile(disk, `${directory}/${name}${UNFINISHED}`, bytes);
+  const file = beginFile(disk, `${directory}/${name}${TEMPORARY_SUFFIX}`, bytes);
   try {
     disk.syncNow(file);
   } finally {
@@ -55,7 +55,7 @@ export function writeAtomicallyLater<F>(
   bytes: Uint8Array,
   done: (error: Error | null) => void,
 ): void {
-  const file = beginFile(disk, `${directory}/${name}${UNFINISHED}`, bytes);
+  const file = beginFile(disk, `${directory}/${name}${TEMPORARY_SUFFIX}`, bytes);
   disk.syncLater(file, (error) => {
     disk.close(file);
     if (error !== null) return done(error);
@@ -81,6 +81,6 @@ function beginFile<F>(disk: SmallFileDisk<F>, path: string, bytes: Uint8Array): 
 }
 
 function publish<F>(disk: SmallFileDisk<F>, directory: string, name: string): void {
-  disk.rename(`${directory}/${name}${UNFINISHED}`, `${directory}/${name}`);
+  disk.rename(`${directory}/${name}${TEMPORARY_SUFFIX}`, `${directory}/${name}`);
   disk.syncDirectory(directory);
 }

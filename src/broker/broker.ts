@@ -5,7 +5,7 @@
  *     starting ──bootstrapped──▶ metadata group ──registered, shards reconciled──▶ running
  *        └──── this directory is not an initial voter's ────▶ unadmitted (`stranger`)
  */
-import type { AlarmClock, CallOff } from '../base/clock.js';
+import type { TimerClock, CancelTimer } from '../base/clock.js';
 import type { VoterId } from '../base/group.js';
 import { PEER_OUTBOUND_BYTES_MAX } from '../base/limits.js';
 import { Prng } from '../base/prng.js';
@@ -22,28 +22,28 @@ import { LoopMeter } from '../observability/loop-meter.js';
 import { Repairs } from '../observability/repairs.js';
 import { ShardCounters } from '../observability/shard-counters.js';
 import { isForwardMessage } from '../partition/routing/forward-messages.js';
-import type { Forwarding } from '../partition/routing/forwarding.js';
+import type { MainLinkForwarding } from '../partition/routing/forwarding.js';
 import {
   type PeerHello,
   MAIN_SHARD,
   type RefusalReason,
 } from '../replication/transport/peer-frame.js';
 import { HostResolver } from '../replication/transport/host-resolver.js';
-import { DEFAULT_PEER_KNOBS } from '../replication/transport/link-ports.js';
+import { DEFAULT_PEER_TUNING } from '../replication/transport/link-ports.js';
 import { PeerLinks } from '../replication/transport/peer-links.js';
 import { PEER_VERSIONS } from '../replication/transport/peer-version.js';
-import { type CommandedNode, obey } from './admin/admin-commands.js';
+import { type AdminTarget, runAdminCommand } from './admin/admin-commands.js';
 import { listenAddress } from '../config/addresses.js';
 import { peersOf } from '../config/node-config.js';
 import type { BrokerConfig } from '../config/config.js';
-import { decide } from './metadata/decisions.js';
-import { DiskRoom, isDiskRoomMessage } from './node/disk-room.js';
-import { Founding, isFoundingMessage } from './metadata/founding.js';
-import { FrontDoor } from './routing/front-door.js';
-import { Handover, isClosingMessage } from './node/handover.js';
+import { requestFromController } from './metadata/decisions.js';
+import { DiskSpaceMonitor, isDiskSpaceMessage } from './node/disk-room.js';
+import { Bootstrap, isBootstrapMessage } from './metadata/founding.js';
+import { Acceptor } from './routing/front-door.js';
+import { ControlledShutdown, isClosingMessage } from './node/handover.js';
 import { startMainBackend } from './routing/http-service.js';
-import { joinCluster, takeIdentity } from './node/identity.js';
-import { peerKnobs, replicationKnobs, TICK_MS } from './runtime/knobs.js';
+import { joinCluster, loadIdentity } from './node/identity.js';
+import { peerTuning, replicationTuning, TICK_MS } from './runtime/knobs.js';
 import { LeaderBalancer } from './node/leader-balancer.js';
 import { describeLogDir } from './admin/log-dir.js';
 import {
@@ -54,19 +54,19 @@ import {
 import { type Machine, thisMachine } from './runtime/machine.js';
 import { MetadataGroup } from './metadata/metadata-group.js';
 import { type NodeDirectory, openNodeDirectory } from './node/node-directory.js';
-import { type NodeState, nodeStatus, whyUnready } from './admin/node-status.js';
+import { type NodeState, nodeStatus, unreadyReasons } from './admin/node-status.js';
 import { ProducerIds } from './metadata/producer-ids.js';
 import { Readiness } from './node/readiness.js';
-import { noteWal } from './shard/repair-calls.js';
-import { settleWals } from './node/settle-wals.js';
+import { reportWalRepairs } from './shard/repair-calls.js';
+import { recoverWals } from './node/settle-wals.js';
 import { type ShardPool, startShards } from './shard/shard-pool.js';
-import { SteadyNodes } from './node/steady-nodes.js';
+import { StableNodes } from './node/steady-nodes.js';
 import type { MeteredDisk } from './runtime/sync-meter.js';
 import type {
   ControlCall,
-  FactsCall,
+  StatusCall,
   MainNotices,
-  ShardFacts,
+  ShardStatus,
   ShardNotices,
 } from './runtime/thread-messages.js';
 import { startTicks } from './runtime/ticker.js';
@@ -131,27 +131,27 @@ class Broker implements RunningBroker {
   readonly #loop: LoopMeter;
   readonly #repairs: Repairs;
   readonly #reportIdentityRepair = (detail: string): void =>
-    this.#repairs.note({ what: 'identity', detail });
+    this.#repairs.record({ what: 'identity', detail });
   readonly #incarnation = randomUuid();
   readonly #random = new Prng(crypto.getRandomValues(new Uint32Array(1))[0] as number);
   #meta: MetaProperties;
   readonly #sockets: Sockets;
   readonly #links: PeerLinks;
-  readonly #acceptor: FrontDoor;
+  readonly #acceptor: Acceptor;
   readonly #frontEnds: MainFrontEnds;
-  readonly #forwarding: Forwarding;
+  readonly #forwarding: MainLinkForwarding;
   readonly #shards: ShardPool;
-  readonly #handover: Handover;
+  readonly #handover: ControlledShutdown;
   readonly #lost: LostDirectories;
-  readonly #bootstrap: Founding;
+  readonly #bootstrap: Bootstrap;
   readonly #producerIds: ProducerIds;
-  readonly #steady: SteadyNodes;
+  readonly #steady: StableNodes;
   readonly #balancer: LeaderBalancer;
-  readonly #diskSpace: DiskRoom;
+  readonly #diskSpace: DiskSpaceMonitor;
   readonly #turn: TurnLoop;
   readonly #readiness: Readiness;
   readonly #wal: Wal;
-  readonly #stopTicks: CallOff;
+  readonly #stopTicks: CancelTimer;
   #metadata: MetadataGroup | null = null;
 
   constructor(config: BrokerConfig, directory: NodeDirectory, parts: BrokerParts) {
@@ -162,19 +162,19 @@ class Broker implements RunningBroker {
     this.#directory = directory;
     const { nodeId, cluster, node } = config;
     const { 'num.shards': shards } = cluster.settings;
-    const knobs = replicationKnobs(cluster.settings);
+    const knobs = replicationTuning(cluster.settings);
     this.#logger = machine.logger({ node: nodeId }, cluster.settings['log.level']);
     this.#counters = new ShardCounters(cluster.settings['metrics.topics.max']);
     this.#loop = new LoopMeter(this.#counters);
     this.#metered = machine.disk(this.#counters, this.#logger);
     this.#disk = this.#metered.disk;
     this.#repairs = new Repairs(clock, this.#logger, this.#counters);
-    this.#meta = takeIdentity(this.#disk, config, this.#reportIdentityRepair);
+    this.#meta = loadIdentity(this.#disk, config, this.#reportIdentityRepair);
     this.#lost = this.#openLostDirectories();
     this.#turn = new TurnLoop({
       clock,
-      gapMs: knobs.raft.electionTicksMin * TICK_MS,
-      onGap: (elapsedMs) => this.#onPause(elapsedMs),
+      pauseMs: knobs.raft.electionTicksMin * TICK_MS,
+      onPause: (elapsedMs) => this.#onPause(elapsedMs),
       onEnd: () => this.#drain(),
     });
     this.#producerIds = new ProducerIds(nodeId);
@@ -183,7 +183,7 @@ class Broker implements RunningBroker {
     });
     this.#wal = this.#openWal();
     this.#sockets = machine.sockets({
-      frameBytesMax: DEFAULT_PEER_KNOBS.frameBytesMax,
+      frameBytesMax: DEFAULT_PEER_TUNING.frameBytesMax,
       outboundBytesMax: PEER_OUTBOUND_BYTES_MAX,
       handler: this.#socketHandler(),
     });
@@ -191,7 +191,7 @@ class Broker implements RunningBroker {
     this.#acceptor = this.#makeAcceptor(shards);
     this.#acceptor.listenForPeers(node);
     this.#acceptor.listenForClients(machine.frontEnds, node);
-    this.#shards = this.#startShards(shards, this.#settleWals(shards));
+    this.#shards = this.#startShards(shards, this.#recoverWals(shards));
     this.#fenceLostDirectories();
     const { forwarding, backend } = this.#startBackend();
     this.#forwarding = forwarding;
@@ -202,7 +202,7 @@ class Broker implements RunningBroker {
       service: (session) => new MainService(backend, session),
     });
     this.#diskSpace = this.#makeDiskSpace();
-    this.#steady = new SteadyNodes(clock);
+    this.#steady = new StableNodes(clock);
     this.#balancer = new LeaderBalancer({
       self: nodeId,
       clock,
@@ -211,7 +211,7 @@ class Broker implements RunningBroker {
       hasRoom: (id) => !this.#diskSpace.isLow(id),
       transfer: (transfer) => this.#notifyShards('transfer', transfer),
     });
-    this.#handover = new Handover({
+    this.#handover = new ControlledShutdown({
       self: nodeId,
       clock,
       links: this.#links,
@@ -228,7 +228,7 @@ class Broker implements RunningBroker {
       turn: this.#turn,
       meter: this.#loop,
       onTick: () => this.#tick(),
-      isCalm: () => this.isReady && this.#links.isWhole,
+      isIdle: () => this.isReady && this.#links.isFullyConnected,
     });
     this.#logListening();
   }
@@ -236,19 +236,19 @@ class Broker implements RunningBroker {
   #logListening(): void {
     const { kafkaPort, peerPort } = this.#config.node;
     this.#logger.info({ directoryId: this.#meta.directoryId, kafkaPort, peerPort }, 'listening');
-    const advice = this.#parts.machine.adviceOn(this.#config.nodeDir);
+    const advice = this.#parts.machine.mountWarningFor(this.#config.nodeDir);
     if (advice !== null) this.#logger.warn({ directory: this.#config.nodeDir }, advice);
   }
 
-  #makeBootstrap(): Founding {
+  #makeBootstrap(): Bootstrap {
     const { nodeDir, cluster } = this.#config;
-    return new Founding({
+    return new Bootstrap({
       self: this.#self,
       voterIds: cluster.voters,
       disk: this.#disk,
       directory: nodeDir,
       send: (to, message) => this.#links.sendControl(to, message),
-      onMended: this.#reportIdentityRepair,
+      onRepaired: this.#reportIdentityRepair,
       onDecided: (state) => this.#onBootstrapped(state),
     });
   }
@@ -257,7 +257,7 @@ class Broker implements RunningBroker {
     const { nodeDir, cluster } = this.#config;
     const fileBytes = Math.min(MAIN_WAL_BYTES, cluster.settings['log.wal.file.bytes']);
     const wal = Wal.open({ disk: this.#disk, directory: `${nodeDir}/wal/main`, fileBytes });
-    noteWal(wal, this.#repairs);
+    reportWalRepairs(wal, this.#repairs);
     return wal;
   }
 
@@ -278,9 +278,9 @@ class Broker implements RunningBroker {
     for (const nodeId of this.#links.linked()) this.#lost.sendTo(nodeId);
   }
 
-  #makeDiskSpace(): DiskRoom {
+  #makeDiskSpace(): DiskSpaceMonitor {
     const { nodeId, nodeDir, cluster } = this.#config;
-    return new DiskRoom({
+    return new DiskSpaceMonitor({
       self: nodeId,
       clock: this.#clock,
       freeBytesMin: cluster.settings['log.free.bytes.min'],
@@ -317,7 +317,7 @@ class Broker implements RunningBroker {
     this.#logger.info({}, 'closed');
   }
 
-  get #clock(): AlarmClock {
+  get #clock(): TimerClock {
     return this.#parts.machine.clock;
   }
 
@@ -353,13 +353,13 @@ class Broker implements RunningBroker {
 
   #onPause(elapsedMs: number): void {
     if (!this.#links.wasStallAnnounced(elapsedMs, TICK_MS))
-      this.#metadata?.replica.resumedAfterGap();
+      this.#metadata?.replica.resumedAfterPause();
   }
 
   #drain(): void {
     this.#metadata?.turn();
     this.#disk.endTurn();
-    if (this.#control !== null && !this.isReady) this.#readiness.follow(this.#control);
+    if (this.#control !== null && !this.isReady) this.#readiness.update(this.#control);
     this.#links.flush();
   }
 
@@ -372,8 +372,8 @@ class Broker implements RunningBroker {
     this.#metadata?.tick();
     if (this.#control !== null) {
       this.#balancer.tick(this.#control.image, this.#control.leaders);
-      this.#readiness.follow(this.#control);
-      if (this.#readiness.isComplete) this.#directory.settleLosses();
+      this.#readiness.update(this.#control);
+      if (this.#readiness.isComplete) this.#directory.clearLossMarkers();
     }
   }
 
@@ -384,8 +384,8 @@ class Broker implements RunningBroker {
       random: this.#random.fork(),
       resolver: new HostResolver(this.#logger),
       beacon: this.#parts.machine.stallBeacon?.(),
-      knobs: peerKnobs(this.#config.cluster.settings),
-      wantTurn: () => this.#turn.want(),
+      tuning: peerTuning(this.#config.cluster.settings),
+      wantTurn: () => this.#turn.schedule(),
       handler: {
         onMessage: (_group, message, bytes, start) => {
           this.#metadata?.replica.receive(message, bytes, start);
@@ -421,8 +421,8 @@ class Broker implements RunningBroker {
     });
   }
 
-  #makeAcceptor(shards: number): FrontDoor {
-    return new FrontDoor({
+  #makeAcceptor(shards: number): Acceptor {
+    return new Acceptor({
       sockets: this.#sockets,
       logger: this.#logger,
       shards,
@@ -451,7 +451,7 @@ class Broker implements RunningBroker {
       loop: this.#loop,
       control: () => this.#control,
       status: () => this.#status(),
-      unready: () => (this.#readiness.isReady ? [] : whyUnready(this.#state())),
+      unready: () => (this.#readiness.isReady ? [] : unreadyReasons(this.#state())),
       send: (to, message, bytes) => this.#links.sendControl(to, message, bytes),
     });
   }
@@ -473,9 +473,9 @@ class Broker implements RunningBroker {
     return { versions: PEER_VERSIONS, ...this.#meta, ...ends };
   }
 
-  #settleWals(shards: number): boolean {
+  #recoverWals(shards: number): boolean {
     const { nodeDir, cluster } = this.#config;
-    const isDamaged = settleWals({
+    const isDamaged = recoverWals({
       disk: this.#disk,
       nodeDir,
       shards,
@@ -509,18 +509,20 @@ class Broker implements RunningBroker {
       on('client', (client) => this.#frontEnds.adopt(client));
       on('leadership', (facts) => this.#control?.announceLeaders(facts));
       on('reconciled', ({ shard, offset, unopened }) => {
-        this.#control?.setReconciled(this.#readiness.shardFollowed(shard, offset, unopened));
-        this.#turn.want();
+        this.#control?.setReconciled(this.#readiness.shardReconciled(shard, offset, unopened));
+        this.#turn.schedule();
       });
       const serve = (name: string, work: (payload: unknown) => Promise<unknown>): void =>
         link.onRequest(name, work);
-      serve('control', (call) => decide(this.#control, this.#clock, call as ControlCall));
+      serve('control', (call) =>
+        requestFromController(this.#control, this.#clock, call as ControlCall),
+      );
       serve('producer-id', () => this.#producerIds.next(this.#control));
       serve('status', () => this.#status());
       serve('log-dir', async () =>
         describeLogDir(this.#config.nodeDir, await this.#shardStatuses()),
       );
-      serve('admin', (text) => obey(this.#adminTarget, text as string));
+      serve('admin', (text) => runAdminCommand(this.#adminTarget, text as string));
     }
     return pool;
   }
@@ -537,21 +539,21 @@ class Broker implements RunningBroker {
     this.#shards.links[shard]?.notify(name, notice);
   }
 
-  get #adminTarget(): CommandedNode {
+  get #adminTarget(): AdminTarget {
     return {
       nodeId: this.#config.nodeId,
       clock: this.#clock,
       logger: this.#logger,
       control: this.#control,
-      tellShards: (name, notice) => this.#notifyShards(name, notice),
-      giveUp: (nodeIds) => {
+      notifyShards: (name, notice) => this.#notifyShards(name, notice),
+      forceRemoveNodes: (nodeIds) => {
         if (this.#metadata === null) return;
         const { control, replica } = this.#metadata;
         const voters = [...this.#bootstrap.voters, ...replica.voters];
         // Durable before any group elects a leader without them.
         this.#lost.add(directoriesOf(nodeIds, control.image, voters));
-        replica.giveUp(nodeIds);
-        this.#turn.want();
+        replica.declareLost(nodeIds);
+        this.#turn.schedule();
       },
     };
   }
@@ -576,7 +578,7 @@ class Broker implements RunningBroker {
       logger: this.#logger,
       repairs: this.#repairs,
       events: this.#controlEvents(),
-      wantTurn: () => this.#turn.want(),
+      wantTurn: () => this.#turn.schedule(),
       // Thrown asynchronously, so that the caller cannot catch it as an error of its own.
       onFailed: (error) =>
         this.#clock.soon(() => {
@@ -593,12 +595,12 @@ class Broker implements RunningBroker {
       onImage: (image, delta) => {
         if (image.clusterId !== null && this.#meta.clusterId === null) this.#join(image.clusterId);
         const isCurrent = this.#control?.registration === 'registered';
-        if (isCurrent) this.#bootstrap.belongs();
+        if (isCurrent) this.#bootstrap.onRegistered();
         this.#steady.onImage(image);
         this.#notifyShards('image', { delta, isCurrent });
       },
       onLeaders: (entries) => this.#notifyShards('leaders', entries),
-      onDamaged: (detail) => this.#repairs.note({ what: 'metadata', detail }),
+      onCorruption: (detail) => this.#repairs.record({ what: 'metadata', detail }),
       onState: () => {
         this.#notifyShards('controller', this.#control?.controllerId ?? LEADER_NONE);
       },
@@ -620,8 +622,8 @@ class Broker implements RunningBroker {
 
   #onControl(from: number, message: unknown): void {
     if (isClosingMessage(message)) this.#handover.onClosing(from);
-    else if (isDiskRoomMessage(message)) this.#diskSpace.onMessage(from, message);
-    else if (isFoundingMessage(message)) this.#bootstrap.onMessage(from, message);
+    else if (isDiskSpaceMessage(message)) this.#diskSpace.onMessage(from, message);
+    else if (isBootstrapMessage(message)) this.#bootstrap.onMessage(from, message);
     else if (isLostDirectoriesMessage(message)) this.#lost.onMessage(message);
     else if (isForwardMessage(message)) this.#forwarding.onMessage(from, message);
     else if (isControlMessage(message)) this.#control?.onControl(from, message);
@@ -629,8 +631,8 @@ class Broker implements RunningBroker {
     else this.#logger.debug({ from }, 'a control message was ignored');
   }
 
-  async #shardStatuses(): Promise<ShardFacts[]> {
-    return (await this.#shards.requestAll('facts', 'status' satisfies FactsCall)) as ShardFacts[];
+  async #shardStatuses(): Promise<ShardStatus[]> {
+    return (await this.#shards.requestAll('facts', 'status' satisfies StatusCall)) as ShardStatus[];
   }
 
   async #status(): Promise<string> {

@@ -3,7 +3,7 @@ import { Command, CommanderError } from 'commander';
 import { usage } from './options.js';
 import { EXIT, errorText, exitCodeOf, type Format } from './output.js';
 
-/** Creates a command that throws usage errors, for {@link endWith} to print. */
+/** Creates a command that throws usage errors, for {@link exitWithError} to print. */
 export function newCommand(name: string, description: string): Command {
   return new Command(name)
     .description(description)
@@ -12,7 +12,7 @@ export function newCommand(name: string, description: string): Command {
 }
 
 /** Prints the error and exits with its exit code. `hint` is added to usage errors. */
-export function endWith(error: unknown, format: Format, hint: string): never {
+export function exitWithError(error: unknown, format: Format, hint: string): never {
   if (error instanceof CommanderError && error.exitCode === 0) process.exit(EXIT.done);
   const shown = error instanceof CommanderError ? usageOf(error, hint) : error;
   process.stderr.write(`${errorText(shown, format)}\n`);

@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 /** Entry point of the CLI: runs one command and turns its errors into exit codes. */
-import { endWith } from './command-line.js';
+import { exitWithError } from './command-line.js';
 import { program } from './command-tree.js';
 import { EXIT, type Format } from './output.js';
 
@@ -18,6 +18,6 @@ async function main(args: readonly string[]): Promise<void> {
     // Flush first: writes to a pipe or socket may still be pending.
     process.stdout.write('', () => process.exit());
   } catch (error) {
-    endWith(error, format, 'see `lograft --help` or `lograft COMMAND --help`');
+    exitWithError(error, format, 'see `lograft --help` or `lograft COMMAND --help`');
   }
 }

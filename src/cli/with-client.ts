@@ -1,10 +1,10 @@
 /** Runs a command with a Kafka client for the selected cluster, and closes it afterwards. */
-import { bootstrapOf, type WhereOptions } from './cluster/locate.js';
+import { bootstrapOf, type LocateOptions } from './cluster/locate.js';
 import { explainOutage } from './cluster/outage.js';
 import { KafkaClient } from '../client/client.js';
 
 export async function withClient<T>(
-  options: WhereOptions,
+  options: LocateOptions,
   use: (client: KafkaClient) => Promise<T>,
 ): Promise<T> {
   const client = new KafkaClient({ bootstrap: await bootstrapOf(options) });

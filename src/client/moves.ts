@@ -8,7 +8,7 @@ import { throwIfError } from './errors.js';
 
 const REQUEST_TIMEOUT_MS = 15_000;
 
-export type Move = {
+export type PartitionReassignment = {
   readonly topic: string;
   readonly partition: number;
   /** Preferred leader first. Null cancels a reassignment in progress. */
@@ -16,7 +16,10 @@ export type Move = {
 };
 
 /** Resolves once the controller has accepted all of them. Throws the first KafkaError. */
-export async function orderMoves(client: KafkaClient, moves: readonly Move[]): Promise<void> {
+export async function alterPartitionReassignments(
+  client: KafkaClient,
+  moves: readonly PartitionReassignment[],
+): Promise<void> {
   const topics = [...new Set(moves.map(({ topic }) => topic))].map((name) => ({
     name,
     partitions: moves
@@ -35,7 +38,7 @@ export async function orderMoves(client: KafkaClient, moves: readonly Move[]): P
 }
 
 /** The `topic-partition` names with a reassignment in progress. Throws KafkaError. */
-export async function movesUnderWay(client: KafkaClient): Promise<string[]> {
+export async function listPartitionReassignments(client: KafkaClient): Promise<string[]> {
   let moving: string[] = [];
   const request = { timeoutMs: REQUEST_TIMEOUT_MS, topics: null };
   await onController(client, listReassignmentsApi, request, null, (body) => {

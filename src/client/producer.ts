@@ -11,7 +11,7 @@ import {
   BATCH_HEADER_BYTES,
   encodeBatch,
   type RecordInput,
-  repackBatch,
+  replaceBatchPayload,
 } from '../records/batch.js';
 import { type KafkaClient, retrying } from './client.js';
 import { KafkaError, throwIfError } from './errors.js';
@@ -206,7 +206,7 @@ async function compressBatch(batch: Buffer, codec: number): Promise<Buffer> {
   // The codecs load native addons, which most runs do not need.
   const { compress } = await import('../pool/packers.js');
   const payload = await compress(codec, batch.subarray(BATCH_HEADER_BYTES));
-  return repackBatch(batch, codec, payload, recordChecksum);
+  return replaceBatchPayload(batch, codec, payload, recordChecksum);
 }
 
 function takeBatch(queue: RecordInput[], bytesMax: number): RecordInput[] {

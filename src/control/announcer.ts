@@ -3,14 +3,14 @@
  * the full table on connect, and a slice every few seconds in case a message was lost. Only the
  * latest entry per partition is queued, so a slow peer needs bounded memory.
  */
-import { groupText } from '../base/group.js';
+import { formatPartitionKey } from '../base/group.js';
 import type { MonotonicMs, NodeId, TopicId } from '../base/units.js';
 import { LeaderTable } from './image/leader-table.js';
 import { ANNOUNCE_ENTRIES_MAX, REFRESH_ENTRIES_MAX, REFRESH_INTERVAL_MS } from './limits.js';
 import type { LeaderEntry, LeadersMessage } from './messages.js';
 
 /** A leadership update from a shard. The announcer adds the version. */
-export type LeaderFact = Omit<LeaderEntry, 'version'>;
+export type LeaderUpdate = Omit<LeaderEntry, 'version'>;
 
 type Entries = Map<string, LeaderEntry>;
 
@@ -37,7 +37,7 @@ export class Announcer {
   }
 
   /** Queues updates for all peers and returns them as entries for the local table. */
-  announce(updates: readonly LeaderFact[]): LeaderEntry[] {
+  announce(updates: readonly LeaderUpdate[]): LeaderEntry[] {
     const entries = updates.map((update) => ({ ...update, version: ++this.#version }));
     this.#own.merge(entries);
     for (const unsent of this.#unsent.values()) addTo(unsent, entries);
@@ -98,5 +98,5 @@ export class Announcer {
 }
 
 function addTo(unsent: Entries, entries: Iterable<LeaderEntry>): void {
-  for (const entry of entries) unsent.set(groupText(entry), entry);
+  for (const entry of entries) unsent.set(formatPartitionKey(entry), entry);
 }

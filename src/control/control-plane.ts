@@ -17,8 +17,8 @@ import {
   type TopicId,
 } from '../base/units.js';
 import type { Logger } from '../observability/logger.js';
-import { ActiveController, type Answer } from './controller/active-controller.js';
-import { Announcer, type LeaderFact } from './announcer.js';
+import { ActiveController, type ControllerResponse } from './controller/active-controller.js';
+import { Announcer, type LeaderUpdate } from './announcer.js';
 import type { TopicDecisionContext } from './controller/decide-topics.js';
 import type { FullDelta, ImageDelta } from './image/delta.js';
 import type { ClusterImage } from './image/image.js';
@@ -29,8 +29,8 @@ import type { ControlMessage, HeartbeatMessage, LeaderEntry } from './messages.j
 import { MetadataState } from './metadata-state.js';
 import type { ControlOp, ControlResult, RegisterBrokerOp } from './operations.js';
 import type { ControlDisk, ControlTransport, MetadataLog, MetadataReplica } from './ports.js';
-import { type Fate, Requests } from './requests.js';
-import { Settle } from './settle.js';
+import { type RequestResult, Requests } from './requests.js';
+import { Propagation } from './settle.js';
 
 export type ControlEvents = {
   /** Called for each new image, in order. Shards update their copies from `delta`. */
@@ -42,7 +42,7 @@ export type ControlEvents = {
   /** The metadata cannot be applied (a newer format, another cluster's): the node must stop. */
   onFailed(error: LograftError): void;
   /** A corrupt local snapshot was skipped. */
-  onDamaged?(name: string): void;
+  onCorruption?(name: string): void;
   /** Call `done` when every shard has processed all that was published before. */
   barrier(done: () => void): void;
 };
@@ -88,7 +88,7 @@ export class ControlPlane {
   readonly #options: ControlPlaneOptions;
   readonly #state: MetadataState;
   readonly #requests: Requests;
-  readonly #settle: Settle;
+  readonly #propagation: Propagation;
   readonly #announcer: Announcer;
   readonly #membership: Membership;
   #replica: MetadataReplica | null = null;
@@ -108,8 +108,8 @@ export class ControlPlane {
     const sendControl = (to: NodeId, message: ControlMessage): boolean =>
       transport.sendControl(to, message);
     this.#options = options;
-    const onDamaged = (name: string): void => events.onDamaged?.(name);
-    const files = { disk, directory, snapshotBytesMax, logger, onDamaged };
+    const onCorruption = (name: string): void => events.onCorruption?.(name);
+    const files = { disk, directory, snapshotBytesMax, logger, onCorruption };
     this.#state = new MetadataState(files);
     this.#requests = new Requests({
       clock,
@@ -117,7 +117,7 @@ export class ControlPlane {
       controllerId: () => this.#requestTargetId,
       send: (to, requestId, op) => this.#sendRequest(to, requestId, op),
     });
-    this.#settle = new Settle({
+    this.#propagation = new Propagation({
       self: self.nodeId,
       clock,
       image: () => this.image,
@@ -133,7 +133,7 @@ export class ControlPlane {
       clock,
       controllerId: () => this.#requestTargetId,
       appliedOffset: () => this.image.appliedOffset,
-      register: (op, done) => this.ask(op, REGISTRATION_TIMEOUT_MS, done),
+      register: (op, done) => this.submit(op, REGISTRATION_TIMEOUT_MS, done),
       sendHeartbeat: (to, message) => this.#sendHeartbeat(to, message),
       onState: () => events.onState(),
       soon,
@@ -205,7 +205,7 @@ export class ControlPlane {
     timeoutMs: number,
   ): Promise<ControlResult<K>> {
     return new Promise((resolve, reject) => {
-      this.ask<K>(op, timeoutMs, (result) => {
+      this.submit<K>(op, timeoutMs, (result) => {
         if (result instanceof LograftError) reject(result);
         else resolve(result);
       });
@@ -213,34 +213,34 @@ export class ControlPlane {
   }
 
   /** As {@link request}; `done` is called once. */
-  ask<K extends ControlOp['kind']>(
+  submit<K extends ControlOp['kind']>(
     op: Extract<ControlOp, { readonly kind: K }>,
     timeoutMs: number,
     done: (result: ControlResult<K> | LograftError) => void,
   ): void {
-    this.#requests.ask(op, timeoutMs, done as (result: Fate) => void);
+    this.#requests.submit(op, timeoutMs, done as (result: RequestResult) => void);
   }
 
   /**
    * Resolves true once every live broker (and each of its shards) has applied `offset` and knows a
    * serving leader of every partition of `topicIds`; false at the timeout.
    */
-  awaitEverywhere(
+  awaitPropagation(
     offset: Offset,
     topicIds: readonly TopicId[],
     timeoutMs: number,
   ): Promise<boolean> {
-    return new Promise((resolve) => this.whenEverywhere(offset, topicIds, timeoutMs, resolve));
+    return new Promise((resolve) => this.whenPropagated(offset, topicIds, timeoutMs, resolve));
   }
 
-  /** As {@link awaitEverywhere}; `done` is called once. */
-  whenEverywhere(
+  /** As {@link awaitPropagation}; `done` is called once. */
+  whenPropagated(
     offset: Offset,
     topicIds: readonly TopicId[],
     timeoutMs: number,
     done: (isEverywhere: boolean) => void,
   ): void {
-    this.#settle.everywhere(offset, topicIds, timeoutMs, done);
+    this.#propagation.waitForAll(offset, topicIds, timeoutMs, done);
   }
 
   /** The metadata group's high watermark may have moved. */
@@ -257,7 +257,7 @@ export class ControlPlane {
       this.#fail(error);
       return;
     }
-    this.#state.settleAt(replica.commitPosition, replica.leaderEpoch);
+    this.#state.setCommitPosition(replica.commitPosition, replica.leaderEpoch);
     this.onRole();
     this.#active?.controller.onApplied(this.image.appliedOffset);
   }
@@ -277,19 +277,19 @@ export class ControlPlane {
         if (message.answer.kind === 'not-controller' && this.#linked.has(message.answer.leaderId)) {
           this.#hintId = message.answer.leaderId;
         }
-        this.#requests.onAnswer(from, message.requestId, message.answer);
+        this.#requests.onResponse(from, message.requestId, message.answer);
         return;
       case 'heartbeat':
-        this.#active?.controller.heard(message);
+        this.#active?.controller.onHeartbeat(message);
         return;
       case 'leaders':
         this.#mergeLeaders(message.entries);
         return;
       case 'settle':
-        this.#settle.onSettle(from, message);
+        this.#propagation.onSettle(from, message);
         return;
       case 'settled':
-        this.#settle.onSettled(from, message.id);
+        this.#propagation.onSettled(from, message.id);
         return;
       default:
         // Newer nodes may send unknown message kinds.
@@ -309,7 +309,7 @@ export class ControlPlane {
     // Any other connected node can redirect to the controller.
     if (this.#hintId === nodeId) this.#hintId = [...this.#linked][0] ?? LEADER_NONE;
     this.#announcer.onLinkDown(nodeId);
-    this.#settle.onLinkDown(nodeId);
+    this.#propagation.onLinkDown(nodeId);
   }
 
   /** The main thread of a live node is blocked, within its grace period. */
@@ -325,7 +325,7 @@ export class ControlPlane {
     this.#active?.controller.tick();
     this.#membership.tick(nowMs);
     this.#requests.tick();
-    this.#settle.tick();
+    this.#propagation.tick();
     this.#announcer.tick(nowMs);
   }
 
@@ -340,7 +340,7 @@ export class ControlPlane {
   }
 
   /** Publishes leadership updates from the local shards. */
-  announceLeaders(updates: readonly LeaderFact[]): void {
+  announceLeaders(updates: readonly LeaderUpdate[]): void {
     // A replica of a deleted topic reports its closing after the topic has left the image.
     const known = updates.filter(({ topicId }) => this.image.topicsById.has(topicId));
     this.#mergeLeaders(this.#announcer.announce(known));
@@ -351,7 +351,7 @@ export class ControlPlane {
     this.#active?.controller.close(LEADER_NONE);
     this.#active = null;
     this.#requests.close();
-    this.#settle.close();
+    this.#propagation.close();
   }
 
   /** Rethrows, so that the replica does not reset its log to a snapshot that was not installed. */
@@ -373,7 +373,7 @@ export class ControlPlane {
     this.#membership.onImage(image);
     this.#updateQuorum();
     this.#options.events.onImage(image, delta);
-    this.#settle.onProgress();
+    this.#propagation.onProgress();
   }
 
   /**
@@ -385,7 +385,7 @@ export class ControlPlane {
     const replica = this.#replica;
     if (replica === null) return;
     this.#options.soon(() => {
-      if (quorum !== null) replica.setWish(quorum);
+      if (quorum !== null) replica.setTargetVoters(quorum);
       const ids = [...brokers.values()].map(({ nodeId, directoryId }) => ({ nodeId, directoryId }));
       replica.setLearners(ids.filter((id) => !isAmong(replica.voters, id)));
     });
@@ -468,7 +468,7 @@ export class ControlPlane {
 
   #sendHeartbeat(to: NodeId, message: HeartbeatMessage): boolean {
     if (to !== this.#options.self.nodeId) return this.#options.transport.sendControl(to, message);
-    this.#options.soon(() => this.#active?.controller.heard(message));
+    this.#options.soon(() => this.#active?.controller.onHeartbeat(message));
     return this.#active !== null;
   }
 
@@ -480,8 +480,8 @@ export class ControlPlane {
 
   #onRequest(from: NodeId, requestId: string, op: ControlOp): void {
     const { self, transport } = this.#options;
-    const answer = (answer: Answer): void => {
-      if (from === self.nodeId) this.#requests.onAnswer(from, requestId, answer);
+    const answer = (answer: ControllerResponse): void => {
+      if (from === self.nodeId) this.#requests.onResponse(from, requestId, answer);
       else transport.sendControl(from, { kind: 'response', requestId, answer });
     };
     if (this.#active !== null) this.#active.controller.handle(requestId, op, answer);
@@ -494,7 +494,7 @@ export class ControlPlane {
     if (changed.length === 0) return;
     this.#options.events.onLeaders(changed);
     this.#active?.controller.onLeaders(changed);
-    this.#settle.onProgress();
+    this.#propagation.onProgress();
   }
 
   #fail(error: unknown): void {

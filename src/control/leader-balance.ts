@@ -2,12 +2,12 @@
  * Plans leadership transfers back to preferred leaders that are live and in sync. Each node plans
  * only for the partitions it leads, a few at a time, so plans never conflict. Pure.
  */
-import type { GroupKey } from '../base/group.js';
+import type { PartitionKey } from '../base/group.js';
 import type { NodeId } from '../base/units.js';
 import type { ClusterImage } from './image/image.js';
 import type { LeaderTable } from './image/leader-table.js';
 
-export type LeaderTransfer = GroupKey & { readonly to: NodeId };
+export type LeaderTransfer = PartitionKey & { readonly to: NodeId };
 
 export type BalanceInput = {
   readonly image: ClusterImage;
@@ -16,7 +16,7 @@ export type BalanceInput = {
   /** Nodes that were live long enough to be trusted with leadership again. */
   readonly isSteady: (nodeId: NodeId) => boolean;
   /** Whether the partition is backing off after a transfer that failed or did not last. */
-  readonly isResting?: (group: GroupKey) => boolean;
+  readonly isBackingOff?: (group: PartitionKey) => boolean;
   readonly transfersMax: number;
 };
 
@@ -36,13 +36,13 @@ export function balanceLeaders(input: BalanceInput): LeaderTransfer[] {
 }
 
 function mayMove(
-  { image, table, self, isSteady, isResting }: BalanceInput,
-  group: GroupKey,
+  { image, table, self, isSteady, isBackingOff }: BalanceInput,
+  group: PartitionKey,
   to: NodeId,
 ): boolean {
   const entry = table.get(group.topicId, group.partition);
   if (entry === undefined || entry.leaderId !== self || !entry.inSync.includes(to)) return false;
   const broker = image.brokers.get(to);
   if (broker === undefined || broker.isFenced || !isSteady(to)) return false;
-  return isResting === undefined || !isResting(group);
+  return isBackingOff === undefined || !isBackingOff(group);
 }

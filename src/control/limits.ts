@@ -31,7 +31,7 @@ export const REQUESTS_PENDING_MAX = 2_000;
 export const REQUEST_RETRY_MS = 250;
 
 /** How long an operation waits until all live brokers have applied it and know the new leaders. */
-export const SETTLE_WAIT_MS_MAX = 5_000;
+export const PROPAGATION_WAIT_MS_MAX = 5_000;
 
 /** Committed bytes applied in one read from the metadata log. */
 export const APPLY_READ_BYTES_MAX = 1024 * 1024;
@@ -43,10 +43,10 @@ export const REFRESH_ENTRIES_MAX = 500;
 export const REFRESH_INTERVAL_MS = 5_000;
 
 /** Voter changes recorded in one batch. */
-export const FACTS_A_BATCH_MAX = 500;
+export const VOTER_CHANGES_PER_BATCH_MAX = 500;
 
 /** Interval between checks for tombstones that can be dropped. */
-export const FORGET_INTERVAL_MS = 10_000;
+export const TOMBSTONE_CHECK_INTERVAL_MS = 10_000;
 
 /** A broker without a heartbeat for this long no longer holds back the feature level. */
 export const FEATURE_ABSENCE_MS = 10 * 60_000;
@@ -55,10 +55,10 @@ export const FEATURE_ABSENCE_MS = 10 * 60_000;
 export const SNAPSHOT_RECORDS_MAX = 10_000;
 
 /** Backoff for the controller's own records, such as fencing, after a rejected append. */
-export const APPEND_REST_MS = 1_000;
+export const APPEND_BACKOFF_MS = 1_000;
 
 /** Retry interval and timeout of broker registration. */
 export const REGISTRATION_RETRY_MS = 500;
 export const REGISTRATION_TIMEOUT_MS = 10_000;
 /** Registration retry interval of an unadmitted node. */
-export const STRANGER_RETRY_MS = 2_000;
+export const UNADMITTED_RETRY_MS = 2_000;

@@ -8,7 +8,7 @@ import type { VoterId } from '../base/group.js';
 import { LEADER_NONE, type MonotonicMs, type NodeId, type Offset } from '../base/units.js';
 import type { Logger } from '../observability/logger.js';
 import type { ClusterImage } from './image/image.js';
-import { REGISTRATION_RETRY_MS, STRANGER_RETRY_MS } from './limits.js';
+import { REGISTRATION_RETRY_MS, UNADMITTED_RETRY_MS } from './limits.js';
 import type { HeartbeatMessage } from './messages.js';
 import type { ControlResult, RegisterBrokerOp } from './operations.js';
 
@@ -100,7 +100,7 @@ export class Membership {
     if (this.#registration === 'registered' || this.#isRegistering) return;
     if (controllerId() === LEADER_NONE) return;
     const isStranger = this.#registration === 'stranger';
-    const pauseMs = isStranger ? STRANGER_RETRY_MS : REGISTRATION_RETRY_MS;
+    const pauseMs = isStranger ? UNADMITTED_RETRY_MS : REGISTRATION_RETRY_MS;
     if (nowMs - this.#registerAtMs < pauseMs) return;
     this.#registerAtMs = nowMs;
     this.#isRegistering = true;

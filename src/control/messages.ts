@@ -53,10 +53,10 @@ export type LeaderEntry = {
   readonly inSync: readonly NodeId[];
   readonly version: number;
   /** The last committed voter change. Absent while the partition has its initial voters. */
-  readonly voters?: VoterFact;
+  readonly voters?: VoterReport;
 };
 
-export type VoterFact = {
+export type VoterReport = {
   readonly voters: readonly VoterId[];
   /** Version of the target assignment that the change was made for. */
   readonly followed: number;

@@ -11,7 +11,7 @@
  */
 import { LograftError } from '../base/errors.js';
 import type { DirectoryId, NodeId } from '../base/units.js';
-import { keepText, readKeptText } from '../base/kept-text.js';
+import { writeChecksummedText, readChecksummedText } from '../base/kept-text.js';
 import { isUuidText } from '../base/uuid.js';
 import type { ControlDisk } from './ports.js';
 
@@ -38,7 +38,7 @@ export function readMetaProperties(
 ): MetaProperties | null {
   const path = `${directory}/${META_PROPERTIES}`;
   if (disk.fileSize(path) < 0) return null;
-  const { text, isMended } = readKeptText(disk, directory, META_PROPERTIES);
+  const { text, isRepaired: isMended } = readChecksummedText(disk, directory, META_PROPERTIES);
   if (isMended) onRepaired?.(META_PROPERTIES);
   const values = parse(text, path);
   checkVersions(values, path);
@@ -63,7 +63,7 @@ export function writeMetaProperties(
   if (meta.clusterId !== null) lines.push(`cluster.id=${meta.clusterId}`);
   lines.push(`node.id=${meta.nodeId}`, `directory.id=${meta.directoryId}`);
   lines.push(`lograft.format=${FORMAT_VERSION}`);
-  keepText(disk, directory, META_PROPERTIES, `${lines.join('\n')}\n`);
+  writeChecksummedText(disk, directory, META_PROPERTIES, `${lines.join('\n')}\n`);
 }
 
 export type DirectoryExpectation = {

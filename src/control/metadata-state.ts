@@ -14,7 +14,7 @@ import type { Logger } from '../observability/logger.js';
 import type { FullDelta, RecordsDelta } from './image/delta.js';
 import {
   readWhole,
-  UNFINISHED,
+  TEMPORARY_SUFFIX,
   writeAtomically,
   writeAtomicallyLater,
 } from '../base/small-file.js';
@@ -40,7 +40,7 @@ export type MetadataStateOptions = {
   readonly snapshotBytesMax: number;
   readonly logger: Logger;
   /** Reports a corrupt snapshot. An older one and the log are used instead. */
-  readonly onDamaged?: ((name: string) => void) | undefined;
+  readonly onCorruption?: ((name: string) => void) | undefined;
 };
 
 export class MetadataState {
@@ -79,7 +79,7 @@ export class MetadataState {
 
   /**
    * Applies a bounded run of committed batches below `end`. Call until it returns null, then call
-   * {@link settleAt}.
+   * {@link setCommitPosition}.
    */
   applyNext(end: Offset): RecordsDelta | null {
     const from = this.#image.appliedOffset;
@@ -100,7 +100,7 @@ export class MetadataState {
   /**
    * Records the commit position that the image has reached, and writes a snapshot if one is due.
    */
-  settleAt(position: Position, leaderEpoch: LeaderEpoch): void {
+  setCommitPosition(position: Position, leaderEpoch: LeaderEpoch): void {
     if (position.offset !== this.#image.appliedOffset) return;
     this.#position = position;
     this.#leaderEpoch = leaderEpoch;
@@ -161,7 +161,7 @@ export class MetadataState {
     const { disk, directory, logger } = this.#options;
     const listing = disk.list(directory);
     for (const name of listing) {
-      if (name.endsWith(`.checkpoint${UNFINISHED}`)) disk.unlink(`${directory}/${name}`);
+      if (name.endsWith(`.checkpoint${TEMPORARY_SUFFIX}`)) disk.unlink(`${directory}/${name}`);
     }
     for (const name of snapshotNames(listing)) {
       const path = `${directory}/${name}`;
@@ -171,7 +171,7 @@ export class MetadataState {
         return;
       }
       logger.error({ path, damage: snapshot.damage }, 'metadata snapshot is corrupt, moved aside');
-      this.#options.onDamaged?.(name);
+      this.#options.onCorruption?.(name);
       disk.rename(path, `${path}.damaged`);
     }
   }

@@ -165,7 +165,7 @@ export type QuorumReplica = VoterId & {
 };
 
 /** The metadata group as its leader sees it. */
-export type QuorumFacts = {
+export type MetadataQuorumStatus = {
   readonly leaderId: NodeId;
   readonly leaderEpoch: LeaderEpoch;
   readonly highWatermark: Offset;
@@ -189,7 +189,7 @@ export type ControlResults = {
   /** `partitions` is the number of replicas assigned to the new disk. */
   replaceNode: Outcome & { readonly partitions: number };
   unregisterBroker: Outcome;
-  describeQuorum: QuorumFacts;
+  describeQuorum: MetadataQuorumStatus;
 };
 
 export type ControlResult<K extends ControlOp['kind']> = {

@@ -24,7 +24,7 @@ export type MetadataReplica = {
   /** Empty unless this replica is the leader. */
   followerProgress(): readonly FollowerStatus[];
   /** Sets the target voters, which the leader converges on. */
-  setWish(wish: Quorum): void;
+  setTargetVoters(wish: Quorum): void;
   /** Sets the non-voting replicas. */
   setLearners(ids: readonly VoterId[]): void;
   /** Stamps and appends one batch; returns its base offset. Throws `NOT_LEADER`. */

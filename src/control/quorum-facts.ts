@@ -2,10 +2,14 @@
 import type { VoterId } from '../base/group.js';
 import type { WallMs } from '../base/units.js';
 import type { FollowerStatus } from '../raft/ready.js';
-import type { QuorumFacts, QuorumReplica } from './operations.js';
+import type { MetadataQuorumStatus, QuorumReplica } from './operations.js';
 import type { MetadataReplica } from './ports.js';
 
-export function quorumFacts(replica: MetadataReplica, self: VoterId, nowMs: WallMs): QuorumFacts {
+export function metadataQuorumStatus(
+  replica: MetadataReplica,
+  self: VoterId,
+  nowMs: WallMs,
+): MetadataQuorumStatus {
   const { leaderEpoch, highWatermark, logEnd, tickMs } = replica;
   const before = (ticks: number): WallMs => nowMs - ticks * tickMs;
   const statusOf = (follower: FollowerStatus): QuorumReplica => ({

@@ -7,7 +7,7 @@ import { Packr } from 'msgpackr/pack';
 import type { Clock } from '../base/clock.js';
 import { LograftError } from '../base/errors.js';
 import type { MonotonicMs, NodeId } from '../base/units.js';
-import type { Answer } from './controller/active-controller.js';
+import type { ControllerResponse } from './controller/active-controller.js';
 import { METADATA_BATCH_BYTES_MAX, REQUEST_RETRY_MS, REQUESTS_PENDING_MAX } from './limits.js';
 import type { ControlOp, ControlResult } from './operations.js';
 
@@ -21,13 +21,13 @@ export type RequestsOptions = {
 };
 
 /** With TIMED_OUT, the operation may still take effect. */
-export type Fate = ControlResult<ControlOp['kind']> | LograftError;
+export type RequestResult = ControlResult<ControlOp['kind']> | LograftError;
 
 type Pending = {
   readonly op: ControlOp;
   readonly deadlineMs: MonotonicMs;
   readonly timeoutMs: number;
-  readonly done: (result: Fate) => void;
+  readonly done: (result: RequestResult) => void;
   sentTo: NodeId;
   sentAtMs: MonotonicMs;
 };
@@ -44,7 +44,7 @@ export class Requests {
   }
 
   /** Calls `done` once, with the result or TIMED_OUT, INVALID_REQUEST or CLOSED. */
-  ask(op: ControlOp, timeoutMs: number, done: (result: Fate) => void): void {
+  submit(op: ControlOp, timeoutMs: number, done: (result: RequestResult) => void): void {
     if (this.#isClosed) return done(closing());
     if (this.#pending.size >= REQUESTS_PENDING_MAX) {
       return done(new LograftError('TIMED_OUT', `${this.#pending.size} operations are pending`));
@@ -64,7 +64,7 @@ export class Requests {
    * Accepts a response only from the latest recipient: a newer controller may carry out a request
    * that an older one rejected.
    */
-  onAnswer(from: NodeId, requestId: string, answer: Answer): void {
+  onResponse(from: NodeId, requestId: string, answer: ControllerResponse): void {
     const pending = this.#pending.get(requestId);
     if (pending === undefined || answer.kind === 'busy' || from !== pending.sentTo) return;
     if (answer.kind === 'not-controller') {

@@ -10,13 +10,13 @@ import type { Clock } from '../base/clock.js';
 import type { MonotonicMs, NodeId, Offset, TopicId } from '../base/units.js';
 import { type ClusterImage, liveBrokers } from './image/image.js';
 import { hasLeaders, type LeaderTable } from './image/leader-table.js';
-import { REQUEST_RETRY_MS, REQUESTS_PENDING_MAX, SETTLE_WAIT_MS_MAX } from './limits.js';
+import { REQUEST_RETRY_MS, REQUESTS_PENDING_MAX, PROPAGATION_WAIT_MS_MAX } from './limits.js';
 import type { ControlMessage, SettleMessage } from './messages.js';
 
 /** Consecutive failed sends, REQUEST_RETRY_MS apart, after which a broker is skipped. */
 const FAILED_SENDS_MAX = 2;
 
-export type SettleOptions = {
+export type PropagationOptions = {
   readonly self: NodeId;
   readonly clock: Clock;
   readonly image: () => ClusterImage;
@@ -45,23 +45,23 @@ type InboundRequest = {
   topicIndex: number;
 };
 
-export class Settle {
-  readonly #options: SettleOptions;
+export class Propagation {
+  readonly #options: PropagationOptions;
   readonly #waits = new Map<number, Wait>();
   #inbound: InboundRequest[] = [];
   /** Disconnects per node. A request from before a disconnect may be from an earlier process. */
   readonly #linksLost = new Map<NodeId, number>();
   #nextId = 1;
 
-  constructor(options: SettleOptions) {
+  constructor(options: PropagationOptions) {
     this.#options = options;
   }
 
   /**
    * Yields true once all live brokers confirm, or false at the timeout (at most
-   * SETTLE_WAIT_MS_MAX).
+   * PROPAGATION_WAIT_MS_MAX).
    */
-  everywhere(
+  waitForAll(
     offset: Offset,
     topicIds: readonly TopicId[],
     timeoutMs: number,
@@ -69,7 +69,8 @@ export class Settle {
   ): void {
     if (this.#waits.size >= REQUESTS_PENDING_MAX) return done(false);
     const id = this.#nextId++;
-    const deadlineMs = this.#options.clock.monotonicMs() + Math.min(timeoutMs, SETTLE_WAIT_MS_MAX);
+    const deadlineMs =
+      this.#options.clock.monotonicMs() + Math.min(timeoutMs, PROPAGATION_WAIT_MS_MAX);
     const message = { kind: 'settle', id, offset, topicIds } as const;
     this.#waits.set(id, {
       message,
@@ -88,7 +89,7 @@ export class Settle {
       (request) => request.from === from && request.message.id === message.id,
     );
     if (isKnown || this.#inbound.length >= REQUESTS_PENDING_MAX) return;
-    const deadlineMs = this.#options.clock.monotonicMs() + SETTLE_WAIT_MS_MAX;
+    const deadlineMs = this.#options.clock.monotonicMs() + PROPAGATION_WAIT_MS_MAX;
     const request = { from, message, deadlineMs, topicIndex: 0 };
     if (!this.#maybeRespond(request)) this.#inbound.push(request);
   }

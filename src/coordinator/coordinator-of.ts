@@ -1,5 +1,5 @@
 /** Which partition of __consumer_offsets, and so which broker, coordinates a group. Pure. */
-import { type GroupKey, OFFSETS_TOPIC } from '../base/group.js';
+import { type PartitionKey, OFFSETS_TOPIC } from '../base/group.js';
 import type { TopicId } from '../base/units.js';
 import { partitionFor } from './partition-for.js';
 
@@ -11,7 +11,7 @@ type Topics = {
 };
 
 /** Null until the offsets topic exists. */
-export function coordinatorOf(topics: Topics, groupId: string): GroupKey | null {
+export function coordinatorOf(topics: Topics, groupId: string): PartitionKey | null {
   const topic = topics.get(OFFSETS_TOPIC);
   if (topic === undefined) return null;
   return { topicId: topic.topicId, partition: partitionFor(groupId, topic.partitions.length) };

@@ -1,21 +1,21 @@
 /** The group coordinators of one shard, and the operations that span all of them. Shard thread. */
 import { OFFSETS_TOPIC } from '../base/group.js';
 import { GroupCoordinator } from '../groups/coordinator.js';
-import { type GroupsFacts, groupFacts } from '../groups/group-facts.js';
+import { type GroupStatsList, groupStats } from '../groups/group-facts.js';
 import type { GroupDependencies } from '../groups/group-state-machine.js';
 import type {
   GroupSettings,
   ListGroupsRequest,
   ListGroupsResponse,
 } from '../groups/group-types.js';
-import type { CoordinatorKnobs } from '../groups/limits.js';
+import type { GroupTuning } from '../groups/limits.js';
 import type { CoordinatorLog } from './coordinator-log.js';
 import { CoordinatorHost, type HostOptions } from './host.js';
 
 export type GroupHostOptions = HostOptions &
   Pick<GroupDependencies, 'catalog' | 'newId'> & {
     readonly settings: GroupSettings;
-    readonly knobs?: Partial<CoordinatorKnobs>;
+    readonly tuning?: Partial<GroupTuning>;
   };
 
 export class GroupHost extends CoordinatorHost<GroupCoordinator> {
@@ -29,8 +29,8 @@ export class GroupHost extends CoordinatorHost<GroupCoordinator> {
     return joinLists(this.coordinators().map((coordinator) => coordinator.list(request)));
   }
 
-  facts(groupsMax: number): GroupsFacts {
-    return groupFacts(this.coordinators(), groupsMax);
+  stats(groupsMax: number): GroupStatsList {
+    return groupStats(this.coordinators(), groupsMax);
   }
 
   topicsDeleted(names: ReadonlySet<string>): void {

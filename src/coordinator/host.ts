@@ -4,7 +4,7 @@
  * block the event loop. Shard thread.
  */
 import { LograftError } from '../base/errors.js';
-import { type GroupKey, groupText } from '../base/group.js';
+import { type PartitionKey, formatPartitionKey } from '../base/group.js';
 import type { MonotonicMs } from '../base/units.js';
 import type { Logger } from '../observability/logger.js';
 import type { Partition } from '../partition/partition.js';
@@ -51,7 +51,7 @@ export class CoordinatorHost<C extends Coordinator> {
   /** Call when any partition of the shard closes or changes its role, epoch or serving state. */
   leadershipChanged(partition: Partition): void {
     if (partition.topic !== this.#definition.topic) return;
-    const key = groupText(partition.group);
+    const key = formatPartitionKey(partition.group);
     let hosted = this.#hosted.get(key);
     if (partition.failure !== null || !partition.replica.isServing) {
       hosted?.coordinator.runtime.onNotLeader();
@@ -68,8 +68,8 @@ export class CoordinatorHost<C extends Coordinator> {
   }
 
   /** The partition's coordinator, possibly still loading. Undefined unless this node leads it. */
-  find(key: GroupKey): C | undefined {
-    const coordinator = this.#hosted.get(groupText(key))?.coordinator;
+  find(key: PartitionKey): C | undefined {
+    const coordinator = this.#hosted.get(formatPartitionKey(key))?.coordinator;
     return coordinator?.runtime.state === 'inactive' ? undefined : coordinator;
   }
 

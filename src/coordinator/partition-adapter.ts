@@ -3,7 +3,7 @@ import { assert } from '../base/assert.js';
 import type { Clock } from '../base/clock.js';
 import { LograftError } from '../base/errors.js';
 import type { Partition } from '../partition/partition.js';
-import { type ReadRange, readSoundBytes } from '../partition/range-bytes.js';
+import { type ReadRange, readVerifiedBytes } from '../partition/range-bytes.js';
 import { type Checksum, encodeBatch } from '../records/batch.js';
 import type { CoordinatorLog } from './coordinator-log.js';
 import { COMMIT_TIMEOUT_MS } from './limits.js';
@@ -42,7 +42,7 @@ export function coordinatorLogOf(partition: Partition, access: LogAccess): Coord
       }
       if (data === null) return null;
       assert(data.kind === 'range', 'a local fetch must return a file range');
-      return readSoundBytes(data.range, readRange, crc);
+      return readVerifiedBytes(data.range, readRange, crc);
     },
     proposeLogStart: (offset) => {
       partition.replica.proposeLogStart(offset);

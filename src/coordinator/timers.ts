@@ -2,12 +2,12 @@
  * Coordinator time and the deadlines of one state machine instance. One clock timer is armed for
  * the earliest deadline, and only when it is near: the periodic tick picks up distant ones.
  */
-import type { AlarmClock, CallOff } from '../base/clock.js';
+import type { TimerClock, CancelTimer } from '../base/clock.js';
 import { Deadlines } from '../base/deadlines.js';
 import type { MonotonicMs } from '../base/units.js';
 import { TIME_STEP_MS_MAX } from './limits.js';
 
-export type CoordinatorClock = Pick<AlarmClock, 'monotonicMs' | 'wallMs' | 'after'>;
+export type CoordinatorClock = Pick<TimerClock, 'monotonicMs' | 'wallMs' | 'after'>;
 
 export class Timers {
   readonly deadlines = new Deadlines(() => this.#arm());
@@ -15,7 +15,7 @@ export class Timers {
   #now: number;
   /** When `#now` last advanced. Null while time is stopped. */
   #lastMs: MonotonicMs | null = null;
-  #armed: { readonly at: number; readonly cancel: CallOff } | null = null;
+  #armed: { readonly at: number; readonly cancel: CancelTimer } | null = null;
   #isExpiring = false;
 
   constructor(clock: CoordinatorClock, now: number) {

@@ -4,7 +4,7 @@
  * connection state machine and a mapping to the service layer.
  */
 import type { Socket } from 'node:net';
-import type { AlarmClock } from '../base/clock.js';
+import type { TimerClock } from '../base/clock.js';
 import type { BrokerConfig, NodeConfig } from '../config/config.js';
 import type { ConnectionId, Sockets } from '../native/sockets.js';
 import type { Logger } from '../observability/logger.js';
@@ -31,7 +31,7 @@ export type FrontEnd = {
 
 export type ShardHost = {
   readonly config: BrokerConfig;
-  readonly clock: AlarmClock;
+  readonly clock: TimerClock;
   readonly logger: Logger;
   readonly counters: ShardCounters;
   readonly sockets: Sockets;

@@ -9,13 +9,13 @@ export const FRONT_ENDS: readonly FrontEnd[] = [
     advertisedPort: (node) => node.advertisedPort,
     // The CLI needs this port during an upgrade, when the running version's files are already gone.
     isPreloaded: true,
-    loadShard: async () => (await import('./kafka/kafka-gateway.js')).KafkaGateway,
+    loadShard: async () => (await import('./kafka/kafka-gateway.js')).KafkaFrontEnd,
   },
   {
     protocol: 'http',
     title: 'HTTP',
     port: (node) => node.httpPort,
-    loadShard: async () => (await import('./http/fast-path/hot-door.js')).HotDoor,
-    loadMain: async () => (await import('./http/http-door.js')).HttpDoor,
+    loadShard: async () => (await import('./http/fast-path/hot-door.js')).FastPathListener,
+    loadMain: async () => (await import('./http/http-door.js')).HttpListener,
   },
 ];

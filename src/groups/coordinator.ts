@@ -17,7 +17,12 @@ import { type GroupDependencies, GroupStateMachine } from './group-state-machine
 import type * as api from './group-types.js';
 import { groupErrorOf, joinFailure, syncFailure } from './group-types.js';
 import type { Change } from './ledger.js';
-import { type CoordinatorKnobs, DEFAULT_KNOBS, GROUP_ID_BYTES_MAX, GROUPS_MAX } from './limits.js';
+import {
+  type GroupTuning,
+  DEFAULT_GROUP_TUNING,
+  GROUP_ID_BYTES_MAX,
+  GROUPS_MAX,
+} from './limits.js';
 import { ExpiryTimes } from './offsets/offset-expiry.js';
 import {
   allPartitions,
@@ -30,7 +35,7 @@ import {
 export type CoordinatorOptions = GroupDependencies & {
   readonly log: CoordinatorLog;
   readonly clock: CoordinatorClock;
-  readonly knobs?: Partial<CoordinatorKnobs>;
+  readonly tuning?: Partial<GroupTuning>;
 };
 
 type Done<T> = (response: T) => void;
@@ -41,7 +46,7 @@ export class GroupCoordinator {
 
   constructor(options: CoordinatorOptions) {
     this.#options = options;
-    const tuning = { ...DEFAULT_KNOBS, ...options.knobs };
+    const tuning = { ...DEFAULT_GROUP_TUNING, ...options.tuning };
     const { loadStepGroups } = tuning;
     const machineOptions = { ...options, loadStepGroups, expiryTimes: new ExpiryTimes() };
     this.runtime = new CoordinatorRuntime({
@@ -136,11 +141,11 @@ export class GroupCoordinator {
       this.#options.clock.wallMs(),
     );
     if (plan.changes.length === 0) {
-      done(plan.answer(null));
+      done(plan.response(null));
       return;
     }
     group ??= this.#mustLead().createGroup(groupId);
-    ledger.write(plan.changes, (error) => done(plan.answer(error)));
+    ledger.write(plan.changes, (error) => done(plan.response(error)));
   }
 
   /**

@@ -24,7 +24,7 @@ export function describeGroup(group: Rebalance): DescribedGroup {
       groupInstanceId: member.groupInstanceId,
       clientId: member.clientId,
       clientHost: member.clientHost,
-      memberMetadata: (isStable && member.terms.protocols.get(protocolName ?? '')) || EMPTY_BYTES,
+      memberMetadata: (isStable && member.config.protocols.get(protocolName ?? '')) || EMPTY_BYTES,
       memberAssignment: isStable ? member.assignment : EMPTY_BYTES,
     })),
   };

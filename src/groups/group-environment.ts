@@ -17,5 +17,5 @@ export type GroupEnvironment = {
   /** Confirms the coordinator's leadership with a quorum. `done` may run synchronously. */
   confirm(done: (isCoordinator: boolean) => void): void;
   /** The group has neither members nor pending members, and may be dropped. */
-  onDeserted(groupId: string): void;
+  onUnused(groupId: string): void;
 };

@@ -1,7 +1,7 @@
 /** Member counts and committed offsets of groups, for metrics. */
 import type { GroupCoordinator } from './coordinator.js';
 
-export type GroupFacts = {
+export type GroupStats = {
   readonly groupId: string;
   readonly members: number;
   readonly offsets: readonly {
@@ -11,14 +11,14 @@ export type GroupFacts = {
   }[];
 };
 
-export type GroupsFacts = { readonly groups: readonly GroupFacts[]; readonly leftOut: number };
+export type GroupStatsList = { readonly groups: readonly GroupStats[]; readonly leftOut: number };
 
 /** Returns the first `groupsMax` groups and the number omitted. */
-export function groupFacts(
+export function groupStats(
   coordinators: Iterable<GroupCoordinator>,
   groupsMax: number,
-): GroupsFacts {
-  const groups: GroupFacts[] = [];
+): GroupStatsList {
+  const groups: GroupStats[] = [];
   let leftOut = 0;
   for (const { active } of coordinators) {
     for (const [groupId, group] of active?.groups ?? []) {

@@ -64,7 +64,7 @@ export class GroupStateMachine implements KeyedStateMachine<Change> {
         );
       },
       confirm: context.confirm,
-      onDeserted: (groupId) => this.dropIfUnused(groupId),
+      onUnused: (groupId) => this.dropIfUnused(groupId),
     };
   }
 
@@ -129,7 +129,7 @@ export class GroupStateMachine implements KeyedStateMachine<Change> {
   dropIfUnused(groupId: string): void {
     const { groups, ledger } = this;
     const group = groups.get(groupId);
-    if (group === undefined || !group.isDeserted || group.generation > 0) return;
+    if (group === undefined || !group.isUnused || group.generation > 0) return;
     if (ledger.groupValue(groupId) !== null || ledger.offsets.hasGroup(groupId)) return;
     groups.delete(groupId);
   }

@@ -57,9 +57,9 @@ export const NEW_MEMBER_JOIN_TIMEOUT_MS = 5 * 60_000;
  */
 export const PENDING_MEMBER_WAIT_MS = 1_000;
 
-export type CoordinatorKnobs = RuntimeTuning & {
+export type GroupTuning = RuntimeTuning & {
   /** Groups rebuilt from their records in one load step. */
   readonly loadStepGroups: number;
 };
 
-export const DEFAULT_KNOBS: CoordinatorKnobs = { ...DEFAULT_RUNTIME_TUNING, loadStepGroups: 200 };
+export const DEFAULT_GROUP_TUNING: GroupTuning = { ...DEFAULT_RUNTIME_TUNING, loadStepGroups: 200 };

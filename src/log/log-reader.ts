@@ -4,7 +4,7 @@
  */
 import { assert } from '../base/assert.js';
 import { LograftError } from '../base/errors.js';
-import { type Mark, positionAfterMark } from '../base/mark.js';
+import { type ControlEntry, positionAfterEntry } from '../base/mark.js';
 import { type Position, comparePositions } from '../base/position.js';
 import type { FilePosition, Offset, WallMs } from '../base/units.js';
 import {
@@ -26,7 +26,7 @@ import type {
   Boundary,
 } from './log-types.js';
 import type { Segment, SegmentContext } from './segment/segment.js';
-import { DamagedLogError } from './disk/storage-error.js';
+import { CorruptLogError } from './disk/storage-error.js';
 import type { LogConfig } from './log-config.js';
 import type { RecentBatches } from './segment/recent-batches.js';
 import type { ReplicaState } from './checkpoint/replica-state.js';
@@ -130,10 +130,10 @@ export class LogReader {
     let at = from;
     let bytesLeft = maxBytes;
     while (comparePositions(at, to) < 0 && slices.length < SLICES_MAX) {
-      const mark: Mark | undefined = state.marks[entryIndex];
+      const mark: ControlEntry | undefined = state.marks[entryIndex];
       if (mark !== undefined && comparePositions(mark.at, at) === 0) {
         slices.push({ kind: 'mark', mark });
-        at = positionAfterMark(mark);
+        at = positionAfterEntry(mark);
         entryIndex += 1;
         continue;
       }
@@ -149,7 +149,7 @@ export class LogReader {
     return slices;
   }
 
-  marksBetween(from: Position, to: Position): Mark[] {
+  controlEntriesBetween(from: Position, to: Position): ControlEntry[] {
     return this.#view.state.marks.filter(
       ({ at }) => comparePositions(at, from) >= 0 && comparePositions(at, to) < 0,
     );
@@ -282,7 +282,7 @@ export class LogReader {
   #batchesFrom(from: Position, endOffset: Offset, maxBytes: number) {
     const range = this.#rangeFrom(from.offset, endOffset, maxBytes);
     // A follower's position is always a batch boundary, so a mismatch means corruption.
-    if (range?.baseOffset !== from.offset) throw new DamagedLogError(from.offset);
+    if (range?.baseOffset !== from.offset) throw new CorruptLogError(from.offset);
     const epoch = epochOfOffset(this.#view.state.epochs, from.offset);
     const to = { offset: range.nextOffset, marks: from.marks };
     return { kind: 'batches', from, to, epoch, range } as const;
@@ -317,7 +317,7 @@ export class LogReader {
     return {
       fd: file.fd,
       path: file.path,
-      readWaiting: isInFile
+      readBuffered: isInFile
         ? NOTHING_BUFFERED
         : this.#bufferedReader(file, start.filePosition, length),
       filePosition: start.filePosition,
@@ -396,7 +396,7 @@ export class LogReader {
     const { marks } = this.#view.state;
     // Followers usually read the tail, so search backwards.
     let i = marks.length;
-    while (i > 0 && comparePositions((marks[i - 1] as Mark).at, from) >= 0) i -= 1;
+    while (i > 0 && comparePositions((marks[i - 1] as ControlEntry).at, from) >= 0) i -= 1;
     return i;
   }
 }

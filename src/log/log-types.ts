@@ -1,5 +1,5 @@
 /** Types that the log exposes to replication, partitions and tools. */
-import type { Mark, VotersMark } from '../base/mark.js';
+import type { ControlEntry, VotersEntry } from '../base/mark.js';
 import type { EpochEntry, Position } from '../base/position.js';
 import type { FilePosition, LeaderEpoch, NodeId, Offset, WallMs } from '../base/units.js';
 
@@ -16,7 +16,7 @@ export type ReadBuffered = () => Uint8Array | null;
 export type LogRange = {
   readonly fd: number;
   readonly path: string;
-  readonly readWaiting: ReadBuffered;
+  readonly readBuffered: ReadBuffered;
   readonly filePosition: FilePosition;
   readonly length: number;
   /** Offset of the first record of the first batch. */
@@ -41,7 +41,7 @@ export type LogSlice =
       readonly epoch: LeaderEpoch;
       readonly range: LogRange;
     }
-  | { readonly kind: 'mark'; readonly mark: Mark };
+  | { readonly kind: 'mark'; readonly mark: ControlEntry };
 
 /** The header fields of a validated batch that appendBatch needs. */
 export type AppendHeader = {
@@ -66,22 +66,22 @@ export type HardState = {
 };
 
 /** Resets a log after a snapshot: it restarts empty at `to`, with this history. */
-export type Rebirth = {
+export type LogReset = {
   readonly to: Position;
   readonly epochs: readonly EpochEntry[];
   /** The last voters entry before `to`; null if the initial voters still apply. */
-  readonly voters: VotersMark | null;
+  readonly voters: VotersEntry | null;
 };
 
 /** A change to a replica's state, kept in the state WAL until the next checkpoint. */
 export type ReplicaOp =
-  | { readonly kind: 'mark'; readonly mark: Mark }
+  | { readonly kind: 'mark'; readonly mark: ControlEntry }
   /** Removes entries at or after `to`. */
   | { readonly kind: 'truncate'; readonly to: Position }
   /** Lowers the synced and promised offsets ahead of a truncation. */
   | { readonly kind: 'unpromise'; readonly offset: Offset }
   /** Discards everything; the log restarts empty at `to`. */
-  | ({ readonly kind: 'reset' } & Rebirth)
+  | ({ readonly kind: 'reset' } & LogReset)
   | { readonly kind: 'log-start'; readonly logStartOffset: Offset; readonly start: Position }
   /** Advances the synced and promised offsets. */
   | { readonly kind: 'synced'; readonly syncedOffset: Offset; readonly promisedOffset: Offset }

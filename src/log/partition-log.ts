@@ -11,9 +11,9 @@
  */
 import { assert } from '../base/assert.js';
 import type { LograftError } from '../base/errors.js';
-import type { GroupKey } from '../base/group.js';
+import type { PartitionKey } from '../base/group.js';
 import { readInt64 } from '../base/int64.js';
-import type { Mark, VotersMark } from '../base/mark.js';
+import type { ControlEntry, VotersEntry } from '../base/mark.js';
 import {
   type EpochEntry,
   ORIGIN,
@@ -35,7 +35,7 @@ import type {
   LogExtent,
   LogRange,
   LogSlice,
-  Rebirth,
+  LogReset,
   RecoveryFinding,
   ReplicaOp,
   TimestampOffset,
@@ -58,7 +58,7 @@ import { type SyncDone, SyncTracker } from './sync-ledger.js';
 import type { Wal } from './wal/state/wal.js';
 import type { Clock } from '../base/clock.js';
 import type { Decompress } from '../records/records.js';
-import type { BatchWal } from './wal/data/batch-wal.js';
+import type { DataWal } from './wal/data/batch-wal.js';
 import type { Disk } from './disk/disk.js';
 
 export type PartitionLogOptions = {
@@ -70,7 +70,7 @@ export type PartitionLogOptions = {
   readonly config: LogConfig;
   readonly wal: Wal;
   /** The data WAL for `synced` topics, already replayed. Without it, segments are synced. */
-  readonly batches?: BatchWal | undefined;
+  readonly batches?: DataWal | undefined;
   /** Replay found corruption in the data WAL. */
   readonly areBatchesLost?: boolean | undefined;
   readonly clock: Clock;
@@ -101,7 +101,7 @@ export class PartitionLog {
   readonly findings: readonly RecoveryFinding[];
   /** The background corruption check, driven by the log's owner. */
   readonly scrub: LogScrub;
-  readonly #group: GroupKey;
+  readonly #group: PartitionKey;
   readonly #context: SegmentContext;
   readonly #wal: Wal;
   readonly #coverage: DataWalCoverage;
@@ -211,12 +211,12 @@ export class PartitionLog {
   }
 
   /** The last voters entry before {@link logStart}, and all later ones. */
-  get voters(): readonly VotersMark[] {
+  get voters(): readonly VotersEntry[] {
     return votersOf(this.#state);
   }
 
   /** The replica may have lost acknowledged data to corruption or a lost page cache. */
-  get isForgetful(): boolean {
+  get isRecovering(): boolean {
     return this.#state.isForgetful;
   }
 
@@ -260,8 +260,8 @@ export class PartitionLog {
     return epochEnd(this.#state.epochs, epoch, this.#logEnd.offset);
   }
 
-  marksBetween(from: Position, to: Position): Mark[] {
-    return this.#reader.marksBetween(from, to);
+  controlEntriesBetween(from: Position, to: Position): ControlEntry[] {
+    return this.#reader.controlEntriesBetween(from, to);
   }
 
   /**
@@ -322,7 +322,7 @@ export class PartitionLog {
   }
 
   /** Appends a control entry. It becomes durable with {@link syncTo} or a WAL flush. */
-  appendMark(mark: Mark): void {
+  appendControlEntry(mark: ControlEntry): void {
     this.#checkWritable();
     assert(isSamePosition(mark.at, this.#logEnd), 'a control entry is appended at the log end', {
       at: mark.at,
@@ -352,7 +352,7 @@ export class PartitionLog {
     this.#health.changeOrFail('truncate', () => {
       const isBetween = this.#reader.baseOffsetOf(p.offset) === p.offset;
       assert(isBetween, 'truncation between batches', { to: p });
-      const removed = this.#reader.marksBetween(p, this.#logEnd);
+      const removed = this.#reader.controlEntriesBetween(p, this.#logEnd);
       if (removed.some(({ kind }) => kind !== 'epoch-start')) this.#truncateFilesDurably(p);
       const evidence = Math.max(this.#folder.promisedOffset, this.#wal.promisedOffset(this.#group));
       this.#apply({ kind: 'truncate', to: p });
@@ -366,7 +366,7 @@ export class PartitionLog {
   }
 
   /** Discards all entries and restarts the log at a new position. Blocks. */
-  resetTo(reset: Rebirth): void {
+  resetTo(reset: LogReset): void {
     const { to: p } = reset;
     this.#checkWritable();
     this.#health.change('reset', () => {
@@ -475,7 +475,7 @@ export class PartitionLog {
   }
 
   /** Recovery ended: a leader that was elected without this replica has brought it up to date. */
-  clearForgetful(): void {
+  clearRecovering(): void {
     if (this.#state.isForgetful) this.#apply({ kind: 'forgetful', isForgetful: false });
   }
 
@@ -491,7 +491,7 @@ export class PartitionLog {
   }
 
   /** Rewrites corrupt metadata files and returns their names. */
-  mendFolder(): string[] {
+  repairFolder(): string[] {
     return this.failure === null ? this.#folder.repair() : [];
   }
 

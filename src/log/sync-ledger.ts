@@ -4,12 +4,12 @@
  * position that has since been truncated. Runs on the shard thread.
  */
 import type { Clock } from '../base/clock.js';
-import type { GroupKey } from '../base/group.js';
+import type { PartitionKey } from '../base/group.js';
 import { type Position, maxPosition, minPosition } from '../base/position.js';
-import { isShortage } from '../base/shortage.js';
+import { isResourceExhausted } from '../base/shortage.js';
 import type { MonotonicMs } from '../base/units.js';
 import type { DataWalCoverage } from './wal/data/batch-cover.js';
-import type { BatchWal } from './wal/data/batch-wal.js';
+import type { DataWal } from './wal/data/batch-wal.js';
 import type { Disk, DiskFile } from './disk/disk.js';
 import type { FileCache } from './disk/file-cache.js';
 import type { ReplicaState } from './checkpoint/replica-state.js';
@@ -31,10 +31,10 @@ export type SyncTrackerOptions = {
   readonly files: FileCache;
   readonly clock: Clock;
   readonly wal: Wal;
-  readonly group: GroupKey;
+  readonly group: PartitionKey;
   readonly state: ReplicaState;
   readonly segments: SegmentList;
-  readonly batches: BatchWal | undefined;
+  readonly batches: DataWal | undefined;
   readonly cover: DataWalCoverage;
   /** The log was opened after a clean shutdown. */
   readonly isClean: boolean;
@@ -132,7 +132,7 @@ export class SyncTracker {
       this.#forget(request);
       if (!this.#isClosed) this.sync(request.promised ?? position, withSegments, done);
     };
-    if (isShortage(error) && this.#o.files.runNextTurn(again)) return;
+    if (isResourceExhausted(error) && this.#o.files.runNextTurn(again)) return;
     this.#forget(request);
     done(error, this.#synced);
   }
@@ -146,7 +146,7 @@ export class SyncTracker {
     try {
       if (!this.#isClosed) items = this.#itemsOf(true);
     } catch (error) {
-      if (!isShortage(error)) this.#fail(error as Error);
+      if (!isResourceExhausted(error)) this.#fail(error as Error);
       return done(error as Error);
     }
     if (items.length === 0) {

@@ -6,7 +6,7 @@ import type { FilePosition, LeaderEpoch, Offset } from '../base/units.js';
 import { NATIVE_CONSTANTS } from './constants.js';
 
 /** A segment's index files; `offsetEntry` and `timeEntry` are the next entries to compare. */
-export type IndexPlace = {
+export type IndexCheckCursor = {
   readonly offsetPath: string;
   readonly timePath: string;
   readonly offsetEntry: number;
@@ -24,12 +24,12 @@ export type BatchCheck = {
   /** First offset of the segment. */
   readonly segmentBase: Offset;
   /** Null skips the indexes. */
-  readonly indexes: IndexPlace | null;
+  readonly indexes: IndexCheckCursor | null;
 };
 
 /** In the order of the C++ enum, after "none". */
-export const BATCH_DAMAGES = ['torn-tail', 'bad-header', 'bad-crc', 'hole'] as const;
-export type BatchDamage = (typeof BATCH_DAMAGES)[number];
+export const BATCH_CORRUPTIONS = ['torn-tail', 'bad-header', 'bad-crc', 'hole'] as const;
+export type BatchCorruption = (typeof BATCH_CORRUPTIONS)[number];
 
 export type BatchReport = {
   /** The end of the last valid batch. */
@@ -38,9 +38,9 @@ export type BatchReport = {
   /** The epoch of all checked batches; -1 if there were none. */
   readonly epoch: LeaderEpoch;
   /** The corruption found at `end`; null if the check stopped for another reason. */
-  readonly damage: BatchDamage | null;
-  readonly isOffsetIndexSound: boolean;
-  readonly isTimeIndexSound: boolean;
+  readonly damage: BatchCorruption | null;
+  readonly isOffsetIndexValid: boolean;
+  readonly isTimeIndexValid: boolean;
   readonly offsetEntry: number;
   readonly timeEntry: number;
 };
@@ -58,9 +58,9 @@ export function readReport(take: (fields: Float64Array) => void): BatchReport {
     end: at(0),
     nextOffset: at(1),
     epoch: at(2),
-    damage: BATCH_DAMAGES[at(3) - 1] ?? null,
-    isOffsetIndexSound: at(4) === 1,
-    isTimeIndexSound: at(5) === 1,
+    damage: BATCH_CORRUPTIONS[at(3) - 1] ?? null,
+    isOffsetIndexValid: at(4) === 1,
+    isTimeIndexValid: at(5) === 1,
     offsetEntry: at(6),
     timeEntry: at(7),
   };

@@ -5,8 +5,8 @@
  * error message. See `native/core/record_cutter.h` and `native/core/record_blocks.h`.
  */
 import {
-  HTTP_BLOCK_PLACE_BYTES,
-  HTTP_BLOCK_PLACES_MAX,
+  HTTP_BLOCK_BUFFER_BYTES,
+  HTTP_BLOCK_BUFFERS_MAX,
   HTTP_TURN_BATCH_BYTES_MAX,
 } from '../base/limits.js';
 import type { WallMs } from '../base/units.js';
@@ -27,7 +27,7 @@ const PARSE_FAULTS = Object.freeze([
   'UNUSUAL',
 ] as const);
 
-export type CutFault = (typeof PARSE_FAULTS)[number];
+export type BlockParseFault = (typeof PARSE_FAULTS)[number];
 
 export type BlockParseRequest = {
   /** A JSON array; otherwise one record per line. */
@@ -47,7 +47,7 @@ export type PartitionBlocks = {
   readonly blocks: Uint8Array;
 };
 
-export type CutBody = {
+export type ParsedBlocks = {
   readonly fault: 'NONE';
   readonly records: number;
   /** In the order in which their partitions appear. */
@@ -58,8 +58,8 @@ export type CutBody = {
   readonly place: Buffer;
 };
 
-export type CutFailure = {
-  readonly fault: Exclude<CutFault, 'NONE'>;
+export type BlockParseFailure = {
+  readonly fault: Exclude<BlockParseFault, 'NONE'>;
   /** The 1-based line, or the array index, of the first faulty record. */
   readonly place: number;
 };
@@ -79,12 +79,12 @@ native.setCutFields(fields);
 /** Free block buffers, reused to reduce garbage collection. */
 const freeBuffers: Buffer[] = [];
 
-export function cutRecords(
+export function parseRecordBlocks(
   bytes: Uint8Array,
   start: number,
   length: number,
   { isArray, partitions, partition, anyPartition, nowMs }: BlockParseRequest,
-): CutBody | CutFailure {
+): ParsedBlocks | BlockParseFailure {
   const any = anyPartition ?? -1;
   // Clamping is safe: no partition has such a large index.
   const wanted = Math.min(partition ?? -1, INT32_MAX);
@@ -113,9 +113,9 @@ export function cutRecords(
 }
 
 /** Returns the buffer to the pool. The blocks must not be used afterwards. */
-export function releaseBlocks({ place }: CutBody): void {
-  const isUsual = place.length === HTTP_BLOCK_PLACE_BYTES;
-  if (isUsual && freeBuffers.length < HTTP_BLOCK_PLACES_MAX) freeBuffers.push(place);
+export function releaseBlocks({ place }: ParsedBlocks): void {
+  const isUsual = place.length === HTTP_BLOCK_BUFFER_BYTES;
+  if (isUsual && freeBuffers.length < HTTP_BLOCK_BUFFERS_MAX) freeBuffers.push(place);
 }
 
 /** One uncompressed batch of all the records in `blocks`, in their order. */
@@ -145,6 +145,6 @@ export function sealedBytesMax(blocks: readonly Uint8Array[], records: number): 
 }
 
 function bufferFor(bytes: number): Buffer {
-  if (bytes > HTTP_BLOCK_PLACE_BYTES) return Buffer.allocUnsafeSlow(bytes);
-  return freeBuffers.pop() ?? Buffer.allocUnsafeSlow(HTTP_BLOCK_PLACE_BYTES);
+  if (bytes > HTTP_BLOCK_BUFFER_BYTES) return Buffer.allocUnsafeSlow(bytes);
+  return freeBuffers.pop() ?? Buffer.allocUnsafeSlow(HTTP_BLOCK_BUFFER_BYTES);
 }

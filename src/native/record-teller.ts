@@ -16,7 +16,7 @@ export type JsonEncodeRequest = {
   readonly isLines: boolean;
 };
 
-export type Told = {
+export type EncodedJson = {
   readonly records: number;
   readonly nextOffset: Offset;
   /** The size of the text. Call {@link takeText} before encoding anything else. */
@@ -33,12 +33,12 @@ const fields = new Float64Array(NATIVE_CONSTANTS.TELL_FIELD_COUNT);
 native.setTellFields(fields);
 
 /** Encodes the whole batches in the range. Returns null if they need the TypeScript encoder. */
-export function tellRecords(
+export function encodeRecordsAsJson(
   bytes: Uint8Array,
   start: number,
   length: number,
   { from, max, isLines }: JsonEncodeRequest,
-): Told | null {
+): EncodedJson | null {
   if (native.tellRecords(bytes, start, length, from, max, isLines) !== DONE) return null;
   return {
     records: fields[AT_RECORDS] as number,
@@ -48,6 +48,6 @@ export function tellRecords(
 }
 
 /** Copies the last encoded text to `into` at `start`. */
-export function takeText({ bytes }: Told, into: Uint8Array, start: number): void {
+export function takeText({ bytes }: EncodedJson, into: Uint8Array, start: number): void {
   native.takeText(into, start, bytes);
 }

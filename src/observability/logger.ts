@@ -28,7 +28,7 @@ function openStderr(): DestinationStream {
   const destination = pino.destination({ dest: STDERR, sync: true, maxLength: BUFFERED_BYTES_MAX });
   destination.on('error', () => {});
   if (!isTerminal()) return destination;
-  return { write: (line) => destination.write(`${lineInWords(line)}\n`) };
+  return { write: (line) => destination.write(`${formatForTerminal(line)}\n`) };
 }
 
 /** node:tty also loads node:net, so it is loaded only if stderr is a character device. */
@@ -43,7 +43,7 @@ function isTerminal(): boolean {
 }
 
 /** `12:34:56.789 WARN  slow sync node=1 shard=0 ms=1200` */
-export function lineInWords(line: string): string {
+export function formatForTerminal(line: string): string {
   const { level, time, msg, ...fields } = JSON.parse(line) as Record<string, unknown>;
   const clock = String(time).slice('2000-01-01T'.length, -1);
   const pairs = Object.entries(fields).map(([name, value]) => {

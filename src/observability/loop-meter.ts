@@ -23,7 +23,7 @@ export class LoopMeter {
   }
 
   /** Records how late the tick timer fired. */
-  woken(lateMs: number): void {
+  recordDelay(lateMs: number): void {
     // Timers are rounded to whole milliseconds, so it may be a little early.
     this.#counters.observe('loopDelays', 0, Math.max(0, lateMs));
   }

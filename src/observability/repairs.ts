@@ -26,7 +26,7 @@ export type Repair = {
   readonly partition?: number;
 };
 
-export type NotedRepair = Repair & { readonly atMs: WallMs };
+export type RecordedRepair = Repair & { readonly atMs: WallMs };
 
 const NEWEST_MAX = 50;
 
@@ -34,7 +34,7 @@ export class Repairs {
   readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #counters: ShardCounters;
-  readonly #newest: NotedRepair[] = [];
+  readonly #newest: RecordedRepair[] = [];
 
   constructor(clock: Clock, logger: Logger, counters: ShardCounters) {
     this.#clock = clock;
@@ -43,11 +43,11 @@ export class Repairs {
   }
 
   /** Oldest first. */
-  get newest(): readonly NotedRepair[] {
+  get newest(): readonly RecordedRepair[] {
     return this.#newest;
   }
 
-  note(repair: Repair): void {
+  record(repair: Repair): void {
     this.#logger.warn({ ...repair }, 'corruption repaired');
     this.#counters.add('repairs', REPAIR_KINDS.indexOf(repair.what));
     this.#newest.push({ ...repair, atMs: this.#clock.wallMs() });

@@ -3,7 +3,7 @@
  * Results use callbacks, so a local call completes synchronously and allocates no promise.
  */
 import type { LogRange } from '../log/log-types.js';
-import type { GroupKey } from '../base/group.js';
+import type { PartitionKey } from '../base/group.js';
 import type { LeaderEpoch, NodeId, Offset, WallMs } from '../base/units.js';
 
 /** Each front end maps these to its own error codes. */
@@ -92,14 +92,14 @@ export type Extent = {
 };
 
 /** A ListOffsets lookup. */
-export type OffsetQuestion =
+export type OffsetQuery =
   | { readonly kind: 'earliest' }
   | { readonly kind: 'latest' }
   // `fromOffset` continues a search after a batch that held no match.
   | { readonly kind: 'max-timestamp'; readonly fromOffset?: Offset }
   | { readonly kind: 'timestamp'; readonly timestampMs: WallMs; readonly fromOffset?: Offset };
 
-export type OffsetAnswer = {
+export type OffsetResult = {
   readonly error: PartitionError | null;
   readonly offset: Offset;
   readonly timestampMs: WallMs;
@@ -108,7 +108,7 @@ export type OffsetAnswer = {
   readonly isRough?: true;
 };
 
-export type EpochEndAnswer = {
+export type EpochEndResult = {
   readonly error: PartitionError | null;
   readonly leaderEpoch: LeaderEpoch | -1;
   readonly endOffset: Offset;
@@ -121,21 +121,21 @@ export type DeleteOutcome = {
 };
 
 /** An idempotent producer as of its newest batch, committed or not. */
-export type ProducerFacts = {
+export type ProducerStatus = {
   readonly producerId: number;
   readonly producerEpoch: number;
   readonly lastSequence: number;
   readonly lastTimestamp: WallMs;
 };
 
-export type ProducersAnswer = {
+export type ProducersResult = {
   readonly error: PartitionError | null;
-  readonly producers: readonly ProducerFacts[];
+  readonly producers: readonly ProducerStatus[];
 };
 
 /** The state of the local replica, for status and metrics. */
-export type PartitionFacts = {
-  readonly group: GroupKey;
+export type ReplicaStatus = {
+  readonly group: PartitionKey;
   readonly topic: string;
   readonly role: string;
   readonly leaderId: NodeId;
@@ -176,23 +176,23 @@ export type PartitionAccess = {
    */
   onAdvance(offset: Offset, wake: () => void): () => void;
   offsetFor(
-    question: OffsetQuestion,
+    query: OffsetQuery,
     currentLeaderEpoch: LeaderEpoch | -1,
-    done: (answer: OffsetAnswer) => void,
+    done: (result: OffsetResult) => void,
   ): void;
   epochEnd(
     leaderEpoch: LeaderEpoch,
     currentLeaderEpoch: LeaderEpoch | -1,
-    done: (answer: EpochEndAnswer) => void,
+    done: (result: EpochEndResult) => void,
   ): void;
   /**
    * Starts a leadership transfer. False if this replica is not the leader or `to` is ineligible.
    */
-  handOver(to: NodeId, done: (isGiving: boolean) => void): void;
+  handOver(to: NodeId, done: (isTransferring: boolean) => void): void;
 };
 
 /** A partition with a replica on this node. */
-export type OwnPartition = PartitionAccess & {
+export type LocalPartition = PartitionAccess & {
   /**
    * Moves the log start to `before`, or to the high watermark for -1. Leader only. A batch that
    * spans the offset stays on disk.
@@ -203,10 +203,10 @@ export type OwnPartition = PartitionAccess & {
     done: (outcome: DeleteOutcome) => void,
   ): void;
   /** The idempotent producers that this replica knows. Works on followers too. */
-  producersKnown(done: (answer: ProducersAnswer) => void): void;
+  describeProducers(done: (result: ProducersResult) => void): void;
 };
 
-export const noProducers: ProducersAnswer = { error: 'NOT_LEADER', producers: [] };
+export const noProducers: ProducersResult = { error: 'NOT_LEADER', producers: [] };
 
 export function deleteFailure(error: PartitionError): DeleteOutcome {
   return { error, logStartOffset: -1 };
@@ -233,16 +233,16 @@ export function extentFailure(error: PartitionError): Extent {
 }
 
 /** The result on a replica that is not the leader. */
-export const noOffset: OffsetAnswer = {
+export const noOffset: OffsetResult = {
   error: 'NOT_LEADER',
   offset: -1,
   timestampMs: -1,
   leaderEpoch: -1,
 };
-export const noEpochEnd: EpochEndAnswer = { error: 'NOT_LEADER', leaderEpoch: -1, endOffset: -1 };
+export const noEpochEnd: EpochEndResult = { error: 'NOT_LEADER', leaderEpoch: -1, endOffset: -1 };
 
 /** A partition that this broker does not hold. */
-export const absentPartition: OwnPartition = {
+export const absentPartition: LocalPartition = {
   produce: (_bytes, _start, _length, _options, done) => done(produceFailure('NOT_LEADER', null)),
   fetch: (_request, done) => done(fetchFailure('NOT_LEADER')),
   extent: (_request, done) => done(extentFailure('NOT_LEADER')),
@@ -254,5 +254,5 @@ export const absentPartition: OwnPartition = {
   epochEnd: (_leaderEpoch, _epoch, done) => done(noEpochEnd),
   handOver: (_to, done) => done(false),
   deleteRecords: (_before, _timeoutMs, done) => done(deleteFailure('NOT_LEADER')),
-  producersKnown: (done) => done(noProducers),
+  describeProducers: (done) => done(noProducers),
 };

@@ -30,18 +30,18 @@ export class AckWaiters {
   }
 
   add({ acks, target, deadlineMs }: AwaitedAck, end: (how: WaiterEnd) => void): void {
-    this.#failOutlived();
+    this.#failStale();
     this.#leaderEpoch = this.#replica.leaderEpoch;
     (acks === 1 ? this.#synced : this.#committed).add(target, deadlineMs, end);
   }
 
   committed(highWatermark: Offset): void {
-    this.#failOutlived();
+    this.#failStale();
     this.#committed.advance(highWatermark);
   }
 
   synced(offset: Offset): void {
-    this.#failOutlived();
+    this.#failStale();
     this.#synced.advance(offset);
   }
 
@@ -55,7 +55,7 @@ export class AckWaiters {
     this.#synced.fail();
   }
 
-  #failOutlived(): void {
+  #failStale(): void {
     const { role, leaderEpoch } = this.#replica;
     const isSame = role === 'leader' && leaderEpoch === this.#leaderEpoch;
     if (!isSame) this.fail();

@@ -9,7 +9,7 @@ import { CODEC_QUEUE_BYTES_MAX, CODEC_QUEUE_MS_MAX } from '../base/limits.js';
 import type { MonotonicMs } from '../base/units.js';
 import { crc32c } from '../native/crc32c.js';
 import type { BatchCodecs } from '../records/batch-codecs.js';
-import { codecOf, repackBatch } from '../records/batch.js';
+import { codecOf, replaceBatchPayload } from '../records/batch.js';
 import type { TimestampRange } from '../records/record-scanner.js';
 import type { Rejection } from './incoming-batch.js';
 
@@ -117,7 +117,7 @@ export class CodecQueue {
       const { scan, payload } = await codecs.run({ batch, targetCodec, level });
       if ('error' in scan) return scan;
       if (targetCodec === null || payload === undefined) return { batch, timestamps: scan };
-      return { batch: repackBatch(batch, targetCodec, payload, crc32c), timestamps: scan };
+      return { batch: replaceBatchPayload(batch, targetCodec, payload, crc32c), timestamps: scan };
     } catch (error) {
       return retriable((error as Error).message);
     }

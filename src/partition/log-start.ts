@@ -51,7 +51,7 @@ export class LogStart {
   }
 
   /** Applies a committed log start, on the leader and on followers. */
-  decided(offset: Offset): void {
+  committed(offset: Offset): void {
     // An earlier, higher offset may still be pending.
     this.#due = Math.max(this.#due ?? offset, offset);
     this.#move();

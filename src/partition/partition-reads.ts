@@ -5,32 +5,32 @@
 import { assert } from '../base/assert.js';
 import { LograftError } from '../base/errors.js';
 import type { LeaderEpoch, Offset, WallMs } from '../base/units.js';
-import { DamagedLogError } from '../log/disk/storage-error.js';
+import { CorruptLogError } from '../log/disk/storage-error.js';
 import type { LogRange } from '../log/log-types.js';
 import type { PartitionLog } from '../log/partition-log.js';
 import type { Replica } from '../replication/replica.js';
 import {
-  type EpochEndAnswer,
+  type EpochEndResult,
   type Extent,
   type ExtentRequest,
   extentFailure,
   type FetchOutcome,
   type FetchRequest,
   fetchFailure,
-  type OffsetAnswer,
-  type OffsetQuestion,
+  type OffsetResult,
+  type OffsetQuery,
   type PartitionError,
 } from './access.js';
 import { readErrorOf } from './storage-code.js';
 
-export type DamageEvents = { onDamaged(from: Offset): void };
+export type CorruptionListener = { onCorruption(from: Offset): void };
 
 export type PartitionReadsOptions = {
   readonly log: PartitionLog;
   readonly replica: Replica;
   readonly hasFailed: () => boolean;
   /** Notified when a read finds corruption. */
-  readonly events: DamageEvents;
+  readonly events: CorruptionListener;
 };
 
 export class PartitionReads {
@@ -45,7 +45,7 @@ export class PartitionReads {
       return this.#fetch(request);
     } catch (error) {
       const isDamaged = error instanceof LograftError && error.code === 'CORRUPT';
-      if (isDamaged) this.#options.events.onDamaged(request.offset);
+      if (isDamaged) this.#options.events.onCorruption(request.offset);
       return fetchFailure(readErrorOf(error));
     }
   }
@@ -59,9 +59,9 @@ export class PartitionReads {
   }
 
   offsetFor(
-    question: OffsetQuestion,
+    query: OffsetQuery,
     currentLeaderEpoch: LeaderEpoch | -1,
-    done: (answer: OffsetAnswer) => void,
+    done: (result: OffsetResult) => void,
   ): void {
     const { replica, log } = this.#options;
     const error = this.#refusal(currentLeaderEpoch);
@@ -73,21 +73,21 @@ export class PartitionReads {
       done(offsetFailure('OFFSET_NOT_AVAILABLE'));
       return;
     }
-    if (question.kind !== 'latest') {
+    if (query.kind !== 'latest') {
       const { highWatermark, leaderEpoch } = replica;
-      done(lookUpOffset({ log, highWatermark, leaderEpoch }, question));
+      done(lookUpOffset({ log, highWatermark, leaderEpoch }, query));
       return;
     }
     // A deposed leader would return a stale offset (R13).
     replica.confirmLeadership((isConfirmed) => {
       const { highWatermark, leaderEpoch } = replica;
       done(
-        isConfirmed ? offsetAnswer(highWatermark, -1, leaderEpoch) : offsetFailure('NOT_LEADER'),
+        isConfirmed ? offsetResult(highWatermark, -1, leaderEpoch) : offsetFailure('NOT_LEADER'),
       );
     });
   }
 
-  epochEnd(leaderEpoch: LeaderEpoch, currentLeaderEpoch: LeaderEpoch | -1): EpochEndAnswer {
+  epochEnd(leaderEpoch: LeaderEpoch, currentLeaderEpoch: LeaderEpoch | -1): EpochEndResult {
     const error = this.#refusal(currentLeaderEpoch);
     if (error !== null) return { error, leaderEpoch: -1, endOffset: -1 };
     const end = this.#options.log.epochEnd(leaderEpoch);
@@ -111,7 +111,7 @@ export class PartitionReads {
     }
     const range =
       request.offset < highWatermark && request.maxBytes > 0
-        ? this.#soundRange(request, highWatermark)
+        ? this.#validRange(request, highWatermark)
         : null;
     const isSent = range !== null && (request.isFirst || range.length <= request.maxBytes);
     return {
@@ -124,12 +124,12 @@ export class PartitionReads {
   }
 
   /** Stops before known corruption. The client reads the rest from the next leader. */
-  #soundRange({ offset, maxBytes }: FetchRequest, highWatermark: Offset): LogRange | null {
+  #validRange({ offset, maxBytes }: FetchRequest, highWatermark: Offset): LogRange | null {
     const { log } = this.#options;
     const damagedFrom = log.scrub.finding?.offset ?? Number.POSITIVE_INFINITY;
     const endOffset = offset < damagedFrom ? Math.min(highWatermark, damagedFrom) : highWatermark;
     const range = log.locate(offset, maxBytes, endOffset);
-    if (range?.baseOffset === damagedFrom) throw new DamagedLogError(damagedFrom);
+    if (range?.baseOffset === damagedFrom) throw new CorruptLogError(damagedFrom);
     return range;
   }
 
@@ -140,12 +140,12 @@ export class PartitionReads {
     if (!replica.isServing) return extentFailure('OFFSET_NOT_AVAILABLE');
     const { highWatermark, leaderEpoch } = replica;
     const { logStartOffset } = log;
-    const facts = { highWatermark, logStartOffset, leaderEpoch };
+    const watermarks = { highWatermark, logStartOffset, leaderEpoch };
     if (offset < logStartOffset || offset > highWatermark) {
-      return { ...extentFailure('OFFSET_OUT_OF_RANGE'), ...facts };
+      return { ...extentFailure('OFFSET_OUT_OF_RANGE'), ...watermarks };
     }
     const end = Math.min(endOffset ?? highWatermark, highWatermark);
-    return { error: null, ...log.extent(offset, Math.max(offset, end)), ...facts };
+    return { error: null, ...log.extent(offset, Math.max(offset, end)), ...watermarks };
   }
 
   /** Why this replica cannot serve a reader with this leader epoch, or null. */
@@ -169,33 +169,33 @@ type LookupView = {
 
 function lookUpOffset(
   view: LookupView,
-  question: Exclude<OffsetQuestion, { kind: 'latest' }>,
-): OffsetAnswer {
+  query: Exclude<OffsetQuery, { kind: 'latest' }>,
+): OffsetResult {
   try {
-    return lookUp(view, question);
+    return lookUp(view, query);
   } catch (error) {
     return offsetFailure(readErrorOf(error));
   }
 }
 
-function offsetAnswer(offset: Offset, timestampMs: WallMs, leaderEpoch: LeaderEpoch): OffsetAnswer {
+function offsetResult(offset: Offset, timestampMs: WallMs, leaderEpoch: LeaderEpoch): OffsetResult {
   return { error: null, offset, timestampMs, leaderEpoch: offset < 0 ? -1 : leaderEpoch };
 }
 
-function offsetFailure(error: PartitionError): OffsetAnswer {
+function offsetFailure(error: PartitionError): OffsetResult {
   return { error, offset: -1, timestampMs: -1, leaderEpoch: -1 };
 }
 
 function lookUp(
   { log, highWatermark, leaderEpoch }: LookupView,
-  question: Exclude<OffsetQuestion, { kind: 'latest' }>,
-): OffsetAnswer {
-  if (question.kind === 'earliest') return offsetAnswer(log.logStartOffset, -1, leaderEpoch);
+  query: Exclude<OffsetQuery, { kind: 'latest' }>,
+): OffsetResult {
+  if (query.kind === 'earliest') return offsetResult(log.logStartOffset, -1, leaderEpoch);
   const found =
-    question.kind === 'max-timestamp'
-      ? log.maxTimestamp(highWatermark, question.fromOffset)
-      : log.offsetForTimestamp(question.timestampMs, highWatermark, question.fromOffset);
-  if (found === null) return offsetAnswer(-1, -1, leaderEpoch);
-  const answer = offsetAnswer(found.offset, found.timestamp, found.leaderEpoch);
-  return found.isRough === undefined ? answer : { ...answer, isRough: true };
+    query.kind === 'max-timestamp'
+      ? log.maxTimestamp(highWatermark, query.fromOffset)
+      : log.offsetForTimestamp(query.timestampMs, highWatermark, query.fromOffset);
+  if (found === null) return offsetResult(-1, -1, leaderEpoch);
+  const result = offsetResult(found.offset, found.timestamp, found.leaderEpoch);
+  return found.isRough === undefined ? result : { ...result, isRough: true };
 }

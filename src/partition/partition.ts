@@ -7,8 +7,8 @@
 import { assert } from '../base/assert.js';
 import type { Clock } from '../base/clock.js';
 import { LograftError } from '../base/errors.js';
-import type { GroupKey } from '../base/group.js';
-import type { Mark } from '../base/mark.js';
+import type { PartitionKey } from '../base/group.js';
+import type { ControlEntry } from '../base/mark.js';
 import { PARTITION_POLLS_MAX, PARTITION_PRODUCES_MAX } from '../base/limits.js';
 import type { LeaderEpoch, MonotonicMs, NodeId, Offset, WallMs } from '../base/units.js';
 import type { Disk } from '../log/disk/disk.js';
@@ -19,19 +19,19 @@ import type { Replica } from '../replication/replica.js';
 import {
   type DeleteOutcome,
   deleteFailure,
-  type EpochEndAnswer,
+  type EpochEndResult,
   type Extent,
   type ExtentRequest,
   type FetchOutcome,
   type FetchRequest,
-  type OffsetAnswer,
-  type OffsetQuestion,
-  type OwnPartition,
+  type OffsetResult,
+  type OffsetQuery,
+  type LocalPartition,
   type PartitionError,
-  type PartitionFacts,
+  type ReplicaStatus,
   type ProduceOptions,
   type ProduceOutcome,
-  type ProducersAnswer,
+  type ProducersResult,
   produceFailure,
 } from './access.js';
 import { AckWaiters } from './ack-waiters.js';
@@ -46,14 +46,14 @@ import {
 import { LogStart } from './log-start.js';
 import type { PartitionMeter } from './partition-meter.js';
 import { replayProducers } from './producers/producer-recovery.js';
-import { type DamageEvents, PartitionReads } from './partition-reads.js';
+import { type CorruptionListener, PartitionReads } from './partition-reads.js';
 import { CodecQueue, type CodecQueueContext } from './codec-queue.js';
 import type { ProducerState } from './producers/producer-state.js';
 import { appendErrorOf } from './storage-code.js';
 import { Waiters } from './waiters.js';
 
 export type PartitionOptions = {
-  readonly group: GroupKey;
+  readonly group: PartitionKey;
   readonly topic: string;
   readonly isInternal: boolean;
   readonly disk: Disk;
@@ -70,7 +70,7 @@ export type PartitionOptions = {
   /** Whether every node can receive batches above LEGACY_BATCH_BYTES_MAX. */
   readonly hasLargeBatches: () => boolean;
   /** Notified when a read finds corruption. */
-  readonly events: DamageEvents;
+  readonly events: CorruptionListener;
 };
 
 type Done = (outcome: ProduceOutcome) => void;
@@ -82,8 +82,8 @@ type Appended = {
   readonly logAppendTimeMs: WallMs;
 };
 
-export class Partition implements OwnPartition {
-  readonly group: GroupKey;
+export class Partition implements LocalPartition {
+  readonly group: PartitionKey;
   readonly topic: string;
   readonly isInternal: boolean;
   readonly log: PartitionLog;
@@ -115,7 +115,7 @@ export class Partition implements OwnPartition {
     this.#meter = options.meter;
     this.#rules = options.rules;
     this.#minInSync = options.minInSync;
-    this.replica.isEverybodyNeeded = options.minInSync > 2;
+    this.replica.needsAllVoters = options.minInSync > 2;
     this.#isDiskFull = options.isDiskFull;
     const { log, replica } = options;
     this.#acks = new AckWaiters(replica);
@@ -137,7 +137,7 @@ export class Partition implements OwnPartition {
   setRules(rules: AppendRules, minInSync: number): void {
     this.#rules = rules;
     this.#minInSync = minInSync;
-    this.replica.isEverybodyNeeded = minInSync > 2;
+    this.replica.needsAllVoters = minInSync > 2;
   }
 
   // --- produce -----------------------------------------------------------------------------
@@ -292,7 +292,7 @@ export class Partition implements OwnPartition {
         message: null,
       });
     };
-    const reached = options.acks === 1 ? this.replica.localSyncedOffset : this.#heldEnough;
+    const reached = options.acks === 1 ? this.replica.localSyncedOffset : this.#minInSyncOffset;
     if (options.acks === 0 || lastOffset < reached) {
       succeed();
       return;
@@ -313,7 +313,7 @@ export class Partition implements OwnPartition {
     this.#logStart.deleteRecords(before, this.#clock.monotonicMs() + timeoutMs, done);
   }
 
-  handOver(to: NodeId, done: (isGiving: boolean) => void): void {
+  handOver(to: NodeId, done: (isTransferring: boolean) => void): void {
     done(this.#failure === null && this.replica.transferLeadership(to));
   }
 
@@ -345,24 +345,24 @@ export class Partition implements OwnPartition {
   }
 
   offsetFor(
-    question: OffsetQuestion,
+    query: OffsetQuery,
     currentLeaderEpoch: LeaderEpoch | -1,
-    done: (answer: OffsetAnswer) => void,
+    done: (result: OffsetResult) => void,
   ): void {
-    this.#reads.offsetFor(question, currentLeaderEpoch, done);
+    this.#reads.offsetFor(query, currentLeaderEpoch, done);
   }
 
   epochEnd(
     leaderEpoch: LeaderEpoch,
     currentLeaderEpoch: LeaderEpoch | -1,
-    done: (answer: EpochEndAnswer) => void,
+    done: (result: EpochEndResult) => void,
   ): void {
     done(this.#reads.epochEnd(leaderEpoch, currentLeaderEpoch));
   }
 
-  producersKnown(done: (answer: ProducersAnswer) => void): void {
+  describeProducers(done: (result: ProducersResult) => void): void {
     if (this.#failure !== null) return done({ error: 'STORAGE_FAILED', producers: [] });
-    done({ error: null, producers: this.producers.facts() });
+    done({ error: null, producers: this.producers.status() });
   }
 
   // --- Raft events -------------------------------------------------------------------------
@@ -371,18 +371,18 @@ export class Partition implements OwnPartition {
   committed(highWatermark: Offset): void {
     this.#meter.committed(highWatermark);
     this.producers.committed(highWatermark);
-    this.#acks.committed(this.#heldEnough);
+    this.#acks.committed(this.#minInSyncOffset);
     this.#polls.advance(highWatermark);
   }
 
   /** With min.insync.replicas above a majority, acks can complete without a new commit. */
   drain(): void {
     this.replica.drain();
-    if (this.#minInSync > 2 && this.#acks.size > 0) this.#acks.committed(this.#heldEnough);
+    if (this.#minInSync > 2 && this.#acks.size > 0) this.#acks.committed(this.#minInSyncOffset);
   }
 
   /** The offset that is committed and held by min.insync.replicas replicas. */
-  get #heldEnough(): Offset {
+  get #minInSyncOffset(): Offset {
     const { highWatermark, voters } = this.replica;
     const wanted = Math.min(this.#minInSync, voters.length);
     // A majority already satisfies min.insync.replicas.
@@ -405,10 +405,10 @@ export class Partition implements OwnPartition {
     if (!this.producers.truncated(to)) replayProducers(this.#disk, this.log, this.producers);
   }
 
-  markCommitted(mark: Mark): void {
-    if (mark.kind !== 'log-start') return;
-    assert(mark.logStartOffset !== undefined, 'a log-start entry has an offset');
-    this.#logStart.decided(mark.logStartOffset);
+  controlEntryCommitted(entry: ControlEntry): void {
+    if (entry.kind !== 'log-start') return;
+    assert(entry.logStartOffset !== undefined, 'a log-start entry has an offset');
+    this.#logStart.committed(entry.logStartOffset);
   }
 
   /** A storage error stops only this partition. */
@@ -454,7 +454,7 @@ export class Partition implements OwnPartition {
     if (this.#logStart.isAwaited && this.#failure === null) this.#expireLogStart(nowMs);
   }
 
-  facts(): PartitionFacts {
+  status(): ReplicaStatus {
     const { replica } = this;
     return {
       group: this.group,
@@ -470,7 +470,7 @@ export class Partition implements OwnPartition {
       logBytes: this.log.sizeBytes,
       openProduces: this.#acks.size,
       openPolls: this.#polls.size,
-      isQuiet: replica.isQuiet,
+      isQuiet: replica.isQuiescent,
       damagedFrom: this.log.scrub.finding?.offset ?? -1,
       failure: this.#failure ?? this.log.failure?.message ?? null,
     };

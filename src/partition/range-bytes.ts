@@ -10,7 +10,7 @@ import {
   BATCH_HEADER_BYTES,
   type Checksum,
   isPlausible,
-  isSound,
+  hasValidCrc,
   readBatchHeader,
 } from '../records/batch.js';
 
@@ -23,7 +23,7 @@ export type ReadRange = (
 
 export function readBytes(range: LogRange, readRange: ReadRange): Uint8Array<ArrayBuffer> {
   const { fd, filePosition, length } = range;
-  const waiting = range.readWaiting();
+  const waiting = range.readBuffered();
   if (waiting !== null) return copyBytes(waiting);
   try {
     return readRange(fd, filePosition, length);
@@ -33,13 +33,17 @@ export function readBytes(range: LogRange, readRange: ReadRange): Uint8Array<Arr
 }
 
 /** Like {@link readBytes}, and verifies the CRC of every batch. */
-export function readSoundBytes(range: LogRange, readRange: ReadRange, crc: Checksum): Uint8Array {
+export function readVerifiedBytes(
+  range: LogRange,
+  readRange: ReadRange,
+  crc: Checksum,
+): Uint8Array {
   const bytes = readBytes(range, readRange);
   for (let at = 0; at < bytes.length; ) {
     const rest = bytes.length - at;
     const header = rest < BATCH_HEADER_BYTES ? null : readBatchHeader(bytes, at);
     const isWhole = header !== null && isPlausible(header) && header.sizeBytes <= rest;
-    if (!isWhole || !isSound(bytes, at, header.sizeBytes, crc)) {
+    if (!isWhole || !hasValidCrc(bytes, at, header.sizeBytes, crc)) {
       const hint = 'a peer repairs the replica';
       throw new LograftError(
         'CORRUPT',

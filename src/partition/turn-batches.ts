@@ -2,8 +2,8 @@
  * Combines the records that arrive for a partition in one event loop iteration into one batch,
  * without a linger timer. Each caller receives its own offset. Runs on the shard thread.
  */
-import type { GroupKey } from '../base/group.js';
-import { groupText } from '../base/group.js';
+import type { PartitionKey } from '../base/group.js';
+import { formatPartitionKey } from '../base/group.js';
 import { HTTP_TURN_BATCH_BYTES_MAX } from '../base/limits.js';
 import type { Offset } from '../base/units.js';
 import type {
@@ -27,7 +27,7 @@ export type RecordDone = (
 export type WaitingBlocks = { readonly blocks: Uint8Array; readonly records: number };
 
 export type TurnBatchesOptions = {
-  readonly partition: (group: GroupKey) => PartitionAccess;
+  readonly partition: (group: PartitionKey) => PartitionAccess;
   readonly checksum: Checksum;
   /** Builds one batch from blocks. The result is valid until the next call. */
   readonly seal: (blocks: readonly Uint8Array[], records: number) => Uint8Array;
@@ -36,14 +36,14 @@ export type TurnBatchesOptions = {
    * call only.
    */
   readonly elsewhere: (
-    group: GroupKey,
+    group: PartitionKey,
     bytes: Uint8Array,
     options: ProduceOptions,
     done: (outcome: ProduceOutcome) => void,
   ) => void;
 };
 
-type Wish = { readonly acks: Acks; readonly timeoutMs: number };
+type AckOptions = { readonly acks: Acks; readonly timeoutMs: number };
 
 /** One caller's records. */
 type Part = {
@@ -52,7 +52,7 @@ type Part = {
 };
 
 type Gathered = {
-  readonly group: GroupKey;
+  readonly group: PartitionKey;
   readonly acks: Acks;
   readonly parts: Part[];
   timeoutMs: number;
@@ -79,20 +79,25 @@ export class TurnBatches {
    * another shard, until `done` is called.
    */
   add(
-    group: GroupKey,
+    group: PartitionKey,
     record: RecordInput,
-    wish: Wish & { readonly bytes: number },
+    options: AckOptions & { readonly bytes: number },
     done: RecordDone,
   ): void {
-    this.#gather(group, wish, wish.bytes + RECORD_BYTES, { content: record, done });
+    this.#gather(group, options, options.bytes + RECORD_BYTES, { content: record, done });
   }
 
   /** Adds records that stay in one batch. The bytes are retained until `done` is called. */
-  addBlocks(group: GroupKey, waiting: WaitingBlocks, wish: Wish, done: RecordDone): void {
-    this.#gather(group, wish, waiting.blocks.length, { content: waiting, done });
+  addBlocks(
+    group: PartitionKey,
+    waiting: WaitingBlocks,
+    options: AckOptions,
+    done: RecordDone,
+  ): void {
+    this.#gather(group, options, waiting.blocks.length, { content: waiting, done });
   }
 
-  #gather(group: GroupKey, { acks, timeoutMs }: Wish, bytes: number, part: Part): void {
+  #gather(group: PartitionKey, { acks, timeoutMs }: AckOptions, bytes: number, part: Part): void {
     let gathered = this.#last !== null && isFor(this.#last, group, acks) ? this.#last : null;
     gathered ??= this.#gathered.get(keyOf(group, acks)) ?? null;
     if (gathered === null || gathered.bytes + bytes > HTTP_TURN_BATCH_BYTES_MAX) {
@@ -117,7 +122,7 @@ export class TurnBatches {
 
   #send({ group, acks, parts, timeoutMs }: Gathered): void {
     const bytes = this.#batchOf(parts);
-    const answer = ({ error, message, baseOffset }: ProduceOutcome, kept = parts): void => {
+    const respond = ({ error, message, baseOffset }: ProduceOutcome, kept = parts): void => {
       // Each part may fit on its own.
       if (error === 'MESSAGE_TOO_LARGE' && kept.length > 1) {
         for (const part of kept) this.#send({ group, acks, timeoutMs, bytes: 0, parts: [part] });
@@ -133,10 +138,10 @@ export class TurnBatches {
     const options = { acks, timeoutMs };
     partition(group).produce(bytes, 0, bytes.length, options, (outcome) => {
       // NOT_LEADER is definite, so forwarding cannot duplicate the batch.
-      if (outcome.error !== 'NOT_LEADER') return answer(outcome);
+      if (outcome.error !== 'NOT_LEADER') return respond(outcome);
       // The response arrives after this iteration, and may require resending the parts one by one.
       const kept = parts.length > 1 ? parts.map(keptPart) : parts;
-      elsewhere(group, this.#batchOf(parts), options, (later) => answer(later, kept));
+      elsewhere(group, this.#batchOf(parts), options, (later) => respond(later, kept));
     });
   }
 
@@ -164,11 +169,11 @@ export class TurnBatches {
   }
 }
 
-function keyOf(group: GroupKey, acks: Acks): string {
-  return `${groupText(group)} ${acks}`;
+function keyOf(group: PartitionKey, acks: Acks): string {
+  return `${formatPartitionKey(group)} ${acks}`;
 }
 
-function isFor(gathered: Gathered, { topicId, partition }: GroupKey, acks: Acks): boolean {
+function isFor(gathered: Gathered, { topicId, partition }: PartitionKey, acks: Acks): boolean {
   const { group } = gathered;
   return group.partition === partition && group.topicId === topicId && gathered.acks === acks;
 }

@@ -11,7 +11,7 @@ import type { RaftConfig } from './raft-config.js';
 import type { RaftMessage, Term } from './messages.js';
 import { RaftLog } from './raft-log.js';
 import type { HardState, RaftEvent } from './ready.js';
-import type { VoterWish } from './voter-change.js';
+import type { TargetVoters } from './voter-change.js';
 
 /** Kafka's leader epoch is an int32. */
 const TERM_MAX = 2 ** 31 - 1;
@@ -46,7 +46,7 @@ export class Core {
   #hasRecovered = false;
   /** Set by {@link declareLost}: no replica with a longer log will return. */
   #isLongestSurvivingLog = false;
-  #target: VoterWish | null = null;
+  #target: TargetVoters | null = null;
   /** Replicas that receive the log but are not meant to vote. */
   learners: readonly VoterId[] = [];
   /** After {@link declareLost}, only `remaining` vote until the log has other voters. */
@@ -119,13 +119,13 @@ export class Core {
   }
 
   /** The target voters; null if none were set or the log already follows a newer target. */
-  get target(): VoterWish | null {
+  get target(): TargetVoters | null {
     const isOld = (this.#target?.number ?? 0) < (this.log.voters.newest?.wish ?? 0);
     return isOld ? null : this.#target;
   }
 
   /** Returns false unless the target is newer than the current one. */
-  setTarget(target: VoterWish): boolean {
+  setTarget(target: TargetVoters): boolean {
     assert(target.voters.length > 0, 'the target voter set is not empty', {
       number: target.number,
     });
@@ -257,9 +257,9 @@ export class Core {
   }
 
   takeRecovered(): boolean {
-    const hasRemembered = this.#hasRecovered;
+    const hasRecovered = this.#hasRecovered;
     this.#hasRecovered = false;
-    return hasRemembered;
+    return hasRecovered;
   }
 
   takeMessages(): readonly RaftMessage[] {

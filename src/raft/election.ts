@@ -76,7 +76,7 @@ export class Election {
   /** Whether the leader was in contact so recently that votes must be refused. */
   get hasLiveLeader(): boolean {
     const { nowTick, config } = this.#core;
-    return nowTick - this.#heardLeaderTick < config.knobs.electionTicksMin;
+    return nowTick - this.#heardLeaderTick < config.tuning.electionTicksMin;
   }
 
   get isDue(): boolean {
@@ -97,7 +97,7 @@ export class Election {
 
   onLeaderStalled(): void {
     const { nowTick, config } = this.#core;
-    if (nowTick - this.#leaderMessageTick >= config.knobs.stallTicksMax) return;
+    if (nowTick - this.#leaderMessageTick >= config.tuning.stallTicksMax) return;
     this.#heardLeaderTick = nowTick;
     this.#campaignTick = nowTick + this.#randomTimeout();
   }
@@ -265,8 +265,8 @@ export class Election {
     if (this.#unsyncedVoteTick === null || !isHardStateDurable) return;
     const syncTicks = nowTick - this.#unsyncedVoteTick;
     this.#unsyncedVoteTick = null;
-    if (2 * syncTicks < config.knobs.electionTicksMin) return;
-    this.#campaignTick += syncTicks + Math.min(syncTicks, config.knobs.stallTicksMax);
+    if (2 * syncTicks < config.tuning.electionTicksMin) return;
+    this.#campaignTick += syncTicks + Math.min(syncTicks, config.tuning.stallTicksMax);
   }
 
   #isUpToDate(epoch: LeaderEpoch, end: Position): boolean {
@@ -354,23 +354,23 @@ export class Election {
   /** A pre-vote cannot disrupt a live leader, so a starting replica need not wait. */
   #firstTimeout(): number {
     const { config, voters } = this.#core;
-    return config.knobs.isEager ? 1 + this.#staggerTicks(voters) : this.#randomTimeout();
+    return config.tuning.isEager ? 1 + this.#staggerTicks(voters) : this.#randomTimeout();
   }
 
   /** Staggers campaigns in voter order. The first voter does not wait. */
   #staggerTicks(voters: readonly VoterId[]): number {
     const { config, self } = this.#core;
     const index = voters.findIndex((voter) => isSameVoter(voter, self));
-    return index < 1 ? 0 : index * config.knobs.standTicks + config.random.int(0, 2);
+    return index < 1 ? 0 : index * config.tuning.campaignStaggerTicks + config.random.int(0, 2);
   }
 
   #randomTimeout(): number {
-    const { electionTicksMin, electionTicksMax } = this.#core.config.knobs;
+    const { electionTicksMin, electionTicksMax } = this.#core.config.tuning;
     return this.#core.config.random.int(electionTicksMin, electionTicksMax);
   }
 
   #retryTicks(): number {
-    const { standTicks } = this.#core.config.knobs;
-    return this.#core.config.random.int(standTicks, 2 * standTicks + 1);
+    const { campaignStaggerTicks } = this.#core.config.tuning;
+    return this.#core.config.random.int(campaignStaggerTicks, 2 * campaignStaggerTicks + 1);
   }
 }

@@ -174,7 +174,7 @@ export class Follower {
     const { position, totalBytes, chunkStart, bytes, term } = chunk;
     const end = chunkStart + bytes.length;
     const isSane =
-      totalBytes <= this.#core.config.knobs.snapshotBytesMax &&
+      totalBytes <= this.#core.config.tuning.snapshotBytesMax &&
       end <= totalBytes &&
       epochsIncrease(chunk.epochs, position);
     if (!isSane) {

@@ -24,7 +24,7 @@ import type { Progress } from './progress.js';
 import { quorumNumber, quorumPosition } from './quorum.js';
 import { busyHeartbeatDelayTicks } from './raft-config.js';
 import type { FollowerStatus, Need, Order } from './ready.js';
-import { Quiescence, type Surroundings } from './rest.js';
+import { Quiescence, type QuiescenceContext } from './rest.js';
 import { Transfer } from './transfer.js';
 import { VoterChanges } from './voter-changes.js';
 
@@ -111,15 +111,15 @@ export class Leadership {
   }
 
   /** The followers notified of quiescence; null while the group is active. */
-  get quietPeers(): readonly NodeId[] | null {
+  get quiescentPeers(): readonly NodeId[] | null {
     return this.#quiescence.notified;
   }
 
   /** Announces quiescence if no work is pending. Returns whether it did. */
-  maybeRest(context: Surroundings): boolean {
+  maybeQuiesce(context: QuiescenceContext): boolean {
     const isBusy = this.isHeartbeatDue || this.isTransferring || this.#changes.isUnderWay;
     const isAsked = !this.isConfirmedSincePause || this.confirmedRound < this.#wantedRound;
-    if (isBusy || isAsked || this.quietPeers !== null) return false;
+    if (isBusy || isAsked || this.quiescentPeers !== null) return false;
     const notified = this.#quiescence.begin(context);
     if (notified === null) return false;
     for (const nodeId of notified) {
@@ -135,17 +135,18 @@ export class Leadership {
   }
 
   onPause(): void {
-    this.#pauseRound = this.quietPeers === null ? this.requestRound() : Number.POSITIVE_INFINITY;
+    this.#pauseRound =
+      this.quiescentPeers === null ? this.requestRound() : Number.POSITIVE_INFINITY;
   }
 
   /**
    * Schedules heartbeats (less often when many groups are active) and expires leadership transfers.
    * Returns false if the leader has lost its quorum.
    */
-  tick(isCrowded: boolean): boolean {
+  tick(hasManyActiveGroups: boolean): boolean {
     const { nowTick, config } = this.#core;
     if (!this.#hasMajority) return this.#resign();
-    const pauseTicks = isCrowded ? busyHeartbeatDelayTicks(config.knobs) : 0;
+    const pauseTicks = hasManyActiveGroups ? busyHeartbeatDelayTicks(config.tuning) : 0;
     if (nowTick >= this.#nextHeartbeatTick + pauseTicks) this.#isRoundDue = true;
     this.#transfer.tick();
     if (this.#changes.takeStep()) this.maybeCommit();
@@ -159,7 +160,7 @@ export class Leadership {
    */
   get #hasMajority(): boolean {
     const { nowTick, config } = this.#core;
-    const { electionTicksMin, electionTicksMax } = config.knobs;
+    const { electionTicksMin, electionTicksMax } = config.tuning;
     const ticksMax = (electionTicksMin + electionTicksMax) / 2;
     const heard = this.#peers.voters.map((progress) => {
       if (progress === null) return nowTick;
@@ -194,7 +195,7 @@ export class Leadership {
     if (!isOwnTerm) return;
     const hasMoved = log.commitTo(reached);
     assert(hasMoved, 'the commit position advances');
-    if (config.knobs.isCommitAnnounced) this.#isCommitUnannounced = true;
+    if (config.tuning.isCommitAnnounced) this.#isCommitUnannounced = true;
   }
 
   onAppended(message: Appended): void {
@@ -269,7 +270,7 @@ export class Leadership {
     const { nowTick, config } = this.#core;
     const progress = this.#peers.byNode.get(nodeId);
     if (progress === undefined) return;
-    if (nowTick - progress.lastHeardTick < config.knobs.stallTicksMax) {
+    if (nowTick - progress.lastHeardTick < config.tuning.stallTicksMax) {
       progress.lastStalledTick = nowTick;
     }
   }
@@ -278,7 +279,7 @@ export class Leadership {
     const progress = this.#peers.byNode.get(nodeId);
     if (progress === undefined) return;
     // A follower that was unreachable when the group quiesced may be behind.
-    if (this.quietPeers?.includes(nodeId) === false) this.wake();
+    if (this.quiescentPeers?.includes(nodeId) === false) this.wake();
     if (!progress.isPaused) return;
     progress.resume();
     this.#isRoundDue = true;
@@ -315,7 +316,7 @@ export class Leadership {
       this.#isRoundDue = false;
       this.#round++;
       this.#pauseRound = Math.min(this.#pauseRound, this.#round);
-      this.#nextHeartbeatTick = this.#core.nowTick + this.#core.config.knobs.heartbeatTicks;
+      this.#nextHeartbeatTick = this.#core.nowTick + this.#core.config.tuning.heartbeatTicks;
       this.#quiescence.onRound(this.#round);
     } else if (!this.#isCommitUnannounced) return;
     this.#isCommitUnannounced = false;
@@ -350,10 +351,10 @@ export class Leadership {
       const transfer = progress.transfer;
       if (transfer === null) return { kind: 'capture', to: progress.id };
       const start = transfer.receivedBytes;
-      const end = Math.min(transfer.totalBytes, start + config.knobs.snapshotChunkBytes);
+      const end = Math.min(transfer.totalBytes, start + config.tuning.snapshotChunkBytes);
       return { kind: 'chunk', to: progress.id, start, end };
     }
-    if (!progress.mayAppend(config.knobs)) return null;
+    if (!progress.mayAppend(config.tuning)) return null;
     const hasNewEntries = comparePositions(progress.next, log.end) < 0;
     if (progress.state === 'replicate' && !hasNewEntries) return null;
     return {
@@ -362,7 +363,7 @@ export class Leadership {
       need: this.isTransferring ? 'majority' : this.#peers.needOf(progress),
       from: progress.next,
       limit: log.end,
-      bytesMax: progress.windowBytes(config.knobs),
+      bytesMax: progress.windowBytes(config.tuning),
     };
   }
 
@@ -436,7 +437,7 @@ export class Leadership {
 
   #isHeard(progress: Progress): boolean {
     const { nowTick, config } = this.#core;
-    return progress.wasHeardWithin(MISSED_HEARTBEATS_MAX * config.knobs.heartbeatTicks, nowTick);
+    return progress.wasHeardWithin(MISSED_HEARTBEATS_MAX * config.tuning.heartbeatTicks, nowTick);
   }
 
   /** Appends a log-start entry. Clients see the new start once it is committed. */

@@ -4,7 +4,7 @@
  * votes nor counts under its old identity.
  */
 import type { VoterId } from '../base/group.js';
-import { type Mark, positionAfterMark, type VotersMark } from '../base/mark.js';
+import { type ControlEntry, positionAfterEntry, type VotersEntry } from '../base/mark.js';
 import type { EpochEntry, Position } from '../base/position.js';
 import type { LeaderEpoch } from '../base/units.js';
 
@@ -25,7 +25,7 @@ export type BatchSlice = {
   readonly byteLength: number;
 };
 
-export type ControlEntrySlice = { readonly kind: 'mark'; readonly mark: Mark };
+export type ControlEntrySlice = { readonly kind: 'mark'; readonly mark: ControlEntry };
 
 export type Slice = BatchSlice | ControlEntrySlice;
 
@@ -124,7 +124,7 @@ export type SnapshotChunk = Envelope & {
   /** Epoch history below `position`. */
   readonly epochs: readonly EpochEntry[];
   /** The last voters entry below `position`; null if the initial voters still apply. */
-  readonly voters: VotersMark | null;
+  readonly voters: VotersEntry | null;
   readonly totalBytes: number;
   readonly chunkStart: number;
   readonly bytes: Uint8Array;
@@ -164,7 +164,7 @@ export function sliceStart(slice: Slice): Position {
 }
 
 export function sliceEnd(slice: Slice): Position {
-  return slice.kind === 'mark' ? positionAfterMark(slice.mark) : slice.to;
+  return slice.kind === 'mark' ? positionAfterEntry(slice.mark) : slice.to;
 }
 
 export function sliceEpoch(slice: Slice): LeaderEpoch {

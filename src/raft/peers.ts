@@ -76,7 +76,7 @@ export class Peers {
     for (const voter of this.#voters) {
       if (missing === 0) return 'spare';
       if (voter === progress) break;
-      if (voter?.isKeepingUp(config.knobs) === true) missing--;
+      if (voter?.isKeepingUp(config.tuning) === true) missing--;
     }
     return 'majority';
   }

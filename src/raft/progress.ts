@@ -17,7 +17,7 @@ import {
   ORIGIN,
   type Position,
 } from '../base/position.js';
-import type { RaftKnobs } from './raft-config.js';
+import type { RaftTuning } from './raft-config.js';
 import type { FollowerStatus } from './ready.js';
 
 type InFlight = { readonly end: Position; readonly bytes: number };
@@ -105,7 +105,7 @@ export class Progress {
   }
 
   /** Whether the flow control window allows another append. */
-  mayAppend(knobs: RaftKnobs): boolean {
+  mayAppend(knobs: RaftTuning): boolean {
     if (this.#isPaused || this.state === 'snapshot') return false;
     if (this.state === 'probe') return true;
     return (
@@ -115,12 +115,12 @@ export class Progress {
   }
 
   /** Whether the follower counts towards commits, is reachable and accepts more appends. */
-  isKeepingUp(knobs: RaftKnobs): boolean {
+  isKeepingUp(knobs: RaftTuning): boolean {
     const isCounted = this.state === 'replicate' && this.recoveryNonce === 0;
     return isCounted && !this.isSilent && this.mayAppend(knobs);
   }
 
-  windowBytes(knobs: RaftKnobs): number {
+  windowBytes(knobs: RaftTuning): number {
     return Math.min(knobs.appendBytesMax, knobs.inflightBytesMax - this.#inflightBytes);
   }
 

@@ -1,12 +1,12 @@
 /** The configuration of a Raft replica: identity, initial voters, recovered state and tuning. */
 import { assert } from '../base/assert.js';
 import type { VoterId } from '../base/group.js';
-import type { VotersMark } from '../base/mark.js';
+import type { VotersEntry } from '../base/mark.js';
 import type { EpochEntry, Position } from '../base/position.js';
 import type { Prng } from '../base/prng.js';
 import type { HardState } from './ready.js';
 
-export type RaftKnobs = {
+export type RaftTuning = {
   readonly heartbeatTicks: number;
   /** A follower refuses votes for this long after a message from its leader. */
   readonly electionTicksMin: number;
@@ -15,7 +15,7 @@ export type RaftKnobs = {
   /** How long a live member that waits for its disk may hold off an election. */
   readonly stallTicksMax: number;
   /** The delay between campaigns of consecutive voters after the leader is lost. */
-  readonly standTicks: number;
+  readonly campaignStaggerTicks: number;
   /** At startup, voters campaign in order instead of waiting for an election timeout. */
   readonly isEager: boolean;
   /** In-flight appends per follower. */
@@ -36,12 +36,12 @@ export type RaftKnobs = {
  * With 50 ms ticks: heartbeats every 100 ms, and elections after 0.6 to 1.2 s, or about 0.1 s when
  * a link closes.
  */
-export const DEFAULT_RAFT_KNOBS: RaftKnobs = {
+export const DEFAULT_RAFT_TUNING: RaftTuning = {
   heartbeatTicks: 2,
   electionTicksMin: 12,
   electionTicksMax: 24,
   stallTicksMax: 160,
-  standTicks: 3,
+  campaignStaggerTicks: 3,
   isEager: false,
   inflightMessagesMax: 64,
   inflightBytesMax: 4 * 1024 * 1024,
@@ -59,7 +59,7 @@ export type RaftConfig = {
    * campaigns first. If `self` is not among them, it is a learner.
    */
   readonly voters: readonly VoterId[];
-  readonly knobs: RaftKnobs;
+  readonly tuning: RaftTuning;
   /** Election jitter and nonces; forked by the caller for this group alone. */
   readonly random: Prng;
   /** The recovered term and vote, which are persisted again at once; null for a new group. */
@@ -70,7 +70,7 @@ export type RaftConfig = {
     readonly end: Position;
     readonly epochs: readonly EpochEntry[];
     /** The last voters entry before `start`, and all later ones. */
-    readonly voters: readonly VotersMark[];
+    readonly voters: readonly VotersEntry[];
   };
   /** The replica is recovering: it may have lost entries that it had acknowledged. */
   readonly isForgetful: boolean;
@@ -82,17 +82,17 @@ export type RaftConfig = {
 };
 
 /** Extra heartbeat delay when many groups are active. Two still fit in an election timeout. */
-export function busyHeartbeatDelayTicks({ heartbeatTicks, electionTicksMin }: RaftKnobs): number {
+export function busyHeartbeatDelayTicks({ heartbeatTicks, electionTicksMin }: RaftTuning): number {
   return Math.max(0, Math.min(heartbeatTicks, (electionTicksMin >> 1) - heartbeatTicks));
 }
 
-export function assertTuning(knobs: RaftKnobs): void {
-  const { heartbeatTicks, electionTicksMin, electionTicksMax } = knobs;
+export function assertTuning(tuning: RaftTuning): void {
+  const { heartbeatTicks, electionTicksMin, electionTicksMax } = tuning;
   assert(heartbeatTicks > 0, 'the heartbeat interval is positive', { heartbeatTicks });
   assert(electionTicksMin > heartbeatTicks, 'the election timeout exceeds the heartbeat interval', {
     electionTicksMin,
     heartbeatTicks,
   });
   assert(electionTicksMax > electionTicksMin, 'election timeouts differ');
-  assert(knobs.inflightMessagesMax > 0 && knobs.appendBytesMax > 0, 'send limits are positive');
+  assert(tuning.inflightMessagesMax > 0 && tuning.appendBytesMax > 0, 'send limits are positive');
 }

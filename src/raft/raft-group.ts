@@ -39,8 +39,8 @@ import type {
   StepDownReason,
   SyncToken,
 } from './ready.js';
-import type { Surroundings } from './rest.js';
-import type { VoterWish } from './voter-change.js';
+import type { QuiescenceContext } from './rest.js';
+import type { TargetVoters } from './voter-change.js';
 
 export class RaftGroup {
   readonly #core: Core;
@@ -50,7 +50,7 @@ export class RaftGroup {
   #mayCampaign = true;
 
   constructor(config: RaftConfig) {
-    assertTuning(config.knobs);
+    assertTuning(config.tuning);
     this.#core = new Core(config);
     this.#election = new Election(this.#core);
     this.#follower = new Follower(this.#core);
@@ -85,7 +85,7 @@ export class RaftGroup {
     return this.#core.log.synced;
   }
 
-  get isForgetful(): boolean {
+  get isRecovering(): boolean {
     return this.#core.isRecovering;
   }
 
@@ -106,24 +106,24 @@ export class RaftGroup {
   }
 
   /** A quiescent replica counts no ticks and sends no messages. */
-  get isQuiet(): boolean {
+  get isQuiescent(): boolean {
     return this.#leadership === null
       ? this.#follower.isQuiescent
-      : this.#leadership.quietPeers !== null;
+      : this.#leadership.quiescentPeers !== null;
   }
 
   get needsTicks(): boolean {
-    return !this.isQuiet;
+    return !this.isQuiescent;
   }
 
   /** The followers that a quiescent leader notified; otherwise empty. */
-  get quietPeers(): readonly NodeId[] {
-    return this.#leadership?.quietPeers ?? [];
+  get quiescentPeers(): readonly NodeId[] {
+    return this.#leadership?.quiescentPeers ?? [];
   }
 
   /** Identifies the current period of quiescence: increases each time, and is 0 while active. */
-  get quietNumber(): number {
-    return this.isQuiet ? this.#core.quiescenceCount : 0;
+  get quiescenceId(): number {
+    return this.isQuiescent ? this.#core.quiescenceCount : 0;
   }
 
   /** See {@link RaftConfig.voters}. */
@@ -132,7 +132,7 @@ export class RaftGroup {
   }
 
   /** Sets the target voters. Called on all replicas, so that any later leader can apply them. */
-  setWish(target: VoterWish): void {
+  setTargetVoters(target: TargetVoters): void {
     if (this.#core.setTarget(target)) this.#leadership?.onTargetChanged();
   }
 
@@ -149,7 +149,7 @@ export class RaftGroup {
    * only voters, and entries held only by the lost nodes are gone. Must be called on every
    * survivor, and never for a node that may return. Returns false if nothing changes.
    */
-  giveUp(nodeIds: readonly NodeId[]): boolean {
+  declareLost(nodeIds: readonly NodeId[]): boolean {
     if (this.#leadership !== null || !this.#core.declareLost(nodeIds)) return false;
     this.wake();
     this.#core.emit({ kind: 'possible-data-loss', from: this.#core.log.end });
@@ -165,8 +165,8 @@ export class RaftGroup {
    * must then report link changes through {@link peerDown}, {@link peerUp}, {@link peerSilent} and
    * {@link wake}. Other activity wakes the group automatically.
    */
-  maybeRest(context: Surroundings): boolean {
-    return this.#leadership?.maybeRest(context) ?? false;
+  maybeQuiesce(context: QuiescenceContext): boolean {
+    return this.#leadership?.maybeQuiesce(context) ?? false;
   }
 
   /** Leaves quiescence, for example because the nodes disagree on which groups are quiescent. */
@@ -177,12 +177,14 @@ export class RaftGroup {
     this.#election.postpone();
   }
 
-  /** Advances time by one tick, unless quiescent. See {@link Surroundings.isCrowded}. */
-  tick(isCrowded = false): void {
+  /**
+   * Advances time by one tick, unless quiescent. See {@link QuiescenceContext.hasManyActiveGroups}.
+   */
+  tick(hasManyActiveGroups = false): void {
     if (!this.needsTicks) return;
     this.#core.nowTick++;
     if (this.#leadership === null) this.#maybeCampaign();
-    else if (!this.#leadership.tick(isCrowded)) this.#stopLeading('no-majority');
+    else if (!this.#leadership.tick(hasManyActiveGroups)) this.#stopLeading('no-majority');
   }
 
   #maybeCampaign(): void {
@@ -270,10 +272,10 @@ export class RaftGroup {
   }
 
   /** The process paused for over an election timeout. A quiescent leader reconfirms on waking. */
-  resumedAfterGap(): void {
+  resumedAfterPause(): void {
     // A quiescent follower has no timer and relies on link events to detect leader loss.
     if (this.#leadership !== null) this.#leadership.onPause();
-    else if (!this.isQuiet) this.#election.onPause();
+    else if (!this.isQuiescent) this.#election.onPause();
   }
 
   /** Records that the leader appended a batch of `records` records in the current term. */
@@ -314,7 +316,7 @@ export class RaftGroup {
   }
 
   /** Allows or forbids campaigning, for example while the disk is full. Voting is unaffected. */
-  setMayStand(mayCampaign: boolean): void {
+  setMayCampaign(mayCampaign: boolean): void {
     this.#mayCampaign = mayCampaign;
   }
 
@@ -337,7 +339,7 @@ export class RaftGroup {
     return {
       hardState: core.takeHardState(),
       writes,
-      hasRemembered: core.takeRecovered(),
+      hasRecovered: core.takeRecovered(),
       sync: core.log.takeSync(),
       messages: core.takeMessages(),
       // Reported in the next Ready, once these writes have succeeded.

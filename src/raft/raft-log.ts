@@ -6,7 +6,7 @@
  * Invariant: `start <= commit <= matched <= end` and `synced <= end`.
  */
 import { assert } from '../base/assert.js';
-import { type Mark, positionAfterMark, type VotersMark } from '../base/mark.js';
+import { type ControlEntry, positionAfterEntry, type VotersEntry } from '../base/mark.js';
 import {
   comparePositions,
   type EpochEntry,
@@ -46,7 +46,7 @@ type Replaced = {
 type LogReset = {
   readonly to: Position;
   readonly epochs: readonly EpochEntry[];
-  readonly voters: VotersMark | null;
+  readonly voters: VotersEntry | null;
 };
 
 export class RaftLog {
@@ -142,14 +142,14 @@ export class RaftLog {
   }
 
   /** Appends a control entry and queues its write. */
-  appendControlEntry(mark: Mark): void {
+  appendControlEntry(mark: ControlEntry): void {
     assert(isSamePosition(mark.at, this.#end), 'a control entry is appended at the log end', {
       at: mark.at,
     });
     if (mark.kind === 'epoch-start') this.#epochs.append({ epoch: mark.epoch, start: mark.at });
     else assert(mark.epoch === this.lastEpoch, 'a control entry has the last epoch', { mark });
     if (mark.kind === 'voters') this.#voters.append(mark);
-    this.#end = positionAfterMark(mark);
+    this.#end = positionAfterEntry(mark);
     this.#writes.push({ kind: 'mark', mark });
     this.#walSequence++;
   }

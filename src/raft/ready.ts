@@ -4,7 +4,7 @@
  * on durable state until their {@link SyncToken} returns through `RaftGroup.synced`.
  */
 import type { VoterId } from '../base/group.js';
-import type { Mark, VotersMark } from '../base/mark.js';
+import type { ControlEntry, VotersEntry } from '../base/mark.js';
 import type { EpochEntry, Position } from '../base/position.js';
 import type { BatchSlice, RaftMessage, Term } from './messages.js';
 
@@ -25,14 +25,14 @@ export type LogWrite =
       readonly index: number;
       readonly from: Position;
     }
-  | { readonly kind: 'mark'; readonly mark: Mark }
+  | { readonly kind: 'mark'; readonly mark: ControlEntry }
   /** Install the snapshot durably, then replace the log with an empty one that starts at `to`. */
   | {
       readonly kind: 'reset';
       readonly to: Position;
       readonly epochs: readonly EpochEntry[];
       /** The last voters entry below `to`. */
-      readonly voters: VotersMark | null;
+      readonly voters: VotersEntry | null;
       readonly state: Uint8Array;
     };
 
@@ -90,7 +90,7 @@ export type Ready = {
    */
   readonly writes: readonly LogWrite[];
   /** Recovery is complete. Persist that before returning this Ready's token. */
-  readonly hasRemembered: boolean;
+  readonly hasRecovered: boolean;
   /** Start after `writes`. Null when nothing new has to become durable. */
   readonly sync: SyncToken | null;
   /** Send after `writes`. A message that cannot be sent is dropped. */

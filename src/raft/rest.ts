@@ -13,13 +13,13 @@ import type { Progress } from './progress.js';
 import { majorityOf } from './quorum.js';
 
 /** What the driver knows of the other nodes. */
-export type Surroundings = {
+export type QuiescenceContext = {
   /** The link to the node is open and not silent. */
   readonly isLive: (nodeId: NodeId) => boolean;
   /** An unreachable member stops blocking quiescence once it has lagged for this long. */
   readonly ticksBehindMax: number;
   /** Many groups on this thread are active, so each quiesces as early as possible. */
-  readonly isCrowded: () => boolean;
+  readonly hasManyActiveGroups: () => boolean;
 };
 
 type Settled = { readonly end: Position; readonly round: number; readonly sinceTick: number };
@@ -60,8 +60,8 @@ export class Quiescence {
   }
 
   /** Enters quiescence and returns the followers to notify, or null if it is too early. */
-  begin(context: Surroundings): readonly NodeId[] | null {
-    const quietTicks = context.isCrowded() ? 0 : this.#core.config.knobs.quietTicks;
+  begin(context: QuiescenceContext): readonly NodeId[] | null {
+    const quietTicks = context.hasManyActiveGroups() ? 0 : this.#core.config.tuning.quietTicks;
     const notified = this.#isOwnSideSettled(quietTicks) ? this.#liveFollowers(context) : null;
     if (notified === null) return null;
     this.#notified = notified;
@@ -84,7 +84,7 @@ export class Quiescence {
   }
 
   /** The live members; null if one has not caught up or they are not a majority. */
-  #liveFollowers({ isLive, ticksBehindMax }: Surroundings): readonly NodeId[] | null {
+  #liveFollowers({ isLive, ticksBehindMax }: QuiescenceContext): readonly NodeId[] | null {
     const { nowTick, voters } = this.#core;
     const notified: NodeId[] = [];
     let votersHere = 1;

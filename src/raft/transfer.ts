@@ -32,7 +32,7 @@ export class Transfer {
 
   begin(progress: Progress): void {
     const { nowTick, config } = this.#core;
-    const { electionTicksMin } = config.knobs;
+    const { electionTicksMin } = config.tuning;
     const patienceTick = nowTick + (electionTicksMin >> 1);
     const deadlineTick = nowTick + electionTicksMin;
     this.#successor = { progress, patienceTick, deadlineTick, isAsked: false };

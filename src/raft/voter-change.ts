@@ -16,7 +16,7 @@
 import { isAmong, isSameVoter, type VoterId } from '../base/group.js';
 
 /** The target voters, in replica order. */
-export type VoterWish = {
+export type TargetVoters = {
   readonly voters: readonly VoterId[];
   readonly number: number;
 };

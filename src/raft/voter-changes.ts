@@ -77,6 +77,6 @@ export class VoterChanges {
     const progress = this.#peers.of(id);
     if (progress === null || progress.recoveryNonce !== 0 || !progress.hasCaughtUp) return false;
     const ticksBehind = this.#core.nowTick - progress.caughtUpTick;
-    return this.#host.isHeard(progress) && ticksBehind < this.#core.config.knobs.electionTicksMin;
+    return this.#host.isHeard(progress) && ticksBehind < this.#core.config.tuning.electionTicksMin;
   }
 }

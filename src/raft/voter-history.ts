@@ -3,22 +3,22 @@
  * restores the previous one. Of the entries below the log start, at least the last is kept.
  */
 import { assert } from '../base/assert.js';
-import type { VotersMark } from '../base/mark.js';
+import type { VotersEntry } from '../base/mark.js';
 import { comparePositions, type Position } from '../base/position.js';
 
 export class VoterHistory {
-  #entries: readonly VotersMark[];
+  #entries: readonly VotersEntry[];
 
-  constructor(entries: readonly VotersMark[]) {
+  constructor(entries: readonly VotersEntry[]) {
     this.#entries = entries;
   }
 
   /** Null while the initial voters apply. */
-  get newest(): VotersMark | null {
+  get newest(): VotersEntry | null {
     return this.#entries.at(-1) ?? null;
   }
 
-  append(entry: VotersMark): void {
+  append(entry: VotersEntry): void {
     const { newest } = this;
     assert(
       newest === null || comparePositions(newest.at, entry.at) < 0,
@@ -35,7 +35,7 @@ export class VoterHistory {
   }
 
   /** The entry to include in a snapshot that ends at `position`. */
-  below(position: Position): VotersMark | null {
+  below(position: Position): VotersEntry | null {
     return this.#entries.findLast(({ at }) => comparePositions(at, position) < 0) ?? null;
   }
 }

@@ -137,7 +137,7 @@ export function nextOffsetOf(header: BatchHeader): Offset {
 }
 
 /** Verifies the CRC. The whole batch must be in `bytes`. */
-export function isSound(bytes: Uint8Array, start: number, sizeBytes: number, crc: Checksum) {
+export function hasValidCrc(bytes: Uint8Array, start: number, sizeBytes: number, crc: Checksum) {
   return (
     crc(bytes, start + BATCH_CRC_START, sizeBytes - BATCH_CRC_START) ===
     readUint32(bytes, start + AT_CRC)
@@ -196,7 +196,7 @@ export function codecOf(bytes: Uint8Array, start = 0): number {
 }
 
 /** Copies a batch with a recompressed payload, updating its codec, length and CRC. */
-export function repackBatch(
+export function replaceBatchPayload(
   batch: Uint8Array,
   codec: number,
   payload: Uint8Array,

@@ -42,13 +42,13 @@ export class StickyPartitioner {
   }
 
   next(recordBytes: number): number {
-    if (this.#bytes > 0 && this.#bytes + recordBytes > this.#batchBytes) this.turn();
+    if (this.#bytes > 0 && this.#bytes + recordBytes > this.#batchBytes) this.rotate();
     this.#bytes += recordBytes;
     return this.#partition;
   }
 
   /** Starts a new batch on the next partition. */
-  turn(): void {
+  rotate(): void {
     this.#partition = (this.#partition + 1) % this.#partitions;
     this.#bytes = 0;
   }

@@ -9,7 +9,7 @@ import type { MonotonicMs } from '../base/units.js';
 /** Unused budget accumulates for at most this long. */
 const KEPT_MS = 100;
 
-export class CopyBudget {
+export class ReplicationThrottle {
   readonly #clock: Clock;
   readonly #bytesPerMs: number;
   #refilledAtMs: MonotonicMs;

@@ -4,10 +4,10 @@
  */
 import type { MonotonicMs } from '../base/units.js';
 
-export class GapDetector {
+export class PauseDetector {
   readonly #thresholdMs: number;
   #lastMs: MonotonicMs;
-  /** Time between the last two calls of {@link look}. */
+  /** Time between the last two calls of {@link check}. */
   elapsedMs = 0;
 
   /** The threshold is the minimum election timeout. */
@@ -17,7 +17,7 @@ export class GapDetector {
   }
 
   /** Returns true if more than the threshold has passed since the last call. */
-  look(nowMs: MonotonicMs): boolean {
+  check(nowMs: MonotonicMs): boolean {
     this.elapsedMs = nowMs - this.#lastMs;
     this.#lastMs = nowMs;
     return this.elapsedMs > this.#thresholdMs;

@@ -8,7 +8,7 @@ import type { ReplicaOptions } from './replica-ports.js';
  * Kafka, a replica whose node goes down leaves the set at once and rejoins when it has caught up.
  */
 export function inSyncOf(
-  { self, knobs }: Pick<ReplicaOptions, 'self' | 'knobs'>,
+  { self, tuning: knobs }: Pick<ReplicaOptions, 'self' | 'tuning'>,
   followers: readonly FollowerStatus[],
 ): NodeId[] {
   const ticksMax = knobs.replicaLagMsMax / knobs.tickMs;

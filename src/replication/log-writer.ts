@@ -50,7 +50,7 @@ export class LogWriter {
         return;
       }
       case 'mark':
-        this.#log.appendMark(write.mark);
+        this.#log.appendControlEntry(write.mark);
         return;
       case 'reset':
         this.#snapshots?.install(write.to, write.state);

@@ -4,7 +4,7 @@
  * here. Shard thread.
  */
 import { assert } from '../base/assert.js';
-import type { GroupKey, VoterId } from '../base/group.js';
+import type { PartitionKey, VoterId } from '../base/group.js';
 import type { Position } from '../base/position.js';
 import type { NodeId } from '../base/units.js';
 import type { LogRange, LogSlice } from '../log/log-types.js';
@@ -12,18 +12,18 @@ import type { PartitionLog } from '../log/partition-log.js';
 import type { Slice } from '../raft/messages.js';
 import type { RaftGroup } from '../raft/raft-group.js';
 import type { Need, Order } from '../raft/ready.js';
-import { DamagedLogError } from '../log/disk/storage-error.js';
+import { CorruptLogError } from '../log/disk/storage-error.js';
 import { isDiskFull } from './storage-errors.js';
-import type { CopyBudget } from './copy-budget.js';
+import type { ReplicationThrottle } from './copy-budget.js';
 import type { PeerTransport, ReplicaEvents, StateSnapshots } from './replica-ports.js';
 
 export type SenderOptions = {
-  readonly group: GroupKey;
+  readonly group: PartitionKey;
   readonly log: PartitionLog;
   readonly transport: PeerTransport;
   readonly snapshots?: StateSnapshots | undefined;
-  readonly events: Pick<ReplicaEvents, 'onDamaged'>;
-  readonly copies?: CopyBudget | undefined;
+  readonly events: Pick<ReplicaEvents, 'onCorruption'>;
+  readonly copies?: ReplicationThrottle | undefined;
 };
 
 type Captured = { readonly position: Position; readonly bytes: Uint8Array };
@@ -124,8 +124,8 @@ export class AppendSender {
       return log.slicesBetween(order.from, order.limit, order.bytesMax);
     } catch (error) {
       if (isDiskFull(error)) return null;
-      if (!(error instanceof DamagedLogError) || events.onDamaged === undefined) throw error;
-      events.onDamaged(error.offset);
+      if (!(error instanceof CorruptLogError) || events.onCorruption === undefined) throw error;
+      events.onCorruption(error.offset);
       return null;
     }
   }

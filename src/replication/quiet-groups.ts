@@ -12,10 +12,10 @@
  *                                                then wakes its own.
  */
 import { fnv1a } from '../base/hash.js';
-import type { GroupKey } from '../base/group.js';
-import { groupText } from '../base/group.js';
+import type { PartitionKey } from '../base/group.js';
+import { formatPartitionKey } from '../base/group.js';
 import type { LeaderEpoch, NodeId } from '../base/units.js';
-import type { Beat } from './transport/peer-frame.js';
+import type { LinkHeartbeat } from './transport/peer-frame.js';
 
 /** One or two mismatches can result from a heartbeat that crosses a state change. */
 const DIFFERENCES_MAX = 3;
@@ -23,7 +23,7 @@ const DIFFERENCES_MAX = 3;
 const SHARDS_MAX = 65_536;
 
 /** The state in which a replica quiesced. */
-export type Quiet = {
+export type QuiescentState = {
   readonly leaderId: NodeId;
   readonly leaderEpoch: LeaderEpoch;
   /** The followers that the leader notified. Empty on a follower. */
@@ -33,12 +33,12 @@ export type Quiet = {
 /** Whether the digest mismatch was found locally or by the peer. Appears in logs. */
 export type WakeCause = 'differ' | 'asked to speak';
 
-export type QuiescentReplica = { readonly group: GroupKey; wake(): void };
+export type QuiescentReplica = { readonly group: PartitionKey; wake(): void };
 
 export type QuiescenceTrackerOptions = {
   readonly self: NodeId;
   /** The shard that owns the partition on another node. */
-  readonly shardAt: (nodeId: NodeId, group: GroupKey) => number;
+  readonly shardAt: (nodeId: NodeId, group: PartitionKey) => number;
   /** Reports how many replicas a heartbeat woke, for logs and metrics. */
   readonly onWoken: (nodeId: NodeId, groups: number, why: WakeCause) => void;
 };
@@ -57,7 +57,7 @@ class Pair {
   isLost = false;
 }
 
-export class QuietGroups {
+export class QuiescenceTracker {
   readonly #options: QuiescenceTrackerOptions;
   readonly #members = new Map<QuiescentReplica, readonly Pair[]>();
   readonly #pairs = new Map<number, Pair>();
@@ -71,7 +71,7 @@ export class QuietGroups {
   }
 
   /** Records that a replica quiesced, or with null that it woke or stopped. */
-  note(member: QuiescentReplica, state: Quiet | null): void {
+  note(member: QuiescentReplica, state: QuiescentState | null): void {
     this.#forget(member);
     if (state === null) return;
     const { self, shardAt } = this.#options;
@@ -93,14 +93,14 @@ export class QuietGroups {
   }
 
   /** Builds the next heartbeat for a shard of another node. */
-  beat(nodeId: NodeId, shard: number): Beat {
+  heartbeat(nodeId: NodeId, shard: number): LinkHeartbeat {
     const pair = this.#pair(nodeId, shard);
     const { isLost, led, ledSum } = pair;
     pair.isLost = false;
     return { groups: led.size, sum: ledSum, isLost };
   }
 
-  heard(nodeId: NodeId, shard: number, { groups, sum, isLost }: Beat): void {
+  onHeartbeat(nodeId: NodeId, shard: number, { groups, sum, isLost }: LinkHeartbeat): void {
     const pair = this.#pair(nodeId, shard);
     const isSame = groups === pair.followed.size && sum === pair.followedSum;
     pair.differences = isSame ? 0 : pair.differences + 1;
@@ -143,6 +143,6 @@ export class QuietGroups {
 }
 
 /** The sum of these hashes depends on the partitions and epochs, but not on their order. */
-function hashOf(group: GroupKey, leaderEpoch: LeaderEpoch): number {
-  return fnv1a(`${groupText(group)}:${leaderEpoch}`);
+function hashOf(group: PartitionKey, leaderEpoch: LeaderEpoch): number {
+  return fnv1a(`${formatPartitionKey(group)}:${leaderEpoch}`);
 }

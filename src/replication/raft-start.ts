@@ -3,34 +3,34 @@ import type { NodeId } from '../base/units.js';
 import type { RaftConfig } from '../raft/raft-config.js';
 import type { RaftGroup } from '../raft/raft-group.js';
 import type { HardState } from '../raft/ready.js';
-import type { Surroundings } from '../raft/rest.js';
+import type { QuiescenceContext } from '../raft/rest.js';
 import type { ReplicaOptions } from './replica-ports.js';
 
 export function raftConfigOf(options: ReplicaOptions): RaftConfig {
-  const { self, voters, knobs, random, log } = options;
+  const { self, voters, tuning: knobs, random, log } = options;
   return {
     self,
     voters,
-    knobs: knobs.raft,
+    tuning: knobs.raft,
     random,
     hardState: recoveredHardState(options),
     log: { start: log.logStart, end: log.logEnd, epochs: log.epochs, voters: log.voters },
-    isForgetful: log.isForgetful,
+    isForgetful: log.isRecovering,
     isLate: log.isLate,
   };
 }
 
 /** Null if liveness is unknown, in which case the replica never quiesces. */
-export function quiescenceContextOf(options: ReplicaOptions): Surroundings | null {
-  const { liveness, group, knobs, isCrowded = () => false } = options;
+export function quiescenceContextOf(options: ReplicaOptions): QuiescenceContext | null {
+  const { liveness, group, tuning: knobs, hasManyActiveGroups = () => false } = options;
   if (liveness === undefined) return null;
   const ticksBehindMax = knobs.replicaLagMsMax / knobs.tickMs;
   const isLive = (nodeId: NodeId): boolean => liveness.isLive(nodeId, group);
-  return { isLive, ticksBehindMax, isCrowded };
+  return { isLive, ticksBehindMax, hasManyActiveGroups };
 }
 
 /** A new leader has missed the links that closed before its election. */
-export function reportClosedLinks(raft: RaftGroup, context: Surroundings | null): void {
+export function reportClosedLinks(raft: RaftGroup, context: QuiescenceContext | null): void {
   for (const { id } of raft.followers()) {
     if (context?.isLive(id.nodeId) === false) raft.peerDown(id.nodeId);
   }

@@ -73,8 +73,8 @@ export class CommitNotifier {
     });
     this.#position = commit;
     if (commit.marks > before.marks) {
-      for (const entry of this.#log.marksBetween(before, commit))
-        this.#events.onMarkCommitted(entry);
+      for (const entry of this.#log.controlEntriesBetween(before, commit))
+        this.#events.onControlEntryCommitted(entry);
     }
     if (commit.offset > before.offset) this.#events.onCommitted(commit.offset);
   }

@@ -1,7 +1,7 @@
 /** The dependencies of a replica and the events that it reports to its owner. Types only. */
 import type { Clock } from '../base/clock.js';
-import type { GroupKey, VoterId } from '../base/group.js';
-import type { Mark } from '../base/mark.js';
+import type { PartitionKey, VoterId } from '../base/group.js';
+import type { ControlEntry } from '../base/mark.js';
 import type { Position } from '../base/position.js';
 import type { Prng } from '../base/prng.js';
 import type { NodeId, Offset } from '../base/units.js';
@@ -9,21 +9,21 @@ import type { LogRange } from '../log/log-types.js';
 import type { PartitionLog } from '../log/partition-log.js';
 import type { Wal } from '../log/wal/state/wal.js';
 import type { RaftMessage } from '../raft/messages.js';
-import type { RaftKnobs } from '../raft/raft-config.js';
+import type { RaftTuning } from '../raft/raft-config.js';
 import type { RaftEvent } from '../raft/ready.js';
 import type { BatchHeader } from '../records/batch.js';
-import type { CopyBudget } from './copy-budget.js';
-import type { Quiet } from './quiet-groups.js';
-import type { SpareRounds } from './spare-rounds.js';
+import type { ReplicationThrottle } from './copy-budget.js';
+import type { QuiescentState } from './quiet-groups.js';
+import type { DelayedAppends } from './spare-rounds.js';
 
-export type ReplicationKnobs = {
-  readonly raft: RaftKnobs;
+export type ReplicationTuning = {
+  readonly raft: RaftTuning;
   /** How often the shard calls `tick`. */
   readonly tickMs: number;
   /** replica.lag.time.max.ms: a follower behind for longer is not in sync. */
   readonly replicaLagMsMax: number;
   /** With this many active replicas on a thread, idle ones quiesce at once (default 500). */
-  readonly crowdMin?: number;
+  readonly manyActiveGroupsMin?: number;
 };
 
 export type ReplicaEvents = {
@@ -38,17 +38,17 @@ export type ReplicaEvents = {
   onTruncated(to: Offset): void;
   /** The whole log was replaced by a snapshot. */
   onReset(): void;
-  onMarkCommitted(entry: Mark): void;
+  onControlEntryCommitted(entry: ControlEntry): void;
   /** The replica's synced offset moved. */
   onSynced?(): void;
   /** The replica has stopped and handles no more messages. Called once. */
   onFailed(error: Error): void;
   /** The log is corrupt at or after `from`. Without this handler, the replica fails. */
-  onDamaged?(from: Offset): void;
+  onCorruption?(from: Offset): void;
   /** The owner must call `drain` in this loop iteration, or as soon as possible. */
   onDirty(): void;
   /** Called synchronously when the replica quiesces, and with null when it wakes or stops. */
-  onQuiet?(state: Quiet | null): void;
+  onQuiescence?(state: QuiescentState | null): void;
   /** For log lines and counters. */
   onEvent?(event: RaftEvent | ReplicaEvent): void;
 };
@@ -63,15 +63,15 @@ export interface PeerTransport {
    * Returns false if the link is down, is full, or leads to a different directory than
    * `message.to`. Raft then resends from the log. Ranges are read before the loop iteration ends.
    */
-  send(to: NodeId, group: GroupKey, message: RaftMessage, ranges: readonly LogRange[]): boolean;
+  send(to: NodeId, group: PartitionKey, message: RaftMessage, ranges: readonly LogRange[]): boolean;
 }
 
 /** The state of the peer links. Without it, replicas never quiesce. */
 export type PeerLiveness = {
   /** Whether the partition's link to the node is up and not suspected. */
-  isLive(nodeId: NodeId, group: GroupKey): boolean;
+  isLive(nodeId: NodeId, group: PartitionKey): boolean;
   /** The shard that owns the partition on another node. */
-  shardAt(nodeId: NodeId, group: GroupKey): number;
+  shardAt(nodeId: NodeId, group: PartitionKey): number;
 };
 
 /** State that is transferred with a log reset. Without it, snapshots are empty. */
@@ -83,7 +83,7 @@ export type StateSnapshots = {
 };
 
 export type ReplicaOptions = {
-  readonly group: GroupKey;
+  readonly group: PartitionKey;
   readonly self: VoterId;
   /**
    * The voters in replica order, unless the log names others. A replica that is not listed is a
@@ -95,19 +95,19 @@ export type ReplicaOptions = {
   readonly transport: PeerTransport;
   readonly liveness?: PeerLiveness | undefined;
   /** Throttles replication to new replicas. Unlimited by default. */
-  readonly copies?: CopyBudget | undefined;
+  readonly copies?: ReplicationThrottle | undefined;
   /** Delays appends to followers that the quorum does not need. No delay by default. */
-  readonly spares?: SpareRounds | undefined;
+  readonly spares?: DelayedAppends | undefined;
   /** Whether many replicas on this thread are active. False by default. */
-  readonly isCrowded?: (() => boolean) | undefined;
+  readonly hasManyActiveGroups?: (() => boolean) | undefined;
   readonly clock: Clock;
   /** Not shared with other replicas. */
   readonly random: Prng;
-  readonly knobs: ReplicationKnobs;
+  readonly tuning: ReplicationTuning;
   readonly durability: () => 'synced' | 'cached';
   readonly events: ReplicaEvents;
   /** Whether another node is believed to have free disk space. True by default. */
-  readonly hasRoom?: ((nodeId: NodeId) => boolean) | undefined;
+  readonly hasFreeSpace?: ((nodeId: NodeId) => boolean) | undefined;
   /** While true, this replica does not campaign. */
   readonly isDiskHung?: (() => boolean) | undefined;
   readonly snapshots?: StateSnapshots | undefined;

@@ -5,7 +5,7 @@
  */
 import { assert } from '../base/assert.js';
 import { LograftError } from '../base/errors.js';
-import type { GroupKey, VoterId } from '../base/group.js';
+import type { PartitionKey, VoterId } from '../base/group.js';
 import { isSamePosition, type Position } from '../base/position.js';
 import {
   LEADER_NONE,
@@ -18,8 +18,8 @@ import type { PartitionLog } from '../log/partition-log.js';
 import type { RaftMessage } from '../raft/messages.js';
 import { RaftGroup } from '../raft/raft-group.js';
 import type { FollowerStatus, RaftEvent, RaftRole, Ready, SyncToken } from '../raft/ready.js';
-import type { Surroundings } from '../raft/rest.js';
-import type { VoterWish } from '../raft/voter-change.js';
+import type { QuiescenceContext } from '../raft/rest.js';
+import type { TargetVoters } from '../raft/voter-change.js';
 import { stampLeader } from '../records/batch.js';
 import { appendFault } from './append-check.js';
 import { defersToPreferredReplica } from './first-voter.js';
@@ -39,7 +39,7 @@ export type {
   ReplicaEvent,
   ReplicaEvents,
   ReplicaOptions,
-  ReplicationKnobs,
+  ReplicationTuning,
   StateSnapshots,
 } from './replica-ports.js';
 
@@ -49,7 +49,7 @@ export type {
 const FULL_MS = 3_000;
 
 export class Replica {
-  readonly group: GroupKey;
+  readonly group: PartitionKey;
   readonly #options: ReplicaOptions;
   readonly #raft: RaftGroup;
   readonly #log: PartitionLog;
@@ -57,7 +57,7 @@ export class Replica {
   readonly #sender: AppendSender;
   readonly #syncs: SyncPipeline;
   /** Producers wait for more than a majority, so appends to no voter may be delayed. */
-  isEverybodyNeeded = false;
+  needsAllVoters = false;
   readonly #openedMs: MonotonicMs;
   #isDirty = false;
   #isClosed = false;
@@ -68,7 +68,7 @@ export class Replica {
   #fullUntilMs: MonotonicMs = Number.NEGATIVE_INFINITY;
   readonly #notifier: RoleNotifier;
   readonly #transferTargets = new TransferTargets();
-  readonly #quiescenceContext: Surroundings | null;
+  readonly #quiescenceContext: QuiescenceContext | null;
   /** The quiescence number last reported to the owner, or 0 while active. */
   #reportedQuiescence = 0;
 
@@ -140,7 +140,7 @@ export class Replica {
   }
 
   get isForgetful(): boolean {
-    return this.#raft.isForgetful;
+    return this.#raft.isRecovering;
   }
 
   /** Whether {@link drain} has work. Always false once failed or closed. */
@@ -163,7 +163,7 @@ export class Replica {
    */
   append(bytes: Uint8Array, start: number, length: number): Offset {
     // A quiescent leader is unconfirmed after a pause. Wake it so that the client's retry succeeds.
-    if (!this.mayAppend && this.isQuiet) this.wake();
+    if (!this.mayAppend && this.isQuiescent) this.wake();
     if (!this.mayAppend) throw new LograftError('NOT_LEADER', 'this replica is not the leader');
     if (this.#raft.hasWrites) this.#guard(() => this.#processReadys());
     if (!this.mayAppend) throw new LograftError('NOT_LEADER', 'this replica is not the leader');
@@ -192,14 +192,14 @@ export class Replica {
   }
 
   /** Sets the target voters. The leader moves towards them one change at a time. */
-  setWish(target: VoterWish): void {
-    this.#raft.setWish(target);
+  setTargetVoters(target: TargetVoters): void {
+    this.#raft.setTargetVoters(target);
     this.#markDirty();
   }
 
-  /** See {@link RaftGroup.giveUp}. */
-  giveUp(nodeIds: readonly NodeId[]): boolean {
-    const isDeclared = this.#raft.giveUp(nodeIds);
+  /** See {@link RaftGroup.declareLost}. */
+  declareLost(nodeIds: readonly NodeId[]): boolean {
+    const isDeclared = this.#raft.declareLost(nodeIds);
     this.#markDirty();
     return isDeclared;
   }
@@ -246,8 +246,8 @@ export class Replica {
     return this.#failure === null && !this.#isClosed && this.#raft.needsTicks;
   }
 
-  get isQuiet(): boolean {
-    return this.#failure === null && !this.#isClosed && this.#raft.isQuiet;
+  get isQuiescent(): boolean {
+    return this.#failure === null && !this.#isClosed && this.#raft.isQuiescent;
   }
 
   /** Ends quiescence, for example when the nodes disagree about it. */
@@ -262,8 +262,8 @@ export class Replica {
     this.#updateEligibility();
     this.#guard(() => {
       const context = this.#quiescenceContext;
-      const hasQuiesced = context !== null && this.#raft.maybeRest(context);
-      if (!hasQuiesced) this.#raft.tick(context?.isCrowded());
+      const hasQuiesced = context !== null && this.#raft.maybeQuiesce(context);
+      if (!hasQuiesced) this.#raft.tick(context?.hasManyActiveGroups());
     });
     if (this.#raft.hasWork || this.#sender.isThrottled) this.#markDirty();
     else this.#reportQuiescence();
@@ -284,8 +284,8 @@ export class Replica {
     this.#reportRole();
   }
 
-  /** Releases the delayed appends; see {@link SpareRounds}. */
-  sendSpares(): void {
+  /** Releases the delayed appends; see {@link DelayedAppends}. */
+  sendDelayedAppends(): void {
     this.#sender.areSparesDue = true;
     this.#markDirty();
   }
@@ -316,8 +316,8 @@ export class Replica {
    * The process paused for over an election timeout. Stops serving until a quorum confirms the
    * leader.
    */
-  resumedAfterGap(): void {
-    this.#raft.resumedAfterGap();
+  resumedAfterPause(): void {
+    this.#raft.resumedAfterPause();
     this.#linksChanged();
     this.#reportRole();
   }
@@ -329,7 +329,7 @@ export class Replica {
 
   /** The length of the ticks in {@link followerProgress}. */
   get tickMs(): number {
-    return this.#options.knobs.tickMs;
+    return this.#options.tuning.tickMs;
   }
 
   followerProgress(): FollowerStatus[] {
@@ -353,7 +353,7 @@ export class Replica {
    */
   transferLeadership(to?: NodeId, mayLead: (nodeId: NodeId) => boolean = () => true): boolean {
     if (this.role !== 'leader') return false;
-    if (to !== undefined && this.#options.hasRoom?.(to) === false) return false;
+    if (to !== undefined && this.#options.hasFreeSpace?.(to) === false) return false;
     const successor = to ?? this.#transferTargets.best(this.#raft.followers(), mayLead);
     if (successor === null || !this.#raft.transferTo(successor)) return false;
     this.#markDirty();
@@ -361,15 +361,15 @@ export class Replica {
   }
 
   /** The disk has free space again, so the replica may campaign at once. */
-  roomAgain(): void {
+  onSpaceAvailable(): void {
     this.#fullUntilMs = Number.NEGATIVE_INFINITY;
   }
 
   /** Steps down even if no follower has caught up, and lets the others campaign first. */
-  stepAside(): void {
+  stepDownAndYield(): void {
     if (this.role !== 'leader') return;
     this.#fullUntilMs = this.#options.clock.monotonicMs() + FULL_MS;
-    this.#raft.setMayStand(false);
+    this.#raft.setMayCampaign(false);
     this.#raft.stepDown();
     this.#markDirty();
   }
@@ -377,7 +377,7 @@ export class Replica {
   /** The node is shutting down. The replica still votes and follows, but never campaigns again. */
   retire(): void {
     this.#isRetiring = true;
-    this.#raft.setMayStand(false);
+    this.#raft.setMayCampaign(false);
   }
 
   /** Fails pending leadership confirmations. The caller closes the log and the WAL. */
@@ -389,7 +389,7 @@ export class Replica {
   }
 
   #holdSpares(): boolean {
-    return !this.isEverybodyNeeded && this.#options.spares?.hold(this) === true;
+    return !this.needsAllVoters && this.#options.spares?.hold(this) === true;
   }
 
   /** Processes every Ready and starts syncs, which may complete synchronously. */
@@ -406,7 +406,7 @@ export class Replica {
     const { wal, group, transport } = this.#options;
     if (ready.hardState !== null) wal.setHardState(group, ready.hardState);
     if (ready.writes.length > 0) this.#write(ready);
-    if (ready.hasRemembered) this.#log.clearForgetful();
+    if (ready.hasRecovered) this.#log.clearRecovering();
     if (ready.sync !== null) this.#syncs.want(ready.sync);
     for (const message of ready.messages) transport.send(message.to.nodeId, group, message, []);
     if (ready.commit !== null) this.#applied.advance(ready.commit);
@@ -453,7 +453,7 @@ export class Replica {
     if (nowMs < this.#fullUntilMs) return;
     this.#fullUntilMs = nowMs + FULL_MS;
     this.#emit({ kind: 'storage-full' });
-    this.transferLeadership(undefined, this.#options.hasRoom);
+    this.transferLeadership(undefined, this.#options.hasFreeSpace);
   }
 
   #settleConfirmations(): void {
@@ -475,7 +475,7 @@ export class Replica {
 
   /** A link event reaches every replica at once, so those that stay quiescent skip the drain. */
   #linksChanged(): void {
-    if (!this.isQuiet) this.#markDirty();
+    if (!this.isQuiescent) this.#markDirty();
   }
 
   #updateEligibility(): void {
@@ -483,17 +483,19 @@ export class Replica {
     const isNew =
       this.#raft.term === 0 && defersToPreferredReplica(this.#options, nowMs - this.#openedMs);
     const isDiskUsable = nowMs >= this.#fullUntilMs && this.#options.isDiskHung?.() !== true;
-    this.#raft.setMayStand(isDiskUsable && !this.#isRetiring && !isNew);
+    this.#raft.setMayCampaign(isDiskUsable && !this.#isRetiring && !isNew);
   }
 
   #reportQuiescence(): void {
-    const { isQuiet } = this;
-    const number = isQuiet ? this.#raft.quietNumber : 0;
+    const { isQuiescent } = this;
+    const number = isQuiescent ? this.#raft.quiescenceId : 0;
     if (number === this.#reportedQuiescence) return;
     this.#reportedQuiescence = number;
     const { leaderId, leaderEpoch } = this;
-    const state = isQuiet ? { leaderId, leaderEpoch, notified: this.#raft.quietPeers } : null;
-    this.#options.events.onQuiet?.(state);
+    const state = isQuiescent
+      ? { leaderId, leaderEpoch, notified: this.#raft.quiescentPeers }
+      : null;
+    this.#options.events.onQuiescence?.(state);
   }
 
   #emit(event: RaftEvent | ReplicaEvent): void {

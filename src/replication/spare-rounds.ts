@@ -13,7 +13,7 @@ export const APPEND_DELAY_MS = 4;
 const TIMER_MS = APPEND_DELAY_MS + 1;
 
 /** A leader with delayed appends. */
-export type DelayingLeader = { sendSpares(): void };
+export type DelayingLeader = { sendDelayedAppends(): void };
 
 export type DelayedAppendsOptions = {
   readonly clock: Clock;
@@ -21,7 +21,7 @@ export type DelayedAppendsOptions = {
   readonly wantTurn: (afterMs: number) => void;
 };
 
-export class SpareRounds {
+export class DelayedAppends {
   readonly #options: DelayedAppendsOptions;
   #held = new Set<DelayingLeader>();
   #dueMs: MonotonicMs = 0;
@@ -30,7 +30,7 @@ export class SpareRounds {
     this.#options = options;
   }
 
-  /** Schedules a call of {@link DelayingLeader.sendSpares}. */
+  /** Schedules a call of {@link DelayingLeader.sendDelayedAppends}. */
   hold(leader: DelayingLeader): true {
     if (this.#held.size === 0) {
       this.#dueMs = this.#options.clock.monotonicMs() + APPEND_DELAY_MS;
@@ -46,6 +46,6 @@ export class SpareRounds {
     if (this.#held.size === 0 || clock.monotonicMs() < this.#dueMs) return;
     const held = this.#held;
     this.#held = new Set();
-    for (const leader of held) leader.sendSpares();
+    for (const leader of held) leader.sendDelayedAppends();
   }
 }

@@ -2,11 +2,13 @@
  * Classifies disk errors. Resource exhaustion is transient, and anything else stops the replica.
  */
 import { LograftError } from '../base/errors.js';
-import { isShortage } from '../base/shortage.js';
+import { isResourceExhausted } from '../base/shortage.js';
 
 /** Whether the system or the log has run out of disk space or file descriptors. */
 export function isDiskFull(error: unknown): boolean {
-  return isShortage(error) || (error as { code?: unknown } | null)?.code === 'STORAGE_FULL';
+  return (
+    isResourceExhausted(error) || (error as { code?: unknown } | null)?.code === 'STORAGE_FULL'
+  );
 }
 
 /** Wraps any other disk error. */

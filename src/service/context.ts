@@ -2,8 +2,8 @@
  * What the broker provides to the service layer, once per thread. A backend knows nothing about
  * sessions; `service.ts` binds it to one and documents each operation.
  */
-import type { AlarmClock } from '../base/clock.js';
-import type { GroupKey } from '../base/group.js';
+import type { TimerClock } from '../base/clock.js';
+import type { PartitionKey } from '../base/group.js';
 import type { NodeId } from '../base/units.js';
 import type { ClusterImage } from '../control/image/image.js';
 import type { LeaderTable } from '../control/image/leader-table.js';
@@ -31,13 +31,13 @@ import type {
   SyncRequest,
   SyncResponse,
 } from '../groups/group-types.js';
-import type { OwnPartition, PartitionAccess } from '../partition/access.js';
-import type { RecordAtQuestion, BatchSearch } from './record-at.js';
+import type { LocalPartition, PartitionAccess } from '../partition/access.js';
+import type { RecordAtQuery, BatchSearch } from './record-at.js';
 import type { TurnBatches } from '../partition/turn-batches.js';
 import type { ShardCounters } from '../observability/shard-counters.js';
 
 /** The broker settings that front ends read. */
-export type HandlerSettings = {
+export type ServiceSettings = {
   /** auto.create.topics.enable */
   readonly isAutoCreate: boolean;
   /** offsets.topic.num.partitions */
@@ -75,8 +75,8 @@ export type CallGroup = <M extends keyof GroupCalls>(
 
 export type Backend = {
   readonly nodeId: NodeId;
-  readonly clock: AlarmClock;
-  readonly settings: HandlerSettings;
+  readonly clock: TimerClock;
+  readonly settings: ServiceSettings;
   readonly configs: ConfigReader;
   readonly counters: ShardCounters;
   image(): ClusterImage;
@@ -84,21 +84,21 @@ export type Backend = {
   leaders(): LeaderTable;
   controllerId(): NodeId;
   /** On a shard, this node's replica. On the main thread, the leader on any node. */
-  partition(key: GroupKey): PartitionAccess;
-  leader(key: GroupKey): PartitionAccess;
+  partition(key: PartitionKey): PartitionAccess;
+  leader(key: PartitionKey): PartitionAccess;
   control(operation: ControlOp, timeoutMs: number): Promise<unknown>;
   status(): Promise<string>;
 };
 
 export type ShardBackend = Omit<Backend, 'partition'> & {
   readonly batches: TurnBatches;
-  partition(key: GroupKey): OwnPartition;
-  isOnThisShard(key: GroupKey): boolean;
+  partition(key: PartitionKey): LocalPartition;
+  isOnThisShard(key: PartitionKey): boolean;
   wasTopicDeleted(name: string): boolean;
   isLost(nodeId: NodeId): boolean;
-  afterNews(msMax: number, then: () => void): void;
-  handOver(key: GroupKey, to: NodeId, done: (isTransferring: boolean) => void): void;
-  recordAt(query: RecordAtQuestion, done: (found: BatchSearch | null) => void): void;
+  afterMetadataChange(msMax: number, then: () => void): void;
+  transferLeadership(key: PartitionKey, to: NodeId, done: (isTransferring: boolean) => void): void;
+  recordAt(query: RecordAtQuery, done: (found: BatchSearch | null) => void): void;
   readonly callGroup: CallGroup;
   listGroups(request: ListGroupsRequest, done: (response: ListGroupsResponse) => void): void;
   nextProducerId(): Promise<number>;

@@ -18,7 +18,7 @@ const RETRY_MS = 25;
 export type Outcome = { readonly error: PartitionError | null };
 
 /** `attempt` calls its argument once. Resolves with the last outcome, which may be an error. */
-export async function untilLed<T extends Outcome>(
+export async function retryOnLeaderChange<T extends Outcome>(
   { clock }: { readonly clock: Clock },
   deadlineMs: MonotonicMs,
   attempt: (done: (outcome: T) => void) => void,

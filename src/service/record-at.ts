@@ -2,19 +2,19 @@
  * Finds a record by timestamp inside a compressed batch. Shards delegate this to the main thread,
  * so that decompression does not block them.
  */
-import type { GroupKey } from '../base/group.js';
+import type { PartitionKey } from '../base/group.js';
 import { HTTP_RECORDS_MAX } from '../base/limits.js';
 import type { Offset, WallMs } from '../base/units.js';
 import { nextOffsetOf, readBatchHeader } from '../records/batch.js';
 import { recordPages, UnreadableBatch } from './record-pages.js';
 import type { Clock } from '../base/clock.js';
 import type { FetchOutcome, PartitionAccess } from '../partition/access.js';
-import { untilLed } from './leader-retry.js';
+import { retryOnLeaderChange } from './leader-retry.js';
 
 const ELECTION_WAIT_MS = 5_000;
 
-export type RecordAtQuestion = {
-  readonly group: GroupKey;
+export type RecordAtQuery = {
+  readonly group: PartitionKey;
   /** An offset in the batch to search. Earlier records are ignored. */
   readonly offset: Offset;
   readonly timestampMs: WallMs;
@@ -29,13 +29,13 @@ export type BatchSearch =
 
 /** Null when the batch cannot be read or decompressed now. */
 export async function recordAt(
-  context: { readonly clock: Clock; leader(key: GroupKey): PartitionAccess },
-  { group, offset, timestampMs }: RecordAtQuestion,
+  context: { readonly clock: Clock; leader(key: PartitionKey): PartitionAccess },
+  { group, offset, timestampMs }: RecordAtQuery,
 ): Promise<BatchSearch | null> {
   try {
     const request = { offset, maxBytes: 1, isFirst: true, currentLeaderEpoch: -1 };
     const deadlineMs = context.clock.monotonicMs() + ELECTION_WAIT_MS;
-    const { data } = await untilLed<FetchOutcome>(context, deadlineMs, (done) => {
+    const { data } = await retryOnLeaderChange<FetchOutcome>(context, deadlineMs, (done) => {
       context.leader(group).fetch(request, done);
     });
     if (data?.kind !== 'bytes') return null;

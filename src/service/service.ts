@@ -3,33 +3,33 @@
  * so every client write, read, group call and admin call passes through a method of this file.
  * Rules that hold for all protocols, such as authorization and quotas, belong here.
  */
-import type { AlarmClock } from '../base/clock.js';
-import type { GroupKey } from '../base/group.js';
+import type { TimerClock } from '../base/clock.js';
+import type { PartitionKey } from '../base/group.js';
 import type { NodeId, Offset, TopicId } from '../base/units.js';
 import type { ClusterImage } from '../control/image/image.js';
 import type { LeaderTable } from '../control/image/leader-table.js';
 import type { ControlOp, ControlResult } from '../control/operations.js';
 import type { ListGroupsRequest, ListGroupsResponse } from '../groups/group-types.js';
-import type { Acks, DeleteOutcome, OwnPartition, ProduceOutcome } from '../partition/access.js';
+import type { Acks, DeleteOutcome, LocalPartition, ProduceOutcome } from '../partition/access.js';
 import type { RecordDone, WaitingBlocks } from '../partition/turn-batches.js';
 import type { RecordInput } from '../records/batch.js';
 import type {
   Backend,
   ConfigReader,
   GroupCalls,
-  HandlerSettings,
+  ServiceSettings,
   LogDir,
   MainBackend,
   ShardBackend,
 } from './context.js';
-import type { BatchSearch, RecordAtQuestion } from './record-at.js';
+import type { BatchSearch, RecordAtQuery } from './record-at.js';
 import type { Session } from './session.js';
 
 /** Lacks the partition's `isInternal` option: clients never write to internal topics. */
 type PublishOptions = { readonly acks: Acks; readonly timeoutMs: number };
 
 export type PartitionReader = Pick<
-  OwnPartition,
+  LocalPartition,
   'fetch' | 'extent' | 'onAdvance' | 'offsetFor' | 'epochEnd'
 >;
 
@@ -37,8 +37,8 @@ export type PartitionReader = Pick<
 export class Service<B extends Backend = Backend> {
   readonly session: Session;
   readonly nodeId: NodeId;
-  readonly clock: AlarmClock;
-  readonly settings: HandlerSettings;
+  readonly clock: TimerClock;
+  readonly settings: ServiceSettings;
   readonly configs: ConfigReader;
   protected readonly backend: B;
 
@@ -74,7 +74,7 @@ export class Service<B extends Backend = Backend> {
    * partition, a shard responds NOT_LEADER and the main thread forwards the batch.
    */
   publish(
-    key: GroupKey,
+    key: PartitionKey,
     bytes: Uint8Array,
     start: number,
     length: number,
@@ -85,7 +85,7 @@ export class Service<B extends Backend = Backend> {
   }
 
   /** Read access to the leader on any node. Without a leader, reads fail with NOT_LEADER. */
-  leader(key: GroupKey): PartitionReader {
+  leader(key: PartitionKey): PartitionReader {
     return this.backend.leader(key);
   }
 
@@ -115,7 +115,7 @@ export class ShardService extends Service<ShardBackend> {
    * must not change until the iteration ends or, unless {@link isOnThisShard}, until `done`.
    */
   publishRecord(
-    key: GroupKey,
+    key: PartitionKey,
     record: RecordInput,
     options: PublishOptions & { readonly bytes: number },
     done: RecordDone,
@@ -125,7 +125,7 @@ export class ShardService extends Service<ShardBackend> {
 
   /** Like {@link publishRecord} for pre-encoded records, which must not change until `done`. */
   publishBlocks(
-    key: GroupKey,
+    key: PartitionKey,
     blocks: WaitingBlocks,
     options: PublishOptions,
     done: RecordDone,
@@ -134,16 +134,16 @@ export class ShardService extends Service<ShardBackend> {
   }
 
   /** Read access to this node's replica, on whichever shard it is. */
-  partition(key: GroupKey): PartitionReader & Pick<OwnPartition, 'producersKnown'> {
+  partition(key: PartitionKey): PartitionReader & Pick<LocalPartition, 'describeProducers'> {
     return this.backend.partition(key);
   }
 
-  isOnThisShard(key: GroupKey): boolean {
+  isOnThisShard(key: PartitionKey): boolean {
     return this.backend.isOnThisShard(key);
   }
 
   /** Searches a compressed batch by timestamp; null if the batch cannot be read now. */
-  recordAt(query: RecordAtQuestion, done: (found: BatchSearch | null) => void): void {
+  recordAt(query: RecordAtQuery, done: (found: BatchSearch | null) => void): void {
     this.backend.recordAt(query, done);
   }
 
@@ -158,8 +158,8 @@ export class ShardService extends Service<ShardBackend> {
   }
 
   /** Calls `then` once: when the image or a leader changes, or after `msMax`. */
-  afterNews(msMax: number, then: () => void): void {
-    this.backend.afterNews(msMax, then);
+  afterMetadataChange(msMax: number, then: () => void): void {
+    this.backend.afterMetadataChange(msMax, then);
   }
 
   /** Calls the group's coordinator; the response is null if that is not on this node. */
@@ -183,7 +183,7 @@ export class ShardService extends Service<ShardBackend> {
 
   /** Deletes the records below `before`; -1 stands for the high watermark. */
   deleteRecords(
-    key: GroupKey,
+    key: PartitionKey,
     before: Offset | -1,
     timeoutMs: number,
     done: (outcome: DeleteOutcome) => void,
@@ -192,8 +192,8 @@ export class ShardService extends Service<ShardBackend> {
   }
 
   /** Asks the partition's leader, on any node, to transfer leadership. */
-  handOver(key: GroupKey, to: NodeId, done: (isTransferring: boolean) => void): void {
-    this.backend.handOver(key, to, done);
+  transferLeadership(key: PartitionKey, to: NodeId, done: (isTransferring: boolean) => void): void {
+    this.backend.transferLeadership(key, to, done);
   }
 
   logDir(): Promise<LogDir> {

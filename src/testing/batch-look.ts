@@ -5,9 +5,9 @@
 import { scanBatches } from '../log/segment/batch-scan.js';
 import type { Disk, DiskFile } from '../log/disk/disk.js';
 import {
-  BATCH_DAMAGES,
+  BATCH_CORRUPTIONS,
   type BatchCheck,
-  type BatchDamage,
+  type BatchCorruption,
   type BatchReport,
 } from '../native/batch-check.js';
 import { type BatchHeader, nextOffsetOf } from '../records/batch.js';
@@ -63,7 +63,7 @@ function entriesOf(disk: Disk, { indexes }: BatchCheck): readonly [Entries, Entr
 }
 
 /** Synchronous. Disk errors propagate. */
-export function lookAtBatches(disk: Disk, file: DiskFile, check: BatchCheck): BatchReport {
+export function checkBatchesInMemory(disk: Disk, file: DiskFile, check: BatchCheck): BatchReport {
   const [offsets, times] = entriesOf(disk, check);
   let nextOffset = check.baseOffset;
   let epoch = -1;
@@ -81,14 +81,14 @@ export function lookAtBatches(disk: Disk, file: DiskFile, check: BatchCheck): Ba
   };
   const { end, damage } = scanBatches(disk, file, check.from, check.to, 0, visit);
   const kind = damage?.kind === 'zero-tail' ? 'bad-header' : damage?.kind;
-  const isKnown = !isOver && BATCH_DAMAGES.includes(kind as BatchDamage);
+  const isKnown = !isOver && BATCH_CORRUPTIONS.includes(kind as BatchCorruption);
   return {
     end,
     nextOffset,
     epoch,
-    damage: isKnown ? (kind as BatchDamage) : null,
-    isOffsetIndexSound: offsets.isValid,
-    isTimeIndexSound: times.isValid,
+    damage: isKnown ? (kind as BatchCorruption) : null,
+    isOffsetIndexValid: offsets.isValid,
+    isTimeIndexValid: times.isValid,
     offsetEntry: offsets.next,
     timeEntry: times.next,
   };

@@ -2,7 +2,7 @@
  * The clock of a test cluster. It follows real time, but stops while the process is stalled by a
  * breakpoint or a busy machine. Advancing it fires all due timers in order, without waiting.
  */
-import { type AlarmClock, type CallOff, systemClock } from '../base/clock.js';
+import { type TimerClock, type CancelTimer, systemClock } from '../base/clock.js';
 import type { MonotonicMs, WallMs } from '../base/units.js';
 import { EventHeap } from './event-heap.js';
 
@@ -136,9 +136,9 @@ export class ClusterClock {
 }
 
 /** The clock of one incarnation of a node. Stopping it cancels all its timers. */
-export class NodeClock implements AlarmClock {
+export class NodeClock implements TimerClock {
   readonly #clock: ClusterClock;
-  readonly #waiting = new Set<CallOff>();
+  readonly #waiting = new Set<CancelTimer>();
   #isStopped = false;
 
   constructor(clock: ClusterClock) {
@@ -157,7 +157,7 @@ export class NodeClock implements AlarmClock {
    * Uses real time. These timers serve client requests, and clients would retry in a tight loop if
    * their requests expired during an advance.
    */
-  after(ms: number, run: () => void): CallOff {
+  after(ms: number, run: () => void): CancelTimer {
     const cancel = systemClock.after(ms, () => {
       this.#waiting.delete(cancel);
       run();
@@ -170,7 +170,7 @@ export class NodeClock implements AlarmClock {
   }
 
   /** Uses cluster time, so it fires during an advance. */
-  wake(ms: number, run: () => void): CallOff {
+  wake(ms: number, run: () => void): CancelTimer {
     let isCancelled = false;
     this.#clock.at(this.monotonicMs() + ms, () => {
       if (!isCancelled && !this.#isStopped) run();

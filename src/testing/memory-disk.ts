@@ -8,7 +8,7 @@ import type { Prng } from '../base/prng.js';
 import type { BatchCheck, BatchCheckDone } from '../native/batch-check.js';
 import type { DiskFile, OpenMode, SyncDone, ThreadedDisk, WriteDone } from '../log/disk/disk.js';
 import { parentOf, WriteThrough } from '../log/disk/disk.js';
-import { lookAtBatches } from './batch-look.js';
+import { checkBatchesInMemory } from './batch-look.js';
 import {
   type DirectoryNode,
   type FileNode,
@@ -141,7 +141,7 @@ export class MemoryDisk extends WriteThrough implements ThreadedDisk {
   }
 
   /** Creates a durable file with these contents. */
-  plant(path: string, bytes: Uint8Array): void {
+  createDurableFile(path: string, bytes: Uint8Array): void {
     const file = this.openFile(path, 'create');
     this.truncate(file, 0);
     this.writeAt(file, 0, bytes, 0, bytes.length);
@@ -198,7 +198,7 @@ export class MemoryDisk extends WriteThrough implements ThreadedDisk {
     this.#schedule(() => generation === this.#generation && this.#pendingWrites.shift()?.());
   }
 
-  writeApart(file: DiskFile, position: number, bytes: Uint8Array, done: WriteDone): void {
+  writeIndependently(file: DiskFile, position: number, bytes: Uint8Array, done: WriteDone): void {
     this.writeLater(file, position, bytes, done);
   }
 
@@ -274,7 +274,7 @@ export class MemoryDisk extends WriteThrough implements ThreadedDisk {
     this.#schedule(() => {
       if (generation !== this.#generation) return;
       if (this.failRead?.test(file.path)) done(errnoError('EIO', file.path), null);
-      else done(null, lookAtBatches(this, file, check));
+      else done(null, checkBatchesInMemory(this, file, check));
     });
   }
 

@@ -8,7 +8,7 @@ import { type RunningBroker, startBroker } from '../broker/broker.js';
 import type { BrokerConfig } from '../config/config.js';
 import { type Machine, thisMachine } from '../broker/runtime/machine.js';
 import type { NodeDirectory } from '../broker/node/node-directory.js';
-import { slowWritesNote } from '../broker/runtime/sync-meter.js';
+import { slowWritesLogger } from '../broker/runtime/sync-meter.js';
 import { WriteBehind } from '../log/disk/write-behind.js';
 import type { Logger } from '../observability/logger.js';
 import { ClientPort } from './client-port.js';
@@ -128,7 +128,7 @@ export class TestNode {
       clock,
       logger: (fields, level) => ({ ...logger(fields), level }),
       disk: (_counters, threadLogger) => {
-        const onSlow = slowWritesNote(clock, threadLogger);
+        const onSlow = slowWritesLogger(clock, threadLogger);
         const disk = new WriteBehind({ disk: this.#disk, clock, onSlow });
         return { disk, syncCount: () => 0, shutDown: async () => disk.finish() };
       },
@@ -143,7 +143,7 @@ export class TestNode {
       readRange,
       frontEnds: thisMachine.frontEnds,
       codecs: thisMachine.codecs,
-      adviceOn: () => null,
+      mountWarningFor: () => null,
     };
   }
 
@@ -157,7 +157,7 @@ export class TestNode {
       isPageCacheLost: false,
       areBatchesLost: false,
       noteBatchesLost: () => undefined,
-      settleLosses: () => true,
+      clearLossMarkers: () => true,
       markClean: () => {
         this.#isCleanStop = true;
       },

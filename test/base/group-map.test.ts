@@ -2,10 +2,10 @@
 import fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { type GroupKey, groupText } from '#src/base/group.js';
-import { GroupMap } from '#src/base/group-map.js';
+import { type PartitionKey, formatPartitionKey } from '#src/base/group.js';
+import { PartitionMap } from '#src/base/group-map.js';
 
-const groups: fc.Arbitrary<GroupKey> = fc.record({
+const groups: fc.Arbitrary<PartitionKey> = fc.record({
   topicId: fc.constantFrom('a', 'b', 'a:1'),
   partition: fc.nat(3),
 });
@@ -20,14 +20,14 @@ const steps = fc.array(
 test('any steps leave what they leave in a map of texts', () => {
   fc.assert(
     fc.property(steps, fc.array(groups), (list, asked) => {
-      const map = new GroupMap<number>();
+      const map = new PartitionMap<number>();
       const model = new Map<string, number>();
       for (const [kind, group, value] of list) {
         if (kind === 'set') {
           map.set(group, value);
-          model.set(groupText(group), value);
+          model.set(formatPartitionKey(group), value);
         } else if (kind === 'delete') {
-          assert.is(map.delete(group), model.delete(groupText(group)));
+          assert.is(map.delete(group), model.delete(formatPartitionKey(group)));
         } else if (value % 5 === 0) {
           map.clear();
           model.clear();
@@ -35,8 +35,8 @@ test('any steps leave what they leave in a map of texts', () => {
         assert.is(map.size, model.size);
       }
       for (const group of asked) {
-        assert.is(map.get(group), model.get(groupText(group)));
-        assert.is(map.has(group), model.has(groupText(group)));
+        assert.is(map.get(group), model.get(formatPartitionKey(group)));
+        assert.is(map.has(group), model.has(formatPartitionKey(group)));
       }
       assert.equal([...map.values()].sort(), [...model.values()].sort());
     }),

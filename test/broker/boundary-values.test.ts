@@ -3,7 +3,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { alterConfigs, createPartitions, createTopic, deleteTopic } from '#src/client/admin.js';
 import { KafkaClient } from '#src/client/client.js';
-import { movesUnderWay, orderMoves } from '#src/client/moves.js';
+import { listPartitionReassignments, alterPartitionReassignments } from '#src/client/moves.js';
 import { TOPIC_CONFIGS } from '#src/control/image/topic-config-registry.js';
 import { crc32c } from '#src/native/crc32c.js';
 import { ERROR } from '#src/protocol/kafka/errors.js';
@@ -79,11 +79,15 @@ test('topic names: create, grow, move, restart, delete and re-create', async () 
   await each((name) => createPartitions(admin, name, 2));
   await assertNextOffset(0);
   for (const replicas of [[1], [2, 3]]) {
-    await orderMoves(
+    await alterPartitionReassignments(
       admin,
       BOUNDARY_TOPICS.map((topic) => ({ topic, partition: 0, replicas })),
     );
-    await waitFor('the moves', async () => (await movesUnderWay(admin)).length === 0, WAIT);
+    await waitFor(
+      'the moves',
+      async () => (await listPartitionReassignments(admin)).length === 0,
+      WAIT,
+    );
   }
   await restartAll();
   await assertNextOffset(1);

@@ -11,7 +11,7 @@ import type { Decoded } from '#src/protocol/kafka/schema.js';
 import {
   BATCH_HEADER_BYTES,
   type BatchHeader,
-  isSound,
+  hasValidCrc,
   nextOffsetOf,
   readBatchHeader,
 } from '#src/records/batch.js';
@@ -266,7 +266,7 @@ function splitBatches({ bytes, start, length }: View, partition: string, served:
       baseOffset,
       nextOffset,
       leaderEpoch,
-      isSound: isSound(bytes, at, sizeBytes, crc32c),
+      isSound: hasValidCrc(bytes, at, sizeBytes, crc32c),
       digest: digest(batch.subarray(AFTER_LEADER_EPOCH)),
       producer: header,
       ...served,

@@ -64,7 +64,7 @@ async function writeLog(isClean: boolean): Promise<string> {
     bench.log.closeAbruptly();
     bench.wal.closeAbruptly();
     bench.open({ config });
-    assert.is(bench.log.isForgetful, false);
+    assert.is(bench.log.isRecovering, false);
     bench.startEpoch(9);
     for (let i = 0; i < 80; i++) appendOne(bench, prng, 9);
     bench.closeCleanly();

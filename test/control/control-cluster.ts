@@ -151,7 +151,7 @@ export class TestNode {
       voters: [],
       tickMs: STEP_MS,
       followerProgress: () => [],
-      setWish: () => undefined,
+      setTargetVoters: () => undefined,
       setLearners: () => undefined,
       get leaderEpoch() {
         return cluster.epoch;

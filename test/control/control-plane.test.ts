@@ -96,7 +96,7 @@ test('when everyone knows, every broker has the topic and its leaders (trap 11)'
   const { plane } = cluster.node(2);
   const { offset, value } = await cluster.until(create(plane, [topic('orders', 6)]));
   const topicId = value[0]?.topicId as string;
-  assert.is(await cluster.until(plane.awaitEverywhere(offset, [topicId], 5_000)), true);
+  assert.is(await cluster.until(plane.awaitPropagation(offset, [topicId], 5_000)), true);
   for (const node of cluster.nodes) {
     assert.ok(hasLeaders(node.plane.image, node.plane.leaders, topicId), `node ${node.nodeId}`);
     assert.ok(hasLeaders(node.shardImage, node.shardLeaders, topicId), `shard of ${node.nodeId}`);
@@ -109,18 +109,18 @@ test('the wait for everyone is bounded, survives lost messages and skips the dea
   cluster.isLost = (_from, _to, message) => message.kind === 'settle' && lost++ < 2;
   const { plane } = cluster.node(1);
   const first = await cluster.until(create(plane, [topic('a')]));
-  assert.is(await cluster.until(plane.awaitEverywhere(first.offset, [], 5_000)), true);
+  assert.is(await cluster.until(plane.awaitPropagation(first.offset, [], 5_000)), true);
   assert.ok(lost >= 2);
 
   for (const node of cluster.nodes) node.options = { ...node.options, hasPartitions: false };
   const second = await cluster.until(create(plane, [topic('b')]));
   const topicIds = [second.value[0]?.topicId as string];
-  assert.is(await cluster.until(plane.awaitEverywhere(second.offset, topicIds, 800)), false);
+  assert.is(await cluster.until(plane.awaitPropagation(second.offset, topicIds, 800)), false);
 
   cluster.node(3).kill();
   const third = await cluster.until(create(plane, [topic('c')]));
   const before = cluster.clock.monotonicMs();
-  assert.is(await cluster.until(plane.awaitEverywhere(third.offset, [], 5_000)), true);
+  assert.is(await cluster.until(plane.awaitPropagation(third.offset, [], 5_000)), true);
   assert.ok(cluster.clock.monotonicMs() - before < 1_000, 'a dead link is not waited for');
 });
 

@@ -63,12 +63,12 @@ test('merge returns what changed; deleted topics leave the table', () => {
 test('a topic is hopeless until there is news of it', () => {
   const table = new LeaderTable();
   table.merge([entry(0, 1, 5, 1)]);
-  assert.not.ok(table.isHopeless(A));
-  table.noteHopeless(A);
+  assert.not.ok(table.hasWaitTimedOut(A));
+  table.noteWaitTimedOut(A);
   table.merge([entry(0, 1, 5, 1), entry(0, 2, 4, 9)]);
-  assert.ok(table.isHopeless(A), 'what was known is no news');
+  assert.ok(table.hasWaitTimedOut(A), 'what was known is no news');
   table.merge([entry(1, 1, 1, 1)]);
-  assert.not.ok(table.isHopeless(A));
+  assert.not.ok(table.hasWaitTimedOut(A));
 });
 
 test('clients are not sent to a leader that gave up, is unknown or fenced', () => {

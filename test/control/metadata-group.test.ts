@@ -15,7 +15,7 @@ import { PartitionLog } from '#src/log/partition-log.js';
 import { Wal } from '#src/log/wal/state/wal.js';
 import { silentLogger } from '#src/observability/logger.js';
 import type { RaftMessage } from '#src/raft/messages.js';
-import { DEFAULT_RAFT_KNOBS } from '#src/raft/raft-config.js';
+import { DEFAULT_RAFT_TUNING } from '#src/raft/raft-config.js';
 import { Replica } from '#src/replication/replica.js';
 import { MemoryDisk } from '#src/testing/memory-disk.js';
 import { decisionContext, directoryOf, imageHash } from './fixtures.js';
@@ -113,8 +113,8 @@ class Group {
       },
       clock,
       random: new Prng(nodeId),
-      knobs: {
-        raft: { ...DEFAULT_RAFT_KNOBS, isCommitAnnounced: true },
+      tuning: {
+        raft: { ...DEFAULT_RAFT_TUNING, isCommitAnnounced: true },
         tickMs: 50,
         replicaLagMsMax: 30_000,
       },
@@ -125,7 +125,7 @@ class Group {
         onAppended: () => {},
         onTruncated: () => {},
         onReset: () => {},
-        onMarkCommitted: () => {},
+        onControlEntryCommitted: () => {},
         onFailed: (error) => this.failures.push(error),
         onDirty: () => {},
       },

@@ -33,7 +33,7 @@ function commit(log: FakeMetadataLog, image: ClusterImage, count: number): Clust
 
 function applyAll(state: MetadataState, log: FakeMetadataLog): void {
   while (state.applyNext(log.logEndOffset) !== null);
-  state.settleAt({ offset: log.logEndOffset, marks: 3 }, 7);
+  state.setCommitPosition({ offset: log.logEndOffset, marks: 3 }, 7);
 }
 
 test('start: newest snapshot, then the log; the log is trimmed behind the older one', () => {

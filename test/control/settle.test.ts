@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert';
 import { EMPTY_IMAGE } from '#src/control/image/image.js';
 import { LeaderTable } from '#src/control/image/leader-table.js';
 import type { ControlMessage } from '#src/control/messages.js';
-import { Settle } from '#src/control/settle.js';
+import { Propagation } from '#src/control/settle.js';
 import { HandClock } from '../log/support.js';
 
 const ASKER = 2;
@@ -13,7 +13,7 @@ const ASKER = 2;
 function answerer() {
   const sent: ControlMessage[] = [];
   const barriers: (() => void)[] = [];
-  const settle = new Settle({
+  const settle = new Propagation({
     self: 1,
     clock: new HandClock(),
     image: () => EMPTY_IMAGE,

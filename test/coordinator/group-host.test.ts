@@ -16,7 +16,7 @@ import { crc32c } from '#src/native/crc32c.js';
 import type { Logger } from '#src/observability/logger.js';
 import { Shard } from '#src/partition/shard/shard.js';
 import { CodecPool } from '#src/pool/codec-pool.js';
-import { DEFAULT_RAFT_KNOBS } from '#src/raft/raft-config.js';
+import { DEFAULT_RAFT_TUNING } from '#src/raft/raft-config.js';
 import { MemoryDisk } from '#src/testing/memory-disk.js';
 import { HandClock } from '../log/support.js';
 import { catalogAt } from '../groups/topic-catalog.js';
@@ -71,7 +71,7 @@ class Bench {
       transport: { send: () => true },
       clock,
       random: new Prng(1),
-      knobs: { raft: DEFAULT_RAFT_KNOBS, tickMs: TICK_MS, replicaLagMsMax: 500 },
+      knobs: { raft: DEFAULT_RAFT_TUNING, tickMs: TICK_MS, replicaLagMsMax: 500 },
       logger: this.#logger,
       isCleanStop: false,
       isPageCacheLost: false,
@@ -83,7 +83,7 @@ class Bench {
       scrubBytesPerSecond: 16 << 20,
       copyBytesPerSecond: 1 << 20,
       onLeadership: (partition) => host.leadershipChanged(partition),
-      onDamaged: quiet,
+      onCorruption: quiet,
       wantTurn: quiet,
     });
     const configs = effectiveConfigs({}, { defaults: defaultSettings(), explicit: {} });

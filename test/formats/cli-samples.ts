@@ -1,6 +1,6 @@
 /** Typed samples of the node status document and of the documents that the CLI prints as JSON. */
 import type { NodeStatus } from '#src/cli/cluster/node-status.js';
-import type { NotedRepair } from '#src/observability/repairs.js';
+import type { RecordedRepair } from '#src/observability/repairs.js';
 import type { ClusterStatus } from '#src/cli/cluster/cluster-status.js';
 import type { Diagnosis } from '#src/cli/cluster/diagnosis.js';
 import type { DemoReport } from '#src/cli/demo.js';
@@ -58,7 +58,7 @@ export const nodeStatuses: readonly NodeStatus[] = [
   },
 ];
 
-export const repairs: readonly NotedRepair[] = [
+export const repairs: readonly RecordedRepair[] = [
   { what: 'batches', detail: 's1', topic: 's2', partition: 3, atMs: 4 },
 ];
 

@@ -9,7 +9,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { readWhole } from '#src/base/small-file.js';
-import { Founding } from '#src/broker/metadata/founding.js';
+import { Bootstrap } from '#src/broker/metadata/founding.js';
 import { updateCluster } from '#src/cli/cluster/cluster-file.js';
 import { writeResolvedConfig } from '#src/config/node-config.js';
 import { defaultSettings } from '#src/config/settings.js';
@@ -29,9 +29,9 @@ import {
 } from '#src/log/wal/data/batch-frame.js';
 import { encodeFrame, sealFrames, type WalFrame } from '#src/log/wal/state/wal-frame.js';
 import { crc32c } from '#src/native/crc32c.js';
-import { serialiseProducers } from '#src/partition/producers/producer-snapshot.js';
+import { serializeProducers } from '#src/partition/producers/producer-snapshot.js';
 import {
-  encodeBeat,
+  encodeHeartbeat,
   encodeGreeting,
   encodeRefusal,
 } from '#src/replication/transport/peer-frame.js';
@@ -94,7 +94,7 @@ pin('data WAL frames', () =>
 
 pin('the producer snapshot', () => {
   const producers = new Map(stored.producers.map((entry) => [1000, entry]));
-  return hex(serialiseProducers({ endOffset: 9, entries: () => producers.entries() }, crc32c));
+  return hex(serializeProducers({ endOffset: 9, entries: () => producers.entries() }, crc32c));
 });
 
 pin('metadata records', () => stored.metadataRecords.map(encodeRecord).map(hex));
@@ -122,7 +122,7 @@ pin('meta.properties', () =>
 pin('quorum-voters', () =>
   writtenText('quorum-voters', (disk, directory) => {
     const ignore = (): void => undefined;
-    new Founding({
+    new Bootstrap({
       self: voter,
       voterIds: [1],
       disk,
@@ -158,7 +158,7 @@ const { greetings, refusals, raftMessages, ...peerObjects } = peer;
 pin('the peer handshake', () =>
   [...greetings.map(encodeGreeting), ...refusals.map(encodeRefusal)].map(hex),
 );
-pin('the link heartbeat', () => hex(encodeBeat({ groups: 2, sum: 3, isLost: true })));
+pin('the link heartbeat', () => hex(encodeHeartbeat({ groups: 2, sum: 3, isLost: true })));
 pin('Raft messages', () => raftMessages.map(bytesOf).map(hex));
 
 // These have no encoder: their property names are the msgpack or JSON keys.

@@ -6,15 +6,15 @@ import type { ControlMessage } from '#src/control/messages.js';
 import type { ResponseMessage } from '#src/control/messages.js';
 import type { ControlOp } from '#src/control/operations.js';
 import type { ControlResults } from '#src/control/operations.js';
-import type { FoundingMessage } from '#src/broker/metadata/founding.js';
+import type { BootstrapMessage } from '#src/broker/metadata/founding.js';
 import type { ForwardMessage } from '#src/partition/routing/forward-messages.js';
-import type { Ask } from '#src/partition/routing/forward-messages.js';
-import type { OffsetQuestion } from '#src/partition/access.js';
+import type { ForwardRequest } from '#src/partition/routing/forward-messages.js';
+import type { OffsetQuery } from '#src/partition/access.js';
 import type { ProduceOutcome } from '#src/partition/access.js';
 import type { FetchOutcome } from '#src/partition/access.js';
 import type { Extent } from '#src/partition/access.js';
-import type { OffsetAnswer } from '#src/partition/access.js';
-import type { EpochEndAnswer } from '#src/partition/access.js';
+import type { OffsetResult } from '#src/partition/access.js';
+import type { EpochEndResult } from '#src/partition/access.js';
 import type { DeleteOutcome } from '#src/partition/access.js';
 import type { GroupCalls } from '#src/service/context.js';
 
@@ -278,7 +278,7 @@ export const controlResults: readonly ControlResults[] = [
   },
 ];
 
-export const bootstrapMessages: readonly FoundingMessage[] = [
+export const bootstrapMessages: readonly BootstrapMessage[] = [
   { kind: 'founding', directoryId: 's1', voters: [{ nodeId: 2, directoryId: 's3' }] },
 ];
 
@@ -297,7 +297,7 @@ export const forwardMessages: readonly ForwardMessage[] = [
   { kind: 'partition-cancel', callId: 's1' },
 ];
 
-export const forwardedRequests: readonly Ask[] = [
+export const forwardedRequests: readonly ForwardRequest[] = [
   { kind: 'produce', bytes: Buffer.of(1), options: { acks: 0, timeoutMs: 2, isInternal: false } },
   { kind: 'fetch', request: { offset: 1, maxBytes: 2, isFirst: false, currentLeaderEpoch: 4 } },
   { kind: 'extent', request: { offset: 1, endOffset: 2 } },
@@ -308,7 +308,7 @@ export const forwardedRequests: readonly Ask[] = [
   { kind: 'group', method: 's1', request: null },
 ];
 
-export const offsetQueries: readonly OffsetQuestion[] = [
+export const offsetQueries: readonly OffsetQuery[] = [
   { kind: 'earliest' },
   { kind: 'latest' },
   { kind: 'max-timestamp', fromOffset: 1 },
@@ -347,11 +347,11 @@ export const extents: readonly Extent[] = [
   },
 ];
 
-export const offsetResults: readonly OffsetAnswer[] = [
+export const offsetResults: readonly OffsetResult[] = [
   { error: 'UNKNOWN_PARTITION', offset: 1, timestampMs: 2, leaderEpoch: 3, isRough: true },
 ];
 
-export const epochEndResults: readonly EpochEndAnswer[] = [
+export const epochEndResults: readonly EpochEndResult[] = [
   { error: 'UNKNOWN_PARTITION', leaderEpoch: 1, endOffset: 2 },
 ];
 

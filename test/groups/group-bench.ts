@@ -10,7 +10,7 @@ import type {
   OffsetFetchResponse,
   SyncResponse,
 } from '#src/groups/group-types.js';
-import type { CoordinatorKnobs } from '#src/groups/limits.js';
+import type { GroupTuning } from '#src/groups/limits.js';
 import type { TopicCatalog, TopicIdentity } from '#src/groups/offsets/topic-identity.js';
 import { FakePartition } from '../coordinator/fake-partition.js';
 import { catalogAt } from './topic-catalog.js';
@@ -45,7 +45,7 @@ export class GroupBench {
   };
   catalog: TopicCatalog | null = catalogAt(0);
   coordinator: GroupCoordinator;
-  readonly #knobs: Partial<CoordinatorKnobs>;
+  readonly #knobs: Partial<GroupTuning>;
   #monotonicMs = 5_000;
   /** Sees every answer to a join the moment it is given. */
   onJoined: ((response: JoinResponse) => void) | null = null;
@@ -53,7 +53,7 @@ export class GroupBench {
   #ids = 0;
   #epoch = 0;
 
-  constructor(knobs: Partial<CoordinatorKnobs> = {}) {
+  constructor(knobs: Partial<GroupTuning> = {}) {
     this.#knobs = knobs;
     this.coordinator = this.newLeader();
     this.load();
@@ -73,7 +73,7 @@ export class GroupBench {
       catalog: () => this.catalog,
       settings: () => this.settings,
       newId: () => `id${this.#ids++}`,
-      knobs: this.#knobs,
+      tuning: this.#knobs,
     });
     this.coordinator.runtime.onLeader(this.#epoch);
     return this.coordinator;

@@ -85,7 +85,7 @@ test('leftover bytes of a run lose no acknowledged batch after a power failure',
     disk.crash('prefix', new Prng(seed));
     bench.open({ config, isPageCacheLost: true });
     assert.is(bench.log.logEnd.offset, 2);
-    assert.is(bench.log.isForgetful, false);
+    assert.is(bench.log.isRecovering, false);
     for (const kind of bench.kinds()) seen.add(kind);
     assert.is(bench.log.locate(0, 1_000, 2)?.nextOffset, 1);
   }

@@ -30,7 +30,7 @@ test('data acknowledged while cached can be lost after a switch to synced', () =
   bench.startEpoch(1);
   write(bench, disk);
   cutPower(bench, disk, synced);
-  assert.ok(bench.log.isForgetful);
+  assert.ok(bench.log.isRecovering);
   assert.ok(bench.kinds().includes('page-cache-lost'));
 });
 
@@ -44,7 +44,7 @@ test('a switch to cached is remembered even with stale metadata', () => {
   bench.append();
   sync(bench, disk);
   cutPower(bench, disk, synced);
-  assert.ok(bench.log.isForgetful);
+  assert.ok(bench.log.isRecovering);
 });
 
 test('after a switch to synced and a full sync, nothing is lost', () => {
@@ -56,7 +56,7 @@ test('after a switch to synced and a full sync, nothing is lost', () => {
   write(bench, disk);
   bench.wal.flushNow();
   cutPower(bench, disk, synced);
-  assert.is(bench.log.isForgetful, false);
+  assert.is(bench.log.isRecovering, false);
   assert.is(bench.log.logEnd.offset, 12);
 });
 
@@ -74,7 +74,7 @@ test('what was truncated while a topic became cached does not come back after a 
   sync(bench, disk);
   disk.crash('all', prng);
   bench.open({ config: cached, batches });
-  assert.equal([bench.log.isForgetful, bench.log.logEnd.offset], [false, 6]);
+  assert.equal([bench.log.isRecovering, bench.log.logEnd.offset], [false, 6]);
 });
 
 test.run();

@@ -41,7 +41,7 @@ for (const config of [{}, { segmentBytes: 600 }]) {
     disk.crash('none', prng);
     bench.open({ config, isPageCacheLost: true });
     assert.is(bench.log.logEnd.offset, 12, 'what was told durable survives a power cut');
-    assert.is(bench.log.isForgetful, false);
+    assert.is(bench.log.isRecovering, false);
   });
 }
 

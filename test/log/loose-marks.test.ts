@@ -22,7 +22,12 @@ function begin(): { disk: MemoryDisk; bench: Bench } {
 }
 
 function moveStart(bench: Bench, logStartOffset: number): void {
-  bench.log.appendMark({ kind: 'log-start', epoch: 1, at: bench.log.logEnd, logStartOffset });
+  bench.log.appendControlEntry({
+    kind: 'log-start',
+    epoch: 1,
+    at: bench.log.logEnd,
+    logStartOffset,
+  });
 }
 
 function beginSegment(bench: Bench, disk: MemoryDisk): void {
@@ -77,11 +82,11 @@ test('recovery truncates at a control entry lost in a power failure', () => {
   bench.append();
   assert.equal(acknowledged(bench), { offset: 12, marks: 2 });
   disk.crash('all', new Prng(1));
-  for (const [name, bytes] of words) disk.plant(`${WAL}/${name}`, bytes);
+  for (const [name, bytes] of words) disk.createDurableFile(`${WAL}/${name}`, bytes);
   bench.open({ config, isPageCacheLost: true });
   assert.equal(bench.log.logEnd, { offset: 11, marks: 1 });
   assert.ok(bench.kinds().includes('unknown-marks'));
-  assert.ok(bench.log.isForgetful);
+  assert.ok(bench.log.isRecovering);
 });
 
 test('a switch to synced flushes the control entries', () => {

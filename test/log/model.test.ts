@@ -5,7 +5,7 @@
  */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Mark } from '#src/base/mark.js';
+import type { ControlEntry } from '#src/base/mark.js';
 import { type Position, ORIGIN, comparePositions, formatPosition } from '#src/base/position.js';
 import { Prng } from '#src/base/prng.js';
 import type { LogConfig } from '#src/log/log-config.js';
@@ -90,9 +90,9 @@ class Story {
     this.mark({ kind: 'epoch-start', epoch: this.term, at: this.log.logEnd });
   }
 
-  mark(mark: Mark): void {
+  mark(mark: ControlEntry): void {
     this.entries.push({ at: mark.at, text: JSON.stringify(mark) });
-    this.log.appendMark(mark);
+    this.log.appendControlEntry(mark);
   }
 
   append(): void {
@@ -170,12 +170,12 @@ class Story {
     this.disk.crash(keep, this.prng);
     this.isLeader = false;
     this.reopen(!isKill);
-    const { isForgetful } = this.log;
+    const { isRecovering: isForgetful } = this.log;
     if (isKill) assert.is(isForgetful, false, `a kill is never forgetful: ${this.found()}`);
     this.judge(isForgetful);
     if (!isForgetful) return;
     this.counts.forgetful += 1;
-    this.log.clearForgetful();
+    this.log.clearRecovering();
     this.bench.wal.flushNow();
   }
 

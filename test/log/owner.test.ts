@@ -19,12 +19,12 @@ function closedLog(): MemoryDisk {
 
 test('name-restored: a corrupt partition.metadata does not change the owner', () => {
   const disk = closedLog();
-  disk.plant(NAME_FILE, Buffer.from(`version: 0\ntopic_id: ${OTHER}`));
+  disk.createDurableFile(NAME_FILE, Buffer.from(`version: 0\ntopic_id: ${OTHER}`));
   assert.is(folderOwner(disk, DIRECTORY), TOPIC_ID);
   const bench = new Bench(disk).open({ isCleanStop: true });
   assert.equal(bench.kinds(), ['name-restored', 'clean-stop']);
   assert.is(bench.log.logEnd.offset, 5);
-  assert.is(bench.log.isForgetful, false);
+  assert.is(bench.log.isRecovering, false);
   bench.closeCleanly();
   assert.equal(new Bench(disk).open({ isCleanStop: true }).kinds(), ['clean-stop']);
 });
@@ -33,7 +33,7 @@ test('without a checkpoint, partition.metadata decides', () => {
   const disk = closedLog();
   disk.unlink(`${DIRECTORY}/replica-state`);
   assert.is(folderOwner(disk, DIRECTORY), TOPIC_ID);
-  disk.plant(NAME_FILE, Buffer.from(`version: 0\ntopic_id: ${OTHER}`));
+  disk.createDurableFile(NAME_FILE, Buffer.from(`version: 0\ntopic_id: ${OTHER}`));
   assert.is(folderOwner(disk, DIRECTORY), OTHER);
   assert.throws(
     () => new Bench(disk).open(),

@@ -91,7 +91,7 @@ test('slices hold control entries and batches in order, one epoch each', () => {
   bench.startEpoch(2);
   bench.startEpoch(4);
   for (let i = 0; i < 5; i++) bench.append({ valueBytes: 150 });
-  log.appendMark({ kind: 'log-start', epoch: 4, at: log.logEnd, logStartOffset: 3 });
+  log.appendControlEntry({ kind: 'log-start', epoch: 4, at: log.logEnd, logStartOffset: 3 });
   bench.append();
   const slices = log.slicesBetween({ offset: 0, marks: 0 }, log.logEnd, 1 << 20);
   const shape = slices.map((slice) =>
@@ -114,7 +114,7 @@ test('slices hold control entries and batches in order, one epoch each', () => {
   const copy = new Bench(disk, '/data/other/copy-0').open({ config: { segmentBytes: 700 } });
   for (const slice of slices) {
     if (slice.kind === 'mark') {
-      copy.log.appendMark(slice.mark);
+      copy.log.appendControlEntry(slice.mark);
       continue;
     }
     const bytes = bytesOf(disk, slice.range);
@@ -172,7 +172,7 @@ test('synced means on disk: a power cut after done loses nothing', () => {
   disk.crash('none', new Prng(1));
   bench.open({ config: small, isPageCacheLost: true });
   assert.equal(bench.log.logEnd, { offset: 25, marks: 1 });
-  assert.is(bench.log.isForgetful, false);
+  assert.is(bench.log.isRecovering, false);
 });
 
 test('cached syncs control entries but not batches', () => {

@@ -27,7 +27,7 @@ test('what came after a reset without a checkpoint is kept when the log start mo
   disk.crash('none', prng);
   bench.open({ isPageCacheLost: true });
   assert.equal(bench.log.logEnd, { offset: 56, marks: 9 });
-  assert.is(bench.log.isForgetful, false);
+  assert.is(bench.log.isRecovering, false);
 });
 
 test.run();

@@ -58,7 +58,7 @@ test('a segment whose indexes can not be rebuilt now keeps its length', () => {
     disk.drain();
     before.closeCleanly();
     for (const name of disk.list(DIRECTORY).filter((file) => file.endsWith('index'))) {
-      disk.plant(`${DIRECTORY}/${name}`, Buffer.alloc(0));
+      disk.createDurableFile(`${DIRECTORY}/${name}`, Buffer.alloc(0));
     }
     const { log } = new Bench(disk).open({ config: small, isCleanStop: true });
     if (damage === 'no read') disk.failRead = /0{20}\.log/;
@@ -94,7 +94,7 @@ test('a roll that fails half-way leaves nothing that looks like a segment', () =
     disk.crash('all', new Prng(1));
     bench.open({ config: small });
     assert.equal(bench.log.logEnd, logEnd, `${suffix}: ${bench.kinds().join()}`);
-    assert.not(bench.log.isForgetful);
+    assert.not(bench.log.isRecovering);
   }
 });
 

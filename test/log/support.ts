@@ -5,8 +5,8 @@ import type { EpochEntry } from '#src/base/position.js';
 import type { FileCache } from '#src/log/disk/file-cache.js';
 import { DEFAULT_LOG_CONFIG, type LogConfig } from '#src/log/log-config.js';
 import { PartitionLog } from '#src/log/partition-log.js';
-import { drainBatchWal, type Drained } from '#src/log/wal/data/batch-drain.js';
-import { BatchWal, type BatchWalOptions } from '#src/log/wal/data/batch-wal.js';
+import { replayDataWal, type ReplayResult } from '#src/log/wal/data/batch-drain.js';
+import { DataWal, type DataWalOptions } from '#src/log/wal/data/batch-wal.js';
 import { Wal } from '#src/log/wal/state/wal.js';
 import { crc32c } from '#src/native/crc32c.js';
 import { encodeBatch, readBatchHeader } from '#src/records/batch.js';
@@ -61,7 +61,7 @@ export type OpenOptions = {
   /** Of the log's shard, whose turns a test begins itself. */
   readonly files?: FileCache;
   /** With a batch log, which is drained first, as the broker does. */
-  readonly batches?: Pick<BatchWalOptions, 'fileBytes' | 'filesMax'>;
+  readonly batches?: Pick<DataWalOptions, 'fileBytes' | 'filesMax'>;
 };
 
 /** A replica and its write-ahead log on one disk, opened again and again by a test. */
@@ -70,8 +70,8 @@ export class Bench {
   readonly directory: string;
   wal!: Wal;
   log!: PartitionLog;
-  batches: BatchWal | undefined;
-  drained: Drained | undefined;
+  batches: DataWal | undefined;
+  drained: ReplayResult | undefined;
   /** Index files that were made anew while a log was open. */
   readonly rebuilt: string[] = [];
   #walBytes: number;
@@ -88,8 +88,8 @@ export class Bench {
     this.wal = Wal.open({ disk, directory, fileBytes: this.#walBytes });
     if (options.batches !== undefined) {
       const folderOf = (): string | null => (disk.exists(this.directory) ? this.directory : null);
-      this.drained = drainBatchWal({ disk, directory, folderOf });
-      this.batches = BatchWal.open({ disk, directory, ...options.batches });
+      this.drained = replayDataWal({ disk, directory, folderOf });
+      this.batches = DataWal.open({ disk, directory, ...options.batches });
     }
     return this.openLog(options);
   }
@@ -123,7 +123,7 @@ export class Bench {
   }
 
   startEpoch(epoch: number): void {
-    this.log.appendMark({ kind: 'epoch-start', epoch, at: this.log.logEnd });
+    this.log.appendControlEntry({ kind: 'epoch-start', epoch, at: this.log.logEnd });
   }
 
   /** Appends one batch in the newest epoch. Returns its bytes. */

@@ -17,7 +17,7 @@ for (const words of MARKS) {
     bench.startEpoch(1);
     bench.append();
     const at = bench.log.logEnd;
-    bench.log.appendMark({ ...words, epoch: 1, at });
+    bench.log.appendControlEntry({ ...words, epoch: 1, at });
     // Its epoch does not tell that there was a mark before it.
     bench.append();
     bench.log.syncTo(() => {});
@@ -27,7 +27,7 @@ for (const words of MARKS) {
     disk.crash('none', new Prng(1));
     bench.open({ isPageCacheLost: true });
     assert.equal(bench.log.logEnd, at);
-    assert.is(bench.log.isForgetful, false);
+    assert.is(bench.log.isRecovering, false);
   });
 }
 

@@ -8,7 +8,7 @@ import * as assert from 'uvu/assert';
 import { type RecordPage, recordPages } from '#src/service/record-pages.js';
 import { recordText } from '#src/frontend/http/handlers/read/record-text.js';
 import { crc32c } from '#src/native/crc32c.js';
-import { takeText, tellRecords, type Told } from '#src/native/record-teller.js';
+import { takeText, encodeRecordsAsJson, type EncodedJson } from '#src/native/record-teller.js';
 import {
   BATCH_HEADER_BYTES,
   CONTROL_BIT,
@@ -59,9 +59,9 @@ const asked = fc.record({
   max: fc.oneof(fc.nat(6), fc.constant(500)),
   isLines: fc.boolean(),
 });
-type Asked = Parameters<typeof tellRecords>[3];
+type Asked = Parameters<typeof encodeRecordsAsJson>[3];
 
-function textOf(told: Told): string {
+function textOf(told: EncodedJson): string {
   const into = Buffer.alloc(told.bytes);
   takeText(told, into, 0);
   return into.toString();
@@ -84,7 +84,7 @@ async function wanted(bytes: Buffer, { from, max, isLines }: Asked) {
 
 /** False: it was left. */
 async function mustTellAlike(bytes: Buffer, question: Asked): Promise<boolean> {
-  const told = tellRecords(bytes, 0, bytes.length, question);
+  const told = encodeRecordsAsJson(bytes, 0, bytes.length, question);
   if (told === null) return false;
   const found = { text: textOf(told), nextOffset: told.nextOffset };
   const other = await wanted(bytes, question);
@@ -128,12 +128,12 @@ test('a compressed batch is left', () => {
   const bytes = Buffer.concat([plain.subarray(0, BATCH_HEADER_BYTES), packed]);
   bytes.writeInt32BE(bytes.length - 12, 8);
   bytes.writeInt16BE(1, 21);
-  assert.is(tellRecords(bytes, 0, bytes.length, { from: 0, max: 9, isLines: false }), null);
+  assert.is(encodeRecordsAsJson(bytes, 0, bytes.length, { from: 0, max: 9, isLines: false }), null);
 });
 
 test('a text is taken as long as it is', () => {
   const bytes = encodeBatch({ records: [{ value: 'x' }] }, crc32c);
-  const told = tellRecords(bytes, 0, bytes.length, { from: 0, max: 9, isLines: true });
+  const told = encodeRecordsAsJson(bytes, 0, bytes.length, { from: 0, max: 9, isLines: true });
   assert.ok(told);
   assert.throws(() => takeText(told, Buffer.alloc(told.bytes - 1), 0), /range|bytes|fit/i);
   assert.throws(() => takeText({ ...told, bytes: told.bytes - 1 }, Buffer.alloc(999), 0), /size/);

@@ -19,10 +19,10 @@ test('a decision that waits for room is not taken back by a lower one', () => {
     replica: undefined as unknown as LogStartOptions['replica'],
     onMoved: (offset) => moves.push(offset),
   });
-  logStart.decided(10);
+  logStart.committed(10);
   assert.ok(logStart.isAwaited);
   isFull = false;
-  logStart.decided(5);
+  logStart.committed(5);
   assert.equal(moves, [10]);
   assert.is(log.logStartOffset, 10);
   assert.not(logStart.isAwaited);

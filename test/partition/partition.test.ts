@@ -8,7 +8,7 @@ import { LograftError } from '#src/base/errors.js';
 import type {
   DeleteOutcome,
   FetchOutcome,
-  OffsetAnswer,
+  OffsetResult,
   ProduceOptions,
   ProduceOutcome,
 } from '#src/partition/access.js';
@@ -97,7 +97,7 @@ function bench(changes: Partial<PartitionOptions> = {}): Bench {
     isDiskFull: () => false,
     codecContext: { codecs: new CodecPool(), clock, queuedBytes: 0 },
     hasLargeBatches: () => true,
-    events: { onDamaged: () => {} },
+    events: { onCorruption: () => {} },
     ...changes,
   });
   played.onAppend = (bytes, start, baseOffset) => {
@@ -143,7 +143,12 @@ test('records are deleted when the group has agreed, and whoever asked hears how
     return outcomes;
   };
   const decide = (logStartOffset: number): void => {
-    partition.markCommitted({ kind: 'log-start', epoch: 3, at: played.logEnd, logStartOffset });
+    partition.controlEntryCommitted({
+      kind: 'log-start',
+      epoch: 3,
+      at: played.logEnd,
+      logStartOffset,
+    });
   };
   const failed = (error: string) => [{ error, logStartOffset: -1 }];
   commit(own, 10);
@@ -372,7 +377,7 @@ test('a long poll is woken by a record, by a role, and at once when it came too 
 test('R13: latest is told when a quorum has confirmed, and not by a deposed leader', () => {
   const { played, partition } = bench();
   played.highWatermark = 4;
-  const answers: OffsetAnswer[] = [];
+  const answers: OffsetResult[] = [];
   for (let i = 0; i < 2; i++) {
     partition.offsetFor({ kind: 'latest' }, -1, (answer) => answers.push(answer));
   }

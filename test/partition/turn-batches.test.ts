@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { GroupKey } from '#src/base/group.js';
+import type { PartitionKey } from '#src/base/group.js';
 import { HTTP_TURN_BATCH_BYTES_MAX } from '#src/base/limits.js';
 import { TurnBatches } from '#src/partition/turn-batches.js';
 import { crc32c } from '#src/native/crc32c.js';
@@ -19,8 +19,11 @@ import { encodeBatch, type RecordInput, readBatchHeader } from '#src/records/bat
 import { blockOf } from '#src/records/record-blocks.js';
 import { iterateRecords } from '#src/records/records.js';
 
-const ZERO: GroupKey = { topicId: 'AAAAAAAAAAAAAAAAAAAAAA' as GroupKey['topicId'], partition: 0 };
-const ONE: GroupKey = { ...ZERO, partition: 1 };
+const ZERO: PartitionKey = {
+  topicId: 'AAAAAAAAAAAAAAAAAAAAAA' as PartitionKey['topicId'],
+  partition: 0,
+};
+const ONE: PartitionKey = { ...ZERO, partition: 1 };
 const WISH = { acks: -1 as Acks, timeoutMs: 1_000 };
 
 type Written = { partition: number; acks: Acks; bytes: Uint8Array; timeoutMs: number };
@@ -45,12 +48,12 @@ class Plane {
     },
   });
 
-  one(name: string, group: GroupKey = ZERO, acks: Acks = -1): void {
+  one(name: string, group: PartitionKey = ZERO, acks: Acks = -1): void {
     const record = recordOf(name);
     this.batches.add(group, record, { ...WISH, acks, bytes: name.length }, this.hear(name));
   }
 
-  many(name: string, count: number, group: GroupKey = ZERO): void {
+  many(name: string, count: number, group: PartitionKey = ZERO): void {
     const blocks = Buffer.concat(recordsOf(name, count).map(blockOf));
     this.batches.addBlocks(group, { blocks, records: count }, WISH, this.hear(name));
   }
@@ -61,7 +64,7 @@ class Plane {
     };
   }
 
-  #partition({ partition }: GroupKey): PartitionAccess {
+  #partition({ partition }: PartitionKey): PartitionAccess {
     return {
       ...absentPartition,
       produce: (bytes, start, length, { acks, timeoutMs }, done) => {

@@ -5,17 +5,17 @@ import type { VoterId } from '#src/base/group.js';
 import { ORIGIN } from '#src/base/position.js';
 import { Prng } from '#src/base/prng.js';
 import type { RaftMessage } from '#src/raft/messages.js';
-import { DEFAULT_RAFT_KNOBS, type RaftKnobs } from '#src/raft/raft-config.js';
+import { DEFAULT_RAFT_TUNING, type RaftTuning } from '#src/raft/raft-config.js';
 import { RaftGroup } from '#src/raft/raft-group.js';
 
 const SELF: VoterId = { nodeId: 1, directoryId: 'a' };
 const OTHER: VoterId = { nodeId: 2, directoryId: 'b' };
 
-function newGroup(knobs: Partial<RaftKnobs> = {}): RaftGroup {
+function newGroup(knobs: Partial<RaftTuning> = {}): RaftGroup {
   return new RaftGroup({
     self: SELF,
     voters: [SELF, OTHER],
-    knobs: { ...DEFAULT_RAFT_KNOBS, ...knobs },
+    tuning: { ...DEFAULT_RAFT_TUNING, ...knobs },
     random: new Prng(1),
     hardState: null,
     log: { start: ORIGIN, end: ORIGIN, epochs: [], voters: [] },

@@ -4,7 +4,7 @@
  */
 import { assert } from '#src/base/assert.js';
 import { isAmong, type VoterId } from '#src/base/group.js';
-import { type Mark, positionAfterMark, type VotersMark } from '#src/base/mark.js';
+import { type ControlEntry, positionAfterEntry, type VotersEntry } from '#src/base/mark.js';
 import {
   comparePositions,
   type EpochEntry,
@@ -14,12 +14,12 @@ import {
 } from '#src/base/position.js';
 import { Prng } from '#src/base/prng.js';
 import { type Append, type RaftMessage, type Slice, sliceEnd } from '#src/raft/messages.js';
-import type { RaftKnobs } from '#src/raft/raft-config.js';
+import type { RaftTuning } from '#src/raft/raft-config.js';
 import { RaftGroup } from '#src/raft/raft-group.js';
 import type { HardState, LogWrite, Order, RaftEvent, Ready, SyncToken } from '#src/raft/ready.js';
 
 export type Entry =
-  | { readonly kind: 'mark'; readonly mark: Mark }
+  | { readonly kind: 'mark'; readonly mark: ControlEntry }
   | {
       readonly kind: 'batch';
       readonly from: Position;
@@ -34,7 +34,7 @@ type Disk = {
   /** Epochs below `start` (after a snapshot). */
   below: EpochEntry[];
   /** The last voters mark below `start`. */
-  votersBelow: VotersMark | null;
+  votersBelow: VotersEntry | null;
   entries: Entry[];
   isForgetful: boolean;
   isLate: boolean;
@@ -45,7 +45,7 @@ export type NodeOptions = {
   readonly id: VoterId;
   /** The founders; who is none of them begins forgetful, as a learner. */
   readonly voters: readonly VoterId[];
-  readonly knobs: RaftKnobs;
+  readonly knobs: RaftTuning;
   readonly seed: number;
 };
 
@@ -99,7 +99,7 @@ export class ScenarioNode {
     return epochs;
   }
 
-  get voterMarks(): VotersMark[] {
+  get voterMarks(): VotersEntry[] {
     const { votersBelow, entries } = this.written;
     const marks = entries.flatMap((entry) => (entry.kind === 'mark' ? [entry.mark] : []));
     const voters = marks.filter((mark) => mark.kind === 'voters');
@@ -161,7 +161,7 @@ export class ScenarioNode {
   trimTo(position: Position): void {
     const { written } = this;
     written.below = this.epochs.filter((entry) => comparePositions(entry.start, position) < 0);
-    const isBelow = ({ at }: Mark): boolean => comparePositions(at, position) < 0;
+    const isBelow = ({ at }: ControlEntry): boolean => comparePositions(at, position) < 0;
     written.votersBelow = this.voterMarks.findLast(isBelow) ?? null;
     written.entries = written.entries.filter(
       (entry) => comparePositions(entryStart(entry), position) >= 0,
@@ -195,7 +195,7 @@ export class ScenarioNode {
     return new RaftGroup({
       self: options.id,
       voters: options.voters,
-      knobs: options.knobs,
+      tuning: options.knobs,
       random: new Prng(options.seed * 1000 + this.#starts),
       hardState: written.hardState,
       log: {
@@ -212,7 +212,7 @@ export class ScenarioNode {
   #workOff(ready: Ready): void {
     if (ready.hardState !== null) this.written.hardState = ready.hardState;
     for (const write of ready.writes) this.#write(write);
-    if (ready.hasRemembered) {
+    if (ready.hasRecovered) {
       this.written.isForgetful = false;
       this.written.isLate = false;
     }
@@ -313,7 +313,7 @@ function entryStart(entry: Entry): Position {
 }
 
 export function entryEnd(entry: Entry): Position {
-  return entry.kind === 'mark' ? positionAfterMark(entry.mark) : entry.to;
+  return entry.kind === 'mark' ? positionAfterEntry(entry.mark) : entry.to;
 }
 
 function cloneDisk(disk: Disk): Disk {

@@ -1,6 +1,6 @@
 /** How scenarios show things: one line a message, a node, an event. */
 import type { VoterId } from '#src/base/group.js';
-import type { Mark } from '#src/base/mark.js';
+import type { ControlEntry } from '#src/base/mark.js';
 import { formatPosition } from '#src/base/position.js';
 import type { RaftMessage, Slice } from '#src/raft/messages.js';
 import type { RaftEvent } from '#src/raft/ready.js';
@@ -71,7 +71,7 @@ function sliceText(slice: Slice): string {
   return markText(slice.mark);
 }
 
-function markText(mark: Mark): string {
+function markText(mark: ControlEntry): string {
   switch (mark.kind) {
     case 'epoch-start':
       return `|e${mark.epoch}`;
@@ -118,7 +118,7 @@ export function nodeText(node: ScenarioNode): string {
   const { raft, options } = node;
   if (!node.isUp) return `${options.id.nodeId} down log=${logText(node)}`;
   const role = raft.isServingAt(raft.commit) ? 'serving' : raft.role;
-  const flag = (raft.isForgetful ? ' forgetful' : '') + (raft.isQuiet ? ' quiet' : '');
+  const flag = (raft.isRecovering ? ' forgetful' : '') + (raft.isQuiescent ? ' quiet' : '');
   const synced = formatPosition(raft.syncedEnd);
   const who = `${options.id.nodeId} ${role}${flag} t${raft.term} leader=${raft.leaderId}`;
   return `${who} synced=${synced} commit=${formatPosition(raft.commit)} log=${logText(node)}`;

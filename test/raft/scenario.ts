@@ -34,7 +34,7 @@ import { assert } from '#src/base/assert.js';
 import { isSameVoter, type VoterId } from '#src/base/group.js';
 import type { Position } from '#src/base/position.js';
 import type { RaftMessage } from '#src/raft/messages.js';
-import { DEFAULT_RAFT_KNOBS, type RaftKnobs } from '#src/raft/raft-config.js';
+import { DEFAULT_RAFT_TUNING, type RaftTuning } from '#src/raft/raft-config.js';
 import { type Entry, entryEnd, ScenarioNode } from './scenario-node.js';
 import { eventText, messageText, nodeText } from './scenario-text.js';
 
@@ -133,7 +133,7 @@ export class Scenario {
       case 'rest':
         return this.#rest(node, words.slice(1).map(Number));
       case 'give-up':
-        this.#say(raft.giveUp(words.map(Number)) ? null : 'a majority is left');
+        this.#say(raft.declareLost(words.map(Number)) ? null : 'a majority is left');
         return node.work();
       case 'wake':
         raft.wake();
@@ -151,12 +151,12 @@ export class Scenario {
         this.#say(raft.transferTo(Number(words[0])) ? null : 'refused');
         return node.work();
       case 'retire':
-        return raft.setMayStand(false);
+        return raft.setMayCampaign(false);
       case 'step-down':
         raft.stepDown();
         return node.work();
       case 'gap':
-        raft.resumedAfterGap();
+        raft.resumedAfterPause();
         return node.work();
       case 'round':
         this.#say(`round ${raft.requestRound()}, confirmed ${raft.confirmedRound}`);
@@ -167,7 +167,7 @@ export class Scenario {
   }
 
   #cluster(size: number, settings: readonly string[]): void {
-    const knobs: Record<string, number | boolean> = { ...DEFAULT_RAFT_KNOBS };
+    const knobs: Record<string, number | boolean> = { ...DEFAULT_RAFT_TUNING };
     for (const setting of settings) {
       const [name = '', value = ''] = setting.split('=');
       assert(name in knobs, `no such knob: ${name}`);
@@ -175,7 +175,7 @@ export class Scenario {
     }
     const ids = Array.from({ length: size }, (_, i) => voter(i + 1));
     for (const id of ids) {
-      const shared = { voters: ids, knobs: knobs as RaftKnobs };
+      const shared = { voters: ids, knobs: knobs as RaftTuning };
       const options = { ...shared, id, seed: id.nodeId };
       this.#nodes.set(id.nodeId, new ScenarioNode(options));
     }
@@ -214,7 +214,7 @@ export class Scenario {
     });
     for (const node of this.#nodes.values()) {
       if (!node.isUp) continue;
-      node.raft.setWish({ voters, number });
+      node.raft.setTargetVoters({ voters, number });
       node.work();
     }
   }
@@ -228,8 +228,8 @@ export class Scenario {
 
   #rest(node: ScenarioNode, gone: readonly number[]): void {
     const isLive = (nodeId: number): boolean => !gone.includes(nodeId);
-    const surroundings = { isLive, ticksBehindMax: 20, isCrowded: () => false };
-    this.#say(node.raft.maybeRest(surroundings) ? null : 'does not rest');
+    const surroundings = { isLive, ticksBehindMax: 20, hasManyActiveGroups: () => false };
+    this.#say(node.raft.maybeQuiesce(surroundings) ? null : 'does not rest');
     node.work();
   }
 

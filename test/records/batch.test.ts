@@ -9,7 +9,7 @@ import {
   BATCH_HEADER_BYTES,
   encodeBatch,
   isPlausible,
-  isSound,
+  hasValidCrc,
   nextOffsetOf,
   readBatchHeader,
   stampLeader,
@@ -43,7 +43,7 @@ test('a batch comes back with its keys, values, headers and times', () => {
   assert.is(header.baseSequence, 77);
   assert.is(header.maxTimestamp, 1_700_000_000_000);
   assert.ok(isPlausible(header));
-  assert.ok(isSound(bytes, 0, bytes.length, crc32c));
+  assert.ok(hasValidCrc(bytes, 0, bytes.length, crc32c));
   const records = [...iterateRecords(bytes, 0)];
   assert.equal(
     records.map(({ offset, timestamp, key, value }) => [offset, timestamp, text(key), text(value)]),
@@ -65,7 +65,7 @@ test('stamping offset and epoch leaves the checksum valid', () => {
   assert.is(header.leaderEpoch, 42);
   assert.is(header.producerId, -1);
   assert.is(header.producerEpoch, -1);
-  assert.ok(isSound(bytes, 0, bytes.length, crc32c));
+  assert.ok(hasValidCrc(bytes, 0, bytes.length, crc32c));
 });
 
 test('any records survive the round trip', () => {

@@ -8,7 +8,7 @@ import {
   BATCH_HEADER_BYTES,
   encodeBatch,
   readBatchHeader,
-  repackBatch,
+  replaceBatchPayload,
 } from '#src/records/batch.js';
 import { RecordScanner } from '#src/records/record-scanner.js';
 import { iterateRecords } from '#src/records/records.js';
@@ -31,7 +31,7 @@ test('valid and damaged records get the native verdict and their own timestamps'
     (records, changes, chunkBytes) => {
       const valid = encodeBatch({ records }, crc32c);
       const payload = damaged(valid.subarray(BATCH_HEADER_BYTES), changes ?? []);
-      const batch = repackBatch(valid, 0, payload, crc32c);
+      const batch = replaceBatchPayload(valid, 0, payload, crc32c);
       const scanner = new RecordScanner(readBatchHeader(batch, 0));
       for (let at = 0; at < payload.length; at += chunkBytes) {
         scanner.push(payload.subarray(at, at + chunkBytes));

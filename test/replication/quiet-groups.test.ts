@@ -1,7 +1,11 @@
 /** The quiescence digests of two shards, and what happens when they differ. */
-import type { GroupKey } from '#src/base/group.js';
-import type { Beat } from '#src/replication/transport/peer-frame.js';
-import { type Quiet, QuietGroups, type QuiescentReplica } from '#src/replication/quiet-groups.js';
+import type { PartitionKey } from '#src/base/group.js';
+import type { LinkHeartbeat } from '#src/replication/transport/peer-frame.js';
+import {
+  type QuiescentState,
+  QuiescenceTracker,
+  type QuiescentReplica,
+} from '#src/replication/quiet-groups.js';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 
@@ -12,20 +16,20 @@ const SHARDS = 2;
 class Side {
   readonly nodeId: number;
   readonly woken: string[] = [];
-  readonly groups: QuietGroups;
+  readonly groups: QuiescenceTracker;
   readonly #members = new Map<number, QuiescentReplica>();
 
   constructor(nodeId: number) {
     this.nodeId = nodeId;
-    this.groups = new QuietGroups({
+    this.groups = new QuiescenceTracker({
       self: nodeId,
       shardAt: (_nodeId, { partition }) => partition % SHARDS,
       onWoken: (peer, groups, why) => this.woken.push(`${groups} of ${peer} ${why}`),
     });
   }
 
-  note(partition: number, quiet: Quiet | null): void {
-    const group: GroupKey = { topicId: TOPIC, partition };
+  note(partition: number, quiet: QuiescentState | null): void {
+    const group: PartitionKey = { topicId: TOPIC, partition };
     const made = { group, wake: () => this.note(partition, null) };
     const member = this.#members.get(partition) ?? made;
     this.#members.set(partition, member);
@@ -46,11 +50,11 @@ class Side {
 }
 
 /** Sends heartbeats from node 1 to node 2 on the link of the even partitions. */
-function beat(from: Side, to: Side, times = 1): Beat {
-  let said: Beat = { groups: 0, sum: 0, isLost: false };
+function beat(from: Side, to: Side, times = 1): LinkHeartbeat {
+  let said: LinkHeartbeat = { groups: 0, sum: 0, isLost: false };
   for (let i = 0; i < times; i++) {
-    said = from.groups.beat(to.nodeId, 0);
-    to.groups.heard(from.nodeId, 0, said);
+    said = from.groups.heartbeat(to.nodeId, 0);
+    to.groups.onHeartbeat(from.nodeId, 0, said);
   }
   return said;
 }

@@ -3,7 +3,7 @@
  * unchanged.
  */
 import type { VoterId } from '#src/base/group.js';
-import type { VotersMark } from '#src/base/mark.js';
+import type { VotersEntry } from '#src/base/mark.js';
 import type { Position } from '#src/base/position.js';
 import type { RaftMessage, Slice } from '#src/raft/messages.js';
 import type { Greeting } from '#src/replication/transport/peer-frame.js';
@@ -36,7 +36,7 @@ function record<T>(model: { [K in keyof T]: fc.Arbitrary<T[K]> }): fc.Arbitrary<
 const count = fc.oneof(fc.nat(), fc.nat(Number.MAX_SAFE_INTEGER));
 const epoch = fc.integer({ min: -1, max: 2 ** 31 - 1 });
 const position: fc.Arbitrary<Position> = record({ offset: count, marks: count });
-const votersMark: fc.Arbitrary<VotersMark> = record({
+const votersMark: fc.Arbitrary<VotersEntry> = record({
   kind: fc.constant('voters' as const),
   at: position,
   epoch: fc.nat(),

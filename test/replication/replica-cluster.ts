@@ -5,10 +5,10 @@ import { DEFAULT_LOG_CONFIG } from '#src/log/log-config.js';
 import { PartitionLog } from '#src/log/partition-log.js';
 import { Wal } from '#src/log/wal/state/wal.js';
 import type { RaftMessage } from '#src/raft/messages.js';
-import { DEFAULT_RAFT_KNOBS } from '#src/raft/raft-config.js';
+import { DEFAULT_RAFT_TUNING } from '#src/raft/raft-config.js';
 import { encodeBatch } from '#src/records/batch.js';
 import { Replica, type StateSnapshots } from '#src/replication/replica.js';
-import { APPEND_DELAY_MS, SpareRounds } from '#src/replication/spare-rounds.js';
+import { APPEND_DELAY_MS, DelayedAppends } from '#src/replication/spare-rounds.js';
 import { MemoryDisk } from '#src/testing/memory-disk.js';
 
 type Waiting = { readonly message: RaftMessage; readonly payload: Buffer };
@@ -21,7 +21,7 @@ export type Member = {
   readonly wal: Wal;
   readonly log: PartitionLog;
   readonly replica: Replica;
-  readonly spares: SpareRounds;
+  readonly spares: DelayedAppends;
   /** What its owner was told, in order. */
   readonly told: string[];
 };
@@ -29,7 +29,7 @@ export type Member = {
 export type ClusterOptions = {
   readonly durability?: 'synced' | 'cached';
   readonly snapshots?: (nodeId: number) => StateSnapshots;
-  /** Leaders hold back what spare voters lack, until {@link ReplicaCluster.sendSpares}. */
+  /** Leaders hold back what spare voters lack, until {@link ReplicaCluster.sendDelayedAppends}. */
   readonly areSparesHeld?: boolean;
   /** What the links say of a node; without it no group goes quiet. */
   readonly isLive?: (nodeId: number) => boolean;
@@ -65,7 +65,7 @@ export class ReplicaCluster {
         isPageCacheLost: false,
       });
       const told: string[] = [];
-      const spares = new SpareRounds({ clock, wantTurn: () => undefined });
+      const spares = new DelayedAppends({ clock, wantTurn: () => undefined });
       const replica = new Replica({
         group: GROUP,
         self,
@@ -81,7 +81,7 @@ export class ReplicaCluster {
         },
         clock,
         random: new Prng(nodeId),
-        knobs: { raft: DEFAULT_RAFT_KNOBS, tickMs: 50, replicaLagMsMax: 500 },
+        tuning: { raft: DEFAULT_RAFT_TUNING, tickMs: 50, replicaLagMsMax: 500 },
         durability: () => durability,
         liveness: options.isLive && { isLive: options.isLive, shardAt: () => 0 },
         spares: options.areSparesHeld === true ? spares : undefined,
@@ -92,7 +92,7 @@ export class ReplicaCluster {
           onAppended: ({ baseOffset }) => told.push(`appended ${baseOffset}`),
           onTruncated: (to) => told.push(`truncated ${to}`),
           onReset: () => told.push('reset'),
-          onMarkCommitted: (mark) => told.push(`mark ${mark.kind}`),
+          onControlEntryCommitted: (mark) => told.push(`mark ${mark.kind}`),
           onFailed: (error) => told.push(`failed ${(error as { code?: string }).code}`),
           onDirty: () => undefined,
           onEvent: (event) => told.push(event.kind),
@@ -151,7 +151,7 @@ export class ReplicaCluster {
   }
 
   /** The time of the spare voters has come. */
-  sendSpares(): void {
+  sendDelayedAppends(): void {
     this.nowMs += APPEND_DELAY_MS;
     for (const { spares } of this.members) spares.sendDue();
     this.run();

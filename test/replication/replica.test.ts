@@ -221,7 +221,7 @@ test('a replica may lead as soon as its disk has free space', () => {
   cluster.run();
   assert.is.not(cluster.leader, old, 'nobody has told it');
   cluster.tick(60);
-  old.replica.roomAgain();
+  old.replica.onSpaceAvailable();
   cluster.tick(1);
   cluster.leader.replica.transferLeadership(old.nodeId);
   cluster.run();
@@ -347,7 +347,7 @@ test('a snapshot on a full disk leaves the log unchanged and is resent', () => {
 test('after a pause, a leader serves nothing until a quorum confirms it', () => {
   const cluster = new ReplicaCluster(3);
   const { replica } = cluster.elect();
-  replica.resumedAfterGap();
+  replica.resumedAfterPause();
   assert.not.ok(replica.isServing || replica.mayAppend);
   cluster.run();
   assert.ok(replica.isServing && replica.mayAppend);

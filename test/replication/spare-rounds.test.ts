@@ -1,5 +1,5 @@
 /** Delayed appends to followers that the quorum does not need. */
-import { APPEND_DELAY_MS, SpareRounds } from '#src/replication/spare-rounds.js';
+import { APPEND_DELAY_MS, DelayedAppends } from '#src/replication/spare-rounds.js';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { HandClock } from '../log/support.js';
@@ -9,7 +9,7 @@ import { append, type Member, ReplicaCluster } from './replica-cluster.js';
 function settled(size: number): { cluster: ReplicaCluster; leader: Member; others: Member[] } {
   const cluster = new ReplicaCluster(size, { areSparesHeld: true });
   const leader = cluster.elect();
-  cluster.sendSpares();
+  cluster.sendDelayedAppends();
   cluster.tick(3);
   return { cluster, leader, others: cluster.members.filter((member) => member !== leader) };
 }
@@ -26,7 +26,7 @@ test('a majority gets a batch at once, and the others after a delay', () => {
   }
   assert.is(leader.replica.highWatermark, 3);
   assert.equal(ends(others), [3, 3, 0, 0]);
-  cluster.sendSpares();
+  cluster.sendDelayedAppends();
   assert.equal(ends(others), [3, 3, 3, 3]);
 });
 
@@ -47,13 +47,13 @@ test('a silently failed follower delays a commit until the next round', () => {
   append(leader, 'a');
   cluster.run();
   assert.is(leader.replica.highWatermark, 0);
-  cluster.sendSpares();
+  cluster.sendDelayedAppends();
   assert.is(leader.replica.highWatermark, 1);
 });
 
 test('no voter is spare when producers wait for all', () => {
   const { cluster, leader, others } = settled(3);
-  leader.replica.isEverybodyNeeded = true;
+  leader.replica.needsAllVoters = true;
   append(leader, 'a');
   cluster.run();
   assert.equal(ends(others), [1, 1]);
@@ -63,9 +63,9 @@ test('all leaders of a shard share one timer', () => {
   const clock = new HandClock();
   const wanted: number[] = [];
   const told: string[] = [];
-  const rounds = new SpareRounds({ clock, wantTurn: (afterMs) => wanted.push(afterMs) });
-  const a = { sendSpares: () => told.push('a') };
-  const b = { sendSpares: () => told.push('b') };
+  const rounds = new DelayedAppends({ clock, wantTurn: (afterMs) => wanted.push(afterMs) });
+  const a = { sendDelayedAppends: () => told.push('a') };
+  const b = { sendDelayedAppends: () => told.push('b') };
   rounds.hold(a);
   clock.nowMs += APPEND_DELAY_MS - 1;
   rounds.hold(b);

@@ -10,7 +10,7 @@ import { setFlagsFromString } from 'node:v8';
 const INLINED_BYTECODE_MAX = 300;
 const SLAB_BYTES = 64 << 10;
 
-export function tuneEngine(): void {
+export function tuneV8(): void {
   setFlagsFromString(`--max-inlined-bytecode-size-cumulative=${INLINED_BYTECODE_MAX}`);
   Buffer.poolSize = SLAB_BYTES;
 }

@@ -74,7 +74,7 @@ class FinalRead {
     }
     const { fd, filePosition, length } = range;
     const bytes = Buffer.from(
-      range.readWaiting() ?? this.#node.disk.readFd(fd, filePosition, length),
+      range.readBuffered() ?? this.#node.disk.readFd(fd, filePosition, length),
     );
     if (bytes.readUInt32BE(17) !== committed.crc) {
       throw this.#violation('K3', `reads something else at ${offset}`);

@@ -4,7 +4,7 @@
  * made it, which is stricter than when it arrives.
  */
 import { crc32c } from '#src/native/crc32c.js';
-import { isSound, readBatchHeader } from '#src/records/batch.js';
+import { hasValidCrc, readBatchHeader } from '#src/records/batch.js';
 import type { SentBatch } from './batches.js';
 import type { Checker, Committed } from './checker.js';
 import { Violation, type World } from './world.js';
@@ -166,7 +166,7 @@ export class History {
     if (header.baseOffset !== committed.baseOffset) return 'K5';
     if (header.leaderEpoch !== committed.epoch) return 'K9';
     const isWhole = at + header.sizeBytes <= bytes.length;
-    if (!isWhole || !isSound(bytes, at, header.sizeBytes, crc32c)) return 'K10';
+    if (!isWhole || !hasValidCrc(bytes, at, header.sizeBytes, crc32c)) return 'K10';
     return header.crc === committed.crc ? null : 'K3';
   }
 }

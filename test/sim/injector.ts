@@ -6,7 +6,7 @@ import type { VoterId } from '#src/base/group.js';
 import type { Prng } from '#src/base/prng.js';
 import type { Keep, MemoryDisk } from '#src/testing/memory-disk.js';
 import type { Network } from './network.js';
-import type { Fault, RottenFile } from './plan-faults.js';
+import type { Fault, CorruptibleFile } from './plan-faults.js';
 import type { SyncPace } from './sync-pace.js';
 import type { World } from './world.js';
 
@@ -57,7 +57,7 @@ export type InjectorOptions = {
   /** A node has lost, or may have lost, what it held durably. */
   readonly onSpoilt: (nodeId: number) => void;
   /** Which file of a disk rots; null when there is none that may. */
-  readonly rotten?: (disk: MemoryDisk, file: RottenFile) => string | null;
+  readonly rotten?: (disk: MemoryDisk, file: CorruptibleFile) => string | null;
 };
 
 export class Injector {
@@ -299,7 +299,7 @@ export class Injector {
   }
 
   /** Some file of a partition that holds something. */
-  #victim({ disk }: Victim, file: RottenFile): string | null {
+  #victim({ disk }: Victim, file: CorruptibleFile): string | null {
     if (this.#o.rotten !== undefined) return this.#o.rotten(disk, file);
     const ending = file === 'log' ? /\.log$/ : /index$/;
     const paths = disk

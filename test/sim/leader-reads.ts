@@ -3,7 +3,7 @@
  * their time, and either may be lost. What the leader reads is what lies on its disk, rotten or
  * not.
  */
-import { groupText } from '#src/base/group.js';
+import { formatPartitionKey } from '#src/base/group.js';
 import type { Prng } from '#src/base/prng.js';
 import type { ReadFromLeader } from '#src/partition/shard/mender.js';
 import { readRanges } from './node-parts.js';
@@ -22,7 +22,8 @@ export function leaderReads(
   return (group, offset, bytesMax, done) => {
     const { life } = node;
     const find = (one: SimNode) =>
-      one.watches.find((watch) => groupText(watch.group.key) === groupText(group))?.partition;
+      one.watches.find((watch) => formatPartitionKey(watch.group.key) === formatPartitionKey(group))
+        ?.partition;
     const leaderId = find(node)?.replica.leaderId;
     const leader = nodes().find(({ nodeId }) => nodeId === leaderId);
     const isLost = random.chance(LOSS);

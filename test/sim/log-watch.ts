@@ -2,7 +2,7 @@
  * Watches one open log: every entry that it takes, finds at start or loses goes to the checker as a
  * link of the hash chain over its prefix. Also reads whole logs, as a follower would be sent them.
  */
-import { type Mark, positionAfterMark } from '#src/base/mark.js';
+import { type ControlEntry, positionAfterEntry } from '#src/base/mark.js';
 import {
   comparePositions,
   isSamePosition,
@@ -12,7 +12,7 @@ import {
   type Position,
 } from '#src/base/position.js';
 import type { LeaderEpoch } from '#src/base/units.js';
-import type { Rebirth } from '#src/log/log-types.js';
+import type { LogReset } from '#src/log/log-types.js';
 import { PartitionLog } from '#src/log/partition-log.js';
 import { readBatchHeader } from '#src/records/batch.js';
 import type { MemoryDisk } from '#src/testing/memory-disk.js';
@@ -81,8 +81,8 @@ export class LogWatch {
     this.#addLink({ end: this.#log.logEnd, epoch: leaderEpoch, batch, mark: null });
   }
 
-  onMark(mark: Mark): void {
-    this.#addLink({ end: positionAfterMark(mark), epoch: mark.epoch, batch: null, mark });
+  onMark(mark: ControlEntry): void {
+    this.#addLink({ end: positionAfterEntry(mark), epoch: mark.epoch, batch: null, mark });
   }
 
   onTruncated(position: Position): void {
@@ -96,7 +96,7 @@ export class LogWatch {
   }
 
   /** Also when it has failed: how far it came is what counts. */
-  onReset({ to: position, epochs }: Rebirth): void {
+  onReset({ to: position, epochs }: LogReset): void {
     if (!isSamePosition(this.#log.logEnd, position)) return;
     this.#world.branch('reset');
     this.#durableEnd = position;
@@ -138,8 +138,8 @@ const watched: Partial<PartitionLog> & ThisType<WatchedLog> = {
     real.appendBatch.call(this, bytes, start, length, header);
     this[WATCH].onBatch(bytes, start, header.leaderEpoch);
   },
-  appendMark(mark) {
-    real.appendMark.call(this, mark);
+  appendControlEntry(mark) {
+    real.appendControlEntry.call(this, mark);
     this[WATCH].onMark(mark);
   },
   truncateTo(position) {
@@ -171,7 +171,7 @@ export type ReadEntry = {
   readonly epoch: number;
   /** One of the two. */
   readonly batch: BatchFacts | null;
-  readonly mark: Mark | null;
+  readonly mark: ControlEntry | null;
 };
 
 /** Every entry that a log holds, as a follower would be sent it. */
@@ -182,12 +182,14 @@ export function readLog(disk: MemoryDisk, log: PartitionLog): ReadEntry[] {
     if (slices.length === 0) throw new Violation('log', `nothing behind ${JSON.stringify(from)}`);
     for (const slice of slices) {
       if (slice.kind === 'mark') {
-        from = positionAfterMark(slice.mark);
+        from = positionAfterEntry(slice.mark);
         entries.push({ end: from, epoch: slice.mark.epoch, batch: null, mark: slice.mark });
         continue;
       }
       const { fd, filePosition, length } = slice.range;
-      const bytes = Buffer.from(slice.range.readWaiting() ?? disk.readFd(fd, filePosition, length));
+      const bytes = Buffer.from(
+        slice.range.readBuffered() ?? disk.readFd(fd, filePosition, length),
+      );
       for (let at = 0; at < bytes.length; at += bytes.readInt32BE(at + 8) + 12) {
         const batch = factsOf(bytes, at);
         const offset = batch.baseOffset + bytes.readInt32BE(at + 23) + 1;
@@ -201,7 +203,7 @@ export function readLog(disk: MemoryDisk, log: PartitionLog): ReadEntry[] {
 }
 
 /** What tells a mark from another one at the same place. */
-function contentOf(mark: Mark | null): number {
+function contentOf(mark: ControlEntry | null): number {
   if (mark?.kind === 'log-start') return mark.logStartOffset;
   if (mark?.kind !== 'voters') return -1;
   return mark.voters.reduce((sum, { nodeId }) => sum * 31 + nodeId, mark.wish);

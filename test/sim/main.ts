@@ -7,7 +7,7 @@ import { Option } from 'commander';
 import { wholeNumber } from '#src/cli/options.js';
 import { longCommand, optionsOf } from '../support/long-command.js';
 import { runCampaign, type Totals } from './campaign.js';
-import { tuneEngine } from './engine.js';
+import { tuneV8 } from './engine.js';
 import { ALL_PROFILES, type AnyPlan, type AnyProfile, planOf, run } from './scenario.js';
 import { type Shrunk, shrink } from './shrink.js';
 import type { SimResult } from './sim-result.js';
@@ -44,7 +44,7 @@ const { profile } = values;
 const isJson = values.format === 'json';
 const startedMs = performance.now();
 
-tuneEngine();
+tuneV8();
 if (values.plan === undefined) runSeeds();
 else runPlan(JSON.parse(readFileSync(values.plan, 'utf8')) as AnyPlan);
 

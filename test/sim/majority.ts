@@ -2,7 +2,7 @@
  * Whether a node may still lead: by which voters it was reached lately, counted in its own ticks.
  * The network's view, so it knows no more of the others than the replica could (R14).
  */
-import type { RaftKnobs } from '#src/raft/raft-config.js';
+import type { RaftTuning } from '#src/raft/raft-config.js';
 import type { ReplicaWatch } from './replica-watch.js';
 
 /** Ticks a leader may need beyond its election timeout to see that nobody answers. */
@@ -15,7 +15,7 @@ export class Majority {
   #tick = 0;
   readonly #ledSince: { term: number; tick: number }[] = [];
 
-  constructor(voters: number, { electionTicksMax }: RaftKnobs) {
+  constructor(voters: number, { electionTicksMax }: RaftTuning) {
     this.#others = Math.floor(voters / 2);
     this.#ticksMax = electionTicksMax + SLACK_TICKS;
   }

@@ -8,7 +8,7 @@ import { transform } from 'esbuild';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { blankComments } from '../tidy/source-tree.js';
-import { tuneEngine } from './engine.js';
+import { tuneV8 } from './engine.js';
 import { MUTANTS } from './mutants/catalog.js';
 import { findFailure, killMutant } from './mutants/kill.js';
 import { buildMutant, type Mutant, SOURCES } from './mutants/mutant.js';
@@ -17,7 +17,7 @@ import { planOf } from './scenario.js';
 
 const SEARCH = { seeds: 200, seconds: 240 };
 
-tuneEngine();
+tuneV8();
 
 test('a patch ignores formatting and comments, and must match exactly once', () => {
   const sources = new Map([['src/a.ts', blankComments('f(\n  a, // g(b)\n  b,\n); gg(b);')]]);

@@ -4,7 +4,7 @@
  * per direction in both. Messages go through the production wire codec; all groups of two nodes
  * share one connection.
  */
-import type { GroupKey, VoterId } from '#src/base/group.js';
+import type { PartitionKey, VoterId } from '#src/base/group.js';
 import { Prng } from '#src/base/prng.js';
 import type { RaftMessage } from '#src/raft/messages.js';
 import { PEER_VERSIONS } from '#src/replication/transport/peer-version.js';
@@ -30,7 +30,7 @@ export type NetworkKnobs = {
 };
 
 export type Delivery = {
-  readonly group: GroupKey;
+  readonly group: PartitionKey;
   readonly message: RaftMessage;
   readonly payload: Buffer;
 };
@@ -50,7 +50,7 @@ export type Station = {
   /** A message of the control plane, packed. */
   onControl?(from: number, bytes: Buffer): void;
   /** A beat's frame. */
-  onBeat?(from: number, frame: Buffer): void;
+  onHeartbeat?(from: number, frame: Buffer): void;
   onLink(nodeId: number, isUp: boolean): void;
 };
 
@@ -152,7 +152,7 @@ export class Network {
   }
 
   /** False when the sender knows that it cannot be delivered. */
-  send(group: GroupKey, message: RaftMessage, payload: Buffer): boolean {
+  send(group: PartitionKey, message: RaftMessage, payload: Buffer): boolean {
     const from = message.from.nodeId;
     const to = message.to.nodeId;
     const station = this.#stations[to];
@@ -209,7 +209,7 @@ export class Network {
   sendBeat(from: number, to: number, frame: Buffer): void {
     const link = this.#links.get(linkOf(from, to));
     if (link === undefined) return;
-    const give = (station: Station): void => station.onBeat?.(from, frame);
+    const give = (station: Station): void => station.onHeartbeat?.(from, frame);
     this.#deliverAt(this.#inOrder(link, from < to), from, to, give, link.generation);
   }
 

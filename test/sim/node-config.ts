@@ -1,5 +1,5 @@
 /** The topics of a simulated cluster: their names, their ids and their configs in force. */
-import { type GroupKey, OFFSETS_TOPIC, type VoterId } from '#src/base/group.js';
+import { type PartitionKey, OFFSETS_TOPIC, type VoterId } from '#src/base/group.js';
 import type { PartitionSpec } from '#src/partition/shard/shard.js';
 import type { LogKnobs, Plan } from './plan.js';
 
@@ -9,7 +9,7 @@ export const TOPIC_ID = 'c2ltdWxhdGVkdG9waWNpZA';
 /** Of the topic that group coordinators write to. */
 export const OFFSETS_TOPIC_ID = 'c2ltdWxhdGVkb2Zmc2V0cw';
 
-export function topicOf({ topicId }: GroupKey): string {
+export function topicOf({ topicId }: PartitionKey): string {
   return topicId === OFFSETS_TOPIC_ID ? OFFSETS_TOPIC : TOPIC;
 }
 
@@ -17,7 +17,7 @@ export function topicOf({ topicId }: GroupKey): string {
 export function specOf(
   { log }: Plan,
   durability: LogKnobs['durability'],
-  group: GroupKey,
+  group: PartitionKey,
   voters: readonly VoterId[],
 ): PartitionSpec {
   const configs: Record<string, string> = {

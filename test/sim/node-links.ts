@@ -3,8 +3,15 @@
  * as over sockets, and its beats carry the shard's digests through the production codec. The wire
  * itself is the network's.
  */
-import { DEFAULT_PULSE_KNOBS, LinkPulse } from '#src/replication/transport/link-pulse.js';
-import { type Beat, decodeBeat, encodeBeat } from '#src/replication/transport/peer-frame.js';
+import {
+  DEFAULT_FAILURE_DETECTOR_TUNING,
+  FailureDetector,
+} from '#src/replication/transport/link-pulse.js';
+import {
+  type LinkHeartbeat,
+  decodeHeartbeat,
+  encodeHeartbeat,
+} from '#src/replication/transport/peer-frame.js';
 import type { PeerLiveness } from '#src/replication/replica.js';
 import { Violation, type World } from './world.js';
 
@@ -15,12 +22,12 @@ const LENGTH_BYTES = 4;
 
 /** What the links tell: a shard. */
 export type LinkUser = {
-  readonly quietCount: number;
+  readonly quiescentCount: number;
   linkUp(nodeId: number): void;
   linkDown(nodeId: number, silentTicks: number): void;
   linkSilent(nodeId: number, ticks: number): void;
-  beatFor(nodeId: number, shard: number): Beat;
-  onBeat(nodeId: number, shard: number, beat: Beat): void;
+  heartbeatFor(nodeId: number, shard: number): LinkHeartbeat;
+  onHeartbeat(nodeId: number, shard: number, beat: LinkHeartbeat): void;
 };
 
 export type NodeLinksOptions = {
@@ -33,7 +40,7 @@ export type NodeLinksOptions = {
 
 export class NodeLinks implements PeerLiveness {
   readonly #o: NodeLinksOptions;
-  readonly #pulses = new Map<number, LinkPulse>();
+  readonly #pulses = new Map<number, FailureDetector>();
 
   constructor(options: NodeLinksOptions) {
     this.#o = options;
@@ -53,38 +60,38 @@ export class NodeLinks implements PeerLiveness {
     const wasUp = this.#pulses.delete(nodeId);
     if (wasUp) this.#waking('woke-by-link', (user) => user.linkDown(nodeId, silentTicks));
     if (!isUp) return;
-    this.#pulses.set(nodeId, new LinkPulse(DEFAULT_PULSE_KNOBS));
+    this.#pulses.set(nodeId, new FailureDetector(DEFAULT_FAILURE_DETECTOR_TUNING));
     this.#waking('woke-by-return', (user) => user.linkUp(nodeId));
   }
 
   said(nodeId: number): void {
-    this.#pulses.get(nodeId)?.said();
+    this.#pulses.get(nodeId)?.onSent();
   }
 
   heard(nodeId: number): void {
-    this.#pulses.get(nodeId)?.heard();
+    this.#pulses.get(nodeId)?.onReceived();
   }
 
-  onBeat(nodeId: number, frame: Buffer): void {
-    const beat = decodeBeat(frame, LENGTH_BYTES, frame.length - LENGTH_BYTES);
+  onHeartbeat(nodeId: number, frame: Buffer): void {
+    const beat = decodeHeartbeat(frame, LENGTH_BYTES, frame.length - LENGTH_BYTES);
     if (beat === null) throw new Violation('wire', 'cannot decode a beat');
     this.heard(nodeId);
     if (!this.#pulses.has(nodeId)) return;
-    this.#waking('woke-by-digest', (user) => user.onBeat(nodeId, SHARD, beat));
+    this.#waking('woke-by-digest', (user) => user.onHeartbeat(nodeId, SHARD, beat));
   }
 
   tick(): void {
     for (const [nodeId, pulse] of [...this.#pulses]) this.#tick(nodeId, pulse);
   }
 
-  #tick(nodeId: number, pulse: LinkPulse): void {
+  #tick(nodeId: number, pulse: FailureDetector): void {
     const { world, sendBeat, close } = this.#o;
     const user = this.#o.user();
     if (user === null) return;
     switch (pulse.tick()) {
       case 'beat':
-        sendBeat(nodeId, encodeBeat(user.beatFor(nodeId, SHARD)));
-        return pulse.beaten();
+        sendBeat(nodeId, encodeHeartbeat(user.heartbeatFor(nodeId, SHARD)));
+        return pulse.onHeartbeatSent();
       case 'suspect':
         world.branch('suspected');
         return this.#waking('woke-by-silence', () => user.linkSilent(nodeId, pulse.silentTicks));
@@ -98,8 +105,8 @@ export class NodeLinks implements PeerLiveness {
   #waking(branch: string, tell: (user: LinkUser) => void): void {
     const user = this.#o.user();
     if (user === null) return;
-    const before = user.quietCount;
+    const before = user.quiescentCount;
     tell(user);
-    if (user.quietCount < before) this.#o.world.branch(branch);
+    if (user.quiescentCount < before) this.#o.world.branch(branch);
   }
 }

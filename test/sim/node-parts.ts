@@ -1,9 +1,9 @@
 /** Small parts of a simulated node: its log lines, its clients' requests, what its disk refuses. */
 import type { Clock } from '#src/base/clock.js';
-import { type GroupKey, groupText } from '#src/base/group.js';
+import { type PartitionKey, formatPartitionKey } from '#src/base/group.js';
 import { Prng } from '#src/base/prng.js';
-import { type Drained, drainBatchWal } from '#src/log/wal/data/batch-drain.js';
-import { BatchWal, type BatchWalOptions } from '#src/log/wal/data/batch-wal.js';
+import { type ReplayResult, replayDataWal } from '#src/log/wal/data/batch-drain.js';
+import { DataWal, type DataWalOptions } from '#src/log/wal/data/batch-wal.js';
 import type { Disk } from '#src/log/disk/disk.js';
 import type { LogRange } from '#src/log/log-types.js';
 import { folderOwner } from '#src/log/recovery/recovery-state.js';
@@ -113,7 +113,7 @@ export function readRanges(
   if (ranges.length === 0) return NO_BYTES;
   try {
     const parts = ranges.map((range) => {
-      const waiting = range.readWaiting();
+      const waiting = range.readBuffered();
       if (waiting === null) return disk.readFd(range.fd, range.filePosition, range.length);
       world.branch('sent-from-memory');
       return Buffer.from(waiting);
@@ -127,22 +127,26 @@ export function readRanges(
 }
 
 /** What the broker does before a log is opened. */
-export function drainBatches(disk: Disk, root: string, groups: readonly GroupKey[]): Drained {
-  const folderOf = (group: GroupKey): string | null => {
-    const isHere = groups.some((key) => groupText(key) === groupText(group));
+export function drainBatches(
+  disk: Disk,
+  root: string,
+  groups: readonly PartitionKey[],
+): ReplayResult {
+  const folderOf = (group: PartitionKey): string | null => {
+    const isHere = groups.some((key) => formatPartitionKey(key) === formatPartitionKey(group));
     const folder = `${root}/${topicOf(group)}-${group.partition}`;
     return isHere && folderOwner(disk, folder) === group.topicId ? folder : null;
   };
-  return drainBatchWal({ disk, directory: `${root}/wal`, folderOf });
+  return replayDataWal({ disk, directory: `${root}/wal`, folderOf });
 }
 
 /** The log of all batches, which has no room now and then, as its contract allows. */
 export function openBatches(
-  options: Pick<BatchWalOptions, 'disk' | 'directory'>,
+  options: Pick<DataWalOptions, 'disk' | 'directory'>,
   { filesMax, fileBytes, refusal }: BatchKnobs,
   seed: number,
-): BatchWal {
-  const batches = BatchWal.open({ ...options, filesMax, fileBytes });
+): DataWal {
+  const batches = DataWal.open({ ...options, filesMax, fileBytes });
   const random = new Prng(seed);
   const append = batches.append.bind(batches);
   batches.append = (...args) => !random.chance(refusal) && append(...args);

@@ -9,7 +9,7 @@ import { isQuiet, meanMsOf, type Profile, slownessOf } from './profile.js';
 export type MessageKind = 'voted' | 'vote' | 'appended' | 'append';
 
 /** The simulator of partitions has logs and indexes, that of the control plane has snapshots. */
-export type RottenFile = 'log' | 'index' | 'snapshot';
+export type CorruptibleFile = 'log' | 'index' | 'snapshot';
 
 export type Fault =
   | { readonly kind: 'kill'; readonly node: number; readonly downMs: number }
@@ -79,7 +79,7 @@ export type Fault =
       readonly kind: 'rot';
       readonly node: number;
       readonly isClean: boolean;
-      readonly file: RottenFile;
+      readonly file: CorruptibleFile;
       readonly downMs: number;
     }
   | { readonly kind: 'transfer' }

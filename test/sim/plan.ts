@@ -4,7 +4,7 @@
  * things out, and run again.
  */
 import { Prng } from '#src/base/prng.js';
-import { DEFAULT_RAFT_KNOBS, type RaftKnobs } from '#src/raft/raft-config.js';
+import { DEFAULT_RAFT_TUNING, type RaftTuning } from '#src/raft/raft-config.js';
 import {
   type CoordinatorPlan,
   makeCoordinator,
@@ -85,9 +85,9 @@ export type Plan = {
   readonly groups: number;
   /** All that nodes count in ticks takes longer with longer ones. */
   readonly tickMs: number;
-  readonly raft: RaftKnobs;
+  readonly raft: RaftTuning;
   readonly replicaLagMsMax: number;
-  readonly crowdMin: number;
+  readonly manyActiveGroupsMin: number;
   readonly log: LogKnobs;
   readonly network: NetworkKnobs;
   readonly clients: ClientKnobs;
@@ -133,7 +133,7 @@ export function makePlan(seed: number, wanted?: Profile): Plan {
     tickMs: makeTickMs(random, profile),
     raft: { ...makeKnobs(random), quietTicks: new Prng(seed ^ 0x9e57).pick(QUIET_TICKS) },
     replicaLagMsMax: new Prng(seed ^ 0x1a60).pick(REPLICA_LAG_MS),
-    crowdMin: new Prng(seed ^ 0xc50d).pick([1, 500]),
+    manyActiveGroupsMin: new Prng(seed ^ 0xc50d).pick([1, 500]),
     log,
     network: {
       ...makeNetwork(random, profile),
@@ -186,19 +186,19 @@ function makeTickMs(random: Prng, profile: Profile): number {
   return TICK_MS * random.pick(profile === 'days' ? [8, 16] : [2, 4, 8]);
 }
 
-function makeKnobs(random: Prng): RaftKnobs {
+function makeKnobs(random: Prng): RaftTuning {
   const isFast = random.chance(0.5);
   const isTiny = random.chance(0.5);
-  const ticksMin = isFast ? 5 : DEFAULT_RAFT_KNOBS.electionTicksMin;
-  const ticksMax = isFast ? 10 : DEFAULT_RAFT_KNOBS.electionTicksMax;
+  const ticksMin = isFast ? 5 : DEFAULT_RAFT_TUNING.electionTicksMin;
+  const ticksMax = isFast ? 10 : DEFAULT_RAFT_TUNING.electionTicksMax;
   return {
-    ...DEFAULT_RAFT_KNOBS,
+    ...DEFAULT_RAFT_TUNING,
     electionTicksMin: ticksMin,
     electionTicksMax: ticksMax,
     isEager: random.chance(0.5),
     inflightMessagesMax: random.pick([1, 2, 64]),
     // One batch a message: batching hides mistakes.
-    appendBytesMax: isTiny ? 1 : DEFAULT_RAFT_KNOBS.appendBytesMax,
+    appendBytesMax: isTiny ? 1 : DEFAULT_RAFT_TUNING.appendBytesMax,
     isCommitAnnounced: random.chance(0.5),
   };
 }

@@ -79,7 +79,7 @@ export class ReplicaWatch implements Witness {
     this.hasDiskFailed = false;
     this.#ledTerm = -1;
     this.#isQuiet = false;
-    if (log.isForgetful) this.#world.branch('forgetful');
+    if (log.isRecovering) this.#world.branch('forgetful');
     const { checker } = this.group;
     // A truncation that a failing disk broke off may stand though nobody was told of it.
     if (!this.#node.isDamaged && !hadFailed) this.#mustHoldAgain(log);
@@ -126,7 +126,7 @@ export class ReplicaWatch implements Witness {
       this.group.checker.onLeader(this, term);
       this.#ledTerm = term;
     }
-    if (replica.isQuiet !== this.#isQuiet) this.#onQuiet(replica.isQuiet, isLeader);
+    if (replica.isQuiescent !== this.#isQuiet) this.#onQuiescence(replica.isQuiescent, isLeader);
     const commit = replica.commitPosition;
     if (commit !== this.#committed && comparePositions(commit, this.#committed) > 0) {
       const from = this.#committed;
@@ -148,7 +148,7 @@ export class ReplicaWatch implements Witness {
     return [replica, ...replica.ghosts].map(({ durableEnd }) => durableEnd);
   }
 
-  #onQuiet(isQuiet: boolean, isLeader: boolean): void {
+  #onQuiescence(isQuiet: boolean, isLeader: boolean): void {
     this.#isQuiet = isQuiet;
     this.#world.branch(`${isQuiet ? 'quiet' : 'awake'}-${isLeader ? 'leader' : 'follower'}`);
     const isPartial = isQuiet && isLeader && this.#others().some((node) => !node.isUp);

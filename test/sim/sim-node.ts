@@ -3,18 +3,18 @@
  * log, on a disk in memory, with a life that can end at any moment. Every event is a turn of its
  * loop; while paused they wait. What the turn led to is judged at its end.
  */
-import type { GroupKey, VoterId } from '#src/base/group.js';
+import type { PartitionKey, VoterId } from '#src/base/group.js';
 import { Prng } from '#src/base/prng.js';
 import type { LogRange } from '#src/log/log-types.js';
 import { moveAside } from '#src/log/recovery/recovery-state.js';
-import type { BatchWal } from '#src/log/wal/data/batch-wal.js';
+import type { DataWal } from '#src/log/wal/data/batch-wal.js';
 import { Wal } from '#src/log/wal/state/wal.js';
 import { WriteBehind } from '#src/log/disk/write-behind.js';
 import type { Partition } from '#src/partition/partition.js';
 import { Shard } from '#src/partition/shard/shard.js';
 import { CodecPool } from '#src/pool/codec-pool.js';
 import type { RaftMessage } from '#src/raft/messages.js';
-import { GapDetector } from '#src/replication/gap.js';
+import { PauseDetector } from '#src/replication/gap.js';
 import type { Keep, MemoryDisk } from '#src/testing/memory-disk.js';
 import type { SentBatch } from './batches.js';
 import type { Checker } from './checker.js';
@@ -47,7 +47,7 @@ import { Violation, type World } from './world.js';
 
 export type SimGroup = {
   readonly index: number;
-  readonly key: GroupKey;
+  readonly key: PartitionKey;
   readonly checker: Checker;
   readonly history: History;
 };
@@ -95,11 +95,11 @@ export class SimNode implements Station {
   /** The group coordinators of this life. */
   coordinators: NodeGroups | null = null;
   #wal: Wal | null = null;
-  #batches: BatchWal | null = null;
+  #batches: DataWal | null = null;
   #files: WriteBehind | null = null;
   /** How the last life ended, as the next one is told. */
   #lastEnd: 'killed' | 'power' | 'clean' = 'killed';
-  #gap = new GapDetector(0, 0);
+  #gap = new PauseDetector(0, 0);
   #majority: Majority;
   readonly #turns: NodeTurns;
   readonly #requests = new Requests();
@@ -150,7 +150,7 @@ export class SimNode implements Station {
     const { plan, world, network, random, coordination } = this.#o;
     const files = writeBehind(this.disk, this.#clock, world);
     let wal: Wal;
-    let batches: BatchWal | undefined;
+    let batches: DataWal | undefined;
     let areBatchesLost = false;
     try {
       wal = Wal.open({ disk: files, directory: WAL, fileBytes: plan.log.walBytes });
@@ -170,7 +170,7 @@ export class SimNode implements Station {
     this.isUp = true;
     [this.#wal, this.#files, this.#batches] = [wal, files, batches ?? null];
     const nowMs = this.#clock.monotonicMs();
-    this.#gap = new GapDetector(plan.raft.electionTicksMin * plan.tickMs, nowMs);
+    this.#gap = new PauseDetector(plan.raft.electionTicksMin * plan.tickMs, nowMs);
     this.#majority = new Majority(this.#o.voters.length, plan.raft);
     this.#links = plan.network.kind === 'links' ? this.#makeLinks() : null;
     this.#shard = this.#makeShard(wal, files, areBatchesLost);
@@ -222,7 +222,7 @@ export class SimNode implements Station {
       random: random.fork(),
       knobs: {
         ...{ raft: plan.raft, tickMs: plan.tickMs, replicaLagMsMax: plan.replicaLagMsMax },
-        crowdMin: plan.crowdMin,
+        manyActiveGroupsMin: plan.manyActiveGroupsMin,
       },
       logger: branchLogger(this.#o.world, this.nodeId),
       isCleanStop: this.#lastEnd === 'clean',
@@ -234,7 +234,7 @@ export class SimNode implements Station {
       ...{ scrubBytesPerSecond: SCRUB_BYTES_PER_SECOND, copyBytesPerSecond: 1 << 20 },
       readFromLeader: leaderReads(this, this.#o.others, this.#o.world, random.fork()),
       onLeadership: (partition) => this.coordinators?.leadershipChanged(partition),
-      onDamaged: (group, from) => this.#reopen(group, from),
+      onCorruption: (group, from) => this.#reopen(group, from),
       wantTurn: laterTurns(world, this.#clock, () => this.turn(nothing)),
     });
   }
@@ -287,7 +287,7 @@ export class SimNode implements Station {
     return true;
   }
 
-  #reopen(group: GroupKey, from: number): void {
+  #reopen(group: PartitionKey, from: number): void {
     const watch = this.watches[group.partition];
     if (watch === undefined) return;
     this.#o.world.branch('damage-found');
@@ -383,10 +383,10 @@ export class SimNode implements Station {
     });
   }
 
-  onBeat(nodeId: number, frame: Buffer): void {
+  onHeartbeat(nodeId: number, frame: Buffer): void {
     this.turn(() => {
       this.#majority.heard(nodeId);
-      this.#links?.onBeat(nodeId, frame);
+      this.#links?.onHeartbeat(nodeId, frame);
     });
   }
 
@@ -412,9 +412,9 @@ export class SimNode implements Station {
   }
 
   #lookForGap(): void {
-    if (!this.#gap.look(this.#clock.monotonicMs())) return;
+    if (!this.#gap.check(this.#clock.monotonicMs())) return;
     this.#o.world.branch('gap');
-    this.#shard?.resumedAfterGap();
+    this.#shard?.resumedAfterPause();
   }
 
   #endTurn(): void {
@@ -471,7 +471,7 @@ export class SimNode implements Station {
     }
   }
 
-  #send(group: GroupKey, message: RaftMessage, ranges: readonly LogRange[]): boolean {
+  #send(group: PartitionKey, message: RaftMessage, ranges: readonly LogRange[]): boolean {
     // A dead process says nothing.
     if (this.disk.isDead) return true;
     const { network, groups } = this.#o;

@@ -7,14 +7,14 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { BRANCHES, FAULTS } from './branches.js';
 import { runCampaign } from './campaign.js';
-import { tuneEngine } from './engine.js';
+import { tuneV8 } from './engine.js';
 import { makePlan } from './plan.js';
 import { type AnyPlan, run } from './scenario.js';
 import { simulate } from './simulation.js';
 
 const SEEDS = 40;
 /** Found something once, in the code or in a checker. */
-const OLD_FRIENDS = [
+const REGRESSION_SEEDS = [
   25, 32, 69, 267, 333, 359, 808, 854, 1490, 1493, 1506, 2606, 2836, 5068, 30079, 90017, 100043,
   201210, 50005638, 50100435, 50600416, 1151, 500008, 500778, 30000158, 10400206, 803, 91000344,
   691,
@@ -27,11 +27,11 @@ const RARE = [
 /** Plans that `npm run swarm` has filed. */
 const FOUND = new URL('../../../test/sim/found/', import.meta.url);
 
-tuneEngine();
+tuneV8();
 
 test('no seed of the fixed set breaks an invariant, and all branches are reached', () => {
   const seeds = Array.from({ length: SEEDS }, (_, i) => 5000 + i);
-  const totals = runCampaign({ seeds: [...OLD_FRIENDS, ...RARE, ...seeds] });
+  const totals = runCampaign({ seeds: [...REGRESSION_SEEDS, ...RARE, ...seeds] });
   const { failure, branches, faults } = totals;
   if (failure !== null) throw new Error(`seed ${failure.seed}: ${failure.violation?.stack}`);
   assert.is(totals.unstableSeed, null);

@@ -15,7 +15,7 @@ import { type ProcessId, identify, stateOf } from '#src/broker/node/processes.js
 import { SUPERVISOR_PID, SUPERVISOR_START } from '#src/broker/node/supervision.js';
 import { readCluster, updateCluster, withNode } from '#src/cli/cluster/cluster-file.js';
 import { plannedNodes } from '#src/cli/cluster/launch.js';
-import { askStatus } from '#src/cli/cluster/node-status.js';
+import { fetchNodeStatus } from '#src/cli/cluster/node-status.js';
 import { freeBasePort } from './ports.js';
 import { tempDir } from './temp-dir.js';
 import { sleep } from './wait-for.js';
@@ -178,7 +178,7 @@ export class ClusterLaunch {
         throw new Error(`node ${nodeId} ${how}\n${this.#said(nodeId, logStart)}`);
       }
       try {
-        const status = await askStatus(address, ASK_TIMEOUT_MS);
+        const status = await fetchNodeStatus(address, ASK_TIMEOUT_MS);
         const own = status.brokers.find((broker) => broker.nodeId === nodeId);
         if (status.isReady && own?.isFenced === false) return;
         if (status.state === 'stranger' || this.#livingNodes() * 2 <= this.nodeIds.length) return;

@@ -3,7 +3,7 @@
  * is said in a line that names it, with exit code 2, before anything is begun.
  */
 import type { Command } from 'commander';
-import { endWith, newCommand } from '#src/cli/command-line.js';
+import { exitWithError, newCommand } from '#src/cli/command-line.js';
 import { usage } from '#src/cli/options.js';
 
 /** `npm run <script>`; options are added to it, then {@link optionsOf} reads them. */
@@ -16,7 +16,7 @@ export function optionsOf<Options extends object>(command: Command, args = proce
   try {
     return command.parse(args).opts<Options>();
   } catch (error) {
-    endWith(error, 'text', '--help lists what there is');
+    exitWithError(error, 'text', '--help lists what there is');
   }
 }
 

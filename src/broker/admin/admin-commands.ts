@@ -15,63 +15,63 @@ import { isUuidText } from '../../base/uuid.js';
 import type { ControlPlane } from '../../control/control-plane.js';
 import type { ControlResults } from '../../control/operations.js';
 import type { ThreadLogger } from '../../observability/logger.js';
-import { decide } from '../metadata/decisions.js';
+import { requestFromController } from '../metadata/decisions.js';
 import type { ShardNotices } from '../runtime/thread-messages.js';
 
 /** How long a command waits for the controller. */
 const ADMIN_WAIT_MS = 10_000;
 /** Longer than a broker session. */
 const OLD_PROCESS_MS_MAX = 20_000;
-const ASK_AGAIN_MS = 250;
+const RETRY_DELAY_MS = 250;
 
 type Command = Readonly<Record<string, unknown>>;
 
 /** The parts of a node that commands act on. */
-export type CommandedNode = {
+export type AdminTarget = {
   readonly nodeId: NodeId;
   readonly clock: Clock;
   readonly logger: ThreadLogger;
   /** Null while the node starts. */
   readonly control: ControlPlane | null;
-  readonly tellShards: <N extends keyof ShardNotices>(name: N, notice: ShardNotices[N]) => void;
+  readonly notifyShards: <N extends keyof ShardNotices>(name: N, notice: ShardNotices[N]) => void;
   /** Removes permanently lost nodes from the metadata group. */
-  readonly giveUp: (nodeIds: readonly NodeId[]) => void;
+  readonly forceRemoveNodes: (nodeIds: readonly NodeId[]) => void;
 };
 
 /** @throws LograftError INVALID_REQUEST, or TIMED_OUT if no controller responds in time */
-export async function obey(node: CommandedNode, text: string): Promise<string> {
+export async function runAdminCommand(node: AdminTarget, text: string): Promise<string> {
   const command = parseObject(text);
   switch (command['op']) {
     case 'transfer-leader':
       // Shards that do not own the partition ignore it.
-      node.tellShards('transfer', parseTransfer(node.control, command));
+      node.notifyShards('transfer', parseTransfer(node.control, command));
       return '{}';
     case 'log-level':
       return setLevel(node, parseLevel(command['level']));
     case 'replace-node':
       return replaceNode(node, parseReplacement(command));
     case 'give-up':
-      return giveUp(node, parseNodes(command['nodes']));
+      return forceRemoveNodes(node, parseNodes(command['nodes']));
     default:
       throw new LograftError('INVALID_REQUEST', `unknown admin command ${text}`);
   }
 }
 
-function setLevel({ logger, tellShards }: CommandedNode, level: LogLevel | null): string {
+function setLevel({ logger, notifyShards }: AdminTarget, level: LogLevel | null): string {
   if (level !== null) {
     logger.info({ before: logger.level, level }, 'log level');
     logger.level = level;
-    tellShards('log-level', level);
+    notifyShards('log-level', level);
   }
   return JSON.stringify({ level: logger.level });
 }
 
 /** A node never declares itself lost. */
-function giveUp(node: CommandedNode, nodeIds: readonly NodeId[]): string {
+function forceRemoveNodes(node: AdminTarget, nodeIds: readonly NodeId[]): string {
   const lost = nodeIds.filter((nodeId) => nodeId !== node.nodeId);
   node.logger.warn({ lost }, 'forced recovery: removing lost nodes');
-  node.giveUp(lost);
-  node.tellShards('give-up', lost);
+  node.forceRemoveNodes(lost);
+  node.notifyShards('give-up', lost);
   return '{}';
 }
 
@@ -79,18 +79,21 @@ type Replacement = { readonly nodeId: NodeId; readonly directoryId: DirectoryId 
 
 /** Retries until the session of the process with the old disk has expired. */
 async function replaceNode(
-  { control, clock }: CommandedNode,
+  { control, clock }: AdminTarget,
   { nodeId, directoryId }: Replacement,
 ): Promise<string> {
   const operation = { kind: 'replaceNode', nodeId, directoryId } as const;
   const deadlineMs = clock.monotonicMs() + OLD_PROCESS_MS_MAX;
   for (;;) {
-    const { value } = await decide(control, clock, { operation, timeoutMs: ADMIN_WAIT_MS });
+    const { value } = await requestFromController(control, clock, {
+      operation,
+      timeoutMs: ADMIN_WAIT_MS,
+    });
     const { error, message, partitions } = value as ControlResults['replaceNode'];
     if (error === null) return JSON.stringify({ partitions });
     const isWaiting = error === 'DUPLICATE_BROKER_REGISTRATION' && clock.monotonicMs() < deadlineMs;
     if (!isWaiting) throw new LograftError('INVALID_REQUEST', message ?? error);
-    await sleep(ASK_AGAIN_MS);
+    await sleep(RETRY_DELAY_MS);
   }
 }
 

@@ -2,9 +2,12 @@
 import { statfs } from 'node:fs/promises';
 import type { LogDir } from '../../service/context.js';
 import { asStorageError } from '../../log/disk/storage-error.js';
-import type { ShardFacts } from '../runtime/thread-messages.js';
+import type { ShardStatus } from '../runtime/thread-messages.js';
 
-export async function describeLogDir(path: string, shards: readonly ShardFacts[]): Promise<LogDir> {
+export async function describeLogDir(
+  path: string,
+  shards: readonly ShardStatus[],
+): Promise<LogDir> {
   const { blocks, bavail, bsize } = await statfs(path).catch((error: unknown) => {
     throw asStorageError(error, `cannot get the disk usage of ${path}`);
   });

@@ -6,10 +6,10 @@ import type { NodeId } from '../../base/units.js';
 import type { ControlPlane } from '../../control/control-plane.js';
 import type { TopicImage } from '../../control/image/image.js';
 import { type Endpoint, FEATURE_LEVEL_MAX } from '../../control/image/records.js';
-import type { NotedRepair } from '../../observability/repairs.js';
-import type { PartitionFacts } from '../../partition/access.js';
+import type { RecordedRepair } from '../../observability/repairs.js';
+import type { ReplicaStatus } from '../../partition/access.js';
 import type { BrokerConfig, NodeConfig } from '../../config/config.js';
-import type { ShardFacts } from '../runtime/thread-messages.js';
+import type { ShardStatus } from '../runtime/thread-messages.js';
 
 export type NodeState = 'starting' | 'running' | 'stranger' | 'failed';
 
@@ -20,9 +20,9 @@ export type NodeStatusInput = {
   readonly isReady: boolean;
   readonly control: ControlPlane | null;
   /** The main thread's repairs. Shards report their own. */
-  readonly repairs: readonly NotedRepair[];
+  readonly repairs: readonly RecordedRepair[];
   readonly isDiskLow: boolean;
-  readonly shards: readonly ShardFacts[];
+  readonly shards: readonly ShardStatus[];
 };
 
 export type NodeAddresses = {
@@ -44,7 +44,7 @@ export function nodeAddresses(node: NodeConfig): NodeAddresses {
 }
 
 /** The reasons that `/readyz` reports. */
-export function whyUnready(state: NodeState): string[] {
+export function unreadyReasons(state: NodeState): string[] {
   if (state === 'stranger') return ['its new disk is not admitted (lograft node replace)'];
   if (state === 'starting') return ['not registered with the controller yet'];
   return ['partitions of this node have no leader yet, or are not open yet'];
@@ -55,9 +55,10 @@ const UNKNOWN_OFFSETS = { logStartOffset: -1, highWatermark: -1, logEndOffset: -
 export function nodeStatus(input: NodeStatusInput): string {
   const { config, control, shards, state, isReady, directoryId } = input;
   const { node, nodeId } = config;
-  const facts = new Map<string, PartitionFacts>();
+  const statuses = new Map<string, ReplicaStatus>();
   for (const { partitions } of shards) {
-    for (const fact of partitions) facts.set(`${fact.group.topicId}:${fact.group.partition}`, fact);
+    for (const status of partitions)
+      statuses.set(`${status.group.topicId}:${status.group.partition}`, status);
   }
   const topics = control === null ? [] : [...control.image.topics.values()];
   return JSON.stringify({
@@ -77,8 +78,8 @@ export function nodeStatus(input: NodeStatusInput): string {
     uptimeMs: Math.round(process.uptime() * 1_000),
     brokers: control === null ? [] : brokersOf(control),
     members: membersOf(config, control),
-    topics: topics.map((topic) => describeTopic(topic, control as ControlPlane, nodeId, facts)),
-    replicas: [...facts.values()].map(describeReplica),
+    topics: topics.map((topic) => describeTopic(topic, control as ControlPlane, nodeId, statuses)),
+    replicas: [...statuses.values()].map(describeReplica),
     isDiskLow: input.isDiskLow,
     repairs: [...input.repairs, ...shards.flatMap(({ repairs }) => repairs)],
     strays: [...new Set(shards.flatMap(({ strays }) => strays))],
@@ -111,25 +112,25 @@ function describeTopic(
   topic: TopicImage,
   control: ControlPlane,
   self: NodeId,
-  facts: ReadonlyMap<string, PartitionFacts>,
+  statuses: ReadonlyMap<string, ReplicaStatus>,
 ): object {
   const partitions = topic.partitions.map(({ partition, replicas }) => {
     const entry = control.leaders.get(topic.topicId, partition);
-    const fact = facts.get(`${topic.topicId}:${partition}`);
-    const isLeader = fact?.isServing === true && fact.leaderId === self;
+    const status = statuses.get(`${topic.topicId}:${partition}`);
+    const isLeader = status?.isServing === true && status.leaderId === self;
     const offsets = isLeader
       ? {
-          logStartOffset: fact.logStartOffset,
-          highWatermark: fact.highWatermark,
-          logEndOffset: fact.logEndOffset,
+          logStartOffset: status.logStartOffset,
+          highWatermark: status.highWatermark,
+          logEndOffset: status.logEndOffset,
         }
       : UNKNOWN_OFFSETS;
     return {
       partition,
       leader: isLeader ? self : (entry?.leaderId ?? -1),
-      leaderEpoch: isLeader ? fact.leaderEpoch : (entry?.leaderEpoch ?? -1),
+      leaderEpoch: isLeader ? status.leaderEpoch : (entry?.leaderEpoch ?? -1),
       replicas: replicas.map(({ nodeId }) => nodeId),
-      inSync: isLeader ? fact.inSync : (entry?.inSync ?? []),
+      inSync: isLeader ? status.inSync : (entry?.inSync ?? []),
       ...offsets,
     };
   });
@@ -137,9 +138,9 @@ function describeTopic(
   return { name, topicId, isInternal, configs, partitions };
 }
 
-function describeReplica(fact: PartitionFacts): object {
-  const { group, topic, role, logEndOffset, highWatermark, leaderEpoch, failure } = fact;
-  const { damagedFrom } = fact;
+function describeReplica(status: ReplicaStatus): object {
+  const { group, topic, role, logEndOffset, highWatermark, leaderEpoch, failure } = status;
+  const { damagedFrom } = status;
   return {
     topic,
     topicId: group.topicId,

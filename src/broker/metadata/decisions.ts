@@ -10,7 +10,7 @@ import type { ControlOp, ControlResult } from '../../control/operations.js';
 import type { ControlCall } from '../runtime/thread-messages.js';
 
 /** @throws LograftError TIMED_OUT if no controller responds in time; the outcome is then unknown */
-export async function decide(
+export async function requestFromController(
   control: ControlPlane | null,
   clock: Clock,
   { operation, timeoutMs }: ControlCall,
@@ -22,7 +22,7 @@ export async function decide(
   if (isDryRun || operation.kind === 'describeQuorum') return result;
   // The client may use the topic on any broker next, and kafkajs does not retry an unknown topic.
   const leftMs = Math.max(0, deadlineMs - clock.monotonicMs());
-  await control.awaitEverywhere(result.offset, topicsToLead(control, operation), leftMs);
+  await control.awaitPropagation(result.offset, topicsToLead(control, operation), leftMs);
   return result;
 }
 

@@ -15,14 +15,14 @@
 import { assert } from '../../base/assert.js';
 import { LograftError } from '../../base/errors.js';
 import type { VoterId } from '../../base/group.js';
-import { isShortage } from '../../base/shortage.js';
+import { isResourceExhausted } from '../../base/shortage.js';
 import type { DirectoryId, NodeId } from '../../base/units.js';
-import { keepText, readKeptText } from '../../base/kept-text.js';
+import { writeChecksummedText, readChecksummedText } from '../../base/kept-text.js';
 import { isUuidText } from '../../base/uuid.js';
 import type { Disk } from '../../log/disk/disk.js';
 
 /** Sent when a link comes up, and again once the list is complete. */
-export type FoundingMessage = {
+export type BootstrapMessage = {
   readonly kind: 'founding';
   /** Directory of the sender. */
   readonly directoryId: DirectoryId;
@@ -31,7 +31,7 @@ export type FoundingMessage = {
 };
 
 /** Rejects ids that could not be read back from the file. */
-export function isFoundingMessage(value: unknown): value is FoundingMessage {
+export function isBootstrapMessage(value: unknown): value is BootstrapMessage {
   const { kind, directoryId, voters } = (value ?? {}) as Readonly<Record<string, unknown>>;
   if (kind !== 'founding' || !isUuidText(directoryId)) return false;
   return voters === null || (Array.isArray(voters) && voters.length > 0 && voters.every(isVoter));
@@ -42,38 +42,38 @@ function isVoter(value: unknown): value is VoterId {
   return Number.isSafeInteger(nodeId) && (nodeId as number) >= 0 && isUuidText(directoryId);
 }
 
-export type FoundingState = 'gathering' | 'founded' | 'stranger';
+export type BootstrapState = 'gathering' | 'founded' | 'stranger';
 
-export type FoundingOptions = {
+export type BootstrapOptions = {
   readonly self: VoterId;
   /** Node ids of the initial voters, ascending. */
   readonly voterIds: readonly NodeId[];
   readonly disk: Disk;
   readonly directory: string;
-  readonly send: (to: NodeId, message: FoundingMessage) => void;
+  readonly send: (to: NodeId, message: BootstrapMessage) => void;
   /** The list was corrupt and was restored from its copy. */
-  readonly onMended?: (name: string) => void;
+  readonly onRepaired?: (name: string) => void;
   /** Called once, when it is known whether this directory is a member. */
   readonly onDecided: (state: 'founded' | 'stranger') => void;
 };
 
 const FILE = 'quorum-voters';
 
-export class Founding {
-  readonly #options: FoundingOptions;
-  readonly #heard = new Map<NodeId, DirectoryId>();
+export class Bootstrap {
+  readonly #options: BootstrapOptions;
+  readonly #directoryIds = new Map<NodeId, DirectoryId>();
   /** Peers that reported a different cluster id. */
-  readonly #strange = new Set<NodeId>();
-  #isAmongFriends = false;
+  readonly #foreignPeers = new Set<NodeId>();
+  #hasClusterPeer = false;
   #voters: readonly VoterId[] | null;
-  #state: FoundingState = 'gathering';
+  #state: BootstrapState = 'gathering';
 
-  constructor(options: FoundingOptions) {
+  constructor(options: BootstrapOptions) {
     this.#options = options;
     this.#voters = readVoters(options);
   }
 
-  get state(): FoundingState {
+  get state(): BootstrapState {
     return this.#state;
   }
 
@@ -84,30 +84,30 @@ export class Founding {
   }
 
   start(): void {
-    this.#heard.set(this.#options.self.nodeId, this.#options.self.directoryId);
+    this.#directoryIds.set(this.#options.self.nodeId, this.#options.self.directoryId);
     if (this.#voters === null) {
-      this.#maybeFound();
+      this.#maybeComplete();
       return;
     }
     // Only a member has the list on disk.
-    this.#found(this.#voters);
+    this.#complete(this.#voters);
   }
 
   /** Called when the controller has registered this directory, which admits a replacement disk. */
-  belongs(): void {
+  onRegistered(): void {
     if (this.#state !== 'stranger') return;
     try {
       this.#write(this.voters);
       this.#state = 'founded';
     } catch (error) {
       // Retried with the next cluster image.
-      if (!isShortage(error)) throw error;
+      if (!isResourceExhausted(error)) throw error;
     }
   }
 
   onLinkUp(nodeId: NodeId): void {
-    this.#isAmongFriends = true;
-    this.#say(nodeId);
+    this.#hasClusterPeer = true;
+    this.#announce(nodeId);
   }
 
   /**
@@ -117,31 +117,31 @@ export class Founding {
    */
   onOtherCluster(nodeId: NodeId): void {
     const { voterIds, directory } = this.#options;
-    this.#strange.add(nodeId);
-    if (this.#isAmongFriends || this.#strange.size * 2 <= voterIds.length) return;
+    this.#foreignPeers.add(nodeId);
+    if (this.#hasClusterPeer || this.#foreignPeers.size * 2 <= voterIds.length) return;
     throw new LograftError(
       'DIRECTORY_FOREIGN',
-      `${directory} belongs to another cluster than nodes ${[...this.#strange].sort().join(', ')}`,
+      `${directory} belongs to another cluster than nodes ${[...this.#foreignPeers].sort().join(', ')}`,
       'give this node its own data directory, or correct the addresses in cluster.yml',
     );
   }
 
-  onMessage(from: NodeId, message: FoundingMessage): void {
+  onMessage(from: NodeId, message: BootstrapMessage): void {
     if (this.#state !== 'gathering') return;
     if (message.voters !== null) {
       // The cluster is already bootstrapped, with this directory or with its predecessor.
       this.#decide(message.voters);
       return;
     }
-    this.#heard.set(from, message.directoryId);
-    this.#maybeFound();
+    this.#directoryIds.set(from, message.directoryId);
+    this.#maybeComplete();
   }
 
-  #maybeFound(): void {
+  #maybeComplete(): void {
     const { voterIds } = this.#options;
     const voters: VoterId[] = [];
     for (const nodeId of voterIds) {
-      const directoryId = this.#heard.get(nodeId);
+      const directoryId = this.#directoryIds.get(nodeId);
       if (directoryId === undefined) return;
       voters.push({ nodeId, directoryId });
     }
@@ -154,22 +154,22 @@ export class Founding {
     // A node that is not listed was added later, and joins as a learner.
     if (own === undefined || own.directoryId === self.directoryId) {
       this.#write(voters);
-      return this.#found(voters);
+      return this.#complete(voters);
     }
     this.#state = 'stranger';
     this.#voters = voters;
     onDecided(this.#state);
   }
 
-  #found(voters: readonly VoterId[]): void {
+  #complete(voters: readonly VoterId[]): void {
     const { self, voterIds, onDecided } = this.#options;
     this.#voters = voters;
     this.#state = 'founded';
-    for (const nodeId of voterIds) if (nodeId !== self.nodeId) this.#say(nodeId);
+    for (const nodeId of voterIds) if (nodeId !== self.nodeId) this.#announce(nodeId);
     onDecided(this.#state);
   }
 
-  #say(nodeId: NodeId): void {
+  #announce(nodeId: NodeId): void {
     const { self, send } = this.#options;
     send(nodeId, { kind: 'founding', directoryId: self.directoryId, voters: this.#voters });
   }
@@ -177,16 +177,16 @@ export class Founding {
   #write(voters: readonly VoterId[]): void {
     const { disk, directory } = this.#options;
     const text = voters.map(({ nodeId, directoryId }) => `${nodeId} ${directoryId}\n`).join('');
-    keepText(disk, directory, FILE, text);
+    writeChecksummedText(disk, directory, FILE, text);
   }
 }
 
-function readVoters(options: FoundingOptions): readonly VoterId[] | null {
+function readVoters(options: BootstrapOptions): readonly VoterId[] | null {
   const { disk, directory } = options;
   const path = `${directory}/${FILE}`;
   if (!disk.exists(path)) return null;
-  const { text, isMended } = readKeptText(disk, directory, FILE);
-  if (isMended) options.onMended?.(FILE);
+  const { text, isRepaired: isMended } = readChecksummedText(disk, directory, FILE);
+  if (isMended) options.onRepaired?.(FILE);
   const lines = text.split('\n').filter((line) => line !== '' && !line.startsWith('#'));
   return lines.map((line) => {
     const [, nodeId, directoryId] = /^(\d+) (\S+)$/.exec(line) ?? [];

@@ -19,7 +19,7 @@ import type { Repairs } from '../../observability/repairs.js';
 import { Replica, type PeerTransport } from '../../replication/replica.js';
 import type { BrokerConfig } from '../../config/config.js';
 import { topicDefaults } from '../../config/config-reader.js';
-import { metadataKnobs } from '../runtime/knobs.js';
+import { metadataTuning } from '../runtime/knobs.js';
 import { metadataLog } from './metadata-log.js';
 import { MetadataReserve } from './metadata-reserve.js';
 import { MetadataScrub } from './metadata-scrub.js';
@@ -64,7 +64,10 @@ export class MetadataGroup {
     this.#files = new FileCache(disk, clock);
     this.#files.beginTurn();
     this.log = PartitionLog.open({
-      ...{ disk, wal, clock, files: this.#files },
+      disk,
+      wal,
+      clock,
+      files: this.#files,
       directory: folder,
       ...METADATA_GROUP,
       config: logConfigOf(METADATA_TOPIC, { 'segment.bytes': String(segmentBytes) }),
@@ -73,11 +76,11 @@ export class MetadataGroup {
       isPageCacheLost: directory.isPageCacheLost,
       isLate: !isAmong(voters, self),
     });
-    this.#tellFindings(options);
+    this.#reportFindings(options);
     this.#reserve = new MetadataReserve(disk, folder);
     this.control = new ControlPlane({
       self,
-      broker: brokerFacts(options),
+      broker: brokerRegistration(options),
       clusterId: options.clusterId,
       settings: {
         sessionTimeoutMs: settings['broker.session.timeout.ms'],
@@ -102,7 +105,10 @@ export class MetadataGroup {
     });
     this.#maybeStartOver(options);
     this.#scrub = new MetadataScrub({
-      ...{ clock, disk, log: this.log, control: this.control },
+      clock,
+      disk,
+      log: this.log,
+      control: this.control,
       repairs: options.repairs,
       intervalMs: settings['log.scrub.interval.ms'],
     });
@@ -115,7 +121,7 @@ export class MetadataGroup {
       transport,
       clock,
       random: options.random,
-      knobs: metadataKnobs(settings),
+      tuning: metadataTuning(settings),
       durability: () => 'synced',
       snapshots: this.control.snapshots,
       events: {
@@ -124,7 +130,7 @@ export class MetadataGroup {
         onAppended: () => {},
         onTruncated: () => {},
         onReset: () => {},
-        onMarkCommitted: () => this.control.onCommitted(),
+        onControlEntryCommitted: () => this.control.onCommitted(),
         onFailed: options.onFailed,
         onDirty: options.wantTurn,
         onEvent: (event) => options.logger.info({ ...event }, 'metadata raft'),
@@ -133,11 +139,11 @@ export class MetadataGroup {
     options.wantTurn();
   }
 
-  #tellFindings({ logger, repairs }: MetadataGroupOptions): void {
-    const { findings, isForgetful } = this.log;
+  #reportFindings({ logger, repairs }: MetadataGroupOptions): void {
+    const { findings, isRecovering: isForgetful } = this.log;
     for (const finding of findings) logger.warn({ ...finding }, 'metadata log recovered');
     if (!isForgetful) return;
-    repairs.note({ what: 'metadata', detail: findings.map(({ kind }) => kind).join(', ') });
+    repairs.record({ what: 'metadata', detail: findings.map(({ kind }) => kind).join(', ') });
   }
 
   /**
@@ -149,7 +155,7 @@ export class MetadataGroup {
     const { appliedOffset } = this.control.image;
     if (logStartOffset <= appliedOffset || voters.length === 1) return;
     const detail = `no snapshot reaches the log's start ${logStartOffset}: restored from a peer`;
-    repairs.note({ what: 'metadata', detail });
+    repairs.record({ what: 'metadata', detail });
     this.log.startOver();
   }
 
@@ -177,7 +183,7 @@ export class MetadataGroup {
   }
 }
 
-function brokerFacts({ config, incarnation }: MetadataGroupOptions) {
+function brokerRegistration({ config, incarnation }: MetadataGroupOptions) {
   const { node, cluster } = config;
   const { advertisedHost, advertisedPort, peerPort, rack } = node;
   return {

@@ -2,12 +2,12 @@
  * Preallocates disk space after the end of the metadata log, so that topics can be changed and
  * nodes can register while the disk is full. Runs on the main thread.
  */
-import { isShortage } from '../../base/shortage.js';
+import { isResourceExhausted } from '../../base/shortage.js';
 import type { Disk } from '../../log/disk/disk.js';
 import { segmentOffsets, segmentPath } from '../../log/segment/names.js';
 
 const RESERVE_BYTES = 1 << 20;
-const LOOK_TICKS = 20;
+const CHECK_INTERVAL_TICKS = 20;
 
 export class MetadataReserve {
   readonly #disk: Disk;
@@ -21,24 +21,24 @@ export class MetadataReserve {
   constructor(disk: Disk, directory: string) {
     this.#disk = disk;
     this.#directory = directory;
-    this.#tryLook();
+    this.#tryExtend();
   }
 
   tick(): void {
-    this.#ticks = (this.#ticks + 1) % LOOK_TICKS;
-    if (this.#ticks === 0) this.#tryLook();
+    this.#ticks = (this.#ticks + 1) % CHECK_INTERVAL_TICKS;
+    if (this.#ticks === 0) this.#tryExtend();
   }
 
-  #tryLook(): void {
+  #tryExtend(): void {
     try {
-      this.#look();
+      this.#extend();
     } catch (error) {
       // The disk is already full, or no descriptor is free. The next check retries.
-      if (!isShortage(error)) throw error;
+      if (!isResourceExhausted(error)) throw error;
     }
   }
 
-  #look(): void {
+  #extend(): void {
     const baseOffset = segmentOffsets(this.#disk.list(this.#directory)).at(-1);
     if (baseOffset === undefined) return;
     const path = segmentPath(this.#directory, baseOffset, 'log');

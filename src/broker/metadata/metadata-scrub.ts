@@ -24,15 +24,15 @@ export type MetadataScrubOptions = {
 };
 
 /** Per tick. The log is short, so a pass takes seconds. */
-const LOOK_BYTES = 256 << 10;
+const SCAN_BYTES = 256 << 10;
 /** A repair needs a snapshot of the whole log, so it retries while records are being appended. */
 const TRY_AGAIN_MS = 100;
-const LET_GO_MS = 1_000;
+const DELETION_DELAY_MS = 1_000;
 
 export class MetadataScrub {
   readonly #options: MetadataScrubOptions;
   #nextPassMs: MonotonicMs;
-  #isLooking = false;
+  #isBusy = false;
   /** Corruption that the next snapshot repairs. */
   #damaged: string[] = [];
   #tryAtMs: MonotonicMs = 0;
@@ -44,11 +44,11 @@ export class MetadataScrub {
   }
 
   tick(): void {
-    if (this.#isLooking || this.#options.log.failure !== null) return;
+    if (this.#isBusy || this.#options.log.failure !== null) return;
     const nowMs = this.#options.clock.monotonicMs();
     try {
       if (this.#damaged.length > 0) this.#maybeRenew(nowMs);
-      else if (!this.#options.log.scrub.isDone) this.#look();
+      else if (!this.#options.log.scrub.isDone) this.#scan();
       else if (this.#options.intervalMs >= 0 && nowMs >= this.#nextPassMs) this.#beginPass(nowMs);
     } catch (error) {
       // The next pass retries a failed read.
@@ -59,7 +59,7 @@ export class MetadataScrub {
   #beginPass(nowMs: MonotonicMs): void {
     const { log, disk, repairs, intervalMs } = this.#options;
     this.#nextPassMs = nowMs + intervalMs;
-    for (const detail of log.mendFolder()) repairs.note({ what: 'metadata', detail });
+    for (const detail of log.repairFolder()) repairs.record({ what: 'metadata', detail });
     for (const name of snapshotNames(disk.list(log.directory))) {
       const snapshot = decodeSnapshot(readWhole(disk, `${log.directory}/${name}`));
       if ('damage' in snapshot) this.#damaged.push(name);
@@ -67,10 +67,10 @@ export class MetadataScrub {
     log.scrub.restart();
   }
 
-  #look(): void {
+  #scan(): void {
     const { scrub } = this.#options.log;
-    this.#isLooking = scrub.look(LOOK_BYTES, () => {
-      this.#isLooking = false;
+    this.#isBusy = scrub.scan(SCAN_BYTES, () => {
+      this.#isBusy = false;
       const { finding } = scrub;
       if (finding !== null) this.#damaged.push(`${finding.kind} at offset ${finding.offset}`);
     });
@@ -80,13 +80,13 @@ export class MetadataScrub {
     const { log, control } = this.#options;
     if (nowMs < this.#tryAtMs || control.image.appliedOffset !== log.logEnd.offset) return;
     this.#tryAtMs = nowMs + TRY_AGAIN_MS;
-    this.#isLooking = control.renewSnapshot((offset) => {
-      this.#isLooking = false;
-      if (offset === log.logEnd.offset) this.#leaveBehind(offset);
+    this.#isBusy = control.renewSnapshot((offset) => {
+      this.#isBusy = false;
+      if (offset === log.logEnd.offset) this.#discardCorrupt(offset);
     });
   }
 
-  #leaveBehind(offset: number): void {
+  #discardCorrupt(offset: number): void {
     const { clock, log, disk, repairs } = this.#options;
     // The newest is the one that was just written.
     const [, ...older] = snapshotNames(disk.list(log.directory));
@@ -94,8 +94,8 @@ export class MetadataScrub {
     for (const name of older) {
       if (this.#damaged.includes(name)) disk.unlink(`${log.directory}/${name}`);
     }
-    for (const detail of this.#damaged.splice(0)) repairs.note({ what: 'metadata', detail });
+    for (const detail of this.#damaged.splice(0)) repairs.record({ what: 'metadata', detail });
     // Wait for the log to delete its old segments, which it does once the trim is durable.
-    this.#nextPassMs = clock.monotonicMs() + LET_GO_MS;
+    this.#nextPassMs = clock.monotonicMs() + DELETION_DELAY_MS;
   }
 }

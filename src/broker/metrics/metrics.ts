@@ -2,18 +2,18 @@
  * Serves the node's metrics. Threads only update counters in shared memory; the formatting code
  * loads on the first scrape. Concurrent scrapes share one result. Runs on the main thread.
  */
-import type { GroupKey } from '../../base/group.js';
+import type { PartitionKey } from '../../base/group.js';
 import type { NodeId, Offset } from '../../base/units.js';
 import type { ClusterImage } from '../../control/image/image.js';
 import type { LeaderTable } from '../../control/image/leader-table.js';
 import type { LoopMeter } from '../../observability/loop-meter.js';
 import type { ShardCounters } from '../../observability/shard-counters.js';
 import type { PartitionAccess } from '../../partition/access.js';
-import type { Forwarding } from '../../partition/routing/forwarding.js';
+import type { MainLinkForwarding } from '../../partition/routing/forwarding.js';
 import type { BrokerSettings } from '../../config/settings.js';
 import type { ShardPool } from '../shard/shard-pool.js';
 import { TopicNames } from './topic-names.js';
-import type { FactsCall, ShardFacts } from '../runtime/thread-messages.js';
+import type { StatusCall, ShardStatus } from '../runtime/thread-messages.js';
 
 export type MetricsOptions = {
   readonly nodeId: NodeId;
@@ -23,10 +23,10 @@ export type MetricsOptions = {
   readonly counters: ShardCounters;
   readonly loop: LoopMeter;
   readonly connections: () => Readonly<Record<string, number>>;
-  readonly forwarding: Forwarding;
+  readonly forwarding: MainLinkForwarding;
   readonly image: () => ClusterImage;
   readonly leaders: () => LeaderTable;
-  readonly leader: (group: GroupKey) => PartitionAccess;
+  readonly leader: (group: PartitionKey) => PartitionAccess;
 };
 
 /** Timeout for a remote leader's end offset. */
@@ -54,8 +54,8 @@ export class Metrics {
     const { nodeId, settings, pool, counters, loop, connections, forwarding } = this.#options;
     loop.watchGc();
     const { scrape } = await import('./scrape.js');
-    const use: FactsCall = 'metrics';
-    const shards = (await pool.requestAll('facts', use)) as ShardFacts[];
+    const use: StatusCall = 'metrics';
+    const shards = (await pool.requestAll('facts', use)) as ShardStatus[];
     const image = this.#options.image();
     counters.retain((topicId) => image.topicsById.has(topicId));
     return scrape({
@@ -77,7 +77,7 @@ export class Metrics {
     });
   }
 
-  #endOffset(group: GroupKey): Promise<Offset | null> {
+  #endOffset(group: PartitionKey): Promise<Offset | null> {
     return new Promise((resolve) => {
       // An unresponsive leader must not delay the whole scrape.
       const timer = setTimeout(() => resolve(null), END_MS_MAX);

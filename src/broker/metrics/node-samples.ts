@@ -25,12 +25,12 @@ import type { ScrapeInput } from './scrape-input.js';
 
 export function requestSamples(page: MetricPage, { counters }: ScrapeInput): void {
   API_NAMES.forEach((api, i) => {
-    const all = together(counters, 'kafkaRequests', i);
+    const all = mergeHistograms(counters, 'kafkaRequests', i);
     // Omit APIs that this node has never served.
     if (all.count > 0) page.histogram('lograft_kafka_request_duration_seconds', { api }, all);
   });
   HTTP_KINDS.forEach((kind, i) => {
-    const all = together(counters, 'httpRequests', i);
+    const all = mergeHistograms(counters, 'httpRequests', i);
     page.histogram('lograft_http_request_duration_seconds', { kind }, all);
   });
   const sum = (of: (one: ShardCounters) => number): number =>
@@ -52,7 +52,7 @@ export function requestSamples(page: MetricPage, { counters }: ScrapeInput): voi
   });
 }
 
-function together(
+function mergeHistograms(
   counters: readonly ShardCounters[],
   field: HistogramField,
   index: number,
@@ -66,7 +66,7 @@ function together(
     }));
 }
 
-export function fillSamples(page: MetricPage, { shards, main }: ScrapeInput): void {
+export function queueSamples(page: MetricPage, { shards, main }: ScrapeInput): void {
   const perShard = shardConnectionsMax(main.connectionsMax, shards.length);
   shards.forEach(({ metrics }, i) => {
     const thread = `shard-${i}`;

@@ -1,28 +1,28 @@
 /** The data that one scrape collects before it formats any sample. */
 import type { Worker } from 'node:worker_threads';
-import type { GroupKey } from '../../base/group.js';
+import type { PartitionKey } from '../../base/group.js';
 import type { NodeId, Offset } from '../../base/units.js';
 import type { ClusterImage } from '../../control/image/image.js';
 import type { LeaderTable } from '../../control/image/leader-table.js';
 import type { ShardCounters } from '../../observability/shard-counters.js';
-import type { ShardFacts } from '../runtime/thread-messages.js';
+import type { ShardStatus } from '../runtime/thread-messages.js';
 import type { TopicNames } from './topic-names.js';
 
 export type ScrapeInput = {
   readonly nodeId: NodeId;
-  readonly shards: readonly ShardFacts[];
+  readonly shards: readonly ShardStatus[];
   /** Indexed by shard, like `shards` and `workers`. */
   readonly counters: readonly ShardCounters[];
   readonly workers: readonly Worker[];
-  readonly main: MainFacts;
+  readonly main: MainThreadStatus;
   readonly image: ClusterImage;
   readonly leaders: LeaderTable;
   readonly names: TopicNames;
   /** The leader's high watermark, or null if it does not respond in time. */
-  readonly endOffset: (group: GroupKey) => Promise<Offset | null>;
+  readonly endOffset: (group: PartitionKey) => Promise<Offset | null>;
 };
 
-export type MainFacts = {
+export type MainThreadStatus = {
   readonly counters: ShardCounters;
   readonly connections: Readonly<Record<string, number>>;
   readonly forwardedCalls: number;

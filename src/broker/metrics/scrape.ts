@@ -4,7 +4,7 @@
  */
 import { MetricPage } from '../../observability/metric-page.js';
 import { groupSamples } from './group-samples.js';
-import { fillSamples, processSamples, requestSamples, threadSamples } from './node-samples.js';
+import { queueSamples, processSamples, requestSamples, threadSamples } from './node-samples.js';
 import { partitionSamples } from './partition-samples.js';
 import type { ScrapeInput } from './scrape-input.js';
 import { topicSamples } from './topic-samples.js';
@@ -14,7 +14,7 @@ export async function scrape(input: ScrapeInput): Promise<string> {
   // Must run first: it decides which topics get their own label.
   topicSamples(page, input);
   requestSamples(page, input);
-  fillSamples(page, input);
+  queueSamples(page, input);
   threadSamples(page, input);
   processSamples(page);
   partitionSamples(page, input);

@@ -3,16 +3,16 @@
  * Runs on the shard thread.
  */
 import type { TopicId } from '../../base/units.js';
-import type { GroupsFacts } from '../../groups/group-facts.js';
+import type { GroupStatsList } from '../../groups/group-facts.js';
 import type { GroupHost } from '../../coordinator/group-host.js';
 import type { LoopMeter } from '../../observability/loop-meter.js';
 import type { ShardCounters } from '../../observability/shard-counters.js';
 import type { ThreadLink } from '../../partition/routing/thread-link.js';
 
-export type ShardMetricFacts = {
+export type ShardMetrics = {
   /** The topic of each counter slot. */
   readonly owners: readonly (TopicId | null)[];
-  readonly groups: GroupsFacts;
+  readonly groups: GroupStatsList;
   readonly connections: Readonly<Record<string, number>>;
   /** Pending calls on the busiest link to another thread. */
   readonly threadCalls: number;
@@ -32,12 +32,12 @@ export type ShardMetricParts = {
   readonly groupsMax: number;
 };
 
-export function shardMetricFacts(parts: ShardMetricParts): ShardMetricFacts {
+export function collectShardMetrics(parts: ShardMetricParts): ShardMetrics {
   const { counters, loop, groups, connections, links, groupsMax } = parts;
   loop.watchGc();
   return {
     owners: counters.owners,
-    groups: groups.facts(groupsMax),
+    groups: groups.stats(groupsMax),
     connections,
     threadCalls: Math.max(0, ...links.map((link) => link?.openCalls ?? 0)),
     forwardedCalls: parts.forwardedCalls,

@@ -6,36 +6,36 @@ import type { Clock } from '../../base/clock.js';
 import type { MonotonicMs, NodeId } from '../../base/units.js';
 
 /** Sent to every peer on a change, and on every new link. */
-export type DiskRoomMessage = { readonly kind: 'disk-room'; readonly isLow: boolean };
+export type DiskSpaceMessage = { readonly kind: 'disk-room'; readonly isLow: boolean };
 
-export function isDiskRoomMessage(value: unknown): value is DiskRoomMessage {
+export function isDiskSpaceMessage(value: unknown): value is DiskSpaceMessage {
   const { kind, isLow } = (value ?? {}) as Readonly<Record<string, unknown>>;
   return kind === 'disk-room' && typeof isLow === 'boolean';
 }
 
-export type DiskRoomOptions = {
+export type DiskSpaceMonitorOptions = {
   readonly self: NodeId;
   readonly clock: Clock;
   /** log.free.bytes.min */
   readonly freeBytesMin: number;
   readonly freeBytes: () => number;
   /** Returns false if the message could not be queued. */
-  readonly send: (to: NodeId, message: DiskRoomMessage) => boolean;
+  readonly send: (to: NodeId, message: DiskSpaceMessage) => boolean;
   /** Receives all nodes that are low on space, including this one. */
   readonly onChange: (low: readonly NodeId[]) => void;
 };
 
-const LOOK_MS = 250;
+const CHECK_INTERVAL_MS = 250;
 
-export class DiskRoom {
-  readonly #options: DiskRoomOptions;
+export class DiskSpaceMonitor {
+  readonly #options: DiskSpaceMonitorOptions;
   readonly #low = new Set<NodeId>();
   readonly #linked = new Set<NodeId>();
   /** Peers that have not been sent the current state. */
-  readonly #untold = new Set<NodeId>();
-  #lookAtMs: MonotonicMs = Number.NEGATIVE_INFINITY;
+  readonly #unnotified = new Set<NodeId>();
+  #nextCheckMs: MonotonicMs = Number.NEGATIVE_INFINITY;
 
-  constructor(options: DiskRoomOptions) {
+  constructor(options: DiskSpaceMonitorOptions) {
     this.#options = options;
   }
 
@@ -46,29 +46,29 @@ export class DiskRoom {
   tick(): void {
     const { clock, self, freeBytes, freeBytesMin, send } = this.#options;
     const nowMs = clock.monotonicMs();
-    if (nowMs < this.#lookAtMs) return;
-    this.#lookAtMs = nowMs + LOOK_MS;
+    if (nowMs < this.#nextCheckMs) return;
+    this.#nextCheckMs = nowMs + CHECK_INTERVAL_MS;
     const isLow = freeBytes() < freeBytesMin;
     if (this.#set(self, isLow)) {
-      for (const nodeId of this.#linked) this.#untold.add(nodeId);
+      for (const nodeId of this.#linked) this.#unnotified.add(nodeId);
     }
-    for (const nodeId of this.#untold) {
-      if (send(nodeId, { kind: 'disk-room', isLow })) this.#untold.delete(nodeId);
+    for (const nodeId of this.#unnotified) {
+      if (send(nodeId, { kind: 'disk-room', isLow })) this.#unnotified.delete(nodeId);
     }
   }
 
   onLinkUp(peer: NodeId): void {
     this.#linked.add(peer);
-    this.#untold.add(peer);
+    this.#unnotified.add(peer);
   }
 
   onLinkDown(peer: NodeId): void {
     this.#linked.delete(peer);
-    this.#untold.delete(peer);
+    this.#unnotified.delete(peer);
     this.#set(peer, false);
   }
 
-  onMessage(from: NodeId, { isLow }: DiskRoomMessage): void {
+  onMessage(from: NodeId, { isLow }: DiskSpaceMessage): void {
     this.#set(from, isLow);
   }
 

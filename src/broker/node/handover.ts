@@ -2,19 +2,19 @@
  * Transfers a node's leaderships before it stops. Stopping nodes announce themselves, so that they
  * do not transfer leadership to each other. Runs on the main thread.
  */
-import type { AlarmClock } from '../../base/clock.js';
+import type { TimerClock } from '../../base/clock.js';
 import {
-  SHUTDOWN_FAREWELL_MS,
+  SHUTDOWN_LINGER_MS,
   SHUTDOWN_SUCCESSORS_MS,
   SHUTDOWN_TRANSFER_MS,
 } from '../../base/limits.js';
 import { LEADER_NONE, type NodeId } from '../../base/units.js';
 import type { ControlPlane } from '../../control/control-plane.js';
-import type { Heirs } from '../../partition/shard/shard.js';
+import type { TransferTargets } from '../../partition/shard/shard.js';
 import type { PeerLinks } from '../../replication/transport/peer-links.js';
 import type { MetadataGroup } from '../metadata/metadata-group.js';
 import type { ShardPool } from '../shard/shard-pool.js';
-import type { SteadyNodes } from './steady-nodes.js';
+import type { StableNodes } from './steady-nodes.js';
 
 /** Sent to every peer when a node begins to stop. */
 export type ClosingMessage = { readonly kind: 'closing' };
@@ -23,21 +23,21 @@ export function isClosingMessage(value: unknown): value is ClosingMessage {
   return ((value ?? {}) as Readonly<Record<string, unknown>>)['kind'] === 'closing';
 }
 
-export type HandoverOptions = {
+export type ControlledShutdownOptions = {
   readonly self: NodeId;
-  readonly clock: AlarmClock;
+  readonly clock: TimerClock;
   readonly links: PeerLinks;
   readonly shards: ShardPool;
-  readonly steady: SteadyNodes;
+  readonly steady: StableNodes;
 };
 
 const POLL_MS = 10;
 
-export class Handover {
-  readonly #options: HandoverOptions;
+export class ControlledShutdown {
+  readonly #options: ControlledShutdownOptions;
   readonly #closing = new Set<NodeId>();
 
-  constructor(options: HandoverOptions) {
+  constructor(options: ControlledShutdownOptions) {
     this.#options = options;
   }
 
@@ -66,12 +66,12 @@ export class Handover {
       const isEarly = deadlineMs - clock.monotonicMs() > SHUTDOWN_TRANSFER_MS / 2;
       // Avoid nodes that have just restarted: clients are not connected to them yet.
       const steady = isEarly ? this.#options.steady.among(successors) : [];
-      const heirs: Heirs = { all: successors, steady };
-      const leading = (await shards.requestAll('retire', heirs)) as number[];
+      const targets: TransferTargets = { all: successors, steady };
+      const leading = (await shards.requestAll('retire', targets)) as number[];
       const role = metadata?.replica.role;
       const isController = role === 'leader' || role === 'candidate';
       if (!isController && leading.every((count) => count === 0)) {
-        return this.#sayFarewell(metadata?.control ?? null);
+        return this.#lingerForClients(metadata?.control ?? null);
       }
       await this.#sleep(POLL_MS);
     }
@@ -81,14 +81,14 @@ export class Handover {
    * Stays up until the new leaders are known, and a little longer, so that connected clients can
    * learn them before their connection closes.
    */
-  async #sayFarewell(control: ControlPlane | null): Promise<void> {
+  async #lingerForClients(control: ControlPlane | null): Promise<void> {
     const { clock } = this.#options;
     const deadlineMs = clock.monotonicMs() + SHUTDOWN_SUCCESSORS_MS;
     while (control !== null && clock.monotonicMs() < deadlineMs) {
       if (this.#areSuccessorsKnown(control)) break;
       await this.#sleep(POLL_MS);
     }
-    await this.#sleep(SHUTDOWN_FAREWELL_MS);
+    await this.#sleep(SHUTDOWN_LINGER_MS);
   }
 
   #areSuccessorsKnown({ image, leaders }: ControlPlane): boolean {

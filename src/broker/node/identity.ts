@@ -19,12 +19,12 @@ const NO_LOG = /^(meta\.properties|wal$)/;
  * @throws LograftError DIRECTORY_FOREIGN when the directory is not this node's, CORRUPT when it has
  * lost its votes
  */
-export function takeIdentity(
+export function loadIdentity(
   disk: Disk,
   { nodeId, nodeDir }: BrokerConfig,
-  onMended: (name: string) => void,
+  onRepaired: (name: string) => void,
 ): MetaProperties {
-  const known = readMetaProperties(disk, nodeDir, onMended);
+  const known = readMetaProperties(disk, nodeDir, onRepaired);
   const data = disk.list(nodeDir).filter((name) => !NO_DATA.test(name));
   checkDirectory(known, { directory: nodeDir, nodeId, hasData: data.length > 0, clusterId: null });
   if (!data.includes('wal') && data.some((name) => !NO_LOG.test(name))) throw votesLost(nodeDir);

@@ -3,27 +3,27 @@
  * Each node transfers only its own leaderships, a few at a time. Runs on the main thread.
  */
 import type { Clock } from '../../base/clock.js';
-import { type GroupKey, groupText } from '../../base/group.js';
+import { type PartitionKey, formatPartitionKey } from '../../base/group.js';
 import type { MonotonicMs, NodeId } from '../../base/units.js';
 import type { ClusterImage } from '../../control/image/image.js';
 import { balanceLeaders, type LeaderTransfer } from '../../control/leader-balance.js';
 import type { LeaderTable } from '../../control/image/leader-table.js';
 import type { BrokerSettings } from '../../config/settings.js';
-import type { SteadyNodes } from './steady-nodes.js';
+import type { StableNodes } from './steady-nodes.js';
 
 const TRANSFERS_MAX = 16;
 /** The delay after a full round. At the normal interval, thousands would take hours. */
 const NEXT_MS = 500;
 /** The longest backoff for a partition whose leadership keeps returning. */
-const REST_MS_MAX = 60_000;
+const BACKOFF_MS_MAX = 60_000;
 
-type Rest = { readonly ms: number; readonly untilMs: MonotonicMs };
+type Backoff = { readonly ms: number; readonly untilMs: MonotonicMs };
 
 export type LeaderBalancerOptions = {
   readonly self: NodeId;
   readonly clock: Clock;
   readonly settings: BrokerSettings;
-  readonly steady: SteadyNodes;
+  readonly steady: StableNodes;
   /** False if the node is low on disk space and would refuse writes. */
   readonly hasRoom: (nodeId: NodeId) => boolean;
   readonly transfer: (transfer: LeaderTransfer) => void;
@@ -33,7 +33,7 @@ export class LeaderBalancer {
   readonly #options: LeaderBalancerOptions;
   readonly #intervalMs: number;
   /** Backoffs of recently transferred partitions. Each attempt briefly interrupts writes. */
-  readonly #rests = new Map<string, Rest>();
+  readonly #backoffs = new Map<string, Backoff>();
   #nextMs: MonotonicMs = 0;
 
   constructor(options: LeaderBalancerOptions) {
@@ -46,30 +46,30 @@ export class LeaderBalancer {
     const nowMs = clock.monotonicMs();
     if (nowMs < this.#nextMs || !settings['auto.leader.rebalance.enable']) return;
     const isSteady = (nodeId: NodeId): boolean => steady.isSteady(nodeId) && hasRoom(nodeId);
-    this.#forgetRests(nowMs);
-    const isResting = (group: GroupKey): boolean =>
-      (this.#rests.get(groupText(group))?.untilMs ?? 0) > nowMs;
+    this.#expireBackoffs(nowMs);
+    const isResting = (group: PartitionKey): boolean =>
+      (this.#backoffs.get(formatPartitionKey(group))?.untilMs ?? 0) > nowMs;
     const limits = { isSteady, isResting, transfersMax: TRANSFERS_MAX };
     const transfers = balanceLeaders({ image, table, self, ...limits });
     const hasMore = transfers.length === TRANSFERS_MAX;
     this.#nextMs = nowMs + (hasMore ? Math.min(NEXT_MS, this.#intervalMs) : this.#intervalMs);
     for (const one of transfers) {
-      this.#rest(groupText(one), nowMs);
+      this.#backOff(formatPartitionKey(one), nowMs);
       transfer(one);
     }
   }
 
   /** Starts at one interval and doubles. */
-  #rest(key: string, nowMs: MonotonicMs): void {
-    const before = this.#rests.get(key);
-    const ms = before === undefined ? this.#intervalMs : Math.min(before.ms * 2, REST_MS_MAX);
-    this.#rests.set(key, { ms, untilMs: nowMs + ms });
+  #backOff(key: string, nowMs: MonotonicMs): void {
+    const before = this.#backoffs.get(key);
+    const ms = before === undefined ? this.#intervalMs : Math.min(before.ms * 2, BACKOFF_MS_MAX);
+    this.#backoffs.set(key, { ms, untilMs: nowMs + ms });
   }
 
   /** A leadership that has not returned for this long was transferred successfully. */
-  #forgetRests(nowMs: MonotonicMs): void {
-    for (const [key, { ms, untilMs }] of this.#rests) {
-      if (nowMs > untilMs + ms + REST_MS_MAX / 2) this.#rests.delete(key);
+  #expireBackoffs(nowMs: MonotonicMs): void {
+    for (const [key, { ms, untilMs }] of this.#backoffs) {
+      if (nowMs > untilMs + ms + BACKOFF_MS_MAX / 2) this.#backoffs.delete(key);
     }
   }
 }

@@ -12,8 +12,8 @@
  */
 import { LograftError } from '../../base/errors.js';
 import type { VoterId } from '../../base/group.js';
-import { keepText, readKeptText } from '../../base/kept-text.js';
-import { isShortage } from '../../base/shortage.js';
+import { writeChecksummedText, readChecksummedText } from '../../base/kept-text.js';
+import { isResourceExhausted } from '../../base/shortage.js';
 import type { DirectoryId, NodeId } from '../../base/units.js';
 import { isUuidText } from '../../base/uuid.js';
 import type { ClusterImage } from '../../control/image/image.js';
@@ -70,7 +70,7 @@ export class LostDirectories {
     for (const id of ids) this.#ids.add(id);
     if (this.#ids.size > countBefore) onChange();
     if (this.#ids.size === this.#savedCount) return;
-    keepText(disk, config.nodeDir, FILE, `${this.ids.join('\n')}\n`);
+    writeChecksummedText(disk, config.nodeDir, FILE, `${this.ids.join('\n')}\n`);
     this.#savedCount = this.#ids.size;
   }
 
@@ -99,7 +99,7 @@ export class LostDirectories {
       this.add(ids);
     } catch (error) {
       // The ids are in force in memory, and the peer repeats them on its next connection.
-      if (!isShortage(error)) throw error;
+      if (!isResourceExhausted(error)) throw error;
     }
   }
 }
@@ -133,7 +133,7 @@ function isListedByLocalNode({ disk, config, directoryId }: LostDirectoriesOptio
 
 function readIds(disk: Disk, nodeDir: string): DirectoryId[] {
   if (!disk.exists(`${nodeDir}/${FILE}`)) return [];
-  return readKeptText(disk, nodeDir, FILE).text.split('\n').filter(isUuidText);
+  return readChecksummedText(disk, nodeDir, FILE).text.split('\n').filter(isUuidText);
 }
 
 function lostError({ nodeId, nodeDir }: BrokerConfig): LograftError {

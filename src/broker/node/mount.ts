@@ -5,7 +5,7 @@ import { readFileSync, realpathSync } from 'node:fs';
  * With `discard`, ext4 trims freed blocks before it allows further metadata changes, so deleting
  * segments can block a node for seconds.
  */
-export function discardsAtOnce(mountinfo: string, path: string): boolean {
+export function hasOnlineDiscard(mountinfo: string, path: string): boolean {
   const mounts = mountinfo.split('\n').flatMap((line) => {
     // id parent major:minor root mountPoint options [more …] - type device superOptions
     const [before = '', after = ''] = line.split(' - ');
@@ -23,10 +23,10 @@ export function discardsAtOnce(mountinfo: string, path: string): boolean {
 }
 
 /** A warning about the directory's file system, or null. */
-export function mountAdvice(directory: string): string | null {
+export function mountWarning(directory: string): string | null {
   try {
     const mountinfo = readFileSync('/proc/self/mountinfo', 'utf8');
-    if (!discardsAtOnce(mountinfo, realpathSync(directory))) return null;
+    if (!hasOnlineDiscard(mountinfo, realpathSync(directory))) return null;
   } catch {
     return null;
   }

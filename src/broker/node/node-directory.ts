@@ -38,7 +38,7 @@ export type NodeDirectory = {
    * Clears the evidence of losses once every replica has durably recorded them. Returns false on a
    * full disk; call it again then.
    */
-  settleLosses(): boolean;
+  clearLossMarkers(): boolean;
   /** Writes the clean-shutdown marker, unless the disk is full. Call after closing every log. */
   markClean(): void;
   release(): void;
@@ -77,9 +77,9 @@ export function openNodeDirectory(path: string): NodeDirectory {
     },
     noteBatchesLost: () => {
       areBatchesLost = true;
-      writeMark(path, BATCHES_LOST);
+      writeMarker(path, BATCHES_LOST);
     },
-    settleLosses: () => {
+    clearLossMarkers: () => {
       isSettled ||= tryReplace(join(path, PAGE_CACHE), now);
       if (areBatchesLost) rmSync(join(path, BATCHES_LOST), { force: true });
       areBatchesLost = false;
@@ -87,13 +87,13 @@ export function openNodeDirectory(path: string): NodeDirectory {
     },
     markClean: () => {
       // The marker would hide the loss from a replica that has not been opened.
-      if (!areBatchesLost && (isSettled || !isPageCacheLost)) writeMark(path, CLEAN);
+      if (!areBatchesLost && (isSettled || !isPageCacheLost)) writeMarker(path, CLEAN);
     },
     release: () => lock.release(),
   };
 }
 
-function writeMark(path: string, name: string): void {
+function writeMarker(path: string, name: string): void {
   try {
     writeFileSync(join(path, name), '', { flush: true });
     syncDirectory(path);

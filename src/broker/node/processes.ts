@@ -12,14 +12,14 @@ export type ProcessState = 'running' | 'paused' | 'gone';
 
 /** Null if there is no such process, or it is a zombie. */
 export function identify(pid: number): ProcessId | null {
-  const facts = readFacts(pid);
-  return facts === null || facts.state === 'gone' ? null : { pid, startTime: facts.startTime };
+  const info = readInfo(pid);
+  return info === null || info.state === 'gone' ? null : { pid, startTime: info.startTime };
 }
 
 export function stateOf(id: ProcessId): ProcessState {
-  const facts = readFacts(id.pid);
-  if (facts === null || facts.startTime !== id.startTime) return 'gone';
-  return facts.state;
+  const info = readInfo(id.pid);
+  if (info === null || info.startTime !== id.startTime) return 'gone';
+  return info.state;
 }
 
 /** Returns false if the process has exited. */
@@ -44,10 +44,10 @@ export function residentBytes(pid: number): number {
   }
 }
 
-type Facts = { readonly state: ProcessState; readonly startTime: string };
+type ProcessInfo = { readonly state: ProcessState; readonly startTime: string };
 
-function readFacts(pid: number): Facts | null {
-  return process.platform === 'linux' ? procFacts(pid) : psFacts(pid);
+function readInfo(pid: number): ProcessInfo | null {
+  return process.platform === 'linux' ? infoFromProc(pid) : infoFromPs(pid);
 }
 
 /**
@@ -55,7 +55,7 @@ function readFacts(pid: number): Facts | null {
  * name may contain `)` and spaces. The main thread of a killed process becomes a zombie at once,
  * while a thread blocked on I/O still holds its files and ports.
  */
-function procFacts(pid: number): Facts | null {
+function infoFromProc(pid: number): ProcessInfo | null {
   let text: string;
   try {
     text = readFileSync(`/proc/${pid}/stat`, 'latin1');
@@ -71,7 +71,7 @@ function procFacts(pid: number): Facts | null {
   return { state: state === 'gone' && isEnding ? 'running' : state, startTime: fields[19] ?? '' };
 }
 
-function psFacts(pid: number): Facts | null {
+function infoFromPs(pid: number): ProcessInfo | null {
   // ps formats times by locale and time zone.
   const env = { ...process.env, LC_ALL: 'C', TZ: 'UTC' };
   const args = ['-o', 'state=,lstart=', '-p', String(pid)];

@@ -14,7 +14,7 @@ export class Readiness {
   readonly #clock: Clock;
   readonly #onReady: () => void;
   /** Per shard, the image offset up to which its replicas are reconciled. */
-  readonly #followed: number[];
+  readonly #reconciled: number[];
   /** Per shard, the number of replicas that failed to open. */
   readonly #unopened: number[];
   #registeredAtMs: MonotonicMs = Number.POSITIVE_INFINITY;
@@ -27,7 +27,7 @@ export class Readiness {
     this.#nodeId = nodeId;
     this.#clock = clock;
     this.#onReady = onReady;
-    this.#followed = new Array<number>(shards).fill(0);
+    this.#reconciled = new Array<number>(shards).fill(0);
     this.#unopened = new Array<number>(shards).fill(0);
   }
 
@@ -41,10 +41,10 @@ export class Readiness {
   }
 
   /** Records a shard's progress. Returns the offset that all shards have reached. */
-  shardFollowed(shard: number, offset: number, unopened: number): number {
-    this.#followed[shard] = offset;
+  shardReconciled(shard: number, offset: number, unopened: number): number {
+    this.#reconciled[shard] = offset;
     this.#unopened[shard] = unopened;
-    return Math.min(...this.#followed);
+    return Math.min(...this.#reconciled);
   }
 
   /** Asks the controller to fence this node, so that clients and leaderships move away. */
@@ -55,7 +55,7 @@ export class Readiness {
   }
 
   /** Called on every tick and, until the node is ready, on every event loop iteration. */
-  follow(control: ControlPlane): void {
+  update(control: ControlPlane): void {
     // The image may still show a stopping node as live.
     if (this.#isClosing) return;
     const broker = control.image.brokers.get(this.#nodeId);
@@ -66,7 +66,7 @@ export class Readiness {
     }
     const nowMs = this.#clock.monotonicMs();
     this.#registeredAtMs = Math.min(this.#registeredAtMs, nowMs);
-    const hasFollowed = Math.min(...this.#followed) > broker.registeredAt;
+    const hasFollowed = Math.min(...this.#reconciled) > broker.registeredAt;
     if (hasFollowed && !this.#isAnnounced) {
       this.#isAnnounced = true;
       control.setReady(true);

@@ -3,14 +3,17 @@
  * segments, and moves Raft state to the shard that now owns each partition. Blocks the main thread.
  */
 import { LograftError } from '../../base/errors.js';
-import type { GroupKey } from '../../base/group.js';
+import type { PartitionKey } from '../../base/group.js';
 import { shardOf } from '../../base/hash.js';
 import type { Disk } from '../../log/disk/disk.js';
-import { drainBatchWals, settleWals as settleGroups } from '../../log/wal/state/wal-shards.js';
+import {
+  replayDataWals,
+  redistributeWals as settleGroups,
+} from '../../log/wal/state/wal-shards.js';
 import type { Logger } from '../../observability/logger.js';
 import { LocalReplicas } from '../shard/local-replicas.js';
 
-export type SettleOptions = {
+export type WalRecoveryOptions = {
   readonly disk: Disk;
   readonly nodeDir: string;
   readonly shards: number;
@@ -22,7 +25,7 @@ export type SettleOptions = {
 };
 
 /** Returns true if synced data is corrupt. */
-export function settleWals(options: SettleOptions): boolean {
+export function recoverWals(options: WalRecoveryOptions): boolean {
   const { disk, nodeDir, shards, fileBytes, isCleanStop, logger } = options;
   const isDamaged = !isCleanStop && drainBatches(options);
   const hasMoved = settleGroups({
@@ -36,10 +39,10 @@ export function settleWals(options: SettleOptions): boolean {
   return isDamaged;
 }
 
-function drainBatches({ disk, nodeDir, logger }: SettleOptions): boolean {
+function drainBatches({ disk, nodeDir, logger }: WalRecoveryOptions): boolean {
   let local: LocalReplicas | null = null;
   // Scan the folders only if there is something to replay.
-  const folderOf = (group: GroupKey): string | null => {
+  const folderOf = (group: PartitionKey): string | null => {
     if (local === null) {
       local = new LocalReplicas(disk, nodeDir, logger);
       local.scan(0, 1);
@@ -54,7 +57,7 @@ function drainBatches({ disk, nodeDir, logger }: SettleOptions): boolean {
       'make the folder readable, or move it away to restore it from other replicas',
     );
   };
-  const { batches, bytes, isDamaged } = drainBatchWals(disk, `${nodeDir}/wal`, folderOf);
+  const { batches, bytes, isDamaged } = replayDataWals(disk, `${nodeDir}/wal`, folderOf);
   if (batches > 0) logger.info({ batches, bytes }, 'write-ahead log replayed');
   if (isDamaged) logger.error({}, 'the write-ahead log is corrupt: replicas recover from peers');
   return isDamaged;

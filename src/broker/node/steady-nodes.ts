@@ -8,7 +8,7 @@ import type { ClusterImage } from '../../control/image/image.js';
 
 const STEADY_MS = 3_000;
 
-export class SteadyNodes {
+export class StableNodes {
   readonly #clock: Clock;
   readonly #live = new Map<NodeId, { incarnation: string; sinceMs: MonotonicMs }>();
 

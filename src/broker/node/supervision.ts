@@ -8,7 +8,7 @@ export const SUPERVISOR_PID = 'LOGRAFT_SUPERVISOR_PID';
 /** Start time of that process, so that a recycled pid is not taken for it. */
 export const SUPERVISOR_START = 'LOGRAFT_SUPERVISOR_START';
 
-const LOOK_EVERY_MS = 250;
+const POLL_INTERVAL_MS = 250;
 
 /** Calls `onGone` once when the supervisor has ended. Does nothing for a node without one. */
 export function watchSupervisor(
@@ -24,7 +24,7 @@ export function watchSupervisor(
     if (!isGone({ pid, startTime })) return;
     clearInterval(timer);
     onGone();
-  }, LOOK_EVERY_MS);
+  }, POLL_INTERVAL_MS);
   timer.unref();
   return { stop: () => clearInterval(timer) };
 }

@@ -3,7 +3,7 @@
  * partition leader, so calls use the peer link; the Kafka port would require client credentials. A
  * null response means that there is no coordinator or that the outcome is unknown.
  */
-import { type GroupKey, OFFSETS_TOPIC } from '../../base/group.js';
+import { type PartitionKey, OFFSETS_TOPIC } from '../../base/group.js';
 import { LEADER_NONE, type NodeId } from '../../base/units.js';
 import type { ClusterImage } from '../../control/image/image.js';
 import type { LeaderTable } from '../../control/image/leader-table.js';
@@ -11,10 +11,10 @@ import { isGroupRequest, isGroupResponse } from '../../groups/call-checks.js';
 import { coordinatorOf } from '../../coordinator/coordinator-of.js';
 import type { ListGroupsRequest, ListGroupsResponse } from '../../groups/group-types.js';
 import type { GroupCalls } from '../../service/context.js';
-import type { Forwarding } from '../../partition/routing/forwarding.js';
+import type { MainLinkForwarding } from '../../partition/routing/forwarding.js';
 import type { PartitionRouter } from '../../partition/routing/router.js';
 import type { ThreadLink } from '../../partition/routing/thread-link.js';
-import { listOver, withBuffers } from './group-calls.js';
+import { listShardGroups, withBuffers } from './group-calls.js';
 
 export type ClusterGroupsOptions = {
   readonly nodeId: NodeId;
@@ -23,7 +23,7 @@ export type ClusterGroupsOptions = {
   readonly router: PartitionRouter;
   readonly shards: readonly ThreadLink[];
   /** A function, because the two objects refer to each other. */
-  readonly forwarding: () => Forwarding;
+  readonly forwarding: () => MainLinkForwarding;
 };
 
 type Done = (response: unknown) => void;
@@ -54,7 +54,7 @@ export class ClusterGroups {
     const topic = this.#options.image().topics.get(OFFSETS_TOPIC);
     if (topic === undefined) return [];
     // One partition for each node that leads any.
-    const keyByLeader = new Map<NodeId, GroupKey>();
+    const keyByLeader = new Map<NodeId, PartitionKey>();
     for (const { partition } of topic.partitions) {
       const group = { topicId: topic.topicId, partition };
       keyByLeader.set(this.#leaderOf(group), group);
@@ -68,14 +68,19 @@ export class ClusterGroups {
   }
 
   /** Handles a call, possibly from another node, to a coordinator on this node. */
-  serve(group: GroupKey, method: string, request: unknown, done: Done): void {
+  serve(group: PartitionKey, method: string, request: unknown, done: Done): void {
     if (!isGroupRequest(method, request)) done(null);
     else if (method === 'list') {
-      listOver(this.#options.shards, [], request as ListGroupsRequest, done);
+      listShardGroups(this.#options.shards, [], request as ListGroupsRequest, done);
     } else this.#callLocal(group, method, request, done);
   }
 
-  #route(group: GroupKey, method: string, request: unknown, timeoutMs: number): Promise<unknown> {
+  #route(
+    group: PartitionKey,
+    method: string,
+    request: unknown,
+    timeoutMs: number,
+  ): Promise<unknown> {
     const { nodeId, forwarding } = this.#options;
     const leader = this.#leaderOf(group);
     return new Promise((resolve) => {
@@ -83,7 +88,7 @@ export class ClusterGroups {
       else if (leader === nodeId) this.serve(group, method, request, resolve);
       else {
         const ask = { kind: 'group', method, request } as const;
-        const times = { timeoutMs, bytes: bytesIn(request) };
+        const times = { timeoutMs, bytes: estimateBytes(request) };
         forwarding().call(leader, group, ask, times, (response) => {
           resolve(isGroupResponse(method, response) ? withBuffers(response) : null);
         });
@@ -91,11 +96,11 @@ export class ClusterGroups {
     });
   }
 
-  #leaderOf({ topicId, partition }: GroupKey): NodeId {
+  #leaderOf({ topicId, partition }: PartitionKey): NodeId {
     return this.#options.leaders().leaderOf(topicId, partition);
   }
 
-  #callLocal(group: GroupKey, method: string, request: unknown, done: Done): void {
+  #callLocal(group: PartitionKey, method: string, request: unknown, done: Done): void {
     const { router, shards } = this.#options;
     const call = { method, group, request };
     shards[router.ownerOf(group)]?.call('group', call, [], (error, response) => {
@@ -105,8 +110,8 @@ export class ClusterGroups {
 }
 
 /** Estimates the serialized size of a value. */
-export function bytesIn(value: unknown): number {
+export function estimateBytes(value: unknown): number {
   if (typeof value === 'string' || value instanceof Uint8Array) return value.length;
   if (typeof value !== 'object' || value === null) return 8;
-  return Object.values(value).reduce((sum: number, inner) => sum + bytesIn(inner), 8);
+  return Object.values(value).reduce((sum: number, inner) => sum + estimateBytes(inner), 8);
 }

@@ -6,7 +6,7 @@
 import { LograftError } from '../../base/errors.js';
 import type { ConnectionId, Sockets } from '../../native/sockets.js';
 import type { Logger } from '../../observability/logger.js';
-import { PeerDoor } from '../../replication/transport/peer-door.js';
+import { PeerListener } from '../../replication/transport/peer-door.js';
 import {
   type Greeting,
   MAIN_SHARD,
@@ -24,7 +24,7 @@ const HELLO_MS_MAX = 10_000;
 /** Minimum interval between warnings about failed accepts. */
 const WARNING_TICKS = 1_000 / TICK_MS;
 
-export type FrontDoorOptions = {
+export type AcceptorOptions = {
   readonly sockets: Sockets;
   readonly logger: Logger;
   readonly shards: number;
@@ -43,19 +43,19 @@ export type FrontDoorOptions = {
   readonly onPeerRefused: (from: PeerHello, reason: RefusalReason) => void;
 };
 
-export class FrontDoor {
-  readonly #options: FrontDoorOptions;
-  readonly peers: PeerDoor;
+export class Acceptor {
+  readonly #options: AcceptorOptions;
+  readonly peers: PeerListener;
   /** Each listener counts for itself, because max.connections applies per protocol and shard. */
   readonly #clients = new Map<number, { readonly listener: Listener; accepted: number }>();
   #peerListener = -1;
   #backoffs = 0;
   #ticks = 0;
 
-  constructor(options: FrontDoorOptions) {
+  constructor(options: AcceptorOptions) {
     this.#options = options;
     const { sockets, self, onPeerRefused } = options;
-    this.peers = new PeerDoor({
+    this.peers = new PeerListener({
       sockets,
       self,
       helloTicksMax: HELLO_MS_MAX / TICK_MS,

@@ -1,12 +1,12 @@
 /** One front end on one thread: loads its code on demand and enforces its connection limit. */
 import { closeSync } from 'node:fs';
-import type { AlarmClock } from '../../base/clock.js';
+import type { TimerClock } from '../../base/clock.js';
 import type { Logger } from '../../observability/logger.js';
 
 type SlotOptions<T> = {
   readonly protocol: string;
   readonly connectionsMax: number;
-  readonly clock: Pick<AlarmClock, 'soon'>;
+  readonly clock: Pick<TimerClock, 'soon'>;
   readonly logger: Logger;
   readonly create: () => Promise<T>;
 };

@@ -2,7 +2,7 @@
  * Creates a shard's group coordinators, and routes each group call to the shard that hosts the
  * group's coordinator. Shard thread.
  */
-import type { GroupKey } from '../../base/group.js';
+import type { PartitionKey } from '../../base/group.js';
 import { randomUuid } from '../../base/uuid.js';
 import type { ClusterImage } from '../../control/image/image.js';
 import { coordinatorOf } from '../../coordinator/coordinator-of.js';
@@ -21,11 +21,11 @@ import type { ShardView } from '../shard/shard-view.js';
 export type GroupRouterOptions = {
   readonly host: GroupHost;
   readonly image: () => ClusterImage;
-  readonly ownerOf: (group: GroupKey) => number;
+  readonly ownerOf: (group: PartitionKey) => number;
   /** Links to the other shards by index; null at this shard's index. */
   readonly links: readonly (ThreadLink | null)[];
   /** The link to the main thread, which calls coordinators but hosts none. */
-  readonly asker: ThreadLink;
+  readonly main: ThreadLink;
 };
 
 export function groupHostOf(
@@ -48,7 +48,7 @@ export function groupHostOf(
 
 type RemoteCall = {
   readonly method: keyof GroupCalls;
-  readonly group: GroupKey;
+  readonly group: PartitionKey;
   readonly request: unknown;
 };
 
@@ -57,7 +57,7 @@ export class GroupRouter {
 
   constructor(options: GroupRouterOptions) {
     this.#options = options;
-    for (const link of [...options.links, options.asker]) {
+    for (const link of [...options.links, options.main]) {
       link?.onCall('group', (payload, answer) => {
         const { method, group, request } = payload as RemoteCall;
         this.#callLocal(method, group, withBuffers(request), answer);
@@ -89,12 +89,12 @@ export class GroupRouter {
   list(request: ListGroupsRequest, done: (response: ListGroupsResponse) => void): void {
     const { host, links } = this.#options;
     const others = links.filter((link) => link !== null);
-    listOver(others, [host.list(request)], request, done);
+    listShardGroups(others, [host.list(request)], request, done);
   }
 
   #callLocal(
     method: keyof GroupCalls,
-    group: GroupKey,
+    group: PartitionKey,
     request: unknown,
     done: (response: unknown) => void,
   ): void {
@@ -113,7 +113,7 @@ export class GroupRouter {
 }
 
 /** Merges `known` with the groups of the shards behind `links`, or returns the error of one. */
-export function listOver(
+export function listShardGroups(
   links: readonly ThreadLink[],
   known: readonly ListGroupsResponse[],
   request: ListGroupsRequest,

@@ -2,29 +2,29 @@
  * Builds the service layer's backend for the main thread. It reaches every partition and group
  * coordinator through its leader, so any node can serve any request.
  */
-import type { AlarmClock } from '../../base/clock.js';
+import type { TimerClock } from '../../base/clock.js';
 import { LEADER_NONE, type NodeId } from '../../base/units.js';
 import type { ControlPlane } from '../../control/control-plane.js';
 import { EMPTY_IMAGE } from '../../control/image/image.js';
 import { LeaderTable } from '../../control/image/leader-table.js';
-import { recordAt, type RecordAtQuestion } from '../../service/record-at.js';
+import { recordAt, type RecordAtQuery } from '../../service/record-at.js';
 import type { LoopMeter } from '../../observability/loop-meter.js';
 import type { ShardCounters } from '../../observability/shard-counters.js';
 import type { ForwardMessage } from '../../partition/routing/forward-messages.js';
-import type { Forwarding } from '../../partition/routing/forwarding.js';
+import type { MainLinkForwarding } from '../../partition/routing/forwarding.js';
 import type { ThreadLink } from '../../partition/routing/thread-link.js';
 import type { BrokerConfig } from '../../config/config.js';
 import { configReader } from '../../config/config-reader.js';
 import { type MainForwarding, startMainForwarding } from './main-forwarding.js';
-import { decide } from '../metadata/decisions.js';
-import { handlerSettings } from '../shard/shard-context.js';
+import { requestFromController } from '../metadata/decisions.js';
+import { serviceSettings } from '../shard/shard-context.js';
 import { Metrics } from '../metrics/metrics.js';
 import type { ShardPool } from '../shard/shard-pool.js';
 import type { MainBackend } from '../../service/context.js';
 
 export type MainBackendOptions = {
   readonly config: BrokerConfig;
-  readonly clock: AlarmClock;
+  readonly clock: TimerClock;
   readonly connections: () => Readonly<Record<string, number>>;
   readonly incarnation: string;
   readonly shards: ShardPool;
@@ -46,7 +46,7 @@ type ClusterView = Pick<MainBackend, 'image' | 'leaders'>;
 
 /** The caller passes ticks and peer messages to the returned `forwarding`. */
 export function startMainBackend(options: MainBackendOptions): {
-  forwarding: Forwarding;
+  forwarding: MainLinkForwarding;
   backend: MainBackend;
 } {
   const { clock, incarnation, shards, send } = options;
@@ -71,7 +71,7 @@ export function startMainBackend(options: MainBackendOptions): {
 /** Searches compressed batches by timestamp on behalf of a shard. */
 function serveRecordSearch(link: ThreadLink, backend: MainBackend): void {
   link.onCall('record-at', (payload, respond) => {
-    void recordAt(backend, payload as RecordAtQuestion).then((found) => respond(found));
+    void recordAt(backend, payload as RecordAtQuery).then((found) => respond(found));
   });
 }
 
@@ -95,12 +95,13 @@ function createBackend(
         const link = shards.links[0] as ThreadLink;
         link.call('was-topic-deleted', name, [], (_error, result) => resolve(result !== false));
       }),
-    settings: handlerSettings(config),
+    settings: serviceSettings(config),
     clock,
     image,
     isCurrent: () => control()?.registration === 'registered',
     leaders,
-    control: (operation, timeoutMs) => decide(control(), clock, { operation, timeoutMs }),
+    control: (operation, timeoutMs) =>
+      requestFromController(control(), clock, { operation, timeoutMs }),
     status,
     partition: leader,
     leader,

@@ -4,7 +4,7 @@
  * and from nodes below peer version 5.
  */
 import type { Clock } from '../../base/clock.js';
-import type { GroupKey } from '../../base/group.js';
+import type { PartitionKey } from '../../base/group.js';
 import type { NodeId } from '../../base/units.js';
 import type { ClusterImage } from '../../control/image/image.js';
 import type { LeaderTable } from '../../control/image/leader-table.js';
@@ -14,14 +14,17 @@ import {
   PARTITION_METHOD,
   type PartitionCall,
 } from '../../partition/routing/forwarded-partition.js';
-import { Forwarding, type ForwardingOptions } from '../../partition/routing/forwarding.js';
+import {
+  MainLinkForwarding,
+  type MainLinkForwardingOptions,
+} from '../../partition/routing/forwarding.js';
 import { LeaderRpc } from '../../partition/routing/leader-rpc.js';
 import { PartitionRouter } from '../../partition/routing/router.js';
 import { serveThread } from '../../partition/routing/thread-calls.js';
 import type { ThreadLink } from '../../partition/routing/thread-link.js';
-import { bytesIn, ClusterGroups } from './cluster-groups.js';
+import { estimateBytes, ClusterGroups } from './cluster-groups.js';
 
-export type MainForwardingOptions = Pick<ForwardingOptions, 'incarnation' | 'send'> & {
+export type MainForwardingOptions = Pick<MainLinkForwardingOptions, 'incarnation' | 'send'> & {
   readonly nodeId: NodeId;
   readonly clock: Clock;
   readonly shards: readonly ThreadLink[];
@@ -31,14 +34,14 @@ export type MainForwardingOptions = Pick<ForwardingOptions, 'incarnation' | 'sen
 
 export type MainForwarding = {
   /** The partition at its leader. */
-  readonly leader: (key: GroupKey) => PartitionAccess;
+  readonly leader: (key: PartitionKey) => PartitionAccess;
   readonly groups: ClusterGroups;
-  readonly forwarding: Forwarding;
+  readonly forwarding: MainLinkForwarding;
 };
 
 export function startMainForwarding(options: MainForwardingOptions): MainForwarding {
   const { nodeId, incarnation, clock, shards, image, leaders, send } = options;
-  const leaderOf = (key: GroupKey): NodeId => leaders().leaderOf(key.topicId, key.partition);
+  const leaderOf = (key: PartitionKey): NodeId => leaders().leaderOf(key.topicId, key.partition);
   const rpc = new LeaderRpc({ shards });
   const router = new PartitionRouter({
     links: shards,
@@ -53,12 +56,12 @@ export function startMainForwarding(options: MainForwardingOptions): MainForward
     shards,
     forwarding: () => forwarding,
   });
-  const forwarding: Forwarding = new Forwarding({
+  const forwarding: MainLinkForwarding = new MainLinkForwarding({
     incarnation,
     clock,
     local: (key) => router.access(key),
     localGroup: (key, method, request, done) => {
-      groups.serve(key, method, request, (response) => done(response, bytesIn(response)));
+      groups.serve(key, method, request, (response) => done(response, estimateBytes(response)));
     },
     send,
   });
@@ -68,7 +71,7 @@ export function startMainForwarding(options: MainForwardingOptions): MainForward
       return forwarding.callPartition(leaderOf(call.key), call, done);
     });
   }
-  const leader = (key: GroupKey): PartitionAccess =>
+  const leader = (key: PartitionKey): PartitionAccess =>
     leaderOf(key) === nodeId
       ? router.access(key)
       : new ForwardedPartition(key, (call, done) => rpc.call(PARTITION_METHOD, call, done));

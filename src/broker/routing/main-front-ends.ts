@@ -2,7 +2,7 @@
 import { closeSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { assert } from '../../base/assert.js';
-import type { AlarmClock } from '../../base/clock.js';
+import type { TimerClock } from '../../base/clock.js';
 import type { FrontEnd, MainFrontEnd, MainHost } from '../../frontend/front-end.js';
 import type { Logger } from '../../observability/logger.js';
 import type { MainNotices } from '../runtime/thread-messages.js';
@@ -13,7 +13,7 @@ export class MainFrontEnds {
   readonly #slots = new Map<string, FrontEndSlot<MainFrontEnd>>();
   readonly #sockets = new Set<Socket>();
 
-  constructor(frontEnds: readonly FrontEnd[], clock: AlarmClock, host: MainHost) {
+  constructor(frontEnds: readonly FrontEnd[], clock: TimerClock, host: MainHost) {
     const { logger, config } = host;
     const connectionsMax = config.cluster.settings['max.connections'];
     this.#logger = logger;

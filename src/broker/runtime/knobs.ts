@@ -1,14 +1,14 @@
 /** Derives the tuning of replication, peer links and groups from the broker settings. */
 import type { GroupSettings } from '../../groups/group-types.js';
-import { DEFAULT_RAFT_KNOBS } from '../../raft/raft-config.js';
-import { DEFAULT_PEER_KNOBS, type PeerKnobs } from '../../replication/transport/link-ports.js';
-import type { ReplicationKnobs } from '../../replication/replica.js';
+import { DEFAULT_RAFT_TUNING } from '../../raft/raft-config.js';
+import { DEFAULT_PEER_TUNING, type PeerTuning } from '../../replication/transport/link-ports.js';
+import type { ReplicationTuning } from '../../replication/replica.js';
 import type { BrokerSettings } from '../../config/settings.js';
 
 /** The tick interval of shards and the main thread. */
 export const TICK_MS = 50;
 
-export function replicationKnobs(settings: BrokerSettings): ReplicationKnobs {
+export function replicationTuning(settings: BrokerSettings): ReplicationTuning {
   const heartbeatTicks = ticks(settings['raft.heartbeat.interval.ms']);
   const electionTicksMin = Math.max(
     ticks(settings['raft.election.timeout.ms']),
@@ -16,7 +16,7 @@ export function replicationKnobs(settings: BrokerSettings): ReplicationKnobs {
   );
   return {
     raft: {
-      ...DEFAULT_RAFT_KNOBS,
+      ...DEFAULT_RAFT_TUNING,
       isEager: true,
       heartbeatTicks,
       electionTicksMin,
@@ -29,20 +29,20 @@ export function replicationKnobs(settings: BrokerSettings): ReplicationKnobs {
 }
 
 /** Metadata commits are announced at once, because admin requests wait for every broker. */
-export function metadataKnobs(settings: BrokerSettings): ReplicationKnobs {
-  const knobs = replicationKnobs(settings);
+export function metadataTuning(settings: BrokerSettings): ReplicationTuning {
+  const knobs = replicationTuning(settings);
   return { ...knobs, raft: { ...knobs.raft, isCommitAnnounced: true } };
 }
 
 /** A longer election timeout lengthens the link timeouts by the same amount. */
-export function peerKnobs(settings: BrokerSettings): PeerKnobs {
-  const { electionTicksMin, stallTicksMax } = replicationKnobs(settings).raft;
-  const extraTicks = Math.max(0, electionTicksMin - DEFAULT_RAFT_KNOBS.electionTicksMin);
-  const { pulse, greetTicksMax } = DEFAULT_PEER_KNOBS;
+export function peerTuning(settings: BrokerSettings): PeerTuning {
+  const { electionTicksMin, stallTicksMax } = replicationTuning(settings).raft;
+  const extraTicks = Math.max(0, electionTicksMin - DEFAULT_RAFT_TUNING.electionTicksMin);
+  const { failureDetector: pulse, handshakeTicksMax } = DEFAULT_PEER_TUNING;
   return {
-    ...DEFAULT_PEER_KNOBS,
-    greetTicksMax: greetTicksMax + extraTicks,
-    pulse: {
+    ...DEFAULT_PEER_TUNING,
+    handshakeTicksMax: handshakeTicksMax + extraTicks,
+    failureDetector: {
       ...pulse,
       suspectTicks: pulse.suspectTicks + extraTicks,
       closeTicks: pulse.closeTicks + extraTicks,

@@ -2,7 +2,7 @@
  * A broker thread's access to the host: clock, logger, disk and sockets. This file has the real
  * implementation, and `src/testing` has one in memory.
  */
-import { type AlarmClock, systemClock } from '../../base/clock.js';
+import { type TimerClock, systemClock } from '../../base/clock.js';
 import type { LogLevel } from '../../base/log-levels.js';
 import { readAt } from '../../native/files.js';
 import { SocketLayer, type SocketLayerOptions, type Sockets } from '../../native/sockets.js';
@@ -13,14 +13,14 @@ import type { SegmentAge } from '../../partition/shard/expiry-check.js';
 import { CodecPool } from '../../pool/codec-pool.js';
 import type { BatchCodecs } from '../../records/batch-codecs.js';
 import { STALL_NOTICE } from '../../replication/transport/peer-frame.js';
-import { mountAdvice } from '../node/mount.js';
+import { mountWarning } from '../node/mount.js';
 import { segmentAgeOnDisk } from '../shard/segment-age.js';
 import { meteredDisk, type MeteredDisk } from './sync-meter.js';
 import type { FrontEnd } from '../../frontend/front-end.js';
 import { FRONT_ENDS } from '../../frontend/registry.js';
 
 export type Machine = {
-  readonly clock: AlarmClock;
+  readonly clock: TimerClock;
   /** `fields` are added to every log line. */
   logger(fields: Record<string, unknown>, level: LogLevel): ThreadLogger;
   disk(counters: ShardCounters, logger: Logger): MeteredDisk;
@@ -32,7 +32,7 @@ export type Machine = {
   /** Absent for a disk that cannot hold data of an earlier release. */
   readonly segmentAge?: SegmentAge;
   /** A warning about the directory's file system, or null. */
-  adviceOn(directory: string): string | null;
+  mountWarningFor(directory: string): string | null;
   /** Copies a range of a file that this thread has open. */
   readRange(fd: number, filePosition: number, length: number): Uint8Array<ArrayBuffer>;
 };
@@ -48,7 +48,7 @@ export const thisMachine: Machine = {
   frontEnds: FRONT_ENDS,
   codecs,
   segmentAge: segmentAgeOnDisk(codecs),
-  adviceOn: mountAdvice,
+  mountWarningFor: mountWarning,
   readRange: (fd, filePosition, length) => {
     const bytes = new Uint8Array(length);
     readAt(fd, filePosition, bytes, 0, length);

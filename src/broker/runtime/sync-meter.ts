@@ -21,13 +21,13 @@ export type MeteredDisk = {
 };
 
 export function meteredDisk(clock: Clock, counters: ShardCounters, logger: Logger): MeteredDisk {
-  const note = slowSyncNote(clock, logger);
+  const note = slowSyncLogger(clock, logger);
   const onSync = (ms: number): void => {
     counters.observe('syncs', 0, ms);
     if (ms > SLOW_SYNC_MS) note(ms);
   };
   const node = new NodeDisk({ clock, onSync });
-  const disk = new WriteBehind({ disk: node, clock, onSlow: slowWritesNote(clock, logger) });
+  const disk = new WriteBehind({ disk: node, clock, onSlow: slowWritesLogger(clock, logger) });
   const shutDown = (): Promise<void> => {
     disk.finish();
     return node.shutDown();
@@ -41,27 +41,27 @@ export function meteredDisk(clock: Clock, counters: ShardCounters, logger: Logge
 }
 
 /** Logs once per stall: syncs that began before the last warning are skipped. */
-export function slowSyncNote(clock: Clock, logger: Logger): (ms: number) => void {
-  let toldMs = Number.NEGATIVE_INFINITY;
+export function slowSyncLogger(clock: Clock, logger: Logger): (ms: number) => void {
+  let loggedMs = Number.NEGATIVE_INFINITY;
   return (ms) => {
     const nowMs = clock.monotonicMs();
-    if (nowMs - ms < toldMs) return;
-    toldMs = nowMs;
+    if (nowMs - ms < loggedMs) return;
+    loggedMs = nowMs;
     logger.warn({ ms: Math.round(ms), slowMs: SLOW_SYNC_MS }, 'slow sync');
   };
 }
 
 /** Logs when writes become slow and when they recover, rate-limited. */
-export function slowWritesNote(clock: Clock, logger: Logger): (isSlow: boolean) => void {
-  let toldMs = Number.NEGATIVE_INFINITY;
-  let isTold = false;
+export function slowWritesLogger(clock: Clock, logger: Logger): (isSlow: boolean) => void {
+  let loggedMs = Number.NEGATIVE_INFINITY;
+  let isLogged = false;
   return (isSlow) => {
     if (isSlow) {
       const nowMs = clock.monotonicMs();
-      if (nowMs - toldMs < SLOW_WRITES_NOTE_MS) return;
-      toldMs = nowMs;
+      if (nowMs - loggedMs < SLOW_WRITES_NOTE_MS) return;
+      loggedMs = nowMs;
       logger.warn({}, 'slow writes: they wait in memory');
-    } else if (isTold) logger.info({}, 'writes are fast again');
-    isTold = isSlow;
+    } else if (isLogged) logger.info({}, 'writes are fast again');
+    isLogged = isSlow;
   };
 }

@@ -4,17 +4,17 @@
  */
 import type { LogLevel } from '../../base/log-levels.js';
 import type { DirectoryId, NodeId, TopicId } from '../../base/units.js';
-import type { LeaderFact } from '../../control/announcer.js';
+import type { LeaderUpdate } from '../../control/announcer.js';
 import type { ImageDelta } from '../../control/image/delta.js';
 import type { LeaderEntry } from '../../control/messages.js';
 import type { ControlOp } from '../../control/operations.js';
-import type { NotedRepair } from '../../observability/repairs.js';
-import type { PartitionFacts } from '../../partition/access.js';
+import type { RecordedRepair } from '../../observability/repairs.js';
+import type { ReplicaStatus } from '../../partition/access.js';
 import type { ThreadPort } from '../../partition/routing/thread-link.js';
 import type { Greeting } from '../../replication/transport/peer-frame.js';
 import type { PeerAddress } from '../../replication/transport/link-ports.js';
 import type { BrokerConfig } from '../../config/config.js';
-import type { ShardMetricFacts } from '../metrics/shard-metrics.js';
+import type { ShardMetrics } from '../metrics/shard-metrics.js';
 import type { Listener, Session } from '../../service/session.js';
 
 /** A shard's startup data. The ports are transferred. */
@@ -58,7 +58,7 @@ export type ShardNotices = {
 export type MainNotices = {
   /** A connection for the framework, and what was read of it. */
   client: { readonly fd: number; readonly session: Session; readonly unread: Uint8Array };
-  leadership: readonly LeaderFact[];
+  leadership: readonly LeaderUpdate[];
   /** Deletions committed below this offset are done on this shard's disk. */
   reconciled: {
     readonly shard: number;
@@ -72,13 +72,13 @@ export type MainNotices = {
 export type ControlCall = { readonly operation: ControlOp; readonly timeoutMs: number };
 
 /** main → shard: the purpose of a status call. */
-export type FactsCall = 'status' | 'metrics';
-export type ShardFacts = {
+export type StatusCall = 'status' | 'metrics';
+export type ShardStatus = {
   /** Null unless the call is for metrics. */
-  readonly metrics: ShardMetricFacts | null;
-  readonly partitions: readonly PartitionFacts[];
+  readonly metrics: ShardMetrics | null;
+  readonly partitions: readonly ReplicaStatus[];
   readonly strays: readonly string[];
   /** The most recent repairs. */
-  readonly repairs: readonly NotedRepair[];
+  readonly repairs: readonly RecordedRepair[];
   readonly counters: Readonly<Record<string, number | boolean>>;
 };

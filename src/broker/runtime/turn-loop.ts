@@ -3,39 +3,40 @@
  * sends once. `end` runs after every round of socket events, and soon after any change outside one.
  * A pause of the thread is detected before any message is handled.
  */
-import type { AlarmClock } from '../../base/clock.js';
-import { GapDetector } from '../../replication/gap.js';
+import type { TimerClock } from '../../base/clock.js';
+import { PauseDetector } from '../../replication/gap.js';
 
 export type TurnLoopOptions = {
-  readonly clock: AlarmClock;
+  readonly clock: TimerClock;
   /** A longer interval between turns is a pause. Equals the shortest election timeout. */
-  readonly gapMs: number;
-  readonly onGap: (elapsedMs: number) => void;
+  readonly pauseMs: number;
+  readonly onPause: (elapsedMs: number) => void;
   /** Flushes the work of the turn. */
   readonly onEnd: () => void;
 };
 
 export class TurnLoop {
   readonly #options: TurnLoopOptions;
-  readonly #gap: GapDetector;
+  readonly #gap: PauseDetector;
   #isInTurn = false;
   #isWanted = false;
 
   constructor(options: TurnLoopOptions) {
     this.#options = options;
-    this.#gap = new GapDetector(options.gapMs, options.clock.monotonicMs());
+    this.#gap = new PauseDetector(options.pauseMs, options.clock.monotonicMs());
   }
 
   /** Call before handling any input. Further calls in the same turn have no effect. */
   begin(): void {
     if (this.#isInTurn) return;
     this.#isInTurn = true;
-    this.look();
+    this.checkForPause();
   }
 
   /** Also call before work outside a turn, such as timers and calls from other threads. */
-  look(): void {
-    if (this.#gap.look(this.#options.clock.monotonicMs())) this.#options.onGap(this.#gap.elapsedMs);
+  checkForPause(): void {
+    if (this.#gap.check(this.#options.clock.monotonicMs()))
+      this.#options.onPause(this.#gap.elapsedMs);
   }
 
   end(): void {
@@ -44,8 +45,8 @@ export class TurnLoop {
   }
 
   /** Schedules a turn for a change made outside one, immediately or after a delay. */
-  want(afterMs = 0): void {
-    if (afterMs > 0) return void this.#options.clock.after(afterMs, () => this.want());
+  schedule(afterMs = 0): void {
+    if (afterMs > 0) return void this.#options.clock.after(afterMs, () => this.schedule());
     if (this.#isWanted || this.#isInTurn) return;
     this.#isWanted = true;
     this.#options.clock.soon(() => {

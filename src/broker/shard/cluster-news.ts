@@ -2,14 +2,14 @@
  * Lets requests wait, with a timeout, for a change of cluster metadata. All changes of one event
  * loop iteration cause a single wake-up. Shard thread.
  */
-import type { AlarmClock } from '../../base/clock.js';
+import type { TimerClock } from '../../base/clock.js';
 
-export class ClusterNews {
-  readonly #clock: AlarmClock;
+export class MetadataWaiters {
+  readonly #clock: TimerClock;
   #waiting = new Set<() => void>();
   #isScheduled = false;
 
-  constructor(clock: AlarmClock) {
+  constructor(clock: TimerClock) {
     this.#clock = clock;
   }
 
@@ -25,7 +25,7 @@ export class ClusterNews {
   }
 
   /** Something about topics, brokers or leaders has changed. */
-  tell(): void {
+  notify(): void {
     if (this.#isScheduled || this.#waiting.size === 0) return;
     this.#isScheduled = true;
     this.#clock.soon(() => {

@@ -3,27 +3,27 @@
  * thread, which announces them to all nodes. Leadership changes are reported immediately, in-sync
  * changes at the next periodic check. Shard thread.
  */
-import { groupText } from '../../base/group.js';
-import type { LeaderFact } from '../../control/announcer.js';
-import type { VoterFact } from '../../control/messages.js';
+import { formatPartitionKey } from '../../base/group.js';
+import type { LeaderUpdate } from '../../control/announcer.js';
+import type { VoterReport } from '../../control/messages.js';
 import type { Partition } from '../../partition/partition.js';
 import { LEADER_NONE } from '../../base/units.js';
 
 type Reported = { readonly leaderEpoch: number; readonly inSync: string; readonly marks: number };
 
 export class LeadershipReporter {
-  readonly #send: (facts: readonly LeaderFact[]) => void;
+  readonly #send: (facts: readonly LeaderUpdate[]) => void;
   readonly #reported = new Map<string, Reported>();
-  #changed: LeaderFact[] = [];
+  #changed: LeaderUpdate[] = [];
 
-  constructor(send: (facts: readonly LeaderFact[]) => void) {
+  constructor(send: (facts: readonly LeaderUpdate[]) => void) {
     this.#send = send;
   }
 
   /** Queues the partition's state for {@link flush} if it has changed. */
-  note(partition: Partition): void {
+  update(partition: Partition): void {
     const { group, replica, failure } = partition;
-    const key = groupText(group);
+    const key = formatPartitionKey(group);
     const reported = this.#reported.get(key);
     if (failure === null && replica.isServing) {
       const inSync = replica.inSync();
@@ -51,7 +51,7 @@ export class LeadershipReporter {
 }
 
 /** The latest committed voter change; null while the partition has its initial voters. */
-function voterFactOf({ log, replica }: Partition): VoterFact | null {
+function voterFactOf({ log, replica }: Partition): VoterReport | null {
   const { marks } = replica.commitPosition;
   const entry = log.voters.findLast(({ at }) => at.marks < marks);
   if (entry === undefined) return null;

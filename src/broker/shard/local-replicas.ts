@@ -9,9 +9,9 @@
  *
  * In the last two forms, a long topic name is shortened to fit the file system's limit.
  */
-import { type GroupKey, groupText, METADATA_GROUP } from '../../base/group.js';
+import { type PartitionKey, formatPartitionKey, METADATA_GROUP } from '../../base/group.js';
 import { shardOf } from '../../base/hash.js';
-import { isShortage } from '../../base/shortage.js';
+import { isResourceExhausted } from '../../base/shortage.js';
 import type { TopicId } from '../../base/units.js';
 import type { LocalReplica } from '../../control/reconcile.js';
 import type { Disk, DiskFile, SyncDone } from '../../log/disk/disk.js';
@@ -52,7 +52,7 @@ export class LocalReplicas {
       if (number !== undefined) {
         const replica = { topicId: deletedId, topic, partition: Number(number) };
         if (shardOf(deletedId, replica.partition, shards) !== index) continue;
-        this.#removing.set(groupText(replica), path);
+        this.#removing.set(formatPartitionKey(replica), path);
         this.unfinished.push(replica);
         continue;
       }
@@ -73,7 +73,7 @@ export class LocalReplicas {
       return this.#ownerOf(path);
     } catch (error) {
       // A shortage affects every folder, not this one.
-      if (isShortage(error)) throw error;
+      if (isResourceExhausted(error)) throw error;
       this.unreadable.push({ partition, error: error as Error });
       this.#logger.error({ path, error: (error as Error).message }, 'folder cannot be read');
       return null;
@@ -93,7 +93,7 @@ export class LocalReplicas {
   }
 
   /** Null if this shard does not hold the replica. */
-  folderOf({ topicId, partition }: GroupKey): string | null {
+  folderOf({ topicId, partition }: PartitionKey): string | null {
     const topic = this.#byTopic.get(topicId)?.get(partition)?.topic;
     return topic === undefined ? null : `${this.#directory}/${topic}-${partition}`;
   }
@@ -109,7 +109,7 @@ export class LocalReplicas {
     try {
       this.#strays = this.#disk.list(this.#directory).filter((name) => STRAY.test(name));
     } catch (error) {
-      if (!isShortage(error)) throw error;
+      if (!isResourceExhausted(error)) throw error;
     }
     return this.#strays;
   }
@@ -136,7 +136,7 @@ export class LocalReplicas {
       throw error;
     }
     this.#forget(replica);
-    this.#removing.set(groupText(replica), aside);
+    this.#removing.set(formatPartitionKey(replica), aside);
     this.#syncDirectory(names, done);
   }
 
@@ -145,8 +145,8 @@ export class LocalReplicas {
    * durable: if the directory reappeared after a crash, it would trigger the removal of a newer
    * replica's state.
    */
-  finish(group: GroupKey, done: SyncDone): void {
-    const key = groupText(group);
+  finish(group: PartitionKey, done: SyncDone): void {
+    const key = formatPartitionKey(group);
     const aside = this.#removing.get(key);
     if (aside === undefined) return done(null);
     this.#disk.removeTreeLater(aside, () => {
@@ -173,8 +173,8 @@ export class LocalReplicas {
   }
 
   /** Whether the replica's removal has started but is not yet durable. */
-  isLeaving(group: GroupKey): boolean {
-    return this.#removing.has(groupText(group));
+  isRemoving(group: PartitionKey): boolean {
+    return this.#removing.has(formatPartitionKey(group));
   }
 
   /** Keeps a directory that is not in the image for an operator to inspect. */
@@ -185,7 +185,7 @@ export class LocalReplicas {
   }
 
   /** Moves aside a directory that has the replica's name but not its topic id. */
-  clearPlaceOf(replica: LocalReplica): void {
+  moveForeignDirectory(replica: LocalReplica): void {
     // On a case-insensitive file system, the path may lead to the live folder of another topic.
     const name = `${replica.topic}-${replica.partition}`;
     if (this.#disk.list(this.#directory).includes(name)) this.#moveAside(this.#folderOf(replica));

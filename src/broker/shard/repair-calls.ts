@@ -2,10 +2,10 @@
 import type { Wal } from '../../log/wal/state/wal.js';
 import type { Repairs } from '../../observability/repairs.js';
 import type { ReadFromLeader } from '../../partition/shard/mender.js';
-import type { GroupKey } from '../../base/group.js';
+import type { PartitionKey } from '../../base/group.js';
 import type { PartitionAccess } from '../../partition/access.js';
 
-export function readFromLeader(leader: (key: GroupKey) => PartitionAccess): ReadFromLeader {
+export function readFromLeader(leader: (key: PartitionKey) => PartitionAccess): ReadFromLeader {
   return (key, offset, maxBytes, done) => {
     const request = { offset, maxBytes, isFirst: true, currentLeaderEpoch: -1 };
     leader(key).fetch(request, ({ error, data }) => {
@@ -15,7 +15,7 @@ export function readFromLeader(leader: (key: GroupKey) => PartitionAccess): Read
   };
 }
 
-export function noteWal({ mendedFrames, directory }: Wal, repairs: Repairs): void {
-  if (mendedFrames === 0) return;
-  repairs.note({ what: 'wal', detail: `${mendedFrames} frames of ${directory}` });
+export function reportWalRepairs({ repairedFrames, directory }: Wal, repairs: Repairs): void {
+  if (repairedFrames === 0) return;
+  repairs.record({ what: 'wal', detail: `${repairedFrames} frames of ${directory}` });
 }

@@ -6,37 +6,37 @@
  */
 import type { Clock } from '../../base/clock.js';
 import { LograftError } from '../../base/errors.js';
-import { type GroupKey, groupText, type VoterId } from '../../base/group.js';
+import { type PartitionKey, formatPartitionKey, type VoterId } from '../../base/group.js';
 import { shardOf } from '../../base/hash.js';
-import { isShortage } from '../../base/shortage.js';
+import { isResourceExhausted } from '../../base/shortage.js';
 import { LEADER_NONE, type MonotonicMs, type Offset, type TopicId } from '../../base/units.js';
 import type { ClusterImage, TopicImage } from '../../control/image/image.js';
-import { isFounder, votersOf } from '../../control/image/moves.js';
+import { isInitialVoter, votersOf } from '../../control/image/moves.js';
 import { type LocalReplica, type ReconcileAction, reconcile } from '../../control/reconcile.js';
 import { effectiveConfigs, type TopicDefaults } from '../../control/image/topic-config.js';
-import type { BatchWal } from '../../log/wal/data/batch-wal.js';
+import type { DataWal } from '../../log/wal/data/batch-wal.js';
 import { asStorageError } from '../../log/disk/storage-error.js';
 import type { Wal } from '../../log/wal/state/wal.js';
 import type { Logger } from '../../observability/logger.js';
-import type { PartitionFacts } from '../../partition/access.js';
+import type { ReplicaStatus } from '../../partition/access.js';
 import type { PartitionSpec, Shard } from '../../partition/shard/shard.js';
 import type { LocalReplicas } from './local-replicas.js';
 
 /** The state to reconcile to. `isCurrent`: the image includes this process's registration. */
-export type Wish = { readonly image: ClusterImage; readonly isCurrent: boolean };
+export type TargetState = { readonly image: ClusterImage; readonly isCurrent: boolean };
 
-export type ReplicaKeeperOptions = {
+export type ReplicaReconcilerOptions = {
   readonly index: number;
   readonly shards: number;
   readonly self: VoterId;
   readonly clock: Clock;
   readonly shard: Shard;
   readonly wal: Wal;
-  readonly batches?: BatchWal | undefined;
+  readonly batches?: DataWal | undefined;
   readonly local: LocalReplicas;
   readonly defaults: TopicDefaults;
   readonly logger: Logger;
-  readonly wish: () => Wish;
+  readonly wish: () => TargetState;
   /** Runs a callback after pending socket I/O, like `setImmediate`. */
   readonly later: (run: () => void) => void;
   /** Called when the queue is empty. Replicas that failed to open may remain. */
@@ -58,8 +58,8 @@ const RETRY_MS = 1_000;
 /** Time for another shard to remove a deleted topic's directory of the same name. */
 const FOREIGN_MS_MAX = 5_000;
 
-export class ReplicaKeeper {
-  readonly #options: ReplicaKeeperOptions;
+export class ReplicaReconciler {
+  readonly #options: ReplicaReconcilerOptions;
   readonly #queue = new Set<TopicId>();
   readonly #failures = new Map<string, Failure>();
   /** Removals whose last step lacked a file descriptor or disk space. */
@@ -67,13 +67,13 @@ export class ReplicaKeeper {
   /** Replicas to reopen, with the offset from which recovery must verify the log. */
   readonly #suspects = new Map<string, Offset>();
   /** Replicas in the WAL whose empty directories were lost in a power failure. */
-  readonly #missingDirectories = new Map<TopicId, GroupKey[]>();
+  readonly #missingDirectories = new Map<TopicId, PartitionKey[]>();
   #steps: Iterator<void> | null = null;
   #isScheduled = false;
   #retryAtMs: MonotonicMs = 0;
   #isClosed = false;
 
-  constructor(options: ReplicaKeeperOptions) {
+  constructor(options: ReplicaReconcilerOptions) {
     this.#options = options;
     const { local } = options;
     for (const replica of local.unfinished) {
@@ -82,7 +82,7 @@ export class ReplicaKeeper {
       else this.#removeFromWals(replica);
     }
     for (const group of options.wal.groups()) {
-      if (local.has(group) || local.isLeaving(group)) continue;
+      if (local.has(group) || local.isRemoving(group)) continue;
       const ofTopic = this.#missingDirectories.get(group.topicId);
       if (ofTopic === undefined) this.#missingDirectories.set(group.topicId, [group]);
       else ofTopic.push(group);
@@ -90,26 +90,26 @@ export class ReplicaKeeper {
   }
 
   /** Queues topics for reconciliation, in the given order. */
-  look(topicIds: Iterable<TopicId>): void {
+  reconcileTopics(topicIds: Iterable<TopicId>): void {
     for (const topicId of topicIds) this.#queue.add(topicId);
     if (!this.#isScheduled) this.#workSlice();
   }
 
   /** Queues all topics. Deleted ones go first, because a new topic may need the directory name. */
-  lookAtAll(): void {
+  reconcileAll(): void {
     const { local, wish } = this.#options;
     const { image, isCurrent } = wish();
     if (isCurrent) this.#pruneWal(image);
     const { topicsById } = image;
     const gone = [...local.topicIds()].filter((topicId) => !topicsById.has(topicId));
-    this.look([...gone, ...topicsById.keys()]);
+    this.reconcileTopics([...gone, ...topicsById.keys()]);
   }
 
   /** Closes a replica that has a corrupt batch at `from`, and recovers its log from there. */
-  reopen(group: GroupKey, from: Offset): void {
-    this.#suspects.set(groupText(group), from);
+  reopen(group: PartitionKey, from: Offset): void {
+    this.#suspects.set(formatPartitionKey(group), from);
     this.#options.shard.close(group);
-    this.look([group.topicId]);
+    this.reconcileTopics([group.topicId]);
   }
 
   /** Retries failed steps. */
@@ -117,7 +117,7 @@ export class ReplicaKeeper {
     if (this.#failures.size === 0 || nowMs < this.#retryAtMs) return;
     this.#retryAtMs = nowMs + RETRY_MS;
     for (const replica of this.#postponed.splice(0)) this.#finish(replica);
-    this.look([...this.#failures.values()].map(({ replica }) => replica.topicId));
+    this.reconcileTopics([...this.#failures.values()].map(({ replica }) => replica.topicId));
   }
 
   /** The logs are closed; the next start completes pending removals. */
@@ -126,7 +126,7 @@ export class ReplicaKeeper {
   }
 
   /** Replicas that could not be opened or removed, as status shows them. */
-  failures(): PartitionFacts[] {
+  failures(): ReplicaStatus[] {
     return [...this.#failures.values()].map(({ replica, message }) => ({
       group: { topicId: replica.topicId, partition: replica.partition },
       topic: replica.topic,
@@ -225,13 +225,13 @@ export class ReplicaKeeper {
       const wish = move === null ? null : { voters: replicas, number: move.wish };
       const spec = { group, topic: name, isInternal, configs, wish, voters: votersOf(image) };
       if (shard.find(group) !== undefined) shard.reconfigure(spec);
-      else this.#open({ ...spec, isLate: !isFounder(image, self) });
+      else this.#open({ ...spec, isLate: !isInitialVoter(image, self) });
       yield;
     }
   }
 
   #open(spec: PartitionSpec): void {
-    const key = groupText(spec.group);
+    const key = formatPartitionKey(spec.group);
     const before = this.#failures.get(key);
     try {
       if (before !== undefined) this.#maybeMoveForeign(before);
@@ -247,7 +247,7 @@ export class ReplicaKeeper {
     const { clock, logger } = this.#options;
     const { topic, topicId, partition } = replica;
     const { message } = error;
-    const key = groupText(replica);
+    const key = formatPartitionKey(replica);
     const before = this.#failures.get(key);
     if (before?.message !== message) {
       logger.error({ topic, topicId, partition, error: message }, `replica cannot be ${step}`);
@@ -261,7 +261,7 @@ export class ReplicaKeeper {
   #maybeMoveForeign({ replica, sinceMs, isForeign }: Failure): void {
     const { clock, local } = this.#options;
     if (!isForeign || clock.monotonicMs() - sinceMs < FOREIGN_MS_MAX) return;
-    local.clearPlaceOf(replica);
+    local.moveForeignDirectory(replica);
   }
 
   /** After a file error the replica stays closed, and {@link tick} retries. */
@@ -270,7 +270,7 @@ export class ReplicaKeeper {
       this.#options.shard.close(action);
       if (action.kind === 'delete') this.#delete(action);
       else this.#setAside(action);
-      this.#failures.delete(groupText(action));
+      this.#failures.delete(formatPartitionKey(action));
     } catch (error) {
       const failure = asStorageError(error, `remove ${action.topic}-${action.partition}`);
       if (!(failure instanceof LograftError)) throw error;
@@ -312,13 +312,13 @@ export class ReplicaKeeper {
     const { topic, topicId, partition } = replica;
     local.finish(replica, (error) => {
       if (error !== null) {
-        if (isShortage(error)) this.#postponed.push(replica);
+        if (isResourceExhausted(error)) this.#postponed.push(replica);
         return this.#fail(replica, error, 'removed');
       }
-      this.#failures.delete(groupText(replica));
+      this.#failures.delete(formatPartitionKey(replica));
       logger.info({ topic, topicId, partition }, 'replica removed');
       // The partition may have been reassigned to this node in the meantime.
-      later(() => this.look([topicId]));
+      later(() => this.reconcileTopics([topicId]));
     });
   }
 
@@ -333,17 +333,17 @@ export class ReplicaKeeper {
   #pruneWal({ topicsById }: ClusterImage): void {
     const { local, wal } = this.#options;
     for (const group of wal.groups()) {
-      if (topicsById.has(group.topicId) || local.has(group) || local.isLeaving(group)) continue;
+      if (topicsById.has(group.topicId) || local.has(group) || local.isRemoving(group)) continue;
       wal.remove(group);
     }
   }
 
   /** An earlier replica of the same partition must be durably removed first. */
   #canCreate(replica: LocalReplica): boolean {
-    return this.#isOnThisShard(replica) && !this.#options.local.isLeaving(replica);
+    return this.#isOnThisShard(replica) && !this.#options.local.isRemoving(replica);
   }
 
-  #isOnThisShard({ topicId, partition }: GroupKey): boolean {
+  #isOnThisShard({ topicId, partition }: PartitionKey): boolean {
     const { index, shards } = this.#options;
     return shardOf(topicId, partition, shards) === index;
   }

@@ -1,27 +1,27 @@
 /** Builds the service layer's backend for one shard. */
-import type { AlarmClock } from '../../base/clock.js';
+import type { TimerClock } from '../../base/clock.js';
 import { FEATURE_LEVEL_MAX } from '../../control/image/records.js';
-import type { ConfigReader, HandlerSettings, LogDir, ShardBackend } from '../../service/context.js';
+import type { ConfigReader, ServiceSettings, LogDir, ShardBackend } from '../../service/context.js';
 import type { BatchSearch } from '../../service/record-at.js';
 import type { ShardCounters } from '../../observability/shard-counters.js';
 import type { PartitionRouter } from '../../partition/routing/router.js';
 import type { ThreadLink } from '../../partition/routing/thread-link.js';
 import type { BrokerConfig } from '../../config/config.js';
-import type { ClusterNews } from './cluster-news.js';
+import type { MetadataWaiters } from './cluster-news.js';
 import type { GroupRouter } from '../routing/group-calls.js';
 import type { ShardForwarding } from './shard-forwarding.js';
 import type { ShardView } from './shard-view.js';
 import type { ControlCall } from '../runtime/thread-messages.js';
 import type { TurnBatches } from '../../partition/turn-batches.js';
 
-export type ShardContextOptions = {
+export type ShardBackendOptions = {
   readonly index: number;
   readonly batches: TurnBatches;
   readonly config: BrokerConfig;
-  readonly clock: AlarmClock;
+  readonly clock: TimerClock;
   readonly main: ThreadLink;
   readonly view: ShardView;
-  readonly news: ClusterNews;
+  readonly news: MetadataWaiters;
   readonly router: PartitionRouter;
   readonly forwarding: ShardForwarding;
   readonly groups: GroupRouter;
@@ -29,24 +29,24 @@ export type ShardContextOptions = {
   readonly counters: ShardCounters;
 };
 
-export function shardHandlerContext(options: ShardContextOptions): ShardBackend {
+export function shardBackend(options: ShardBackendOptions): ShardBackend {
   const { config, clock, main, view, news, router, groups, configs, counters } = options;
   // The main thread's HTTP routes use this shard's record of deletions.
   main.onCall('was-topic-deleted', (name, answer) => answer(view.wasTopicDeleted(name as string)));
   return {
     nodeId: config.nodeId,
     clock,
-    settings: handlerSettings(config),
+    settings: serviceSettings(config),
     image: () => view.image,
     wasTopicDeleted: (name) => view.wasTopicDeleted(name),
     isCurrent: () => view.isCurrent,
     leaders: () => view.leaders,
     isLost: (nodeId) => view.isLost(nodeId),
-    afterNews: (msMax, then) => news.next(msMax, then),
+    afterMetadataChange: (msMax, then) => news.next(msMax, then),
     controllerId: () => view.controllerId,
     leader: (key) => options.forwarding.leader(key),
     partition: (group) => router.access(group),
-    handOver: (group, to, done) => options.forwarding.leader(group).handOver(to, done),
+    transferLeadership: (group, to, done) => options.forwarding.leader(group).handOver(to, done),
     recordAt: (question, done) => {
       main.call('record-at', question, [], (error, found) => {
         done(error === null ? (found as BatchSearch | null) : null);
@@ -69,7 +69,7 @@ export function shardHandlerContext(options: ShardContextOptions): ShardBackend 
   };
 }
 
-export function handlerSettings({ cluster }: BrokerConfig): HandlerSettings {
+export function serviceSettings({ cluster }: BrokerConfig): ServiceSettings {
   const { settings } = cluster;
   return {
     isAutoCreate: settings['auto.create.topics.enable'],

@@ -1,6 +1,6 @@
 /** Wires a shard to partition leaders on any node: the RPC and its partition method. */
-import type { AlarmClock } from '../../base/clock.js';
-import type { GroupKey } from '../../base/group.js';
+import type { TimerClock } from '../../base/clock.js';
+import type { PartitionKey } from '../../base/group.js';
 import type { NodeId } from '../../base/units.js';
 import { recordChecksum } from '../../native/checksum.js';
 import type { PartitionAccess } from '../../partition/access.js';
@@ -28,7 +28,7 @@ import type { ShardView } from './shard-view.js';
 
 export type ShardForwardingOptions = {
   readonly nodeId: NodeId;
-  readonly clock: AlarmClock;
+  readonly clock: TimerClock;
   readonly main: ThreadLink;
   readonly shards: readonly (ThreadLink | null)[];
   readonly peers: PeerLinks;
@@ -66,7 +66,7 @@ export class ShardForwarding {
   }
 
   /** The partition at its leader. Reads make one attempt, and writes retry until they time out. */
-  leader(key: GroupKey): PartitionAccess {
+  leader(key: PartitionKey): PartitionAccess {
     return new ForwardedPartition(key, (call, done) => this.rpc.call(PARTITION_METHOD, call, done));
   }
 
@@ -105,7 +105,7 @@ export class ShardForwarding {
     return callThread(this.#options.main, 'legacy-forward', call, [], done);
   }
 
-  #routeTo(key: GroupKey): LeaderRoute {
+  #routeTo(key: PartitionKey): LeaderRoute {
     const { nodeId, view, peers } = this.#options;
     const leaderId = view.leaders.leaderOf(key.topicId, key.partition);
     return leaderId === nodeId ? 'local' : peers.rpcSession(leaderId, key);

@@ -2,13 +2,13 @@
  * Wires the data plane of one shard around its event loop, and owns its resources. Each iteration
  * reads all sockets and processes their input, then writes, syncs and sends once for all of it.
  */
-import type { AlarmClock, CallOff } from '../../base/clock.js';
+import type { TimerClock, CancelTimer } from '../../base/clock.js';
 import type { VoterId } from '../../base/group.js';
 import { PEER_OUTBOUND_BYTES_MAX } from '../../base/limits.js';
 import { FEATURE_LEVEL_LARGE_BATCHES } from '../../control/image/records.js';
 import { Prng } from '../../base/prng.js';
 import type { GroupHost } from '../../coordinator/group-host.js';
-import { BatchWal } from '../../log/wal/data/batch-wal.js';
+import { DataWal } from '../../log/wal/data/batch-wal.js';
 import { Wal } from '../../log/wal/state/wal.js';
 import type { WriteBehind } from '../../log/disk/write-behind.js';
 import { walDirectory } from '../../log/wal/state/wal-shards.js';
@@ -20,30 +20,30 @@ import { LoopMeter } from '../../observability/loop-meter.js';
 import { ShardCounters } from '../../observability/shard-counters.js';
 import { TurnBatches } from '../../partition/turn-batches.js';
 import { PartitionRouter } from '../../partition/routing/router.js';
-import { type Heirs, Shard } from '../../partition/shard/shard.js';
+import { type TransferTargets, Shard } from '../../partition/shard/shard.js';
 import { ThreadLink } from '../../partition/routing/thread-link.js';
 import { HostResolver } from '../../replication/transport/host-resolver.js';
 import { PeerLinks } from '../../replication/transport/peer-links.js';
 import { PEER_VERSIONS } from '../../replication/transport/peer-version.js';
 import { recordChecksum } from '../../native/checksum.js';
 import { configReader, topicDefaults } from '../../config/config-reader.js';
-import { ClusterNews } from './cluster-news.js';
+import { MetadataWaiters } from './cluster-news.js';
 import { GroupRouter, groupHostOf } from '../routing/group-calls.js';
-import { peerKnobs, replicationKnobs, TICK_MS } from '../runtime/knobs.js';
+import { peerTuning, replicationTuning, TICK_MS } from '../runtime/knobs.js';
 import { LeadershipReporter } from './leadership-reporter.js';
 import { LocalReplicas } from './local-replicas.js';
 import type { Machine } from '../runtime/machine.js';
-import { shardHandlerContext } from './shard-context.js';
-import { noteWal, readFromLeader } from './repair-calls.js';
-import { ReplicaKeeper } from './replica-keeper.js';
+import { shardBackend } from './shard-context.js';
+import { reportWalRepairs, readFromLeader } from './repair-calls.js';
+import { ReplicaReconciler } from './replica-keeper.js';
 import { ShardForwarding } from './shard-forwarding.js';
 import { ShardView } from './shard-view.js';
-import { shardMetricFacts } from '../metrics/shard-metrics.js';
+import { collectShardMetrics } from '../metrics/shard-metrics.js';
 import type { MeteredDisk } from '../runtime/sync-meter.js';
 import type {
-  FactsCall,
+  StatusCall,
   MainNotices,
-  ShardFacts,
+  ShardStatus,
   ShardInit,
   ShardNotices,
 } from '../runtime/thread-messages.js';
@@ -66,14 +66,14 @@ export class ShardThread {
   readonly #loop: LoopMeter;
   readonly #others: readonly (ThreadLink | null)[];
   readonly #wal: Wal;
-  readonly #dataWal: BatchWal;
+  readonly #dataWal: DataWal;
   readonly #sockets: Sockets;
   readonly #links: PeerLinks;
   readonly #shard: Shard;
   readonly #groups: GroupHost;
   readonly #view: ShardView;
-  readonly #waiters: ClusterNews;
-  readonly #reconciler: ReplicaKeeper;
+  readonly #waiters: MetadataWaiters;
+  readonly #reconciler: ReplicaReconciler;
   readonly #local: LocalReplicas;
   readonly #batches: TurnBatches;
   readonly #frontEnds: ShardFrontEnds;
@@ -81,7 +81,7 @@ export class ShardThread {
   readonly #forwarding: ShardForwarding;
   readonly #reporter: LeadershipReporter;
   readonly #turn: TurnLoop;
-  readonly #stopTicks: CallOff;
+  readonly #stopTicks: CancelTimer;
   #ticks = 0;
 
   constructor(init: ShardInit, machine: Machine) {
@@ -102,8 +102,8 @@ export class ShardThread {
     this.#others = init.shards.map((port) => (port === null ? null : new ThreadLink(port)));
     this.#turn = new TurnLoop({
       clock,
-      gapMs: replicationKnobs(settings).raft.electionTicksMin * TICK_MS,
-      onGap: (elapsedMs) => this.#onPause(elapsedMs),
+      pauseMs: replicationTuning(settings).raft.electionTicksMin * TICK_MS,
+      onPause: (elapsedMs) => this.#onPause(elapsedMs),
       onEnd: () => this.#drain(),
     });
     this.#sockets = machine.sockets({
@@ -118,7 +118,7 @@ export class ShardThread {
       fileBytes: settings['log.wal.file.bytes'],
     };
     this.#wal = Wal.open(wal);
-    this.#dataWal = BatchWal.open({ ...wal, filesMax: settings['log.wal.batch.files.max'] });
+    this.#dataWal = DataWal.open({ ...wal, filesMax: settings['log.wal.batch.files.max'] });
     this.#reporter = new LeadershipReporter((facts) => this.#notifyMain('leadership', facts));
     this.#groups = groupHostOf(machine, settings, this.#logger, () => this.#view);
     this.#shard = this.#makeShard(self);
@@ -126,15 +126,15 @@ export class ShardThread {
     this.#local.scan(index, shards);
     this.#reconciler = this.#makeReconciler(self, shards);
     this.#view = new ShardView({
-      keeper: this.#reconciler,
-      onNews: () => this.#waiters.tell(),
+      reconciler: this.#reconciler,
+      onChange: () => this.#waiters.notify(),
       onTopicsDeleted: (names) => {
         this.#groups.topicsDeleted(names);
         this.#forwarding.onTopicsDeleted();
         this.#counters.retain((topicId) => this.#view.image.topicsById.has(topicId));
       },
     });
-    this.#waiters = new ClusterNews(clock);
+    this.#waiters = new MetadataWaiters(clock);
     this.#router = this.#makeRouter(this.#others);
     this.#forwarding = this.#makeForwarding();
     this.#batches = this.#makeBatches();
@@ -145,11 +145,11 @@ export class ShardThread {
       turn: this.#turn,
       meter: this.#loop,
       onTick: () => this.#tick(),
-      isCalm: () => this.#shard.isCalm,
+      isIdle: () => this.#shard.isIdle,
     });
   }
 
-  get #clock(): AlarmClock {
+  get #clock(): TimerClock {
     return this.#machine.clock;
   }
 
@@ -177,7 +177,7 @@ export class ShardThread {
       return;
     }
     this.#logger.warn({}, 'process was paused: leadership is suspended until a quorum confirms it');
-    this.#shard.resumedAfterGap();
+    this.#shard.resumedAfterPause();
   }
 
   #drain(): void {
@@ -202,14 +202,14 @@ export class ShardThread {
     const nowMs = this.#clock.monotonicMs();
     this.#groups.tick(nowMs);
     this.#reconciler.tick(nowMs);
-    this.#shard.visit((partition) => this.#reporter.note(partition));
+    this.#shard.visit((partition) => this.#reporter.update(partition));
     this.#frontEnds.tick();
   }
 
-  #makeReconciler(self: VoterId, shards: number): ReplicaKeeper {
+  #makeReconciler(self: VoterId, shards: number): ReplicaReconciler {
     const { index, config } = this.#init;
     const clock = this.#clock;
-    return new ReplicaKeeper({
+    return new ReplicaReconciler({
       index,
       shards,
       self,
@@ -243,7 +243,7 @@ export class ShardThread {
       liveness: this.#links,
       clock: this.#clock,
       random: new Prng(randomSeed()),
-      knobs: replicationKnobs(settings),
+      knobs: replicationTuning(settings),
       logger: this.#logger,
       counters: this.#counters,
       isCleanStop,
@@ -256,13 +256,13 @@ export class ShardThread {
       scrubBytesPerSecond: settings['log.scrub.bytes.per.second'] / settings['num.shards'],
       readFromLeader: readFromLeader((key) => this.#forwarding.leader(key)),
       onLeadership: (partition) => {
-        this.#reporter.note(partition);
+        this.#reporter.update(partition);
         this.#groups.leadershipChanged(partition);
       },
-      onDamaged: (group, from) => this.#reconciler.reopen(group, from),
-      wantTurn: (afterMs) => this.#turn.want(afterMs),
+      onCorruption: (group, from) => this.#reconciler.reopen(group, from),
+      wantTurn: (afterMs) => this.#turn.schedule(afterMs),
     });
-    noteWal(this.#wal, shard.repairs);
+    reportWalRepairs(this.#wal, shard.repairs);
     return shard;
   }
 
@@ -280,8 +280,8 @@ export class ShardThread {
         clock: this.#clock,
         serve: (request, respond) => this.#forwarding.rpc.servePeer(request, respond),
       },
-      knobs: peerKnobs(config.cluster.settings),
-      wantTurn: () => this.#turn.want(),
+      tuning: peerTuning(config.cluster.settings),
+      wantTurn: () => this.#turn.schedule(),
       handler: {
         onMessage: (group, message, bytes, start) => {
           this.#shard.receive(group, message, bytes, start);
@@ -301,8 +301,8 @@ export class ShardThread {
           this.#shard.linkSilent(peer, ticks);
         },
         onPeerStalled: (peer, shard) => this.#shard.peerStalled(peer, shard),
-        beatFor: (peer, shard) => this.#shard.beatFor(peer, shard),
-        onBeat: (peer, shard, beat) => this.#shard.onBeat(peer, shard, beat),
+        heartbeatFor: (peer, shard) => this.#shard.heartbeatFor(peer, shard),
+        onHeartbeat: (peer, shard, beat) => this.#shard.onHeartbeat(peer, shard, beat),
         onLinkReady: (peer) => this.#shard.linkUp(peer),
         onRefused: (peer, reason) => this.#logger.warn({ peer, reason }, 'link refused'),
       },
@@ -349,10 +349,10 @@ export class ShardThread {
   #makeRouter(others: readonly (ThreadLink | null)[]): PartitionRouter {
     return new PartitionRouter({
       links: others,
-      asker: this.#main,
+      main: this.#main,
       local: (group) => {
         // Requests also come from timers and other shards, so check for a process pause here too.
-        this.#turn.look();
+        this.#turn.checkForPause();
         return this.#shard.find(group);
       },
       readRange: this.#machine.readRange,
@@ -367,9 +367,9 @@ export class ShardThread {
       image: () => this.#view.image,
       ownerOf: (group) => router.ownerOf(group),
       links: others,
-      asker: this.#main,
+      main: this.#main,
     });
-    return shardHandlerContext({
+    return shardBackend({
       index: this.#init.index,
       batches: this.#batches,
       config,
@@ -386,8 +386,8 @@ export class ShardThread {
   }
 
   #listenToMain(): void {
-    this.#on('image', (notice) => this.#view.follow(notice));
-    this.#on('leaders', (entries) => this.#view.hear(entries));
+    this.#on('image', (notice) => this.#view.applyImage(notice));
+    this.#on('leaders', (entries) => this.#view.applyLeaders(entries));
     this.#on('controller', (nodeId) => {
       this.#view.controllerId = nodeId;
     });
@@ -401,14 +401,14 @@ export class ShardThread {
       this.#logger.level = level;
     });
     this.#on('lost-directories', (ids) => this.#links.setLostDirectories(ids));
-    this.#on('give-up', (nodeIds) => this.#shard.giveUp(nodeIds));
+    this.#on('give-up', (nodeIds) => this.#shard.forceRemoveNodes(nodeIds));
     this.#on('transfer', ({ topicId, partition, to }) => {
       this.#shard.find({ topicId, partition })?.replica.transferLeadership(to);
     });
     this.#main.onCall('barrier', (_payload, respond) => respond(null));
-    this.#main.onCall('facts', (use, respond) => respond(this.#status(use as FactsCall)));
+    this.#main.onCall('facts', (use, respond) => respond(this.#status(use as StatusCall)));
     this.#main.onCall('retire', (targets, respond) => {
-      respond(this.#shard.retire(targets as Heirs));
+      respond(this.#shard.retire(targets as TransferTargets));
     });
     this.#main.onCall('close', (_payload, respond) => void this.#close().then(respond));
   }
@@ -427,19 +427,19 @@ export class ShardThread {
     this.#notifyMain('reconciled', { shard: this.#init.index, offset: appliedOffset, unopened });
   }
 
-  #status(use: FactsCall): ShardFacts {
+  #status(use: StatusCall): ShardStatus {
     const sockets = this.#sockets.counters();
     const syncCount = this.#metered.syncCount();
     const { connections } = this.#frontEnds;
     // This released status field counts Kafka connections only.
     const clients = connections['kafka'] ?? 0;
-    const { quietCount: quietReplicas } = this.#shard;
+    const { quiescentCount: quietReplicas } = this.#shard;
     const counters = { ...sockets, ...fileCounters(), syncCount, clients, quietReplicas };
     const strays = this.#init.index === 0 ? this.#local.strays() : [];
-    const partitions = [...this.#shard.facts(), ...this.#reconciler.failures()];
+    const partitions = [...this.#shard.status(), ...this.#reconciler.failures()];
     const metrics =
       use === 'metrics'
-        ? shardMetricFacts({
+        ? collectShardMetrics({
             counters: this.#counters,
             loop: this.#loop,
             groups: this.#groups,

@@ -7,16 +7,16 @@ import { LEADER_NONE, type NodeId } from '../../base/units.js';
 import { applyDelta, type ImageDelta, touchedTopics } from '../../control/image/delta.js';
 import { type ClusterImage, EMPTY_IMAGE } from '../../control/image/image.js';
 import { LeaderTable } from '../../control/image/leader-table.js';
-import type { ReplicaKeeper } from './replica-keeper.js';
+import type { ReplicaReconciler } from './replica-keeper.js';
 import type { ShardNotices } from '../runtime/thread-messages.js';
 
 /** Names of deleted topics that are remembered; the oldest is dropped first. */
 const DELETED_NAMES_MAX = 10_000;
 
 export type ShardViewOptions = {
-  readonly keeper: ReplicaKeeper;
+  readonly reconciler: ReplicaReconciler;
   /** Called after any change that a pending request may be waiting for. */
-  readonly onNews: () => void;
+  readonly onChange: () => void;
   readonly onTopicsDeleted: (names: ReadonlySet<string>) => void;
 };
 
@@ -42,8 +42,8 @@ export class ShardView {
     return this.#isCurrent;
   }
 
-  follow({ delta, isCurrent }: ShardNotices['image']): void {
-    const { keeper, onNews, onTopicsDeleted } = this.#options;
+  applyImage({ delta, isCurrent }: ShardNotices['image']): void {
+    const { reconciler, onChange, onTopicsDeleted } = this.#options;
     const before = this.#image;
     const wasCurrent = this.#isCurrent;
     this.#image = applyDelta(before, delta);
@@ -54,14 +54,14 @@ export class ShardView {
     if (names.size > 0 && wasCurrent) onTopicsDeleted(names);
     const touched = touchedTopics(delta);
     // Some actions are deferred until the image is current, so recheck every topic then.
-    if (touched === 'everything' || isCurrent !== wasCurrent) keeper.lookAtAll();
-    else keeper.look(touched);
-    onNews();
+    if (touched === 'everything' || isCurrent !== wasCurrent) reconciler.reconcileAll();
+    else reconciler.reconcileTopics(touched);
+    onChange();
   }
 
-  hear(entries: ShardNotices['leaders']): void {
+  applyLeaders(entries: ShardNotices['leaders']): void {
     this.leaders.merge(entries);
-    this.#options.onNews();
+    this.#options.onChange();
   }
 
   /** The link to the node has closed and not reconnected, so the node is probably down. */
@@ -71,7 +71,7 @@ export class ShardView {
 
   linkUp(nodeId: NodeId): void {
     this.#lost.delete(nodeId);
-    this.#options.onNews();
+    this.#options.onChange();
   }
 
   linkDown(nodeId: NodeId): void {

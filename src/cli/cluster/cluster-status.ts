@@ -9,7 +9,7 @@ import type { Address } from '../../client/address.js';
 import type { ClusterNode, ClusterMembers } from './cluster-file.js';
 import { clusterIdOnDisk, topicsOnDisk } from './disk-topics.js';
 import {
-  askStatus,
+  fetchNodeStatus,
   type NodeStatus,
   type PartitionStatus,
   type TopicStatus,
@@ -118,7 +118,7 @@ export async function statusByAddress(
 ): Promise<{ readonly responses: readonly NodeStatus[]; readonly topics: readonly TopicStatus[] }> {
   const responses: NodeStatus[] = [];
   const requests = addresses.map(async (address) => {
-    responses.push(await askStatus(address, timeoutMs));
+    responses.push(await fetchNodeStatus(address, timeoutMs));
   });
   const allSettled = Promise.allSettled(requests);
   // If no node responds, throw the first error.
@@ -221,7 +221,7 @@ async function observe(node: ClusterNode, timeoutMs: number): Promise<Observed> 
   }
   if (processState === 'paused') return { summary: summarize('paused'), response: null };
   try {
-    const response = await askStatus(node.kafka, timeoutMs);
+    const response = await fetchNodeStatus(node.kafka, timeoutMs);
     return { summary: summarize(response.state), response };
   } catch (error) {
     // The node is not listening yet, or is too busy to respond.
@@ -232,7 +232,7 @@ async function observe(node: ClusterNode, timeoutMs: number): Promise<Observed> 
 async function observeExternal(node: ClusterNode, timeoutMs: number): Promise<Observed> {
   const { id } = node;
   try {
-    const response = await askStatus(node.kafka, timeoutMs);
+    const response = await fetchNodeStatus(node.kafka, timeoutMs);
     const { pid, state, rssBytes } = response;
     const addresses = addressesOf(response.members?.find((member) => member.id === id) ?? node);
     return { summary: { id, pid, state, ...addresses, rssBytes }, response };

@@ -18,18 +18,18 @@ import {
 import { observeAll } from './cluster-status.js';
 import { configuredNodes, discoverNodes } from './external-cluster.js';
 
-export type WhereOptions = {
+export type LocateOptions = {
   readonly data?: string;
   readonly config?: string;
   readonly bootstrap?: string;
 };
 
-export async function dataDirectoryOf(options: WhereOptions): Promise<string> {
+export async function dataDirectoryOf(options: LocateOptions): Promise<string> {
   if (options.data !== undefined) return resolveUserPath(process.cwd(), options.data);
   return (await configOf(options)).dataDir;
 }
 
-async function configOf(options: WhereOptions): Promise<ClusterConfig> {
+async function configOf(options: LocateOptions): Promise<ClusterConfig> {
   // Loaded lazily: the parser and the schema would double the code that a command loads.
   const { loadClusterConfig } = await import('../../config/config.js');
   return loadClusterConfig({
@@ -49,7 +49,7 @@ export type FoundCluster =
   | { readonly dataDir: null; readonly state: ClusterMembers };
 
 /** For commands that manage processes. Throws NOT_RUNNING without a cluster of `lograft up`. */
-export async function locateCluster(options: WhereOptions): Promise<LocatedCluster> {
+export async function locateCluster(options: LocateOptions): Promise<LocatedCluster> {
   const found = await readLocation(options);
   if (!Array.isArray(found)) return found;
   throw new LograftError(
@@ -60,7 +60,7 @@ export async function locateCluster(options: WhereOptions): Promise<LocatedClust
 }
 
 /** For commands that only send requests to nodes, and so work on an external cluster too. */
-export async function findCluster(options: WhereOptions): Promise<FoundCluster> {
+export async function findCluster(options: LocateOptions): Promise<FoundCluster> {
   const found = options.bootstrap === undefined ? await readLocation(options) : [];
   if (!Array.isArray(found)) return found;
   return {
@@ -70,7 +70,7 @@ export async function findCluster(options: WhereOptions): Promise<FoundCluster> 
 }
 
 /** The cluster of `lograft up`, or else the nodes of an external cluster in cluster.yml. */
-async function readLocation(options: WhereOptions): Promise<LocatedCluster | NodeAddresses[]> {
+async function readLocation(options: LocateOptions): Promise<LocatedCluster | NodeAddresses[]> {
   const dataDir = await dataDirectoryOf(options);
   const state = readCluster(dataDir);
   if (state !== null) return { dataDir, state };
@@ -115,7 +115,7 @@ export async function anotherNode(cluster: FoundCluster, nodeId: NodeId): Promis
 }
 
 /** Kafka addresses to try. Throws LograftError NOT_RUNNING when the directory holds no cluster. */
-export async function bootstrapOf(options: WhereOptions): Promise<Address[]> {
+export async function bootstrapOf(options: LocateOptions): Promise<Address[]> {
   if (options.bootstrap !== undefined) return addresses(options.bootstrap, DEFAULT_BASE_PORT);
   const found = await readLocation(options);
   if (Array.isArray(found)) return found.map((node) => node.kafka);

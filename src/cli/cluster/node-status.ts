@@ -81,7 +81,7 @@ export type RepairStatus = {
 const CLIENT_ID = 'lograft-cli';
 
 /** Throws ConnectionError if the node does not respond in time. */
-export async function askStatus(address: Address, timeoutMs: number): Promise<NodeStatus> {
+export async function fetchNodeStatus(address: Address, timeoutMs: number): Promise<NodeStatus> {
   const connection = await Connection.open(address, {
     clientId: CLIENT_ID,
     connectTimeoutMs: timeoutMs,

@@ -5,7 +5,7 @@
 import type { NodeId } from '../../base/units.js';
 import type { KafkaClient } from '../../client/client.js';
 import { isRetriable, KafkaError } from '../../client/errors.js';
-import { askStatus } from './node-status.js';
+import { fetchNodeStatus } from './node-status.js';
 
 const STATUS_TIMEOUT_MS = 2_000;
 
@@ -21,7 +21,7 @@ export async function explainOutage(client: KafkaClient, error: unknown): Promis
 /** Looks at the metadata quorum and the topics that `client` used. Null if all have a majority. */
 export async function describeOutage(client: KafkaClient): Promise<string | null> {
   const outcomes = await Promise.allSettled(
-    client.knownAddresses().map((address) => askStatus(address, STATUS_TIMEOUT_MS)),
+    client.knownAddresses().map((address) => fetchNodeStatus(address, STATUS_TIMEOUT_MS)),
   );
   const statuses = outcomes.flatMap((outcome) =>
     outcome.status === 'fulfilled' ? [outcome.value] : [],

@@ -18,7 +18,7 @@ import {
   withoutProcesses,
 } from './cluster-file.js';
 import { type LaunchPlan, plannedNodes } from './launch.js';
-import { askStatus } from './node-status.js';
+import { fetchNodeStatus } from './node-status.js';
 import { checkPorts } from './ports.js';
 import { stopProcesses } from './shutdown.js';
 import { type SpawnedNode, spawnNode } from './spawn.js';
@@ -129,7 +129,7 @@ export class Supervisor {
         throw new LograftError('STORAGE_FAILED', `node ${node.id} exited: ${node.exitReason()}`);
       }
       try {
-        const status = await askStatus(address, STATUS_TIMEOUT_MS);
+        const status = await fetchNodeStatus(address, STATUS_TIMEOUT_MS);
         // An unadmitted node waits for `node replace`; the cluster works without it.
         if (status.isReady || status.state === 'stranger') return;
         lastState = `it is ${status.state}`;

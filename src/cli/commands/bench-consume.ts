@@ -2,7 +2,7 @@
  * `lograft bench consume [topic]`: reads a topic repeatedly at full speed, with one connection and
  * one fetch in flight per partition. Only complete batches in offset order count.
  */
-import type { WhereOptions } from '../cluster/locate.js';
+import type { LocateOptions } from '../cluster/locate.js';
 import type { KafkaClient } from '../../client/client.js';
 import { LograftError } from '../../base/errors.js';
 import { runConsume } from '../../loadgen/consume-job.js';
@@ -22,7 +22,7 @@ import { usage } from '../options.js';
 import { EXIT, formatBytes, type Output } from '../output.js';
 import { withClient } from '../with-client.js';
 
-export type BenchConsumeOptions = WhereOptions &
+export type BenchConsumeOptions = LocateOptions &
   TopicOptions & {
     readonly fetchBytes: number;
     readonly seconds?: number;

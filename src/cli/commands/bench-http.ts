@@ -5,11 +5,11 @@
 import { createRequire } from 'node:module';
 import { randomBytes } from 'node:crypto';
 import { LograftError } from '../../base/errors.js';
-import { locateCluster, runningNodes, type WhereOptions } from '../cluster/locate.js';
+import { locateCluster, runningNodes, type LocateOptions } from '../cluster/locate.js';
 import { usage } from '../options.js';
 import { EXIT, type Output, table } from '../output.js';
 
-export type BenchHttpOptions = WhereOptions & {
+export type BenchHttpOptions = LocateOptions & {
   readonly url?: string;
   readonly connections: number;
   readonly pipelining: number;

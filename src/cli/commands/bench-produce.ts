@@ -4,7 +4,7 @@
  * log grew by fewer records than were acknowledged.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { WhereOptions } from '../cluster/locate.js';
+import type { LocateOptions } from '../cluster/locate.js';
 import type { KafkaClient } from '../../client/client.js';
 import { boundedConfigs } from '../../loadgen/bounded-configs.js';
 import type { ProduceJob, ProduceLane } from '../../loadgen/jobs.js';
@@ -25,7 +25,7 @@ import { usage } from '../options.js';
 import { formatBytes, type Output } from '../output.js';
 import { withClient } from '../with-client.js';
 
-export type BenchProduceOptions = WhereOptions &
+export type BenchProduceOptions = LocateOptions &
   TopicOptions & {
     readonly recordBytes: number;
     readonly batchBytes: number;

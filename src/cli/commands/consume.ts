@@ -3,7 +3,7 @@
  * after its record has been written to stdout.
  */
 import type { LogRecord } from '../../records/records.js';
-import type { WhereOptions } from '../cluster/locate.js';
+import type { LocateOptions } from '../cluster/locate.js';
 import { type KafkaClient, retrying } from '../../client/client.js';
 import { KafkaError } from '../../client/errors.js';
 import { Fetcher } from '../../client/fetcher.js';
@@ -21,7 +21,7 @@ const WRITE_BYTES = 256 * 1024;
 const UTF8_BYTES_PER_UNIT_MAX = 3;
 const DEFAULT_FORMAT = '%v\\n';
 
-export type ConsumeOptions = WhereOptions & {
+export type ConsumeOptions = LocateOptions & {
   readonly offset: StartOffset;
   readonly partition?: number;
   readonly group?: string;

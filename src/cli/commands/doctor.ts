@@ -4,10 +4,10 @@
  */
 import { describeCluster, observeAll } from '../cluster/cluster-status.js';
 import { type Diagnosis, diagnose } from '../cluster/diagnosis.js';
-import { findCluster, type WhereOptions } from '../cluster/locate.js';
+import { findCluster, type LocateOptions } from '../cluster/locate.js';
 import { EXIT, type Output, table } from '../output.js';
 
-export async function doctor(output: Output, options: WhereOptions): Promise<number> {
+export async function doctor(output: Output, options: LocateOptions): Promise<number> {
   const { dataDir, state } = await findCluster(options);
   const observed = await output.progress(() => 'querying nodes', observeAll(state));
   const diagnosis = diagnose(dataDir, describeCluster(dataDir, state, observed), observed);

@@ -10,14 +10,14 @@ import {
   updateCluster,
   withoutProcesses,
 } from '../cluster/cluster-file.js';
-import { dataDirectoryOf, type WhereOptions } from '../cluster/locate.js';
+import { dataDirectoryOf, type LocateOptions } from '../cluster/locate.js';
 import { stopProcesses } from '../cluster/shutdown.js';
 import { EXIT, type Output } from '../output.js';
 
 /** Slightly longer than the supervisor's own shutdown timeout. */
 const SUPERVISOR_MS = 11_000;
 
-export async function down(output: Output, options: WhereOptions): Promise<number> {
+export async function down(output: Output, options: LocateOptions): Promise<number> {
   const dataDir = await dataDirectoryOf(options);
   const state = readCluster(dataDir);
   const living = state === null ? [] : liveNodes(state);

@@ -1,6 +1,6 @@
 /** `lograft group seek`: sets the committed offsets of a group that has no members. */
 import { LograftError } from '../../base/errors.js';
-import type { WhereOptions } from '../cluster/locate.js';
+import type { LocateOptions } from '../cluster/locate.js';
 import type { KafkaClient } from '../../client/client.js';
 import {
   commitOffsets,
@@ -16,7 +16,7 @@ import { withClient } from '../with-client.js';
 
 const TIMEOUT_MS = 15_000;
 
-export type SeekOptions = WhereOptions & {
+export type SeekOptions = LocateOptions & {
   readonly to: StartOffset;
   readonly partition?: number;
   readonly dryRun?: boolean;

@@ -4,7 +4,7 @@ import { ERROR } from '../../protocol/kafka/errors.js';
 import { deleteGroupsApi } from '../../protocol/kafka/messages/delete-groups.js';
 import { listGroupsApi } from '../../protocol/kafka/messages/list-groups.js';
 import { describeOutage } from '../cluster/outage.js';
-import type { WhereOptions } from '../cluster/locate.js';
+import type { LocateOptions } from '../cluster/locate.js';
 import { type KafkaClient, retrying } from '../../client/client.js';
 import { type Assignment, decodeAssignment } from '../../protocol/kafka/consumer-protocol.js';
 import { throwIfError } from '../../client/errors.js';
@@ -25,7 +25,7 @@ type Lag = {
   readonly memberId: string | null;
 };
 
-export async function listGroups(output: Output, options: WhereOptions): Promise<number> {
+export async function listGroups(output: Output, options: LocateOptions): Promise<number> {
   return withClient(options, async (client) => {
     await client.refresh([]);
     const lists = await Promise.all([...client.brokers.keys()].map((id) => groupsOf(client, id)));
@@ -41,7 +41,7 @@ export async function listGroups(output: Output, options: WhereOptions): Promise
 export async function describeGroup(
   output: Output,
   group: string,
-  options: WhereOptions,
+  options: LocateOptions,
 ): Promise<number> {
   return withClient(options, async (client) => {
     const { described, offsets, coordinator } = await mustFind(client, group);
@@ -70,7 +70,7 @@ export async function describeGroup(
 export async function deleteGroup(
   output: Output,
   group: string,
-  options: WhereOptions,
+  options: LocateOptions,
 ): Promise<number> {
   return withClient(options, async (client) => {
     await mustFind(client, group);

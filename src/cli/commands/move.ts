@@ -5,16 +5,20 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LograftError } from '../../base/errors.js';
 import type { NodeId } from '../../base/units.js';
-import type { WhereOptions } from '../cluster/locate.js';
+import type { LocateOptions } from '../cluster/locate.js';
 import type { KafkaClient } from '../../client/client.js';
-import { type Move, movesUnderWay, orderMoves } from '../../client/moves.js';
+import {
+  type PartitionReassignment,
+  listPartitionReassignments,
+  alterPartitionReassignments,
+} from '../../client/moves.js';
 import { nodeIds, usage } from '../options.js';
 import { EXIT, type Output } from '../output.js';
 import { withClient } from '../with-client.js';
 
 const POLL_MS = 200;
 
-export type MoveOptions = WhereOptions & {
+export type MoveOptions = LocateOptions & {
   readonly to?: string;
   readonly partition?: number;
   readonly cancel?: boolean;
@@ -35,10 +39,10 @@ export async function moveCommand(
       throw new LograftError('NOT_FOUND', `topic ${name} has no partition ${only}`);
     }
     const wanted = partitions.filter(({ partition }) => only === undefined || partition === only);
-    const moves = wanted.map(({ partition }, i): Move => {
+    const moves = wanted.map(({ partition }, i): PartitionReassignment => {
       return { topic: name, partition, replicas: replicas === null ? null : rotated(replicas, i) };
     });
-    await orderMoves(client, moves);
+    await alterPartitionReassignments(client, moves);
     const isOne = moves.length === 1;
     const what = isOne ? `${name}-${moves[0]?.partition}` : `${moves.length} partitions of ${name}`;
     if (options.wait === false) {
@@ -61,7 +65,7 @@ export async function awaitMoves(
   let left = keys.size;
   const work = (async () => {
     for (;;) {
-      const moving = await movesUnderWay(client);
+      const moving = await listPartitionReassignments(client);
       left = moving.filter((key) => keys.has(key)).length;
       if (left === 0) return;
       await sleep(POLL_MS);

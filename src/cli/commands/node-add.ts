@@ -11,14 +11,14 @@ import {
 } from '../../config/node-config.js';
 import { type ClusterState, updateCluster } from '../cluster/cluster-file.js';
 import { plannedNodes } from '../cluster/launch.js';
-import { locateCluster, type WhereOptions } from '../cluster/locate.js';
+import { locateCluster, type LocateOptions } from '../cluster/locate.js';
 import { checkPorts } from '../cluster/ports.js';
 import { EXIT, type Output } from '../output.js';
 import { startNode } from './start.js';
 
 const START_TIMEOUT_MS = 60_000;
 
-export async function add(output: Output, options: WhereOptions): Promise<number> {
+export async function add(output: Output, options: LocateOptions): Promise<number> {
   const cluster = await locateCluster(options);
   const { dataDir } = cluster;
   const id = cluster.state.nodes.length + 1;

@@ -1,9 +1,9 @@
 /** `lograft node drain`: moves all replicas and leaderships off a node, without downtime. */
 import { LograftError } from '../../base/errors.js';
 import type { NodeId } from '../../base/units.js';
-import type { WhereOptions } from '../cluster/locate.js';
+import type { LocateOptions } from '../cluster/locate.js';
 import type { TopicMetadata } from '../../client/client.js';
-import { type Move, orderMoves } from '../../client/moves.js';
+import { type PartitionReassignment, alterPartitionReassignments } from '../../client/moves.js';
 import { awaitMoves } from './move.js';
 import { nodeIds } from '../options.js';
 import { EXIT, type Output } from '../output.js';
@@ -12,7 +12,7 @@ import { withClient } from '../with-client.js';
 export async function drainCommand(
   output: Output,
   text: string,
-  options: WhereOptions,
+  options: LocateOptions,
 ): Promise<number> {
   const [nodeId = 0] = nodeIds('drain', text);
   return withClient(options, async (client) => {
@@ -20,7 +20,7 @@ export async function drainCommand(
     const others = [...client.brokers.keys()].filter((id) => id !== nodeId);
     const moves = drainPlan([...client.topics.values()], nodeId, others);
     if (moves.length > 0) {
-      await orderMoves(client, moves);
+      await alterPartitionReassignments(client, moves);
       await awaitMoves(output, client, new Set(moves.map((m) => `${m.topic}-${m.partition}`)));
     }
     output.note('to change the voters of the metadata quorum, use `lograft node quorum`');
@@ -38,7 +38,7 @@ export function drainPlan(
   topics: readonly TopicMetadata[],
   nodeId: NodeId,
   others: readonly NodeId[],
-): Move[] {
+): PartitionReassignment[] {
   const held = new Map(others.map((id) => [id, 0]));
   const all = topics.flatMap(({ name, partitions }) => partitions.map((p) => ({ name, ...p })));
   for (const id of all.flatMap(({ replicas }) => replicas)) {

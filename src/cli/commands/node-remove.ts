@@ -17,9 +17,9 @@ import {
   anotherNode,
   type LocatedCluster,
   locateCluster,
-  type WhereOptions,
+  type LocateOptions,
 } from '../cluster/locate.js';
-import { askStatus } from '../cluster/node-status.js';
+import { fetchNodeStatus } from '../cluster/node-status.js';
 import { stopProcesses } from '../cluster/shutdown.js';
 import { unregisterBroker } from '../../client/admin.js';
 import type { KafkaClient } from '../../client/client.js';
@@ -36,7 +36,7 @@ const STATUS_TIMEOUT_MS = 5_000;
 export async function removeCommand(
   output: Output,
   text: string,
-  options: WhereOptions,
+  options: LocateOptions,
 ): Promise<number> {
   const [nodeId = 0] = nodeIds('remove', text);
   const cluster = await locateCluster(options);
@@ -84,7 +84,7 @@ function mustBeLast({ state }: LocatedCluster, nodeId: NodeId): void {
 }
 
 async function mustNotVote({ kafka }: ClusterNode, nodeId: NodeId): Promise<void> {
-  const { quorum = [] } = await askStatus(kafka, STATUS_TIMEOUT_MS);
+  const { quorum = [] } = await fetchNodeStatus(kafka, STATUS_TIMEOUT_MS);
   if (!quorum.includes(nodeId)) return;
   const others = quorum.filter((id) => id !== nodeId).join();
   const message = `node ${nodeId} is a voter in the metadata quorum`;
@@ -95,7 +95,7 @@ async function mustNotVote({ kafka }: ClusterNode, nodeId: NodeId): Promise<void
 async function untilFenced({ kafka }: ClusterNode, nodeId: NodeId): Promise<void> {
   const endMs = performance.now() + FENCED_MS_MAX;
   for (;;) {
-    const { brokers } = await askStatus(kafka, STATUS_TIMEOUT_MS);
+    const { brokers } = await fetchNodeStatus(kafka, STATUS_TIMEOUT_MS);
     if (brokers.find((broker) => broker.nodeId === nodeId)?.isFenced !== false) return;
     if (performance.now() > endMs) {
       throw new LograftError('TIMED_OUT', `node ${nodeId} is not fenced yet`, 'try again');

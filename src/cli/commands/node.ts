@@ -10,10 +10,10 @@ import {
   anotherNode,
   type FoundCluster,
   findCluster,
-  type WhereOptions,
+  type LocateOptions,
 } from '../cluster/locate.js';
 import { sendAdminCommand } from '../cluster/node-command.js';
-import { askStatus } from '../cluster/node-status.js';
+import { fetchNodeStatus } from '../cluster/node-status.js';
 import { usage } from '../options.js';
 import { EXIT, type Output } from '../output.js';
 
@@ -22,7 +22,7 @@ const TIMEOUT_MS = 5_000;
 const REPLACE_TIMEOUT_MS = 30_000;
 const POLL_MS = 200;
 
-export type ReplaceOptions = WhereOptions & { readonly wait?: boolean };
+export type ReplaceOptions = LocateOptions & { readonly wait?: boolean };
 
 export async function replaceCommand(
   output: Output,
@@ -58,7 +58,7 @@ export async function replaceCommand(
 }
 
 /** @throws LograftError NOT_RUNNING if the node has exited */
-async function statusWhileItRuns(options: WhereOptions, nodeId: NodeId): Promise<ClusterStatus> {
+async function statusWhileItRuns(options: LocateOptions, nodeId: NodeId): Promise<ClusterStatus> {
   const cluster = await findCluster(options);
   const status = await clusterStatus(cluster.dataDir, cluster.state, TIMEOUT_MS);
   if (status.nodes.some(({ id, pid }) => id === nodeId && pid !== null)) return status;
@@ -76,7 +76,7 @@ async function newDirectoryOf({ state }: FoundCluster, nodeId: NodeId): Promise<
     const known = state.nodes.map(({ id }) => id).join(', ');
     throw new LograftError('NOT_FOUND', `there is no node ${nodeId}; the nodes are ${known}`);
   }
-  const status = await askStatus(node.kafka, TIMEOUT_MS).catch((error: Error) => {
+  const status = await fetchNodeStatus(node.kafka, TIMEOUT_MS).catch((error: Error) => {
     const why = `node ${nodeId} does not respond: ${error.message}`;
     throw new LograftError(
       'NOT_RUNNING',

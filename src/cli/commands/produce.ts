@@ -5,7 +5,7 @@
 import { randomInt } from 'node:crypto';
 import { ERROR } from '../../protocol/kafka/errors.js';
 import type { RecordHeader, RecordInput } from '../../records/batch.js';
-import type { WhereOptions } from '../cluster/locate.js';
+import type { LocateOptions } from '../cluster/locate.js';
 import { describeOutage, explainOutage } from '../cluster/outage.js';
 import { decodeInput } from '../input-encoding.js';
 import { readTopicConfigs } from '../../client/admin.js';
@@ -30,7 +30,7 @@ const LINE_BYTES_MAX = 100 * 1024 * 1024;
 /** A topic limits the compressed size, so with compression lines up to this length are tried. */
 const COMPRESSIBLE_LINE_BYTES = 16 * 1024 * 1024;
 
-export type ProduceOptions = WhereOptions & {
+export type ProduceOptions = LocateOptions & {
   readonly partition?: number;
   /** Text between key and value. */
   readonly keyDelimiter?: string;
@@ -182,7 +182,7 @@ function chooser(partitions: number, topic: string, fixed: number | undefined): 
       record.key == null
         ? sticky.next(recordBytes(record))
         : partitionOfKey(record.key as Uint8Array, partitions),
-    turn: () => sticky.turn(),
+    turn: () => sticky.rotate(),
   };
 }
 

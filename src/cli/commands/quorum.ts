@@ -6,9 +6,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { METADATA_TOPIC } from '../../base/group.js';
 import type { NodeId } from '../../base/units.js';
 import type { ClusterNode } from '../cluster/cluster-file.js';
-import { availableNodes, findCluster, type WhereOptions } from '../cluster/locate.js';
-import { askStatus } from '../cluster/node-status.js';
-import { orderMoves } from '../../client/moves.js';
+import { availableNodes, findCluster, type LocateOptions } from '../cluster/locate.js';
+import { fetchNodeStatus } from '../cluster/node-status.js';
+import { alterPartitionReassignments } from '../../client/moves.js';
 import { nodeIds } from '../options.js';
 import { EXIT, type Output } from '../output.js';
 import { withClient } from '../with-client.js';
@@ -19,11 +19,13 @@ const POLL_MS = 200;
 export async function quorumCommand(
   output: Output,
   text: string,
-  options: WhereOptions,
+  options: LocateOptions,
 ): Promise<number> {
   const wanted = nodeIds('quorum', text);
   return withClient(options, async (client) => {
-    await orderMoves(client, [{ topic: METADATA_TOPIC, partition: 0, replicas: wanted }]);
+    await alterPartitionReassignments(client, [
+      { topic: METADATA_TOPIC, partition: 0, replicas: wanted },
+    ]);
     await output.progress(() => 'waiting for the new voters', agreement(options, wanted));
     output.result({ quorum: wanted }, `metadata quorum voters: ${wanted.join(', ')}`);
     return EXIT.done;
@@ -34,11 +36,11 @@ export async function quorumCommand(
  * Waits until every running voter reports the new quorum.
  * @throws LograftError NOT_RUNNING if no node is running
  */
-async function agreement(options: WhereOptions, wanted: readonly NodeId[]): Promise<void> {
+async function agreement(options: LocateOptions, wanted: readonly NodeId[]): Promise<void> {
   const isSame = (ids: readonly NodeId[]): boolean =>
     ids.length === wanted.length && ids.every((id) => wanted.includes(id));
   const hasAgreed = async ({ kafka }: ClusterNode): Promise<boolean> => {
-    const status = await askStatus(kafka, STATUS_TIMEOUT_MS).catch(() => null);
+    const status = await fetchNodeStatus(kafka, STATUS_TIMEOUT_MS).catch(() => null);
     return isSame(status?.quorum ?? []);
   };
   for (;;) {

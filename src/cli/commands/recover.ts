@@ -7,7 +7,7 @@ import { LograftError } from '../../base/errors.js';
 import type { NodeId } from '../../base/units.js';
 import type { ClusterNode } from '../cluster/cluster-file.js';
 import { observeAll, type Observed } from '../cluster/cluster-status.js';
-import { findCluster, type WhereOptions } from '../cluster/locate.js';
+import { findCluster, type LocateOptions } from '../cluster/locate.js';
 import { sendAdminCommand } from '../cluster/node-command.js';
 import type { NodeStatus, TopicStatus } from '../cluster/node-status.js';
 import { nodeIds } from '../options.js';
@@ -17,7 +17,7 @@ const TIMEOUT_MS = 5_000;
 const RECOVERY_MS_MAX = 60_000;
 const POLL_MS = 500;
 
-export type RecoverOptions = WhereOptions & {
+export type RecoverOptions = LocateOptions & {
   readonly lost: string;
   readonly acceptLoss?: boolean;
 };

@@ -12,7 +12,7 @@ import {
   type FoundCluster,
   locateCluster,
   runningNodes,
-  type WhereOptions,
+  type LocateOptions,
 } from '../cluster/locate.js';
 import { usage } from '../options.js';
 import { EXIT, type Output } from '../output.js';
@@ -21,7 +21,7 @@ const ROLE_TIMEOUT_MS = 10_000;
 const ROLE_POLL_MS = 50;
 const EFFECT_TIMEOUT_MS = 5_000;
 
-export type TargetOptions = WhereOptions & {
+export type TargetOptions = LocateOptions & {
   readonly topic?: string;
   readonly partition?: number;
 };

@@ -16,7 +16,7 @@ import {
 } from '../cluster/cluster-file.js';
 import { type ClusterStatus, clusterStatus } from '../cluster/cluster-status.js';
 import { type LocatedCluster, locateCluster } from '../cluster/locate.js';
-import { askStatus, type NodeStatus } from '../cluster/node-status.js';
+import { fetchNodeStatus, type NodeStatus } from '../cluster/node-status.js';
 import { checkPorts } from '../cluster/ports.js';
 import { type SpawnedNode, spawnNode } from '../cluster/spawn.js';
 import type { Address } from '../../client/address.js';
@@ -116,7 +116,7 @@ async function waitForNode(
       throw new LograftError('STORAGE_FAILED', `node ${id} exited: ${spawned.exitReason()}`);
     }
     try {
-      const status = await askStatus(address, STATUS_TIMEOUT_MS);
+      const status = await fetchNodeStatus(address, STATUS_TIMEOUT_MS);
       const state = readCluster(dataDir) ?? before;
       if (!hasMajority(state)) {
         const nodes = state.nodes.length;

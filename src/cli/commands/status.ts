@@ -5,11 +5,11 @@ import {
   type FeatureLevel,
   topicDocument,
 } from '../cluster/cluster-status.js';
-import { findCluster, type WhereOptions } from '../cluster/locate.js';
+import { findCluster, type LocateOptions } from '../cluster/locate.js';
 import type { TopicStatus } from '../cluster/node-status.js';
 import { EXIT, formatBytes, type Output, table } from '../output.js';
 
-export type StatusOptions = WhereOptions & { readonly internal?: boolean };
+export type StatusOptions = LocateOptions & { readonly internal?: boolean };
 
 export async function status(output: Output, options: StatusOptions): Promise<number> {
   const { dataDir, state } = await findCluster(options);

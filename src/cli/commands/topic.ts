@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { LograftError } from '../../base/errors.js';
 import { canonicalTopicConfigs } from '../../config/setting-values.js';
 import { statusByAddress, topicDocument } from '../cluster/cluster-status.js';
-import type { WhereOptions } from '../cluster/locate.js';
+import type { LocateOptions } from '../cluster/locate.js';
 import type { TopicStatus } from '../cluster/node-status.js';
 import { alterConfigs, createPartitions, createTopic, deleteTopic } from '../../client/admin.js';
 import type { KafkaClient } from '../../client/client.js';
@@ -19,13 +19,13 @@ import { withClient } from '../with-client.js';
 const SETTLE_MS = 10_000;
 const SETTLE_POLL_MS = 50;
 
-export type CreateOptions = WhereOptions & {
+export type CreateOptions = LocateOptions & {
   readonly partitions?: number;
   readonly replicas?: number;
   readonly topicConfig?: readonly string[];
 };
 
-export type AlterOptions = WhereOptions & {
+export type AlterOptions = LocateOptions & {
   readonly partitions?: number;
   readonly topicConfig?: readonly string[];
   readonly unset?: readonly string[];
@@ -57,7 +57,7 @@ export async function createCommand(
 
 export async function listCommand(
   output: Output,
-  options: WhereOptions & { readonly internal?: boolean },
+  options: LocateOptions & { readonly internal?: boolean },
 ): Promise<number> {
   return withClient(options, async (client) => {
     const topics = visibleTopics(await gather(client), options.internal ?? false);
@@ -78,7 +78,7 @@ export async function listCommand(
 export async function describeCommand(
   output: Output,
   name: string,
-  options: WhereOptions,
+  options: LocateOptions,
 ): Promise<number> {
   return withClient(options, async (client) => {
     const topic = await mustFind(client, name);
@@ -119,7 +119,7 @@ export async function alterCommand(
 export async function deleteCommand(
   output: Output,
   name: string,
-  options: WhereOptions,
+  options: LocateOptions,
 ): Promise<number> {
   return withClient(options, async (client) => {
     const topic = await mustFind(client, name);

@@ -4,7 +4,7 @@
  */
 import { ERROR } from '../../protocol/kafka/errors.js';
 import { deleteRecordsApi } from '../../protocol/kafka/messages/delete-records.js';
-import type { WhereOptions } from '../cluster/locate.js';
+import type { LocateOptions } from '../cluster/locate.js';
 import { type KafkaClient, retrying } from '../../client/client.js';
 import { throwIfError } from '../../client/errors.js';
 import { listOffsets, resolveOffsets } from '../../client/offsets.js';
@@ -13,7 +13,7 @@ import { usage } from '../options.js';
 import { EXIT, type Output, table } from '../output.js';
 import { withClient } from '../with-client.js';
 
-export type TrimOptions = WhereOptions & {
+export type TrimOptions = LocateOptions & {
   readonly before: StartOffset;
   readonly partition?: number;
 };

@@ -18,23 +18,23 @@ import { Draft } from './draft.js';
 import { FeatureLevels } from './feature-levels.js';
 import type { ClusterImage } from '../image/image.js';
 import {
-  APPEND_REST_MS,
-  FACTS_A_BATCH_MAX,
-  FORGET_INTERVAL_MS,
+  APPEND_BACKOFF_MS,
+  VOTER_CHANGES_PER_BATCH_MAX,
+  TOMBSTONE_CHECK_INTERVAL_MS,
   REFRESH_INTERVAL_MS,
   REQUESTS_PENDING_MAX,
 } from '../limits.js';
 import type { LeaderTable } from '../image/leader-table.js';
 import { Liveness } from './liveness.js';
 import type { HeartbeatMessage, LeaderEntry, ResponseMessage } from '../messages.js';
-import { isNews } from '../image/moves.js';
+import { isNewVoterChange } from '../image/moves.js';
 import type { ControlOp } from '../operations.js';
 import type { MetadataLog, MetadataReplica } from '../ports.js';
-import { quorumFacts } from '../quorum-facts.js';
+import { metadataQuorumStatus } from '../quorum-facts.js';
 import { FEATURES, type MetadataRecord, type PartitionVotersRecord } from '../image/records.js';
-import { ToldAnswers } from './told-answers.js';
+import { ResponseCache } from './told-answers.js';
 
-export type Answer = ResponseMessage['answer'];
+export type ControllerResponse = ResponseMessage['answer'];
 
 export type ActiveControllerOptions = {
   readonly self: VoterId;
@@ -56,7 +56,7 @@ type PendingResponse = {
   readonly requestId: string;
   readonly endOffset: Offset;
   readonly value: unknown;
-  readonly done: (answer: Answer) => void;
+  readonly done: (answer: ControllerResponse) => void;
 };
 
 export class ActiveController {
@@ -69,7 +69,7 @@ export class ActiveController {
   #pending: PendingResponse[] = [];
   /** Requests awaiting a commit or leadership confirmation. Their retries are ignored. */
   readonly #inFlight = new Set<string>();
-  readonly #responses = new ToldAnswers();
+  readonly #responses = new ResponseCache();
   #tickedAtMs: MonotonicMs;
   #prunedAtMs: MonotonicMs;
   #refreshAtMs: MonotonicMs = 0;
@@ -99,7 +99,7 @@ export class ActiveController {
   }
 
   /** Calls `done` once, possibly synchronously, unless this request id is already in flight. */
-  handle(requestId: string, op: ControlOp, done: (answer: Answer) => void): void {
+  handle(requestId: string, op: ControlOp, done: (answer: ControllerResponse) => void): void {
     if (this.#inFlight.has(requestId)) return;
     const cached = this.#responses.find(requestId);
     if (cached !== undefined) {
@@ -122,10 +122,10 @@ export class ActiveController {
     else this.#respondAfterConfirmation(pending);
   }
 
-  heard(message: HeartbeatMessage): void {
+  onHeartbeat(message: HeartbeatMessage): void {
     const nowMs = this.#options.clock.monotonicMs();
-    this.#liveness.heard(message, nowMs);
-    this.#levels.heard(message, nowMs);
+    this.#liveness.onHeartbeat(message, nowMs);
+    this.#levels.onHeartbeat(message, nowMs);
     this.#updateFencing();
   }
 
@@ -141,9 +141,9 @@ export class ActiveController {
     const records: PartitionVotersRecord[] = [];
     for (const { topicId, partition, voters: report } of entries) {
       const known = this.#image.topicsById.get(topicId)?.partitions[partition];
-      if (report === undefined || !isNews(known, report.marks)) continue;
+      if (report === undefined || !isNewVoterChange(known, report.marks)) continue;
       records.push({ kind: 'partition-voters', topicId, partition, ...report });
-      if (records.length >= FACTS_A_BATCH_MAX) break;
+      if (records.length >= VOTER_CHANGES_PER_BATCH_MAX) break;
     }
     if (records.length > 0) this.#appendRecords(records);
   }
@@ -151,7 +151,7 @@ export class ActiveController {
   tick(): void {
     const nowMs = this.#options.clock.monotonicMs();
     if (nowMs - this.#tickedAtMs > this.#options.sessionTimeoutMs / 2)
-      this.#liveness.forgive(nowMs);
+      this.#liveness.restartTimeouts(nowMs);
     this.#tickedAtMs = nowMs;
     this.#updateFencing();
     this.#maybeRaiseLevel(nowMs);
@@ -159,7 +159,7 @@ export class ActiveController {
       this.#refreshAtMs = nowMs + REFRESH_INTERVAL_MS;
       this.onLeaders(this.#options.leaders.entries());
     }
-    if (nowMs - this.#prunedAtMs < FORGET_INTERVAL_MS) return;
+    if (nowMs - this.#prunedAtMs < TOMBSTONE_CHECK_INTERVAL_MS) return;
     this.#prunedAtMs = nowMs;
     this.#pruneTombstones();
   }
@@ -188,7 +188,11 @@ export class ActiveController {
   #decide(requestId: string, op: ControlOp): Decision {
     const { self, context, replica, clock } = this.#options;
     if (op.kind === 'describeQuorum') {
-      return { values: [], image: this.#image, value: quorumFacts(replica, self, clock.wallMs()) };
+      return {
+        values: [],
+        image: this.#image,
+        value: metadataQuorumStatus(replica, self, clock.wallMs()),
+      };
     }
     const moveContext = { ...context, quorum: replica.voters };
     return decide(this.#image, requestId, op, moveContext);
@@ -220,7 +224,7 @@ export class ActiveController {
   #updateFencing(): void {
     const nowMs = this.#options.clock.monotonicMs();
     if (nowMs < this.#backoffUntilMs) return;
-    const records = this.#liveness.judge(this.#image, nowMs);
+    const records = this.#liveness.fencingChanges(this.#image, nowMs);
     if (records.length === 0 || !this.#appendRecords(records)) return;
     for (const { kind, nodeId, incarnation } of records) {
       const text = kind === 'fence-broker' ? 'broker is fenced' : 'broker is live';
@@ -263,7 +267,7 @@ export class ActiveController {
       baseOffset = replica.append(batch, 0, batch.length);
     } catch (error) {
       if (!(error instanceof LograftError)) throw error;
-      this.#backoffUntilMs = clock.monotonicMs() + APPEND_REST_MS;
+      this.#backoffUntilMs = clock.monotonicMs() + APPEND_BACKOFF_MS;
       logger.warn({ code: error.code, reason: error.message }, 'metadata log refused a batch');
       return false;
     }

@@ -18,7 +18,7 @@ import {
   type MoveContext,
 } from './decide-moves.js';
 import { Draft } from './draft.js';
-import { type ClusterImage, rememberedOutcome } from '../image/image.js';
+import { type ClusterImage, storedOutcome } from '../image/image.js';
 import { PRODUCER_IDS_PER_BLOCK } from '../limits.js';
 import type {
   AllocateProducerIdsOp,
@@ -45,7 +45,7 @@ export function decide(
   op: DecidedOp,
   context: MoveContext,
 ): Decision {
-  const remembered = rememberedOutcome(image, requestId);
+  const remembered = storedOutcome(image, requestId);
   if (remembered !== undefined) return { values: [], image, value: packr.unpack(remembered) };
   const draft = new Draft(image);
   const value = decideInto(draft, op, context);

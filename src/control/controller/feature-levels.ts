@@ -25,7 +25,10 @@ export class FeatureLevels {
     this.#levelMax = levelMax;
   }
 
-  heard({ nodeId, incarnation, featureLevelMax }: HeartbeatMessage, nowMs: MonotonicMs): void {
+  onHeartbeat(
+    { nodeId, incarnation, featureLevelMax }: HeartbeatMessage,
+    nowMs: MonotonicMs,
+  ): void {
     const level = featureLevelMax ?? FIRST_LEVEL;
     this.#reports.set(nodeId, { incarnation, level, reportedAtMs: nowMs });
   }

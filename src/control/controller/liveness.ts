@@ -26,7 +26,7 @@ export class Liveness {
     this.#timeoutsStartMs = nowMs;
   }
 
-  heard(message: HeartbeatMessage, nowMs: MonotonicMs): void {
+  onHeartbeat(message: HeartbeatMessage, nowMs: MonotonicMs): void {
     const { incarnation, appliedOffset, reconciledOffset, isReady } = message;
     this.#sessions.set(message.nodeId, {
       incarnation,
@@ -47,12 +47,12 @@ export class Liveness {
   /**
    * Restarts all session timeouts after a pause in which this process could not receive heartbeats.
    */
-  forgive(nowMs: MonotonicMs): void {
+  restartTimeouts(nowMs: MonotonicMs): void {
     this.#timeoutsStartMs = nowMs;
   }
 
   /** Returns records for the brokers whose `isFenced` no longer matches their session. */
-  judge(image: ClusterImage, nowMs: MonotonicMs): FenceBrokerRecord[] {
+  fencingChanges(image: ClusterImage, nowMs: MonotonicMs): FenceBrokerRecord[] {
     const records: FenceBrokerRecord[] = [];
     for (const broker of image.brokers.values()) {
       const shouldFence = this.#shouldFence(broker, nowMs);

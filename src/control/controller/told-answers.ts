@@ -7,20 +7,20 @@ import { Packr } from 'msgpackr/pack';
 import type { Offset } from '../../base/units.js';
 import { OUTCOME_BYTES_MAX, REQUESTS_PENDING_MAX } from '../limits.js';
 
-export type ToldAnswer = { readonly endOffset: Offset; readonly value: unknown };
+export type CachedResponse = { readonly endOffset: Offset; readonly value: unknown };
 
 const packr = new Packr({ useRecords: false });
 
-export class ToldAnswers {
-  #current = new Map<string, ToldAnswer>();
+export class ResponseCache {
+  #current = new Map<string, CachedResponse>();
   #currentBytes = 0;
-  #previous: ReadonlyMap<string, ToldAnswer> = new Map();
+  #previous: ReadonlyMap<string, CachedResponse> = new Map();
 
-  find(requestId: string): ToldAnswer | undefined {
+  find(requestId: string): CachedResponse | undefined {
     return this.#current.get(requestId) ?? this.#previous.get(requestId);
   }
 
-  add(requestId: string, { endOffset, value }: ToldAnswer): void {
+  add(requestId: string, { endOffset, value }: CachedResponse): void {
     const isFull = this.#current.size >= REQUESTS_PENDING_MAX;
     if (isFull || this.#currentBytes >= OUTCOME_BYTES_MAX) {
       this.#previous = this.#current;

@@ -19,7 +19,7 @@ import {
   withMovedLoad,
   withNewDirectory,
   withVoters,
-  withWish,
+  withTargetAssignment,
 } from './moves.js';
 import { PersistentMap } from './persistent-map.js';
 import {
@@ -139,7 +139,7 @@ export function liveBrokers(image: ClusterImage): BrokerImage[] {
 }
 
 /** The stored result of a recently committed operation. */
-export function rememberedOutcome(image: ClusterImage, requestId: string): Uint8Array | undefined {
+export function storedOutcome(image: ClusterImage, requestId: string): Uint8Array | undefined {
   return image.outcomes.current.get(requestId) ?? image.outcomes.previous.get(requestId);
 }
 
@@ -284,7 +284,7 @@ function partitionImages(
 
 function movePartitions(image: ClusterImage, record: MovePartitionsRecord): ClusterImage {
   const topic = mustTopic(image, record.topicId);
-  return replaceTopic(image, topic, withWish(topic, record, image.appliedOffset + 1));
+  return replaceTopic(image, topic, withTargetAssignment(topic, record, image.appliedOffset + 1));
 }
 
 /** Ignored if the topic has been deleted. */

@@ -22,11 +22,11 @@ export class LeaderTable {
   }
 
   /** Whether a wait for the topic's leaders timed out and no update has arrived since. */
-  isHopeless(topicId: TopicId): boolean {
+  hasWaitTimedOut(topicId: TopicId): boolean {
     return this.#waitTimedOut.has(topicId);
   }
 
-  noteHopeless(topicId: TopicId): void {
+  noteWaitTimedOut(topicId: TopicId): void {
     this.#waitTimedOut.add(topicId);
   }
 

@@ -72,12 +72,12 @@ export function isNeededAt(partition: PartitionAssignment, self: VoterId): boole
 }
 
 /** Whether a newly created replica is an initial voter, and so may vote immediately. */
-export function isFounder(partition: PartitionAssignment, self: VoterId): boolean {
+export function isInitialVoter(partition: PartitionAssignment, self: VoterId): boolean {
   return (partition.move?.marks ?? 0) === 0 && isAmong(votersOf(partition), self);
 }
 
 /** Applies new target assignments with the given version. */
-export function withWish<T extends AssignedTopic>(
+export function withTargetAssignment<T extends AssignedTopic>(
   topic: T,
   { voters, partitions }: MovePartitionsRecord,
   wish: Offset,
@@ -120,7 +120,10 @@ export function withNewDirectory<T extends AssignedTopic>(
 }
 
 /** Whether a reported voter change is later than the recorded one. */
-export function isNews(partition: PartitionAssignment | undefined, marks: number): boolean {
+export function isNewVoterChange(
+  partition: PartitionAssignment | undefined,
+  marks: number,
+): boolean {
   return partition !== undefined && marks > (partition.move?.marks ?? 0);
 }
 
@@ -129,7 +132,7 @@ export function withVoters<T extends AssignedTopic>(
   { partition, voters, followed, marks }: PartitionVotersRecord,
 ): T {
   const before = topic.partitions[partition];
-  if (before === undefined || !isNews(before, marks)) return topic;
+  if (before === undefined || !isNewVoterChange(before, marks)) return topic;
   const wish = before.move?.wish ?? 0;
   const partitions = [...topic.partitions];
   const state = { wish, voters, followed, marks, before: before.move?.before ?? null };

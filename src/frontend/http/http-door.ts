@@ -26,7 +26,7 @@ import type { Session } from '../../service/session.js';
 /** Interval of the check for request timeouts. */
 const LATE_CHECK_MS = 1_000;
 
-export class HttpDoor implements MainFrontEnd {
+export class HttpListener implements MainFrontEnd {
   readonly #host: MainHost;
   readonly #sessions = new WeakMap<Socket, Session>();
   /** Created for the first connection, because it keeps a timer running. */

@@ -8,14 +8,14 @@
  * The tag names no node or leader, so any node can resume. It names the end, so that a download can
  * be completed while the log grows: If-Range selects the extent that the tag was issued for.
  */
-import type { GroupKey } from '../../base/group.js';
+import type { PartitionKey } from '../../base/group.js';
 import type { Offset } from '../../base/units.js';
 import { Problem } from './handlers/problem.js';
 import type { Extent, StreamQuery } from './handlers/read/stream.js';
 import { type ByteRange, byteRange, rangeProblem } from './stream-range.js';
 
 export type StreamRequest = StreamQuery & {
-  readonly group: GroupKey;
+  readonly group: PartitionKey;
   /** The headers Range and If-Range. */
   readonly range: string | null;
   readonly ifRange: string | null;
@@ -30,7 +30,7 @@ const ETAG = /^"[\w-]+\.\d+\.\d+\.(\d{1,15})\.\d+"$/;
 /** What `curl -C -` and `wget -c` send. */
 const RESUMING_RANGE = /^bytes=0*[1-9]\d*-$/;
 
-export function etagOf({ topicId, partition }: GroupKey, extent: Extent): string {
+export function etagOf({ topicId, partition }: PartitionKey, extent: Extent): string {
   return `"${topicId}.${partition}.${extent.firstOffset}.${extent.nextOffset}.${extent.bytes}"`;
 }
 

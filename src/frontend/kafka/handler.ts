@@ -8,7 +8,7 @@ export type Handler<A extends Api> = (
   context: ShardService,
   request: Decoded<A['request']>,
   info: RequestInfo,
-  respond: (response: Encodable<A['response']> | HangUp | null) => void,
+  respond: (response: Encodable<A['response']> | CloseConnection | null) => void,
 ) => void;
 
 export type RequestInfo = {
@@ -17,9 +17,9 @@ export type RequestInfo = {
   /** Shared by all connections of the shard. */
   readonly fetchSessions: FetchSessions;
   /** Called when the client disconnects. A waiting handler adds and removes its own callback. */
-  readonly onGone: Set<() => void>;
+  readonly onDisconnect: Set<() => void>;
   /** Called when an urgent request arrives. A long poll then responds with what it has. */
-  readonly onHurry: Set<() => void>;
+  readonly onUrgentRequest: Set<() => void>;
 };
 
 /** A part of a response that is sent from a file with sendfile. */
@@ -27,11 +27,11 @@ export type FileRange = {
   readonly fd: number;
   readonly filePosition: number;
   /** The bytes if they are not yet fully written to the file, valid until the next call. */
-  readonly readWaiting: () => Uint8Array | null;
+  readonly readBuffered: () => Uint8Array | null;
 };
 
 /** Returned in place of a response: closes the connection and logs the reason. */
-export class HangUp {
+export class CloseConnection {
   readonly reason: string;
 
   constructor(reason: string) {

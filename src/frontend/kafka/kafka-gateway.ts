@@ -8,7 +8,7 @@ import { CLIENT_OUTBOUND_BYTES_MAX, CLIENT_REQUESTS_MAX } from '../../base/limit
 import type { MonotonicMs } from '../../base/units.js';
 import { advertisedVersions } from './handlers/cluster/api-versions.js';
 import { kafkaCode } from './handlers/error-code.js';
-import { produceOne, refuseOne } from './handlers/data/produce.js';
+import { produceOne, singleErrorResponse } from './handlers/data/produce.js';
 import { HANDLERS } from './handlers/registry.js';
 import type { ConnectionId } from '../../native/sockets.js';
 import { REFUSALS } from '../../observability/shard-counters.js';
@@ -27,7 +27,7 @@ import type { Api } from '../../protocol/kafka/schema.js';
 import type { Encoded } from '../../protocol/kafka/writer.js';
 import { ResponseQueue } from '../response-queue.js';
 import { RequestOrder } from './request-order.js';
-import { type FileRange, HangUp, type RequestInfo } from './handler.js';
+import { type FileRange, CloseConnection, type RequestInfo } from './handler.js';
 import type { ShardService } from '../../service/service.js';
 import type { ShardFrontEnd, ShardHost } from '../front-end.js';
 import { FetchSessions } from './handlers/data/fetch-sessions.js';
@@ -38,8 +38,8 @@ type Connection = {
   readonly queue: ResponseQueue<Encoded>;
   readonly order: RequestOrder;
   /** See {@link RequestInfo} for both sets of callbacks. */
-  readonly onGone: Set<() => void>;
-  readonly onHurry: Set<() => void>;
+  readonly onDisconnect: Set<() => void>;
+  readonly onUrgentRequest: Set<() => void>;
   /** Requests that were read but cannot start yet. Reading is paused while there are any. */
   readonly waiting: Buffer[];
   /** Prevents a synchronous response from re-entering the loop that drains `waiting`. */
@@ -69,7 +69,7 @@ const PRODUCE_BYTES_MAX = 16 << 20;
 /** Interval for rechecking a connection whose outbound queue is full. */
 const CONGESTED_MS = 10;
 
-export class KafkaGateway implements ShardFrontEnd {
+export class KafkaFrontEnd implements ShardFrontEnd {
   readonly #host: ShardHost;
   readonly #fetchSessions: FetchSessions;
   readonly #connections = new Map<ConnectionId, Connection>();
@@ -90,8 +90,8 @@ export class KafkaGateway implements ShardFrontEnd {
       service,
       queue: new ResponseQueue((encoded) => this.#send(connection, encoded)),
       order: new RequestOrder(),
-      onGone: new Set(),
-      onHurry: new Set(),
+      onDisconnect: new Set(),
+      onUrgentRequest: new Set(),
       waiting: [],
       isAdvancing: false,
       requestBytes: 0,
@@ -239,16 +239,22 @@ export class KafkaGateway implements ShardFrontEnd {
       connection.repeated = RepeatedProduce.of(bytes, start, end, apiVersion, produce);
     }
     const { clientId } = head;
-    const { service, onGone, onHurry } = connection;
+    const { service, onDisconnect, onUrgentRequest } = connection;
     const fetchSessions = this.#fetchSessions;
-    const info: RequestInfo = { apiVersion, clientId, fetchSessions, onGone, onHurry };
+    const info: RequestInfo = {
+      apiVersion,
+      clientId,
+      fetchSessions,
+      onDisconnect,
+      onUrgentRequest,
+    };
     const startMs = this.#nowMs();
     connection.lastRequestMs = startMs;
     const slot = connection.queue.reserve();
     const counter = api.key === produceApi.key ? 'produceBytes' : 'requestBytes';
     connection[counter] += end - start;
     connection.order.begin(api.key);
-    if (URGENT_APIS.has(api.key)) for (const complete of [...onHurry]) complete();
+    if (URGENT_APIS.has(api.key)) for (const complete of [...onUrgentRequest]) complete();
     handler(service, request, info, (response) => {
       this.#host.counters.observe('kafkaRequests', apiIndex(api), this.#nowMs() - startMs);
       // The client may have disconnected in the meantime.
@@ -287,7 +293,7 @@ export class KafkaGateway implements ShardFrontEnd {
         const encoded = connection.queue.isNext(slot) ? ready : Buffer.from(ready);
         this.#fill(connection, slot, { chunks: [encoded], totalLength: encoded.length });
       } else {
-        const response = refuseOne(service, topicName, partition, outcome);
+        const response = singleErrorResponse(service, topicName, partition, outcome);
         this.#respond(connection, slot, produceApi, { apiVersion, correlationId }, response);
       }
       this.#advance(connection);
@@ -299,9 +305,9 @@ export class KafkaGateway implements ShardFrontEnd {
     slot: number,
     api: Api,
     head: Pick<RequestHead, 'apiVersion' | 'correlationId'>,
-    response: Parameters<typeof encodeResponse>[3] | HangUp | null,
+    response: Parameters<typeof encodeResponse>[3] | CloseConnection | null,
   ): void {
-    if (response instanceof HangUp) {
+    if (response instanceof CloseConnection) {
       this.#refuse(connection, response.reason);
       return;
     }
@@ -352,7 +358,7 @@ export class KafkaGateway implements ShardFrontEnd {
   #remove(connection: Connection): void {
     this.#connections.delete(connection.id);
     this.#congested.delete(connection);
-    for (const callback of [...connection.onGone]) callback();
+    for (const callback of [...connection.onDisconnect]) callback();
   }
 
   #send(connection: Connection, { chunks, totalLength }: Encoded): void {
@@ -363,8 +369,8 @@ export class KafkaGateway implements ShardFrontEnd {
       if (chunk instanceof Uint8Array) {
         sockets.write(id, chunk);
       } else {
-        const { fd, filePosition, readWaiting } = chunk.external as FileRange;
-        const bytes = readWaiting();
+        const { fd, filePosition, readBuffered } = chunk.external as FileRange;
+        const bytes = readBuffered();
         if (bytes !== null) sockets.write(id, bytes);
         else sockets.writeRange(id, fd, filePosition, chunk.length);
       }

@@ -21,7 +21,7 @@ import { describeGroup } from '../group-description.js';
 import {
   type CommitIdentity,
   commitError,
-  hasRoomFor,
+  hasCapacityFor,
   isSubscribedTo,
   memberError,
   supports,
@@ -34,9 +34,9 @@ import {
   isSameProtocols,
   type JoinDone,
   type MemberIdentity,
-  type MemberTerms,
+  type MemberConfig,
   type SyncDone,
-  termsOf,
+  memberConfigOf,
 } from './members.js';
 import type { GroupEnvironment } from '../group-environment.js';
 import { Rebalance } from './rebalance.js';
@@ -71,15 +71,15 @@ export class ClassicGroup {
       done(joinFailure('INCONSISTENT_GROUP_PROTOCOL', memberId));
       return;
     }
-    const terms = termsOf(request);
+    const config = memberConfigOf(request);
     if (memberId === '') {
-      this.#joinNew(request, terms, context, done);
+      this.#joinNew(request, config, context, done);
       return;
     }
     if (group.pending.has(memberId)) {
       // A pending member got its id by a dynamic join: it cannot have become static since.
       if (request.groupInstanceId !== null) done(joinFailure('UNKNOWN_MEMBER_ID', memberId));
-      else this.#addMember({ memberId, groupInstanceId: null, ...context }, request, terms, done);
+      else this.#addMember({ memberId, groupInstanceId: null, ...context }, request, config, done);
       return;
     }
     const error = memberError(group.members, memberId, request.groupInstanceId);
@@ -88,18 +88,23 @@ export class ClassicGroup {
       done(joinFailure(error ?? 'UNKNOWN_MEMBER_ID', memberId));
       return;
     }
-    this.#rejoin(member, terms, done);
+    this.#rejoin(member, config, done);
   }
 
-  #joinNew(request: JoinRequest, terms: MemberTerms, context: ClientContext, done: JoinDone): void {
+  #joinNew(
+    request: JoinRequest,
+    config: MemberConfig,
+    context: ClientContext,
+    done: JoinDone,
+  ): void {
     const { groupInstanceId } = request;
     const memberId = `${groupInstanceId ?? context.clientId}-${this.#newId()}`;
     const identity = { memberId, groupInstanceId, ...context };
     if (groupInstanceId !== null) {
       const holder = this.#group.members.staticMemberId(groupInstanceId);
       const old = holder === undefined ? undefined : this.#group.members.get(holder);
-      if (old === undefined) this.#addMember(identity, request, terms, done);
-      else this.#replaceStatic(old, identity, request, terms, done);
+      if (old === undefined) this.#addMember(identity, request, config, done);
+      else this.#replaceStatic(old, identity, request, config, done);
       return;
     }
     if (request.requireKnownMemberId) {
@@ -108,21 +113,21 @@ export class ClassicGroup {
       done(joinFailure('MEMBER_ID_REQUIRED', memberId));
       return;
     }
-    this.#addMember(identity, request, terms, done);
+    this.#addMember(identity, request, config, done);
   }
 
   #addMember(
     identity: MemberIdentity,
     request: JoinRequest,
-    terms: MemberTerms,
+    config: MemberConfig,
     done: JoinDone,
   ): void {
     const group = this.#group;
-    if (!group.members.hasBytesFor(identity, terms, null)) {
+    if (!group.members.hasBytesFor(identity, config, null)) {
       done(joinFailure('GROUP_MAX_SIZE_REACHED', ''));
       return;
     }
-    const member = group.createMember(identity, terms);
+    const member = group.createMember(identity, config);
     group.addMember(member, request.protocolType);
     group.members.awaitJoin(member, done);
     group.touch(member, NEW_MEMBER_JOIN_TIMEOUT_MS);
@@ -130,9 +135,9 @@ export class ClassicGroup {
   }
 
   /** Handles a join from a known member. Rebalances only if the assignment could change. */
-  #rejoin(member: GroupMember, terms: MemberTerms, done: JoinDone): void {
+  #rejoin(member: GroupMember, config: MemberConfig, done: JoinDone): void {
     const group = this.#group;
-    const isSame = isSameProtocols(member.terms.protocols, terms.protocols);
+    const isSame = isSameProtocols(member.config.protocols, config.protocols);
     const isLeader = group.leaderId === member.memberId;
     switch (group.state) {
       case 'PreparingRebalance':
@@ -150,7 +155,7 @@ export class ClassicGroup {
         done(joinFailure('UNKNOWN_MEMBER_ID', member.memberId));
         return;
     }
-    if (!this.#setTerms(member, terms, done)) return;
+    if (!this.#setConfig(member, config, done)) return;
     this.#awaitJoin(member, done);
     group.rebalanceOrComplete();
   }
@@ -164,7 +169,7 @@ export class ClassicGroup {
       else if (member.join !== null) done(joinFailure('REBALANCE_IN_PROGRESS', memberId));
       // Join the rebalance that has started. Some clients treat an error as the end of their
       // session.
-      else if (this.#checkCapacity(memberId, done)) this.#rejoin(member, member.terms, done);
+      else if (this.#checkCapacity(memberId, done)) this.#rejoin(member, member.config, done);
     });
   }
 
@@ -190,16 +195,16 @@ export class ClassicGroup {
     old: GroupMember,
     identity: MemberIdentity,
     request: JoinRequest,
-    terms: MemberTerms,
+    config: MemberConfig,
     done: JoinDone,
   ): void {
     const group = this.#group;
-    if (!group.members.hasBytesFor(identity, terms, old)) {
+    if (!group.members.hasBytesFor(identity, config, old)) {
       done(joinFailure('GROUP_MAX_SIZE_REACHED', ''));
       return;
     }
     const oldLeaderId = group.leaderId ?? '';
-    const member = group.createMember(identity, terms);
+    const member = group.createMember(identity, config);
     group.replaceMember(old, member);
     this.#awaitJoin(member, done);
     if (group.state === 'PreparingRebalance') {
@@ -236,20 +241,20 @@ export class ClassicGroup {
     this.#group.members.awaitJoin(member, done);
   }
 
-  #setTerms(member: GroupMember, terms: MemberTerms, done: JoinDone): boolean {
+  #setConfig(member: GroupMember, config: MemberConfig, done: JoinDone): boolean {
     const { members } = this.#group;
-    if (!members.hasBytesFor(member, terms, member)) {
+    if (!members.hasBytesFor(member, config, member)) {
       done(joinFailure('GROUP_MAX_SIZE_REACHED', member.memberId));
       return false;
     }
-    members.setTerms(member, terms);
+    members.setConfig(member, config);
     return true;
   }
 
   /** If the group is full, removes the member and fails its join. */
   #checkCapacity(memberId: string, done: JoinDone): boolean {
     const group = this.#group;
-    if (hasRoomFor(group, memberId, this.#env.settings.groupMaxSize)) return true;
+    if (hasCapacityFor(group, memberId, this.#env.settings.groupMaxSize)) return true;
     group.pending.drop(memberId);
     const member = group.members.get(memberId);
     if (member !== undefined) group.dropMember(member);
@@ -293,7 +298,7 @@ export class ClassicGroup {
       assignments.set(memberId, Buffer.from(assignment));
     }
     if (bytes > GROUP_RECORD_BYTES_MAX) {
-      group.giveUpAssignment('MESSAGE_TOO_LARGE');
+      group.failAssignment('MESSAGE_TOO_LARGE');
       return;
     }
     group.storeAssignment(assignments);
@@ -320,7 +325,7 @@ export class ClassicGroup {
     }));
     const isPreparing = group.state === 'PreparingRebalance';
     if (isPreparing || group.members.size < size) group.rebalanceOrComplete();
-    group.noteDeserted();
+    group.notifyIfUnused();
     return { error: null, members };
   }
 
@@ -380,7 +385,7 @@ export class ClassicGroup {
   }
 
   /** The group has neither members nor pending members, and may be deleted. */
-  get isDeserted(): boolean {
+  get isUnused(): boolean {
     return this.#group.state === 'Empty' && this.#group.pending.size === 0;
   }
 

@@ -48,7 +48,7 @@ export function metadataWithout(group: Generation, gone: GroupMember): GroupMeta
 
 function memberMetadata(
   { protocolName }: Generation,
-  { memberId, groupInstanceId, clientId, clientHost, terms }: GroupMember,
+  { memberId, groupInstanceId, clientId, clientHost, config: terms }: GroupMember,
   assignment: Buffer,
 ): MemberMetadata {
   const { rebalanceTimeoutMs, sessionTimeoutMs, protocols } = terms;
@@ -84,7 +84,7 @@ export function topicsOf(group: Generation): ReadonlySet<string> | null {
 }
 
 function joinedMembers({ members, protocolName }: Generation): JoinedMember[] {
-  return Array.from(members.all(), ({ memberId, groupInstanceId, terms }) => ({
+  return Array.from(members.all(), ({ memberId, groupInstanceId, config: terms }) => ({
     memberId,
     groupInstanceId,
     metadata: terms.protocols.get(protocolName ?? '') ?? EMPTY_BYTES,

@@ -53,7 +53,7 @@ export function memberError(
 }
 
 /** Enforces group.max.size. As in Kafka, only rejoined members count during a rebalance. */
-export function hasRoomFor(
+export function hasCapacityFor(
   { members, state, pending }: Rebalance,
   memberId: string,
   groupMaxSize: number,

@@ -16,7 +16,7 @@ export class InitialDelay {
     return delayMs;
   }
 
-  noteNewcomer(): void {
+  noteNewMember(): void {
     this.#hasNewcomer = true;
   }
 

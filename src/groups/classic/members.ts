@@ -23,7 +23,7 @@ export type MemberIdentity = {
   readonly clientHost: string;
 };
 
-export type MemberTerms = {
+export type MemberConfig = {
   readonly rebalanceTimeoutMs: number;
   readonly sessionTimeoutMs: number;
   /** In the member's order of preference; each name once. */
@@ -31,7 +31,7 @@ export type MemberTerms = {
 };
 
 export type GroupMember = MemberIdentity & {
-  terms: MemberTerms;
+  config: MemberConfig;
   assignment: Buffer;
   /** The waiting JoinGroup. Set only through {@link Members}. */
   join: JoinDone | null;
@@ -44,14 +44,14 @@ export type GroupMember = MemberIdentity & {
 
 export function newMember(
   { memberId, groupInstanceId, clientId, clientHost }: MemberIdentity,
-  { rebalanceTimeoutMs, sessionTimeoutMs, protocols }: MemberTerms,
+  { rebalanceTimeoutMs, sessionTimeoutMs, protocols }: MemberConfig,
   session: Deadline,
 ): GroupMember {
   const identity = { memberId, groupInstanceId, clientId, clientHost };
-  const terms = { rebalanceTimeoutMs, sessionTimeoutMs, protocols };
+  const config = { rebalanceTimeoutMs, sessionTimeoutMs, protocols };
   return {
     ...identity,
-    terms,
+    config,
     assignment: EMPTY_BYTES,
     join: null,
     sync: null,
@@ -90,13 +90,13 @@ export class Members {
    * holds only the selected protocol, which can be any that the member offers. A change that adds
    * no bytes is always accepted.
    */
-  hasBytesFor(identity: MemberIdentity, terms: MemberTerms, old: GroupMember | null): boolean {
+  hasBytesFor(identity: MemberIdentity, config: MemberConfig, old: GroupMember | null): boolean {
     const growth = identityBytes(identity) - (old === null ? 0 : identityBytes(old));
-    for (const [name, metadata] of terms.protocols) {
-      const more = growth + metadata.length - (old?.terms.protocols.get(name)?.length ?? 0);
+    for (const [name, metadata] of config.protocols) {
+      const more = growth + metadata.length - (old?.config.protocols.get(name)?.length ?? 0);
       if (more > 0 && this.recordBytes(name) + more > GROUP_RECORD_BYTES_MAX) return false;
     }
-    const all = growth + metadataBytes(terms) - (old === null ? 0 : metadataBytes(old.terms));
+    const all = growth + metadataBytes(config) - (old === null ? 0 : metadataBytes(old.config));
     return all <= 0 || this.#identityBytes + this.#metadataBytes + all <= GROUP_MEMORY_BYTES_MAX;
   }
 
@@ -139,9 +139,9 @@ export class Members {
     this.#count(member, -1);
   }
 
-  setTerms(member: GroupMember, terms: MemberTerms): void {
+  setConfig(member: GroupMember, config: MemberConfig): void {
     this.#count(member, -1);
-    member.terms = terms;
+    member.config = config;
     this.#count(member, 1);
   }
 
@@ -181,7 +181,7 @@ export class Members {
   selectProtocol(): string {
     const votes = new Map<string, number>();
     for (const member of this.all()) {
-      for (const name of member.terms.protocols.keys()) {
+      for (const name of member.config.protocols.keys()) {
         if (this.#support.get(name)?.members !== this.size) continue;
         votes.set(name, (votes.get(name) ?? 0) + 1);
         break;
@@ -201,19 +201,19 @@ export class Members {
   /** The longest a member may take to rejoin. */
   rebalanceTimeoutMs(): number {
     let longest = 0;
-    for (const { terms } of this.all()) longest = Math.max(longest, terms.rebalanceTimeoutMs);
+    for (const { config } of this.all()) longest = Math.max(longest, config.rebalanceTimeoutMs);
     return longest;
   }
 
   #count(member: GroupMember, step: 1 | -1): void {
-    for (const [name, metadata] of member.terms.protocols) {
+    for (const [name, metadata] of member.config.protocols) {
       const old = this.#support.get(name) ?? { members: 0, bytes: 0 };
       const members = old.members + step;
       if (members === 0) this.#support.delete(name);
       else this.#support.set(name, { members, bytes: old.bytes + step * metadata.length });
     }
     this.#identityBytes += step * identityBytes(member);
-    this.#metadataBytes += step * metadataBytes(member.terms);
+    this.#metadataBytes += step * metadataBytes(member.config);
   }
 }
 
@@ -228,13 +228,13 @@ function identityBytes(identity: MemberIdentity): number {
   );
 }
 
-function metadataBytes({ protocols }: MemberTerms): number {
+function metadataBytes({ protocols }: MemberConfig): number {
   let bytes = 0;
   for (const metadata of protocols.values()) bytes += metadata.length;
   return bytes;
 }
 
-export function termsOf(request: JoinRequest): MemberTerms {
+export function memberConfigOf(request: JoinRequest): MemberConfig {
   return {
     rebalanceTimeoutMs: request.rebalanceTimeoutMs,
     sessionTimeoutMs: request.sessionTimeoutMs,

@@ -31,7 +31,7 @@ import {
   type GroupMember,
   type MemberIdentity,
   Members,
-  type MemberTerms,
+  type MemberConfig,
   newMember,
 } from './members.js';
 import { PendingMembers } from './pending-members.js';
@@ -74,7 +74,7 @@ export class Rebalance {
     this.#syncDeadline = env.deadlines.create(() => this.#onSyncTimeout());
     this.pending = new PendingMembers(env, () => {
       this.completeIfAllJoined();
-      this.noteDeserted();
+      this.notifyIfUnused();
     });
     this.#departures = new Departures((last, done) =>
       env.store(groupId, metadataWithout(this, last), done),
@@ -109,7 +109,7 @@ export class Rebalance {
     if (wasPreparing || this.members.size > this.#env.settings.groupMaxSize) this.prepare();
   }
 
-  createMember(identity: MemberIdentity, terms: MemberTerms): GroupMember {
+  createMember(identity: MemberIdentity, terms: MemberConfig): GroupMember {
     const session = this.#env.deadlines.create(() => this.#onSessionTimeout(member));
     const member = newMember(identity, terms, session);
     return member;
@@ -120,7 +120,7 @@ export class Rebalance {
     this.leaderId ??= member.memberId;
     this.members.add(member);
     this.pending.drop(member.memberId);
-    if (this.state === 'PreparingRebalance') this.#initialDelay.noteNewcomer();
+    if (this.state === 'PreparingRebalance') this.#initialDelay.noteNewMember();
   }
 
   /** Replaces a restarted static member and fences its previous instance. */
@@ -145,13 +145,13 @@ export class Rebalance {
   }
 
   /** Renews the member's session. */
-  touch(member: GroupMember, timeoutMs: number = member.terms.sessionTimeoutMs): void {
+  touch(member: GroupMember, timeoutMs: number = member.config.sessionTimeoutMs): void {
     this.#env.deadlines.set(member.session, this.#env.now() + timeoutMs);
   }
 
-  noteDeserted(): void {
+  notifyIfUnused(): void {
     if (this.state !== 'Empty' || this.pending.size > 0) return;
-    this.#env.onDeserted(this.groupId);
+    this.#env.onUnused(this.groupId);
   }
 
   /** After a membership change, starts a rebalance or tries to complete the current join phase. */
@@ -205,7 +205,7 @@ export class Rebalance {
     this.#env.store(this.groupId, value, (error) => {
       if (version !== this.#stateVersion) return;
       if (error !== null) {
-        this.giveUpAssignment(error);
+        this.failAssignment(error);
         return;
       }
       for (const member of this.members.all()) {
@@ -217,7 +217,7 @@ export class Rebalance {
   }
 
   /** Fails the waiting SyncGroup requests and starts a new rebalance. */
-  giveUpAssignment(error: GroupError): void {
+  failAssignment(error: GroupError): void {
     this.#completeSyncs(error);
     this.prepare();
   }
@@ -299,7 +299,7 @@ export class Rebalance {
     // their sessions expire, which is safe.
     const value = metadataOf(this, new Map(), this.stateTimestamp);
     this.#env.store(this.groupId, value, null);
-    this.noteDeserted();
+    this.notifyIfUnused();
   }
 
   /** Commits the new generation, then responds to the waiting joins. */

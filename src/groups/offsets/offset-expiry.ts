@@ -49,7 +49,7 @@ export class OffsetExpiry {
       }
       if (groups.get(group.groupId) !== group) continue;
       const { offsets, isInUse } = this.#expired(group, wallMs, retentionMs);
-      const isOver = !isInUse && group.isDeserted;
+      const isOver = !isInUse && group.isUnused;
       for (const change of isOver ? this.#end(group, groups) : offsets) changes.push(change);
       if (isOver) removed.push(group.groupId);
     }

@@ -29,7 +29,7 @@ type RequestedPartition = OffsetCommitRequest['topics'][number]['partitions'][nu
 export type CommitPlan = {
   readonly changes: readonly Change[];
   /** Builds the response, with the write's outcome for every accepted partition. */
-  answer(logError: string | null): OffsetCommitResponse;
+  response(logError: string | null): OffsetCommitResponse;
 };
 
 /** Validates each partition of an offset commit and collects the records to write. */
@@ -59,7 +59,7 @@ export function planCommit(
       return { partitionIndex, error };
     }),
   }));
-  const answer = (logError: string | null): OffsetCommitResponse => {
+  const response = (logError: string | null): OffsetCommitResponse => {
     const error = logError === null ? null : commitErrorOf(logError);
     return {
       topics: refused.map(({ name, partitions }) => ({
@@ -68,7 +68,7 @@ export function planCommit(
       })),
     };
   };
-  return { changes, answer };
+  return { changes, response };
 }
 
 /** The topic that a commit belongs to, or why the commit is refused. */

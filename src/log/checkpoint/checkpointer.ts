@@ -3,7 +3,7 @@
  * directory. Only then are its operations dropped from the state WAL. Requests made during a write
  * are coalesced into one more write. Runs on the shard thread.
  */
-import { isShortage } from '../../base/shortage.js';
+import { isResourceExhausted } from '../../base/shortage.js';
 import { writeAtomically } from '../../base/small-file.js';
 import type { Disk, DiskFile } from '../disk/disk.js';
 import { REPLICA_STATE } from '../segment/names.js';
@@ -133,7 +133,7 @@ export class Checkpointer {
       step();
     } catch (error) {
       this.#isRunning = false;
-      if (!isShortage(error)) this.#host.failed(error as Error);
+      if (!isResourceExhausted(error)) this.#host.failed(error as Error);
     }
   }
 }

@@ -2,9 +2,9 @@
  * Maintains the metadata files in a partition directory (the checkpoint and Kafka's leader epoch
  * file) and tracks whether they are stale. Runs on the shard thread.
  */
-import type { GroupKey } from '../../base/group.js';
+import type { PartitionKey } from '../../base/group.js';
 import type { Offset } from '../../base/units.js';
-import type { BatchWal } from '../wal/data/batch-wal.js';
+import type { DataWal } from '../wal/data/batch-wal.js';
 import { Checkpointer } from './checkpointer.js';
 import { EpochFile, isMetadataValid, writePartitionMetadata } from '../segment/kafka-files.js';
 import type { LogHealth } from '../log-health.js';
@@ -16,7 +16,7 @@ import type { Wal } from '../wal/state/wal.js';
 
 export type ReplicaFolderOptions = {
   readonly home: SegmentContext;
-  readonly group: GroupKey;
+  readonly group: PartitionKey;
   readonly wal: Wal;
   readonly state: ReplicaState;
   readonly segments: SegmentList;
@@ -25,7 +25,7 @@ export type ReplicaFolderOptions = {
   readonly isClean: boolean;
   /** The `promisedOffset` of the checkpoint on disk. */
   readonly promisedOffset: Offset;
-  readonly batches: BatchWal | undefined;
+  readonly batches: DataWal | undefined;
 };
 
 /** A replica with more operations than this in the state WAL writes a checkpoint. */

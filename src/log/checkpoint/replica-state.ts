@@ -10,7 +10,7 @@
  */
 import { assert } from '../../base/assert.js';
 import { listWith } from '../../base/list-with.js';
-import type { Mark, VotersMark } from '../../base/mark.js';
+import type { ControlEntry, VotersEntry } from '../../base/mark.js';
 import { type EpochEntry, ORIGIN, type Position, comparePositions } from '../../base/position.js';
 import { readWhole } from '../../base/small-file.js';
 import type { Offset, TopicId, WallMs } from '../../base/units.js';
@@ -29,11 +29,11 @@ export type ReplicaState = {
   /** Number of control entries before the log end. */
   endMarks: number;
   /** Control entries at or after `start`, in order. */
-  marks: Mark[];
+  marks: ControlEntry[];
   /** The last epoch that starts before `start`, and all that start later. */
   epochs: EpochEntry[];
   /** The last voters entry before `start`, if any. */
-  votersBefore?: VotersMark | undefined;
+  votersBefore?: VotersEntry | undefined;
   /** Every byte below is on disk. */
   syncedOffset: Offset;
   /** Everything below may have been acknowledged as durable, as the topic defines it. */
@@ -158,7 +158,7 @@ export function dependsOnPageCache(
 }
 
 /** The last voters entry before the log start, and all later ones. */
-export function votersOf({ votersBefore, marks }: ReplicaState): VotersMark[] {
+export function votersOf({ votersBefore, marks }: ReplicaState): VotersEntry[] {
   const later = marks.filter((mark) => mark.kind === 'voters');
   return votersBefore === undefined ? later : [votersBefore, ...later];
 }
@@ -166,7 +166,8 @@ export function votersOf({ votersBefore, marks }: ReplicaState): VotersMark[] {
 /** The position of the first entry at `offset`, which is a batch boundary or the log end. */
 export function positionBefore({ marks, endMarks }: ReplicaState, offset: Offset): Position {
   let behind = 0;
-  while (behind < marks.length && (marks.at(-1 - behind) as Mark).at.offset >= offset) behind++;
+  while (behind < marks.length && (marks.at(-1 - behind) as ControlEntry).at.offset >= offset)
+    behind++;
   return { offset, marks: endMarks - behind };
 }
 
@@ -181,7 +182,7 @@ function truncateState(state: ReplicaState, to: Position): void {
   state.promisedOffset = Math.min(state.promisedOffset, to.offset);
 }
 
-function applyControlEntry(state: ReplicaState, mark: Mark): void {
+function applyControlEntry(state: ReplicaState, mark: ControlEntry): void {
   assert(mark.at.marks === state.endMarks, 'control entries are numbered consecutively', {
     marks: mark.at.marks,
     endMarks: state.endMarks,

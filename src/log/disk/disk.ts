@@ -27,7 +27,7 @@ export interface Disk {
   /** Some writes are still buffered in memory and visible only through this Disk. */
   readonly isBehind: boolean;
   /** The write buffer is filling up, so writes may soon block. */
-  readonly isCrowded: boolean;
+  readonly hasManyActiveGroups: boolean;
   /** Opens a file; a directory may be opened with 'read' in order to sync it. */
   openFile(path: string, mode: OpenMode): DiskFile;
   close(file: DiskFile): void;
@@ -123,7 +123,7 @@ export interface ThreadedDisk extends Disk {
    */
   writeLater(file: DiskFile, position: number, bytes: Uint8Array, done: WriteDone): void;
   /** Like {@link writeLater}, on a second, independent thread. */
-  writeApart(file: DiskFile, position: number, bytes: Uint8Array, done: WriteDone): void;
+  writeIndependently(file: DiskFile, position: number, bytes: Uint8Array, done: WriteDone): void;
   /** Blocks until all pending writes have completed and their callbacks have run. */
   finishWrites(): void;
 }
@@ -134,7 +134,7 @@ export type WriteDone = (error: Error | null, hasStalled: boolean) => void;
 /** Defaults for a disk without a write buffer. */
 export abstract class WriteThrough {
   readonly isBehind = false;
-  isCrowded = false;
+  hasManyActiveGroups = false;
 
   abstract writeAt(...args: Parameters<Disk['writeAt']>): void;
   abstract unlink(path: string): void;

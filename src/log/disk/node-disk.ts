@@ -108,7 +108,7 @@ export class NodeDisk extends WriteThrough implements ThreadedDisk {
     this.#writeWatchdog.started();
   }
 
-  writeApart(file: DiskFile, position: number, bytes: Uint8Array, done: WriteDone): void {
+  writeIndependently(file: DiskFile, position: number, bytes: Uint8Array, done: WriteDone): void {
     this.#independentWriter ??= new SyncThread();
     this.#independentWriter.write(file.fd, position, bytes, (error) => {
       this.#writeWatchdog.completed();

@@ -1,6 +1,6 @@
 /** Maps errno errors to the storage error codes that higher layers handle. */
 import { LograftError } from '../../base/errors.js';
-import { isNoDescriptor, isShortage } from '../../base/shortage.js';
+import { isNoDescriptor, isResourceExhausted } from '../../base/shortage.js';
 import type { Offset } from '../../base/units.js';
 
 export function storageError(error: unknown, what: string): LograftError {
@@ -10,7 +10,7 @@ export function storageError(error: unknown, what: string): LograftError {
     const hint = 'raise the limit of open files (ulimit -n), or lower max.connections';
     return new LograftError('STORAGE_FULL', `${what}: too many open files`, hint, { cause: error });
   }
-  if (isShortage(error)) {
+  if (isResourceExhausted(error)) {
     const hint = 'free space on the disk of the data directory';
     return new LograftError('STORAGE_FULL', `${what}: no space left`, hint, { cause: error });
   }
@@ -24,7 +24,7 @@ export function asStorageError(error: unknown, what: string): unknown {
 }
 
 /** A stored batch is corrupt. Reopening the log with `suspectFrom` verifies it from there. */
-export class DamagedLogError extends LograftError {
+export class CorruptLogError extends LograftError {
   readonly offset: Offset;
 
   constructor(offset: Offset) {

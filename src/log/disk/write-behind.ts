@@ -84,7 +84,7 @@ export class WriteBehind extends DelegatingDisk<ThreadedDisk> implements Disk {
     return false;
   }
 
-  get isCrowded(): boolean {
+  get hasManyActiveGroups(): boolean {
     return this.#waitingBytes > WRITE_BEHIND_BYTES_MAX / 2;
   }
 
@@ -372,7 +372,7 @@ export class WriteBehind extends DelegatingDisk<ThreadedDisk> implements Disk {
     };
     try {
       const bytes = this.#copies.join(pieces);
-      if (queue.isIndependent) this.inner.writeApart(file, position, bytes, done);
+      if (queue.isIndependent) this.inner.writeIndependently(file, position, bytes, done);
       else this.inner.writeLater(file, position, bytes, done);
       this.#running += weight;
     } catch (error) {

@@ -5,7 +5,7 @@
 import type { EpochEntry } from '../../base/position.js';
 import type { LeaderEpoch, Offset } from '../../base/units.js';
 import type { BatchHeader } from '../../records/batch.js';
-import { type DamageKind, findSoundBatch, scanBatches } from '../segment/batch-scan.js';
+import { type DamageKind, findValidBatch, scanBatches } from '../segment/batch-scan.js';
 import { epochDamage } from '../epoch-history.js';
 import type { RecoveryCase, RecoveryFinding } from '../log-types.js';
 import { segmentPath } from '../segment/names.js';
@@ -162,8 +162,8 @@ function scanSegment(
   const syncedOffset = found.isStateLost ? 0 : found.state.syncedOffset;
   const trustedTo = isChecked ? 0 : syncedOffset;
   const resumed = segment.resume(fileBytes, trustedTo);
-  if (!resumed.isOffsetIndexSound) findings.push(indexFinding('offset-index-rebuilt', segment));
-  if (!resumed.isTimeIndexSound) findings.push(indexFinding('time-index-rebuilt', segment));
+  if (!resumed.isOffsetIndexValid) findings.push(indexFinding('offset-index-rebuilt', segment));
+  if (!resumed.isTimeIndexValid) findings.push(indexFinding('time-index-rebuilt', segment));
   const { disk } = home;
   const result = scanBatches(
     disk,
@@ -186,7 +186,7 @@ function scanSegment(
   if (result.damage === null) return null;
   const { kind, position } = result.damage;
   const { file, nextOffset } = segment;
-  const hasValidBatchAfter = findSoundBatch(disk, file, position, fileBytes, nextOffset) !== null;
+  const hasValidBatchAfter = findValidBatch(disk, file, position, fileBytes, nextOffset) !== null;
   const isReplay =
     kind === 'stale-epoch' && found.truncatedAt.some((offset) => offset <= segment.nextOffset);
   return {
@@ -228,7 +228,7 @@ function hasValidBatch(home: SegmentContext, baseOffset: Offset): boolean {
   const fileBytes = fileBytesOf(home, baseOffset);
   if (fileBytes === 0) return false;
   const file = new Segment(home, baseOffset).file;
-  return findSoundBatch(home.disk, file, -1, fileBytes, baseOffset) !== null;
+  return findValidBatch(home.disk, file, -1, fileBytes, baseOffset) !== null;
 }
 
 function fileBytesOf(home: SegmentContext, baseOffset: Offset): number {

@@ -3,7 +3,7 @@
  * the checkpoint and the state WAL. Reads no batches. Blocks.
  */
 import { LograftError } from '../../base/errors.js';
-import { type GroupKey, METADATA_GROUP } from '../../base/group.js';
+import { type PartitionKey, METADATA_GROUP } from '../../base/group.js';
 import { ORIGIN, isSamePosition } from '../../base/position.js';
 import type { Offset, TopicId } from '../../base/units.js';
 import { type Disk, parentOf } from '../disk/disk.js';
@@ -54,7 +54,7 @@ type FindOptions = {
   readonly disk: Disk;
   readonly directory: string;
   readonly topicId: TopicId;
-  readonly group: GroupKey;
+  readonly group: PartitionKey;
   readonly wal: Wal;
 };
 

@@ -8,7 +8,7 @@ import {
   BATCH_HEADER_BYTES,
   emptyHeader,
   isPlausible,
-  isSound,
+  hasValidCrc,
   nextOffsetOf,
   readBatchHeader,
 } from '../../records/batch.js';
@@ -49,7 +49,7 @@ export function validRepairPrefix(
     readBatchHeader(bytes, at, header);
     const { sizeBytes } = header;
     const isWhole = isPlausible(header) && at + sizeBytes <= bytes.length;
-    if (!isWhole || !isSound(bytes, at, sizeBytes, crc32c)) {
+    if (!isWhole || !hasValidCrc(bytes, at, sizeBytes, crc32c)) {
       if (at === 0) return { kind: 'unsound' };
       break;
     }

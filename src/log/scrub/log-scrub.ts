@@ -4,7 +4,7 @@
  * data is slow to read. A pass pauses at the first corrupt batch until it is repaired. Corrupt
  * indexes are rebuilt immediately. Driven from the shard thread.
  *
- *   scanning ──corruption──▶ paused ──{@link LogScrub.mend}──▶ scanning, from the same batch
+ *   scanning ──corruption──▶ paused ──{@link LogScrub.repair}──▶ scanning, from the same batch
  *      └──▶ done               └──▶ or the log is reopened with `suspectFrom`
  */
 import { LograftError } from '../../base/errors.js';
@@ -89,7 +89,7 @@ export class LogScrub {
    * Starts verifying about `bytesMax` more bytes and calls `done` asynchronously. Returns false if
    * there is nothing to verify. Throws STORAGE_FAILED.
    */
-  look(bytesMax: number, done: ScanDone): boolean {
+  scan(bytesMax: number, done: ScanDone): boolean {
     while (!this.isDone) {
       const segment = this.#remaining.at(-1) as Segment;
       const isHere = this.#has(segment);
@@ -110,7 +110,7 @@ export class LogScrub {
    * affects nothing else. Uses only batches up to `committed`, this replica's high watermark.
    * Throws STORAGE_FAILED.
    */
-  mend(bytes: Uint8Array, committed: Offset): RepairResult {
+  repair(bytes: Uint8Array, committed: Offset): RepairResult {
     const segment = this.#remaining.at(-1);
     if (this.#finding === null || segment === undefined) return { kind: 'unfit' };
     if (segment.truncations !== this.#truncations) return { kind: 'unfit' };
@@ -197,9 +197,9 @@ export class LogScrub {
   }
 
   #compare(segment: Segment, report: BatchReport): void {
-    const { isOffsetIndexSound, isTimeIndexSound, offsetEntry, timeEntry } = report;
+    const { isOffsetIndexValid, isTimeIndexValid, offsetEntry, timeEntry } = report;
     this.#entries = { offsetEntry, timeEntry };
-    if (!isOffsetIndexSound || !isTimeIndexSound) this.#rebuild(segment);
+    if (!isOffsetIndexValid || !isTimeIndexValid) this.#rebuild(segment);
   }
 
   /** Rebuilds the indexes if they have entries past the end of the segment. */

@@ -5,7 +5,7 @@
 import type { FilePosition, LeaderEpoch, Offset, WallMs } from '../../base/units.js';
 import { type BatchHeader, nextOffsetOf } from '../../records/batch.js';
 import { type Decompress, iterateRecords } from '../../records/records.js';
-import { type DamageKind, findSoundBatch, scanBatches } from '../segment/batch-scan.js';
+import { type DamageKind, findValidBatch, scanBatches } from '../segment/batch-scan.js';
 import type { Disk, DiskFile } from '../disk/disk.js';
 import { segmentOffsets, segmentPath } from '../segment/names.js';
 
@@ -141,7 +141,7 @@ class FileCheck {
     this.#damage.push(damage);
     this.#isBehindDamage = true;
     const minOffset = Math.max(this.#nextOffset, this.#named ?? 0, 0);
-    return findSoundBatch(this.#disk, this.#file, damage.position, this.#bytes, minOffset);
+    return findValidBatch(this.#disk, this.#file, damage.position, this.#bytes, minOffset);
   }
 
   #contextFault(header: BatchHeader): DamageKind | null {

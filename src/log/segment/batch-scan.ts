@@ -118,7 +118,7 @@ export function scanBatches(
 }
 
 /** Finds the first valid batch after `position` with a base offset of at least `minOffset`. */
-export function findSoundBatch(
+export function findValidBatch(
   disk: Disk,
   file: DiskFile,
   position: FilePosition,

@@ -5,7 +5,7 @@
  */
 import { assert } from '../../base/assert.js';
 import { LograftError } from '../../base/errors.js';
-import { isShortage } from '../../base/shortage.js';
+import { isResourceExhausted } from '../../base/shortage.js';
 import type { FilePosition, Offset, WallMs, TopicId } from '../../base/units.js';
 import { type BatchHeader, nextOffsetOf } from '../../records/batch.js';
 import { headerAt, walkBatches } from './batch-walk.js';
@@ -36,8 +36,8 @@ export type SegmentContext = {
 
 /** Which indexes matched the log, as far as recovery checked them. */
 export type ResumedIndexes = {
-  readonly isOffsetIndexSound: boolean;
-  readonly isTimeIndexSound: boolean;
+  readonly isOffsetIndexValid: boolean;
+  readonly isTimeIndexValid: boolean;
 };
 
 export class Segment {
@@ -150,8 +150,8 @@ export class Segment {
       this.#restart();
     }
     return {
-      isOffsetIndexSound: isLoaded && (entry === null || from !== null),
-      isTimeIndexSound: isTimeLoaded && (from === null || isUsed),
+      isOffsetIndexValid: isLoaded && (entry === null || from !== null),
+      isTimeIndexValid: isTimeLoaded && (from === null || isUsed),
     };
   }
 
@@ -346,7 +346,7 @@ export class Segment {
       this.flushIndexes(isSealing);
       return true;
     } catch (error) {
-      if (isShortage(error)) return false;
+      if (isResourceExhausted(error)) return false;
       throw error;
     }
   }

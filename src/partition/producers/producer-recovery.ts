@@ -3,15 +3,15 @@
  * Runs on the shard thread at startup and shutdown, and after a deep truncation.
  */
 import { LograftError } from '../../base/errors.js';
-import { isShortage } from '../../base/shortage.js';
+import { isResourceExhausted } from '../../base/shortage.js';
 import { readWhole } from '../../base/small-file.js';
 import { walkBatches } from '../../log/segment/batch-walk.js';
 import type { Disk } from '../../log/disk/disk.js';
 import type { PartitionLog } from '../../log/partition-log.js';
-import { DamagedLogError } from '../../log/disk/storage-error.js';
+import { CorruptLogError } from '../../log/disk/storage-error.js';
 import { crc32c } from '../../native/crc32c.js';
 import { nextOffsetOf } from '../../records/batch.js';
-import { parseProducers, serialiseProducers } from './producer-snapshot.js';
+import { parseProducers, serializeProducers } from './producer-snapshot.js';
 import { ProducerState } from './producer-state.js';
 
 const SNAPSHOT = 'producer-state';
@@ -22,7 +22,7 @@ export type ProducerRecoveryOptions = {
   readonly expirationMs: number;
   readonly isCleanStop: boolean;
   /** The snapshot exists but is corrupt. */
-  readonly onDamaged?: (name: string) => void;
+  readonly onCorruption?: (name: string) => void;
 };
 
 /** Loads the producer state of a newly opened log. */
@@ -36,7 +36,7 @@ export function openProducers(
   // A power cut can leave the unsynced file empty.
   const isThere = options.isCleanStop && disk.fileSize(path) > 0;
   const snapshot = isThere ? parseProducers(readWhole(disk, path), crc32c) : null;
-  if (isThere && snapshot === null) options.onDamaged?.(SNAPSHOT);
+  if (isThere && snapshot === null) options.onCorruption?.(SNAPSHOT);
   if (snapshot !== null && snapshot.endOffset === log.logEnd.offset) {
     producers.restore(snapshot.endOffset, snapshot.producers);
   } else {
@@ -56,9 +56,9 @@ export function saveProducers(disk: Disk, log: PartitionLog, producers: Producer
   if (producers.size === 0 && log.logStart.offset === log.logEnd.offset) return;
   const path = `${log.directory}/${SNAPSHOT}`;
   try {
-    writeWhole(disk, path, serialiseProducers(producers, crc32c));
+    writeWhole(disk, path, serializeProducers(producers, crc32c));
   } catch (error) {
-    if (!isShortage(error)) throw error;
+    if (!isResourceExhausted(error)) throw error;
     // The next start reads the log.
     disk.unlink(path);
   }
@@ -74,7 +74,7 @@ function writeWhole(disk: Disk, path: string, bytes: Uint8Array): void {
 }
 
 /**
- * Replays all batch headers into an empty state. Throws DamagedLogError if the offsets are not
+ * Replays all batch headers into an empty state. Throws CorruptLogError if the offsets are not
  * contiguous, which recovery does not check after a clean stop.
  */
 export function replayProducers(disk: Disk, log: PartitionLog, producers: ProducerState): void {
@@ -84,24 +84,24 @@ export function replayProducers(disk: Disk, log: PartitionLog, producers: Produc
   try {
     while (offset < end) {
       const range = log.locate(offset, REPLAY_BYTES, end);
-      if (range === null) throw new DamagedLogError(before);
+      if (range === null) throw new CorruptLogError(before);
       let expected = range.baseOffset;
       const rangeEnd = {
         offset: range.nextOffset,
         filePosition: range.filePosition + range.length,
       };
       walkBatches(disk, range, range.filePosition, rangeEnd, (header) => {
-        if (header.baseOffset !== expected) throw new DamagedLogError(before);
+        if (header.baseOffset !== expected) throw new CorruptLogError(before);
         before = expected;
         expected = nextOffsetOf(header);
         producers.replayed(header, header.baseOffset);
         return true;
       });
-      if (expected !== range.nextOffset) throw new DamagedLogError(before);
+      if (expected !== range.nextOffset) throw new CorruptLogError(before);
       offset = expected;
     }
   } catch (error) {
     const isUnreadable = error instanceof LograftError && error.code === 'CORRUPT';
-    throw isUnreadable ? new DamagedLogError(before) : error;
+    throw isUnreadable ? new CorruptLogError(before) : error;
   }
 }

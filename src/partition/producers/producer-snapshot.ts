@@ -29,7 +29,7 @@ export type ProducerSnapshot = {
 };
 
 /** The state after every batch below `state.endOffset`. */
-export function serialiseProducers(
+export function serializeProducers(
   state: Pick<ProducerState, 'endOffset' | 'entries'>,
   crc: Checksum,
 ): Buffer {

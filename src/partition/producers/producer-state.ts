@@ -16,7 +16,7 @@
  */
 import { assert } from '../../base/assert.js';
 import type { Offset, WallMs } from '../../base/units.js';
-import type { ProducerFacts } from '../access.js';
+import type { ProducerStatus } from '../access.js';
 
 /** A client may have five requests in flight, so a retry is among the last five batches. */
 const WINDOW_BATCHES = 5;
@@ -108,7 +108,7 @@ export class ProducerState {
     return this.#producers.entries();
   }
 
-  facts(): ProducerFacts[] {
+  status(): ProducerStatus[] {
     return Array.from(this.#producers, ([producerId, entry]) => {
       const { lastSequence, timestamp: lastTimestamp } = newestOf(entry);
       return { producerId, producerEpoch: entry.producerEpoch, lastSequence, lastTimestamp };
@@ -174,7 +174,7 @@ export class ProducerState {
     this.#remember({ baseOffset, producerId, before });
     this.#producers.delete(producerId);
     this.#producers.set(producerId, { producerEpoch, batches, idleSinceMs });
-    if (this.#producers.size > this.#producersMax) this.#evictQuietest(baseOffset);
+    if (this.#producers.size > this.#producersMax) this.#evictLeastRecent(baseOffset);
   }
 
   /** Drops undo entries below the high watermark, which is never truncated. */
@@ -268,7 +268,7 @@ export class ProducerState {
     this.#undoStart = 0;
   }
 
-  #evictQuietest(baseOffset: Offset): void {
+  #evictLeastRecent(baseOffset: Offset): void {
     for (const [producerId, before] of this.#producers) {
       this.#producers.delete(producerId);
       this.#remember({ baseOffset, producerId, before });

@@ -6,10 +6,10 @@ import type { Position } from '../../base/position.js';
 import type { PartitionLog } from '../../log/partition-log.js';
 import { crc32c } from '../../native/crc32c.js';
 import type { StateSnapshots } from '../../replication/replica-ports.js';
-import { parseProducers, type ProducerSnapshot, serialiseProducers } from './producer-snapshot.js';
+import { parseProducers, type ProducerSnapshot, serializeProducers } from './producer-snapshot.js';
 import type { ProducerState } from './producer-state.js';
 
-export class ReplicaSeed implements StateSnapshots {
+export class ReplicaSnapshot implements StateSnapshots {
   readonly #log: PartitionLog;
   readonly #producers: ProducerState;
   #received: ProducerSnapshot | null = null;
@@ -23,7 +23,7 @@ export class ReplicaSeed implements StateSnapshots {
     const position = this.#log.logStart;
     const { offset: endOffset } = position;
     const removed = { endOffset, entries: () => this.#producers.below(endOffset) };
-    return { position, bytes: serialiseProducers(removed, crc32c) };
+    return { position, bytes: serializeProducers(removed, crc32c) };
   }
 
   /** Empty bytes (from an older node) and corrupt bytes give an empty state. */
@@ -32,7 +32,7 @@ export class ReplicaSeed implements StateSnapshots {
   }
 
   /** Applies the installed snapshot, after the log has been reset to the leader's start. */
-  plant(): void {
+  restore(): void {
     const received = this.#received;
     this.#received = null;
     if (received === null) this.#producers.reset();

@@ -14,9 +14,9 @@ import {
   orNull,
   shape,
 } from '../../base/checks.js';
-import type { GroupKey } from '../../base/group.js';
+import type { PartitionKey } from '../../base/group.js';
 import type { LeaderEpoch, NodeId, Offset } from '../../base/units.js';
-import type { ExtentRequest, FetchRequest, OffsetQuestion, ProduceOptions } from '../access.js';
+import type { ExtentRequest, FetchRequest, OffsetQuery, ProduceOptions } from '../access.js';
 
 /** A request to a partition's leader. */
 export type PartitionRequest =
@@ -24,7 +24,7 @@ export type PartitionRequest =
   | { readonly kind: 'fetch'; readonly request: FetchRequest }
   | { readonly kind: 'extent'; readonly request: ExtentRequest }
   | { readonly kind: 'advance'; readonly offset: Offset }
-  | { readonly kind: 'offset'; readonly question: OffsetQuestion; readonly epoch: LeaderEpoch | -1 }
+  | { readonly kind: 'offset'; readonly question: OffsetQuery; readonly epoch: LeaderEpoch | -1 }
   | {
       readonly kind: 'epoch-end';
       readonly leaderEpoch: LeaderEpoch;
@@ -32,7 +32,7 @@ export type PartitionRequest =
     }
   | { readonly kind: 'hand-over'; readonly to: NodeId };
 
-export type Ask =
+export type ForwardRequest =
   | PartitionRequest
   /** For the group coordinator on the partition's leader, which validates `request` itself. */
   | { readonly kind: 'group'; readonly method: string; readonly request: unknown };
@@ -42,8 +42,8 @@ export type ForwardMessage =
   | {
       readonly kind: 'partition-call';
       readonly callId: string;
-      readonly group: GroupKey;
-      readonly ask: Ask;
+      readonly group: PartitionKey;
+      readonly ask: ForwardRequest;
     }
   | { readonly kind: 'partition-answer'; readonly callId: string; readonly result: unknown }
   | { readonly kind: 'partition-cancel'; readonly callId: string };

@@ -4,7 +4,7 @@
  */
 import { type Check, isAnything, isFlag } from '../../base/checks.js';
 import { copyBytes } from '../../base/copy-bytes.js';
-import type { GroupKey } from '../../base/group.js';
+import type { PartitionKey } from '../../base/group.js';
 import { FORWARDED_FETCH_BYTES_MAX } from '../../base/limits.js';
 import type { LeaderEpoch, NodeId, Offset } from '../../base/units.js';
 import {
@@ -14,7 +14,7 @@ import {
   type RpcResult,
 } from '../../replication/transport/rpc-session.js';
 import {
-  type EpochEndAnswer,
+  type EpochEndResult,
   type Extent,
   type ExtentRequest,
   extentFailure,
@@ -23,8 +23,8 @@ import {
   fetchFailure,
   noEpochEnd,
   noOffset,
-  type OffsetAnswer,
-  type OffsetQuestion,
+  type OffsetResult,
+  type OffsetQuery,
   type PartitionAccess,
   type ProduceOptions,
   type ProduceOutcome,
@@ -58,10 +58,10 @@ export const PARTITION_METHOD: RpcMethod<PartitionRequest, unknown> = {
 };
 
 export class ForwardedPartition implements PartitionAccess {
-  readonly #key: GroupKey;
+  readonly #key: PartitionKey;
   readonly #send: SendCall;
 
-  constructor(key: GroupKey, send: SendCall) {
+  constructor(key: PartitionKey, send: SendCall) {
     this.#key = key;
     this.#send = send;
   }
@@ -100,9 +100,9 @@ export class ForwardedPartition implements PartitionAccess {
   }
 
   offsetFor(
-    question: OffsetQuestion,
+    question: OffsetQuery,
     epoch: LeaderEpoch | -1,
-    done: (result: OffsetAnswer) => void,
+    done: (result: OffsetResult) => void,
   ): void {
     this.#call({ kind: 'offset', question, epoch }, isOffsetResult, noOffset, done);
   }
@@ -110,7 +110,7 @@ export class ForwardedPartition implements PartitionAccess {
   epochEnd(
     leaderEpoch: LeaderEpoch,
     epoch: LeaderEpoch | -1,
-    done: (result: EpochEndAnswer) => void,
+    done: (result: EpochEndResult) => void,
   ): void {
     this.#call({ kind: 'epoch-end', leaderEpoch, epoch }, isEpochEndResult, noEpochEnd, done);
   }
@@ -132,7 +132,7 @@ export class ForwardedPartition implements PartitionAccess {
 }
 
 export function produceCall(
-  key: GroupKey,
+  key: PartitionKey,
   bytes: Uint8Array,
   options: ProduceOptions,
 ): PartitionCall {

@@ -3,8 +3,8 @@
  * id, the memory budget and the retry timer; write-queue.ts has the rules for one partition. The
  * id is allocated on the first forwarded write. Shard thread.
  */
-import type { AlarmClock, CallOff } from '../../base/clock.js';
-import { type GroupKey, groupText } from '../../base/group.js';
+import type { TimerClock, CancelTimer } from '../../base/clock.js';
+import { type PartitionKey, formatPartitionKey } from '../../base/group.js';
 import type { MonotonicMs } from '../../base/units.js';
 import { type ProduceOptions, type ProduceOutcome, produceFailure } from '../access.js';
 import { NO_PRODUCER_ID, WriteQueue, type WriteTransport } from './write-queue.js';
@@ -19,7 +19,7 @@ const PARTITION_BYTES_MAX = BUFFER_BYTES_MAX / 2;
 const WRITE_OVERHEAD_BYTES = 1024;
 
 export type ForwardingProducerOptions = WriteTransport & {
-  readonly clock: AlarmClock;
+  readonly clock: TimerClock;
   /** Yields null if the controller is unavailable. */
   readonly allocateProducerId: (done: (producerId: number | null) => void) => void;
 };
@@ -35,7 +35,7 @@ export class ForwardingProducer {
   #producerId = NO_PRODUCER_ID;
   #isAllocating = false;
   #waitUntilMs: MonotonicMs | null = null;
-  #cancelTimer: CallOff | null = null;
+  #cancelTimer: CancelTimer | null = null;
   #isClosed = false;
 
   constructor(options: ForwardingProducerOptions) {
@@ -47,7 +47,7 @@ export class ForwardingProducer {
    * Retries until `timeoutMs` has passed. Only TIMED_OUT and LEADER_LOST are indefinite.
    */
   produce(
-    key: GroupKey,
+    key: PartitionKey,
     batch: Uint8Array,
     options: ProduceOptions,
     done: (outcome: ProduceOutcome) => void,
@@ -71,7 +71,7 @@ export class ForwardingProducer {
   }
 
   /** Drops the state of deleted topics. Their pending writes still complete. */
-  retain(exists: (key: GroupKey) => boolean): void {
+  retain(exists: (key: PartitionKey) => boolean): void {
     for (const [name, { queue }] of this.#partitions) {
       if (!exists(queue.key)) this.#partitions.delete(name);
     }
@@ -82,8 +82,8 @@ export class ForwardingProducer {
     this.#cancelTimer?.();
   }
 
-  #entryOf(key: GroupKey): Entry {
-    const name = groupText(key);
+  #entryOf(key: PartitionKey): Entry {
+    const name = formatPartitionKey(key);
     let entry = this.#partitions.get(name);
     if (entry === undefined) {
       const queue = new WriteQueue(key, this.#options, (exhausted) => this.#idOtherThan(exhausted));

@@ -4,7 +4,7 @@
  * Both the calling and the serving end are in this file. Main thread.
  */
 import type { Clock } from '../../base/clock.js';
-import type { GroupKey } from '../../base/group.js';
+import type { PartitionKey } from '../../base/group.js';
 import { FORWARDED_CALLS_MAX } from '../../base/limits.js';
 import type { MonotonicMs, NodeId } from '../../base/units.js';
 import {
@@ -14,20 +14,20 @@ import {
   type RpcCallback,
 } from '../../replication/transport/rpc-session.js';
 import { type FetchOutcome, type PartitionAccess } from '../access.js';
-import { type Ask, type ForwardMessage } from './forward-messages.js';
+import { type ForwardRequest, type ForwardMessage } from './forward-messages.js';
 import { type PartitionCall, servePartition } from './forwarded-partition.js';
 
-export type ForwardingOptions = {
+export type MainLinkForwardingOptions = {
   /** The prefix of this process's call ids. */
   readonly incarnation: string;
   readonly clock: Clock;
   /** Finds a partition on any shard of this node. */
-  readonly local: (group: GroupKey) => PartitionAccess;
+  readonly local: (group: PartitionKey) => PartitionAccess;
   /**
    * Calls a local group coordinator. Responds with null if there is none or the request is invalid.
    */
   readonly localGroup: (
-    group: GroupKey,
+    group: PartitionKey,
     method: string,
     request: unknown,
     done: (response: unknown, bytes: number) => void,
@@ -54,15 +54,15 @@ type UnsentResponse = {
   readonly deadlineMs: MonotonicMs;
 };
 
-export class Forwarding {
-  readonly #options: ForwardingOptions;
+export class MainLinkForwarding {
+  readonly #options: MainLinkForwardingOptions;
   readonly #waiting = new Map<string, Waiting>();
   /** Incoming calls in progress, by node and call id. `cancel` ends a long poll. */
   readonly #served = new Map<string, { readonly from: NodeId; cancel: () => void }>();
   #unsent: UnsentResponse[] = [];
   #calls = 0;
 
-  constructor(options: ForwardingOptions) {
+  constructor(options: MainLinkForwardingOptions) {
     this.#options = options;
   }
 
@@ -88,8 +88,8 @@ export class Forwarding {
    */
   call(
     to: NodeId,
-    group: GroupKey,
-    ask: Ask,
+    group: PartitionKey,
+    ask: ForwardRequest,
     { timeoutMs, bytes = 0 }: { timeoutMs: number; bytes?: number },
     done: (result: unknown, isSent: boolean) => void,
   ): () => void {
@@ -143,7 +143,7 @@ export class Forwarding {
     waiting.done(result);
   }
 
-  #serve(from: NodeId, callId: string, group: GroupKey, ask: Ask): void {
+  #serve(from: NodeId, callId: string, group: PartitionKey, ask: ForwardRequest): void {
     const key = servedKey(from, callId);
     // Above the limit, the call is dropped and the caller times out.
     if (this.#served.has(key) || this.#served.size >= FORWARDED_CALLS_MAX) return;

@@ -9,7 +9,7 @@
  */
 import { assert } from '../../base/assert.js';
 import { type Check, isCount, isText, shape } from '../../base/checks.js';
-import type { GroupKey } from '../../base/group.js';
+import type { PartitionKey } from '../../base/group.js';
 import { shardOf } from '../../base/hash.js';
 import {
   type CancelCall,
@@ -36,7 +36,7 @@ export type RpcMethod<Request, Response> = {
 };
 
 export type LeaderCall<Request> = {
-  readonly key: GroupKey;
+  readonly key: PartitionKey;
   readonly request: Request;
   /** How long to wait for another node. */
   readonly timeoutMs: number;
@@ -45,7 +45,7 @@ export type LeaderCall<Request> = {
 export type RpcHandler<Request, Response> = {
   /** Runs on the presumed leader, and must check that it still leads. */
   serve(
-    key: GroupKey,
+    key: PartitionKey,
     request: Request,
     respond: (response: Response) => void,
   ): CancelCall | undefined;
@@ -60,12 +60,15 @@ export type LeaderRpcOptions = {
   /** Links to this node's shards by index, with null for this thread. */
   readonly shards: readonly (ThreadLink | null)[];
   /** Absent on the main thread, which owns no partition. */
-  readonly owner?: { readonly main: ThreadLink; readonly routeTo: (key: GroupKey) => LeaderRoute };
+  readonly owner?: {
+    readonly main: ThreadLink;
+    readonly routeTo: (key: PartitionKey) => LeaderRoute;
+  };
 };
 
 type Registration = { method: RpcMethod<unknown, unknown>; handler: RpcHandler<unknown, unknown> };
 type NamedCall = { name: string; call: LeaderCall<unknown> };
-type Envelope = GroupKey & { name: string; request: unknown };
+type Envelope = PartitionKey & { name: string; request: unknown };
 
 const isEnvelope = shape({ name: isText, topicId: isText, partition: isCount });
 

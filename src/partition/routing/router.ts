@@ -3,7 +3,7 @@
  * through one thread hop with transferred buffers. Both ends of the hop are in this file.
  */
 import { copyBytes } from '../../base/copy-bytes.js';
-import type { GroupKey } from '../../base/group.js';
+import type { PartitionKey } from '../../base/group.js';
 import { shardOf } from '../../base/hash.js';
 import { CLIENT_OUTBOUND_BYTES_MAX } from '../../base/limits.js';
 import type { LeaderEpoch, NodeId, Offset } from '../../base/units.js';
@@ -11,7 +11,7 @@ import {
   absentPartition,
   type DeleteOutcome,
   deleteFailure,
-  type EpochEndAnswer,
+  type EpochEndResult,
   type Extent,
   type ExtentRequest,
   extentFailure,
@@ -21,12 +21,12 @@ import {
   noEpochEnd,
   noOffset,
   noProducers,
-  type OffsetAnswer,
-  type OffsetQuestion,
-  type OwnPartition,
+  type OffsetResult,
+  type OffsetQuery,
+  type LocalPartition,
   type ProduceOptions,
   type ProduceOutcome,
-  type ProducersAnswer,
+  type ProducersResult,
   produceFailure,
 } from '../access.js';
 import type { Partition } from '../partition.js';
@@ -38,8 +38,8 @@ export type RouterOptions = {
   /** Links to this node's shards by index, with null for this shard. */
   readonly links: readonly (ThreadLink | null)[];
   /** The link to the main thread, which makes calls but owns no partition. */
-  readonly asker?: ThreadLink;
-  readonly local: (group: GroupKey) => Partition | undefined;
+  readonly main?: ThreadLink;
+  readonly local: (group: PartitionKey) => Partition | undefined;
   readonly readRange: ReadRange;
 };
 
@@ -59,15 +59,15 @@ export class PartitionRouter {
       link.onNotice('wake', (payload) => this.#polls.wake(payload as number));
       this.#serve(link, index);
     });
-    if (options.asker !== undefined) this.#serve(options.asker, MAIN_THREAD);
+    if (options.main !== undefined) this.#serve(options.main, MAIN_THREAD);
   }
 
   /** Index of the shard that owns a partition of this broker. */
-  ownerOf(group: GroupKey): number {
+  ownerOf(group: PartitionKey): number {
     return shardOf(group.topicId, group.partition, this.#options.links.length);
   }
 
-  access(group: GroupKey): OwnPartition {
+  access(group: PartitionKey): LocalPartition {
     const owner = this.ownerOf(group);
     const link = this.#options.links[owner];
     if (link === null || link === undefined) return this.#options.local(group) ?? absentPartition;
@@ -75,7 +75,8 @@ export class PartitionRouter {
   }
 
   #serve(link: ThreadLink, index: number): void {
-    const find = (group: GroupKey): OwnPartition => this.#options.local(group) ?? absentPartition;
+    const find = (group: PartitionKey): LocalPartition =>
+      this.#options.local(group) ?? absentPartition;
     link.onCall('produce', (payload, respond) => {
       const { group, bytes, options } = payload as ProduceCall;
       find(group).produce(bytes, 0, bytes.length, options, respond);
@@ -110,7 +111,7 @@ export class PartitionRouter {
       find(group).deleteRecords(before, timeoutMs, respond);
     });
     link.onCall('producers', (payload, respond) => {
-      find(payload as GroupKey).producersKnown(respond);
+      find(payload as PartitionKey).describeProducers(respond);
     });
     link.onNotice('poll', (payload) => {
       const { group, offset, id } = payload as PollNotice;
@@ -144,22 +145,22 @@ export function loadFetchData(outcome: FetchOutcome, readRange: ReadRange): Fetc
   }
 }
 
-type ProduceCall = { group: GroupKey; bytes: Uint8Array; options: ProduceOptions };
-type FetchCall = { group: GroupKey; request: FetchRequest };
-type ExtentCall = { group: GroupKey; request: ExtentRequest };
+type ProduceCall = { group: PartitionKey; bytes: Uint8Array; options: ProduceOptions };
+type FetchCall = { group: PartitionKey; request: FetchRequest };
+type ExtentCall = { group: PartitionKey; request: ExtentRequest };
 type OffsetCall = {
-  group: GroupKey;
-  question: OffsetQuestion;
+  group: PartitionKey;
+  question: OffsetQuery;
   currentLeaderEpoch: LeaderEpoch | -1;
 };
 type EpochEndCall = {
-  group: GroupKey;
+  group: PartitionKey;
   leaderEpoch: LeaderEpoch;
   currentLeaderEpoch: LeaderEpoch | -1;
 };
-type TransferCall = { readonly group: GroupKey; readonly to: NodeId };
-type DeleteCall = { group: GroupKey; before: Offset | -1; timeoutMs: number };
-type PollNotice = { group: GroupKey; offset: Offset; id: number };
+type TransferCall = { readonly group: PartitionKey; readonly to: NodeId };
+type DeleteCall = { group: PartitionKey; before: Offset | -1; timeoutMs: number };
+type PollNotice = { group: PartitionKey; offset: Offset; id: number };
 
 /** This thread's long polls on other shards. */
 class OpenPolls {
@@ -183,12 +184,12 @@ class OpenPolls {
   }
 }
 
-class OtherShardPartition implements OwnPartition {
+class OtherShardPartition implements LocalPartition {
   readonly #link: ThreadLink;
-  readonly #group: GroupKey;
+  readonly #group: PartitionKey;
   readonly #polls: OpenPolls;
 
-  constructor(link: ThreadLink, group: GroupKey, polls: OpenPolls) {
+  constructor(link: ThreadLink, group: PartitionKey, polls: OpenPolls) {
     this.#link = link;
     this.#group = group;
     this.#polls = polls;
@@ -239,31 +240,31 @@ class OtherShardPartition implements OwnPartition {
   }
 
   offsetFor(
-    question: OffsetQuestion,
+    question: OffsetQuery,
     currentLeaderEpoch: LeaderEpoch | -1,
-    done: (respond: OffsetAnswer) => void,
+    done: (respond: OffsetResult) => void,
   ): void {
     const call: OffsetCall = { group: this.#group, question, currentLeaderEpoch };
     this.#link.call('offset', call, [], (error, result) => {
-      done(error === null ? (result as OffsetAnswer) : noOffset);
+      done(error === null ? (result as OffsetResult) : noOffset);
     });
   }
 
   epochEnd(
     leaderEpoch: LeaderEpoch,
     currentLeaderEpoch: LeaderEpoch | -1,
-    done: (respond: EpochEndAnswer) => void,
+    done: (respond: EpochEndResult) => void,
   ): void {
     const call: EpochEndCall = { group: this.#group, leaderEpoch, currentLeaderEpoch };
     this.#link.call('epoch-end', call, [], (error, result) => {
-      done(error === null ? (result as EpochEndAnswer) : noEpochEnd);
+      done(error === null ? (result as EpochEndResult) : noEpochEnd);
     });
   }
 
-  handOver(to: NodeId, done: (isGiving: boolean) => void): void {
+  handOver(to: NodeId, done: (isTransferring: boolean) => void): void {
     const call: TransferCall = { group: this.#group, to };
-    this.#link.call('hand-over', call, [], (error, isGiving) => {
-      done(error === null && isGiving === true);
+    this.#link.call('hand-over', call, [], (error, isTransferring) => {
+      done(error === null && isTransferring === true);
     });
   }
 
@@ -278,9 +279,9 @@ class OtherShardPartition implements OwnPartition {
     });
   }
 
-  producersKnown(done: (respond: ProducersAnswer) => void): void {
+  describeProducers(done: (respond: ProducersResult) => void): void {
     this.#link.call('producers', this.#group, [], (error, result) => {
-      done(error === null ? (result as ProducersAnswer) : noProducers);
+      done(error === null ? (result as ProducersResult) : noProducers);
     });
   }
 }

@@ -11,7 +11,7 @@
  * - Small writes that wait for the window are merged, so that it does not limit the request rate.
  */
 import type { Clock } from '../../base/clock.js';
-import type { GroupKey } from '../../base/group.js';
+import type { PartitionKey } from '../../base/group.js';
 import type { MonotonicMs } from '../../base/units.js';
 import { type Checksum, encodeBatch, readBatchHeader, setProducer } from '../../records/batch.js';
 import { iterateRecords } from '../../records/records.js';
@@ -37,9 +37,14 @@ type Done = (outcome: ProduceOutcome) => void;
 export type WriteTransport = {
   readonly clock: Clock;
   readonly checksum: Checksum;
-  readonly locateLeader: (key: GroupKey) => 'local' | 'remote' | 'unavailable';
+  readonly locateLeader: (key: PartitionKey) => 'local' | 'remote' | 'unavailable';
   /** One attempt at the current leader. It always completes, with TIMED_OUT if need be. */
-  readonly send: (key: GroupKey, batch: Uint8Array, options: ProduceOptions, done: Done) => void;
+  readonly send: (
+    key: PartitionKey,
+    batch: Uint8Array,
+    options: ProduceOptions,
+    done: Done,
+  ) => void;
 };
 
 /** Returns an id other than `exhausted`, null to wait, or NO_PRODUCER_ID to go on without one. */
@@ -66,7 +71,7 @@ type Batch = {
 };
 
 export class WriteQueue {
-  readonly key: GroupKey;
+  readonly key: PartitionKey;
   readonly #transport: WriteTransport;
   readonly #nextProducerId: ProducerIdSource;
   #waiting: Write[] = [];
@@ -82,7 +87,7 @@ export class WriteQueue {
   #isBackingOff = false;
   #isSending = false;
 
-  constructor(key: GroupKey, transport: WriteTransport, nextProducerId: ProducerIdSource) {
+  constructor(key: PartitionKey, transport: WriteTransport, nextProducerId: ProducerIdSource) {
     this.key = key;
     this.#transport = transport;
     this.#nextProducerId = nextProducerId;

@@ -8,14 +8,14 @@ import type { Replica } from '../../replication/replica.js';
 /** Per tick. */
 const WOKEN_MAX = 100;
 
-export class Doubts {
+export class PendingConfirmations {
   #waiting: Replica[] = [];
 
   begin(partitions: Iterable<{ readonly replica: Replica }>): void {
     this.#waiting = [];
     for (const { replica } of partitions) {
-      replica.resumedAfterGap();
-      if (replica.isQuiet && replica.role === 'leader') this.#waiting.push(replica);
+      replica.resumedAfterPause();
+      if (replica.isQuiescent && replica.role === 'leader') this.#waiting.push(replica);
     }
     this.tick();
   }

@@ -9,7 +9,7 @@
  */
 import type { Clock } from '../../base/clock.js';
 import { LograftError } from '../../base/errors.js';
-import type { GroupKey } from '../../base/group.js';
+import type { PartitionKey } from '../../base/group.js';
 import type { MonotonicMs, Offset } from '../../base/units.js';
 import type { Repairs } from '../../observability/repairs.js';
 import type { Partition } from '../partition.js';
@@ -19,85 +19,87 @@ import type { Partition } from '../partition.js';
  * without a response, and empty bytes if the leader lacks the offset.
  */
 export type ReadFromLeader = (
-  group: GroupKey,
+  group: PartitionKey,
   offset: Offset,
   bytesMax: number,
   done: (bytes: Uint8Array | null) => void,
 ) => void;
 
-export type MenderOptions = {
+export type BatchRepairerOptions = {
   readonly clock: Clock;
   readonly repairs: Repairs;
   /** Without it, a corrupt replica is always truncated. */
   readonly readFromLeader?: ReadFromLeader | undefined;
-  readonly onMended: (partition: Partition) => void;
+  readonly onRepaired: (partition: Partition) => void;
   /** Repair in place is impossible: the log must be truncated at `from`. */
-  readonly onGivenUp: (partition: Partition, from: Offset) => void;
+  readonly onUnrepairable: (partition: Partition, from: Offset) => void;
 };
 
 /** A bad sector can span several batches. This still fits one message. */
-const MEND_BYTES = 256 << 10;
-const ASK_AGAIN_MS = 500;
+const REPAIR_BYTES = 256 << 10;
+const RETRY_DELAY_MS = 500;
 /** Time for a newly opened replica to learn its high watermark. */
 const UNCOMMITTED_MS_MAX = 10_000;
 
-type Case = {
+type Repair = {
   readonly sinceMs: MonotonicMs;
-  askAtMs: MonotonicMs;
-  isAsking: boolean;
+  nextFetchMs: MonotonicMs;
+  isFetching: boolean;
 };
 
-export class Mender {
-  readonly #options: MenderOptions;
-  readonly #cases = new Map<Partition, Case>();
+export class BatchRepairer {
+  readonly #options: BatchRepairerOptions;
+  readonly #repairs = new Map<Partition, Repair>();
 
-  constructor(options: MenderOptions) {
+  constructor(options: BatchRepairerOptions) {
     this.#options = options;
   }
 
   /** Cancels a repair, because the partition was closed or became the leader. */
   forget(partition: Partition): void {
-    this.#cases.delete(partition);
+    this.#repairs.delete(partition);
   }
 
   /** Call on every tick for a follower whose batch at `from` is corrupt. */
-  mend(partition: Partition, from: Offset): void {
+  repair(partition: Partition, from: Offset): void {
     const { clock, readFromLeader } = this.#options;
     const { log, replica, group } = partition;
     // The scrubber is still locating the start of the corruption.
     if (log.scrub.finding === null) return;
     const nowMs = clock.monotonicMs();
-    const work = this.#cases.get(partition) ?? {
-      ...{ sinceMs: nowMs, askAtMs: nowMs, isAsking: false },
+    const work = this.#repairs.get(partition) ?? {
+      sinceMs: nowMs,
+      nextFetchMs: nowMs,
+      isFetching: false,
     };
-    this.#cases.set(partition, work);
-    if (readFromLeader === undefined) return this.#giveUp(partition, from);
+    this.#repairs.set(partition, work);
+    if (readFromLeader === undefined) return this.#abandon(partition, from);
     if (from >= replica.highWatermark) {
-      if (nowMs >= work.sinceMs + UNCOMMITTED_MS_MAX) this.#giveUp(partition, from);
+      if (nowMs >= work.sinceMs + UNCOMMITTED_MS_MAX) this.#abandon(partition, from);
       return;
     }
-    if (work.isAsking || nowMs < work.askAtMs) return;
-    work.isAsking = true;
-    work.askAtMs = nowMs + ASK_AGAIN_MS;
-    readFromLeader(group, from, MEND_BYTES, (bytes) => {
-      work.isAsking = false;
-      if (this.#cases.get(partition) === work) this.#take(partition, bytes);
+    if (work.isFetching || nowMs < work.nextFetchMs) return;
+    work.isFetching = true;
+    work.nextFetchMs = nowMs + RETRY_DELAY_MS;
+    readFromLeader(group, from, REPAIR_BYTES, (bytes) => {
+      work.isFetching = false;
+      if (this.#repairs.get(partition) === work) this.#onResponse(partition, bytes);
     });
   }
 
-  #take(partition: Partition, bytes: Uint8Array | null): void {
+  #onResponse(partition: Partition, bytes: Uint8Array | null): void {
     const { log, replica, topic, group } = partition;
     const { finding } = log.scrub;
     if (bytes === null || finding === null || partition.failure !== null) return;
     try {
-      const mended = log.scrub.mend(bytes, replica.highWatermark);
-      if (mended.kind === 'unfit') this.#giveUp(partition, finding.offset);
-      if (mended.kind === 'mended') {
-        this.#cases.delete(partition);
-        const detail = `offsets ${finding.offset} to ${mended.nextOffset} from the leader`;
+      const result = log.scrub.repair(bytes, replica.highWatermark);
+      if (result.kind === 'unfit') this.#abandon(partition, finding.offset);
+      if (result.kind === 'mended') {
+        this.#repairs.delete(partition);
+        const detail = `offsets ${finding.offset} to ${result.nextOffset} from the leader`;
         const { partition: index } = group;
-        this.#options.repairs.note({ what: 'batches', detail, topic, partition: index });
-        this.#options.onMended(partition);
+        this.#options.repairs.record({ what: 'batches', detail, topic, partition: index });
+        this.#options.onRepaired(partition);
       }
     } catch (error) {
       // The log has recorded the write failure, which stops this replica.
@@ -105,8 +107,8 @@ export class Mender {
     }
   }
 
-  #giveUp(partition: Partition, from: Offset): void {
-    this.#cases.delete(partition);
-    this.#options.onGivenUp(partition, from);
+  #abandon(partition: Partition, from: Offset): void {
+    this.#repairs.delete(partition);
+    this.#options.onUnrepairable(partition, from);
   }
 }

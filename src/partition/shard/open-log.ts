@@ -7,13 +7,13 @@ import type { FileCache } from '../../log/disk/file-cache.js';
 import { logConfigOf } from '../../log/log-config.js';
 import type { RecoveryCase } from '../../log/log-types.js';
 import { PartitionLog } from '../../log/partition-log.js';
-import { DamagedLogError } from '../../log/disk/storage-error.js';
+import { CorruptLogError } from '../../log/disk/storage-error.js';
 import type { RepairKind, Repairs } from '../../observability/repairs.js';
 import { openProducers } from '../producers/producer-recovery.js';
 import type { ProducerState } from '../producers/producer-state.js';
 import type { PartitionSpec, ShardOptions } from './shard.js';
 
-export type LogPlace = {
+export type LogLocation = {
   readonly directory: string;
   readonly files: FileCache;
   readonly repairs: Repairs;
@@ -34,7 +34,7 @@ const ORDINARY: ReadonlySet<RecoveryCase> = new Set([
 
 export function openLog(
   options: ShardOptions,
-  place: LogPlace,
+  place: LogLocation,
   spec: PartitionSpec,
 ): { log: PartitionLog; producers: ProducerState } {
   const { disk, wal, batches, clock, logger } = options;
@@ -42,10 +42,21 @@ export function openLog(
   const { group, topic, suspectFrom, isLate } = spec;
   const { directory, files, repairs } = place;
   const name = { topic, partition: group.partition };
-  const onIndexRebuilt = (detail: string): void => repairs.note({ what: 'index', detail, ...name });
+  const onIndexRebuilt = (detail: string): void =>
+    repairs.record({ what: 'index', detail, ...name });
   const log = PartitionLog.open({
-    ...{ disk, wal, batches, areBatchesLost, clock, directory, files },
-    ...{ isCleanStop, isPageCacheLost, suspectFrom, isLate, onIndexRebuilt },
+    disk,
+    wal,
+    batches,
+    areBatchesLost,
+    clock,
+    directory,
+    files,
+    isCleanStop,
+    isPageCacheLost,
+    suspectFrom,
+    isLate,
+    onIndexRebuilt,
     topicId: group.topicId,
     partition: group.partition,
     config: logConfigOf(topic, spec.configs),
@@ -53,18 +64,19 @@ export function openLog(
   for (const finding of log.findings) {
     const { kind, detail } = finding;
     if (kind !== 'clean-stop') logger.warn({ topic, ...group, ...finding }, 'log recovered');
-    const what = repairOf(kind, log.isForgetful);
-    if (what !== null) repairs.note({ what, detail: `${kind}: ${detail}`, ...name });
+    const what = repairOf(kind, log.isRecovering);
+    if (what !== null) repairs.record({ what, detail: `${kind}: ${detail}`, ...name });
   }
-  const onDamaged = (detail: string): void => repairs.note({ what: 'producers', detail, ...name });
+  const onCorruption = (detail: string): void =>
+    repairs.record({ what: 'producers', detail, ...name });
   const expirationMs = options.producerExpirationMs;
   try {
-    const recovery = { expirationMs, isCleanStop, onDamaged };
+    const recovery = { expirationMs, isCleanStop, onCorruption };
     return { log, producers: openProducers(disk, log, recovery) };
   } catch (error) {
     log.closeAbruptly();
     const isKnown = suspectFrom !== undefined;
-    if (isKnown || !(error instanceof DamagedLogError)) throw error;
+    if (isKnown || !(error instanceof CorruptLogError)) throw error;
     const { offset } = error;
     logger.error({ topic, ...group, offset }, 'corrupt batch in the log');
     return openLog(options, place, { ...spec, suspectFrom: offset });

@@ -3,90 +3,90 @@
  * memory than a closure per event. Runs on the shard thread.
  */
 import { assert } from '../../base/assert.js';
-import type { Mark } from '../../base/mark.js';
+import type { ControlEntry } from '../../base/mark.js';
 import type { Offset } from '../../base/units.js';
 import type { RaftEvent } from '../../raft/ready.js';
 import type { BatchHeader } from '../../records/batch.js';
-import type { Quiet } from '../../replication/quiet-groups.js';
+import type { QuiescentState } from '../../replication/quiet-groups.js';
 import type { ReplicaEvent, ReplicaEvents } from '../../replication/replica.js';
 import type { Partition } from '../partition.js';
-import type { ReplicaSeed } from '../producers/replica-seed.js';
+import type { ReplicaSnapshot } from '../producers/replica-seed.js';
 
 /** The shard's handlers, shared by all of its partitions. */
-export type ShardEars = {
+export type ShardListener = {
   roleChanged(partition: Partition): void;
   failed(partition: Partition, error: Error): void;
   damaged(partition: Partition, from: Offset): void;
   dirty(partition: Partition): void;
-  quiet(partition: Partition, quiet: Quiet | null): void;
-  noted(partition: Partition, event: RaftEvent | ReplicaEvent): void;
+  quiet(partition: Partition, quiet: QuiescentState | null): void;
+  event(partition: Partition, event: RaftEvent | ReplicaEvent): void;
 };
 
-export class ReplicaWords implements ReplicaEvents {
-  readonly #ears: ShardEars;
-  readonly #seed: ReplicaSeed;
+export class ReplicaEventDispatcher implements ReplicaEvents {
+  readonly #listener: ShardListener;
+  readonly #snapshot: ReplicaSnapshot;
   #partition: Partition | null = null;
 
-  constructor(ears: ShardEars, seed: ReplicaSeed) {
-    this.#ears = ears;
-    this.#seed = seed;
+  constructor(listener: ShardListener, snapshot: ReplicaSnapshot) {
+    this.#listener = listener;
+    this.#snapshot = snapshot;
   }
 
   /** Call once the replica's partition exists. */
-  reach(partition: Partition): void {
+  attach(partition: Partition): void {
     this.#partition = partition;
   }
 
   onRole(): void {
-    this.#ears.roleChanged(this.#told);
+    this.#listener.roleChanged(this.#attached);
   }
 
   onCommitted(highWatermark: Offset): void {
-    this.#told.committed(highWatermark);
+    this.#attached.committed(highWatermark);
   }
 
   onSynced(): void {
-    this.#told.synced();
+    this.#attached.synced();
   }
 
   onAppended(batch: Readonly<BatchHeader>): void {
-    this.#told.appended(batch);
+    this.#attached.appended(batch);
   }
 
   onTruncated(to: Offset): void {
-    this.#told.truncated(to);
+    this.#attached.truncated(to);
   }
 
   onReset(): void {
-    this.#seed.plant();
+    this.#snapshot.restore();
   }
 
-  onMarkCommitted(mark: Mark): void {
-    this.#told.markCommitted(mark);
+  onControlEntryCommitted(entry: ControlEntry): void {
+    this.#attached.controlEntryCommitted(entry);
   }
 
   onFailed(error: Error): void {
-    this.#ears.failed(this.#told, error);
+    this.#listener.failed(this.#attached, error);
   }
 
-  onDamaged(from: Offset): void {
-    this.#ears.damaged(this.#told, from);
+  onCorruption(from: Offset): void {
+    this.#listener.damaged(this.#attached, from);
   }
 
   onDirty(): void {
     // A new replica is dirty before its partition exists. The shard then marks it itself.
-    if (this.#partition !== null) this.#ears.dirty(this.#partition);
+    if (this.#partition !== null) this.#listener.dirty(this.#partition);
   }
 
-  onQuiet(quiet: Quiet | null): void {
-    this.#ears.quiet(this.#told, quiet);
+  onQuiescence(quiet: QuiescentState | null): void {
+    this.#listener.quiet(this.#attached, quiet);
   }
 
   onEvent(event: RaftEvent | ReplicaEvent): void {
-    this.#ears.noted(this.#told, event);
+    this.#listener.event(this.#attached, event);
   }
 
-  get #told(): Partition {
+  get #attached(): Partition {
     assert(this.#partition !== null, 'the partition is attached before the first event');
     return this.#partition;
   }
@@ -95,8 +95,8 @@ export class ReplicaWords implements ReplicaEvents {
 type Kind = (RaftEvent | ReplicaEvent)['kind'];
 
 /** Many groups emit these at once when a node fails. */
-const QUIET: ReadonlySet<Kind> = new Set<Kind>(['pre-vote', 'campaign']);
-const LOUD: ReadonlySet<Kind> = new Set<Kind>([
+const DEBUG_EVENTS: ReadonlySet<Kind> = new Set<Kind>(['pre-vote', 'campaign']);
+const ERROR_EVENTS: ReadonlySet<Kind> = new Set<Kind>([
   'possible-data-loss',
   'follower-lost-data',
   'append-refused',
@@ -105,6 +105,6 @@ const LOUD: ReadonlySet<Kind> = new Set<Kind>([
 ]);
 
 export function levelOf({ kind }: RaftEvent | ReplicaEvent): 'debug' | 'info' | 'error' {
-  if (QUIET.has(kind)) return 'debug';
-  return LOUD.has(kind) ? 'error' : 'info';
+  if (DEBUG_EVENTS.has(kind)) return 'debug';
+  return ERROR_EVENTS.has(kind) ? 'error' : 'info';
 }

@@ -8,20 +8,20 @@ import type { PartitionLog } from '../../log/partition-log.js';
 import { ExpiryCheck, type ExpiryCheckOptions } from './expiry-check.js';
 import type { Partition } from '../partition.js';
 
-export type RetentionRoundsOptions = ExpiryCheckOptions & {
+export type RetentionSchedulerOptions = ExpiryCheckOptions & {
   /** log.retention.check.interval.ms */
   readonly retentionCheckMs: number;
 };
 
 const SIZE_CHECK_MS = 500;
 
-export class RetentionRounds {
-  readonly #options: RetentionRoundsOptions;
+export class RetentionScheduler {
+  readonly #options: RetentionSchedulerOptions;
   readonly #expiry: ExpiryCheck;
   #nextRoundMs: MonotonicMs;
   #nextSizeCheckMs: MonotonicMs;
 
-  constructor(options: RetentionRoundsOptions) {
+  constructor(options: RetentionSchedulerOptions) {
     this.#options = options;
     this.#expiry = new ExpiryCheck(options);
     const nowMs = options.clock.monotonicMs();
@@ -33,14 +33,14 @@ export class RetentionRounds {
   tick(nowMs: MonotonicMs, all: Iterable<Partition>, awake: Iterable<Partition>): void {
     if (nowMs >= this.#nextRoundMs) {
       this.#nextRoundMs = nowMs + this.#options.retentionCheckMs;
-      for (const partition of all) this.#look(partition);
+      for (const partition of all) this.#check(partition);
     } else if (nowMs >= this.#nextSizeCheckMs) {
       this.#nextSizeCheckMs = nowMs + SIZE_CHECK_MS;
-      for (const partition of awake) if (isTooLarge(partition.log)) this.#look(partition);
+      for (const partition of awake) if (isTooLarge(partition.log)) this.#check(partition);
     }
   }
 
-  #look(partition: Partition): void {
+  #check(partition: Partition): void {
     const { replica, log, failure } = partition;
     if (!replica.isServing || failure !== null) return;
     const offset = log.applyRetention(this.#options.clock.wallMs(), replica.highWatermark);

@@ -5,12 +5,12 @@
  */
 import type { Clock } from '../../base/clock.js';
 import { LograftError } from '../../base/errors.js';
-import type { GroupKey } from '../../base/group.js';
+import type { PartitionKey } from '../../base/group.js';
 import { LEADER_NONE, type MonotonicMs, type Offset } from '../../base/units.js';
 import type { ScrubFinding } from '../../log/scrub/log-scrub.js';
 import type { Logger } from '../../observability/logger.js';
 import type { Repairs } from '../../observability/repairs.js';
-import { Mender, type ReadFromLeader } from './mender.js';
+import { BatchRepairer, type ReadFromLeader } from './mender.js';
 import type { Partition } from '../partition.js';
 
 export type ScrubberOptions = {
@@ -23,30 +23,30 @@ export type ScrubberOptions = {
   readonly scrubBytesPerSecond: number;
   readonly readFromLeader?: ReadFromLeader | undefined;
   /** The replica must be reopened and truncated at the batch at `from`. */
-  readonly onDamaged: (group: GroupKey, from: Offset) => void;
+  readonly onCorruption: (group: PartitionKey, from: Offset) => void;
 };
 
 /** Charged per scan, so that thousands of small logs are rate-limited too. */
 const LOG_BYTES = 16 << 10;
 /** The most budget that a late tick makes up. */
 const CATCH_UP_MS = 100;
-const HAND_OVER_MS = 1_000;
+const TRANSFER_RETRY_MS = 1_000;
 /** Backoff after a read error. */
 const READ_AGAIN_MS = 10_000;
 
 export class Scrubber {
   readonly #options: ScrubberOptions;
-  readonly #mender: Mender;
+  readonly #repairer: BatchRepairer;
   readonly #all = new Set<Partition>();
   readonly #waiting = new Set<Partition>();
   readonly #damaged = new Map<Partition, Offset>();
   /** Corrupt leaders that have already attempted a leadership transfer. */
-  readonly #asked = new Set<Partition>();
-  #isLooking = false;
+  readonly #transferAttempted = new Set<Partition>();
+  #isScanning = false;
   /** Negative after a batch that exceeded a tick's budget. */
   #bytesLeft = 0;
   #tickedAtMs: MonotonicMs;
-  #handOverAtMs: MonotonicMs = Number.NEGATIVE_INFINITY;
+  #nextTransferMs: MonotonicMs = Number.NEGATIVE_INFINITY;
   #readAgainAtMs: MonotonicMs = Number.NEGATIVE_INFINITY;
   #passBeganAtMs: MonotonicMs;
 
@@ -54,12 +54,12 @@ export class Scrubber {
     this.#options = options;
     this.#passBeganAtMs = options.clock.monotonicMs();
     this.#tickedAtMs = this.#passBeganAtMs;
-    this.#mender = new Mender({
+    this.#repairer = new BatchRepairer({
       ...options,
-      onMended: (partition) => this.#mended(partition),
-      onGivenUp: (partition, from) => {
+      onRepaired: (partition) => this.#onRepaired(partition),
+      onUnrepairable: (partition, from) => {
         this.remove(partition);
-        options.onDamaged(partition.group, from);
+        options.onCorruption(partition.group, from);
       },
     });
   }
@@ -73,8 +73,8 @@ export class Scrubber {
     this.#all.delete(partition);
     this.#waiting.delete(partition);
     this.#damaged.delete(partition);
-    this.#asked.delete(partition);
-    this.#mender.forget(partition);
+    this.#transferAttempted.delete(partition);
+    this.#repairer.forget(partition);
   }
 
   /** Reports corruption that a reader found. */
@@ -92,7 +92,7 @@ export class Scrubber {
     const elapsedMs = Math.min(nowMs - this.#tickedAtMs, CATCH_UP_MS);
     this.#tickedAtMs = nowMs;
     this.#bytesLeft = Math.min(this.#bytesLeft, 0) + Math.round(elapsedMs * bytesPerMs);
-    if (nowMs >= this.#readAgainAtMs) this.#lookFurther();
+    if (nowMs >= this.#readAgainAtMs) this.#scanNext();
     if (this.#damaged.size > 0) this.#repair(nowMs);
   }
 
@@ -109,36 +109,36 @@ export class Scrubber {
   }
 
   /** Runs one scan at a time. The next starts when it completes, or on a tick. */
-  #lookFurther(): void {
-    for (const partition of this.#inTurn()) {
-      if (this.#isLooking || this.#bytesLeft <= 0) return;
+  #scanNext(): void {
+    for (const partition of this.#scanOrder()) {
+      if (this.#isScanning || this.#bytesLeft <= 0) return;
       if (partition.failure !== null) this.remove(partition);
-      else this.#try(partition, () => this.#look(partition));
+      else this.#try(partition, () => this.#scan(partition));
     }
   }
 
   /** Partitions with reported corruption come first. */
-  *#inTurn(): Generator<Partition> {
+  *#scanOrder(): Generator<Partition> {
     for (const partition of this.#damaged.keys()) if (this.#waiting.has(partition)) yield partition;
     yield* this.#waiting;
   }
 
-  #look(partition: Partition): void {
+  #scan(partition: Partition): void {
     const { log } = partition;
     this.#bytesLeft -= LOG_BYTES;
     const bytesMax = Math.max(LOG_BYTES, this.#bytesLeft);
-    this.#isLooking = log.scrub.look(bytesMax, (error, bytes) => {
-      this.#isLooking = false;
+    this.#isScanning = log.scrub.scan(bytesMax, (error, bytes) => {
+      this.#isScanning = false;
       this.#bytesLeft -= bytes;
-      if (this.#all.has(partition)) this.#looked(partition, error);
-      this.#lookFurther();
+      if (this.#all.has(partition)) this.#onScanned(partition, error);
+      this.#scanNext();
     });
-    if (this.#isLooking) return;
+    if (this.#isScanning) return;
     this.#waiting.delete(partition);
-    if (!this.#damaged.has(partition)) this.#mendFolder(partition);
+    if (!this.#damaged.has(partition)) this.#repairFolder(partition);
   }
 
-  #looked(partition: Partition, error: Error | null): void {
+  #onScanned(partition: Partition, error: Error | null): void {
     if (error !== null) return this.#unreadable(partition, error);
     const { scrub } = partition.log;
     const { finding } = scrub;
@@ -174,42 +174,42 @@ export class Scrubber {
     this.#damaged.set(partition, finding.offset);
   }
 
-  #mendFolder({ log, topic, group }: Partition): void {
-    for (const detail of log.mendFolder()) {
-      this.#options.repairs.note({ what: 'folder', detail, topic, partition: group.partition });
+  #repairFolder({ log, topic, group }: Partition): void {
+    for (const detail of log.repairFolder()) {
+      this.#options.repairs.record({ what: 'folder', detail, topic, partition: group.partition });
     }
   }
 
-  #mended(partition: Partition): void {
+  #onRepaired(partition: Partition): void {
     this.#damaged.delete(partition);
-    this.#asked.delete(partition);
+    this.#transferAttempted.delete(partition);
     this.#waiting.add(partition);
   }
 
   #repair(nowMs: MonotonicMs): void {
-    const isHandOverDue = nowMs >= this.#handOverAtMs;
-    if (isHandOverDue) this.#handOverAtMs = nowMs + HAND_OVER_MS;
+    const isTransferDue = nowMs >= this.#nextTransferMs;
+    if (isTransferDue) this.#nextTransferMs = nowMs + TRANSFER_RETRY_MS;
     for (const [partition, from] of this.#damaged) {
       const { replica, failure, log } = partition;
       if (failure !== null) this.remove(partition);
       // The scan did not confirm the reported corruption.
-      else if (log.scrub.finding === null && !log.scrub.isSearching) this.#mended(partition);
+      else if (log.scrub.finding === null && !log.scrub.isSearching) this.#onRepaired(partition);
       else if (replica.role !== 'leader' && replica.leaderId !== LEADER_NONE) {
-        this.#mender.mend(partition, from);
+        this.#repairer.repair(partition, from);
       } else {
-        this.#mender.forget(partition);
-        if (isHandOverDue) this.#endLeading(partition);
+        this.#repairer.forget(partition);
+        if (isTransferDue) this.#resign(partition);
       }
     }
   }
 
   /** Steps down if the transfer failed: followers reject corrupt batches and may never catch up. */
-  #endLeading(partition: Partition): void {
+  #resign(partition: Partition): void {
     const { replica } = partition;
     // A sole replica keeps serving its valid batches.
     if (replica.role !== 'leader' || replica.followerProgress().length === 0) return;
-    if (this.#asked.has(partition)) replica.stepAside();
+    if (this.#transferAttempted.has(partition)) replica.stepDownAndYield();
     else replica.transferLeadership();
-    this.#asked.add(partition);
+    this.#transferAttempted.add(partition);
   }
 }

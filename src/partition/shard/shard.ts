@@ -5,11 +5,11 @@
  */
 import { assert } from '../../base/assert.js';
 import type { Clock } from '../../base/clock.js';
-import type { GroupKey, VoterId } from '../../base/group.js';
-import { GroupMap } from '../../base/group-map.js';
+import type { PartitionKey, VoterId } from '../../base/group.js';
+import { PartitionMap } from '../../base/group-map.js';
 import type { Prng } from '../../base/prng.js';
 import type { MonotonicMs, NodeId, Offset } from '../../base/units.js';
-import type { BatchWal } from '../../log/wal/data/batch-wal.js';
+import type { DataWal } from '../../log/wal/data/batch-wal.js';
 import type { Disk } from '../../log/disk/disk.js';
 import { FileCache } from '../../log/disk/file-cache.js';
 import { logConfigOf } from '../../log/log-config.js';
@@ -19,21 +19,21 @@ import { Repairs } from '../../observability/repairs.js';
 import { ELECTION_REASONS, ShardCounters } from '../../observability/shard-counters.js';
 import type { RaftMessage } from '../../raft/messages.js';
 import type { RaftEvent } from '../../raft/ready.js';
-import type { VoterWish } from '../../raft/voter-change.js';
-import type { Beat } from '../../replication/transport/peer-frame.js';
-import { CopyBudget } from '../../replication/copy-budget.js';
-import { QuietGroups } from '../../replication/quiet-groups.js';
-import { SpareRounds } from '../../replication/spare-rounds.js';
+import type { TargetVoters } from '../../raft/voter-change.js';
+import type { LinkHeartbeat } from '../../replication/transport/peer-frame.js';
+import { ReplicationThrottle } from '../../replication/copy-budget.js';
+import { QuiescenceTracker } from '../../replication/quiet-groups.js';
+import { DelayedAppends } from '../../replication/spare-rounds.js';
 import {
   type PeerLiveness,
   type PeerTransport,
   Replica,
   type ReplicaEvent,
-  type ReplicationKnobs,
+  type ReplicationTuning,
 } from '../../replication/replica.js';
-import type { PartitionFacts } from '../access.js';
+import type { ReplicaStatus } from '../access.js';
 import { appendRulesOf, minInSyncOf } from '../incoming-batch.js';
-import { Doubts } from './doubts.js';
+import { PendingConfirmations } from './doubts.js';
 import type { ReadFromLeader } from './mender.js';
 import { Partition } from '../partition.js';
 import { PartitionMeter } from '../partition-meter.js';
@@ -42,29 +42,32 @@ import { saveProducers } from '../producers/producer-recovery.js';
 import type { BatchCodecs } from '../../records/batch-codecs.js';
 import type { CodecQueueContext } from '../codec-queue.js';
 import type { SegmentAge } from './expiry-check.js';
-import { ReplicaSeed } from '../producers/replica-seed.js';
-import { levelOf, ReplicaWords, type ShardEars } from './replica-words.js';
-import { RetentionRounds } from './retention-rounds.js';
+import { ReplicaSnapshot } from '../producers/replica-seed.js';
+import { levelOf, ReplicaEventDispatcher, type ShardListener } from './replica-words.js';
+import { RetentionScheduler } from './retention-rounds.js';
 import { Scrubber } from './scrubber.js';
 
 /** A local replica as the cluster image describes it. `configs` are the effective ones. */
 export type PartitionSpec = {
-  readonly group: GroupKey;
+  readonly group: PartitionKey;
   readonly topic: string;
   readonly isInternal: boolean;
   readonly configs: Readonly<Record<string, string>>;
   /** The initial voters. Voter changes in the partition's log override them. */
   readonly voters: readonly VoterId[];
   /** The target voters, or null if the partition was never reassigned. */
-  readonly wish?: VoterWish | null | undefined;
+  readonly wish?: TargetVoters | null | undefined;
   /** This node was not an initial voter. See `PartitionLogOptions`. */
   readonly isLate?: boolean | undefined;
-  /** The log is corrupt from this offset on. See {@link ShardOptions.onDamaged}. */
+  /** The log is corrupt from this offset on. See {@link ShardOptions.onCorruption}. */
   readonly suspectFrom?: Offset | undefined;
 };
 
 /** Nodes that may take over a stopping node's leaderships. `steady` ones are preferred. */
-export type Heirs = { readonly all: readonly NodeId[]; readonly steady: readonly NodeId[] };
+export type TransferTargets = {
+  readonly all: readonly NodeId[];
+  readonly steady: readonly NodeId[];
+};
 
 export type ShardOptions = {
   readonly self: VoterId;
@@ -73,7 +76,7 @@ export type ShardOptions = {
   readonly disk: Disk;
   readonly wal: Wal;
   /** Holds batches of `synced` topics; without it their segments are synced. */
-  readonly batches?: BatchWal | undefined;
+  readonly batches?: DataWal | undefined;
   /** The data WAL was corrupt at startup. */
   readonly areBatchesLost?: boolean | undefined;
   /** Validates and recompresses batches. */
@@ -86,7 +89,7 @@ export type ShardOptions = {
   readonly liveness?: PeerLiveness | undefined;
   readonly clock: Clock;
   readonly random: Prng;
-  readonly knobs: ReplicationKnobs;
+  readonly knobs: ReplicationTuning;
   readonly logger: Logger;
   /** Shared with the main thread. Defaults to private counters. */
   readonly counters?: ShardCounters | undefined;
@@ -109,7 +112,7 @@ export type ShardOptions = {
   /** Role, epoch or serving state of a partition changed. */
   readonly onLeadership: (partition: Partition) => void;
   /** Close the replica and open it again with `suspectFrom`: its peers will repair it. */
-  readonly onDamaged: (group: GroupKey, from: Offset) => void;
+  readonly onCorruption: (group: PartitionKey, from: Offset) => void;
   /** Schedules {@link Shard.turn} for a change that did not come from a socket. */
   readonly wantTurn: (afterMs?: number) => void;
 };
@@ -119,7 +122,7 @@ const DISK_CHECK_MS = 1_000;
 const CROWD_MIN = 500;
 const CHECKPOINT_MS = 30_000;
 /** Checkpoints started per tick. A thousand at once would saturate the disk and block the loop. */
-const CHECKPOINTS_A_TICK = 4;
+const CHECKPOINTS_PER_TICK = 4;
 const CHECKPOINT_TICK_MS = 5;
 const PRODUCER_EXPIRY_MS = 60_000;
 
@@ -127,7 +130,7 @@ export class Shard {
   readonly repairs: Repairs;
   readonly #options: ShardOptions;
   readonly #counters: ShardCounters;
-  readonly #partitions = new GroupMap<Partition>();
+  readonly #partitions = new PartitionMap<Partition>();
   /** Open files of all logs of this shard, bounded together. */
   readonly #files: FileCache;
   readonly #scrubber: Scrubber;
@@ -135,12 +138,12 @@ export class Shard {
   readonly #isDirty = new Set<Partition>();
   /** Partitions that need ticks, or have changed since the last {@link visit}. */
   readonly #awake = new Set<Partition>();
-  readonly #quiet: QuietGroups;
-  readonly #copies: CopyBudget;
-  readonly #spares: SpareRounds;
-  readonly #doubts = new Doubts();
+  readonly #quiet: QuiescenceTracker;
+  readonly #copies: ReplicationThrottle;
+  readonly #spares: DelayedAppends;
+  readonly #confirmations = new PendingConfirmations();
   readonly #codecContext: CodecQueueContext;
-  readonly #retention: RetentionRounds;
+  readonly #retention: RetentionScheduler;
   #isDiskFull = false;
   #isDiskHung = false;
   #lowDisks: ReadonlySet<NodeId> = new Set();
@@ -148,17 +151,18 @@ export class Shard {
   #nextCheckpointMs: MonotonicMs;
   #nextExpiryMs: MonotonicMs;
   // Shared by all partitions, to save a closure each.
-  readonly #isCrowded = () => this.#awake.size >= (this.#options.knobs.crowdMin ?? CROWD_MIN);
+  readonly #hasManyActiveGroups = () =>
+    this.#awake.size >= (this.#options.knobs.manyActiveGroupsMin ?? CROWD_MIN);
   readonly #hasRoom = (nodeId: NodeId) => !this.#lowDisks.has(nodeId);
   readonly #hasHungDisk = () => this.#isDiskHung;
-  readonly #mayNotTake = () => this.#isDiskFull;
-  readonly #ears: ShardEars = {
+  readonly #hasFullDisk = () => this.#isDiskFull;
+  readonly #listener: ShardListener = {
     roleChanged: (partition) => this.#roleChanged(partition),
     failed: (partition, error) => this.#failed(partition, error),
     damaged: (partition, offset) => this.#scrubber.found(partition, { kind: 'bad-header', offset }),
     dirty: (partition) => this.#markDirty(partition),
     quiet: ({ replica }, quiet) => this.#quiet.note(replica, quiet),
-    noted: ({ topic, group }, event) => this.#note(topic, group, event),
+    event: ({ topic, group }, event) => this.#note(topic, group, event),
   };
   /** Partitions left in the current checkpoint pass. */
   #uncheckpointed: Partition[] = [];
@@ -167,13 +171,13 @@ export class Shard {
     this.#options = options;
     this.#counters = options.counters ?? new ShardCounters(0);
     this.#files = new FileCache(options.disk, options.clock);
-    this.#copies = new CopyBudget(options.clock, options.copyBytesPerSecond);
-    this.#spares = new SpareRounds(options);
+    this.#copies = new ReplicationThrottle(options.clock, options.copyBytesPerSecond);
+    this.#spares = new DelayedAppends(options);
     this.repairs = new Repairs(options.clock, options.logger, this.#counters);
     this.#scrubber = new Scrubber({ ...options, repairs: this.repairs });
     this.#codecContext = { codecs: options.codecs, clock: options.clock, queuedBytes: 0 };
-    this.#retention = new RetentionRounds(options);
-    this.#quiet = new QuietGroups({
+    this.#retention = new RetentionScheduler(options);
+    this.#quiet = new QuiescenceTracker({
       self: options.self.nodeId,
       shardAt: (nodeId, group) => options.liveness?.shardAt(nodeId, group) ?? 0,
       onWoken: (peer, groups, why) => options.logger.info({ peer, groups }, `quiet groups ${why}`),
@@ -187,16 +191,16 @@ export class Shard {
     return this.#partitions.values();
   }
 
-  get quietCount(): number {
+  get quiescentCount(): number {
     return this.#quiet.size;
   }
 
   /** No partition needs ticks. */
-  get isCalm(): boolean {
+  get isIdle(): boolean {
     return this.#awake.size === 0;
   }
 
-  find(group: GroupKey): Partition | undefined {
+  find(group: PartitionKey): Partition | undefined {
     return this.#partitions.get(group);
   }
 
@@ -212,8 +216,8 @@ export class Shard {
     const directory = this.folderOf(topic, group.partition);
     const place = { directory, files: this.#files, repairs: this.repairs };
     const { log, producers } = openLog(this.#options, place, spec);
-    const seed = new ReplicaSeed(log, producers);
-    const words = new ReplicaWords(this.#ears, seed);
+    const snapshot = new ReplicaSnapshot(log, producers);
+    const events = new ReplicaEventDispatcher(this.#listener, snapshot);
     const replica = new Replica({
       group,
       self,
@@ -222,17 +226,17 @@ export class Shard {
       wal,
       transport: this.#options.transport,
       liveness: this.#options.liveness,
-      isCrowded: this.#isCrowded,
+      hasManyActiveGroups: this.#hasManyActiveGroups,
       copies: this.#copies,
       spares: this.#spares,
-      snapshots: seed,
+      snapshots: snapshot,
       clock,
       random: this.#options.random.fork(),
-      knobs: this.#options.knobs,
-      hasRoom: this.#hasRoom,
+      tuning: this.#options.knobs,
+      hasFreeSpace: this.#hasRoom,
       isDiskHung: this.#hasHungDisk,
       durability: () => log.config.durability,
-      events: words,
+      events: events,
     });
     const partition = new Partition({
       group,
@@ -246,13 +250,13 @@ export class Shard {
       meter: new PartitionMeter(this.#counters, group.topicId, clock),
       rules: appendRulesOf(spec.configs),
       minInSync: minInSyncOf(spec.configs),
-      isDiskFull: this.#mayNotTake,
+      isDiskFull: this.#hasFullDisk,
       codecContext: this.#codecContext,
       hasLargeBatches: this.#options.hasLargeBatches ?? (() => false),
-      events: words,
+      events: events,
     });
-    words.reach(partition);
-    if (spec.wish != null) replica.setWish(spec.wish);
+    events.attach(partition);
+    if (spec.wish != null) replica.setTargetVoters(spec.wish);
     this.#partitions.set(group, partition);
     this.#scrubber.add(partition);
     this.#markDirty(partition);
@@ -263,13 +267,13 @@ export class Shard {
   reconfigure({ group, configs, wish }: PartitionSpec): void {
     const partition = this.find(group);
     if (partition === undefined) return;
-    if (wish != null) partition.replica.setWish(wish);
+    if (wish != null) partition.replica.setTargetVoters(wish);
     partition.setRules(appendRulesOf(configs), minInSyncOf(configs));
     partition.log.setConfig(logConfigOf(partition.topic, configs));
   }
 
   /** Closes a replica whose folder is about to be deleted or moved; its files are left alone. */
-  close(group: GroupKey): void {
+  close(group: PartitionKey): void {
     const partition = this.find(group);
     if (partition === undefined) return;
     this.#partitions.delete(group);
@@ -284,10 +288,10 @@ export class Shard {
   // --- events --------------------------------------------------------------------------------
 
   /** Delivers a Raft message. Its payload begins at `start` and is valid during the call only. */
-  receive(group: GroupKey, message: RaftMessage, bytes: Uint8Array, start: number): void {
+  receive(group: PartitionKey, message: RaftMessage, bytes: Uint8Array, start: number): void {
     // Drop appends while the write buffer is nearly full, instead of blocking. The leader resends.
     const hasEntries = message.type === 'append' && message.slices.length > 0;
-    if (hasEntries && this.#options.disk.isCrowded) return;
+    if (hasEntries && this.#options.disk.hasManyActiveGroups) return;
     // A message for a replica that is not open yet is dropped too.
     this.find(group)?.replica.receive(message, bytes, start);
   }
@@ -323,17 +327,17 @@ export class Shard {
   }
 
   /** The next link heartbeat for a shard of another node. */
-  beatFor(nodeId: NodeId, shard: number): Beat {
-    return this.#quiet.beat(nodeId, shard);
+  heartbeatFor(nodeId: NodeId, shard: number): LinkHeartbeat {
+    return this.#quiet.heartbeat(nodeId, shard);
   }
 
-  onBeat(nodeId: NodeId, shard: number, beat: Beat): void {
-    this.#quiet.heard(nodeId, shard, beat);
+  onHeartbeat(nodeId: NodeId, shard: number, beat: LinkHeartbeat): void {
+    this.#quiet.onHeartbeat(nodeId, shard, beat);
   }
 
   /** The process was paused beyond the election timeout: leaders need a quorum's confirmation. */
-  resumedAfterGap(): void {
-    this.#doubts.begin(this.#partitions.values());
+  resumedAfterPause(): void {
+    this.#confirmations.begin(this.#partitions.values());
   }
 
   /** Nodes that are low on disk space receive no leaderships, and transfer their own. */
@@ -365,7 +369,7 @@ export class Shard {
       if (partition.failure === null) partition.replica.tick();
       partition.expire(nowMs);
     }
-    this.#doubts.tick();
+    this.#confirmations.tick();
     this.#scrubber.tick();
     if (nowMs >= this.#nextDiskCheckMs) this.#checkDisk(nowMs);
     this.#retention.tick(nowMs, this.#partitions.values(), this.#awake);
@@ -378,9 +382,9 @@ export class Shard {
    * Visits the partitions that may have changed since the last call, and drops quiescent ones from
    * the active set.
    */
-  visit(look: (partition: Partition) => void): void {
+  visit(visitor: (partition: Partition) => void): void {
     for (const partition of this.#awake) {
-      look(partition);
+      visitor(partition);
       const { replica, failure, hasWaiters } = partition;
       // Remove a failed partition from the heartbeat digest, so that its followers wake.
       if (failure !== null) this.#quiet.note(replica, null);
@@ -388,15 +392,15 @@ export class Shard {
     }
   }
 
-  facts(): PartitionFacts[] {
-    return [...this.#partitions.values()].map((partition) => partition.facts());
+  status(): ReplicaStatus[] {
+    return [...this.#partitions.values()].map((partition) => partition.status());
   }
 
   /**
    * Prepares for shutdown: replicas stop campaigning and transfer leadership. Returns how many
    * transferable leaderships and candidacies remain.
    */
-  retire({ all, steady }: Heirs): number {
+  retire({ all, steady }: TransferTargets): number {
     let leading = 0;
     for (const { replica } of this.#partitions.values()) {
       replica.retire();
@@ -411,9 +415,9 @@ export class Shard {
     return leading;
   }
 
-  /** Forced recovery without these nodes. See {@link Replica.giveUp}. */
-  giveUp(nodeIds: readonly NodeId[]): void {
-    for (const { replica } of this.#partitions.values()) replica.giveUp(nodeIds);
+  /** Forced recovery without these nodes. See {@link Replica.declareLost}. */
+  forceRemoveNodes(nodeIds: readonly NodeId[]): void {
+    for (const { replica } of this.#partitions.values()) replica.declareLost(nodeIds);
     this.turn();
   }
 
@@ -449,7 +453,7 @@ export class Shard {
     this.#options.onLeadership(partition);
   }
 
-  #note(topic: string, group: GroupKey, event: RaftEvent | ReplicaEvent): void {
+  #note(topic: string, group: PartitionKey, event: RaftEvent | ReplicaEvent): void {
     const { logger } = this.#options;
     if (event.kind === 'leader') {
       this.#counters.add('elections', ELECTION_REASONS.indexOf(event.reason));
@@ -470,18 +474,18 @@ export class Shard {
     this.#nextDiskCheckMs = nowMs + DISK_CHECK_MS;
     const freeBytes = disk.freeBytes(directory);
     const isFull = freeBytes < freeBytesMin;
-    if (isFull || this.#isDiskHung) this.#handOver();
+    if (isFull || this.#isDiskHung) this.#transferLeaderships();
     if (isFull === this.#isDiskFull) return;
     this.#isDiskFull = isFull;
     if (isFull) logger.error({ freeBytes, freeBytesMin }, 'disk almost full: produce is refused');
     else {
       logger.info({ freeBytes, freeBytesMin }, 'disk has free space again: produce is accepted');
-      for (const { replica } of this.#partitions.values()) replica.roomAgain();
+      for (const { replica } of this.#partitions.values()) replica.onSpaceAvailable();
     }
   }
 
   /** Transfers all leaderships to nodes that have free space. */
-  #handOver(): void {
+  #transferLeaderships(): void {
     const mayLead = (nodeId: NodeId): boolean => !this.#lowDisks.has(nodeId);
     for (const { replica, failure } of this.#partitions.values()) {
       if (failure === null) replica.transferLeadership(undefined, mayLead);
@@ -495,7 +499,7 @@ export class Shard {
     }
     if (this.#uncheckpointed.length === 0) return;
     const { clock, batches } = this.#options;
-    for (let left = CHECKPOINTS_A_TICK; left > 0; left--) {
+    for (let left = CHECKPOINTS_PER_TICK; left > 0; left--) {
       if (clock.monotonicMs() - nowMs > CHECKPOINT_TICK_MS) return;
       const partition = this.#uncheckpointed.pop();
       if (partition === undefined) break;

@@ -3,22 +3,22 @@
  * next number, and later messages carry only that number. An alias cannot be reassigned and ends
  * with the connection. Pure.
  */
-import type { GroupKey } from '../../base/group.js';
-import { GroupMap } from '../../base/group-map.js';
+import type { PartitionKey } from '../../base/group.js';
+import { PartitionMap } from '../../base/group-map.js';
 
 /** Further partitions are named in full in every message. */
 const NUMBERS_MAX = 65_536;
 
 export class SentAliases {
-  readonly #numbers = new GroupMap<number>();
+  readonly #numbers = new PartitionMap<number>();
 
   /** The alias already sent to the peer, or null. */
-  find(group: GroupKey): number | null {
+  find(group: PartitionKey): number | null {
     return this.#numbers.get(group) ?? null;
   }
 
   /** Assigns the next alias, or returns null at the limit. */
-  assign(group: GroupKey): number | null {
+  assign(group: PartitionKey): number | null {
     const number = this.#numbers.size;
     if (number >= NUMBERS_MAX) return null;
     this.#numbers.set(group, number);
@@ -30,15 +30,15 @@ export class SentAliases {
   }
 }
 
-export class HeardGroups {
-  #groups: GroupKey[] = [];
+export class ReceivedAliases {
+  #groups: PartitionKey[] = [];
 
-  find(number: number): GroupKey | null {
+  find(number: number): PartitionKey | null {
     return this.#groups[number] ?? null;
   }
 
   /** Returns false unless `number` is the next in sequence. */
-  add(number: unknown, group: GroupKey): boolean {
+  add(number: unknown, group: PartitionKey): boolean {
     if (number !== this.#groups.length || number >= NUMBERS_MAX) return false;
     this.#groups.push(group);
     return true;

@@ -1,5 +1,5 @@
 /** The options, defaults and event handler of a thread's peer links. */
-import type { GroupKey } from '../../base/group.js';
+import type { PartitionKey } from '../../base/group.js';
 import { PEER_FRAME_BYTES_MAX } from '../../base/limits.js';
 import type { Prng } from '../../base/prng.js';
 import type { NodeId } from '../../base/units.js';
@@ -7,8 +7,8 @@ import type { Sockets } from '../../native/sockets.js';
 import type { StallBeacon } from '../../native/stall-beacon.js';
 import type { RaftMessage } from '../../raft/messages.js';
 import type { HostResolver } from './host-resolver.js';
-import { DEFAULT_PULSE_KNOBS, type FailureDetectorTuning } from './link-pulse.js';
-import type { Beat, PeerHello, RefusalReason } from './peer-frame.js';
+import { DEFAULT_FAILURE_DETECTOR_TUNING, type FailureDetectorTuning } from './link-pulse.js';
+import type { LinkHeartbeat, PeerHello, RefusalReason } from './peer-frame.js';
 import type { RpcSessionOptions } from './rpc-session.js';
 
 /** The peer listener and shard count of another node. */
@@ -20,30 +20,30 @@ export type PeerAddress = {
   readonly shards: number;
 };
 
-export type PeerKnobs = {
+export type PeerTuning = {
   /** Queued bytes above which a link refuses batches. At most half the socket layer's limit. */
   readonly outboundBytesMax: number;
   readonly frameBytesMax: number;
   /** The redial backoff grows from one tick to this many. */
   readonly redialTicksMax: number;
   /** The failure detector's intervals. */
-  readonly pulse: FailureDetectorTuning;
+  readonly failureDetector: FailureDetectorTuning;
   /** The handshake timeout, after which the link is closed and redialed. */
-  readonly greetTicksMax: number;
+  readonly handshakeTicksMax: number;
 };
 
 /** With 50 ms ticks, a link is redialed within 0.5 s and a handshake times out after 1 s. */
-export const DEFAULT_PEER_KNOBS: PeerKnobs = {
+export const DEFAULT_PEER_TUNING: PeerTuning = {
   outboundBytesMax: 4 * 1024 * 1024,
   frameBytesMax: PEER_FRAME_BYTES_MAX,
   redialTicksMax: 10,
-  pulse: DEFAULT_PULSE_KNOBS,
-  greetTicksMax: 20,
+  failureDetector: DEFAULT_FAILURE_DETECTOR_TUNING,
+  handshakeTicksMax: 20,
 };
 
 export type PeerLinksHandler = {
   /** `bytes` is valid only during the call. The payload of an append begins at `start`. */
-  onMessage(group: GroupKey, message: RaftMessage, bytes: Uint8Array, start: number): void;
+  onMessage(group: PartitionKey, message: RaftMessage, bytes: Uint8Array, start: number): void;
   onControl?(from: NodeId, message: unknown): void;
   onLinkUp(nodeId: NodeId, peer: PeerHello): void;
   /** The link closed after receiving nothing for `silentTicks`. */
@@ -53,8 +53,8 @@ export type PeerLinksHandler = {
   /** A thread of the peer is blocked, within its grace period. Repeats while that lasts. */
   onPeerStalled?(nodeId: NodeId, shard: number): void;
   /** The quiescence digest for the next heartbeat. Empty by default. */
-  beatFor?(nodeId: NodeId, shard: number): Beat;
-  onBeat?(nodeId: NodeId, shard: number, heartbeat: Beat): void;
+  heartbeatFor?(nodeId: NodeId, shard: number): LinkHeartbeat;
+  onHeartbeat?(nodeId: NodeId, shard: number, heartbeat: LinkHeartbeat): void;
   /** A link that refused a message is writable again. */
   onLinkReady(nodeId: NodeId): void;
   /** The peer refused the link, for example because it belongs to another cluster. */
@@ -69,7 +69,7 @@ export type PeerLinksOptions = {
   readonly rpc?: Pick<RpcSessionOptions, 'clock' | 'serve'>;
   readonly resolver: HostResolver;
   readonly random: Prng;
-  readonly knobs: PeerKnobs;
+  readonly tuning: PeerTuning;
   readonly handler: PeerLinksHandler;
   /** Schedules a flush for a message that was queued outside a socket iteration. */
   readonly wantTurn: () => void;

@@ -27,7 +27,7 @@ export type FailureDetectorTuning = {
  * after 1.8 s. Closing early avoids TCP's exponential backoff, with which a 6 s network partition
  * could keep two nodes apart for 12 s.
  */
-export const DEFAULT_PULSE_KNOBS: FailureDetectorTuning = {
+export const DEFAULT_FAILURE_DETECTOR_TUNING: FailureDetectorTuning = {
   heartbeatTicks: 2,
   heartbeatTicksMax: 8,
   suspectTicks: 8,
@@ -38,7 +38,7 @@ export const DEFAULT_PULSE_KNOBS: FailureDetectorTuning = {
 /** What the owner must do after a tick. `suspect` is returned once per silence. */
 export type DetectorAction = 'calm' | 'beat' | 'suspect' | 'close';
 
-export class LinkPulse {
+export class FailureDetector {
   readonly #tuning: FailureDetectorTuning;
   #silentTicks = 0;
   /** Like `#silentTicks`, but stall notices do not reset it. */
@@ -65,7 +65,7 @@ export class LinkPulse {
   }
 
   /** A frame or part of one was received. */
-  heard(): void {
+  onReceived(): void {
     this.#silentTicks = 0;
     this.#ticksSinceFrame = 0;
   }
@@ -77,18 +77,18 @@ export class LinkPulse {
     return true;
   }
 
-  said(): void {
+  onSent(): void {
     this.#idleTicks = 0;
   }
 
-  beaten(): void {
+  onHeartbeatSent(): void {
     this.#idleTicks = 0;
     this.#ticksSinceHeartbeat = 0;
   }
 
   /** Called for a new connection. */
   reset(): void {
-    this.heard();
+    this.onReceived();
     this.#idleTicks = 0;
     this.#ticksSinceHeartbeat = 0;
   }

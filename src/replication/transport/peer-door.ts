@@ -33,7 +33,7 @@ export type PeerListenerOptions = {
   readonly onRefused?: (from: PeerHello, reason: RefusalReason) => void;
 };
 
-export class PeerDoor {
+export class PeerListener {
   readonly #options: PeerListenerOptions;
   /** Ticks left, by connection. */
   readonly #waiting = new Map<ConnectionId, number>();

@@ -95,7 +95,7 @@ export type Refusal = {
 };
 
 /** A digest of the quiescent partitions that the sender leads and the receiver follows. */
-export type Beat = {
+export type LinkHeartbeat = {
   readonly groups: number;
   /** The sum of their hashes, modulo 2^32. */
   readonly sum: number;
@@ -165,7 +165,7 @@ export function encodeRefusal(refusal: Refusal): Buffer {
   return encodeFrame(FRAME_REFUSAL, refusal);
 }
 
-export function encodeBeat({ groups, sum, isLost }: Beat): Buffer {
+export function encodeHeartbeat({ groups, sum, isLost }: LinkHeartbeat): Buffer {
   const frame = Buffer.allocUnsafe(4 + HEARTBEAT_BYTES);
   frame.writeInt32BE(HEARTBEAT_BYTES, 0);
   frame[4] = FRAME_HEARTBEAT;
@@ -176,7 +176,11 @@ export function encodeBeat({ groups, sum, isLost }: Beat): Buffer {
 }
 
 /** Returns null unless the frame is a valid heartbeat. */
-export function decodeBeat(bytes: Uint8Array, start: number, length: number): Beat | null {
+export function decodeHeartbeat(
+  bytes: Uint8Array,
+  start: number,
+  length: number,
+): LinkHeartbeat | null {
   const last = bytes[start + HEARTBEAT_BYTES - 1];
   if (
     length !== HEARTBEAT_BYTES ||

@@ -7,14 +7,19 @@
  *    ▲                 └──────── closed, refused, silent ─────────┘
  */
 import { assert } from '../../base/assert.js';
-import type { GroupKey } from '../../base/group.js';
+import type { PartitionKey } from '../../base/group.js';
 import type { NodeId } from '../../base/units.js';
 import type { LogRange } from '../../log/log-types.js';
 import type { Sockets } from '../../native/sockets.js';
 import type { RaftMessage } from '../../raft/messages.js';
-import { HeardGroups } from './group-numbers.js';
-import { LinkPulse, type FailureDetectorTuning } from './link-pulse.js';
-import { type Beat, encodeBeat, type PeerHello, type RefusalReason } from './peer-frame.js';
+import { ReceivedAliases } from './group-numbers.js';
+import { FailureDetector, type FailureDetectorTuning } from './link-pulse.js';
+import {
+  type LinkHeartbeat,
+  encodeHeartbeat,
+  type PeerHello,
+  type RefusalReason,
+} from './peer-frame.js';
 import { PEER_VERSIONS, VERSION_WITH_CHANNELS } from './peer-version.js';
 import { payloadBytes } from './raft-wire.js';
 import { TurnWriter } from './turn-writer.js';
@@ -40,7 +45,7 @@ export class PeerLink {
   version = PEER_VERSIONS.lowest;
   /** Why the peer refused the last attempt. */
   refusal: RefusalReason | null = null;
-  readonly detector: LinkPulse;
+  readonly detector: FailureDetector;
   /** Ticks since the dial. */
   handshakeTicks = 0;
   /** Dials since the link was last up, and ticks until the next one. */
@@ -49,7 +54,7 @@ export class PeerLink {
   /** A message was refused, so the handler must be notified when the link is writable again. */
   hasRefused = false;
   /** The partition aliases that the peer assigned on this connection. */
-  readonly aliases = new HeardGroups();
+  readonly aliases = new ReceivedAliases();
   readonly #frame = new TurnWriter();
   #ranges: LogRange[] = [];
   #rangeBytes = 0;
@@ -59,7 +64,7 @@ export class PeerLink {
   constructor(nodeId: NodeId, shard: number, tuning: FailureDetectorTuning) {
     this.nodeId = nodeId;
     this.shard = shard;
-    this.detector = new LinkPulse(tuning);
+    this.detector = new FailureDetector(tuning);
   }
 
   get hasChannels(): boolean {
@@ -74,7 +79,7 @@ export class PeerLink {
   queueRaft(
     sockets: Sockets,
     bytesMax: number,
-    group: GroupKey,
+    group: PartitionKey,
     message: RaftMessage,
     ranges: readonly LogRange[],
   ): boolean {
@@ -104,10 +109,10 @@ export class PeerLink {
   }
 
   /** Sends a heartbeat after the queued messages. */
-  heartbeat(sockets: Sockets, heartbeat: Beat): void {
+  heartbeat(sockets: Sockets, heartbeat: LinkHeartbeat): void {
     this.flush(sockets);
-    sockets.write(this.connId, encodeBeat(heartbeat));
-    this.detector.beaten();
+    sockets.write(this.connId, encodeHeartbeat(heartbeat));
+    this.detector.onHeartbeatSent();
   }
 
   /**
@@ -116,7 +121,7 @@ export class PeerLink {
    */
   notePartialFrame(sockets: Sockets): void {
     const bytes = sockets.heldBytes(this.connId);
-    if (bytes > this.#heldBytes) this.detector.heard();
+    if (bytes > this.#heldBytes) this.detector.onReceived();
     this.#heldBytes = bytes;
   }
 
@@ -153,12 +158,12 @@ export class PeerLink {
   #send(sockets: Sockets): void {
     assert(this.state === 'up', 'frames are sent only on a link that is up', { state: this.state });
     sockets.write(this.connId, this.#frame.end(this.#rangeBytes));
-    for (const { fd, filePosition, length, readWaiting } of this.#ranges) {
-      const bytes = readWaiting();
+    for (const { fd, filePosition, length, readBuffered } of this.#ranges) {
+      const bytes = readBuffered();
       if (bytes !== null) sockets.write(this.connId, bytes);
       else sockets.writeRange(this.connId, fd, filePosition, length);
     }
-    this.detector.said();
+    this.detector.onSent();
     this.#clear();
   }
 

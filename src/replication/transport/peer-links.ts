@@ -5,7 +5,7 @@
  * is detected.
  */
 import { assert } from '../../base/assert.js';
-import { type GroupKey, METADATA_GROUP } from '../../base/group.js';
+import { type PartitionKey, METADATA_GROUP } from '../../base/group.js';
 import { shardStride, shardOf } from '../../base/hash.js';
 import type { DirectoryId, NodeId } from '../../base/units.js';
 import type { LogRange } from '../../log/log-types.js';
@@ -13,8 +13,8 @@ import type { ConnectionId } from '../../native/sockets.js';
 import type { RaftMessage } from '../../raft/messages.js';
 import type { PeerAddress, PeerLinksOptions } from './link-ports.js';
 import {
-  type Beat,
-  decodeBeat,
+  type LinkHeartbeat,
+  decodeHeartbeat,
   decodeFrame,
   encodeGreeting,
   encodeRefusal,
@@ -40,7 +40,7 @@ import type { RpcSession } from './rpc-session.js';
 import { StallChannels } from './stall-channels.js';
 
 /** The metadata group, the only one on a main thread, never quiesces. */
-const NO_GROUPS: Beat = { groups: 0, sum: 0, isLost: false };
+const NO_GROUPS: LinkHeartbeat = { groups: 0, sum: 0, isLost: false };
 
 export type LinkStatus = {
   readonly nodeId: NodeId;
@@ -118,13 +118,18 @@ export class PeerLinks implements PeerTransport {
     }
   }
 
-  send(to: NodeId, group: GroupKey, message: RaftMessage, ranges: readonly LogRange[]): boolean {
+  send(
+    to: NodeId,
+    group: PartitionKey,
+    message: RaftMessage,
+    ranges: readonly LogRange[],
+  ): boolean {
     const link = this.#linkFor(to, group);
     if (link === undefined || link.peer === null) return false;
     // The node runs on a different directory than the voter, so it has not been admitted.
     if (link.peer.directoryId !== message.to.directoryId) return false;
-    const { sockets, knobs } = this.#options;
-    return link.queueRaft(sockets, knobs.outboundBytesMax, group, message, ranges);
+    const { sockets, tuning } = this.#options;
+    return link.queueRaft(sockets, tuning.outboundBytesMax, group, message, ranges);
   }
 
   /**
@@ -132,15 +137,15 @@ export class PeerLinks implements PeerTransport {
    * link is down or full.
    */
   sendControl(to: NodeId, message: unknown, bytes = 0): boolean {
-    const { sockets, knobs, wantTurn } = this.#options;
+    const { sockets, tuning, wantTurn } = this.#options;
     const main = this.#links.get(linkKey(to, MAIN_SHARD));
-    const isQueued = main?.queueControl(sockets, knobs.outboundBytesMax, message, bytes) ?? false;
+    const isQueued = main?.queueControl(sockets, tuning.outboundBytesMax, message, bytes) ?? false;
     // A call from another thread arrives outside a socket iteration and must not wait for a tick.
     if (isQueued) wantTurn();
     return isQueued;
   }
 
-  rpcSession(nodeId: NodeId, key: GroupKey): RpcSession | 'legacy' | 'unavailable' {
+  rpcSession(nodeId: NodeId, key: PartitionKey): RpcSession | 'legacy' | 'unavailable' {
     const link = this.#linkFor(nodeId, key);
     if (link?.state !== 'up') return 'unavailable';
     return link.hasChannels ? (this.#rpc?.sessionOf(link) ?? 'unavailable') : 'legacy';
@@ -155,7 +160,7 @@ export class PeerLinks implements PeerTransport {
   }
 
   /** Whether every link is up. */
-  get isWhole(): boolean {
+  get isFullyConnected(): boolean {
     return [...this.#links.values()].every(({ state }) => state === 'up');
   }
 
@@ -166,7 +171,7 @@ export class PeerLinks implements PeerTransport {
   }
 
   /** Whether the partition's link to the node is up and not suspected. */
-  isLive(nodeId: NodeId, group: GroupKey): boolean {
+  isLive(nodeId: NodeId, group: PartitionKey): boolean {
     const link = this.#linkFor(nodeId, group);
     return link !== undefined && link.state === 'up' && !link.detector.isSuspected;
   }
@@ -177,7 +182,7 @@ export class PeerLinks implements PeerTransport {
    */
   wasStallAnnounced(pauseMs: number, tickMs: number): boolean {
     const stalls = this.#stalls;
-    const { stallTicksMax, suspectTicks } = this.#options.knobs.pulse;
+    const { stallTicksMax, suspectTicks } = this.#options.tuning.failureDetector;
     if (stalls === undefined || pauseMs >= stallTicksMax * tickMs) return false;
     if (stalls.recentSilenceMs() >= suspectTicks * tickMs) return false;
     const up = [...this.#links.values()].filter(({ state }) => state === 'up');
@@ -185,7 +190,7 @@ export class PeerLinks implements PeerTransport {
   }
 
   /** The shard that owns the partition on another node. */
-  shardAt(nodeId: NodeId, { topicId, partition }: GroupKey): number {
+  shardAt(nodeId: NodeId, { topicId, partition }: PartitionKey): number {
     return shardOf(topicId, partition, Math.max(1, this.#peers.get(nodeId)?.shards ?? 1));
   }
 
@@ -220,7 +225,7 @@ export class PeerLinks implements PeerTransport {
 
   /** Accepts or refuses a connection whose greeting has been read. */
   accept(connId: ConnectionId, greeting: Greeting): void {
-    const { sockets, knobs } = this.#options;
+    const { sockets, tuning } = this.#options;
     const reason = this.#isClosed ? 'closing' : this.#refusalOf(greeting);
     if (reason !== null) {
       sockets.write(connId, encodeRefusal({ reason, shards: this.#self.shards }));
@@ -230,7 +235,7 @@ export class PeerLinks implements PeerTransport {
     if (greeting.channel !== undefined) return this.#acceptChannel(connId, greeting);
     const link = this.#link(greeting.nodeId, greeting.shard);
     this.#drop(link, 'a newer connection');
-    sockets.setFrameBytesMax(connId, knobs.frameBytesMax);
+    sockets.setFrameBytesMax(connId, tuning.frameBytesMax);
     sockets.write(connId, encodeWelcome(this.#self));
     link.connId = connId;
     this.#byConnection.set(connId, link);
@@ -242,9 +247,9 @@ export class PeerLinks implements PeerTransport {
     const link = this.#byConnection.get(connId);
     if (link === undefined) return this.#stalls?.onOpened(connId);
     assert(link.state === 'connecting', 'a dialed connection opens once', { state: link.state });
-    const { sockets, knobs } = this.#options;
+    const { sockets, tuning } = this.#options;
     link.state = 'greeting';
-    sockets.setFrameBytesMax(connId, knobs.frameBytesMax);
+    sockets.setFrameBytesMax(connId, tuning.frameBytesMax);
     sockets.write(connId, encodeGreeting(this.#greetingFor(link)));
   }
 
@@ -255,10 +260,10 @@ export class PeerLinks implements PeerTransport {
       this.#stalls?.onFrame(connId, bytes[start]);
       return;
     }
-    link.detector.heard();
-    const heartbeat = link.state === 'up' ? decodeBeat(bytes, start, length) : null;
+    link.detector.onReceived();
+    const heartbeat = link.state === 'up' ? decodeHeartbeat(bytes, start, length) : null;
     if (heartbeat !== null)
-      return this.#options.handler.onBeat?.(link.nodeId, link.shard, heartbeat);
+      return this.#options.handler.onHeartbeat?.(link.nodeId, link.shard, heartbeat);
     // The dialing side can refuse too, after it has read our welcome.
     if (link.state === 'greeting' || bytes[start] === FRAME_REFUSAL) {
       const frame = decodeFrame(bytes, start, length);
@@ -290,7 +295,7 @@ export class PeerLinks implements PeerTransport {
     for (const link of [...this.#links.values()]) {
       if (link.state === 'idle') this.#maybeDial(link);
       else if (link.state === 'up') this.#tickUp(link);
-      else if (++link.handshakeTicks > this.#options.knobs.greetTicksMax)
+      else if (++link.handshakeTicks > this.#options.tuning.handshakeTicksMax)
         this.#drop(link, 'silent');
     }
   }
@@ -305,7 +310,7 @@ export class PeerLinks implements PeerTransport {
         handler.onLinkSilent(link.nodeId, link.detector.silentTicks);
         break;
       case 'beat':
-        link.heartbeat(sockets, handler.beatFor?.(link.nodeId, link.shard) ?? NO_GROUPS);
+        link.heartbeat(sockets, handler.heartbeatFor?.(link.nodeId, link.shard) ?? NO_GROUPS);
         break;
       case 'calm':
     }
@@ -345,7 +350,7 @@ export class PeerLinks implements PeerTransport {
   }
 
   #maybeDial(link: PeerLink): void {
-    const { sockets, knobs, random, resolver } = this.#options;
+    const { sockets, tuning, random, resolver } = this.#options;
     const peer = this.#peers.get(link.nodeId);
     const isOurs = this.#self.nodeId > link.nodeId && peer !== undefined;
     if (!isOurs || this.#isClosed || --link.waitTicks > 0) return;
@@ -354,7 +359,7 @@ export class PeerLinks implements PeerTransport {
       return;
     }
     link.attempts++;
-    const pause = Math.min(knobs.redialTicksMax, 2 ** Math.min(link.attempts, 10));
+    const pause = Math.min(tuning.redialTicksMax, 2 ** Math.min(link.attempts, 10));
     link.waitTicks = random.int(1, pause + 1);
     const address = resolver.addressOf(peer.host, link.attempts);
     if (address === null) return;
@@ -440,8 +445,8 @@ export class PeerLinks implements PeerTransport {
   }
 
   #maybeReady(link: PeerLink): void {
-    const { sockets, knobs, handler } = this.#options;
-    if (!link.isWritableAgain(sockets, knobs.outboundBytesMax)) return;
+    const { sockets, tuning, handler } = this.#options;
+    if (!link.isWritableAgain(sockets, tuning.outboundBytesMax)) return;
     link.hasRefused = false;
     handler.onLinkReady(link.nodeId);
   }
@@ -466,7 +471,7 @@ export class PeerLinks implements PeerTransport {
     return link.peer?.incarnation !== incarnation;
   }
 
-  #linkFor(nodeId: NodeId, group: GroupKey): PeerLink | undefined {
+  #linkFor(nodeId: NodeId, group: PartitionKey): PeerLink | undefined {
     if (this.#self.shard === MAIN_SHARD) return this.#links.get(linkKey(nodeId, MAIN_SHARD));
     assert(group.topicId !== METADATA_GROUP.topicId, 'the metadata group uses main thread links');
     const shards = this.#peers.get(nodeId)?.shards ?? 0;
@@ -476,7 +481,8 @@ export class PeerLinks implements PeerTransport {
 
   #link(nodeId: NodeId, shard: number): PeerLink {
     const key = linkKey(nodeId, shard);
-    const link = this.#links.get(key) ?? new PeerLink(nodeId, shard, this.#options.knobs.pulse);
+    const link =
+      this.#links.get(key) ?? new PeerLink(nodeId, shard, this.#options.tuning.failureDetector);
     this.#links.set(key, link);
     return link;
   }

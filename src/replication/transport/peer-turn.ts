@@ -2,10 +2,10 @@
  * Parses a turn frame into its messages and the positions of their batches in the payload.
  * Malformed input never throws.
  */
-import type { GroupKey, VoterId } from '../../base/group.js';
+import type { PartitionKey, VoterId } from '../../base/group.js';
 import type { NodeId } from '../../base/units.js';
 import type { RaftMessage } from '../../raft/messages.js';
-import type { HeardGroups } from './group-numbers.js';
+import type { ReceivedAliases } from './group-numbers.js';
 import { FRAME_PREFIX_BYTES, type PeerHello, payloadStartOf } from './peer-frame.js';
 import { payloadBytes, readMessage } from './raft-wire.js';
 import { WireReader } from './wire-reader.js';
@@ -19,7 +19,7 @@ export type TurnFrame = {
 
 export type TurnHandler = {
   /** `bytes` is valid only during the call. The payload of an append begins at `start`. */
-  onMessage(group: GroupKey, message: RaftMessage, bytes: Uint8Array, start: number): void;
+  onMessage(group: PartitionKey, message: RaftMessage, bytes: Uint8Array, start: number): void;
   onControl?(from: NodeId, message: unknown): void;
 };
 
@@ -28,7 +28,7 @@ export type TurnEnds = {
   readonly peer: PeerHello;
   readonly self: PeerHello;
   readonly version: number;
-  readonly aliases: HeardGroups;
+  readonly aliases: ReceivedAliases;
 };
 
 /** Shared by all messages of a frame. */
@@ -37,7 +37,7 @@ type Link = Pick<TurnEnds, 'version' | 'aliases'> & {
   readonly to: VoterId;
 };
 
-type PartitionMessage = { readonly group: GroupKey; readonly message: RaftMessage };
+type PartitionMessage = { readonly group: PartitionKey; readonly message: RaftMessage };
 
 /** Delivers the frame's messages while `isCurrent`. Returns a description of a fault, or null. */
 export function readTurn(

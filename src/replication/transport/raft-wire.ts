@@ -5,7 +5,7 @@
  *     [kind, term, fields of the kind …]     position = offset, marks     slices = count, slice …
  */
 import type { VoterId } from '../../base/group.js';
-import type { Mark, VotersMark } from '../../base/mark.js';
+import type { ControlEntry, VotersEntry } from '../../base/mark.js';
 import type { EpochEntry, Position } from '../../base/position.js';
 import { isUuidText } from '../../base/uuid.js';
 import type { Append, RaftMessage, Rejection, Slice } from '../../raft/messages.js';
@@ -219,7 +219,7 @@ function writeSlice(out: WireWriter, slice: Slice): void {
   out.integer(slice.to.offset);
 }
 
-function writeMark(out: WireWriter, mark: Mark): void {
+function writeMark(out: WireWriter, mark: ControlEntry): void {
   switch (mark.kind) {
     case 'epoch-start':
       out.integer(SLICE_EPOCH_START);
@@ -259,11 +259,11 @@ function readSlice(r: WireReader): Slice {
   return markSlice({ kind: 'log-start', epoch, at, logStartOffset: r.integer(0) });
 }
 
-function markSlice(mark: Mark): Slice {
+function markSlice(mark: ControlEntry): Slice {
   return { kind: 'mark', mark };
 }
 
-function writeVoters(out: WireWriter, { epoch, at, wish, voters }: VotersMark): void {
+function writeVoters(out: WireWriter, { epoch, at, wish, voters }: VotersEntry): void {
   out.integer(epoch);
   writePosition(out, at);
   out.integer(wish);
@@ -274,7 +274,7 @@ function writeVoters(out: WireWriter, { epoch, at, wish, voters }: VotersMark): 
   }
 }
 
-function readVoters(r: WireReader): VotersMark {
+function readVoters(r: WireReader): VotersEntry {
   const [epoch, at, wish] = [r.integer(0), readPosition(r), r.integer(0)];
   const voters: VoterId[] = [];
   for (let left = r.integer(0); left > 0 && !r.isFaulty; left--) {

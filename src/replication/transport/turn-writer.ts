@@ -2,7 +2,7 @@
  * Builds a turn frame (peer-frame.ts) during a loop iteration. Each message is encoded immediately,
  * with its partition's alias if the peer knows it.
  */
-import type { GroupKey } from '../../base/group.js';
+import type { PartitionKey } from '../../base/group.js';
 import type { RaftMessage } from '../../raft/messages.js';
 import { SentAliases } from './group-numbers.js';
 import { FRAME_HEAD_BYTES, FRAME_TURN, writeFrameHead } from './peer-frame.js';
@@ -23,7 +23,7 @@ export class TurnWriter {
     return this.#isEmpty ? 0 : this.#out.length;
   }
 
-  raft(group: GroupKey, message: RaftMessage, version: number): void {
+  raft(group: PartitionKey, message: RaftMessage, version: number): void {
     const out = this.#beginItem();
     const known = this.#aliases.find(group);
     if (known !== null) {

@@ -2,7 +2,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { NodeId } from '#src/base/units.js';
-import { DiskRoom, type DiskRoomMessage } from '#src/broker/node/disk-room.js';
+import { DiskSpaceMonitor, type DiskSpaceMessage } from '#src/broker/node/disk-room.js';
 
 const MIN_BYTES = 100;
 
@@ -12,12 +12,12 @@ class Rig {
   hasLink = true;
   readonly said: [NodeId, boolean][] = [];
   readonly told: (readonly NodeId[])[] = [];
-  readonly room = new DiskRoom({
+  readonly room = new DiskSpaceMonitor({
     self: 1,
     clock: { monotonicMs: () => this.nowMs, wallMs: () => 0 },
     freeBytesMin: MIN_BYTES,
     freeBytes: () => this.freeBytes,
-    send: (to: NodeId, { isLow }: DiskRoomMessage) => {
+    send: (to: NodeId, { isLow }: DiskSpaceMessage) => {
       if (this.hasLink) this.said.push([to, isLow]);
       return this.hasLink;
     },

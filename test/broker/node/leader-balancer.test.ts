@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert';
 import type { ClusterImage } from '#src/control/image/image.js';
 import { LeaderTable } from '#src/control/image/leader-table.js';
 import { LeaderBalancer } from '#src/broker/node/leader-balancer.js';
-import { SteadyNodes } from '#src/broker/node/steady-nodes.js';
+import { StableNodes } from '#src/broker/node/steady-nodes.js';
 import { defaultSettings } from '#src/config/settings.js';
 
 const TOPIC_ID = 'dG9waWNpZHRvcGljaWQxMg';
@@ -28,7 +28,7 @@ test('a node that was away, or has no room, is given leaders only some time late
   let hasRoom = true;
   let asked = 0;
   const clock = { monotonicMs: () => nowMs, wallMs: () => nowMs };
-  const steady = new SteadyNodes(clock);
+  const steady = new StableNodes(clock);
   const balancer = new LeaderBalancer({
     self: 1,
     clock,
@@ -71,7 +71,7 @@ test('a partition that comes back is kept longer each time, the others go on', (
   let nowMs = 0;
   const asked: string[] = [];
   const clock = { monotonicMs: () => nowMs, wallMs: () => nowMs };
-  const steady = new SteadyNodes(clock);
+  const steady = new StableNodes(clock);
   const balancer = new LeaderBalancer({
     self: 1,
     clock,
@@ -109,7 +109,7 @@ test('of many partitions a few move at a time, one portion soon after the other'
   let nowMs = 0;
   const asked: number[] = [];
   const clock = { monotonicMs: () => nowMs, wallMs: () => nowMs };
-  const steady = new SteadyNodes(clock);
+  const steady = new StableNodes(clock);
   const image = makeImage('first', false, 40);
   const table = new LeaderTable();
   const entry = { topicId: TOPIC_ID, leaderEpoch: 1, inSync: [1, 2], version: 1 };

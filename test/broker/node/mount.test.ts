@@ -1,7 +1,7 @@
 /** Which file system lies under a directory, by what Linux says of its mounts. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { discardsAtOnce } from '#src/broker/node/mount.js';
+import { hasOnlineDiscard } from '#src/broker/node/mount.js';
 
 const MOUNTS = `28 1 254:0 / / rw,relatime shared:1 - ext4 /dev/vda rw,discard,errors=remount-ro
 30 28 0:21 / /proc rw,nosuid - proc proc rw
@@ -12,17 +12,17 @@ const MOUNTS = `28 1 254:0 / / rw,relatime shared:1 - ext4 /dev/vda rw,discard,e
 `;
 
 test('the nearest mount counts, and the last one on its point', () => {
-  assert.is(discardsAtOnce(MOUNTS, '/var/lib/lograft/node-1'), true);
-  assert.is(discardsAtOnce(MOUNTS, '/database'), true, 'not below /data');
-  assert.is(discardsAtOnce(MOUNTS, '/data/node-1'), false);
-  assert.is(discardsAtOnce(MOUNTS, '/data'), false);
-  assert.is(discardsAtOnce(MOUNTS, '/data/fast/node-1'), false, 'XFS does it beside its work');
-  assert.is(discardsAtOnce(MOUNTS, '/data/old/node-1'), true);
+  assert.is(hasOnlineDiscard(MOUNTS, '/var/lib/lograft/node-1'), true);
+  assert.is(hasOnlineDiscard(MOUNTS, '/database'), true, 'not below /data');
+  assert.is(hasOnlineDiscard(MOUNTS, '/data/node-1'), false);
+  assert.is(hasOnlineDiscard(MOUNTS, '/data'), false);
+  assert.is(hasOnlineDiscard(MOUNTS, '/data/fast/node-1'), false, 'XFS does it beside its work');
+  assert.is(hasOnlineDiscard(MOUNTS, '/data/old/node-1'), true);
 });
 
 test('what cannot be read says nothing', () => {
   for (const text of ['', '\n', 'x', '1 2 3:4 / / rw - ext4']) {
-    assert.is(discardsAtOnce(text, '/data'), false);
+    assert.is(hasOnlineDiscard(text, '/data'), false);
   }
 });
 

@@ -48,7 +48,7 @@ test('another boot has another page cache, unless the stop was a clean one', () 
   const path = join(folder, 'boot');
   withBoot('1', () => live(path));
   assert.is(
-    withBoot('2', () => live(path, (directory) => directory.settleLosses())),
+    withBoot('2', () => live(path, (directory) => directory.clearLossMarkers())),
     true,
   );
   withBoot('2', () => live(path, (directory) => directory.markClean()));
@@ -66,10 +66,10 @@ test('an unknown boot id counts as a reboot, unless the stop was clean', () => {
   const path = join(folder, 'unknown');
   withBoot('', () => {
     assert.not.ok(live(path), 'a new directory');
-    assert.ok(live(path, (directory) => directory.settleLosses()));
+    assert.ok(live(path, (directory) => directory.clearLossMarkers()));
     assert.ok(live(path, (directory) => directory.markClean()));
     const isLost = live(path, (directory) => {
-      directory.settleLosses();
+      directory.clearLossMarkers();
       directory.markClean();
     });
     assert.ok(isLost, 'stopped before every replica was opened');
@@ -89,7 +89,7 @@ test('what was lost stays lost until every replica knows', () => {
     'stopped before it had opened everything',
   );
   assert.is(
-    start((directory) => assert.is(directory.settleLosses(), true)),
+    start((directory) => assert.is(directory.clearLossMarkers(), true)),
     true,
   );
   assert.is(start(), false);
@@ -117,7 +117,7 @@ test('damage of the write-ahead log is known until every replica knows', () => {
   assert.is(
     start((directory) => {
       assert.is(directory.isCleanStop, false);
-      directory.settleLosses();
+      directory.clearLossMarkers();
       assert.is(directory.areBatchesLost, false);
       directory.markClean();
     }),
@@ -139,7 +139,7 @@ diskTest('a disk that lost power and is back under the same numbers', async () =
   // Else this would prove nothing.
   assert.is(mountLine(path), before, 'the same device and mount number');
   assert.is(
-    live(path, (directory) => directory.settleLosses()),
+    live(path, (directory) => directory.clearLossMarkers()),
     true,
   );
   assert.is(live(path), false);

@@ -1,12 +1,12 @@
 /** Who may be handed leaders: nodes that have been there for a while. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { SteadyNodes } from '#src/broker/node/steady-nodes.js';
+import { StableNodes } from '#src/broker/node/steady-nodes.js';
 import type { ClusterImage } from '#src/control/image/image.js';
 
 class Bench {
   nowMs = 0;
-  readonly nodes = new SteadyNodes({ monotonicMs: () => this.nowMs, wallMs: () => this.nowMs });
+  readonly nodes = new StableNodes({ monotonicMs: () => this.nowMs, wallMs: () => this.nowMs });
 
   /** What the cluster says at a time: nodes with their incarnation, `null` when fenced. */
   at(nowMs: number, brokers: Readonly<Record<number, string | null>>): void {

@@ -1,5 +1,5 @@
 /** A thread's ticks: one by one while it works, two together while all is calm. */
-import type { AlarmClock } from '#src/base/clock.js';
+import type { TimerClock } from '#src/base/clock.js';
 import { TICK_MS } from '#src/broker/runtime/knobs.js';
 import { startTicks } from '#src/broker/runtime/ticker.js';
 import type { LoopMeter } from '#src/observability/loop-meter.js';
@@ -21,7 +21,7 @@ test('a calm thread wakes half as often, with all others, and misses no tick', (
       Object.assign(alarm, { ms, run });
       return () => undefined;
     },
-  } as unknown as AlarmClock;
+  } as unknown as TimerClock;
   const wake = (lateMs = 0): number => {
     nowMs += alarm.ms + lateMs;
     const before = ticks;
@@ -33,7 +33,7 @@ test('a calm thread wakes half as often, with all others, and misses no tick', (
     clock,
     turn: { begin: () => turns++, end: () => undefined },
     onTick: () => ticks++,
-    isCalm: () => isCalm,
+    isIdle: () => isCalm,
     meter: { woken: (lateMs: number) => late.push(lateMs) } as unknown as LoopMeter,
   });
   isCalm = true;

@@ -1,14 +1,14 @@
 /** A waiter is woken exactly once, by a metadata change or by its timeout. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { AlarmClock } from '#src/base/clock.js';
-import { ClusterNews } from '#src/broker/shard/cluster-news.js';
+import type { TimerClock } from '#src/base/clock.js';
+import { MetadataWaiters } from '#src/broker/shard/cluster-news.js';
 
 /** A clock whose timers and deferred callbacks the test runs. */
 class Bench {
   readonly alarms = new Set<() => void>();
   readonly woken: string[] = [];
-  readonly news: ClusterNews;
+  readonly news: MetadataWaiters;
   #soon: (() => void)[] = [];
 
   constructor() {
@@ -17,7 +17,7 @@ class Bench {
       return () => void this.alarms.delete(run);
     };
     const soon = (run: () => void): void => void this.#soon.push(run);
-    this.news = new ClusterNews({ after, soon } as Partial<AlarmClock> as AlarmClock);
+    this.news = new MetadataWaiters({ after, soon } as Partial<TimerClock> as TimerClock);
   }
 
   wait(name: string): void {
@@ -32,11 +32,11 @@ class Bench {
 test('changes in one iteration wake each waiter once and cancel its timer', () => {
   const bench = new Bench();
   for (const name of ['a', 'b']) bench.wait(name);
-  bench.news.tell();
-  bench.news.tell();
+  bench.news.notify();
+  bench.news.notify();
   assert.equal(bench.woken, [], 'first everything is heard');
   bench.endTurn();
-  bench.news.tell();
+  bench.news.notify();
   bench.endTurn();
   assert.equal(bench.woken, ['a', 'b']);
   assert.is(bench.alarms.size, 0);
@@ -45,10 +45,10 @@ test('changes in one iteration wake each waiter once and cancel its timer', () =
 test('a callback that waits again waits for the next change', () => {
   const bench = new Bench();
   bench.news.next(1_000, () => bench.wait('again'));
-  bench.news.tell();
+  bench.news.notify();
   bench.endTurn();
   assert.equal(bench.woken, []);
-  bench.news.tell();
+  bench.news.notify();
   bench.endTurn();
   assert.equal(bench.woken, ['again']);
 });
@@ -57,7 +57,7 @@ test('a waiter that timed out is not woken again', () => {
   const bench = new Bench();
   bench.wait('a');
   for (const ring of [...bench.alarms]) ring();
-  bench.news.tell();
+  bench.news.notify();
   bench.endTurn();
   assert.equal(bench.woken, ['a']);
 });

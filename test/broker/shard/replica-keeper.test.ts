@@ -1,10 +1,10 @@
 /** Replica reconciliation on a slow disk, while the cluster image changes. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { GroupKey } from '#src/base/group.js';
+import type { PartitionKey } from '#src/base/group.js';
 import { Prng } from '#src/base/prng.js';
 import { LocalReplicas } from '#src/broker/shard/local-replicas.js';
-import { ReplicaKeeper } from '#src/broker/shard/replica-keeper.js';
+import { ReplicaReconciler } from '#src/broker/shard/replica-keeper.js';
 import { defaultSettings } from '#src/config/settings.js';
 import { applyRecord, type ClusterImage } from '#src/control/image/image.js';
 import type { MetadataRecord } from '#src/control/image/records.js';
@@ -14,7 +14,7 @@ import { Wal } from '#src/log/wal/state/wal.js';
 import type { Logger } from '#src/observability/logger.js';
 import { Shard } from '#src/partition/shard/shard.js';
 import { CodecPool } from '#src/pool/codec-pool.js';
-import { DEFAULT_RAFT_KNOBS } from '#src/raft/raft-config.js';
+import { DEFAULT_RAFT_TUNING } from '#src/raft/raft-config.js';
 import { createRecord, directoryOf, idOf, imageWithBrokers } from '../../control/fixtures.js';
 import { MemoryDisk } from '#src/testing/memory-disk.js';
 import { HandClock } from '../../log/support.js';
@@ -39,7 +39,7 @@ class Bench {
   isDiskBusy = false;
   readonly shard: Shard;
   readonly wal: Wal;
-  readonly keeper: ReplicaKeeper;
+  readonly keeper: ReplicaReconciler;
   readonly #syncs: (() => void)[];
   readonly #later: (() => void)[] = [];
   #image: ClusterImage = imageWithBrokers(3);
@@ -62,16 +62,16 @@ class Bench {
       ...{ producerExpirationMs: 60_000, retentionCheckMs: 60_000, scrubIntervalMs: 60_000 },
       scrubBytesPerSecond: 16 << 20,
       copyBytesPerSecond: 1 << 20,
-      ...{ onLeadership: nothing, onDamaged: nothing, wantTurn: nothing },
+      ...{ onLeadership: nothing, onCorruption: nothing, wantTurn: nothing },
       codecs: new CodecPool(),
       transport: { send: () => true },
       clock: new HandClock(),
       random: new Prng(1),
-      knobs: { raft: DEFAULT_RAFT_KNOBS, tickMs: 50, replicaLagMsMax: 500 },
+      knobs: { raft: DEFAULT_RAFT_TUNING, tickMs: 50, replicaLagMsMax: 500 },
     });
     const local = new LocalReplicas(disk, '/node', logger);
     local.scan(0, 1);
-    this.keeper = new ReplicaKeeper({
+    this.keeper = new ReplicaReconciler({
       ...{ index: 0, shards: 1, self: SELF, wal, logger, shard: this.shard },
       clock: new SlowClock(),
       local,
@@ -87,13 +87,13 @@ class Bench {
   }
 
   /** Sequence number of the latest target assignment. */
-  wishOf({ topicId, partition }: GroupKey): number {
+  wishOf({ topicId, partition }: PartitionKey): number {
     return this.#image.topicsById.get(topicId)?.partitions[partition]?.move?.wish ?? -1;
   }
 
   record(record: MetadataRecord): void {
     this.#image = applyRecord(this.#image, record);
-    this.keeper.look([TOPIC]);
+    this.keeper.reconcileTopics([TOPIC]);
   }
 
   /** Slices, one at most when told so; how many replicas were ever open. */
@@ -191,7 +191,7 @@ function benchWith(topic: string, partitions: number): Bench {
 
 function restarted(before: Bench): Bench {
   const bench = new Bench(before);
-  bench.keeper.lookAtAll();
+  bench.keeper.reconcileAll();
   bench.work();
   return bench;
 }

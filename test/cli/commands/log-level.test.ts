@@ -8,8 +8,8 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Clock } from '#src/base/clock.js';
 import { SLOW_SYNC_MS } from '#src/base/limits.js';
-import { slowSyncNote, slowWritesNote } from '#src/broker/runtime/sync-meter.js';
-import { lineInWords, silentLogger } from '#src/observability/logger.js';
+import { slowSyncLogger, slowWritesLogger } from '#src/broker/runtime/sync-meter.js';
+import { formatForTerminal, silentLogger } from '#src/observability/logger.js';
 import { killNode } from '../../broker/admin.js';
 import { lograft, TestCluster } from '../../support/cluster.js';
 import { waitFor } from '../../support/wait-for.js';
@@ -116,7 +116,7 @@ test('a stall of the disk is one line, however many files wait for it', () => {
   const told: unknown[] = [];
   let nowMs = 0;
   const clock: Clock = { monotonicMs: () => nowMs, wallMs: () => nowMs };
-  const note = slowSyncNote(clock, { ...silentLogger, warn: (fields) => told.push(fields) });
+  const note = slowSyncLogger(clock, { ...silentLogger, warn: (fields) => told.push(fields) });
   const slowMs = SLOW_SYNC_MS;
   nowMs = 5_000;
   for (let file = 0; file < 10; file++) note(1_500 - file);
@@ -133,7 +133,7 @@ test('repeated slow-disk warnings are rate limited', () => {
   let nowMs = 0;
   const clock: Clock = { monotonicMs: () => nowMs, wallMs: () => nowMs };
   const say = (_fields: object, text: string): void => void told.push(text);
-  const note = slowWritesNote(clock, { ...silentLogger, warn: say, info: say });
+  const note = slowWritesLogger(clock, { ...silentLogger, warn: say, info: say });
   for (; nowMs < 60_000; nowMs += 1_000) note(nowMs % 2_000 === 0);
   const pair = ['slow writes: they wait in memory', 'writes are fast again'];
   assert.equal(told, [...pair, ...pair]);
@@ -141,7 +141,7 @@ test('repeated slow-disk warnings are rate limited', () => {
 
 test('log lines are plain text on a terminal', () => {
   const line = '{"level":"warn","time":"2026-01-02T03:04:05.678Z","node":1,"a":[2],"msg":"slow"}';
-  assert.is(lineInWords(line), '03:04:05.678 WARN  slow node=1 a=[2]');
+  assert.is(formatForTerminal(line), '03:04:05.678 WARN  slow node=1 a=[2]');
 });
 
 test.run();

@@ -9,7 +9,7 @@ import {
   encodeBatch,
   LOG_APPEND_TIME_BIT,
   readBatchHeader,
-  repackBatch,
+  replaceBatchPayload,
 } from '#src/records/batch.js';
 import { iterateRecords } from '#src/records/records.js';
 
@@ -43,7 +43,7 @@ export async function withCodec(batch: Buffer, codec: number): Promise<Buffer> {
 }
 
 export function withPayload(batch: Buffer, codec: number, payload: Uint8Array): Buffer {
-  return Buffer.from(repackBatch(batch, codec, payload, crc32c));
+  return Buffer.from(replaceBatchPayload(batch, codec, payload, crc32c));
 }
 
 /** A changed copy with a correct checksum. */

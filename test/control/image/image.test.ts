@@ -11,7 +11,7 @@ import {
   type ClusterImage,
   EMPTY_IMAGE,
   liveBrokers,
-  rememberedOutcome,
+  storedOutcome,
 } from '#src/control/image/image.js';
 import { decodeImage, encodeImage } from '#src/control/image/image-codec.js';
 import { OUTCOMES_PER_GENERATION } from '#src/control/limits.js';
@@ -161,11 +161,11 @@ test('outcomes are remembered for at least one generation, and bounded', () => {
       result: Buffer.from([n % 256]),
     });
     const oldest = Math.max(0, n - OUTCOMES_PER_GENERATION + 1);
-    assert.ok(rememberedOutcome(image, `r${oldest}`), `r${oldest} at ${n}`);
+    assert.ok(storedOutcome(image, `r${oldest}`), `r${oldest} at ${n}`);
   }
   const { current, previous } = image.outcomes;
   assert.ok(current.size + previous.size <= 2 * OUTCOMES_PER_GENERATION);
-  assert.is(rememberedOutcome(image, 'r0'), undefined);
+  assert.is(storedOutcome(image, 'r0'), undefined);
 });
 
 test('records of an unknown kind, version or shape stop the node with a reason', () => {

@@ -2,7 +2,7 @@
 import type { VoterId } from '#src/base/group.js';
 import { applyRecord, type ClusterImage, type PartitionImage } from '#src/control/image/image.js';
 import { decodeImage, encodeImage } from '#src/control/image/image-codec.js';
-import { holdersOf, isFounder, isMoving, isNeededAt } from '#src/control/image/moves.js';
+import { holdersOf, isInitialVoter, isMoving, isNeededAt } from '#src/control/image/moves.js';
 import { type MetadataRecord, decodeRecord, encodeRecord } from '#src/control/image/records.js';
 import { reconcile } from '#src/control/reconcile.js';
 import { test } from 'uvu';
@@ -105,11 +105,11 @@ test('facts come in the order of the log, however they are told', () => {
 test('who was there from the beginning may vote at once, later ones may not', () => {
   const story = new Story();
   const wish = story.wish(4, 2, 3);
-  assert.is(isFounder(story.partition, story.voter(1)), true);
-  assert.is(isFounder(story.partition, story.voter(4)), false);
+  assert.is(isInitialVoter(story.partition, story.voter(1)), true);
+  assert.is(isInitialVoter(story.partition, story.voter(4)), false);
   story.fact(wish, 4, 4, 2, 3);
   for (const nodeId of [1, 2, 3, 4]) {
-    assert.is(isFounder(story.partition, story.voter(nodeId)), false, `node ${nodeId}`);
+    assert.is(isInitialVoter(story.partition, story.voter(nodeId)), false, `node ${nodeId}`);
   }
 });
 

@@ -4,7 +4,7 @@ import { gzipSync } from 'node:zlib';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { crc32c } from '#src/native/crc32c.js';
-import { BATCH_HEADER_BYTES, encodeBatch, repackBatch } from '#src/records/batch.js';
+import { BATCH_HEADER_BYTES, encodeBatch, replaceBatchPayload } from '#src/records/batch.js';
 import { TestCluster } from '../../support/cluster.js';
 import { KafkaConnection } from '../../support/kafka-connection.js';
 import { parseAddress } from '../../support/kafka-client.js';
@@ -26,7 +26,7 @@ test.before(async () => {
   await http.post(1, '/topics', '{"name":"zeros","partitions":1}');
   const records = [{ key: null, value: Buffer.alloc(VALUE_BYTES), timestamp: Date.now() }];
   const plain = encodeBatch({ records }, crc32c);
-  const bytes = repackBatch(plain, 1, gzipSync(plain.subarray(BATCH_HEADER_BYTES)), crc32c);
+  const bytes = replaceBatchPayload(plain, 1, gzipSync(plain.subarray(BATCH_HEADER_BYTES)), crc32c);
   await http.ask(1, `${PARTITION}/offsets`);
   const connection = await KafkaConnection.open(
     parseAddress(cluster.bootstrap[0] as string),

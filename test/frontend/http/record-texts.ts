@@ -17,9 +17,9 @@ import {
 import { BatchRules, validateBatch } from '#src/native/batch.js';
 import { crc32c } from '#src/native/crc32c.js';
 import {
-  type CutFailure,
-  type CutFault,
-  cutRecords,
+  type BlockParseFailure,
+  type BlockParseFault,
+  parseRecordBlocks,
   sealBatch,
 } from '#src/native/record-cutter.js';
 import { encodeBatch } from '#src/records/batch.js';
@@ -216,7 +216,7 @@ function readAsDoor(format: ManyFormat, body: Buffer, { partitions, partition }:
 }
 
 /** What the native cutter said, which is right whenever this returns. */
-export function mustCutAlike(format: ManyFormat, body: Buffer, question: Asked): CutFault {
+export function mustCutAlike(format: ManyFormat, body: Buffer, question: Asked): BlockParseFault {
   // Nobody cuts what begins otherwise.
   if (formatOf(CONTENT_TYPES[format], body) !== format) return 'UNUSUAL';
   const expected = readAsDoor(format, body, question);
@@ -225,7 +225,7 @@ export function mustCutAlike(format: ManyFormat, body: Buffer, question: Asked):
     ...{ anyPartition: ANY, nowMs: NOW_MS },
   };
   const surrounded = Buffer.concat([Buffer.from('["'), body, Buffer.from('"}]\n')]);
-  const cut = cutRecords(surrounded, 2, body.length, request);
+  const cut = parseRecordBlocks(surrounded, 2, body.length, request);
   if (cut.fault === 'UNUSUAL') return cut.fault;
   if (cut.fault !== 'NONE') {
     if (cut.fault !== 'EMPTY' && needsGeneralParser(format, body)) return 'UNUSUAL';
@@ -262,7 +262,11 @@ function needsGeneralParser(format: ManyFormat, body: Buffer): boolean {
   return format === 'lines' && text.split(/\r?\n/).some((line) => /^[ \t\r]+$/.test(line));
 }
 
-function mustNameThePlace(format: ManyFormat, expected: Read, { fault, place }: CutFailure): void {
+function mustNameThePlace(
+  format: ManyFormat,
+  expected: Read,
+  { fault, place }: BlockParseFailure,
+): void {
   assert.ok('problem' in expected, `what is taken was refused as ${fault}`);
   const { message, code } = expected.problem;
   assert.is(code, fault === 'UNKNOWN_PARTITION' ? 'UNKNOWN_PARTITION' : 'INVALID_REQUEST');

@@ -4,7 +4,12 @@ import { get, type IncomingMessage } from 'node:http';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { crc32c } from '#src/native/crc32c.js';
-import { BATCH_HEADER_BYTES, isSound, nextOffsetOf, readBatchHeader } from '#src/records/batch.js';
+import {
+  BATCH_HEADER_BYTES,
+  hasValidCrc,
+  nextOffsetOf,
+  readBatchHeader,
+} from '#src/records/batch.js';
 import { Door, makeBatch } from '../kafka/handlers/kit.js';
 import { TestCluster } from '../../support/cluster.js';
 import { openFiles, residentBytes } from '../../support/process-facts.js';
@@ -58,7 +63,7 @@ function judge(bytes: Buffer): number {
     const header = readBatchHeader(bytes, at);
     assert.is(header.baseOffset, next, 'without a gap');
     if (at + header.sizeBytes > bytes.length) break;
-    assert.ok(isSound(bytes, at, header.sizeBytes, crc32c), `sound at ${header.baseOffset}`);
+    assert.ok(hasValidCrc(bytes, at, header.sizeBytes, crc32c), `sound at ${header.baseOffset}`);
     next = nextOffsetOf(header);
     at += header.sizeBytes;
   }

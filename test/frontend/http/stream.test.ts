@@ -3,7 +3,7 @@ import { get, type IncomingMessage } from 'node:http';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { crc32c } from '#src/native/crc32c.js';
-import { isSound, nextOffsetOf, readBatchHeader } from '#src/records/batch.js';
+import { hasValidCrc, nextOffsetOf, readBatchHeader } from '#src/records/batch.js';
 import { iterateRecords } from '#src/records/records.js';
 import { TestCluster } from '../../support/cluster.js';
 import { waitFor } from '../../support/wait-for.js';
@@ -39,7 +39,7 @@ function valuesIn(bytes: Buffer): string[] {
   for (let at = 0; at < bytes.length; ) {
     const header = readBatchHeader(bytes, at);
     assert.ok(at + header.sizeBytes <= bytes.length, 'batches are whole');
-    assert.ok(isSound(bytes, at, header.sizeBytes, crc32c), `sound at ${header.baseOffset}`);
+    assert.ok(hasValidCrc(bytes, at, header.sizeBytes, crc32c), `sound at ${header.baseOffset}`);
     if (next !== -1) assert.is(header.baseOffset, next, 'without a gap');
     for (const { value } of iterateRecords(bytes, at))
       values.push(Buffer.from(value ?? []).toString());

@@ -23,7 +23,7 @@ class Client {
   #sessionId = 0;
 
   constructor(length: number) {
-    const place = { fd: 3, path: '', readWaiting: () => null, filePosition: 0, length };
+    const place = { fd: 3, path: '', readBuffered: () => null, filePosition: 0, length };
     const data = { kind: 'range', range: { ...place, baseOffset: 0, nextOffset: 1 } } as const;
     const offsets = { highWatermark: 5, lastStableOffset: 5, logStartOffset: 0 };
     const partition = {
@@ -55,7 +55,7 @@ class Client {
     } as unknown as FetchRequest;
     const info: RequestInfo = {
       ...{ apiVersion: 11, clientId: null, fetchSessions: this.#fetchSessions },
-      ...{ onGone: new Set<() => void>(), onHurry: new Set<() => void>() },
+      ...{ onDisconnect: new Set<() => void>(), onUrgentRequest: new Set<() => void>() },
     };
     const responses: FetchResponse[] = [];
     fetch(this.#context, request, info, (response) => responses.push(response as FetchResponse));

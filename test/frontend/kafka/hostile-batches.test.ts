@@ -8,7 +8,7 @@ import { crc32c } from '#src/native/crc32c.js';
 import { compress } from '#src/pool/packers.js';
 import { ERROR, errorInfo } from '#src/protocol/kafka/errors.js';
 import { produceApi } from '#src/protocol/kafka/messages/produce.js';
-import { BATCH_HEADER_BYTES, repackBatch } from '#src/records/batch.js';
+import { BATCH_HEADER_BYTES, replaceBatchPayload } from '#src/records/batch.js';
 import {
   Door,
   TIMESTAMP_LATEST,
@@ -184,9 +184,9 @@ test('valid compressed batches are stored as sent, mislabelled ones are refused'
   for (const codec of [1, 2, 3, 4]) {
     const plain = makeBatch({ count: 2 });
     const records = plain.subarray(BATCH_HEADER_BYTES);
-    const mislabelled = repackBatch(plain, codec, records, crc32c);
+    const mislabelled = replaceBatchPayload(plain, codec, records, crc32c);
     await refuses(`codec ${codec}`, mislabelled, ERROR.INVALID_RECORD);
-    const batch = repackBatch(plain, codec, await compress(codec, records), crc32c);
+    const batch = replaceBatchPayload(plain, codec, await compress(codec, records), crc32c);
     const { errorCode } = await door.produce('compressed', 0, batch, { version: 7 });
     assert.is(errorCode, ERROR.NONE, `codec ${codec}`);
     sent.push(ownBytes(batch));

@@ -9,7 +9,7 @@ import { isControlMessage } from '#src/control/message-check.js';
 import type { ControlMessage } from '#src/control/messages.js';
 import type { ControlOp } from '#src/control/operations.js';
 import { Requests } from '#src/control/requests.js';
-import { Settle } from '#src/control/settle.js';
+import { Propagation } from '#src/control/settle.js';
 import fc from 'fast-check';
 import { decisionContext, directoryOf, idOf, imageWithBrokers } from '../../control/fixtures.js';
 import { HandClock } from '../../log/support.js';
@@ -126,7 +126,7 @@ export class ControlBench {
   readonly #liveness = new Liveness(1_000, this.#clock.monotonicMs());
   #image = imageWithBrokers(3);
   #requestCount = 0;
-  readonly #settle = new Settle({
+  readonly #settle = new Propagation({
     self: 1,
     clock: this.#clock,
     image: () => this.#image,
@@ -143,8 +143,8 @@ export class ControlBench {
 
   constructor() {
     const ignored = (): void => undefined;
-    this.#requests.ask({ kind: 'allocateProducerIds', nodeId: 1 }, 1_000, ignored);
-    this.#settle.everywhere(0, [], 1_000, ignored);
+    this.#requests.submit({ kind: 'allocateProducerIds', nodeId: 1 }, 1_000, ignored);
+    this.#settle.waitForAll(0, [], 1_000, ignored);
   }
 
   /** Takes a value as the broker does: what is no message is ignored. */
@@ -158,11 +158,11 @@ export class ControlBench {
         break;
       }
       case 'response':
-        this.#requests.onAnswer(2, value.requestId, value.answer);
+        this.#requests.onResponse(2, value.requestId, value.answer);
         break;
       case 'heartbeat':
-        this.#liveness.heard(value, this.#clock.monotonicMs());
-        this.#liveness.judge(this.#image, this.#clock.monotonicMs());
+        this.#liveness.onHeartbeat(value, this.#clock.monotonicMs());
+        this.#liveness.fencingChanges(this.#image, this.#clock.monotonicMs());
         this.#liveness.reconciledEverywhere(this.#image);
         break;
       case 'leaders':

@@ -4,7 +4,7 @@
  * and never something that was not written.
  */
 import { LograftError } from '#src/base/errors.js';
-import { findSoundBatch, scanBatches } from '#src/log/segment/batch-scan.js';
+import { findValidBatch, scanBatches } from '#src/log/segment/batch-scan.js';
 import { headerAt, walkBatches } from '#src/log/segment/batch-walk.js';
 import { OffsetIndex, TimeIndex } from '#src/log/segment/index-file.js';
 import { segmentPath } from '#src/log/segment/names.js';
@@ -114,7 +114,7 @@ function walFile(generation: number, frames: readonly WalFrame[]): WalFile {
 /** What a file of these frames says. */
 function stateOf(frames: readonly WalFrame[]): unknown {
   const disk = new MemoryDisk();
-  disk.plant(PATH, walFile(1, frames).bytes);
+  disk.createDurableFile(PATH, walFile(1, frames).bytes);
   return plainState(recoverWal(disk, [PATH]));
 }
 
@@ -132,7 +132,7 @@ const HEAD: readonly WalFrame[] = [{ kind: 'file-start' }, { kind: 'snapshot-end
 /** R6: a vote that was synced is there, or the log says CORRUPT; nothing is ever made up. */
 function judgeWal(frames: readonly WalFrame[], file: WalFile, bytes: Buffer): void {
   const disk = new MemoryDisk();
-  disk.plant(PATH, bytes);
+  disk.createDurableFile(PATH, bytes);
   const recovered = guarded(bytes.length, isCorrupt, () => recoverWal(disk, [PATH]));
   if ('error' in recovered || recovered.value.slot === -1) return;
   const difference = firstDifference(bytes, file.bytes);
@@ -155,7 +155,7 @@ const SEGMENT = Buffer.concat(BATCHES);
 /** Batches in front of the damage are found, damage ends the scan, the rest is searched. */
 function judgeSegment(bytes: Buffer): void {
   const disk = new MemoryDisk();
-  disk.plant(PATH, bytes);
+  disk.createDurableFile(PATH, bytes);
   const file = disk.openFile(PATH, 'read');
   const size = bytes.length;
   let expected = 0;
@@ -172,7 +172,7 @@ function judgeSegment(bytes: Buffer): void {
   assert.is(damage === null, end === size);
   // What was accepted is what was written: a checksum covers all that the judge did not see.
   assert.ok(bytes.subarray(0, end).equals(SEGMENT.subarray(0, end)), 'damage was accepted');
-  const behind = guarded(size, never, () => findSoundBatch(disk, file, end, size, expected));
+  const behind = guarded(size, never, () => findValidBatch(disk, file, end, size, expected));
   assert.ok('value' in behind);
   if (behind.value !== null) assert.ok(headerAt(disk, file, behind.value, size));
   guarded(size, isCorrupt, () =>
@@ -182,8 +182,8 @@ function judgeSegment(bytes: Buffer): void {
 
 function judgeIndex(bytes: Buffer): void {
   const disk = new MemoryDisk();
-  disk.plant(segmentPath('/data', 100, 'index'), bytes);
-  disk.plant(segmentPath('/data', 100, 'timeindex'), bytes);
+  disk.createDurableFile(segmentPath('/data', 100, 'index'), bytes);
+  disk.createDurableFile(segmentPath('/data', 100, 'timeindex'), bytes);
   guarded(bytes.length, never, () => {
     const index = new OffsetIndex('/data', 100);
     if (index.load(disk, 10_000, 5_000)) {
@@ -237,8 +237,8 @@ export const LOG_TARGETS = [
   target('wal-garbage', () =>
     fc.property(garbage, fc.array(anyFrame, { maxLength: 4 }), edits, (bytes, list, damage) => {
       const disk = new MemoryDisk();
-      disk.plant(PATH, bytes);
-      disk.plant('/data/1.log', damaged(walFile(3, [...HEAD, ...list]).bytes, damage));
+      disk.createDurableFile(PATH, bytes);
+      disk.createDurableFile('/data/1.log', damaged(walFile(3, [...HEAD, ...list]).bytes, damage));
       guarded(bytes.length, isCorrupt, () => recoverWal(disk, [PATH, '/data/1.log']));
     }),
   ),

@@ -54,7 +54,7 @@ function reopen({ disk, bench, end }: Story, before: Buffer, isClean: boolean): 
   const { log } = bench;
   const kept = log.logEnd.offset;
   assert.ok(kept <= end, `${kept} of ${end} records`);
-  if (kept < end) assert.ok(log.isForgetful, `${kept} of ${end} records, and not forgetful`);
+  if (kept < end) assert.ok(log.isRecovering, `${kept} of ${end} records, and not forgetful`);
   for (let offset = 0; offset < kept; offset++) {
     // After a clean stop nothing is scanned: rot is found when the bytes are read, or by scrubbing.
     const found = guarded(OPEN_BYTES, isClean ? isOwn : never, () => log.locate(offset, 1, kept));
@@ -70,7 +70,7 @@ function reopen({ disk, bench, end }: Story, before: Buffer, isClean: boolean): 
 function rot(disk: MemoryDisk, which: number, list: readonly Edit[]): void {
   const names = disk.list(DIRECTORY);
   const path = `${DIRECTORY}/${names[which % names.length]}`;
-  disk.plant(path, damaged(disk.contents(path), list));
+  disk.createDurableFile(path, damaged(disk.contents(path), list));
 }
 
 const sizes = fc.array(fc.nat(200), { minLength: 1, maxLength: 12 });
@@ -93,7 +93,7 @@ export const FOLDER_TARGETS = [
       fc.property(sizes, oneEdit, fc.boolean(), (list, damage, isClean) => {
         const told = story(list, isClean);
         const path = '/data/wal/00000000.wal';
-        told.disk.plant(path, damaged(told.disk.contents(path), damage));
+        told.disk.createDurableFile(path, damaged(told.disk.contents(path), damage));
         // Marks that are gone with the WAL take batches with them, or the error says it.
         guarded(OPEN_BYTES, isOwn, () => told.bench.open({ config, isCleanStop: isClean }));
       }),

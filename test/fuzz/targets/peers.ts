@@ -3,10 +3,18 @@
  * to the peer port writes these bytes, so they become a value, null or a fault in words.
  */
 import { isControlMessage } from '#src/control/message-check.js';
-import { acceptHello, decodeBeat, decodeFrame } from '#src/replication/transport/peer-frame.js';
-import { encodeBeat, encodeFrame, encodeGreeting } from '#src/replication/transport/peer-frame.js';
+import {
+  acceptHello,
+  decodeHeartbeat,
+  decodeFrame,
+} from '#src/replication/transport/peer-frame.js';
+import {
+  encodeHeartbeat,
+  encodeFrame,
+  encodeGreeting,
+} from '#src/replication/transport/peer-frame.js';
 import { FRAME_TURN, toHello, toRefusal } from '#src/replication/transport/peer-frame.js';
-import { HeardGroups } from '#src/replication/transport/group-numbers.js';
+import { ReceivedAliases } from '#src/replication/transport/group-numbers.js';
 import { readTurn } from '#src/replication/transport/peer-turn.js';
 import { appendFault } from '#src/replication/append-check.js';
 import { PEER_VERSIONS } from '#src/replication/transport/peer-version.js';
@@ -45,7 +53,7 @@ const items = fc.array(
 function receive(frame: Buffer): void {
   guarded(frame.length, never, () => {
     acceptHello(frame, 0, frame.length);
-    decodeBeat(frame, 0, frame.length);
+    decodeHeartbeat(frame, 0, frame.length);
     const decoded = decodeFrame(frame, 0, frame.length);
     toHello(decoded?.value);
     toRefusal(decoded?.value);
@@ -56,7 +64,7 @@ function receive(frame: Buffer): void {
       },
       onControl: (_from: number, message: unknown) => void isControlMessage(message),
     };
-    const ends = { peer: PEER, self: SELF, version: VERSION, aliases: new HeardGroups() };
+    const ends = { peer: PEER, self: SELF, version: VERSION, aliases: new ReceivedAliases() };
     readTurn({ bytes: frame, start: 0, length: frame.length }, ends, handler, () => true);
   });
 }
@@ -99,8 +107,8 @@ export const PEER_TARGETS = [
   ),
   target('peer-beats', () =>
     fc.property(fc.nat(), fc.nat(2 ** 32 - 1), fc.boolean(), edits, (groups, sum, isLost, edit) => {
-      const frame = encodeBeat({ groups, sum, isLost }).subarray(4);
-      assert.equal(decodeBeat(frame, 0, frame.length), { groups, sum, isLost });
+      const frame = encodeHeartbeat({ groups, sum, isLost }).subarray(4);
+      assert.equal(decodeHeartbeat(frame, 0, frame.length), { groups, sum, isLost });
       assert.is(decodeFrame(frame, 0, frame.length - 1)?.kind, undefined);
       receive(damaged(frame, edit));
     }),

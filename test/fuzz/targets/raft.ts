@@ -8,7 +8,7 @@ import { InvariantError } from '#src/base/assert.js';
 import type { VoterId } from '#src/base/group.js';
 import { Prng } from '#src/base/prng.js';
 import type { RaftMessage } from '#src/raft/messages.js';
-import { DEFAULT_RAFT_KNOBS } from '#src/raft/raft-config.js';
+import { DEFAULT_RAFT_TUNING } from '#src/raft/raft-config.js';
 import { RaftGroup } from '#src/raft/raft-group.js';
 import fc from 'fast-check';
 import * as assert from 'uvu/assert';
@@ -66,7 +66,7 @@ function newGroup(seed: number, isForgetful: boolean): RaftGroup {
   return new RaftGroup({
     self: TO,
     voters: [FROM, TO, THIRD],
-    knobs: { ...DEFAULT_RAFT_KNOBS, electionTicksMin: 3, electionTicksMax: 5 },
+    tuning: { ...DEFAULT_RAFT_TUNING, electionTicksMin: 3, electionTicksMax: 5 },
     random: new Prng(seed),
     hardState: { term: 2, votedFor: null },
     log: {
@@ -100,7 +100,7 @@ function apply(group: RaftGroup, one: Step): void {
       group.tick();
       break;
     case 'gap':
-      group.resumedAfterGap();
+      group.resumedAfterPause();
       break;
     case 'up':
       group.peerUp(FROM.nodeId);
@@ -112,7 +112,11 @@ function apply(group: RaftGroup, one: Step): void {
       group.peerSilent(FROM.nodeId, 2);
       break;
     case 'rest':
-      group.maybeRest({ isLive: () => true, ticksBehindMax: 0, isCrowded: () => false });
+      group.maybeQuiesce({
+        isLive: () => true,
+        ticksBehindMax: 0,
+        hasManyActiveGroups: () => false,
+      });
       break;
     case 'wake':
       group.wake();

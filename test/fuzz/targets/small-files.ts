@@ -14,7 +14,7 @@ import {
 } from '#src/log/checkpoint/replica-state.js';
 import { newState } from '#src/log/checkpoint/replica-state.js';
 import { crc32c } from '#src/native/crc32c.js';
-import { parseProducers, serialiseProducers } from '#src/partition/producers/producer-snapshot.js';
+import { parseProducers, serializeProducers } from '#src/partition/producers/producer-snapshot.js';
 import fc from 'fast-check';
 import * as assert from 'uvu/assert';
 import { MemoryDisk as ControlDisk } from '../../control/memory-disk.js';
@@ -134,7 +134,7 @@ export const SMALL_FILE_TARGETS = [
     fc.property(fc.array(fc.nat(9), { maxLength: 12 }), edits, garbage, (ids, list, other) => {
       const state = fresh();
       for (const [i, id] of ids.entries()) state.applied(batch(i, 1, { id }), i);
-      const bytes = serialiseProducers(state, crc32c);
+      const bytes = serializeProducers(state, crc32c);
       const parsed = parseProducers(bytes, crc32c);
       assert.equal(parsed?.producers.length, new Set(ids).size);
       const broken = damaged(bytes, list);
@@ -161,7 +161,7 @@ export const SMALL_FILE_TARGETS = [
         if ('value' in read && read.value !== null) assert.ok(read.value.nodeId >= 0);
       }
       const log = new MemoryDisk();
-      log.plant('/data/partition.metadata', other);
+      log.createDurableFile('/data/partition.metadata', other);
       guarded(other.length, never, () => readPartitionTopicId(log, '/data'));
     }),
   ),

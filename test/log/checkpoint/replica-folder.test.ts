@@ -63,7 +63,7 @@ test('an empty log has partition.metadata and needs no sync', () => {
     disk.crash('none', new Prng(1));
     bench.open({ config: small, isCleanStop, isPageCacheLost: true });
     assert.equal(bench.log.logEnd, { offset: 0, marks: 1 });
-    assert.is(bench.log.isForgetful, false);
+    assert.is(bench.log.isRecovering, false);
   }
   bench.append();
   bench.log.syncTo(() => {});
@@ -88,7 +88,7 @@ test('the periodic checkpoint creates files for many control entries, space perm
   disk.crash('all', new Prng(1));
   bench.open({ config: small });
   assert.equal(bench.log.logEnd, { offset: 1, marks: 65 });
-  assert.is(bench.log.isForgetful, false);
+  assert.is(bench.log.isRecovering, false);
 });
 
 test('a checkpoint drops the WAL records of a log without batches', () => {
@@ -102,7 +102,7 @@ test('a checkpoint drops the WAL records of a log without batches', () => {
   disk.crash('none', new Prng(1));
   bench.open({ config: small, isPageCacheLost: true });
   assert.equal(bench.log.logEnd, { offset: 0, marks: 65 });
-  assert.is(bench.log.isForgetful, false);
+  assert.is(bench.log.isRecovering, false);
 });
 
 test.run();

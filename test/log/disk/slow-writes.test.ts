@@ -75,7 +75,7 @@ test('a batch after a log-start entry is buffered until the entry is durable', (
   inner.drain();
   const path = log.locate(0, 1, 5)?.path as string;
   const at = log.logEnd;
-  log.appendMark({ kind: 'log-start', epoch: 1, at, logStartOffset: 3 });
+  log.appendControlEntry({ kind: 'log-start', epoch: 1, at, logStartOffset: 3 });
   const { syncs } = inner.counters;
   const second = bench.append();
   assert.is(inner.counters.syncs, syncs, 'the turn does not wait');
@@ -97,13 +97,13 @@ test('a range is complete whether it is in the file or buffered', () => {
   const locate = (offset: number): LogRange => log.locate(offset, 1 << 20, 4) as LogRange;
   const inFile = locate(0);
   assert.is(inFile.nextOffset, 2, 'the range ends where the waiting begins');
-  assert.is(inFile.readWaiting(), null);
+  assert.is(inFile.readBuffered(), null);
   assert.equal(inner.readFd(inFile.fd, inFile.filePosition, inFile.length), filed);
   const behind = locate(2);
   assert.is(behind.nextOffset, 4);
-  assert.equal(Buffer.from(behind.readWaiting() as Uint8Array), waiting);
+  assert.equal(Buffer.from(behind.readBuffered() as Uint8Array), waiting);
   inner.drain();
-  assert.is(behind.readWaiting(), null, 'it has reached the file');
+  assert.is(behind.readBuffered(), null, 'it has reached the file');
   assert.equal(inner.readFd(behind.fd, behind.filePosition, behind.length), waiting);
   assert.is(locate(0).nextOffset, 4);
 });
@@ -124,7 +124,7 @@ test('a reopened log syncs its start offset before deleting segments', () => {
   bench.openLog({ config });
   inner.crash('all', new Prng(1));
   const after = new Bench(inner).open({ config });
-  assert.equal([after.log.isForgetful, after.log.logEnd.offset], [false, 4]);
+  assert.equal([after.log.isRecovering, after.log.logEnd.offset], [false, 4]);
 });
 
 test.run();

@@ -67,7 +67,7 @@ test('clean-stop: a file that changed since is scanned after all', () => {
   bench.closeCleanly();
   cutBytes(disk, lastLog(disk), 5);
   bench.open({ config: small, isCleanStop: true });
-  assert.ok(bench.log.isForgetful, 'what a clean stop had is promised');
+  assert.ok(bench.log.isRecovering, 'what a clean stop had is promised');
   assert.is(bench.log.logEnd.offset, 19);
 });
 
@@ -77,7 +77,7 @@ test('torn-tail: a kill in the middle of a write', () => {
   kill(disk);
   bench.open({ config: small });
   assert.equal(bench.kinds(), ['torn-tail']);
-  assert.is(bench.log.isForgetful, false);
+  assert.is(bench.log.isRecovering, false);
   assert.equal(bench.log.logEnd, { offset: 5, marks: 1 });
 });
 
@@ -87,7 +87,7 @@ test('torn-tail: below promisedOffset it is data loss', () => {
   kill(disk);
   bench.open({ config: small });
   assert.equal(bench.kinds(), ['torn-tail']);
-  assert.ok(bench.log.isForgetful);
+  assert.ok(bench.log.isRecovering);
   assert.is(bench.log.logEnd.offset, 4);
 });
 
@@ -98,12 +98,12 @@ test('the recovering flag survives restarts until it is cleared', () => {
   bench.open({ config: small });
   disk.crash('none', prng);
   bench.open({ config: small, isPageCacheLost: true });
-  assert.ok(bench.log.isForgetful);
-  bench.log.clearForgetful();
+  assert.ok(bench.log.isRecovering);
+  bench.log.clearRecovering();
   sync(bench, disk);
   disk.crash('none', prng);
   bench.open({ config: small, isPageCacheLost: true });
-  assert.is(bench.log.isForgetful, false);
+  assert.is(bench.log.isRecovering, false);
 });
 
 test('zero-tail: a power cut leaves zeros, a kill does not', () => {
@@ -113,7 +113,7 @@ test('zero-tail: a power cut leaves zeros, a kill does not', () => {
     kill(disk);
     bench.open({ config: small, isPageCacheLost });
     assert.equal(bench.kinds(), ['zero-tail']);
-    assert.is(bench.log.isForgetful, !isPageCacheLost);
+    assert.is(bench.log.isRecovering, !isPageCacheLost);
     assert.is(bench.log.logEnd.offset, 5);
   }
 });
@@ -134,7 +134,7 @@ test('bad-crc-last: only a power failure explains it, and only above promisedOff
     kill(disk);
     bench.open({ config: small, isPageCacheLost });
     assert.equal(bench.kinds(), ['bad-crc-last']);
-    assert.is(bench.log.isForgetful, !isPageCacheLost || isSynced);
+    assert.is(bench.log.isRecovering, !isPageCacheLost || isSynced);
     assert.is(bench.log.logEnd.offset, 5);
   }
 });
@@ -150,7 +150,7 @@ test('bad-crc-middle: discarded bytes are saved next to the segment', () => {
   }
   bench.open({ config: small });
   assert.equal(bench.kinds(), ['bad-crc-middle']);
-  assert.ok(bench.log.isForgetful);
+  assert.ok(bench.log.isRecovering);
   const kept = disk.list(DIRECTORY).filter((name) => name.endsWith('.cut'));
   assert.is(kept.length, 1);
   assert.is(disk.contents(`${DIRECTORY}/${kept[0]}`).length, before.length);
@@ -163,7 +163,7 @@ test('hole: an offset that does not follow', () => {
   bench.open({ config: small, isPageCacheLost: true });
   assert.equal(bench.kinds(), ['hole']);
   assert.is(bench.log.logEnd.offset, 5);
-  assert.is(bench.log.isForgetful, false, 'nothing sound lies behind the batch in question');
+  assert.is(bench.log.isRecovering, false, 'nothing sound lies behind the batch in question');
 });
 
 test('stale-epoch: an epoch that goes down without a truncation', () => {
@@ -174,7 +174,7 @@ test('stale-epoch: an epoch that goes down without a truncation', () => {
   kill(disk);
   bench.open({ config: small });
   assert.equal(bench.kinds(), ['stale-epoch']);
-  assert.ok(bench.log.isForgetful);
+  assert.ok(bench.log.isRecovering);
   assert.equal(bench.log.logEnd, { offset: 5, marks: 2 });
 });
 
@@ -186,7 +186,7 @@ test('truncate-replayed: the truncation was durable, the shorter file was not', 
   disk.crash('none', prng);
   bench.open({ config: small, isPageCacheLost: true });
   assert.equal(bench.kinds(), ['truncate-replayed']);
-  assert.is(bench.log.isForgetful, false);
+  assert.is(bench.log.isRecovering, false);
   assert.equal(bench.log.logEnd, { offset: 2, marks: 2 });
 });
 
@@ -198,7 +198,7 @@ test('unknown-epoch: the batch is newer than any surviving control entry', () =>
   kill(disk);
   bench.open({ config: small });
   assert.equal(bench.kinds(), ['unknown-epoch']);
-  assert.is(bench.log.isForgetful, false, 'it cannot have been acknowledged without its mark');
+  assert.is(bench.log.isRecovering, false, 'it cannot have been acknowledged without its mark');
   assert.equal(bench.log.logEnd, { offset: 5, marks: 1 });
 });
 
@@ -214,7 +214,7 @@ test('segment-missing: in the middle, trusted or not', () => {
     kill(disk);
     bench.open({ config: small });
     assert.ok(bench.kinds().includes('segment-missing'));
-    assert.ok(bench.log.isForgetful);
+    assert.ok(bench.log.isRecovering);
     assert.is(bench.log.logEnd.offset, Number.parseInt(logs[1] as string, 10));
     const kept = disk.list(DIRECTORY).filter((name) => name.endsWith('.cut'));
     assert.is(kept.length, logs.length - 2, 'later segments are kept aside');
@@ -229,7 +229,7 @@ test('segment-short: a sealed segment lost its end', () => {
   kill(disk);
   bench.open({ config: small });
   assert.equal(bench.kinds(), ['segment-short', 'torn-tail']);
-  assert.ok(bench.log.isForgetful);
+  assert.ok(bench.log.isRecovering);
 });
 
 test('synced-bytes-missing: the log ends at a batch, but too early', () => {
@@ -238,7 +238,7 @@ test('synced-bytes-missing: the log ends at a batch, but too early', () => {
   kill(disk);
   bench.open({ isPageCacheLost: true });
   assert.equal(bench.kinds(), ['synced-bytes-missing']);
-  assert.ok(bench.log.isForgetful);
+  assert.ok(bench.log.isRecovering);
   assert.is(bench.log.logEnd.offset, 4);
 });
 
@@ -250,7 +250,7 @@ test('mark-beyond-end: a control entry outlived the batches before it', () => {
   disk.crash('none', prng);
   bench.open({ config: small, isPageCacheLost: true });
   assert.equal(bench.kinds(), ['mark-beyond-end']);
-  assert.is(bench.log.isForgetful, false);
+  assert.is(bench.log.isRecovering, false);
   assert.equal(bench.log.logEnd, { offset: 5, marks: 1 });
   assert.equal(
     bench.log.epochs.map(({ epoch }) => epoch),
@@ -262,8 +262,8 @@ const INDEX_DAMAGE: readonly [string, (disk: MemoryDisk, path: string) => void][
   ['missing', (disk, path) => disk.unlink(path)],
   ['cut', (disk, path) => cutBytes(disk, path, 3)],
   ['ahead of the log', (disk, path) => addBytes(disk, path, new Uint8Array(24).fill(0x7f))],
-  ['garbage', (disk, path) => disk.plant(path, new Uint8Array(48).fill(0x55))],
-  ['zeros', (disk, path) => disk.plant(path, new Uint8Array(48))],
+  ['garbage', (disk, path) => disk.createDurableFile(path, new Uint8Array(48).fill(0x55))],
+  ['zeros', (disk, path) => disk.createDurableFile(path, new Uint8Array(48))],
 ];
 
 for (const suffix of ['index', 'timeindex'] as const) {
@@ -276,7 +276,7 @@ for (const suffix of ['index', 'timeindex'] as const) {
         damage(disk, segmentPath(DIRECTORY, 0, suffix));
         kill(disk);
         bench.open({ config: small });
-        assert.is(bench.log.isForgetful, false);
+        assert.is(bench.log.isRecovering, false);
         if (!isSealed) {
           const kind = suffix === 'index' ? 'offset-index-rebuilt' : 'time-index-rebuilt';
           assert.ok(bench.kinds().includes(kind), bench.kinds().join());
@@ -293,7 +293,7 @@ for (const suffix of ['index', 'timeindex'] as const) {
 test('left-over-file: temporary files and orphaned indexes are removed', () => {
   const { disk, bench } = story(5);
   const strange = ['replica-state.tmp', '00000000000000000099.index', `${'0'.repeat(20)}.log.swap`];
-  for (const name of strange) disk.plant(`${DIRECTORY}/${name}`, Buffer.from('x'));
+  for (const name of strange) disk.createDurableFile(`${DIRECTORY}/${name}`, Buffer.from('x'));
   kill(disk);
   bench.open({ config: small });
   assert.equal(bench.kinds(), ['left-over-file', 'left-over-file', 'left-over-file']);
@@ -314,7 +314,7 @@ test('state-lost: the checkpoint survives one corrupt copy but not two', () => {
   disk.flipBit(path, disk.fileSize(path) / 2 + 100);
   bench.open({ config: small, isCleanStop: true });
   assert.ok(bench.kinds().includes('state-lost'));
-  assert.ok(bench.log.isForgetful);
+  assert.ok(bench.log.isRecovering);
   assert.equal(bench.log.logEnd, { offset: 21, marks: 2 });
   assert.equal(
     bench.log.epochs.map(({ epoch }) => epoch),
@@ -322,7 +322,7 @@ test('state-lost: the checkpoint survives one corrupt copy but not two', () => {
   );
   kill(disk);
   bench.open({ config: small });
-  assert.ok(bench.log.isForgetful);
+  assert.ok(bench.log.isRecovering);
   assert.equal(bench.log.logEnd, { offset: 21, marks: 2 });
 });
 
@@ -339,7 +339,7 @@ test('folder-lost: the WAL knows a replica whose folder is gone', () => {
   kill(disk);
   bench.open({ config: small });
   assert.ok(bench.kinds().includes('folder-lost'));
-  assert.ok(bench.log.isForgetful);
+  assert.ok(bench.log.isRecovering);
   assert.equal(bench.log.logEnd, { offset: 0, marks: 0 });
 });
 
@@ -348,12 +348,12 @@ test('page-cache-lost: a cached replica is recovering after a power failure, not
   const { disk, bench } = story(20, config);
   kill(disk);
   bench.open({ config });
-  assert.is(bench.log.isForgetful, false);
+  assert.is(bench.log.isRecovering, false);
   assert.is(bench.log.logEnd.offset, 20);
   disk.crash('none', prng);
   bench.open({ config, isPageCacheLost: true });
   assert.ok(bench.kinds().includes('page-cache-lost'));
-  assert.ok(bench.log.isForgetful);
+  assert.ok(bench.log.isRecovering);
 });
 
 test('a folder of another topic is refused, moved aside and kept', () => {
@@ -368,7 +368,7 @@ test('a folder of another topic is refused, moved aside and kept', () => {
   bench.wal.closeAbruptly();
   bench.open({ topicId: other });
   assert.is(bench.log.logEnd.offset, 0);
-  assert.is(bench.log.isForgetful, false);
+  assert.is(bench.log.isRecovering, false);
   assert.ok(disk.exists(`${DIRECTORY}.${TOPIC_ID}-stray/00000000000000000000.log`));
 });
 
@@ -377,14 +377,14 @@ test('a log start in the page cache only is found again, and so is a reset', () 
   bench.log.setLogStart(12);
   kill(disk);
   bench.open({ config: small });
-  assert.is(bench.log.isForgetful, false);
+  assert.is(bench.log.isRecovering, false);
   assert.ok(bench.log.logStartOffset <= 12);
   const epochs = [{ epoch: 6, start: { offset: 7, marks: 8 } }];
   bench.log.resetTo({ to: { offset: 7, marks: 9 }, epochs, voters: null });
   disk.crash('none', prng);
   bench.open({ config: small, isPageCacheLost: true });
   assert.equal(bench.log.logEnd, { offset: 7, marks: 9 });
-  assert.is(bench.log.isForgetful, false);
+  assert.is(bench.log.isRecovering, false);
 });
 
 test.run();

@@ -8,7 +8,7 @@ import type { DiskFile } from '#src/log/disk/disk.js';
 import { NodeDisk } from '#src/log/disk/node-disk.js';
 import type { BatchCheck, BatchReport } from '#src/native/batch-check.js';
 import { tempDir } from '../../support/temp-dir.js';
-import { lookAtBatches } from '#src/testing/batch-look.js';
+import { checkBatchesInMemory } from '#src/testing/batch-look.js';
 import { MemoryDisk } from '#src/testing/memory-disk.js';
 import { Bench, DIRECTORY } from '../support.js';
 
@@ -55,7 +55,7 @@ test('both checks agree on valid and corrupt files', async () => {
       const isHit = i === victim && run > 0;
       if (isHit) copy.writeUInt8(copy.readUInt8(at) ^ (1 << random.int(0, 8)), at);
       const kept = random.chance(0.9) ? copy : copy.subarray(0, random.int(0, copy.length));
-      memory.plant(join(directory, `s.${suffix}`), kept);
+      memory.createDurableFile(join(directory, `s.${suffix}`), kept);
       writeFileSync(join(directory, `s.${suffix}`), kept);
     }
     const path = join(directory, 's.log');
@@ -77,9 +77,9 @@ test('both checks agree on valid and corrupt files', async () => {
         indexes: random.chance(0.9) ? { ...indexes, offsetEntry, timeEntry } : null,
       };
       const report = await lookNatively(real, check);
-      assert.equal(report, lookAtBatches(memory, own, check), `run ${run}, look ${look}`);
-      const { damage, isOffsetIndexSound, isTimeIndexSound } = report;
-      seen.add(String(damage)).add(`${isOffsetIndexSound} ${isTimeIndexSound}`);
+      assert.equal(report, checkBatchesInMemory(memory, own, check), `run ${run}, look ${look}`);
+      const { damage, isOffsetIndexValid, isTimeIndexValid } = report;
+      seen.add(String(damage)).add(`${isOffsetIndexValid} ${isTimeIndexValid}`);
       if (damage !== null && damage !== 'torn-tail') break;
       place = check.indexes === null ? { ...place, ...report, offsetEntry, timeEntry } : report;
     }

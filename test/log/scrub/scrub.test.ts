@@ -1,7 +1,7 @@
 /** The scrubber finds and repairs corruption, without false positives. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { DamagedLogError } from '#src/log/disk/storage-error.js';
+import { CorruptLogError } from '#src/log/disk/storage-error.js';
 import { Bench, DIRECTORY, makeBatch } from '../support.js';
 import { MemoryDisk } from '#src/testing/memory-disk.js';
 
@@ -16,7 +16,7 @@ function scrubAll({ log, disk }: Bench, bytesMax: number): void {
 
 /** One look, to its end; false when there is nothing to look at. */
 function look({ log, disk }: Pick<Bench, 'log' | 'disk'>, bytesMax: number): boolean {
-  const isBegun = log.scrub.look(bytesMax, (error) => assert.is(error, null));
+  const isBegun = log.scrub.scan(bytesMax, (error) => assert.is(error, null));
   (disk as MemoryDisk).drain();
   return isBegun;
 }
@@ -68,8 +68,8 @@ test('reading a corrupt batch for a follower reports corruption', () => {
       log.slicesBetween(from, log.logEnd, bytesMax);
       assert.unreachable(`pieces of ${bytesMax}`);
     } catch (error) {
-      assert.instance(error, DamagedLogError);
-      assert.is((error as DamagedLogError).offset, 1);
+      assert.instance(error, CorruptLogError);
+      assert.is((error as CorruptLogError).offset, 1);
     }
   }
 });
@@ -89,13 +89,13 @@ test('any flipped bit in a batch is repaired', () => {
     scrubAll(bench, 1 << 20);
     const { scrub, logEnd } = bench.log;
     assert.is(scrub.finding?.offset, 1, `bit ${bit}`);
-    const mended = scrub.mend(sound.subarray(BATCH_BYTES, 3 * BATCH_BYTES), logEnd.offset);
+    const mended = scrub.repair(sound.subarray(BATCH_BYTES, 3 * BATCH_BYTES), logEnd.offset);
     assert.equal(mended, { kind: 'mended', bytes: 2 * BATCH_BYTES, nextOffset: 3 });
     scrubAll(bench, 1 << 20);
     assert.is(scrub.finding, null);
     assert.ok(scrub.isDone);
     assert.equal(disk.contents(FIRST_SEGMENT), sound);
-    assert.not(bench.log.isForgetful);
+    assert.not(bench.log.isRecovering);
   }
 });
 
@@ -110,13 +110,13 @@ test('a repair accepts only the matching committed batches', () => {
   const second = sound.subarray(BATCH_BYTES, 2 * BATCH_BYTES);
   const otherEpoch = makeBatch({ baseOffset: 1, leaderEpoch: 2, valueBytes: 420 });
   const tooLarge = makeBatch({ baseOffset: 1, leaderEpoch: 1, valueBytes: 2_000 });
-  assert.equal(scrub.mend(second, 1), { kind: 'unfit' }, 'not committed');
-  assert.equal(scrub.mend(sound, logEnd.offset), { kind: 'unfit' }, 'of another place');
-  assert.equal(scrub.mend(otherEpoch, logEnd.offset), { kind: 'unfit' });
-  assert.equal(scrub.mend(tooLarge, logEnd.offset), { kind: 'unfit' });
-  assert.equal(scrub.mend(second.subarray(0, 50), logEnd.offset), { kind: 'unfit' });
+  assert.equal(scrub.repair(second, 1), { kind: 'unfit' }, 'not committed');
+  assert.equal(scrub.repair(sound, logEnd.offset), { kind: 'unfit' }, 'of another place');
+  assert.equal(scrub.repair(otherEpoch, logEnd.offset), { kind: 'unfit' });
+  assert.equal(scrub.repair(tooLarge, logEnd.offset), { kind: 'unfit' });
+  assert.equal(scrub.repair(second.subarray(0, 50), logEnd.offset), { kind: 'unfit' });
   const damaged = rotten.subarray(BATCH_BYTES, 2 * BATCH_BYTES);
-  assert.equal(scrub.mend(damaged, logEnd.offset), { kind: 'unsound' });
+  assert.equal(scrub.repair(damaged, logEnd.offset), { kind: 'unsound' });
   assert.equal(disk.contents(FIRST_SEGMENT), rotten, 'untouched');
   assert.is(scrub.finding?.offset, 1);
 });
@@ -177,7 +177,7 @@ test('reopening with suspectFrom truncates at the corruption and reports it', ()
   bench.wal.closeCleanly();
   bench.open({ isCleanStop: true, suspectFrom: offset });
   assert.is(bench.log.logEnd.offset, 1);
-  assert.ok(bench.log.isForgetful);
+  assert.ok(bench.log.isRecovering);
 });
 
 test('another pass finds what changed after the first one, also in newer batches', () => {

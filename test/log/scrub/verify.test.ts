@@ -11,7 +11,7 @@ const PATH = segmentPath('/data/x-0', 100, 'log');
 function planted(...parts: Uint8Array[]): MemoryDisk {
   const disk = new MemoryDisk();
   disk.makeDirectory('/data/x-0');
-  disk.plant(PATH, Buffer.concat(parts));
+  disk.createDurableFile(PATH, Buffer.concat(parts));
   return disk;
 }
 

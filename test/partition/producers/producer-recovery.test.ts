@@ -9,7 +9,7 @@ import {
   saveProducers,
 } from '#src/partition/producers/producer-recovery.js';
 import { ProducerState } from '#src/partition/producers/producer-state.js';
-import { DamagedLogError } from '#src/log/disk/storage-error.js';
+import { CorruptLogError } from '#src/log/disk/storage-error.js';
 import { readBatchHeader, stampLeader } from '#src/records/batch.js';
 import { makeBatch } from '../../frontend/kafka/handlers/kit.js';
 import { MemoryDisk } from '#src/testing/memory-disk.js';
@@ -78,8 +78,8 @@ test('a power cut after a clean stop: the file may be gone or empty, but is neve
     disk.crash(keep, new Prng(1));
     const again = new Bench(disk).open({ isCleanStop: true });
     const damaged: string[] = [];
-    const onDamaged = (name: string): void => void damaged.push(name);
-    const recovery = { ...EXPIRATION, isCleanStop: true, onDamaged };
+    const onCorruption = (name: string): void => void damaged.push(name);
+    const recovery = { ...EXPIRATION, isCleanStop: true, onCorruption };
     assert.equal(verdicts(openProducers(disk, again.log, recovery)), verdicts(state), keep);
     if (keep === 'none') assert.equal(damaged, [], 'that is no damage');
   }
@@ -152,8 +152,8 @@ test('rot in a header that shapes the log is found while the headers are read', 
       replayProducers(disk, log, new ProducerState(EXPIRATION));
       assert.unreachable(`byte ${position} of the header`);
     } catch (error) {
-      assert.instance(error, DamagedLogError, `byte ${position}: ${(error as Error).stack}`);
-      assert.ok((error as DamagedLogError).offset <= 1, `byte ${position}`);
+      assert.instance(error, CorruptLogError, `byte ${position}: ${(error as Error).stack}`);
+      assert.ok((error as CorruptLogError).offset <= 1, `byte ${position}`);
     }
   }
 });

@@ -2,7 +2,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import fc from 'fast-check';
-import { parseProducers, serialiseProducers } from '#src/partition/producers/producer-snapshot.js';
+import { parseProducers, serializeProducers } from '#src/partition/producers/producer-snapshot.js';
 import { ProducerState } from '#src/partition/producers/producer-state.js';
 import { batch, dump, fresh, playProducers, producerSteps } from './producer-run.js';
 
@@ -160,7 +160,7 @@ test('a clean stop keeps everything, and damaged bytes are noticed', () => {
   const state = fresh();
   for (let i = 0; i < 7; i++) state.applied(batch(i, 1, { id: 2 ** 40 + (i % 2) }), i);
   state.applied(batch(LAST_SEQUENCE, 2, { epoch: 32_767 }), 2 ** 50);
-  const bytes = serialiseProducers(state, sum);
+  const bytes = serializeProducers(state, sum);
   const parsed = parseProducers(bytes, sum);
   assert.ok(parsed);
   const restored = fresh();

@@ -7,7 +7,7 @@ import { recordChecksum } from '#src/native/checksum.js';
 import { type ProduceOutcome, produceFailure } from '#src/partition/access.js';
 import { ProducerState } from '#src/partition/producers/producer-state.js';
 import { ForwardingProducer } from '#src/partition/routing/forwarding-producer.js';
-import { encodeBatch, isSound, readBatchHeader } from '#src/records/batch.js';
+import { encodeBatch, hasValidCrc, readBatchHeader } from '#src/records/batch.js';
 import { iterateRecords } from '#src/records/records.js';
 
 const KEY = { topicId: 'abcdefghijklmnopqrstuv', partition: 0 };
@@ -81,7 +81,7 @@ class Fixture {
   }
 
   #append(batch: Buffer): ProduceOutcome {
-    assert.ok(isSound(batch, 0, batch.length, recordChecksum));
+    assert.ok(hasValidCrc(batch, 0, batch.length, recordChecksum));
     const values = valuesOf(batch);
     if (values.some((value) => value.endsWith('!'))) return produceFailure('INVALID_RECORD', null);
     const header = readBatchHeader(batch, 0);

@@ -10,7 +10,7 @@ import {
 } from '#src/partition/access.js';
 import { type ForwardMessage, isForwardMessage } from '#src/partition/routing/forward-messages.js';
 import { ForwardedPartition } from '#src/partition/routing/forwarded-partition.js';
-import { Forwarding } from '#src/partition/routing/forwarding.js';
+import { MainLinkForwarding } from '#src/partition/routing/forwarding.js';
 
 const GROUP = { topicId: 'abcdefghijklmnopqrstuv', partition: 3 };
 const OPTIONS = { acks: -1, timeoutMs: 1_000 } as const;
@@ -54,8 +54,8 @@ class Pair {
     return outcomes;
   }
 
-  #make(self: number, other: number): Forwarding {
-    return new Forwarding({
+  #make(self: number, other: number): MainLinkForwarding {
+    return new MainLinkForwarding({
       incarnation: `life-of-${self}`,
       clock: { monotonicMs: () => this.nowMs, wallMs: () => 0 },
       local: () => this.#local(),

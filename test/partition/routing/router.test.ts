@@ -2,12 +2,12 @@
 import { MessageChannel } from 'node:worker_threads';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { GroupKey } from '#src/base/group.js';
+import type { PartitionKey } from '#src/base/group.js';
 import { CLIENT_OUTBOUND_BYTES_MAX } from '#src/base/limits.js';
 import {
   type FetchOutcome,
   type FetchRequest,
-  type OwnPartition,
+  type LocalPartition,
   type PartitionAccess,
   type ProduceOptions,
   type ProduceOutcome,
@@ -20,7 +20,7 @@ import { waitFor } from '../../support/wait-for.js';
 /** The file range that a fetch returns. */
 const PLACE = {
   path: '',
-  readWaiting: () => null,
+  readBuffered: () => null,
   filePosition: 17,
   length: 5,
   baseOffset: 0,
@@ -34,7 +34,7 @@ const OPTIONS: ProduceOptions = { acks: -1, timeoutMs: 1_000 };
 const REQUEST: FetchRequest = { offset: 0, maxBytes: 1_000, isFirst: true, currentLeaderEpoch: -1 };
 
 /** A partition that records its calls and returns prepared results. */
-class PlayedPartition implements OwnPartition {
+class PlayedPartition implements LocalPartition {
   produced: Uint8Array[] = [];
   asked: FetchRequest[] = [];
   waiting = new Set<() => void>();
@@ -81,17 +81,18 @@ class PlayedPartition implements OwnPartition {
 
   handOver: PartitionAccess['handOver'] = (to, done) => done(to === 2);
 
-  deleteRecords: OwnPartition['deleteRecords'] = (before, _timeoutMs, done) => {
+  deleteRecords: LocalPartition['deleteRecords'] = (before, _timeoutMs, done) => {
     done({ error: null, logStartOffset: before });
   };
 
-  producersKnown: OwnPartition['producersKnown'] = (done) => done({ error: null, producers: [] });
+  describeProducers: LocalPartition['describeProducers'] = (done) =>
+    done({ error: null, producers: [] });
 }
 
 type Pair = {
   readonly routers: readonly [PartitionRouter, PartitionRouter];
   /** One partition on each shard. */
-  readonly groups: readonly [GroupKey, GroupKey];
+  readonly groups: readonly [PartitionKey, PartitionKey];
   readonly played: readonly [PlayedPartition, PlayedPartition];
   close(): void;
 };
@@ -104,7 +105,7 @@ function pair(): Pair {
   const links = [new ThreadLink(port1), new ThreadLink(port2)] as const;
   const played = [new PlayedPartition(), new PlayedPartition()] as const;
   const known = new Map<string, PlayedPartition>();
-  const local = (group: GroupKey): Partition | undefined =>
+  const local = (group: PartitionKey): Partition | undefined =>
     known.get(`${group.topicId}${group.partition}`) as unknown as Partition | undefined;
   const readRange = (fd: number, position: number, length: number): Uint8Array<ArrayBuffer> => {
     if (fd === BAD_FD) throw Object.assign(new Error('EIO: read'), { code: 'EIO' });
@@ -114,7 +115,7 @@ function pair(): Pair {
     new PartitionRouter({ links: [null, links[0]], local, readRange }),
     new PartitionRouter({ links: [links[1], null], local, readRange }),
   ] as const;
-  const groupOn = (shard: number): GroupKey => {
+  const groupOn = (shard: number): PartitionKey => {
     for (let partition = 0; ; partition++) {
       const group = { topicId: 'abcdefghijklmnopqrstuv', partition };
       if (routers[0].ownerOf(group) === shard) return group;
@@ -185,7 +186,7 @@ test('offsets and epochs hop too', async () => {
   assert.equal(end, { error: null, leaderEpoch: 2, endOffset: 9 });
   const deleted = await new Promise((resolve) => access.deleteRecords(7, 1_000, resolve));
   assert.equal(deleted, { error: null, logStartOffset: 7 });
-  const known = await new Promise((resolve) => access.producersKnown(resolve));
+  const known = await new Promise((resolve) => access.describeProducers(resolve));
   assert.equal(known, { error: null, producers: [] });
   assert.is(await new Promise((resolve) => access.handOver(2, resolve)), true);
   assert.is(await new Promise((resolve) => access.handOver(3, resolve)), false);

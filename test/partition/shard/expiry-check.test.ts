@@ -14,7 +14,7 @@ import { CodecPool } from '#src/pool/codec-pool.js';
 import {
   BATCH_HEADER_BYTES,
   encodeBatch,
-  repackBatch,
+  replaceBatchPayload,
   setMaxTimestamp,
 } from '#src/records/batch.js';
 import { tempDir } from '../../support/temp-dir.js';
@@ -30,7 +30,7 @@ function storedBatch(secondMs: number, cutBytes = 0): Buffer {
   const plain = encodeBatch({ records }, crc32c);
   setMaxTimestamp(plain, OLD_MS, crc32c);
   const payload = gzipSync(plain.subarray(BATCH_HEADER_BYTES, plain.length - cutBytes));
-  return repackBatch(plain, 1, payload, crc32c);
+  return replaceBatchPayload(plain, 1, payload, crc32c);
 }
 
 /** The first log start proposed for three segments of four records; `batch` ends the second. */

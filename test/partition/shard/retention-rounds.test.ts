@@ -3,7 +3,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { silentLogger } from '#src/observability/logger.js';
 import type { Partition } from '#src/partition/partition.js';
-import { RetentionRounds } from '#src/partition/shard/retention-rounds.js';
+import { RetentionScheduler } from '#src/partition/shard/retention-rounds.js';
 import { HandClock } from '../../log/support.js';
 
 const CHECK_MS = 300_000;
@@ -25,7 +25,11 @@ function partitionOf(retentionBytes: number, sizeBytes: number) {
 
 test('a log that is a segment too large does not wait for the next round', () => {
   const clock = new HandClock();
-  const rounds = new RetentionRounds({ clock, logger: silentLogger, retentionCheckMs: CHECK_MS });
+  const rounds = new RetentionScheduler({
+    clock,
+    logger: silentLogger,
+    retentionCheckMs: CHECK_MS,
+  });
   const grown = partitionOf(1_000, 1_100);
   const others = [partitionOf(1_000, 1_099), partitionOf(-1, 1e9)];
   const all = [grown, ...others].map(({ partition }) => partition);

@@ -13,7 +13,7 @@ import type { Logger } from '#src/observability/logger.js';
 import { Shard, type PartitionSpec } from '#src/partition/shard/shard.js';
 import { CodecPool } from '#src/pool/codec-pool.js';
 import type { Append, Slice } from '#src/raft/messages.js';
-import { DEFAULT_RAFT_KNOBS } from '#src/raft/raft-config.js';
+import { DEFAULT_RAFT_TUNING } from '#src/raft/raft-config.js';
 import { stampLeader } from '#src/records/batch.js';
 import { makeBatch } from '../../frontend/kafka/handlers/kit.js';
 import { defaultSettings } from '#src/config/settings.js';
@@ -45,7 +45,7 @@ class Bench {
       transport: { send: () => true },
       clock: new HandClock(),
       random: new Prng(1),
-      knobs: { raft: DEFAULT_RAFT_KNOBS, tickMs: 50, replicaLagMsMax: 500 },
+      knobs: { raft: DEFAULT_RAFT_TUNING, tickMs: 50, replicaLagMsMax: 500 },
       logger: { debug: quiet, info: quiet, warn: quiet, error: note } as unknown as Logger,
       isCleanStop: false,
       isPageCacheLost: false,
@@ -56,7 +56,7 @@ class Bench {
       scrubBytesPerSecond: 16 << 20,
       copyBytesPerSecond: 1 << 20,
       onLeadership: quiet,
-      onDamaged: quiet,
+      onCorruption: quiet,
       wantTurn: quiet,
     });
   }
@@ -119,7 +119,7 @@ test('a node that closes waits for what was just handed to it, but not for ever'
   bench.shard.receive(spec.group, { type: 'timeout-now', ...envelope }, Buffer.alloc(0), 0);
   bench.shard.turn();
   assert.is(bench.shard.retire(heirs), 1, 'it may win, and would take the lead with it');
-  for (let i = 0; i < 2 * DEFAULT_RAFT_KNOBS.electionTicksMax; i++) bench.shard.tick();
+  for (let i = 0; i < 2 * DEFAULT_RAFT_TUNING.electionTicksMax; i++) bench.shard.tick();
   assert.is(bench.shard.retire(heirs), 0, 'nobody has voted for it');
 });
 
@@ -127,10 +127,10 @@ test('a disk that can take no more writes loses appends, which come again', () =
   const bench = new Bench();
   const spec = bench.open(0);
   const replica = bench.shard.find(spec.group)?.replica;
-  bench.disk.isCrowded = true;
+  bench.disk.hasManyActiveGroups = true;
   bench.lead(spec, LEADER, 1);
   assert.is(replica?.logEnd.offset, 0);
-  bench.disk.isCrowded = false;
+  bench.disk.hasManyActiveGroups = false;
   bench.lead(spec, LEADER, 1);
   assert.is(replica?.logEnd.offset, 1);
 });

@@ -1,7 +1,7 @@
 /** Both ends of a connection agree on partition aliases. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { HeardGroups, SentAliases } from '#src/replication/transport/group-numbers.js';
+import { ReceivedAliases, SentAliases } from '#src/replication/transport/group-numbers.js';
 import { encodeFrame, FRAME_TURN, type PeerHello } from '#src/replication/transport/peer-frame.js';
 import { readTurn } from '#src/replication/transport/peer-turn.js';
 import { PEER_VERSIONS } from '#src/replication/transport/peer-version.js';
@@ -14,7 +14,7 @@ const VERSION = PEER_VERSIONS.highest;
 const MESSAGE = valuesOf({ type: 'timeout-now', from: FROM, to: TO, term: 7 });
 
 /** The partitions of a frame, or its fault. */
-function read(items: unknown[], aliases: HeardGroups): string {
+function read(items: unknown[], aliases: ReceivedAliases): string {
   const groups: string[] = [];
   const bytes = encodeFrame(FRAME_TURN, items).subarray(4);
   const turn = { bytes, start: 0, length: bytes.length };
@@ -28,7 +28,7 @@ function read(items: unknown[], aliases: HeardGroups): string {
 
 test('a partition is named once and then referred to by its alias', () => {
   const told = new SentAliases();
-  const aliases = new HeardGroups();
+  const aliases = new ReceivedAliases();
   for (let i = 0; i < 1_000; i++) {
     const group = { topicId: `t${i % 10}`, partition: i % 7 };
     const number = told.find(group);
@@ -39,7 +39,7 @@ test('a partition is named once and then referred to by its alias', () => {
 
 test('aliases are limited on both ends', () => {
   const told = new SentAliases();
-  const aliases = new HeardGroups();
+  const aliases = new ReceivedAliases();
   let given = 0;
   for (let partition = 0; partition < 65_600; partition++) {
     const number = told.assign({ topicId: 't', partition });
@@ -52,7 +52,7 @@ test('aliases are limited on both ends', () => {
 });
 
 test('a frame may name partitions in all three forms', () => {
-  const aliases = new HeardGroups();
+  const aliases = new ReceivedAliases();
   const first = [
     ['a', 0, MESSAGE, 0],
     ['b', 5, MESSAGE],
@@ -75,10 +75,10 @@ test('a frame may name partitions in all three forms', () => {
 test('an unknown or out-of-sequence alias is a fault', () => {
   const foreign: unknown[] = [0, -1, 0.5, 2 ** 31, '0', null, {}, []];
   for (const number of foreign) {
-    assert.is(read([[number, MESSAGE]], new HeardGroups()), 'malformed message');
+    assert.is(read([[number, MESSAGE]], new ReceivedAliases()), 'malformed message');
   }
   for (const number of [1, -1, 0.5, '0', null, {}, Number.NaN]) {
-    assert.is(read([['a', 0, MESSAGE, number]], new HeardGroups()), 'malformed message');
+    assert.is(read([['a', 0, MESSAGE, number]], new ReceivedAliases()), 'malformed message');
   }
 });
 
@@ -87,14 +87,14 @@ test('trailing bytes in a frame are a fault', () => {
   const bytes = Buffer.concat([frame, Buffer.of(0)]);
   // The header says that the last byte is a part of it.
   bytes.writeInt32BE(bytes.length - 5, 1);
-  const ends = { peer: PEER, self: SELF, version: VERSION, aliases: new HeardGroups() };
+  const ends = { peer: PEER, self: SELF, version: VERSION, aliases: new ReceivedAliases() };
   const turn = { bytes, start: 0, length: bytes.length };
   const fault = readTurn(turn, ends, { onMessage: () => {} }, () => true);
   assert.is(fault, 'malformed message');
 });
 
 test('aliases end with the connection', () => {
-  const aliases = new HeardGroups();
+  const aliases = new ReceivedAliases();
   assert.is(read([['a', 0, MESSAGE, 0]], aliases), 'a/0');
   aliases.clear();
   assert.is(read([[0, MESSAGE]], aliases), 'malformed message');

@@ -1,7 +1,7 @@
 /** The failure detector: heartbeats, suspicion and closing, in ticks. */
 import {
-  DEFAULT_PULSE_KNOBS,
-  LinkPulse,
+  DEFAULT_FAILURE_DETECTOR_TUNING,
+  FailureDetector,
   type DetectorAction,
 } from '#src/replication/transport/link-pulse.js';
 import { test } from 'uvu';
@@ -15,16 +15,16 @@ const KNOBS = {
   stallTicksMax: 20,
 };
 
-function ticks(pulse: LinkPulse, count: number): DetectorAction[] {
+function ticks(pulse: FailureDetector, count: number): DetectorAction[] {
   return Array.from({ length: count }, () => {
     const what = pulse.tick();
-    if (what === 'beat') pulse.beaten();
+    if (what === 'beat') pulse.onHeartbeatSent();
     return what;
   });
 }
 
 test('a silent link sends heartbeats, is suspected once and is then closed', () => {
-  const pulse = new LinkPulse(KNOBS);
+  const pulse = new FailureDetector(KNOBS);
   const first = ['calm', 'beat', 'calm', 'beat', 'suspect', 'beat', 'calm', 'beat', 'calm'];
   assert.equal(ticks(pulse, 9), first);
   assert.ok(pulse.isSuspected);
@@ -32,39 +32,43 @@ test('a silent link sends heartbeats, is suspected once and is then closed', () 
 });
 
 test('a busy link sends heartbeats less often', () => {
-  const pulse = new LinkPulse(KNOBS);
+  const pulse = new FailureDetector(KNOBS);
   for (let i = 1; i <= 21; i++) {
-    pulse.heard();
-    pulse.said();
+    pulse.onReceived();
+    pulse.onSent();
     assert.equal(ticks(pulse, 1), [i % 7 === 0 ? 'beat' : 'calm']);
   }
 });
 
 test('a received frame restarts the suspicion timeout', () => {
-  const pulse = new LinkPulse(KNOBS);
+  const pulse = new FailureDetector(KNOBS);
   ticks(pulse, 6);
   assert.ok(pulse.isSuspected);
-  pulse.heard();
+  pulse.onReceived();
   assert.not.ok(pulse.isSuspected);
   assert.not.ok(ticks(pulse, 4).includes('suspect'));
   assert.equal(ticks(pulse, 1), ['suspect']);
 });
 
 test('three heartbeats can be late without suspicion', () => {
-  const { heartbeatTicks: heartbeatTicks, suspectTicks, closeTicks } = DEFAULT_PULSE_KNOBS;
+  const {
+    heartbeatTicks: heartbeatTicks,
+    suspectTicks,
+    closeTicks,
+  } = DEFAULT_FAILURE_DETECTOR_TUNING;
   assert.ok(suspectTicks >= 4 * heartbeatTicks);
   assert.ok(closeTicks >= 4 * suspectTicks);
 });
 
 test('stall notices excuse silence until the grace period ends', () => {
-  const pulse = new LinkPulse(KNOBS);
+  const pulse = new FailureDetector(KNOBS);
   let elapsed = 0;
   for (; !pulse.isSuspected; elapsed++) {
     assert.is(pulse.excuseStall(), elapsed < KNOBS.stallTicksMax);
     pulse.tick();
   }
   assert.is(elapsed, KNOBS.stallTicksMax - 1 + KNOBS.suspectTicks);
-  pulse.heard();
+  pulse.onReceived();
   assert.ok(pulse.excuseStall(), 'a frame starts a new grace period');
 });
 

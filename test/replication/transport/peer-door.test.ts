@@ -2,13 +2,13 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Sockets } from '#src/native/sockets.js';
-import { PeerDoor } from '#src/replication/transport/peer-door.js';
+import { PeerListener } from '#src/replication/transport/peer-door.js';
 import { encodeGreeting, type Greeting } from '#src/replication/transport/peer-frame.js';
 import { GREETING } from '../raft-values.js';
 
 test('a refusal is reported once, and again when its reason changes', () => {
   const told: string[] = [];
-  const door = new PeerDoor({
+  const door = new PeerListener({
     sockets: {
       setFrameBytesMax: () => undefined,
       write: () => undefined,

@@ -6,17 +6,17 @@ import { join } from 'node:path';
 import { Prng } from '#src/base/prng.js';
 import { SocketLayer } from '#src/native/sockets.js';
 import type { Append, RaftMessage } from '#src/raft/messages.js';
-import { PeerDoor } from '#src/replication/transport/peer-door.js';
+import { PeerListener } from '#src/replication/transport/peer-door.js';
 import type { PeerHello } from '#src/replication/transport/peer-frame.js';
 import { silentLogger } from '#src/observability/logger.js';
 import { HostResolver } from '#src/replication/transport/host-resolver.js';
-import { DEFAULT_PEER_KNOBS } from '#src/replication/transport/link-ports.js';
+import { DEFAULT_PEER_TUNING } from '#src/replication/transport/link-ports.js';
 import { PeerLinks } from '#src/replication/transport/peer-links.js';
 import { PEER_VERSIONS, type VersionRange } from '#src/replication/transport/peer-version.js';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 
-const RANGE = { path: '', readWaiting: () => null, filePosition: 0, baseOffset: 0, nextOffset: 9 };
+const RANGE = { path: '', readBuffered: () => null, filePosition: 0, baseOffset: 0, nextOffset: 9 };
 
 const TICK_MS = 5;
 const GROUP = { topicId: 'dG9waWN0b3BpY3RvcGljdA', partition: 0 };
@@ -27,7 +27,7 @@ class TestNode {
   readonly hello: PeerHello;
   readonly sockets: SocketLayer;
   readonly links: PeerLinks;
-  readonly door: PeerDoor;
+  readonly door: PeerListener;
   readonly port: number;
   readonly messages: { message: RaftMessage; payload: Buffer }[] = [];
   readonly controls: unknown[] = [];
@@ -65,7 +65,7 @@ class TestNode {
       sockets: this.sockets,
       random: new Prng(nodeId),
       resolver: new HostResolver(silentLogger),
-      knobs: DEFAULT_PEER_KNOBS,
+      tuning: DEFAULT_PEER_TUNING,
       wantTurn: () => {
         this.wantedTurns += 1;
       },
@@ -81,7 +81,7 @@ class TestNode {
         onRefused: (id, reason) => this.log.push(`refused ${id} ${reason}`),
       },
     });
-    this.door = new PeerDoor({
+    this.door = new PeerListener({
       sockets: this.sockets,
       self: () => this.hello,
       helloTicksMax: 40,

@@ -5,7 +5,7 @@ import { Prng } from '#src/base/prng.js';
 import { SocketLayer } from '#src/native/sockets.js';
 import { silentLogger } from '#src/observability/logger.js';
 import { HostResolver } from '#src/replication/transport/host-resolver.js';
-import { DEFAULT_PEER_KNOBS } from '#src/replication/transport/link-ports.js';
+import { DEFAULT_PEER_TUNING } from '#src/replication/transport/link-ports.js';
 import {
   encodeWelcome,
   MAIN_SHARD,
@@ -17,7 +17,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { waitFor } from '../../support/wait-for.js';
 
-const { closeTicks } = DEFAULT_PEER_KNOBS.pulse;
+const { closeTicks } = DEFAULT_PEER_TUNING.failureDetector;
 const MiB = 1024 * 1024;
 
 function helloOf(nodeId: number): PeerHello {
@@ -45,7 +45,7 @@ function openLinks(log: string[]): { sockets: SocketLayer; links: PeerLinks } {
     sockets,
     random: new Prng(2),
     resolver: new HostResolver(silentLogger),
-    knobs: DEFAULT_PEER_KNOBS,
+    tuning: DEFAULT_PEER_TUNING,
     wantTurn: () => undefined,
     handler: {
       onMessage: () => undefined,

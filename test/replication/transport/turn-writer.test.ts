@@ -1,5 +1,5 @@
 /** Turn frames of any size and content round-trip. */
-import { HeardGroups } from '#src/replication/transport/group-numbers.js';
+import { ReceivedAliases } from '#src/replication/transport/group-numbers.js';
 import type { PeerHello } from '#src/replication/transport/peer-frame.js';
 import { readTurn } from '#src/replication/transport/peer-turn.js';
 import { TurnWriter } from '#src/replication/transport/turn-writer.js';
@@ -31,7 +31,7 @@ const turns = fc.array(fc.array(fc.oneof(control, raft), { minLength: 1, maxLeng
 test('the messages of a frame arrive unchanged and in order', () => {
   const property = fc.property(turns, (list) => {
     const out = new TurnWriter();
-    const heard = new HeardGroups();
+    const heard = new ReceivedAliases();
     for (const items of list) {
       assert.ok(out.isEmpty);
       for (const item of items) {

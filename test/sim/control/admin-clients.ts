@@ -130,7 +130,7 @@ export class AdminClients {
       (answer) => {
         const { control } = node;
         if (control === null) answer(new LograftError('NOT_RUNNING', 'this node is starting'));
-        else control.ask(op, timeoutMs, answer);
+        else control.submit(op, timeoutMs, answer);
       },
       (fate) => {
         if (name !== null) name.kind = null;

@@ -2,7 +2,7 @@
  * The end of a run of the control profile: what must come back in bounded time once the faults are
  * over, and what must be there then.
  */
-import { type GroupKey, isSameVoter, type VoterId } from '#src/base/group.js';
+import { type PartitionKey, isSameVoter, type VoterId } from '#src/base/group.js';
 import type { Prng } from '#src/base/prng.js';
 import { leaderSeenByClients } from '#src/control/image/leader-table.js';
 import type { PartitionImage, TopicImage } from '#src/control/image/image.js';
@@ -219,7 +219,7 @@ export class Aftermath {
     return [JSON.stringify(image), ...nodes].join('\n');
   }
 
-  #haveMajority(group: GroupKey, voters: readonly VoterId[]): boolean {
+  #haveMajority(group: PartitionKey, voters: readonly VoterId[]): boolean {
     const here = voters.flatMap((voter) => this.#holderOf(voter) ?? []);
     const sure = here.filter(({ shards }) => shards?.find(group)?.replica.isForgetful !== true);
     return here.length === voters.length || sure.length * 2 > voters.length;

@@ -3,7 +3,7 @@
  * what every other word is held against: images, snapshots, answers, leaders. Knows every image
  * there ever was, by its offset.
  */
-import { type GroupKey, groupText, type VoterId } from '#src/base/group.js';
+import { type PartitionKey, formatPartitionKey, type VoterId } from '#src/base/group.js';
 import { comparePositions, formatPosition, type Position } from '#src/base/position.js';
 import type { ImageDelta } from '#src/control/image/delta.js';
 import { applyRecord, type ClusterImage, EMPTY_IMAGE } from '#src/control/image/image.js';
@@ -84,25 +84,28 @@ export class ControlHistory {
   }
 
   /** A committed fact left this directory out, and a wish no newer than that did, too. */
-  isReleased({ topicId, partition }: GroupKey, { directoryId }: VoterId): boolean {
+  isReleased({ topicId, partition }: PartitionKey, { directoryId }: VoterId): boolean {
     return this.#released.has(`${topicId}:${partition}:${directoryId}`);
   }
 
   /** A replica was opened: what its log has synced counts as long as its disk is there. */
-  onLog({ directoryId }: VoterId, group: GroupKey, log: PartitionLog): void {
-    const key = `${directoryId}:${groupText(group)}`;
+  onLog({ directoryId }: VoterId, group: PartitionKey, log: PartitionLog): void {
+    const key = `${directoryId}:${formatPartitionKey(group)}`;
     this.#logs.set(key, [...(this.#logs.get(key) ?? []), log]);
   }
 
   /** R9: it is durable at a majority of the voters. */
-  onCommit(group: GroupKey, voters: readonly VoterId[], commit: Position): void {
+  onCommit(group: PartitionKey, voters: readonly VoterId[], commit: Position): void {
     const holders = voters.filter(({ directoryId }) => {
-      const logs = this.#logs.get(`${directoryId}:${groupText(group)}`) ?? [];
+      const logs = this.#logs.get(`${directoryId}:${formatPartitionKey(group)}`) ?? [];
       return logs.some((log) => comparePositions(log.synced, commit) >= 0);
     });
     if (holders.length * 2 > voters.length) return;
     const who = holders.map(({ nodeId }) => nodeId).join(', ');
-    throw new Violation('R9', `${groupText(group)} commits ${formatPosition(commit)} with ${who}`);
+    throw new Violation(
+      'R9',
+      `${formatPartitionKey(group)} commits ${formatPosition(commit)} with ${who}`,
+    );
   }
 
   now(): Moment {
@@ -240,8 +243,8 @@ export class ControlHistory {
    * One leader an epoch. (One of an older epoch may well begin to serve after a newer one, when it
    * hears late of its election: whoever needs to know asks a quorum.)
    */
-  onServing(nodeId: number, group: GroupKey, leaderEpoch: number): void {
-    const key = `${groupText(group)} in ${leaderEpoch}`;
+  onServing(nodeId: number, group: PartitionKey, leaderEpoch: number): void {
+    const key = `${formatPartitionKey(group)} in ${leaderEpoch}`;
     const before = this.#served.get(key) ?? nodeId;
     if (before !== nodeId) throw new Violation('R1', `${before} and ${nodeId} serve ${key}`);
     this.#served.set(key, nodeId);

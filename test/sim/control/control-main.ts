@@ -6,12 +6,12 @@ import type { Clock } from '#src/base/clock.js';
 import { isAmong, METADATA_GROUP, METADATA_TOPIC, type VoterId } from '#src/base/group.js';
 import type { Prng } from '#src/base/prng.js';
 import {
-  Founding,
-  type FoundingMessage,
-  isFoundingMessage,
+  Bootstrap,
+  type BootstrapMessage,
+  isBootstrapMessage,
 } from '#src/broker/metadata/founding.js';
 import { LeaderBalancer } from '#src/broker/node/leader-balancer.js';
-import { SteadyNodes } from '#src/broker/node/steady-nodes.js';
+import { StableNodes } from '#src/broker/node/steady-nodes.js';
 import { metadataLog } from '#src/broker/metadata/metadata-log.js';
 import { Readiness } from '#src/broker/node/readiness.js';
 import { defaultSettings } from '#src/config/settings.js';
@@ -51,7 +51,7 @@ export type MainOptions = {
   readonly peers: PeerTransport;
   readonly newUuid: () => string;
   readonly soon: (run: () => void) => void;
-  readonly sendControl: (to: number, message: ControlMessage | FoundingMessage) => boolean;
+  readonly sendControl: (to: number, message: ControlMessage | BootstrapMessage) => boolean;
   readonly isLinked: (nodeId: number) => boolean;
   /** To the shards. */
   readonly onImage: (delta: ImageDelta, isCurrent: boolean) => void;
@@ -72,8 +72,8 @@ export class ControlMain {
   readonly wal: Wal;
   readonly readiness: Readiness;
   readonly #o: MainOptions;
-  readonly #founding: Founding;
-  readonly #steady: SteadyNodes;
+  readonly #founding: Bootstrap;
+  readonly #steady: StableNodes;
   readonly #balancer: LeaderBalancer;
   #clusterId: string | null;
   #metadata: Metadata | null = null;
@@ -89,7 +89,7 @@ export class ControlMain {
       fileBytes: plan.control.walBytes,
     });
     this.readiness = new Readiness(self.nodeId, shards, clock, () => {});
-    this.#steady = new SteadyNodes(clock);
+    this.#steady = new StableNodes(clock);
     this.#balancer = new LeaderBalancer({
       self: self.nodeId,
       clock,
@@ -98,7 +98,7 @@ export class ControlMain {
       hasRoom: () => true,
       transfer: options.transfer,
     });
-    this.#founding = new Founding({
+    this.#founding = new Bootstrap({
       self,
       voterIds,
       disk,
@@ -126,8 +126,8 @@ export class ControlMain {
     while (replica?.isDirty) replica.drain();
   }
 
-  resumedAfterGap(): void {
-    this.#metadata?.replica.resumedAfterGap();
+  resumedAfterPause(): void {
+    this.#metadata?.replica.resumedAfterPause();
   }
 
   tick(): void {
@@ -137,7 +137,7 @@ export class ControlMain {
     replica.tick();
     control.tick();
     this.#balancer.tick(control.image, control.leaders);
-    this.readiness.follow(control);
+    this.readiness.update(control);
   }
 
   onRaft(message: RaftMessage, payload: Buffer): void {
@@ -145,7 +145,7 @@ export class ControlMain {
   }
 
   onControl(from: number, message: unknown): void {
-    if (isFoundingMessage(message)) this.#founding.onMessage(from, message);
+    if (isBootstrapMessage(message)) this.#founding.onMessage(from, message);
     else if (isControlMessage(message)) this.control?.onControl(from, message);
     else throw new Violation('wire', `not a message: ${JSON.stringify(message)}`);
   }
@@ -213,7 +213,7 @@ export class ControlMain {
       transport: peers,
       clock,
       random: random.fork(),
-      knobs: {
+      tuning: {
         raft: { ...plan.raft, isCommitAnnounced: true },
         tickMs: TICK_MS,
         replicaLagMsMax: 10_000,
@@ -226,7 +226,7 @@ export class ControlMain {
         onAppended: () => undefined,
         onTruncated: () => undefined,
         onReset: () => undefined,
-        onMarkCommitted: () => control.onCommitted(),
+        onControlEntryCommitted: () => control.onCommitted(),
         onFailed: this.#o.onFailed,
         onDirty: () => undefined,
         onEvent: (event) => logger.info({ ...event }, 'metadata raft'),
@@ -267,7 +267,7 @@ export class ControlMain {
           this.#o.history.onImage(nodeId, image, delta);
           this.#checkLevel(image.featureLevel);
           if (image.clusterId !== null) this.#join(image.clusterId);
-          if (this.control?.registration === 'registered') this.#founding.belongs();
+          if (this.control?.registration === 'registered') this.#founding.onRegistered();
           this.#steady.onImage(image);
           this.#o.onImage(delta, this.control?.registration === 'registered');
         },

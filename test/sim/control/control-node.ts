@@ -3,17 +3,17 @@
  * on one disk in memory, words between them that take their time, and a life that can end at any
  * moment. Every event is a turn of a loop; what the turn wants to run soon runs at its end.
  */
-import type { GroupKey, VoterId } from '#src/base/group.js';
+import type { PartitionKey, VoterId } from '#src/base/group.js';
 import { METADATA_GROUP } from '#src/base/group.js';
 import { isPlainMsgpack } from '#src/base/plain-msgpack.js';
 import { Prng } from '#src/base/prng.js';
-import type { FoundingMessage } from '#src/broker/metadata/founding.js';
+import type { BootstrapMessage } from '#src/broker/metadata/founding.js';
 import type { ControlPlane } from '#src/control/control-plane.js';
 import type { ControlMessage } from '#src/control/messages.js';
 import { FEATURE_LEVEL_MAX } from '#src/control/image/records.js';
 import type { LogRange } from '#src/log/log-types.js';
 import type { RaftMessage } from '#src/raft/messages.js';
-import { GapDetector } from '#src/replication/gap.js';
+import { PauseDetector } from '#src/replication/gap.js';
 import { Packr } from 'msgpackr';
 import type { Keep, MemoryDisk } from '#src/testing/memory-disk.js';
 import type { Victim } from '../injector.js';
@@ -63,7 +63,7 @@ export class ControlNode implements Station, Victim {
   #shardCount: number;
   #featureLevelMax: number;
   #lastEnd: 'killed' | 'power' | 'clean' = 'killed';
-  #gap = new GapDetector(0, 0);
+  #gap = new PauseDetector(0, 0);
   #soon: (() => void)[] = [];
   readonly #links = new Set<number>();
   /** Answers that clients wait for; null when the process ends before. */
@@ -127,7 +127,7 @@ export class ControlNode implements Station, Victim {
     }
     this.isUp = true;
     this.#lastEnd = 'killed';
-    this.#gap = new GapDetector(plan.raft.electionTicksMin * TICK_MS, this.clock.monotonicMs());
+    this.#gap = new PauseDetector(plan.raft.electionTicksMin * TICK_MS, this.clock.monotonicMs());
     network.join(this);
     this.#tickLater();
     this.turn(() => this.#process?.main.start());
@@ -284,11 +284,11 @@ export class ControlNode implements Station, Victim {
   }
 
   #lookForGap(): void {
-    if (!this.#gap.look(this.clock.monotonicMs())) return;
+    if (!this.#gap.check(this.clock.monotonicMs())) return;
     const { main, shards } = this.#process as Process;
     this.#o.world.branch('gap');
-    main.resumedAfterGap();
-    for (const { shard } of shards.all) shard.resumedAfterGap();
+    main.resumedAfterPause();
+    for (const { shard } of shards.all) shard.resumedAfterPause();
   }
 
   #endTurn(): void {
@@ -355,7 +355,12 @@ export class ControlNode implements Station, Victim {
     for (const shard of this.shards?.all ?? []) this.turn(() => shard.tick());
   }
 
-  #send(_to: number, group: GroupKey, message: RaftMessage, ranges: readonly LogRange[]): boolean {
+  #send(
+    _to: number,
+    group: PartitionKey,
+    message: RaftMessage,
+    ranges: readonly LogRange[],
+  ): boolean {
     // A dead process says nothing.
     if (this.disk.isDead) return true;
     const payload = readRanges(this.disk, ranges, this.#o.world);
@@ -365,7 +370,7 @@ export class ControlNode implements Station, Victim {
     return isSent;
   }
 
-  #sendControl(to: number, message: ControlMessage | FoundingMessage): boolean {
+  #sendControl(to: number, message: ControlMessage | BootstrapMessage): boolean {
     if (this.disk.isDead) return true;
     if (!this.#links.has(to)) return false;
     const { random, plan, world } = this.#o;

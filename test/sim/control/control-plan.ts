@@ -3,7 +3,7 @@
  * the admin clients with its time, as data made before the run, so that a failing plan shrinks.
  */
 import { Prng } from '#src/base/prng.js';
-import { DEFAULT_RAFT_KNOBS, type RaftKnobs } from '#src/raft/raft-config.js';
+import { DEFAULT_RAFT_TUNING, type RaftTuning } from '#src/raft/raft-config.js';
 import { isFramed, type NetworkKnobs } from '../network.js';
 import { TURN_MS } from '../node-turns.js';
 import { type TimedFault, makeFaults, makeSlowWrites, mergeFaults } from '../plan-faults.js';
@@ -40,7 +40,7 @@ export type ControlPlan = {
   readonly nodes: number;
   /** Nodes 1 to this one found the cluster; the others come later, without a vote. */
   readonly founders: number;
-  readonly raft: RaftKnobs;
+  readonly raft: RaftTuning;
   readonly network: NetworkKnobs;
   readonly control: ControlKnobs;
   readonly syncMsMin: number;
@@ -102,17 +102,17 @@ function forControl(timed: TimedFault): TimedFault {
   return fault.kind === 'rot' ? { atMs, fault: { ...fault, file: 'snapshot' } } : timed;
 }
 
-function makeRaft(random: Prng): RaftKnobs {
+function makeRaft(random: Prng): RaftTuning {
   const isFast = random.chance(0.5);
   return {
-    ...DEFAULT_RAFT_KNOBS,
+    ...DEFAULT_RAFT_TUNING,
     heartbeatTicks: 2,
-    electionTicksMin: isFast ? 5 : DEFAULT_RAFT_KNOBS.electionTicksMin,
-    electionTicksMax: isFast ? 10 : DEFAULT_RAFT_KNOBS.electionTicksMax,
+    electionTicksMin: isFast ? 5 : DEFAULT_RAFT_TUNING.electionTicksMin,
+    electionTicksMax: isFast ? 10 : DEFAULT_RAFT_TUNING.electionTicksMax,
     isEager: random.chance(0.7),
     inflightMessagesMax: random.pick([1, 2, 64]),
     // One batch a message: batching hides mistakes.
-    appendBytesMax: random.chance(0.5) ? 1 : DEFAULT_RAFT_KNOBS.appendBytesMax,
+    appendBytesMax: random.chance(0.5) ? 1 : DEFAULT_RAFT_TUNING.appendBytesMax,
     isCommitAnnounced: random.chance(0.7),
   };
 }

@@ -6,10 +6,10 @@ import type { Clock } from '#src/base/clock.js';
 import type { VoterId } from '#src/base/group.js';
 import { shardOf } from '#src/base/hash.js';
 import type { Prng } from '#src/base/prng.js';
-import type { FoundingMessage } from '#src/broker/metadata/founding.js';
+import type { BootstrapMessage } from '#src/broker/metadata/founding.js';
 import { readMetaProperties, writeMetaProperties } from '#src/control/meta-properties.js';
 import type { ControlMessage } from '#src/control/messages.js';
-import { settleWals } from '#src/log/wal/state/wal-shards.js';
+import { redistributeWals } from '#src/log/wal/state/wal-shards.js';
 import type { WriteBehind } from '#src/log/disk/write-behind.js';
 import type { Logger } from '#src/observability/logger.js';
 import type { PeerTransport } from '#src/replication/replica.js';
@@ -48,7 +48,7 @@ export type ProcessOptions = {
   /** How the life before ended. */
   readonly lastEnd: 'killed' | 'power' | 'clean';
   readonly peers: PeerTransport;
-  readonly sendControl: (to: number, message: ControlMessage | FoundingMessage) => boolean;
+  readonly sendControl: (to: number, message: ControlMessage | BootstrapMessage) => boolean;
   readonly isLinked: (nodeId: number) => boolean;
   /** Runs something as a turn of this life. */
   readonly schedule: (delayMs: number, run: () => void) => void;
@@ -63,7 +63,7 @@ const NAMED = new Set(['replica of a deleted topic removed']);
 
 export function makeProcess(options: ProcessOptions): Process {
   const { self, plan, world, disk, clock, random, history, schedule } = options;
-  const { clusterId } = takeIdentity(disk, self);
+  const { clusterId } = loadIdentity(disk, self);
   const ports = { random: random.fork(), delayMsMax: plan.control.threadMsMax, schedule, world };
   const files = writeBehind(disk, clock, world);
   const common = {
@@ -89,11 +89,11 @@ export function makeProcess(options: ProcessOptions): Process {
       onLeadership: (facts) => toMain[index]?.post(() => main.control?.announceLeaders(facts)),
       onReconciled: (offset, unopened) => {
         toMain[index]?.post(() => {
-          main.control?.setReconciled(main.readiness.shardFollowed(index, offset, unopened));
+          main.control?.setReconciled(main.readiness.shardReconciled(index, offset, unopened));
         });
       },
     });
-  const hasMoved = settleWals({
+  const hasMoved = redistributeWals({
     disk,
     root: `${DIRECTORY}/wal`,
     shards: shardCount,
@@ -106,7 +106,7 @@ export function makeProcess(options: ProcessOptions): Process {
     ...{ ...common, random: random.fork(), voterIds, clusterId, shards: shardCount },
     featureLevelMax,
     ...{ soon, sendControl, isLinked, onFailed, newUuid: () => uuidFrom(random) },
-    onImage: (delta, isCurrent) => toAll(({ view }) => view.follow({ delta, isCurrent })),
+    onImage: (delta, isCurrent) => toAll(({ view }) => view.applyImage({ delta, isCurrent })),
     onLeaders: (entries) => toAll(({ view }) => void view.leaders.merge(entries)),
     barrier: (done) => {
       let waiting = shardCount;
@@ -123,7 +123,7 @@ export function makeProcess(options: ProcessOptions): Process {
   return { main, shards, files };
 }
 
-function takeIdentity(disk: MemoryDisk, self: VoterId): { clusterId: string | null } {
+function loadIdentity(disk: MemoryDisk, self: VoterId): { clusterId: string | null } {
   const known = readMetaProperties(disk, DIRECTORY);
   if (known === null) {
     const fresh = { ...self, clusterId: null };

@@ -3,13 +3,13 @@
  * its view of the image and the keeper that opens, reconfigures and removes its replicas.
  */
 import type { Clock } from '#src/base/clock.js';
-import { type GroupKey, groupText, type VoterId } from '#src/base/group.js';
+import { type PartitionKey, formatPartitionKey, type VoterId } from '#src/base/group.js';
 import { ORIGIN, type Position } from '#src/base/position.js';
 import type { Prng } from '#src/base/prng.js';
 import { LeadershipReporter } from '#src/broker/shard/leadership-reporter.js';
-import { ReplicaKeeper } from '#src/broker/shard/replica-keeper.js';
+import { ReplicaReconciler } from '#src/broker/shard/replica-keeper.js';
 import { ShardView } from '#src/broker/shard/shard-view.js';
-import type { LeaderFact } from '#src/control/announcer.js';
+import type { LeaderUpdate } from '#src/control/announcer.js';
 import type { Disk } from '#src/log/disk/disk.js';
 import { Wal } from '#src/log/wal/state/wal.js';
 import { walDirectory } from '#src/log/wal/state/wal-shards.js';
@@ -43,7 +43,7 @@ export type ShardPartOptions = {
   readonly peers: PeerTransport;
   readonly later: (run: () => void) => void;
   /** To the main thread. */
-  readonly onLeadership: (facts: readonly LeaderFact[]) => void;
+  readonly onLeadership: (facts: readonly LeaderUpdate[]) => void;
   readonly onReconciled: (offset: number, unopened: number) => void;
 };
 
@@ -54,7 +54,7 @@ export class ControlShard {
   readonly wal: Wal;
   readonly shard: Shard;
   readonly view: ShardView;
-  readonly keeper: ReplicaKeeper;
+  readonly keeper: ReplicaReconciler;
   readonly local: WatchedReplicas;
   /** Some replica was ended by a disk error. */
   hasDiskFailed = false;
@@ -76,7 +76,7 @@ export class ControlShard {
     this.shard = this.#makeShard();
     this.local = new WatchedReplicas({ disk, directory, logger, self, history });
     this.local.scan(index, shards);
-    this.keeper = new ReplicaKeeper({
+    this.keeper = new ReplicaReconciler({
       index,
       shards,
       self,
@@ -94,7 +94,11 @@ export class ControlShard {
       },
     });
     const nobody = (): void => undefined;
-    this.view = new ShardView({ keeper: this.keeper, onNews: nobody, onTopicsDeleted: nobody });
+    this.view = new ShardView({
+      reconciler: this.keeper,
+      onChange: nobody,
+      onTopicsDeleted: nobody,
+    });
   }
 
   turn(): void {
@@ -108,7 +112,7 @@ export class ControlShard {
     this.shard.tick();
     if (this.#ticks % HOUSEKEEPING_TICKS !== 0) return;
     this.keeper.tick(this.#o.clock.monotonicMs());
-    for (const partition of this.shard.partitions) this.#reporter.note(partition);
+    for (const partition of this.shard.partitions) this.#reporter.update(partition);
   }
 
   closeCleanly(): void {
@@ -140,7 +144,7 @@ export class ControlShard {
       scrubBytesPerSecond: 16 << 20,
       copyBytesPerSecond: 1 << 20,
       onLeadership: (partition) => this.#onLeadership(partition),
-      onDamaged: (group, from) => this.keeper.reopen(group, from),
+      onCorruption: (group, from) => this.keeper.reopen(group, from),
       wantTurn: () => undefined,
     });
   }
@@ -160,17 +164,17 @@ export class ControlShard {
   }
 
   #onLeadership(partition: Partition): void {
-    this.#reporter.note(partition);
+    this.#reporter.update(partition);
     const { group, replica } = partition;
     if (replica.failure !== null) return this.#onFailure(group, replica.failure);
     const { leaderEpoch } = replica;
-    const key = groupText(group);
+    const key = formatPartitionKey(group);
     if (!replica.isServing || this.#serving.get(key) === leaderEpoch) return;
     this.#serving.set(key, leaderEpoch);
     this.#o.history.onServing(this.#o.self.nodeId, group, leaderEpoch);
   }
 
-  #onFailure({ topicId, partition }: GroupKey, error: Error): void {
+  #onFailure({ topicId, partition }: PartitionKey, error: Error): void {
     if (error instanceof Violation) throw error;
     if (!isDiskTrouble(error)) {
       const { nodeId } = this.#o.self;

@@ -1,8 +1,8 @@
 /** The shard threads of one simulated process, and which of them a partition belongs to. */
-import type { GroupKey } from '#src/base/group.js';
+import type { PartitionKey } from '#src/base/group.js';
 import { shardOf } from '#src/base/hash.js';
 import type { ShardView } from '#src/broker/shard/shard-view.js';
-import type { PartitionFacts } from '#src/partition/access.js';
+import type { ReplicaStatus } from '#src/partition/access.js';
 import type { Partition } from '#src/partition/partition.js';
 import type { ControlShard } from './control-shard.js';
 
@@ -29,16 +29,16 @@ export class ControlShards {
     return Math.min(...this.all.map(({ view }) => view.image.appliedOffset));
   }
 
-  owner({ topicId, partition }: GroupKey): ControlShard {
+  owner({ topicId, partition }: PartitionKey): ControlShard {
     return this.all[shardOf(topicId, partition, this.all.length)] as ControlShard;
   }
 
-  find(group: GroupKey): Partition | undefined {
+  find(group: PartitionKey): Partition | undefined {
     return this.owner(group).shard.find(group);
   }
 
   /** Replicas that could not be opened. */
-  failures(): PartitionFacts[] {
+  failures(): ReplicaStatus[] {
     return this.all.flatMap(({ keeper }) => keeper.failures());
   }
 

@@ -8,7 +8,7 @@ import { Injector } from '../injector.js';
 import { Network } from '../network.js';
 import { resultOf, type SimResult } from '../sim-result.js';
 import { World } from '../world.js';
-import { rottenSnapshot } from './rotten-snapshot.js';
+import { snapshotToCorrupt } from './rotten-snapshot.js';
 import { AdminClients } from './admin-clients.js';
 import type { AdminOperation } from './admin-load.js';
 import { Aftermath } from './aftermath.js';
@@ -73,7 +73,7 @@ class ControlSimulation {
       nodes,
       transfer: () => this.#transfer(),
       onSpoilt: () => undefined,
-      rotten: rottenSnapshot,
+      rotten: snapshotToCorrupt,
     });
     const timeoutMs = plan.control.requestMs;
     const isRefusing = plan.control.refusal > 0;

@@ -6,7 +6,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { runCampaign } from '../campaign.js';
-import { tuneEngine } from '../engine.js';
+import { tuneV8 } from '../engine.js';
 import { planOf, run } from '../scenario.js';
 import { CONTROL_BRANCHES, CONTROL_FAULTS } from './control-branches.js';
 
@@ -16,7 +16,7 @@ const SEEDS = [
   178, 95000254, 95000503, 95101054, 96001181, 97500318, 98101995,
 ];
 
-tuneEngine();
+tuneV8();
 
 test('no seed of the fixed set breaks an invariant, and all branches are reached', () => {
   const totals = runCampaign({ seeds: SEEDS, profile: 'control' });

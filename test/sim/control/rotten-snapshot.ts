@@ -8,7 +8,7 @@ import { segmentOffsets } from '#src/log/segment/names.js';
 import type { MemoryDisk } from '#src/testing/memory-disk.js';
 import { DIRECTORY } from './control-process.js';
 
-export function rottenSnapshot(disk: MemoryDisk): string | null {
+export function snapshotToCorrupt(disk: MemoryDisk): string | null {
   const folder = `${DIRECTORY}/${METADATA_TOPIC}-${METADATA_GROUP.partition}`;
   const listing = disk.list(folder);
   const [newest, older] = snapshotNames(listing);

@@ -28,7 +28,7 @@ export class SettleWatch {
     if (control === null) return;
     const before = nodes.map((other) => this.#bond(node, other));
     node.serve<boolean>(
-      (answer) => control.whenEverywhere(offset, [], timeoutMs, answer),
+      (answer) => control.whenPropagated(offset, [], timeoutMs, answer),
       (isEverywhere) => {
         world.branch(isEverywhere === null ? 'settle-died' : `settled ${isEverywhere}`);
         if (isEverywhere !== true || this.#o.isRefusing) return;

@@ -4,7 +4,7 @@
  * end: nothing acknowledged is lost while its topic lives, and no topic shows what another was
  * given.
  */
-import { type GroupKey, groupText } from '#src/base/group.js';
+import { type PartitionKey, formatPartitionKey } from '#src/base/group.js';
 import type { Prng } from '#src/base/prng.js';
 import { leaderSeenByClients } from '#src/control/image/leader-table.js';
 import { crc32c } from '#src/native/crc32c.js';
@@ -65,21 +65,21 @@ export class TopicClients {
     const records = [{ value: Buffer.from(name), timestamp }];
     const batch = { records, producerId, producerEpoch: 0, baseSequence: 0 };
     const bytes = encodeBatch(batch, crc32c);
-    let group: GroupKey | null = null;
+    let group: PartitionKey | null = null;
     leader.serve<ProduceOutcome | null>(
       (answer) => {
         const topic = leader.shards?.view.image.topics.get(name);
         group = topic === undefined ? null : { topicId: topic.topicId, partition };
         const found = group === null ? undefined : leader.shards?.find(group);
         if (group === null || found === undefined) return answer(null);
-        this.#takenBy.set(producerId, groupText(group));
+        this.#takenBy.set(producerId, formatPartitionKey(group));
         found.produce(bytes, 0, bytes.length, { acks: -1, timeoutMs }, answer);
       },
       (outcome) => {
         world.branch(`produce ${outcome === null ? 'unanswered' : (outcome.error ?? 'acked')}`);
         const isAcked = outcome !== null && outcome.error === null;
         if (isAcked && group !== null)
-          this.#onAck(groupText(group), producerId, outcome.baseOffset);
+          this.#onAck(formatPartitionKey(group), producerId, outcome.baseOffset);
         done(isAcked);
       },
     );
@@ -93,9 +93,9 @@ export class TopicClients {
   }
 
   /** One replica of a partition that has everything. */
-  readBack(node: ControlNode, group: GroupKey): void {
+  readBack(node: ControlNode, group: PartitionKey): void {
     const partition = node.shards?.find(group);
-    const key = groupText(group);
+    const key = formatPartitionKey(group);
     if (partition === undefined) throw new Violation('L1', `${node.nodeId} has no ${key}`);
     const found = new Map<number, number>();
     for (const { batch } of readLog(node.disk, partition.log)) {

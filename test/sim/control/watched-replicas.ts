@@ -37,11 +37,11 @@ export class WatchedReplicas extends LocalReplicas {
     throw this.#violation(replica, 'sets aside');
   }
 
-  override clearPlaceOf(replica: LocalReplica): void {
+  override moveForeignDirectory(replica: LocalReplica): void {
     const { disk, directory } = this.#o;
     const topicId = folderOwner(disk, `${directory}/${replica.topic}-${replica.partition}`);
     if (topicId !== null) this.#mustBeDeleted({ ...replica, topicId }, 'makes room of');
-    super.clearPlaceOf(replica);
+    super.moveForeignDirectory(replica);
   }
 
   #mustBeDeleted(replica: LocalReplica, verb: string): void {

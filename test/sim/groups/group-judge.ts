@@ -33,7 +33,7 @@ const DEFINITE: ReadonlySet<string> = new Set([
 
 type Acked = { readonly offset: number; readonly atCall: number };
 
-export class GroupJudge {
+export class GroupChecker {
   /** Commits that were acknowledged. */
   acked = 0;
   readonly #world: World;

@@ -4,7 +4,7 @@
  * was.
  */
 import type { Prng } from '#src/base/prng.js';
-import type { CoordinatorKnobs } from '#src/groups/limits.js';
+import type { GroupTuning } from '#src/groups/limits.js';
 import { isQuiet, type Profile, slownessOf } from '../profile.js';
 
 export type MemberPlan = {
@@ -28,7 +28,7 @@ export type CoordinatorPlan = {
   readonly initialDelayMs: number;
   /** Other work of the node that comes between two steps of loading. */
   readonly loadStepMs: number;
-  readonly knobs: Partial<CoordinatorKnobs>;
+  readonly knobs: Partial<GroupTuning>;
 };
 
 /** What a member does besides what it has to. */
@@ -104,7 +104,7 @@ function drawTiming(random: Prng, isSparse: boolean) {
 }
 
 /** Small steps cross every boundary: loads of many steps, snapshots all the time. */
-function drawKnobs(random: Prng): Partial<CoordinatorKnobs> {
+function drawKnobs(random: Prng): Partial<GroupTuning> {
   if (random.chance(0.3)) return {};
   return {
     appendRecordsMax: random.pick([1, 2, 2_000]),

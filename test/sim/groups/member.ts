@@ -7,7 +7,7 @@ import type { Prng } from '#src/base/prng.js';
 import type { GroupError, JoinResponse } from '#src/groups/group-types.js';
 import { Violation, type World } from '../world.js';
 import type { GroupClient } from './group-client.js';
-import type { GroupJudge } from './group-judge.js';
+import type { GroupChecker } from './group-judge.js';
 import type { MemberPlan } from './group-plan.js';
 import type { GroupCall, GroupCalls } from './node-groups.js';
 import {
@@ -27,7 +27,7 @@ export type MemberOptions = {
   readonly world: World;
   readonly random: Prng;
   readonly client: GroupClient;
-  readonly judge: GroupJudge;
+  readonly judge: GroupChecker;
   readonly requestMs: number;
   /** How long the coordinator may let the first members of a group wait for others. */
   readonly initialDelayMs: number;

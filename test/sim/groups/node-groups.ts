@@ -3,7 +3,7 @@
  * partition, with the wiring of the shard thread around it. Loading goes on in turns of the node.
  */
 import type { Clock } from '#src/base/clock.js';
-import { type GroupKey, OFFSETS_TOPIC } from '#src/base/group.js';
+import { type PartitionKey, OFFSETS_TOPIC } from '#src/base/group.js';
 import type { GroupCoordinator } from '#src/groups/coordinator.js';
 import { GroupHost } from '#src/coordinator/group-host.js';
 import type {
@@ -28,7 +28,7 @@ import { catalogAt } from '../../groups/topic-catalog.js';
 import { branchLogger } from '../node-parts.js';
 import type { SimNode } from '../sim-node.js';
 import type { World } from '../world.js';
-import type { GroupJudge, Verdict } from './group-judge.js';
+import type { GroupChecker, Verdict } from './group-judge.js';
 import type { CoordinatorPlan } from './group-plan.js';
 import type { InternalBatches } from './internal-batches.js';
 import type { Observer } from './observer.js';
@@ -48,8 +48,8 @@ export type GroupCall = keyof GroupCalls;
 /** What all nodes share. */
 export type Coordination = {
   readonly plan: CoordinatorPlan;
-  readonly key: GroupKey;
-  readonly judge: GroupJudge;
+  readonly key: PartitionKey;
+  readonly judge: GroupChecker;
   readonly batches: InternalBatches;
   readonly observer: Observer;
   readonly churn: TopicChurn;
@@ -100,7 +100,7 @@ export class NodeGroups {
       crc: crc32c,
       logger: branchLogger(world, node.nodeId),
       later: (run) => this.#later(run),
-      knobs: plan.knobs,
+      tuning: plan.knobs,
     });
   }
 

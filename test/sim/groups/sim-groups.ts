@@ -8,7 +8,7 @@ import type { SimNode } from '../sim-node.js';
 import type { World } from '../world.js';
 import { Violation } from '../world.js';
 import { GroupClient } from './group-client.js';
-import { GroupJudge } from './group-judge.js';
+import { GroupChecker } from './group-judge.js';
 import type { CoordinatorPlan, MemberOperation, MemberPlan } from './group-plan.js';
 import { InternalBatches } from './internal-batches.js';
 import { Member } from './member.js';
@@ -41,7 +41,7 @@ const PROGRESS_MS = 10_000;
 const AGAIN_MS = 100;
 
 export class SimGroups {
-  readonly judge: GroupJudge;
+  readonly judge: GroupChecker;
   readonly batches: InternalBatches;
   readonly observer: Observer;
   readonly churn: TopicChurn;
@@ -54,7 +54,7 @@ export class SimGroups {
   constructor(options: SimGroupsOptions) {
     const { plan, coordinator, world, find, claimants } = options;
     this.#o = options;
-    this.judge = new GroupJudge(world);
+    this.judge = new GroupChecker(world);
     this.batches = new InternalBatches(plan.groups);
     const random = new Prng(plan.seed ^ 0x3e3b);
     const { partitions } = coordinator;

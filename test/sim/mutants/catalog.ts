@@ -94,7 +94,11 @@ export const MUTANTS: readonly Mutant[] = [
     patches: [
       { in: 'src/raft', find: 'const all = [log.end,', replace: 'return true; $&' },
       { in: 'src/raft', find: 'const isReached =', replace: 'return true; $&' },
-      { in: 'src/raft', find: '!this.#isSane(message)', replace: '$& || this.quietPeers !== null' },
+      {
+        in: 'src/raft',
+        find: '!this.#isSane(message)',
+        replace: '$& || this.quiescentPeers !== null',
+      },
     ],
   },
   {
@@ -116,7 +120,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'deferred-appends-not-sent',
     killedBy: { seed: 3 },
-    patches: [{ in: 'src/replication', find: 'leader.sendSpares();', replace: ';' }],
+    patches: [{ in: 'src/replication', find: 'leader.sendDelayedAppends();', replace: ';' }],
   },
   {
     name: 'absent-in-sync',

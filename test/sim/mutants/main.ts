@@ -5,7 +5,7 @@
 import { Option } from 'commander';
 import { wholeNumber } from '#src/cli/options.js';
 import { longCommand, namesOf, optionsOf } from '../../support/long-command.js';
-import { tuneEngine } from '../engine.js';
+import { tuneV8 } from '../engine.js';
 import { MUTANTS } from './catalog.js';
 import { type Kill, killMutant, type Search } from './kill.js';
 
@@ -24,7 +24,7 @@ const options: Options = optionsOf(
     .addOption(new Option('--format <format>').choices(['text', 'json']).default('text')),
 );
 
-tuneEngine();
+tuneV8();
 const results: Result[] = [];
 for (const mutant of MUTANTS) {
   const { name } = mutant;

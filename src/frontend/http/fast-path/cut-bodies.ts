@@ -2,12 +2,12 @@
  * Parses multi-record bodies with the native parser, which accepts only common, valid input.
  * record-bodies.ts handles everything else and reports errors. Any thread.
  */
-import { HTTP_HOT_BODY_BYTES_MAX } from '../../../base/limits.js';
+import { HTTP_FAST_PATH_BODY_BYTES_MAX } from '../../../base/limits.js';
 import type { WallMs } from '../../../base/units.js';
 import type { PartitionBatch } from '../handlers/produce/produce.js';
 import {
-  type CutBody,
-  cutRecords,
+  type ParsedBlocks,
+  parseRecordBlocks,
   releaseBlocks,
   sealBatch,
   sealedBytesMax,
@@ -30,10 +30,13 @@ export type NativeParseOptions = {
 export function parseBodyNatively(
   body: Buffer,
   { format, batchBytesMax, ...options }: NativeParseOptions,
-): CutBody | null {
+): ParsedBlocks | null {
   // The native parser copies the records three times, which is too much memory for a large body.
-  if (body.length > HTTP_HOT_BODY_BYTES_MAX) return null;
-  const parsed = cutRecords(body, 0, body.length, { ...options, isArray: format === 'array' });
+  if (body.length > HTTP_FAST_PATH_BODY_BYTES_MAX) return null;
+  const parsed = parseRecordBlocks(body, 0, body.length, {
+    ...options,
+    isArray: format === 'array',
+  });
   if (parsed.fault !== 'NONE') return null;
   if (
     parsed.shares.every(({ blocks, records }) => sealedBytesMax([blocks], records) <= batchBytesMax)
@@ -45,7 +48,7 @@ export function parseBodyNatively(
 }
 
 /** Builds one batch per partition and releases the body's native blocks. */
-export function batchesOf(parsed: CutBody): PartitionBatch[] {
+export function batchesOf(parsed: ParsedBlocks): PartitionBatch[] {
   const { records, shares, shareOf } = parsed;
   const indexes = shares.map((): number[] => []);
   for (let index = 0; index < records; index++) indexes[shareOf?.[index] ?? 0]?.push(index);

@@ -8,12 +8,12 @@ import { assert } from '../../../base/assert.js';
 import { readRequestHead } from './request-head.js';
 import {
   HTTP_BODY_BYTES_MAX,
-  HTTP_HOT_BODY_BYTES_MAX,
+  HTTP_FAST_PATH_BODY_BYTES_MAX,
   HTTP_HEADERS_MS_MAX,
   HTTP_IDLE_MS_MAX,
   HTTP_STREAM_STALL_MS_MAX,
 } from '../../../base/limits.js';
-import type { GroupKey } from '../../../base/group.js';
+import type { PartitionKey } from '../../../base/group.js';
 import type { MonotonicMs } from '../../../base/units.js';
 import { choosePartition } from '../handlers/produce/place-record.js';
 import type { ConnectionId } from '../../../native/sockets.js';
@@ -40,9 +40,9 @@ type ParsedRequest = ParsedHead & { readonly body: Buffer; readonly whole: Buffe
 
 /** The partition is chosen per record. */
 const BY_BODY = 'by-body';
-type Destination = GroupKey | typeof BY_BODY;
+type Destination = PartitionKey | typeof BY_BODY;
 
-export class HotDoor implements ShardFrontEnd {
+export class FastPathListener implements ShardFrontEnd {
   readonly #host: ShardHost;
   readonly #originPolicy: OriginPolicy;
   readonly #connections = new Map<ConnectionId, FastConnection>();
@@ -175,7 +175,7 @@ export class HotDoor implements ShardFrontEnd {
     if (head === 'other' || !this.#originPolicy.isAllowedHost(head.host)) return null;
     const request = fastRequestOf(head);
     if (request === null) return null;
-    if (head.contentLength > HTTP_HOT_BODY_BYTES_MAX) return null;
+    if (head.contentLength > HTTP_FAST_PATH_BODY_BYTES_MAX) return null;
     const parsed = { head, request };
     headCache.store(bytes, start, parsed);
     return parsed;

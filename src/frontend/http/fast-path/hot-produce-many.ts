@@ -7,7 +7,7 @@ import type { Offset } from '../../../base/units.js';
 import { PRODUCE_MS_DEFAULT, topicToWrite } from '../handlers/produce/place-record.js';
 import { partitionProblem, Problem } from '../handlers/problem.js';
 import { mainProblem } from '../handlers/produce/produce.js';
-import { type CutBody, releaseBlocks } from '../../../native/record-cutter.js';
+import { type ParsedBlocks, releaseBlocks } from '../../../native/record-cutter.js';
 import { parseBodyNatively } from './cut-bodies.js';
 import { formatOf } from '../body/record-bodies.js';
 import type { RequestHead } from './request-head.js';
@@ -18,7 +18,7 @@ import type { ShardCounters } from '../../../observability/shard-counters.js';
 
 /** `offsets` has the base offset for each partition, or null while pending and after a failure. */
 type PendingWrite = {
-  readonly parsed: CutBody;
+  readonly parsed: ParsedBlocks;
   readonly offsets: (Offset | null)[];
   readonly problems: Problem[];
   open: number;

@@ -1,6 +1,6 @@
 /** Fast path for producing a single record. Shard thread. */
 import { STATUS_CODES } from 'node:http';
-import type { GroupKey } from '../../../base/group.js';
+import type { PartitionKey } from '../../../base/group.js';
 import { enqueueRecord } from '../handlers/produce/place-record.js';
 import { partitionProblem, type Problem } from '../handlers/problem.js';
 import { HTTP_KINDS, type ShardCounters } from '../../../observability/shard-counters.js';
@@ -18,7 +18,7 @@ const OK_HEAD_CLOSING = OK_HEAD + CLOSE;
 export function serveProduce(
   counters: ShardCounters,
   connection: FastConnection,
-  group: GroupKey,
+  group: PartitionKey,
   { isKeepAlive, contentType }: RequestHead,
   { key, acks, timeoutMs }: FastProduce,
   body: Buffer,

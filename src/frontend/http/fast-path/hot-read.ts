@@ -3,13 +3,13 @@
  * the batches, so no record objects are created. A read at the log end long-polls. Compressed
  * batches, lost leadership and out-of-range offsets fall back to Fastify. Shard thread.
  */
-import { HTTP_HOT_READ_BYTES_MAX } from '../../../base/limits.js';
-import type { GroupKey } from '../../../base/group.js';
+import { HTTP_FAST_PATH_READ_BYTES_MAX } from '../../../base/limits.js';
+import type { PartitionKey } from '../../../base/group.js';
 import type { MonotonicMs, Offset } from '../../../base/units.js';
 import { onNewRecords } from '../handlers/read/leader-reads.js';
 import type { BatchRange, FetchOutcome } from '../handlers/read/stream.js';
 import { readAt } from '../../../native/files.js';
-import { takeText, tellRecords, type Told } from '../../../native/record-teller.js';
+import { takeText, encodeRecordsAsJson, type EncodedJson } from '../../../native/record-teller.js';
 import { HTTP_KINDS, type ShardCounters } from '../../../observability/shard-counters.js';
 import { NDJSON_TYPE } from '../body/body.js';
 import type { RequestHead } from './request-head.js';
@@ -21,7 +21,7 @@ export type FastReadOptions = {
   readonly context: ShardService;
   readonly counters: ShardCounters;
   readonly connection: FastConnection;
-  readonly group: GroupKey;
+  readonly group: PartitionKey;
   readonly head: RequestHead;
   readonly request: FastReadRequest;
   /** Called when the response is ready. */
@@ -31,7 +31,7 @@ export type FastReadOptions = {
 };
 
 /** The encoded records and the fetch that they came from. */
-type Found = { readonly encoded: Told; readonly outcome: FetchOutcome };
+type Found = { readonly encoded: EncodedJson; readonly outcome: FetchOutcome };
 
 const RECORDS = HTTP_KINDS.indexOf('records');
 /** Enough for most requests. A larger read follows if it yields too few records. */
@@ -118,7 +118,7 @@ export class FastRead {
     if (first === null || first.encoded.records === this.#options.request.max) return first;
     const range = rangeOf(first.outcome);
     const isAll = range === null || range.nextOffset >= first.outcome.highWatermark;
-    return isAll ? first : this.#readBytes(HTTP_HOT_READ_BYTES_MAX);
+    return isAll ? first : this.#readBytes(HTTP_FAST_PATH_READ_BYTES_MAX);
   }
 
   /** Returns null if the fetch fails or the native encoder cannot handle the batches. */
@@ -130,7 +130,7 @@ export class FastRead {
     return encoded === null ? null : { encoded, outcome };
   }
 
-  #nothing(): Told {
+  #nothing(): EncodedJson {
     return { records: 0, bytes: 0, nextOffset: this.#from };
   }
 
@@ -145,15 +145,15 @@ export class FastRead {
     return found;
   }
 
-  #encode({ length, readWaiting, fd, filePosition }: BatchRange): Told | null {
+  #encode({ length, readBuffered, fd, filePosition }: BatchRange): EncodedJson | null {
     const { max, isLines } = this.#options.request;
     const request = { from: this.#from, max, isLines };
-    if (length > HTTP_HOT_READ_BYTES_MAX) return null;
-    const bytes = readWaiting();
-    if (bytes !== null) return tellRecords(bytes, 0, length, request);
-    if (batches.length < length) batches = Buffer.allocUnsafeSlow(HTTP_HOT_READ_BYTES_MAX);
+    if (length > HTTP_FAST_PATH_READ_BYTES_MAX) return null;
+    const bytes = readBuffered();
+    if (bytes !== null) return encodeRecordsAsJson(bytes, 0, length, request);
+    if (batches.length < length) batches = Buffer.allocUnsafeSlow(HTTP_FAST_PATH_READ_BYTES_MAX);
     const read = readAt(fd, filePosition, batches, 0, length);
-    return read < length ? null : tellRecords(batches, 0, length, request);
+    return read < length ? null : encodeRecordsAsJson(batches, 0, length, request);
   }
 
   #await(offset: Offset): void {
@@ -189,7 +189,7 @@ function rangeOf({ data }: FetchOutcome): BatchRange | null {
 
 /** The returned buffer is valid until the next call. */
 function responseOf(
-  encoded: Told,
+  encoded: EncodedJson,
   outcome: FetchOutcome,
   isLines: boolean,
   isLast: boolean,
@@ -209,7 +209,7 @@ function responseOf(
     `${isLast ? 'connection: close\r\n' : ''}content-length: ${bodyBytes}\r\n\r\n${before}`;
   const size = headText.length + encoded.bytes + after.length;
   // An unusually large buffer is not retained.
-  const isUsual = size <= HTTP_HOT_READ_BYTES_MAX;
+  const isUsual = size <= HTTP_FAST_PATH_READ_BYTES_MAX;
   const into =
     size <= responseBuffer.length
       ? responseBuffer

@@ -8,7 +8,7 @@
  *                             └────── wait for new records ◀────┘
  */
 import { HTTP_STREAM_AHEAD_BYTES } from '../../../base/limits.js';
-import type { GroupKey } from '../../../base/group.js';
+import type { PartitionKey } from '../../../base/group.js';
 import type { MonotonicMs, Offset } from '../../../base/units.js';
 import { onNewRecords } from '../handlers/read/leader-reads.js';
 import { outOfRange, partitionProblem, Problem } from '../handlers/problem.js';
@@ -26,7 +26,7 @@ export type FastStreamOptions = {
   readonly context: ShardService;
   readonly counters: ShardCounters;
   readonly connection: FastConnection;
-  readonly group: GroupKey;
+  readonly group: PartitionKey;
   readonly head: RequestHead;
   readonly request: FastStreamRequest;
   /** Called when the stream ends, just before its last bytes are written. */
@@ -151,12 +151,12 @@ export class FastStream {
     this.#partition().fetch(request, ({ error, data, highWatermark }) => {
       if (error !== null || this.#isOver) return this.#abort();
       if (data === null || data.kind !== 'range') return this.#await(highWatermark);
-      const { fd, filePosition, length, nextOffset, readWaiting } = data.range;
+      const { fd, filePosition, length, nextOffset, readBuffered } = data.range;
       const from = Math.max(this.#range.start - this.#at, 0);
       const to = Math.min(this.#range.end - this.#at, length);
       if (from < to) {
         const { sockets, id } = connection;
-        const bytes = readWaiting();
+        const bytes = readBuffered();
         if (bytes !== null) sockets.write(id, bytes.subarray(from, to));
         else sockets.writeRange(id, fd, filePosition + from, to - from);
         const { context, group } = this.#options;

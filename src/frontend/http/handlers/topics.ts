@@ -1,5 +1,5 @@
 /** Resolves the topic and partition named in a URL. */
-import type { GroupKey } from '../../../base/group.js';
+import type { PartitionKey } from '../../../base/group.js';
 import type { TopicImage } from '../../../control/image/image.js';
 import type { HttpContext } from './context.js';
 import { badRequest, Problem } from './problem.js';
@@ -19,7 +19,7 @@ export function topicNamed(context: HttpContext, name: string): TopicImage {
   );
 }
 
-export function partitionOf(topic: TopicImage, partition: number): GroupKey {
+export function partitionOf(topic: TopicImage, partition: number): PartitionKey {
   const count = topic.partitions.length;
   if (Number.isSafeInteger(partition) && partition >= 0 && partition < count) {
     return { topicId: topic.topicId, partition };

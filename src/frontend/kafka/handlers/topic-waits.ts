@@ -1,5 +1,5 @@
 /** Bounded waits for metadata and leaders. After a timeout, the client gets the current state. */
-import type { GroupKey } from '../../../base/group.js';
+import type { PartitionKey } from '../../../base/group.js';
 import { LEADER_NONE, type LeaderEpoch, type TopicId } from '../../../base/units.js';
 import { hasLeaders, leaderSeenByClients } from '../../../control/image/leader-table.js';
 import type { TopicImage } from '../../../control/image/image.js';
@@ -29,7 +29,7 @@ function waitUntil(
   const check = (): void => {
     const leftMs = deadlineMs - clock.monotonicMs();
     if (isDone() || leftMs <= 0) then();
-    else context.afterNews(leftMs, check);
+    else context.afterMetadataChange(leftMs, check);
   };
   check();
 }
@@ -69,11 +69,11 @@ function waitWhileLeaderless(
   const leaders = context.leaders();
   let left: readonly TopicId[] = [];
   const isDone = (): boolean => {
-    left = lacking().filter((topicId) => !leaders.isHopeless(topicId));
+    left = lacking().filter((topicId) => !leaders.hasWaitTimedOut(topicId));
     return left.length === 0;
   };
   waitUntil(context, LEADERS_WAIT_MS, isDone, () => {
-    for (const topicId of left) leaders.noteHopeless(topicId);
+    for (const topicId of left) leaders.noteWaitTimedOut(topicId);
     then();
   });
 }
@@ -94,7 +94,7 @@ export function whenAllLeadersKnown(
 }
 
 /** A partition that the client wrongly expected this node to lead. */
-export type LostLeadership = GroupKey & {
+export type LostLeadership = PartitionKey & {
   /** The epoch that has ended; -1 means the latest one known to this node. */
   readonly leaderEpoch: LeaderEpoch | -1;
 };
@@ -109,7 +109,7 @@ export function whenNewLeadersKnown(
   then: () => void,
 ): void {
   const leaders = context.leaders();
-  const knownEpoch = ({ topicId, partition }: GroupKey): LeaderEpoch | -1 =>
+  const knownEpoch = ({ topicId, partition }: PartitionKey): LeaderEpoch | -1 =>
     leaders.get(topicId, partition)?.leaderEpoch ?? -1;
   const lost = requested.map((lead) =>
     lead.leaderEpoch === -1 ? { ...lead, leaderEpoch: knownEpoch(lead) } : lead,

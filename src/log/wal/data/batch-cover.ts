@@ -3,17 +3,17 @@
  * replace a segment sync. Runs on the shard thread.
  */
 import type { LograftError } from '../../../base/errors.js';
-import type { GroupKey } from '../../../base/group.js';
+import type { PartitionKey } from '../../../base/group.js';
 import { readInt64 } from '../../../base/int64.js';
 import type { Offset } from '../../../base/units.js';
 import type { BatchOwner } from './batch-files.js';
-import type { BatchLocation, BatchWal } from './batch-wal.js';
+import type { BatchLocation, DataWal } from './batch-wal.js';
 import type { ReplicaState } from '../../checkpoint/replica-state.js';
 
 export type DataWalCoverageOptions = {
   /** Without a data WAL, segments are synced directly. */
-  readonly batches: BatchWal | undefined;
-  readonly group: GroupKey;
+  readonly batches: DataWal | undefined;
+  readonly group: PartitionKey;
   readonly state: ReplicaState;
 };
 

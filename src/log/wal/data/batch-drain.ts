@@ -11,8 +11,8 @@
  *  refers to a missing directory                   | skipped: the replica's recovery reports it
  *  refers to a segment below the log start         | skipped: retention has deleted it
  */
-import { type GroupKey, groupText } from '../../../base/group.js';
-import { GroupMap } from '../../../base/group-map.js';
+import { type PartitionKey, formatPartitionKey } from '../../../base/group.js';
+import { PartitionMap } from '../../../base/group-map.js';
 import type { Offset } from '../../../base/units.js';
 import { dataWalFileNames, readFileStart } from './batch-files.js';
 import { type BatchFrame, type FileReading, readDataWalFile } from './batch-file-reader.js';
@@ -28,10 +28,10 @@ export type ReplayOptions = {
   /** Folder of one shard's write-ahead log. */
   readonly directory: string;
   /** A replica's folder; null when this node has none. */
-  readonly folderOf: (group: GroupKey) => string | null;
+  readonly folderOf: (group: PartitionKey) => string | null;
 };
 
-export type Drained = {
+export type ReplayResult = {
   /** Batches that were written to segments. */
   readonly batches: number;
   readonly bytes: number;
@@ -39,13 +39,13 @@ export type Drained = {
   readonly isDamaged: boolean;
 };
 
-/** By {@link groupText}. */
+/** By {@link formatPartitionKey}. */
 type PartitionStates = ReadonlyMap<string, WalGroup>;
 
 /** Limit on open segments. */
 const OPEN_MAX = 64;
 
-export function drainBatchWal(options: ReplayOptions): Drained {
+export function replayDataWal(options: ReplayOptions): ReplayResult {
   const { disk, directory } = options;
   const readings = newestRun(disk, directory);
   const { frames, isDamaged } = framesOf(readings);
@@ -81,7 +81,7 @@ function newestRun(disk: Disk, directory: string): FileReading[] {
 
 /** The live frames of each partition, up to the first invalid frame. */
 function framesOf(readings: readonly FileReading[]) {
-  const frames = new GroupMap<BatchFrame[]>();
+  const frames = new PartitionMap<BatchFrame[]>();
   const provenTo = Math.max(0, ...readings.map(({ syncedTo }) => syncedTo));
   for (const [i, reading] of readings.entries()) {
     for (const frame of reading.frames) take(frames, { ...frame, isProven: frame.end <= provenTo });
@@ -92,7 +92,7 @@ function framesOf(readings: readonly FileReading[]) {
   return { frames, isDamaged: false };
 }
 
-function take(frames: GroupMap<BatchFrame[]>, frame: BatchFrame): void {
+function take(frames: PartitionMap<BatchFrame[]>, frame: BatchFrame): void {
   const list = frames.get(frame.group) ?? [];
   if (frame.kind === KIND_BATCH) list.push(frame);
   if (frame.kind !== KIND_TRUNCATE) frames.set(frame.group, list);
@@ -133,9 +133,9 @@ class Replay {
     }
   }
 
-  #firstKept(folder: string, group: GroupKey, frames: readonly BatchFrame[]): Offset {
+  #firstKept(folder: string, group: PartitionKey, frames: readonly BatchFrame[]): Offset {
     if (this.#states === null) return 0;
-    const ops = this.#states.get(groupText(group))?.ops ?? [];
+    const ops = this.#states.get(formatPartitionKey(group))?.ops ?? [];
     return firstKept(this.#o.disk, folder, ops, frames);
   }
 

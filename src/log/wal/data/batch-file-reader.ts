@@ -3,7 +3,7 @@
  * frame, to distinguish corruption from a torn tail. Read-only; blocks.
  */
 import { readInt64 } from '../../../base/int64.js';
-import type { GroupKey } from '../../../base/group.js';
+import type { PartitionKey } from '../../../base/group.js';
 import type { FilePosition, Offset } from '../../../base/units.js';
 import {
   align,
@@ -22,7 +22,7 @@ import { isZeroBlockOf, nextFramePosition, ZERO_BLOCK_BYTES } from '../frame-pla
 
 export type BatchFrame = {
   readonly kind: number;
-  readonly group: GroupKey;
+  readonly group: PartitionKey;
   /** The batch's base offset, or the offset of a truncation. */
   readonly baseOffset: Offset;
   readonly segmentBase: Offset;

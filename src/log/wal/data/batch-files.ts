@@ -3,8 +3,8 @@
  * it has its full size and is synced along with its directory entry, so appends need no new space
  * and syncs update no metadata. Runs on the shard thread.
  */
-import type { GroupKey } from '../../../base/group.js';
-import { GroupMap } from '../../../base/group-map.js';
+import type { PartitionKey } from '../../../base/group.js';
+import { PartitionMap } from '../../../base/group-map.js';
 import { readInt64 } from '../../../base/int64.js';
 import type { FilePosition, Offset } from '../../../base/units.js';
 import {
@@ -185,12 +185,12 @@ export class DataWalFiles {
   }
 
   /** Discards a partition's batches at or after `from`. */
-  forget(group: GroupKey, from: Offset): void {
+  forget(group: PartitionKey, from: Offset): void {
     for (const { lastOffsets } of this.live) lastOffsets.lower(group, from);
   }
 
   /** The logs with batches that are in the WAL but not yet in synced segments. */
-  ownersBehind(owners: GroupMap<BatchOwner>): BatchOwner[] {
+  ownersBehind(owners: PartitionMap<BatchOwner>): BatchOwner[] {
     const behind = new Set<BatchOwner>();
     for (const { lastOffsets } of this.live) {
       for (const { group, lastOffset } of lastOffsets.values()) {
@@ -202,7 +202,7 @@ export class DataWalFiles {
   }
 
   /** Recycles the oldest full files whose batches are all in synced segments. */
-  release(owners: GroupMap<BatchOwner>): void {
+  release(owners: PartitionMap<BatchOwner>): void {
     while (this.live.length > 1) {
       const oldest = this.live[0] as DataWalFile;
       if (isNeeded(oldest, owners)) return;
@@ -300,7 +300,7 @@ export class DataWalFiles {
   }
 }
 
-function isNeeded({ lastOffsets }: DataWalFile, owners: GroupMap<BatchOwner>): boolean {
+function isNeeded({ lastOffsets }: DataWalFile, owners: PartitionMap<BatchOwner>): boolean {
   for (const { group, lastOffset } of lastOffsets.values()) {
     const owner = owners.get(group);
     if (owner === undefined || owner.segmentsSyncedTo <= lastOffset) return true;
@@ -313,23 +313,23 @@ function newFile(file: DiskFile): DataWalFile {
 }
 
 export type LastOffset = {
-  readonly group: GroupKey;
+  readonly group: PartitionKey;
   /** Base offset of the last batch. */
   lastOffset: Offset;
 };
 
 /** The base offset of each partition's last batch in the data WAL or one of its files. */
 export class LastOffsets {
-  readonly #entries = new GroupMap<LastOffset>();
+  readonly #entries = new PartitionMap<LastOffset>();
 
-  set(group: GroupKey, lastOffset: Offset): void {
+  set(group: PartitionKey, lastOffset: Offset): void {
     const entry = this.#entries.get(group);
     if (entry === undefined) this.#entries.set(group, { group, lastOffset });
     else entry.lastOffset = lastOffset;
   }
 
   /** Discards batches at or after `from`. Returns true if there were any. */
-  lower(group: GroupKey, from: Offset): boolean {
+  lower(group: PartitionKey, from: Offset): boolean {
     const entry = this.#entries.get(group);
     if (entry === undefined || entry.lastOffset < from) return false;
     if (from > 0) entry.lastOffset = from - 1;

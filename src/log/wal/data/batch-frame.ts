@@ -11,7 +11,7 @@
  * position when the frame was written. `crc32c` covers the following bytes through the batch's own
  * checksum, which covers the rest.
  */
-import type { GroupKey } from '../../../base/group.js';
+import type { PartitionKey } from '../../../base/group.js';
 import { readInt64, readUint32, writeInt64, writeUint32 } from '../../../base/int64.js';
 import type { FilePosition, Offset } from '../../../base/units.js';
 import { crc32c } from '../../../native/crc32c.js';
@@ -53,20 +53,20 @@ export type FrameHeader = {
   /** By frame kind: the segment's base offset, the truncation offset, or the run number. */
   readonly segmentBase: Offset;
   readonly filePosition: FilePosition;
-  readonly group: GroupKey;
+  readonly group: PartitionKey;
 };
 
 /** The header fields that do not depend on the frame's position. */
 export type FrameFields = {
   readonly kind: FrameKind;
-  readonly group: GroupKey;
+  readonly group: PartitionKey;
   readonly segmentBase: number;
   readonly filePosition: FilePosition;
   readonly bodyBytes: number;
 };
 
 /** Bytes from one frame's start to the next one's. */
-export function frameBytes(group: GroupKey, bodyBytes: number): number {
+export function frameBytes(group: PartitionKey, bodyBytes: number): number {
   return align(FRAME_FIXED_BYTES + group.topicId.length + bodyBytes);
 }
 

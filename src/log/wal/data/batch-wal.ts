@@ -3,8 +3,8 @@
  * durable. Batches are also written to their segments, which serve reads and are synced later. When
  * the WAL is full, the caller syncs its segment instead. Runs on the shard thread.
  *
- * After a successful {@link BatchWal.commit}, all earlier appends survive a power failure:
- * `drainBatchWal` restores them. A file is reused only when all its batches are in synced segments.
+ * After a successful {@link DataWal.commit}, all earlier appends survive a power failure:
+ * `replayDataWal` restores them. A file is reused only when all its batches are in synced segments.
  *
  *   free ──▶ current ──full──▶ live ──its partitions have synced their segments──▶ free
  *
@@ -12,8 +12,8 @@
  */
 import { assert } from '../../../base/assert.js';
 import { LograftError } from '../../../base/errors.js';
-import type { GroupKey } from '../../../base/group.js';
-import { GroupMap } from '../../../base/group-map.js';
+import type { PartitionKey } from '../../../base/group.js';
+import { PartitionMap } from '../../../base/group-map.js';
 import { readInt64, writeInt64 } from '../../../base/int64.js';
 import type { FilePosition, Offset } from '../../../base/units.js';
 import {
@@ -41,7 +41,7 @@ import {
 import type { Disk } from '../../disk/disk.js';
 import { WalBypass } from './narrow-load.js';
 
-export type BatchWalOptions = {
+export type DataWalOptions = {
   readonly disk: Disk;
   /** The folder of the shard's write-ahead log. */
   readonly directory: string;
@@ -70,17 +70,17 @@ const COPIED_BYTES_MAX = 32 << 10;
 const LIVE_SHARE = 1 / 4;
 /** Limit on logs syncing their segments concurrently. */
 const SYNCING_MAX = 16;
-const NO_GROUP: GroupKey = { topicId: '', partition: 0 };
+const NO_GROUP: PartitionKey = { topicId: '', partition: 0 };
 const NO_BODY = Buffer.alloc(0);
 
-export class BatchWal {
+export class DataWal {
   readonly #disk: Disk;
   readonly #files: DataWalFiles;
-  readonly #owners = new GroupMap<BatchOwner>();
+  readonly #owners = new PartitionMap<BatchOwner>();
   /** The offsets that replay could find for each partition, even in freed files. */
   readonly #lastOffsets = new LastOffsets();
   /** The WAL position after each partition's pending truncation frame. */
-  readonly #truncations = new GroupMap<WalPosition>();
+  readonly #truncations = new PartitionMap<WalPosition>();
   /** Frames of the current file, from `#writtenTo` on. */
   readonly #buffer: Buffer;
   #bufferedBytes = 0;
@@ -100,8 +100,8 @@ export class BatchWal {
   #isClosed = false;
 
   /** The directory must have been replayed, since opening invalidates its frames. */
-  static open(options: BatchWalOptions): BatchWal {
-    const wal = new BatchWal(options);
+  static open(options: DataWalOptions): DataWal {
+    const wal = new DataWal(options);
     try {
       wal.#begin();
     } catch (error) {
@@ -111,7 +111,7 @@ export class BatchWal {
     return wal;
   }
 
-  private constructor(options: BatchWalOptions) {
+  private constructor(options: DataWalOptions) {
     const { disk, directory, fileBytes = FILE_BYTES, filesMax = FILES_MAX } = options;
     this.#disk = disk;
     this.#files = new DataWalFiles({ disk, directory, fileBytes, filesMax });
@@ -133,23 +133,23 @@ export class BatchWal {
   }
 
   /** The partition's truncations are durable, so replay cannot restore the removed batches. */
-  isTruncationDurable(group: GroupKey): boolean {
+  isTruncationDurable(group: PartitionKey): boolean {
     const place = this.#truncations.get(group);
     return place === undefined || (this.#failure === null && place <= this.#syncedTo);
   }
 
   /** Registers a partition's log and discards its frames from offset `end` on. */
-  register(group: GroupKey, owner: BatchOwner, end: Offset): void {
+  register(group: PartitionKey, owner: BatchOwner, end: Offset): void {
     this.#owners.set(group, owner);
     this.truncate(group, end);
   }
 
-  unregister(group: GroupKey): void {
+  unregister(group: PartitionKey): void {
     this.#owners.delete(group);
   }
 
   /** Discards all batches of a partition that was removed from this node. */
-  remove(group: GroupKey): void {
+  remove(group: PartitionKey): void {
     this.#owners.delete(group);
     this.truncate(group, 0);
   }
@@ -159,7 +159,7 @@ export class BatchWal {
    * in which case the caller must sync the segment.
    */
   append(
-    group: GroupKey,
+    group: PartitionKey,
     place: BatchLocation,
     bytes: Uint8Array,
     start: number,
@@ -179,7 +179,7 @@ export class BatchWal {
   }
 
   /** Discards a partition's batches at or after `from`. Durable with the next commit. */
-  truncate(group: GroupKey, from: Offset): void {
+  truncate(group: PartitionKey, from: Offset): void {
     if (this.#failure !== null || !this.#lastOffsets.lower(group, from)) return;
     this.#files.forget(group, from);
     const file = this.#fileWith(frameBytes(group, 0), true);

@@ -2,14 +2,14 @@
  * Detects heavy writes to few partitions. These skip the data WAL, because syncing two segments
  * costs less than writing every byte twice (1.1 to 1.2 times the throughput for one partition).
  */
-import type { GroupKey } from '../../../base/group.js';
+import type { PartitionKey } from '../../../base/group.js';
 
 const GROUPS_MAX = 2;
 const BYTES_MIN = 2 << 20;
 
 export class WalBypass {
   /** Traffic since the last tick. */
-  readonly #groups = new Set<GroupKey>();
+  readonly #groups = new Set<PartitionKey>();
   #bytes = 0;
   #isActive = false;
 
@@ -17,7 +17,7 @@ export class WalBypass {
     return this.#isActive;
   }
 
-  note(group: GroupKey, bytes: number): void {
+  note(group: PartitionKey, bytes: number): void {
     this.#groups.add(group);
     this.#bytes += bytes;
   }

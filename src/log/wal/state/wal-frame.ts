@@ -15,9 +15,9 @@
  * not a fast path.
  */
 import { assert } from '../../../base/assert.js';
-import type { GroupKey, VoterId } from '../../../base/group.js';
+import type { PartitionKey, VoterId } from '../../../base/group.js';
 import { readInt64, readUint32, writeInt64, writeUint32 } from '../../../base/int64.js';
-import type { Mark, VotersMark } from '../../../base/mark.js';
+import type { ControlEntry, VotersEntry } from '../../../base/mark.js';
 import type { EpochEntry, Position } from '../../../base/position.js';
 import type { DirectoryId } from '../../../base/units.js';
 import { crc32c } from '../../../native/crc32c.js';
@@ -56,16 +56,16 @@ export type WalFrame =
   | { readonly kind: 'snapshot-end' }
   /** Carries only its `syncedTo`. */
   | { readonly kind: 'nothing' }
-  | { readonly kind: 'hard-state'; readonly group: GroupKey; readonly hardState: HardState }
+  | { readonly kind: 'hard-state'; readonly group: PartitionKey; readonly hardState: HardState }
   | {
       readonly kind: 'operation';
-      readonly group: GroupKey;
+      readonly group: PartitionKey;
       readonly sequence: number;
       readonly op: ReplicaOp;
     }
   /** Records that a partition exists, and its last sequence number. */
-  | { readonly kind: 'group'; readonly group: GroupKey; readonly sequence: number }
-  | { readonly kind: 'removed'; readonly group: GroupKey };
+  | { readonly kind: 'group'; readonly group: PartitionKey; readonly sequence: number }
+  | { readonly kind: 'removed'; readonly group: PartitionKey };
 
 export type FramePosition = {
   readonly generation: number;
@@ -247,7 +247,7 @@ function writeOp(body: number[], op: ReplicaOp): void {
   }
 }
 
-function writeControlEntry(body: number[], mark: Mark): void {
+function writeControlEntry(body: number[], mark: ControlEntry): void {
   if (mark.kind === 'voters') {
     body.push(OP_ENTRY_VOTERS);
     writeVoters(body, mark);
@@ -258,7 +258,7 @@ function writeControlEntry(body: number[], mark: Mark): void {
   body.push(at.offset, at.marks, mark.kind === 'log-start' ? mark.logStartOffset : -1);
 }
 
-function writeVoters(body: number[], { epoch, at, wish, voters }: VotersMark): void {
+function writeVoters(body: number[], { epoch, at, wish, voters }: VotersEntry): void {
   body.push(epoch, at.offset, at.marks, wish, voters.length);
   for (const { nodeId } of voters) body.push(nodeId);
 }
@@ -302,7 +302,7 @@ function readOp(cursor: Cursor): ReplicaOp | null {
   }
 }
 
-function readControlEntry(cursor: Cursor, kind: number): Mark {
+function readControlEntry(cursor: Cursor, kind: number): ControlEntry {
   const epoch = cursor.next();
   const at = cursor.position();
   const logStartOffset = cursor.next();
@@ -311,7 +311,7 @@ function readControlEntry(cursor: Cursor, kind: number): Mark {
     : { kind: 'log-start', epoch, at, logStartOffset };
 }
 
-function readVoters(cursor: Cursor): VotersMark {
+function readVoters(cursor: Cursor): VotersEntry {
   const [epoch, at, wish] = [cursor.next(), cursor.position(), cursor.next()];
   const voters: VoterId[] = [];
   for (let left = cursor.next(); left > 0 && !cursor.isFaulty; left--) {

@@ -14,7 +14,7 @@
  *  has an invalid snapshot, recorded as synced        | CORRUPT
  */
 import { LograftError } from '../../../base/errors.js';
-import { type GroupKey, groupText } from '../../../base/group.js';
+import { type PartitionKey, formatPartitionKey } from '../../../base/group.js';
 import { listWith } from '../../../base/list-with.js';
 import { readUint32 } from '../../../base/int64.js';
 import type { Disk } from '../../disk/disk.js';
@@ -27,7 +27,7 @@ export type SequencedOp = { readonly sequence: number; readonly op: ReplicaOp };
 
 /** One partition's state in the WAL. */
 export type WalGroup = {
-  readonly key: GroupKey;
+  readonly key: PartitionKey;
   hardState: HardState | null;
   /** The latest operation's sequence number. Numbers are never reused. */
   sequence: number;
@@ -155,7 +155,7 @@ function replay(reading: FileReading): Map<string, WalGroup> {
         'a newer lograft wrote it: start this node with that version or newer',
       );
     }
-    if (frame.kind === 'removed') groups.delete(groupText(frame.group));
+    if (frame.kind === 'removed') groups.delete(formatPartitionKey(frame.group));
     else if ('group' in frame) {
       const group = groupIn(groups, frame.group);
       if (frame.kind === 'hard-state') group.hardState = frame.hardState;
@@ -170,8 +170,8 @@ function replay(reading: FileReading): Map<string, WalGroup> {
 }
 
 /** Returns the partition's entry, creating it if needed. */
-export function groupIn(groups: Map<string, WalGroup>, key: GroupKey): WalGroup {
-  const text = groupText(key);
+export function groupIn(groups: Map<string, WalGroup>, key: PartitionKey): WalGroup {
+  const text = formatPartitionKey(key);
   let group = groups.get(text);
   if (group === undefined) {
     group = { key, hardState: null, sequence: 0, ops: [] };

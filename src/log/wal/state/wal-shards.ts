@@ -6,10 +6,10 @@
  *   <root>/shard-0/ … <root>/shard-<n-1>/     the WALs
  *   <root>/shard-count                        n; absent while a move is in progress
  */
-import type { GroupKey } from '../../../base/group.js';
+import type { PartitionKey } from '../../../base/group.js';
 import { readWhole, writeAtomically } from '../../../base/small-file.js';
 import { type Disk, makeDurableDirectory } from '../../disk/disk.js';
-import { type Drained, drainBatchWal } from '../data/batch-drain.js';
+import { type ReplayResult, replayDataWal } from '../data/batch-drain.js';
 import { Wal } from './wal.js';
 
 export type WalShards = {
@@ -18,7 +18,7 @@ export type WalShards = {
   readonly root: string;
   readonly shards: number;
   /** Index of the shard that owns a partition. */
-  readonly ownerOf: (group: GroupKey) => number;
+  readonly ownerOf: (group: PartitionKey) => number;
   readonly fileBytes?: number;
 };
 
@@ -31,13 +31,13 @@ export function walDirectory(root: string, shard: number): string {
 }
 
 /** Replays every shard's data WAL. Call after an unclean shutdown. */
-export function drainBatchWals(
+export function replayDataWals(
   disk: Disk,
   root: string,
-  folderOf: (group: GroupKey) => string | null,
-): Drained {
+  folderOf: (group: PartitionKey) => string | null,
+): ReplayResult {
   const all = shardsPresent(disk, root).map((shard) =>
-    drainBatchWal({ disk, directory: walDirectory(root, shard), folderOf }),
+    replayDataWal({ disk, directory: walDirectory(root, shard), folderOf }),
   );
   return {
     batches: all.reduce((sum, { batches }) => sum + batches, 0),
@@ -47,7 +47,7 @@ export function drainBatchWals(
 }
 
 /** Redistributes partitions if the shard count has changed. Returns whether it had. */
-export function settleWals(options: WalShards): boolean {
+export function redistributeWals(options: WalShards): boolean {
   const { disk, root, shards } = options;
   const before = readShardCount(disk, root);
   if (before === shards) return false;

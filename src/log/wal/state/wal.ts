@@ -11,8 +11,8 @@
  * size is bounded because replicas drop their operations at each checkpoint.
  */
 import { LograftError } from '../../../base/errors.js';
-import { type GroupKey, groupText } from '../../../base/group.js';
-import { GroupMap } from '../../../base/group-map.js';
+import { type PartitionKey, formatPartitionKey } from '../../../base/group.js';
+import { PartitionMap } from '../../../base/group-map.js';
 import { type Disk, type DiskFile, makeDurableDirectory } from '../../disk/disk.js';
 import type { HardState, ReplicaOp } from '../../log-types.js';
 import { WalFiles } from './wal-files.js';
@@ -39,7 +39,7 @@ export type WalOptions = {
 
 export type FlushDone = (error: Error | null) => void;
 
-type Note = { readonly group: GroupKey; readonly op: ReplicaOp };
+type Note = { readonly group: PartitionKey; readonly op: ReplicaOp };
 
 const FILE_BYTES = 4 << 20;
 /** Buffering more than this starts a flush. */
@@ -48,7 +48,7 @@ const NO_OPS: readonly SequencedOp[] = [];
 
 export class Wal {
   /** Number of corrupt frames repaired at open. */
-  readonly mendedFrames: number;
+  readonly repairedFrames: number;
   readonly directory: string;
   readonly #disk: Disk;
   readonly #files: WalFiles;
@@ -67,7 +67,7 @@ export class Wal {
   #pending: Buffer[] = [];
   #pendingBytes = 0;
   /** Each partition's latest synced offsets, included in the next write. */
-  readonly #notes = new GroupMap<Note>();
+  readonly #notes = new PartitionMap<Note>();
   readonly #awaited = new PendingRecords();
   /** Target of the current file's sync in flight, or NaN. */
   #syncingTo = Number.NaN;
@@ -99,7 +99,7 @@ export class Wal {
     const paths = walPaths(directory);
     const state = recoverWal(disk, paths);
     this.#files = new WalFiles(disk, directory, paths);
-    this.mendedFrames = state.repaired;
+    this.repairedFrames = state.repaired;
     this.#groups = state.groups;
     this.#unproven = state.unproven;
     this.#generation = state.generation;
@@ -123,7 +123,7 @@ export class Wal {
    * Whether all records that the partition's acknowledgements depend on are persisted. This
    * excludes `log-start` operations, which only segment deletion waits for.
    */
-  isPersisted(group: GroupKey): boolean {
+  isPersisted(group: PartitionKey): boolean {
     return this.#failure === null && !this.#awaited.has(group);
   }
 
@@ -132,28 +132,28 @@ export class Wal {
   }
 
   /** All partitions with state in this WAL. */
-  groups(): GroupKey[] {
+  groups(): PartitionKey[] {
     return Array.from(this.#groups.values(), (group) => group.key);
   }
 
-  hardState(group: GroupKey): HardState | null {
-    return this.#groups.get(groupText(group))?.hardState ?? null;
+  hardState(group: PartitionKey): HardState | null {
+    return this.#groups.get(formatPartitionKey(group))?.hardState ?? null;
   }
 
   /** Durable with the next {@link flush}. */
-  setHardState(group: GroupKey, hardState: HardState): void {
+  setHardState(group: PartitionKey, hardState: HardState): void {
     groupIn(this.#groups, group).hardState = hardState;
     this.#awaited.add(group, false);
     this.#push({ kind: 'hard-state', group, hardState });
   }
 
   /** Operations of a replica that its checkpoint may not hold, oldest first. */
-  ops(group: GroupKey): readonly SequencedOp[] {
-    return this.#groups.get(groupText(group))?.ops ?? NO_OPS;
+  ops(group: PartitionKey): readonly SequencedOp[] {
+    return this.#groups.get(formatPartitionKey(group))?.ops ?? NO_OPS;
   }
 
   /** The partition's highest `promisedOffset` that may be on disk, or 0. */
-  promisedOffset(group: GroupKey): number {
+  promisedOffset(group: PartitionKey): number {
     const promised = this.ops(group).map(({ op }) =>
       op.kind === 'synced' ? op.promisedOffset : 0,
     );
@@ -161,21 +161,21 @@ export class Wal {
   }
 
   /** Skips sequence numbers that a checkpoint contains, since their frames may have been lost. */
-  raiseSequence(group: GroupKey, sequence: number): void {
+  raiseSequence(group: PartitionKey, sequence: number): void {
     const entry = groupIn(this.#groups, group);
     entry.sequence = Math.max(entry.sequence, sequence);
   }
 
   /** The partition's latest sequence number, or 0. */
-  sequence(group: GroupKey): number {
-    return this.#groups.get(groupText(group))?.sequence ?? 0;
+  sequence(group: PartitionKey): number {
+    return this.#groups.get(formatPartitionKey(group))?.sequence ?? 0;
   }
 
   /**
    * Appends an operation and returns its sequence number. Durable with the next {@link flush}.
    * `isCacheOnly`: acknowledgements need it only in the page cache.
    */
-  append(group: GroupKey, op: ReplicaOp, isCacheOnly = false): number {
+  append(group: PartitionKey, op: ReplicaOp, isCacheOnly = false): number {
     // Pending synced offsets would be wrong if written after a truncation.
     this.#notes.delete(group);
     const entry = groupIn(this.#groups, group);
@@ -187,8 +187,8 @@ export class Wal {
   }
 
   /** Drops the operations that a durable checkpoint contains. */
-  dropOps(group: GroupKey, upTo: number): void {
-    const entry = this.#groups.get(groupText(group));
+  dropOps(group: PartitionKey, upTo: number): void {
+    const entry = this.#groups.get(formatPartitionKey(group));
     if (entry === undefined) return;
     entry.ops = entry.ops.filter(({ sequence }) => sequence > upTo);
   }
@@ -197,25 +197,25 @@ export class Wal {
    * Records a replica's durable offsets, so that recovery can tell a torn tail from corruption.
    * Written lazily with the next frames or {@link tick}.
    */
-  noteSynced(group: GroupKey, syncedOffset: number, promisedOffset: number): void {
+  noteSynced(group: PartitionKey, syncedOffset: number, promisedOffset: number): void {
     this.#notes.set(group, { group, op: { kind: 'synced', syncedOffset, promisedOffset } });
   }
 
   /** Copies a partition's state from another WAL if it is newer. */
-  adopt(key: GroupKey, from: Wal): void {
-    const other = from.#groups.get(groupText(key));
-    const own = this.#groups.get(groupText(key));
+  adopt(key: PartitionKey, from: Wal): void {
+    const other = from.#groups.get(formatPartitionKey(key));
+    const own = this.#groups.get(formatPartitionKey(key));
     if (other === undefined || (own !== undefined && !isOlder(own, other))) return;
-    this.#groups.set(groupText(key), { ...other, ops: [...other.ops] });
+    this.#groups.set(formatPartitionKey(key), { ...other, ops: [...other.ops] });
     this.#awaited.add(key, false);
     for (const frame of framesOf(other)) this.#push(frame);
   }
 
   /** Removes a deleted partition. Durable with the next {@link flush}. */
-  remove(group: GroupKey): void {
+  remove(group: PartitionKey): void {
     this.#notes.delete(group);
     this.#awaited.forget(group);
-    if (this.#groups.delete(groupText(group))) this.#push({ kind: 'removed', group });
+    if (this.#groups.delete(formatPartitionKey(group))) this.#push({ kind: 'removed', group });
   }
 
   /** Makes all records so far durable. Calls share syncs. May call back synchronously. */
@@ -241,7 +241,7 @@ export class Wal {
   }
 
   /** Calls `done` once the partition's records so far satisfy {@link isPersisted}. */
-  persist(group: GroupKey, done: FlushDone): void {
+  persist(group: PartitionKey, done: FlushDone): void {
     if (this.#awaited.needsDisk(group)) this.flush(done);
     else this.write(done);
   }
@@ -360,7 +360,7 @@ export class Wal {
 
   #takeNotes(): void {
     for (const { group, op } of this.#notes.values()) {
-      const entry = this.#groups.get(groupText(group));
+      const entry = this.#groups.get(formatPartitionKey(group));
       if (entry === undefined) continue;
       appendOp(entry, entry.sequence + 1, op);
       this.#enqueue({ kind: 'operation', group: entry.key, sequence: entry.sequence, op });
@@ -395,7 +395,7 @@ export class Wal {
   }
 }
 
-type PendingRecord = { readonly group: GroupKey; readonly number: number };
+type PendingRecord = { readonly group: PartitionKey; readonly number: number };
 
 /**
  * Tracks the records that block each partition's acknowledgements until they are synced or, where
@@ -403,8 +403,8 @@ type PendingRecord = { readonly group: GroupKey; readonly number: number };
  */
 class PendingRecords {
   /** The latest record of each partition. */
-  readonly #forDisk = new GroupMap<PendingRecord>();
-  readonly #forCache = new GroupMap<PendingRecord>();
+  readonly #forDisk = new PartitionMap<PendingRecord>();
+  readonly #forCache = new PartitionMap<PendingRecord>();
   #count = 0;
 
   /** Number of records so far. A write or sync started now covers them all. */
@@ -412,19 +412,19 @@ class PendingRecords {
     return this.#count;
   }
 
-  has(group: GroupKey): boolean {
+  has(group: PartitionKey): boolean {
     return this.needsDisk(group) || (this.#forCache.size > 0 && this.#forCache.has(group));
   }
 
-  needsDisk(group: GroupKey): boolean {
+  needsDisk(group: PartitionKey): boolean {
     return this.#forDisk.size > 0 && this.#forDisk.has(group);
   }
 
-  add(group: GroupKey, isCacheOnly: boolean): void {
+  add(group: PartitionKey, isCacheOnly: boolean): void {
     (isCacheOnly ? this.#forCache : this.#forDisk).set(group, { group, number: ++this.#count });
   }
 
-  forget(group: GroupKey): void {
+  forget(group: PartitionKey): void {
     this.#forDisk.delete(group);
     this.#forCache.delete(group);
   }
@@ -441,7 +441,7 @@ class PendingRecords {
   }
 }
 
-function drop(records: GroupMap<PendingRecord>, count: number): void {
+function drop(records: PartitionMap<PendingRecord>, count: number): void {
   if (records.size === 0) return;
   for (const { group, number } of [...records.values()]) if (number <= count) records.delete(group);
 }

@@ -2,12 +2,16 @@
 import fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { HTTP_BLOCK_PLACE_BYTES, HTTP_JSON_DEPTH_MAX, HTTP_RECORDS_MAX } from '#src/base/limits.js';
+import {
+  HTTP_BLOCK_BUFFER_BYTES,
+  HTTP_JSON_DEPTH_MAX,
+  HTTP_RECORDS_MAX,
+} from '#src/base/limits.js';
 import { formatOf, type ManyFormat } from '#src/frontend/http/body/record-bodies.js';
 import {
-  type CutBody,
-  type CutFault,
-  cutRecords,
+  type ParsedBlocks,
+  type BlockParseFault,
+  parseRecordBlocks,
   releaseBlocks,
 } from '#src/native/record-cutter.js';
 import { damaged, edits } from '../../../fuzz/mutate.js';
@@ -16,12 +20,16 @@ import { type Asked, asked, bodies, mustCutAlike } from '../record-texts.js';
 const RUNS = 1_500;
 const THREE: Asked = { partitions: 3, partition: null };
 
-function verdict(body: string | Buffer, format: ManyFormat = 'lines', asking = THREE): CutFault {
+function verdict(
+  body: string | Buffer,
+  format: ManyFormat = 'lines',
+  asking = THREE,
+): BlockParseFault {
   return mustCutAlike(format, Buffer.from(body as string), asking);
 }
 
 test('the native and general parsers accept and reject the same bodies', () => {
-  const seen = new Map<CutFault, number>();
+  const seen = new Map<BlockParseFault, number>();
   fc.assert(
     fc.property(bodies, asked, ({ format, body }, question) => {
       const fault = mustCutAlike(format, body, question);
@@ -91,7 +99,7 @@ test('bounds: records, levels, headers', () => {
 });
 
 test('pending blocks are not overwritten until they are released', () => {
-  const cutOf = (value: string): CutBody => {
+  const cutOf = (value: string): ParsedBlocks => {
     const body = Buffer.from(`{"value":"${value}"}\n`.repeat(100));
     const asking = {
       ...{ isArray: false, partitions: 1 },
@@ -99,7 +107,7 @@ test('pending blocks are not overwritten until they are released', () => {
       anyPartition: 0,
       nowMs: 0,
     };
-    return cutRecords(body, 0, body.length, asking) as CutBody;
+    return parseRecordBlocks(body, 0, body.length, asking) as ParsedBlocks;
   };
   const first = cutOf('first');
   const second = cutOf('other');
@@ -108,7 +116,7 @@ test('pending blocks are not overwritten until they are released', () => {
   const third = cutOf('third');
   assert.is(third.place, first.place, 'memory is used again');
   assert.ok(before.equals(second.shares[0]?.blocks ?? Buffer.alloc(0)));
-  const large = cutOf('x'.repeat(HTTP_BLOCK_PLACE_BYTES / 50));
+  const large = cutOf('x'.repeat(HTTP_BLOCK_BUFFER_BYTES / 50));
   assert.is(large.shares[0]?.blocks.length, large.place.length);
 });
 

@@ -9,9 +9,9 @@ import { deleteRecordsApi } from '#src/protocol/kafka/messages/delete-records.js
 import {
   BATCH_HEADER_BYTES,
   encodeBatch,
-  isSound,
+  hasValidCrc,
   readBatchHeader,
-  repackBatch,
+  replaceBatchPayload,
 } from '#src/records/batch.js';
 import { startCluster } from '#src/testing/start-cluster.js';
 import {
@@ -79,7 +79,7 @@ async function lookUp(topic: string, time: number): Promise<number[]> {
 
 for (const [name, codec, encode] of FORMATS) {
   const compressed = async (plain: Buffer): Promise<Buffer> =>
-    repackBatch(plain, codec, await encode(plain.subarray(BATCH_HEADER_BYTES)), crc32c);
+    replaceBatchPayload(plain, codec, await encode(plain.subarray(BATCH_HEADER_BYTES)), crc32c);
   const produce = async (topic: string, plain: Buffer): Promise<number> =>
     (await client.produce(topic, 0, await compressed(plain))).errorCode;
 
@@ -92,7 +92,11 @@ for (const [name, codec, encode] of FORMATS) {
           assert.is(await produce(topic, invalid), ERROR.INVALID_RECORD);
         }
         const cut = (await compressed(plain)).subarray(BATCH_HEADER_BYTES, -2);
-        const response = await client.produce(topic, 0, repackBatch(plain, codec, cut, crc32c));
+        const response = await client.produce(
+          topic,
+          0,
+          replaceBatchPayload(plain, codec, cut, crc32c),
+        );
         assert.is(response.errorCode, ERROR.INVALID_RECORD);
         assert.is(await produce(topic, plain), ERROR.NONE);
       }
@@ -115,7 +119,7 @@ for (const [name, codec, encode] of FORMATS) {
       assert.equal(await lookUp(fresh, TIMESTAMP_NEWEST), [1, now]);
       const stored = only(batchesOf(await client.fetch(fresh)));
       assert.is(readBatchHeader(stored, 0).maxTimestamp, now);
-      assert.ok(isSound(stored, 0, stored.length, crc32c));
+      assert.ok(hasValidCrc(stored, 0, stored.length, crc32c));
     }
   });
 

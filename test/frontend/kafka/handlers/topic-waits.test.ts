@@ -41,7 +41,7 @@ class Bench {
       image: () => this.#image,
       leaders: () => this.#table,
       isLost: (nodeId) => this.lost.has(nodeId),
-      afterNews: (_msMax, then) => void this.#waiting.push(then),
+      afterMetadataChange: (_msMax, then) => void this.#waiting.push(then),
     } as Partial<ShardService> as ShardService;
     whenLeadersKnown(context, [{ name: 't', topicId: TOPIC }], () => {
       isAnswered = true;

@@ -56,7 +56,7 @@ test('replay stops at a torn write', () => {
   const again = reopened(disk);
   assert.equal(again.drained?.isDamaged, false);
   assert.is(again.log.logEnd.offset, 3);
-  assert.not(again.log.isForgetful);
+  assert.not(again.log.isRecovering);
 });
 
 test('a corrupt synced batch makes its replica recovering', () => {
@@ -65,7 +65,7 @@ test('a corrupt synced batch makes its replica recovering', () => {
   const again = reopened(disk);
   assert.is(again.drained?.isDamaged, true);
   assert.ok(again.kinds().includes('batches-lost'));
-  assert.ok(again.log.isForgetful);
+  assert.ok(again.log.isRecovering);
 });
 
 test('an invalid frame below a later syncedTo is corruption', () => {
@@ -76,7 +76,7 @@ test('an invalid frame below a later syncedTo is corruption', () => {
   disk.flipBit(FIRST, next - 30);
   const again = reopened(disk);
   assert.is(again.drained?.isDamaged, true);
-  assert.ok(again.log.isForgetful);
+  assert.ok(again.log.isRecovering);
 });
 
 test('an interrupted replay can be repeated', () => {
@@ -88,7 +88,7 @@ test('an interrupted replay can be repeated', () => {
   const again = reopened(disk);
   assert.is(again.drained?.batches, 6);
   assert.is(again.log.logEnd.offset, 6);
-  assert.not(again.log.isForgetful);
+  assert.not(again.log.isRecovering);
 });
 
 test('a new run invalidates the previous one', () => {
@@ -139,7 +139,7 @@ test('a missing directory is skipped, and its replica reports the loss', () => {
   disk.removeTree(DIRECTORY);
   const again = reopened(disk);
   assert.is(again.drained?.batches, 0);
-  assert.ok(again.log.isForgetful);
+  assert.ok(again.log.isRecovering);
 });
 
 test('files of another size are taken over', () => {
@@ -174,7 +174,7 @@ test('segments deleted by retention are not restored', () => {
     assert.is(again.drained?.batches, 8);
     assert.is(again.log.logStartOffset, 13);
     assert.is(again.log.logEnd.offset, 20);
-    assert.not(again.log.isForgetful);
+    assert.not(again.log.isRecovering);
     assert.not(disk.exists(segmentPath(DIRECTORY, 0, 'log')));
   }
 });

@@ -2,8 +2,8 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { Prng } from '#src/base/prng.js';
-import { drainBatchWal } from '#src/log/wal/data/batch-drain.js';
-import { BatchWal } from '#src/log/wal/data/batch-wal.js';
+import { replayDataWal } from '#src/log/wal/data/batch-drain.js';
+import { DataWal } from '#src/log/wal/data/batch-wal.js';
 import type { LogConfig } from '#src/log/log-config.js';
 import { MemoryDisk } from '#src/testing/memory-disk.js';
 import { Bench, DIRECTORY, GROUP, makeBatch } from '../../support.js';
@@ -54,7 +54,7 @@ test('a commit makes batches durable without a sync of their segment', () => {
   const again = new Bench(disk).open({ batches, isPageCacheLost: true });
   assert.is(again.drained?.batches, 6);
   assert.is(again.log.logEnd.offset, 6);
-  assert.not(again.log.isForgetful);
+  assert.not(again.log.isRecovering);
 });
 
 test('files are recycled oldest first, in any order of sync completion', () => {
@@ -100,7 +100,7 @@ test('large and small batches span several files', () => {
   disk.crash('none', new Prng(1));
   const again = new Bench(disk).open({ batches, isPageCacheLost: true });
   assert.is(again.log.logEnd.offset, 60);
-  assert.not(again.log.isForgetful);
+  assert.not(again.log.isRecovering);
   const bytes = disk.contents(`${DIRECTORY}/00000000000000000000.log`);
   assert.ok(bytes.equals(Buffer.concat(all)));
 });
@@ -120,7 +120,7 @@ test('a full WAL falls back to syncing the segment', () => {
   disk.crash('none', new Prng(2));
   const again = new Bench(disk).open({ batches, isPageCacheLost: true });
   assert.is(again.log.logEnd.offset, 8);
-  assert.not(again.log.isForgetful);
+  assert.not(again.log.isRecovering);
 });
 
 test('full files are free again when segments are synced, and only then', () => {
@@ -144,7 +144,7 @@ test('full files are free again when segments are synced, and only then', () => 
   disk.crash('none', new Prng(3));
   const again = new Bench(disk).open({ batches, isPageCacheLost: true });
   assert.is(again.log.logEnd.offset, 121);
-  assert.not(again.log.isForgetful);
+  assert.not(again.log.isRecovering);
 });
 
 test('a power failure in the first write to a recycled file is not corruption', () => {
@@ -186,7 +186,7 @@ test('what was truncated does not come back', () => {
 
   const again = new Bench(disk).open({ batches, isPageCacheLost: true });
   assert.is(again.log.logEnd.offset, 4);
-  assert.not(again.log.isForgetful);
+  assert.not(again.log.isRecovering);
   const bytes = disk.contents(`${DIRECTORY}/00000000000000000000.log`);
   assert.ok(bytes.subarray(bytes.length - kept.length).equals(kept));
 });
@@ -235,7 +235,7 @@ test('a failed sync fails the log, and is not tried again', () => {
 test('a removed partition is not replayed', () => {
   const disk = new MemoryDisk();
   disk.makeDirectory(WAL);
-  const wal = BatchWal.open({ disk, directory: WAL, ...batches });
+  const wal = DataWal.open({ disk, directory: WAL, ...batches });
   const place = { segmentBase: 0, filePosition: 0 };
   const bytes = makeBatch({ baseOffset: 0, leaderEpoch: 1 });
   assert.ok(wal.append(GROUP, place, bytes, 0, bytes.length));
@@ -243,16 +243,16 @@ test('a removed partition is not replayed', () => {
   wal.commitNow();
   wal.closeAbruptly();
   disk.makeDirectory(DIRECTORY);
-  const drained = drainBatchWal({ disk, directory: WAL, folderOf: () => DIRECTORY });
+  const drained = replayDataWal({ disk, directory: WAL, folderOf: () => DIRECTORY });
   assert.equal(drained, { batches: 0, bytes: 0, isDamaged: false });
 });
 
 test('a file that was not finished when the disk was full is removed, and the node starts', () => {
   const disk = new MemoryDisk();
   disk.makeDirectory(WAL);
-  disk.plant(`${WAL}/00000000.batches`, Buffer.alloc(100));
+  disk.createDurableFile(`${WAL}/00000000.batches`, Buffer.alloc(100));
   disk.capacityBytes = 200;
-  const wal = BatchWal.open({ disk, directory: WAL, ...batches });
+  const wal = DataWal.open({ disk, directory: WAL, ...batches });
   assert.is(wal.failure, null);
   assert.equal(disk.list(WAL), []);
 });
@@ -260,7 +260,7 @@ test('a file that was not finished when the disk was full is removed, and the no
 test('the WAL opens without files on a full disk', () => {
   const disk = new MemoryDisk({ capacityBytes: 1_000 });
   disk.makeDirectory(WAL);
-  const wal = BatchWal.open({ disk, directory: WAL, ...batches });
+  const wal = DataWal.open({ disk, directory: WAL, ...batches });
   const bytes = makeBatch({ baseOffset: 0, leaderEpoch: 1 });
   assert.not(wal.append(GROUP, { segmentBase: 0, filePosition: 0 }, bytes, 0, bytes.length));
   assert.is(wal.failure, null);
@@ -274,7 +274,7 @@ test('the WAL opens without files on a full disk', () => {
 test('a partition that closes while its segments are synced does not keep the files', () => {
   const disk = new MemoryDisk();
   const bench = settledBench(disk);
-  const wal = bench.batches as BatchWal;
+  const wal = bench.batches as DataWal;
   fillFiles(bench, disk, 60);
   wal.commit(() => {});
   disk.drain();
@@ -298,7 +298,7 @@ test('a partition that closes while its segments are synced does not keep the fi
 test('without a free descriptor segments are synced later', () => {
   const disk = new MemoryDisk();
   const bench = settledBench(disk, { segmentBytes: 1_000 });
-  const wal = bench.batches as BatchWal;
+  const wal = bench.batches as DataWal;
   fillFiles(bench, disk, 36);
   wal.commit(() => {});
   disk.drain();

@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert';
 import { Prng } from '#src/base/prng.js';
 import type { HardState } from '#src/log/log-types.js';
 import { Wal } from '#src/log/wal/state/wal.js';
-import { settleWals, walDirectory } from '#src/log/wal/state/wal-shards.js';
+import { redistributeWals, walDirectory } from '#src/log/wal/state/wal-shards.js';
 import { type Keep, MemoryDisk } from '#src/testing/memory-disk.js';
 
 const DIRECTORY = '/data/wal';
@@ -199,9 +199,9 @@ test('any flipped bit in a vote is repaired from the mirror', () => {
     disk.flipBit(path, bit >> 3, bit & 7);
     const wal = open(disk);
     assert.equal(wal.hardState(group(0)), vote(2), `bit ${bit}`);
-    mended += wal.mendedFrames;
+    mended += wal.repairedFrames;
     wal.closeAbruptly();
-    assert.is(open(disk).mendedFrames, 0, 'it was written anew');
+    assert.is(open(disk).repairedFrames, 0, 'it was written anew');
   }
   assert.ok(mended > 100);
 });
@@ -220,7 +220,7 @@ test('a stale mirror does not restore old votes', () => {
     assert.is(flushed(wal, disk), null);
     wal.closeAbruptly();
   }
-  disk.plant(`${path}.copy`, old);
+  disk.createDurableFile(`${path}.copy`, old);
   disk.flipBit(path, 10);
   mustRefuse(disk);
 });
@@ -229,7 +229,7 @@ test('another number of shards: every group is found where it now belongs, after
   const root = '/data/wal';
   const settle = (disk: MemoryDisk, shards: number) => {
     const ownerOf = ({ partition }: { partition: number }) => partition % shards;
-    return settleWals({ disk, root, shards, fileBytes: 8 << 10, ownerOf });
+    return redistributeWals({ disk, root, shards, fileBytes: 8 << 10, ownerOf });
   };
   for (let seed = 0; seed < 200; seed++) {
     const prng = new Prng(seed);

@@ -1,5 +1,5 @@
 /** The partitions assigned to a consumer instance, and its position in each. */
-import type { GroupKey } from '../../../../base/group.js';
+import type { PartitionKey } from '../../../../base/group.js';
 import type { Offset } from '../../../../base/units.js';
 import { identityOf, type TopicIdentity } from '../../../../groups/offsets/topic-identity.js';
 import type { HttpContext } from '../context.js';
@@ -12,7 +12,7 @@ export type TopicPartitionOffset = TopicPartition & { readonly offset: Offset };
 export type IdentifiedPartition = TopicPartition & { readonly identity: TopicIdentity };
 
 export type Owned = IdentifiedPartition & {
-  readonly group: GroupKey;
+  readonly group: PartitionKey;
   /** The next offset to deliver; null until it is known. */
   position: Offset | null;
   /**

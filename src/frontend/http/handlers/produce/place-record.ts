@@ -1,5 +1,5 @@
 /** Chooses partitions on the fast path, and adds records to the pending batch. Shard thread. */
-import type { GroupKey } from '../../../../base/group.js';
+import type { PartitionKey } from '../../../../base/group.js';
 import type { TopicId } from '../../../../base/units.js';
 import type { TopicImage } from '../../../../control/image/image.js';
 import type { Acks } from '../../../../partition/access.js';
@@ -32,7 +32,7 @@ export const PRODUCE_MS_DEFAULT = 10_000;
 export function choosePartition(
   context: ShardService,
   { topic: name, partition, key }: RecordRequest,
-): GroupKey | null {
+): PartitionKey | null {
   const topic = context.isCurrent() ? context.image().topics.get(name) : undefined;
   if (topic === undefined || topic.isInternal) return null;
   const { topicId, partitions } = topic;
@@ -73,7 +73,7 @@ export function recordOf({ key, contentType, value }: PlainRecord) {
 /** {@link ShardService.publishRecord} states how long the value must stay unchanged. */
 export function enqueueRecord(
   context: ShardService,
-  group: GroupKey,
+  group: PartitionKey,
   parts: RecordParts,
   done: RecordDone,
 ): void {
@@ -94,7 +94,10 @@ function isLedHere(context: ShardService, topicId: TopicId, partition: number): 
 }
 
 /** Picks a partition led by this node. Records of the same millisecond share it, and so a batch. */
-function anyPartition(context: ShardService, { topicId, partitions }: TopicImage): GroupKey | null {
+function anyPartition(
+  context: ShardService,
+  { topicId, partitions }: TopicImage,
+): PartitionKey | null {
   const first = Math.floor(context.clock.monotonicMs()) % partitions.length;
   for (let i = 0; i < partitions.length; i++) {
     const partition = (first + i) % partitions.length;

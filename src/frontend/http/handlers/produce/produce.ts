@@ -3,14 +3,14 @@
  * of a partition are written in order, in as few batches as max.message.bytes allows. A failed
  * batch stops its partition, so what is stored is always a prefix of that partition's records.
  */
-import type { GroupKey } from '../../../../base/group.js';
+import type { PartitionKey } from '../../../../base/group.js';
 import { LEADER_NONE, type MonotonicMs, type Offset, type WallMs } from '../../../../base/units.js';
 import type { TopicImage } from '../../../../control/image/image.js';
 import type { Acks, ProduceOutcome } from '../../../../partition/access.js';
 import { encodeBatch, type RecordInput } from '../../../../records/batch.js';
 import { partitionOfKey } from '../../../../records/partitioner.js';
 import type { HttpContext } from '../context.js';
-import { untilLed } from '../../../../service/leader-retry.js';
+import { retryOnLeaderChange } from '../../../../service/leader-retry.js';
 import { badRequest, partitionProblem, Problem } from '../problem.js';
 import type { RecordDraft } from './record-input.js';
 import { batchBytesMaxOf, splitBatches } from './split-batches.js';
@@ -165,12 +165,12 @@ async function writePartition(
 
 function produceBatch(
   context: HttpContext,
-  group: GroupKey,
+  group: PartitionKey,
   bytes: Uint8Array,
   acks: Acks,
   deadlineMs: MonotonicMs,
 ): Promise<ProduceOutcome> {
-  return untilLed<ProduceOutcome>(context, deadlineMs, (done) => {
+  return retryOnLeaderChange<ProduceOutcome>(context, deadlineMs, (done) => {
     const leftMs = Math.max(1, Math.round(deadlineMs - context.clock.monotonicMs()));
     const options = { acks, timeoutMs: leftMs };
     context.publish(group, bytes, 0, bytes.length, options, done);

@@ -3,7 +3,7 @@
  * ends when the client disconnects, the topic is deleted, or retention passes its position.
  */
 import { HTTP_RECORDS_MAX } from '../../../../base/limits.js';
-import type { GroupKey } from '../../../../base/group.js';
+import type { PartitionKey } from '../../../../base/group.js';
 import type { StartOffset } from './leader-reads.js';
 import type { HttpContext } from '../context.js';
 import { Problem } from '../problem.js';
@@ -12,7 +12,7 @@ import { topicNamed } from '../topics.js';
 
 export type EventSource = {
   readonly topic: string;
-  readonly group: GroupKey;
+  readonly group: PartitionKey;
   readonly from: StartOffset;
 };
 
@@ -50,7 +50,7 @@ export async function* recordsFrom(
 }
 
 /** A deleted topic also looks leaderless. Throws Problem 404 if it was deleted or re-created. */
-function mustExist(context: HttpContext, topic: string, { topicId }: GroupKey): void {
+function mustExist(context: HttpContext, topic: string, { topicId }: PartitionKey): void {
   if (!context.isCurrent() || topicNamed(context, topic).topicId === topicId) return;
   throw new Problem(404, 'UNKNOWN_TOPIC', `topic ${topic} was deleted and re-created`);
 }

@@ -3,16 +3,16 @@
  * new records. They retry during an election and throw Problem on failure.
  */
 import type { Clock } from '../../../../base/clock.js';
-import type { GroupKey } from '../../../../base/group.js';
+import type { PartitionKey } from '../../../../base/group.js';
 import type { MonotonicMs, Offset } from '../../../../base/units.js';
 import type {
   Extent,
   FetchOutcome,
-  OffsetAnswer,
-  OffsetQuestion,
+  OffsetResult,
+  OffsetQuery,
 } from '../../../../partition/access.js';
 import type { HttpContext } from '../context.js';
-import { untilLed } from '../../../../service/leader-retry.js';
+import { retryOnLeaderChange } from '../../../../service/leader-retry.js';
 import { outOfRange, partitionProblem } from '../problem.js';
 import type { PartitionReader } from '../../../../service/service.js';
 
@@ -28,7 +28,7 @@ export const LEADER_MS_MAX = 5_000;
 /** Resolves `earliest` and `latest` to the current offset. */
 export async function resolveOffset(
   context: HttpContext,
-  group: GroupKey,
+  group: PartitionKey,
   start: StartOffset,
 ): Promise<Offset> {
   if (typeof start === 'number') return start;
@@ -37,11 +37,11 @@ export async function resolveOffset(
 
 export async function queryLeaderOffset(
   context: HttpContext,
-  group: GroupKey,
-  query: OffsetQuestion,
-): Promise<OffsetAnswer> {
+  group: PartitionKey,
+  query: OffsetQuery,
+): Promise<OffsetResult> {
   const deadlineMs = context.clock.monotonicMs() + LEADER_MS_MAX;
-  const result = await untilLed<OffsetAnswer>(context, deadlineMs, (done) => {
+  const result = await retryOnLeaderChange<OffsetResult>(context, deadlineMs, (done) => {
     context.leader(group).offsetFor(query, -1, done);
   });
   if (result.error !== null) throw partitionProblem(result.error, null);
@@ -53,12 +53,12 @@ export async function queryLeaderOffset(
  */
 export async function fetchFrom(
   context: HttpContext,
-  group: GroupKey,
+  group: PartitionKey,
   offset: Offset,
   leaderMs = LEADER_MS_MAX,
 ): Promise<FetchOutcome> {
   const deadlineMs = context.clock.monotonicMs() + leaderMs;
-  const outcome = await untilLed<FetchOutcome>(context, deadlineMs, (done) => {
+  const outcome = await retryOnLeaderChange<FetchOutcome>(context, deadlineMs, (done) => {
     const request = { offset, maxBytes: FETCH_BYTES_MAX, isFirst: true, currentLeaderEpoch: -1 };
     context.leader(group).fetch(request, done);
   });
@@ -103,7 +103,7 @@ export function onNewRecords({ partition, clock, offset, deadlineMs }: Wait, wak
 /** Waits until the high watermark passes `offset`, the wait times out or the client disconnects. */
 export function waitForRecords(
   context: HttpContext,
-  group: GroupKey,
+  group: PartitionKey,
   offset: Offset,
   deadlineMs: MonotonicMs,
   gone: AbortSignal,

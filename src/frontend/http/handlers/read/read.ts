@@ -3,7 +3,7 @@
  * the requested records. A read at the log end long-polls.
  */
 import type { Offset } from '../../../../base/units.js';
-import type { GroupKey } from '../../../../base/group.js';
+import type { PartitionKey } from '../../../../base/group.js';
 import type { HttpContext } from '../context.js';
 import {
   fetchFrom,
@@ -36,7 +36,7 @@ const NOTHING = new Uint8Array();
 /** One page of records. `gone` ends a wait early. Throws Problem. */
 export async function readRecords(
   context: HttpContext,
-  group: GroupKey,
+  group: PartitionKey,
   query: ReadQuery,
   gone: AbortSignal,
 ): Promise<ReadResult> {
@@ -49,7 +49,7 @@ export async function readRecords(
 /** All pages of the first fetch that has records, or one empty page when the wait is over. */
 export async function* readPages(
   context: HttpContext,
-  group: GroupKey,
+  group: PartitionKey,
   { offset, max, waitMs, leaderMs = LEADER_MS_MAX }: ReadQuery,
   gone: AbortSignal,
 ): AsyncGenerator<ReadResult, void> {

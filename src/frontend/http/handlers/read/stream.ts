@@ -3,7 +3,7 @@
  * end. The length is known in advance unless the client follows the log. This path serves
  * partitions on other threads and nodes, so it copies one fetch at a time through memory.
  */
-import type { GroupKey } from '../../../../base/group.js';
+import type { PartitionKey } from '../../../../base/group.js';
 import type { Offset } from '../../../../base/units.js';
 import type { Extent, FetchData, FetchOutcome } from '../../../../partition/access.js';
 import { BATCH_HEADER_BYTES, nextOffsetOf, readBatchHeader } from '../../../../records/batch.js';
@@ -15,7 +15,7 @@ import {
   type StartOffset,
   resolveOffset,
 } from './leader-reads.js';
-import { untilLed } from '../../../../service/leader-retry.js';
+import { retryOnLeaderChange } from '../../../../service/leader-retry.js';
 import { outOfRange, partitionProblem } from '../problem.js';
 
 export type { Extent, FetchOutcome };
@@ -34,12 +34,12 @@ export type StreamQuery = {
 /** Determines the offsets and the length of a stream. Throws Problem. */
 export async function extentOf(
   context: HttpContext,
-  group: GroupKey,
+  group: PartitionKey,
   { offset, end }: StreamQuery,
 ): Promise<Extent> {
   const from = await resolveOffset(context, group, offset);
   const deadlineMs = context.clock.monotonicMs() + LEADER_MS_MAX;
-  const extent = await untilLed<Extent>(context, deadlineMs, (done) => {
+  const extent = await retryOnLeaderChange<Extent>(context, deadlineMs, (done) => {
     context.leader(group).extent({ offset: from, endOffset: end }, done);
   });
   if (extent.error === null) return extent;
@@ -50,7 +50,7 @@ export async function extentOf(
 /** Yields the bytes of an extent and, if following, of later batches. Throws Problem. */
 export async function* streamPieces(
   context: HttpContext,
-  group: GroupKey,
+  group: PartitionKey,
   { firstOffset, nextOffset }: Extent,
   isFollowing: boolean,
   gone: AbortSignal,

@@ -4,7 +4,7 @@
  */
 import { METADATA_GROUP, METADATA_TOPIC } from '../../../../base/group.js';
 import type { ClusterImage } from '../../../../control/image/image.js';
-import type { QuorumFacts, QuorumReplica } from '../../../../control/operations.js';
+import type { MetadataQuorumStatus, QuorumReplica } from '../../../../control/operations.js';
 import type {
   DescribeQuorumResponse,
   describeQuorumApi,
@@ -71,7 +71,7 @@ function unknown(partitionIndex: number): Partition {
   };
 }
 
-function describe({ voters, observers, ...status }: QuorumFacts): Partition {
+function describe({ voters, observers, ...status }: MetadataQuorumStatus): Partition {
   return {
     partitionIndex: METADATA_GROUP.partition,
     errorCode: kafkaCode('NONE'),
@@ -92,7 +92,7 @@ function replicasOf(replicas: readonly QuorumReplica[]): Replicas {
   }));
 }
 
-function nodesOf({ brokers }: ClusterImage, { voters }: QuorumFacts) {
+function nodesOf({ brokers }: ClusterImage, { voters }: MetadataQuorumStatus) {
   return voters.flatMap(({ nodeId }) => {
     const peer = brokers.get(nodeId)?.peer;
     return peer === undefined ? [] : [{ nodeId, listeners: [{ name: LISTENER, ...peer }] }];

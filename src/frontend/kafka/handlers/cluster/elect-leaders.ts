@@ -105,8 +105,8 @@ function electPreferred(
     else if (leftMs <= 0) settle(kafkaCode('REQUEST_TIMED_OUT'));
     else context.clock.after(Math.min(pauseMs, leftMs), () => poll(pauseMs * 2));
   };
-  context.handOver({ topicId: topic.topicId, partition }, preferred, (isGiving) => {
-    if (isGiving) return poll(POLL_MS);
+  context.transferLeadership({ topicId: topic.topicId, partition }, preferred, (isTransferring) => {
+    if (isTransferring) return poll(POLL_MS);
     const why = `broker ${preferred} is offline or lagging, or the partition has no leader`;
     settle(kafkaCode('PREFERRED_LEADER_NOT_AVAILABLE'), why);
   });

@@ -43,7 +43,7 @@ function describeOne(
   }
   context
     .partition({ topicId: topic.topicId, partition: partitionIndex })
-    .producersKnown(({ error, producers }) => {
+    .describeProducers(({ error, producers }) => {
       const errorCode = error === null ? kafkaCode('NONE') : codeOf(error);
       const activeProducers = producers.map((one) => ({
         ...one,

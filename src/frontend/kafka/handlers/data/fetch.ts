@@ -3,8 +3,8 @@
  * `maxWaitMs` expires, or when the connection requests early completion. Records are sent as
  * external parts, mostly with sendfile.
  */
-import type { CallOff } from '../../../../base/clock.js';
-import type { GroupKey } from '../../../../base/group.js';
+import type { CancelTimer } from '../../../../base/clock.js';
+import type { PartitionKey } from '../../../../base/group.js';
 import {
   CLIENT_OUTBOUND_BYTES_MAX,
   FETCH_RANGE_BYTES_MIN,
@@ -33,7 +33,7 @@ import type { ShardService } from '../../../../service/service.js';
 
 type Wanted = {
   /** Null when the image has no such partition. */
-  readonly group: GroupKey | null;
+  readonly group: PartitionKey | null;
   readonly partition: FetchPartition;
   /** The topic id is unknown, for example because the topic was re-created. */
   readonly isUnknownId: boolean;
@@ -62,7 +62,7 @@ class FetchPoll {
   readonly #wanted: readonly Wanted[];
   readonly #bytesMax: number;
   #cancels: (() => void)[] = [];
-  #cancelTimer: CallOff | null = null;
+  #cancelTimer: CancelTimer | null = null;
   #attempts = 0;
   #isAttempting = false;
   /** The wait has expired or was cut short, so the next attempt responds. */
@@ -99,8 +99,8 @@ class FetchPoll {
     this.#isExpired = waitMs === 0;
     this.#attempt();
     if (this.#isEnded) return;
-    this.#info.onGone.add(this.#end);
-    this.#info.onHurry.add(this.#expire);
+    this.#info.onDisconnect.add(this.#end);
+    this.#info.onUrgentRequest.add(this.#expire);
     this.#cancelTimer = this.#context.clock.after(waitMs, this.#expire);
   }
 
@@ -257,8 +257,8 @@ class FetchPoll {
   readonly #end = (): void => {
     this.#isEnded = true;
     this.#cancelPolls();
-    this.#info.onGone.delete(this.#end);
-    this.#info.onHurry.delete(this.#expire);
+    this.#info.onDisconnect.delete(this.#end);
+    this.#info.onUrgentRequest.delete(this.#expire);
     this.#cancelTimer?.();
   };
 

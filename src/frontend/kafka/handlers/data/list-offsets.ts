@@ -1,6 +1,6 @@
 /** ListOffsets: earliest, latest (confirmed by a quorum), by timestamp, and max timestamp. */
-import type { GroupKey } from '../../../../base/group.js';
-import type { OffsetAnswer, OffsetQuestion } from '../../../../partition/access.js';
+import type { PartitionKey } from '../../../../base/group.js';
+import type { OffsetResult, OffsetQuery } from '../../../../partition/access.js';
 import {
   type ListOffsetsRequest,
   type ListOffsetsResponse,
@@ -22,7 +22,7 @@ type PartitionRequest = ListOffsetsRequest['topics'][number]['partitions'][numbe
 type PartitionResponse = ListOffsetsResponse['topics'][number]['partitions'][number];
 
 /** The lookup for a special timestamp, and the first version that supports it. */
-type Special = { readonly since: number; readonly query: OffsetQuestion };
+type Special = { readonly since: number; readonly query: OffsetQuery };
 
 const SPECIAL: ReadonlyMap<number, Special> = new Map<number, Special>([
   [TIMESTAMP_LATEST, { since: 1, query: { kind: 'latest' } }],
@@ -100,10 +100,10 @@ function lookUpPartition(
  */
 function findOffset(
   context: ShardService,
-  group: GroupKey,
-  query: OffsetQuestion,
+  group: PartitionKey,
+  query: OffsetQuery,
   leaderEpoch: number,
-  done: (result: OffsetAnswer) => void,
+  done: (result: OffsetResult) => void,
 ): void {
   context.partition(group).offsetFor(query, leaderEpoch, (result) => {
     if (result.isRough === undefined) return done(result);
@@ -125,13 +125,13 @@ function findOffset(
 }
 
 /** Null for special timestamps of later versions. */
-function queryOf(timestamp: number, apiVersion: number): OffsetQuestion | null {
+function queryOf(timestamp: number, apiVersion: number): OffsetQuery | null {
   if (timestamp >= 0) return { kind: 'timestamp', timestampMs: timestamp };
   const special = SPECIAL.get(timestamp);
   return special === undefined || apiVersion < special.since ? null : special.query;
 }
 
-function describe(partitionIndex: number, result: OffsetAnswer): PartitionResponse {
+function describe(partitionIndex: number, result: OffsetResult): PartitionResponse {
   return {
     partitionIndex,
     errorCode: result.error === null ? kafkaCode('NONE') : codeOf(result.error),

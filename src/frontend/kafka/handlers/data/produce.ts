@@ -12,7 +12,7 @@ import { currentLeader, isLedElsewhere, nodeEndpoints } from '../current-leader.
 import { codeOf, kafkaCode } from '../error-code.js';
 import { whenNewLeadersKnown } from '../topic-waits.js';
 import { unknownPartition } from '../known-partitions.js';
-import { type Handler, HangUp } from '../../handler.js';
+import { type Handler, CloseConnection } from '../../handler.js';
 import type { ShardService } from '../../../../service/service.js';
 
 type PartitionResponse = ProduceResponse['responses'][number]['partitionResponses'][number];
@@ -30,7 +30,8 @@ export const produce: Handler<typeof produceApi> = (context, request, _info, res
     if (request.acks !== 0)
       respond(error === null ? { responses } : withEndpoints(context, responses));
     // With acks=0, only a closed connection makes the producer refresh its metadata.
-    else respond(error === null ? null : new HangUp(`produce with acks=0 failed: ${error}`));
+    else
+      respond(error === null ? null : new CloseConnection(`produce with acks=0 failed: ${error}`));
   };
   request.topicData.forEach((topic, t) => {
     topic.partitionData.forEach((data, p) => {
@@ -94,7 +95,7 @@ export function produceOne(
 }
 
 /** The error response for a single-batch request. */
-export function refuseOne(
+export function singleErrorResponse(
   context: ShardService,
   name: string,
   index: number,

@@ -9,7 +9,7 @@ import type {
 } from '../../../../protocol/kafka/messages/offset-fetch.js';
 import { kafkaCode } from '../error-code.js';
 import { distinctPartitions, gather } from '../../../../service/gather.js';
-import { type Handler, HangUp } from '../../handler.js';
+import { type Handler, CloseConnection } from '../../handler.js';
 import type { ShardService } from '../../../../service/service.js';
 
 type Group = NonNullable<OffsetFetchResponse['groups']>[number];
@@ -19,7 +19,7 @@ type Group = NonNullable<OffsetFetchResponse['groups']>[number];
  * reports the error to the application and stops fetching until the next rebalance, whereas all
  * clients recover from a disconnect.
  */
-const MOVED = new HangUp('its group has moved to another coordinator');
+const MOVED = new CloseConnection('its group has moved to another coordinator');
 
 export const offsetFetch: Handler<typeof offsetFetchApi> = (context, request, info, respond) => {
   if (info.apiVersion < 8) {

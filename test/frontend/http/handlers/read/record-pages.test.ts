@@ -9,7 +9,7 @@ import { PAGE_BYTES_MAX, recordPages } from '#src/service/record-pages.js';
 import { recordText } from '#src/frontend/http/handlers/read/record-text.js';
 import { crc32c } from '#src/native/crc32c.js';
 import { compress } from '#src/pool/packers.js';
-import { BATCH_HEADER_BYTES, encodeBatch, repackBatch } from '#src/records/batch.js';
+import { BATCH_HEADER_BYTES, encodeBatch, replaceBatchPayload } from '#src/records/batch.js';
 import { iterateRecords } from '#src/records/records.js';
 
 /** The pattern has 15 bytes, so slices end inside every kind of character. */
@@ -38,7 +38,7 @@ test('small, large and larger-than-page records', async () => {
   for (const codec of [0, 1, 2, 3, 4]) {
     const payload = plain.subarray(BATCH_HEADER_BYTES);
     const packed = codec === 0 ? payload : await compress(codec, payload);
-    const pages = await pagesOf(repackBatch(plain, codec, packed, crc32c), 1);
+    const pages = await pagesOf(replaceBatchPayload(plain, codec, packed, crc32c), 1);
     assert.equal(
       pages.map((page) => [page.records.length, page.nextOffset]),
       [
@@ -60,7 +60,7 @@ test('records before a corrupt batch are returned, then the error names it', asy
   const second = encodeBatch({ records, baseOffset: 1 }, crc32c);
   const bytes = Buffer.concat([
     encodeBatch({ records }, crc32c),
-    repackBatch(second, 1, mixed(30), crc32c),
+    replaceBatchPayload(second, 1, mixed(30), crc32c),
   ]);
   const pages = recordPages(bytes, 0, 10);
   assert.is((await pages.next()).value?.nextOffset, 1);

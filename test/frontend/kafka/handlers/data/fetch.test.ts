@@ -19,7 +19,7 @@ const EMPTY: FetchOutcome = {
 };
 
 function rangeAt(fd: number, length = 10, nextOffset = 5): FetchOutcome['data'] {
-  const place = { fd, path: '', readWaiting: () => null, filePosition: 0, length };
+  const place = { fd, path: '', readBuffered: () => null, filePosition: 0, length };
   const range = { ...place, baseOffset: 0, nextOffset };
   return { kind: 'range', range };
 }
@@ -32,7 +32,7 @@ class Played {
   readonly waiting = new Set<() => void>();
   readonly responses: FetchResponse[] = [];
   readonly onGone = new Set<() => void>();
-  readonly onHurry = new Set<() => void>();
+  readonly onUrgentRequest = new Set<() => void>();
   readonly #answers: readonly Answer[];
 
   constructor(answers: readonly Answer[]) {
@@ -56,7 +56,7 @@ class Played {
     const request = { maxWaitMs: 0, minBytes: 1, maxBytes: 1_000, ...session, ...shape };
     const info: RequestInfo = {
       ...{ apiVersion: 11, clientId: null, fetchSessions: new FetchSessions(systemClock) },
-      ...{ onGone: this.onGone, onHurry: this.onHurry },
+      ...{ onDisconnect: this.onGone, onUrgentRequest: this.onUrgentRequest },
     };
     const full = { ...request, topics: [{ topic: 't', partitions }] } as unknown as FetchRequest;
     fetch(context, full, info, (response) => this.responses.push(response as FetchResponse));
@@ -177,9 +177,9 @@ test('early completion returns the available records and cleans up', () => {
   const played = new Played([(_asked, done) => done(EMPTY)]);
   played.fetch({ maxWaitMs: 60_000 });
   assert.equal(played.responses, []);
-  for (const hurry of [...played.onHurry]) hurry();
+  for (const hurry of [...played.onUrgentRequest]) hurry();
   assert.equal(played.responses.length, 1);
-  assert.equal([played.waiting.size, played.onGone.size, played.onHurry.size], [0, 0, 0]);
+  assert.equal([played.waiting.size, played.onGone.size, played.onUrgentRequest.size], [0, 0, 0]);
 });
 
 test('a timeout during a call to another shard uses its result', async () => {

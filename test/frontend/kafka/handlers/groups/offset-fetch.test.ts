@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert';
 import type { OffsetFetchResponse as GroupOffsets } from '#src/groups/group-types.js';
 import { offsetFetch } from '#src/frontend/kafka/handlers/groups/offset-fetch.js';
 import { ERROR } from '#src/protocol/kafka/errors.js';
-import { HangUp, type RequestInfo } from '#src/frontend/kafka/handler.js';
+import { CloseConnection, type RequestInfo } from '#src/frontend/kafka/handler.js';
 import type { ShardService } from '#src/service/service.js';
 
 const MOVING: GroupOffsets = { groupId: 'g', error: 'NOT_COORDINATOR', topics: [] };
@@ -34,7 +34,7 @@ test('a coordinator change during the request closes the connection', () => {
     groupId === 'g' ? MOVING : { ...MOVING, groupId, error: null },
   );
   assert.is(all.length, 2);
-  assert.ok(all.every((answer) => answer instanceof HangUp));
+  assert.ok(all.every((answer) => answer instanceof CloseConnection));
 });
 
 test('other nodes return NOT_COORDINATOR', () => {
