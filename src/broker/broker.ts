@@ -6,7 +6,7 @@
  *        └──── this directory is not an initial voter's ────▶ unadmitted (`stranger`)
  */
 import type { TimerClock, CancelTimer } from '../base/clock.js';
-import type { VoterId } from '../base/group.js';
+import type { VoterId } from '../base/partition-key.js';
 import { PEER_OUTBOUND_BYTES_MAX } from '../base/limits.js';
 import { Prng } from '../base/prng.js';
 import { LEADER_NONE, type NodeId } from '../base/units.js';
@@ -22,7 +22,7 @@ import { LoopMeter } from '../observability/loop-meter.js';
 import { Repairs } from '../observability/repairs.js';
 import { ShardCounters } from '../observability/shard-counters.js';
 import { isForwardMessage } from '../partition/routing/forward-messages.js';
-import type { MainLinkForwarding } from '../partition/routing/forwarding.js';
+import type { MainLinkForwarding } from '../partition/routing/main-link-forwarding.js';
 import {
   type PeerHello,
   MAIN_SHARD,
@@ -36,14 +36,14 @@ import { type AdminTarget, runAdminCommand } from './admin/admin-commands.js';
 import { listenAddress } from '../config/addresses.js';
 import { peersOf } from '../config/node-config.js';
 import type { BrokerConfig } from '../config/config.js';
-import { requestFromController } from './metadata/decisions.js';
-import { DiskSpaceMonitor, isDiskSpaceMessage } from './node/disk-room.js';
-import { Bootstrap, isBootstrapMessage } from './metadata/founding.js';
-import { Acceptor } from './routing/front-door.js';
-import { ControlledShutdown, isClosingMessage } from './node/handover.js';
-import { startMainBackend } from './routing/http-service.js';
+import { requestFromController } from './metadata/controller-requests.js';
+import { DiskSpaceMonitor, isDiskSpaceMessage } from './node/disk-space.js';
+import { Bootstrap, isBootstrapMessage } from './metadata/bootstrap.js';
+import { Acceptor } from './routing/acceptor.js';
+import { ControlledShutdown, isClosingMessage } from './node/controlled-shutdown.js';
+import { startMainBackend } from './routing/main-backend.js';
 import { joinCluster, loadIdentity } from './node/identity.js';
-import { peerTuning, replicationTuning, TICK_MS } from './runtime/knobs.js';
+import { peerTuning, replicationTuning, TICK_MS } from './runtime/tuning.js';
 import { LeaderBalancer } from './node/leader-balancer.js';
 import { describeLogDir } from './admin/log-dir.js';
 import {
@@ -58,10 +58,10 @@ import { type NodeState, nodeStatus, unreadyReasons } from './admin/node-status.
 import { ProducerIds } from './metadata/producer-ids.js';
 import { Readiness } from './node/readiness.js';
 import { reportWalRepairs } from './shard/repair-calls.js';
-import { recoverWals } from './node/settle-wals.js';
+import { recoverWals } from './node/recover-wals.js';
 import { type ShardPool, startShards } from './shard/shard-pool.js';
-import { StableNodes } from './node/steady-nodes.js';
-import type { MeteredDisk } from './runtime/sync-meter.js';
+import { StableNodes } from './node/stable-nodes.js';
+import type { MeteredDisk } from './runtime/metered-disk.js';
 import type {
   ControlCall,
   StatusCall,

@@ -203,7 +203,7 @@ function defineTopicMaintenance(topic: Command): void {
     .option('--no-wait', 'return once the change is accepted, without waiting for completion')
     .action(
       action(async (output, options, [name]) =>
-        (await import('./commands/move.js')).moveCommand(output, name as string, options),
+        (await import('./commands/topic-move.js')).moveCommand(output, name as string, options),
       ),
     );
   withBootstrap(topic.command('trim <topic>').description('permanently delete the oldest records'))
@@ -215,7 +215,7 @@ function defineTopicMaintenance(topic: Command): void {
     .option('-p, --partition <number>', 'this partition only', wholeNumber('-p', 0))
     .action(
       action(async (output, options, [name]) =>
-        (await import('./commands/trim.js')).trimCommand(output, name as string, options),
+        (await import('./commands/topic-trim.js')).trimCommand(output, name as string, options),
       ),
     );
   withBootstrap(
@@ -282,7 +282,7 @@ function defineMembers(): void {
     .option('--no-wait', 'return once the change is accepted, without waiting for completion')
     .action(
       action(async (output, options, [id]) =>
-        (await import('./commands/node.js')).replaceCommand(output, id as string, options),
+        (await import('./commands/node-replace.js')).replaceCommand(output, id as string, options),
       ),
     );
   withBootstrap(
@@ -304,7 +304,7 @@ function defineMembers(): void {
     .description('set the voters of the metadata quorum, usually three or five, such as 1,2,3')
     .action(
       action(async (output, options, [ids]) =>
-        (await import('./commands/quorum.js')).quorumCommand(output, ids as string, options),
+        (await import('./commands/node-quorum.js')).quorumCommand(output, ids as string, options),
       ),
     );
 }

@@ -204,7 +204,7 @@ export function recordBytes(record: RecordInput): number {
 async function compressBatch(batch: Buffer, codec: number): Promise<Buffer> {
   if (codec === 0) return batch;
   // The codecs load native addons, which most runs do not need.
-  const { compress } = await import('../pool/packers.js');
+  const { compress } = await import('../pool/compressors.js');
   const payload = await compress(codec, batch.subarray(BATCH_HEADER_BYTES));
   return replaceBatchPayload(batch, codec, payload, recordChecksum);
 }

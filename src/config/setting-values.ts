@@ -4,7 +4,7 @@
  * validation reports it as it was typed. Pure.
  */
 import { parseQuantity, type Unit } from '../base/quantities.js';
-import { topicConfigByName } from '../control/image/topic-config-registry.js';
+import { topicConfigByName } from './topic-config-registry.js';
 
 /** The part of a JSON schema that decides how a value is read. */
 export type ValueShape = {

@@ -3,7 +3,7 @@
  * the full table on connect, and a slice every few seconds in case a message was lost. Only the
  * latest entry per partition is queued, so a slow peer needs bounded memory.
  */
-import { formatPartitionKey } from '../base/group.js';
+import { formatPartitionKey } from '../base/partition-key.js';
 import type { MonotonicMs, NodeId, TopicId } from '../base/units.js';
 import { LeaderTable } from './image/leader-table.js';
 import { ANNOUNCE_ENTRIES_MAX, REFRESH_ENTRIES_MAX, REFRESH_INTERVAL_MS } from './limits.js';

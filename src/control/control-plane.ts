@@ -7,7 +7,7 @@
 import { assert } from '../base/assert.js';
 import type { Clock } from '../base/clock.js';
 import { LograftError } from '../base/errors.js';
-import { isAmong, type VoterId } from '../base/group.js';
+import { isAmong, type VoterId } from '../base/partition-key.js';
 import type { Position } from '../base/position.js';
 import {
   LEADER_NONE,
@@ -30,7 +30,7 @@ import { MetadataState } from './metadata-state.js';
 import type { ControlOp, ControlResult, RegisterBrokerOp } from './operations.js';
 import type { ControlDisk, ControlTransport, MetadataLog, MetadataReplica } from './ports.js';
 import { type RequestResult, Requests } from './requests.js';
-import { Propagation } from './settle.js';
+import { Propagation } from './propagation.js';
 
 export type ControlEvents = {
   /** Called for each new image, in order. Shards update their copies from `delta`. */

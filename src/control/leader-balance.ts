@@ -2,7 +2,7 @@
  * Plans leadership transfers back to preferred leaders that are live and in sync. Each node plans
  * only for the partitions it leads, a few at a time, so plans never conflict. Pure.
  */
-import type { PartitionKey } from '../base/group.js';
+import type { PartitionKey } from '../base/partition-key.js';
 import type { NodeId } from '../base/units.js';
 import type { ClusterImage } from './image/image.js';
 import type { LeaderTable } from './image/leader-table.js';

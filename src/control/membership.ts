@@ -4,7 +4,7 @@
  */
 import type { Clock } from '../base/clock.js';
 import { LograftError } from '../base/errors.js';
-import type { VoterId } from '../base/group.js';
+import type { VoterId } from '../base/partition-key.js';
 import { LEADER_NONE, type MonotonicMs, type NodeId, type Offset } from '../base/units.js';
 import type { Logger } from '../observability/logger.js';
 import type { ClusterImage } from './image/image.js';

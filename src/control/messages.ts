@@ -3,7 +3,7 @@
  * names are part of the protocol. Messages may be lost; the sender of a request retries with the
  * same id.
  */
-import type { VoterId } from '../base/group.js';
+import type { VoterId } from '../base/partition-key.js';
 import type { DirectoryId, LeaderEpoch, NodeId, Offset, TopicId } from '../base/units.js';
 import type { ControlOp } from './operations.js';
 

@@ -7,11 +7,11 @@
  *     node.id=1
  *     directory.id=<22 characters>
  *     lograft.format=1               version of everything else in the directory
- *     # checksum <16 hex digits>     of all that; see base/kept-text.ts
+ *     # checksum <16 hex digits>     of all that; see base/checksummed-file.ts
  */
 import { LograftError } from '../base/errors.js';
 import type { DirectoryId, NodeId } from '../base/units.js';
-import { writeChecksummedText, readChecksummedText } from '../base/kept-text.js';
+import { writeChecksummedText, readChecksummedText } from '../base/checksummed-file.js';
 import { isUuidText } from '../base/uuid.js';
 import type { ControlDisk } from './ports.js';
 

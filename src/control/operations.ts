@@ -2,7 +2,7 @@
  * Controller operations and their results: plain objects that are sent between threads and nodes.
  * Error names are Kafka's. An absent `message` is null, since clients compare it.
  */
-import type { VoterId } from '../base/group.js';
+import type { VoterId } from '../base/partition-key.js';
 import type { DirectoryId, LeaderEpoch, NodeId, Offset, TopicId, WallMs } from '../base/units.js';
 import type { Endpoint } from './image/records.js';
 

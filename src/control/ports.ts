@@ -2,7 +2,7 @@
  * The interfaces that the control plane depends on: the metadata replica and log, a disk and a
  * transport. The broker supplies the implementations, and tests supply fakes.
  */
-import type { VoterId } from '../base/group.js';
+import type { VoterId } from '../base/partition-key.js';
 import type { Position } from '../base/position.js';
 import type { LeaderEpoch, NodeId, Offset, WallMs } from '../base/units.js';
 import type { FollowerStatus } from '../raft/ready.js';

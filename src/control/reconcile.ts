@@ -15,8 +15,8 @@
  * it restarted, and an empty replica would have lost its votes. A re-created topic has a new id but
  * the same directory names, so deletions and strays precede creations.
  */
-import type { VoterId } from '../base/group.js';
-import { isAmong } from '../base/group.js';
+import type { VoterId } from '../base/partition-key.js';
+import { isAmong } from '../base/partition-key.js';
 import type { TopicId } from '../base/units.js';
 import type { ClusterImage, TopicImage } from './image/image.js';
 import { holdersOf, isNeededAt } from './image/moves.js';

@@ -4,7 +4,7 @@
  * block the event loop. Shard thread.
  */
 import { LograftError } from '../base/errors.js';
-import { type PartitionKey, formatPartitionKey } from '../base/group.js';
+import { type PartitionKey, formatPartitionKey } from '../base/partition-key.js';
 import type { MonotonicMs } from '../base/units.js';
 import type { Logger } from '../observability/logger.js';
 import type { Partition } from '../partition/partition.js';

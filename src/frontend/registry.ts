@@ -9,13 +9,14 @@ export const FRONT_ENDS: readonly FrontEnd[] = [
     advertisedPort: (node) => node.advertisedPort,
     // The CLI needs this port during an upgrade, when the running version's files are already gone.
     isPreloaded: true,
-    loadShard: async () => (await import('./kafka/kafka-gateway.js')).KafkaFrontEnd,
+    loadShard: async () => (await import('./kafka/kafka-front-end.js')).KafkaFrontEnd,
   },
   {
     protocol: 'http',
     title: 'HTTP',
     port: (node) => node.httpPort,
-    loadShard: async () => (await import('./http/fast-path/hot-door.js')).FastPathListener,
-    loadMain: async () => (await import('./http/http-door.js')).HttpListener,
+    loadShard: async () =>
+      (await import('./http/fast-path/fast-path-listener.js')).FastPathListener,
+    loadMain: async () => (await import('./http/http-listener.js')).HttpListener,
   },
 ];

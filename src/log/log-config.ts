@@ -2,7 +2,7 @@
  * The topic settings that affect a log, parsed from Kafka's config names. Values are validated at
  * topic creation; here unknown names are ignored and missing ones take defaults.
  */
-import { isInternalTopic, METADATA_TOPIC } from '../base/group.js';
+import { isInternalTopic, METADATA_TOPIC } from '../base/partition-key.js';
 
 export type LogConfig = {
   /** segment.bytes: a segment is closed before it would grow beyond this. int32. */

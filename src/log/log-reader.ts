@@ -4,7 +4,7 @@
  */
 import { assert } from '../base/assert.js';
 import { LograftError } from '../base/errors.js';
-import { type ControlEntry, positionAfterEntry } from '../base/mark.js';
+import { type ControlEntry, positionAfterEntry } from '../base/control-entry.js';
 import { type Position, comparePositions } from '../base/position.js';
 import type { FilePosition, Offset, WallMs } from '../base/units.js';
 import {

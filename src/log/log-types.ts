@@ -1,5 +1,5 @@
 /** Types that the log exposes to replication, partitions and tools. */
-import type { ControlEntry, VotersEntry } from '../base/mark.js';
+import type { ControlEntry, VotersEntry } from '../base/control-entry.js';
 import type { EpochEntry, Position } from '../base/position.js';
 import type { FilePosition, LeaderEpoch, NodeId, Offset, WallMs } from '../base/units.js';
 

@@ -11,9 +11,9 @@
  */
 import { assert } from '../base/assert.js';
 import type { LograftError } from '../base/errors.js';
-import type { PartitionKey } from '../base/group.js';
+import type { PartitionKey } from '../base/partition-key.js';
 import { readInt64 } from '../base/int64.js';
-import type { ControlEntry, VotersEntry } from '../base/mark.js';
+import type { ControlEntry, VotersEntry } from '../base/control-entry.js';
 import {
   type EpochEntry,
   ORIGIN,
@@ -22,11 +22,11 @@ import {
   isSamePosition,
 } from '../base/position.js';
 import type { LeaderEpoch, Offset, TopicId, WallMs } from '../base/units.js';
-import { DataWalCoverage } from './wal/data/batch-cover.js';
+import { DataWalCoverage } from './wal/data/data-wal-coverage.js';
 import { epochEnd, epochEndingAt } from './epoch-history.js';
 import { FileCache } from './disk/file-cache.js';
 import type { LogConfig } from './log-config.js';
-import { ControlBarrier } from './hidden-marks.js';
+import { ControlBarrier } from './control-barrier.js';
 import { LogHealth } from './log-health.js';
 import { LogReader, LogView } from './log-reader.js';
 import { LogScrub } from './scrub/log-scrub.js';
@@ -54,11 +54,11 @@ import { proposeLogStart, type SegmentFile } from './retention.js';
 import type { Segment, SegmentContext } from './segment/segment.js';
 import { SegmentList } from './segment/segment-list.js';
 import { asStorageError } from './disk/storage-error.js';
-import { type SyncDone, SyncTracker } from './sync-ledger.js';
+import { type SyncDone, SyncTracker } from './sync-tracker.js';
 import type { Wal } from './wal/state/wal.js';
 import type { Clock } from '../base/clock.js';
 import type { Decompress } from '../records/records.js';
-import type { DataWal } from './wal/data/batch-wal.js';
+import type { DataWal } from './wal/data/data-wal.js';
 import type { Disk } from './disk/disk.js';
 
 export type PartitionLogOptions = {

@@ -3,7 +3,7 @@
  * Results use callbacks, so a local call completes synchronously and allocates no promise.
  */
 import type { LogRange } from '../log/log-types.js';
-import type { PartitionKey } from '../base/group.js';
+import type { PartitionKey } from '../base/partition-key.js';
 import type { LeaderEpoch, NodeId, Offset, WallMs } from '../base/units.js';
 
 /** Each front end maps these to its own error codes. */

@@ -7,8 +7,8 @@
 import { assert } from '../base/assert.js';
 import type { Clock } from '../base/clock.js';
 import { LograftError } from '../base/errors.js';
-import type { PartitionKey } from '../base/group.js';
-import type { ControlEntry } from '../base/mark.js';
+import type { PartitionKey } from '../base/partition-key.js';
+import type { ControlEntry } from '../base/control-entry.js';
 import { PARTITION_POLLS_MAX, PARTITION_PRODUCES_MAX } from '../base/limits.js';
 import type { LeaderEpoch, MonotonicMs, NodeId, Offset, WallMs } from '../base/units.js';
 import type { Disk } from '../log/disk/disk.js';

@@ -2,8 +2,8 @@
  * Combines the records that arrive for a partition in one event loop iteration into one batch,
  * without a linger timer. Each caller receives its own offset. Runs on the shard thread.
  */
-import type { PartitionKey } from '../base/group.js';
-import { formatPartitionKey } from '../base/group.js';
+import type { PartitionKey } from '../base/partition-key.js';
+import { formatPartitionKey } from '../base/partition-key.js';
 import { HTTP_TURN_BATCH_BYTES_MAX } from '../base/limits.js';
 import type { Offset } from '../base/units.js';
 import type {

@@ -1,7 +1,7 @@
 /** The worker of {@link CodecPool}: validates one batch, and recompresses it if asked to. */
 import type { CodecResult, CodecTask } from '../records/batch-codecs.js';
 import { scanBatch } from './batch-scan.js';
-import { compress } from './packers.js';
+import { compress } from './compressors.js';
 
 export async function check({ batch, targetCodec, level }: CodecTask): Promise<CodecResult> {
   if (targetCodec === null) return { scan: await scanBatch(batch) };

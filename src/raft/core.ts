@@ -4,14 +4,14 @@
  * state is durable (R6).
  */
 import { assert } from '../base/assert.js';
-import { isAmong, isSameVoter, type VoterId } from '../base/group.js';
+import { isAmong, isSameVoter, type VoterId } from '../base/partition-key.js';
 import { isSamePosition, ORIGIN } from '../base/position.js';
 import type { NodeId } from '../base/units.js';
 import type { RaftConfig } from './raft-config.js';
 import type { RaftMessage, Term } from './messages.js';
 import { RaftLog } from './raft-log.js';
 import type { HardState, RaftEvent } from './ready.js';
-import type { TargetVoters } from './voter-change.js';
+import type { TargetVoters } from './membership-plan.js';
 
 /** Kafka's leader epoch is an int32. */
 const TERM_MAX = 2 ** 31 - 1;

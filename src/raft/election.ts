@@ -10,7 +10,7 @@
  * candidate counts only its own voters.
  */
 import { assert } from '../base/assert.js';
-import { isAmong, isSameVoter, type VoterId } from '../base/group.js';
+import { isAmong, isSameVoter, type VoterId } from '../base/partition-key.js';
 import { comparePositions, type Position } from '../base/position.js';
 import type { LeaderEpoch, NodeId } from '../base/units.js';
 import type { Core } from './core.js';

@@ -4,7 +4,7 @@
  * count (R9).
  */
 import { assert } from '../base/assert.js';
-import type { VoterId } from '../base/group.js';
+import type { VoterId } from '../base/partition-key.js';
 import { comparePositions, isSamePosition, ORIGIN, type Position } from '../base/position.js';
 import type { NodeId, Offset } from '../base/units.js';
 import type { Core } from './core.js';
@@ -24,7 +24,7 @@ import type { Progress } from './progress.js';
 import { quorumNumber, quorumPosition } from './quorum.js';
 import { busyHeartbeatDelayTicks } from './raft-config.js';
 import type { FollowerStatus, Need, Order } from './ready.js';
-import { Quiescence, type QuiescenceContext } from './rest.js';
+import { Quiescence, type QuiescenceContext } from './quiescence.js';
 import { Transfer } from './transfer.js';
 import { VoterChanges } from './voter-changes.js';
 

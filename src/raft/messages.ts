@@ -3,8 +3,8 @@
  * the bytes. Sender and recipient are (node, directory) pairs, so a node with a wiped disk neither
  * votes nor counts under its old identity.
  */
-import type { VoterId } from '../base/group.js';
-import { type ControlEntry, positionAfterEntry, type VotersEntry } from '../base/mark.js';
+import type { VoterId } from '../base/partition-key.js';
+import { type ControlEntry, positionAfterEntry, type VotersEntry } from '../base/control-entry.js';
 import type { EpochEntry, Position } from '../base/position.js';
 import type { LeaderEpoch } from '../base/units.js';
 

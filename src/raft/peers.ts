@@ -6,7 +6,7 @@
  * target, while the old one still counts as a voter that never responds.
  */
 import { assert } from '../base/assert.js';
-import { isSameVoter, type VoterId } from '../base/group.js';
+import { isSameVoter, type VoterId } from '../base/partition-key.js';
 import type { Position } from '../base/position.js';
 import type { NodeId } from '../base/units.js';
 import type { Core } from './core.js';

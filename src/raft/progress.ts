@@ -9,7 +9,7 @@
  * Invariant: `match <= next`; in `replicate` the in-flight appends lie between them.
  */
 import { assert } from '../base/assert.js';
-import type { VoterId } from '../base/group.js';
+import type { VoterId } from '../base/partition-key.js';
 import {
   comparePositions,
   maxPosition,

@@ -1,7 +1,7 @@
 /** The configuration of a Raft replica: identity, initial voters, recovered state and tuning. */
 import { assert } from '../base/assert.js';
-import type { VoterId } from '../base/group.js';
-import type { VotersEntry } from '../base/mark.js';
+import type { VoterId } from '../base/partition-key.js';
+import type { VotersEntry } from '../base/control-entry.js';
 import type { EpochEntry, Position } from '../base/position.js';
 import type { Prng } from '../base/prng.js';
 import type { HardState } from './ready.js';

@@ -10,12 +10,12 @@
  * follower in its old term and can lead only a later one (R7).
  */
 import { assert, unreachable } from '../base/assert.js';
-import { isAmong, isSameVoter, type VoterId } from '../base/group.js';
+import { isAmong, isSameVoter, type VoterId } from '../base/partition-key.js';
 import { comparePositions, type Position } from '../base/position.js';
 import { LEADER_NONE, type NodeId, type Offset } from '../base/units.js';
 import { Core } from './core.js';
 import { Election, type ElectionOutcome } from './election.js';
-import { Follower } from './following.js';
+import { Follower } from './follower.js';
 import { Leadership } from './leadership.js';
 import {
   type Append,
@@ -39,8 +39,8 @@ import type {
   StepDownReason,
   SyncToken,
 } from './ready.js';
-import type { QuiescenceContext } from './rest.js';
-import type { TargetVoters } from './voter-change.js';
+import type { QuiescenceContext } from './quiescence.js';
+import type { TargetVoters } from './membership-plan.js';
 
 export class RaftGroup {
   readonly #core: Core;

@@ -6,7 +6,7 @@
  * Invariant: `start <= commit <= matched <= end` and `synced <= end`.
  */
 import { assert } from '../base/assert.js';
-import { type ControlEntry, positionAfterEntry, type VotersEntry } from '../base/mark.js';
+import { type ControlEntry, positionAfterEntry, type VotersEntry } from '../base/control-entry.js';
 import {
   comparePositions,
   type EpochEntry,

@@ -3,8 +3,8 @@
  * apply commits. All `messages` can be sent at once, because the core holds back those that depend
  * on durable state until their {@link SyncToken} returns through `RaftGroup.synced`.
  */
-import type { VoterId } from '../base/group.js';
-import type { ControlEntry, VotersEntry } from '../base/mark.js';
+import type { VoterId } from '../base/partition-key.js';
+import type { ControlEntry, VotersEntry } from '../base/control-entry.js';
 import type { EpochEntry, Position } from '../base/position.js';
 import type { BatchSlice, RaftMessage, Term } from './messages.js';
 

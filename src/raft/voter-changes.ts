@@ -1,15 +1,15 @@
 /**
- * Executes the steps that `voter-change.ts` plans. A step is taken only after the previous step and
- * an entry of the leader's own term are committed (R12).
+ * Executes the steps that `membership-plan.ts` plans. A step is taken only after the previous step
+ * and an entry of the leader's own term are committed (R12).
  */
 import { assert } from '../base/assert.js';
-import { isSameVoter, type VoterId } from '../base/group.js';
+import { isSameVoter, type VoterId } from '../base/partition-key.js';
 import { comparePositions } from '../base/position.js';
 import type { NodeId } from '../base/units.js';
 import type { Core } from './core.js';
 import type { Peers } from './peers.js';
 import type { Progress } from './progress.js';
-import { nextVoters, type VoterStep } from './voter-change.js';
+import { nextVoters, type VoterStep } from './membership-plan.js';
 
 export type ChangesHost = {
   /** The epoch start is committed and no leadership transfer is in progress. */

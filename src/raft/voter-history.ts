@@ -3,7 +3,7 @@
  * restores the previous one. Of the entries below the log start, at least the last is kept.
  */
 import { assert } from '../base/assert.js';
-import type { VotersEntry } from '../base/mark.js';
+import type { VotersEntry } from '../base/control-entry.js';
 import { comparePositions, type Position } from '../base/position.js';
 
 export class VoterHistory {

@@ -3,7 +3,7 @@ import type { NodeId } from '../base/units.js';
 import type { RaftConfig } from '../raft/raft-config.js';
 import type { RaftGroup } from '../raft/raft-group.js';
 import type { HardState } from '../raft/ready.js';
-import type { QuiescenceContext } from '../raft/rest.js';
+import type { QuiescenceContext } from '../raft/quiescence.js';
 import type { ReplicaOptions } from './replica-ports.js';
 
 export function raftConfigOf(options: ReplicaOptions): RaftConfig {

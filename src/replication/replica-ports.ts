@@ -1,7 +1,7 @@
 /** The dependencies of a replica and the events that it reports to its owner. Types only. */
 import type { Clock } from '../base/clock.js';
-import type { PartitionKey, VoterId } from '../base/group.js';
-import type { ControlEntry } from '../base/mark.js';
+import type { PartitionKey, VoterId } from '../base/partition-key.js';
+import type { ControlEntry } from '../base/control-entry.js';
 import type { Position } from '../base/position.js';
 import type { Prng } from '../base/prng.js';
 import type { NodeId, Offset } from '../base/units.js';
@@ -12,9 +12,9 @@ import type { RaftMessage } from '../raft/messages.js';
 import type { RaftTuning } from '../raft/raft-config.js';
 import type { RaftEvent } from '../raft/ready.js';
 import type { BatchHeader } from '../records/batch.js';
-import type { ReplicationThrottle } from './copy-budget.js';
-import type { QuiescentState } from './quiet-groups.js';
-import type { DelayedAppends } from './spare-rounds.js';
+import type { ReplicationThrottle } from './replication-throttle.js';
+import type { QuiescentState } from './quiescence-tracker.js';
+import type { DelayedAppends } from './delayed-appends.js';
 
 export type ReplicationTuning = {
   readonly raft: RaftTuning;

@@ -5,7 +5,7 @@
  */
 import { assert } from '../base/assert.js';
 import { LograftError } from '../base/errors.js';
-import type { PartitionKey, VoterId } from '../base/group.js';
+import type { PartitionKey, VoterId } from '../base/partition-key.js';
 import { isSamePosition, type Position } from '../base/position.js';
 import {
   LEADER_NONE,
@@ -18,20 +18,20 @@ import type { PartitionLog } from '../log/partition-log.js';
 import type { RaftMessage } from '../raft/messages.js';
 import { RaftGroup } from '../raft/raft-group.js';
 import type { FollowerStatus, RaftEvent, RaftRole, Ready, SyncToken } from '../raft/ready.js';
-import type { QuiescenceContext } from '../raft/rest.js';
-import type { TargetVoters } from '../raft/voter-change.js';
+import type { QuiescenceContext } from '../raft/quiescence.js';
+import type { TargetVoters } from '../raft/membership-plan.js';
 import { stampLeader } from '../records/batch.js';
 import { appendFault } from './append-check.js';
-import { defersToPreferredReplica } from './first-voter.js';
+import { defersToPreferredReplica } from './preferred-replica.js';
 import { inSyncOf } from './in-sync.js';
 import { LogWriter } from './log-writer.js';
-import { AppendSender } from './order-sender.js';
+import { AppendSender } from './append-sender.js';
 import { raftConfigOf, quiescenceContextOf, reportClosedLinks } from './raft-start.js';
 import type { ReplicaEvent, ReplicaOptions } from './replica-ports.js';
 import { CommitNotifier, Confirmations, RoleNotifier } from './replica-notifications.js';
 import { isDiskFull, storageFailure } from './storage-errors.js';
-import { TransferTargets } from './successor.js';
-import { SyncPipeline } from './sync-pump.js';
+import { TransferTargets } from './transfer-targets.js';
+import { SyncPipeline } from './sync-pipeline.js';
 
 export type {
   PeerLiveness,

@@ -2,7 +2,7 @@
  * Classifies disk errors. Resource exhaustion is transient, and anything else stops the replica.
  */
 import { LograftError } from '../base/errors.js';
-import { isResourceExhausted } from '../base/shortage.js';
+import { isResourceExhausted } from '../base/resource-exhaustion.js';
 
 /** Whether the system or the log has run out of disk space or file descriptors. */
 export function isDiskFull(error: unknown): boolean {

@@ -2,7 +2,7 @@
  * Brokers create internal topics on first use. Unlike in Kafka, clients may not: groups hash to the
  * partitions of `__consumer_offsets`, so a badly chosen layout would be permanent.
  */
-import { isInternalTopic, OFFSETS_TOPIC } from '../base/group.js';
+import { isInternalTopic, OFFSETS_TOPIC } from '../base/partition-key.js';
 import type { ClusterImage } from '../control/image/image.js';
 import type { Refusal } from '../control/operations.js';
 import { LograftError } from '../base/errors.js';

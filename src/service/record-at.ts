@@ -2,7 +2,7 @@
  * Finds a record by timestamp inside a compressed batch. Shards delegate this to the main thread,
  * so that decompression does not block them.
  */
-import type { PartitionKey } from '../base/group.js';
+import type { PartitionKey } from '../base/partition-key.js';
 import { HTTP_RECORDS_MAX } from '../base/limits.js';
 import type { Offset, WallMs } from '../base/units.js';
 import { nextOffsetOf, readBatchHeader } from '../records/batch.js';

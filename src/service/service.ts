@@ -4,7 +4,7 @@
  * Rules that hold for all protocols, such as authorization and quotas, belong here.
  */
 import type { TimerClock } from '../base/clock.js';
-import type { PartitionKey } from '../base/group.js';
+import type { PartitionKey } from '../base/partition-key.js';
 import type { NodeId, Offset, TopicId } from '../base/units.js';
 import type { ClusterImage } from '../control/image/image.js';
 import type { LeaderTable } from '../control/image/leader-table.js';
@@ -21,7 +21,7 @@ import type {
   LogDir,
   MainBackend,
   ShardBackend,
-} from './context.js';
+} from './backend.js';
 import type { BatchSearch, RecordAtQuery } from './record-at.js';
 import type { Session } from './session.js';
 

@@ -8,7 +8,7 @@ import type { Prng } from '../base/prng.js';
 import type { BatchCheck, BatchCheckDone } from '../native/batch-check.js';
 import type { DiskFile, OpenMode, SyncDone, ThreadedDisk, WriteDone } from '../log/disk/disk.js';
 import { parentOf, WriteThrough } from '../log/disk/disk.js';
-import { checkBatchesInMemory } from './batch-look.js';
+import { checkBatchesInMemory } from './memory-batch-check.js';
 import {
   type DirectoryNode,
   type FileNode,
@@ -22,7 +22,7 @@ import {
   dropOps,
   newDirectory,
   newFile,
-} from './memory-node.js';
+} from './memory-inode.js';
 import { errnoError, nameOf, newNameOf, PathNames } from './memory-paths.js';
 
 export type { Keep };

@@ -8,7 +8,7 @@ import { type RunningBroker, startBroker } from '../broker/broker.js';
 import type { BrokerConfig } from '../config/config.js';
 import { type Machine, thisMachine } from '../broker/runtime/machine.js';
 import type { NodeDirectory } from '../broker/node/node-directory.js';
-import { slowWritesLogger } from '../broker/runtime/sync-meter.js';
+import { slowWritesLogger } from '../broker/runtime/metered-disk.js';
 import { WriteBehind } from '../log/disk/write-behind.js';
 import type { Logger } from '../observability/logger.js';
 import { ClientPort } from './client-port.js';

@@ -3,8 +3,11 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { alterConfigs, createPartitions, createTopic, deleteTopic } from '#src/client/admin.js';
 import { KafkaClient } from '#src/client/client.js';
-import { listPartitionReassignments, alterPartitionReassignments } from '#src/client/moves.js';
-import { TOPIC_CONFIGS } from '#src/control/image/topic-config-registry.js';
+import {
+  listPartitionReassignments,
+  alterPartitionReassignments,
+} from '#src/client/reassignments.js';
+import { TOPIC_CONFIGS } from '#src/config/topic-config-registry.js';
 import { crc32c } from '#src/native/crc32c.js';
 import { ERROR } from '#src/protocol/kafka/errors.js';
 import { deleteGroupsApi } from '#src/protocol/kafka/messages/delete-groups.js';

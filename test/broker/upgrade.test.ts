@@ -6,7 +6,7 @@
  */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { OFFSETS_TOPIC } from '#src/base/group.js';
+import { OFFSETS_TOPIC } from '#src/base/partition-key.js';
 import { stateOf } from '#src/broker/node/processes.js';
 import { FEATURE_LEVEL_MAX } from '#src/control/image/records.js';
 import { HttpClient } from '../frontend/http/http-client.js';

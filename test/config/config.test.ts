@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { LograftError } from '#src/base/errors.js';
 import { type LoadOptions, loadClusterConfig } from '#src/config/config.js';
 import { environmentName } from '#src/config/config-overrides.js';
-import { configReader } from '#src/config/config-reader.js';
+import { configReader } from '#src/broker/config-reader.js';
 import { packagedConfigFile } from '#src/config/defaults.js';
 import {
   brokerConfig,

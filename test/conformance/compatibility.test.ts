@@ -1,7 +1,7 @@
 /** docs/compatibility.md matches the code, and its list of differences is enforced. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { TOPIC_CONFIGS } from '#src/control/image/topic-config-registry.js';
+import { TOPIC_CONFIGS } from '#src/config/topic-config-registry.js';
 import { advertisedApis } from '#src/protocol/kafka/api-keys.js';
 import { codeSpans, compare, tableUnder } from './differential/listed-differences.js';
 

@@ -4,7 +4,7 @@
  */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { METADATA_GROUP, type VoterId } from '#src/base/group.js';
+import { METADATA_GROUP, type VoterId } from '#src/base/partition-key.js';
 import { Prng } from '#src/base/prng.js';
 import { metadataLog } from '#src/broker/metadata/metadata-log.js';
 import { ControlPlane } from '#src/control/control-plane.js';

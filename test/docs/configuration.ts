@@ -4,7 +4,7 @@ import { parseClusterFile } from '#src/config/config-file.js';
 import { DocumentSchema, NodeSchema } from '#src/config/config-schema.js';
 import { packagedConfigFile } from '#src/config/defaults.js';
 import { SETTING_SECTIONS, type SettingShape } from '#src/config/settings.js';
-import { TOPIC_CONFIGS, type TopicConfigInfo } from '#src/control/image/topic-config-registry.js';
+import { TOPIC_CONFIGS, type TopicConfigInfo } from '#src/config/topic-config-registry.js';
 import { code, type Sections, table } from './markdown.js';
 
 const HEADER = ['Name', 'Default', 'Values', 'Description'];

@@ -9,7 +9,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { readWhole } from '#src/base/small-file.js';
-import { Bootstrap } from '#src/broker/metadata/founding.js';
+import { Bootstrap } from '#src/broker/metadata/bootstrap.js';
 import { updateCluster } from '#src/cli/cluster/cluster-file.js';
 import { writeResolvedConfig } from '#src/config/node-config.js';
 import { defaultSettings } from '#src/config/settings.js';
@@ -26,7 +26,7 @@ import {
   KIND_NOOP,
   KIND_TRUNCATE,
   writeFrameHeader,
-} from '#src/log/wal/data/batch-frame.js';
+} from '#src/log/wal/data/data-wal-frame.js';
 import { encodeFrame, sealFrames, type WalFrame } from '#src/log/wal/state/wal-frame.js';
 import { crc32c } from '#src/native/crc32c.js';
 import { serializeProducers } from '#src/partition/producers/producer-snapshot.js';

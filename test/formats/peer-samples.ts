@@ -6,7 +6,7 @@ import type { ControlMessage } from '#src/control/messages.js';
 import type { ResponseMessage } from '#src/control/messages.js';
 import type { ControlOp } from '#src/control/operations.js';
 import type { ControlResults } from '#src/control/operations.js';
-import type { BootstrapMessage } from '#src/broker/metadata/founding.js';
+import type { BootstrapMessage } from '#src/broker/metadata/bootstrap.js';
 import type { ForwardMessage } from '#src/partition/routing/forward-messages.js';
 import type { ForwardRequest } from '#src/partition/routing/forward-messages.js';
 import type { OffsetQuery } from '#src/partition/access.js';
@@ -16,7 +16,7 @@ import type { Extent } from '#src/partition/access.js';
 import type { OffsetResult } from '#src/partition/access.js';
 import type { EpochEndResult } from '#src/partition/access.js';
 import type { DeleteOutcome } from '#src/partition/access.js';
-import type { GroupCalls } from '#src/service/context.js';
+import type { GroupCalls } from '#src/service/backend.js';
 
 export const greetings: readonly Greeting[] = [
   {

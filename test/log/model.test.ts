@@ -5,7 +5,7 @@
  */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { ControlEntry } from '#src/base/mark.js';
+import type { ControlEntry } from '#src/base/control-entry.js';
 import { type Position, ORIGIN, comparePositions, formatPosition } from '#src/base/position.js';
 import { Prng } from '#src/base/prng.js';
 import type { LogConfig } from '#src/log/log-config.js';

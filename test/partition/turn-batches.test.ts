@@ -2,11 +2,11 @@
 import fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { PartitionKey } from '#src/base/group.js';
+import type { PartitionKey } from '#src/base/partition-key.js';
 import { HTTP_TURN_BATCH_BYTES_MAX } from '#src/base/limits.js';
 import { TurnBatches } from '#src/partition/turn-batches.js';
 import { crc32c } from '#src/native/crc32c.js';
-import { BatchSealer, sealBatch } from '#src/native/record-cutter.js';
+import { BatchSealer, sealBatch } from '#src/native/json-record-parser.js';
 import {
   type Acks,
   absentPartition,

@@ -5,7 +5,7 @@ import { compressSync as snappyBlock } from 'snappy';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { decompress, decompressChunks, isOversized } from '#src/pool/codecs.js';
-import { compress } from '#src/pool/packers.js';
+import { compress } from '#src/pool/compressors.js';
 
 const [GZIP, SNAPPY, LZ4, ZSTD] = [1, 2, 3, 4];
 const XERIAL = [0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0, 0, 0, 0, 1, 0, 0, 0, 1];

@@ -1,7 +1,7 @@
 /** One member of a group of two; the other one is played by the test. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { VoterId } from '#src/base/group.js';
+import type { VoterId } from '#src/base/partition-key.js';
 import { ORIGIN } from '#src/base/position.js';
 import { Prng } from '#src/base/prng.js';
 import type { RaftMessage } from '#src/raft/messages.js';

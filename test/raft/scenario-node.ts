@@ -3,8 +3,12 @@
  * visible at once, what was synced survives a power cut; the scenario decides when a sync ends.
  */
 import { assert } from '#src/base/assert.js';
-import { isAmong, type VoterId } from '#src/base/group.js';
-import { type ControlEntry, positionAfterEntry, type VotersEntry } from '#src/base/mark.js';
+import { isAmong, type VoterId } from '#src/base/partition-key.js';
+import {
+  type ControlEntry,
+  positionAfterEntry,
+  type VotersEntry,
+} from '#src/base/control-entry.js';
 import {
   comparePositions,
   type EpochEntry,

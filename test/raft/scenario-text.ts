@@ -1,6 +1,6 @@
 /** How scenarios show things: one line a message, a node, an event. */
-import type { VoterId } from '#src/base/group.js';
-import type { ControlEntry } from '#src/base/mark.js';
+import type { VoterId } from '#src/base/partition-key.js';
+import type { ControlEntry } from '#src/base/control-entry.js';
 import { formatPosition } from '#src/base/position.js';
 import type { RaftMessage, Slice } from '#src/raft/messages.js';
 import type { RaftEvent } from '#src/raft/ready.js';

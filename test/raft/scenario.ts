@@ -31,7 +31,7 @@
  *   status [ID …]
  */
 import { assert } from '#src/base/assert.js';
-import { isSameVoter, type VoterId } from '#src/base/group.js';
+import { isSameVoter, type VoterId } from '#src/base/partition-key.js';
 import type { Position } from '#src/base/position.js';
 import type { RaftMessage } from '#src/raft/messages.js';
 import { DEFAULT_RAFT_TUNING, type RaftTuning } from '#src/raft/raft-config.js';

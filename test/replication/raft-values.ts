@@ -2,8 +2,8 @@
  * A greeting and random Raft messages, as the code under test makes them: what the wire must carry
  * unchanged.
  */
-import type { VoterId } from '#src/base/group.js';
-import type { VotersEntry } from '#src/base/mark.js';
+import type { VoterId } from '#src/base/partition-key.js';
+import type { VotersEntry } from '#src/base/control-entry.js';
 import type { Position } from '#src/base/position.js';
 import type { RaftMessage, Slice } from '#src/raft/messages.js';
 import type { Greeting } from '#src/replication/transport/peer-frame.js';

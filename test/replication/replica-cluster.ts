@@ -8,7 +8,7 @@ import type { RaftMessage } from '#src/raft/messages.js';
 import { DEFAULT_RAFT_TUNING } from '#src/raft/raft-config.js';
 import { encodeBatch } from '#src/records/batch.js';
 import { Replica, type StateSnapshots } from '#src/replication/replica.js';
-import { APPEND_DELAY_MS, DelayedAppends } from '#src/replication/spare-rounds.js';
+import { APPEND_DELAY_MS, DelayedAppends } from '#src/replication/delayed-appends.js';
 import { MemoryDisk } from '#src/testing/memory-disk.js';
 
 type Waiting = { readonly message: RaftMessage; readonly payload: Buffer };

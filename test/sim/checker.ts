@@ -4,7 +4,7 @@
  * whole prefix, so that "the same entry" means "the same log up to here". What clients see is
  * judged against this truth by `history.ts`. Work per event is that of the new entries only.
  */
-import type { ControlEntry } from '#src/base/mark.js';
+import type { ControlEntry } from '#src/base/control-entry.js';
 import { comparePositions, formatPosition, ORIGIN, type Position } from '#src/base/position.js';
 import type { KnownBatches, SentBatch } from './batches.js';
 import { Violation, type World } from './world.js';

@@ -2,7 +2,7 @@
  * Makes the faults of a plan happen to nodes, disks, clocks and the wire, takes them back when
  * their time is over, and counts those that really happened. When the faults are over it heals.
  */
-import type { VoterId } from '#src/base/group.js';
+import type { VoterId } from '#src/base/partition-key.js';
 import type { Prng } from '#src/base/prng.js';
 import type { Keep, MemoryDisk } from '#src/testing/memory-disk.js';
 import type { Network } from './network.js';

@@ -3,9 +3,9 @@
  * their time, and either may be lost. What the leader reads is what lies on its disk, rotten or
  * not.
  */
-import { formatPartitionKey } from '#src/base/group.js';
+import { formatPartitionKey } from '#src/base/partition-key.js';
 import type { Prng } from '#src/base/prng.js';
-import type { ReadFromLeader } from '#src/partition/shard/mender.js';
+import type { ReadFromLeader } from '#src/partition/shard/batch-repairer.js';
 import { readRanges } from './node-parts.js';
 import type { SimNode } from './sim-node.js';
 import type { World } from './world.js';

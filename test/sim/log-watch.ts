@@ -2,7 +2,7 @@
  * Watches one open log: every entry that it takes, finds at start or loses goes to the checker as a
  * link of the hash chain over its prefix. Also reads whole logs, as a follower would be sent them.
  */
-import { type ControlEntry, positionAfterEntry } from '#src/base/mark.js';
+import { type ControlEntry, positionAfterEntry } from '#src/base/control-entry.js';
 import {
   comparePositions,
   isSamePosition,

@@ -7,7 +7,7 @@ import { Option } from 'commander';
 import { wholeNumber } from '#src/cli/options.js';
 import { longCommand, optionsOf } from '../support/long-command.js';
 import { runCampaign, type Totals } from './campaign.js';
-import { tuneV8 } from './engine.js';
+import { tuneV8 } from './v8-tuning.js';
 import { ALL_PROFILES, type AnyPlan, type AnyProfile, planOf, run } from './scenario.js';
 import { type Shrunk, shrink } from './shrink.js';
 import type { SimResult } from './sim-result.js';

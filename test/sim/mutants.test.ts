@@ -8,7 +8,7 @@ import { transform } from 'esbuild';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { blankComments } from '../tidy/source-tree.js';
-import { tuneV8 } from './engine.js';
+import { tuneV8 } from './v8-tuning.js';
 import { MUTANTS } from './mutants/catalog.js';
 import { findFailure, killMutant } from './mutants/kill.js';
 import { buildMutant, type Mutant, SOURCES } from './mutants/mutant.js';

@@ -4,7 +4,7 @@
  * per direction in both. Messages go through the production wire codec; all groups of two nodes
  * share one connection.
  */
-import type { PartitionKey, VoterId } from '#src/base/group.js';
+import type { PartitionKey, VoterId } from '#src/base/partition-key.js';
 import { Prng } from '#src/base/prng.js';
 import type { RaftMessage } from '#src/raft/messages.js';
 import { PEER_VERSIONS } from '#src/replication/transport/peer-version.js';

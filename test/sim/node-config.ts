@@ -1,5 +1,5 @@
 /** The topics of a simulated cluster: their names, their ids and their configs in force. */
-import { type PartitionKey, OFFSETS_TOPIC, type VoterId } from '#src/base/group.js';
+import { type PartitionKey, OFFSETS_TOPIC, type VoterId } from '#src/base/partition-key.js';
 import type { PartitionSpec } from '#src/partition/shard/shard.js';
 import type { LogKnobs, Plan } from './plan.js';
 

@@ -6,7 +6,7 @@
 import {
   DEFAULT_FAILURE_DETECTOR_TUNING,
   FailureDetector,
-} from '#src/replication/transport/link-pulse.js';
+} from '#src/replication/transport/failure-detector.js';
 import {
   type LinkHeartbeat,
   decodeHeartbeat,

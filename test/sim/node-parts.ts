@@ -1,9 +1,9 @@
 /** Small parts of a simulated node: its log lines, its clients' requests, what its disk refuses. */
 import type { Clock } from '#src/base/clock.js';
-import { type PartitionKey, formatPartitionKey } from '#src/base/group.js';
+import { type PartitionKey, formatPartitionKey } from '#src/base/partition-key.js';
 import { Prng } from '#src/base/prng.js';
-import { type ReplayResult, replayDataWal } from '#src/log/wal/data/batch-drain.js';
-import { DataWal, type DataWalOptions } from '#src/log/wal/data/batch-wal.js';
+import { type ReplayResult, replayDataWal } from '#src/log/wal/data/data-wal-replay.js';
+import { DataWal, type DataWalOptions } from '#src/log/wal/data/data-wal.js';
 import type { Disk } from '#src/log/disk/disk.js';
 import type { LogRange } from '#src/log/log-types.js';
 import { folderOwner } from '#src/log/recovery/recovery-state.js';

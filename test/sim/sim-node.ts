@@ -3,18 +3,18 @@
  * log, on a disk in memory, with a life that can end at any moment. Every event is a turn of its
  * loop; while paused they wait. What the turn led to is judged at its end.
  */
-import type { PartitionKey, VoterId } from '#src/base/group.js';
+import type { PartitionKey, VoterId } from '#src/base/partition-key.js';
 import { Prng } from '#src/base/prng.js';
 import type { LogRange } from '#src/log/log-types.js';
 import { moveAside } from '#src/log/recovery/recovery-state.js';
-import type { DataWal } from '#src/log/wal/data/batch-wal.js';
+import type { DataWal } from '#src/log/wal/data/data-wal.js';
 import { Wal } from '#src/log/wal/state/wal.js';
 import { WriteBehind } from '#src/log/disk/write-behind.js';
 import type { Partition } from '#src/partition/partition.js';
 import { Shard } from '#src/partition/shard/shard.js';
 import { CodecPool } from '#src/pool/codec-pool.js';
 import type { RaftMessage } from '#src/raft/messages.js';
-import { PauseDetector } from '#src/replication/gap.js';
+import { PauseDetector } from '#src/replication/pause-detector.js';
 import type { Keep, MemoryDisk } from '#src/testing/memory-disk.js';
 import type { SentBatch } from './batches.js';
 import type { Checker } from './checker.js';

@@ -7,7 +7,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { BRANCHES, FAULTS } from './branches.js';
 import { runCampaign } from './campaign.js';
-import { tuneV8 } from './engine.js';
+import { tuneV8 } from './v8-tuning.js';
 import { makePlan } from './plan.js';
 import { type AnyPlan, run } from './scenario.js';
 import { simulate } from './simulation.js';

@@ -2,7 +2,7 @@
  * Runs one plan: lets the faults happen to a cluster under load, heals a majority of it and demands
  * progress in bounded time, heals the rest, and reads everything back.
  */
-import type { VoterId } from '#src/base/group.js';
+import type { VoterId } from '#src/base/partition-key.js';
 import { isSamePosition } from '#src/base/position.js';
 import { Prng } from '#src/base/prng.js';
 import { Batches } from './batches.js';

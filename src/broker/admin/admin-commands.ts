@@ -15,7 +15,7 @@ import { isUuidText } from '../../base/uuid.js';
 import type { ControlPlane } from '../../control/control-plane.js';
 import type { ControlResults } from '../../control/operations.js';
 import type { ThreadLogger } from '../../observability/logger.js';
-import { requestFromController } from '../metadata/decisions.js';
+import { requestFromController } from '../metadata/controller-requests.js';
 import type { ShardNotices } from '../runtime/thread-messages.js';
 
 /** How long a command waits for the controller. */

@@ -1,6 +1,6 @@
 /** Disk usage of this node's replicas, for DescribeLogDirs. Runs on the main thread. */
 import { statfs } from 'node:fs/promises';
-import type { LogDir } from '../../service/context.js';
+import type { LogDir } from '../../service/backend.js';
 import { asStorageError } from '../../log/disk/storage-error.js';
 import type { ShardStatus } from '../runtime/thread-messages.js';
 

@@ -3,7 +3,7 @@
  * replica is drained only at the end of an iteration of the main thread's event loop.
  */
 import type { Clock } from '../../base/clock.js';
-import { isAmong, METADATA_GROUP, METADATA_TOPIC, type VoterId } from '../../base/group.js';
+import { isAmong, METADATA_GROUP, METADATA_TOPIC, type VoterId } from '../../base/partition-key.js';
 import type { Prng } from '../../base/prng.js';
 import { randomUuid } from '../../base/uuid.js';
 import { ControlPlane, type ControlEvents } from '../../control/control-plane.js';
@@ -18,8 +18,8 @@ import type { Logger } from '../../observability/logger.js';
 import type { Repairs } from '../../observability/repairs.js';
 import { Replica, type PeerTransport } from '../../replication/replica.js';
 import type { BrokerConfig } from '../../config/config.js';
-import { topicDefaults } from '../../config/config-reader.js';
-import { metadataTuning } from '../runtime/knobs.js';
+import { topicDefaults } from '../config-reader.js';
+import { metadataTuning } from '../runtime/tuning.js';
 import { metadataLog } from './metadata-log.js';
 import { MetadataReserve } from './metadata-reserve.js';
 import { MetadataScrub } from './metadata-scrub.js';

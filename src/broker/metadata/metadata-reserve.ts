@@ -2,7 +2,7 @@
  * Preallocates disk space after the end of the metadata log, so that topics can be changed and
  * nodes can register while the disk is full. Runs on the main thread.
  */
-import { isResourceExhausted } from '../../base/shortage.js';
+import { isResourceExhausted } from '../../base/resource-exhaustion.js';
 import type { Disk } from '../../log/disk/disk.js';
 import { segmentOffsets, segmentPath } from '../../log/segment/names.js';
 

@@ -2,10 +2,10 @@
  * Committed offsets and lag of the consumer groups that this node coordinates. End offsets of
  * remote partitions are requested from their leaders. Runs on the main thread.
  */
-import type { PartitionKey } from '../../base/group.js';
-import { formatPartitionKey } from '../../base/group.js';
+import type { PartitionKey } from '../../base/partition-key.js';
+import { formatPartitionKey } from '../../base/partition-key.js';
 import type { Offset } from '../../base/units.js';
-import type { GroupStats } from '../../groups/group-facts.js';
+import type { GroupStats } from '../../groups/group-stats.js';
 import type { MetricPage } from '../../observability/metric-page.js';
 import type { ScrapeInput } from './scrape-input.js';
 

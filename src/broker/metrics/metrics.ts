@@ -2,14 +2,14 @@
  * Serves the node's metrics. Threads only update counters in shared memory; the formatting code
  * loads on the first scrape. Concurrent scrapes share one result. Runs on the main thread.
  */
-import type { PartitionKey } from '../../base/group.js';
+import type { PartitionKey } from '../../base/partition-key.js';
 import type { NodeId, Offset } from '../../base/units.js';
 import type { ClusterImage } from '../../control/image/image.js';
 import type { LeaderTable } from '../../control/image/leader-table.js';
 import type { LoopMeter } from '../../observability/loop-meter.js';
 import type { ShardCounters } from '../../observability/shard-counters.js';
 import type { PartitionAccess } from '../../partition/access.js';
-import type { MainLinkForwarding } from '../../partition/routing/forwarding.js';
+import type { MainLinkForwarding } from '../../partition/routing/main-link-forwarding.js';
 import type { BrokerSettings } from '../../config/settings.js';
 import type { ShardPool } from '../shard/shard-pool.js';
 import { TopicNames } from './topic-names.js';

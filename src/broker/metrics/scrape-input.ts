@@ -1,6 +1,6 @@
 /** The data that one scrape collects before it formats any sample. */
 import type { Worker } from 'node:worker_threads';
-import type { PartitionKey } from '../../base/group.js';
+import type { PartitionKey } from '../../base/partition-key.js';
 import type { NodeId, Offset } from '../../base/units.js';
 import type { ClusterImage } from '../../control/image/image.js';
 import type { LeaderTable } from '../../control/image/leader-table.js';

@@ -3,8 +3,8 @@
  * Runs on the shard thread.
  */
 import type { TopicId } from '../../base/units.js';
-import type { GroupStatsList } from '../../groups/group-facts.js';
-import type { GroupHost } from '../../coordinator/group-host.js';
+import type { GroupStatsList } from '../../groups/group-stats.js';
+import type { GroupHost } from '../../groups/group-host.js';
 import type { LoopMeter } from '../../observability/loop-meter.js';
 import type { ShardCounters } from '../../observability/shard-counters.js';
 import type { ThreadLink } from '../../partition/routing/thread-link.js';

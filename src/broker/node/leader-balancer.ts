@@ -3,13 +3,13 @@
  * Each node transfers only its own leaderships, a few at a time. Runs on the main thread.
  */
 import type { Clock } from '../../base/clock.js';
-import { type PartitionKey, formatPartitionKey } from '../../base/group.js';
+import { type PartitionKey, formatPartitionKey } from '../../base/partition-key.js';
 import type { MonotonicMs, NodeId } from '../../base/units.js';
 import type { ClusterImage } from '../../control/image/image.js';
 import { balanceLeaders, type LeaderTransfer } from '../../control/leader-balance.js';
 import type { LeaderTable } from '../../control/image/leader-table.js';
 import type { BrokerSettings } from '../../config/settings.js';
-import type { StableNodes } from './steady-nodes.js';
+import type { StableNodes } from './stable-nodes.js';
 
 const TRANSFERS_MAX = 16;
 /** The delay after a full round. At the normal interval, thousands would take hours. */

@@ -11,9 +11,9 @@
  * again. It only grows, and peers exchange it when they connect, so later members learn it too.
  */
 import { LograftError } from '../../base/errors.js';
-import type { VoterId } from '../../base/group.js';
-import { writeChecksummedText, readChecksummedText } from '../../base/kept-text.js';
-import { isResourceExhausted } from '../../base/shortage.js';
+import type { VoterId } from '../../base/partition-key.js';
+import { writeChecksummedText, readChecksummedText } from '../../base/checksummed-file.js';
+import { isResourceExhausted } from '../../base/resource-exhaustion.js';
 import type { DirectoryId, NodeId } from '../../base/units.js';
 import { isUuidText } from '../../base/uuid.js';
 import type { ClusterImage } from '../../control/image/image.js';

@@ -3,15 +3,15 @@
  * partition leader, so calls use the peer link; the Kafka port would require client credentials. A
  * null response means that there is no coordinator or that the outcome is unknown.
  */
-import { type PartitionKey, OFFSETS_TOPIC } from '../../base/group.js';
+import { type PartitionKey, OFFSETS_TOPIC } from '../../base/partition-key.js';
 import { LEADER_NONE, type NodeId } from '../../base/units.js';
 import type { ClusterImage } from '../../control/image/image.js';
 import type { LeaderTable } from '../../control/image/leader-table.js';
 import { isGroupRequest, isGroupResponse } from '../../groups/call-checks.js';
-import { coordinatorOf } from '../../coordinator/coordinator-of.js';
+import { coordinatorOf } from '../../groups/coordinator-of.js';
 import type { ListGroupsRequest, ListGroupsResponse } from '../../groups/group-types.js';
-import type { GroupCalls } from '../../service/context.js';
-import type { MainLinkForwarding } from '../../partition/routing/forwarding.js';
+import type { GroupCalls } from '../../service/backend.js';
+import type { MainLinkForwarding } from '../../partition/routing/main-link-forwarding.js';
 import type { PartitionRouter } from '../../partition/routing/router.js';
 import type { ThreadLink } from '../../partition/routing/thread-link.js';
 import { listShardGroups, withBuffers } from './group-calls.js';

@@ -2,18 +2,18 @@
  * Creates a shard's group coordinators, and routes each group call to the shard that hosts the
  * group's coordinator. Shard thread.
  */
-import type { PartitionKey } from '../../base/group.js';
+import type { PartitionKey } from '../../base/partition-key.js';
 import { randomUuid } from '../../base/uuid.js';
 import type { ClusterImage } from '../../control/image/image.js';
-import { coordinatorOf } from '../../coordinator/coordinator-of.js';
-import { GroupHost, joinLists } from '../../coordinator/group-host.js';
+import { coordinatorOf } from '../../groups/coordinator-of.js';
+import { GroupHost, joinLists } from '../../groups/group-host.js';
 import type { ListGroupsRequest, ListGroupsResponse } from '../../groups/group-types.js';
-import type { CallGroup, GroupCalls } from '../../service/context.js';
+import type { CallGroup, GroupCalls } from '../../service/backend.js';
 import { gather } from '../../service/gather.js';
 import type { Logger } from '../../observability/logger.js';
 import type { ThreadLink } from '../../partition/routing/thread-link.js';
 import { recordChecksum } from '../../native/checksum.js';
-import { groupSettings } from '../runtime/knobs.js';
+import { groupSettings } from '../runtime/tuning.js';
 import type { Machine } from '../runtime/machine.js';
 import type { BrokerSettings } from '../../config/settings.js';
 import type { ShardView } from '../shard/shard-view.js';

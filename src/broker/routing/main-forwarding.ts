@@ -4,7 +4,7 @@
  * and from nodes below peer version 5.
  */
 import type { Clock } from '../../base/clock.js';
-import type { PartitionKey } from '../../base/group.js';
+import type { PartitionKey } from '../../base/partition-key.js';
 import type { NodeId } from '../../base/units.js';
 import type { ClusterImage } from '../../control/image/image.js';
 import type { LeaderTable } from '../../control/image/leader-table.js';
@@ -17,7 +17,7 @@ import {
 import {
   MainLinkForwarding,
   type MainLinkForwardingOptions,
-} from '../../partition/routing/forwarding.js';
+} from '../../partition/routing/main-link-forwarding.js';
 import { LeaderRpc } from '../../partition/routing/leader-rpc.js';
 import { PartitionRouter } from '../../partition/routing/router.js';
 import { serveThread } from '../../partition/routing/thread-calls.js';

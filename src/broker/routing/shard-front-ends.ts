@@ -4,7 +4,7 @@ import { shardConnectionsMax } from '../../base/limits.js';
 import type { FrontEnd, ShardFrontEnd, ShardHost } from '../../frontend/front-end.js';
 import type { ConnectionId } from '../../native/sockets.js';
 import { REFUSALS } from '../../observability/shard-counters.js';
-import type { ShardBackend } from '../../service/context.js';
+import type { ShardBackend } from '../../service/backend.js';
 import { ShardService } from '../../service/service.js';
 import { type Listener, openSession, type Session } from '../../service/session.js';
 import type { MainNotices } from '../runtime/thread-messages.js';

@@ -15,7 +15,7 @@ import type { BatchCodecs } from '../../records/batch-codecs.js';
 import { STALL_NOTICE } from '../../replication/transport/peer-frame.js';
 import { mountWarning } from '../node/mount.js';
 import { segmentAgeOnDisk } from '../shard/segment-age.js';
-import { meteredDisk, type MeteredDisk } from './sync-meter.js';
+import { meteredDisk, type MeteredDisk } from './metered-disk.js';
 import type { FrontEnd } from '../../frontend/front-end.js';
 import { FRONT_ENDS } from '../../frontend/registry.js';
 

@@ -9,7 +9,7 @@
 import type { TimerClock, CancelTimer } from '../../base/clock.js';
 import type { WallMs } from '../../base/units.js';
 import type { LoopMeter } from '../../observability/loop-meter.js';
-import { TICK_MS } from './knobs.js';
+import { TICK_MS } from './tuning.js';
 import type { TurnLoop } from './turn-loop.js';
 
 export type TickerOptions = {

@@ -4,7 +4,7 @@
  * A pause of the thread is detected before any message is handled.
  */
 import type { TimerClock } from '../../base/clock.js';
-import { PauseDetector } from '../../replication/gap.js';
+import { PauseDetector } from '../../replication/pause-detector.js';
 
 export type TurnLoopOptions = {
   readonly clock: TimerClock;

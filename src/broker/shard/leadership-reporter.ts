@@ -3,7 +3,7 @@
  * thread, which announces them to all nodes. Leadership changes are reported immediately, in-sync
  * changes at the next periodic check. Shard thread.
  */
-import { formatPartitionKey } from '../../base/group.js';
+import { formatPartitionKey } from '../../base/partition-key.js';
 import type { LeaderUpdate } from '../../control/announcer.js';
 import type { VoterReport } from '../../control/messages.js';
 import type { Partition } from '../../partition/partition.js';

@@ -9,9 +9,9 @@
  *
  * In the last two forms, a long topic name is shortened to fit the file system's limit.
  */
-import { type PartitionKey, formatPartitionKey, METADATA_GROUP } from '../../base/group.js';
+import { type PartitionKey, formatPartitionKey, METADATA_GROUP } from '../../base/partition-key.js';
 import { shardOf } from '../../base/hash.js';
-import { isResourceExhausted } from '../../base/shortage.js';
+import { isResourceExhausted } from '../../base/resource-exhaustion.js';
 import type { TopicId } from '../../base/units.js';
 import type { LocalReplica } from '../../control/reconcile.js';
 import type { Disk, DiskFile, SyncDone } from '../../log/disk/disk.js';

@@ -1,8 +1,8 @@
 /** Wiring for corruption repair: reads from a partition's leader, and reports WAL repairs. */
 import type { Wal } from '../../log/wal/state/wal.js';
 import type { Repairs } from '../../observability/repairs.js';
-import type { ReadFromLeader } from '../../partition/shard/mender.js';
-import type { PartitionKey } from '../../base/group.js';
+import type { ReadFromLeader } from '../../partition/shard/batch-repairer.js';
+import type { PartitionKey } from '../../base/partition-key.js';
 import type { PartitionAccess } from '../../partition/access.js';
 
 export function readFromLeader(leader: (key: PartitionKey) => PartitionAccess): ReadFromLeader {

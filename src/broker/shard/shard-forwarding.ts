@@ -1,6 +1,6 @@
 /** Wires a shard to partition leaders on any node: the RPC and its partition method. */
 import type { TimerClock } from '../../base/clock.js';
-import type { PartitionKey } from '../../base/group.js';
+import type { PartitionKey } from '../../base/partition-key.js';
 import type { NodeId } from '../../base/units.js';
 import { recordChecksum } from '../../native/checksum.js';
 import type { PartitionAccess } from '../../partition/access.js';

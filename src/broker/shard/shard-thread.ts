@@ -3,17 +3,17 @@
  * reads all sockets and processes their input, then writes, syncs and sends once for all of it.
  */
 import type { TimerClock, CancelTimer } from '../../base/clock.js';
-import type { VoterId } from '../../base/group.js';
+import type { VoterId } from '../../base/partition-key.js';
 import { PEER_OUTBOUND_BYTES_MAX } from '../../base/limits.js';
 import { FEATURE_LEVEL_LARGE_BATCHES } from '../../control/image/records.js';
 import { Prng } from '../../base/prng.js';
-import type { GroupHost } from '../../coordinator/group-host.js';
-import { DataWal } from '../../log/wal/data/batch-wal.js';
+import type { GroupHost } from '../../groups/group-host.js';
+import { DataWal } from '../../log/wal/data/data-wal.js';
 import { Wal } from '../../log/wal/state/wal.js';
 import type { WriteBehind } from '../../log/disk/write-behind.js';
 import { walDirectory } from '../../log/wal/state/wal-shards.js';
 import { fileCounters } from '../../native/files.js';
-import { BatchSealer } from '../../native/record-cutter.js';
+import { BatchSealer } from '../../native/json-record-parser.js';
 import type { SocketHandler, Sockets } from '../../native/sockets.js';
 import type { ThreadLogger } from '../../observability/logger.js';
 import { LoopMeter } from '../../observability/loop-meter.js';
@@ -26,20 +26,20 @@ import { HostResolver } from '../../replication/transport/host-resolver.js';
 import { PeerLinks } from '../../replication/transport/peer-links.js';
 import { PEER_VERSIONS } from '../../replication/transport/peer-version.js';
 import { recordChecksum } from '../../native/checksum.js';
-import { configReader, topicDefaults } from '../../config/config-reader.js';
-import { MetadataWaiters } from './cluster-news.js';
+import { configReader, topicDefaults } from '../config-reader.js';
+import { MetadataWaiters } from './metadata-waiters.js';
 import { GroupRouter, groupHostOf } from '../routing/group-calls.js';
-import { peerTuning, replicationTuning, TICK_MS } from '../runtime/knobs.js';
+import { peerTuning, replicationTuning, TICK_MS } from '../runtime/tuning.js';
 import { LeadershipReporter } from './leadership-reporter.js';
 import { LocalReplicas } from './local-replicas.js';
 import type { Machine } from '../runtime/machine.js';
-import { shardBackend } from './shard-context.js';
+import { shardBackend } from './shard-backend.js';
 import { reportWalRepairs, readFromLeader } from './repair-calls.js';
-import { ReplicaReconciler } from './replica-keeper.js';
+import { ReplicaReconciler } from './replica-reconciler.js';
 import { ShardForwarding } from './shard-forwarding.js';
 import { ShardView } from './shard-view.js';
 import { collectShardMetrics } from '../metrics/shard-metrics.js';
-import type { MeteredDisk } from '../runtime/sync-meter.js';
+import type { MeteredDisk } from '../runtime/metered-disk.js';
 import type {
   StatusCall,
   MainNotices,
@@ -50,7 +50,7 @@ import type {
 import { startTicks } from '../runtime/ticker.js';
 import { TurnLoop } from '../runtime/turn-loop.js';
 import { ShardFrontEnds } from '../routing/shard-front-ends.js';
-import type { ShardBackend } from '../../service/context.js';
+import type { ShardBackend } from '../../service/backend.js';
 
 /** Interval of the periodic checks, such as in-sync sets and idle connections. */
 const HOUSEKEEPING_TICKS = 5;

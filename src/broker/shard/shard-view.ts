@@ -7,7 +7,7 @@ import { LEADER_NONE, type NodeId } from '../../base/units.js';
 import { applyDelta, type ImageDelta, touchedTopics } from '../../control/image/delta.js';
 import { type ClusterImage, EMPTY_IMAGE } from '../../control/image/image.js';
 import { LeaderTable } from '../../control/image/leader-table.js';
-import type { ReplicaReconciler } from './replica-keeper.js';
+import type { ReplicaReconciler } from './replica-reconciler.js';
 import type { ShardNotices } from '../runtime/thread-messages.js';
 
 /** Names of deleted topics that are remembered; the oldest is dropped first. */

@@ -4,7 +4,7 @@
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { isInternalTopic, METADATA_TOPIC } from '../../base/group.js';
+import { isInternalTopic, METADATA_TOPIC } from '../../base/partition-key.js';
 import type { NodeId } from '../../base/units.js';
 import { nodeDirectory } from '../../config/node-config.js';
 import type { PartitionStatus, TopicStatus } from './node-status.js';

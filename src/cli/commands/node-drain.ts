@@ -3,8 +3,11 @@ import { LograftError } from '../../base/errors.js';
 import type { NodeId } from '../../base/units.js';
 import type { LocateOptions } from '../cluster/locate.js';
 import type { TopicMetadata } from '../../client/client.js';
-import { type PartitionReassignment, alterPartitionReassignments } from '../../client/moves.js';
-import { awaitMoves } from './move.js';
+import {
+  type PartitionReassignment,
+  alterPartitionReassignments,
+} from '../../client/reassignments.js';
+import { awaitMoves } from './topic-move.js';
 import { nodeIds } from '../options.js';
 import { EXIT, type Output } from '../output.js';
 import { withClient } from '../with-client.js';

@@ -9,7 +9,7 @@
 import { assert } from '../../base/assert.js';
 import type { Clock } from '../../base/clock.js';
 import { LograftError } from '../../base/errors.js';
-import type { VoterId } from '../../base/group.js';
+import type { VoterId } from '../../base/partition-key.js';
 import type { MonotonicMs, NodeId, Offset } from '../../base/units.js';
 import type { Logger } from '../../observability/logger.js';
 import { type Decision, decide } from './decide.js';
@@ -30,9 +30,9 @@ import type { HeartbeatMessage, LeaderEntry, ResponseMessage } from '../messages
 import { isNewVoterChange } from '../image/moves.js';
 import type { ControlOp } from '../operations.js';
 import type { MetadataLog, MetadataReplica } from '../ports.js';
-import { metadataQuorumStatus } from '../quorum-facts.js';
+import { metadataQuorumStatus } from './quorum-status.js';
 import { FEATURES, type MetadataRecord, type PartitionVotersRecord } from '../image/records.js';
-import { ResponseCache } from './told-answers.js';
+import { ResponseCache } from './response-cache.js';
 
 export type ControllerResponse = ResponseMessage['answer'];
 

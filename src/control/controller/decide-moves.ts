@@ -2,7 +2,7 @@
  * Controller operations that move replicas: reassignment (KIP-455), disk replacement and broker
  * removal. They set only the target assignment; `moves.ts` describes how it takes effect. Pure.
  */
-import { isSameVoter, METADATA_TOPIC, type VoterId } from '../../base/group.js';
+import { isSameVoter, METADATA_TOPIC, type VoterId } from '../../base/partition-key.js';
 import type { NodeId } from '../../base/units.js';
 import { assignmentProblem, type TopicDecisionContext, UNKNOWN_TOPIC } from './decide-topics.js';
 import type { Draft } from './draft.js';

@@ -2,7 +2,7 @@
  * Controller operations on topics. Validates names, placement and limits in Kafka's order and with
  * its error names, adds records to the draft, and returns one result per topic. Pure.
  */
-import type { VoterId } from '../../base/group.js';
+import type { VoterId } from '../../base/partition-key.js';
 import type { NodeId, TopicId } from '../../base/units.js';
 import type { Draft } from './draft.js';
 import type { ClusterImage, TopicImage } from '../image/image.js';

@@ -7,7 +7,7 @@
  * too few live brokers, but never a preferred leader. Unlike in Kafka, a majority of each
  * partition's replicas must be live, since it could not elect a leader otherwise.
  */
-import type { VoterId } from '../../base/group.js';
+import type { VoterId } from '../../base/partition-key.js';
 import type { NodeId } from '../../base/units.js';
 import type { BrokerImage } from '../image/image.js';
 import { type BrokerLoad, withLoad } from '../image/load.js';

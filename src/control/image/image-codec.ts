@@ -8,7 +8,7 @@
  */
 import { Packr } from 'msgpackr/pack';
 import { LograftError } from '../../base/errors.js';
-import { isInternalTopic, type VoterId } from '../../base/group.js';
+import { isInternalTopic, type VoterId } from '../../base/partition-key.js';
 import type { NodeId, Offset, TopicId } from '../../base/units.js';
 import {
   type BrokerImage,

@@ -5,7 +5,7 @@
  */
 import { assert, unreachable } from '../../base/assert.js';
 import { LograftError } from '../../base/errors.js';
-import { isInternalTopic, type VoterId } from '../../base/group.js';
+import { isInternalTopic, type VoterId } from '../../base/partition-key.js';
 import type { NodeId, Offset, TopicId } from '../../base/units.js';
 import {
   DELETED_TOPICS_MAX,

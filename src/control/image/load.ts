@@ -1,5 +1,5 @@
 /** Counts the preferred leaders and replicas of each broker, which placement balances. Pure. */
-import type { VoterId } from '../../base/group.js';
+import type { VoterId } from '../../base/partition-key.js';
 import type { NodeId } from '../../base/units.js';
 
 export type BrokerLoad = { readonly leaders: number; readonly replicas: number };

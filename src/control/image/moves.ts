@@ -10,7 +10,7 @@
  * target exclude it. No later leader can need it then, even one with stale metadata, because every
  * electable replica has that voter change in its log.
  */
-import { isAmong, isSameVoter, type VoterId } from '../../base/group.js';
+import { isAmong, isSameVoter, type VoterId } from '../../base/partition-key.js';
 import type { Offset } from '../../base/units.js';
 import { type BrokerLoad, withLoad } from './load.js';
 import type { NodeId } from '../../base/units.js';

@@ -9,7 +9,7 @@
  */
 import { Packr } from 'msgpackr/pack';
 import { LograftError } from '../../base/errors.js';
-import type { VoterId } from '../../base/group.js';
+import type { VoterId } from '../../base/partition-key.js';
 import { isPlainMsgpack } from '../../base/plain-msgpack.js';
 import type { DirectoryId, NodeId, Offset, TopicId } from '../../base/units.js';
 

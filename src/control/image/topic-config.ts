@@ -6,7 +6,7 @@ import {
   type TopicConfigInfo,
   type TopicConfigType,
   topicConfigByName,
-} from './topic-config-registry.js';
+} from '../../config/topic-config-registry.js';
 
 export type Configs = Readonly<Record<string, string>>;
 

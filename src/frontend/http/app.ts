@@ -13,11 +13,11 @@ import type { HttpContext } from './handlers/context.js';
 import { Problem } from './handlers/problem.js';
 import type { Logger } from '../../observability/logger.js';
 import { AllowedMethods } from './allowed-methods.js';
-import { lazyValidator } from './checked.js';
+import { lazyValidator } from './validation.js';
 import { describeRoutes } from './openapi.js';
 import { PROBLEM_TYPE, problemText, RETRY_AFTER_S } from './problem-json.js';
 import { ProduceQueue } from './produce-queue.js';
-import { restVersionOf, sendRestError } from './rest-shape.js';
+import { restVersionOf, sendRestError } from './rest-format.js';
 import { consumerRoutes } from './routes/consumers.js';
 import { eventRoutes } from './routes/events.js';
 import { nodeRoutes } from './routes/node.js';
@@ -29,7 +29,7 @@ import { topicRoutes } from './routes/topics.js';
 import { v3Routes } from './routes/v3.js';
 import type { MainHost } from '../front-end.js';
 import type { Session } from '../../service/session.js';
-import { type OriginPolicy, originPolicyOf } from './visitors.js';
+import { type OriginPolicy, originPolicyOf } from './origin-policy.js';
 import { formatAddress } from '../../config/addresses.js';
 
 /** Fits a topic name of 249 percent-encoded characters. */

@@ -8,7 +8,7 @@ import Type, { type TSchema } from 'typebox';
 import { baseUriOf } from './base-uri.js';
 import { JSON_TYPE } from './body/body.js';
 import { PROBLEM_TYPE } from './problem-json.js';
-import { V2_JSON_TYPE, V2_TYPE } from './rest-shape.js';
+import { V2_JSON_TYPE, V2_TYPE } from './rest-format.js';
 
 declare module 'fastify' {
   interface FastifySchema {

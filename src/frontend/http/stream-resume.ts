@@ -8,7 +8,7 @@
  * The tag names no node or leader, so any node can resume. It names the end, so that a download can
  * be completed while the log grows: If-Range selects the extent that the tag was issued for.
  */
-import type { PartitionKey } from '../../base/group.js';
+import type { PartitionKey } from '../../base/partition-key.js';
 import type { Offset } from '../../base/units.js';
 import { Problem } from './handlers/problem.js';
 import type { Extent, StreamQuery } from './handlers/read/stream.js';

@@ -3,7 +3,7 @@
  * directory. Only then are its operations dropped from the state WAL. Requests made during a write
  * are coalesced into one more write. Runs on the shard thread.
  */
-import { isResourceExhausted } from '../../base/shortage.js';
+import { isResourceExhausted } from '../../base/resource-exhaustion.js';
 import { writeAtomically } from '../../base/small-file.js';
 import type { Disk, DiskFile } from '../disk/disk.js';
 import { REPLICA_STATE } from '../segment/names.js';

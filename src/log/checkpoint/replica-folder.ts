@@ -2,9 +2,9 @@
  * Maintains the metadata files in a partition directory (the checkpoint and Kafka's leader epoch
  * file) and tracks whether they are stale. Runs on the shard thread.
  */
-import type { PartitionKey } from '../../base/group.js';
+import type { PartitionKey } from '../../base/partition-key.js';
 import type { Offset } from '../../base/units.js';
-import type { DataWal } from '../wal/data/batch-wal.js';
+import type { DataWal } from '../wal/data/data-wal.js';
 import { Checkpointer } from './checkpointer.js';
 import { EpochFile, isMetadataValid, writePartitionMetadata } from '../segment/kafka-files.js';
 import type { LogHealth } from '../log-health.js';

@@ -10,7 +10,7 @@
  */
 import { assert } from '../../base/assert.js';
 import { listWith } from '../../base/list-with.js';
-import type { ControlEntry, VotersEntry } from '../../base/mark.js';
+import type { ControlEntry, VotersEntry } from '../../base/control-entry.js';
 import { type EpochEntry, ORIGIN, type Position, comparePositions } from '../../base/position.js';
 import { readWhole } from '../../base/small-file.js';
 import type { Offset, TopicId, WallMs } from '../../base/units.js';

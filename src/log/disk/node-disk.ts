@@ -38,7 +38,7 @@ import type {
 } from './disk.js';
 import { parentOf, WriteThrough } from './disk.js';
 import { IoWatchdog } from './io-watchdog.js';
-import { DirectoryThread } from './name-thread.js';
+import { DirectoryThread } from './directory-thread.js';
 
 const FLAGS: Readonly<Record<OpenMode, string | number>> = {
   read: 'r',

@@ -1,6 +1,6 @@
 /** Maps errno errors to the storage error codes that higher layers handle. */
 import { LograftError } from '../../base/errors.js';
-import { isNoDescriptor, isResourceExhausted } from '../../base/shortage.js';
+import { isNoDescriptor, isResourceExhausted } from '../../base/resource-exhaustion.js';
 import type { Offset } from '../../base/units.js';
 
 export function storageError(error: unknown, what: string): LograftError {

@@ -8,7 +8,7 @@
  * `readAt` sees every write immediately, and a sync covers all earlier writes. After a write fails,
  * nothing more is written to that file and its syncs fail.
  *
- * In normal mode, small writes are coalesced (write-gather.ts) until the end of the event loop
+ * In normal mode, small writes are coalesced (write-coalescer.ts) until the end of the event loop
  * iteration or the next call that could observe them.
  *
  * Buffered writes are lost if the process dies. While `isBehind` is true, callers must not assume
@@ -26,10 +26,10 @@ import {
   type ThreadedDisk,
   DelegatingDisk,
 } from './disk.js';
-import { WriteBufferPool } from './waiting-bytes.js';
-import { FreeSpaceCache } from './free-room.js';
-import { type CoalescedWrite, WriteCoalescer } from './write-gather.js';
-import { type BufferedWrite, WriteQueue } from './write-trail.js';
+import { WriteBufferPool } from './write-buffer-pool.js';
+import { FreeSpaceCache } from './free-space-cache.js';
+import { type CoalescedWrite, WriteCoalescer } from './write-coalescer.js';
+import { type BufferedWrite, WriteQueue } from './write-queue.js';
 
 const STALL_FREE_MS = 1_000;
 /** With less free space than this, writes are not buffered, so that the caller sees ENOSPC. */

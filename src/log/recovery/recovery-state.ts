@@ -3,7 +3,7 @@
  * the checkpoint and the state WAL. Reads no batches. Blocks.
  */
 import { LograftError } from '../../base/errors.js';
-import { type PartitionKey, METADATA_GROUP } from '../../base/group.js';
+import { type PartitionKey, METADATA_GROUP } from '../../base/partition-key.js';
 import { ORIGIN, isSamePosition } from '../../base/position.js';
 import type { Offset, TopicId } from '../../base/units.js';
 import { type Disk, parentOf } from '../disk/disk.js';

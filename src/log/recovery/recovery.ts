@@ -50,7 +50,7 @@
  * A recovering replica first persists that flag, then saves the discarded bytes next to the segment
  * (`….log.<position>.cut`), then truncates.
  */
-import type { PartitionKey } from '../../base/group.js';
+import type { PartitionKey } from '../../base/partition-key.js';
 import { type Position, comparePositions, formatPosition } from '../../base/position.js';
 import { writeAtomically } from '../../base/small-file.js';
 import type { FilePosition, Offset, TopicId } from '../../base/units.js';

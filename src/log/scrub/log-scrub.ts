@@ -13,7 +13,7 @@ import type { BatchReport } from '../../native/batch-check.js';
 import type { DamageKind } from '../segment/batch-scan.js';
 import { epochOfOffset } from '../epoch-history.js';
 import type { LogHealth } from '../log-health.js';
-import { type RepairResult, validRepairPrefix } from './log-mend.js';
+import { type RepairResult, validRepairPrefix } from './log-repair.js';
 import type { LogView } from '../log-reader.js';
 import { OFFSET_ENTRY_BYTES, TIME_ENTRY_BYTES } from '../segment/index-file.js';
 import { segmentPath } from '../segment/names.js';

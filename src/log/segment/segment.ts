@@ -5,7 +5,7 @@
  */
 import { assert } from '../../base/assert.js';
 import { LograftError } from '../../base/errors.js';
-import { isResourceExhausted } from '../../base/shortage.js';
+import { isResourceExhausted } from '../../base/resource-exhaustion.js';
 import type { FilePosition, Offset, WallMs, TopicId } from '../../base/units.js';
 import { type BatchHeader, nextOffsetOf } from '../../records/batch.js';
 import { headerAt, walkBatches } from './batch-walk.js';

@@ -3,7 +3,7 @@
  * Runs on the shard thread at startup and shutdown, and after a deep truncation.
  */
 import { LograftError } from '../../base/errors.js';
-import { isResourceExhausted } from '../../base/shortage.js';
+import { isResourceExhausted } from '../../base/resource-exhaustion.js';
 import { readWhole } from '../../base/small-file.js';
 import { walkBatches } from '../../log/segment/batch-walk.js';
 import type { Disk } from '../../log/disk/disk.js';

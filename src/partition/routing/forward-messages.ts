@@ -14,7 +14,7 @@ import {
   orNull,
   shape,
 } from '../../base/checks.js';
-import type { PartitionKey } from '../../base/group.js';
+import type { PartitionKey } from '../../base/partition-key.js';
 import type { LeaderEpoch, NodeId, Offset } from '../../base/units.js';
 import type { ExtentRequest, FetchRequest, OffsetQuery, ProduceOptions } from '../access.js';
 

@@ -4,7 +4,7 @@
  */
 import { type Check, isAnything, isFlag } from '../../base/checks.js';
 import { copyBytes } from '../../base/copy-bytes.js';
-import type { PartitionKey } from '../../base/group.js';
+import type { PartitionKey } from '../../base/partition-key.js';
 import { FORWARDED_FETCH_BYTES_MAX } from '../../base/limits.js';
 import type { LeaderEpoch, NodeId, Offset } from '../../base/units.js';
 import {

@@ -4,7 +4,7 @@
  * id is allocated on the first forwarded write. Shard thread.
  */
 import type { TimerClock, CancelTimer } from '../../base/clock.js';
-import { type PartitionKey, formatPartitionKey } from '../../base/group.js';
+import { type PartitionKey, formatPartitionKey } from '../../base/partition-key.js';
 import type { MonotonicMs } from '../../base/units.js';
 import { type ProduceOptions, type ProduceOutcome, produceFailure } from '../access.js';
 import { NO_PRODUCER_ID, WriteQueue, type WriteTransport } from './write-queue.js';

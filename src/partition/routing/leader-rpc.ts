@@ -9,7 +9,7 @@
  */
 import { assert } from '../../base/assert.js';
 import { type Check, isCount, isText, shape } from '../../base/checks.js';
-import type { PartitionKey } from '../../base/group.js';
+import type { PartitionKey } from '../../base/partition-key.js';
 import { shardOf } from '../../base/hash.js';
 import {
   type CancelCall,

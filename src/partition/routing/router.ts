@@ -3,7 +3,7 @@
  * through one thread hop with transferred buffers. Both ends of the hop are in this file.
  */
 import { copyBytes } from '../../base/copy-bytes.js';
-import type { PartitionKey } from '../../base/group.js';
+import type { PartitionKey } from '../../base/partition-key.js';
 import { shardOf } from '../../base/hash.js';
 import { CLIENT_OUTBOUND_BYTES_MAX } from '../../base/limits.js';
 import type { LeaderEpoch, NodeId, Offset } from '../../base/units.js';

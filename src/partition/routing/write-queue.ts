@@ -11,7 +11,7 @@
  * - Small writes that wait for the window are merged, so that it does not limit the request rate.
  */
 import type { Clock } from '../../base/clock.js';
-import type { PartitionKey } from '../../base/group.js';
+import type { PartitionKey } from '../../base/partition-key.js';
 import type { MonotonicMs } from '../../base/units.js';
 import { type Checksum, encodeBatch, readBatchHeader, setProducer } from '../../records/batch.js';
 import { iterateRecords } from '../../records/records.js';

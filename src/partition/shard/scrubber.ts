@@ -5,12 +5,12 @@
  */
 import type { Clock } from '../../base/clock.js';
 import { LograftError } from '../../base/errors.js';
-import type { PartitionKey } from '../../base/group.js';
+import type { PartitionKey } from '../../base/partition-key.js';
 import { LEADER_NONE, type MonotonicMs, type Offset } from '../../base/units.js';
 import type { ScrubFinding } from '../../log/scrub/log-scrub.js';
 import type { Logger } from '../../observability/logger.js';
 import type { Repairs } from '../../observability/repairs.js';
-import { BatchRepairer, type ReadFromLeader } from './mender.js';
+import { BatchRepairer, type ReadFromLeader } from './batch-repairer.js';
 import type { Partition } from '../partition.js';
 
 export type ScrubberOptions = {

@@ -5,11 +5,11 @@
  */
 import { assert } from '../../base/assert.js';
 import type { Clock } from '../../base/clock.js';
-import type { PartitionKey, VoterId } from '../../base/group.js';
-import { PartitionMap } from '../../base/group-map.js';
+import type { PartitionKey, VoterId } from '../../base/partition-key.js';
+import { PartitionMap } from '../../base/partition-map.js';
 import type { Prng } from '../../base/prng.js';
 import type { MonotonicMs, NodeId, Offset } from '../../base/units.js';
-import type { DataWal } from '../../log/wal/data/batch-wal.js';
+import type { DataWal } from '../../log/wal/data/data-wal.js';
 import type { Disk } from '../../log/disk/disk.js';
 import { FileCache } from '../../log/disk/file-cache.js';
 import { logConfigOf } from '../../log/log-config.js';
@@ -19,11 +19,11 @@ import { Repairs } from '../../observability/repairs.js';
 import { ELECTION_REASONS, ShardCounters } from '../../observability/shard-counters.js';
 import type { RaftMessage } from '../../raft/messages.js';
 import type { RaftEvent } from '../../raft/ready.js';
-import type { TargetVoters } from '../../raft/voter-change.js';
+import type { TargetVoters } from '../../raft/membership-plan.js';
 import type { LinkHeartbeat } from '../../replication/transport/peer-frame.js';
-import { ReplicationThrottle } from '../../replication/copy-budget.js';
-import { QuiescenceTracker } from '../../replication/quiet-groups.js';
-import { DelayedAppends } from '../../replication/spare-rounds.js';
+import { ReplicationThrottle } from '../../replication/replication-throttle.js';
+import { QuiescenceTracker } from '../../replication/quiescence-tracker.js';
+import { DelayedAppends } from '../../replication/delayed-appends.js';
 import {
   type PeerLiveness,
   type PeerTransport,
@@ -33,8 +33,8 @@ import {
 } from '../../replication/replica.js';
 import type { ReplicaStatus } from '../access.js';
 import { appendRulesOf, minInSyncOf } from '../incoming-batch.js';
-import { PendingConfirmations } from './doubts.js';
-import type { ReadFromLeader } from './mender.js';
+import { PendingConfirmations } from './pending-confirmations.js';
+import type { ReadFromLeader } from './batch-repairer.js';
 import { Partition } from '../partition.js';
 import { PartitionMeter } from '../partition-meter.js';
 import { openLog } from './open-log.js';
@@ -42,9 +42,9 @@ import { saveProducers } from '../producers/producer-recovery.js';
 import type { BatchCodecs } from '../../records/batch-codecs.js';
 import type { CodecQueueContext } from '../codec-queue.js';
 import type { SegmentAge } from './expiry-check.js';
-import { ReplicaSnapshot } from '../producers/replica-seed.js';
-import { levelOf, ReplicaEventDispatcher, type ShardListener } from './replica-words.js';
-import { RetentionScheduler } from './retention-rounds.js';
+import { ReplicaSnapshot } from '../producers/replica-snapshot.js';
+import { levelOf, ReplicaEventDispatcher, type ShardListener } from './replica-events.js';
+import { RetentionScheduler } from './retention-scheduler.js';
 import { Scrubber } from './scrubber.js';
 
 /** A local replica as the cluster image describes it. `configs` are the effective ones. */

@@ -1,5 +1,5 @@
 /** The options, defaults and event handler of a thread's peer links. */
-import type { PartitionKey } from '../../base/group.js';
+import type { PartitionKey } from '../../base/partition-key.js';
 import { PEER_FRAME_BYTES_MAX } from '../../base/limits.js';
 import type { Prng } from '../../base/prng.js';
 import type { NodeId } from '../../base/units.js';
@@ -7,7 +7,7 @@ import type { Sockets } from '../../native/sockets.js';
 import type { StallBeacon } from '../../native/stall-beacon.js';
 import type { RaftMessage } from '../../raft/messages.js';
 import type { HostResolver } from './host-resolver.js';
-import { DEFAULT_FAILURE_DETECTOR_TUNING, type FailureDetectorTuning } from './link-pulse.js';
+import { DEFAULT_FAILURE_DETECTOR_TUNING, type FailureDetectorTuning } from './failure-detector.js';
 import type { LinkHeartbeat, PeerHello, RefusalReason } from './peer-frame.js';
 import type { RpcSessionOptions } from './rpc-session.js';
 

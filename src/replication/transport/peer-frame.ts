@@ -9,8 +9,8 @@
  * turn frame carries the messages of one loop iteration: Raft messages as `[topicId, partition,
  * message, alias]` and later `[alias, message]`, and control messages as `[message]`.
  *
- * A heartbeat carries the quiescence digest (quiet-groups.ts). It is nearly all the traffic of an
- * idle link, so it has a fixed layout that needs no msgpack decoding:
+ * A heartbeat carries the quiescence digest (quiescence-tracker.ts). It is nearly all the traffic
+ * of an idle link, so it has a fixed layout that needs no msgpack decoding:
  *
  *     0        1              5           9         10
  *     | kind   | groups int32 | sum int32 | is lost |

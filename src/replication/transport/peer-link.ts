@@ -7,13 +7,13 @@
  *    ▲                 └──────── closed, refused, silent ─────────┘
  */
 import { assert } from '../../base/assert.js';
-import type { PartitionKey } from '../../base/group.js';
+import type { PartitionKey } from '../../base/partition-key.js';
 import type { NodeId } from '../../base/units.js';
 import type { LogRange } from '../../log/log-types.js';
 import type { Sockets } from '../../native/sockets.js';
 import type { RaftMessage } from '../../raft/messages.js';
-import { ReceivedAliases } from './group-numbers.js';
-import { FailureDetector, type FailureDetectorTuning } from './link-pulse.js';
+import { ReceivedAliases } from './partition-aliases.js';
+import { FailureDetector, type FailureDetectorTuning } from './failure-detector.js';
 import {
   type LinkHeartbeat,
   encodeHeartbeat,

@@ -5,7 +5,7 @@
  * is detected.
  */
 import { assert } from '../../base/assert.js';
-import { type PartitionKey, METADATA_GROUP } from '../../base/group.js';
+import { type PartitionKey, METADATA_GROUP } from '../../base/partition-key.js';
 import { shardStride, shardOf } from '../../base/hash.js';
 import type { DirectoryId, NodeId } from '../../base/units.js';
 import type { LogRange } from '../../log/log-types.js';

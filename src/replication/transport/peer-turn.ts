@@ -2,10 +2,10 @@
  * Parses a turn frame into its messages and the positions of their batches in the payload.
  * Malformed input never throws.
  */
-import type { PartitionKey, VoterId } from '../../base/group.js';
+import type { PartitionKey, VoterId } from '../../base/partition-key.js';
 import type { NodeId } from '../../base/units.js';
 import type { RaftMessage } from '../../raft/messages.js';
-import type { ReceivedAliases } from './group-numbers.js';
+import type { ReceivedAliases } from './partition-aliases.js';
 import { FRAME_PREFIX_BYTES, type PeerHello, payloadStartOf } from './peer-frame.js';
 import { payloadBytes, readMessage } from './raft-wire.js';
 import { WireReader } from './wire-reader.js';

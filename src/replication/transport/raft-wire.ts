@@ -4,8 +4,8 @@
  *
  *     [kind, term, fields of the kind …]     position = offset, marks     slices = count, slice …
  */
-import type { VoterId } from '../../base/group.js';
-import type { ControlEntry, VotersEntry } from '../../base/mark.js';
+import type { VoterId } from '../../base/partition-key.js';
+import type { ControlEntry, VotersEntry } from '../../base/control-entry.js';
 import type { EpochEntry, Position } from '../../base/position.js';
 import { isUuidText } from '../../base/uuid.js';
 import type { Append, RaftMessage, Rejection, Slice } from '../../raft/messages.js';

@@ -2,9 +2,9 @@
  * Builds a turn frame (peer-frame.ts) during a loop iteration. Each message is encoded immediately,
  * with its partition's alias if the peer knows it.
  */
-import type { PartitionKey } from '../../base/group.js';
+import type { PartitionKey } from '../../base/partition-key.js';
 import type { RaftMessage } from '../../raft/messages.js';
-import { SentAliases } from './group-numbers.js';
+import { SentAliases } from './partition-aliases.js';
 import { FRAME_HEAD_BYTES, FRAME_TURN, writeFrameHead } from './peer-frame.js';
 import { writeMessage } from './raft-wire.js';
 import { WireWriter } from './wire-writer.js';

@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert';
 import type { ClusterImage } from '#src/control/image/image.js';
 import { LeaderTable } from '#src/control/image/leader-table.js';
 import { LeaderBalancer } from '#src/broker/node/leader-balancer.js';
-import { StableNodes } from '#src/broker/node/steady-nodes.js';
+import { StableNodes } from '#src/broker/node/stable-nodes.js';
 import { defaultSettings } from '#src/config/settings.js';
 
 const TOPIC_ID = 'dG9waWNpZHRvcGljaWQxMg';

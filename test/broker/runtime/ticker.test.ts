@@ -1,6 +1,6 @@
 /** A thread's ticks: one by one while it works, two together while all is calm. */
 import type { TimerClock } from '#src/base/clock.js';
-import { TICK_MS } from '#src/broker/runtime/knobs.js';
+import { TICK_MS } from '#src/broker/runtime/tuning.js';
 import { startTicks } from '#src/broker/runtime/ticker.js';
 import type { LoopMeter } from '#src/observability/loop-meter.js';
 import { test } from 'uvu';

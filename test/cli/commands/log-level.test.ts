@@ -8,7 +8,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Clock } from '#src/base/clock.js';
 import { SLOW_SYNC_MS } from '#src/base/limits.js';
-import { slowSyncLogger, slowWritesLogger } from '#src/broker/runtime/sync-meter.js';
+import { slowSyncLogger, slowWritesLogger } from '#src/broker/runtime/metered-disk.js';
 import { formatForTerminal, silentLogger } from '#src/observability/logger.js';
 import { killNode } from '../../broker/admin.js';
 import { lograft, TestCluster } from '../../support/cluster.js';

@@ -1,7 +1,7 @@
 /** Builds the record batches of the differential test and summarises fetched ones. */
 import { crc32c } from '#src/native/crc32c.js';
 import { decompress } from '#src/pool/codecs.js';
-import { compress } from '#src/pool/packers.js';
+import { compress } from '#src/pool/compressors.js';
 import {
   BATCH_CRC_START,
   BATCH_HEADER_BYTES,

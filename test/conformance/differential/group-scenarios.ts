@@ -1,5 +1,5 @@
 /** Differential scenarios for offset commits and the errors of the classic group protocol. */
-import { OFFSETS_TOPIC } from '#src/base/group.js';
+import { OFFSETS_TOPIC } from '#src/base/partition-key.js';
 import { deleteGroupsApi } from '#src/protocol/kafka/messages/delete-groups.js';
 import { describeGroupsApi } from '#src/protocol/kafka/messages/describe-groups.js';
 import { findCoordinatorApi } from '#src/protocol/kafka/messages/find-coordinator.js';

@@ -2,7 +2,7 @@
 import { Packr } from 'msgpackr';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { isInternalTopic } from '#src/base/group.js';
+import { isInternalTopic } from '#src/base/partition-key.js';
 import { Prng } from '#src/base/prng.js';
 import { applyDelta, type ImageDelta, touchedTopics } from '#src/control/image/delta.js';
 import {

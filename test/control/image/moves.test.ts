@@ -1,5 +1,5 @@
 /** Replicas that move, as the metadata log tells it: wishes, facts, and who may remove what. */
-import type { VoterId } from '#src/base/group.js';
+import type { VoterId } from '#src/base/partition-key.js';
 import { applyRecord, type ClusterImage, type PartitionImage } from '#src/control/image/image.js';
 import { decodeImage, encodeImage } from '#src/control/image/image-codec.js';
 import { holdersOf, isInitialVoter, isMoving, isNeededAt } from '#src/control/image/moves.js';

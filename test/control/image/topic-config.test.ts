@@ -8,7 +8,7 @@ import {
   effectiveConfigs,
   refuseConfigs,
 } from '#src/control/image/topic-config.js';
-import { TOPIC_CONFIGS } from '#src/control/image/topic-config-registry.js';
+import { TOPIC_CONFIGS } from '#src/config/topic-config-registry.js';
 
 const DEFAULTS = { defaults: defaultSettings(), explicit: {} };
 

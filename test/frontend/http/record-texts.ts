@@ -21,7 +21,7 @@ import {
   type BlockParseFault,
   parseRecordBlocks,
   sealBatch,
-} from '#src/native/record-cutter.js';
+} from '#src/native/json-record-parser.js';
 import { encodeBatch } from '#src/records/batch.js';
 
 export type Asked = { readonly partitions: number; readonly partition: number | null };

@@ -5,7 +5,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { crc32c } from '#src/native/crc32c.js';
-import { compress } from '#src/pool/packers.js';
+import { compress } from '#src/pool/compressors.js';
 import { ERROR, errorInfo } from '#src/protocol/kafka/errors.js';
 import { produceApi } from '#src/protocol/kafka/messages/produce.js';
 import { BATCH_HEADER_BYTES, replaceBatchPayload } from '#src/records/batch.js';

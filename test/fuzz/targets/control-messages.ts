@@ -9,7 +9,7 @@ import { isControlMessage } from '#src/control/message-check.js';
 import type { ControlMessage } from '#src/control/messages.js';
 import type { ControlOp } from '#src/control/operations.js';
 import { Requests } from '#src/control/requests.js';
-import { Propagation } from '#src/control/settle.js';
+import { Propagation } from '#src/control/propagation.js';
 import fc from 'fast-check';
 import { decisionContext, directoryOf, idOf, imageWithBrokers } from '../../control/fixtures.js';
 import { HandClock } from '../../log/support.js';

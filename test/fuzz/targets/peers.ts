@@ -14,7 +14,7 @@ import {
   encodeGreeting,
 } from '#src/replication/transport/peer-frame.js';
 import { FRAME_TURN, toHello, toRefusal } from '#src/replication/transport/peer-frame.js';
-import { ReceivedAliases } from '#src/replication/transport/group-numbers.js';
+import { ReceivedAliases } from '#src/replication/transport/partition-aliases.js';
 import { readTurn } from '#src/replication/transport/peer-turn.js';
 import { appendFault } from '#src/replication/append-check.js';
 import { PEER_VERSIONS } from '#src/replication/transport/peer-version.js';

@@ -5,7 +5,7 @@
  * moves nothing at all. (He may stand or lead: his log may know of voters that ours does not.)
  */
 import { InvariantError } from '#src/base/assert.js';
-import type { VoterId } from '#src/base/group.js';
+import type { VoterId } from '#src/base/partition-key.js';
 import { Prng } from '#src/base/prng.js';
 import type { RaftMessage } from '#src/raft/messages.js';
 import { DEFAULT_RAFT_TUNING } from '#src/raft/raft-config.js';

@@ -8,7 +8,7 @@ import type { DiskFile } from '#src/log/disk/disk.js';
 import { NodeDisk } from '#src/log/disk/node-disk.js';
 import type { BatchCheck, BatchReport } from '#src/native/batch-check.js';
 import { tempDir } from '../../support/temp-dir.js';
-import { checkBatchesInMemory } from '#src/testing/batch-look.js';
+import { checkBatchesInMemory } from '#src/testing/memory-batch-check.js';
 import { MemoryDisk } from '#src/testing/memory-disk.js';
 import { Bench, DIRECTORY } from '../support.js';
 

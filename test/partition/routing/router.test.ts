@@ -2,7 +2,7 @@
 import { MessageChannel } from 'node:worker_threads';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { PartitionKey } from '#src/base/group.js';
+import type { PartitionKey } from '#src/base/partition-key.js';
 import { CLIENT_OUTBOUND_BYTES_MAX } from '#src/base/limits.js';
 import {
   type FetchOutcome,

@@ -5,7 +5,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { ORIGIN, type Position } from '#src/base/position.js';
-import type { VoterId } from '#src/base/group.js';
+import type { VoterId } from '#src/base/partition-key.js';
 import { Prng } from '#src/base/prng.js';
 import { effectiveConfigs } from '#src/control/image/topic-config.js';
 import { Wal } from '#src/log/wal/state/wal.js';

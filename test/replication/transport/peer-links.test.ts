@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { Prng } from '#src/base/prng.js';
 import { SocketLayer } from '#src/native/sockets.js';
 import type { Append, RaftMessage } from '#src/raft/messages.js';
-import { PeerListener } from '#src/replication/transport/peer-door.js';
+import { PeerListener } from '#src/replication/transport/peer-listener.js';
 import type { PeerHello } from '#src/replication/transport/peer-frame.js';
 import { silentLogger } from '#src/observability/logger.js';
 import { HostResolver } from '#src/replication/transport/host-resolver.js';

@@ -1,5 +1,5 @@
 /** Turn frames of any size and content round-trip. */
-import { ReceivedAliases } from '#src/replication/transport/group-numbers.js';
+import { ReceivedAliases } from '#src/replication/transport/partition-aliases.js';
 import type { PeerHello } from '#src/replication/transport/peer-frame.js';
 import { readTurn } from '#src/replication/transport/peer-turn.js';
 import { TurnWriter } from '#src/replication/transport/turn-writer.js';

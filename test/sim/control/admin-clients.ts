@@ -4,12 +4,12 @@
  * may have happened.
  */
 import { LograftError } from '#src/base/errors.js';
-import { METADATA_TOPIC } from '#src/base/group.js';
+import { METADATA_TOPIC } from '#src/base/partition-key.js';
 import type { Prng } from '#src/base/prng.js';
 import type { ControlOp, ControlResult } from '#src/control/operations.js';
 import { BOUNDARY_TOPICS } from '../../support/topic-names.js';
 import type { World } from '../world.js';
-import { judgeAnswer } from './admin-judge.js';
+import { judgeAnswer } from './admin-checker.js';
 import type { AdminOperation } from './admin-load.js';
 import type { ControlHistory, Moment } from './control-history.js';
 import type { ControlNode } from './control-node.js';

@@ -2,7 +2,7 @@
  * The end of a run of the control profile: what must come back in bounded time once the faults are
  * over, and what must be there then.
  */
-import { type PartitionKey, isSameVoter, type VoterId } from '#src/base/group.js';
+import { type PartitionKey, isSameVoter, type VoterId } from '#src/base/partition-key.js';
 import type { Prng } from '#src/base/prng.js';
 import { leaderSeenByClients } from '#src/control/image/leader-table.js';
 import type { PartitionImage, TopicImage } from '#src/control/image/image.js';

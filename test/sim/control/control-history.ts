@@ -3,7 +3,7 @@
  * what every other word is held against: images, snapshots, answers, leaders. Knows every image
  * there ever was, by its offset.
  */
-import { type PartitionKey, formatPartitionKey, type VoterId } from '#src/base/group.js';
+import { type PartitionKey, formatPartitionKey, type VoterId } from '#src/base/partition-key.js';
 import { comparePositions, formatPosition, type Position } from '#src/base/position.js';
 import type { ImageDelta } from '#src/control/image/delta.js';
 import { applyRecord, type ClusterImage, EMPTY_IMAGE } from '#src/control/image/image.js';

@@ -3,15 +3,15 @@
  * clock and network: founding, the metadata group, the control plane, readiness and balance.
  */
 import type { Clock } from '#src/base/clock.js';
-import { isAmong, METADATA_GROUP, METADATA_TOPIC, type VoterId } from '#src/base/group.js';
+import { isAmong, METADATA_GROUP, METADATA_TOPIC, type VoterId } from '#src/base/partition-key.js';
 import type { Prng } from '#src/base/prng.js';
 import {
   Bootstrap,
   type BootstrapMessage,
   isBootstrapMessage,
-} from '#src/broker/metadata/founding.js';
+} from '#src/broker/metadata/bootstrap.js';
 import { LeaderBalancer } from '#src/broker/node/leader-balancer.js';
-import { StableNodes } from '#src/broker/node/steady-nodes.js';
+import { StableNodes } from '#src/broker/node/stable-nodes.js';
 import { metadataLog } from '#src/broker/metadata/metadata-log.js';
 import { Readiness } from '#src/broker/node/readiness.js';
 import { defaultSettings } from '#src/config/settings.js';

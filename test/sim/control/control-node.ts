@@ -3,17 +3,17 @@
  * on one disk in memory, words between them that take their time, and a life that can end at any
  * moment. Every event is a turn of a loop; what the turn wants to run soon runs at its end.
  */
-import type { PartitionKey, VoterId } from '#src/base/group.js';
-import { METADATA_GROUP } from '#src/base/group.js';
+import type { PartitionKey, VoterId } from '#src/base/partition-key.js';
+import { METADATA_GROUP } from '#src/base/partition-key.js';
 import { isPlainMsgpack } from '#src/base/plain-msgpack.js';
 import { Prng } from '#src/base/prng.js';
-import type { BootstrapMessage } from '#src/broker/metadata/founding.js';
+import type { BootstrapMessage } from '#src/broker/metadata/bootstrap.js';
 import type { ControlPlane } from '#src/control/control-plane.js';
 import type { ControlMessage } from '#src/control/messages.js';
 import { FEATURE_LEVEL_MAX } from '#src/control/image/records.js';
 import type { LogRange } from '#src/log/log-types.js';
 import type { RaftMessage } from '#src/raft/messages.js';
-import { PauseDetector } from '#src/replication/gap.js';
+import { PauseDetector } from '#src/replication/pause-detector.js';
 import { Packr } from 'msgpackr';
 import type { Keep, MemoryDisk } from '#src/testing/memory-disk.js';
 import type { Victim } from '../injector.js';

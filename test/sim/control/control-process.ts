@@ -3,10 +3,10 @@
  * the words between them, as `src/broker` joins them.
  */
 import type { Clock } from '#src/base/clock.js';
-import type { VoterId } from '#src/base/group.js';
+import type { VoterId } from '#src/base/partition-key.js';
 import { shardOf } from '#src/base/hash.js';
 import type { Prng } from '#src/base/prng.js';
-import type { BootstrapMessage } from '#src/broker/metadata/founding.js';
+import type { BootstrapMessage } from '#src/broker/metadata/bootstrap.js';
 import { readMetaProperties, writeMetaProperties } from '#src/control/meta-properties.js';
 import type { ControlMessage } from '#src/control/messages.js';
 import { redistributeWals } from '#src/log/wal/state/wal-shards.js';

@@ -3,11 +3,11 @@
  * its view of the image and the keeper that opens, reconfigures and removes its replicas.
  */
 import type { Clock } from '#src/base/clock.js';
-import { type PartitionKey, formatPartitionKey, type VoterId } from '#src/base/group.js';
+import { type PartitionKey, formatPartitionKey, type VoterId } from '#src/base/partition-key.js';
 import { ORIGIN, type Position } from '#src/base/position.js';
 import type { Prng } from '#src/base/prng.js';
 import { LeadershipReporter } from '#src/broker/shard/leadership-reporter.js';
-import { ReplicaReconciler } from '#src/broker/shard/replica-keeper.js';
+import { ReplicaReconciler } from '#src/broker/shard/replica-reconciler.js';
 import { ShardView } from '#src/broker/shard/shard-view.js';
 import type { LeaderUpdate } from '#src/control/announcer.js';
 import type { Disk } from '#src/log/disk/disk.js';

@@ -1,5 +1,5 @@
 /** The shard threads of one simulated process, and which of them a partition belongs to. */
-import type { PartitionKey } from '#src/base/group.js';
+import type { PartitionKey } from '#src/base/partition-key.js';
 import { shardOf } from '#src/base/hash.js';
 import type { ShardView } from '#src/broker/shard/shard-view.js';
 import type { ReplicaStatus } from '#src/partition/access.js';

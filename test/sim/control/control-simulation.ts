@@ -2,13 +2,13 @@
  * Runs one plan of the control profile: faults under load, then a majority is healed and has to
  * decide again in bounded time, then all are, and everything that was promised is looked for.
  */
-import { isSameVoter, type VoterId } from '#src/base/group.js';
+import { isSameVoter, type VoterId } from '#src/base/partition-key.js';
 import { Prng } from '#src/base/prng.js';
 import { Injector } from '../injector.js';
 import { Network } from '../network.js';
 import { resultOf, type SimResult } from '../sim-result.js';
 import { World } from '../world.js';
-import { snapshotToCorrupt } from './rotten-snapshot.js';
+import { snapshotToCorrupt } from './corrupt-snapshot.js';
 import { AdminClients } from './admin-clients.js';
 import type { AdminOperation } from './admin-load.js';
 import { Aftermath } from './aftermath.js';

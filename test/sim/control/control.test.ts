@@ -6,7 +6,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { runCampaign } from '../campaign.js';
-import { tuneV8 } from '../engine.js';
+import { tuneV8 } from '../v8-tuning.js';
 import { planOf, run } from '../scenario.js';
 import { CONTROL_BRANCHES, CONTROL_FAULTS } from './control-branches.js';
 

@@ -4,7 +4,7 @@
  * end: nothing acknowledged is lost while its topic lives, and no topic shows what another was
  * given.
  */
-import { type PartitionKey, formatPartitionKey } from '#src/base/group.js';
+import { type PartitionKey, formatPartitionKey } from '#src/base/partition-key.js';
 import type { Prng } from '#src/base/prng.js';
 import { leaderSeenByClients } from '#src/control/image/leader-table.js';
 import { crc32c } from '#src/native/crc32c.js';

@@ -2,7 +2,7 @@
  * The folders of a node's replicas under the eyes of a judge: nothing goes from a disk, or out of
  * its place, but by a committed deletion or move (M3).
  */
-import type { VoterId } from '#src/base/group.js';
+import type { VoterId } from '#src/base/partition-key.js';
 import { LocalReplicas } from '#src/broker/shard/local-replicas.js';
 import type { LocalReplica } from '#src/control/reconcile.js';
 import type { Disk, SyncDone } from '#src/log/disk/disk.js';

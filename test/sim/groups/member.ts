@@ -7,7 +7,7 @@ import type { Prng } from '#src/base/prng.js';
 import type { GroupError, JoinResponse } from '#src/groups/group-types.js';
 import { Violation, type World } from '../world.js';
 import type { GroupClient } from './group-client.js';
-import type { GroupChecker } from './group-judge.js';
+import type { GroupChecker } from './group-checker.js';
 import type { MemberPlan } from './group-plan.js';
 import type { GroupCall, GroupCalls } from './node-groups.js';
 import {

@@ -3,9 +3,9 @@
  * partition, with the wiring of the shard thread around it. Loading goes on in turns of the node.
  */
 import type { Clock } from '#src/base/clock.js';
-import { type PartitionKey, OFFSETS_TOPIC } from '#src/base/group.js';
+import { type PartitionKey, OFFSETS_TOPIC } from '#src/base/partition-key.js';
 import type { GroupCoordinator } from '#src/groups/coordinator.js';
-import { GroupHost } from '#src/coordinator/group-host.js';
+import { GroupHost } from '#src/groups/group-host.js';
 import type {
   HeartbeatRequest,
   HeartbeatResponse,
@@ -28,7 +28,7 @@ import { catalogAt } from '../../groups/topic-catalog.js';
 import { branchLogger } from '../node-parts.js';
 import type { SimNode } from '../sim-node.js';
 import type { World } from '../world.js';
-import type { GroupChecker, Verdict } from './group-judge.js';
+import type { GroupChecker, Verdict } from './group-checker.js';
 import type { CoordinatorPlan } from './group-plan.js';
 import type { InternalBatches } from './internal-batches.js';
 import type { Observer } from './observer.js';

@@ -8,7 +8,7 @@ import type { SimNode } from '../sim-node.js';
 import type { World } from '../world.js';
 import { Violation } from '../world.js';
 import { GroupClient } from './group-client.js';
-import { GroupChecker } from './group-judge.js';
+import { GroupChecker } from './group-checker.js';
 import type { CoordinatorPlan, MemberOperation, MemberPlan } from './group-plan.js';
 import { InternalBatches } from './internal-batches.js';
 import { Member } from './member.js';

@@ -10,7 +10,7 @@ import type * as api from '#src/groups/group-types.js';
 import { topicCreatedAt } from '../../groups/topic-catalog.js';
 import type { SimNode } from '../sim-node.js';
 import { Violation, type World } from '../world.js';
-import type { Verdict } from './group-judge.js';
+import type { Verdict } from './group-checker.js';
 
 export const CHURN_TOPIC = 'churn';
 export const CHURN_GROUP = 'churn-group';

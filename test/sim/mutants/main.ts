@@ -5,7 +5,7 @@
 import { Option } from 'commander';
 import { wholeNumber } from '#src/cli/options.js';
 import { longCommand, namesOf, optionsOf } from '../../support/long-command.js';
-import { tuneV8 } from '../engine.js';
+import { tuneV8 } from '../v8-tuning.js';
 import { MUTANTS } from './catalog.js';
 import { type Kill, killMutant, type Search } from './kill.js';
 

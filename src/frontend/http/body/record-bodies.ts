@@ -1,6 +1,6 @@
 /**
  * Interprets the body of `POST /topics/{topic}/records` by its media type. The native parser
- * (cut-bodies.ts) handles the common cases; this one handles all, and reports every error. Pure.
+ * (native-body.ts) handles the common cases; this one handles all, and reports every error. Pure.
  */
 import { HTTP_RECORDS_MAX } from '../../../base/limits.js';
 import { JsonReader, quoteName } from '../handlers/produce/json-reader.js';

@@ -1,5 +1,5 @@
 /** Resolves the topic and partition named in a URL. */
-import type { PartitionKey } from '../../../base/group.js';
+import type { PartitionKey } from '../../../base/partition-key.js';
 import type { TopicImage } from '../../../control/image/image.js';
 import type { HttpContext } from './context.js';
 import { badRequest, Problem } from './problem.js';

@@ -3,7 +3,7 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import Type, { type Static } from 'typebox';
 import { HTTP_BODY_BYTES_MAX, HTTP_WAIT_MS_MAX } from '../../../base/limits.js';
 import type { HttpContext } from '../handlers/context.js';
-import { PRODUCE_MS_DEFAULT, recordOf } from '../handlers/produce/place-record.js';
+import { PRODUCE_MS_DEFAULT, recordOf } from '../handlers/produce/choose-partition.js';
 import { badRequest, Problem } from '../handlers/problem.js';
 import {
   anyPartition,
@@ -16,7 +16,7 @@ import type { RecordDraft } from '../handlers/produce/record-input.js';
 import { batchBytesMaxOf } from '../handlers/produce/split-batches.js';
 import { topicNamed } from '../handlers/topics.js';
 import { JSON_TYPE, NDJSON_TYPE } from '../body/body.js';
-import { batchesOf, parseBodyNatively } from '../fast-path/cut-bodies.js';
+import { batchesOf, parseBodyNatively } from '../fast-path/native-body.js';
 import { responses } from '../openapi.js';
 import { TopicParams } from '../parameters.js';
 import { PROBLEM_TYPE, problemText, RETRY_AFTER_S } from '../problem-json.js';

@@ -11,7 +11,7 @@ import { toUtf8 } from '../body/charset.js';
 import { restResponses } from '../openapi.js';
 import { RETRY_AFTER_S } from '../problem-json.js';
 import type { ProduceQueue } from '../produce-queue.js';
-import { V2_BINARY_TYPE, V2_JSON_TYPE, V2_TYPE } from '../rest-shape.js';
+import { V2_BINARY_TYPE, V2_JSON_TYPE, V2_TYPE } from '../rest-format.js';
 import { PartitionParams, TopicParams } from '../parameters.js';
 
 const Embedded = Type.Optional(

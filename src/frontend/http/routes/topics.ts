@@ -12,9 +12,9 @@ import {
 import { partitionOf, topicNamed } from '../handlers/topics.js';
 import { pathPrefixOf } from '../base-uri.js';
 import { JSON_TYPE } from '../body/body.js';
-import { checkedBody } from '../checked.js';
+import { checkedBody } from '../validation.js';
 import { responses } from '../openapi.js';
-import { jsonTypeFor, V2_TYPE } from '../rest-shape.js';
+import { jsonTypeFor, V2_TYPE } from '../rest-format.js';
 import { COUNT_MAX, PartitionParams, TopicParams } from '../parameters.js';
 
 const Partition = Type.Object({

@@ -10,7 +10,7 @@ import { describeGroupV3, lagsOf, listGroupsV3 } from '../handlers/v3/groups.js'
 import * as V3 from '../handlers/v3/resources.js';
 import { baseUriOf } from '../base-uri.js';
 import { JSON_TYPE } from '../body/body.js';
-import { checkedBody } from '../checked.js';
+import { checkedBody } from '../validation.js';
 import { restResponses } from '../openapi.js';
 import * as Shape from './v3-schemas.js';
 

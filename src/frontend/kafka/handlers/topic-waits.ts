@@ -1,5 +1,5 @@
 /** Bounded waits for metadata and leaders. After a timeout, the client gets the current state. */
-import type { PartitionKey } from '../../../base/group.js';
+import type { PartitionKey } from '../../../base/partition-key.js';
 import { LEADER_NONE, type LeaderEpoch, type TopicId } from '../../../base/units.js';
 import { hasLeaders, leaderSeenByClients } from '../../../control/image/leader-table.js';
 import type { TopicImage } from '../../../control/image/image.js';

@@ -4,7 +4,7 @@
  */
 import type { FilePosition } from '../../../base/units.js';
 import type { Disk, DiskFile } from '../../disk/disk.js';
-import { WalMirror } from './wal-copy.js';
+import { WalMirror } from './wal-mirror.js';
 
 /** Larger chunks create large folios, which make later small writes more expensive. */
 const CHUNK_BYTES = 64 << 10;

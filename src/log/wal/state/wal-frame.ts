@@ -15,9 +15,9 @@
  * not a fast path.
  */
 import { assert } from '../../../base/assert.js';
-import type { PartitionKey, VoterId } from '../../../base/group.js';
+import type { PartitionKey, VoterId } from '../../../base/partition-key.js';
 import { readInt64, readUint32, writeInt64, writeUint32 } from '../../../base/int64.js';
-import type { ControlEntry, VotersEntry } from '../../../base/mark.js';
+import type { ControlEntry, VotersEntry } from '../../../base/control-entry.js';
 import type { EpochEntry, Position } from '../../../base/position.js';
 import type { DirectoryId } from '../../../base/units.js';
 import { crc32c } from '../../../native/crc32c.js';

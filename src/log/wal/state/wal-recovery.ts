@@ -14,13 +14,13 @@
  *  has an invalid snapshot, recorded as synced        | CORRUPT
  */
 import { LograftError } from '../../../base/errors.js';
-import { type PartitionKey, formatPartitionKey } from '../../../base/group.js';
+import { type PartitionKey, formatPartitionKey } from '../../../base/partition-key.js';
 import { listWith } from '../../../base/list-with.js';
 import { readUint32 } from '../../../base/int64.js';
 import type { Disk } from '../../disk/disk.js';
-import { isZeroBlockOf, nextFramePosition } from '../frame-places.js';
+import { isZeroBlockOf, nextFramePosition } from '../frame-positions.js';
 import type { HardState, ReplicaOp } from '../../log-types.js';
-import { MirroredFrames } from './wal-copy.js';
+import { MirroredFrames } from './wal-mirror.js';
 import { type WalFrame, alignFrame, decodeFrame, encodeFrame, frameAt } from './wal-frame.js';
 
 export type SequencedOp = { readonly sequence: number; readonly op: ReplicaOp };

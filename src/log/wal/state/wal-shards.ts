@@ -6,10 +6,10 @@
  *   <root>/shard-0/ … <root>/shard-<n-1>/     the WALs
  *   <root>/shard-count                        n; absent while a move is in progress
  */
-import type { PartitionKey } from '../../../base/group.js';
+import type { PartitionKey } from '../../../base/partition-key.js';
 import { readWhole, writeAtomically } from '../../../base/small-file.js';
 import { type Disk, makeDurableDirectory } from '../../disk/disk.js';
-import { type ReplayResult, replayDataWal } from '../data/batch-drain.js';
+import { type ReplayResult, replayDataWal } from '../data/data-wal-replay.js';
 import { Wal } from './wal.js';
 
 export type WalShards = {

@@ -11,8 +11,8 @@
  * size is bounded because replicas drop their operations at each checkpoint.
  */
 import { LograftError } from '../../../base/errors.js';
-import { type PartitionKey, formatPartitionKey } from '../../../base/group.js';
-import { PartitionMap } from '../../../base/group-map.js';
+import { type PartitionKey, formatPartitionKey } from '../../../base/partition-key.js';
+import { PartitionMap } from '../../../base/partition-map.js';
 import { type Disk, type DiskFile, makeDurableDirectory } from '../../disk/disk.js';
 import type { HardState, ReplicaOp } from '../../log-types.js';
 import { WalFiles } from './wal-files.js';

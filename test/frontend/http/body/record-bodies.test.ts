@@ -13,7 +13,7 @@ import {
   type BlockParseFault,
   parseRecordBlocks,
   releaseBlocks,
-} from '#src/native/record-cutter.js';
+} from '#src/native/json-record-parser.js';
 import { damaged, edits } from '../../../fuzz/mutate.js';
 import { type Asked, asked, bodies, mustCutAlike } from '../record-texts.js';
 

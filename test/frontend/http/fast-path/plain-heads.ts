@@ -6,7 +6,7 @@ import { HTTP_HEAD_BYTES_MAX } from '#src/base/limits.js';
 import { type RequestHead, readRequestHead } from '#src/frontend/http/fast-path/request-head.js';
 import fc from 'fast-check';
 import * as assert from 'uvu/assert';
-import { nodeReads } from '../node-reading.js';
+import { nodeReads } from '../node-parser.js';
 
 export function read(text: string | Buffer): RequestHead | 'incomplete' | 'other' {
   const bytes = Buffer.from(text as string, 'latin1');

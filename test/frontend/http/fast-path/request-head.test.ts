@@ -10,7 +10,7 @@ import { createServer } from 'node:http';
 import { type AddressInfo, connect } from 'node:net';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { nodeReads } from '../node-reading.js';
+import { nodeReads } from '../node-parser.js';
 import { heads, mustBeReadRight, read, spliced, splices } from './plain-heads.js';
 
 const PLAIN = {

@@ -3,7 +3,7 @@ import { compressSync } from 'snappy';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { crc32c } from '#src/native/crc32c.js';
-import { compress } from '#src/pool/packers.js';
+import { compress } from '#src/pool/compressors.js';
 import { ERROR } from '#src/protocol/kafka/errors.js';
 import { deleteRecordsApi } from '#src/protocol/kafka/messages/delete-records.js';
 import {

@@ -3,7 +3,7 @@ import type { Offset } from '../../../../base/units.js';
 import { isTopicDeleted } from '../../../../groups/offsets/topic-identity.js';
 import type { HttpContext } from '../context.js';
 import { Problem } from '../problem.js';
-import { callCoordinator, errorsOf, REJOIN_ERRORS, noCoordinator } from './ask-coordinator.js';
+import { callCoordinator, errorsOf, REJOIN_ERRORS, noCoordinator } from './call-coordinator.js';
 import type { Identity } from './membership.js';
 import {
   byTopic,

@@ -16,10 +16,10 @@ import {
   encodeSubscription,
   decodeOrNull,
 } from '../../../../protocol/kafka/consumer-protocol.js';
-import type { GroupCalls } from '../../../../service/context.js';
+import type { GroupCalls } from '../../../../service/backend.js';
 import type { HttpContext } from '../context.js';
 import { Problem } from '../problem.js';
-import { callCoordinator, REJOIN_ERRORS } from './ask-coordinator.js';
+import { callCoordinator, REJOIN_ERRORS } from './call-coordinator.js';
 import type { Subscription } from './subscription.js';
 
 /** If this node fails, the group evicts its instances after this time. */

@@ -1,5 +1,5 @@
 /** The partitions assigned to a consumer instance, and its position in each. */
-import type { PartitionKey } from '../../../../base/group.js';
+import type { PartitionKey } from '../../../../base/partition-key.js';
 import type { Offset } from '../../../../base/units.js';
 import { identityOf, type TopicIdentity } from '../../../../groups/offsets/topic-identity.js';
 import type { HttpContext } from '../context.js';

@@ -3,7 +3,7 @@
  * of a partition are written in order, in as few batches as max.message.bytes allows. A failed
  * batch stops its partition, so what is stored is always a prefix of that partition's records.
  */
-import type { PartitionKey } from '../../../../base/group.js';
+import type { PartitionKey } from '../../../../base/partition-key.js';
 import { LEADER_NONE, type MonotonicMs, type Offset, type WallMs } from '../../../../base/units.js';
 import type { TopicImage } from '../../../../control/image/image.js';
 import type { Acks, ProduceOutcome } from '../../../../partition/access.js';

@@ -3,7 +3,7 @@ import { assert } from '../../../../base/assert.js';
 import type { TopicImage } from '../../../../control/image/image.js';
 import { BATCH_HEADER_BYTES, type RecordInput } from '../../../../records/batch.js';
 import { measureRecord, recordBytes } from '../../../../records/record-writer.js';
-import type { ConfigReader } from '../../../../service/context.js';
+import type { ConfigReader } from '../../../../service/backend.js';
 
 /** A record that exceeds the limit even in a batch of its own. */
 export type OversizedRecord = { readonly index: number; readonly batchBytes: number };

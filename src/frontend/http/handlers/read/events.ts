@@ -3,7 +3,7 @@
  * ends when the client disconnects, the topic is deleted, or retention passes its position.
  */
 import { HTTP_RECORDS_MAX } from '../../../../base/limits.js';
-import type { PartitionKey } from '../../../../base/group.js';
+import type { PartitionKey } from '../../../../base/partition-key.js';
 import type { StartOffset } from './leader-reads.js';
 import type { HttpContext } from '../context.js';
 import { Problem } from '../problem.js';

@@ -3,7 +3,7 @@
  * new records. They retry during an election and throw Problem on failure.
  */
 import type { Clock } from '../../../../base/clock.js';
-import type { PartitionKey } from '../../../../base/group.js';
+import type { PartitionKey } from '../../../../base/partition-key.js';
 import type { MonotonicMs, Offset } from '../../../../base/units.js';
 import type {
   Extent,

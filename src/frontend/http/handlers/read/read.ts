@@ -3,7 +3,7 @@
  * the requested records. A read at the log end long-polls.
  */
 import type { Offset } from '../../../../base/units.js';
-import type { PartitionKey } from '../../../../base/group.js';
+import type { PartitionKey } from '../../../../base/partition-key.js';
 import type { HttpContext } from '../context.js';
 import {
   fetchFrom,

@@ -3,7 +3,7 @@
  * end. The length is known in advance unless the client follows the log. This path serves
  * partitions on other threads and nodes, so it copies one fetch at a time through memory.
  */
-import type { PartitionKey } from '../../../../base/group.js';
+import type { PartitionKey } from '../../../../base/partition-key.js';
 import type { Offset } from '../../../../base/units.js';
 import type { Extent, FetchData, FetchOutcome } from '../../../../partition/access.js';
 import { BATCH_HEADER_BYTES, nextOffsetOf, readBatchHeader } from '../../../../records/batch.js';

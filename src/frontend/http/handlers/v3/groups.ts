@@ -4,9 +4,9 @@
  */
 import { LEADER_NONE, type NodeId } from '../../../../base/units.js';
 import type { DescribedGroup } from '../../../../groups/group-types.js';
-import { coordinatorOf } from '../../../../coordinator/coordinator-of.js';
+import { coordinatorOf } from '../../../../groups/coordinator-of.js';
 import { decodeAssignment, decodeOrNull } from '../../../../protocol/kafka/consumer-protocol.js';
-import { callCoordinator, noCoordinator } from '../consumer/ask-coordinator.js';
+import { callCoordinator, noCoordinator } from '../consumer/call-coordinator.js';
 import { committedOffsets } from '../consumer/group-offsets.js';
 import { ownedKey } from '../consumer/owned.js';
 import type { HttpContext } from '../context.js';

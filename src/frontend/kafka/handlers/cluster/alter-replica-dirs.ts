@@ -8,7 +8,7 @@ import type {
   alterReplicaDirsApi,
 } from '../../../../protocol/kafka/messages/alter-replica-dirs.js';
 import { codeOf, kafkaCode } from '../error-code.js';
-import { unknownPartition } from '../known-partitions.js';
+import { unknownPartition } from '../topic-lookup.js';
 import type { Handler } from '../../handler.js';
 import type { ShardService } from '../../../../service/service.js';
 

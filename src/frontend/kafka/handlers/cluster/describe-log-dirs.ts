@@ -5,7 +5,7 @@ import type {
   DescribeLogDirsResponse,
   describeLogDirsApi,
 } from '../../../../protocol/kafka/messages/describe-log-dirs.js';
-import type { LogDir } from '../../../../service/context.js';
+import type { LogDir } from '../../../../service/backend.js';
 import { kafkaCode } from '../error-code.js';
 import type { Handler } from '../../handler.js';
 

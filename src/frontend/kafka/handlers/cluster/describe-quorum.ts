@@ -2,7 +2,7 @@
  * DescribeQuorum: the metadata quorum as its leader sees it. As in Kafka, other partitions are
  * reported as unknown, although they are Raft groups too.
  */
-import { METADATA_GROUP, METADATA_TOPIC } from '../../../../base/group.js';
+import { METADATA_GROUP, METADATA_TOPIC } from '../../../../base/partition-key.js';
 import type { ClusterImage } from '../../../../control/image/image.js';
 import type { MetadataQuorumStatus, QuorumReplica } from '../../../../control/operations.js';
 import type {

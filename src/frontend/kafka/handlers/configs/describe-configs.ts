@@ -7,7 +7,7 @@ import type {
 } from '../../../../protocol/kafka/messages/describe-configs.js';
 import { CONFIG_SOURCES, CONFIG_TYPES, RESOURCE_BROKER, RESOURCE_TOPIC } from './config-codes.js';
 import { kafkaCode } from '../error-code.js';
-import { unknownTopic } from '../known-partitions.js';
+import { unknownTopic } from '../topic-lookup.js';
 import type { Handler } from '../../handler.js';
 import type { ShardService } from '../../../../service/service.js';
 

@@ -4,7 +4,7 @@
  * external parts, mostly with sendfile.
  */
 import type { CancelTimer } from '../../../../base/clock.js';
-import type { PartitionKey } from '../../../../base/group.js';
+import type { PartitionKey } from '../../../../base/partition-key.js';
 import {
   CLIENT_OUTBOUND_BYTES_MAX,
   FETCH_RANGE_BYTES_MIN,
@@ -27,7 +27,7 @@ import { currentLeader, isLedElsewhere, nodeEndpoints } from '../current-leader.
 import { codeOf, kafkaCode } from '../error-code.js';
 import type { FetchPartition, FetchPlan } from './fetch-sessions.js';
 import { type LostLeadership, whenNewLeadersKnown } from '../topic-waits.js';
-import { unknownPartition } from '../known-partitions.js';
+import { unknownPartition } from '../topic-lookup.js';
 import type { Handler, RequestInfo } from '../../handler.js';
 import type { ShardService } from '../../../../service/service.js';
 

@@ -1,5 +1,5 @@
 /** ListOffsets: earliest, latest (confirmed by a quorum), by timestamp, and max timestamp. */
-import type { PartitionKey } from '../../../../base/group.js';
+import type { PartitionKey } from '../../../../base/partition-key.js';
 import type { OffsetResult, OffsetQuery } from '../../../../partition/access.js';
 import {
   type ListOffsetsRequest,
@@ -14,7 +14,7 @@ import {
 } from '../../../../protocol/kafka/messages/list-offsets.js';
 import { codeOf, kafkaCode } from '../error-code.js';
 import { gatherPartitions } from '../../../../service/gather.js';
-import { unknownPartition } from '../known-partitions.js';
+import { unknownPartition } from '../topic-lookup.js';
 import type { Handler } from '../../handler.js';
 import type { ShardService } from '../../../../service/service.js';
 

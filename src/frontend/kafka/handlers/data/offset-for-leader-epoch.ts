@@ -6,7 +6,7 @@ import type {
 } from '../../../../protocol/kafka/messages/offset-for-leader-epoch.js';
 import { codeOf, kafkaCode } from '../error-code.js';
 import { gatherPartitions } from '../../../../service/gather.js';
-import { unknownPartition } from '../known-partitions.js';
+import { unknownPartition } from '../topic-lookup.js';
 import type { Handler } from '../../handler.js';
 import type { ShardService } from '../../../../service/service.js';
 

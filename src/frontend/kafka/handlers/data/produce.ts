@@ -11,7 +11,7 @@ import { clientWaitMs } from '../client-wait.js';
 import { currentLeader, isLedElsewhere, nodeEndpoints } from '../current-leader.js';
 import { codeOf, kafkaCode } from '../error-code.js';
 import { whenNewLeadersKnown } from '../topic-waits.js';
-import { unknownPartition } from '../known-partitions.js';
+import { unknownPartition } from '../topic-lookup.js';
 import { type Handler, CloseConnection } from '../../handler.js';
 import type { ShardService } from '../../../../service/service.js';
 

@@ -4,7 +4,7 @@
  */
 import type { BrokerImage } from '../../../../control/image/image.js';
 import { leaderSeenByClients } from '../../../../control/image/leader-table.js';
-import { coordinatorOf } from '../../../../coordinator/coordinator-of.js';
+import { coordinatorOf } from '../../../../groups/coordinator-of.js';
 import {
   COORDINATOR_GROUP,
   type findCoordinatorApi,

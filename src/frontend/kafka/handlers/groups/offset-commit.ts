@@ -1,7 +1,7 @@
 /** OffsetCommit: responds once a quorum has stored the offsets. */
 import type { OffsetCommitRequest } from '../../../../groups/group-types.js';
 import type { offsetCommitApi } from '../../../../protocol/kafka/messages/offset-commit.js';
-import { codesOf, knownPartitions } from '../known-partitions.js';
+import { codesOf, knownPartitions } from '../topic-lookup.js';
 import type { Handler } from '../../handler.js';
 
 export const offsetCommit: Handler<typeof offsetCommitApi> = (context, request, _info, respond) => {

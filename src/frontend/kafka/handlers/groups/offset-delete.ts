@@ -5,7 +5,7 @@
 import type { OffsetDeleteResponse } from '../../../../groups/group-types.js';
 import type { offsetDeleteApi } from '../../../../protocol/kafka/messages/offset-delete.js';
 import { kafkaCode } from '../error-code.js';
-import { codesOf, knownPartitions } from '../known-partitions.js';
+import { codesOf, knownPartitions } from '../topic-lookup.js';
 import type { Handler } from '../../handler.js';
 
 const ELSEWHERE: OffsetDeleteResponse = { error: 'NOT_COORDINATOR', topics: [] };

@@ -10,7 +10,7 @@ import { authorizedOperations } from '../security/authorized-operations.js';
 import { describePartition } from './describe-partition.js';
 import { kafkaCode } from '../error-code.js';
 import { whenAllLeadersKnown, whenCurrent, whenLeadersKnown } from '../topic-waits.js';
-import { unknownTopic } from '../known-partitions.js';
+import { unknownTopic } from '../topic-lookup.js';
 import type { Handler } from '../../handler.js';
 import type { ShardService } from '../../../../service/service.js';
 

@@ -2,7 +2,7 @@
  * Metadata: brokers, topics and leaders. After a bounded wait, a topic without leaders gets
  * LEADER_NOT_AVAILABLE. It is never reported as unknown, because kafkajs would not retry.
  */
-import { isInternalTopic } from '../../../../base/group.js';
+import { isInternalTopic } from '../../../../base/partition-key.js';
 import { LograftError } from '../../../../base/errors.js';
 import { ZERO_UUID } from '../../../../base/uuid.js';
 import type { ClusterImage, TopicImage } from '../../../../control/image/image.js';
@@ -16,7 +16,7 @@ import { authorizedOperations } from '../security/authorized-operations.js';
 import { describePartition } from './describe-partition.js';
 import { kafkaCode } from '../error-code.js';
 import { whenAllLeadersKnown, whenCurrent, whenLeadersKnown } from '../topic-waits.js';
-import { unknownTopic } from '../known-partitions.js';
+import { unknownTopic } from '../topic-lookup.js';
 import type { Handler } from '../../handler.js';
 import type { ShardService } from '../../../../service/service.js';
 

@@ -8,7 +8,7 @@ import { recordToJson } from '#src/frontend/http/handlers/produce/record-json.js
 import { PAGE_BYTES_MAX, recordPages } from '#src/service/record-pages.js';
 import { recordText } from '#src/frontend/http/handlers/read/record-text.js';
 import { crc32c } from '#src/native/crc32c.js';
-import { compress } from '#src/pool/packers.js';
+import { compress } from '#src/pool/compressors.js';
 import { BATCH_HEADER_BYTES, encodeBatch, replaceBatchPayload } from '#src/records/batch.js';
 import { iterateRecords } from '#src/records/records.js';
 

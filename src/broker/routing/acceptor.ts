@@ -1,0 +1,150 @@
+/**
+ * Listens on the node's ports. Client connections go to the shards round-robin. A peer connection
+ * is read until its hello names a thread, and moves there with any bytes that followed. Main
+ * thread.
+ */
+import { LograftError } from '../../base/errors.js';
+import type { ConnectionId, Sockets } from '../../native/sockets.js';
+import type { Logger } from '../../observability/logger.js';
+import { PeerListener } from '../../replication/transport/peer-listener.js';
+import {
+  type Greeting,
+  MAIN_SHARD,
+  type PeerHello,
+  type RefusalReason,
+} from '../../replication/transport/peer-frame.js';
+import type { NodeConfig } from '../../config/config.js';
+import { TICK_MS } from '../runtime/tuning.js';
+import { assert } from '../../base/assert.js';
+import { type FrontEnd, listenerOf } from '../../frontend/front-end.js';
+import type { Listener } from '../../service/session.js';
+
+/** Timeout for a peer's hello. */
+const HELLO_MS_MAX = 10_000;
+/** Minimum interval between warnings about failed accepts. */
+const WARNING_TICKS = 1_000 / TICK_MS;
+
+export type AcceptorOptions = {
+  readonly sockets: Sockets;
+  readonly logger: Logger;
+  readonly shards: number;
+  /** This node's current hello. */
+  readonly self: () => PeerHello;
+  readonly onFirstClient: (listener: Listener) => void;
+  readonly clientToShard: (shard: number, fd: number, listener: Listener) => void;
+  readonly peerToShard: (
+    shard: number,
+    fd: number,
+    greeting: Greeting,
+    leftover: Uint8Array,
+  ) => void;
+  /** A peer's connection for the main thread itself; it stays in this socket layer. */
+  readonly peerToMain: (connId: ConnectionId, greeting: Greeting) => void;
+  readonly onPeerRefused: (from: PeerHello, reason: RefusalReason) => void;
+};
+
+export class Acceptor {
+  readonly #options: AcceptorOptions;
+  readonly peers: PeerListener;
+  /** Each listener counts for itself, because max.connections applies per protocol and shard. */
+  readonly #clients = new Map<number, { readonly listener: Listener; accepted: number }>();
+  #peerListener = -1;
+  #backoffs = 0;
+  #ticks = 0;
+
+  constructor(options: AcceptorOptions) {
+    this.#options = options;
+    const { sockets, self, onPeerRefused } = options;
+    this.peers = new PeerListener({
+      sockets,
+      self,
+      helloTicksMax: HELLO_MS_MAX / TICK_MS,
+      route: (connId, greeting) => this.#route(connId, greeting),
+      onRefused: onPeerRefused,
+    });
+  }
+
+  /** @throws LograftError ADDRESS_IN_USE naming the port and the flag that moves it */
+  listenForPeers({ host, peerPort }: NodeConfig): void {
+    this.#peerListener = this.#listen(host, peerPort, 'frames', 'peer port');
+  }
+
+  listenForClients(frontEnds: readonly FrontEnd[], node: NodeConfig): void {
+    for (const frontEnd of frontEnds) {
+      const listener = listenerOf(frontEnd, node);
+      if (listener === null) continue;
+      const { host, port } = listener.address;
+      const id = this.#listen(host, port, 'handoff', `${frontEnd.title} port`);
+      this.#clients.set(id, { listener, accepted: 0 });
+    }
+  }
+
+  onAccepted(fd: number, listenerId: number): void {
+    const { shards, onFirstClient, clientToShard } = this.#options;
+    const state = this.#clients.get(listenerId);
+    assert(state !== undefined, 'the listener is known', { listenerId });
+    if (state.accepted === 0) onFirstClient(state.listener);
+    clientToShard(state.accepted++ % shards, fd, state.listener);
+  }
+
+  tick(): void {
+    this.peers.tick();
+    this.#ticks += 1;
+    if (this.#ticks % WARNING_TICKS === 0) this.#warnOnAcceptFailures();
+  }
+
+  /** Without this warning, connections would wait in the listen backlog with no explanation. */
+  #warnOnAcceptFailures(): void {
+    const { logger, sockets } = this.#options;
+    const { acceptBackoffs } = sockets.counters();
+    if (acceptBackoffs > this.#backoffs) {
+      const times = acceptBackoffs - this.#backoffs;
+      logger.warn({ times }, 'no descriptors or memory to accept connections');
+    }
+    this.#backoffs = acceptBackoffs;
+  }
+
+  /** Stops accepting. Established connections stay open. */
+  close(): void {
+    if (this.#peerListener < 0) return;
+    for (const id of [...this.#clients.keys(), this.#peerListener])
+      this.#options.sockets.unlisten(id);
+    this.#peerListener = -1;
+  }
+
+  #listen(host: string, port: number, mode: 'frames' | 'handoff', what: string): number {
+    try {
+      return this.#options.sockets.listen(host, port, mode).listenerId;
+    } catch (error) {
+      if (!(error instanceof LograftError)) throw error;
+      throw new LograftError(
+        error.code,
+        `${error.message} (the ${what} of this node)`,
+        'stop the process that listens there, or move all ports with --base-port',
+        { cause: error },
+      );
+    }
+  }
+
+  #route(connId: ConnectionId, greeting: Greeting): void {
+    const { sockets, peerToMain, peerToShard } = this.#options;
+    if (greeting.toShard === MAIN_SHARD) {
+      peerToMain(connId, greeting);
+      return;
+    }
+    // The node is shutting down, so its shards accept no connections.
+    if (this.#peerListener < 0) {
+      sockets.close(connId);
+      return;
+    }
+    let detached: { fd: number; leftover: Buffer };
+    try {
+      detached = sockets.detach(connId);
+    } catch (error) {
+      // Input after the hello closed the connection; its close event is pending.
+      if ((error as NodeJS.ErrnoException).code !== 'ENOTCONN') throw error;
+      return;
+    }
+    peerToShard(greeting.toShard, detached.fd, greeting, detached.leftover);
+  }
+}

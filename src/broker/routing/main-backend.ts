@@ -1,0 +1,115 @@
+/**
+ * Builds the service layer's backend for the main thread. It reaches every partition and group
+ * coordinator through its leader, so any node can serve any request.
+ */
+import type { TimerClock } from '../../base/clock.js';
+import { LEADER_NONE, type NodeId } from '../../base/units.js';
+import type { ControlPlane } from '../../control/control-plane.js';
+import { EMPTY_IMAGE } from '../../control/image/image.js';
+import { LeaderTable } from '../../control/image/leader-table.js';
+import { recordAt, type RecordAtQuery } from '../../service/record-at.js';
+import type { LoopMeter } from '../../observability/loop-meter.js';
+import type { ShardCounters } from '../../observability/shard-counters.js';
+import type { ForwardMessage } from '../../partition/routing/forward-messages.js';
+import type { MainLinkForwarding } from '../../partition/routing/main-link-forwarding.js';
+import type { ThreadLink } from '../../partition/routing/thread-link.js';
+import type { BrokerConfig } from '../../config/config.js';
+import { configReader } from '../config-reader.js';
+import { type MainForwarding, startMainForwarding } from './main-forwarding.js';
+import { requestFromController } from '../metadata/controller-requests.js';
+import { serviceSettings } from '../shard/shard-backend.js';
+import { Metrics } from '../metrics/metrics.js';
+import type { ShardPool } from '../shard/shard-pool.js';
+import type { MainBackend } from '../../service/backend.js';
+
+export type MainBackendOptions = {
+  readonly config: BrokerConfig;
+  readonly clock: TimerClock;
+  readonly connections: () => Readonly<Record<string, number>>;
+  readonly incarnation: string;
+  readonly shards: ShardPool;
+  /** The main thread's own counters. */
+  readonly counters: ShardCounters;
+  readonly loop: LoopMeter;
+  /** Null while the node does not know its cluster. */
+  readonly control: () => ControlPlane | null;
+  readonly status: () => Promise<string>;
+  readonly unready: () => readonly string[];
+  /** Returns false if the message was not sent. */
+  readonly send: (to: NodeId, message: ForwardMessage, bytes: number) => boolean;
+};
+
+const NO_LEADERS = new LeaderTable();
+
+/** Empty until this node has joined its cluster. */
+type ClusterView = Pick<MainBackend, 'image' | 'leaders'>;
+
+/** The caller passes ticks and peer messages to the returned `forwarding`. */
+export function startMainBackend(options: MainBackendOptions): {
+  forwarding: MainLinkForwarding;
+  backend: MainBackend;
+} {
+  const { clock, incarnation, shards, send } = options;
+  const view: ClusterView = {
+    image: () => options.control()?.image ?? EMPTY_IMAGE,
+    leaders: () => options.control()?.leaders ?? NO_LEADERS,
+  };
+  const { nodeId } = options.config;
+  const main = startMainForwarding({
+    ...view,
+    nodeId,
+    incarnation,
+    clock,
+    shards: shards.links,
+    send,
+  });
+  const backend = createBackend(options, view, main);
+  for (const link of shards.links) serveRecordSearch(link, backend);
+  return { forwarding: main.forwarding, backend };
+}
+
+/** Searches compressed batches by timestamp on behalf of a shard. */
+function serveRecordSearch(link: ThreadLink, backend: MainBackend): void {
+  link.onCall('record-at', (payload, respond) => {
+    void recordAt(backend, payload as RecordAtQuery).then((found) => respond(found));
+  });
+}
+
+function createBackend(
+  options: MainBackendOptions,
+  { image, leaders }: ClusterView,
+  { leader, forwarding, groups }: MainForwarding,
+): MainBackend {
+  const { config, clock, control, status, unready, counters, loop, connections, shards } = options;
+  const { nodeId } = config;
+  const { settings } = config.cluster;
+  const parts = { nodeId, settings, pool: shards, counters, loop, connections, forwarding };
+  const metrics = new Metrics({ ...parts, image, leaders, leader });
+  return {
+    nodeId,
+    controllerId: () => control()?.controllerId ?? LEADER_NONE,
+    configs: configReader(config),
+    wasTopicDeleted: (name) =>
+      new Promise((resolve) => {
+        // Every shard sees every deletion.
+        const link = shards.links[0] as ThreadLink;
+        link.call('was-topic-deleted', name, [], (_error, result) => resolve(result !== false));
+      }),
+    settings: serviceSettings(config),
+    clock,
+    image,
+    isCurrent: () => control()?.registration === 'registered',
+    leaders,
+    control: (operation, timeoutMs) =>
+      requestFromController(control(), clock, { operation, timeoutMs }),
+    status,
+    partition: leader,
+    leader,
+    unready,
+    metrics: () => metrics.page(),
+    counters,
+    callGroup: (method, groupId, request, timeoutMs) =>
+      groups.call(method, groupId, request, timeoutMs),
+    listGroups: () => groups.list(),
+  };
+}

@@ -1,0 +1,82 @@
+/** Builds the service layer's backend for one shard. */
+import type { TimerClock } from '../../base/clock.js';
+import { FEATURE_LEVEL_MAX } from '../../control/image/records.js';
+import type { ConfigReader, ServiceSettings, LogDir, ShardBackend } from '../../service/backend.js';
+import type { BatchSearch } from '../../service/record-at.js';
+import type { ShardCounters } from '../../observability/shard-counters.js';
+import type { PartitionRouter } from '../../partition/routing/router.js';
+import type { ThreadLink } from '../../partition/routing/thread-link.js';
+import type { BrokerConfig } from '../../config/config.js';
+import type { MetadataWaiters } from './metadata-waiters.js';
+import type { GroupRouter } from '../routing/group-calls.js';
+import type { ShardForwarding } from './shard-forwarding.js';
+import type { ShardView } from './shard-view.js';
+import type { ControlCall } from '../runtime/thread-messages.js';
+import type { TurnBatches } from '../../partition/turn-batches.js';
+
+export type ShardBackendOptions = {
+  readonly index: number;
+  readonly batches: TurnBatches;
+  readonly config: BrokerConfig;
+  readonly clock: TimerClock;
+  readonly main: ThreadLink;
+  readonly view: ShardView;
+  readonly news: MetadataWaiters;
+  readonly router: PartitionRouter;
+  readonly forwarding: ShardForwarding;
+  readonly groups: GroupRouter;
+  readonly configs: ConfigReader;
+  readonly counters: ShardCounters;
+};
+
+export function shardBackend(options: ShardBackendOptions): ShardBackend {
+  const { config, clock, main, view, news, router, groups, configs, counters } = options;
+  // The main thread's HTTP routes use this shard's record of deletions.
+  main.onCall('was-topic-deleted', (name, answer) => answer(view.wasTopicDeleted(name as string)));
+  return {
+    nodeId: config.nodeId,
+    clock,
+    settings: serviceSettings(config),
+    image: () => view.image,
+    wasTopicDeleted: (name) => view.wasTopicDeleted(name),
+    isCurrent: () => view.isCurrent,
+    leaders: () => view.leaders,
+    isLost: (nodeId) => view.isLost(nodeId),
+    afterMetadataChange: (msMax, then) => news.next(msMax, then),
+    controllerId: () => view.controllerId,
+    leader: (key) => options.forwarding.leader(key),
+    partition: (group) => router.access(group),
+    transferLeadership: (group, to, done) => options.forwarding.leader(group).handOver(to, done),
+    recordAt: (question, done) => {
+      main.call('record-at', question, [], (error, found) => {
+        done(error === null ? (found as BatchSearch | null) : null);
+      });
+    },
+    batches: options.batches,
+    isOnThisShard: (key) => router.ownerOf(key) === options.index,
+    counters,
+    control: (operation, timeoutMs) => {
+      const call: ControlCall = { operation, timeoutMs };
+      return main.request('control', call);
+    },
+    callGroup: groups.call,
+    listGroups: (request, done) => groups.list(request, done),
+    nextProducerId: () => main.request('producer-id', null) as Promise<number>,
+    status: () => main.request('status', null) as Promise<string>,
+    logDir: () => main.request('log-dir', null) as Promise<LogDir>,
+    admin: (command) => main.request('admin', command) as Promise<string>,
+    configs,
+  };
+}
+
+export function serviceSettings({ cluster }: BrokerConfig): ServiceSettings {
+  const { settings } = cluster;
+  return {
+    isAutoCreate: settings['auto.create.topics.enable'],
+    offsetsPartitions: settings['offsets.topic.num.partitions'],
+    offsetsReplicationFactor: settings['offsets.topic.replication.factor'],
+    fetchBytesMax: settings['fetch.max.bytes'],
+    isV2CommitPlusOne: settings['http.v2.commit.plus.one'],
+    featureLevelMax: FEATURE_LEVEL_MAX,
+  };
+}
