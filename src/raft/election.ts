@@ -80,7 +80,12 @@ export class Election {
   }
 
   get isDue(): boolean {
-    return this.#core.nowTick >= this.#campaignTick && this.#unsyncedVoteTick === null;
+    return this.#core.nowTick >= this.#campaignTick;
+  }
+
+  /** A new campaign would discard a vote that only waits for the disk. */
+  get isVoteSyncing(): boolean {
+    return this.#unsyncedVoteTick !== null;
   }
 
   /** Resets the election timer on a message from the current leader. */

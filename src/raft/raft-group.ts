@@ -190,6 +190,7 @@ export class RaftGroup {
   #maybeCampaign(): void {
     if (!this.#core.isVoter || !this.#election.isDue) return;
     if (!this.#mayCampaign) return this.#election.postpone();
+    if (this.#election.isVoteSyncing) return;
     this.#follower.follow(null);
     this.#onOutcome(this.#election.startPreVote());
   }
