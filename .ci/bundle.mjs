@@ -52,11 +52,19 @@ export async function bundle(dist) {
   });
   chmodSync(join(outdir, 'main.js'), 0o755);
   // The entry point of `lograft/testing` is CommonJS, so its types must be too.
-  copyFileSync(join(dist, 'testing/start-cluster.d.ts'), join(outdir, 'testing.d.cts'));
+  writeFileSync(join(outdir, 'testing.d.cts'), testingDeclarations(dist));
   // `npm ci` runs `node-gyp rebuild`, which deletes the prebuilt addon, in any package with a
   // binding.gyp at its root, despite `"gypfile": false`. native/build.mjs takes it from here.
   copyFileSync(join(root, 'binding.gyp'), join(outdir, 'binding.gyp'));
   writeFileSync(join(outdir, 'licenses.txt'), licensesOf(root, Object.keys(metafile.inputs)));
+}
+
+/** The declarations of `lograft/testing` as one file without imports. */
+function testingDeclarations(dist) {
+  return ['public-types', 'start-cluster']
+    .map((name) => readFileSync(join(dist, `testing/${name}.d.ts`), 'utf8'))
+    .join('\n')
+    .replace(/^(.* from '.*';|\/\/# sourceMappingURL.*)$/gm, '');
 }
 
 /** Of every package that a file was taken from: its terms travel with its code. */

@@ -1,7 +1,7 @@
 /** Validates the options of `startCluster`. JavaScript callers can pass anything. */
 import { inspect } from 'node:util';
 import { LograftError } from '../base/errors.js';
-import type { ClusterOptions } from './start-cluster.js';
+import type { ClusterOptions } from './public-types.js';
 
 const OPTION_NAMES = ['nodes', 'port', 'settings', 'onLog'];
 const NODES_MAX = 9;

@@ -10,7 +10,7 @@ import { ClusterClock } from './cluster-clock.js';
 import { completeOptions } from './cluster-options.js';
 import { type ChosenSettings, settingsFor } from './cluster-settings.js';
 import { PeerWires } from './peer-wires.js';
-import type { ClusterOptions, LogLine } from './start-cluster.js';
+import type { ClusterOptions, LogLine } from './public-types.js';
 import { TestNode } from './test-node.js';
 
 const HOST = '127.0.0.1';

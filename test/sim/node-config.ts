@@ -1,6 +1,6 @@
 /** The topics of a simulated cluster: their names, their ids and their configs in force. */
 import { type PartitionKey, OFFSETS_TOPIC, type VoterId } from '#src/base/partition-key.js';
-import type { PartitionSpec } from '#src/partition/shard/shard.js';
+import type { PartitionSpec } from '#src/partition/shard/shard-options.js';
 import type { LogKnobs, Plan } from './plan.js';
 
 export const TOPIC = 'sim';

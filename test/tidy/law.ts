@@ -57,7 +57,7 @@ export const HANDLERS_SEE_OF_CONTROL = /^src\/control\/(image\/|operations|limit
 
 /** Pure logic: the simulator supplies its clock, randomness and disk. */
 export const PURE =
-  /^src\/((raft|records|protocol)\/|control\/controller\/placement|log\/retention\.|groups\/.*state)/;
+  /^src\/((raft|records|protocol)\/|control\/.*placement|log\/retention\.|groups\/.*state)/;
 
 /** node: modules that do no I/O and know no time. */
 export const PURE_MODULES = new Set(['node:buffer', 'node:util']);

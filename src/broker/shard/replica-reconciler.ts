@@ -19,7 +19,8 @@ import { asStorageError } from '../../log/disk/storage-error.js';
 import type { Wal } from '../../log/wal/state/wal.js';
 import type { Logger } from '../../observability/logger.js';
 import type { ReplicaStatus } from '../../partition/access.js';
-import type { PartitionSpec, Shard } from '../../partition/shard/shard.js';
+import type { Shard } from '../../partition/shard/shard.js';
+import type { PartitionSpec } from '../../partition/shard/shard-options.js';
 import type { LocalReplicas } from './local-replicas.js';
 
 /** The state to reconcile to. `isCurrent`: the image includes this process's registration. */

@@ -11,7 +11,7 @@ import { CorruptLogError } from '../../log/disk/storage-error.js';
 import type { RepairKind, Repairs } from '../../observability/repairs.js';
 import { openProducers } from '../producers/producer-recovery.js';
 import type { ProducerState } from '../producers/producer-state.js';
-import type { PartitionSpec, ShardOptions } from './shard.js';
+import type { PartitionSpec, ShardOptions } from './shard-options.js';
 
 export type LogLocation = {
   readonly directory: string;

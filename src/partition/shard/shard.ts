@@ -4,117 +4,38 @@
  * here takes a lock.
  */
 import { assert } from '../../base/assert.js';
-import type { Clock } from '../../base/clock.js';
-import type { PartitionKey, VoterId } from '../../base/partition-key.js';
+import type { PartitionKey } from '../../base/partition-key.js';
 import { PartitionMap } from '../../base/partition-map.js';
-import type { Prng } from '../../base/prng.js';
-import type { MonotonicMs, NodeId, Offset } from '../../base/units.js';
-import type { DataWal } from '../../log/wal/data/data-wal.js';
-import type { Disk } from '../../log/disk/disk.js';
+import type { MonotonicMs, NodeId } from '../../base/units.js';
 import { FileCache } from '../../log/disk/file-cache.js';
 import { logConfigOf } from '../../log/log-config.js';
-import type { Wal } from '../../log/wal/state/wal.js';
-import type { Logger } from '../../observability/logger.js';
 import { Repairs } from '../../observability/repairs.js';
 import { ELECTION_REASONS, ShardCounters } from '../../observability/shard-counters.js';
 import type { RaftMessage } from '../../raft/messages.js';
 import type { RaftEvent } from '../../raft/ready.js';
-import type { TargetVoters } from '../../raft/membership-plan.js';
 import type { LinkHeartbeat } from '../../replication/transport/peer-frame.js';
 import { ReplicationThrottle } from '../../replication/replication-throttle.js';
 import { QuiescenceTracker } from '../../replication/quiescence-tracker.js';
 import { DelayedAppends } from '../../replication/delayed-appends.js';
-import {
-  type PeerLiveness,
-  type PeerTransport,
-  Replica,
-  type ReplicaEvent,
-  type ReplicationTuning,
-} from '../../replication/replica.js';
+import { Replica, type ReplicaEvent } from '../../replication/replica.js';
 import type { ReplicaStatus } from '../access.js';
 import { appendRulesOf, minInSyncOf } from '../incoming-batch.js';
 import { PendingConfirmations } from './pending-confirmations.js';
-import type { ReadFromLeader } from './batch-repairer.js';
 import { Partition } from '../partition.js';
 import { PartitionMeter } from '../partition-meter.js';
 import { openLog } from './open-log.js';
 import { saveProducers } from '../producers/producer-recovery.js';
-import type { BatchCodecs } from '../../records/batch-codecs.js';
 import type { CodecQueueContext } from '../codec-queue.js';
-import type { SegmentAge } from './expiry-check.js';
 import { ReplicaSnapshot } from '../producers/replica-snapshot.js';
 import { levelOf, ReplicaEventDispatcher, type ShardListener } from './replica-events.js';
 import { RetentionScheduler } from './retention-scheduler.js';
 import { Scrubber } from './scrubber.js';
-
-/** A local replica as the cluster image describes it. `configs` are the effective ones. */
-export type PartitionSpec = {
-  readonly group: PartitionKey;
-  readonly topic: string;
-  readonly isInternal: boolean;
-  readonly configs: Readonly<Record<string, string>>;
-  /** The initial voters. Voter changes in the partition's log override them. */
-  readonly voters: readonly VoterId[];
-  /** The target voters, or null if the partition was never reassigned. */
-  readonly wish?: TargetVoters | null | undefined;
-  /** This node was not an initial voter. See `PartitionLogOptions`. */
-  readonly isLate?: boolean | undefined;
-  /** The log is corrupt from this offset on. See {@link ShardOptions.onCorruption}. */
-  readonly suspectFrom?: Offset | undefined;
-};
+import type { PartitionSpec, ShardOptions } from './shard-options.js';
 
 /** Nodes that may take over a stopping node's leaderships. `steady` ones are preferred. */
 export type TransferTargets = {
   readonly all: readonly NodeId[];
   readonly steady: readonly NodeId[];
-};
-
-export type ShardOptions = {
-  readonly self: VoterId;
-  /** The node's data directory. */
-  readonly directory: string;
-  readonly disk: Disk;
-  readonly wal: Wal;
-  /** Holds batches of `synced` topics; without it their segments are synced. */
-  readonly batches?: DataWal | undefined;
-  /** The data WAL was corrupt at startup. */
-  readonly areBatchesLost?: boolean | undefined;
-  /** Validates and recompresses batches. */
-  readonly codecs: BatchCodecs;
-  readonly segmentAge?: SegmentAge | undefined;
-  /** Whether every node can receive batches above LEGACY_BATCH_BYTES_MAX; by default not. */
-  readonly hasLargeBatches?: () => boolean;
-  readonly transport: PeerTransport;
-  /** The state of the peer links. Without it, no partition becomes quiescent. */
-  readonly liveness?: PeerLiveness | undefined;
-  readonly clock: Clock;
-  readonly random: Prng;
-  readonly knobs: ReplicationTuning;
-  readonly logger: Logger;
-  /** Shared with the main thread. Defaults to private counters. */
-  readonly counters?: ShardCounters | undefined;
-  readonly isCleanStop: boolean;
-  readonly isPageCacheLost: boolean;
-  /** log.free.bytes.min */
-  readonly freeBytesMin: number;
-  /** producer.id.expiration.ms */
-  readonly producerExpirationMs: number;
-  /** log.retention.check.interval.ms */
-  readonly retentionCheckMs: number;
-  /** This shard's share of replica.move.bytes.per.second */
-  readonly copyBytesPerSecond: number;
-  /** log.scrub.interval.ms */
-  readonly scrubIntervalMs: number;
-  /** log.scrub.bytes.per.second */
-  readonly scrubBytesPerSecond: number;
-  /** Without it, a corrupt replica is truncated instead of repaired in place. */
-  readonly readFromLeader?: ReadFromLeader | undefined;
-  /** Role, epoch or serving state of a partition changed. */
-  readonly onLeadership: (partition: Partition) => void;
-  /** Close the replica and open it again with `suspectFrom`: its peers will repair it. */
-  readonly onCorruption: (group: PartitionKey, from: Offset) => void;
-  /** Schedules {@link Shard.turn} for a change that did not come from a socket. */
-  readonly wantTurn: (afterMs?: number) => void;
 };
 
 const DISK_CHECK_MS = 1_000;

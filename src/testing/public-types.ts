@@ -1,0 +1,74 @@
+/**
+ * The public types of `lograft/testing`. They ship as one declaration file, so they must not refer
+ * to other modules.
+ */
+
+export type ClusterOptions = {
+  /** Number of nodes, 1 to 9. Ids start at 1. Default: 3. */
+  readonly nodes?: number;
+  /** Kafka port of node 1; the others use the following ports. Default: 0, any free ports. */
+  readonly port?: number;
+  /** Broker settings, for example `{'num.partitions': 6}`. */
+  readonly settings?: Readonly<Record<string, string | number | boolean>>;
+  /** Receives the nodes' log lines: all of them, unless `settings` has a `log.level`. */
+  readonly onLog?: (line: LogLine) => void;
+};
+
+/** A log line. Further fields depend on the message. */
+export type LogLine = {
+  readonly level: 'debug' | 'info' | 'warn' | 'error';
+  readonly node: number;
+  readonly message: string;
+  readonly [field: string]: unknown;
+};
+
+/**
+ * The nodes' clock. It follows real time, stops while the process is stalled, and never goes back.
+ * Clients keep using real time.
+ */
+export type TestClock = {
+  /** The cluster's current time, in milliseconds since the Unix epoch. */
+  now(): number;
+  /**
+   * Advances the clock and runs everything that becomes due: elections, session timeouts,
+   * retention. All but the last 11 minutes are skipped in one jump, as after a system suspend.
+   */
+  advance(ms: number): Promise<void>;
+};
+
+/**
+ * Every call that takes a node id accepts the result of `leaderOf`. It throws a LograftError
+ * (`code` NOT_FOUND, `hint`) for null and for an unknown id.
+ */
+export type TestCluster = {
+  /** The bootstrap list: `host:port` of every node, including those that are down. */
+  readonly brokers: string[];
+  readonly nodeIds: readonly number[];
+  readonly clock: TestClock;
+  /** The leader's id, or null if there is none. Throws NOT_FOUND for an unknown partition. */
+  leaderOf(topic: string, partition: number): number | null;
+  /** Kills a node as `kill -9` does, keeping its disk. Throws NOT_RUNNING if it is down. */
+  kill(nodeId: number | null): void;
+  /** Stops a node gracefully, transferring leadership first. */
+  stop(nodeId: number | null): Promise<void>;
+  /**
+   * Restarts a node with the same disk and port. Use {@link settle} to wait until it has rejoined.
+   * Throws ALREADY_RUNNING or ADDRESS_IN_USE.
+   */
+  start(nodeId: number | null): Promise<void>;
+  /** Disconnects a node from one other node, or from all. Clients can still reach it. */
+  cut(nodeId: number | null, otherId?: number | null): void;
+  /** Makes each sync on the node's disk take `syncMs`. */
+  slowDisk(nodeId: number | null, syncMs: number): void;
+  /** Fills the node's disk, so that it rejects writes. */
+  fillDisk(nodeId: number | null): void;
+  /** Undoes `cut`, `slowDisk` and `fillDisk`. Nodes that are down stay down. */
+  heal(): void;
+  /**
+   * Advances the clock until every partition has a running leader. After a minute of cluster time,
+   * throws TIMED_OUT naming one that has none.
+   */
+  settle(): Promise<void>;
+  /** Kills all nodes and releases their ports and timers. */
+  close(): Promise<void>;
+};
