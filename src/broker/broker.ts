@@ -141,7 +141,7 @@ class Broker implements RunningBroker {
   readonly #frontEnds: MainFrontEnds;
   readonly #forwarding: MainLinkForwarding;
   readonly #shards: ShardPool;
-  readonly #handover: ControlledShutdown;
+  readonly #shutdown: ControlledShutdown;
   readonly #lost: LostDirectories;
   readonly #bootstrap: Bootstrap;
   readonly #producerIds: ProducerIds;
@@ -162,7 +162,7 @@ class Broker implements RunningBroker {
     this.#directory = directory;
     const { nodeId, cluster, node } = config;
     const { 'num.shards': shards } = cluster.settings;
-    const knobs = replicationTuning(cluster.settings);
+    const tuning = replicationTuning(cluster.settings);
     this.#logger = machine.logger({ node: nodeId }, cluster.settings['log.level']);
     this.#counters = new ShardCounters(cluster.settings['metrics.topics.max']);
     this.#loop = new LoopMeter(this.#counters);
@@ -173,7 +173,7 @@ class Broker implements RunningBroker {
     this.#lost = this.#openLostDirectories();
     this.#turn = new TurnLoop({
       clock,
-      pauseMs: knobs.raft.electionTicksMin * TICK_MS,
+      pauseMs: tuning.raft.electionTicksMin * TICK_MS,
       onPause: (elapsedMs) => this.#onPause(elapsedMs),
       onEnd: () => this.#drain(),
     });
@@ -211,7 +211,7 @@ class Broker implements RunningBroker {
       hasRoom: (id) => !this.#diskSpace.isLow(id),
       transfer: (transfer) => this.#notifyShards('transfer', transfer),
     });
-    this.#handover = new ControlledShutdown({
+    this.#shutdown = new ControlledShutdown({
       self: nodeId,
       clock,
       links: this.#links,
@@ -303,7 +303,7 @@ class Broker implements RunningBroker {
     this.#readiness.close(this.#control);
     this.#acceptor.close();
     await this.#frontEnds.close();
-    await this.#handover.run(this.#metadata);
+    await this.#shutdown.run(this.#metadata);
     this.#stopTicks();
     const closedCleanly = await this.#shards.requestAll('close', null);
     this.#metadata?.close();
@@ -401,7 +401,7 @@ class Broker implements RunningBroker {
         },
         onLinkDown: (peer, reason) => {
           this.#logger.info({ peer, reason }, 'peer down');
-          this.#handover.onLinkDown(peer);
+          this.#shutdown.onLinkDown(peer);
           this.#diskSpace.onLinkDown(peer);
           this.#forwarding.onLinkDown(peer);
           this.#metadata?.replica.onLinkDown(peer);
@@ -507,7 +507,7 @@ class Broker implements RunningBroker {
       const on = <N extends keyof MainNotices>(name: N, take: (n: MainNotices[N]) => void): void =>
         link.onNotice(name, (payload) => take(payload as MainNotices[N]));
       on('client', (client) => this.#frontEnds.adopt(client));
-      on('leadership', (facts) => this.#control?.announceLeaders(facts));
+      on('leadership', (updates) => this.#control?.announceLeaders(updates));
       on('reconciled', ({ shard, offset, unopened }) => {
         this.#control?.setReconciled(this.#readiness.shardReconciled(shard, offset, unopened));
         this.#turn.schedule();
@@ -621,7 +621,7 @@ class Broker implements RunningBroker {
   }
 
   #onControl(from: number, message: unknown): void {
-    if (isClosingMessage(message)) this.#handover.onClosing(from);
+    if (isClosingMessage(message)) this.#shutdown.onClosing(from);
     else if (isDiskSpaceMessage(message)) this.#diskSpace.onMessage(from, message);
     else if (isBootstrapMessage(message)) this.#bootstrap.onMessage(from, message);
     else if (isLostDirectoriesMessage(message)) this.#lost.onMessage(message);
@@ -632,7 +632,10 @@ class Broker implements RunningBroker {
   }
 
   async #shardStatuses(): Promise<ShardStatus[]> {
-    return (await this.#shards.requestAll('facts', 'status' satisfies StatusCall)) as ShardStatus[];
+    return (await this.#shards.requestAll(
+      'shard-status',
+      'status' satisfies StatusCall,
+    )) as ShardStatus[];
   }
 
   async #status(): Promise<string> {

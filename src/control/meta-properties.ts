@@ -38,8 +38,8 @@ export function readMetaProperties(
 ): MetaProperties | null {
   const path = `${directory}/${META_PROPERTIES}`;
   if (disk.fileSize(path) < 0) return null;
-  const { text, isRepaired: isMended } = readChecksummedText(disk, directory, META_PROPERTIES);
-  if (isMended) onRepaired?.(META_PROPERTIES);
+  const { text, isRepaired } = readChecksummedText(disk, directory, META_PROPERTIES);
+  if (isRepaired) onRepaired?.(META_PROPERTIES);
   const values = parse(text, path);
   checkVersions(values, path);
   const nodeId = Number(values.get('node.id') ?? Number.NaN);

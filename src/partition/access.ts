@@ -250,7 +250,7 @@ export const absentPartition: LocalPartition = {
     wake();
     return () => {};
   },
-  offsetFor: (_question, _epoch, done) => done(noOffset),
+  offsetFor: (_query, _epoch, done) => done(noOffset),
   epochEnd: (_leaderEpoch, _epoch, done) => done(noEpochEnd),
   handOver: (_to, done) => done(false),
   deleteRecords: (_before, _timeoutMs, done) => done(deleteFailure('NOT_LEADER')),

@@ -105,23 +105,23 @@ export class Progress {
   }
 
   /** Whether the flow control window allows another append. */
-  mayAppend(knobs: RaftTuning): boolean {
+  mayAppend(tuning: RaftTuning): boolean {
     if (this.#isPaused || this.state === 'snapshot') return false;
     if (this.state === 'probe') return true;
     return (
-      this.#inflight.length < knobs.inflightMessagesMax &&
-      this.#inflightBytes < knobs.inflightBytesMax
+      this.#inflight.length < tuning.inflightMessagesMax &&
+      this.#inflightBytes < tuning.inflightBytesMax
     );
   }
 
   /** Whether the follower counts towards commits, is reachable and accepts more appends. */
-  isKeepingUp(knobs: RaftTuning): boolean {
+  isKeepingUp(tuning: RaftTuning): boolean {
     const isCounted = this.state === 'replicate' && this.recoveryNonce === 0;
-    return isCounted && !this.isSilent && this.mayAppend(knobs);
+    return isCounted && !this.isSilent && this.mayAppend(tuning);
   }
 
-  windowBytes(knobs: RaftTuning): number {
-    return Math.min(knobs.appendBytesMax, knobs.inflightBytesMax - this.#inflightBytes);
+  windowBytes(tuning: RaftTuning): number {
+    return Math.min(tuning.appendBytesMax, tuning.inflightBytesMax - this.#inflightBytes);
   }
 
   onSent(end: Position, bytes: number, round: number): void {

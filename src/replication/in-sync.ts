@@ -8,10 +8,10 @@ import type { ReplicaOptions } from './replica-ports.js';
  * Kafka, a replica whose node goes down leaves the set at once and rejoins when it has caught up.
  */
 export function inSyncOf(
-  { self, tuning: knobs }: Pick<ReplicaOptions, 'self' | 'tuning'>,
+  { self, tuning }: Pick<ReplicaOptions, 'self' | 'tuning'>,
   followers: readonly FollowerStatus[],
 ): NodeId[] {
-  const ticksMax = knobs.replicaLagMsMax / knobs.tickMs;
+  const ticksMax = tuning.replicaLagMsMax / tuning.tickMs;
   const isIn = (f: FollowerStatus): boolean =>
     f.isVoter && !f.isForgetful && !f.hasLeft && f.ticksBehind <= ticksMax;
   return [self.nodeId, ...followers.filter(isIn).map(({ id }) => id.nodeId)];

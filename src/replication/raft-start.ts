@@ -7,11 +7,11 @@ import type { QuiescenceContext } from '../raft/quiescence.js';
 import type { ReplicaOptions } from './replica-ports.js';
 
 export function raftConfigOf(options: ReplicaOptions): RaftConfig {
-  const { self, voters, tuning: knobs, random, log } = options;
+  const { self, voters, tuning, random, log } = options;
   return {
     self,
     voters,
-    tuning: knobs.raft,
+    tuning: tuning.raft,
     random,
     hardState: recoveredHardState(options),
     log: { start: log.logStart, end: log.logEnd, epochs: log.epochs, voters: log.voters },
@@ -22,9 +22,9 @@ export function raftConfigOf(options: ReplicaOptions): RaftConfig {
 
 /** Null if liveness is unknown, in which case the replica never quiesces. */
 export function quiescenceContextOf(options: ReplicaOptions): QuiescenceContext | null {
-  const { liveness, group, tuning: knobs, hasManyActiveGroups = () => false } = options;
+  const { liveness, group, tuning, hasManyActiveGroups = () => false } = options;
   if (liveness === undefined) return null;
-  const ticksBehindMax = knobs.replicaLagMsMax / knobs.tickMs;
+  const ticksBehindMax = tuning.replicaLagMsMax / tuning.tickMs;
   const isLive = (nodeId: NodeId): boolean => liveness.isLive(nodeId, group);
   return { isLive, ticksBehindMax, hasManyActiveGroups };
 }

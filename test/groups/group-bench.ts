@@ -45,7 +45,7 @@ export class GroupBench {
   };
   catalog: TopicCatalog | null = catalogAt(0);
   coordinator: GroupCoordinator;
-  readonly #knobs: Partial<GroupTuning>;
+  readonly #tuning: Partial<GroupTuning>;
   #monotonicMs = 5_000;
   /** Sees every answer to a join the moment it is given. */
   onJoined: ((response: JoinResponse) => void) | null = null;
@@ -53,8 +53,8 @@ export class GroupBench {
   #ids = 0;
   #epoch = 0;
 
-  constructor(knobs: Partial<GroupTuning> = {}) {
-    this.#knobs = knobs;
+  constructor(tuning: Partial<GroupTuning> = {}) {
+    this.#tuning = tuning;
     this.coordinator = this.newLeader();
     this.load();
   }
@@ -73,7 +73,7 @@ export class GroupBench {
       catalog: () => this.catalog,
       settings: () => this.settings,
       newId: () => `id${this.#ids++}`,
-      tuning: this.#knobs,
+      tuning: this.#tuning,
     });
     this.coordinator.runtime.onLeader(this.#epoch);
     return this.coordinator;

@@ -71,7 +71,7 @@ class Bench {
       transport: { send: () => true },
       clock,
       random: new Prng(1),
-      knobs: { raft: DEFAULT_RAFT_TUNING, tickMs: TICK_MS, replicaLagMsMax: 500 },
+      tuning: { raft: DEFAULT_RAFT_TUNING, tickMs: TICK_MS, replicaLagMsMax: 500 },
       logger: this.#logger,
       isCleanStop: false,
       isPageCacheLost: false,

@@ -11,11 +11,11 @@ import { RaftGroup } from '#src/raft/raft-group.js';
 const SELF: VoterId = { nodeId: 1, directoryId: 'a' };
 const OTHER: VoterId = { nodeId: 2, directoryId: 'b' };
 
-function newGroup(knobs: Partial<RaftTuning> = {}): RaftGroup {
+function newGroup(tuning: Partial<RaftTuning> = {}): RaftGroup {
   return new RaftGroup({
     self: SELF,
     voters: [SELF, OTHER],
-    tuning: { ...DEFAULT_RAFT_TUNING, ...knobs },
+    tuning: { ...DEFAULT_RAFT_TUNING, ...tuning },
     random: new Prng(1),
     hardState: null,
     log: { start: ORIGIN, end: ORIGIN, epochs: [], voters: [] },

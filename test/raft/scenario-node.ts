@@ -49,7 +49,7 @@ export type NodeOptions = {
   readonly id: VoterId;
   /** The founders; who is none of them begins forgetful, as a learner. */
   readonly voters: readonly VoterId[];
-  readonly knobs: RaftTuning;
+  readonly tuning: RaftTuning;
   readonly seed: number;
 };
 
@@ -199,7 +199,7 @@ export class ScenarioNode {
     return new RaftGroup({
       self: options.id,
       voters: options.voters,
-      tuning: options.knobs,
+      tuning: options.tuning,
       random: new Prng(options.seed * 1000 + this.#starts),
       hardState: written.hardState,
       log: {

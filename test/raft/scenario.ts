@@ -167,15 +167,15 @@ export class Scenario {
   }
 
   #cluster(size: number, settings: readonly string[]): void {
-    const knobs: Record<string, number | boolean> = { ...DEFAULT_RAFT_TUNING };
+    const tuning: Record<string, number | boolean> = { ...DEFAULT_RAFT_TUNING };
     for (const setting of settings) {
       const [name = '', value = ''] = setting.split('=');
-      assert(name in knobs, `no such knob: ${name}`);
-      knobs[name] = value === 'true' || value === 'false' ? value === 'true' : Number(value);
+      assert(name in tuning, `no such knob: ${name}`);
+      tuning[name] = value === 'true' || value === 'false' ? value === 'true' : Number(value);
     }
     const ids = Array.from({ length: size }, (_, i) => voter(i + 1));
     for (const id of ids) {
-      const shared = { voters: ids, knobs: knobs as RaftTuning };
+      const shared = { voters: ids, tuning: tuning as RaftTuning };
       const options = { ...shared, id, seed: id.nodeId };
       this.#nodes.set(id.nodeId, new ScenarioNode(options));
     }

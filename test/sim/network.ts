@@ -84,7 +84,7 @@ export function isFramed(seed: number): boolean {
 export class Network {
   readonly #world: World;
   readonly #random: Prng;
-  readonly #knobs: NetworkKnobs;
+  readonly #tuning: NetworkKnobs;
   readonly #stations: (Station | undefined)[] = [];
   /** Directions that lose everything. */
   readonly #cuts = new Set<number>();
@@ -101,10 +101,10 @@ export class Network {
   #isCalm = false;
   readonly #wire = new WireWriter();
 
-  constructor(world: World, random: Prng, knobs: NetworkKnobs) {
+  constructor(world: World, random: Prng, tuning: NetworkKnobs) {
     this.#world = world;
     this.#random = random;
-    this.#knobs = knobs;
+    this.#tuning = tuning;
   }
 
   join(station: Station): void {
@@ -162,15 +162,15 @@ export class Network {
     }
     const received = this.#throughWire(message);
     const delivery = { group, message: received, payload };
-    if (this.#knobs.kind === 'links') return this.#sendByLink(from, to, delivery);
+    if (this.#tuning.kind === 'links') return this.#sendByLink(from, to, delivery);
     const give = (to: Station): void => to.onMessages([delivery]);
-    if (!this.#isCalm && this.#random.chance(this.#knobs.loss)) {
+    if (!this.#isCalm && this.#random.chance(this.#tuning.loss)) {
       this.#world.count('loss');
       return true;
     }
     const { nowMs } = this.#world;
     this.#deliverAt(nowMs + this.#delay(), from, to, give, -1);
-    if (!this.#isCalm && this.#random.chance(this.#knobs.repeat)) {
+    if (!this.#isCalm && this.#random.chance(this.#tuning.repeat)) {
       this.#world.count('repeat');
       this.#deliverAt(nowMs + this.#delay() * 4, from, to, give, -1);
     }
@@ -183,7 +183,7 @@ export class Network {
     const { nowMs } = this.#world;
     const { generation } = link;
     const direction = from * NODES + to;
-    const open = this.#knobs.isFramed ? this.#frames.get(direction) : undefined;
+    const open = this.#tuning.isFramed ? this.#frames.get(direction) : undefined;
     // A turn sends at its end, so at one time.
     if (open?.sentMs === nowMs && open.generation === generation) {
       open.list.push(delivery);
@@ -262,7 +262,7 @@ export class Network {
     const isOfLink = generation !== -1;
     if (this.#cuts.size > 0 && this.#cuts.has(from * NODES + to)) {
       this.#world.count('cut-message');
-      if (isOfLink && this.#knobs.isPatient) return this.#hold(parcel);
+      if (isOfLink && this.#tuning.isPatient) return this.#hold(parcel);
       // A hole in a stream of bytes ends the connection.
       if (isOfLink) this.#disconnect(from, to);
       return;
@@ -299,7 +299,7 @@ export class Network {
   }
 
   #connectLater(a: number, b: number): void {
-    if (this.#knobs.kind !== 'links') return;
+    if (this.#tuning.kind !== 'links') return;
     this.#world.after(this.#random.int(1, RECONNECT_MS), () => {
       if (this.#links.has(linkOf(a, b))) return;
       const [one, other] = [this.#stations[a], this.#stations[b]];
@@ -337,7 +337,7 @@ export class Network {
   }
 
   #delay(): number {
-    const { delayMsMin, delayMsMax } = this.#knobs;
+    const { delayMsMin, delayMsMax } = this.#tuning;
     if (this.#isCalm) return delayMsMin;
     return (delayMsMin + this.#random.float() * (delayMsMax - delayMsMin)) * this.#slowdown;
   }

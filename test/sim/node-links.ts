@@ -99,7 +99,7 @@ export class NodeLinks implements PeerLiveness {
         world.branch('given-up');
         close(nodeId);
         return this.on(nodeId, false);
-      case 'calm':
+      case 'none':
     }
   }
   #waking(branch: string, tell: (user: LinkUser) => void): void {

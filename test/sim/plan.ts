@@ -1,5 +1,5 @@
 /**
- * What a seed means: the cluster, its knobs, every fault and every operation of the clients with
+ * What a seed means: the cluster, its tuning, every fault and every operation of the clients with
  * its time, as data made before the run. A failing plan can be looked at, made smaller by leaving
  * things out, and run again.
  */
@@ -283,7 +283,7 @@ function makeClients(
   profile: Profile,
   producers: number,
 ): Omit<ClientKnobs, 'patience'> {
-  const knobs = {
+  const tuning = {
     producers,
     inFlightMax: random.pick([1, 5, 5]),
     delayMsMax: random.pick([0.5, 5, 60]),
@@ -293,5 +293,5 @@ function makeClients(
     retryMs: random.pick([20, 50, 150]),
   };
   // Where an outage lasts for minutes they wait longer and longer, as Kafka's clients do.
-  return { ...knobs, retryMsMax: isQuiet(profile) ? 1_000 : knobs.retryMs };
+  return { ...tuning, retryMsMax: isQuiet(profile) ? 1_000 : tuning.retryMs };
 }

@@ -26,7 +26,7 @@ export type Broker = {
 export type ProducerOptions = {
   readonly group: number;
   readonly producerId: number;
-  readonly knobs: ClientKnobs;
+  readonly tuning: ClientKnobs;
   readonly world: World;
   readonly random: Prng;
   readonly checker: Checker;
@@ -133,9 +133,9 @@ export class SimProducer {
 
   /** What failed waits at the head of the queue until everything before it is resolved. */
   #pump(): void {
-    const { world, knobs } = this.#o;
+    const { world, tuning } = this.#o;
     if (world.nowMs < this.#backoffUntilMs) return this.#pumpAt(this.#backoffUntilMs);
-    const window = this.#isKnown ? knobs.inFlightMax : 1;
+    const window = this.#isKnown ? tuning.inFlightMax : 1;
     const first = this.#pending[0]?.ordinal ?? 0;
     for (let i = 0; i < this.#pending.length; i++) {
       const pending = this.#pending[i] as Pending;
@@ -158,7 +158,7 @@ export class SimProducer {
   }
 
   #send(pending: Pending): void {
-    const { world, group, find, knobs } = this.#o;
+    const { world, group, find, tuning } = this.#o;
     const broker = find();
     const attempt = ++pending.attempts;
     if (attempt > 1) world.branch('produce-again');
@@ -169,7 +169,7 @@ export class SimProducer {
     const atMs = Math.max(world.nowMs + this.#delay(), this.#arrivals[broker.nodeId] ?? 0);
     this.#arrivals[broker.nodeId] = atMs;
     world.at(atMs, () => {
-      broker.produce(group, pending.batch, knobs.timeoutMs, (outcome) => {
+      broker.produce(group, pending.batch, tuning.timeoutMs, (outcome) => {
         this.#answerLater(pending, attempt, outcome);
       });
     });
@@ -177,8 +177,8 @@ export class SimProducer {
   }
 
   #answerLater(pending: Pending, attempt: number, outcome: ProduceOutcome | null): void {
-    const { world, random, knobs } = this.#o;
-    const isLost = knobs.answerLoss > 0 && random.chance(knobs.answerLoss);
+    const { world, random, tuning } = this.#o;
+    const isLost = tuning.answerLoss > 0 && random.chance(tuning.answerLoss);
     if (isLost) world.count('lost-answer');
     world.after(this.#delay(), () => this.#onAnswer(pending, attempt, isLost ? null : outcome));
   }
@@ -187,12 +187,12 @@ export class SimProducer {
   #watch(): void {
     if (this.#isWatched) return;
     this.#isWatched = true;
-    const { world, knobs } = this.#o;
-    world.after(knobs.requestMs, () => {
+    const { world, tuning } = this.#o;
+    world.after(tuning.requestMs, () => {
       this.#isWatched = false;
       for (const pending of [...this.#pending]) {
         if (!pending.isInFlight) continue;
-        if (world.nowMs - pending.sentAtMs < knobs.requestMs) continue;
+        if (world.nowMs - pending.sentAtMs < tuning.requestMs) continue;
         world.branch('produce-gave-up-connection');
         this.#onAnswer(pending, pending.attempts, null);
       }
@@ -220,7 +220,7 @@ export class SimProducer {
     }
     world.branch(`produce-${outcome?.error ?? 'disconnected'}`);
     if (outcome !== null) this.#judgeRefusal(pending, outcome);
-    const { retryMs, retryMsMax } = this.#o.knobs;
+    const { retryMs, retryMsMax } = this.#o.tuning;
     const pauseMs = this.#isPatient
       ? Math.min(retryMsMax, retryMs * 2 ** this.#failures++)
       : retryMs;
@@ -252,8 +252,8 @@ export class SimProducer {
   }
 
   #delay(): number {
-    const { random, knobs } = this.#o;
-    return 0.05 + random.float() * knobs.delayMsMax;
+    const { random, tuning } = this.#o;
+    return 0.05 + random.float() * tuning.delayMsMax;
   }
 }
 

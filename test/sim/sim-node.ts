@@ -220,7 +220,7 @@ export class SimNode implements Station {
       liveness: this.#links ?? undefined,
       clock: this.#clock,
       random: random.fork(),
-      knobs: {
+      tuning: {
         ...{ raft: plan.raft, tickMs: plan.tickMs, replicaLagMsMax: plan.replicaLagMsMax },
         manyActiveGroupsMin: plan.manyActiveGroupsMin,
       },

@@ -107,8 +107,8 @@ class Simulation {
     const find = (): SimNode => this.#findLeader(group.index);
     return Array.from({ length: clients.producers }, (_, i) => {
       const producerId = 1_000 + group.index * 100 + i;
-      const knobs = { ...clients, ...clients.patience?.[i] };
-      const shared = { group: group.index, producerId, knobs, world, sent, find };
+      const tuning = { ...clients, ...clients.patience?.[i] };
+      const shared = { group: group.index, producerId, tuning, world, sent, find };
       return new SimProducer({ ...shared, random: random.fork(), checker: group.checker });
     });
   }

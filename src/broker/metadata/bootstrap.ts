@@ -119,9 +119,10 @@ export class Bootstrap {
     const { voterIds, directory } = this.#options;
     this.#foreignPeers.add(nodeId);
     if (this.#hasClusterPeer || this.#foreignPeers.size * 2 <= voterIds.length) return;
+    const peers = [...this.#foreignPeers].sort().join(', ');
     throw new LograftError(
       'DIRECTORY_FOREIGN',
-      `${directory} belongs to another cluster than nodes ${[...this.#foreignPeers].sort().join(', ')}`,
+      `${directory} belongs to another cluster than nodes ${peers}`,
       'give this node its own data directory, or correct the addresses in cluster.yml',
     );
   }
@@ -185,8 +186,8 @@ function readVoters(options: BootstrapOptions): readonly VoterId[] | null {
   const { disk, directory } = options;
   const path = `${directory}/${FILE}`;
   if (!disk.exists(path)) return null;
-  const { text, isRepaired: isMended } = readChecksummedText(disk, directory, FILE);
-  if (isMended) options.onRepaired?.(FILE);
+  const { text, isRepaired } = readChecksummedText(disk, directory, FILE);
+  if (isRepaired) options.onRepaired?.(FILE);
   const lines = text.split('\n').filter((line) => line !== '' && !line.startsWith('#'));
   return lines.map((line) => {
     const [, nodeId, directoryId] = /^(\d+) (\S+)$/.exec(line) ?? [];

@@ -112,7 +112,14 @@ export class MetadataGroup {
       repairs: options.repairs,
       intervalMs: settings['log.scrub.interval.ms'],
     });
-    this.replica = new Replica({
+    this.replica = this.#createReplica(options);
+    options.wantTurn();
+  }
+
+  #createReplica(options: MetadataGroupOptions): Replica {
+    const { self, voters, wal, transport, clock } = options;
+    const { settings } = options.config.cluster;
+    return new Replica({
       group: METADATA_GROUP,
       self,
       voters,
@@ -136,7 +143,6 @@ export class MetadataGroup {
         onEvent: (event) => options.logger.info({ ...event }, 'metadata raft'),
       },
     });
-    options.wantTurn();
   }
 
   #reportFindings({ logger, repairs }: MetadataGroupOptions): void {

@@ -55,7 +55,7 @@ export class Metrics {
     loop.watchGc();
     const { scrape } = await import('./scrape.js');
     const use: StatusCall = 'metrics';
-    const shards = (await pool.requestAll('facts', use)) as ShardStatus[];
+    const shards = (await pool.requestAll('shard-status', use)) as ShardStatus[];
     const image = this.#options.image();
     counters.retain((topicId) => image.topicsById.has(topicId));
     return scrape({

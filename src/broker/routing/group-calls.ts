@@ -58,12 +58,12 @@ export class GroupRouter {
   constructor(options: GroupRouterOptions) {
     this.#options = options;
     for (const link of [...options.links, options.main]) {
-      link?.onCall('group', (payload, answer) => {
+      link?.onCall('group', (payload, respond) => {
         const { method, group, request } = payload as RemoteCall;
-        this.#callLocal(method, group, withBuffers(request), answer);
+        this.#callLocal(method, group, withBuffers(request), respond);
       });
-      link?.onCall('list-groups', (payload, answer) => {
-        answer(options.host.list(payload as ListGroupsRequest));
+      link?.onCall('list-groups', (payload, respond) => {
+        respond(options.host.list(payload as ListGroupsRequest));
       });
     }
   }
@@ -120,9 +120,9 @@ export function listShardGroups(
   done: (response: ListGroupsResponse) => void,
 ): void {
   const none: ListGroupsResponse = { error: 'COORDINATOR_NOT_AVAILABLE', groups: [] };
-  const ask = (link: ThreadLink, answer: (list: ListGroupsResponse) => void): void => {
+  const ask = (link: ThreadLink, respond: (list: ListGroupsResponse) => void): void => {
     link.call('list-groups', request, [], (error, response) => {
-      answer(error === null ? (response as ListGroupsResponse) : none);
+      respond(error === null ? (response as ListGroupsResponse) : none);
     });
   };
   gather(links, ask, (lists) => done(joinLists([...known, ...lists])));

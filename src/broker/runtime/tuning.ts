@@ -30,22 +30,22 @@ export function replicationTuning(settings: BrokerSettings): ReplicationTuning {
 
 /** Metadata commits are announced at once, because admin requests wait for every broker. */
 export function metadataTuning(settings: BrokerSettings): ReplicationTuning {
-  const knobs = replicationTuning(settings);
-  return { ...knobs, raft: { ...knobs.raft, isCommitAnnounced: true } };
+  const tuning = replicationTuning(settings);
+  return { ...tuning, raft: { ...tuning.raft, isCommitAnnounced: true } };
 }
 
 /** A longer election timeout lengthens the link timeouts by the same amount. */
 export function peerTuning(settings: BrokerSettings): PeerTuning {
   const { electionTicksMin, stallTicksMax } = replicationTuning(settings).raft;
   const extraTicks = Math.max(0, electionTicksMin - DEFAULT_RAFT_TUNING.electionTicksMin);
-  const { failureDetector: pulse, handshakeTicksMax } = DEFAULT_PEER_TUNING;
+  const { failureDetector: detector, handshakeTicksMax } = DEFAULT_PEER_TUNING;
   return {
     ...DEFAULT_PEER_TUNING,
     handshakeTicksMax: handshakeTicksMax + extraTicks,
     failureDetector: {
-      ...pulse,
-      suspectTicks: pulse.suspectTicks + extraTicks,
-      closeTicks: pulse.closeTicks + extraTicks,
+      ...detector,
+      suspectTicks: detector.suspectTicks + extraTicks,
+      closeTicks: detector.closeTicks + extraTicks,
       stallTicksMax,
     },
   };

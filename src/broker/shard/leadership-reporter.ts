@@ -12,11 +12,11 @@ import { LEADER_NONE } from '../../base/units.js';
 type Reported = { readonly leaderEpoch: number; readonly inSync: string; readonly marks: number };
 
 export class LeadershipReporter {
-  readonly #send: (facts: readonly LeaderUpdate[]) => void;
+  readonly #send: (updates: readonly LeaderUpdate[]) => void;
   readonly #reported = new Map<string, Reported>();
   #changed: LeaderUpdate[] = [];
 
-  constructor(send: (facts: readonly LeaderUpdate[]) => void) {
+  constructor(send: (updates: readonly LeaderUpdate[]) => void) {
     this.#send = send;
   }
 
@@ -28,13 +28,13 @@ export class LeadershipReporter {
     if (failure === null && replica.isServing) {
       const inSync = replica.inSync();
       const { leaderEpoch, leaderId } = replica;
-      const voters = voterFactOf(partition);
+      const voters = voterStatusOf(partition);
       const now = { leaderEpoch, inSync: inSync.join(), marks: voters?.marks ?? 0 };
       const isKnown = reported?.leaderEpoch === leaderEpoch && reported.inSync === now.inSync;
       if (isKnown && reported.marks === now.marks) return;
       this.#reported.set(key, now);
-      const fact = { ...group, leaderId, leaderEpoch, inSync };
-      this.#changed.push(voters === null ? fact : { ...fact, voters });
+      const update = { ...group, leaderId, leaderEpoch, inSync };
+      this.#changed.push(voters === null ? update : { ...update, voters });
     } else if (reported !== undefined && (failure !== null || replica.role !== 'leader')) {
       this.#reported.delete(key);
       const { leaderEpoch } = reported;
@@ -51,7 +51,7 @@ export class LeadershipReporter {
 }
 
 /** The latest committed voter change; null while the partition has its initial voters. */
-function voterFactOf({ log, replica }: Partition): VoterReport | null {
+function voterStatusOf({ log, replica }: Partition): VoterReport | null {
   const { marks } = replica.commitPosition;
   const entry = log.voters.findLast(({ at }) => at.marks < marks);
   if (entry === undefined) return null;

@@ -21,7 +21,7 @@ export type ShardBackendOptions = {
   readonly clock: TimerClock;
   readonly main: ThreadLink;
   readonly view: ShardView;
-  readonly news: MetadataWaiters;
+  readonly waiters: MetadataWaiters;
   readonly router: PartitionRouter;
   readonly forwarding: ShardForwarding;
   readonly groups: GroupRouter;
@@ -30,9 +30,11 @@ export type ShardBackendOptions = {
 };
 
 export function shardBackend(options: ShardBackendOptions): ShardBackend {
-  const { config, clock, main, view, news, router, groups, configs, counters } = options;
+  const { config, clock, main, view, waiters, router, groups, configs, counters } = options;
   // The main thread's HTTP routes use this shard's record of deletions.
-  main.onCall('was-topic-deleted', (name, answer) => answer(view.wasTopicDeleted(name as string)));
+  main.onCall('was-topic-deleted', (name, respond) =>
+    respond(view.wasTopicDeleted(name as string)),
+  );
   return {
     nodeId: config.nodeId,
     clock,
@@ -42,13 +44,13 @@ export function shardBackend(options: ShardBackendOptions): ShardBackend {
     isCurrent: () => view.isCurrent,
     leaders: () => view.leaders,
     isLost: (nodeId) => view.isLost(nodeId),
-    afterMetadataChange: (msMax, then) => news.next(msMax, then),
+    afterMetadataChange: (msMax, then) => waiters.next(msMax, then),
     controllerId: () => view.controllerId,
     leader: (key) => options.forwarding.leader(key),
     partition: (group) => router.access(group),
     transferLeadership: (group, to, done) => options.forwarding.leader(group).handOver(to, done),
-    recordAt: (question, done) => {
-      main.call('record-at', question, [], (error, found) => {
+    recordAt: (query, done) => {
+      main.call('record-at', query, [], (error, found) => {
         done(error === null ? (found as BatchSearch | null) : null);
       });
     },

@@ -119,7 +119,7 @@ export class ShardThread {
     };
     this.#wal = Wal.open(wal);
     this.#dataWal = DataWal.open({ ...wal, filesMax: settings['log.wal.batch.files.max'] });
-    this.#reporter = new LeadershipReporter((facts) => this.#notifyMain('leadership', facts));
+    this.#reporter = new LeadershipReporter((updates) => this.#notifyMain('leadership', updates));
     this.#groups = groupHostOf(machine, settings, this.#logger, () => this.#view);
     this.#shard = this.#makeShard(self);
     this.#local = new LocalReplicas(this.#disk, nodeDir, this.#logger);
@@ -243,7 +243,7 @@ export class ShardThread {
       liveness: this.#links,
       clock: this.#clock,
       random: new Prng(randomSeed()),
-      knobs: replicationTuning(settings),
+      tuning: replicationTuning(settings),
       logger: this.#logger,
       counters: this.#counters,
       isCleanStop,
@@ -376,7 +376,7 @@ export class ShardThread {
       clock: this.#clock,
       main: this.#main,
       view: this.#view,
-      news: this.#waiters,
+      waiters: this.#waiters,
       router,
       forwarding: this.#forwarding,
       groups,
@@ -406,7 +406,7 @@ export class ShardThread {
       this.#shard.find({ topicId, partition })?.replica.transferLeadership(to);
     });
     this.#main.onCall('barrier', (_payload, respond) => respond(null));
-    this.#main.onCall('facts', (use, respond) => respond(this.#status(use as StatusCall)));
+    this.#main.onCall('shard-status', (use, respond) => respond(this.#status(use as StatusCall)));
     this.#main.onCall('retire', (targets, respond) => {
       respond(this.#shard.retire(targets as TransferTargets));
     });

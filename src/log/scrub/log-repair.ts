@@ -18,9 +18,9 @@ import type { Segment } from '../segment/segment.js';
 
 export type RepairResult =
   /** `bytes` bytes are repaired, up to `nextOffset`. */
-  | { readonly kind: 'mended'; readonly bytes: number; readonly nextOffset: Offset }
+  | { readonly kind: 'repaired'; readonly bytes: number; readonly nextOffset: Offset }
   /** The leader's copy of the first batch is corrupt too. */
-  | { readonly kind: 'unsound' }
+  | { readonly kind: 'corrupt' }
   /** The batches do not match this log. */
   | { readonly kind: 'unfit' };
 
@@ -50,7 +50,7 @@ export function validRepairPrefix(
     const { sizeBytes } = header;
     const isWhole = isPlausible(header) && at + sizeBytes <= bytes.length;
     if (!isWhole || !hasValidCrc(bytes, at, sizeBytes, crc32c)) {
-      if (at === 0) return { kind: 'unsound' };
+      if (at === 0) return { kind: 'corrupt' };
       break;
     }
     const isNext = header.baseOffset === offset && nextOffsetOf(header) <= endOffset;
@@ -59,5 +59,5 @@ export function validRepairPrefix(
     at += sizeBytes;
     offset = nextOffsetOf(header);
   }
-  return at === 0 ? { kind: 'unfit' } : { kind: 'mended', bytes: at, nextOffset: offset };
+  return at === 0 ? { kind: 'unfit' } : { kind: 'repaired', bytes: at, nextOffset: offset };
 }

@@ -116,7 +116,7 @@ export class LogScrub {
     if (segment.truncations !== this.#truncations) return { kind: 'unfit' };
     const target = { segment, position: this.#position, offset: this.#nextOffset, committed };
     const result = validRepairPrefix(this.#view, target, bytes);
-    if (result.kind !== 'mended') return result;
+    if (result.kind !== 'repaired') return result;
     const { disk } = this.#view.home;
     this.#health.change('repair', () => {
       disk.writeAt(segment.file, this.#position, bytes, 0, result.bytes);

@@ -95,8 +95,8 @@ export class PartitionRouter {
       find(group).extent(request, respond);
     });
     link.onCall('offset', (payload, respond) => {
-      const { group, question, currentLeaderEpoch } = payload as OffsetCall;
-      find(group).offsetFor(question, currentLeaderEpoch, respond);
+      const { group, query, currentLeaderEpoch } = payload as OffsetCall;
+      find(group).offsetFor(query, currentLeaderEpoch, respond);
     });
     link.onCall('epoch-end', (payload, respond) => {
       const { group, leaderEpoch, currentLeaderEpoch } = payload as EpochEndCall;
@@ -150,7 +150,7 @@ type FetchCall = { group: PartitionKey; request: FetchRequest };
 type ExtentCall = { group: PartitionKey; request: ExtentRequest };
 type OffsetCall = {
   group: PartitionKey;
-  question: OffsetQuery;
+  query: OffsetQuery;
   currentLeaderEpoch: LeaderEpoch | -1;
 };
 type EpochEndCall = {
@@ -240,11 +240,11 @@ class OtherShardPartition implements LocalPartition {
   }
 
   offsetFor(
-    question: OffsetQuery,
+    query: OffsetQuery,
     currentLeaderEpoch: LeaderEpoch | -1,
     done: (respond: OffsetResult) => void,
   ): void {
-    const call: OffsetCall = { group: this.#group, question, currentLeaderEpoch };
+    const call: OffsetCall = { group: this.#group, query, currentLeaderEpoch };
     this.#link.call('offset', call, [], (error, result) => {
       done(error === null ? (result as OffsetResult) : noOffset);
     });

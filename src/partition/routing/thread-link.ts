@@ -23,7 +23,7 @@ export type ThreadPort = {
 
 type Wire =
   | { kind: 'call'; id: number; method: string; payload: unknown }
-  | { kind: 'answer'; id: number; result: unknown }
+  | { kind: 'response'; id: number; result: unknown }
   | { kind: 'failure'; id: number; code: ErrorCode; message: string }
   | { kind: 'notice'; method: string; payload: unknown };
 
@@ -106,7 +106,7 @@ export class ThreadLink {
         handler(wire.payload);
         return;
       }
-      case 'answer':
+      case 'response':
         this.#settle(wire.id, null, wire.result);
         return;
       case 'failure':
@@ -119,7 +119,7 @@ export class ThreadLink {
     const work = this.#requests.get(method);
     if (work !== undefined) {
       work(payload).then(
-        (result) => this.#port.postMessage({ kind: 'answer', id, result } satisfies Wire),
+        (result) => this.#port.postMessage({ kind: 'response', id, result } satisfies Wire),
         (error: unknown) => this.#sendFailure(id, error),
       );
       return;
@@ -128,7 +128,7 @@ export class ThreadLink {
     assert(handler !== undefined, 'unknown call between threads', { method });
     try {
       handler(payload, (result, transfer) => {
-        this.#port.postMessage({ kind: 'answer', id, result } satisfies Wire, transfer ?? []);
+        this.#port.postMessage({ kind: 'response', id, result } satisfies Wire, transfer ?? []);
       });
     } catch (error) {
       this.#sendFailure(id, error);

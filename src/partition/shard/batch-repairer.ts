@@ -94,7 +94,7 @@ export class BatchRepairer {
     try {
       const result = log.scrub.repair(bytes, replica.highWatermark);
       if (result.kind === 'unfit') this.#abandon(partition, finding.offset);
-      if (result.kind === 'mended') {
+      if (result.kind === 'repaired') {
         this.#repairs.delete(partition);
         const detail = `offsets ${finding.offset} to ${result.nextOffset} from the leader`;
         const { partition: index } = group;

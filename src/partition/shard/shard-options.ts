@@ -51,7 +51,7 @@ export type ShardOptions = {
   readonly liveness?: PeerLiveness | undefined;
   readonly clock: Clock;
   readonly random: Prng;
-  readonly knobs: ReplicationTuning;
+  readonly tuning: ReplicationTuning;
   readonly logger: Logger;
   /** Shared with the main thread. Defaults to private counters. */
   readonly counters?: ShardCounters | undefined;

@@ -40,7 +40,7 @@ export type TransferTargets = {
 
 const DISK_CHECK_MS = 1_000;
 /** With this many active groups, idle ones become quiescent at once to save heartbeats. */
-const CROWD_MIN = 500;
+const MANY_ACTIVE_GROUPS_MIN = 500;
 const CHECKPOINT_MS = 30_000;
 /** Checkpoints started per tick. A thousand at once would saturate the disk and block the loop. */
 const CHECKPOINTS_PER_TICK = 4;
@@ -73,7 +73,7 @@ export class Shard {
   #nextExpiryMs: MonotonicMs;
   // Shared by all partitions, to save a closure each.
   readonly #hasManyActiveGroups = () =>
-    this.#awake.size >= (this.#options.knobs.manyActiveGroupsMin ?? CROWD_MIN);
+    this.#awake.size >= (this.#options.tuning.manyActiveGroupsMin ?? MANY_ACTIVE_GROUPS_MIN);
   readonly #hasRoom = (nodeId: NodeId) => !this.#lowDisks.has(nodeId);
   readonly #hasHungDisk = () => this.#isDiskHung;
   readonly #hasFullDisk = () => this.#isDiskFull;
@@ -153,7 +153,7 @@ export class Shard {
       snapshots: snapshot,
       clock,
       random: this.#options.random.fork(),
-      tuning: this.#options.knobs,
+      tuning: this.#options.tuning,
       hasFreeSpace: this.#hasRoom,
       isDiskHung: this.#hasHungDisk,
       durability: () => log.config.durability,

@@ -36,7 +36,7 @@ export const DEFAULT_FAILURE_DETECTOR_TUNING: FailureDetectorTuning = {
 };
 
 /** What the owner must do after a tick. `suspect` is returned once per silence. */
-export type DetectorAction = 'calm' | 'beat' | 'suspect' | 'close';
+export type DetectorAction = 'none' | 'beat' | 'suspect' | 'close';
 
 export class FailureDetector {
   readonly #tuning: FailureDetectorTuning;
@@ -104,6 +104,6 @@ export class FailureDetector {
     if (this.#silentTicks === suspectTicks) return 'suspect';
     const isDue =
       this.#idleTicks >= heartbeatTicks || this.#ticksSinceHeartbeat >= heartbeatTicksMax;
-    return isDue ? 'beat' : 'calm';
+    return isDue ? 'beat' : 'none';
   }
 }

@@ -312,7 +312,7 @@ export class PeerLinks implements PeerTransport {
       case 'beat':
         link.heartbeat(sockets, handler.heartbeatFor?.(link.nodeId, link.shard) ?? NO_GROUPS);
         break;
-      case 'calm':
+      case 'none':
     }
     this.#maybeReady(link);
   }

@@ -67,7 +67,7 @@ class Bench {
       transport: { send: () => true },
       clock: new HandClock(),
       random: new Prng(1),
-      knobs: { raft: DEFAULT_RAFT_TUNING, tickMs: 50, replicaLagMsMax: 500 },
+      tuning: { raft: DEFAULT_RAFT_TUNING, tickMs: 50, replicaLagMsMax: 500 },
     });
     const local = new LocalReplicas(disk, '/node', logger);
     local.scan(0, 1);

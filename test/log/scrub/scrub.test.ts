@@ -90,7 +90,7 @@ test('any flipped bit in a batch is repaired', () => {
     const { scrub, logEnd } = bench.log;
     assert.is(scrub.finding?.offset, 1, `bit ${bit}`);
     const mended = scrub.repair(sound.subarray(BATCH_BYTES, 3 * BATCH_BYTES), logEnd.offset);
-    assert.equal(mended, { kind: 'mended', bytes: 2 * BATCH_BYTES, nextOffset: 3 });
+    assert.equal(mended, { kind: 'repaired', bytes: 2 * BATCH_BYTES, nextOffset: 3 });
     scrubAll(bench, 1 << 20);
     assert.is(scrub.finding, null);
     assert.ok(scrub.isDone);
@@ -116,7 +116,7 @@ test('a repair accepts only the matching committed batches', () => {
   assert.equal(scrub.repair(tooLarge, logEnd.offset), { kind: 'unfit' });
   assert.equal(scrub.repair(second.subarray(0, 50), logEnd.offset), { kind: 'unfit' });
   const damaged = rotten.subarray(BATCH_BYTES, 2 * BATCH_BYTES);
-  assert.equal(scrub.repair(damaged, logEnd.offset), { kind: 'unsound' });
+  assert.equal(scrub.repair(damaged, logEnd.offset), { kind: 'corrupt' });
   assert.equal(disk.contents(FIRST_SEGMENT), rotten, 'untouched');
   assert.is(scrub.finding?.offset, 1);
 });

@@ -46,7 +46,7 @@ class Bench {
       transport: { send: () => true },
       clock: new HandClock(),
       random: new Prng(1),
-      knobs: { raft: DEFAULT_RAFT_TUNING, tickMs: 50, replicaLagMsMax: 500 },
+      tuning: { raft: DEFAULT_RAFT_TUNING, tickMs: 50, replicaLagMsMax: 500 },
       logger: { debug: quiet, info: quiet, warn: quiet, error: note } as unknown as Logger,
       isCleanStop: false,
       isPageCacheLost: false,

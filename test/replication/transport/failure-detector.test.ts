@@ -25,7 +25,7 @@ function ticks(pulse: FailureDetector, count: number): DetectorAction[] {
 
 test('a silent link sends heartbeats, is suspected once and is then closed', () => {
   const pulse = new FailureDetector(KNOBS);
-  const first = ['calm', 'beat', 'calm', 'beat', 'suspect', 'beat', 'calm', 'beat', 'calm'];
+  const first = ['none', 'beat', 'none', 'beat', 'suspect', 'beat', 'none', 'beat', 'none'];
   assert.equal(ticks(pulse, 9), first);
   assert.ok(pulse.isSuspected);
   assert.equal(ticks(pulse, 1), ['close']);
@@ -36,7 +36,7 @@ test('a busy link sends heartbeats less often', () => {
   for (let i = 1; i <= 21; i++) {
     pulse.onReceived();
     pulse.onSent();
-    assert.equal(ticks(pulse, 1), [i % 7 === 0 ? 'beat' : 'calm']);
+    assert.equal(ticks(pulse, 1), [i % 7 === 0 ? 'beat' : 'none']);
   }
 });
 

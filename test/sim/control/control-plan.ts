@@ -1,6 +1,6 @@
 /**
- * What a seed means for the control plane: the cluster, its knobs, every fault and every request of
- * the admin clients with its time, as data made before the run, so that a failing plan shrinks.
+ * What a seed means for the control plane: the cluster, its tuning, every fault and every request
+ * of the admin clients with its time, as data made before the run, so that a failing plan shrinks.
  */
 import { Prng } from '#src/base/prng.js';
 import { DEFAULT_RAFT_TUNING, type RaftTuning } from '#src/raft/raft-config.js';

@@ -133,7 +133,7 @@ export class ControlShard {
       transport: peers,
       clock,
       random,
-      knobs: { raft: plan.raft, tickMs: TICK_MS, replicaLagMsMax: 10_000 },
+      tuning: { raft: plan.raft, tickMs: TICK_MS, replicaLagMsMax: 10_000 },
       logger,
       isCleanStop,
       isPageCacheLost,

@@ -12,7 +12,7 @@ import type { GroupCall, GroupCalls } from './node-groups.js';
 export type GroupClientOptions = {
   readonly world: World;
   readonly random: Prng;
-  readonly knobs: ClientKnobs;
+  readonly tuning: ClientKnobs;
   /** The node that seems to coordinate. */
   readonly find: () => SimNode;
 };
@@ -34,7 +34,7 @@ export class GroupClient {
     timeoutMs: number,
     done: (response: GroupCalls[C][1] | null) => void,
   ): void {
-    const { world, knobs, random, find } = this.#o;
+    const { world, tuning, random, find } = this.#o;
     const node = find();
     const atMs = Math.max(world.nowMs + this.#delay(), this.#arrivals[node.nodeId] ?? 0);
     this.#arrivals[node.nodeId] = atMs;
@@ -48,7 +48,7 @@ export class GroupClient {
       const { coordinators } = node;
       if (coordinators === null) return end(null);
       coordinators.ask(call, request, (response) => {
-        const isLost = !this.isCalm && knobs.answerLoss > 0 && random.chance(knobs.answerLoss);
+        const isLost = !this.isCalm && tuning.answerLoss > 0 && random.chance(tuning.answerLoss);
         if (isLost) world.count('lost-answer');
         // A lost answer is a broken connection: its client notices.
         world.after(this.#delay(), () => end(isLost ? null : response));
@@ -61,7 +61,7 @@ export class GroupClient {
   }
 
   #delay(): number {
-    const { random, knobs } = this.#o;
-    return 0.05 + random.float() * knobs.delayMsMax;
+    const { random, tuning } = this.#o;
+    return 0.05 + random.float() * tuning.delayMsMax;
   }
 }

@@ -28,7 +28,7 @@ export type CoordinatorPlan = {
   readonly initialDelayMs: number;
   /** Other work of the node that comes between two steps of loading. */
   readonly loadStepMs: number;
-  readonly knobs: Partial<GroupTuning>;
+  readonly tuning: Partial<GroupTuning>;
 };
 
 /** What a member does besides what it has to. */
@@ -90,7 +90,7 @@ export function makeCoordinator(random: Prng, { profile }: GroupShape): Coordina
     members,
     initialDelayMs: random.pick(isSparse ? [0, 3_000] : [0, 0, 200, 1_000]),
     loadStepMs: random.pick([0.1, 1, 5]),
-    knobs: drawKnobs(random),
+    tuning: drawKnobs(random),
   };
 }
 

@@ -100,7 +100,7 @@ export class NodeGroups {
       crc: crc32c,
       logger: branchLogger(world, node.nodeId),
       later: (run) => this.#later(run),
-      tuning: plan.knobs,
+      tuning: plan.tuning,
     });
   }
 

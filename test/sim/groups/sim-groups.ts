@@ -67,7 +67,7 @@ export class SimGroups {
     this.observer = new Observer(asked);
     this.#seats = coordinator.members.map((member, index) => {
       const ofClient = random.fork();
-      const client = new GroupClient({ world, random: ofClient, knobs: plan.clients, find });
+      const client = new GroupClient({ world, random: ofClient, tuning: plan.clients, find });
       return { index, plan: member, client, random: random.fork(), life: null, outlived: [] };
     });
     this.churn = new TopicChurn(world, random.fork());
