@@ -15,6 +15,8 @@ export const FRONT_ENDS: readonly FrontEnd[] = [
     protocol: 'http',
     title: 'HTTP',
     port: (node) => node.httpPort,
+    // The fast path keeps working during an upgrade. Fastify loads on the first request for it.
+    isPreloaded: true,
     loadShard: async () =>
       (await import('./http/fast-path/fast-path-listener.js')).FastPathListener,
     loadMain: async () => (await import('./http/http-listener.js')).HttpListener,

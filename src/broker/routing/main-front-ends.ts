@@ -17,11 +17,12 @@ export class MainFrontEnds {
     const { logger, config } = host;
     const connectionsMax = config.cluster.settings['max.connections'];
     this.#logger = logger;
-    for (const { protocol, loadMain } of frontEnds) {
+    for (const { protocol, loadMain, isPreloaded } of frontEnds) {
       if (loadMain === undefined) continue;
       const create = async () => new (await loadMain())(host);
       const slot = new FrontEndSlot({ protocol, connectionsMax, clock, logger, create });
       this.#slots.set(protocol, slot);
+      if (isPreloaded) slot.load();
     }
   }
 
