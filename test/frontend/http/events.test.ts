@@ -6,6 +6,7 @@ import { readFileSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { stateOf } from '#src/broker/node/processes.js';
 import { TestCluster } from '../../support/cluster.js';
 import { waitFor } from '../../support/wait-for.js';
 import { HttpClient, type ServerEvent } from './http-client.js';
@@ -175,7 +176,10 @@ test('a node that stops ends its streams', async () => {
 });
 
 test('without a leader an EventSource is told to reconnect, and others get 503', async () => {
+  // Node 3 may still be stopping, and would complete a majority.
+  const stopped = [2, 3].map((id) => cluster.process(id));
   cluster.signal(2, 'SIGKILL');
+  await waitFor('both nodes to exit', () => stopped.every((id) => stateOf(id) === 'gone'));
   const accept = 'text/event-stream';
   const [source, other] = await Promise.all([
     http.ask(1, PATH, { headers: { accept } }),
