@@ -208,7 +208,7 @@ class Broker implements RunningBroker {
       clock,
       settings: cluster.settings,
       steady: this.#steady,
-      hasRoom: (id) => !this.#diskSpace.isLow(id),
+      hasFreeSpace: (id) => !this.#diskSpace.isLow(id),
       transfer: (transfer) => this.#notifyShards('transfer', transfer),
     });
     this.#shutdown = new ControlledShutdown({

@@ -25,7 +25,7 @@ export type LeaderBalancerOptions = {
   readonly settings: BrokerSettings;
   readonly steady: StableNodes;
   /** False if the node is low on disk space and would refuse writes. */
-  readonly hasRoom: (nodeId: NodeId) => boolean;
+  readonly hasFreeSpace: (nodeId: NodeId) => boolean;
   readonly transfer: (transfer: LeaderTransfer) => void;
 };
 
@@ -42,14 +42,14 @@ export class LeaderBalancer {
   }
 
   tick(image: ClusterImage, table: LeaderTable): void {
-    const { clock, self, settings, steady, hasRoom, transfer } = this.#options;
+    const { clock, self, settings, steady, hasFreeSpace, transfer } = this.#options;
     const nowMs = clock.monotonicMs();
     if (nowMs < this.#nextMs || !settings['auto.leader.rebalance.enable']) return;
-    const isSteady = (nodeId: NodeId): boolean => steady.isSteady(nodeId) && hasRoom(nodeId);
+    const isSteady = (nodeId: NodeId): boolean => steady.isSteady(nodeId) && hasFreeSpace(nodeId);
     this.#expireBackoffs(nowMs);
-    const isResting = (group: PartitionKey): boolean =>
+    const isBackingOff = (group: PartitionKey): boolean =>
       (this.#backoffs.get(formatPartitionKey(group))?.untilMs ?? 0) > nowMs;
-    const limits = { isSteady, isResting, transfersMax: TRANSFERS_MAX };
+    const limits = { isSteady, isBackingOff, transfersMax: TRANSFERS_MAX };
     const transfers = balanceLeaders({ image, table, self, ...limits });
     const hasMore = transfers.length === TRANSFERS_MAX;
     this.#nextMs = nowMs + (hasMore ? Math.min(NEXT_MS, this.#intervalMs) : this.#intervalMs);

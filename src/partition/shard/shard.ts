@@ -74,7 +74,7 @@ export class Shard {
   // Shared by all partitions, to save a closure each.
   readonly #hasManyActiveGroups = () =>
     this.#awake.size >= (this.#options.tuning.manyActiveGroupsMin ?? MANY_ACTIVE_GROUPS_MIN);
-  readonly #hasRoom = (nodeId: NodeId) => !this.#lowDisks.has(nodeId);
+  readonly #hasFreeSpace = (nodeId: NodeId) => !this.#lowDisks.has(nodeId);
   readonly #hasHungDisk = () => this.#isDiskHung;
   readonly #hasFullDisk = () => this.#isDiskFull;
   readonly #listener: ShardListener = {
@@ -154,7 +154,7 @@ export class Shard {
       clock,
       random: this.#options.random.fork(),
       tuning: this.#options.tuning,
-      hasFreeSpace: this.#hasRoom,
+      hasFreeSpace: this.#hasFreeSpace,
       isDiskHung: this.#hasHungDisk,
       durability: () => log.config.durability,
       events: events,

@@ -25,7 +25,7 @@ function makeImage(incarnation = 'first', isFenced = false, partitions = 2): Clu
 
 test('a node that was away, or has no room, is given leaders only some time later', () => {
   let nowMs = 0;
-  let hasRoom = true;
+  let hasFreeSpace = true;
   let asked = 0;
   const clock = { monotonicMs: () => nowMs, wallMs: () => nowMs };
   const steady = new StableNodes(clock);
@@ -34,7 +34,7 @@ test('a node that was away, or has no room, is given leaders only some time late
     clock,
     settings: defaultSettings(),
     steady,
-    hasRoom: () => hasRoom,
+    hasFreeSpace: () => hasFreeSpace,
     transfer: () => {
       asked += 1;
     },
@@ -51,9 +51,9 @@ test('a node that was away, or has no room, is given leaders only some time late
   const first = makeImage();
   steady.onImage(first);
   assert.is(askedAt(2_900, first), 0, 'live for too short a time');
-  hasRoom = false;
+  hasFreeSpace = false;
   assert.is(askedAt(10_000, first), 0, 'no room');
-  hasRoom = true;
+  hasFreeSpace = true;
   // It restarted so fast that nobody fenced it.
   const second = makeImage('second');
   nowMs = 14_000;
@@ -77,7 +77,7 @@ test('a partition that comes back is kept longer each time, the others go on', (
     clock,
     settings: defaultSettings(),
     steady,
-    hasRoom: () => true,
+    hasFreeSpace: () => true,
     transfer: ({ partition }) => asked.push(`${nowMs / 1_000}:${partition}`),
   });
   const image = makeImage();
@@ -115,7 +115,7 @@ test('of many partitions a few move at a time, one portion soon after the other'
   const entry = { topicId: TOPIC_ID, leaderEpoch: 1, inSync: [1, 2], version: 1 };
   table.merge(Array.from({ length: 40 }, (_, partition) => ({ ...entry, partition, leaderId: 1 })));
   const balancer = new LeaderBalancer({
-    ...{ self: 1, clock, settings: defaultSettings(), steady, hasRoom: () => true },
+    ...{ self: 1, clock, settings: defaultSettings(), steady, hasFreeSpace: () => true },
     transfer: ({ partition }) => {
       asked.push(nowMs);
       table.merge([{ ...entry, partition, leaderId: 2, leaderEpoch: 2, version: 2 }]);

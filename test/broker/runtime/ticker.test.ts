@@ -10,7 +10,7 @@ const NIGHT = 1_766_534_400_000;
 
 test('a calm thread wakes half as often, with all others, and misses no tick', () => {
   let nowMs = 17;
-  let isCalm = false;
+  let isIdle = false;
   let ticks = 0;
   const late: number[] = [];
   const alarm = { ms: 0, run: (): void => undefined };
@@ -33,16 +33,16 @@ test('a calm thread wakes half as often, with all others, and misses no tick', (
     clock,
     turn: { begin: () => turns++, end: () => undefined },
     onTick: () => ticks++,
-    isIdle: () => isCalm,
-    meter: { woken: (lateMs: number) => late.push(lateMs) } as unknown as LoopMeter,
+    isIdle: () => isIdle,
+    meter: { recordDelay: (lateMs: number) => late.push(lateMs) } as unknown as LoopMeter,
   });
-  isCalm = true;
+  isIdle = true;
   assert.is(wake(), 1);
   for (const periods of [2, 3, 4]) {
     assert.is(wake(), 2);
     assert.is(nowMs, periods * 2 * TICK_MS, 'the same moment for all');
   }
-  isCalm = false;
+  isIdle = false;
   assert.is(wake(10_000), 2, 'time in which it stood still says nothing of others');
   assert.is(wake(), 1);
   assert.equal(late, [0, 0, 0, 0, 10_000, 0]);

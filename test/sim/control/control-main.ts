@@ -95,7 +95,7 @@ export class ControlMain {
       clock,
       settings: { ...defaultSettings(), 'auto.leader.rebalance.enable': plan.control.isBalanced },
       steady: this.#steady,
-      hasRoom: () => true,
+      hasFreeSpace: () => true,
       transfer: options.transfer,
     });
     this.#founding = new Bootstrap({
