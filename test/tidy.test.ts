@@ -1,5 +1,5 @@
 /**
- * The law of the code base (test/tidy/law.ts) applied to every file: imports between rooms, banned
+ * The law of the code base (test/tidy/rules.ts) applied to every file: imports between rooms, banned
  * calls with their replacement, lengths, files that nothing uses, suites that forget to run. A
  * violation names file, line and what to do instead. What needs a parser is biome's part.
  */
@@ -20,7 +20,7 @@ import {
   PURE,
   PURE_MODULES,
   TOP_LEVEL,
-} from './tidy/law.js';
+} from './tidy/rules.js';
 import {
   REPOSITORY,
   type SourceFile,

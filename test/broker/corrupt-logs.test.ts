@@ -17,7 +17,7 @@ import { TestCluster } from '../support/cluster.js';
 import { waitInSync } from '../support/in-sync.js';
 import { waitFor } from '../support/wait-for.js';
 import { isAlive, signalQuietly } from '../support/command.js';
-import { readLog } from './node-facts.js';
+import { readLog } from './node-inspection.js';
 import { Recorder } from './recorder.js';
 
 type Damage = readonly [name: string, apply: (folder: string) => void];

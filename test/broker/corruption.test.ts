@@ -21,7 +21,7 @@ import { isAlive, signalQuietly } from '../support/command.js';
 import { TestCluster } from '../support/cluster.js';
 import { waitInSync } from '../support/in-sync.js';
 import { waitFor } from '../support/wait-for.js';
-import { askNode, type LogLine, readLog } from './node-facts.js';
+import { askNode, type LogLine, readLog } from './node-inspection.js';
 import { Recorder } from './recorder.js';
 
 /** What the node says that it mended; the words are those of `lograft doctor`. */

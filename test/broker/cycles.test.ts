@@ -7,9 +7,9 @@ import * as assert from 'uvu/assert';
 import { deleteTopic } from '#src/client/admin.js';
 import { withClient } from '#src/cli/with-client.js';
 import { TestCluster } from '../support/cluster.js';
-import { openFiles, residentBytes } from '../support/process-facts.js';
+import { openFiles, residentBytes } from '../support/process-stats.js';
 import { waitFor } from '../support/wait-for.js';
-import { askNode } from './node-facts.js';
+import { askNode } from './node-inspection.js';
 import { Recorder } from './recorder.js';
 
 const PARTITIONS = 100;

@@ -15,7 +15,7 @@ import { ConnectionLost, KafkaConnection } from '../support/kafka-connection.js'
 import { parseAddress } from '../support/kafka-client.js';
 import { testWith } from '../support/requires.js';
 import { sleep, waitFor } from '../support/wait-for.js';
-import { readLog } from './node-facts.js';
+import { readLog } from './node-inspection.js';
 import { type Attempt, Recorder } from './recorder.js';
 
 const TOPIC = 'faults';

@@ -7,7 +7,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { type PartitionStatus, TestCluster } from '../support/cluster.js';
 import { sleep, waitFor } from '../support/wait-for.js';
-import { askNode } from './node-facts.js';
+import { askNode } from './node-inspection.js';
 import { Recorder } from './recorder.js';
 
 const TOPIC = 'quiet';

@@ -10,7 +10,7 @@ import { HttpClient } from '../frontend/http/http-client.js';
 import { TestCluster } from '../support/cluster.js';
 import { waitFor } from '../support/wait-for.js';
 import { changeSetting, killNode } from './admin.js';
-import { askNode } from './node-facts.js';
+import { askNode } from './node-inspection.js';
 import { Recorder } from './recorder.js';
 
 const TOPIC = 'shards';

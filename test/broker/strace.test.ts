@@ -18,7 +18,7 @@ import { produceBytes } from '../support/produce.js';
 import { missingCommand, testWith } from '../support/requires.js';
 import { tempDir } from '../support/temp-dir.js';
 import { waitFor } from '../support/wait-for.js';
-import { askNode } from './node-facts.js';
+import { askNode } from './node-inspection.js';
 import { type SystemCall, parseTrace } from './trace.js';
 
 const TOPIC = 'traced';

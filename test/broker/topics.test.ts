@@ -10,7 +10,7 @@ import { TestCluster } from '../support/cluster.js';
 import { waitInSync } from '../support/in-sync.js';
 import { waitFor } from '../support/wait-for.js';
 import { createTopics, killNode } from './admin.js';
-import { askNode } from './node-facts.js';
+import { askNode } from './node-inspection.js';
 import { Recorder } from './recorder.js';
 
 const MANY = 160;

@@ -8,7 +8,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { TestCluster } from '../support/cluster.js';
 import { killNode } from './admin.js';
-import { askNode } from './node-facts.js';
+import { askNode } from './node-inspection.js';
 import { Recorder } from './recorder.js';
 
 const TOPIC = 'wiped';

@@ -5,7 +5,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { percentilesOf } from '../chaos/ack-gaps.js';
 import type { TestCluster } from '../support/cluster.js';
-import { openFiles, residentBytes } from '../support/process-facts.js';
+import { openFiles, residentBytes } from '../support/process-stats.js';
 import { sleep } from '../support/wait-for.js';
 import { BUSY, startBusyCluster } from './busy-cluster.js';
 import { type DrillResult, type Log, megabytesPerSecond } from './drill.js';

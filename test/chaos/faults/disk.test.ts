@@ -13,7 +13,7 @@ import { runChaos, startChaosCluster } from '../harness.js';
 import { eio, torn } from './disk-errors.js';
 import { enospc } from './disk-full.js';
 import { powerCounters, powercut, powercutAll } from './disk-power.js';
-import { bitflip } from './disk-rot.js';
+import { bitflip } from './disk-corruption.js';
 import { ALWAYS } from './disk-shim.js';
 import type { FaultKind } from './fault.js';
 import { missingDisks, shimOf } from './node-disks.js';

@@ -8,7 +8,7 @@ import { kill, killAll, killTwo } from './crash.js';
 import { eio, short, slowdisk, torn } from './disk-errors.js';
 import { enospc } from './disk-full.js';
 import { powercut, powercutAll, powercutTwo } from './disk-power.js';
-import { bitflip } from './disk-rot.js';
+import { bitflip } from './disk-corruption.js';
 import type { Fault, FaultKind } from './fault.js';
 import { fd } from './fd.js';
 import { move } from './move.js';

@@ -8,7 +8,7 @@ import { BATCH_HEADER_BYTES, encodeBatch, replaceBatchPayload } from '#src/recor
 import { TestCluster } from '../../support/cluster.js';
 import { KafkaConnection } from '../../support/kafka-connection.js';
 import { parseAddress } from '../../support/kafka-client.js';
-import { residentBytes } from '../../support/process-facts.js';
+import { residentBytes } from '../../support/process-stats.js';
 import { produceBytes } from '../../support/produce.js';
 import { HttpClient } from './http-client.js';
 

@@ -12,7 +12,7 @@ import {
 } from '#src/records/batch.js';
 import { Door, makeBatch } from '../kafka/handlers/kit.js';
 import { TestCluster } from '../../support/cluster.js';
-import { openFiles, residentBytes } from '../../support/process-facts.js';
+import { openFiles, residentBytes } from '../../support/process-stats.js';
 import { waitFor } from '../../support/wait-for.js';
 
 const MIB = 1 << 20;

@@ -12,7 +12,7 @@ import { decodeResponse, encodeRequestFrame } from '#src/protocol/kafka/frame.js
 import { apiVersionsApi } from '#src/protocol/kafka/messages/api-versions.js';
 import { metadataApi } from '#src/protocol/kafka/messages/metadata.js';
 import { TestCluster } from '../../support/cluster.js';
-import { residentBytes } from '../../support/process-facts.js';
+import { residentBytes } from '../../support/process-stats.js';
 import { BrokerLog } from './broker-log.js';
 import { RawSocket, framed, request } from './raw-socket.js';
 

@@ -13,7 +13,7 @@ import { metadataApi } from '#src/protocol/kafka/messages/metadata.js';
 import { produceApi } from '#src/protocol/kafka/messages/produce.js';
 import { Door, batchesOf, fetchBody, makeBatch, only, produceBody } from './handlers/kit.js';
 import { TestCluster } from '../../support/cluster.js';
-import { openFiles, residentBytes } from '../../support/process-facts.js';
+import { openFiles, residentBytes } from '../../support/process-stats.js';
 import { waitFor } from '../../support/wait-for.js';
 import { RawSocket } from './raw-socket.js';
 
