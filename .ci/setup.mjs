@@ -23,10 +23,10 @@ import { fileURLToPath } from 'node:url';
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const NODE_OLDEST = [20, 17];
 const LOCK = join(root, '.setup-lock');
-/** A process number may have gone to somebody else since. */
+/** After this long, the pid in the lock may belong to another process. */
 const HELD_MS_MAX = 10 * 60_000;
 const FINGERPRINT = join(root, 'dist/.build-fingerprint');
-const SOURCE_ROOMS = ['src', 'test', 'bench'];
+const SOURCE_FOLDERS = ['src', 'test', 'bench'];
 
 checkNodeVersion();
 waitForTurn();
@@ -79,7 +79,7 @@ function isRunning(pid) {
 
 /**
  * npm writes node_modules/.package-lock.json as the last act of an install, so a version list equal
- * to the lock's means a complete tree, whoever made it. Packages for other platforms are optional.
+ * to the lock's means that the tree is complete. Packages for other platforms are optional.
  */
 function hasLockedPackages() {
   const wanted = readPackages('package-lock.json');
@@ -139,8 +139,8 @@ async function compile(fingerprint) {
 function sourceFingerprint() {
   const hash = createHash('sha256');
   for (const file of ['tsconfig.json', 'package-lock.json']) addToHash(hash, join(root, file));
-  for (const room of SOURCE_ROOMS) {
-    for (const path of walk(join(root, room))) {
+  for (const folder of SOURCE_FOLDERS) {
+    for (const path of walk(join(root, folder))) {
       if (/\.ts$|tsconfig\.json$/.test(path)) addToHash(hash, path);
     }
   }

@@ -1,7 +1,6 @@
 /**
- * The law of the code base (test/tidy/rules.ts) applied to every file: imports between rooms, banned
- * calls with their replacement, lengths, files that nothing uses, suites that forget to run. A
- * violation names file, line and what to do instead. What needs a parser is biome's part.
+ * Applies the rules in `tidy/rules.ts` to every file: imports between layers, banned calls, line
+ * width, unused files and suites that never run. Checks that need a parser are left to Biome.
  */
 import { spawnSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
@@ -12,9 +11,9 @@ import {
   BANS,
   COLUMNS_MAX,
   ENTRY_POINTS,
-  HANDLERS_SEE_OF_CONTROL,
+  CONTROL_FOR_FRONT_ENDS,
   IGNORED_TOP_LEVEL,
-  IMPORT_LAW,
+  IMPORT_RULES,
   MAY_IMPORT_FS,
   PRODUCT_ENTRIES,
   PURE,
@@ -45,18 +44,18 @@ function none(violations: readonly string[]): void {
   throw error;
 }
 
-function roomOf(path: string): string {
+function layerOf(path: string): string {
   return path.split('/')[1] as string;
 }
 
-test('rooms import only what the import law allows', () => {
+test('layers import only what the import rules allow', () => {
   none(shipped.flatMap(importViolations));
 });
 
 function importViolations(file: SourceFile): string[] {
-  const room = roomOf(file.path);
-  const allowed = IMPORT_LAW[room];
-  if (allowed === undefined) return [`${file.path}: no room "${room}" in the import law`];
+  const layer = layerOf(file.path);
+  const allowed = IMPORT_RULES[layer];
+  if (allowed === undefined) return [`${file.path}: no layer "${layer}" in the import rules`];
   return file.imports.flatMap((specifier) => {
     const target = resolveImport(file.path, specifier);
     if (target === null) {
@@ -68,11 +67,11 @@ function importViolations(file: SourceFile): string[] {
       return [];
     }
     if (!target.startsWith('src/')) return [`${file.path}: imports ${target} from outside src`];
-    const other = roomOf(target);
+    const other = layerOf(target);
     const isAnyAllowed = allowed.includes('*') && other !== 'testing';
-    const isAllowed = other === room || isAnyAllowed || allowed.includes(other);
-    if (!isAllowed) return [`${file.path}: ${room} may not import ${target}`];
-    if (room === 'frontend' && other === 'control' && !HANDLERS_SEE_OF_CONTROL.test(target)) {
+    const isAllowed = other === layer || isAnyAllowed || allowed.includes(other);
+    if (!isAllowed) return [`${file.path}: ${layer} may not import ${target}`];
+    if (layer === 'frontend' && other === 'control' && !CONTROL_FOR_FRONT_ENDS.test(target)) {
       return [`${file.path}: of control, handlers see the image only, not ${target}`];
     }
     return [];
@@ -156,7 +155,7 @@ test('nothing is left for later', () => {
   );
 });
 
-test("no path of somebody's machine", () => {
+test('no machine-specific path', () => {
   const machine = new RegExp(`['"\` =](/(${['work', 'home', 'root', 'Users'].join('|')})/)`);
   none(texts.filter(({ text }) => machine.test(text)).map(({ path }) => path));
 });

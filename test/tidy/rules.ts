@@ -5,7 +5,7 @@
 const ENGINE = ['log', 'native', 'records', 'base', 'observability'];
 
 /** What each top-level module of `src/` may import. `*` is every module but `testing`. */
-export const IMPORT_LAW: Readonly<Record<string, readonly string[]>> = {
+export const IMPORT_RULES: Readonly<Record<string, readonly string[]>> = {
   base: [],
   observability: ['base'],
   protocol: ['base'],
@@ -53,7 +53,7 @@ export const IMPORT_LAW: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** Front ends see the cluster image and the operations on it, not the controller. */
-export const HANDLERS_SEE_OF_CONTROL = /^src\/control\/(image\/|operations|limits)/;
+export const CONTROL_FOR_FRONT_ENDS = /^src\/control\/(image\/|operations|limits)/;
 
 /** Pure logic: the simulator supplies its clock, randomness and disk. */
 export const PURE =
@@ -88,7 +88,7 @@ export const BANS: readonly Ban[] = [
   {
     pattern: /\b(setTimeout|setInterval|setImmediate|queueMicrotask)\b/g,
     within: PURE,
-    instead: 'tick() and the Clock of whoever drives this',
+    instead: 'tick() and a Clock from the caller',
   },
   {
     pattern: /\b(async|await|Promise)\b/g,
