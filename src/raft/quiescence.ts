@@ -65,6 +65,12 @@ export class Quiescence {
     const notified = this.#isOwnSideSettled(quietTicks) ? this.#liveFollowers(context) : null;
     if (notified === null) return null;
     this.#notified = notified;
+    // Time stops now, so an absent member must not look recently active to a later check-quorum.
+    const { nowTick, config } = this.#core;
+    for (const [nodeId, progress] of this.#members) {
+      if (!notified.includes(nodeId))
+        progress.unheardSince(nowTick - config.tuning.electionTicksMax);
+    }
     this.#core.quiescenceCount++;
     return notified;
   }

@@ -499,7 +499,6 @@ export class Replica {
   }
 
   #emit(event: RaftEvent | ReplicaEvent): void {
-    if (event.kind === 'leader') reportClosedLinks(this.#raft, this.#quiescenceContext);
     this.#transferTargets.note(event);
     this.#options.events.onEvent?.(event);
   }
@@ -508,7 +507,12 @@ export class Replica {
   #guard(work: () => void): void {
     if (this.#failure !== null) return;
     try {
+      const roleBefore = this.#raft.role;
       work();
+      // At once: a link that reopens before the next drain would hide that its follower was away.
+      if (roleBefore !== 'leader' && this.#raft.role === 'leader') {
+        reportClosedLinks(this.#raft, this.#quiescenceContext);
+      }
     } catch (error) {
       this.#fail(error instanceof Error ? error : new Error(String(error)));
     }

@@ -66,6 +66,14 @@ test('what was truncated before a topic became cached does not come back', () =>
   assert.is(simulate(makePlan(201_479, 'harsh')).violation, null);
 });
 
+test('a follower that returns in the turn of an election is not in sync yet', () => {
+  assert.is(simulate(makePlan(700_276, 'harsh')).violation, null);
+});
+
+test('a follower that died just before quiescence does not delay check-quorum', () => {
+  assert.is(simulate(makePlan(700_464, 'harsh')).violation, null);
+});
+
 for (const name of existsSync(FOUND) ? readdirSync(FOUND) : []) {
   test(`what was found once: ${name}`, () => {
     const plan = JSON.parse(readFileSync(new URL(name, FOUND), 'utf8')) as AnyPlan;
