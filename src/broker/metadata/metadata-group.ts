@@ -148,7 +148,8 @@ export class MetadataGroup {
   #reportFindings({ logger, repairs }: MetadataGroupOptions): void {
     const { findings, isRecovering: isForgetful } = this.log;
     for (const finding of findings) logger.warn({ ...finding }, 'metadata log recovered');
-    if (!isForgetful) return;
+    // A new member's empty log is recovering too, but nothing was corrupt.
+    if (!isForgetful || findings.length === 0) return;
     repairs.record({ what: 'metadata', detail: findings.map(({ kind }) => kind).join(', ') });
   }
 
