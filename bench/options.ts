@@ -100,7 +100,7 @@ function commandLine(): Command {
     .option('--smoke', 'check that the workloads run: tiny sizes, no Kafka', false)
     .option('--full', 'full sizes (the default)', false)
     .addOption(
-      new Option('--headline', 'four produce workloads in about 8 minutes').conflicts('full'),
+      new Option('--headline', 'four produce workloads in 8 to 20 minutes').conflicts('full'),
     )
     .addOption(
       new Option(

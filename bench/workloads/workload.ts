@@ -78,14 +78,14 @@ export const FULL: Size = {
   touchBytes: 8_192 * MIB,
 };
 
-/** Fits four workloads into about eight minutes, half of it warm-up. */
+/** Short runs for four workloads. The warm-up may take as long as in a full run. */
 export const HEADLINE: Size = {
   ...FULL,
   warmUpPlan: {
     sliceMs: 3_000,
-    coldJvm: { minMs: 90_000, maxMs: 110_000 },
-    jvm: { minMs: 20_000, maxMs: 32_000 },
-    other: { minMs: 12_000, maxMs: 20_000 },
+    coldJvm: { minMs: 90_000, maxMs: 360_000 },
+    jvm: { minMs: 20_000, maxMs: 120_000 },
+    other: { minMs: 12_000, maxMs: 60_000 },
   },
   warmupMs: 500,
   measureMs: 3_000,
