@@ -112,7 +112,7 @@ kafkaTest('kafka-features: the level is shown, and rises by itself', async () =>
   assert.equal(others, []);
   const { status, lines } = await run('features', 'upgrade', '--feature', 'kraft.version=1');
   assert.is(status, 1);
-  assert.match(lines.join('\n'), 'There is no feature kraft.version here');
+  assert.match(lines.join('\n'), 'There is no feature kraft.version');
 });
 
 kafkaTest('kafka-get-offsets: what is on disk, and nothing in remote storage', async () => {

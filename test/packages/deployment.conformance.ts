@@ -149,7 +149,7 @@ async function replaceHost(cluster: Deployment): Promise<void> {
   await waitFor('node 1 to report its new disk', isUnadmitted, WAIT);
   assert.match(await cluster.lograft('clients', 'node', 'replace', '1'), /holds 3 partitions/);
   await cluster.waitUntilHealthy();
-  assert.match(await cluster.lograft(3, 'node', 'quorum', '1,2,3'), /nodes 1, 2, 3 vote/);
+  assert.match(await cluster.lograft(3, 'node', 'quorum', '1,2,3'), /voters: 1, 2, 3/);
   assert.is(await cluster.lograft('clients', 'log-level', '2', 'debug'), 'node 2: debug\n');
 }
 
