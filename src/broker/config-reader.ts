@@ -1,8 +1,12 @@
-/** Resolves topic configs and broker settings, with their sources, for DescribeConfigs. */
+/** Resolves topic, broker and group configs, with their sources, for the front ends. */
+import { DYNAMIC_BROKER_CONFIGS, GROUP_CONFIGS } from '../config/dynamic-config-registry.js';
+import { withDynamicConfigs } from '../control/image/dynamic-configs.js';
+import type { ClusterImage } from '../control/image/image.js';
 import {
   type ConfigEntry,
   type ConfigSource,
   type ConfigSynonym,
+  describeConfig,
   describeConfigs,
   type TopicDefaults,
 } from '../control/image/topic-config.js';
@@ -16,19 +20,40 @@ export function topicDefaults({ settings, setNames }: ClusterConfig): TopicDefau
   return { defaults: defaultSettings(), explicit };
 }
 
-export function configReader(config: BrokerConfig): ConfigReader {
-  const { cluster } = config;
-  const defaults = topicDefaults(cluster);
+export function configReader(config: BrokerConfig, image: () => ClusterImage): ConfigReader {
+  const settings = topicDefaults(config.cluster);
+  const ofThisNode = () => withDynamicConfigs(settings, image(), config.nodeId);
   return {
-    topic: (configs, names) => describeConfigs(configs, defaults, names),
-    broker: (names) => {
-      const wanted = names === null ? null : new Set(names);
-      return [
-        ...SETTINGS.map((info) => describeSetting(cluster, info)),
-        ...derivedConfigs(config),
-      ].filter(({ name }) => wanted === null || wanted.has(name));
+    topic: (configs, names) => describeConfigs(configs, ofThisNode(), names),
+    broker: (names) => select(describeBroker(config, ofThisNode()), names),
+    clusterDefaults: (names) => {
+      const entries = describeBroker(config, withDynamicConfigs(settings, image()));
+      // Kafka reports only dynamic defaults. Clients of 0.1.0 also get static settings by name.
+      if (names !== null) return select(entries, names);
+      return entries.filter(({ source }) => source === 'DYNAMIC_DEFAULT_BROKER_CONFIG');
+    },
+    group: (groupId, names) => {
+      const configs = image().groupConfigs.get(groupId) ?? {};
+      const entries = GROUP_CONFIGS.map((info) =>
+        describeConfig(info, configs, settings, 'DYNAMIC_GROUP_CONFIG'),
+      );
+      return select(entries, names);
     },
   };
+}
+
+function select(entries: ConfigEntry[], names: readonly string[] | null): ConfigEntry[] {
+  const wanted = new Set(names);
+  return entries.filter(({ name }) => names === null || wanted.has(name));
+}
+
+function describeBroker(config: BrokerConfig, defaults: TopicDefaults): ConfigEntry[] {
+  const readOnly = SETTINGS.filter(({ name }) => !DYNAMIC_BROKER_CONFIGS.has(name));
+  return [
+    ...Array.from(DYNAMIC_BROKER_CONFIGS.values(), (info) => describeConfig(info, {}, defaults)),
+    ...readOnly.map((info) => describeSetting(config.cluster, info)),
+    ...derivedConfigs(config),
+  ];
 }
 
 function describeSetting({ settings, setNames }: ClusterConfig, info: SettingInfo): ConfigEntry {

@@ -10,6 +10,8 @@ export type TopicConfigInfo = {
   readonly type: TopicConfigType;
   /** Broker setting whose value is the default of this topic config; null when there is none. */
   readonly brokerSetting: string | null;
+  /** Broker-level name of a default that can be set only at run time. */
+  readonly dynamicDefault: string | null;
   /** Default where no broker setting holds it. */
   readonly fixedDefault: string | null;
   /** Inclusive bounds of numbers. */
@@ -26,8 +28,19 @@ const INT32_MAX = 2 ** 31 - 1;
 
 type Part = Partial<Omit<TopicConfigInfo, 'name' | 'type' | 'doc'>>;
 
-function config(name: string, type: TopicConfigType, doc: string, part: Part): TopicConfigInfo {
-  const blank = { brokerSetting: null, fixedDefault: null, choices: null, refusal: null };
+export function config(
+  name: string,
+  type: TopicConfigType,
+  doc: string,
+  part: Part,
+): TopicConfigInfo {
+  const blank = {
+    brokerSetting: null,
+    dynamicDefault: null,
+    fixedDefault: null,
+    choices: null,
+    refusal: null,
+  };
   return { name, type, min: null, max: type === 'int' ? INT32_MAX : null, ...blank, ...part, doc };
 }
 
@@ -58,11 +71,13 @@ export const TOPIC_CONFIGS: readonly TopicConfigInfo[] = [
     refusal: 'log compaction is not supported yet, only cleanup.policy=delete',
   }),
   config('compression.gzip.level', 'int', 'Level at which the broker compresses with gzip.', {
+    dynamicDefault: 'compression.gzip.level',
     fixedDefault: '-1',
     choices: ['-1', '1', '2', '3', '4', '5', '6', '7', '8', '9'],
     refusal: 'Value must be from 1 to 9, or -1 for the default',
   }),
   config('compression.lz4.level', 'int', "Kafka's default level, which selects fast LZ4.", {
+    dynamicDefault: 'compression.lz4.level',
     fixedDefault: '9',
     choices: ['9'],
     refusal: 'high-compression LZ4 is not supported, only the default level 9',
@@ -77,6 +92,7 @@ export const TOPIC_CONFIGS: readonly TopicConfigInfo[] = [
     },
   ),
   config('compression.zstd.level', 'int', 'Level at which the broker compresses with zstd.', {
+    dynamicDefault: 'compression.zstd.level',
     fixedDefault: '3',
     min: -131_072,
     max: 22,
@@ -104,10 +120,12 @@ export const TOPIC_CONFIGS: readonly TopicConfigInfo[] = [
     },
   ),
   config('flush.messages', 'long', 'Any value below the default implies durability=synced.', {
+    dynamicDefault: 'log.flush.interval.messages',
     fixedDefault: '9223372036854775807',
     min: 1,
   }),
   config('flush.ms', 'long', 'Any value below the default implies durability=synced.', {
+    dynamicDefault: 'log.flush.interval.ms',
     fixedDefault: '9223372036854775807',
     min: 0,
   }),
@@ -183,6 +201,7 @@ export const TOPIC_CONFIGS: readonly TopicConfigInfo[] = [
     },
   ),
   config('preallocate', 'boolean', 'Segments are plain growing files.', {
+    dynamicDefault: 'log.preallocate',
     fixedDefault: 'false',
     choices: ['false'],
     refusal: 'segments are never preallocated, only preallocate=false is supported',
@@ -225,6 +244,7 @@ export const TOPIC_CONFIGS: readonly TopicConfigInfo[] = [
     },
   ),
   config('segment.jitter.ms', 'long', 'Each segment rolls up to this much before segment.ms.', {
+    dynamicDefault: 'log.roll.jitter.ms',
     fixedDefault: '0',
     min: 0,
   }),
@@ -242,6 +262,7 @@ export const TOPIC_CONFIGS: readonly TopicConfigInfo[] = [
     'boolean',
     'Only a replica that holds every committed record may lead.',
     {
+      dynamicDefault: 'unclean.leader.election.enable',
       fixedDefault: 'false',
       choices: ['false'],
       refusal: 'a leader without every committed record is never elected, only false is supported',

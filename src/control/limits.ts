@@ -18,6 +18,10 @@ export const CLUSTER_PARTITIONS_MAX = 200_000;
 /** Characters of one topic config's value. */
 export const CONFIG_VALUE_LENGTH_MAX = 1_000;
 
+/** Groups with configs, and the length of their ids. Together they bound the image. */
+export const CONFIGURED_GROUPS_MAX = 10_000;
+export const CONFIGURED_GROUP_ID_LENGTH_MAX = 1_000;
+
 /** One operation is one batch; larger requests are refused and can be split by the client. */
 export const METADATA_BATCH_BYTES_MAX = 1024 * 1024;
 

@@ -36,6 +36,12 @@ const configChange = shape({
   operation: (value) => ['set', 'delete', 'append', 'subtract'].includes(value as string),
   value: orNull(isText),
 });
+const configResource = shape({
+  type: (value) => value === 'broker' || value === 'group',
+  name: isText,
+  changes: listOf(configChange),
+  isReplacement: isFlag,
+});
 
 const op = oneOf({
   createTopics: shape({ topics: listOf(newTopic), isValidateOnly: isFlag }),
@@ -50,6 +56,7 @@ const op = oneOf({
     topics: listOf(shape({ name: isText, changes: listOf(configChange) })),
     isValidateOnly: isFlag,
   }),
+  alterDynamicConfigs: shape({ resources: listOf(configResource), isValidateOnly: isFlag }),
   registerBroker: shape({
     nodeId: isCount,
     directoryId: isText,

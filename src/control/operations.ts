@@ -81,6 +81,19 @@ export type AlterConfigsOp = {
   readonly isValidateOnly: boolean;
 };
 
+export type AlterDynamicConfigsOp = {
+  readonly kind: 'alterDynamicConfigs';
+  readonly resources: readonly {
+    readonly type: 'broker' | 'group';
+    /** A group id, a node id, or empty for the defaults of all brokers. */
+    readonly name: string;
+    readonly changes: readonly ConfigChange[];
+    /** Deletes the configs that `changes` does not name. */
+    readonly isReplacement: boolean;
+  }[];
+  readonly isValidateOnly: boolean;
+};
+
 export type RegisterBrokerOp = {
   readonly kind: 'registerBroker';
   readonly nodeId: NodeId;
@@ -131,6 +144,7 @@ export type DecidedOp =
   | DeleteTopicsOp
   | CreatePartitionsOp
   | AlterConfigsOp
+  | AlterDynamicConfigsOp
   | RegisterBrokerOp
   | AllocateProducerIdsOp
   | MovePartitionsOp
@@ -181,6 +195,7 @@ export type ControlResults = {
   deleteTopics: readonly DeletedTopicResult[];
   createPartitions: readonly NamedOutcome[];
   alterConfigs: readonly NamedOutcome[];
+  alterDynamicConfigs: readonly Outcome[];
   /** `isStranger` (a wire key): not admitted, because the node id belongs to another directory. */
   registerBroker: Outcome & { readonly isStranger: boolean };
   allocateProducerIds: Outcome & { readonly firstProducerId: number; readonly count: number };

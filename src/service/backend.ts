@@ -139,5 +139,7 @@ export type ConfigReader = {
     configs: Readonly<Record<string, string>>,
     names: readonly string[] | null,
   ): readonly ConfigEntry[];
+  group(groupId: string, names: readonly string[] | null): readonly ConfigEntry[];
+  clusterDefaults(names: readonly string[] | null): readonly ConfigEntry[];
   broker(names: readonly string[] | null): readonly ConfigEntry[];
 };

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { LograftError } from '#src/base/errors.js';
 import { type LoadOptions, loadClusterConfig } from '#src/config/config.js';
 import { environmentName } from '#src/config/config-overrides.js';
+import { EMPTY_IMAGE } from '#src/control/image/image.js';
 import { configReader } from '#src/broker/config-reader.js';
 import { packagedConfigFile } from '#src/config/defaults.js';
 import {
@@ -279,7 +280,7 @@ test('the file may be UTF-16, as PowerShell writes it', () => {
 });
 
 test('DescribeConfigs reports the name of the cluster', () => {
-  const reader = configReader(brokerConfig(load('clusterName: staging'), 1));
+  const reader = configReader(brokerConfig(load('clusterName: staging'), 1), () => EMPTY_IMAGE);
   assert.is(reader.broker(['cluster.name'])[0]?.value, 'staging');
 });
 

@@ -146,6 +146,8 @@ export const metadataRecords: readonly MetadataRecord[] = [
   { kind: 'topic-configs', topicId: 's1', configs: {} },
   { kind: 'producer-id-block', nodeId: 1, firstProducerId: 2, count: 3 },
   { kind: 'outcome', requestId: 's1', result: Buffer.of(2) },
+  { kind: 'dynamic-configs', type: 'broker', name: 's1', configs: { s2: 's3' } },
+  { kind: 'dynamic-configs', type: 'group', name: 's1', configs: {} },
 ];
 
 export const brokers: readonly BrokerImage[] = [

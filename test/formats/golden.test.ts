@@ -14,6 +14,7 @@ import { updateCluster } from '#src/cli/cluster/cluster-file.js';
 import { writeResolvedConfig } from '#src/config/node-config.js';
 import { defaultSettings } from '#src/config/settings.js';
 import { type ClusterImage, EMPTY_IMAGE } from '#src/control/image/image.js';
+import { encodeImage } from '#src/control/image/image-codec.js';
 import { PersistentMap } from '#src/control/image/persistent-map.js';
 import { encodeRecord } from '#src/control/image/records.js';
 import { writeMetaProperties } from '#src/control/meta-properties.js';
@@ -111,6 +112,12 @@ pin('the metadata snapshot', () => {
   };
   const snapshot = { position: { offset: 9, marks: 2 }, leaderEpoch: 5, image };
   return [snapshotName(snapshot), hex(encodeSnapshot(snapshot))];
+});
+
+pin('dynamic configs in the image', () => {
+  const brokerConfigs = PersistentMap.from([['1', { s2: 's3' }]]);
+  const groupConfigs = PersistentMap.from([['s4', { s5: 's6' }]]);
+  return hex(encodeImage({ ...EMPTY_IMAGE, featureLevel: 3, brokerConfigs, groupConfigs }));
 });
 
 pin('meta.properties', () =>

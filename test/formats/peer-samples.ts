@@ -218,6 +218,11 @@ export const controlOps: readonly ControlOp[] = [
     isValidateOnly: true,
   },
   {
+    kind: 'alterDynamicConfigs',
+    resources: [{ type: 'group', name: 's1', changes: [], isReplacement: true }],
+    isValidateOnly: true,
+  },
+  {
     kind: 'registerBroker',
     nodeId: 1,
     directoryId: 's2',
@@ -252,6 +257,7 @@ export const controlResults: readonly ControlResults[] = [
     deleteTopics: [{ error: 'INVALID_TOPIC_EXCEPTION', message: 's6', name: 's7', topicId: 's8' }],
     createPartitions: [{ error: 'INVALID_TOPIC_EXCEPTION', message: 's9', name: 's10' }],
     alterConfigs: [{ error: 'INVALID_TOPIC_EXCEPTION', message: 's11', name: 's12' }],
+    alterDynamicConfigs: [{ error: 'INVALID_CONFIG', message: 's1' }],
     registerBroker: { error: 'INVALID_TOPIC_EXCEPTION', message: 's13', isStranger: true },
     allocateProducerIds: {
       error: 'INVALID_TOPIC_EXCEPTION',

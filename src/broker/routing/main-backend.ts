@@ -88,7 +88,7 @@ function createBackend(
   return {
     nodeId,
     controllerId: () => control()?.controllerId ?? LEADER_NONE,
-    configs: configReader(config),
+    configs: configReader(config, image),
     wasTopicDeleted: (name) =>
       new Promise((resolve) => {
         // Every shard sees every deletion.

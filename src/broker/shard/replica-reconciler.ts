@@ -11,6 +11,7 @@ import { shardOf } from '../../base/hash.js';
 import { isResourceExhausted } from '../../base/resource-exhaustion.js';
 import { LEADER_NONE, type MonotonicMs, type Offset, type TopicId } from '../../base/units.js';
 import type { ClusterImage, TopicImage } from '../../control/image/image.js';
+import { withDynamicConfigs } from '../../control/image/dynamic-configs.js';
 import { isInitialVoter, votersOf } from '../../control/image/moves.js';
 import { type LocalReplica, type ReconcileAction, reconcile } from '../../control/reconcile.js';
 import { effectiveConfigs, type TopicDefaults } from '../../control/image/topic-config.js';
@@ -216,9 +217,9 @@ export class ReplicaReconciler {
 
   /** Opens the topic's local replicas, and reconfigures those that are already open. */
   *#openAll(topic: TopicImage, unwanted: ReadonlySet<number>): Generator<void> {
-    const { shard, local, defaults, self } = this.#options;
+    const { shard, local, self } = this.#options;
     const { topicId, name, isInternal, partitions } = topic;
-    const configs = effectiveConfigs(topic.configs, defaults);
+    const configs = this.#configsOf(topic);
     for (const image of partitions) {
       const { partition, replicas, move } = image;
       const group = { topicId, partition };
@@ -229,6 +230,15 @@ export class ReplicaReconciler {
       else this.#open({ ...spec, isLate: !isInitialVoter(image, self) });
       yield;
     }
+  }
+
+  #configsOf(topic: TopicImage): Record<string, string> {
+    const { defaults, self, wish } = this.#options;
+    const { image, isCurrent } = wish();
+    const inherited = withDynamicConfigs(defaults, image, self.nodeId);
+    const configs = effectiveConfigs(topic.configs, inherited);
+    // A stale image may lack a change that extends retention, and a deletion cannot be undone.
+    return isCurrent ? configs : { ...configs, 'retention.ms': '-1', 'retention.bytes': '-1' };
   }
 
   #open(spec: PartitionSpec): void {

@@ -381,7 +381,7 @@ export class ShardThread {
       forwarding: this.#forwarding,
       groups,
       counters: this.#counters,
-      configs: configReader(config),
+      configs: configReader(config, () => this.#view.image),
     });
   }
 

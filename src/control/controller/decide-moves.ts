@@ -18,6 +18,7 @@ import type {
   ReplaceNodeOp,
   UnregisterBrokerOp,
 } from '../operations.js';
+import { withDynamicConfigs } from '../image/dynamic-configs.js';
 import { effectiveConfigs } from '../image/topic-config.js';
 
 type Reassignment = MovePartitionsOp['topics'][number]['partitions'][number];
@@ -123,8 +124,12 @@ function targetOf(
   if (down !== undefined && !votersOf(partition).some(({ nodeId }) => nodeId === down)) {
     return refuse(`Broker ${down} is down; start it before it is given replicas.`);
   }
-  const minInSync = Number(
-    effectiveConfigs(topic.configs, context.topicDefaults)['min.insync.replicas'],
+  // Any of the replicas may lead, with its own default.
+  const minInSync = Math.max(
+    ...replicas.map((nodeId) => {
+      const defaults = withDynamicConfigs(context.topicDefaults, image, nodeId);
+      return Number(effectiveConfigs(topic.configs, defaults)['min.insync.replicas']);
+    }),
   );
   if (replicas.length < minInSync) {
     return refuse(

@@ -17,6 +17,7 @@ import {
   decideUnregister,
   type MoveContext,
 } from './decide-moves.js';
+import { decideDynamicConfigs } from './decide-configs.js';
 import { Draft } from './draft.js';
 import { type ClusterImage, storedOutcome } from '../image/image.js';
 import { PRODUCER_IDS_PER_BLOCK } from '../limits.js';
@@ -69,6 +70,8 @@ function decideInto(
       return decideCreatePartitions(draft, op);
     case 'alterConfigs':
       return decideAlterConfigs(draft, op, context);
+    case 'alterDynamicConfigs':
+      return decideDynamicConfigs(draft, op, context.topicDefaults);
     case 'registerBroker':
       return decideRegisterBroker(draft, op);
     case 'allocateProducerIds':

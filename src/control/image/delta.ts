@@ -37,9 +37,13 @@ export function applyDelta(image: ClusterImage, delta: ImageDelta): ClusterImage
 /** Ids of topics created, changed or deleted by a delta. */
 export function touchedTopics(delta: ImageDelta): TouchedTopics {
   if (delta.kind === 'full') return 'everything';
-  // A replaced directory can affect any topic.
-  if (delta.records.some(({ kind }) => kind === 'replace-directory')) return 'everything';
+  if (delta.records.some(canAffectAnyTopic)) return 'everything';
   const touched = new Set<TopicId>();
   for (const record of delta.records) if ('topicId' in record) touched.add(record.topicId);
   return touched;
+}
+
+function canAffectAnyTopic(record: MetadataRecord): boolean {
+  if (record.kind === 'dynamic-configs') return record.type === 'broker';
+  return record.kind === 'replace-directory';
 }

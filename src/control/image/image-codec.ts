@@ -21,6 +21,7 @@ import {
 import { withLoad } from './load.js';
 import { PersistentMap } from './persistent-map.js';
 import { FEATURE_LEVEL_VOTERS } from './records.js';
+import type { Configs } from './topic-config.js';
 import { foldTopicName } from './topic-name.js';
 
 /**
@@ -50,6 +51,8 @@ type PackedMove = readonly [
   ...(readonly [] | readonly [readonly number[]]),
 ];
 
+type PackedConfigs = readonly (readonly [string, PackedTopic['configs']])[];
+
 type PackedImage = {
   readonly version: number;
   readonly clusterId: string | null;
@@ -62,6 +65,9 @@ type PackedImage = {
   readonly voters: readonly VoterId[];
   readonly topics: readonly PackedTopic[];
   readonly deleted: readonly DeletedTopic[];
+  /** Absent if empty, as they always are below feature level 3. */
+  readonly brokerConfigs?: PackedConfigs;
+  readonly groupConfigs?: PackedConfigs;
   readonly currentBytes: number;
   readonly current: readonly (readonly [string, Uint8Array])[];
   readonly previous: readonly (readonly [string, Uint8Array])[];
@@ -87,6 +93,8 @@ export function encodeImage(image: ClusterImage): Buffer {
       topicId,
       deletedAt,
     })),
+    ...(image.brokerConfigs.size === 0 ? {} : { brokerConfigs: packConfigs(image.brokerConfigs) }),
+    ...(image.groupConfigs.size === 0 ? {} : { groupConfigs: packConfigs(image.groupConfigs) }),
     currentBytes: image.outcomes.currentBytes,
     current: sortedEntries(image.outcomes.current),
     previous: sortedEntries(image.outcomes.previous),
@@ -117,6 +125,8 @@ export function decodeImage(bytes: Uint8Array): ClusterImage {
     topics: PersistentMap.from(topics.map((topic) => [topic.name, topic])),
     topicsById: PersistentMap.from(topics.map((topic) => [topic.topicId, topic])),
     deletedTopics: PersistentMap.from(packed.deleted.map((entry) => [entry.topicId, entry])),
+    brokerConfigs: unpackConfigs(packed.brokerConfigs),
+    groupConfigs: unpackConfigs(packed.groupConfigs),
     partitionCount: replicas.length,
     loads: withLoad(new Map(), replicas, 1),
     foldedNames: PersistentMap.from(topics.flatMap(foldedEntry)),
@@ -189,6 +199,17 @@ function unpackTopic(packed: PackedTopic, voters: readonly VoterId[]): TopicImag
     })),
     createdAt,
   };
+}
+
+function packConfigs(byName: PersistentMap<Configs>): PackedConfigs {
+  return sortedEntries(byName).map(([name, configs]) => [
+    name,
+    Object.entries(configs).sort(byKey),
+  ]);
+}
+
+function unpackConfigs(packed: PackedConfigs = []): PersistentMap<Configs> {
+  return PersistentMap.from(packed.map(([name, entries]) => [name, Object.fromEntries(entries)]));
 }
 
 function foldedEntry({ name }: TopicImage): [string, string][] {

@@ -25,6 +25,7 @@ import { PersistentMap } from './persistent-map.js';
 import {
   type AddPartitionsRecord,
   type CreateTopicRecord,
+  type DynamicConfigsRecord,
   type Endpoint,
   FEATURE_LEVEL_MAX,
   type FenceBrokerRecord,
@@ -37,6 +38,7 @@ import {
   type TopicConfigsRecord,
   type UnregisterBrokerRecord,
 } from './records.js';
+import type { Configs } from './topic-config.js';
 import { foldTopicName } from './topic-name.js';
 
 export type BrokerImage = {
@@ -96,6 +98,10 @@ export type ClusterImage = {
   /** Invariant: the same topics as `topics`, by id. */
   readonly topicsById: PersistentMap<TopicImage>;
   readonly deletedTopics: PersistentMap<DeletedTopic>;
+  /** Dynamic configs by node id; the empty key has the defaults of all brokers. */
+  readonly brokerConfigs: PersistentMap<Configs>;
+  /** By group id. As in Kafka, they do not depend on the group's existence. */
+  readonly groupConfigs: PersistentMap<Configs>;
   /** Derived, sum over all topics. */
   readonly partitionCount: number;
   /** Derived: preferred leaders and replicas assigned to each broker. */
@@ -119,6 +125,8 @@ export const EMPTY_IMAGE: ClusterImage = Object.freeze({
   topics: PersistentMap.empty<TopicImage>(),
   topicsById: PersistentMap.empty<TopicImage>(),
   deletedTopics: PersistentMap.empty<DeletedTopic>(),
+  brokerConfigs: PersistentMap.empty<Configs>(),
+  groupConfigs: PersistentMap.empty<Configs>(),
   partitionCount: 0,
   loads: new Map(),
   foldedNames: PersistentMap.empty<string>(),
@@ -188,6 +196,8 @@ function change(image: ClusterImage, record: MetadataRecord): ClusterImage {
       return addPartitions(image, record);
     case 'topic-configs':
       return setConfigs(image, record);
+    case 'dynamic-configs':
+      return setDynamicConfigs(image, record);
     case 'move-partitions':
       return movePartitions(image, record);
     case 'partition-voters':
@@ -232,7 +242,7 @@ function registerBroker(image: ClusterImage, record: RegisterBrokerRecord): Clus
 function unregisterBroker(image: ClusterImage, { nodeId }: UnregisterBrokerRecord): ClusterImage {
   const brokers = new Map(image.brokers);
   brokers.delete(nodeId);
-  return { ...image, brokers };
+  return { ...image, brokers, brokerConfigs: image.brokerConfigs.without(String(nodeId)) };
 }
 
 function setFenced(image: ClusterImage, record: FenceBrokerRecord): ClusterImage {
@@ -325,6 +335,15 @@ function replaceTopic(image: ClusterImage, before: TopicImage, after: TopicImage
 
 function setConfigs(image: ClusterImage, record: TopicConfigsRecord): ClusterImage {
   return withTopic(image, { ...mustTopic(image, record.topicId), configs: record.configs });
+}
+
+function setDynamicConfigs(image: ClusterImage, record: DynamicConfigsRecord): ClusterImage {
+  const { type, name, configs } = record;
+  const update = (map: PersistentMap<Configs>) =>
+    Object.keys(configs).length === 0 ? map.without(name) : map.with(name, configs);
+  return type === 'broker'
+    ? { ...image, brokerConfigs: update(image.brokerConfigs) }
+    : { ...image, groupConfigs: update(image.groupConfigs) };
 }
 
 function withTopic(image: ClusterImage, topic: TopicImage): ClusterImage {

@@ -117,6 +117,15 @@ export type TopicConfigsRecord = {
   readonly configs: Readonly<Record<string, string>>;
 };
 
+/** All dynamic configs of a broker or group after the change. */
+export type DynamicConfigsRecord = {
+  readonly kind: 'dynamic-configs';
+  readonly type: 'broker' | 'group';
+  /** A group id, a node id, or empty for the defaults of all brokers. */
+  readonly name: string;
+  readonly configs: Readonly<Record<string, string>>;
+};
+
 export type ProducerIdBlockRecord = {
   readonly kind: 'producer-id-block';
   readonly nodeId: NodeId;
@@ -147,6 +156,7 @@ export type MetadataRecord =
   | DeleteTopicRecord
   | ForgetDeletedRecord
   | TopicConfigsRecord
+  | DynamicConfigsRecord
   | ProducerIdBlockRecord
   | OutcomeRecord;
 
@@ -156,11 +166,15 @@ export const FEATURE_LEVEL_VOTERS = 2;
 /** From this feature level on, every node can receive record batches above 28 MiB. */
 export const FEATURE_LEVEL_LARGE_BATCHES = 3;
 
+/** From this feature level on, brokers and groups may have dynamic configs. */
+export const FEATURE_LEVEL_DYNAMIC_CONFIGS = 3;
+
 /** What each feature level allows that the one before it does not. */
 export const FEATURES: Readonly<Record<number, string>> = {
   1: 'everything of the first release',
   [FEATURE_LEVEL_VOTERS]: 'voters of a partition may change',
-  [FEATURE_LEVEL_LARGE_BATCHES]: 'record batches may exceed 28 MiB',
+  [FEATURE_LEVEL_LARGE_BATCHES]:
+    'record batches may exceed 28 MiB; dynamic broker and group configs',
 };
 
 /** Highest feature level this program understands, and the one a new cluster starts with. */
@@ -183,6 +197,7 @@ const VERSIONS: Readonly<Record<MetadataRecord['kind'], number>> = {
   'delete-topic': 0,
   'forget-deleted': 0,
   'topic-configs': 0,
+  'dynamic-configs': 0,
   'producer-id-block': 0,
   outcome: 0,
 };

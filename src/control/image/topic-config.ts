@@ -1,4 +1,7 @@
-/** Validates, alters, resolves and describes topic configs. Pure. */
+/**
+ * Validates, alters, resolves and describes topic configs, and the dynamic broker and group
+ * configs that follow the same rules. Pure.
+ */
 import { CONFIG_VALUE_LENGTH_MAX } from '../limits.js';
 import type { ConfigChange, Refusal } from '../operations.js';
 import {
@@ -18,10 +21,28 @@ export type TopicDefaults = {
   readonly defaults: Readonly<Record<string, SettingValue>>;
   /** Settings that the operator has set (cluster.yml, `--set`, environment). */
   readonly explicit: Readonly<Record<string, SettingValue>>;
+  /** Dynamic defaults of all brokers. */
+  readonly cluster?: Configs | undefined;
+  /** Dynamic configs of this broker. */
+  readonly broker?: Configs | undefined;
 };
 
+/** The configs that one type of resource accepts. */
+type ConfigRegistry = {
+  readonly type: 'topic' | 'broker' | 'group';
+  readonly find: (name: string) => TopicConfigInfo | undefined;
+};
+
+const TOPIC_REGISTRY: ConfigRegistry = { type: 'topic', find: topicConfigByName };
+
 /** Kafka's names of where a value comes from, most specific first. */
-export type ConfigSource = 'DYNAMIC_TOPIC_CONFIG' | 'STATIC_BROKER_CONFIG' | 'DEFAULT_CONFIG';
+export type ConfigSource =
+  | 'DYNAMIC_TOPIC_CONFIG'
+  | 'DYNAMIC_GROUP_CONFIG'
+  | 'DYNAMIC_BROKER_CONFIG'
+  | 'DYNAMIC_DEFAULT_BROKER_CONFIG'
+  | 'STATIC_BROKER_CONFIG'
+  | 'DEFAULT_CONFIG';
 
 export type ConfigSynonym = {
   readonly name: string;
@@ -43,11 +64,11 @@ export type ConfigEntry = {
 };
 
 /** Returns the first validation error, or null. */
-export function refuseConfigs(configs: Configs): Refusal | null {
+export function refuseConfigs(configs: Configs, registry = TOPIC_REGISTRY): Refusal | null {
   for (const [name, value] of Object.entries(configs)) {
-    const info = topicConfigByName(name);
+    const info = registry.find(name);
     const problem =
-      info === undefined ? `Unknown topic config name: ${name}` : problemOf(info, value);
+      info === undefined ? `Unknown ${registry.type} config name: ${name}` : problemOf(info, value);
     if (problem !== null) return { error: 'INVALID_CONFIG', message: problem };
   }
   return null;
@@ -58,6 +79,7 @@ export function changeConfigs(
   configs: Configs,
   changes: readonly ConfigChange[],
   defaults: TopicDefaults,
+  registry = TOPIC_REGISTRY,
 ): { readonly configs: Configs } | Refusal {
   const next = new Map(Object.entries(configs));
   const seen = new Set<string>();
@@ -66,13 +88,13 @@ export function changeConfigs(
     if (seen.has(name)) return badRequest(`Error due to duplicate config keys: ${name}`);
     seen.add(name);
     if (change.operation !== 'delete' && change.value === null) {
-      return badRequest(`Null value not supported for topic configs: ${name}`);
+      return badRequest(`Null value not supported for ${registry.type} configs: ${name}`);
     }
-    const problem = applyChange(next, change, defaults);
+    const problem = applyChange(next, change, defaults, registry);
     if (problem !== null) return { error: 'INVALID_CONFIG', message: problem };
   }
   const changed = Object.fromEntries(next);
-  return refuseConfigs(changed) ?? { configs: changed };
+  return refuseConfigs(changed, registry) ?? { configs: changed };
 }
 
 /**
@@ -98,16 +120,18 @@ export function describeConfigs(
 ): ConfigEntry[] {
   const wanted = names === null ? null : new Set(names);
   return TOPIC_CONFIGS.filter((info) => wanted === null || wanted.has(info.name)).map((info) =>
-    describeOne(info, configs, defaults),
+    describeConfig(info, configs, defaults),
   );
 }
 
-function describeOne(
+/** `ownSource` labels a value from `configs`. */
+export function describeConfig(
   info: TopicConfigInfo,
   configs: Configs,
   defaults: TopicDefaults,
+  ownSource?: ConfigSource,
 ): ConfigEntry {
-  const synonyms = synonymsOf(info, configs, defaults);
+  const synonyms = synonymsOf(info, configs, defaults, ownSource);
   const [first] = synonyms as [ConfigSynonym];
   return {
     name: info.name,
@@ -125,7 +149,8 @@ function describeOne(
 function synonymsOf(
   info: TopicConfigInfo,
   configs: Configs,
-  { defaults, explicit }: TopicDefaults,
+  { defaults, explicit, cluster, broker }: TopicDefaults,
+  ownSource: ConfigSource = 'DYNAMIC_TOPIC_CONFIG',
 ): ConfigSynonym[] {
   const synonyms: ConfigSynonym[] = [];
   const add = (
@@ -136,14 +161,12 @@ function synonymsOf(
     if (value !== undefined && value !== null)
       synonyms.push({ name, value: String(value), source });
   };
-  add(info.name, configs[info.name], 'DYNAMIC_TOPIC_CONFIG');
-  const setting = info.brokerSetting;
-  if (setting === null) {
-    add(info.name, info.fixedDefault, 'DEFAULT_CONFIG');
-  } else {
-    add(setting, explicit[setting], 'STATIC_BROKER_CONFIG');
-    add(setting, defaults[setting], 'DEFAULT_CONFIG');
-  }
+  add(info.name, configs[info.name], ownSource);
+  const setting = info.brokerSetting ?? info.dynamicDefault ?? info.name;
+  add(setting, broker?.[setting], 'DYNAMIC_BROKER_CONFIG');
+  add(setting, cluster?.[setting], 'DYNAMIC_DEFAULT_BROKER_CONFIG');
+  add(setting, explicit[setting], 'STATIC_BROKER_CONFIG');
+  add(setting, info.fixedDefault ?? defaults[setting], 'DEFAULT_CONFIG');
   return synonyms;
 }
 
@@ -160,14 +183,15 @@ function applyChange(
   next: Map<string, string>,
   { name, operation, value }: ConfigChange,
   defaults: TopicDefaults,
+  registry: ConfigRegistry,
 ): string | null {
   // Only a deletion has no value. As in Kafka, deleting an unset config succeeds.
   if (operation === 'delete' || value === null) {
     next.delete(name);
     return null;
   }
-  const info = topicConfigByName(name);
-  if (info === undefined) return `Unknown topic config name: ${name}`;
+  const info = registry.find(name);
+  if (info === undefined) return `Unknown ${registry.type} config name: ${name}`;
   if (operation === 'set') {
     next.set(name, value);
     return null;

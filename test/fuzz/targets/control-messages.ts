@@ -65,6 +65,21 @@ const op = fc.oneof(
     }),
     isValidateOnly,
   }),
+  kindOf('alterDynamicConfigs', {
+    resources: fc.array(
+      fc.record(
+        {
+          type: fc.constantFrom('broker', 'group'),
+          name,
+          changes: fc.array(change, { maxLength: 3 }),
+          isReplacement: fc.boolean(),
+        },
+        plain,
+      ),
+      { maxLength: 3 },
+    ),
+    isValidateOnly,
+  }),
   kindOf('registerBroker', {
     nodeId,
     directoryId: nodeId.map(directoryOf),

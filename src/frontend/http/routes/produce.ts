@@ -131,7 +131,7 @@ function produce(
     format,
     partition,
     partitions: topic.partitions.length,
-    batchBytesMax: batchBytesMaxOf(context.configs, topic),
+    batchBytesMax: batchBytesMaxOf(context, topic),
     anyPartition: anyPartition(context, topic),
     nowMs: context.clock.wallMs(),
   });

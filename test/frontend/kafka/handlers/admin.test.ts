@@ -350,7 +350,7 @@ test('IncrementalAlterConfigs: errors', async () => {
   assert.is((await one('retention.ms', null)).errorCode, ERROR.INVALID_REQUEST);
 });
 
-test('brokers have no dynamic configs', async () => {
+test('a replication throttle is refused, but can be cleared', async () => {
   const change = async (configOperation: number, value: string | null) => {
     const configs = [{ name: 'leader.replication.throttled.rate', configOperation, value }];
     const resources = [{ resourceType: BROKER, resourceName: '1', configs }];

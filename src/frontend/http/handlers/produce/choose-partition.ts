@@ -57,7 +57,7 @@ export function topicToWrite(context: ShardService, name: string): TopicToWrite 
   if (topic === undefined || topic.isInternal) return null;
   const { topicId, partitions } = topic;
   const anywhere = anyPartition(context, topic)?.partition ?? null;
-  const batchBytesMax = batchBytesMaxOf(context.configs, topic);
+  const batchBytesMax = batchBytesMaxOf(context, topic);
   return { topicId, partitions: partitions.length, batchBytesMax, anyPartition: anywhere };
 }
 

@@ -69,7 +69,7 @@ export async function produceRecords(
   if (drafts.length === 0) throw badRequest('there is no record in the request');
   const any = anyPartition(context, topic);
   const rule = { partition: query.partition, any, nowMs: context.clock.wallMs() };
-  const batchBytesMax = batchBytesMaxOf(context.configs, topic);
+  const batchBytesMax = batchBytesMaxOf(context, topic);
   const writes = groupByPartition(topic, drafts, rule).map((share) => {
     return { ...share, batches: planBatches(share, batchBytesMax) };
   });

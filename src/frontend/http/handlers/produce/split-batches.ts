@@ -1,23 +1,24 @@
 /** Splits the records of one partition into batches that its topic accepts. Pure. */
 import { assert } from '../../../../base/assert.js';
-import type { TopicImage } from '../../../../control/image/image.js';
+import type { ClusterImage, TopicImage } from '../../../../control/image/image.js';
 import { BATCH_HEADER_BYTES, type RecordInput } from '../../../../records/batch.js';
 import { measureRecord, recordBytes } from '../../../../records/record-writer.js';
-import type { ConfigReader } from '../../../../service/backend.js';
+import type { Service } from '../../../../service/service.js';
 
 /** A record that exceeds the limit even in a batch of its own. */
 export type OversizedRecord = { readonly index: number; readonly batchBytes: number };
 
-/** Images are immutable, so an entry never goes stale. */
-const limits = new WeakMap<TopicImage, number>();
+/** An entry holds while the broker configs that it was derived from are current. */
+const limits = new WeakMap<TopicImage, { limit: number } & Pick<ClusterImage, 'brokerConfigs'>>();
 
 /** The effective max.message.bytes of a topic. */
-export function batchBytesMaxOf(configs: ConfigReader, topic: TopicImage): number {
+export function batchBytesMaxOf(service: Service, topic: TopicImage): number {
+  const { brokerConfigs } = service.image();
   const cached = limits.get(topic);
-  if (cached !== undefined) return cached;
-  const limit = Number(configs.topic(topic.configs, ['max.message.bytes'])[0]?.value);
+  if (cached?.brokerConfigs === brokerConfigs) return cached.limit;
+  const limit = Number(service.configs.topic(topic.configs, ['max.message.bytes'])[0]?.value);
   assert(limit >= 0, 'every topic has max.message.bytes', { limit });
-  limits.set(topic, limit);
+  limits.set(topic, { limit, brokerConfigs });
   return limit;
 }
 

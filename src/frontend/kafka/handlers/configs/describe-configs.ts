@@ -1,11 +1,18 @@
-/** DescribeConfigs: the effective configs of topics and of this broker, with their sources. */
+/** DescribeConfigs: the effective configs of topics, groups and this broker, with sources. */
+import { CLUSTER_DEFAULT } from '../../../../control/image/dynamic-configs.js';
 import type { ConfigEntry } from '../../../../control/image/topic-config.js';
 import type {
   DescribeConfigsRequest,
   DescribeConfigsResponse,
   describeConfigsApi,
 } from '../../../../protocol/kafka/messages/describe-configs.js';
-import { CONFIG_SOURCES, CONFIG_TYPES, RESOURCE_BROKER, RESOURCE_TOPIC } from './config-codes.js';
+import {
+  CONFIG_SOURCES,
+  CONFIG_TYPES,
+  RESOURCE_BROKER,
+  RESOURCE_GROUP,
+  RESOURCE_TOPIC,
+} from './config-codes.js';
 import { kafkaCode } from '../error-code.js';
 import { unknownTopic } from '../topic-lookup.js';
 import type { Handler } from '../../handler.js';
@@ -75,11 +82,16 @@ function entriesOf(context: ShardService, resource: Resource): Found {
     if (topic === undefined) return { error: null, code: unknownTopic(context, resourceName) };
     return { entries: context.configs.topic(topic.configs, names) };
   }
+  if (resourceType === RESOURCE_GROUP) {
+    if (resourceName !== '') return { entries: context.configs.group(resourceName, names) };
+    return { error: 'the group id is empty', code: kafkaCode('INVALID_REQUEST') };
+  }
   if (resourceType !== RESOURCE_BROKER) {
     const error = `resource type ${resourceType} is not supported`;
     return { error, code: kafkaCode('INVALID_REQUEST') };
   }
-  if (resourceName !== '' && resourceName !== String(context.nodeId)) {
+  if (resourceName === CLUSTER_DEFAULT) return { entries: context.configs.clusterDefaults(names) };
+  if (resourceName !== String(context.nodeId)) {
     const error = `Unexpected broker id, expected ${context.nodeId} or empty, got ${resourceName}`;
     return { error, code: kafkaCode('INVALID_REQUEST') };
   }

@@ -1,10 +1,10 @@
-/** IncrementalAlterConfigs (KIP-339): changes the named topic configs and keeps the others. */
+/** IncrementalAlterConfigs (KIP-339): changes the named configs and keeps the others. */
 import type { ConfigChange } from '../../../../control/operations.js';
 import type {
   IncrementalAlterConfigsRequest,
   incrementalAlterConfigsApi,
 } from '../../../../protocol/kafka/messages/incremental-alter-configs.js';
-import { type Alteration, alterTopicConfigs } from './alter-topic-configs.js';
+import { type Alteration, alterResources } from './alter-resources.js';
 import type { Handler } from '../../handler.js';
 
 type Resource = IncrementalAlterConfigsRequest['resources'][number];
@@ -19,7 +19,7 @@ export const incrementalAlterConfigs: Handler<typeof incrementalAlterConfigsApi>
   respond,
 ) => {
   const alterations = request.resources.map(alterationOf);
-  alterTopicConfigs(context, alterations, request.validateOnly, respond);
+  alterResources(context, alterations, request.validateOnly, respond);
 };
 
 function alterationOf({ resourceType, resourceName, configs }: Resource): Alteration {
@@ -31,5 +31,5 @@ function alterationOf({ resourceType, resourceName, configs }: Resource): Altera
   }));
   const problem =
     unknown === undefined ? null : `unknown config operation ${unknown.configOperation}`;
-  return { resourceType, resourceName, changes, problem };
+  return { resourceType, resourceName, changes, problem, isReplacement: false };
 }

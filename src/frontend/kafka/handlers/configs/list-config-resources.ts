@@ -1,18 +1,17 @@
-/** ListConfigResources: lists topics and brokers, the only resources that have configs here. */
+/** ListConfigResources: lists topics, brokers and the groups that have configs. */
 import {
   type ListConfigResourcesResponse,
   type listConfigResourcesApi,
   RESOURCE_CLIENT_METRICS,
 } from '../../../../protocol/kafka/messages/list-config-resources.js';
 import { kafkaCode } from '../error-code.js';
-import { RESOURCE_BROKER, RESOURCE_TOPIC } from './config-codes.js';
+import { RESOURCE_BROKER, RESOURCE_GROUP, RESOURCE_TOPIC } from './config-codes.js';
 import type { Handler } from '../../handler.js';
 import type { ShardService } from '../../../../service/service.js';
 
 type Resource = ListConfigResourcesResponse['configResources'][number];
 
 const RESOURCE_BROKER_LOGGER = 8;
-const RESOURCE_GROUP = 32;
 /** Kafka's resource types, in its order. An empty filter selects all of them. */
 const KNOWN_TYPES: readonly number[] = [
   RESOURCE_TOPIC,
@@ -41,12 +40,14 @@ export const listConfigResources: Handler<typeof listConfigResourcesApi> = (
 };
 
 function namesOf(context: ShardService, resourceType: number): string[] {
-  const { topics, brokers } = context.image();
+  const { topics, brokers, groupConfigs } = context.image();
   switch (resourceType) {
     case RESOURCE_TOPIC:
       return [...topics.keys()];
     case RESOURCE_BROKER:
       return Array.from(brokers.keys(), String);
+    case RESOURCE_GROUP:
+      return [...groupConfigs.keys()];
     default:
       return [];
   }

@@ -1,0 +1,19 @@
+/** The broker and group configs that can be changed at run time. */
+import { config, TOPIC_CONFIGS, type TopicConfigInfo } from './topic-config-registry.js';
+
+/** The defaults of topic configs, by their broker-level names. */
+export const DYNAMIC_BROKER_CONFIGS: ReadonlyMap<string, TopicConfigInfo> = new Map(
+  TOPIC_CONFIGS.flatMap((info) => {
+    const name = info.brokerSetting ?? info.dynamicDefault;
+    return name === null ? [] : [[name, { ...info, name }]];
+  }),
+);
+
+export const GROUP_CONFIGS: readonly TopicConfigInfo[] = [
+  config('consumer.heartbeat.interval.ms', 'int', 'Heartbeat interval given to the members.', {
+    brokerSetting: 'group.consumer.heartbeat.interval.ms',
+  }),
+  config('consumer.session.timeout.ms', 'int', 'Time without a heartbeat that removes a member.', {
+    brokerSetting: 'group.consumer.session.timeout.ms',
+  }),
+];
