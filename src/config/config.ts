@@ -205,9 +205,19 @@ const ORDERED: readonly (readonly [SettingName, SettingName])[] = [
   ['raft.heartbeat.interval.ms', 'raft.election.timeout.ms'],
   ['broker.heartbeat.interval.ms', 'broker.session.timeout.ms'],
   ['group.min.session.timeout.ms', 'group.max.session.timeout.ms'],
+  ['group.consumer.heartbeat.interval.ms', 'group.consumer.session.timeout.ms'],
 ];
 
 function checkSettings(settings: BrokerSettings, parsed: ParsedClusterFile): void {
+  for (const suffix of ['session.timeout.ms', 'heartbeat.interval.ms'] as const) {
+    const name = `group.consumer.${suffix}` as const;
+    const [min, max] = [`group.consumer.min.${suffix}`, `group.consumer.max.${suffix}`] as const;
+    if (settings[min] <= settings[name] && settings[name] <= settings[max]) continue;
+    throw invalid(
+      `${parsed.where(['settings', name])}: ${name} (${settings[name]}) must be between ` +
+        `${min} (${settings[min]}) and ${max} (${settings[max]})`,
+    );
+  }
   for (const [less, more] of ORDERED) {
     if (settings[less] < settings[more]) continue;
     throw invalid(

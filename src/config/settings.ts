@@ -363,6 +363,58 @@ const GROUP_SETTINGS = {
     { min: 1, max: INT32_MAX },
     'Maximum number of members in a group.',
   ),
+  'group.consumer.session.timeout.ms': integer(
+    'ms',
+    45_000,
+    { min: 1, max: INT32_MAX },
+    'Session timeout of members with group.protocol=consumer.',
+  ),
+  'group.consumer.min.session.timeout.ms': integer(
+    'ms',
+    45_000,
+    { min: 1, max: INT32_MAX },
+    'Minimum for the group config consumer.session.timeout.ms.',
+  ),
+  'group.consumer.max.session.timeout.ms': integer(
+    'ms',
+    60_000,
+    { min: 1, max: INT32_MAX },
+    'Maximum for the group config consumer.session.timeout.ms.',
+  ),
+  'group.consumer.heartbeat.interval.ms': integer(
+    'ms',
+    5_000,
+    { min: 1, max: INT32_MAX },
+    'Heartbeat interval of members with group.protocol=consumer.',
+  ),
+  'group.consumer.min.heartbeat.interval.ms': integer(
+    'ms',
+    5_000,
+    { min: 1, max: INT32_MAX },
+    'Minimum for the group config consumer.heartbeat.interval.ms.',
+  ),
+  'group.consumer.max.heartbeat.interval.ms': integer(
+    'ms',
+    15_000,
+    { min: 1, max: INT32_MAX },
+    'Maximum for the group config consumer.heartbeat.interval.ms.',
+  ),
+  'group.consumer.max.size': integer(
+    'count',
+    10_000,
+    { min: 1, max: INT32_MAX },
+    'Maximum number of members in a group of the consumer protocol.',
+  ),
+  'group.consumer.assignors': choice(
+    ['uniform,range', 'range,uniform', 'uniform', 'range'],
+    'uniform,range',
+    'Server-side assignors that members may request. The first is the default.',
+  ),
+  'group.consumer.migration.policy': choice(
+    ['bidirectional', 'upgrade', 'downgrade', 'disabled'],
+    'bidirectional',
+    'Whether a group with members may convert to (upgrade) or from the consumer protocol.',
+  ),
 };
 
 /** Every setting by name, in the order of this file. */

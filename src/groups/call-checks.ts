@@ -66,6 +66,7 @@ const REQUESTS: Readonly<Record<string, Check>> = {
   }),
   fetchOffsets: shape({
     groupId: isText,
+    member: optional(shape({ memberId: text, memberEpoch: isInteger })),
     topics: orNull(listOf(shape({ name: isText, identity, partitionIndexes: listOf(isCount) }))),
   }),
   deleteOffsets: shape({
@@ -74,7 +75,7 @@ const REQUESTS: Readonly<Record<string, Check>> = {
   }),
   describe: shape({ groupId: isText }),
   deleteGroup: shape({ groupId: isText }),
-  list: shape({ statesFilter: listOf(isText) }),
+  list: shape({ statesFilter: listOf(isText), typesFilter: optional(listOf(isText)) }),
 };
 
 const partitionErrors = listOf(

@@ -9,8 +9,18 @@ import { assert } from '../base/assert.js';
 import type { CoordinatorLog } from '../coordinator/coordinator-log.js';
 import { CoordinatorRuntime } from '../coordinator/runtime.js';
 import type { CoordinatorClock } from '../coordinator/timers.js';
-import type { ClassicGroup } from './classic/classic-group.js';
 import { joinRefusal } from './classic/group-rules.js';
+import { FEATURE_LEVEL_CONSUMER_GROUPS } from './consumer/consumer-environment.js';
+import {
+  type ConsumerHeartbeatRequest,
+  type ConsumerHeartbeatResponse,
+  type DescribedConsumerGroup,
+  describeFailure,
+  heartbeatFailure,
+  JOIN_EPOCH,
+} from './consumer/consumer-types.js';
+import { consumerHeartbeat, heartbeatRefusal, senderFailure } from './consumer/heartbeat.js';
+import type { Group } from './group.js';
 import { deadGroup, listGroups } from './group-description.js';
 import type { CommittedOffset } from './group-records.js';
 import { type GroupDependencies, GroupStateMachine } from './group-state-machine.js';
@@ -72,6 +82,8 @@ export class GroupCoordinator {
       return;
     }
     const { groups } = this.#mustLead();
+    const old = groups.get(groupId);
+    if (old?.type === 'consumer' && old.isUnused) this.#mustLead().maybeDowngrade(old);
     let group = groups.get(groupId);
     if (group === undefined) {
       // A member id cannot be valid for an unknown group.
@@ -98,6 +110,8 @@ export class GroupCoordinator {
   }
 
   heartbeat(request: api.HeartbeatRequest, done: Done<api.HeartbeatResponse>): void {
+    const old = this.#group(request.groupId);
+    if (old?.type === 'consumer' && !old.isUnused) this.#mustLead().maybeDowngrade(old);
     const refusal = this.#refusal(request.groupId, true);
     const group = this.#group(request.groupId);
     if (refusal !== null || group === undefined) done({ error: refusal ?? 'UNKNOWN_MEMBER_ID' });
@@ -111,6 +125,40 @@ export class GroupCoordinator {
     if (group !== undefined) return done(group.leave(request));
     const error: api.GroupError = 'UNKNOWN_MEMBER_ID';
     done({ error: null, members: request.members.map((member) => ({ ...member, error })) });
+  }
+
+  consumerHeartbeat(
+    request: ConsumerHeartbeatRequest & api.ClientContext,
+    done: Done<ConsumerHeartbeatResponse>,
+  ): void {
+    const { groupId } = request;
+    const { consumer } = this.#options;
+    if (consumer === undefined) return done(heartbeatFailure('UNSUPPORTED_VERSION'));
+    const refusal = this.#refusal(groupId, false);
+    const image = consumer.topics();
+    if (refusal !== null || image === null)
+      return done(heartbeatFailure(refusal ?? 'COORDINATOR_LOAD_IN_PROGRESS'));
+    const old = this.#group(groupId);
+    if (old?.type !== 'consumer' && image.featureLevel < FEATURE_LEVEL_CONSUMER_GROUPS) {
+      const message = `group.protocol=consumer requires feature level ${FEATURE_LEVEL_CONSUMER_GROUPS}.`;
+      return done(heartbeatFailure('UNSUPPORTED_VERSION', message));
+    }
+    const invalid = heartbeatRefusal(request, consumer.settings(groupId));
+    if (invalid !== null) return done(invalid);
+    // Clients rejoin after this error, whereas GROUP_ID_NOT_FOUND would be fatal.
+    if (old?.type !== 'consumer' && request.memberEpoch !== JOIN_EPOCH)
+      return done(senderFailure('UNKNOWN_MEMBER_ID'));
+    const machine = this.#mustLead();
+    if (old === undefined && machine.groups.size >= GROUPS_MAX)
+      return done(heartbeatFailure('COORDINATOR_NOT_AVAILABLE', 'There are too many groups.'));
+    const group = machine.openConsumerGroup(groupId, image);
+    if (typeof group === 'string') {
+      return done(
+        heartbeatFailure('GROUP_ID_NOT_FOUND', `The classic group cannot be upgraded: ${group}.`),
+      );
+    }
+    consumerHeartbeat(group.membership, request, image, done);
+    this.active?.dropIfUnused(groupId);
   }
 
   // --- offsets -----------------------------------------------------------------------------
@@ -154,7 +202,10 @@ export class GroupCoordinator {
    */
   fetchOffsets(request: api.OffsetFetchRequest, done: Done<api.OffsetFetchResponse>): void {
     const { groupId } = request;
-    const refusal = this.#refusal(groupId, false);
+    const group = this.#group(groupId);
+    const refusal =
+      this.#refusal(groupId, false) ??
+      (group?.type === 'consumer' ? group.acceptFetch(request) : null);
     if (refusal !== null) {
       done({ groupId, error: refusal, topics: [] });
       return;
@@ -203,6 +254,16 @@ export class GroupCoordinator {
     else done(group.describe());
   }
 
+  describeConsumerGroup({ groupId }: api.GroupNamed, done: Done<DescribedConsumerGroup>): void {
+    const refusal = this.#refusal(groupId, true);
+    if (refusal !== null) return done(describeFailure(groupId, refusal));
+    const group = this.#group(groupId);
+    if (group?.type === 'consumer') return done(group.describeConsumerGroup());
+    const message =
+      group === undefined ? 'The group does not exist.' : 'The group is not a consumer group.';
+    done(describeFailure(groupId, 'GROUP_ID_NOT_FOUND', message));
+  }
+
   /** Deletes an empty group and its offsets. Responds after the tombstones are committed. */
   deleteGroup({ groupId }: api.GroupNamed, done: Done<api.DeleteGroupResponse>): void {
     const refusal = this.#refusal(groupId, false);
@@ -244,7 +305,7 @@ export class GroupCoordinator {
     return machine;
   }
 
-  #group(groupId: string): ClassicGroup | undefined {
+  #group(groupId: string): Group | undefined {
     return this.active?.groups.get(groupId);
   }
 }

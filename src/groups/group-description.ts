@@ -43,14 +43,24 @@ export function deadGroup(groupId: string, error: GroupError | null): DescribedG
 }
 
 export function listGroups(
-  groups: Iterable<{ groupId: string; protocolType: string; state: GroupState }>,
-  { statesFilter }: ListGroupsRequest,
+  groups: Iterable<{ groupId: string; protocolType: string; state: GroupState; type: string }>,
+  { statesFilter, typesFilter = [] }: ListGroupsRequest,
 ): ListGroupsResponse['groups'] {
-  const wanted = new Set(statesFilter.map((state) => state.trim().toLowerCase()));
+  const [hasState, hasType] = [matcherOf(statesFilter), matcherOf(typesFilter)];
   const listed: ListGroupsResponse['groups'][number][] = [];
-  for (const { groupId, protocolType, state } of groups) {
-    if (wanted.size > 0 && !wanted.has(state.toLowerCase())) continue;
-    listed.push({ groupId, protocolType, groupState: state });
+  for (const { groupId, protocolType, state, type } of groups) {
+    if (!hasState(state) || !hasType(type)) continue;
+    listed.push({
+      groupId,
+      protocolType,
+      groupState: state,
+      ...(type === 'consumer' && { groupType: type }),
+    });
   }
   return listed;
+}
+
+function matcherOf(filter: readonly string[]): (name: string) => boolean {
+  const wanted = new Set(filter.map((name) => name.trim().toLowerCase()));
+  return (name) => wanted.size === 0 || wanted.has(name.toLowerCase());
 }

@@ -9,7 +9,7 @@ import type { CoordinatorLog } from '../coordinator/coordinator-log.js';
 import { CoordinatorHost, type HostOptions } from '../coordinator/host.js';
 
 export type GroupHostOptions = HostOptions &
-  Pick<GroupDependencies, 'catalog' | 'newId'> & {
+  Pick<GroupDependencies, 'catalog' | 'consumer' | 'newId'> & {
     readonly settings: GroupSettings;
     readonly tuning?: Partial<GroupTuning>;
   };

@@ -40,7 +40,19 @@ const TOPIC_TRAILER_BYTES = UUID_BYTES + 8;
 /** Length prefix of a string is an int16. */
 const STRING_BYTES_MAX = 32_767;
 
+/** Key types of consumer groups. See consumer/consumer-records.ts. */
+export const CONSUMER_KEYS = { group: 3, member: 5, targets: 6, target: 7, current: 8 } as const;
+
+export type ConsumerKey = {
+  readonly kind: 'consumer';
+  readonly type: number;
+  readonly groupId: string;
+  /** Null in the records of the group as a whole. */
+  readonly memberId: string | null;
+};
+
 export type RecordKey =
+  | ConsumerKey
   | {
       readonly kind: 'offset';
       readonly groupId: string;
@@ -100,6 +112,16 @@ export function encodeGroupKey(groupId: string): Buffer {
   const out = new Writer(4 + textBytes(groupId));
   out.int16(GROUP_KEY);
   out.text(groupId);
+  return out.bytes;
+}
+
+export function encodeConsumerKey({ type, groupId, memberId }: ConsumerKey): Buffer {
+  const out = new Writer(
+    4 + textBytes(groupId) + (memberId === null ? 0 : 2 + textBytes(memberId)),
+  );
+  out.int16(type);
+  out.text(groupId);
+  if (memberId !== null) out.text(memberId);
   return out.bytes;
 }
 
@@ -182,6 +204,13 @@ export function decodeKey(bytes: Buffer): RecordKey {
       };
     case GROUP_KEY:
       return { kind: 'group', groupId: input.text() };
+    case CONSUMER_KEYS.group:
+    case CONSUMER_KEYS.targets:
+      return { kind: 'consumer', type: version, groupId: input.text(), memberId: null };
+    case CONSUMER_KEYS.member:
+    case CONSUMER_KEYS.target:
+    case CONSUMER_KEYS.current:
+      return { kind: 'consumer', type: version, groupId: input.text(), memberId: input.text() };
     default:
       return { kind: 'unknown', version };
   }

@@ -1,7 +1,11 @@
 /**
  * The groups and offsets of one partition of __consumer_offsets, as a keyed state machine on the
  * coordinator runtime. The ledger holds what is persisted; the live groups are built from it.
+ *
+ * A group is classic as long as it has a classic record. An upgrade deletes that record last and a
+ * downgrade writes it first, so a conversion is atomic even if it spans batches.
  */
+import { assert } from '../base/assert.js';
 import type { Clock } from '../base/clock.js';
 import type {
   BatchDone,
@@ -9,6 +13,11 @@ import type {
   StateMachineContext,
 } from '../coordinator/state-machine.js';
 import { ClassicGroup } from './classic/classic-group.js';
+import type { ConsumerDependencies, ConsumerTopics } from './consumer/consumer-environment.js';
+import { ConsumerGroup } from './consumer/consumer-group.js';
+import { Membership } from './consumer/membership.js';
+import { downgrade, emptyClassicRecord, upgrade } from './consumer/migration.js';
+import type { Group } from './group.js';
 import type { GroupEnvironment } from './group-environment.js';
 import { decodeGroupValue, encodeGroupValue } from './group-records.js';
 import { type GroupSettings, groupErrorOf } from './group-types.js';
@@ -25,6 +34,8 @@ export type GroupDependencies = {
   readonly settings: () => GroupSettings;
   /** Returns a unique, unguessable suffix for a member id. */
   readonly newId: () => string;
+  /** Without it, only the classic protocol is served. */
+  readonly consumer?: ConsumerDependencies;
 };
 
 type Options = GroupDependencies & {
@@ -35,7 +46,7 @@ type Options = GroupDependencies & {
 export class GroupStateMachine implements KeyedStateMachine<Change> {
   readonly kind = 'keyed';
   readonly encode = encodeChange;
-  readonly groups = new Map<string, ClassicGroup>();
+  readonly groups = new Map<string, Group>();
   readonly ledger: Ledger;
   readonly expiry: OffsetExpiry;
   readonly sweep: OffsetSweep;
@@ -58,10 +69,10 @@ export class GroupStateMachine implements KeyedStateMachine<Change> {
       now: context.now,
       wallMs: () => options.clock.wallMs(),
       store: (groupId, metadata, done) => {
-        const value = encodeGroupValue(metadata);
-        context.write([{ kind: 'group', groupId, value }], (error) =>
-          done?.(error === null ? null : groupErrorOf(error)),
-        );
+        const changes = [{ kind: 'group', groupId, value: encodeGroupValue(metadata) }] as const;
+        const { groupWriter } = this.ledger;
+        if (groupWriter.hasBacklog(groupId)) return groupWriter.write(groupId, changes, done);
+        context.write(changes, (error) => done?.(error === null ? null : groupErrorOf(error)));
       },
       confirm: context.confirm,
       onUnused: (groupId) => this.dropIfUnused(groupId),
@@ -105,6 +116,7 @@ export class GroupStateMachine implements KeyedStateMachine<Change> {
 
   tick(): void {
     const { env } = this;
+    this.ledger.groupWriter.retryFailed();
     this.expiry.step(env.now(), env.wallMs(), env.settings.offsetsRetentionMs, this.groups);
     this.#sweepSome();
   }
@@ -125,13 +137,59 @@ export class GroupStateMachine implements KeyedStateMachine<Change> {
     return group;
   }
 
+  /** Finds or creates a consumer group, or upgrades a classic one. A string says why it cannot. */
+  openConsumerGroup(groupId: string, image: ConsumerTopics): ConsumerGroup | string {
+    const old = this.groups.get(groupId);
+    if (old?.type === 'consumer') return old;
+    const membership = this.#newMembership(groupId);
+    if (old !== undefined) {
+      // An interrupted conversion may have left records behind.
+      for (const stale of this.ledger.consumers.tombstones(groupId)) membership.enqueue(stale);
+      const problem = upgrade(old, membership, image);
+      if (problem !== null) {
+        membership.close();
+        return problem;
+      }
+      membership.enqueue({ kind: 'group', groupId, value: null });
+    }
+    const group = new ConsumerGroup(membership);
+    this.groups.set(groupId, group);
+    old?.kill('REBALANCE_IN_PROGRESS');
+    return group;
+  }
+
+  /** Converts a consumer group that no member of the consumer protocol uses any more. */
+  maybeDowngrade({ membership, isUnused }: ConsumerGroup): void {
+    const image = membership.env.topics();
+    const record = isUnused
+      ? emptyClassicRecord(membership)
+      : image && downgrade(membership, image, this.env.settings.groupMaxSize);
+    if (record === null) return;
+    const { groupId } = membership;
+    const { consumers, groupWriter } = this.ledger;
+    membership.close();
+    this.createGroup(groupId).restore(record);
+    const classic = { kind: 'group', groupId, value: encodeGroupValue(record) } as const;
+    groupWriter.write(groupId, [classic, ...consumers.tombstones(groupId)], null);
+  }
+
   /** Drops a group that has no members and no records. It needs no tombstone. */
   dropIfUnused(groupId: string): void {
     const { groups, ledger } = this;
     const group = groups.get(groupId);
-    if (group === undefined || !group.isUnused || group.generation > 0) return;
+    if (group === undefined || !group.isUnused) return;
+    if (group.type === 'classic' ? group.generation > 0 : ledger.consumers.of(groupId).size > 0)
+      return;
     if (ledger.groupValue(groupId) !== null || ledger.offsets.hasGroup(groupId)) return;
     groups.delete(groupId);
+  }
+
+  #newMembership(groupId: string): Membership {
+    const { consumer, newId } = this.#options;
+    assert(consumer !== undefined, 'the consumer protocol is not configured');
+    const { groupWriter } = this.ledger;
+    const write = groupWriter.write.bind(groupWriter);
+    return new Membership(groupId, { ...this.env, ...consumer, newId, write });
   }
 
   #sweepSome(): void {
@@ -140,8 +198,15 @@ export class GroupStateMachine implements KeyedStateMachine<Change> {
   }
 
   #restore(groupId: string): void {
-    const group = this.createGroup(groupId);
     const value = this.ledger.groupValue(groupId);
+    const records = this.ledger.consumers.of(groupId);
+    if (value === null && records.size > 0) {
+      const membership = this.#newMembership(groupId);
+      membership.restore(records);
+      this.groups.set(groupId, new ConsumerGroup(membership));
+      return;
+    }
+    const group = this.createGroup(groupId);
     if (value !== null) group.restore(decodeGroupValue(value));
   }
 

@@ -26,10 +26,23 @@ export type GroupError =
   | 'UNKNOWN_TOPIC_ID'
   | 'GROUP_ID_NOT_FOUND'
   | 'NON_EMPTY_GROUP'
+  | 'FENCED_MEMBER_EPOCH'
+  | 'STALE_MEMBER_EPOCH'
+  | 'UNRELEASED_INSTANCE_ID'
+  | 'UNSUPPORTED_ASSIGNOR'
+  | 'INVALID_REGULAR_EXPRESSION'
+  | 'UNSUPPORTED_VERSION'
   | 'GROUP_SUBSCRIBED_TO_TOPIC';
 
 /** Names as Kafka's tools print them. */
-export type GroupState = 'Empty' | 'PreparingRebalance' | 'CompletingRebalance' | 'Stable' | 'Dead';
+export type GroupState =
+  | 'Empty'
+  | 'PreparingRebalance'
+  | 'CompletingRebalance'
+  | 'Assigning'
+  | 'Reconciling'
+  | 'Stable'
+  | 'Dead';
 
 /** The settings a coordinator reads, under Kafka's names in camel case. */
 export type GroupSettings = {
@@ -129,7 +142,7 @@ export type LeaveResponse = {
 
 export type OffsetCommitRequest = {
   readonly groupId: string;
-  /** -1 for a consumer that is not a group member. */
+  /** The generation or member epoch; -1 for a consumer that is not a group member. */
   readonly generationId: number;
   readonly memberId: string;
   readonly groupInstanceId: string | null;
@@ -161,6 +174,8 @@ export type OffsetCommitResponse = { readonly topics: readonly PartitionErrors[]
 /** One group of an OffsetFetch; version 8 sends several, each to its own coordinator. */
 export type OffsetFetchRequest = {
   readonly groupId: string;
+  /** From version 9 on, a member of a consumer group identifies itself. */
+  readonly member?: { readonly memberId: string | null; readonly memberEpoch: number };
   /** Null asks for every offset of the group. */
   readonly topics:
     | readonly {
@@ -194,6 +209,7 @@ export type OffsetFetchResponse = {
 export type ListGroupsRequest = {
   /** Empty: all states. Compared without regard to case, as Kafka does. */
   readonly statesFilter: readonly string[];
+  readonly typesFilter?: readonly string[];
 };
 
 export type ListGroupsResponse = {
@@ -202,6 +218,8 @@ export type ListGroupsResponse = {
     readonly groupId: string;
     readonly protocolType: string;
     readonly groupState: GroupState;
+    /** Absent for a classic group. */
+    readonly groupType?: 'consumer';
   }[];
 };
 
@@ -210,6 +228,8 @@ export type DescribedGroup = {
   readonly groupId: string;
   /** Empty with an error. */
   readonly groupState: GroupState | '';
+  /** Absent for a classic group. */
+  readonly groupType?: 'consumer';
   readonly protocolType: string;
   readonly protocolData: string;
   readonly members: readonly {

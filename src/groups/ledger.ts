@@ -5,7 +5,10 @@
 import { asBuffer } from '../base/as-buffer.js';
 import { type CoordinatorRecord, RECORD_FRAME_BYTES } from '../coordinator/coordinator-log.js';
 import type { BatchDone, StateMachineContext } from '../coordinator/state-machine.js';
+import { GroupWriter } from './consumer/group-writer.js';
+import { ConsumerRecordStore, type GroupChange } from './consumer/record-store.js';
 import {
+  encodeConsumerKey,
   type CommittedOffset,
   decodeKey,
   decodeOffsetValue,
@@ -18,10 +21,12 @@ import { type OffsetKey, OffsetStore } from './offsets/offset-store.js';
 /** One record to write; a null value removes the key. */
 export type Change =
   | { readonly kind: 'offset'; readonly key: OffsetKey; readonly value: CommittedOffset | null }
-  | { readonly kind: 'group'; readonly groupId: string; readonly value: Buffer | null };
+  | GroupChange;
 
 export class Ledger {
   readonly offsets = new OffsetStore();
+  readonly consumers = new ConsumerRecordStore();
+  readonly groupWriter: GroupWriter;
   /** Writes through the runtime, which calls {@link apply} for each batch. */
   readonly write: StateMachineContext<Change>['write'];
   /** The last appended metadata record of each group. */
@@ -30,14 +35,15 @@ export class Ledger {
 
   constructor(write: StateMachineContext<Change>['write']) {
     this.write = write;
+    this.groupWriter = new GroupWriter(write);
   }
 
   get liveRecords(): number {
-    return this.#groups.size + this.offsets.liveCount;
+    return this.#groups.size + this.offsets.liveCount + this.consumers.liveCount;
   }
 
   get liveBytes(): number {
-    return this.#groupBytes + this.offsets.liveBytes;
+    return this.#groupBytes + this.offsets.liveBytes + this.consumers.liveBytes;
   }
 
   groupValue(groupId: string): Buffer | null {
@@ -46,7 +52,11 @@ export class Ledger {
 
   /** Every group with a record or an offset. */
   groupIds(): Set<string> {
-    return new Set([...this.#groups.keys(), ...this.offsets.groupIds()]);
+    return new Set([
+      ...this.#groups.keys(),
+      ...this.consumers.groupIds(),
+      ...this.offsets.groupIds(),
+    ]);
   }
 
   /** Ignores unknown record types. Throws CORRUPT if a known type does not parse. */
@@ -55,6 +65,8 @@ export class Ledger {
     const key = decodeKey(asBuffer(keyBytes));
     if (key.kind === 'group') {
       this.#setGroup(key.groupId, valueBytes === null ? null : Buffer.from(valueBytes));
+    } else if (key.kind === 'consumer') {
+      this.consumers.set({ ...key, value: valueBytes === null ? null : Buffer.from(valueBytes) });
     } else if (key.kind === 'offset') {
       this.offsets.load(key, valueBytes === null ? null : decodeOffsetValue(asBuffer(valueBytes)));
     }
@@ -66,6 +78,11 @@ export class Ledger {
     for (const change of changes) {
       if (change.kind === 'offset') {
         this.offsets.appended(change.key, change.value);
+        continue;
+      }
+      if (change.kind === 'consumer') {
+        // Never rolled back: the group writer repeats it until it commits.
+        this.consumers.set(change);
         continue;
       }
       const old = this.groupValue(change.groupId);
@@ -89,6 +106,7 @@ export class Ledger {
     for (const groupId of this.groupIds()) {
       const value = this.groupValue(groupId);
       if (value !== null) yield { kind: 'group', groupId, value };
+      yield* this.consumers.of(groupId).values();
       for (const key of this.offsets.keysOf(groupId)) {
         const offset = this.offsets.newest(key);
         if (offset !== null) yield { kind: 'offset', key, value: offset };
@@ -110,6 +128,7 @@ export class Ledger {
 
 export function encodeChange(change: Change): CoordinatorRecord {
   if (change.kind === 'group') return { key: encodeGroupKey(change.groupId), value: change.value };
+  if (change.kind === 'consumer') return { key: encodeConsumerKey(change), value: change.value };
   const { key, value } = change;
   return {
     key: encodeOffsetKey(key.groupId, key.topic, key.partition),

@@ -30,6 +30,20 @@ export const GROUP_MEMORY_BYTES_MAX = 4 * GROUP_RECORD_BYTES_MAX;
  */
 export const OFFSETS_BATCH_BYTES_MAX = 2 * KiB * KiB;
 
+/** Ids and subscriptions of one consumer group, which has a record per member. */
+export const CONSUMER_GROUP_BYTES_MAX = 16 * GROUP_RECORD_BYTES_MAX;
+
+/** Distinct regex subscriptions in one consumer group. */
+export const GROUP_REGEXES_MAX = 100;
+
+export const REGEX_LENGTH_MAX = 1_000;
+
+/** Matching costs name length times program size, and counted repetitions multiply the latter. */
+export const REGEX_INSTRUCTIONS_MAX = 2_000;
+
+/** The matching cost that a group may spend in one step. */
+export const REGEX_STEP_COST = 500_000;
+
 /** Protocols one member may offer; Kafka's clients offer one to three. */
 export const MEMBER_PROTOCOLS_MAX = 64;
 

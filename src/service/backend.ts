@@ -31,6 +31,11 @@ import type {
   SyncRequest,
   SyncResponse,
 } from '../groups/group-types.js';
+import type {
+  ConsumerHeartbeatRequest,
+  ConsumerHeartbeatResponse,
+  DescribedConsumerGroup,
+} from '../groups/consumer/consumer-types.js';
 import type { LocalPartition, PartitionAccess } from '../partition/access.js';
 import type { RecordAtQuery, BatchSearch } from './record-at.js';
 import type { TurnBatches } from '../partition/turn-batches.js';
@@ -62,6 +67,8 @@ export type GroupCalls = {
   fetchOffsets: [OffsetFetchRequest, OffsetFetchResponse];
   deleteOffsets: [OffsetDeleteRequest, OffsetDeleteResponse];
   describe: [GroupNamed, DescribedGroup];
+  consumerHeartbeat: [ConsumerHeartbeatRequest & ClientContext, ConsumerHeartbeatResponse];
+  describeConsumerGroup: [GroupNamed, DescribedConsumerGroup];
   deleteGroup: [GroupNamed, DeleteGroupResponse];
 };
 

@@ -365,7 +365,10 @@ export const deleteResults: readonly DeleteOutcome[] = [
   { error: 'UNKNOWN_PARTITION', logStartOffset: 1 },
 ];
 
-export const groupCalls: readonly GroupCalls[] = [
+export const groupCalls: readonly Omit<
+  GroupCalls,
+  'consumerHeartbeat' | 'describeConsumerGroup'
+>[] = [
   {
     join: [
       {

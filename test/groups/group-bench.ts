@@ -1,5 +1,9 @@
 /** A coordinator on a fake partition with a fake clock, and members that speak to it. */
 import * as assert from 'uvu/assert';
+import type {
+  ConsumerSettings,
+  ConsumerTopics,
+} from '#src/groups/consumer/consumer-environment.js';
 import { GroupCoordinator } from '#src/groups/coordinator.js';
 import type {
   GroupError,
@@ -24,7 +28,7 @@ export type Answer<T> = { value: T | null };
 export type JoinOptions = {
   groupId?: string;
   instanceId?: string | null;
-  protocols?: readonly (readonly [name: string, metadata: string])[];
+  protocols?: readonly (readonly [name: string, metadata: string | Buffer])[];
   protocolType?: string;
   sessionMs?: number;
   rebalanceMs?: number;
@@ -44,6 +48,14 @@ export class GroupBench {
     offsetsRetentionMs: 86_400_000,
   };
   catalog: TopicCatalog | null = catalogAt(0);
+  topics: ConsumerTopics | null = null;
+  consumerSettings: ConsumerSettings = {
+    sessionTimeoutMs: 10_000,
+    heartbeatIntervalMs: 1_000,
+    maxSize: 100,
+    assignors: ['uniform', 'range'],
+    migrationPolicy: 'bidirectional',
+  };
   coordinator: GroupCoordinator;
   readonly #tuning: Partial<GroupTuning>;
   #monotonicMs = 5_000;
@@ -72,6 +84,7 @@ export class GroupBench {
       },
       catalog: () => this.catalog,
       settings: () => this.settings,
+      consumer: { topics: () => this.topics, settings: () => this.consumerSettings },
       newId: () => `id${this.#ids++}`,
       tuning: this.#tuning,
     });
@@ -141,7 +154,7 @@ export class GroupBench {
   sync(
     memberId: string,
     generationId: number,
-    assignments: Readonly<Record<string, string>> = {},
+    assignments: Readonly<Record<string, string | Buffer>> = {},
     instanceId: string | null = null,
   ): Answer<SyncResponse> {
     const answer: Answer<SyncResponse> = { value: null };

@@ -143,7 +143,7 @@ test('garbage is refused as corrupt, and keys of later versions are left alone',
       }
     }),
   );
-  assert.equal(decodeKey(Buffer.from('0003000167', 'hex')), { kind: 'unknown', version: 3 });
+  assert.equal(decodeKey(Buffer.from('0063000167', 'hex')), { kind: 'unknown', version: 99 });
 });
 
 test('groups hash to partitions as in Java', () => {

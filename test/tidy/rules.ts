@@ -19,7 +19,7 @@ export const IMPORT_RULES: Readonly<Record<string, readonly string[]>> = {
   partition: ['replication', 'raft', ...ENGINE],
   control: ['partition', 'replication', 'raft', 'config', 'base', 'observability'],
   coordinator: ['partition', 'records', 'base', 'observability'],
-  groups: ['coordinator', 'records', 'base', 'observability'],
+  groups: ['coordinator', 'protocol', 'records', 'base', 'observability'],
   service: [
     'groups',
     'coordinator',

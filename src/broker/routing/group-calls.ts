@@ -13,6 +13,7 @@ import { gather } from '../../service/gather.js';
 import type { Logger } from '../../observability/logger.js';
 import type { ThreadLink } from '../../partition/routing/thread-link.js';
 import { recordChecksum } from '../../native/checksum.js';
+import { consumerSettings } from '../runtime/consumer-settings.js';
 import { groupSettings } from '../runtime/tuning.js';
 import type { Machine } from '../runtime/machine.js';
 import type { BrokerSettings } from '../../config/settings.js';
@@ -34,10 +35,15 @@ export function groupHostOf(
   logger: Logger,
   view: () => ShardView,
 ): GroupHost {
+  const currentImage = (): ClusterImage | null => (view().isCurrent ? view().image : null);
   return new GroupHost({
     clock,
-    catalog: () => (view().isCurrent ? view().image : null),
+    catalog: currentImage,
     settings: groupSettings(settings),
+    consumer: {
+      topics: currentImage,
+      settings: (groupId) => consumerSettings(settings, view().image, groupId),
+    },
     newId: randomUuid,
     readRange,
     crc: recordChecksum,

@@ -42,6 +42,7 @@ import type { GroupEnvironment } from '../group-environment.js';
 import { Rebalance } from './rebalance.js';
 
 export class ClassicGroup {
+  readonly type = 'classic';
   readonly groupId: string;
   readonly #env: GroupEnvironment;
   readonly #group: Rebalance;
@@ -185,6 +186,8 @@ export class ClassicGroup {
     const { generation } = group;
     this.#env.confirm((isCoordinator) => {
       const isOver = group.state === 'PreparingRebalance' || group.generation !== generation;
+      // The group was upgraded to the consumer protocol in the meantime.
+      if (isCoordinator && group.state === 'Dead') return respond('REBALANCE_IN_PROGRESS', true);
       const error = memberError(group.members, member.memberId, member.groupInstanceId);
       respond(isCoordinator ? error : 'NOT_COORDINATOR', isOver);
     });
@@ -374,6 +377,10 @@ export class ClassicGroup {
 
   get memberCount(): number {
     return this.#group.members.size;
+  }
+
+  members(): Iterable<GroupMember> {
+    return this.#group.members.all();
   }
 
   get generation(): number {

@@ -4,13 +4,14 @@
  * A group is restored if its tombstones fail to commit. Pure.
  */
 import type { WallMs } from '../../base/units.js';
-import type { ClassicGroup } from '../classic/classic-group.js';
+import type { GroupChange } from '../consumer/record-store.js';
+import type { Group } from '../group.js';
 import type { CommittedOffset } from '../group-records.js';
 import type { AppendDone } from '../../coordinator/coordinator-log.js';
 import type { Change, Ledger } from '../ledger.js';
 import { EXPIRY_INTERVAL_MS, EXPIRY_STEP_GROUPS } from '../limits.js';
 
-type Groups = Map<string, ClassicGroup>;
+type Groups = Map<string, Group>;
 
 /** Shared across leader epochs, so that frequent elections cannot postpone expiry forever. */
 export class ExpiryTimes {
@@ -22,7 +23,7 @@ export class OffsetExpiry {
   readonly #ledger: Ledger;
   readonly #times: ExpiryTimes;
   readonly #restoreGroup: (groupId: string) => void;
-  #pass: IterableIterator<ClassicGroup> | null = null;
+  #pass: IterableIterator<Group> | null = null;
 
   /** The callback restores a group whose removal failed. */
   constructor(ledger: Ledger, times: ExpiryTimes, restoreGroup: (groupId: string) => void) {
@@ -57,7 +58,7 @@ export class OffsetExpiry {
   }
 
   /** Removes an empty group and its offsets. */
-  remove(group: ClassicGroup, groups: Groups, done: AppendDone): void {
+  remove(group: Group, groups: Groups, done: AppendDone): void {
     this.#write(this.#end(group, groups), [group.groupId], done);
   }
 
@@ -69,7 +70,7 @@ export class OffsetExpiry {
   }
 
   /** Removes the group from memory and returns the tombstones for its records. */
-  #end(group: ClassicGroup, groups: Groups): Change[] {
+  #end(group: Group, groups: Groups): Change[] {
     const { groupId } = group;
     groups.delete(groupId);
     group.kill('COORDINATOR_NOT_AVAILABLE');
@@ -78,13 +79,18 @@ export class OffsetExpiry {
       if (this.#ledger.offsets.newest(key) === null) continue;
       changes.push({ kind: 'offset', key, value: null });
     }
+    const { consumers, groupWriter } = this.#ledger;
+    const records: GroupChange[] = consumers.tombstones(groupId);
+    const needsWriter = records.length > 0 || groupWriter.hasBacklog(groupId);
     if (this.#ledger.groupValue(groupId) !== null) {
-      changes.push({ kind: 'group', groupId, value: null });
+      records.push({ kind: 'group', groupId, value: null });
     }
-    return changes;
+    // The writer must see the tombstones too, or its next retry would bring the group back.
+    if (needsWriter) groupWriter.write(groupId, records, null);
+    return [...changes, ...records];
   }
 
-  #expired(group: ClassicGroup, wallMs: WallMs, retentionMs: number) {
+  #expired(group: Group, wallMs: WallMs, retentionMs: number) {
     const store = this.#ledger.offsets;
     const offsets: Change[] = [];
     let isInUse = false;
@@ -106,7 +112,7 @@ export class OffsetExpiry {
 }
 
 function isExpired(
-  group: ClassicGroup,
+  group: Group,
   topic: string,
   { commitTimestamp, expireTimestamp }: CommittedOffset,
   wallMs: WallMs,

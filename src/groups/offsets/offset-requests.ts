@@ -1,7 +1,7 @@
 /** OffsetCommit, OffsetFetch and OffsetDelete as stateless functions over the ledger. */
 import { CONSUMER_PROTOCOL_TYPE } from '../classic/consumer-subscription.js';
 import type { WallMs } from '../../base/units.js';
-import type { ClassicGroup } from '../classic/classic-group.js';
+import type { Group } from '../group.js';
 import { groupErrorOf } from '../group-types.js';
 import type { CommittedOffset } from '../group-records.js';
 import type {
@@ -201,7 +201,7 @@ export function copyTopics(topics: OffsetFetchRequest['topics']): OffsetFetchReq
 /** Rejects subscribed topics, and non-empty groups of a protocol type other than `consumer`. */
 export function deleteOffsets(
   request: OffsetDeleteRequest,
-  group: ClassicGroup | undefined,
+  group: Group | undefined,
   ledger: Ledger,
   done: (response: OffsetDeleteResponse) => void,
 ): void {

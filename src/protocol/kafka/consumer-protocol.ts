@@ -1,6 +1,6 @@
 /**
  * Version 0 of Kafka's "consumer" protocol, and the range assignor. Group members exchange these
- * messages through the coordinator, which treats them as opaque bytes.
+ * messages through the coordinator, which reads them only to migrate a group (KIP-848).
  *
  *     subscription   version int16 | topics [string] | user data bytes
  *     assignment     version int16 | [topic string, partitions [int32]] | user data bytes
@@ -51,10 +51,35 @@ export function encodeAssignment(assignment: Assignment): Buffer {
 
 /** Zero bytes decode to an empty assignment. Throws CodecError. */
 export function decodeAssignment(bytes: Buffer): Assignment {
-  const assignment = new Map<string, number[]>();
-  if (bytes.length === 0) return assignment;
+  if (bytes.length === 0) return new Map();
   const reader = new Reader(bytes, 0, bytes.length);
   reader.int16();
+  return readPartitions(reader);
+}
+
+/** Throws CodecError. */
+export function hasAssignmentUserData(bytes: Buffer): boolean {
+  if (bytes.length === 0) return false;
+  const reader = new Reader(bytes, 0, bytes.length);
+  reader.int16();
+  readPartitions(reader);
+  return reader.length32() > 0;
+}
+
+/** The partitions that a subscription lists from version 1 on (KIP-429). Throws CodecError. */
+export function decodeOwnedPartitions(bytes: Buffer): Assignment {
+  const reader = new Reader(bytes, 0, bytes.length);
+  if (reader.int16() < 1) return new Map();
+  for (let left = countOf(reader, TOPIC_BYTES_MIN); left > 0; left--)
+    reader.string(reader.length16());
+  const userDataBytes = Math.max(reader.length32(), 0);
+  const end = reader.skip(userDataBytes) + userDataBytes;
+  // Some clients label the layout of version 0 as version 1.
+  return end === bytes.length ? new Map() : readPartitions(reader);
+}
+
+function readPartitions(reader: Reader): Assignment {
+  const assignment = new Map<string, number[]>();
   for (let left = countOf(reader, TOPIC_BYTES_MIN); left > 0; left--) {
     const topic = reader.string(reader.length16());
     const partitions: number[] = [];

@@ -5,7 +5,7 @@ import {
   HTTP_CONSUMER_PARTITIONS_MAX,
   HTTP_WAIT_MS_MAX,
 } from '../../../base/limits.js';
-import { PATTERN_LENGTH_MAX } from '../handlers/consumer/subscription.js';
+import { REGEX_LENGTH_MAX } from '../../../groups/limits.js';
 
 export const GroupParams = Type.Object({ group: Type.String({ description: 'the group id' }) });
 export const InstanceParams = Type.Object({
@@ -44,7 +44,7 @@ const Topics = Type.Array(Type.String(), { maxItems: HTTP_CONSUMER_PARTITIONS_MA
 export const Subscription = Type.Object({ topics: Topics }, { additionalProperties: false });
 const TopicPattern = Type.String({
   minLength: 1,
-  maxLength: PATTERN_LENGTH_MAX,
+  maxLength: REGEX_LENGTH_MAX,
   description: 'instead of topics: an RE2 regular expression that the whole name must match',
 });
 /** Generated clients send the unused field as null. */

@@ -11,9 +11,6 @@ import type { HttpContext } from '../context.js';
 import { badRequest, Problem } from '../problem.js';
 import { topicNamed } from '../topics.js';
 
-export const PATTERN_LENGTH_MAX = 1_000;
-/** Matching costs name length times program size, and counted repetitions multiply the latter. */
-const PATTERN_INSTRUCTIONS_MAX = 2_000;
 const SCAN_SLICE_MS = 5;
 
 export type SubscriptionRequest = readonly string[] | { readonly pattern: string };
@@ -74,20 +71,8 @@ class PatternSubscription implements Subscription {
 }
 
 async function compile(source: string): Promise<RE2JS> {
-  const re2 = await import('re2js');
-  let pattern: RE2JS;
-  try {
-    pattern = re2.RE2JS.compile(source);
-  } catch (error) {
-    if (!(error instanceof re2.RE2JSException)) throw error;
-    throw invalidPattern(
-      `is not in RE2 syntax (no lookaround or backreferences): ${error.message}`,
-    );
-  }
-  if (pattern.programSize() <= PATTERN_INSTRUCTIONS_MAX) return pattern;
-  throw invalidPattern('is too complex: use smaller repetition counts');
-}
-
-function invalidPattern(reason: string): Problem {
-  return new Problem(422, 'INVALID_BODY', `topic_pattern ${reason}`);
+  const { compileTopicRegex } = await import('../../../../groups/consumer/topic-regex.js');
+  const pattern = compileTopicRegex(source);
+  if (typeof pattern !== 'string') return pattern;
+  throw new Problem(422, 'INVALID_BODY', `topic_pattern ${pattern}`);
 }

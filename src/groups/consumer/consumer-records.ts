@@ -1,0 +1,200 @@
+/**
+ * Records of consumer groups in __consumer_offsets, in Kafka's formats. A key is its type, the
+ * group id and, for types 5, 7 and 8, the member id. A value is int16 0 and a flexible struct. Pure.
+ *
+ *     3 GroupMetadata             int32 groupEpoch | tag 0: int64 metadataHash
+ *     5 MemberMetadata            instanceId? | rackId? | clientId | clientHost | [topic] | regex?
+ *                                 | int32 rebalanceTimeout | assignor?
+ *                                 | tag 0: (int32 sessionTimeout | [name, bytes])? if classic
+ *     6 TargetAssignmentMetadata  int32 assignmentEpoch | tag 0: int64 timestamp
+ *     7 TargetAssignmentMember    partitions = [uuid, [int32]]
+ *     8 CurrentMemberAssignment   int32 memberEpoch | int32 previousMemberEpoch | int8 state
+ *                                 | partitions assigned | partitions revoking
+ */
+import { LograftError } from '../../base/errors.js';
+import { CodecError, Reader } from '../../protocol/kafka/reader.js';
+import { Writer } from '../../protocol/kafka/writer.js';
+import type { ClientContext, JoinProtocol } from '../group-types.js';
+import { fromList, type PartitionSet, toList } from './partition-set.js';
+import { type CurrentAssignment, MEMBER_STATES } from './reconciliation.js';
+
+export type ConsumerMetadata = ClientContext & {
+  readonly instanceId: string | null;
+  readonly rackId: string | null;
+  /** Sorted, without duplicates. */
+  readonly topicNames: readonly string[];
+  /** Empty if there is none. */
+  readonly topicRegex: string;
+  readonly rebalanceTimeoutMs: number;
+  readonly serverAssignor: string | null;
+  /** Set if the member uses the classic protocol. */
+  readonly classic: {
+    readonly sessionTimeoutMs: number;
+    readonly protocols: readonly JoinProtocol[];
+  } | null;
+};
+
+/** `decode` throws LograftError('CORRUPT'). */
+type Codec<T> = { encode(value: T): Buffer; decode(bytes: Buffer): T };
+
+const VALUE_VERSION = 0;
+
+/** Types 3 and 6: an epoch, with the metadata hash or the timestamp. */
+export const EPOCH_VALUE = codec<readonly [number, number]>(
+  (out, [counter, tagged]) => {
+    out.int32(counter);
+    writeOnlyTag(out, () => out.int64(tagged));
+  },
+  (input) => [input.int32(), seekFirstTag(input) ? input.int64() : 0],
+);
+
+export const MEMBER_VALUE = codec<ConsumerMetadata>(
+  (out, member) => {
+    writeText(out, member.instanceId);
+    writeText(out, member.rackId);
+    writeText(out, member.clientId);
+    writeText(out, member.clientHost);
+    writeList(out, member.topicNames, (name) => writeText(out, name));
+    writeText(out, member.topicRegex);
+    out.int32(member.rebalanceTimeoutMs);
+    writeText(out, member.serverAssignor);
+    writeOnlyTag(out, () => writeClassic(out, member.classic));
+  },
+  (input) => ({
+    instanceId: readText(input),
+    rackId: readText(input),
+    clientId: readText(input) ?? '',
+    clientHost: readText(input) ?? '',
+    topicNames: readList(input, () => readText(input) ?? ''),
+    topicRegex: readText(input) ?? '',
+    rebalanceTimeoutMs: input.int32(),
+    serverAssignor: readText(input),
+    classic: seekFirstTag(input) ? readClassic(input) : null,
+  }),
+);
+
+export const TARGET_VALUE = codec<PartitionSet>((out, target) => {
+  writePartitions(out, target);
+  writeNoTags(out);
+}, readPartitions);
+
+export const CURRENT_VALUE = codec<CurrentAssignment>(
+  (out, current) => {
+    out.int32(current.memberEpoch);
+    out.int32(current.previousMemberEpoch);
+    out.int8(MEMBER_STATES.indexOf(current.state));
+    writePartitions(out, current.assigned);
+    writePartitions(out, current.revoking);
+    writeNoTags(out);
+  },
+  (input) => ({
+    memberEpoch: input.int32(),
+    previousMemberEpoch: input.int32(),
+    state: MEMBER_STATES[input.int8()] ?? failCorrupt('unknown member state'),
+    assigned: readPartitions(input),
+    revoking: readPartitions(input),
+  }),
+);
+
+function codec<T>(write: (out: Writer, value: T) => void, read: (input: Reader) => T): Codec<T> {
+  return {
+    encode(value) {
+      const out = new Writer();
+      out.int16(VALUE_VERSION);
+      write(out, value);
+      return Buffer.concat(out.finish().chunks as Uint8Array[]);
+    },
+    decode(bytes) {
+      try {
+        const input = new Reader(bytes, 0, bytes.length);
+        const version = input.int16();
+        return version === VALUE_VERSION ? read(input) : failCorrupt(`version ${version}`);
+      } catch (error) {
+        if (error instanceof CodecError) failCorrupt(error.message);
+        throw error;
+      }
+    },
+  };
+}
+
+function failCorrupt(reason: string): never {
+  throw new LograftError('CORRUPT', `record of __consumer_offsets: consumer group: ${reason}`);
+}
+
+function writeClassic(out: Writer, classic: ConsumerMetadata['classic']): void {
+  out.bool(classic !== null);
+  if (classic === null) return;
+  out.int32(classic.sessionTimeoutMs);
+  writeList(out, classic.protocols, ({ name, metadata }) => {
+    writeText(out, name);
+    out.length(metadata.length, true);
+    out.raw(metadata, 0, metadata.length);
+    writeNoTags(out);
+  });
+  writeNoTags(out);
+}
+
+function readClassic(input: Reader): ConsumerMetadata['classic'] {
+  if (input.int8() <= 0) return null;
+  const sessionTimeoutMs = input.int32();
+  const protocols = readList(input, () => {
+    const protocol = { name: readText(input) ?? '', metadata: input.copy(input.compactLength()) };
+    input.skipTags();
+    return protocol;
+  });
+  return { sessionTimeoutMs, protocols };
+}
+
+function writePartitions(out: Writer, set: PartitionSet): void {
+  writeList(out, toList(set), ({ topicId, partitions }) => {
+    out.uuid(topicId);
+    writeList(out, partitions, (partition) => out.int32(partition));
+    writeNoTags(out);
+  });
+}
+
+function readPartitions(input: Reader): PartitionSet {
+  const topics = readList(input, () => {
+    const topic = { topicId: input.uuid(), partitions: readList(input, () => input.int32()) };
+    input.skipTags();
+    return topic;
+  });
+  return fromList(topics);
+}
+
+function writeText(out: Writer, text: string | null): void {
+  if (text === null) out.length(-1, true);
+  else out.string(text, true);
+}
+
+function readText(input: Reader): string | null {
+  const length = input.compactLength();
+  return length < 0 ? null : input.string(length);
+}
+
+function writeList<T>(out: Writer, items: readonly T[], write: (item: T) => void): void {
+  out.length(items.length, true);
+  for (const item of items) write(item);
+}
+
+function readList<T>(input: Reader, read: () => T): T[] {
+  const length = input.compactLength();
+  input.checkCount(length, 1);
+  return Array.from({ length }, read);
+}
+
+function writeNoTags(out: Writer): void {
+  out.unsignedVarint(0);
+}
+
+/** Writes a tag section that holds only tag 0. */
+function writeOnlyTag(out: Writer, write: () => void): void {
+  out.unsignedVarint(1);
+  out.unsignedVarint(0);
+  out.sized(write);
+}
+
+/** Reads the tag count, tag and size. True if the value of tag 0 follows. */
+function seekFirstTag(input: Reader): boolean {
+  return input.unsignedVarint() > 0 && input.unsignedVarint() === 0 && input.unsignedVarint() > 0;
+}
