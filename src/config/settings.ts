@@ -13,6 +13,9 @@ const GIB = 1024 * MIB;
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
 
+/** The value of replica.selector.class that lets consumers fetch from followers. */
+export const RACK_AWARE_SELECTOR = 'org.apache.kafka.common.replica.RackAwareReplicaSelector';
+
 type Bounds = { readonly min: number; readonly max?: number };
 
 /** The JSON schema of a setting. */
@@ -301,6 +304,11 @@ const CLIENT_SETTINGS = {
     55 * MIB,
     { min: 1 * KIB, max: INT32_MAX },
     'Size limit of a Kafka Fetch response; its first batch is returned even if it is larger.',
+  ),
+  'replica.selector.class': choice(
+    ['leader', RACK_AWARE_SELECTOR],
+    'leader',
+    'Whether Kafka consumers fetch from the leader, or from an in-sync replica in their rack.',
   ),
   'producer.id.expiration.ms': integer(
     'ms',

@@ -53,6 +53,14 @@ export type ProduceOutcome = {
   readonly message: string | null;
 };
 
+/** The rack of a consumer that may fetch from followers (KIP-392). */
+export type ClientRack = {
+  /** This node is in the rack. */
+  readonly isLocal: boolean;
+  /** The unfenced nodes in the rack. */
+  readonly nodeIds: readonly NodeId[];
+};
+
 export type FetchRequest = {
   readonly offset: Offset;
   readonly maxBytes: number;
@@ -60,6 +68,8 @@ export type FetchRequest = {
   readonly isFirst: boolean;
   /** The leader epoch that the client knows, or -1. */
   readonly currentLeaderEpoch: LeaderEpoch | -1;
+  /** Without a rack, only the leader serves the fetch. */
+  readonly rack?: ClientRack | undefined;
 };
 
 /** Bytes to send: a range of a segment of this shard, or bytes that came from another shard. */
@@ -74,6 +84,8 @@ export type FetchOutcome = {
   readonly logStartOffset: Offset;
   /** Whole batches from the one that holds the wanted offset; null when there is none yet. */
   readonly data: FetchData | null;
+  /** The node that the client should fetch from instead. */
+  readonly readReplica?: NodeId;
 };
 
 /** Whole batches from the one that holds `offset` up to `endOffset`; null: the high watermark. */
@@ -172,9 +184,10 @@ export type PartitionAccess = {
   extent(request: ExtentRequest, done: (extent: Extent) => void): void;
   /**
    * Calls `wake` once, possibly at once, when the high watermark exceeds `offset` or leadership
-   * changes. With -1 it waits for the leader to start serving. Returns a cancel function.
+   * changes. With -1 it waits for the leader to start serving. Returns a cancel function. A
+   * follower wakes at once, unless `isFollowerAllowed`.
    */
-  onAdvance(offset: Offset, wake: () => void): () => void;
+  onAdvance(offset: Offset, wake: () => void, isFollowerAllowed?: boolean): () => void;
   offsetFor(
     query: OffsetQuery,
     currentLeaderEpoch: LeaderEpoch | -1,
@@ -218,6 +231,15 @@ export function produceFailure(error: PartitionError, message: string | null): P
 
 export function fetchFailure(error: PartitionError): FetchOutcome {
   return { error, highWatermark: -1, lastStableOffset: -1, logStartOffset: -1, data: null };
+}
+
+export function fetchRedirect(
+  readReplica: NodeId,
+  logStartOffset: Offset,
+  highWatermark: Offset,
+): FetchOutcome {
+  const lastStableOffset = highWatermark;
+  return { error: null, highWatermark, lastStableOffset, logStartOffset, data: null, readReplica };
 }
 
 export function extentFailure(error: PartitionError): Extent {

@@ -1,6 +1,7 @@
 /**
- * Fetches and offset lookups on a partition. Only the leader serves them, and only below the high
- * watermark. The latest offset also needs a quorum to confirm leadership. Runs on the shard thread.
+ * Fetches and offset lookups on a partition, always below the high watermark. The leader serves
+ * them, except that a follower serves the fetches of consumers in its rack.
+ * The latest offset also needs a quorum to confirm leadership. Runs on the shard thread.
  */
 import { assert } from '../base/assert.js';
 import { LograftError } from '../base/errors.js';
@@ -17,6 +18,7 @@ import {
   type FetchOutcome,
   type FetchRequest,
   fetchFailure,
+  fetchRedirect,
   type OffsetResult,
   type OffsetQuery,
   type PartitionError,
@@ -97,6 +99,9 @@ export class PartitionReads {
   #fetch(request: FetchRequest): FetchOutcome {
     const { replica, log } = this.#options;
     const error = this.#refusal(request.currentLeaderEpoch);
+    const { rack } = request;
+    if (rack?.isLocal === true && replica.role !== 'leader')
+      return this.#fetchAsFollower(request, error);
     if (error !== null) return fetchFailure(error);
     if (!replica.isServing) return fetchFailure('OFFSET_NOT_AVAILABLE');
     const highWatermark = replica.highWatermark;
@@ -109,6 +114,28 @@ export class PartitionReads {
     if (request.offset < logStartOffset || request.offset > log.logEnd.offset) {
       return { ...fetchFailure('OFFSET_OUT_OF_RANGE'), highWatermark, logStartOffset };
     }
+    const follower =
+      rack?.isLocal === false ? replica.readReplica(rack.nodeIds, request.offset) : null;
+    if (follower !== null) return fetchRedirect(follower, logStartOffset, highWatermark);
+    return this.#read(request, logStartOffset, highWatermark);
+  }
+
+  /** Never reports OFFSET_OUT_OF_RANGE, which resets a consumer: only the leader can tell. */
+  #fetchAsFollower(request: FetchRequest, refusal: PartitionError | null): FetchOutcome {
+    const { replica, log, hasFailed } = this.#options;
+    if (refusal === 'FENCED_LEADER_EPOCH') return fetchFailure(refusal);
+    if (hasFailed() || !replica.isReadableFollower) return fetchFailure('NOT_LEADER');
+    if (refusal === 'UNKNOWN_LEADER_EPOCH') return fetchFailure(refusal);
+    const { highWatermark } = replica;
+    const { logStartOffset } = log;
+    if (request.offset < logStartOffset) return fetchFailure('NOT_LEADER');
+    if (request.offset > log.logEnd.offset) {
+      return { ...fetchFailure('OFFSET_NOT_AVAILABLE'), highWatermark, logStartOffset };
+    }
+    return this.#read(request, logStartOffset, highWatermark);
+  }
+
+  #read(request: FetchRequest, logStartOffset: Offset, highWatermark: Offset): FetchOutcome {
     const range =
       request.offset < highWatermark && request.maxBytes > 0
         ? this.#validRange(request, highWatermark)

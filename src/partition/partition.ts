@@ -332,10 +332,12 @@ export class Partition implements LocalPartition {
     done(this.#reads.extent(request));
   }
 
-  onAdvance(offset: Offset, wake: () => void): () => void {
+  onAdvance(offset: Offset, wake: () => void, isFollowerAllowed = false): () => void {
     const { role, isServing, highWatermark } = this.replica;
+    const isReadable = isServing || (isFollowerAllowed && this.replica.isReadableFollower);
+    const isDue = isReadable ? highWatermark > offset : role !== 'leader';
     // The state may have changed since the caller's fetch, which may have run on another shard.
-    if (this.#failure !== null || role !== 'leader' || (isServing && highWatermark > offset)) {
+    if (this.#failure !== null || isDue) {
       wake();
       return () => {};
     }

@@ -46,6 +46,10 @@ export class Follower {
   leader: VoterId | null = null;
   /** The leader announced quiescence and this replica agreed. */
   isQuiescent = false;
+  /** This replica has committed everything that a leader had announced by this tick. */
+  caughtUpTick = Number.NEGATIVE_INFINITY;
+  /** The oldest announced commit position that this replica has not reached. */
+  #goal: { readonly commit: Position; readonly tick: number } | null = null;
 
   constructor(core: Core) {
     this.#core = core;
@@ -74,12 +78,14 @@ export class Follower {
     }
     log.accept(prevPosition, message.slices);
     this.#learnCommit(message.commit);
+    this.#trackLag(message.commit);
     this.#acknowledge();
   }
 
   onHeartbeat(message: Heartbeat): void {
     this.#noteLeader(message);
     this.#learnCommit(message.commit);
+    this.#trackLag(message.commit);
     if (message.isQuiet && this.#agrees(message.commit)) {
       this.isQuiescent = true;
       this.#core.quiescenceCount++;
@@ -141,6 +147,20 @@ export class Follower {
   #learnCommit(commit: Position): void {
     const { log } = this.#core;
     log.commitTo(minPosition(commit, log.matched));
+  }
+
+  /** Under load the announced position keeps moving, so a goal is kept until it is reached. */
+  #trackLag(announced: Position): void {
+    const { log, nowTick, term } = this.#core;
+    // Until its epoch start commits, a leader may announce less than its predecessors did.
+    if (this.caughtUpTick === nowTick || log.epochs.epochEndingAt(log.commit) !== term) return;
+    if (comparePositions(log.commit, announced) >= 0) {
+      this.caughtUpTick = nowTick;
+      this.#goal = null;
+    } else if (this.#goal === null || comparePositions(log.commit, this.#goal.commit) >= 0) {
+      this.caughtUpTick = this.#goal?.tick ?? this.caughtUpTick;
+      this.#goal = { commit: announced, tick: nowTick };
+    }
   }
 
   /** Acknowledges now if all matched entries are durable, otherwise after the sync. */

@@ -89,6 +89,11 @@ export class RaftGroup {
     return this.#core.isRecovering;
   }
 
+  /** On a follower, the ticks since it last had all that a leader announced as committed. */
+  get commitLagTicks(): number {
+    return this.#core.nowTick - this.#follower.caughtUpTick;
+  }
+
   /** Whether this is a leader whose epoch start is below `commit`, confirmed since any pause. */
   isServingAt(commit: Position): boolean {
     return this.#leadership?.isServingAt(commit) ?? false;

@@ -23,6 +23,7 @@ import type { TargetVoters } from '../raft/membership-plan.js';
 import { stampLeader } from '../records/batch.js';
 import { appendFault } from './append-check.js';
 import { defersToPreferredReplica } from './preferred-replica.js';
+import { isReadableFollower, selectReadReplica } from './follower-reads.js';
 import { inSyncOf } from './in-sync.js';
 import { LogWriter } from './log-writer.js';
 import { AppendSender } from './append-sender.js';
@@ -325,6 +326,17 @@ export class Replica {
   /** The in-sync replicas, leader first. Empty on a follower. */
   inSync(): NodeId[] {
     return this.role === 'leader' ? inSyncOf(this.#options, this.#raft.followers()) : [];
+  }
+
+  /** Whether this is a follower that is current enough to serve consumers. */
+  get isReadableFollower(): boolean {
+    if (this.#failure !== null || this.#isClosed) return false;
+    return isReadableFollower(this.#raft, this.#options.tuning);
+  }
+
+  /** On a leader, the follower among `nodeIds` that should serve a consumer at `offset`. */
+  readReplica(nodeIds: readonly NodeId[], offset: Offset): NodeId | null {
+    return selectReadReplica(this.#options, this.#raft.followers(), nodeIds, offset);
   }
 
   /** The length of the ticks in {@link followerProgress}. */

@@ -51,6 +51,8 @@ export type ServiceSettings = {
   readonly offsetsReplicationFactor: number;
   /** fetch.max.bytes */
   readonly fetchBytesMax: number;
+  /** replica.selector.class */
+  readonly isRackAware: boolean;
   /** http.v2.commit.plus.one */
   readonly isV2CommitPlusOne: boolean;
   /** The highest feature level that this version supports. Not configurable. */

@@ -3,8 +3,9 @@ import { inspect } from 'node:util';
 import { LograftError } from '../base/errors.js';
 import type { ClusterOptions } from './public-types.js';
 
-const OPTION_NAMES = ['nodes', 'port', 'settings', 'onLog'];
+const OPTION_NAMES = ['nodes', 'port', 'settings', 'onLog', 'racks'];
 const NODES_MAX = 9;
+const RACK_LENGTH_MAX = 249;
 const PORT_MAX = 65_535;
 
 /**
@@ -22,7 +23,7 @@ export function completeOptions(options: ClusterOptions) {
       "broker settings go under settings: { 'num.partitions': 6 }",
     );
   }
-  const { nodes = 3, port = 0, settings = {}, onLog } = options;
+  const { nodes = 3, port = 0, settings = {}, onLog, racks } = options;
   if (!Number.isInteger(nodes) || nodes < 1 || nodes > NODES_MAX) {
     throw invalid('nodes', nodes, `a test cluster has 1 to ${NODES_MAX} nodes`);
   }
@@ -35,7 +36,18 @@ export function completeOptions(options: ClusterOptions) {
   if (onLog !== undefined && typeof onLog !== 'function') {
     throw invalid('onLog', onLog, 'give a function');
   }
-  return { nodes, port, settings, onLog };
+  if (racks !== undefined && !isRackList(racks, nodes)) {
+    const hint = `give one name per node (${nodes}), of 1 to ${RACK_LENGTH_MAX} characters`;
+    throw invalid('racks', racks, hint);
+  }
+  return { nodes, port, settings, onLog, racks: [...(racks ?? [])] };
+}
+
+function isRackList(racks: unknown, nodes: number): boolean {
+  if (!Array.isArray(racks) || racks.length !== nodes) return false;
+  return racks.every(
+    (rack) => typeof rack === 'string' && rack !== '' && rack.length <= RACK_LENGTH_MAX,
+  );
 }
 
 /** False for arrays and maps. Works for objects of another `vm` context, such as Jest's. */

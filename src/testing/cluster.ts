@@ -26,9 +26,11 @@ export class Cluster {
   readonly #random = new Prng(1);
   readonly #nodes: TestNode[] = [];
   readonly #chosen: ChosenSettings;
+  readonly #racks: readonly string[];
   #isClosed = false;
 
-  private constructor(chosen: ChosenSettings) {
+  private constructor(chosen: ChosenSettings, racks: readonly string[]) {
+    this.#racks = racks;
     this.#chosen = chosen;
     this.#clock = new ClusterClock(chosen.settings['raft.election.timeout.ms']);
     this.clock = {
@@ -43,8 +45,8 @@ export class Cluster {
   }
 
   static async start(options: ClusterOptions): Promise<Cluster> {
-    const { nodes, port, settings, onLog } = completeOptions(options);
-    const cluster = new Cluster(settingsFor(nodes, settings));
+    const { nodes, port, settings, onLog, racks } = completeOptions(options);
+    const cluster = new Cluster(settingsFor(nodes, settings), racks);
     try {
       for (let i = 0; i < nodes; i++) cluster.#add(i + 1, port === 0 ? 0 : port + i, onLog);
       await Promise.all(cluster.#nodes.map((node) => node.start(cluster.#configOf(node))));
@@ -163,7 +165,7 @@ export class Cluster {
   }
 
   #configOf(node: TestNode): BrokerConfig {
-    const nodes = this.#nodes.map(nodeConfig);
+    const nodes = this.#nodes.map((each) => nodeConfig(each, this.#racks));
     const { settings, setNames } = this.#chosen;
     const cluster: ClusterConfig = {
       clusterName: null,
@@ -175,7 +177,7 @@ export class Cluster {
       setNames,
     };
     const { nodeId, directory: nodeDir } = node;
-    return { nodeId, node: nodeConfig(node), nodeDir, cluster };
+    return { nodeId, node: nodeConfig(node, this.#racks), nodeDir, cluster };
   }
 
   #node(nodeId: number | null): TestNode {
@@ -230,7 +232,7 @@ export class Cluster {
 }
 
 /** A peer's port is its node id, and there is no HTTP listener. */
-function nodeConfig({ nodeId, port }: TestNode): NodeConfig {
+function nodeConfig({ nodeId, port }: TestNode, racks: readonly string[]): NodeConfig {
   return {
     id: nodeId,
     host: HOST,
@@ -239,7 +241,7 @@ function nodeConfig({ nodeId, port }: TestNode): NodeConfig {
     httpPort: 0,
     advertisedHost: HOST,
     advertisedPort: port,
-    rack: null,
+    rack: racks[nodeId - 1] ?? null,
   };
 }
 

@@ -8,6 +8,8 @@ export type ClusterOptions = {
   readonly nodes?: number;
   /** Kafka port of node 1; the others use the following ports. Default: 0, any free ports. */
   readonly port?: number;
+  /** The rack of each node, in id order, for example `['a', 'b', 'c']`. Default: no racks. */
+  readonly racks?: readonly string[];
   /** Broker settings, for example `{'num.partitions': 6}`. */
   readonly settings?: Readonly<Record<string, string | number | boolean>>;
   /** Receives the nodes' log lines: all of them, unless `settings` has a `log.level`. */

@@ -25,6 +25,7 @@ import { HandClock } from '../log/support.js';
 class Played {
   role = 'leader';
   isServing = true;
+  isReadableFollower = true;
   leaderEpoch = 3;
   highWatermark = 0;
   localSyncedOffset = 0;
@@ -372,6 +373,10 @@ test('a long poll is woken by a record, by a role, and at once when it came too 
   played.role = 'follower';
   poll(2);
   assert.is(wakes, 5, 'nobody waits at a follower');
+  partition.onAdvance(2, () => wakes++, true);
+  assert.is(wakes, 5, 'except a consumer in its rack');
+  commit(own, 3);
+  assert.is(wakes, 6);
 });
 
 test('R13: latest is told when a quorum has confirmed, and not by a deposed leader', () => {

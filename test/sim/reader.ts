@@ -5,6 +5,7 @@
  */
 import { ORIGIN } from '#src/base/position.js';
 import type { Partition } from '#src/partition/partition.js';
+import { checkFollowerReads } from './follower-reads.js';
 import type { Seen } from './history.js';
 import { readRanges } from './node-parts.js';
 import type { SimGroup, SimNode } from './sim-node.js';
@@ -62,6 +63,10 @@ export class SimReader {
     const anywhere = logStartOffset + Math.floor((at ?? 0) * (highWatermark - logStartOffset));
     const offset = at === undefined ? this.#position : anywhere;
     node.turn(() => this.#fetch(node, maxBytes, offset, at === undefined));
+  }
+
+  fetchFromFollowers(nodes: readonly SimNode[]): void {
+    for (const node of nodes) checkFollowerReads(node, this.#group, this.#world);
   }
 
   #fetch(node: SimNode, maxBytes: number, offset: number, isConsumer: boolean): void {

@@ -290,6 +290,7 @@ class Simulation {
         return;
       case 'fetch':
         this.#readers[group]?.fetch(this.#findLeader(group), operation.bytes, operation.at);
+        this.#readers[group]?.fetchFromFollowers(this.#nodes);
         return;
       case 'trim':
         return this.#trim(group, operation.to);

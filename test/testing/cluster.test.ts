@@ -146,6 +146,9 @@ test('invalid arguments are rejected with a hint', async () => {
     [null, /options is null/],
     [{ nodes: '3' }, /nodes is '3'/],
     [{ settings: new Map() }, /settings is Map/],
+    [{ racks: ['a', 'b'] }, /racks is \[ 'a', 'b' \]/],
+    [{ racks: ['a', 'b', ''] }, /racks is/],
+    [{ racks: 'abc' }, /racks is 'abc'/],
     [{ onLog: true }, /onLog is true/],
   ] as const) {
     await fails(() => startCluster(options as never), 'CONFIG_INVALID', message);

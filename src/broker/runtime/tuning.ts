@@ -3,7 +3,7 @@ import type { GroupSettings } from '../../groups/group-types.js';
 import { DEFAULT_RAFT_TUNING } from '../../raft/raft-config.js';
 import { DEFAULT_PEER_TUNING, type PeerTuning } from '../../replication/transport/link-ports.js';
 import type { ReplicationTuning } from '../../replication/replica.js';
-import type { BrokerSettings } from '../../config/settings.js';
+import { type BrokerSettings, RACK_AWARE_SELECTOR } from '../../config/settings.js';
 
 /** The tick interval of shards and the main thread. */
 export const TICK_MS = 50;
@@ -18,6 +18,8 @@ export function replicationTuning(settings: BrokerSettings): ReplicationTuning {
     raft: {
       ...DEFAULT_RAFT_TUNING,
       isEager: true,
+      // Otherwise the consumers of a follower would wait for the next heartbeat.
+      isCommitAnnounced: settings['replica.selector.class'] === RACK_AWARE_SELECTOR,
       heartbeatTicks,
       electionTicksMin,
       electionTicksMax: electionTicksMin * 2,

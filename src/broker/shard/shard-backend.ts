@@ -7,6 +7,7 @@ import type { ShardCounters } from '../../observability/shard-counters.js';
 import type { PartitionRouter } from '../../partition/routing/router.js';
 import type { ThreadLink } from '../../partition/routing/thread-link.js';
 import type { BrokerConfig } from '../../config/config.js';
+import { RACK_AWARE_SELECTOR } from '../../config/settings.js';
 import type { MetadataWaiters } from './metadata-waiters.js';
 import type { GroupRouter } from '../routing/group-calls.js';
 import type { ShardForwarding } from './shard-forwarding.js';
@@ -78,6 +79,7 @@ export function serviceSettings({ cluster }: BrokerConfig): ServiceSettings {
     offsetsPartitions: settings['offsets.topic.num.partitions'],
     offsetsReplicationFactor: settings['offsets.topic.replication.factor'],
     fetchBytesMax: settings['fetch.max.bytes'],
+    isRackAware: settings['replica.selector.class'] === RACK_AWARE_SELECTOR,
     isV2CommitPlusOne: settings['http.v2.commit.plus.one'],
     featureLevelMax: FEATURE_LEVEL_MAX,
   };

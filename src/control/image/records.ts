@@ -169,12 +169,15 @@ export const FEATURE_LEVEL_LARGE_BATCHES = 3;
 /** From this feature level on, brokers and groups may have dynamic configs. */
 export const FEATURE_LEVEL_DYNAMIC_CONFIGS = 3;
 
+/** From this feature level on, every node can serve consumers as a follower. */
+export const FEATURE_LEVEL_FOLLOWER_FETCH = 3;
+
 /** What each feature level allows that the one before it does not. */
 export const FEATURES: Readonly<Record<number, string>> = {
   1: 'everything of the first release',
   [FEATURE_LEVEL_VOTERS]: 'voters of a partition may change',
   [FEATURE_LEVEL_LARGE_BATCHES]:
-    'record batches may exceed 28 MiB; dynamic broker and group configs',
+    'record batches may exceed 28 MiB; follower fetching; dynamic broker and group configs',
 };
 
 /** Highest feature level this program understands, and the one a new cluster starts with. */

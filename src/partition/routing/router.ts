@@ -114,14 +114,15 @@ export class PartitionRouter {
       find(payload as PartitionKey).describeProducers(respond);
     });
     link.onNotice('poll', (payload) => {
-      const { group, offset, id } = payload as PollNotice;
+      const { group, offset, id, isFollowerAllowed } = payload as PollNotice;
       const key = `${index}:${id}`;
       let isOver = false;
-      const cancel = find(group).onAdvance(offset, () => {
+      const wake = (): void => {
         isOver = true;
         this.#held.delete(key);
         link.notify('wake', id);
-      });
+      };
+      const cancel = find(group).onAdvance(offset, wake, isFollowerAllowed);
       // A poll that completed synchronously needs no cancel function.
       if (!isOver) this.#held.set(key, cancel);
     });
@@ -160,7 +161,7 @@ type EpochEndCall = {
 };
 type TransferCall = { readonly group: PartitionKey; readonly to: NodeId };
 type DeleteCall = { group: PartitionKey; before: Offset | -1; timeoutMs: number };
-type PollNotice = { group: PartitionKey; offset: Offset; id: number };
+type PollNotice = { group: PartitionKey; offset: Offset; id: number; isFollowerAllowed: boolean };
 
 /** This thread's long polls on other shards. */
 class OpenPolls {
@@ -215,9 +216,9 @@ class OtherShardPartition implements LocalPartition {
 
   fetch(request: FetchRequest, done: (outcome: FetchOutcome) => void): void {
     // Unlike a file range, these bytes stay in memory until the client has read them.
-    const { offset, isFirst, currentLeaderEpoch } = request;
+    const { offset, isFirst, currentLeaderEpoch, rack } = request;
     const maxBytes = Math.min(request.maxBytes, CLIENT_OUTBOUND_BYTES_MAX);
-    const shorter = { offset, maxBytes, isFirst, currentLeaderEpoch };
+    const shorter = { offset, maxBytes, isFirst, currentLeaderEpoch, rack };
     const call: FetchCall = { group: this.#group, request: shorter };
     this.#link.call('fetch', call, [], (error, result) => {
       done(error === null ? (result as FetchOutcome) : fetchFailure('NOT_LEADER'));
@@ -231,9 +232,10 @@ class OtherShardPartition implements LocalPartition {
     });
   }
 
-  onAdvance(offset: Offset, wake: () => void): () => void {
+  onAdvance(offset: Offset, wake: () => void, isFollowerAllowed = false): () => void {
     const id = this.#polls.add(wake);
-    this.#link.notify('poll', { group: this.#group, offset, id } satisfies PollNotice);
+    const notice: PollNotice = { group: this.#group, offset, id, isFollowerAllowed };
+    this.#link.notify('poll', notice);
     return () => {
       if (this.#polls.remove(id)) this.#link.notify('cancel-poll', id);
     };

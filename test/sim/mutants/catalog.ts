@@ -44,6 +44,28 @@ export const MUTANTS: readonly Mutant[] = [
     ],
   },
   {
+    name: 'follower-serves-uncommitted',
+    killedBy: { seed: 1 },
+    patches: [
+      {
+        in: 'src/partition',
+        find: '{ highWatermark } = replica; const { logStartOffset }',
+        replace: 'highWatermark = log.logEnd.offset; const { logStartOffset }',
+      },
+    ],
+  },
+  {
+    name: 'follower-reports-out-of-range',
+    killedBy: { seed: 1 },
+    patches: [
+      {
+        in: 'src/partition',
+        find: "...fetchFailure('OFFSET_NOT_AVAILABLE')",
+        replace: "...fetchFailure('OFFSET_OUT_OF_RANGE')",
+      },
+    ],
+  },
+  {
     name: 'no-prev-epoch-check',
     killedBy: { seed: 56 },
     patches: [

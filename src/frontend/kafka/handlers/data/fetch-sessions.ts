@@ -206,6 +206,7 @@ function hasChanged(target: FetchTarget, result: PartitionResponse): boolean {
   return (
     result.errorCode !== 0 ||
     hasRecords(result) ||
+    (result.preferredReadReplica ?? -1) !== -1 ||
     result.highWatermark !== target.highWatermark ||
     result.logStartOffset !== target.logStartOffset
   );

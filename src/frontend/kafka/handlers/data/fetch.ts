@@ -1,7 +1,7 @@
 /**
- * Fetch with long polling. Responds as soon as it has `minBytes`, a backlog or an error, when
- * `maxWaitMs` expires, or when the connection requests early completion. Records are sent as
- * external parts, mostly with sendfile.
+ * Fetch with long polling. Responds as soon as it has `minBytes`, a backlog, a redirect or an
+ * error, when `maxWaitMs` expires, or when the connection requests early completion. Records are
+ * sent as external parts, mostly with sendfile.
  */
 import type { CancelTimer } from '../../../../base/clock.js';
 import type { PartitionKey } from '../../../../base/partition-key.js';
@@ -11,6 +11,7 @@ import {
   FETCH_RANGES_MAX,
 } from '../../../../base/limits.js';
 import type {
+  ClientRack,
   FetchData,
   FetchOutcome,
   FetchRequest as PartitionFetch,
@@ -26,6 +27,7 @@ import { clientWaitMs } from '../client-wait.js';
 import { currentLeader, isLedElsewhere, nodeEndpoints } from '../current-leader.js';
 import { codeOf, kafkaCode } from '../error-code.js';
 import type { FetchPartition, FetchPlan } from './fetch-sessions.js';
+import { clientRack, maybeRedirectToLeader } from './read-replica.js';
 import { type LostLeadership, whenNewLeadersKnown } from '../topic-waits.js';
 import { unknownPartition } from '../topic-lookup.js';
 import type { Handler, RequestInfo } from '../../handler.js';
@@ -51,6 +53,8 @@ function isByTopicId({ apiVersion }: RequestInfo): boolean {
 
 /** Minimum interval between retries of a fetch that is still below `minBytes`. */
 const RETRY_MS = 5;
+/** A follower falls behind without any event, so its long polls check at this interval. */
+const FOLLOWER_CHECK_MS = 1_000;
 
 /** The state of one pending Fetch request. */
 class FetchPoll {
@@ -61,6 +65,7 @@ class FetchPoll {
   readonly #respond: (response: FetchResponse) => void;
   readonly #wanted: readonly Wanted[];
   readonly #bytesMax: number;
+  readonly #rack: ClientRack | undefined;
   #cancels: (() => void)[] = [];
   #cancelTimer: CancelTimer | null = null;
   #attempts = 0;
@@ -83,6 +88,7 @@ class FetchPoll {
     this.#info = info;
     this.#respond = respond;
     this.#bytesMax = Math.min(Math.max(request.maxBytes, 1), context.settings.fetchBytesMax);
+    this.#rack = clientRack(context, request.rackId);
     const image = context.image();
     // Take a snapshot, because a later request may update the session while this one is pending.
     const isById = isByTopicId(info);
@@ -154,6 +160,7 @@ class FetchPoll {
       maxBytes: Math.min(Math.max(partition.partitionMaxBytes, isEmpty ? 1 : 0), bytesLeft),
       isFirst: isEmpty,
       currentLeaderEpoch: partition.currentLeaderEpoch,
+      rack: this.#rack,
     };
     pass.requests.push(request);
     this.#context.partition(group).fetch(request, done);
@@ -162,12 +169,12 @@ class FetchPoll {
   #decide(pass: FetchPass): void {
     if (this.#isEnded) return;
     const { outcomes, bytes, bytesLeft } = pass;
-    const hasError = outcomes.some(
-      ({ error }) => error !== null && error !== 'OFFSET_NOT_AVAILABLE',
+    const isRefused = outcomes.some(({ error, readReplica }) =>
+      error === null ? readReplica !== undefined : error !== 'OFFSET_NOT_AVAILABLE',
     );
     // Waiting cannot grow a full response, even if it is below `minBytes`.
     const isEnough = bytes >= this.#request.minBytes || bytesLeft === 0 || pass.hasBacklog;
-    if (this.#isExpired || hasError || isEnough || outcomes.length === 0) {
+    if (this.#isExpired || isRefused || isEnough || outcomes.length === 0) {
       this.#end();
       this.#whenLeadersNamed(pass, () => this.#sendResponse(pass));
       return;
@@ -181,12 +188,13 @@ class FetchPoll {
       if (this.#attempts === 1) clock.soon(() => this.#attempt());
       else clock.after(RETRY_MS, () => this.#attempt());
     };
-    outcomes.forEach((outcome, i) => {
+    const isFollowerAllowed = this.#rack?.isLocal === true;
+    if (isFollowerAllowed) this.#cancels.push(this.#context.clock.after(FOLLOWER_CHECK_MS, wake));
+    outcomes.forEach(({ error, highWatermark }, i) => {
       const { group, partition } = this.#wanted[i] as Wanted;
       if (group === null) return;
-      const seen =
-        outcome.error === null ? Math.max(outcome.highWatermark, partition.fetchOffset) : -1;
-      this.#cancels.push(this.#context.partition(group).onAdvance(seen, wake));
+      const seen = error === null ? Math.max(highWatermark, partition.fetchOffset) : highWatermark;
+      this.#cancels.push(this.#context.partition(group).onAdvance(seen, wake, isFollowerAllowed));
     });
   }
 
@@ -216,7 +224,9 @@ class FetchPoll {
     });
   }
 
-  #describe({ group, partition, isUnknownId }: Wanted, outcome: FetchOutcome): PartitionResponse {
+  #describe({ group, partition, isUnknownId }: Wanted, read: FetchOutcome): PartitionResponse {
+    const isLeaderOnly = this.#rack === undefined || group === null;
+    const outcome = isLeaderOnly ? read : maybeRedirectToLeader(this.#context, group, read);
     const result = describe(partition.partition, outcome);
     if (isUnknownId && outcome.error === 'UNKNOWN_PARTITION') {
       return { ...result, errorCode: kafkaCode('UNKNOWN_TOPIC_ID') };
@@ -329,6 +339,7 @@ function describe(partitionIndex: number, outcome: FetchOutcome): PartitionRespo
     lastStableOffset: outcome.lastStableOffset,
     logStartOffset: outcome.logStartOffset,
     abortedTransactions: null,
+    preferredReadReplica: outcome.readReplica ?? -1,
     records: recordsOf(outcome),
   };
 }
