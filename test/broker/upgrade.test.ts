@@ -10,6 +10,7 @@ import { OFFSETS_TOPIC } from '#src/base/partition-key.js';
 import { stateOf } from '#src/broker/node/processes.js';
 import { FEATURE_LEVEL_MAX } from '#src/control/image/records.js';
 import { HttpClient } from '../frontend/http/http-client.js';
+import { alterConfig } from '../support/alter-config.js';
 import { lograft, TestCluster } from '../support/cluster.js';
 import { type CommandResult, runCommand } from '../support/command.js';
 import { coordinatorOf } from '../support/group.js';
@@ -128,6 +129,11 @@ testWith(missing, 'tool')('three nodes are replaced one by one under load', asyn
   const before = load.acked.length;
   await waitFor('acks of the mixed cluster', () => load.acked.length > before + 200);
 
+  const setRetention = (value: string | null) =>
+    alterConfig(cluster.bootstrap[1] as string, 'log.retention.ms', value);
+  assert.is(await setRetention('-1'), 'UNSUPPORTED_VERSION');
+  assert.is(await setRetention(null), 'NONE');
+
   // The way back is open: the level is still that of the previous release.
   await mustReplace(cluster, 2, previous);
   await mustReplace(cluster, 2, lograft);
@@ -136,6 +142,7 @@ testWith(missing, 'tool')('three nodes are replaced one by one under load', asyn
   await mustReplace(cluster, 3, lograft);
   await waitFor('the new level', async () => (await look(cluster)).featureLevel === undefined);
   await roundTrip(cluster, { via: 3, leader: 1 });
+  assert.is(await setRetention('-1'), 'NONE');
   await load.stop();
   assert.equal(load.failures, []);
   assert.ok(load.acked.length > 1_000, `${load.acked.length} records`);

@@ -16,6 +16,7 @@ import { testWith } from '../support/requires.js';
 import { tempDir } from '../support/temp-dir.js';
 import { ADMIN_SCENARIOS } from './differential/admin-scenarios.js';
 import { CONFIG_SCENARIOS } from './differential/config-scenarios.js';
+import { DYNAMIC_CONFIG_SCENARIOS } from './differential/dynamic-config-scenarios.js';
 import { GROUP_SCENARIOS } from './differential/group-scenarios.js';
 import { compare, listedDifferences } from './differential/listed-differences.js';
 import { type Observations, Probe, type Scenario } from './differential/probe.js';
@@ -40,6 +41,7 @@ const SCENARIOS = {
   ...PRODUCE_SCENARIOS,
   ...READ_SCENARIOS,
   ...CONFIG_SCENARIOS,
+  ...DYNAMIC_CONFIG_SCENARIOS,
   ...ADMIN_SCENARIOS,
   ...GROUP_SCENARIOS,
 };

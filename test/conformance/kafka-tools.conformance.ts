@@ -88,6 +88,25 @@ kafkaTest('kafka-configs: neither quotas nor users, and none can be made', async
   assert.match(lines.join('\n'), 'Quotas are not supported yet');
 });
 
+kafkaTest('kafka-configs: alters and describes broker and group configs', async () => {
+  const cases = [
+    [['brokers', '--entity-default'], 'log.retention.ms', 'DYNAMIC_DEFAULT_BROKER_CONFIG'],
+    [['brokers', '--entity-name', '2'], 'message.max.bytes', 'DYNAMIC_BROKER_CONFIG'],
+    [['groups', '--entity-name', 'g'], 'consumer.session.timeout.ms', 'DYNAMIC_GROUP_CONFIG'],
+  ] as const;
+  for (const [entity, name, source] of cases) {
+    const configs = async (...args: string[]) =>
+      (await linesOf('configs', '--entity-type', ...entity, ...args)).join('\n');
+    await configs('--alter', '--add-config', `${name}=50000`);
+    assert.match(await configs('--describe'), `synonyms={${source}:${name}=50000`);
+    await configs('--alter', '--delete-config', name);
+    assert.not.match(await configs('--describe'), name);
+  }
+  const refused = await run('configs', '--alter', '--broker', '1', '--add-config', 'num.shards=2');
+  assert.is(refused.status, 1);
+  assert.match(refused.lines.join('\n'), 'Cannot update num.shards dynamically');
+});
+
 kafkaTest('kafka-reassign-partitions: back to the plan that it told, directories too', async () => {
   await cluster?.createTopic('placed', 1);
   const plan = join(tempDir('plan'), 'plan.json');

@@ -37,6 +37,7 @@ class Bench {
   readonly disk: MemoryDisk;
   /** While set, no sync completes. */
   isDiskBusy = false;
+  isCurrent = true;
   readonly shard: Shard;
   readonly wal: Wal;
   readonly keeper: ReplicaReconciler;
@@ -76,7 +77,7 @@ class Bench {
       clock: new SlowClock(),
       local,
       defaults: { defaults: defaultSettings(), explicit: {} },
-      wish: () => ({ image: this.#image, isCurrent: true }),
+      wish: () => ({ image: this.#image, isCurrent: this.isCurrent }),
       later: (run) => void this.#later.push(run),
       onSettled: nothing,
     });
@@ -130,6 +131,22 @@ test('a config change does not stop the creation of a topic', () => {
   bench.work();
   assert.is(bench.open, PARTITIONS);
   for (const { log } of bench.shard.partitions) assert.is(log.config.retentionMs, 1_000);
+});
+
+test('retention is suspended until the image is current', () => {
+  const first = new Bench();
+  first.record(createRecord('small', TOPIC, 1, [1, 2, 3]));
+  const configs = { 'log.retention.ms': '1000' };
+  first.record({ kind: 'dynamic-configs', type: 'broker', name: '', configs });
+  first.work();
+  const restarted = new Bench(first);
+  for (const isCurrent of [false, true]) {
+    restarted.isCurrent = isCurrent;
+    restarted.keeper.reconcileAll();
+    restarted.work();
+    const [partition] = restarted.shard.partitions;
+    assert.is(partition?.log.config.retentionMs, isCurrent ? 1_000 : -1);
+  }
 });
 
 test('a replica whose empty directory was lost in a power failure is reopened', () => {

@@ -1,6 +1,7 @@
 /** REST Proxy v2 produce requests, sent to nodes that are not the leader. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { alterConfig } from '../../support/alter-config.js';
 import { TestCluster } from '../../support/cluster.js';
 import { HttpClient } from './http-client.js';
 
@@ -102,6 +103,20 @@ test('topics have the v2 shape under the v2 type', async () => {
   assert.equal(Object.keys(one.json), ['partition', 'leader', 'replicas']);
   const none = await http.ask(2, '/topics/none', { headers });
   assert.equal([none.status, none.type, none.json['error_code']], [404, V2, 40401]);
+});
+
+test('a request is split by the current dynamic message.max.bytes', async () => {
+  const record = { value: 'x'.repeat(1_500), partition: 0 };
+  const body = JSON.stringify({ records: [record, record] });
+  for (const [limit, isAccepted] of [
+    ['2000', true],
+    ['1000', false],
+    [null, true],
+  ] as const) {
+    await alterConfig(cluster.bootstrap[0] as string, 'message.max.bytes', limit);
+    const { status } = await http.post(2, '/topics/orders', body, JSON_V2);
+    assert.is(status === 200, isAccepted, `status ${status} at ${limit}`);
+  }
 });
 
 test.run();

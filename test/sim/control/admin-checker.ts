@@ -5,8 +5,14 @@
  */
 import { METADATA_TOPIC } from '#src/base/partition-key.js';
 import type { ClusterImage } from '#src/control/image/image.js';
-import type { ControlOp, ControlResult, ControlResults, Outcome } from '#src/control/operations.js';
-import type { MetadataRecord } from '#src/control/image/records.js';
+import type {
+  AlterDynamicConfigsOp,
+  ControlOp,
+  ControlResult,
+  ControlResults,
+  Outcome,
+} from '#src/control/operations.js';
+import { FEATURE_LEVEL_DYNAMIC_CONFIGS, type MetadataRecord } from '#src/control/image/records.js';
 import { Violation } from '../world.js';
 import type { Asked } from './admin-clients.js';
 import type { ControlHistory } from './control-history.js';
@@ -35,7 +41,9 @@ export function judgeAnswer(
   if (op.kind === 'replaceNode') return (value as Outcome).error ?? 'done';
   const [outcome] = value as readonly Outcome[];
   const { error } = outcome as Outcome;
-  if (error === null) judgeDone(history, asked, { offset, value });
+  if (op.kind === 'alterDynamicConfigs')
+    judgeConfigChange(history, op, moment.length, offset, error);
+  else if (error === null) judgeDone(history, asked, { offset, value });
   else judgeRefused(history, asked, offset, error);
   return error ?? 'done';
 }
@@ -54,6 +62,26 @@ function judgeBlock(
   mustHold(history, moment.length, offset, `block ${firstProducerId}`, (record) => {
     return record.kind === 'producer-id-block' && record.firstProducerId === firstProducerId;
   });
+}
+
+/** The result must be true of some image between the request and its response. */
+function judgeConfigChange(
+  history: ControlHistory,
+  op: AlterDynamicConfigsOp,
+  from: number,
+  to: number,
+  error: Outcome['error'],
+): void {
+  const holdsIn = (image: ClusterImage): boolean =>
+    op.resources.every(({ type, name, changes }) => {
+      if (error === 'UNSUPPORTED_VERSION')
+        return image.featureLevel < FEATURE_LEVEL_DYNAMIC_CONFIGS;
+      if (error !== null) return Number(name) > 0 && !image.brokers.has(Number(name));
+      const stored = image[`${type}Configs`].get(name);
+      return changes.every((change) => (stored?.[change.name] ?? null) === change.value);
+    });
+  for (let at = from; at <= to; at++) if (holdsIn(history.imageAt(at))) return;
+  throw new Violation('M1', `${JSON.stringify(op)} got ${error}, which is false in ${from}..${to}`);
 }
 
 function judgeDone(

@@ -44,6 +44,7 @@ type Name = {
 };
 
 const CONFIG = 'segment.ms';
+const DYNAMIC_CONFIGS = { broker: 'log.roll.ms', group: 'consumer.session.timeout.ms' };
 
 export class AdminClients {
   acked = 0;
@@ -68,6 +69,18 @@ export class AdminClients {
       this.ask(node, { kind: 'movePartitions', topics }, METADATA_TOPIC);
       return;
     }
+    if (operation.kind === 'dynamic-config') {
+      const { type, resource, value } = operation;
+      const change = {
+        name: DYNAMIC_CONFIGS[type],
+        operation: value === null ? 'delete' : 'set',
+        value: value?.toString() ?? null,
+      } as const;
+      const resources = [{ type, name: resource, changes: [change], isReplacement: false }];
+      const op = { kind: 'alterDynamicConfigs', resources, isValidateOnly: false } as const;
+      this.ask(node, op, `${type} ${resource}`);
+      return;
+    }
     const name = nameOf(operation.name);
     this.ask(node, this.#opOf(operation, name), name);
   }
@@ -82,7 +95,7 @@ export class AdminClients {
   }
 
   #opOf(
-    operation: Exclude<AdminOperation, { kind: 'produce' | 'block' | 'quorum' }>,
+    operation: Exclude<AdminOperation, { kind: 'produce' | 'block' | 'quorum' | 'dynamic-config' }>,
     name: string,
   ): ControlOp {
     switch (operation.kind) {

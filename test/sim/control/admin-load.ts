@@ -21,6 +21,14 @@ export type AdminOperation =
       readonly name: number;
       readonly value: number;
     }
+  | {
+      readonly kind: 'dynamic-config';
+      readonly node: number;
+      readonly type: 'broker' | 'group';
+      readonly resource: string;
+      /** Null deletes the config. */
+      readonly value: number | null;
+    }
   | { readonly kind: 'block'; readonly node: number }
   | {
       readonly kind: 'move';
@@ -84,6 +92,28 @@ export function makeMoves(random: Prng, shape: AdminShape): TimedAdminOperation[
     atMs += random.float() * 2 * meanMs;
   }
   return moves;
+}
+
+/** Share of the plans that change broker and group configs. */
+const RECONFIGURED = 0.3;
+
+/** Takes its own generator, so that the rest of a plan does not depend on it. */
+export function makeConfigChanges(
+  random: Prng,
+  { nodes, faultsUntilMs }: AdminShape,
+): TimedAdminOperation[] {
+  if (!random.chance(RECONFIGURED)) return [];
+  return Array.from({ length: random.int(5, 40) }, () => {
+    const resource = random.pick(['', String(random.int(1, nodes + 1)), 'group']);
+    const operation: AdminOperation = {
+      kind: 'dynamic-config',
+      node: random.int(1, nodes + 1),
+      type: resource === 'group' ? 'group' : 'broker',
+      resource,
+      value: random.chance(0.2) ? null : random.int(45_000, 60_000),
+    };
+    return { atMs: random.float() * faultsUntilMs, operation };
+  });
 }
 
 function next(random: Prng, { names, nodes }: AdminShape): AdminOperation {

@@ -8,6 +8,7 @@ import { leaderSeenByClients } from '#src/control/image/leader-table.js';
 import type { PartitionImage, TopicImage } from '#src/control/image/image.js';
 import { isMoving, isNeededAt, votersOf } from '#src/control/image/moves.js';
 import { LograftError } from '#src/base/errors.js';
+import { DEFAULT_LOG_CONFIG } from '#src/log/log-config.js';
 import { folderOwner } from '#src/log/recovery/recovery-state.js';
 import { Violation, type World } from '../world.js';
 import type { AdminClients, Fate } from './admin-clients.js';
@@ -145,12 +146,28 @@ export class Aftermath {
       if (broker === undefined || broker.isFenced) return `node ${node.nodeId} is fenced`;
       const [failure] = shards.failures();
       if (failure !== undefined) return `${node.nodeId} ${failure.topic}: ${failure.failure}`;
-      const left = this.#leftOver(node);
+      const left = this.#leftOver(node) ?? this.#staleConfig(node);
       if (left !== null) return `node ${node.nodeId} still has ${left}`;
     }
     for (const topic of image.topics.values()) {
       const missing = this.#unled(topic);
       if (missing !== null) return missing;
+    }
+    return null;
+  }
+
+  /** Every open log uses the topic's config, else its broker's, else the cluster default. */
+  #staleConfig({ nodeId, shards }: ControlNode): string | null {
+    const { topics, brokerConfigs } = this.#o.history.image;
+    const inherited = { ...brokerConfigs.get(''), ...brokerConfigs.get(String(nodeId)) };
+    for (const { topicId, name, configs, partitions } of topics.values()) {
+      const expected = Number(
+        configs['segment.ms'] ?? inherited['log.roll.ms'] ?? DEFAULT_LOG_CONFIG.segmentMs,
+      );
+      for (const { partition } of partitions) {
+        const actual = shards?.find({ topicId, partition })?.log.config.segmentMs ?? expected;
+        if (actual !== expected) return `segment.ms ${actual} for ${name}, not ${expected}`;
+      }
     }
     return null;
   }

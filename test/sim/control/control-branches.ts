@@ -61,6 +61,8 @@ export const CONTROL_BRANCHES: readonly string[] = [
   'deleteTopics UNKNOWN_TOPIC_OR_PARTITION',
   'createPartitions done',
   'alterConfigs done',
+  'alterDynamicConfigs done',
+  'alterDynamicConfigs UNSUPPORTED_VERSION',
   'allocateProducerIds done',
   'settled true',
   'settled false',

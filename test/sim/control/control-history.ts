@@ -203,6 +203,10 @@ export class ControlHistory {
       case 'topic-configs':
         this.#mustBeAskedFor('alterConfigs', this.#nameOf(record.topicId), offset);
         return;
+      case 'dynamic-configs':
+        this.#mustBeAskedFor('alterDynamicConfigs', `${record.type} ${record.name}`, offset);
+        if (this.image.featureLevel >= 3) return;
+        throw new Violation('M1', `dynamic configs at feature level ${this.image.featureLevel}`);
       case 'replace-directory':
         this.#world.branch('node-replaced');
         return this.#o.onReplaced({ nodeId: record.nodeId, directoryId: record.to });

@@ -7,7 +7,12 @@ import { DEFAULT_RAFT_TUNING, type RaftTuning } from '#src/raft/raft-config.js';
 import { isFramed, type NetworkKnobs } from '../network.js';
 import { TURN_MS } from '../node-turns.js';
 import { type TimedFault, makeFaults, makeSlowWrites, mergeFaults } from '../plan-faults.js';
-import { type TimedAdminOperation, makeAdminOperations, makeMoves } from './admin-load.js';
+import {
+  type TimedAdminOperation,
+  makeAdminOperations,
+  makeConfigChanges,
+  makeMoves,
+} from './admin-load.js';
 
 export type ControlKnobs = {
   readonly sessionTimeoutMs: number;
@@ -92,6 +97,7 @@ export function makeControlPlan(seed: number): ControlPlan {
     operations: [
       ...makeAdminOperations(random.fork(), { names, nodes, faultsUntilMs }),
       ...makeMoves(new Prng(seed ^ 0x30fe), { names, nodes, faultsUntilMs }),
+      ...makeConfigChanges(new Prng(seed ^ 0x7a53), { names, nodes, faultsUntilMs }),
     ].sort((a, b) => a.atMs - b.atMs),
   };
 }

@@ -2,14 +2,9 @@
 import kafkajs from 'kafkajs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import {
-  CONFIG_SOURCES,
-  RESOURCE_BROKER,
-} from '#src/frontend/kafka/handlers/configs/config-codes.js';
-import { incrementalAlterConfigsApi } from '#src/protocol/kafka/messages/incremental-alter-configs.js';
+import { CONFIG_SOURCES } from '#src/frontend/kafka/handlers/configs/config-codes.js';
 import { startCluster } from '#src/testing/start-cluster.js';
-import { parseAddress } from '../../../support/kafka-client.js';
-import { KafkaConnection } from '../../../support/kafka-connection.js';
+import { alterConfig } from '../../../support/alter-config.js';
 import { kafkaOf, until } from '../../../testing/kafka.js';
 
 const { BROKER, TOPIC } = kafkajs.ConfigResourceTypes;
@@ -37,22 +32,9 @@ test.after(async () => {
   await cluster.close();
 });
 
-/** kafkajs can address neither the cluster default nor a group. Null deletes the config. */
-async function alter(
-  resourceType: number,
-  resourceName: string,
-  name: string,
-  value: string | null,
-) {
-  const connection = await KafkaConnection.open(parseAddress(cluster.brokers[0] as string), 'test');
-  const configs = [{ name, value, configOperation: value === null ? 1 : 0 }];
-  const body = { resources: [{ resourceType, resourceName, configs }], validateOnly: false };
-  const { responses } = await connection.request(incrementalAlterConfigsApi, 1, body);
-  connection.close();
-  assert.is(responses[0]?.errorCode, 0, String(responses[0]?.errorMessage));
+async function setDefault(name: string, value: string | null): Promise<void> {
+  assert.is(await alterConfig(cluster.brokers[0] as string, name, value), 'NONE');
 }
-
-const setDefault = (name: string, value: string | null) => alter(RESOURCE_BROKER, '', name, value);
 
 function replace(type: number, name: string, configs: Record<string, string>) {
   const configEntries = Object.entries(configs).map(([key, value]) => ({ name: key, value }));
