@@ -30,7 +30,9 @@ export function configReader(config: BrokerConfig, image: () => ClusterImage): C
       const entries = describeBroker(config, withDynamicConfigs(settings, image()));
       // Kafka reports only dynamic defaults. Clients of 0.1.0 also get static settings by name.
       if (names !== null) return select(entries, names);
-      return entries.filter(({ source }) => source === 'DYNAMIC_DEFAULT_BROKER_CONFIG');
+      return entries
+        .filter(({ source }) => source === 'DYNAMIC_DEFAULT_BROKER_CONFIG')
+        .map((found) => ({ ...found, synonyms: found.synonyms.slice(0, 1) }));
     },
     group: (groupId, names) => {
       const configs = image().groupConfigs.get(groupId) ?? {};

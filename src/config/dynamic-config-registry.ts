@@ -1,9 +1,17 @@
 /** The broker and group configs that can be changed at run time. */
+import { SETTING_SHAPES } from './settings.js';
 import { config, TOPIC_CONFIGS, type TopicConfigInfo } from './topic-config-registry.js';
 
-/** The defaults of topic configs, by their broker-level names. */
+const PRODUCER_EXPIRATION = config(
+  'producer.id.expiration.ms',
+  'long',
+  SETTING_SHAPES['producer.id.expiration.ms'].description,
+  { brokerSetting: 'producer.id.expiration.ms', min: 1 },
+);
+
+/** By broker-level name. Most are the defaults of topic configs. */
 export const DYNAMIC_BROKER_CONFIGS: ReadonlyMap<string, TopicConfigInfo> = new Map(
-  TOPIC_CONFIGS.flatMap((info) => {
+  [...TOPIC_CONFIGS, PRODUCER_EXPIRATION].flatMap((info) => {
     const name = info.brokerSetting ?? info.dynamicDefault;
     return name === null ? [] : [[name, { ...info, name }]];
   }),

@@ -33,6 +33,7 @@ const SEED = Number(process.env['DIFFERENTIAL_SEED'] ?? 1);
 const SETTINGS = {
   'auto.create.topics.enable': 'false',
   'log.retention.check.interval.ms': '500',
+  'message.max.bytes': '1048588',
   'offsets.topic.replication.factor': '1',
   'offsets.topic.num.partitions': '1',
   'group.initial.rebalance.delay.ms': '0',

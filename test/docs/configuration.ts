@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { parseClusterFile } from '#src/config/config-file.js';
 import { DocumentSchema, NodeSchema } from '#src/config/config-schema.js';
 import { packagedConfigFile } from '#src/config/defaults.js';
+import { DYNAMIC_BROKER_CONFIGS, GROUP_CONFIGS } from '#src/config/dynamic-config-registry.js';
 import { SETTING_SECTIONS, type SettingShape } from '#src/config/settings.js';
 import { TOPIC_CONFIGS, type TopicConfigInfo } from '#src/config/topic-config-registry.js';
 import { code, type Sections, table } from './markdown.js';
@@ -23,6 +24,8 @@ export function configurationSections(): Sections {
     'cluster keys': keyTable(DocumentSchema.properties),
     'node keys': keyTable(NodeSchema.properties),
     'broker settings': sections.join('\n\n'),
+    'dynamic broker configs': code(...[...DYNAMIC_BROKER_CONFIGS.keys()].sort()),
+    'group configs': table(HEADER, GROUP_CONFIGS.map(topicConfigRow)),
     'topic configs': table(HEADER, TOPIC_CONFIGS.map(topicConfigRow)),
   };
 }

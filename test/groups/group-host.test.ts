@@ -76,7 +76,7 @@ class Bench {
       isCleanStop: false,
       isPageCacheLost: false,
       freeBytesMin: 0,
-      producerExpirationMs: 60_000,
+      producerExpirationMs: () => 60_000,
       retentionCheckMs: 60_000,
       // The bench wants to see what is read, not what the scrub finds before.
       scrubIntervalMs: -1,

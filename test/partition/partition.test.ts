@@ -87,7 +87,7 @@ function bench(changes: Partial<PartitionOptions> = {}): Bench {
     disk: undefined as unknown as PartitionOptions['disk'],
     log: played as unknown as PartitionOptions['log'],
     replica: played as unknown as PartitionOptions['replica'],
-    producers: new ProducerState({ expirationMs: 86_400_000 }),
+    producers: new ProducerState(),
     clock,
     meter: new PartitionMeter(new ShardCounters(0), 'abcdefghijklmnopqrstuv', clock),
     rules: {

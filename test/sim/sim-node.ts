@@ -228,7 +228,7 @@ export class SimNode implements Station {
       isCleanStop: this.#lastEnd === 'clean',
       isPageCacheLost: this.#lastEnd === 'power',
       freeBytesMin: 1,
-      producerExpirationMs: Number.MAX_SAFE_INTEGER,
+      producerExpirationMs: () => Number.MAX_SAFE_INTEGER,
       retentionCheckMs: plan.log.retentionCheckMs,
       scrubIntervalMs: plan.log.scrubIntervalMs,
       ...{ scrubBytesPerSecond: SCRUB_BYTES_PER_SECOND, copyBytesPerSecond: 1 << 20 },

@@ -50,7 +50,7 @@ import type {
 import { startTicks } from '../runtime/ticker.js';
 import { TurnLoop } from '../runtime/turn-loop.js';
 import { ShardFrontEnds } from '../routing/shard-front-ends.js';
-import type { ShardBackend } from '../../service/backend.js';
+import type { ConfigReader, ShardBackend } from '../../service/backend.js';
 
 /** Interval of the periodic checks, such as in-sync sets and idle connections. */
 const HOUSEKEEPING_TICKS = 5;
@@ -72,6 +72,7 @@ export class ShardThread {
   readonly #shard: Shard;
   readonly #groups: GroupHost;
   readonly #view: ShardView;
+  readonly #configs: ConfigReader;
   readonly #waiters: MetadataWaiters;
   readonly #reconciler: ReplicaReconciler;
   readonly #local: LocalReplicas;
@@ -121,6 +122,7 @@ export class ShardThread {
     this.#dataWal = DataWal.open({ ...wal, filesMax: settings['log.wal.batch.files.max'] });
     this.#reporter = new LeadershipReporter((updates) => this.#notifyMain('leadership', updates));
     this.#groups = groupHostOf(machine, settings, this.#logger, () => this.#view);
+    this.#configs = configReader(config, () => this.#view.image);
     this.#shard = this.#makeShard(self);
     this.#local = new LocalReplicas(this.#disk, nodeDir, this.#logger);
     this.#local.scan(index, shards);
@@ -249,7 +251,8 @@ export class ShardThread {
       isCleanStop,
       isPageCacheLost,
       freeBytesMin: settings['log.free.bytes.min'],
-      producerExpirationMs: settings['producer.id.expiration.ms'],
+      producerExpirationMs: () =>
+        Number(this.#configs.broker(['producer.id.expiration.ms'])[0]?.value),
       retentionCheckMs: settings['log.retention.check.interval.ms'],
       copyBytesPerSecond: settings['replica.move.bytes.per.second'] / settings['num.shards'],
       scrubIntervalMs: settings['log.scrub.interval.ms'],
@@ -381,7 +384,7 @@ export class ShardThread {
       forwarding: this.#forwarding,
       groups,
       counters: this.#counters,
-      configs: configReader(config, () => this.#view.image),
+      configs: this.#configs,
     });
   }
 

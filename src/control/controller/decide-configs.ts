@@ -59,7 +59,7 @@ function changeBroker(before: Configs, { changes }: Resource, settings: TopicDef
   if (fixed !== undefined) {
     const reason = Object.hasOwn(INPUT_SHAPES, fixed.name)
       ? 'set it in cluster.yml and restart the node'
-      : 'only topic defaults are dynamic, and other settings are in cluster.yml';
+      : 'it is not one of the settings of cluster.yml';
     return invalidRequest(`Cannot update ${fixed.name} dynamically: ${reason}.`);
   }
   const changed = changeConfigs(before, changes, settings, {

@@ -19,7 +19,6 @@ const SNAPSHOT = 'producer-state';
 const REPLAY_BYTES = 64 << 20;
 
 export type ProducerRecoveryOptions = {
-  readonly expirationMs: number;
   readonly isCleanStop: boolean;
   /** The snapshot exists but is corrupt. */
   readonly onCorruption?: (name: string) => void;
@@ -31,7 +30,7 @@ export function openProducers(
   log: PartitionLog,
   options: ProducerRecoveryOptions,
 ): ProducerState {
-  const producers = new ProducerState({ expirationMs: options.expirationMs });
+  const producers = new ProducerState();
   const path = `${log.directory}/${SNAPSHOT}`;
   // A power cut can leave the unsynced file empty.
   const isThere = options.isCleanStop && disk.fileSize(path) > 0;

@@ -70,14 +70,11 @@ type Undo = {
 };
 
 export type ProducerStateOptions = {
-  /** `producer.id.expiration.ms` */
-  readonly expirationMs: number;
   readonly producersMax?: number;
   readonly undoBatchesMax?: number;
 };
 
 export class ProducerState {
-  readonly #expirationMs: number;
   readonly #producersMax: number;
   readonly #undoMax: number;
   /** Ordered by newest batch: the least recently active producer is first. */
@@ -89,8 +86,7 @@ export class ProducerState {
   #floor: Offset = 0;
   #end: Offset = 0;
 
-  constructor(options: ProducerStateOptions) {
-    this.#expirationMs = options.expirationMs;
+  constructor(options: ProducerStateOptions = {}) {
     this.#producersMax = options.producersMax ?? PRODUCERS_MAX;
     this.#undoMax = options.undoBatchesMax ?? UNDO_BATCHES_MAX;
   }
@@ -233,11 +229,11 @@ export class ProducerState {
    * number. Idle time counts from the first call that sees an entry, because clients choose batch
    * timestamps and may be copying old data. Only replayed batches use their timestamps.
    */
-  expire(nowMs: WallMs): number {
+  expire(nowMs: WallMs, expirationMs: number): number {
     const { size } = this.#producers;
     for (const [producerId, entry] of this.#producers) {
       if (entry.idleSinceMs < 0 || entry.idleSinceMs > nowMs) entry.idleSinceMs = nowMs;
-      if (nowMs - entry.idleSinceMs >= this.#expirationMs) this.#producers.delete(producerId);
+      if (nowMs - entry.idleSinceMs >= expirationMs) this.#producers.delete(producerId);
     }
     return size - this.#producers.size;
   }

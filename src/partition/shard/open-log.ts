@@ -69,9 +69,8 @@ export function openLog(
   }
   const onCorruption = (detail: string): void =>
     repairs.record({ what: 'producers', detail, ...name });
-  const expirationMs = options.producerExpirationMs;
   try {
-    const recovery = { expirationMs, isCleanStop, onCorruption };
+    const recovery = { isCleanStop, onCorruption };
     return { log, producers: openProducers(disk, log, recovery) };
   } catch (error) {
     log.closeAbruptly();

@@ -60,7 +60,7 @@ export type ShardOptions = {
   /** log.free.bytes.min */
   readonly freeBytesMin: number;
   /** producer.id.expiration.ms */
-  readonly producerExpirationMs: number;
+  readonly producerExpirationMs: () => number;
   /** log.retention.check.interval.ms */
   readonly retentionCheckMs: number;
   /** This shard's share of replica.move.bytes.per.second */

@@ -433,6 +433,7 @@ export class Shard {
   #expireProducers(nowMs: MonotonicMs): void {
     this.#nextExpiryMs = nowMs + PRODUCER_EXPIRY_MS;
     const wallMs = this.#options.clock.wallMs();
-    for (const { producers } of this.#partitions.values()) producers.expire(wallMs);
+    const expirationMs = this.#options.producerExpirationMs();
+    for (const { producers } of this.#partitions.values()) producers.expire(wallMs, expirationMs);
   }
 }

@@ -60,7 +60,7 @@ class Bench {
     this.shard = new Shard({
       ...{ self: SELF, directory: '/node', disk, wal, logger },
       ...{ isCleanStop: false, isPageCacheLost: false, freeBytesMin: 0 },
-      ...{ producerExpirationMs: 60_000, retentionCheckMs: 60_000, scrubIntervalMs: 60_000 },
+      ...{ producerExpirationMs: () => 60_000, retentionCheckMs: 60_000, scrubIntervalMs: 60_000 },
       scrubBytesPerSecond: 16 << 20,
       copyBytesPerSecond: 1 << 20,
       ...{ onLeadership: nothing, onCorruption: nothing, wantTurn: nothing },

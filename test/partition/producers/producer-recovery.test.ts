@@ -15,7 +15,6 @@ import { makeBatch } from '../../frontend/kafka/handlers/kit.js';
 import { MemoryDisk } from '#src/testing/memory-disk.js';
 import { Bench, DIRECTORY } from '../../log/support.js';
 
-const EXPIRATION = { expirationMs: 86_400_000 };
 const SECOND_BATCH = makeBatch({}).length;
 const SNAPSHOT = `${DIRECTORY}/producer-state`;
 
@@ -25,7 +24,7 @@ type Written = { disk: MemoryDisk; bench: Bench; state: ProducerState };
 function written(batches: number, producers = 3): Written {
   const disk = new MemoryDisk();
   const bench = new Bench(disk).open({ config: { ...DEFAULT_LOG_CONFIG, segmentBytes: 1_000 } });
-  const state = new ProducerState(EXPIRATION);
+  const state = new ProducerState();
   bench.startEpoch(1);
   for (let i = 0; i < batches; i++) append(bench, state, i % producers, Math.floor(i / producers));
   return { disk, bench, state };
@@ -62,7 +61,7 @@ test('after a clean stop the state is what it was, and its file is used once', (
     assert.ok(disk.exists(SNAPSHOT));
     const again = new Bench(disk).open({ isCleanStop: true });
     const { reads } = disk.counters;
-    const opened = openProducers(disk, again.log, { ...EXPIRATION, isCleanStop: true });
+    const opened = openProducers(disk, again.log, { isCleanStop: true });
     assert.ok(disk.counters.reads - reads < 5, 'the log was not read');
     assert.equal(verdicts(opened), verdicts(state));
     assert.not(disk.exists(SNAPSHOT));
@@ -79,7 +78,7 @@ test('a power cut after a clean stop: the file may be gone or empty, but is neve
     const again = new Bench(disk).open({ isCleanStop: true });
     const damaged: string[] = [];
     const onCorruption = (name: string): void => void damaged.push(name);
-    const recovery = { ...EXPIRATION, isCleanStop: true, onCorruption };
+    const recovery = { isCleanStop: true, onCorruption };
     assert.equal(verdicts(openProducers(disk, again.log, recovery)), verdicts(state), keep);
     if (keep === 'none') assert.equal(damaged, [], 'that is no damage');
   }
@@ -91,7 +90,7 @@ test('without room for the file the log is read', () => {
   saveProducers(disk, bench.log, state);
   assert.not(disk.exists(SNAPSHOT));
   disk.capacityBytes = Number.MAX_SAFE_INTEGER;
-  const opened = openProducers(disk, bench.log, { ...EXPIRATION, isCleanStop: true });
+  const opened = openProducers(disk, bench.log, { isCleanStop: true });
   assert.equal(verdicts(opened), verdicts(state));
 });
 
@@ -102,10 +101,10 @@ test('without a clean stop, or with a file of another end, the log is read', () 
   append(bench, state, 2, 20);
   bench.closeCleanly();
   const again = new Bench(disk).open({ isCleanStop: true });
-  const opened = openProducers(disk, again.log, { ...EXPIRATION, isCleanStop: true });
+  const opened = openProducers(disk, again.log, { isCleanStop: true });
   assert.equal(verdicts(opened), verdicts(state), 'a stale file is no use');
   saveProducers(disk, again.log, opened);
-  const third = openProducers(disk, again.log, { ...EXPIRATION, isCleanStop: false });
+  const third = openProducers(disk, again.log, { isCleanStop: false });
   assert.equal(verdicts(third), verdicts(state), 'nor is one of an unclean stop');
 });
 
@@ -115,16 +114,16 @@ test('a spoilt file is as good as none', () => {
   const file = disk.openFile(SNAPSHOT, 'existing');
   disk.writeAt(file, 20, Buffer.of(0xee), 0, 1);
   disk.close(file);
-  const opened = openProducers(disk, bench.log, { ...EXPIRATION, isCleanStop: true });
+  const opened = openProducers(disk, bench.log, { isCleanStop: true });
   assert.equal(verdicts(opened), verdicts(state));
 });
 
 test('an empty log leaves no file', () => {
   const disk = new MemoryDisk();
   const bench = new Bench(disk).open();
-  saveProducers(disk, bench.log, new ProducerState(EXPIRATION));
+  saveProducers(disk, bench.log, new ProducerState());
   assert.not(disk.exists(SNAPSHOT));
-  const opened = openProducers(disk, bench.log, { ...EXPIRATION, isCleanStop: true });
+  const opened = openProducers(disk, bench.log, { isCleanStop: true });
   assert.is(opened.size, 0);
 });
 
@@ -149,7 +148,7 @@ test('rot in a header that shapes the log is found while the headers are read', 
     disk.flipBit(`${DIRECTORY}/00000000000000000000.log`, SECOND_BATCH + position, 4);
     const { log } = new Bench(disk).open({ isCleanStop: true });
     try {
-      replayProducers(disk, log, new ProducerState(EXPIRATION));
+      replayProducers(disk, log, new ProducerState());
       assert.unreachable(`byte ${position} of the header`);
     } catch (error) {
       assert.instance(error, CorruptLogError, `byte ${position}: ${(error as Error).stack}`);

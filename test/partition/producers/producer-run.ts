@@ -6,8 +6,6 @@ import * as assert from 'uvu/assert';
 import fc from 'fast-check';
 import { type ProducerBatch, ProducerState } from '#src/partition/producers/producer-state.js';
 
-const HOUR = 3_600_000;
-
 export function batch(
   baseSequence: number,
   count = 1,
@@ -32,7 +30,7 @@ export function dump(state: ProducerState): unknown {
   ]);
 }
 
-export const fresh = (): ProducerState => new ProducerState({ expirationMs: HOUR });
+export const fresh = (): ProducerState => new ProducerState();
 
 type Log = (readonly [number, ProducerBatch])[];
 

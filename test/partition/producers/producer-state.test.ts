@@ -88,7 +88,7 @@ test('truncation takes batches back: what was lost may be sent again', () => {
 });
 
 test('below what is remembered the caller reads the log again', () => {
-  const state = new ProducerState({ expirationMs: HOUR, undoBatchesMax: 3 });
+  const state = new ProducerState({ undoBatchesMax: 3 });
   for (let i = 0; i < 10; i++) state.applied(batch(i), i);
   assert.is(state.truncated(7), true);
   assert.is(state.truncated(6), false);
@@ -119,13 +119,13 @@ test('a quiet producer expires, one that copies old history does not while it wr
   const now = 50 * HOUR;
   state.applied(batch(0, 1, { id: 1, timestamp: now }), 0);
   state.applied(batch(0, 1, { id: 2, timestamp: -1 }), 1);
-  assert.is(state.expire(now), 0);
-  assert.is(state.expire(now + HOUR / 2), 0);
+  assert.is(state.expire(now, HOUR), 0);
+  assert.is(state.expire(now + HOUR / 2, HOUR), 0);
   state.applied(batch(1, 1, { id: 2, timestamp: 5 }), 2);
-  assert.is(state.expire(now + HOUR), 1);
+  assert.is(state.expire(now + HOUR, HOUR), 1);
   assert.is(state.check(batch(9, 1, { id: 1 })), 'append', 'forgotten');
   assert.is(state.check(batch(9, 1, { id: 2 })), 'OUT_OF_ORDER_SEQUENCE_NUMBER');
-  assert.is(state.expire(now + 2 * HOUR), 1);
+  assert.is(state.expire(now + 2 * HOUR, HOUR), 1);
 });
 
 test('after a restart the timestamps of the batches decide', () => {
@@ -133,12 +133,12 @@ test('after a restart the timestamps of the batches decide', () => {
   state.replayed(batch(0, 1, { id: 1, timestamp: 10 * HOUR }), 0);
   state.replayed(batch(0, 1, { id: 2, timestamp: 12 * HOUR }), 1);
   state.replayed(batch(0, 1, { id: 3, timestamp: 99 * HOUR }), 2);
-  assert.is(state.expire(12 * HOUR), 1);
-  assert.is(state.expire(13 * HOUR), 2, 'a time in the future keeps nobody');
+  assert.is(state.expire(12 * HOUR, HOUR), 1);
+  assert.is(state.expire(13 * HOUR, HOUR), 2, 'a time in the future keeps nobody');
 });
 
 test('producers are bounded, the quietest goes first, and truncation brings it back', () => {
-  const state = new ProducerState({ expirationMs: HOUR, producersMax: 3 });
+  const state = new ProducerState({ producersMax: 3 });
   for (const id of [1, 2, 3]) state.applied(batch(0, 1, { id }), id);
   state.applied(batch(1, 1, { id: 1 }), 4);
   const before = dump(state);

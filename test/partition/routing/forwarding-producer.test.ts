@@ -23,7 +23,7 @@ class Fixture {
   readonly inFlight: { batch: Buffer; done: (outcome: ProduceOutcome) => void }[] = [];
   readonly outcomes = new Map<string, ProduceOutcome>();
   readonly log: string[] = [];
-  readonly #state = new ProducerState({ expirationMs: Infinity });
+  readonly #state = new ProducerState();
   readonly #timers: (() => void)[] = [];
   #nowMs = 0;
   readonly #producer = new ForwardingProducer({

@@ -51,7 +51,7 @@ class Bench {
       isCleanStop: false,
       isPageCacheLost: false,
       freeBytesMin: 0,
-      producerExpirationMs: 60_000,
+      producerExpirationMs: () => 60_000,
       retentionCheckMs: 60_000,
       scrubIntervalMs: 60_000,
       scrubBytesPerSecond: 16 << 20,

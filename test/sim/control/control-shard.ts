@@ -138,7 +138,7 @@ export class ControlShard {
       isCleanStop,
       isPageCacheLost,
       freeBytesMin: 1,
-      producerExpirationMs: Number.MAX_SAFE_INTEGER,
+      producerExpirationMs: () => Number.MAX_SAFE_INTEGER,
       retentionCheckMs: 60_000,
       scrubIntervalMs: SCRUB_INTERVAL_MS,
       scrubBytesPerSecond: 16 << 20,

@@ -3,8 +3,11 @@ import kafkajs from 'kafkajs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { CONFIG_SOURCES } from '#src/frontend/kafka/handlers/configs/config-codes.js';
+import { describeProducersApi } from '#src/protocol/kafka/messages/describe-producers.js';
 import { startCluster } from '#src/testing/start-cluster.js';
 import { alterConfig } from '../../../support/alter-config.js';
+import { parseAddress } from '../../../support/kafka-client.js';
+import { KafkaConnection } from '../../../support/kafka-connection.js';
 import { kafkaOf, until } from '../../../testing/kafka.js';
 
 const { BROKER, TOPIC } = kafkajs.ConfigResourceTypes;
@@ -120,6 +123,27 @@ test('log.retention.ms deletes the records of existing topics', async () => {
   assert.is(await startOffset(), 0);
   await setDefault('log.retention.ms', '1');
   await until('retention', async () => (await startOffset()) > 0);
+});
+
+test('producer.id.expiration.ms expires the producers of open partitions', async () => {
+  await setDefault('log.retention.ms', null);
+  const idempotent = kafka.producer({ idempotent: true });
+  await idempotent.connect();
+  await idempotent.send({ topic: 'on-1', messages: [{ value: 'v' }] });
+  await idempotent.disconnect();
+  const connection = await KafkaConnection.open(parseAddress(cluster.brokers[0] as string), 'test');
+  const countAfterTwoChecks = async () => {
+    for (let i = 0; i < 2; i++) await cluster.clock.advance(61_000);
+    const topics = [{ name: 'on-1', partitionIndexes: [0] }];
+    const response = await connection.request(describeProducersApi, 0, { topics });
+    const partition = response.topics[0]?.partitions[0];
+    assert.is(partition?.errorCode, 0);
+    return partition?.activeProducers.length;
+  };
+  assert.is(await countAfterTwoChecks(), 1);
+  await setDefault('producer.id.expiration.ms', '1000');
+  assert.is(await countAfterTwoChecks(), 0);
+  connection.close();
 });
 
 test.run();
