@@ -140,7 +140,7 @@ export class GroupCoordinator {
       return done(heartbeatFailure(refusal ?? 'COORDINATOR_LOAD_IN_PROGRESS'));
     const old = this.#group(groupId);
     if (old?.type !== 'consumer' && image.featureLevel < FEATURE_LEVEL_CONSUMER_GROUPS) {
-      const message = `group.protocol=consumer requires feature level ${FEATURE_LEVEL_CONSUMER_GROUPS}.`;
+      const message = `Consumer groups require feature level ${FEATURE_LEVEL_CONSUMER_GROUPS}.`;
       return done(heartbeatFailure('UNSUPPORTED_VERSION', message));
     }
     const invalid = heartbeatRefusal(request, consumer.settings(groupId));

@@ -12,6 +12,7 @@ import { NodeDisk } from '#src/log/disk/node-disk.js';
 import { crc32c } from '#src/native/crc32c.js';
 import { BATCH_CRC_START, BATCH_HEADER_BYTES, readBatchHeader } from '#src/records/batch.js';
 import { Prng } from '#src/base/prng.js';
+import { consumerGroupLog } from '../formats/consumer-group-samples.js';
 import { Bench, makeBatch } from '../log/support.js';
 import { javaArguments, missingKafkaJars } from '../support/clients.js';
 import { mustRun } from '../support/command.js';
@@ -94,11 +95,12 @@ function truncateSome(bench: Bench): void {
   log.truncateTo({ offset: back.baseOffset, marks: log.logEnd.marks });
 }
 
-async function dump(files: readonly string[]): Promise<string> {
+async function dump(files: readonly string[], ...flags: string[]): Promise<string> {
   const { stdout, stderr } = await mustRun('java', [
     ...javaArguments(),
     'org.apache.kafka.tools.DumpLogSegments',
     '--deep-iteration',
+    ...flags,
     '--files',
     files.join(','),
   ]);
@@ -151,6 +153,24 @@ kafkaTest('it reads the epoch checkpoint and the metadata as its own', async () 
   assert.match(epochs[2] as string, /^0 0$/);
   const metadata = readFileSync(join(directory, 'partition.metadata'), 'utf8');
   assert.match(metadata, /^version: 0\ntopic_id: \S{22}$/);
+});
+
+kafkaTest('it decodes the records of a consumer group', async () => {
+  const file = join(tempDir('dump'), '00000000000000000000.log');
+  writeFileSync(file, Buffer.concat(consumerGroupLog().batches));
+  const output = await dump([file], '--offsets-decoder');
+  assert.not.match(output, /Error|Exception/, output);
+  for (const text of [
+    '"epoch":3,"metadataHash":',
+    '"assignmentEpoch":3,"assignmentTimestamp":1700000000000',
+    '"subscribedTopicRegex":"t.*","rebalanceTimeoutMs":5000,"serverAssignor":"range"',
+    '"classicMemberMetadata":{"sessionTimeoutMs":10000,"supportedProtocols":[{"name":"range"',
+    '"topicPartitions":[{"topicId":',
+    '"memberEpoch":2,"previousMemberEpoch":0,"state":1',
+    '"partitionsPendingRevocation":[{"topicId":',
+  ]) {
+    assert.match(output, text, `${text} in ${output}`);
+  }
 });
 
 test.run();

@@ -40,6 +40,7 @@ import { MemoryDisk } from '#src/testing/memory-disk.js';
 import { bytesOf } from '../replication/transport/wire-values.js';
 import { tempDir } from '../support/temp-dir.js';
 import * as cli from './cli-samples.js';
+import { consumerGroupLog } from './consumer-group-samples.js';
 import * as stored from './disk-samples.js';
 import * as peer from './peer-samples.js';
 
@@ -91,6 +92,12 @@ pin('data WAL frames', () =>
       bytes.subarray(0, writeFrameHeader(bytes, 0, fields, 64, 32, Buffer.alloc(30, 1), 0)),
     );
   }),
+);
+
+pin('consumer group records', () =>
+  Array.from(consumerGroupLog().content(), (record) =>
+    record.map((text) => hex(Buffer.from(text, 'latin1'))).join(' '),
+  ),
 );
 
 pin('the producer snapshot', () => {

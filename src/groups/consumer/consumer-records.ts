@@ -1,6 +1,6 @@
 /**
  * Records of consumer groups in __consumer_offsets, in Kafka's formats. A key is its type, the
- * group id and, for types 5, 7 and 8, the member id. A value is int16 0 and a flexible struct. Pure.
+ * group id and, for types 5, 7 and 8, the member id. A value is int16 0 and a flexible struct.
  *
  *     3 GroupMetadata             int32 groupEpoch | tag 0: int64 metadataHash
  *     5 MemberMetadata            instanceId? | rackId? | clientId | clientHost | [topic] | regex?

@@ -35,7 +35,12 @@ import {
 import { type CurrentAssignment, nextAssignment, stableAssignment } from './reconciliation.js';
 import { type ConsumerRecord, type GroupChange, keyName } from './record-store.js';
 import { Subscriptions } from './subscriptions.js';
-import { computeTargets, hashTopics, subscribedPartitionCounts } from './target-assignment.js';
+import {
+  computeTargets,
+  hashTopics,
+  isTargetComplete,
+  subscribedPartitionCounts,
+} from './target-assignment.js';
 
 export type Member = {
   readonly memberId: string;
@@ -202,8 +207,10 @@ export class Membership {
     }
     const partitionCounts = subscribedPartitionCounts(this, image);
     const hash = hashTopics(partitionCounts);
+    // Checked once after loading: a partial write may hold a removal without its epoch bump.
+    const isIncomplete = this.#hashedTopics === null && !isTargetComplete(this, partitionCounts);
     this.#hashedTopics = image.topics;
-    if (hash !== this.#metadataHash) {
+    if (hash !== this.#metadataHash || isIncomplete) {
       this.#metadataHash = hash;
       this.#bumpEpoch();
     }

@@ -34,6 +34,14 @@ export function hashTopics(counts: PartitionCounts): number {
     .readUIntBE(0, HASH_BYTES);
 }
 
+export function isTargetComplete({ members }: Group, counts: PartitionCounts): boolean {
+  let missing = [...counts.values()].reduce((sum, count) => sum + count, 0);
+  for (const { target } of members.values()) {
+    for (const partitions of target.values()) missing -= partitions.size;
+  }
+  return missing === 0;
+}
+
 /** The assignor that most members request. The order in the setting breaks ties. */
 export function preferredAssignor({ members, settings }: Group): string {
   const requested = Array.from(members.values(), ({ metadata }) => metadata.serverAssignor);

@@ -1,3 +1,4 @@
+/** Consumer groups (KIP-848) through the coordinator: epochs, faults, offsets and migration. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { commitError, GROUP, mustBe } from '../group-bench.js';
@@ -69,6 +70,23 @@ test('a response waits for earlier writes, and a rejected write is repeated', ()
   assert.equal(responses.map(mustBe).map(assigned), [moved, moved]);
   bench.failover();
   assert.is(bench.state(), 'Stable');
+});
+
+test('no partition stays unassigned, wherever a failover cuts a repeated write', () => {
+  for (let batches = 0; batches < 8; batches++) {
+    const { bench } = revoking(new ConsumerBench({ appendRecordsMax: 1 }));
+    bench.partition.refusal = 'DISK_FULL';
+    bench.call('a', -1);
+    bench.call('c', 0, { subscribedTopicNames: [] });
+    bench.partition.refusal = null;
+    bench.partition.isInstant = false;
+    bench.pass(500);
+    bench.partition.commit(batches);
+    bench.failover();
+    bench.partition.isInstant = true;
+    bench.call('a', -1);
+    assert.equal(assigned(bench.call('b', 3)), ALL, `${batches} batches`);
+  }
 });
 
 test('a deposed coordinator does not repeat an assignment', () => {

@@ -1,0 +1,16 @@
+/** A log with every record type of a consumer group, with a member of each protocol. */
+import type { FakePartition } from '../coordinator/fake-partition.js';
+import { ConsumerBench, classicOwning } from '../groups/consumer/consumer-bench.js';
+
+export function consumerGroupLog(): FakePartition {
+  const bench = new ConsumerBench();
+  bench.call('a', 0, {
+    instanceId: 'i',
+    rackId: 'r',
+    subscribedTopicRegex: 't.*',
+    serverAssignor: 'range',
+  });
+  bench.join('', classicOwning([]));
+  bench.call('a', 2);
+  return bench.partition;
+}
