@@ -23,12 +23,20 @@ export type GroupKit = {
  */
 export const GROUPS_AT_ONCE = 'group.initial.rebalance.delay.ms=0';
 
+/** Cluster settings for quick rebalances. With KIP-848 the broker sets these, not the client. */
+export function consumerProtocolTimeouts(sessionMs: number): string[] {
+  return ['group.consumer', 'group.consumer.min'].flatMap((prefix) => [
+    `${prefix}.session.timeout.ms=${sessionMs}`,
+    `${prefix}.heartbeat.interval.ms=500`,
+  ]);
+}
+
 const PARTITIONS = 4;
 const PATIENCE = { timeoutMs: 45_000, everyMs: 200 };
 
 type Seen = { readonly partition: number; readonly offset: number; readonly value: string };
 
-function seenBy(child: Child): Seen[] {
+export function seenBy(child: Child): Seen[] {
   return child.lines.flatMap((line) => {
     const match = /^(\d+) (\d+) (\S+)$/.exec(line);
     if (match === null) return [];
@@ -37,7 +45,12 @@ function seenBy(child: Child): Seen[] {
 }
 
 /** Writes `count` records to every partition, with values that say which round they are of. */
-async function feed(kit: GroupKit, topic: string, round: string, count: number): Promise<string[]> {
+export async function feed(
+  kit: GroupKit,
+  topic: string,
+  round: string,
+  count: number,
+): Promise<string[]> {
   const all: string[] = [];
   for (let partition = 0; partition < PARTITIONS; partition++) {
     const values = Array.from({ length: count }, (_, i) => `${round}-${partition}-${i}`);

@@ -1,15 +1,15 @@
 /**
  * A librdkafka consumer in a process of its own, so that it can be killed: prints
- * `partition offset value`. Arguments: bootstrap, topic, group.
+ * `partition offset value`. Arguments: bootstrap, topic, group, and optionally the group protocol.
  */
 import { type RdMessage, makeConsumer, settled } from './rdkafka.js';
 
-const [bootstrap = '', topic = '', group = ''] = process.argv.slice(2);
+const [bootstrap = '', topic = '', group = '', protocol = 'classic'] = process.argv.slice(2);
 const consumer = makeConsumer({
   'bootstrap.servers': bootstrap,
   'group.id': group,
-  'session.timeout.ms': 6_000,
-  'heartbeat.interval.ms': 500,
+  'group.protocol': protocol,
+  ...(protocol === 'classic' ? { 'session.timeout.ms': 6_000, 'heartbeat.interval.ms': 500 } : {}),
   'auto.commit.interval.ms': 200,
 });
 let isStopping = false;

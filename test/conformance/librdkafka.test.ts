@@ -12,6 +12,7 @@ import { TestCluster } from '../support/cluster.js';
 import { testWith } from '../support/requires.js';
 import { waitFor } from '../support/wait-for.js';
 import {
+  consumerProtocolTimeouts,
   GROUPS_AT_ONCE,
   resumeAfterCoordinatorDeath,
   twoMembersAndADeath,
@@ -23,7 +24,8 @@ const FLUSH_MS = 30_000;
 
 const missing = missingRdkafka();
 const rdTest = testWith(missing);
-const cluster = missing === null ? await TestCluster.start({ settings: [GROUPS_AT_ONCE] }) : null;
+const settings = [GROUPS_AT_ONCE, ...consumerProtocolTimeouts(6_000)];
+const cluster = missing === null ? await TestCluster.start({ settings }) : null;
 const servers: RdConfig = { 'bootstrap.servers': cluster?.bootstrap.join(',') ?? '' };
 
 function running(): TestCluster {
@@ -155,8 +157,8 @@ const kit = {
   get cluster() {
     return running();
   },
-  member: (topic: string, group: string) =>
-    new Child(process.execPath, [MEMBER, running().bootstrap.join(','), topic, group]),
+  member: (topic: string, group: string, protocol = 'classic') =>
+    new Child(process.execPath, [MEMBER, running().bootstrap.join(','), topic, group, protocol]),
   produce: async (topic: string, partition: number, values: readonly string[]) => {
     await produce(
       topic,
@@ -164,6 +166,68 @@ const kit = {
     );
   },
 };
+
+type Described = {
+  readonly state: string;
+  readonly protocol: string;
+  readonly lag: number;
+  readonly members: readonly { memberId: string; assignment: Record<string, number[]> }[];
+};
+
+/** Waits until the group has no lag and its members own this many partitions. */
+function stableGroup(group: string, sizes: readonly number[]): Promise<Described> {
+  const check = async () => {
+    const found = await running().json<Described>(['group', 'describe', group]);
+    const owned = found.members.map(({ assignment }) => Object.values(assignment).flat().length);
+    return found.state === 'Stable' && found.lag === 0 && owned.join() === sizes.join()
+      ? found
+      : null;
+  };
+  return waitFor(`members with ${sizes} partitions`, check, { timeoutMs: 45_000, everyMs: 300 });
+}
+
+async function getV3<T>(path: string): Promise<T> {
+  const { clusterId } = await running().status();
+  const response = await fetch(
+    `http://127.0.0.1:${running().basePort + 201}/v3/clusters/${clusterId}/${path}`,
+  );
+  return (await response.json()) as T;
+}
+
+rdTest('a KIP-848 group rebalances, and works with the CLI and the HTTP API', async () => {
+  const name = 'rd-848';
+  await running().createTopic(name, 4);
+  await kit.produce(name, 0, ['a', 'b']);
+  const byName = kit.member(name, name, 'consumer');
+  await byName.line(/^0 1 b$/);
+  const byRegex = kit.member('^rd-8.*', name, 'consumer');
+  const { protocol, members } = await stableGroup(name, [2, 2]);
+  assert.is(protocol, 'uniform');
+  const listed = await running().json<{ group: string; groupProtocol: string }[]>([
+    'group',
+    'list',
+  ]);
+  assert.is(listed.find(({ group }) => group === name)?.groupProtocol, 'consumer');
+  const resource = await getV3<Record<string, unknown>>(`consumer-groups/${name}`);
+  assert.equal([resource['state'], resource['partition_assignor']], ['STABLE', 'uniform']);
+  const lags = await getV3<{ data: { consumer_id: string }[] }>(`consumer-groups/${name}/lags`);
+  const owner = members.find(({ assignment }) => assignment[name]?.includes(0));
+  assert.equal(
+    lags.data.map((lag) => lag.consumer_id),
+    [owner?.memberId],
+  );
+
+  const seek = ['group', 'seek', name, '--partition', '0', '--to', '1'];
+  assert.match((await running().run(seek)).stderr, 'has members');
+  await byName.kill('SIGTERM');
+  await stableGroup(name, [4]);
+  await byRegex.kill('SIGTERM');
+  assert.equal(byRegex.lines, []);
+  await running().mustRun(seek);
+  const resumed = kit.member(name, name, 'consumer');
+  assert.is(await resumed.line(/^0 /), '0 1 b');
+  await resumed.kill('SIGTERM');
+});
 
 rdTest('two members share a group, and one takes over when the other is killed', () =>
   twoMembersAndADeath(kit),

@@ -32,8 +32,14 @@ export async function listGroups(output: Output, options: LocateOptions): Promis
     const outage = lists.includes(null) ? await describeOutage(client) : null;
     if (outage !== null) output.warn(`the list may be incomplete: ${outage}`);
     const groups = lists.flatMap((list) => list ?? []).sort((a, b) => (a.group < b.group ? -1 : 1));
-    const rows = groups.map((g) => [g.group, g.state, g.protocolType, String(g.coordinator)]);
-    output.result(groups, table(['GROUP', 'STATE', 'TYPE', 'COORDINATOR'], rows));
+    const rows = groups.map((g) => [
+      g.group,
+      g.state,
+      g.protocolType,
+      String(g.coordinator),
+      g.groupProtocol,
+    ]);
+    output.result(groups, table(['GROUP', 'STATE', 'TYPE', 'COORDINATOR', 'PROTOCOL'], rows));
     return EXIT.done;
   });
 }
@@ -102,6 +108,8 @@ async function groupsOf(client: KafkaClient, nodeId: number) {
       state: g.groupState,
       protocolType: g.protocolType,
       coordinator: nodeId,
+      // Empty before version 5 of ListGroups.
+      groupProtocol: g.groupType || 'classic',
     }));
   } catch (error) {
     // The groups of a node that is down are coordinated by another one.

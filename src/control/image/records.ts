@@ -177,7 +177,8 @@ export const FEATURES: Readonly<Record<number, string>> = {
   1: 'everything of the first release',
   [FEATURE_LEVEL_VOTERS]: 'voters of a partition may change',
   [FEATURE_LEVEL_LARGE_BATCHES]:
-    'record batches may exceed 28 MiB; follower fetching; dynamic broker and group configs',
+    'record batches may exceed 28 MiB; follower fetching; dynamic broker and group configs; ' +
+    'KIP-848 consumer groups',
 };
 
 /** Highest feature level this program understands, and the one a new cluster starts with. */

@@ -340,7 +340,8 @@ export class KafkaFrontEnd implements ShardFrontEnd {
       this.#refuse(connection, `version ${head.apiVersion} of ${head.api?.name} is not served`);
       return;
     }
-    const body = { errorCode: kafkaCode('UNSUPPORTED_VERSION'), apiKeys: advertisedVersions() };
+    const apiKeys = advertisedVersions(connection.service.image().featureLevel);
+    const body = { errorCode: kafkaCode('UNSUPPORTED_VERSION'), apiKeys };
     const encoded = encodeResponse(apiVersionsApi, 0, head.correlationId, body);
     this.#fill(connection, connection.queue.reserve(), encoded);
   }

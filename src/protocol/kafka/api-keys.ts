@@ -7,6 +7,8 @@ import { alterConfigsApi } from './messages/alter-configs.js';
 import { alterReassignmentsApi } from './messages/alter-reassignments.js';
 import { alterReplicaDirsApi } from './messages/alter-replica-dirs.js';
 import { apiVersionsApi } from './messages/api-versions.js';
+import { consumerGroupDescribeApi } from './messages/consumer-group-describe.js';
+import { consumerGroupHeartbeatApi } from './messages/consumer-group-heartbeat.js';
 import { createPartitionsApi } from './messages/create-partitions.js';
 import { createTopicsApi } from './messages/create-topics.js';
 import { deleteGroupsApi } from './messages/delete-groups.js';
@@ -56,6 +58,8 @@ const ALL: readonly Api[] = [
   alterReassignmentsApi,
   alterReplicaDirsApi,
   apiVersionsApi,
+  consumerGroupDescribeApi,
+  consumerGroupHeartbeatApi,
   createPartitionsApi,
   createTopicsApi,
   deleteGroupsApi,

@@ -175,10 +175,15 @@ export function strings<V extends VersionText>(
   return makeField('array', versions, NO_ELEMENTS, {}, string('0+'));
 }
 
-export function nullableStrings<V extends VersionText>(
+export function nullableStrings<
+  V extends VersionText,
+  O extends NullableOptions<never> = NoOptions,
+>(
   versions: V,
-): Field<readonly string[] | null, readonly string[] | null, false> {
-  return makeField('array', versions, NO_ELEMENTS, { nullable: versions }, string('0+'));
+  options?: O,
+): Field<readonly string[] | null, readonly string[] | null, HasDefault<O>> {
+  const all = { nullable: versions, ...options };
+  return makeField('array', versions, NO_ELEMENTS, all, string('0+'));
 }
 
 export function array<
@@ -216,7 +221,13 @@ export function nullableStruct<V extends VersionText, F extends Fields>(
   return field as Field<DecodedFields<F> | null, EncodableFields<F> | null, true>;
 }
 
-/** Non-nullable nested structs occur only as tagged fields. */
+export function struct<F extends Fields>(
+  versions: VersionText,
+  fields: F,
+): Field<DecodedFields<F>, EncodableFields<F>, false> {
+  return structField(versions, fields) as Field<DecodedFields<F>, EncodableFields<F>, false>;
+}
+
 export function taggedStruct<V extends VersionText, F extends Fields>(
   versions: V,
   tag: number,

@@ -18,8 +18,8 @@ const isCodecError = (error: unknown): boolean => error instanceof CodecError;
 
 /** Keys and ranges that real clients were tried with. */
 const ADVERTISED = `
-  0 Produce 0-11, 1 Fetch 4-17, 2 ListOffsets 1-11, 3 Metadata 0-13, 8 OffsetCommit 2-8,
-  9 OffsetFetch 1-8, 10 FindCoordinator 0-4, 11 JoinGroup 0-9, 12 Heartbeat 0-4,
+  0 Produce 0-11, 1 Fetch 4-17, 2 ListOffsets 1-11, 3 Metadata 0-13, 8 OffsetCommit 2-9,
+  9 OffsetFetch 1-9, 10 FindCoordinator 0-4, 11 JoinGroup 0-9, 12 Heartbeat 0-4,
   13 LeaveGroup 0-5, 14 SyncGroup 0-5, 15 DescribeGroups 0-6, 16 ListGroups 0-5,
   18 ApiVersions 0-4, 19 CreateTopics 2-7, 20 DeleteTopics 1-6, 21 DeleteRecords 0-2,
   22 InitProducerId 0-5, 23 OffsetForLeaderEpoch 2-4, 29 DescribeAcls 1-3, 32 DescribeConfigs 1-4,
@@ -29,7 +29,8 @@ const ADVERTISED = `
   46 ListPartitionReassignments 0-0, 47 OffsetDelete 0-0, 48 DescribeClientQuotas 0-1,
   49 AlterClientQuotas 0-1, 50 DescribeUserScramCredentials 0-0, 55 DescribeQuorum 0-2,
   57 UpdateFeatures 0-2, 60 DescribeCluster 0-2, 61 DescribeProducers 0-0,
-  64 UnregisterBroker 0-0, 74 ListConfigResources 0-1, 75 DescribeTopicPartitions 0-0`;
+  64 UnregisterBroker 0-0, 68 ConsumerGroupHeartbeat 0-1, 69 ConsumerGroupDescribe 0-1,
+  74 ListConfigResources 0-1, 75 DescribeTopicPartitions 0-0`;
 
 test('exactly what has a handler is advertised', () => {
   const lines = advertisedApis().map(

@@ -7,6 +7,8 @@ import { alterConfigsApi } from '../../../protocol/kafka/messages/alter-configs.
 import { alterReassignmentsApi } from '../../../protocol/kafka/messages/alter-reassignments.js';
 import { alterReplicaDirsApi } from '../../../protocol/kafka/messages/alter-replica-dirs.js';
 import { apiVersionsApi } from '../../../protocol/kafka/messages/api-versions.js';
+import { consumerGroupDescribeApi } from '../../../protocol/kafka/messages/consumer-group-describe.js';
+import { consumerGroupHeartbeatApi } from '../../../protocol/kafka/messages/consumer-group-heartbeat.js';
 import { createPartitionsApi } from '../../../protocol/kafka/messages/create-partitions.js';
 import { createTopicsApi } from '../../../protocol/kafka/messages/create-topics.js';
 import { deleteGroupsApi } from '../../../protocol/kafka/messages/delete-groups.js';
@@ -51,6 +53,8 @@ import { alterConfigs } from './configs/alter-configs.js';
 import { alterReassignments } from './cluster/alter-reassignments.js';
 import { alterReplicaDirs } from './cluster/alter-replica-dirs.js';
 import { apiVersions } from './cluster/api-versions.js';
+import { consumerGroupDescribe } from './groups/consumer-group-describe.js';
+import { consumerGroupHeartbeat } from './groups/consumer-group-heartbeat.js';
 import { createPartitions } from './topics/create-partitions.js';
 import { createTopics } from './topics/create-topics.js';
 import { deleteGroups } from './groups/delete-groups.js';
@@ -99,6 +103,8 @@ export const HANDLERS: ReadonlyMap<number, AnyHandler> = new Map([
   entry(alterReassignmentsApi, alterReassignments),
   entry(alterReplicaDirsApi, alterReplicaDirs),
   entry(apiVersionsApi, apiVersions),
+  entry(consumerGroupDescribeApi, consumerGroupDescribe),
+  entry(consumerGroupHeartbeatApi, consumerGroupHeartbeat),
   entry(createPartitionsApi, createPartitions),
   entry(createTopicsApi, createTopics),
   entry(deleteGroupsApi, deleteGroups),

@@ -7,7 +7,7 @@ import { array, defineApi, int16, int32, int64, nullableString, string } from '.
 export const offsetCommitApi = defineApi({
   key: 8,
   name: 'OffsetCommit',
-  advertised: '2-8',
+  advertised: '2-9',
   flexibleFrom: 8,
   isServed: true,
   request: {

@@ -19,7 +19,7 @@ import {
 export const offsetFetchApi = defineApi({
   key: 9,
   name: 'OffsetFetch',
-  advertised: '1-8',
+  advertised: '1-9',
   flexibleFrom: 6,
   isServed: true,
   request: {
@@ -34,6 +34,8 @@ export const offsetFetchApi = defineApi({
     ),
     groups: array('8+', {
       groupId: string('8+'),
+      memberId: nullableString('9+', { default: null }),
+      memberEpoch: int32('9+', { default: -1 }),
       topics: nullableArray('8+', {
         name: string('8+'),
         partitionIndexes: int32s('8+'),

@@ -15,7 +15,7 @@ test('every served API has a handler, and every handler an API that is served', 
 });
 
 test('the advertised versions suit librdkafka and old clients', () => {
-  const ranges = new Map(advertisedVersions().map((range) => [range.apiKey, range]));
+  const ranges = new Map(advertisedVersions(3).map((range) => [range.apiKey, range]));
   const needed: Readonly<Record<number, readonly number[]>> = {
     0: [0, 3, 7],
     1: [4, 10, 11, 13],
@@ -40,9 +40,18 @@ test('the advertised versions suit librdkafka and old clients', () => {
       assert.ok(isIn, `key ${key} version ${version}`);
     }
   }
-  const unserved = [17, 24, 25, 26, 28, 36, 68, 69, 71, 72, 76, 77, 78, 79, 10_000, 10_001];
+  const unserved = [17, 24, 25, 26, 28, 36, 71, 72, 76, 77, 78, 79, 10_000, 10_001];
   for (const key of unserved) assert.not(ranges.has(key), `key ${key}`);
   assert.ok((ranges.get(0)?.maxVersion ?? 99) < 12, 'transactions of version 2 are not served');
+});
+
+test('the versions of KIP-848 are advertised from feature level 3', () => {
+  const newestAt = (level: number) =>
+    [8, 9, 68, 69].map(
+      (key) => advertisedVersions(level).find(({ apiKey }) => apiKey === key)?.maxVersion,
+    );
+  assert.equal(newestAt(2), [8, 8, undefined, undefined]);
+  assert.equal(newestAt(3), [9, 9, 1, 1]);
 });
 
 /** What each error of a partition proves of a produce that got it. */

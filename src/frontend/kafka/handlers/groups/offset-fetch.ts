@@ -4,6 +4,7 @@ import type {
   OffsetFetchRequest as GroupQuery,
 } from '../../../../groups/group-types.js';
 import type {
+  OffsetFetchRequest,
   OffsetFetchResponse,
   offsetFetchApi,
 } from '../../../../protocol/kafka/messages/offset-fetch.js';
@@ -42,10 +43,13 @@ export const offsetFetch: Handler<typeof offsetFetchApi> = (context, request, in
 };
 
 /** A repeated group appears once in the response, with all of its offsets. */
-function distinctGroups(queries: readonly GroupQuery[]): GroupQuery[] {
+function distinctGroups(queries: OffsetFetchRequest['groups']): GroupQuery[] {
   const found = new Map<string, GroupQuery>();
-  for (const { groupId, topics } of queries) {
-    found.set(groupId, { groupId, topics: found.has(groupId) ? null : distinctTopics(topics) });
+  for (const { groupId, topics, memberId, memberEpoch } of queries) {
+    const query = { groupId, topics: found.has(groupId) ? null : distinctTopics(topics) };
+    // Only members of a KIP-848 group identify themselves.
+    const member = { memberId: memberId ?? '', memberEpoch };
+    found.set(groupId, member.memberId === '' && memberEpoch < 0 ? query : { member, ...query });
   }
   return [...found.values()];
 }
