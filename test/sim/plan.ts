@@ -104,7 +104,7 @@ export type Plan = {
   readonly operations: readonly TimedOperation[];
 };
 
-export function makePlan(seed: number, wanted?: Profile): Plan {
+export function makePlan(seed: number, wanted?: Profile, { hasMixedGroup = false } = {}): Plan {
   const random = new Prng(seed);
   const drawnProfile = drawProfile(random);
   const profile = wanted ?? drawnProfile;
@@ -118,7 +118,7 @@ export function makePlan(seed: number, wanted?: Profile): Plan {
   const shape = { nodes, groups, profile, faultsUntilMs, producers };
   // A stream of its own: what else a seed means does not depend on its groups.
   const ofGroups = new Prng(seed ^ 0x6709);
-  const coordinator = makeCoordinator(ofGroups, shape);
+  const coordinator = makeCoordinator(ofGroups, shape, hasMixedGroup);
   const ofLog = { ...shape, durability: log.durability };
   const slowWrites = makeSlowWrites(new Prng(seed ^ 0x510e), ofLog);
   const led = coordinator === null ? groups : groups + 1;

@@ -10,8 +10,8 @@ import { PROFILES, type Profile } from './profile.js';
 import type { SimResult } from './sim-result.js';
 import { type SimOptions, simulate } from './simulation.js';
 
-export type AnyProfile = Profile | 'control';
-export const ALL_PROFILES: readonly AnyProfile[] = [...PROFILES, 'control'];
+export type AnyProfile = Profile | 'control' | 'groups';
+export const ALL_PROFILES: readonly AnyProfile[] = [...PROFILES, 'control', 'groups'];
 
 export type AnyPlan = Plan | ControlPlan;
 
@@ -20,6 +20,7 @@ const CONTROL_PART = 0.05;
 
 export function planOf(seed: number, wanted?: AnyProfile): AnyPlan {
   if (wanted === 'control') return makeControlPlan(seed);
+  if (wanted === 'groups') return makePlan(seed, 'harsh', { hasMixedGroup: true });
   const isControl = wanted === undefined && new Prng(seed ^ 0x1060).chance(CONTROL_PART);
   return isControl ? makeControlPlan(seed) : makePlan(seed, wanted);
 }

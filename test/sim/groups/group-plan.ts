@@ -20,7 +20,16 @@ export type MemberPlan = {
   readonly canSkip: boolean;
 };
 
+export type MixedGroupPlan = Pick<MemberPlan, 'sessionMs' | 'rebalanceMs' | 'heartbeatMs'> & {
+  readonly members: number;
+  /** The probability that a member starts with the classic protocol. */
+  readonly classicShare: number;
+  readonly assignor: string;
+};
+
 export type CoordinatorPlan = {
+  /** One more group, with KIP-848 members. */
+  readonly mixed?: MixedGroupPlan;
   readonly groups: number;
   /** Of the topic that the groups read. */
   readonly partitions: number;
@@ -67,8 +76,12 @@ const GROUPS_EVERY: Readonly<Record<Profile, number>> = {
 const MEMBERS_MAX = 4;
 
 /** Null when this plan has no groups. */
-export function makeCoordinator(random: Prng, { profile }: GroupShape): CoordinatorPlan | null {
-  if (!random.chance(1 / GROUPS_EVERY[profile])) return null;
+export function makeCoordinator(
+  random: Prng,
+  { profile }: GroupShape,
+  hasMixedGroup: boolean,
+): CoordinatorPlan | null {
+  if (!hasMixedGroup && !random.chance(1 / GROUPS_EVERY[profile])) return null;
   const isSparse = isQuiet(profile);
   const groups = !isSparse && random.chance(0.3) ? 2 : 1;
   const members: MemberPlan[] = [];
@@ -91,6 +104,19 @@ export function makeCoordinator(random: Prng, { profile }: GroupShape): Coordina
     initialDelayMs: random.pick(isSparse ? [0, 3_000] : [0, 0, 200, 1_000]),
     loadStepMs: random.pick([0.1, 1, 5]),
     tuning: drawKnobs(random),
+    ...(hasMixedGroup ? { mixed: drawMixedGroup(random) } : {}),
+  };
+}
+
+function drawMixedGroup(random: Prng): MixedGroupPlan {
+  return {
+    // Longer than a heartbeat and an offset commit take on the slowest disk.
+    sessionMs: random.pick([1_500, 3_000]),
+    rebalanceMs: random.pick([1_500, 4_000]),
+    heartbeatMs: random.pick([100, 250]),
+    members: random.int(2, MEMBERS_MAX + 1),
+    classicShare: random.pick([0, 0.4, 0.7]),
+    assignor: random.pick(['uniform', 'range']),
   };
 }
 

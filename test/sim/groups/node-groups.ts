@@ -4,6 +4,10 @@
  */
 import type { Clock } from '#src/base/clock.js';
 import { type PartitionKey, OFFSETS_TOPIC } from '#src/base/partition-key.js';
+import type {
+  ConsumerHeartbeatRequest,
+  ConsumerHeartbeatResponse,
+} from '#src/groups/consumer/consumer-types.js';
 import type { GroupCoordinator } from '#src/groups/coordinator.js';
 import { GroupHost } from '#src/groups/group-host.js';
 import type {
@@ -31,6 +35,8 @@ import type { World } from '../world.js';
 import type { GroupChecker, Verdict } from './group-checker.js';
 import type { CoordinatorPlan } from './group-plan.js';
 import type { InternalBatches } from './internal-batches.js';
+import { consumerEnvironmentOf } from './mixed-group.js';
+import { MIXED_GROUP } from './mixed-member.js';
 import type { Observer } from './observer.js';
 import { CHURN_GROUP, CHURN_TOPIC, type TopicChurn } from './topic-churn.js';
 
@@ -39,6 +45,7 @@ export type GroupCalls = {
   readonly join: [JoinRequest & ClientContext, JoinResponse];
   readonly sync: [SyncRequest, SyncResponse];
   readonly heartbeat: [HeartbeatRequest, HeartbeatResponse];
+  readonly consumerHeartbeat: [ConsumerHeartbeatRequest & ClientContext, ConsumerHeartbeatResponse];
   readonly leave: [LeaveRequest, LeaveResponse];
   readonly commitOffsets: [OffsetCommitRequest, OffsetCommitResponse];
   readonly fetchOffsets: [OffsetFetchRequest, OffsetFetchResponse];
@@ -101,6 +108,7 @@ export class NodeGroups {
       logger: branchLogger(world, node.nodeId),
       later: (run) => this.#later(run),
       tuning: plan.tuning,
+      ...(plan.mixed === undefined ? {} : { consumer: consumerEnvironmentOf(plan.mixed) }),
     });
   }
 
@@ -180,6 +188,8 @@ export class NodeGroups {
     call: C,
     request: GroupCalls[C][0],
   ): Verdict<GroupCalls[C][1]> | null {
+    // Its members do the checking, because only they know which partitions they have released.
+    if (request.groupId === MIXED_GROUP) return null;
     const { judge, churn } = this.#o;
     const offsetJudge = request.groupId === CHURN_GROUP ? churn : judge;
     const applied = this.#catalog.appliedOffset - 1;

@@ -12,6 +12,7 @@ import { GroupChecker } from './group-checker.js';
 import type { CoordinatorPlan, MemberOperation, MemberPlan } from './group-plan.js';
 import { InternalBatches } from './internal-batches.js';
 import { Member } from './member.js';
+import { MixedGroup } from './mixed-group.js';
 import { Observer } from './observer.js';
 import { TopicChurn } from './topic-churn.js';
 
@@ -46,6 +47,7 @@ export class SimGroups {
   readonly observer: Observer;
   readonly churn: TopicChurn;
   readonly #hasChurn: boolean;
+  readonly #mixed: MixedGroup | null;
   readonly #o: SimGroupsOptions;
   readonly #seats: readonly Seat[];
   #isHealed = false;
@@ -72,13 +74,17 @@ export class SimGroups {
     });
     this.churn = new TopicChurn(world, random.fork());
     this.#hasChurn = random.chance(0.5);
+    const { mixed } = coordinator;
+    this.#mixed = mixed === undefined ? null : new MixedGroup(mixed, plan, world, find);
   }
 
   start(): void {
+    this.#mixed?.start();
     for (const seat of this.#seats) this.#sitDown(seat);
   }
 
   operate({ member, action }: MemberOperation): void {
+    if (!this.#isHealed) this.#mixed?.operate(action);
     const seat = this.#seats[member];
     const life = seat?.life;
     if (seat === undefined || life == null || this.#isHealed) return;
@@ -129,6 +135,10 @@ export class SimGroups {
         `group ${group}: ${describe()}`,
       );
     }
+    if (this.#mixed?.recover() === false) {
+      if (mayHaveNone()) return false;
+      throw new Violation('G6', `the mixed group does not become stable: ${describe()}`);
+    }
     const { judge, observer } = this;
     const acked = judge.acked + groups.length;
     const hasCommitted = (): boolean => judge.acked >= acked;
@@ -163,6 +173,7 @@ export class SimGroups {
   /** Nobody asks for anything any more. */
   end(): void {
     this.#isOver = true;
+    this.#mixed?.end();
     for (const seat of this.#seats) {
       for (const life of seat.outlived) life.crash();
       seat.life?.crash();

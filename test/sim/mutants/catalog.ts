@@ -404,6 +404,22 @@ export const MUTANTS: readonly Mutant[] = [
       { in: 'src/groups', find: 'sweep.isStale(catalog, topic, committed)', replace: 'false' },
     ],
   },
+  {
+    name: 'partition-reassigned-before-revoked',
+    killedBy: { seed: 2, profile: 'groups' },
+    patches: [{ in: 'src/groups', find: 'if (mayOwn(revoking))', replace: 'if (false)' }],
+  },
+  {
+    name: 'consumer-session-never-expires',
+    killedBy: { seed: 2, profile: 'groups' },
+    patches: [
+      {
+        in: 'src/groups',
+        find: 'session: this.env.deadlines.create(expire)',
+        replace: 'session: this.env.deadlines.create(() => {})',
+      },
+    ],
+  },
 
   // Control plane
   {
