@@ -513,6 +513,24 @@ export const MUTANTS: readonly Mutant[] = [
     ],
   },
   {
+    name: 'snapshot-drops-broker-configs',
+    killedBy: { seed: 46, profile: 'control' },
+    patches: [
+      {
+        in: 'src/control',
+        find: 'unpackConfigs(packed.brokerConfigs)',
+        replace: 'unpackConfigs()',
+      },
+    ],
+  },
+  {
+    name: 'broker-configs-skip-open-logs',
+    killedBy: { seed: 88, profile: 'control' },
+    patches: [
+      { in: 'src/control', find: "return record.type === 'broker';", replace: 'return false;' },
+    ],
+  },
+  {
     name: 'deletes-orphans',
     killedBy: { seed: 1, profile: 'control' },
     isQuick: true,

@@ -2,10 +2,16 @@
 import kafkajs from 'kafkajs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { CONFIG_SOURCES } from '#src/frontend/kafka/handlers/configs/config-codes.js';
+import {
+  CONFIG_SOURCES,
+  RESOURCE_GROUP,
+} from '#src/frontend/kafka/handlers/configs/config-codes.js';
+import { ERROR } from '#src/protocol/kafka/errors.js';
+import { consumerGroupHeartbeatApi } from '#src/protocol/kafka/messages/consumer-group-heartbeat.js';
 import { describeProducersApi } from '#src/protocol/kafka/messages/describe-producers.js';
 import { startCluster } from '#src/testing/start-cluster.js';
 import { alterConfig } from '../../../support/alter-config.js';
+import { coordinatorOf } from '../../../support/group.js';
 import { parseAddress } from '../../../support/kafka-client.js';
 import { KafkaConnection } from '../../../support/kafka-connection.js';
 import { kafkaOf, until } from '../../../testing/kafka.js';
@@ -14,6 +20,8 @@ const { BROKER, TOPIC } = kafkajs.ConfigResourceTypes;
 const cluster = await startCluster({
   settings: {
     'message.max.bytes': 9_000,
+    'auto.leader.rebalance.enable': false,
+    'group.consumer.min.session.timeout.ms': 10_000,
     'metadata.log.max.record.bytes.between.snapshots': 1_024,
   },
 });
@@ -143,6 +151,31 @@ test('producer.id.expiration.ms expires the producers of open partitions', async
   assert.is(await countAfterTwoChecks(), 1);
   await setDefault('producer.id.expiration.ms', '1000');
   assert.is(await countAfterTwoChecks(), 0);
+  connection.close();
+});
+
+test('group configs change the heartbeat interval and session timeout of a member', async () => {
+  await coordinatorOf(cluster.brokers, 'g');
+  await cluster.settle();
+  const address = cluster.brokers[(await coordinatorOf(cluster.brokers, 'g')) - 1] as string;
+  const connection = await KafkaConnection.open(parseAddress(address), 'test');
+  const member = { groupId: 'g', memberId: 'm', memberEpoch: 0, rebalanceTimeoutMs: 60_000 };
+  const heartbeat = async () => {
+    const body = { ...member, subscribedTopicNames: ['on-1'], topicPartitions: [] };
+    const response = await connection.request(consumerGroupHeartbeatApi, 1, body);
+    if (response.errorCode === ERROR.NONE) member.memberEpoch = response.memberEpoch;
+    return response;
+  };
+  await until('the join', async () => (await heartbeat()).errorCode === ERROR.NONE);
+  await cluster.clock.advance(21_000);
+  const before = await heartbeat();
+  assert.equal([before.errorCode, before.heartbeatIntervalMs], [ERROR.NONE, 5_000]);
+  const group = { resourceType: RESOURCE_GROUP, resourceName: 'g' };
+  await alterConfig(address, 'consumer.heartbeat.interval.ms', '7000', group);
+  await alterConfig(address, 'consumer.session.timeout.ms', '20000', group);
+  assert.is((await heartbeat()).heartbeatIntervalMs, 7_000);
+  await cluster.clock.advance(21_000);
+  assert.is((await heartbeat()).errorCode, ERROR.UNKNOWN_MEMBER_ID);
   connection.close();
 });
 
