@@ -1,4 +1,7 @@
-/** The contract of the commands against real nodes, as a script would use them. */
+/**
+ * The contract of the commands against real nodes, as a script would use them.
+ * time limit: 240 s
+ */
 import { spawn } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,6 +1,7 @@
 /**
  * A fixed set of seeds through the simulator. A failure names the seed: repeat it with
  * `npm run sim -- --seed N --runs 1 --trace`, mend it, and let it stay in the set.
+ * time limit: 240 s
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { test } from 'uvu';

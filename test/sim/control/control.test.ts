@@ -2,6 +2,7 @@
  * A fixed set of seeds through the control plane's profile of the simulator. A failure names the
  * seed: repeat it with `npm run sim -- --profile control --seed N --runs 1 --trace`, mend it, and
  * let it stay in the set.
+ * time limit: 240 s
  */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
