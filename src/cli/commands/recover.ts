@@ -53,8 +53,9 @@ export async function recover(output: Output, options: RecoverOptions): Promise<
   }
   output.note(report);
   const left = cluster.state.nodes.filter(({ id }) => !lost.includes(id));
+  // Only survivors are polled: the new controller lists the lost nodes until their sessions expire.
   const recovering = declareLost(left, lost, async () =>
-    survivorsOf(await observeAll(cluster.state, TIMEOUT_MS), lost),
+    survivorsOf(await observeAll({ ...cluster.state, nodes: left }, TIMEOUT_MS), []),
   );
   await output.progress(() => 'electing leaders', recovering);
   const ids = left.map(({ id }) => id);
