@@ -119,7 +119,12 @@ for (const assignor of ['RangeAssignor', 'CooperativeStickyAssignor']) {
       const read = () => started.flatMap(seenBy).map(({ value }) => value);
       const expectPhase = async (protocol: string, ...members: readonly Child[]) => {
         await untilEachOwns(4 / members.length, ...members);
-        assert.is(await protocolOf(name), protocol);
+        // A downgrade happens at the first heartbeat after the rebalance.
+        await waitFor(
+          `a ${protocol} group`,
+          async () => (await protocolOf(name)) === protocol,
+          WAIT,
+        );
         written.push(...(await feed(kit, name, `from${written.length}`, 3)));
         await waitFor('every record', () => read().length >= written.length, WAIT);
         assert.equal(read().sort(), written.sort());
