@@ -401,10 +401,9 @@ export class LogReader {
   }
 }
 
-/** The maximum end of a range, which should not span both the file and the write buffer. */
+/** The maximum end of a range. One that reaches into the write buffer is copied, so it is small. */
 function limitOf(from: FilePosition, maxBytes: number, writtenTo: FilePosition): FilePosition {
-  if (from < writtenTo) return Math.min(from + maxBytes, writtenTo);
-  return from + Math.min(maxBytes, BUFFERED_BYTES_MAX);
+  return Math.min(from + maxBytes, Math.max(writtenTo, from + BUFFERED_BYTES_MAX));
 }
 
 /** Estimates from the header alone the first timestamp >= `timestamp`, starting at `offset`. */

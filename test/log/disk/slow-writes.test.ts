@@ -95,8 +95,9 @@ test('a range is complete whether it is in the file or buffered', () => {
   const waiting = Buffer.concat([bench.append(), bench.append()]);
   const { log } = bench;
   const locate = (offset: number): LogRange => log.locate(offset, 1 << 20, 4) as LogRange;
-  const inFile = locate(0);
-  assert.is(inFile.nextOffset, 2, 'the range ends where the waiting begins');
+  const both = Buffer.from(locate(0).readBuffered() as Uint8Array);
+  assert.equal(both, Buffer.concat([filed, waiting]));
+  const inFile = log.locate(0, 1 << 20, 2) as LogRange;
   assert.is(inFile.readBuffered(), null);
   assert.equal(inner.readFd(inFile.fd, inFile.filePosition, inFile.length), filed);
   const behind = locate(2);
@@ -106,6 +107,15 @@ test('a range is complete whether it is in the file or buffered', () => {
   assert.is(behind.readBuffered(), null, 'it has reached the file');
   assert.equal(inner.readFd(behind.fd, behind.filePosition, behind.length), waiting);
   assert.is(locate(0).nextOffset, 4);
+});
+
+test('a large range ends with the file, so that it is not copied', () => {
+  const { inner, bench } = begin('cached');
+  for (let i = 0; i < 3; i++) bench.append({ valueBytes: 500_000 });
+  inner.drain();
+  bench.append();
+  const range = bench.log.locate(0, 1 << 24, 6) as LogRange;
+  assert.equal([range.nextOffset, range.readBuffered()], [5, null]);
 });
 
 test('a reopened log syncs its start offset before deleting segments', () => {
