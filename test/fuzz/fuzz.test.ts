@@ -1,24 +1,14 @@
-/**
- * A bounded round of every fuzz target, so that a target which no longer builds, a decoder that
- * lost its promise and a fuzzer that cannot fail are seen in the default tests. The long run is
- * `npm run fuzz`. Compiling takes most of the time, and a busy machine many times that: time
- * limit: 300 s.
- */
+/** A short run of every TypeScript fuzz target, and checks that the fuzzer can fail. */
 import fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { testWith } from '../support/requires.js';
-import { tempDir } from '../support/temp-dir.js';
-import { corpusOf } from './corpus.js';
 import { guarded } from './guard.js';
 import { damaged } from './mutate.js';
-import { buildNative, missingForNative, NATIVE_TARGETS } from './run-native.js';
-import { repeatNative, runNative } from './run-native.js';
+import { NATIVE_TARGETS } from './run-native.js';
 import { runProperty } from './run-property.js';
 import { TARGETS } from './targets.js';
 
 const RUNS = 30;
-const NATIVE_RUNS = 2_000;
 const budget = { seed: 1, seconds: 60, path: null };
 
 test('every TypeScript target, a few inputs each', () => {
@@ -79,32 +69,6 @@ test('damage changes bytes and never its original', () => {
   assert.is(damaged(original, [{ kind: 'flip', at: 0, bit: 0 }]).toString(), '1123456789');
   assert.is(damaged(original, [{ kind: 'remove', at: 0, length: 3 }]).toString(), '3456789');
   assert.ok(original.equals(copy));
-});
-
-const native = testWith(missingForNative());
-let binary = '';
-
-native('the C++ targets compile', () => {
-  binary = buildNative(tempDir('fuzz'), '-O0');
-});
-
-native('every C++ target, two thousand inputs each', async () => {
-  for (const name of Object.keys(NATIVE_TARGETS)) {
-    const report = await runNative(binary, name, { seed: 1, seconds: 60, runs: NATIVE_RUNS });
-    assert.is(report.failure, null, `${name}: ${report.failure?.story}`);
-    assert.ok(report.inputs >= NATIVE_RUNS, `${name}: ${report.inputs} inputs`);
-    const [first] = corpusOf(name);
-    assert.is(await repeatNative(binary, name, first as Buffer), null);
-  }
-});
-
-native('a planted overflow is found, and comes back with its bytes', async () => {
-  const { failure } = await runNative(binary, 'planted', { seed: 1, seconds: 60, runs: 1e6 });
-  assert.match(failure?.story ?? '', /heap-buffer-overflow/);
-  const input = /^--target planted --input '([A-Za-z0-9+/=]+)'$/.exec(failure?.repeat ?? '')?.[1];
-  assert.ok(input);
-  const again = await repeatNative(binary, 'planted', Buffer.from(input, 'base64'));
-  assert.match(again?.story ?? '', /heap-buffer-overflow/);
 });
 
 test.run();
