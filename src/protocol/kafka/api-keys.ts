@@ -2,6 +2,8 @@
  * The registry of Kafka API schemas by key, and the list that ApiVersions advertises. Every
  * advertised API has a handler. Schemas without one are only used for decoding.
  */
+import { addOffsetsToTxnApi } from './messages/add-offsets-to-txn.js';
+import { addPartitionsToTxnApi } from './messages/add-partitions-to-txn.js';
 import { alterClientQuotasApi } from './messages/alter-client-quotas.js';
 import { alterConfigsApi } from './messages/alter-configs.js';
 import { alterReassignmentsApi } from './messages/alter-reassignments.js';
@@ -18,13 +20,15 @@ import { describeAclsApi } from './messages/describe-acls.js';
 import { describeClientQuotasApi } from './messages/describe-client-quotas.js';
 import { describeClusterApi } from './messages/describe-cluster.js';
 import { describeConfigsApi } from './messages/describe-configs.js';
+import { describeCredentialsApi } from './messages/describe-credentials.js';
 import { describeGroupsApi } from './messages/describe-groups.js';
 import { describeLogDirsApi } from './messages/describe-log-dirs.js';
 import { describeProducersApi } from './messages/describe-producers.js';
 import { describeQuorumApi } from './messages/describe-quorum.js';
-import { describeCredentialsApi } from './messages/describe-credentials.js';
 import { describeTopicPartitionsApi } from './messages/describe-topic-partitions.js';
+import { describeTransactionsApi } from './messages/describe-transactions.js';
 import { electLeadersApi } from './messages/elect-leaders.js';
+import { endTxnApi } from './messages/end-txn.js';
 import { fetchApi } from './messages/fetch.js';
 import { findCoordinatorApi } from './messages/find-coordinator.js';
 import { heartbeatApi } from './messages/heartbeat.js';
@@ -36,6 +40,7 @@ import { listConfigResourcesApi } from './messages/list-config-resources.js';
 import { listGroupsApi } from './messages/list-groups.js';
 import { listOffsetsApi } from './messages/list-offsets.js';
 import { listReassignmentsApi } from './messages/list-reassignments.js';
+import { listTransactionsApi } from './messages/list-transactions.js';
 import { lograftAdminApi } from './messages/lograft-admin.js';
 import { lograftStatusApi } from './messages/lograft-status.js';
 import { metadataApi } from './messages/metadata.js';
@@ -47,12 +52,16 @@ import { produceApi } from './messages/produce.js';
 import { saslAuthenticateApi } from './messages/sasl-authenticate.js';
 import { saslHandshakeApi } from './messages/sasl-handshake.js';
 import { syncGroupApi } from './messages/sync-group.js';
+import { txnOffsetCommitApi } from './messages/txn-offset-commit.js';
 import { unregisterBrokerApi } from './messages/unregister-broker.js';
 import { updateFeaturesApi } from './messages/update-features.js';
+import { writeTxnMarkersApi } from './messages/write-txn-markers.js';
 import type { Api } from './schema.js';
 import { isIn } from './schema.js';
 
 const ALL: readonly Api[] = [
+  addOffsetsToTxnApi,
+  addPartitionsToTxnApi,
   alterClientQuotasApi,
   alterConfigsApi,
   alterReassignmentsApi,
@@ -69,13 +78,15 @@ const ALL: readonly Api[] = [
   describeClientQuotasApi,
   describeClusterApi,
   describeConfigsApi,
+  describeCredentialsApi,
   describeGroupsApi,
   describeLogDirsApi,
   describeProducersApi,
   describeQuorumApi,
-  describeCredentialsApi,
   describeTopicPartitionsApi,
+  describeTransactionsApi,
   electLeadersApi,
+  endTxnApi,
   fetchApi,
   findCoordinatorApi,
   heartbeatApi,
@@ -87,6 +98,7 @@ const ALL: readonly Api[] = [
   listGroupsApi,
   listOffsetsApi,
   listReassignmentsApi,
+  listTransactionsApi,
   lograftAdminApi,
   lograftStatusApi,
   metadataApi,
@@ -98,8 +110,10 @@ const ALL: readonly Api[] = [
   saslAuthenticateApi,
   saslHandshakeApi,
   syncGroupApi,
+  txnOffsetCommitApi,
   unregisterBrokerApi,
   updateFeaturesApi,
+  writeTxnMarkersApi,
 ];
 
 export const API_BY_KEY: ReadonlyMap<number, Api> = new Map(ALL.map((api) => [api.key, api]));

@@ -163,6 +163,12 @@ export function int32s<V extends VersionText>(
   return makeField('array', versions, NO_ELEMENTS, {}, int32('0+'));
 }
 
+export function int64s<V extends VersionText>(
+  versions: V,
+): Field<readonly number[], readonly number[], OptionalIf<V, NoOptions>> {
+  return makeField('array', versions, NO_ELEMENTS, {}, int64('0+'));
+}
+
 export function nullableInt32s<V extends VersionText>(
   versions: V,
 ): Field<readonly number[] | null, readonly number[] | null, false> {
