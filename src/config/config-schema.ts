@@ -178,6 +178,8 @@ function allowed(error: ErrorObject): string {
       const advice = unitAdvice((shape['unit'] as Unit | undefined) ?? 'none');
       return `a whole number${range(shape['minimum'], shape['maximum'])}${advice}`;
     }
+    case 'number':
+      return `a number${range(shape['minimum'], shape['maximum'])}`;
     case 'boolean':
       return 'true or false';
     case 'string':

@@ -21,12 +21,14 @@ export function canonicalValue(shape: ValueShape, value: unknown): unknown {
   if (typeof value !== 'string' && typeof value !== 'number') return value;
   const text = String(value).trim();
   if (shape.enum !== undefined) {
-    return shape.enum.find((choice) => choice.toLowerCase() === text.toLowerCase()) ?? value;
+    const wanted = text.toLowerCase().replaceAll(', ', ',');
+    return shape.enum.find((choice) => choice.toLowerCase() === wanted) ?? value;
   }
   if (shape.type === 'boolean') {
     if (/^(true|yes|on|1)$/i.test(text)) return true;
     return /^(false|no|off|0)$/i.test(text) ? false : value;
   }
+  if (shape.type === 'number') return /^\d*\.?\d+$/.test(text) ? Number(text) : value;
   if (shape.type !== 'integer') return value;
   const number = parseQuantity(text, shape.unit ?? 'none');
   const isUnlimited = number === LONG_MAX && shape.maximum === Number.MAX_SAFE_INTEGER;

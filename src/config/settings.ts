@@ -20,7 +20,7 @@ type Bounds = { readonly min: number; readonly max?: number };
 
 /** The JSON schema of a setting. */
 export type SettingShape<Value extends SettingValue = SettingValue> = {
-  readonly type?: 'integer' | 'boolean';
+  readonly type?: 'integer' | 'number' | 'boolean';
   readonly enum?: readonly string[];
   readonly default: Value;
   readonly minimum?: number;
@@ -33,6 +33,10 @@ function integer(unit: Unit, value: number, bounds: Bounds, doc: string): Settin
   const maximum = bounds.max ?? Number.MAX_SAFE_INTEGER;
   const { min: minimum } = bounds;
   return { type: 'integer', default: value, minimum, maximum, unit, description: doc };
+}
+
+function ratio(value: number, doc: string): SettingShape<number> {
+  return { type: 'number', default: value, minimum: 0, maximum: 1, unit: 'none', description: doc };
 }
 
 function flag(value: boolean, doc: string): SettingShape<boolean> {
@@ -76,9 +80,9 @@ const TOPIC_SETTINGS = {
     'Acknowledge a write once a majority has it on disk (synced) or in the page cache (cached).',
   ),
   'log.cleanup.policy': choice(
-    ['delete'],
+    ['delete', 'compact', 'compact,delete', 'delete,compact'],
     'delete',
-    'Cleanup policy for old segments. Compaction is not supported.',
+    'Delete old segments by retention, keep the newest record of each key (compact), or both.',
   ),
   'log.retention.ms': integer(
     'ms',
@@ -143,6 +147,49 @@ const TOPIC_SETTINGS = {
     HOUR_MS,
     { min: 0 },
     'Reject records with a timestamp further in the future than this.',
+  ),
+};
+
+const COMPACTION_SETTINGS = {
+  'log.cleaner.delete.retention.ms': integer(
+    'ms',
+    DAY_MS,
+    { min: 0 },
+    'How long tombstones and transaction markers stay after they were first compacted.',
+  ),
+  'log.cleaner.min.compaction.lag.ms': integer(
+    'ms',
+    0,
+    { min: 0 },
+    'Minimum age of a record before it is compacted.',
+  ),
+  'log.cleaner.max.compaction.lag.ms': integer(
+    'ms',
+    Number.MAX_SAFE_INTEGER,
+    { min: 1 },
+    'Age of an uncompacted record at which its log is compacted regardless of the ratio.',
+  ),
+  'log.cleaner.min.cleanable.ratio': ratio(
+    0.5,
+    'Share of uncompacted bytes at which a log is compacted.',
+  ),
+  'log.cleaner.backoff.ms': integer(
+    'ms',
+    15_000,
+    { min: 0 },
+    'Interval between checks for logs to compact.',
+  ),
+  'log.cleaner.dedupe.buffer.size': integer(
+    'bytes',
+    128_000_000,
+    { min: 1 * KIB, max: INT32_MAX },
+    "Maximum memory of a node's key maps. A log with more keys than fit takes several passes.",
+  ),
+  'log.cleaner.io.max.bytes.per.second': integer(
+    'bytes',
+    Number.MAX_SAFE_INTEGER,
+    { min: 1 * KIB },
+    "Maximum rate of a node's compaction, reads and writes together.",
   ),
 };
 
@@ -428,6 +475,7 @@ const GROUP_SETTINGS = {
 /** Every setting by name, in the order of this file. */
 export const SETTING_SHAPES = {
   ...TOPIC_SETTINGS,
+  ...COMPACTION_SETTINGS,
   ...NODE_SETTINGS,
   ...CLIENT_SETTINGS,
   ...GROUP_SETTINGS,
@@ -436,6 +484,7 @@ export const SETTING_SHAPES = {
 /** The settings by section of docs/configuration.md. */
 export const SETTING_SECTIONS = {
   'Topic defaults': TOPIC_SETTINGS,
+  'Log cleaner': COMPACTION_SETTINGS,
   'Storage, replication and monitoring': NODE_SETTINGS,
   'Client connections': CLIENT_SETTINGS,
   'Consumer groups': GROUP_SETTINGS,
@@ -451,7 +500,7 @@ export type SettingValue = number | boolean | string;
 /** A setting as DescribeConfigs and `--list-settings` describe it. */
 export type SettingInfo = {
   readonly name: SettingName;
-  readonly type: 'int' | 'long' | 'boolean' | 'string';
+  readonly type: 'int' | 'long' | 'double' | 'boolean' | 'string';
   readonly defaultValue: SettingValue;
   readonly unit: Unit;
   readonly doc: string;
@@ -487,5 +536,6 @@ function settingInfo(name: SettingName, shape: SettingShape): SettingInfo {
 function kafkaType(shape: SettingShape): SettingInfo['type'] {
   if (shape.enum !== undefined) return 'string';
   if (shape.type === 'boolean') return 'boolean';
+  if (shape.type === 'number') return 'double';
   return (shape.maximum ?? 0) > INT32_MAX ? 'long' : 'int';
 }

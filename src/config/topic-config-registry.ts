@@ -12,7 +12,7 @@ export type TopicConfigInfo = {
   readonly brokerSetting: string | null;
   /** Broker-level name of a default that can be set only at run time. */
   readonly dynamicDefault: string | null;
-  /** Default where no broker setting holds it. */
+  /** Default where no broker setting holds it, or holds it exactly. */
   readonly fixedDefault: string | null;
   /** Inclusive bounds of numbers. */
   readonly min: number | null;
@@ -44,11 +44,6 @@ export function config(
   return { name, type, min: null, max: type === 'int' ? INT32_MAX : null, ...blank, ...part, doc };
 }
 
-/** A duration or size that only compaction uses: kept and described, without effect for now. */
-function compaction(name: string, doc: string, part: Part): TopicConfigInfo {
-  return config(name, 'long', `${doc} Without effect until compaction exists.`, part);
-}
-
 /** Accepted because kafka-reassign-partitions clears these after a reassignment. */
 function throttled(whose: string): TopicConfigInfo {
   const doc = 'Without effect: replica.move.bytes.per.second bounds every move.';
@@ -65,10 +60,9 @@ function tiered(name: string, type: 'boolean' | 'long'): TopicConfigInfo {
 }
 
 export const TOPIC_CONFIGS: readonly TopicConfigInfo[] = [
-  config('cleanup.policy', 'list', 'What happens to old segments.', {
+  config('cleanup.policy', 'list', 'Retention (delete), compaction by key (compact), or both.', {
     brokerSetting: 'log.cleanup.policy',
-    choices: ['delete'],
-    refusal: 'log compaction is not supported yet, only cleanup.policy=delete',
+    choices: ['compact', 'delete'],
   }),
   config('compression.gzip.level', 'int', 'Level at which the broker compresses with gzip.', {
     dynamicDefault: 'compression.gzip.level',
@@ -97,8 +91,8 @@ export const TOPIC_CONFIGS: readonly TopicConfigInfo[] = [
     min: -131_072,
     max: 22,
   }),
-  compaction('delete.retention.ms', 'How long tombstones of a compacted topic are kept.', {
-    fixedDefault: '86400000',
+  config('delete.retention.ms', 'long', 'How long tombstones of a compacted topic are kept.', {
+    brokerSetting: 'log.cleaner.delete.retention.ms',
     min: 0,
   }),
   config(
@@ -142,7 +136,8 @@ export const TOPIC_CONFIGS: readonly TopicConfigInfo[] = [
   throttled('leader'),
   tiered('local.retention.bytes', 'long'),
   tiered('local.retention.ms', 'long'),
-  compaction('max.compaction.lag.ms', 'Longest time a record may stay uncompacted.', {
+  config('max.compaction.lag.ms', 'long', 'Age of a record that makes compaction due.', {
+    brokerSetting: 'log.cleaner.max.compaction.lag.ms',
     fixedDefault: '9223372036854775807',
     min: 1,
   }),
@@ -180,15 +175,15 @@ export const TOPIC_CONFIGS: readonly TopicConfigInfo[] = [
   config(
     'min.cleanable.dirty.ratio',
     'double',
-    'How dirty a log gets before compaction. Without effect until compaction exists.',
+    'Share of uncompacted bytes at which a log is compacted.',
     {
-      fixedDefault: '0.5',
+      brokerSetting: 'log.cleaner.min.cleanable.ratio',
       min: 0,
       max: 1,
     },
   ),
-  compaction('min.compaction.lag.ms', 'Shortest time a record stays uncompacted.', {
-    fixedDefault: '0',
+  config('min.compaction.lag.ms', 'long', 'Shortest time a record stays uncompacted.', {
+    brokerSetting: 'log.cleaner.min.compaction.lag.ms',
     min: 0,
   }),
   config(

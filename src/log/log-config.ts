@@ -2,7 +2,19 @@
  * The topic settings that affect a log, parsed from Kafka's config names. Values are validated at
  * topic creation; here unknown names are ignored and missing ones take defaults.
  */
+import { hasCleanupPolicy } from '../base/cleanup-policy.js';
 import { isInternalTopic, METADATA_TOPIC } from '../base/partition-key.js';
+
+export type CompactionConfig = {
+  /** delete.retention.ms */
+  readonly deleteRetentionMs: number;
+  /** min.compaction.lag.ms */
+  readonly minLagMs: number;
+  /** max.compaction.lag.ms */
+  readonly maxLagMs: number;
+  /** min.cleanable.dirty.ratio */
+  readonly minDirtyRatio: number;
+};
 
 export type LogConfig = {
   /** segment.bytes: a segment is closed before it would grow beyond this. int32. */
@@ -21,6 +33,8 @@ export type LogConfig = {
   readonly retentionMs: number;
   /** Where a batch must be before it is acknowledged: on disk, or in the page cache. */
   readonly durability: 'synced' | 'cached';
+  /** Null unless cleanup.policy includes compact. */
+  readonly compaction: CompactionConfig | null;
 };
 
 export const DEFAULT_LOG_CONFIG: LogConfig = Object.freeze({
@@ -32,9 +46,10 @@ export const DEFAULT_LOG_CONFIG: LogConfig = Object.freeze({
   retentionBytes: -1,
   retentionMs: 604_800_000,
   durability: 'synced',
+  compaction: null,
 });
 
-/** The configuration of a topic's log. Internal topics are always synced and have no retention. */
+/** The configuration of a topic's log. Internal topics are always synced and never cleaned up. */
 export function logConfigOf(
   topic: string,
   configs: Readonly<Record<string, string>>,
@@ -42,15 +57,32 @@ export function logConfigOf(
 ): LogConfig {
   const isInternal = topic === METADATA_TOPIC || isInternalTopic(topic);
   const mustSync = isInternal || hasFlushBound(configs);
+  const hasRetention = !isInternal && hasCleanupPolicy(configs, 'delete');
+  const compaction =
+    !isInternal && hasCleanupPolicy(configs, 'compact') ? compactionOf(configs) : null;
+  const segmentMs = numberOf(configs['segment.ms'], defaults.segmentMs);
   return {
     segmentBytes: numberOf(configs['segment.bytes'], defaults.segmentBytes),
-    segmentMs: numberOf(configs['segment.ms'], defaults.segmentMs),
+    // Only sealed segments are compacted (KIP-354).
+    segmentMs: Math.min(segmentMs, compaction?.maxLagMs ?? segmentMs),
     segmentJitterMs: numberOf(configs['segment.jitter.ms'], defaults.segmentJitterMs),
     indexBytesMax: numberOf(configs['segment.index.bytes'], defaults.indexBytesMax),
     indexIntervalBytes: numberOf(configs['index.interval.bytes'], defaults.indexIntervalBytes),
-    retentionBytes: isInternal ? -1 : numberOf(configs['retention.bytes'], defaults.retentionBytes),
-    retentionMs: isInternal ? -1 : numberOf(configs['retention.ms'], defaults.retentionMs),
+    retentionBytes: hasRetention
+      ? numberOf(configs['retention.bytes'], defaults.retentionBytes)
+      : -1,
+    retentionMs: hasRetention ? numberOf(configs['retention.ms'], defaults.retentionMs) : -1,
     durability: mustSync ? 'synced' : durabilityOf(configs['durability'], defaults.durability),
+    compaction,
+  };
+}
+
+function compactionOf(configs: Readonly<Record<string, string>>): CompactionConfig {
+  return {
+    deleteRetentionMs: numberOf(configs['delete.retention.ms'], 86_400_000),
+    minLagMs: numberOf(configs['min.compaction.lag.ms'], 0),
+    maxLagMs: numberOf(configs['max.compaction.lag.ms'], Number.MAX_SAFE_INTEGER),
+    minDirtyRatio: numberOf(configs['min.cleanable.dirty.ratio'], 0.5),
   };
 }
 

@@ -38,7 +38,7 @@ function keyTable(properties: object): string {
 function settingRow(name: string, shape: SettingShape, packaged: unknown): string[] {
   const note = packaged === shape.default ? '' : ` (packaged: ${code(packaged)})`;
   const values =
-    shape.type === 'integer'
+    shape.type === 'integer' || shape.type === 'number'
       ? range(shape.minimum ?? 0, shape.maximum ?? null)
       : code(...(shape.enum ?? [true, false]));
   return [code(name), code(shape.default) + note, values, shape.description];

@@ -19,6 +19,18 @@ test('only internal topics ignore retention and durability', () => {
   }
 });
 
+test('cleanup.policy selects retention, compaction or both', () => {
+  const applied = (policy: string, topic = 'orders'): unknown[] => {
+    const bounds = { 'retention.ms': '5', 'segment.ms': '90', 'max.compaction.lag.ms': '70' };
+    const config = logConfigOf(topic, { ...bounds, 'cleanup.policy': policy });
+    return [config.retentionMs, config.compaction !== null, config.segmentMs];
+  };
+  assert.equal(applied('delete'), [5, false, 90]);
+  assert.equal(applied('compact'), [-1, true, 70]);
+  assert.equal(applied('delete, compact'), [5, true, 70]);
+  assert.equal(applied('compact', '__consumer_offsets'), [-1, false, 90]);
+});
+
 test('a flush bound makes a cached topic sync', () => {
   for (const name of ['flush.messages', 'flush.ms']) {
     const durability = (value: number): string =>

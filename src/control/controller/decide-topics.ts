@@ -4,6 +4,8 @@
  */
 import type { VoterId } from '../../base/partition-key.js';
 import type { NodeId, TopicId } from '../../base/units.js';
+import { refuseCompaction } from './compaction-rules.js';
+import { withDynamicConfigs } from '../image/dynamic-configs.js';
 import type { Draft } from './draft.js';
 import type { ClusterImage, TopicImage } from '../image/image.js';
 import { VoterTable } from '../image/image-codec.js';
@@ -92,8 +94,11 @@ export function decideAlterConfigs(
   return op.topics.map(({ name, changes }) => {
     const topic = draft.image.topics.get(name);
     if (topic === undefined) return named(name, refuseTopicName(name) ?? noSuchTopic(name));
-    const changed = changeConfigs(topic.configs, changes, context.topicDefaults);
+    const defaults = withDynamicConfigs(context.topicDefaults, draft.image);
+    const changed = changeConfigs(topic.configs, changes, defaults);
     if ('error' in changed) return named(name, changed);
+    const refusal = refuseCompaction(draft.image, changed.configs, defaults);
+    if (refusal !== null) return named(name, refusal);
     const { topicId } = topic;
     return named(name, draft.add({ kind: 'topic-configs', topicId, configs: changed.configs }));
   });
@@ -112,7 +117,8 @@ function createOne(
     refuseTopicName(name) ??
     refuseExisting(image, name) ??
     refuseCollision(image.foldedNames, name) ??
-    refuseConfigs(configs);
+    refuseConfigs(configs) ??
+    refuseCompaction(image, configs, context.topicDefaults);
   if (refusal !== null) return refusal;
   const placement = placeNew(image, topic, context);
   if (isRefusal(placement)) return placement;

@@ -172,13 +172,16 @@ export const FEATURE_LEVEL_DYNAMIC_CONFIGS = 3;
 /** From this feature level on, every node can serve consumers as a follower. */
 export const FEATURE_LEVEL_FOLLOWER_FETCH = 3;
 
+/** From this feature level on, topics may be compacted. */
+export const FEATURE_LEVEL_COMPACTION = 3;
+
 /** What each feature level allows that the one before it does not. */
 export const FEATURES: Readonly<Record<number, string>> = {
   1: 'everything of the first release',
   [FEATURE_LEVEL_VOTERS]: 'voters of a partition may change',
   [FEATURE_LEVEL_LARGE_BATCHES]:
     'record batches may exceed 28 MiB; follower fetching; dynamic broker and group configs; ' +
-    'KIP-848 consumer groups',
+    'KIP-848 consumer groups; log compaction',
 };
 
 /** Highest feature level this program understands, and the one a new cluster starts with. */

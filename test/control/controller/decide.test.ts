@@ -105,7 +105,7 @@ test('counts, factors and configs are checked', () => {
   assert.is(story.errorOf(topic('a', { replicationFactor: 4 })), 'INVALID_REPLICATION_FACTOR');
   assert.is(story.errorOf(topic('a', { configs: { nothing: '1' } })), 'INVALID_CONFIG');
   assert.is(
-    story.errorOf(topic('a', { configs: { 'cleanup.policy': 'compact' } })),
+    story.errorOf(topic('a', { configs: { 'cleanup.policy': 'shrink' } })),
     'INVALID_CONFIG',
   );
   assert.is(story.image.topics.size, 0);
@@ -331,6 +331,41 @@ test('a request that is too large for one batch is refused in part, with a reaso
   const refused = results.filter(({ error }) => error === 'POLICY_VIOLATION');
   assert.ok(refused.length > 0 && refused.length < 9_000, `${refused.length}`);
   assert.is(story.image.topics.size, 9_000 - refused.length);
+});
+
+test('compaction needs its feature level and consistent lags, also on an existing topic', () => {
+  const story = new Story();
+  const compact = (name: string) => {
+    const changes = [{ name: 'cleanup.policy', operation: 'set', value: 'compact' }] as const;
+    return story.run({
+      kind: 'alterConfigs',
+      topics: [{ name, changes }],
+      isValidateOnly: false,
+    })[0]?.message;
+  };
+  const lags = { 'min.compaction.lag.ms': '9', 'max.compaction.lag.ms': '5' };
+  story.image = { ...story.image, featureLevel: 2 };
+  story.create([topic('plain'), topic('lags', { configs: lags })]);
+  assert.is(
+    story.errorOf(topic('new', { configs: { 'cleanup.policy': 'compact' } })),
+    'INVALID_CONFIG',
+  );
+  assert.match(compact('plain') ?? '', /needs feature level 3/);
+  story.image = { ...story.image, featureLevel: 3 };
+  assert.is(compact('plain'), null);
+  assert.match(compact('lags') ?? '', /\(9\) must not exceed max.compaction.lag.ms \(5\)/);
+});
+
+test('the internal topics of Kafka Streams and Kafka Connect are accepted', () => {
+  const streams = { 'message.timestamp.type': 'CreateTime' };
+  for (const configs of [
+    { 'cleanup.policy': 'compact' },
+    { ...streams, 'cleanup.policy': 'compact', 'min.compaction.lag.ms': '9223372036854775807' },
+    { ...streams, 'cleanup.policy': 'compact,delete', 'retention.ms': '9223372036854775807' },
+    { ...streams, 'cleanup.policy': 'delete', 'retention.ms': '-1', 'segment.bytes': '52428800' },
+  ]) {
+    assert.is(new Story().errorOf(topic('a', { configs })), null);
+  }
 });
 
 test.run();

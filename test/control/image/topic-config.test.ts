@@ -19,7 +19,7 @@ function refusal(name: string, value: string): string | null {
 test('every default is a value that would be accepted, and names a setting that exists', () => {
   assert.is(refuseConfigs(effectiveConfigs({}, DEFAULTS)), null);
   for (const info of TOPIC_CONFIGS) {
-    assert.ok((info.brokerSetting === null) !== (info.fixedDefault === null), info.name);
+    assert.ok(info.brokerSetting !== null || info.fixedDefault !== null, info.name);
     const { brokerSetting } = info;
     if (brokerSetting === null) continue;
     assert.ok(
@@ -38,9 +38,8 @@ test('values are checked by type, bounds and choices', () => {
   assert.match(refusal('retention.ms', '9223372036854775808') ?? '', /Not a number of type LONG/);
   assert.match(refusal('retention.ms', '') ?? '', /Not a number/);
   assert.match(refusal('segment.bytes', '2147483648') ?? '', /no more than 2147483647/);
-  assert.match(refusal('cleanup.policy', 'compact') ?? '', /compaction is not supported yet/);
-  assert.match(refusal('cleanup.policy', 'compact,delete') ?? '', /not supported yet/);
-  assert.match(refusal('cleanup.policy', '') ?? '', /not supported yet/);
+  assert.is(refusal('cleanup.policy', 'compact, delete'), null);
+  assert.match(refusal('cleanup.policy', '') ?? '', /one of: compact, delete/);
   assert.match(refusal('durability', 'sometimes') ?? '', /synced, cached/);
   assert.match(refusal('unclean.leader.election.enable', 'true') ?? '', /only false/);
   assert.match(refusal('min.cleanable.dirty.ratio', '1.5') ?? '', /no more than 1/);
@@ -102,7 +101,9 @@ test('incremental changes: set, delete, append, subtract', () => {
   assert.equal(change({}, 'append', 'cleanup.policy', 'delete'), {
     configs: { 'cleanup.policy': 'delete' },
   });
-  assert.match(JSON.stringify(change({}, 'append', 'cleanup.policy', 'compact')), /INVALID_CONFIG/);
+  assert.equal(change({}, 'append', 'cleanup.policy', 'compact'), {
+    configs: { 'cleanup.policy': 'delete,compact' },
+  });
   assert.match(
     JSON.stringify(change({}, 'subtract', 'cleanup.policy', 'delete')),
     /INVALID_CONFIG/,
