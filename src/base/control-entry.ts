@@ -5,7 +5,7 @@
  */
 import type { VoterId } from './partition-key.js';
 import type { Position } from './position.js';
-import type { LeaderEpoch, Offset } from './units.js';
+import type { LeaderEpoch, Offset, WallMs } from './units.js';
 
 type ControlEntryBase = {
   /** Epoch of the leader that wrote it. */
@@ -32,8 +32,45 @@ export type VotersEntry = ControlEntryBase & {
   readonly wish: number;
 };
 
-export type ControlEntry = EpochStartEntry | LogStartEntry | VotersEntry;
+/** By `atMs`, every replica had cleaned its log up to `offset`. */
+export type CleanedCheckpoint = { readonly offset: Offset; readonly atMs: WallMs };
+
+/** What the replicas of a compacted partition may remove. The keys are persisted. */
+export type CompactionLimits = {
+  /** Records below may be cleaned. At most the last stable offset. */
+  readonly pointOffset: Offset;
+  /** Tombstones and transaction markers below may be removed. */
+  readonly horizonOffset: Offset;
+  /** Future horizons that are waiting for `delete.retention.ms`, in ascending order. */
+  readonly cleaned: readonly CleanedCheckpoint[];
+};
+
+/** Replaces the previous compaction limits once committed. */
+export type CompactionEntry = ControlEntryBase & CompactionLimits & { readonly kind: 'compaction' };
+
+export type ControlEntry = EpochStartEntry | LogStartEntry | VotersEntry | CompactionEntry;
 
 export function positionAfterEntry(mark: ControlEntry): Position {
   return { offset: mark.at.offset, marks: mark.at.marks + 1 };
+}
+
+/** The fields of a compaction entry, in the order of both the state WAL and the peer protocol. */
+export function compactionFields(entry: CompactionEntry): number[] {
+  const { epoch, at, pointOffset, horizonOffset, cleaned } = entry;
+  const checkpoints = cleaned.flatMap(({ offset, atMs }) => [offset, atMs]);
+  return [epoch, at.offset, at.marks, pointOffset, horizonOffset, cleaned.length, ...checkpoints];
+}
+
+/** Reads {@link compactionFields}. The count is untrusted, so it stops when `source` runs out. */
+export function readCompactionEntry(
+  source: { readonly isFaulty: boolean },
+  next: () => number,
+): CompactionEntry {
+  const [epoch, at] = [next(), { offset: next(), marks: next() }];
+  const [pointOffset, horizonOffset] = [next(), next()];
+  const cleaned: CleanedCheckpoint[] = [];
+  for (let left = next(); left > 0 && !source.isFaulty; left--) {
+    cleaned.push({ offset: next(), atMs: next() });
+  }
+  return { kind: 'compaction', epoch, at, pointOffset, horizonOffset, cleaned };
 }

@@ -13,9 +13,11 @@ import {
   ORIGIN,
   type Position,
 } from '../base/position.js';
+import type { Offset } from '../base/units.js';
 import type { Core } from './core.js';
 import {
   type Append,
+  type Appended,
   EPOCH_NONE,
   type Heartbeat,
   type Rejection,
@@ -42,6 +44,8 @@ export class Follower {
   /** An acknowledgement is waiting for a sync. */
   #isAckDue = false;
   #assembly: Assembly | null = null;
+  #offer: SnapshotChunk | null = null;
+  #cleanedOffset: Offset = 0;
   /** The leader of the current term; null while unknown. */
   leader: VoterId | null = null;
   /** The leader announced quiescence and this replica agreed. */
@@ -62,6 +66,7 @@ export class Follower {
     this.#round = 0;
     this.#isAckDue = false;
     this.#assembly = null;
+    this.#offer = null;
   }
 
   onAppend(message: Append): void {
@@ -103,8 +108,8 @@ export class Follower {
     const { log } = this.#core;
     this.#noteLeader(message);
     const { position } = message;
-    const lastEpoch = message.epochs.at(-1)?.epoch ?? EPOCH_NONE;
-    if (log.hasEntryAt(lastEpoch, position)) {
+    this.#offer = null;
+    if (this.#hasEntriesOf(message)) {
       log.accept(position, []);
       this.#learnCommit(position);
       this.#acknowledge();
@@ -112,15 +117,46 @@ export class Follower {
     }
     const assembly = this.#assemblyFor(message);
     if (assembly === null) return;
+    if (message.isOffer === true) {
+      this.#offer = message;
+      return;
+    }
     if (assembly.receivedBytes < assembly.totalBytes) {
       const { receivedBytes } = assembly;
       const body = { round: this.#round, position, receivedBytes };
       this.#core.send(message.from, { type: 'snapshot-received', ...body });
       return;
     }
+    this.install(message, concat(assembly));
+  }
+
+  /** The current leader's latest offer, while this log lacks its entries. */
+  get offer(): SnapshotChunk | null {
+    return this.#offer === null || this.#hasEntriesOf(this.#offer) ? null : this.#offer;
+  }
+
+  install({ position, epochs, voters }: SnapshotChunk, state: Uint8Array | null): void {
     this.#assembly = null;
-    log.reset({ to: position, epochs: message.epochs, voters: message.voters }, concat(assembly));
+    this.#offer = null;
+    this.#cleanedOffset = 0;
+    this.#core.log.reset({ to: position, epochs, voters }, state);
     this.#acknowledge();
+  }
+
+  get cleanedOffset(): Offset {
+    return this.#cleanedOffset;
+  }
+
+  /** Returns whether it sent the leader a changed offset. */
+  setCleanedOffset(offset: Offset): boolean {
+    if (offset === this.#cleanedOffset) return false;
+    this.#cleanedOffset = offset;
+    if (this.leader !== null) this.#respond(null);
+    return this.leader !== null;
+  }
+
+  #hasEntriesOf({ epochs, position }: SnapshotChunk): boolean {
+    return this.#core.log.hasEntryAt(epochs.at(-1)?.epoch ?? EPOCH_NONE, position);
   }
 
   /** Sends the acknowledgement that was waiting for a sync. */
@@ -176,7 +212,7 @@ export class Follower {
     assert(this.leader !== null, 'responses go to a known leader');
     const match = minPosition(log.synced, log.matched);
     // Runs for every append, so the message is built without the copy that `send` makes.
-    this.#core.post({
+    const message: Appended = {
       type: 'appended',
       from: self,
       to: this.leader,
@@ -186,7 +222,9 @@ export class Follower {
       received: log.matched,
       forgetful: this.#core.recoveryNonce,
       rejection,
-    });
+    };
+    const cleanedOffset = this.#cleanedOffset;
+    this.#core.post(cleanedOffset === 0 ? message : { ...message, cleanedOffset });
   }
 
   /** The transfer that this chunk starts or continues; null if the chunk is invalid. */

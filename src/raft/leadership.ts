@@ -4,6 +4,7 @@
  * count (R9).
  */
 import { assert } from '../base/assert.js';
+import type { CompactionLimits } from '../base/control-entry.js';
 import type { VoterId } from '../base/partition-key.js';
 import { comparePositions, isSamePosition, ORIGIN, type Position } from '../base/position.js';
 import type { NodeId, Offset } from '../base/units.js';
@@ -204,6 +205,7 @@ export class Leadership {
     // A follower that accepts quiescence does not respond.
     this.wake();
     progress.onHeard(message.round, this.#core.nowTick);
+    progress.cleanedOffset = message.cleanedOffset ?? 0;
     if (message.forgetful !== 0 && message.forgetful !== progress.recoveryNonce) {
       progress.startRecovery(message.forgetful, this.#core.log.end);
       return;
@@ -349,7 +351,9 @@ export class Leadership {
     if (progress.state !== 'snapshot' && isBelowLog) progress.becomeSnapshot();
     if (progress.state === 'snapshot') {
       const transfer = progress.transfer;
-      if (transfer === null) return { kind: 'capture', to: progress.id };
+      // An offer is renewed in each heartbeat round, because the state behind it can change.
+      const isOutdated = transfer === null || (transfer.isOffer && transfer.isSent);
+      if (isOutdated) return { kind: 'capture', to: progress.id };
       const start = transfer.receivedBytes;
       const end = Math.min(transfer.totalBytes, start + config.tuning.snapshotChunkBytes);
       return { kind: 'chunk', to: progress.id, start, end };
@@ -397,18 +401,19 @@ export class Leadership {
    * this log does not: after a restart the commit position advances only once the new epoch start
    * commits, which may require the follower that needs the snapshot.
    */
-  offerSnapshot(to: VoterId, position: Position, totalBytes: number): void {
+  offerSnapshot(to: VoterId, position: Position, totalBytes: number, isOffer: boolean): void {
     const progress = this.#peers.mustHave(to);
     const { log } = this.#core;
     assert(comparePositions(position, log.end) <= 0, 'a leader holds what is committed (R4, R15)');
     assert(comparePositions(position, log.start) >= 0, 'a snapshot reaches the log start');
-    progress.transfer = { position, totalBytes, receivedBytes: 0 };
+    progress.transfer = { position, totalBytes, isOffer, isSent: false, receivedBytes: 0 };
   }
 
   snapshotMessage(to: VoterId, chunkStart: number, bytes: Uint8Array): SnapshotChunk {
     const progress = this.#peers.mustHave(to);
     const transfer = progress.transfer;
     assert(transfer !== null, 'a snapshot was offered');
+    transfer.isSent = true;
     progress.pause(this.#round);
     return this.#core.envelope(to, {
       type: 'snapshot',
@@ -419,6 +424,7 @@ export class Leadership {
       totalBytes: transfer.totalBytes,
       chunkStart,
       bytes,
+      ...(transfer.isOffer && { isOffer: true }),
     }) as SnapshotChunk;
   }
 
@@ -446,6 +452,14 @@ export class Leadership {
     assert(logStartOffset <= log.commit.offset, 'log start <= high watermark', { logStartOffset });
     this.wake();
     log.appendControlEntry({ kind: 'log-start', epoch: term, at: log.end, logStartOffset });
+  }
+
+  proposeCompaction({ pointOffset, horizonOffset, cleaned }: CompactionLimits): void {
+    const { log, term: epoch } = this.#core;
+    assert(pointOffset <= log.commit.offset, 'compaction point <= high watermark', { pointOffset });
+    this.wake();
+    const at = log.end;
+    log.appendControlEntry({ kind: 'compaction', epoch, at, pointOffset, horizonOffset, cleaned });
   }
 
   /** Rejects a response that claims more than the leader has. */

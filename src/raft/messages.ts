@@ -6,7 +6,7 @@
 import type { VoterId } from '../base/partition-key.js';
 import { type ControlEntry, positionAfterEntry, type VotersEntry } from '../base/control-entry.js';
 import type { EpochEntry, Position } from '../base/position.js';
-import type { LeaderEpoch } from '../base/units.js';
+import type { LeaderEpoch, Offset } from '../base/units.js';
 
 /** The epoch of an empty log, or an unknown epoch. */
 export const EPOCH_NONE: LeaderEpoch = -1;
@@ -113,6 +113,8 @@ export type Appended = Envelope & {
   /** The nonce of a recovering replica, which does not count towards commits; otherwise 0. */
   readonly forgetful: number;
   readonly rejection: Rejection | null;
+  /** How far the follower has compacted its log. Absent if it has not. */
+  readonly cleanedOffset?: Offset;
 };
 
 /** A piece of a state snapshot for a follower that is below the leader's log start. */
@@ -128,6 +130,8 @@ export type SnapshotChunk = Envelope & {
   readonly totalBytes: number;
   readonly chunkStart: number;
   readonly bytes: Uint8Array;
+  /** Carries no bytes: the state is large, so the receiver's driver downloads it. */
+  readonly isOffer?: true;
 };
 
 export type SnapshotReceived = Envelope & {

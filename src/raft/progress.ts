@@ -17,6 +17,7 @@ import {
   ORIGIN,
   type Position,
 } from '../base/position.js';
+import type { Offset } from '../base/units.js';
 import type { RaftTuning } from './raft-config.js';
 import type { FollowerStatus } from './ready.js';
 
@@ -31,6 +32,9 @@ type Goal = { readonly end: Position; readonly tick: number };
 export type SnapshotTransfer = {
   readonly position: Position;
   readonly totalBytes: number;
+  /** See `SnapshotChunk.isOffer`. */
+  readonly isOffer: boolean;
+  isSent: boolean;
   receivedBytes: number;
 };
 
@@ -58,6 +62,8 @@ export class Progress {
   /** Whether it responded in this term. Until then, `lastHeardTick` is the creation tick. */
   #hasResponded = false;
   ackedRound = 0;
+  /** As last reported. It decreases if the follower loses or replaces its log. */
+  cleanedOffset: Offset = 0;
   /** The nonce of a recovering follower, which counts only after it has caught up; otherwise 0. */
   recoveryNonce = 0;
   recoveredAt: Position = ORIGIN;
@@ -151,6 +157,8 @@ export class Progress {
       isVoter: this.isVoter,
       state: this.state,
       match: this.match,
+      // A snapshot is about to replace what it has cleaned.
+      cleanedOffset: this.state === 'snapshot' ? 0 : this.cleanedOffset,
       isForgetful: this.recoveryNonce !== 0,
       ticksBehind: nowTick - this.caughtUpTick,
       hasCaughtUp: this.hasCaughtUp,

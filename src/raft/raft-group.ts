@@ -10,6 +10,7 @@
  * follower in its old term and can lead only a later one (R7).
  */
 import { assert, unreachable } from '../base/assert.js';
+import type { CompactionLimits } from '../base/control-entry.js';
 import { isAmong, isSameVoter, type VoterId } from '../base/partition-key.js';
 import { comparePositions, type Position } from '../base/position.js';
 import { LEADER_NONE, type NodeId, type Offset } from '../base/units.js';
@@ -298,6 +299,33 @@ export class RaftGroup {
     return true;
   }
 
+  /** Queues a compaction entry. The caller has checked {@link mayPropose}. */
+  proposeCompaction(limits: CompactionLimits): void {
+    this.#mustLead().proposeCompaction(limits);
+  }
+
+  /** Sets how far the local log is compacted. A follower reports it to its leader. */
+  setCleanedOffset(offset: Offset): void {
+    // If the report is lost, the election timer wakes the leader.
+    if (this.#follower.setCleanedOffset(offset)) this.wake();
+  }
+
+  get cleanedOffset(): Offset {
+    return this.#follower.cleanedOffset;
+  }
+
+  /** The snapshot that the driver should download, if any. */
+  get snapshotOffer(): SnapshotChunk | null {
+    return this.#follower.offer;
+  }
+
+  /** Replaces the log by the state of {@link snapshotOffer}, which the driver has synced. */
+  acceptSnapshotOffer(): void {
+    const { offer } = this.#follower;
+    assert(offer !== null, 'a snapshot is on offer');
+    this.#follower.install(offer, null);
+  }
+
   /** The log start advanced through a committed control entry or a local snapshot. */
   setLogStart(start: Position): void {
     this.#core.log.setStart(start);
@@ -368,8 +396,8 @@ export class RaftGroup {
   }
 
   /** Completes a capture order with a snapshot that ends at `position`. */
-  offerSnapshot(to: VoterId, position: Position, totalBytes: number): void {
-    this.#mustLead().offerSnapshot(to, position, totalBytes);
+  offerSnapshot(to: VoterId, position: Position, totalBytes: number, isOffer = false): void {
+    this.#mustLead().offerSnapshot(to, position, totalBytes, isOffer);
   }
 
   /** The message for a chunk order. Counts as sent. */

@@ -246,7 +246,7 @@ export class RaftLog {
   }
 
   /** Replaces everything by a snapshot that ends at `to`. */
-  reset({ to, epochs, voters }: LogReset, state: Uint8Array): void {
+  reset({ to, epochs, voters }: LogReset, state: Uint8Array | null): void {
     assert(comparePositions(to, this.#commit) > 0, 'a snapshot is ahead of the commit position', {
       to,
     });

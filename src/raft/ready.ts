@@ -6,6 +6,7 @@
 import type { VoterId } from '../base/partition-key.js';
 import type { ControlEntry, VotersEntry } from '../base/control-entry.js';
 import type { EpochEntry, Position } from '../base/position.js';
+import type { Offset } from '../base/units.js';
 import type { BatchSlice, RaftMessage, Term } from './messages.js';
 
 /** State that must be durable before any response that depends on it is sent (R6). */
@@ -33,7 +34,8 @@ export type LogWrite =
       readonly epochs: readonly EpochEntry[];
       /** The last voters entry below `to`. */
       readonly voters: VotersEntry | null;
-      readonly state: Uint8Array;
+      /** Null for an offered snapshot, which the driver has downloaded. */
+      readonly state: Uint8Array | null;
     };
 
 /**
@@ -139,6 +141,8 @@ export type FollowerStatus = {
   readonly isVoter: boolean;
   readonly state: 'probe' | 'replicate' | 'snapshot';
   readonly match: Position;
+  /** How far it is known to have compacted its log. */
+  readonly cleanedOffset: Offset;
   readonly isForgetful: boolean;
   /** Ticks since it was last known to hold everything the leader had at that moment. */
   readonly ticksBehind: number;

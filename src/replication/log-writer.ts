@@ -53,7 +53,7 @@ export class LogWriter {
         this.#log.appendControlEntry(write.mark);
         return;
       case 'reset':
-        this.#snapshots?.install(write.to, write.state);
+        if (write.state !== null) this.#snapshots?.install(write.to, write.state);
         try {
           this.#log.resetTo({ to: write.to, epochs: write.epochs, voters: write.voters });
         } finally {

@@ -244,7 +244,7 @@ export class ScenarioNode {
         written.below = [...write.epochs];
         written.votersBelow = write.voters;
         written.entries = [];
-        written.state = Buffer.from(write.state).toString();
+        written.state = Buffer.from(write.state ?? []).toString();
         this.applied = write.to;
         return;
       case 'batches': {

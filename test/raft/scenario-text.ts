@@ -77,6 +77,8 @@ function markText(mark: ControlEntry): string {
       return `|e${mark.epoch}`;
     case 'log-start':
       return `start=${mark.logStartOffset}`;
+    case 'compaction':
+      return `point=${mark.pointOffset}`;
     case 'voters':
       return `voters=${votersText(mark.voters)}`;
   }

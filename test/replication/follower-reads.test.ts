@@ -61,6 +61,7 @@ test('the leader selects only a current voter in the rack that has the offset', 
     hasCaughtUp: true,
     hasLeft: false,
     ticksUnheard: 0,
+    cleanedOffset: 0,
     isHeard: true,
   };
   const select = (...followers: FollowerStatus[]) =>

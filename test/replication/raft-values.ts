@@ -60,6 +60,13 @@ const slice: fc.Arbitrary<Slice> = fc.oneof(
     kind: 'mark' as const,
     mark: { kind: 'log-start' as const, ...mark },
   })),
+  record({
+    at: position,
+    epoch: fc.nat(),
+    pointOffset: count,
+    horizonOffset: count,
+    cleaned: fc.array(record({ offset: count, atMs: count }), { maxLength: 3 }),
+  }).map((mark) => ({ kind: 'mark' as const, mark: { kind: 'compaction' as const, ...mark } })),
   votersMark.map((mark) => ({ kind: 'mark' as const, mark })),
 );
 const rejection = fc.option(record({ position, epoch, end: position }), { nil: null });

@@ -5,10 +5,15 @@
  *     [kind, term, fields of the kind …]     position = offset, marks     slices = count, slice …
  */
 import type { VoterId } from '../../base/partition-key.js';
-import type { ControlEntry, VotersEntry } from '../../base/control-entry.js';
+import {
+  type ControlEntry,
+  compactionFields,
+  readCompactionEntry,
+  type VotersEntry,
+} from '../../base/control-entry.js';
 import type { EpochEntry, Position } from '../../base/position.js';
 import { isUuidText } from '../../base/uuid.js';
-import type { Append, RaftMessage, Rejection, Slice } from '../../raft/messages.js';
+import type { Append, RaftMessage, Rejection, Slice, SnapshotChunk } from '../../raft/messages.js';
 import type { WireReader } from './wire-reader.js';
 import type { WireWriter } from './wire-writer.js';
 
@@ -23,16 +28,19 @@ const KINDS = [
   'snapshot',
   'snapshot-received',
   'timeout-now',
+  'snapshot-offer',
 ] as const;
 
 const SLICE_BATCHES = 0;
 const SLICE_EPOCH_START = 1;
 const SLICE_LOG_START = 2;
 const SLICE_VOTERS = 3;
+const SLICE_COMPACTION = 4;
 
 export function writeMessage(out: WireWriter, message: RaftMessage, _version: number): void {
   out.begin();
-  out.integer(KINDS.indexOf(message.type));
+  const isOffer = message.type === 'snapshot' && message.isOffer === true;
+  out.integer(KINDS.indexOf(isOffer ? 'snapshot-offer' : message.type));
   out.integer(message.term);
   writeBody(out, message);
   out.end();
@@ -105,7 +113,9 @@ function writeBody(out: WireWriter, message: RaftMessage): void {
       out.integer(message.forgetful);
       writePosition(out, message.match);
       writePosition(out, message.received);
-      return writeRejection(out, message.rejection);
+      writeRejection(out, message.rejection);
+      if (message.cleanedOffset !== undefined) out.integer(message.cleanedOffset);
+      return;
     case 'snapshot':
       out.integer(message.round);
       out.integer(message.totalBytes);
@@ -161,15 +171,13 @@ function readBody(
       const match = readPosition(r);
       const received = readPosition(r);
       const rejection = readRejection(r);
-      return { type, from, to, term, round, forgetful, match, received, rejection };
+      const message = { type, from, to, term, round, forgetful, match, received, rejection };
+      return r.isAtEnd ? message : { ...message, cleanedOffset: r.integer(1) };
     }
-    case 'snapshot': {
-      const [round, totalBytes, chunkStart] = [r.integer(0), r.integer(0), r.integer(0)];
-      const [bytes, position, epochs] = [r.blob(), readPosition(r), readEpochs(r)];
-      const voters = r.isAtEnd ? null : readVoters(r);
-      const envelope = { type, from, to, term, round } as const;
-      return { ...envelope, totalBytes, chunkStart, bytes, position, epochs, voters };
-    }
+    case 'snapshot':
+      return readChunk(r, term, from, to);
+    case 'snapshot-offer':
+      return { ...readChunk(r, term, from, to), isOffer: true };
     case 'snapshot-received': {
       const [round, receivedBytes, position] = [r.integer(0), r.integer(0), readPosition(r)];
       return { type, from, to, term, round, receivedBytes, position };
@@ -198,6 +206,14 @@ function readAppend(r: WireReader, term: number, from: VoterId, to: VoterId): Ap
     commit,
     slices,
   };
+}
+
+function readChunk(r: WireReader, term: number, from: VoterId, to: VoterId): SnapshotChunk {
+  const [round, totalBytes, chunkStart] = [r.integer(0), r.integer(0), r.integer(0)];
+  const [bytes, position, epochs] = [r.blob(), readPosition(r), readEpochs(r)];
+  const voters = r.isAtEnd ? null : readVoters(r);
+  const envelope = { type: 'snapshot', from, to, term, round } as const;
+  return { ...envelope, totalBytes, chunkStart, bytes, position, epochs, voters };
 }
 
 function writePosition(out: WireWriter, position: Position): void {
@@ -230,6 +246,10 @@ function writeMark(out: WireWriter, mark: ControlEntry): void {
       out.integer(mark.epoch);
       writePosition(out, mark.at);
       return out.integer(mark.logStartOffset);
+    case 'compaction':
+      out.integer(SLICE_COMPACTION);
+      for (const field of compactionFields(mark)) out.integer(field);
+      return;
     case 'voters':
       out.integer(SLICE_VOTERS);
       writeVoters(out, mark);
@@ -246,6 +266,7 @@ function readSlices(r: WireReader): Slice[] {
 function readSlice(r: WireReader): Slice {
   const kind = r.integer(0);
   if (kind === SLICE_VOTERS) return markSlice(readVoters(r));
+  if (kind === SLICE_COMPACTION) return markSlice(readCompactionEntry(r, () => r.integer(0)));
   const epoch = r.integer(0);
   if (kind === SLICE_BATCHES) {
     const byteLength = r.integer(0);

@@ -17,7 +17,12 @@
 import { assert } from '../../../base/assert.js';
 import type { PartitionKey, VoterId } from '../../../base/partition-key.js';
 import { readInt64, readUint32, writeInt64, writeUint32 } from '../../../base/int64.js';
-import type { ControlEntry, VotersEntry } from '../../../base/control-entry.js';
+import {
+  type ControlEntry,
+  compactionFields,
+  readCompactionEntry,
+  type VotersEntry,
+} from '../../../base/control-entry.js';
 import type { EpochEntry, Position } from '../../../base/position.js';
 import type { DirectoryId } from '../../../base/units.js';
 import { crc32c } from '../../../native/crc32c.js';
@@ -47,6 +52,7 @@ const OP_UNPROMISE = 8;
 const OP_ENTRY_VOTERS = 9;
 /** A reset with a voters entry. Others use {@link OP_RESET}, which older versions can read. */
 const OP_RESET_VOTERS = 10;
+const OP_ENTRY_COMPACTION = 11;
 /** Encoded as negative log start offsets, which older versions ignore. */
 const LATE = -1;
 const CACHED = -2;
@@ -253,6 +259,10 @@ function writeControlEntry(body: number[], mark: ControlEntry): void {
     writeVoters(body, mark);
     return;
   }
+  if (mark.kind === 'compaction') {
+    body.push(OP_ENTRY_COMPACTION, ...compactionFields(mark));
+    return;
+  }
   const { kind, epoch, at } = mark;
   body.push(kind === 'epoch-start' ? OP_ENTRY_EPOCH_START : OP_ENTRY_LOG_START, epoch);
   body.push(at.offset, at.marks, mark.kind === 'log-start' ? mark.logStartOffset : -1);
@@ -271,6 +281,8 @@ function readOp(cursor: Cursor): ReplicaOp | null {
       return { kind: 'mark', mark: readControlEntry(cursor, kind) };
     case OP_ENTRY_VOTERS:
       return { kind: 'mark', mark: readVoters(cursor) };
+    case OP_ENTRY_COMPACTION:
+      return { kind: 'mark', mark: readCompactionEntry(cursor, () => cursor.next()) };
     case OP_TRUNCATE:
       return { kind: 'truncate', to: cursor.position() };
     case OP_UNPROMISE:
