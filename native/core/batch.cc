@@ -80,6 +80,7 @@ void FillFields(const Header& header, double* fields) {
   fields[kFieldProducerEpoch] = header.producer_epoch;
   fields[kFieldBaseSequence] = header.base_sequence;
   fields[kFieldCrc] = header.crc;
+  fields[kFieldKeylessCount] = 0;
 }
 
 uint32_t ComputeCrc(const uint8_t* bytes, size_t size) {
@@ -99,13 +100,15 @@ BatchFault CheckBroker(const Header& h) {
 }
 
 BatchFault CheckClient(const Header& h) {
-  constexpr int kRefused = kTransactionalBit | kControlBit | kDeleteHorizonBit;
+  constexpr int kRefused = kControlBit | kDeleteHorizonBit;
   if ((h.attributes & kRefused) != 0) return BatchFault::kBadAttributes;
   if (h.record_count < 1) return BatchFault::kBadCount;
   if (h.last_offset_delta != h.record_count - 1) return BatchFault::kBadDelta;
   if ((h.attributes & kLogAppendTimeBit) != 0) return BatchFault::kBadTimestamp;
   if (!IsSafe(h.base_timestamp)) return BatchFault::kBadTimestamp;
   if (h.producer_id < -1) return BatchFault::kBadSequence;
+  const bool is_transactional = (h.attributes & kTransactionalBit) != 0;
+  if (is_transactional && h.producer_id < 0) return BatchFault::kBadAttributes;
   if (h.producer_id >= 0 && (h.producer_epoch < 0 || h.base_sequence < 0)) {
     return BatchFault::kBadSequence;
   }
@@ -130,8 +133,8 @@ bool SkipHeaders(VarintReader* in) {
   return true;
 }
 
-BatchFault WalkRecord(VarintReader* in, int32_t index, int64_t base_timestamp,
-                      int64_t* timestamp) {
+BatchFault WalkRecord(VarintReader* in, int32_t index, int64_t base_timestamp, int64_t* timestamp,
+                      int32_t* keyless_count) {
   int32_t length;
   if (!in->Int32(&length) || length < 0) return BatchFault::kBadRecord;
   VarintReader record(nullptr, nullptr);
@@ -146,19 +149,25 @@ BatchFault WalkRecord(VarintReader* in, int32_t index, int64_t base_timestamp,
     return BatchFault::kBadTimestamp;
   }
   if (!IsSafe(*timestamp)) return BatchFault::kBadTimestamp;
-  if (!SkipBytes(&record, true) || !SkipBytes(&record, true) || !SkipHeaders(&record)) {
+  int32_t key_length;
+  if (!record.Int32(&key_length) || key_length < -1) return BatchFault::kBadRecord;
+  if (key_length == -1) {
+    ++*keyless_count;
+  } else if (!record.Skip(static_cast<size_t>(key_length))) {
     return BatchFault::kBadRecord;
   }
+  if (!SkipBytes(&record, true) || !SkipHeaders(&record)) return BatchFault::kBadRecord;
   return record.IsAtEnd() ? BatchFault::kNone : BatchFault::kBadRecord;
 }
 
-BatchFault WalkRecords(const uint8_t* bytes, const Header& h, int64_t* max_timestamp) {
+BatchFault WalkRecords(const uint8_t* bytes, const Header& h, int64_t* max_timestamp,
+                       int32_t* keyless_count) {
   VarintReader in(bytes + kBatchHeaderBytes, bytes + h.size);
   *max_timestamp = kNoTimestamp;
   for (int32_t index = 0; index < h.record_count; index++) {
     if (in.IsAtEnd()) return BatchFault::kBadCount;
     int64_t timestamp;
-    const BatchFault fault = WalkRecord(&in, index, h.base_timestamp, &timestamp);
+    const BatchFault fault = WalkRecord(&in, index, h.base_timestamp, &timestamp, keyless_count);
     if (fault != BatchFault::kNone) return fault;
     *max_timestamp = std::max(*max_timestamp, timestamp);
   }
@@ -171,7 +180,9 @@ BatchFault CheckClientRecords(uint8_t* bytes, const Header& h, double* fields) {
   // Compressed records are validated by src/records/record-scanner.ts.
   if ((h.attributes & kCodecMask) != 0) return BatchFault::kNone;
   int64_t max_timestamp;
-  const BatchFault fault = WalkRecords(bytes, h, &max_timestamp);
+  int32_t keyless_count = 0;
+  const BatchFault fault = WalkRecords(bytes, h, &max_timestamp, &keyless_count);
+  fields[kFieldKeylessCount] = keyless_count;
   if (fault != BatchFault::kNone || max_timestamp == h.max_timestamp) return fault;
   WriteU64(bytes + kMaxTimestampAt, static_cast<uint64_t>(max_timestamp));
   RewriteCrc(bytes, h.size);

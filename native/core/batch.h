@@ -59,6 +59,7 @@ enum BatchField : int {
   kFieldProducerEpoch,
   kFieldBaseSequence,
   kFieldCrc,
+  kFieldKeylessCount,
   kFieldCount,
 };
 

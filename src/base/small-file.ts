@@ -31,6 +31,16 @@ export function readWhole<F>(disk: SmallFileDisk<F>, path: string): Buffer {
   }
 }
 
+/** Creates a file without syncing it, for content that can be rebuilt. */
+export function writeWhole<F>(disk: SmallFileDisk<F>, path: string, bytes: Uint8Array): void {
+  const file = disk.openFile(path, 'create');
+  try {
+    disk.writeAt(file, 0, bytes, 0, bytes.length);
+  } finally {
+    disk.close(file);
+  }
+}
+
 /** Blocks until `directory/name` holds `bytes` durably. */
 export function writeAtomically<F>(
   disk: SmallFileDisk<F>,

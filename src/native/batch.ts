@@ -23,6 +23,8 @@ export const BATCH_PRODUCER_ID = 8;
 export const BATCH_PRODUCER_EPOCH = 9;
 export const BATCH_BASE_SEQUENCE = 10;
 export const BATCH_CRC = 11;
+/** Records with a null key. Counted only in an uncompressed batch under the client rules. */
+export const BATCH_KEYLESS_COUNT = 12;
 
 /**
  * Rules for {@link validateBatch}. Length, magic, CRC, offsets and codec are always checked. The
@@ -33,7 +35,7 @@ export const BatchRules = Object.freeze({
   REPLICA: 0,
   FILE: 0,
   /**
-   * From a client: no control, transactional or delete-horizon bit; no LogAppendTime; count and
+   * From a client: no control or delete-horizon bit; no LogAppendTime; count and
    * delta agree; the sequence fits the producer id; uncompressed records are walked. As Kafka does,
    * a maxTimestamp other than the records' own is corrected in place (with the CRC), because some
    * producers never set it.

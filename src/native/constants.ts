@@ -8,7 +8,7 @@ export const NATIVE_CONSTANTS = Object.freeze({
   /** Bytes of a record batch before its records. */
   BATCH_HEADER_BYTES: 61,
   /** Length of the shared result array of the batch calls. */
-  BATCH_FIELD_COUNT: 12,
+  BATCH_FIELD_COUNT: 13,
   BATCH_FAULT_COUNT: 11,
   JSON_DEPTH_MAX: HTTP_JSON_DEPTH_MAX,
   CUT_RECORDS_MAX: HTTP_RECORDS_MAX,

@@ -5,6 +5,7 @@
 import type { LogRange } from '../log/log-types.js';
 import type { PartitionKey } from '../base/partition-key.js';
 import type { LeaderEpoch, NodeId, Offset, WallMs } from '../base/units.js';
+import type { AbortedTransaction } from '../records/transaction-marker.js';
 
 /** Each front end maps these to its own error codes. */
 export type PartitionError =
@@ -26,6 +27,12 @@ export type PartitionError =
   | 'UNSUPPORTED_FOR_MESSAGE_FORMAT'
   | 'OUT_OF_ORDER_SEQUENCE_NUMBER'
   | 'INVALID_PRODUCER_EPOCH'
+  | 'INVALID_TXN_STATE'
+  | 'TRANSACTION_COORDINATOR_FENCED'
+  | 'INVALID_PRODUCER_ID_MAPPING'
+  | 'CONCURRENT_TRANSACTIONS'
+  | 'TRANSACTION_ABORTABLE'
+  | 'TRANSACTIONAL_ID_AUTHORIZATION_FAILED'
   | 'NOT_ENOUGH_REPLICAS'
   | 'TIMED_OUT'
   | 'STORAGE_FULL'
@@ -40,6 +47,45 @@ export type ProduceOptions = {
   readonly timeoutMs: number;
   /** Set by coordinators, which may write to internal topics. */
   readonly isInternal?: boolean;
+  /** Required for a client's transactional batch. */
+  readonly transaction?: ProduceTransaction | undefined;
+};
+
+export type ProduceTransaction = {
+  readonly transactionalId: string;
+  /** Transaction version 2: the write itself adds the partition to the transaction (KIP-890). */
+  readonly isImplicitAdd: boolean;
+};
+
+export type TransactionalProducer = ProduceTransaction & {
+  readonly producerId: number;
+  readonly producerEpoch: number;
+};
+
+export type TransactionCheck = TransactionalProducer & {
+  readonly group: PartitionKey;
+  readonly topic: string;
+  readonly timeoutMs: number;
+};
+
+/** Asks the coordinator whether the partition is in the producer's ongoing transaction. */
+export type TransactionVerifier = (
+  check: TransactionCheck,
+  done: (refusal: { readonly error: PartitionError; readonly message: string } | null) => void,
+) => void;
+
+export type TransactionMarker = {
+  readonly producerId: number;
+  readonly producerEpoch: number;
+  readonly coordinatorEpoch: number;
+  readonly isCommit: boolean;
+  /** Transaction version 2: `producerEpoch` is above that of the transaction's batches. */
+  readonly isEpochBumped: boolean;
+  /**
+   * Identifies the decision: the same on a retry, and strictly increasing per producer within a
+   * coordinator epoch. An operator's abort has none.
+   */
+  readonly decidedAtMs?: WallMs | undefined;
 };
 
 export type ProduceOutcome = {
@@ -70,6 +116,8 @@ export type FetchRequest = {
   readonly currentLeaderEpoch: LeaderEpoch | -1;
   /** Without a rack, only the leader serves the fetch. */
   readonly rack?: ClientRack | undefined;
+  /** Reads only below the last stable offset, and lists the aborted transactions. */
+  readonly isReadCommitted?: boolean | undefined;
 };
 
 /** Bytes to send: a range of a segment of this shard, or bytes that came from another shard. */
@@ -84,12 +132,19 @@ export type FetchOutcome = {
   readonly logStartOffset: Offset;
   /** Whole batches from the one that holds the wanted offset; null when there is none yet. */
   readonly data: FetchData | null;
+  /** With `isReadCommitted`, the aborted transactions that overlap `data`, if any. */
+  readonly aborted?: readonly AbortedTransaction[];
   /** The node that the client should fetch from instead. */
   readonly readReplica?: NodeId;
 };
 
 /** Whole batches from the one that holds `offset` up to `endOffset`; null: the high watermark. */
-export type ExtentRequest = { readonly offset: Offset; readonly endOffset: Offset | null };
+export type ExtentRequest = {
+  readonly offset: Offset;
+  readonly endOffset: Offset | null;
+  /** Ends at the last stable offset at the latest. */
+  readonly isReadCommitted?: boolean | undefined;
+};
 
 /** The offsets and total size of the requested batches. */
 export type Extent = {
@@ -99,17 +154,20 @@ export type Extent = {
   readonly nextOffset: Offset;
   readonly bytes: number;
   readonly highWatermark: Offset;
+  /** Nodes without transactions omit it. */
+  readonly lastStableOffset?: Offset;
   readonly logStartOffset: Offset;
   readonly leaderEpoch: LeaderEpoch | -1;
 };
 
 /** A ListOffsets lookup. */
-export type OffsetQuery =
+export type OffsetQuery = { readonly isReadCommitted?: boolean } & (
   | { readonly kind: 'earliest' }
   | { readonly kind: 'latest' }
   // `fromOffset` continues a search after a batch that held no match.
   | { readonly kind: 'max-timestamp'; readonly fromOffset?: Offset }
-  | { readonly kind: 'timestamp'; readonly timestampMs: WallMs; readonly fromOffset?: Offset };
+  | { readonly kind: 'timestamp'; readonly timestampMs: WallMs; readonly fromOffset?: Offset }
+);
 
 export type OffsetResult = {
   readonly error: PartitionError | null;
@@ -138,6 +196,10 @@ export type ProducerStatus = {
   readonly producerEpoch: number;
   readonly lastSequence: number;
   readonly lastTimestamp: WallMs;
+  /** Of its last marker, or -1. */
+  readonly coordinatorEpoch: number;
+  /** The first offset of its open transaction, or -1. */
+  readonly currentTxnStartOffset: Offset;
 };
 
 export type ProducersResult = {
@@ -185,9 +247,15 @@ export type PartitionAccess = {
   /**
    * Calls `wake` once, possibly at once, when the high watermark exceeds `offset` or leadership
    * changes. With -1 it waits for the leader to start serving. Returns a cancel function. A
-   * follower wakes at once, unless `isFollowerAllowed`.
+   * follower wakes at once, unless `isFollowerAllowed`. With `isReadCommitted`, the last stable
+   * offset takes the place of the high watermark.
    */
-  onAdvance(offset: Offset, wake: () => void, isFollowerAllowed?: boolean): () => void;
+  onAdvance(
+    offset: Offset,
+    wake: () => void,
+    isFollowerAllowed?: boolean,
+    isReadCommitted?: boolean,
+  ): () => void;
   offsetFor(
     query: OffsetQuery,
     currentLeaderEpoch: LeaderEpoch | -1,
@@ -215,6 +283,12 @@ export type LocalPartition = PartitionAccess & {
     timeoutMs: number,
     done: (outcome: DeleteOutcome) => void,
   ): void;
+  /** Ends a transaction, and responds once the marker is committed. Safe to retry. */
+  appendMarker(
+    marker: TransactionMarker,
+    timeoutMs: number,
+    done: (outcome: ProduceOutcome) => void,
+  ): void;
   /** The idempotent producers that this replica knows. Works on followers too. */
   describeProducers(done: (result: ProducersResult) => void): void;
 };
@@ -237,8 +311,8 @@ export function fetchRedirect(
   readReplica: NodeId,
   logStartOffset: Offset,
   highWatermark: Offset,
+  lastStableOffset = highWatermark,
 ): FetchOutcome {
-  const lastStableOffset = highWatermark;
   return { error: null, highWatermark, lastStableOffset, logStartOffset, data: null, readReplica };
 }
 
@@ -276,5 +350,6 @@ export const absentPartition: LocalPartition = {
   epochEnd: (_leaderEpoch, _epoch, done) => done(noEpochEnd),
   handOver: (_to, done) => done(false),
   deleteRecords: (_before, _timeoutMs, done) => done(deleteFailure('NOT_LEADER')),
+  appendMarker: (_marker, _timeoutMs, done) => done(produceFailure('NOT_LEADER', null)),
   describeProducers: (done) => done(noProducers),
 };

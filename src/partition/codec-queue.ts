@@ -10,18 +10,18 @@ import type { MonotonicMs } from '../base/units.js';
 import { crc32c } from '../native/crc32c.js';
 import type { BatchCodecs } from '../records/batch-codecs.js';
 import { codecOf, replaceBatchPayload } from '../records/batch.js';
-import type { TimestampRange } from '../records/record-scanner.js';
-import type { Rejection } from './incoming-batch.js';
+import type { RecordSummary } from '../records/record-scanner.js';
+import { type Rejection, retriable } from './incoming-batch.js';
 
 /** Few, so that a partition with expensive batches does not starve the others. */
 const RUNNING_MAX = 4;
 /** Charged for each batch on top of its size, which bounds the number of tiny ones. */
 const ENTRY_BYTES = 4_096;
 
-/** `timestamps` is null for an uncompressed batch that stays as it is. */
+/** `summary` is null for an uncompressed batch that stays as it is. */
 export type CheckedBatch = {
   readonly batch: Uint8Array;
-  readonly timestamps: TimestampRange | null;
+  readonly summary: RecordSummary | null;
 };
 
 type Outcome = CheckedBatch | Rejection;
@@ -89,9 +89,9 @@ export class CodecQueue {
   }
 
   #checkInline(batch: Uint8Array): Outcome | null {
-    if (codecOf(batch) === 0) return { batch, timestamps: null };
+    if (codecOf(batch) === 0) return { batch, summary: null };
     const scan = this.#context.codecs.scanInline(batch);
-    return scan === null || 'error' in scan ? scan : { batch, timestamps: scan };
+    return scan === null || 'error' in scan ? scan : { batch, summary: scan };
   }
 
   /** Only the front of the queue runs, which also bounds the recompressed output that waits. */
@@ -116,8 +116,8 @@ export class CodecQueue {
     try {
       const { scan, payload } = await codecs.run({ batch, targetCodec, level });
       if ('error' in scan) return scan;
-      if (targetCodec === null || payload === undefined) return { batch, timestamps: scan };
-      return { batch: replaceBatchPayload(batch, targetCodec, payload, crc32c), timestamps: scan };
+      if (targetCodec === null || payload === undefined) return { batch, summary: scan };
+      return { batch: replaceBatchPayload(batch, targetCodec, payload, crc32c), summary: scan };
     } catch (error) {
       return retriable((error as Error).message);
     }
@@ -131,9 +131,4 @@ export class CodecQueue {
     }
     this.#startNext();
   }
-}
-
-/** Clients retry this error and know that nothing was appended. */
-function retriable(message: string): Rejection {
-  return { error: 'NOT_ENOUGH_REPLICAS', message };
 }

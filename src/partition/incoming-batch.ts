@@ -3,10 +3,13 @@
  * error message and applies the topic's rules.
  */
 import { assert } from '../base/assert.js';
+import { hasCleanupPolicy } from '../base/cleanup-policy.js';
 import { BATCH_BYTES_MAX, LEGACY_BATCH_BYTES_MAX } from '../base/limits.js';
 import type { WallMs } from '../base/units.js';
 import {
+  BATCH_ATTRIBUTES,
   BATCH_BASE_SEQUENCE,
+  BATCH_KEYLESS_COUNT,
   BATCH_LAST_OFFSET_DELTA,
   BATCH_MAX_TIMESTAMP,
   BATCH_PRODUCER_EPOCH,
@@ -21,7 +24,7 @@ import {
 } from '../native/batch.js';
 import { crc32c } from '../native/crc32c.js';
 import { BATCH_HEADER_BYTES, codecOf, readBatchHeader, setMaxTimestamp } from '../records/batch.js';
-import { scanRecords, type TimestampRange } from '../records/record-scanner.js';
+import { scanRecords, type RecordSummary } from '../records/record-scanner.js';
 import type { PartitionError } from './access.js';
 
 /** The topic configs that apply to a produced batch. */
@@ -38,10 +41,13 @@ export type AppendRules = {
   readonly codec: number | null;
   /** compression.<codec>.level, for the codecs that have one */
   readonly level?: number | undefined;
+  /** cleanup.policy includes compact */
+  readonly isKeyRequired?: boolean;
 };
 
 /** Header fields the partition needs after validation. */
 export type IncomingBatch = {
+  readonly attributes: number;
   readonly recordCount: number;
   readonly producerId: number;
   readonly producerEpoch: number;
@@ -79,7 +85,7 @@ export function checkFormat(
 
 /**
  * Checks one batch of a produce request in place, and sets its maxTimestamp from its records or,
- * with LogAppendTime, from the clock. A compressed batch needs the `scanned` timestamps of its
+ * with LogAppendTime, from the clock. A compressed batch needs the `scanned` summary of its
  * records. Returns the fields, or why it is refused (always definite: nothing was appended).
  */
 export function checkIncoming(
@@ -88,13 +94,17 @@ export function checkIncoming(
   length: number,
   rules: AppendRules,
   nowMs: WallMs,
-  scanned: TimestampRange | null = null,
+  scanned: RecordSummary | null = null,
 ): IncomingBatch | Rejection {
   const malformed = checkFormat(bytes, start, length, rules.batchBytesMax);
   if (malformed !== null) return malformed;
   assert(scanned !== null || codecOf(bytes, start) === 0, 'compressed records are scanned first');
+  if (rules.isKeyRequired === true && (scanned?.keylessCount ?? field(BATCH_KEYLESS_COUNT)) > 0) {
+    return reject('INVALID_RECORD', 'a compacted topic needs a key in every record');
+  }
   const maxTimestamp = scanned?.maxTimestamp ?? field(BATCH_MAX_TIMESTAMP);
   const batch: IncomingBatch = {
+    attributes: field(BATCH_ATTRIBUTES),
     recordCount: field(BATCH_RECORD_COUNT),
     producerId: field(BATCH_PRODUCER_ID),
     producerEpoch: field(BATCH_PRODUCER_EPOCH),
@@ -131,6 +141,11 @@ export function checkReplicable(length: number, hasLargeBatches: () => boolean):
 
 export function isRejection(result: IncomingBatch | Rejection): result is Rejection {
   return 'error' in result;
+}
+
+/** Clients retry this error and know that nothing was appended. */
+export function retriable(message: string): Rejection {
+  return reject('NOT_ENOUGH_REPLICAS', message);
 }
 
 function checkNewest(timestamp: WallMs, rules: AppendRules, nowMs: WallMs): Rejection | null {
@@ -172,7 +187,7 @@ function describeFault(fault: number): Rejection {
     default:
       return reject(
         'INVALID_RECORD',
-        'attributes a client may not set (control, reserved or codec)',
+        'attributes a client may not set (control, reserved, codec, or transactional without an id)',
       );
   }
 }
@@ -197,6 +212,7 @@ export function appendRulesOf(configs: Readonly<Record<string, string>>): Append
     timestampAfterMsMax: numberOf(configs, 'message.timestamp.after.max.ms'),
     codec: codecNamed(configs['compression.type']),
     level: levelName in configs ? numberOf(configs, levelName) : undefined,
+    isKeyRequired: hasCleanupPolicy(configs, 'compact'),
   };
 }
 

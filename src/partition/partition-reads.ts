@@ -24,12 +24,14 @@ import {
   type PartitionError,
 } from './access.js';
 import { readErrorOf } from './storage-code.js';
+import type { LogTransactions } from './transactions/log-transactions.js';
 
 export type CorruptionListener = { onCorruption(from: Offset): void };
 
 export type PartitionReadsOptions = {
   readonly log: PartitionLog;
   readonly replica: Replica;
+  readonly transactions: LogTransactions;
   readonly hasFailed: () => boolean;
   /** Notified when a read finds corruption. */
   readonly events: CorruptionListener;
@@ -47,7 +49,8 @@ export class PartitionReads {
       return this.#fetch(request);
     } catch (error) {
       const isDamaged = error instanceof LograftError && error.code === 'CORRUPT';
-      if (isDamaged) this.#options.events.onCorruption(request.offset);
+      const from = error instanceof CorruptLogError ? error.offset : request.offset;
+      if (isDamaged) this.#options.events.onCorruption(from);
       return fetchFailure(readErrorOf(error));
     }
   }
@@ -76,17 +79,26 @@ export class PartitionReads {
       return;
     }
     if (query.kind !== 'latest') {
-      const { highWatermark, leaderEpoch } = replica;
-      done(lookUpOffset({ log, highWatermark, leaderEpoch }, query));
+      const { leaderEpoch } = replica;
+      done(
+        lookUpOffset(
+          { log, endOffset: this.readableEnd(query.isReadCommitted), leaderEpoch },
+          query,
+        ),
+      );
       return;
     }
     // A deposed leader would return a stale offset (R13).
     replica.confirmLeadership((isConfirmed) => {
-      const { highWatermark, leaderEpoch } = replica;
-      done(
-        isConfirmed ? offsetResult(highWatermark, -1, leaderEpoch) : offsetFailure('NOT_LEADER'),
-      );
+      if (!isConfirmed) return done(offsetFailure('NOT_LEADER'));
+      done(offsetResult(this.readableEnd(query.isReadCommitted), -1, replica.leaderEpoch));
     });
+  }
+
+  /** The end of the records that a reader with this isolation level may see. */
+  readableEnd(isReadCommitted = false): Offset {
+    const { replica, transactions } = this.#options;
+    return isReadCommitted ? transactions.lastStableOffset : replica.highWatermark;
   }
 
   epochEnd(leaderEpoch: LeaderEpoch, currentLeaderEpoch: LeaderEpoch | -1): EpochEndResult {
@@ -116,8 +128,9 @@ export class PartitionReads {
     }
     const follower =
       rack?.isLocal === false ? replica.readReplica(rack.nodeIds, request.offset) : null;
-    if (follower !== null) return fetchRedirect(follower, logStartOffset, highWatermark);
-    return this.#read(request, logStartOffset, highWatermark);
+    if (follower === null) return this.#read(request, logStartOffset, highWatermark);
+    const { lastStableOffset } = this.#options.transactions;
+    return fetchRedirect(follower, logStartOffset, highWatermark, lastStableOffset);
   }
 
   /** Never reports OFFSET_OUT_OF_RANGE, which resets a consumer: only the leader can tell. */
@@ -136,42 +149,42 @@ export class PartitionReads {
   }
 
   #read(request: FetchRequest, logStartOffset: Offset, highWatermark: Offset): FetchOutcome {
-    const range =
-      request.offset < highWatermark && request.maxBytes > 0
-        ? this.#validRange(request, highWatermark)
-        : null;
-    const isSent = range !== null && (request.isFirst || range.length <= request.maxBytes);
-    return {
-      error: null,
-      highWatermark,
-      lastStableOffset: highWatermark,
-      logStartOffset,
-      data: isSent ? { kind: 'range', range } : null,
-    };
+    const { transactions } = this.#options;
+    const { lastStableOffset } = transactions;
+    const { offset, maxBytes, isReadCommitted = false } = request;
+    const endOffset = isReadCommitted ? lastStableOffset : highWatermark;
+    const range = offset < endOffset && maxBytes > 0 ? this.#validRange(request, endOffset) : null;
+    const isSent = range !== null && (request.isFirst || range.length <= maxBytes);
+    const data = isSent ? ({ kind: 'range', range } as const) : null;
+    const outcome = { error: null, highWatermark, lastStableOffset, logStartOffset, data };
+    if (!isSent || !isReadCommitted) return outcome;
+    const aborted = transactions.abortedBetween(offset, range.nextOffset);
+    return aborted.length === 0 ? outcome : { ...outcome, aborted };
   }
 
   /** Stops before known corruption. The client reads the rest from the next leader. */
-  #validRange({ offset, maxBytes }: FetchRequest, highWatermark: Offset): LogRange | null {
+  #validRange({ offset, maxBytes }: FetchRequest, readableEnd: Offset): LogRange | null {
     const { log } = this.#options;
     const damagedFrom = log.scrub.finding?.offset ?? Number.POSITIVE_INFINITY;
-    const endOffset = offset < damagedFrom ? Math.min(highWatermark, damagedFrom) : highWatermark;
+    const endOffset = offset < damagedFrom ? Math.min(readableEnd, damagedFrom) : readableEnd;
     const range = log.locate(offset, maxBytes, endOffset);
     if (range?.baseOffset === damagedFrom) throw new CorruptLogError(damagedFrom);
     return range;
   }
 
-  #extent({ offset, endOffset }: ExtentRequest): Extent {
+  #extent({ offset, endOffset, isReadCommitted }: ExtentRequest): Extent {
     const { replica, log } = this.#options;
     const error = this.#refusal(-1);
     if (error !== null) return extentFailure(error);
     if (!replica.isServing) return extentFailure('OFFSET_NOT_AVAILABLE');
     const { highWatermark, leaderEpoch } = replica;
     const { logStartOffset } = log;
-    const watermarks = { highWatermark, logStartOffset, leaderEpoch };
+    const { lastStableOffset } = this.#options.transactions;
+    const watermarks = { highWatermark, lastStableOffset, logStartOffset, leaderEpoch };
     if (offset < logStartOffset || offset > highWatermark) {
       return { ...extentFailure('OFFSET_OUT_OF_RANGE'), ...watermarks };
     }
-    const end = Math.min(endOffset ?? highWatermark, highWatermark);
+    const end = Math.min(endOffset ?? highWatermark, this.readableEnd(isReadCommitted));
     return { error: null, ...log.extent(offset, Math.max(offset, end)), ...watermarks };
   }
 
@@ -190,7 +203,7 @@ export class PartitionReads {
 /** The leader's state at the time of a lookup. */
 type LookupView = {
   readonly log: PartitionLog;
-  readonly highWatermark: Offset;
+  readonly endOffset: Offset;
   readonly leaderEpoch: LeaderEpoch;
 };
 
@@ -214,14 +227,14 @@ function offsetFailure(error: PartitionError): OffsetResult {
 }
 
 function lookUp(
-  { log, highWatermark, leaderEpoch }: LookupView,
+  { log, endOffset, leaderEpoch }: LookupView,
   query: Exclude<OffsetQuery, { kind: 'latest' }>,
 ): OffsetResult {
   if (query.kind === 'earliest') return offsetResult(log.logStartOffset, -1, leaderEpoch);
   const found =
     query.kind === 'max-timestamp'
-      ? log.maxTimestamp(highWatermark, query.fromOffset)
-      : log.offsetForTimestamp(query.timestampMs, highWatermark, query.fromOffset);
+      ? log.maxTimestamp(endOffset, query.fromOffset)
+      : log.offsetForTimestamp(query.timestampMs, endOffset, query.fromOffset);
   if (found === null) return offsetResult(-1, -1, leaderEpoch);
   const result = offsetResult(found.offset, found.timestamp, found.leaderEpoch);
   return found.isRough === undefined ? result : { ...result, isRough: true };

@@ -2,7 +2,7 @@
  * A partition on its shard: validates produced batches, appends them through Raft and serves reads.
  * Every waiter completes exactly once. Runs on the shard thread.
  *
- * Invariant: `logStartOffset <= highWatermark <= logEndOffset`.
+ * Invariant: `logStartOffset <= lastStableOffset <= highWatermark <= logEndOffset`.
  */
 import { assert } from '../base/assert.js';
 import type { Clock } from '../base/clock.js';
@@ -13,8 +13,20 @@ import { PARTITION_POLLS_MAX, PARTITION_PRODUCES_MAX } from '../base/limits.js';
 import type { LeaderEpoch, MonotonicMs, NodeId, Offset, WallMs } from '../base/units.js';
 import type { Disk } from '../log/disk/disk.js';
 import type { PartitionLog } from '../log/partition-log.js';
-import { BATCH_HEADER_BYTES, type BatchHeader, codecOf } from '../records/batch.js';
-import type { TimestampRange } from '../records/record-scanner.js';
+import { crc32c } from '../native/crc32c.js';
+import {
+  BATCH_HEADER_BYTES,
+  type BatchHeader,
+  CONTROL_BIT,
+  codecOf,
+  readBatchHeader,
+} from '../records/batch.js';
+import type { RecordSummary } from '../records/record-scanner.js';
+import {
+  type AbortedTransaction,
+  encodeMarker,
+  readMarker,
+} from '../records/transaction-marker.js';
 import type { Replica } from '../replication/replica.js';
 import {
   type DeleteOutcome,
@@ -33,6 +45,8 @@ import {
   type ProduceOutcome,
   type ProducersResult,
   produceFailure,
+  type TransactionalProducer,
+  type TransactionMarker,
 } from './access.js';
 import { AckWaiters } from './ack-waiters.js';
 import {
@@ -42,14 +56,23 @@ import {
   checkReplicable,
   type IncomingBatch,
   isRejection,
+  type Rejection,
 } from './incoming-batch.js';
 import { LogStart } from './log-start.js';
 import type { PartitionMeter } from './partition-meter.js';
 import { replayProducers } from './producers/producer-recovery.js';
 import { type CorruptionListener, PartitionReads } from './partition-reads.js';
 import { CodecQueue, type CodecQueueContext } from './codec-queue.js';
-import type { ProducerState } from './producers/producer-state.js';
+import {
+  isTransactional,
+  type ProducerState,
+  type ProducerVerdict,
+} from './producers/producer-state.js';
 import { appendErrorOf } from './storage-code.js';
+import { LogTransactions } from './transactions/log-transactions.js';
+import { checkMarker } from './transactions/marker-check.js';
+import { TransactionalWrites } from './transactions/transactional-writes.js';
+import type { VerificationContext } from './transactions/verification-queue.js';
 import { Waiters } from './waiters.js';
 
 export type PartitionOptions = {
@@ -67,6 +90,7 @@ export type PartitionOptions = {
   /** While true, produce requests are refused. */
   readonly isDiskFull: () => boolean;
   readonly codecContext: CodecQueueContext;
+  readonly verification: VerificationContext;
   /** Whether every node can receive batches above LEGACY_BATCH_BYTES_MAX. */
   readonly hasLargeBatches: () => boolean;
   /** Notified when a read finds corruption. */
@@ -97,6 +121,12 @@ export class Partition implements LocalPartition {
   readonly #codecQueue: CodecQueue;
   readonly #hasLargeBatches: () => boolean;
   readonly #polls = new Waiters();
+  /** Long polls for the last stable offset. */
+  readonly #stablePolls = new Waiters();
+  readonly #transactions: LogTransactions;
+  readonly #verification: VerificationContext;
+  /** Created on first use, because most partitions see no transaction. */
+  #writes: TransactionalWrites | null = null;
   readonly #reads: PartitionReads;
   readonly #logStart: LogStart;
   #rules: AppendRules;
@@ -121,14 +151,17 @@ export class Partition implements LocalPartition {
     this.#acks = new AckWaiters(replica);
     this.#codecQueue = new CodecQueue(options.codecContext);
     this.#hasLargeBatches = options.hasLargeBatches;
+    this.#verification = options.verification;
+    this.#transactions = new LogTransactions(options);
     this.#logStart = new LogStart({
       log,
       replica,
-      onMoved: (offset) => this.producers.logStartMoved(offset),
+      onMoved: (offset) => this.#logStartMoved(offset),
     });
     this.#reads = new PartitionReads({
       log,
       replica,
+      transactions: this.#transactions,
       hasFailed: () => this.#failure !== null,
       events: options.events,
     });
@@ -176,7 +209,7 @@ export class Partition implements LocalPartition {
       targetCodec,
       (checked) => {
         if ('error' in checked) done(produceFailure(checked.error, checked.message));
-        else this.#admit(checked.batch, 0, checked.batch.length, checked.timestamps, options, done);
+        else this.#admit(checked.batch, 0, checked.batch.length, checked.summary, options, done);
       },
       this.#rules.level,
     );
@@ -186,7 +219,7 @@ export class Partition implements LocalPartition {
     bytes: Uint8Array,
     start: number,
     length: number,
-    timestamps: TimestampRange | null,
+    summary: RecordSummary | null,
     options: ProduceOptions,
     done: Done,
   ): void {
@@ -198,22 +231,33 @@ export class Partition implements LocalPartition {
     const nowMs = this.#clock.wallMs();
     const batch =
       checkReplicable(length, this.#hasLargeBatches) ??
-      checkIncoming(bytes, start, length, this.#rules, nowMs, timestamps);
+      checkIncoming(bytes, start, length, this.#rules, nowMs, summary);
     if (isRejection(batch)) {
       done(produceFailure(batch.error, batch.message));
       return;
     }
-    const verdict = this.producers.check(batch);
+    if (isTransactional(batch)) {
+      this.#admitTransactional(bytes.subarray(start, start + length), batch, options, done);
+    } else if (this.#mayAppend(this.producers.check(batch), batch, options, done)) {
+      this.#append(bytes, start, length, batch, options, done);
+    }
+  }
+
+  /** Responds to a duplicate or a refused batch, and then returns false. */
+  #mayAppend(
+    verdict: ProducerVerdict,
+    batch: IncomingBatch,
+    options: ProduceOptions,
+    done: Done,
+  ): boolean {
+    if (verdict === 'append') return true;
     if (typeof verdict !== 'string') {
       const { duplicate: baseOffset, lastOffset } = verdict;
       this.#acknowledge({ baseOffset, lastOffset, logAppendTimeMs: -1 }, options, done);
-      return;
-    }
-    if (verdict !== 'append') {
+    } else {
       this.#refuseSequence(verdict, batch, done);
-      return;
     }
-    this.#append(bytes, start, length, batch, options, done);
+    return false;
   }
 
   /**
@@ -317,6 +361,75 @@ export class Partition implements LocalPartition {
     done(this.#failure === null && this.replica.transferLeadership(to));
   }
 
+  // --- transactions ------------------------------------------------------------------------
+
+  #admitTransactional(
+    bytes: Uint8Array,
+    batch: IncomingBatch,
+    options: ProduceOptions,
+    done: Done,
+  ): void {
+    if (options.isInternal === true) {
+      if (this.producers.isFenced(batch)) done(produceFailure('INVALID_PRODUCER_EPOCH', null));
+      else this.#append(bytes, 0, bytes.length, batch, options, done);
+      return;
+    }
+    const proceed = (held: Uint8Array, verdict: ProducerVerdict): void => {
+      const refusal = this.#refusal(options);
+      if (refusal !== null) done(refusal);
+      else if (this.#mayAppend(verdict, batch, options, done)) {
+        this.#append(held, 0, held.length, batch, options, done);
+      }
+    };
+    const refuse = ({ error, message }: Rejection): void => done(produceFailure(error, message));
+    this.#transactionalWrites.admit(bytes, batch, options, proceed, refuse);
+  }
+
+  /** A coordinator may append a batch for the producer during `done(null)`, and no later. */
+  verifyTransaction(
+    producer: TransactionalProducer,
+    timeoutMs: number,
+    done: (refusal: Rejection | null) => void,
+  ): void {
+    this.#transactionalWrites.verify(producer, timeoutMs, done);
+  }
+
+  appendMarker(marker: TransactionMarker, timeoutMs: number, done: Done): void {
+    const options = { acks: -1, timeoutMs, isInternal: true } as const;
+    const refusal = this.#refusal(options);
+    if (refusal !== null) return done(refusal);
+    const verdict = checkMarker(marker, this.producers.get(marker.producerId));
+    // Epochs never decrease, so even a deposed leader is right to refuse.
+    if (verdict !== 'append' && typeof verdict === 'string')
+      return done(produceFailure(verdict, null));
+    const timestamp = marker.decidedAtMs ?? this.#clock.wallMs();
+    const isLogAppendTime = marker.decidedAtMs === undefined;
+    const bytes = encodeMarker({ ...marker, timestamp, isLogAppendTime }, crc32c);
+    const header = readBatchHeader(bytes, 0);
+    if (!this.#mayAppend(verdict, header, options, done)) return;
+    this.#writes?.markerAppended(marker);
+    this.#append(bytes, 0, bytes.length, header, options, done);
+  }
+
+  get lastStableOffset(): Offset {
+    return this.#transactions.lastStableOffset;
+  }
+
+  /** See {@link LogTransactions.abortedBetween}. */
+  abortedBetween(from: Offset, to: Offset): AbortedTransaction[] {
+    return this.#transactions.abortedBetween(from, to);
+  }
+
+  /** See {@link LogTransactions.capture}. */
+  captureProducers(offset: Offset): Buffer {
+    return this.#transactions.capture(offset);
+  }
+
+  get #transactionalWrites(): TransactionalWrites {
+    this.#writes ??= new TransactionalWrites(this, this.#verification);
+    return this.#writes;
+  }
+
   // --- reads -------------------------------------------------------------------------------
 
   fetch(request: FetchRequest, done: (outcome: FetchOutcome) => void): void {
@@ -332,18 +445,30 @@ export class Partition implements LocalPartition {
     done(this.#reads.extent(request));
   }
 
-  onAdvance(offset: Offset, wake: () => void, isFollowerAllowed = false): () => void {
-    const { role, isServing, highWatermark } = this.replica;
+  onAdvance(
+    offset: Offset,
+    wake: () => void,
+    isFollowerAllowed = false,
+    isReadCommitted = false,
+  ): () => void {
+    const { role, isServing } = this.replica;
     const isReadable = isServing || (isFollowerAllowed && this.replica.isReadableFollower);
-    const isDue = isReadable ? highWatermark > offset : role !== 'leader';
+    const isDue = isReadable
+      ? this.#reads.readableEnd(isReadCommitted) > offset
+      : role !== 'leader';
     // The state may have changed since the caller's fetch, which may have run on another shard.
     if (this.#failure !== null || isDue) {
       wake();
       return () => {};
     }
     // Above the limit, a long poll is not woken and runs into its timeout.
-    if (this.#polls.size >= PARTITION_POLLS_MAX) return () => {};
-    return this.#polls.add(offset + 1, Number.POSITIVE_INFINITY, wake);
+    if (this.#pollCount >= PARTITION_POLLS_MAX) return () => {};
+    const polls = isReadCommitted ? this.#stablePolls : this.#polls;
+    return polls.add(offset + 1, Number.POSITIVE_INFINITY, wake);
+  }
+
+  get #pollCount(): number {
+    return this.#polls.size + this.#stablePolls.size;
   }
 
   offsetFor(
@@ -375,6 +500,13 @@ export class Partition implements LocalPartition {
     this.producers.committed(highWatermark);
     this.#acks.committed(this.#minInSyncOffset);
     this.#polls.advance(highWatermark);
+    if (this.#stablePolls.size > 0) this.#stablePolls.advance(this.lastStableOffset);
+  }
+
+  #logStartMoved(offset: Offset): void {
+    this.producers.logStartMoved(offset);
+    this.#transactions.logStartMoved();
+    this.#stablePolls.advance(this.lastStableOffset);
   }
 
   /** With min.insync.replicas above a majority, acks can complete without a new commit. */
@@ -398,8 +530,9 @@ export class Partition implements LocalPartition {
   }
 
   /** A batch was appended to the local log, as leader or follower. */
-  appended(batch: Readonly<BatchHeader>): void {
-    this.producers.applied(batch, batch.baseOffset);
+  appended(batch: Readonly<BatchHeader>, bytes: Uint8Array, start: number): void {
+    const marker = (batch.attributes & CONTROL_BIT) === 0 ? null : readMarker(bytes, start);
+    this.producers.applied(batch, batch.baseOffset, marker);
   }
 
   /** The log was truncated to `to`: rolls the producer state back. */
@@ -430,7 +563,7 @@ export class Partition implements LocalPartition {
       this.#acks.fail();
       this.#logStart.fail();
     }
-    this.#polls.fail();
+    this.#failHeldRequests();
   }
 
   /** Stops this partition after a storage error or a failed assertion. */
@@ -438,7 +571,13 @@ export class Partition implements LocalPartition {
     this.#failure ??= message;
     this.#acks.fail();
     this.#logStart.fail();
+    this.#failHeldRequests();
+  }
+
+  #failHeldRequests(): void {
     this.#polls.fail();
+    this.#stablePolls.fail();
+    this.#writes?.leadershipChanged();
   }
 
   get failure(): string | null {
@@ -471,7 +610,7 @@ export class Partition implements LocalPartition {
       logEndOffset: this.log.logEnd.offset,
       logBytes: this.log.sizeBytes,
       openProduces: this.#acks.size,
-      openPolls: this.#polls.size,
+      openPolls: this.#pollCount,
       isQuiet: replica.isQuiescent,
       damagedFrom: this.log.scrub.finding?.offset ?? -1,
       failure: this.#failure ?? this.log.failure?.message ?? null,

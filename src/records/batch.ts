@@ -42,6 +42,7 @@ const AT_RECORD_COUNT = 57;
 
 export const CODEC_MASK = 0x07;
 export const LOG_APPEND_TIME_BIT = 0x08;
+export const TRANSACTIONAL_BIT = 0x10;
 export const CONTROL_BIT = 0x20;
 
 export type BatchHeader = {

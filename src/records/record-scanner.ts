@@ -8,14 +8,16 @@ import type { WallMs } from '../base/units.js';
 import type { BatchHeader } from './batch.js';
 
 /** Ignores records without a timestamp (-1). If none has one, the range is Infinity to -1. */
-export type TimestampRange = { readonly minTimestamp: WallMs; readonly maxTimestamp: WallMs };
+type TimestampRange = { readonly minTimestamp: WallMs; readonly maxTimestamp: WallMs };
 
 export type RecordFault = {
   readonly error: 'INVALID_RECORD' | 'INVALID_TIMESTAMP' | 'MESSAGE_TOO_LARGE';
   readonly message: string;
 };
 
-export type RecordScan = TimestampRange | RecordFault;
+export type RecordSummary = TimestampRange & { readonly keylessCount: number };
+
+export type RecordScan = RecordSummary | RecordFault;
 
 type ScannedHeader = Pick<BatchHeader, 'baseTimestamp' | 'recordCount'>;
 
@@ -53,6 +55,7 @@ export class RecordScanner {
   #headersLeft = 0;
   #minTimestamp = Number.POSITIVE_INFINITY;
   #maxTimestamp = -1;
+  #keylessCount = 0;
   #fault: RecordFault | null = null;
 
   constructor(header: ScannedHeader) {
@@ -81,7 +84,13 @@ export class RecordScanner {
     } else if (this.#recordIndex < recordCount) {
       this.#fail(`is missing: the batch declares ${recordCount} records`);
     }
-    return this.#fault ?? { minTimestamp: this.#minTimestamp, maxTimestamp: this.#maxTimestamp };
+    return (
+      this.#fault ?? {
+        minTimestamp: this.#minTimestamp,
+        maxTimestamp: this.#maxTimestamp,
+        keylessCount: this.#keylessCount,
+      }
+    );
   }
 
   /** Returns false when the varint continues in the next chunk. */
@@ -113,6 +122,8 @@ export class RecordScanner {
         if (value !== this.#recordIndex) this.#fail(`has offset delta ${value}`);
         return;
       case KEY_LENGTH:
+        if (value === -1) this.#keylessCount += 1;
+        return this.#skip(value, -1);
       case VALUE_LENGTH:
         return this.#skip(value, -1);
       case HEADER_COUNT:

@@ -79,7 +79,7 @@ export class LogWriter {
 
   #append(bytes: Uint8Array, start: number, header: BatchHeader): void {
     this.#log.appendBatch(bytes, start, header.sizeBytes, header);
-    this.#events.onAppended(header);
+    this.#events.onAppended(header, bytes, start);
   }
 
   #writeBatches(index: number, from: Offset): void {

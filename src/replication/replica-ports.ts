@@ -33,7 +33,7 @@ export type ReplicaEvents = {
   /**
    * A batch was appended locally, as leader or follower. The header is valid only during the call.
    */
-  onAppended(batch: Readonly<BatchHeader>): void;
+  onAppended(batch: Readonly<BatchHeader>, bytes: Uint8Array, start: number): void;
   /** Batches at or after `to` were removed from the local log. */
   onTruncated(to: Offset): void;
   /** The whole log was replaced by a snapshot. */

@@ -10,7 +10,7 @@ import { makeBatch, spoilt } from '../frontend/kafka/handlers/kit.js';
 import { HandClock } from '../log/support.js';
 
 const GZIP = 1;
-const VALID = { scan: { minTimestamp: 1, maxTimestamp: 2 } };
+const VALID = { scan: { minTimestamp: 1, maxTimestamp: 2, keylessCount: 0 } };
 
 function setUp() {
   const tasks: { resolve(result: CodecResult): void; reject(error: Error): void }[] = [];

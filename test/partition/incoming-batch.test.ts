@@ -37,7 +37,7 @@ test('a good batch yields the fields that the partition needs', () => {
   const shape = { count: 3, timestamp: NOW_MS, producerId: 8, producerEpoch: 2, sequence: 40 };
   assert.equal(check(makeBatch(shape)), {
     ...{ recordCount: 3, lastOffsetDelta: 2, maxTimestamp: NOW_MS },
-    ...{ producerId: 8, producerEpoch: 2, baseSequence: 40 },
+    ...{ producerId: 8, producerEpoch: 2, baseSequence: 40, attributes: 0 },
   });
   const plain = check(makeBatch({ timestamp: NOW_MS })) as IncomingBatch;
   assert.is(plain.producerId, -1);

@@ -17,6 +17,7 @@ import { ShardCounters } from '#src/observability/shard-counters.js';
 import { Partition, type PartitionOptions } from '#src/partition/partition.js';
 import { CodecPool } from '#src/pool/codec-pool.js';
 import { ProducerState } from '#src/partition/producers/producer-state.js';
+import { VerificationContext } from '#src/partition/transactions/verification-queue.js';
 import { readBatchHeader } from '#src/records/batch.js';
 import { type BatchShape, makeBatch } from '../frontend/kafka/handlers/kit.js';
 import { HandClock } from '../log/support.js';
@@ -30,6 +31,7 @@ class Played {
   highWatermark = 0;
   localSyncedOffset = 0;
   logStartOffset = 0;
+  logStart = { offset: 0, marks: 0 };
   logEnd = { offset: 0, marks: 1 };
   replicasInSync = [1, 2, 3];
   voters = [1, 2, 3, 4];
@@ -97,12 +99,13 @@ function bench(changes: Partial<PartitionOptions> = {}): Bench {
     minInSync: 1,
     isDiskFull: () => false,
     codecContext: { codecs: new CodecPool(), clock, queuedBytes: 0 },
+    verification: new VerificationContext(clock),
     hasLargeBatches: () => true,
     events: { onCorruption: () => {} },
     ...changes,
   });
   played.onAppend = (bytes, start, baseOffset) => {
-    partition.appended({ ...readBatchHeader(bytes, start), baseOffset });
+    partition.appended({ ...readBatchHeader(bytes, start), baseOffset }, bytes, start);
   };
   return { played, partition, clock };
 }

@@ -2,7 +2,13 @@
 import fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { BatchFault, BatchRules, validateBatch } from '#src/native/batch.js';
+import {
+  BATCH_KEYLESS_COUNT,
+  batchFields,
+  BatchFault,
+  BatchRules,
+  validateBatch,
+} from '#src/native/batch.js';
 import { crc32c } from '#src/native/crc32c.js';
 import {
   BATCH_HEADER_BYTES,
@@ -43,10 +49,13 @@ test('valid and damaged records get the native verdict and their own timestamps'
       seen[fault === 0 ? 'valid' : 'invalid'] += 1;
       if (fault !== 0) return assert.ok('error' in scan);
       const times = [...iterateRecords(batch, 0)].map((it) => it.timestamp).filter((it) => it >= 0);
+      const keylessCount = [...iterateRecords(batch, 0)].filter((it) => it.key === null).length;
       assert.equal(scan, {
         minTimestamp: Math.min(...times),
         maxTimestamp: Math.max(-1, ...times),
+        keylessCount,
       });
+      assert.is(batchFields[BATCH_KEYLESS_COUNT], keylessCount);
     },
   );
   fc.assert(property, { seed: 1, numRuns: 3_000 });

@@ -2,26 +2,27 @@
  * Restores producer state from the snapshot of a clean stop, or else from the log's batch headers.
  * Runs on the shard thread at startup and shutdown, and after a deep truncation.
  */
-import { LograftError } from '../../base/errors.js';
 import { isResourceExhausted } from '../../base/resource-exhaustion.js';
-import { readWhole } from '../../base/small-file.js';
-import { walkBatches } from '../../log/segment/batch-walk.js';
+import { readWhole, writeWhole } from '../../base/small-file.js';
 import type { Disk } from '../../log/disk/disk.js';
 import type { PartitionLog } from '../../log/partition-log.js';
-import { CorruptLogError } from '../../log/disk/storage-error.js';
 import { crc32c } from '../../native/crc32c.js';
-import { nextOffsetOf } from '../../records/batch.js';
-import { parseProducers, serializeProducers } from './producer-snapshot.js';
+import { AbortedFiles } from '../transactions/aborted-files.js';
+import {
+  NO_TRANSACTIONS,
+  type TransactionIndexOptions,
+} from '../transactions/transaction-index.js';
+import { walkHeaders } from './header-walk.js';
+import { parseProducers, type ProducerSnapshot, serializeProducers } from './producer-snapshot.js';
 import { ProducerState } from './producer-state.js';
 
 const SNAPSHOT = 'producer-state';
-/** Headers are read from ranges of about this size; the records between them are skipped. */
-const REPLAY_BYTES = 64 << 20;
 
 export type ProducerRecoveryOptions = {
   readonly isCleanStop: boolean;
   /** The snapshot exists but is corrupt. */
   readonly onCorruption?: (name: string) => void;
+  readonly limits?: Pick<TransactionIndexOptions, 'pageEntries' | 'endedMax'>;
 };
 
 /** Loads the producer state of a newly opened log. */
@@ -30,15 +31,17 @@ export function openProducers(
   log: PartitionLog,
   options: ProducerRecoveryOptions,
 ): ProducerState {
-  const producers = new ProducerState();
+  const store = new AbortedFiles(disk, log.directory);
+  const producers = new ProducerState({ ...options.limits, store });
   const path = `${log.directory}/${SNAPSHOT}`;
   // A power cut can leave the unsynced file empty.
   const isThere = options.isCleanStop && disk.fileSize(path) > 0;
   const snapshot = isThere ? parseProducers(readWhole(disk, path), crc32c) : null;
   if (isThere && snapshot === null) options.onCorruption?.(SNAPSHOT);
   if (snapshot !== null && snapshot.endOffset === log.logEnd.offset) {
-    producers.restore(snapshot.endOffset, snapshot.producers);
+    producers.restore(snapshot.endOffset, snapshot.producers, snapshot.transactions);
   } else {
+    if (log.logEnd.offset > 0) store.removeAll();
     replayProducers(disk, log, producers);
   }
   disk.unlink(path);
@@ -55,7 +58,11 @@ export function saveProducers(disk: Disk, log: PartitionLog, producers: Producer
   if (producers.size === 0 && log.logStart.offset === log.logEnd.offset) return;
   const path = `${log.directory}/${SNAPSHOT}`;
   try {
-    writeWhole(disk, path, serializeProducers(producers, crc32c));
+    writeWhole(
+      disk,
+      path,
+      serializeProducers(producers, crc32c, producers.transactions.snapshot()),
+    );
   } catch (error) {
     if (!isResourceExhausted(error)) throw error;
     // The next start reads the log.
@@ -63,44 +70,23 @@ export function saveProducers(disk: Disk, log: PartitionLog, producers: Producer
   }
 }
 
-function writeWhole(disk: Disk, path: string, bytes: Uint8Array): void {
-  const file = disk.openFile(path, 'create');
-  try {
-    disk.writeAt(file, 0, bytes, 0, bytes.length);
-  } finally {
-    disk.close(file);
-  }
-}
-
 /**
- * Replays all batch headers into an empty state. Throws CorruptLogError if the offsets are not
- * contiguous, which recovery does not check after a clean stop.
+ * Rebuilds the state from `base` and the batches after it, or from the whole log. Throws
+ * CorruptLogError.
  */
-export function replayProducers(disk: Disk, log: PartitionLog, producers: ProducerState): void {
-  const end = log.logEnd.offset;
-  let offset = log.logStart.offset;
-  let before = offset;
-  try {
-    while (offset < end) {
-      const range = log.locate(offset, REPLAY_BYTES, end);
-      if (range === null) throw new CorruptLogError(before);
-      let expected = range.baseOffset;
-      const rangeEnd = {
-        offset: range.nextOffset,
-        filePosition: range.filePosition + range.length,
-      };
-      walkBatches(disk, range, range.filePosition, rangeEnd, (header) => {
-        if (header.baseOffset !== expected) throw new CorruptLogError(before);
-        before = expected;
-        expected = nextOffsetOf(header);
-        producers.replayed(header, header.baseOffset);
-        return true;
-      });
-      if (expected !== range.nextOffset) throw new CorruptLogError(before);
-      offset = expected;
-    }
-  } catch (error) {
-    const isUnreadable = error instanceof LograftError && error.code === 'CORRUPT';
-    throw isUnreadable ? new CorruptLogError(before) : error;
-  }
+export function replayProducers(
+  disk: Disk,
+  log: PartitionLog,
+  producers: ProducerState,
+  base: ProducerSnapshot | null = null,
+): void {
+  const from = Math.max(log.logStart.offset, base?.endOffset ?? 0);
+  // If the log starts after the base, the markers of its transactions may be gone.
+  const transactions = base?.endOffset === from ? base.transactions : NO_TRANSACTIONS;
+  if (base === null) producers.reset();
+  else producers.restore(from, base.producers, transactions);
+  walkHeaders(disk, log, from, (header, marker) => {
+    producers.replayed(header, header.baseOffset, marker);
+    return true;
+  });
 }

@@ -36,6 +36,6 @@ export class ReplicaSnapshot implements StateSnapshots {
     const received = this.#received;
     this.#received = null;
     if (received === null) this.#producers.reset();
-    else this.#producers.restore(received.endOffset, received.producers);
+    else this.#producers.restore(received.endOffset, received.producers, received.transactions);
   }
 }

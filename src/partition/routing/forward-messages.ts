@@ -10,7 +10,9 @@ import {
   isFlag,
   isInteger,
   isText,
+  listOf,
   oneOf,
+  optional,
   orNull,
   shape,
 } from '../../base/checks.js';
@@ -23,7 +25,7 @@ export type PartitionRequest =
   | { readonly kind: 'produce'; readonly bytes: Uint8Array; readonly options: ProduceOptions }
   | { readonly kind: 'fetch'; readonly request: FetchRequest }
   | { readonly kind: 'extent'; readonly request: ExtentRequest }
-  | { readonly kind: 'advance'; readonly offset: Offset }
+  | { readonly kind: 'advance'; readonly offset: Offset; readonly isReadCommitted?: boolean }
   | { readonly kind: 'offset'; readonly question: OffsetQuery; readonly epoch: LeaderEpoch | -1 }
   | {
       readonly kind: 'epoch-end';
@@ -55,17 +57,24 @@ const isOptionalText: Check = (value) => value === null || typeof value === 'str
 
 const group = shape({ topicId: isText, partition: isCount });
 const fromOffset: Check = (value) => value === undefined || isInteger(value);
+// Nodes without transactions ignore this flag: all of their committed records are stable.
+const isReadCommitted = optional(isFlag);
 const question = oneOf({
   earliest: isAnything,
-  latest: isAnything,
-  'max-timestamp': shape({ fromOffset }),
-  timestamp: shape({ timestampMs: isInteger, fromOffset }),
+  latest: shape({ isReadCommitted }),
+  'max-timestamp': shape({ fromOffset, isReadCommitted }),
+  timestamp: shape({ timestampMs: isInteger, fromOffset, isReadCommitted }),
 });
 const partitionRequests = {
   // Only a broker's own coordinator writes to internal topics, and never through another node.
   produce: shape({
     bytes: isBytes,
-    options: shape({ acks: isAcks, timeoutMs: isCount, isInternal: isOptionalFlag }),
+    options: shape({
+      acks: isAcks,
+      timeoutMs: isCount,
+      isInternal: isOptionalFlag,
+      transaction: (value) => value === undefined,
+    }),
   }),
   fetch: shape({
     request: shape({
@@ -73,10 +82,13 @@ const partitionRequests = {
       maxBytes: isCount,
       isFirst: isFlag,
       currentLeaderEpoch: isInteger,
+      isReadCommitted,
     }),
   }),
-  extent: shape({ request: shape({ offset: isInteger, endOffset: orNull(isInteger) }) }),
-  advance: shape({ offset: isInteger }),
+  extent: shape({
+    request: shape({ offset: isInteger, endOffset: orNull(isInteger), isReadCommitted }),
+  }),
+  advance: shape({ offset: isInteger, isReadCommitted }),
   offset: shape({ question, epoch: isInteger }),
   'epoch-end': shape({ leaderEpoch: isInteger, epoch: isInteger }),
   'hand-over': shape({ to: isInteger }),
@@ -111,12 +123,16 @@ export const isFetchOutcome = shape({
   lastStableOffset: isInteger,
   logStartOffset: isInteger,
   data: (value) => value === null || fetchData(value),
+  aborted: optional(
+    listOf(shape({ producerId: isCount, firstOffset: isCount, lastOffset: isCount })),
+  ),
 });
 export const isExtent = shape({
   error: isErrorName,
   firstOffset: isInteger,
   nextOffset: isInteger,
   bytes: isCount,
+  lastStableOffset: optional(isInteger),
   highWatermark: isInteger,
   logStartOffset: isInteger,
   leaderEpoch: isInteger,

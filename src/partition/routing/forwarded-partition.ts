@@ -78,7 +78,7 @@ export class ForwardedPartition implements PartitionAccess {
   }
 
   fetch(
-    { offset, maxBytes, isFirst, currentLeaderEpoch }: FetchRequest,
+    { offset, maxBytes, isFirst, currentLeaderEpoch, isReadCommitted = false }: FetchRequest,
     done: (outcome: FetchOutcome) => void,
   ): void {
     const request = {
@@ -86,16 +86,26 @@ export class ForwardedPartition implements PartitionAccess {
       maxBytes: Math.min(maxBytes, FORWARDED_FETCH_BYTES_MAX),
       isFirst,
       currentLeaderEpoch,
+      isReadCommitted,
     };
     this.#call({ kind: 'fetch', request }, isFetchOutcome, fetchFailure('NOT_LEADER'), done);
   }
 
-  extent(request: ExtentRequest, done: (extent: Extent) => void): void {
+  extent(
+    { offset, endOffset, isReadCommitted = false }: ExtentRequest,
+    done: (extent: Extent) => void,
+  ): void {
+    const request = { offset, endOffset, isReadCommitted };
     this.#call({ kind: 'extent', request }, isExtent, extentFailure('NOT_LEADER'), done);
   }
 
-  onAdvance(offset: Offset, wake: () => void): () => void {
-    const request = { kind: 'advance', offset } as const;
+  onAdvance(
+    offset: Offset,
+    wake: () => void,
+    _isFollowerAllowed?: boolean,
+    isReadCommitted = false,
+  ): () => void {
+    const request = { kind: 'advance', offset, isReadCommitted } as const;
     return this.#send({ key: this.#key, request, timeoutMs: Infinity }, () => wake());
   }
 
@@ -155,7 +165,12 @@ export function servePartition(
 ): CancelCall {
   switch (request.kind) {
     case 'advance':
-      return partition.onAdvance(request.offset, () => respond(true));
+      return partition.onAdvance(
+        request.offset,
+        () => respond(true),
+        false,
+        request.isReadCommitted,
+      );
     case 'produce':
       partition.produce(request.bytes, 0, request.bytes.length, request.options, respond);
       break;

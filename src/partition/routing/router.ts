@@ -28,6 +28,7 @@ import {
   type ProduceOutcome,
   type ProducersResult,
   produceFailure,
+  type TransactionMarker,
 } from '../access.js';
 import type { Partition } from '../partition.js';
 import { readBytes, type ReadRange } from '../range-bytes.js';
@@ -81,6 +82,10 @@ export class PartitionRouter {
       const { group, bytes, options } = payload as ProduceCall;
       find(group).produce(bytes, 0, bytes.length, options, respond);
     });
+    link.onCall('marker', (payload, respond) => {
+      const { group, marker, timeoutMs } = payload as MarkerCall;
+      find(group).appendMarker(marker, timeoutMs, respond);
+    });
     link.onCall('fetch', (payload, respond) => {
       const { group, request } = payload as FetchCall;
       find(group).fetch(request, (outcome) => {
@@ -114,7 +119,7 @@ export class PartitionRouter {
       find(payload as PartitionKey).describeProducers(respond);
     });
     link.onNotice('poll', (payload) => {
-      const { group, offset, id, isFollowerAllowed } = payload as PollNotice;
+      const { group, offset, id, isFollowerAllowed, isReadCommitted } = payload as PollNotice;
       const key = `${index}:${id}`;
       let isOver = false;
       const wake = (): void => {
@@ -122,7 +127,7 @@ export class PartitionRouter {
         this.#held.delete(key);
         link.notify('wake', id);
       };
-      const cancel = find(group).onAdvance(offset, wake, isFollowerAllowed);
+      const cancel = find(group).onAdvance(offset, wake, isFollowerAllowed, isReadCommitted);
       // A poll that completed synchronously needs no cancel function.
       if (!isOver) this.#held.set(key, cancel);
     });
@@ -147,6 +152,7 @@ export function loadFetchData(outcome: FetchOutcome, readRange: ReadRange): Fetc
 }
 
 type ProduceCall = { group: PartitionKey; bytes: Uint8Array; options: ProduceOptions };
+type MarkerCall = { group: PartitionKey; marker: TransactionMarker; timeoutMs: number };
 type FetchCall = { group: PartitionKey; request: FetchRequest };
 type ExtentCall = { group: PartitionKey; request: ExtentRequest };
 type OffsetCall = {
@@ -161,7 +167,13 @@ type EpochEndCall = {
 };
 type TransferCall = { readonly group: PartitionKey; readonly to: NodeId };
 type DeleteCall = { group: PartitionKey; before: Offset | -1; timeoutMs: number };
-type PollNotice = { group: PartitionKey; offset: Offset; id: number; isFollowerAllowed: boolean };
+type PollNotice = {
+  group: PartitionKey;
+  offset: Offset;
+  id: number;
+  isFollowerAllowed: boolean;
+  isReadCommitted: boolean;
+};
 
 /** This thread's long polls on other shards. */
 class OpenPolls {
@@ -214,11 +226,22 @@ class OtherShardPartition implements LocalPartition {
     });
   }
 
+  appendMarker(
+    marker: TransactionMarker,
+    timeoutMs: number,
+    done: (outcome: ProduceOutcome) => void,
+  ): void {
+    const call: MarkerCall = { group: this.#group, marker, timeoutMs };
+    this.#link.call('marker', call, [], (error, result) => {
+      done(error === null ? (result as ProduceOutcome) : produceFailure('TIMED_OUT', null));
+    });
+  }
+
   fetch(request: FetchRequest, done: (outcome: FetchOutcome) => void): void {
     // Unlike a file range, these bytes stay in memory until the client has read them.
-    const { offset, isFirst, currentLeaderEpoch, rack } = request;
+    const { offset, isFirst, currentLeaderEpoch, rack, isReadCommitted } = request;
     const maxBytes = Math.min(request.maxBytes, CLIENT_OUTBOUND_BYTES_MAX);
-    const shorter = { offset, maxBytes, isFirst, currentLeaderEpoch, rack };
+    const shorter = { offset, maxBytes, isFirst, currentLeaderEpoch, rack, isReadCommitted };
     const call: FetchCall = { group: this.#group, request: shorter };
     this.#link.call('fetch', call, [], (error, result) => {
       done(error === null ? (result as FetchOutcome) : fetchFailure('NOT_LEADER'));
@@ -232,9 +255,20 @@ class OtherShardPartition implements LocalPartition {
     });
   }
 
-  onAdvance(offset: Offset, wake: () => void, isFollowerAllowed = false): () => void {
+  onAdvance(
+    offset: Offset,
+    wake: () => void,
+    isFollowerAllowed = false,
+    isReadCommitted = false,
+  ): () => void {
     const id = this.#polls.add(wake);
-    const notice: PollNotice = { group: this.#group, offset, id, isFollowerAllowed };
+    const notice: PollNotice = {
+      group: this.#group,
+      offset,
+      id,
+      isFollowerAllowed,
+      isReadCommitted,
+    };
     this.#link.notify('poll', notice);
     return () => {
       if (this.#polls.remove(id)) this.#link.notify('cancel-poll', id);

@@ -49,8 +49,8 @@ export class ReplicaEventDispatcher implements ReplicaEvents {
     this.#attached.synced();
   }
 
-  onAppended(batch: Readonly<BatchHeader>): void {
-    this.#attached.appended(batch);
+  onAppended(batch: Readonly<BatchHeader>, bytes: Uint8Array, start: number): void {
+    this.#attached.appended(batch, bytes, start);
   }
 
   onTruncated(to: Offset): void {

@@ -11,6 +11,7 @@ import type { ShardCounters } from '../../observability/shard-counters.js';
 import type { TargetVoters } from '../../raft/membership-plan.js';
 import type { PeerLiveness, PeerTransport, ReplicationTuning } from '../../replication/replica.js';
 import type { ReadFromLeader } from './batch-repairer.js';
+import type { TransactionVerifier } from '../access.js';
 import type { Partition } from '../partition.js';
 import type { BatchCodecs } from '../../records/batch-codecs.js';
 import type { SegmentAge } from './expiry-check.js';
@@ -46,6 +47,8 @@ export type ShardOptions = {
   readonly segmentAge?: SegmentAge | undefined;
   /** Whether every node can receive batches above LEGACY_BATCH_BYTES_MAX; by default not. */
   readonly hasLargeBatches?: () => boolean;
+  /** Without it, batches that would open a transaction are refused. */
+  readonly verifyTransaction?: TransactionVerifier | undefined;
   readonly transport: PeerTransport;
   /** The state of the peer links. Without it, no partition becomes quiescent. */
   readonly liveness?: PeerLiveness | undefined;

@@ -27,6 +27,7 @@ import { openLog } from './open-log.js';
 import { saveProducers } from '../producers/producer-recovery.js';
 import type { CodecQueueContext } from '../codec-queue.js';
 import { ReplicaSnapshot } from '../producers/replica-snapshot.js';
+import { VerificationContext } from '../transactions/verification-queue.js';
 import { levelOf, ReplicaEventDispatcher, type ShardListener } from './replica-events.js';
 import { RetentionScheduler } from './retention-scheduler.js';
 import { Scrubber } from './scrubber.js';
@@ -64,6 +65,7 @@ export class Shard {
   readonly #spares: DelayedAppends;
   readonly #confirmations = new PendingConfirmations();
   readonly #codecContext: CodecQueueContext;
+  readonly #verification: VerificationContext;
   readonly #retention: RetentionScheduler;
   #isDiskFull = false;
   #isDiskHung = false;
@@ -97,6 +99,7 @@ export class Shard {
     this.repairs = new Repairs(options.clock, options.logger, this.#counters);
     this.#scrubber = new Scrubber({ ...options, repairs: this.repairs });
     this.#codecContext = { codecs: options.codecs, clock: options.clock, queuedBytes: 0 };
+    this.#verification = new VerificationContext(options.clock, options.verifyTransaction);
     this.#retention = new RetentionScheduler(options);
     this.#quiet = new QuiescenceTracker({
       self: options.self.nodeId,
@@ -173,6 +176,7 @@ export class Shard {
       minInSync: minInSyncOf(spec.configs),
       isDiskFull: this.#hasFullDisk,
       codecContext: this.#codecContext,
+      verification: this.#verification,
       hasLargeBatches: this.#options.hasLargeBatches ?? (() => false),
       events: events,
     });
@@ -291,6 +295,7 @@ export class Shard {
       partition.expire(nowMs);
     }
     this.#confirmations.tick();
+    this.#verification.tick();
     this.#scrubber.tick();
     if (nowMs >= this.#nextDiskCheckMs) this.#checkDisk(nowMs);
     this.#retention.tick(nowMs, this.#partitions.values(), this.#awake);

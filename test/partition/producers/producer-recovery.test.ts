@@ -45,7 +45,7 @@ function verdicts(state: ProducerState): unknown[] {
   const ask = (producerId: number, baseSequence: number) =>
     state.check({
       ...{ producerId, producerEpoch: 0, baseSequence },
-      ...{ lastOffsetDelta: 0, maxTimestamp: 0 },
+      ...{ lastOffsetDelta: 0, maxTimestamp: 0, attributes: 0 },
     });
   return [1, 2].flatMap((producer) => Array.from({ length: 24 }, (_, s) => ask(producer, s)));
 }

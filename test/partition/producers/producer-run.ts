@@ -13,6 +13,7 @@ export function batch(
 ): ProducerBatch {
   const { id = 7, epoch = 0, timestamp = 1_000 } = options;
   return {
+    attributes: 0,
     producerId: id,
     producerEpoch: epoch,
     baseSequence,

@@ -85,6 +85,15 @@ class PlayedPartition implements LocalPartition {
     done({ error: null, logStartOffset: before });
   };
 
+  appendMarker: LocalPartition['appendMarker'] = ({ producerId }, _timeoutMs, done) =>
+    done({
+      error: null,
+      baseOffset: producerId,
+      logAppendTimeMs: -1,
+      logStartOffset: 0,
+      message: null,
+    });
+
   describeProducers: LocalPartition['describeProducers'] = (done) =>
     done({ error: null, producers: [] });
 }
@@ -186,6 +195,17 @@ test('offsets and epochs hop too', async () => {
   assert.equal(end, { error: null, leaderEpoch: 2, endOffset: 9 });
   const deleted = await new Promise((resolve) => access.deleteRecords(7, 1_000, resolve));
   assert.equal(deleted, { error: null, logStartOffset: 7 });
+  const marker = {
+    producerId: 8,
+    producerEpoch: 0,
+    coordinatorEpoch: 0,
+    isCommit: true,
+    isEpochBumped: false,
+  };
+  const ended = await new Promise<ProduceOutcome>((resolve) =>
+    access.appendMarker(marker, 100, resolve),
+  );
+  assert.is(ended.baseOffset, 8);
   const known = await new Promise((resolve) => access.describeProducers(resolve));
   assert.equal(known, { error: null, producers: [] });
   assert.is(await new Promise((resolve) => access.handOver(2, resolve)), true);

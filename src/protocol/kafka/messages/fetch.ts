@@ -3,6 +3,9 @@
  * version 13, topics are identified by id (KIP-516). Set both name and id to support every version.
  */
 import type { Decoded, Encodable } from '../schema.js';
+
+/** The `isolationLevel` of Fetch and ListOffsets that hides undecided transactions. */
+export const READ_COMMITTED = 1;
 import {
   array,
   defineApi,

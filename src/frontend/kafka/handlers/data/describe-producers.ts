@@ -1,7 +1,4 @@
-/**
- * DescribeProducers: the idempotent producer state of a partition. As in Kafka, any replica
- * responds. The transaction fields are always unset.
- */
+/** DescribeProducers: the producer state of a partition. As in Kafka, any replica responds. */
 import type {
   DescribeProducersResponse,
   describeProducersApi,
@@ -13,9 +10,6 @@ import type { Handler } from '../../handler.js';
 import type { ShardService } from '../../../../service/service.js';
 
 type PartitionResponse = DescribeProducersResponse['topics'][number]['partitions'][number];
-
-/** The coordinator epoch of a producer that has never completed a transaction. */
-const NO_TRANSACTION = -1;
 
 export const describeProducers: Handler<typeof describeProducersApi> = (
   context,
@@ -45,10 +39,6 @@ function describeOne(
     .partition({ topicId: topic.topicId, partition: partitionIndex })
     .describeProducers(({ error, producers }) => {
       const errorCode = error === null ? kafkaCode('NONE') : codeOf(error);
-      const activeProducers = producers.map((one) => ({
-        ...one,
-        coordinatorEpoch: NO_TRANSACTION,
-      }));
-      done({ partitionIndex, errorCode, activeProducers });
+      done({ partitionIndex, errorCode, activeProducers: producers });
     });
 }

@@ -22,6 +22,7 @@ import {
   type FetchRequest,
   type FetchResponse,
   type fetchApi,
+  READ_COMMITTED,
 } from '../../../../protocol/kafka/messages/fetch.js';
 import { clientWaitMs } from '../client-wait.js';
 import { currentLeader, isLedElsewhere, nodeEndpoints } from '../current-leader.js';
@@ -66,6 +67,7 @@ class FetchPoll {
   readonly #wanted: readonly Wanted[];
   readonly #bytesMax: number;
   readonly #rack: ClientRack | undefined;
+  readonly #isReadCommitted: boolean;
   #cancels: (() => void)[] = [];
   #cancelTimer: CancelTimer | null = null;
   #attempts = 0;
@@ -89,6 +91,7 @@ class FetchPoll {
     this.#respond = respond;
     this.#bytesMax = Math.min(Math.max(request.maxBytes, 1), context.settings.fetchBytesMax);
     this.#rack = clientRack(context, request.rackId);
+    this.#isReadCommitted = request.isolationLevel === READ_COMMITTED;
     const image = context.image();
     // Take a snapshot, because a later request may update the session while this one is pending.
     const isById = isByTopicId(info);
@@ -161,6 +164,7 @@ class FetchPoll {
       isFirst: isEmpty,
       currentLeaderEpoch: partition.currentLeaderEpoch,
       rack: this.#rack,
+      isReadCommitted: this.#isReadCommitted,
     };
     pass.requests.push(request);
     this.#context.partition(group).fetch(request, done);
@@ -190,11 +194,15 @@ class FetchPoll {
     };
     const isFollowerAllowed = this.#rack?.isLocal === true;
     if (isFollowerAllowed) this.#cancels.push(this.#context.clock.after(FOLLOWER_CHECK_MS, wake));
-    outcomes.forEach(({ error, highWatermark }, i) => {
+    outcomes.forEach((outcome, i) => {
       const { group, partition } = this.#wanted[i] as Wanted;
       if (group === null) return;
-      const seen = error === null ? Math.max(highWatermark, partition.fetchOffset) : highWatermark;
-      this.#cancels.push(this.#context.partition(group).onAdvance(seen, wake, isFollowerAllowed));
+      const seen =
+        outcome.error === null
+          ? Math.max(readableEnd(outcome, this.#isReadCommitted), partition.fetchOffset)
+          : outcome.highWatermark;
+      const reader = this.#context.partition(group);
+      this.#cancels.push(reader.onAdvance(seen, wake, isFollowerAllowed, this.#isReadCommitted));
     });
   }
 
@@ -227,7 +235,7 @@ class FetchPoll {
   #describe({ group, partition, isUnknownId }: Wanted, read: FetchOutcome): PartitionResponse {
     const isLeaderOnly = this.#rack === undefined || group === null;
     const outcome = isLeaderOnly ? read : maybeRedirectToLeader(this.#context, group, read);
-    const result = describe(partition.partition, outcome);
+    const result = describe(partition.partition, outcome, this.#isReadCommitted);
     if (isUnknownId && outcome.error === 'UNKNOWN_PARTITION') {
       return { ...result, errorCode: kafkaCode('UNKNOWN_TOPIC_ID') };
     }
@@ -312,9 +320,11 @@ class FetchPass {
    */
   get hasBacklog(): boolean {
     if (this.isEmpty) return false;
-    return this.outcomes.some(({ data, highWatermark }, i) => {
-      const nextOffset = data === null ? this.requests[i]?.offset : nextOffsetOf(data);
-      return nextOffset !== undefined && nextOffset < highWatermark;
+    return this.outcomes.some((outcome, i) => {
+      const request = this.requests[i] ?? null;
+      if (request === null) return false;
+      const nextOffset = outcome.data === null ? request.offset : nextOffsetOf(outcome.data);
+      return nextOffset < readableEnd(outcome, request.isReadCommitted);
     });
   }
 
@@ -331,17 +341,25 @@ type PartitionResponse = FetchResponse['responses'][number]['partitions'][number
 
 const NO_RECORDS = { bytes: Buffer.alloc(0), start: 0, length: 0 };
 
-function describe(partitionIndex: number, outcome: FetchOutcome): PartitionResponse {
+function describe(
+  partitionIndex: number,
+  outcome: FetchOutcome,
+  isReadCommitted: boolean,
+): PartitionResponse {
   return {
     partitionIndex,
     errorCode: outcome.error === null ? kafkaCode('NONE') : codeOf(outcome.error),
     highWatermark: outcome.highWatermark,
     lastStableOffset: outcome.lastStableOffset,
     logStartOffset: outcome.logStartOffset,
-    abortedTransactions: null,
+    abortedTransactions: isReadCommitted ? (outcome.aborted ?? []) : null,
     preferredReadReplica: outcome.readReplica ?? -1,
     records: recordsOf(outcome),
   };
+}
+
+function readableEnd(outcome: FetchOutcome, isReadCommitted = false): number {
+  return isReadCommitted ? outcome.lastStableOffset : outcome.highWatermark;
 }
 
 function recordsOf({ data }: FetchOutcome): PartitionResponse['records'] {

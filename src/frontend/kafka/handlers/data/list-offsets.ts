@@ -1,6 +1,7 @@
 /** ListOffsets: earliest, latest (confirmed by a quorum), by timestamp, and max timestamp. */
 import type { PartitionKey } from '../../../../base/partition-key.js';
 import type { OffsetResult, OffsetQuery } from '../../../../partition/access.js';
+import { READ_COMMITTED } from '../../../../protocol/kafka/messages/fetch.js';
 import {
   type ListOffsetsRequest,
   type ListOffsetsResponse,
@@ -37,13 +38,15 @@ const OF_REMOTE_STORAGE = new Set([TIMESTAMP_LATEST_TIERED, TIMESTAMP_EARLIEST_P
 
 export const listOffsets: Handler<typeof listOffsetsApi> = (context, request, info, respond) => {
   const repeated = repeatedKeys(request.topics);
+  const isReadCommitted = request.isolationLevel === READ_COMMITTED;
   gatherPartitions<PartitionRequest, PartitionResponse>(
     request.topics,
     (name, requested, done) => {
       const { partitionIndex } = requested;
       const isRepeated = repeated.has(keyOf(name, partitionIndex));
+      const query = queryOf(requested.timestamp, info.apiVersion);
       if (isRepeated) done({ partitionIndex, errorCode: kafkaCode('INVALID_REQUEST') });
-      else lookUpPartition(context, info.apiVersion, name, requested, done);
+      else lookUpPartition(context, query && { ...query, isReadCommitted }, name, requested, done);
     },
     (topics) => respond({ topics }),
   );
@@ -69,7 +72,7 @@ function keyOf(topic: string, partition: number): string {
 
 function lookUpPartition(
   context: ShardService,
-  apiVersion: number,
+  query: OffsetQuery | null,
   name: string,
   requested: PartitionRequest,
   done: (result: PartitionResponse) => void,
@@ -80,7 +83,6 @@ function lookUpPartition(
     done({ partitionIndex, errorCode: codeOf(unknownPartition(context)) });
     return;
   }
-  const query = queryOf(requested.timestamp, apiVersion);
   if (query === null) {
     done({ partitionIndex, errorCode: kafkaCode('UNSUPPORTED_VERSION') });
     return;
