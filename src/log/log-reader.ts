@@ -7,13 +7,16 @@ import { LograftError } from '../base/errors.js';
 import { type ControlEntry, positionAfterEntry } from '../base/control-entry.js';
 import { type Position, comparePositions } from '../base/position.js';
 import type { FilePosition, Offset, WallMs } from '../base/units.js';
+import { type BatchHeader, nextOffsetOf } from '../records/batch.js';
+import type { Decompress } from '../records/records.js';
+import type { Generation } from './compaction/generation.js';
 import {
-  type BatchHeader,
-  CODEC_MASK,
-  LOG_APPEND_TIME_BIT,
-  nextOffsetOf,
-} from '../records/batch.js';
-import { type Decompress, iterateRecords } from '../records/records.js';
+  extentInPrefix,
+  locateInPrefix,
+  maxTimestampInPrefix,
+  timestampInPrefix,
+} from './compaction/prefix-reads.js';
+import { type OffsetRange, findRecord } from './segment/record-search.js';
 import { walkBatches } from './segment/batch-walk.js';
 import type { DiskFile } from './disk/disk.js';
 import { epochOfOffset } from './epoch-history.js';
@@ -39,12 +42,14 @@ const SLICES_MAX = 1_024;
 const BUFFERED_BYTES_MAX = 1 << 20;
 const NOTHING_BUFFERED: ReadBuffered = () => null;
 
-type OffsetRange = { readonly startOffset: Offset; readonly endOffset: Offset };
-
 /** Shared, since only one result is in use at a time. */
 let scratch = Buffer.alloc(0);
 
-type Log = { readonly logEnd: Position; readonly config: LogConfig };
+type Log = {
+  readonly logEnd: Position;
+  readonly config: LogConfig;
+  readonly prefix: { readonly current: Generation | null };
+};
 
 /**
  * A read-only view of a log. It is a class because V8 gives each object literal with getters its
@@ -52,7 +57,7 @@ type Log = { readonly logEnd: Position; readonly config: LogConfig };
  */
 export class LogView {
   readonly home: SegmentContext;
-  /** Oldest first, never empty; the last one is active. */
+  /** The tail. Oldest first, never empty; the last one is active. */
   readonly segments: readonly Segment[];
   readonly state: ReplicaState;
   readonly recent: RecentBatches;
@@ -79,6 +84,21 @@ export class LogView {
   get indexIntervalBytes(): number {
     return this.#log.config.indexIntervalBytes;
   }
+
+  /** The compacted prefix, which holds all offsets below `state.start`. */
+  get prefix(): Generation | null {
+    return this.#log.prefix.current;
+  }
+
+  /** Where the part of a segment starts that the prefix does not hide. */
+  tailStartIn(segment: Segment): Boundary {
+    const { start, prefix } = this.state;
+    if (prefix === undefined || segment.baseOffset >= start.offset) {
+      return { offset: segment.baseOffset, filePosition: 0 };
+    }
+    if (segment.nextOffset <= start.offset) return segment.end();
+    return { offset: start.offset, filePosition: prefix.hiddenBytes };
+  }
 }
 
 export class LogReader {
@@ -93,6 +113,13 @@ export class LogReader {
 
   locate(offset: Offset, maxBytes: number, endOffset: Offset): LogRange | null {
     const { state, logEnd } = this.#view;
+    const prefix = this.#prefixAt(offset);
+    if (prefix !== null) {
+      if (offset >= endOffset) return null;
+      const isInLastGap = prefix.blockIndexOf(offset) === prefix.blocks.length;
+      if (isInLastGap) return this.locate(state.start.offset, maxBytes, endOffset);
+      return locateInPrefix(prefix, { startOffset: offset, endOffset }, maxBytes);
+    }
     assert(offset >= state.start.offset && endOffset <= logEnd.offset, 'the range is in the log', {
       offset,
       endOffset,
@@ -105,6 +132,22 @@ export class LogReader {
   }
 
   extent(offset: Offset, endOffset: Offset): LogExtent {
+    const prefix = this.#prefixAt(offset);
+    if (prefix === null) return this.#tailExtent(offset, endOffset);
+    const tailStart = this.#view.state.start.offset;
+    const head = extentInPrefix(prefix, { startOffset: offset, endOffset });
+    if (endOffset <= tailStart) return head;
+    const tail = this.#tailExtent(tailStart, endOffset);
+    if (head.bytes === 0) return tail;
+    if (tail.bytes === 0) return head;
+    return { ...tail, firstOffset: head.firstOffset, bytes: head.bytes + tail.bytes };
+  }
+
+  #prefixAt(offset: Offset): Generation | null {
+    return offset < this.#view.state.start.offset ? this.#view.prefix : null;
+  }
+
+  #tailExtent(offset: Offset, endOffset: Offset): LogExtent {
     const { segments } = this.#view;
     const first = this.#segmentOf(offset);
     const last = this.#segmentOf(endOffset);
@@ -162,7 +205,23 @@ export class LogReader {
     return this.#boundaryOf(this.#segmentOf(offset), offset).offset;
   }
 
+  /** The position of a batch boundary of the tail in its segment. Throws CorruptLogError. */
+  filePositionOf(offset: Offset): FilePosition {
+    const segment = this.#segmentOf(offset);
+    const first = this.#view.tailStartIn(segment);
+    if (offset === first.offset) return first.filePosition;
+    if (offset === segment.nextOffset) return segment.sizeBytes;
+    const range = this.#rangeFrom(offset, segment.nextOffset, 0);
+    if (range?.baseOffset !== offset) throw new CorruptLogError(offset);
+    return range.filePosition;
+  }
+
   offsetForTimestamp(timestamp: WallMs, range: OffsetRange): TimestampOffset | null {
+    const prefix = this.#prefixAt(range.startOffset);
+    if (prefix !== null) {
+      const found = timestampInPrefix(prefix, timestamp, range, this.#decompress);
+      return found ?? this.offsetForTimestamp(timestamp, this.#tailOf(range));
+    }
     const { startOffset, endOffset } = range;
     for (const segment of this.#view.segments) {
       if (segment.nextOffset <= startOffset || segment.baseOffset >= endOffset) continue;
@@ -174,6 +233,8 @@ export class LogReader {
   }
 
   maxTimestamp(range: OffsetRange): TimestampOffset | null {
+    const prefix = this.#prefixAt(range.startOffset);
+    if (prefix !== null) return this.#maxTimestampFrom(prefix, range);
     let best: TimestampOffset | null = null;
     for (const segment of this.#view.segments) {
       if (segment.baseOffset >= range.endOffset) break;
@@ -181,6 +242,18 @@ export class LogReader {
       if (max !== null && (best === null || max.timestamp > best.timestamp)) best = max;
     }
     return best;
+  }
+
+  #maxTimestampFrom(prefix: Generation, range: OffsetRange): TimestampOffset | null {
+    const timestamp = maxTimestampInPrefix(prefix, range);
+    const inTail = this.maxTimestamp(this.#tailOf(range));
+    if (timestamp < 0 || (inTail !== null && inTail.timestamp > timestamp)) return inTail;
+    const found = timestampInPrefix(prefix, timestamp, range, this.#decompress);
+    return found ?? this.#trimmedRecord(timestamp, range);
+  }
+
+  #tailOf({ endOffset }: OffsetRange): OffsetRange {
+    return { startOffset: this.#view.state.start.offset, endOffset };
   }
 
   #maxTimestampIn(segment: Segment, range: OffsetRange): TimestampOffset | null {
@@ -205,8 +278,13 @@ export class LogReader {
     }
     const { filePosition } = this.#boundaryOf(segment, lastOffset);
     const found = this.#recordFrom(segment, filePosition, timestamp, range);
-    if (found !== null || startOffset >= endOffset) return found;
-    // The record was trimmed from the first batch, whose header still has its timestamp.
+    return found ?? this.#trimmedRecord(timestamp, range);
+  }
+
+  /** The record was trimmed from the first batch, whose header still has its timestamp. */
+  #trimmedRecord(timestamp: WallMs, range: OffsetRange): TimestampOffset | null {
+    const { startOffset, endOffset } = range;
+    if (startOffset >= endOffset) return null;
     const leaderEpoch = epochOfOffset(this.#view.state.epochs, startOffset);
     return { offset: startOffset, timestamp, leaderEpoch, isRough: true };
   }
@@ -254,7 +332,6 @@ export class LogReader {
     range: OffsetRange,
   ): TimestampOffset | null {
     const { disk } = this.#view.home;
-    const { startOffset, endOffset } = range;
     const { epochs } = this.#view.state;
     let header: BatchHeader | null = null;
     this.#walk(segment, filePosition, (first) => {
@@ -262,21 +339,15 @@ export class LogReader {
       return false;
     });
     if (header === null) return null;
-    const { baseOffset, sizeBytes, attributes } = header as BatchHeader;
-    const leaderEpoch = epochOfOffset(epochs, baseOffset);
-    if ((attributes & CODEC_MASK) !== 0 && this.#decompress === undefined) {
-      const offset = Math.max(baseOffset, startOffset);
-      if (offset >= endOffset) return null;
-      return { offset, leaderEpoch, ...timeInside(header, offset, timestamp) };
-    }
-    const bytes = Buffer.allocUnsafe(sizeBytes);
-    disk.readAt(segment.file, filePosition, bytes, 0, sizeBytes);
-    for (const record of iterateRecords(bytes, 0, this.#decompress)) {
-      if (record.timestamp < timestamp || record.offset < startOffset) continue;
-      if (record.offset >= endOffset) return null;
-      return { offset: record.offset, timestamp: record.timestamp, leaderEpoch };
-    }
-    return null;
+    const { baseOffset, sizeBytes } = header as BatchHeader;
+    const read = (): Buffer => {
+      const bytes = Buffer.allocUnsafe(sizeBytes);
+      disk.readAt(segment.file, filePosition, bytes, 0, sizeBytes);
+      return bytes;
+    };
+    const found = findRecord(header, read, { ...range, timestamp, decompress: this.#decompress });
+    // No checksum covers the epoch in the header.
+    return found && { ...found, leaderEpoch: epochOfOffset(epochs, baseOffset) };
   }
 
   #batchesFrom(from: Position, endOffset: Offset, maxBytes: number) {
@@ -404,20 +475,4 @@ export class LogReader {
 /** The maximum end of a range. One that reaches into the write buffer is copied, so it is small. */
 function limitOf(from: FilePosition, maxBytes: number, writtenTo: FilePosition): FilePosition {
   return Math.min(from + maxBytes, Math.max(writtenTo, from + BUFFERED_BYTES_MAX));
-}
-
-/** Estimates from the header alone the first timestamp >= `timestamp`, starting at `offset`. */
-function timeInside(
-  { attributes, baseOffset, baseTimestamp, maxTimestamp, recordCount }: BatchHeader,
-  offset: Offset,
-  timestamp: WallMs,
-): Pick<TimestampOffset, 'timestamp' | 'isRough'> {
-  const hasOneTimestamp = (attributes & LOG_APPEND_TIME_BIT) !== 0 || recordCount === 1;
-  if (hasOneTimestamp) return { timestamp: maxTimestamp };
-  // Only an estimate: the first record may have a timestamp delta too.
-  const isFirst = offset === baseOffset && baseTimestamp >= timestamp;
-  return {
-    timestamp: isFirst ? Math.min(baseTimestamp, maxTimestamp) : maxTimestamp,
-    isRough: true,
-  };
 }

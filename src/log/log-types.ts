@@ -73,6 +73,16 @@ export type LogReset = {
   readonly voters: VotersEntry | null;
 };
 
+/** The compacted prefix that a replica's state refers to. */
+export type PrefixReference = {
+  readonly generation: number;
+  /** If the prefix ends inside a tail segment: the size of that segment's head. */
+  readonly hiddenBytes: number;
+};
+
+/** A new prefix, and the log start offset that takes effect with it. */
+export type PrefixChange = PrefixReference & { readonly logStartOffset: Offset };
+
 /** A change to a replica's state, kept in the state WAL until the next checkpoint. */
 export type ReplicaOp =
   | { readonly kind: 'mark'; readonly mark: ControlEntry }
@@ -80,8 +90,10 @@ export type ReplicaOp =
   | { readonly kind: 'truncate'; readonly to: Position }
   /** Lowers the synced and promised offsets ahead of a truncation. */
   | { readonly kind: 'unpromise'; readonly offset: Offset }
-  /** Discards everything; the log restarts empty at `to`. */
-  | ({ readonly kind: 'reset' } & LogReset)
+  /** Discards everything; the log restarts at `to`, empty or with a prefix that ends there. */
+  | ({ readonly kind: 'reset'; readonly prefix?: PrefixChange } & LogReset)
+  /** Replaces everything before `start` with a compacted prefix. */
+  | { readonly kind: 'prefix'; readonly start: Position; readonly prefix: PrefixChange }
   | { readonly kind: 'log-start'; readonly logStartOffset: Offset; readonly start: Position }
   /** Advances the synced and promised offsets. */
   | { readonly kind: 'synced'; readonly syncedOffset: Offset; readonly promisedOffset: Offset }
@@ -116,6 +128,7 @@ export type RecoveryCase =
   | 'synced-bytes-missing'
   | 'left-over-bytes'
   | 'left-over-file'
+  | 'prefix-damaged'
   | 'name-restored'
   | 'state-lost'
   | 'folder-lost'

@@ -10,7 +10,7 @@
  *   control entries, truncations ─▶ state WAL ──┴▶ syncTo: segment, directory and WAL together
  */
 import { assert } from '../base/assert.js';
-import type { LograftError } from '../base/errors.js';
+import { LograftError } from '../base/errors.js';
 import type { PartitionKey } from '../base/partition-key.js';
 import { readInt64 } from '../base/int64.js';
 import type { ControlEntry, VotersEntry } from '../base/control-entry.js';
@@ -22,6 +22,10 @@ import {
   isSamePosition,
 } from '../base/position.js';
 import type { LeaderEpoch, Offset, TopicId, WallMs } from '../base/units.js';
+import { type Cleaning, CompactedPrefix } from './compaction/compacted-prefix.js';
+import { type DirtySegment, dirtySegments, tailSources } from './compaction/dirty-segments.js';
+import { recoverPrefix } from './compaction/prefix-recovery.js';
+import type { StagedPrefix } from './compaction/staged-prefix.js';
 import { DataWalCoverage } from './wal/data/data-wal-coverage.js';
 import { epochEnd, epochEndingAt } from './epoch-history.js';
 import { FileCache } from './disk/file-cache.js';
@@ -53,7 +57,7 @@ import {
 import { proposeLogStart, type SegmentFile } from './retention.js';
 import type { Segment, SegmentContext } from './segment/segment.js';
 import { SegmentList } from './segment/segment-list.js';
-import { asStorageError } from './disk/storage-error.js';
+import { asStorageError, storageError } from './disk/storage-error.js';
 import { type SyncDone, SyncTracker } from './sync-tracker.js';
 import type { Wal } from './wal/state/wal.js';
 import type { Clock } from '../base/clock.js';
@@ -101,6 +105,8 @@ export class PartitionLog {
   readonly findings: readonly RecoveryFinding[];
   /** The background corruption check, driven by the log's owner. */
   readonly scrub: LogScrub;
+  /** The compacted part of the log, below {@link logStart}; usually empty. */
+  readonly prefix: CompactedPrefix;
   readonly #group: PartitionKey;
   readonly #context: SegmentContext;
   readonly #wal: Wal;
@@ -108,6 +114,7 @@ export class PartitionLog {
   readonly #state: ReplicaState;
   readonly #segments: SegmentList;
   readonly #recent = new RecentBatches();
+  readonly #view: LogView;
   readonly #reader: LogReader;
   readonly #syncTracker: SyncTracker;
   readonly #health: LogHealth;
@@ -145,9 +152,14 @@ export class PartitionLog {
     this.#state = recovered.state;
     this.#segments = new SegmentList(this.#context, recovered.segments);
     this.#logEnd = { offset: this.#segments.endOffset, marks: this.#state.endMarks };
-    const view = new LogView(this, this.#context, this.#segments.all, this.#state, this.#recent);
-    this.#reader = new LogReader(view, options.decompress);
-    this.scrub = new LogScrub(view, this.#health);
+    const home = this.#context;
+    this.prefix = new CompactedPrefix(
+      { log: this, home, wal, state: this.#state, tail: this.#segments, health: this.#health },
+      recoverPrefix(home, wal, this.#state, recovered.findings),
+    );
+    this.#view = new LogView(this, this.#context, this.#segments.all, this.#state, this.#recent);
+    this.#reader = new LogReader(this.#view, options.decompress);
+    this.scrub = new LogScrub(this.#view, this.#health);
     this.#coverage = new DataWalCoverage({ batches, group: this.#group, state: this.#state });
     this.#syncTracker = new SyncTracker({
       disk,
@@ -191,7 +203,10 @@ export class PartitionLog {
     return this.#state.logStartOffset;
   }
 
-  /** Position of the first retained entry: a batch boundary at or before `logStartOffset`. */
+  /**
+   * Position of the first entry that Raft can replicate: the end of the compacted prefix, or
+   * without one a batch boundary at or before `logStartOffset`.
+   */
   get logStart(): Position {
     return this.#state.start;
   }
@@ -205,7 +220,7 @@ export class PartitionLog {
     return this.#syncTracker.synced;
   }
 
-  /** The last epoch that starts before {@link logStart}, and all later ones. */
+  /** The last epoch that starts before the first retained batch, and all later ones. */
   get epochs(): readonly EpochEntry[] {
     return this.#state.epochs;
   }
@@ -231,7 +246,11 @@ export class PartitionLog {
   }
 
   get sizeBytes(): number {
-    return this.#segments.sizeBytes;
+    return this.prefix.sizeBytes + this.#segments.sizeBytes;
+  }
+
+  get activeBaseOffset(): Offset {
+    return this.#segments.active.baseOffset;
   }
 
   /** The reason why the log rejects writes, or null. */
@@ -361,25 +380,96 @@ export class PartitionLog {
       this.#coverage.truncateTo(p.offset);
     });
     this.#logEnd = p;
+    this.prefix.invalidateCleanings(p.offset);
     this.#syncTracker.truncateTo(p);
     this.#folder.invalidateEpochs();
   }
 
-  /** Discards all entries and restarts the log at a new position. Blocks. */
-  resetTo(reset: LogReset): void {
+  /**
+   * Discards all entries and restarts the log at a new position, optionally with a sealed prefix
+   * that ends there. Atomic. Blocks.
+   */
+  resetTo(reset: LogReset, staged: StagedPrefix | null = null): void {
     const { to: p } = reset;
     this.#checkWritable();
-    this.#health.change('reset', () => {
-      this.#apply({ kind: 'reset', ...reset });
-      this.#coverage.truncateNow(0);
-      this.#wal.flushNow();
+    const isFit = staged === null || (staged.endOffset === p.offset && !staged.hasEnded);
+    assert(isFit, 'an installed prefix ends where the log restarts', { to: p });
+    this.prefix.invalidateCleanings(0);
+    this.#health.changeOrFail('reset', () => {
+      this.#apply({ kind: 'reset', ...reset, ...(staged && { prefix: staged.change(0, 0) }) });
+      try {
+        this.#coverage.truncateNow(0);
+        this.#wal.flushNow();
+      } finally {
+        // The record may be on disk even after an error, so the folder must not be deleted.
+        this.prefix.replace(staged);
+      }
       this.#recent.clear();
       this.#segments.resetTo(p.offset);
-      this.#logEnd = p;
-      this.#syncTracker.resetTo(p);
-      this.#folder.checkpointNow();
     });
+    this.#logEnd = p;
+    this.#syncTracker.resetTo(p);
     this.#folder.invalidateEpochs();
+    this.#health.change('reset', () => this.#folder.checkpointNow());
+  }
+
+  /**
+   * Prepares to rewrite everything below `endOffset`, a committed batch boundary. Syncs the tail
+   * first, since the cleaner reads its files. Fails with CLOSED if the log has moved on meanwhile.
+   */
+  beginCleaning(
+    endOffset: Offset,
+    done: (error: Error | null, cleaning: Cleaning | null) => void,
+  ): void {
+    if (this.failure !== null) return done(this.failure, null);
+    this.#syncTracker.syncSegments(this.#logEnd, (syncError) => {
+      if (syncError !== null) return done(storageError(syncError, `sync ${this.directory}`), null);
+      let cleaning: Cleaning;
+      try {
+        const tail = () => tailSources(this.#view, this.#reader, endOffset);
+        cleaning = this.#health.read(() => this.prefix.stageCleaning(endOffset, tail));
+      } catch (error) {
+        if (!(error instanceof LograftError)) throw error;
+        return done(error, null);
+      }
+      done(null, cleaning);
+    });
+  }
+
+  /**
+   * Replaces everything below the end of a sealed prefix, which must be committed, and moves
+   * {@link logStart} there. Durable with {@link syncTo}. Returns false if the log has moved on. A
+   * prefix that is not swapped in is aborted.
+   */
+  swapPrefix(staged: StagedPrefix): boolean {
+    const { endOffset } = staged;
+    try {
+      if (this.prefix.isStale(staged) || !this.prefix.canEndAt(endOffset)) return false;
+      this.#checkWritable();
+      if (this.activeBaseOffset < endOffset) this.rollSegment();
+      const hiddenBytes = this.#health.read(() => this.#reader.filePositionOf(endOffset));
+      const prefix = staged.change(hiddenBytes, this.logStartOffset);
+      this.#apply({ kind: 'prefix', start: positionBefore(this.#state, endOffset), prefix });
+      this.prefix.invalidateCleanings(0);
+      this.prefix.replace(staged);
+    } finally {
+      staged.abort();
+    }
+    this.prefix.deleteObsolete();
+    if ((this.scrub.finding?.offset ?? endOffset) < endOffset) this.scrub.restart();
+    return true;
+  }
+
+  /** Seals the active segment, unless it is empty or the disk is full. */
+  rollSegment(): void {
+    if (this.failure !== null || this.#segments.active.isEmpty) return;
+    this.#folder.change();
+    this.#health.attempt('roll', () => this.#roll());
+  }
+
+  /** The segments that the prefix does not cover, oldest first. The last one is active. */
+  dirtySegments(): DirtySegment[] {
+    return this.#health.read(() => dirtySegments(this.#view));
   }
 
   /** Discards an unusable log, so that the leader replicates it again. */
@@ -401,7 +491,8 @@ export class PartitionLog {
 
   /**
    * Whole batches of one segment from the one that holds `offset`, below `endOffset`; the first one
-   * even when it is larger than `maxBytes`. Null when `endOffset` is reached.
+   * even when it is larger than `maxBytes`. Null when `endOffset` is reached. An offset that
+   * compaction has removed stands for the next batch.
    */
   locate(offset: Offset, maxBytes: number, endOffset: Offset): LogRange | null {
     return this.#health.read(() => this.#reader.locate(offset, maxBytes, endOffset));
@@ -438,21 +529,26 @@ export class PartitionLog {
 
   /** Returns the log start offset that retention proposes, or null. Deletes nothing. */
   applyRetention(nowMs: WallMs, highWatermark: Offset): Offset | null {
-    const { logStartOffset } = this.#state;
-    const segments = this.#segments.all.filter(({ nextOffset }) => nextOffset > logStartOffset);
-    return proposeLogStart(
-      segments.map((segment) => segment.forRetention()),
-      this.#config,
-      nowMs,
-      highWatermark,
-    );
+    const tail = this.#readableTail().map((segment) => {
+      const { nextOffset, sizeBytes, maxTimestamp } = segment.forRetention();
+      const hiddenBytes = this.#view.tailStartIn(segment).filePosition;
+      return { nextOffset, sizeBytes: sizeBytes - hiddenBytes, maxTimestamp };
+    });
+    const segments = [...this.prefix.forRetention(), ...tail];
+    return proposeLogStart(segments, this.#config, nowMs, highWatermark);
   }
 
   /** The segments that moving the log start to `offset` would delete, as they are now. */
   segmentsBelow(offset: Offset): SegmentFile[] {
-    return this.#segments.all
-      .filter((it) => it.baseOffset < offset && it.nextOffset > this.#state.logStartOffset)
+    const tail = offset > this.prefix.endOffset ? this.#readableTail() : [];
+    return [...this.prefix.segments, ...tail]
+      .filter(({ baseOffset }) => baseOffset < offset)
       .map(({ path, sizeBytes, nextOffset }) => ({ path, sizeBytes, nextOffset }));
+  }
+
+  #readableTail(): Segment[] {
+    const from = Math.max(this.logStartOffset, this.prefix.endOffset);
+    return this.#segments.all.filter(({ nextOffset }) => nextOffset > from);
   }
 
   /** Hides records below `offset`, and deletes whole segments once that is durable. */
@@ -465,12 +561,13 @@ export class PartitionLog {
     });
     this.#health.change('move the start of', () => {
       if (offset === this.#logEnd.offset && !this.#segments.active.isEmpty) this.#roll();
-      const start = positionBefore(this.#state, this.#reader.baseOffsetOf(offset));
+      const isInPrefix = offset < this.prefix.endOffset;
+      const start = isInPrefix
+        ? this.#state.start
+        : positionBefore(this.#state, this.#reader.baseOffsetOf(offset));
       this.#apply({ kind: 'log-start', logStartOffset: offset, start });
-      this.#wal.flush((error) => {
-        if (error !== null || this.#health.isClosed) return;
-        this.#health.attempt('unlink in', () => this.#segments.dropBelow(start.offset));
-      });
+      if (!isInPrefix) this.prefix.replace(null);
+      this.prefix.deleteObsolete();
     });
   }
 
@@ -492,7 +589,9 @@ export class PartitionLog {
 
   /** Rewrites corrupt metadata files and returns their names. */
   repairFolder(): string[] {
-    return this.failure === null ? this.#folder.repair() : [];
+    if (this.failure !== null) return [];
+    const manifests = this.#health.read(() => this.prefix.current?.repairManifest() ?? []);
+    return [...this.#folder.repair(), ...manifests];
   }
 
   /**
@@ -513,6 +612,7 @@ export class PartitionLog {
   closeAbruptly(): void {
     this.#coverage.close();
     this.#health.close();
+    this.prefix.close();
     this.#folder.close();
     this.#syncTracker.close();
     this.#context.files.closeUnder(this.directory);

@@ -44,7 +44,7 @@ export function proposeLogStart(
   return proposed;
 }
 
-function totalBytes(segments: readonly RetainedSegment[]): number {
+export function totalBytes(segments: readonly RetainedSegment[]): number {
   return segments.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
 }
 

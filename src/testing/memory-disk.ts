@@ -6,7 +6,14 @@
  */
 import type { Prng } from '../base/prng.js';
 import type { BatchCheck, BatchCheckDone } from '../native/batch-check.js';
-import type { DiskFile, OpenMode, SyncDone, ThreadedDisk, WriteDone } from '../log/disk/disk.js';
+import type {
+  DiskFile,
+  OpenMode,
+  ReadDone,
+  SyncDone,
+  ThreadedDisk,
+  WriteDone,
+} from '../log/disk/disk.js';
 import { parentOf, WriteThrough } from '../log/disk/disk.js';
 import { checkBatchesInMemory } from './memory-batch-check.js';
 import {
@@ -229,6 +236,15 @@ export class MemoryDisk extends WriteThrough implements ThreadedDisk {
     this.counters.reads += 1;
     this.counters.readBytes += count;
     return count;
+  }
+
+  readLater(file: DiskFile, position: number, bytes: Uint8Array, done: ReadDone): void {
+    const generation = this.#generation;
+    this.#schedule(() => {
+      if (generation !== this.#generation) return;
+      if (this.failRead?.test(file.path)) done(errnoError('EIO', file.path), 0);
+      else done(null, this.readAt(file, position, bytes, 0, bytes.length));
+    });
   }
 
   /** Reads by descriptor, in place of sendfile. */

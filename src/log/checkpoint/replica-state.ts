@@ -17,20 +17,22 @@ import type { Offset, TopicId, WallMs } from '../../base/units.js';
 import { crc32c } from '../../native/crc32c.js';
 import type { Disk } from '../disk/disk.js';
 import { pruneEpochs, truncateEpochs } from '../epoch-history.js';
-import type { ReplicaOp } from '../log-types.js';
+import type { PrefixChange, PrefixReference, ReplicaOp } from '../log-types.js';
 
 export type ReplicaState = {
   /** Sequence number of the last operation applied. */
   opSequence: number;
   /** First offset a client may read; it may lie inside a batch. */
   logStartOffset: Offset;
-  /** Position of the first retained entry: a batch boundary at or before logStartOffset. */
+  /** Position of the first entry that Raft can replicate; a batch boundary. */
   start: Position;
+  /** Holds the offsets below `start`. Invariant: set exactly if logStartOffset < start.offset. */
+  prefix?: PrefixReference;
   /** Number of control entries before the log end. */
   endMarks: number;
   /** Control entries at or after `start`, in order. */
   marks: ControlEntry[];
-  /** The last epoch that starts before `start`, and all that start later. */
+  /** The last epoch that starts before the first retained batch, and all that start later. */
   epochs: EpochEntry[];
   /** The last voters entry before `start`, if any. */
   votersBefore?: VotersEntry | undefined;
@@ -114,15 +116,17 @@ export function applyOp(state: ReplicaState, op: ReplicaOp): void {
       if (state.cachedBelow !== ALL_OFFSETS) delete state.cachedBelow;
       state.syncedOffset = op.to.offset;
       state.promisedOffset = op.to.offset;
+      if (op.prefix === undefined) delete state.prefix;
+      else setPrefix(state, op.prefix);
       return;
     case 'log-start':
       if (op.logStartOffset <= state.logStartOffset) return;
       state.logStartOffset = op.logStartOffset;
-      state.start = op.start;
-      state.votersBefore = votersOf(state).findLast(({ at }) => comparePositions(at, op.start) < 0);
-      state.marks = state.marks.filter(({ at }) => comparePositions(at, op.start) >= 0);
-      state.epochs = pruneEpochs(state.epochs, op.start);
-      return;
+      if (op.logStartOffset >= op.start.offset && state.prefix !== undefined) delete state.prefix;
+      return moveStart(state, op.start);
+    case 'prefix':
+      setPrefix(state, op.prefix);
+      return moveStart(state, op.start);
     case 'synced':
       state.syncedOffset = Math.max(state.syncedOffset, op.syncedOffset);
       state.promisedOffset = Math.max(state.promisedOffset, op.promisedOffset);
@@ -169,6 +173,20 @@ export function positionBefore({ marks, endMarks }: ReplicaState, offset: Offset
   while (behind < marks.length && (marks.at(-1 - behind) as ControlEntry).at.offset >= offset)
     behind++;
   return { offset, marks: endMarks - behind };
+}
+
+function setPrefix(state: ReplicaState, { logStartOffset, ...prefix }: PrefixChange): void {
+  state.logStartOffset = logStartOffset;
+  state.prefix = prefix;
+}
+
+/** Consumers still need the epochs of a compacted prefix, to detect truncation (KIP-320). */
+function moveStart(state: ReplicaState, start: Position): void {
+  state.start = start;
+  state.votersBefore = votersOf(state).findLast(({ at }) => comparePositions(at, start) < 0);
+  state.marks = state.marks.filter(({ at }) => comparePositions(at, start) >= 0);
+  const first = state.prefix === undefined ? start : { offset: state.logStartOffset, marks: 0 };
+  state.epochs = pruneEpochs(state.epochs, first);
 }
 
 /** Removes control entries and epochs at or after `to`, and caps the durability offsets. */

@@ -14,6 +14,8 @@ export type OpenMode = 'read' | 'existing' | 'create';
 
 export type SyncDone = (error: Error | null) => void;
 
+export type ReadDone = (error: Error | null, count: number) => void;
+
 /** Releases a {@link Disk.hold}. With an error, the held writes fail. */
 export type ReleaseHold = (error: Error | null) => void;
 
@@ -48,6 +50,8 @@ export interface Disk {
     start: number,
     length: number,
   ): number;
+  /** A background {@link readAt} of a synced file, which the caller keeps open. */
+  readLater(file: DiskFile, position: number, bytes: Uint8Array, done: ReadDone): void;
   truncate(file: DiskFile, length: number): void;
   /** Preallocates space without changing the file size. Throws if the disk is full. */
   reserve(file: DiskFile, from: number, length: number): void;
@@ -204,6 +208,10 @@ export abstract class DelegatingDisk<Inner extends Disk> {
 
   openFile(path: string, mode: OpenMode): DiskFile {
     return this.inner.openFile(path, mode);
+  }
+
+  readLater(file: DiskFile, position: number, bytes: Uint8Array, done: ReadDone): void {
+    this.inner.readLater(file, position, bytes, done);
   }
 
   reserve(file: DiskFile, from: number, length: number): void {

@@ -11,6 +11,7 @@ import {
   ftruncateSync,
   mkdirSync,
   openSync,
+  read,
   readdirSync,
   renameSync,
   rm,
@@ -32,6 +33,7 @@ import type {
   DiskFile,
   FileToCreate,
   OpenMode,
+  ReadDone,
   SyncDone,
   ThreadedDisk,
   WriteDone,
@@ -124,6 +126,15 @@ export class NodeDisk extends WriteThrough implements ThreadedDisk {
 
   readAt(file: DiskFile, position: number, bytes: Uint8Array, start: number, length: number) {
     return readAt(file.fd, position, bytes, start, length);
+  }
+
+  readLater(file: DiskFile, position: number, bytes: Uint8Array, done: ReadDone): void {
+    read(file.fd, bytes, 0, bytes.length, position, (error, count) => {
+      if (error !== null || count === 0 || count === bytes.length) return done(error, count);
+      this.readLater(file, position + count, bytes.subarray(count), (failure, rest) => {
+        done(failure, count + rest);
+      });
+    });
   }
 
   truncate(file: DiskFile, length: number): void {

@@ -23,6 +23,10 @@ export function asStorageError(error: unknown, what: string): unknown {
   return (error as NodeJS.ErrnoException).code === undefined ? error : storageError(error, what);
 }
 
+export function isMissingFile(error: unknown): boolean {
+  return (error as NodeJS.ErrnoException).code === 'ENOENT';
+}
+
 /** A stored batch is corrupt. Reopening the log with `suspectFrom` verifies it from there. */
 export class CorruptLogError extends LograftError {
   readonly offset: Offset;

@@ -160,7 +160,7 @@ function scanSegment(
   const { home, found, indexIntervalBytes } = options;
   const fileBytes = fileBytesOf(home, segment.baseOffset);
   const syncedOffset = found.isStateLost ? 0 : found.state.syncedOffset;
-  const trustedTo = isChecked ? 0 : syncedOffset;
+  const trustedTo = Math.max(isChecked ? 0 : syncedOffset, hiddenTo(options, segment));
   const resumed = segment.resume(fileBytes, trustedTo);
   if (!resumed.isOffsetIndexValid) findings.push(indexFinding('offset-index-rebuilt', segment));
   if (!resumed.isTimeIndexValid) findings.push(indexFinding('time-index-rebuilt', segment));
@@ -194,6 +194,16 @@ function scanSegment(
     offset: segment.nextOffset,
     hasValidBatchAfter,
   };
+}
+
+/**
+ * Batches that the compacted prefix hides are not verified, so that their corruption does not cut
+ * the tail, unless it has made a read fail.
+ */
+function hiddenTo({ found, suspectFrom }: ScanOptions, { baseOffset }: Segment): Offset {
+  const { prefix, start } = found.state;
+  const isHidden = prefix !== undefined && baseOffset < start.offset;
+  return isHidden ? Math.min(start.offset, suspectFrom ?? start.offset) : 0;
 }
 
 /** Checks that a batch has the next offset and matches the epoch history. */

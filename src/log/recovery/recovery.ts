@@ -31,9 +31,13 @@
  *  time-index-rebuilt   | .timeindex is missing or invalid        | rebuild           | no
  *  left-over-bytes      | a sealed file overlaps the next one     | truncate the file | no
  *  left-over-file       | .tmp, .swap, an index without its log   | remove            | no
+ *                       | a prefix that the state does not name   | remove            | no
+ *  prefix-damaged       | a cleaned file is missing or resized,   | fail its reads,   | no
+ *                       |   or both manifests are corrupt         |   keep the tail   |
  *  name-restored        | partition.metadata has the wrong topic, | rewrite           | no
  *                       |   but the checkpoint has the right one  |                   |
- *  state-lost           | batches without a valid checkpoint      | rebuild history   | yes
+ *  state-lost           | batches without a valid checkpoint      | rebuild history,  | yes
+ *                       |                                         |   adopt a prefix  |
  *  folder-lost          | replica is in the WAL, no directory     | start empty       | yes
  *  page-cache-lost      | power failure with `cached` durability  | as above          | yes
  *  batches-lost         | the data WAL is corrupt                 | as above          | yes
@@ -54,6 +58,7 @@ import type { PartitionKey } from '../../base/partition-key.js';
 import { type Position, comparePositions, formatPosition } from '../../base/position.js';
 import { writeAtomically } from '../../base/small-file.js';
 import type { FilePosition, Offset, TopicId } from '../../base/units.js';
+import { adoptPrefix } from '../compaction/prefix-recovery.js';
 import type { Disk, DiskFile } from '../disk/disk.js';
 import type { LogConfig } from '../log-config.js';
 import type { RecoveryFinding, ReplicaOp } from '../log-types.js';
@@ -243,7 +248,7 @@ class Repair {
 
   /** Checkpoints the state rebuilt from the batches and drops the old WAL records. */
   #replaceState(): void {
-    const { disk, directory, topicId, wal, group } = this.#o;
+    const { disk, directory, topicId, wal, group, home, config } = this.#o;
     const state = this.#state;
     const first = this.#scanned.segments[0];
     state.start = { offset: first?.baseOffset ?? 0, marks: 0 };
@@ -254,6 +259,7 @@ class Repair {
       epoch,
       at: start,
     }));
+    adoptPrefix(home, state, this.#scanned.segments, config.indexIntervalBytes);
     state.isForgetful = true;
     state.opSequence = wal.sequence(group);
     const segments = this.#scanned.segments.map(summaryOf);

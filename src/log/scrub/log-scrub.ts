@@ -2,7 +2,8 @@
  * Detects silent corruption, which sendfile would pass on unchecked. A pass verifies the segments
  * that existed at its start, newest first and in chunks. Reads run on another thread because cold
  * data is slow to read. A pass pauses at the first corrupt batch until it is repaired. Corrupt
- * indexes are rebuilt immediately. Driven from the shard thread.
+ * indexes are rebuilt immediately. The compacted prefix comes last; its corruption is no finding
+ * but `prefix.damage`, since it cannot be repaired in place. Driven from the shard thread.
  *
  *   scanning ──corruption──▶ paused ──{@link LogScrub.repair}──▶ scanning, from the same batch
  *      └──▶ done               └──▶ or the log is reopened with `suspectFrom`
@@ -10,6 +11,8 @@
 import { LograftError } from '../../base/errors.js';
 import type { FilePosition, Offset } from '../../base/units.js';
 import type { BatchReport } from '../../native/batch-check.js';
+import type { Generation } from '../compaction/generation.js';
+import { CorruptLogError } from '../disk/storage-error.js';
 import type { DamageKind } from '../segment/batch-scan.js';
 import { epochOfOffset } from '../epoch-history.js';
 import type { LogHealth } from '../log-health.js';
@@ -47,6 +50,8 @@ export class LogScrub {
   #searched: Offset | null = null;
   /** Identifies the pass, so that results from before a restart are ignored. */
   #pass = 0;
+  /** The prefix has been verified below this offset. */
+  #prefixOffset: Offset = 0;
 
   constructor(view: LogView, health: LogHealth) {
     this.#view = view;
@@ -54,7 +59,7 @@ export class LogScrub {
     this.#remaining = [...view.segments];
   }
 
-  /** The pass is complete or paused. */
+  /** The pass over the tail is complete or paused. */
   get isDone(): boolean {
     return this.#remaining.length === 0 || this.#finding !== null;
   }
@@ -73,6 +78,7 @@ export class LogScrub {
     this.#remaining = [...this.#view.segments];
     this.#forget();
     this.#searched = null;
+    this.#prefixOffset = 0;
   }
 
   /** Checks the batch that contains `offset` first. */
@@ -102,7 +108,9 @@ export class LogScrub {
       if (isHere) this.#health.read(() => this.#compareEnds(segment));
       this.#next();
     }
-    return false;
+    const { prefix } = this.#view;
+    if (this.#finding !== null || prefix === null || prefix.damage !== null) return false;
+    return this.#health.read(() => this.#scanPrefix(prefix, done));
   }
 
   /**
@@ -128,6 +136,18 @@ export class LogScrub {
     });
     this.#finding = null;
     return result;
+  }
+
+  #scanPrefix(prefix: Generation, done: ScanDone): boolean {
+    const offset = Math.max(this.#prefixOffset, this.#view.state.logStartOffset);
+    const stored = prefix.blocks[prefix.blockIndexOf(offset)];
+    if (stored === undefined || !prefix.checkSize(stored.segment)) return false;
+    const pass = this.#pass;
+    prefix.readLater(stored, (error, bytes) => {
+      if (error === null && pass === this.#pass) this.#prefixOffset = stored.block.nextOffset;
+      done(this.#health.isClosed || error instanceof CorruptLogError ? null : error, bytes.length);
+    });
+    return true;
   }
 
   #scanChunk(segment: Segment, bytesMax: number, done: ScanDone): void {
@@ -233,14 +253,15 @@ export class LogScrub {
   #begin(segment: Segment): void {
     const near =
       this.#searched === null
-        ? { offset: segment.baseOffset, filePosition: 0 }
+        ? this.#view.tailStartIn(segment)
         : segment.boundaryNear(this.#searched, this.#view.indexIntervalBytes);
     this.#position = near.filePosition;
     this.#nextOffset = near.offset;
     this.#limit = segment.sizeBytes;
     this.#truncations = segment.truncations;
     this.#chunkScale = 1;
-    this.#entries = segment.areIndexesFlushed && this.#searched === null ? FIRST_ENTRIES : null;
+    const isWhole = this.#searched === null && near.filePosition === 0;
+    this.#entries = segment.areIndexesFlushed && isWhole ? FIRST_ENTRIES : null;
   }
 
   #next(): void {

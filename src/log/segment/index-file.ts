@@ -16,6 +16,12 @@ export const TIME_ENTRY_BYTES = 12;
 const FIRST_ENTRIES = 32;
 const NO_BYTES = Buffer.alloc(0);
 
+/** What writing an index needs. */
+export type IndexDisk = Pick<
+  Disk,
+  'openFile' | 'close' | 'writeAt' | 'truncate' | 'fileSize' | 'syncNow' | 'clearWriteFailure'
+>;
+
 /** Entry storage shared by both index types. */
 class EntryFile {
   readonly #directory: string;
@@ -83,7 +89,7 @@ class EntryFile {
   }
 
   /** Brings the file up to date. With `sync` it is also durable afterwards. */
-  flush(disk: Disk, sync: boolean): void {
+  flush(disk: IndexDisk, sync: boolean): void {
     // A buffered write may have failed on a full disk. Rewrite the index; the log is unaffected.
     if (disk.clearWriteFailure(this.path)) this.#forgetFile(disk);
     const size = this.count * this.entryBytes;
@@ -108,7 +114,7 @@ class EntryFile {
     this.#forgetFile(disk);
   }
 
-  #forgetFile(disk: Disk): void {
+  #forgetFile(disk: IndexDisk): void {
     this.#written = 0;
     this.#onDisk = Math.ceil(Math.max(0, disk.fileSize(this.path)) / this.entryBytes);
   }
@@ -202,7 +208,7 @@ export class OffsetIndex {
     return this.#file.isFlushed;
   }
 
-  flush(disk: Disk, sync = false): void {
+  flush(disk: IndexDisk, sync = false): void {
     this.#file.flush(disk, sync);
   }
 
@@ -296,7 +302,7 @@ export class TimeIndex {
     return this.#file.isFlushed;
   }
 
-  flush(disk: Disk, sync = false): void {
+  flush(disk: IndexDisk, sync = false): void {
     this.#file.flush(disk, sync);
   }
 

@@ -26,7 +26,7 @@ import {
 import type { EpochEntry, Position } from '../../../base/position.js';
 import type { DirectoryId } from '../../../base/units.js';
 import { crc32c } from '../../../native/crc32c.js';
-import type { HardState, ReplicaOp } from '../../log-types.js';
+import type { HardState, PrefixChange, ReplicaOp } from '../../log-types.js';
 
 const FRAME_HEADER_BYTES = 24;
 const FRAME_VERSION = 1;
@@ -53,6 +53,9 @@ const OP_ENTRY_VOTERS = 9;
 /** A reset with a voters entry. Others use {@link OP_RESET}, which older versions can read. */
 const OP_RESET_VOTERS = 10;
 const OP_ENTRY_COMPACTION = 11;
+const OP_PREFIX = 12;
+/** A prefix, followed by the reset that installs it. */
+const OP_RESET_PREFIX = 13;
 /** Encoded as negative log start offsets, which older versions ignore. */
 const LATE = -1;
 const CACHED = -2;
@@ -230,7 +233,11 @@ function writeOp(body: number[], op: ReplicaOp): void {
     case 'unpromise':
       body.push(OP_UNPROMISE, op.offset);
       return;
+    case 'prefix':
+      body.push(OP_PREFIX, op.start.offset, op.start.marks, ...prefixFields(op.prefix));
+      return;
     case 'reset':
+      if (op.prefix !== undefined) body.push(OP_RESET_PREFIX, ...prefixFields(op.prefix));
       body.push(op.voters === null ? OP_RESET : OP_RESET_VOTERS);
       body.push(op.to.offset, op.to.marks, op.epochs.length);
       for (const { epoch, start } of op.epochs) body.push(epoch, start.offset, start.marks);
@@ -251,6 +258,10 @@ function writeOp(body: number[], op: ReplicaOp): void {
     case 'cached':
       body.push(OP_LOG_START, CACHED, op.below, 0);
   }
+}
+
+function prefixFields({ generation, hiddenBytes, logStartOffset }: PrefixChange): number[] {
+  return [generation, hiddenBytes, logStartOffset];
 }
 
 function writeControlEntry(body: number[], mark: ControlEntry): void {
@@ -287,6 +298,13 @@ function readOp(cursor: Cursor): ReplicaOp | null {
       return { kind: 'truncate', to: cursor.position() };
     case OP_UNPROMISE:
       return { kind: 'unpromise', offset: cursor.next() };
+    case OP_PREFIX:
+      return { kind: 'prefix', start: cursor.position(), prefix: readPrefix(cursor) };
+    case OP_RESET_PREFIX: {
+      const prefix = readPrefix(cursor);
+      const reset = readOp(cursor);
+      return reset?.kind === 'reset' ? { ...reset, prefix } : null;
+    }
     case OP_RESET:
     case OP_RESET_VOTERS: {
       const to = cursor.position();
@@ -312,6 +330,10 @@ function readOp(cursor: Cursor): ReplicaOp | null {
     default:
       return null;
   }
+}
+
+function readPrefix(cursor: Cursor): PrefixChange {
+  return { generation: cursor.next(), hiddenBytes: cursor.next(), logStartOffset: cursor.next() };
 }
 
 function readControlEntry(cursor: Cursor, kind: number): ControlEntry {
