@@ -1,5 +1,6 @@
 /** The runtime's view of one partition of an internal topic. */
 import type { Offset } from '../base/units.js';
+import type { TransactionalProducer, TransactionMarker } from '../partition/access.js';
 
 export type CoordinatorRecord = { readonly key: Buffer; readonly value: Buffer | null };
 
@@ -16,12 +17,25 @@ export function recordBytes({ key, value }: CoordinatorRecord): number {
  */
 export type AppendDone = (error: string | null, baseOffset: Offset) => void;
 
+export type { TransactionalProducer };
+
 export type CoordinatorLog = {
   readonly logStartOffset: Offset;
   readonly highWatermark: Offset;
   readonly logEndOffset: Offset;
   /** Appends the records as one batch with acks=all, or rejects them, before it returns. */
-  append(records: readonly CoordinatorRecord[], done: AppendDone): void;
+  append(
+    records: readonly CoordinatorRecord[],
+    done: AppendDone,
+    producer?: TransactionalProducer,
+  ): void;
+  /** Like `append`, but a repeated marker succeeds without being appended. */
+  appendMarker(marker: TransactionMarker, done: AppendDone): void;
+  /**
+   * Checks that the partition is part of the producer's open transaction. The result holds only
+   * until `done` returns.
+   */
+  verifyTransaction(producer: TransactionalProducer, done: (error: string | null) => void): void;
   /**
    * Reads about `maxBytes` of whole committed batches, at least the one that holds `fromOffset`.
    * Returns null if they are temporarily unavailable. The result may be a view.

@@ -10,7 +10,7 @@ import type { Logger } from '../observability/logger.js';
 import type { Partition } from '../partition/partition.js';
 import type { CoordinatorLog } from './coordinator-log.js';
 import { LOAD_RETRY_MS } from './limits.js';
-import { coordinatorLogOf, type LogAccess } from './partition-adapter.js';
+import { coordinatorLogOf, type LogAccess, routeMarkers } from './partition-adapter.js';
 import type { CoordinatorRuntime } from './runtime.js';
 import type { CoordinatorClock } from './timers.js';
 
@@ -60,6 +60,7 @@ export class CoordinatorHost<C extends Coordinator> {
     }
     if (hosted === undefined) {
       const coordinator = this.#definition.create(coordinatorLogOf(partition, this.#options));
+      routeMarkers(partition, (marker, done) => coordinator.runtime.writeMarker(marker, done));
       hosted = { coordinator, partition, isLoadScheduled: false, retryAtMs: 0 };
       this.#hosted.set(key, hosted);
     }

@@ -11,8 +11,10 @@ import {
   emptyHeader,
   nextOffsetOf,
   readBatchHeader,
+  TRANSACTIONAL_BIT,
 } from '../records/batch.js';
 import { iterateRecords } from '../records/records.js';
+import { readMarker } from '../records/transaction-marker.js';
 import type { CoordinatorLog } from './coordinator-log.js';
 import { ChunkAssembler, isChunkKey } from './snapshot-chunks.js';
 import type { StateMachine } from './state-machine.js';
@@ -63,10 +65,16 @@ export class Loader<Change> {
 
   #readBatch(bytes: Uint8Array, at: number, header: BatchHeader): void {
     const next = nextOffsetOf(header);
-    if ((header.attributes & CONTROL_BIT) === 0) {
+    const { attributes, producerId } = header;
+    const { transactions } = this.#machine;
+    if ((attributes & CONTROL_BIT) !== 0) {
+      const marker = readMarker(bytes, at);
+      if (marker !== null) transactions?.end(producerId, marker.isCommit)();
+    } else {
       for (const record of iterateRecords(bytes, at)) {
         if (record.offset < this.#nextOffset) continue;
-        this.#replay(record.key, record.value);
+        if ((attributes & TRANSACTIONAL_BIT) !== 0) transactions?.replay(producerId, record);
+        else this.#replay(record.key, record.value);
       }
     }
     this.bytesRead += header.sizeBytes;

@@ -2,9 +2,10 @@
 import { assert } from '../base/assert.js';
 import type { Clock } from '../base/clock.js';
 import { LograftError } from '../base/errors.js';
+import type { PartitionError } from '../partition/access.js';
 import type { Partition } from '../partition/partition.js';
 import { type ReadRange, readVerifiedBytes } from '../partition/range-bytes.js';
-import { type Checksum, encodeBatch } from '../records/batch.js';
+import { type Checksum, encodeBatch, TRANSACTIONAL_BIT } from '../records/batch.js';
 import type { CoordinatorLog } from './coordinator-log.js';
 import { COMMIT_TIMEOUT_MS } from './limits.js';
 
@@ -13,6 +14,17 @@ export type LogAccess = {
   readonly readRange: ReadRange;
   readonly crc: Checksum;
 };
+
+/** Makes the partition pass the markers that it receives to `write`. */
+export function routeMarkers(partition: Partition, write: CoordinatorLog['appendMarker']): void {
+  partition.markerWriter = (marker, done) => {
+    write(marker, (failure, baseOffset) => {
+      const error = failure as PartitionError | null;
+      const { logStartOffset } = partition.log;
+      done({ error, baseOffset, logStartOffset, logAppendTimeMs: -1, message: null });
+    });
+  };
+}
 
 export function coordinatorLogOf(partition: Partition, access: LogAccess): CoordinatorLog {
   const { clock, crc, readRange } = access;
@@ -26,12 +38,24 @@ export function coordinatorLogOf(partition: Partition, access: LogAccess): Coord
     get logEndOffset() {
       return partition.replica.logEnd.offset;
     },
-    append: (records, done) => {
+    append: (records, done, producer) => {
       const timestamp = clock.wallMs();
-      const bytes = encodeBatch({ records: records.map((r) => ({ ...r, timestamp })) }, crc);
+      const header = producer && { ...producer, attributes: TRANSACTIONAL_BIT, baseSequence: 0 };
+      const batch = { records: records.map((r) => ({ ...r, timestamp })), ...header };
+      const bytes = encodeBatch(batch, crc);
       const options = { acks: -1, timeoutMs: COMMIT_TIMEOUT_MS, isInternal: true } as const;
       partition.produce(bytes, 0, bytes.length, options, ({ error, baseOffset }) => {
         done(error, baseOffset);
+      });
+    },
+    appendMarker: (marker, done) => {
+      partition.appendMarkerNow(marker, COMMIT_TIMEOUT_MS, ({ error, baseOffset }) => {
+        done(error, baseOffset);
+      });
+    },
+    verifyTransaction: (producer, done) => {
+      partition.verifyTransaction(producer, COMMIT_TIMEOUT_MS, (refusal) => {
+        done(refusal?.error ?? null);
       });
     },
     read: (offset, maxBytes) => {

@@ -3,7 +3,7 @@
  *
  *     inactive ──onLeader──▶ loading ──loadSome──▶ active
  *        ▲                    │   ▲                 │  │
- *        │                    │   └─ failed delta ──┘  │
+ *        │                    │   └─ failed write ──┘  │
  *        └──── onNotLeader ───┴────────────────────────┘
  *
  * A write that completed successfully survives any failover, and an active instance has seen all
@@ -11,7 +11,8 @@
  */
 import { assert } from '../base/assert.js';
 import type { LeaderEpoch, MonotonicMs } from '../base/units.js';
-import type { CoordinatorLog } from './coordinator-log.js';
+import type { TransactionMarker } from '../partition/access.js';
+import type { AppendDone, CoordinatorLog, TransactionalProducer } from './coordinator-log.js';
 import { LOAD_RETRY_MS, type RuntimeTuning } from './limits.js';
 import { Loader } from './loader.js';
 import { Snapshotter } from './snapshotter.js';
@@ -112,6 +113,22 @@ export class CoordinatorRuntime<Change, Machine extends StateMachine<Change>> {
     instance.timers.expire(nowMs);
     if (instance.phase.name === 'active') instance.snapshotter.step(instance.timers.now);
     if (instance.phase.name === 'active') instance.machine.tick?.();
+  }
+
+  /** Writes changes that take effect with the producer's commit marker. */
+  writeTransactional(
+    producer: TransactionalProducer,
+    changes: readonly Change[],
+    done: AppendDone,
+  ): void {
+    if (this.#instance?.phase.name !== 'active') return done('NOT_LEADER', -1);
+    this.#instance.writer.writeTransactional(producer, changes, done);
+  }
+
+  /** Ends a transaction. While loading it fails with NOT_LEADER, so that the sender retries. */
+  writeMarker(marker: TransactionMarker, done: AppendDone): void {
+    if (this.#instance?.phase.name !== 'active') return done('NOT_LEADER', -1);
+    this.#instance.writer.writeMarker(marker, done);
   }
 
   #startLoading(leaderEpoch: LeaderEpoch): void {

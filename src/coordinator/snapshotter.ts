@@ -8,7 +8,8 @@
  *
  * Keyed state is copied as ordinary records, one step per tick. Each key is copied with its last
  * appended value, so a copy never undoes a write in flight. Keys written or deleted after the first
- * copy need none. A failover leaves only redundant records.
+ * copy need none. A failover leaves only redundant records. Open transactions are not copied:
+ * the log start stops at their first record.
  *
  * Delta state is serialized and appended in one step, so the snapshot equals the effect of exactly
  * the records before it, committed or not. It cannot commit unless they do. A failover leaves an
@@ -24,6 +25,8 @@ import type { Writer } from './writer.js';
 type Run<Change> = {
   /** The keyed state that remains to be copied. */
   readonly copies: Iterator<Change> | null;
+  /** The first record of the transactions that were open at the start. */
+  readonly firstOpenOffset: Offset;
   /** What trimming will free. */
   readonly logBytesBefore: number;
   /** A failed write voids the run: a key may have been skipped for a deletion that then failed. */
@@ -64,7 +67,12 @@ export class Snapshotter<Change> {
     else this.#finish(run, now);
   }
 
+  get #firstOpenOffset(): Offset {
+    return this.#machine.transactions?.firstOpenOffset ?? Infinity;
+  }
+
   #isDue(): boolean {
+    if (this.#firstOpenOffset <= this.#log.logStartOffset) return false;
     const { snapshotRecordsMin, snapshotBytesMin, snapshotLiveRatio } = this.#tuning;
     const { liveRecords, liveBytes } = this.#machine;
     const { logBytes } = this.#writer;
@@ -79,6 +87,7 @@ export class Snapshotter<Change> {
     const machine = this.#machine;
     const run: Run<Change> = {
       copies: machine.kind === 'keyed' ? machine.snapshot() : null,
+      firstOpenOffset: this.#firstOpenOffset,
       logBytesBefore: this.#writer.logBytes,
       failedWritesBefore: this.#writer.failedWrites,
       firstOffset: -1,
@@ -120,7 +129,7 @@ export class Snapshotter<Change> {
       run.firstOffset = this.#log.highWatermark;
     }
     this.#writer.logBytes = Math.max(0, this.#writer.logBytes - run.logBytesBefore);
-    this.#log.proposeLogStart(run.firstOffset);
+    this.#log.proposeLogStart(Math.min(run.firstOffset, run.firstOpenOffset));
   }
 }
 

@@ -4,6 +4,8 @@
  * only the log. A state machine does no I/O and reads time only through its context.
  */
 import type { Deadlines } from '../base/deadlines.js';
+import type { Offset } from '../base/units.js';
+import type { LogRecord } from '../records/records.js';
 import type { AppendDone, CoordinatorRecord } from './coordinator-log.js';
 
 /** The runtime's services for one state machine instance. Callbacks may run synchronously. */
@@ -27,6 +29,20 @@ export type StateMachineContext<Change> = {
 
 /** Receives the outcome of one appended batch. Not called after the instance is closed. */
 export type BatchDone = (isCommitted: boolean) => void;
+
+/**
+ * Records that take effect only with their producer's commit marker. This state follows the log
+ * exactly: it sees only what was appended, and the runtime reloads if an outcome is unknown.
+ */
+export type TransactionalState<Change> = {
+  /** Offset of the oldest record without a marker, or Infinity. The log is kept from there on. */
+  readonly firstOpenOffset: Offset;
+  /** Loads one committed transactional record, whose fields are views. */
+  replay(producerId: number, record: LogRecord): void;
+  apply(producerId: number, baseOffset: Offset, changes: readonly Change[]): void;
+  /** A marker was appended or loaded. The result is called when the marker is committed. */
+  end(producerId: number, isCommit: boolean): () => void;
+};
 
 type CommonStateMachine<Change> = {
   /** Approximate size of the state. The runtime compares it with the log to schedule snapshots. */
@@ -53,6 +69,7 @@ type CommonStateMachine<Change> = {
  */
 export type KeyedStateMachine<Change> = CommonStateMachine<Change> & {
   readonly kind: 'keyed';
+  readonly transactions?: TransactionalState<Change>;
   /** Lazily yields each live key with its last appended value as of that moment. */
   snapshot(): Iterator<Change>;
 };
@@ -63,6 +80,7 @@ export type KeyedStateMachine<Change> = CommonStateMachine<Change> & {
  */
 export type DeltaStateMachine<Change> = CommonStateMachine<Change> & {
   readonly kind: 'delta';
+  readonly transactions?: undefined;
   /** Serializes the state with every applied change, including those in flight. */
   snapshot(): Buffer;
   /** Replaces the whole state with a snapshot, during loading. */

@@ -4,15 +4,17 @@
  */
 import { assert } from '../base/assert.js';
 import type { Offset } from '../base/units.js';
+import type { TransactionMarker } from '../partition/access.js';
 import {
   type AppendDone,
   type CoordinatorLog,
   type CoordinatorRecord,
   recordBytes,
+  type TransactionalProducer,
 } from './coordinator-log.js';
 import type { RuntimeTuning } from './limits.js';
 import { isChunkKey } from './snapshot-chunks.js';
-import type { StateMachine } from './state-machine.js';
+import type { StateMachine, TransactionalState } from './state-machine.js';
 
 type Write = {
   batchesLeft: number;
@@ -39,7 +41,7 @@ export class Writer<Change> {
   logBytes = 0;
   failedWrites = 0;
 
-  /** `onDiverged` reports a failed delta write: the state in memory no longer matches the log. */
+  /** `onDiverged` reports a failed write that cannot be rolled back in memory. */
   constructor(
     log: CoordinatorLog,
     machine: StateMachine<Change>,
@@ -67,6 +69,33 @@ export class Writer<Change> {
     this.#pending.add(write);
     this.#last = write;
     for (const batch of batches) this.#append(batch, write);
+  }
+
+  /** Appends the changes as one batch of the producer's transaction. */
+  writeTransactional(
+    producer: TransactionalProducer,
+    changes: readonly Change[],
+    done: AppendDone,
+  ): void {
+    const records = changes.map((change) => this.#machine.encode(change));
+    this.#appendThenApply(
+      (appended) => this.#log.append(records, appended, producer),
+      (transactions, baseOffset) => {
+        transactions.apply(producer.producerId, baseOffset, changes);
+        return () => {
+          for (const record of records) this.logBytes += recordBytes(record);
+        };
+      },
+      done,
+    );
+  }
+
+  writeMarker(marker: TransactionMarker, done: AppendDone): void {
+    this.#appendThenApply(
+      (appended) => this.#log.appendMarker(marker, appended),
+      (transactions) => transactions.end(marker.producerId, marker.isCommit),
+      done,
+    );
   }
 
   /**
@@ -113,13 +142,16 @@ export class Writer<Change> {
   }
 
   #append(batch: Batch<Change>, write: Write): void {
+    const { kind, transactions } = this.#machine;
+    const { logEndOffset } = this.#log;
+    // Such a batch may supersede the records of a transaction for as long as it is in the log.
+    const followsOpenTransaction = (transactions?.firstOpenOffset ?? Infinity) < logEndOffset;
     const batchDone = this.#machine.apply(batch.changes);
     this.#log.append(batch.records, (error, baseOffset) => {
       if (this.#closeError !== null) return;
-      if (error !== null && this.#machine.kind === 'delta') {
-        this.#onDiverged();
-        this.close(error);
-        return;
+      if (error !== null) {
+        const isAppended = this.#log.logEndOffset > logEndOffset;
+        if (kind === 'delta' || (followsOpenTransaction && isAppended)) return this.#diverge(error);
       }
       if (error === null) this.logBytes += batch.bytes;
       batchDone?.(error === null);
@@ -128,6 +160,45 @@ export class Writer<Change> {
       write.batchesLeft -= 1;
       if (write.batchesLeft === 0) this.#complete(write);
     });
+  }
+
+  /**
+   * The partition fences producers and drops repeated markers, so only what it has appended is
+   * applied. The result of `apply` is called after the commit.
+   */
+  #appendThenApply(
+    append: (appended: AppendDone) => void,
+    apply: (transactions: TransactionalState<Change>, baseOffset: Offset) => () => void,
+    done: AppendDone,
+  ): void {
+    const { transactions } = this.#machine;
+    if (transactions === undefined) return done('INVALID_TXN_STATE', -1);
+    const baseOffset = this.#log.logEndOffset;
+    const write: Write = { batchesLeft: 1, error: null, baseOffset, callbacks: [done] };
+    this.#pending.add(write);
+    let onCommitted: (() => void) | null = null;
+    let isAppending = true;
+    const afterAppend = (): void => {
+      if (isAppending && this.#log.logEndOffset > baseOffset) {
+        onCommitted = apply(transactions, baseOffset);
+      }
+      isAppending = false;
+    };
+    append((error, offset) => {
+      afterAppend();
+      if (this.#closeError !== null) return;
+      if (error !== null && onCommitted !== null) return this.#diverge(error);
+      onCommitted?.();
+      write.error = error;
+      write.baseOffset = offset;
+      this.#complete(write);
+    });
+    afterAppend();
+  }
+
+  #diverge(error: string): void {
+    this.#onDiverged();
+    this.close(error);
   }
 
   #complete(write: Write): void {

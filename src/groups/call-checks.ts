@@ -66,6 +66,7 @@ const REQUESTS: Readonly<Record<string, Check>> = {
   }),
   fetchOffsets: shape({
     groupId: isText,
+    requireStable: optional(isFlag),
     member: optional(shape({ memberId: text, memberEpoch: isInteger })),
     topics: orNull(listOf(shape({ name: isText, identity, partitionIndexes: listOf(isCount) }))),
   }),

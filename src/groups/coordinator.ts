@@ -6,7 +6,11 @@
  * exactly once, with NOT_COORDINATOR if leadership is lost first.
  */
 import { assert } from '../base/assert.js';
-import type { CoordinatorLog } from '../coordinator/coordinator-log.js';
+import type {
+  AppendDone,
+  CoordinatorLog,
+  TransactionalProducer,
+} from '../coordinator/coordinator-log.js';
 import { CoordinatorRuntime } from '../coordinator/runtime.js';
 import type { CoordinatorClock } from '../coordinator/timers.js';
 import { joinRefusal } from './classic/group-rules.js';
@@ -32,9 +36,11 @@ import {
   DEFAULT_GROUP_TUNING,
   GROUP_ID_BYTES_MAX,
   GROUPS_MAX,
+  OFFSETS_MAX,
 } from './limits.js';
 import { ExpiryTimes } from './offsets/offset-expiry.js';
 import {
+  acceptTxnCommit,
   allPartitions,
   copyTopics,
   deleteOffsets,
@@ -165,35 +171,21 @@ export class GroupCoordinator {
 
   /** Responds after the records are committed. */
   commitOffsets(request: api.OffsetCommitRequest, done: Done<api.OffsetCommitResponse>): void {
-    const { groupId } = request;
-    const catalog = this.#options.catalog();
-    if (catalog === null) return done(allPartitions(request, 'COORDINATOR_LOAD_IN_PROGRESS'));
-    let refusal = this.#refusal(groupId, false);
-    let group = this.#group(groupId);
-    if (refusal === null) {
-      if (group !== undefined) refusal = group.acceptCommit(request);
-      // An unknown group has no generation.
-      else if (request.generationId >= 0) refusal = 'ILLEGAL_GENERATION';
-      else if (this.#mustLead().groups.size >= GROUPS_MAX) refusal = 'COORDINATOR_NOT_AVAILABLE';
-    }
-    if (refusal !== null) {
-      done(allPartitions(request, refusal));
-      return;
-    }
-    const { ledger } = this.#mustLead();
-    const plan = planCommit(
-      request,
-      ledger,
-      catalog,
-      this.#options.settings(),
-      this.#options.clock.wallMs(),
-    );
-    if (plan.changes.length === 0) {
-      done(plan.response(null));
-      return;
-    }
-    group ??= this.#mustLead().createGroup(groupId);
-    ledger.write(plan.changes, (error) => done(plan.response(error)));
+    this.#commit(request, null, done);
+  }
+
+  /** Stores offsets that take effect if and when the producer's transaction commits. */
+  commitTxnOffsets(
+    request: api.TxnOffsetCommitRequest,
+    done: Done<api.OffsetCommitResponse>,
+  ): void {
+    const refusal = this.#refusal(request.groupId, true);
+    if (refusal !== null) return done(allPartitions(request, refusal));
+    // The member is checked afterwards, because the group may rebalance in the meantime.
+    this.#options.log.verifyTransaction(request.producer, (error) => {
+      if (error === null) this.#commit(request, request.producer, done);
+      else done(allPartitions(request, groupErrorOf(error)));
+    });
   }
 
   /**
@@ -211,7 +203,7 @@ export class GroupCoordinator {
       return;
     }
     const { ledger, sweep, env } = this.#mustLead();
-    const copy = { groupId, topics: copyTopics(request.topics) };
+    const copy = { ...request, topics: copyTopics(request.topics) };
     env.confirm((isCoordinator) => {
       const catalog = this.#options.catalog();
       if (!isCoordinator || catalog === null) {
@@ -220,7 +212,7 @@ export class GroupCoordinator {
       }
       const isStale = (topic: string, committed: CommittedOffset): boolean =>
         sweep.isStale(catalog, topic, committed);
-      done(fetchOffsets(copy, ledger.offsets, isStale));
+      done(fetchOffsets(copy, ledger, isStale));
     });
   }
 
@@ -286,6 +278,41 @@ export class GroupCoordinator {
     expiry.remove(group, groups, (error) =>
       done({ error: error === null ? null : groupErrorOf(error) }),
     );
+  }
+
+  #commit(
+    request: api.OffsetCommitRequest,
+    producer: TransactionalProducer | null,
+    done: Done<api.OffsetCommitResponse>,
+  ): void {
+    const { groupId } = request;
+    const { clock, settings } = this.#options;
+    const catalog = this.#options.catalog();
+    if (catalog === null) return done(allPartitions(request, 'COORDINATOR_LOAD_IN_PROGRESS'));
+    const refusal = this.#refusal(groupId, false) ?? this.#acceptCommit(request, producer !== null);
+    if (refusal !== null) return done(allPartitions(request, refusal));
+    const machine = this.#mustLead();
+    const plan = planCommit(request, machine.ledger, catalog, settings(), clock.wallMs());
+    if (plan.changes.length === 0) return done(plan.response(null));
+    if (!machine.groups.has(groupId)) machine.createGroup(groupId);
+    const respond: AppendDone = (error) => {
+      if (error !== null) machine.dropIfUnused(groupId);
+      done(plan.response(error));
+    };
+    if (producer === null) machine.ledger.write(plan.changes, respond);
+    else this.runtime.writeTransactional(producer, plan.changes, respond);
+  }
+
+  #acceptCommit(request: api.OffsetCommitRequest, isTransactional: boolean): api.GroupError | null {
+    const { groups, ledger } = this.#mustLead();
+    if (isTransactional && ledger.pending.size >= OFFSETS_MAX) return 'COORDINATOR_NOT_AVAILABLE';
+    const group = groups.get(request.groupId);
+    if (group !== undefined) {
+      return isTransactional ? acceptTxnCommit(group, request) : group.acceptCommit(request);
+    }
+    // An unknown group has no generation.
+    if (request.generationId >= 0) return 'ILLEGAL_GENERATION';
+    return groups.size >= GROUPS_MAX ? 'COORDINATOR_NOT_AVAILABLE' : null;
   }
 
   /** The checks common to all requests. */

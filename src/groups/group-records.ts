@@ -24,6 +24,10 @@
  *
  * Older releases ignore trailing bytes but reject an unknown version, so a trailer needs no
  * feature level.
+ *
+ * A snapshot may copy an offset while a transaction has a pending offset for the same key. Such a
+ * copy ends with one more byte, 1, so that loading does not take it for a later offset commit.
+ * Transactions, and therefore this byte, require feature level 3.
  */
 import { LograftError } from '../base/errors.js';
 import type { TopicIdentity } from './offsets/topic-identity.js';
@@ -36,6 +40,7 @@ const OFFSET_VALUE = 3;
 const GROUP_VALUE = 3;
 const UUID_BYTES = 16;
 const TOPIC_TRAILER_BYTES = UUID_BYTES + 8;
+const COPY_FLAG = Buffer.of(1);
 
 /** Length prefix of a string is an int16. */
 const STRING_BYTES_MAX = 32_767;
@@ -141,6 +146,16 @@ export function encodeOffsetValue(value: CommittedOffset): Buffer {
   return out.bytes;
 }
 
+/** Encodes a value that does not supersede pending offsets. */
+export function encodeOffsetCopy(value: CommittedOffset): Buffer {
+  return Buffer.concat([encodeOffsetValue(value), COPY_FLAG]);
+}
+
+/** Whether `bytes`, which decode to `value`, come from {@link encodeOffsetCopy}. */
+export function isOffsetCopy(bytes: Uint8Array, value: CommittedOffset): boolean {
+  return bytes.length === offsetValueBytes(value) + COPY_FLAG.length;
+}
+
 /** Size of {@link encodeOffsetValue}'s result. */
 export function offsetValueBytes(value: CommittedOffset): number {
   const trailerBytes = value.identity === undefined ? 0 : TOPIC_TRAILER_BYTES;
@@ -226,7 +241,7 @@ export function decodeOffsetValue(bytes: Buffer): CommittedOffset {
   const commitTimestamp = input.int64();
   const expireTimestamp = version === OFFSET_VALUE_WITH_EXPIRY ? input.int64() : -1;
   const value = { offset, leaderEpoch, metadata, commitTimestamp, expireTimestamp };
-  if (input.isAtEnd) return value;
+  if (input.bytesLeft <= COPY_FLAG.length) return value;
   return { ...value, identity: { topicId: input.uuid(), createdAt: input.int64() } };
 }
 
@@ -324,8 +339,8 @@ class Reader {
     this.#what = what;
   }
 
-  get isAtEnd(): boolean {
-    return this.#at === this.#bytes.length;
+  get bytesLeft(): number {
+    return this.#bytes.length - this.#at;
   }
 
   int16(): number {

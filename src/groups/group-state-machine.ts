@@ -24,6 +24,7 @@ import { type GroupSettings, groupErrorOf } from './group-types.js';
 import { type Change, encodeChange, Ledger } from './ledger.js';
 import { type ExpiryTimes, OffsetExpiry } from './offsets/offset-expiry.js';
 import { OffsetSweep } from './offsets/offset-sweep.js';
+import { OffsetTransactions } from './offsets/offset-transactions.js';
 import type { TopicCatalog } from './offsets/topic-identity.js';
 
 export type GroupDependencies = {
@@ -50,6 +51,7 @@ export class GroupStateMachine implements KeyedStateMachine<Change> {
   readonly ledger: Ledger;
   readonly expiry: OffsetExpiry;
   readonly sweep: OffsetSweep;
+  readonly transactions: OffsetTransactions;
   readonly env: GroupEnvironment;
   readonly #options: Options;
   /** Replayed groups that are not yet in `groups`. */
@@ -61,6 +63,10 @@ export class GroupStateMachine implements KeyedStateMachine<Change> {
     this.ledger = new Ledger(context.write);
     this.expiry = new OffsetExpiry(this.ledger, options.expiryTimes, (id) => this.#undoRemoval(id));
     this.sweep = new OffsetSweep(this.ledger);
+    this.transactions = new OffsetTransactions(this.ledger, (offsets) => {
+      this.sweep.transactionEnded(options.catalog(), offsets);
+      for (const id of new Set(offsets.map(({ key }) => key.groupId))) this.dropIfUnused(id);
+    });
     this.env = {
       get settings(): GroupSettings {
         return options.settings();
@@ -181,7 +187,7 @@ export class GroupStateMachine implements KeyedStateMachine<Change> {
     if (group.type === 'classic' ? group.generation > 0 : ledger.consumers.of(groupId).size > 0)
       return;
     if (ledger.groupValue(groupId) !== null || ledger.offsets.hasGroup(groupId)) return;
-    groups.delete(groupId);
+    if (ledger.pending.liveKeysOf(groupId).length === 0) groups.delete(groupId);
   }
 
   #newMembership(groupId: string): Membership {

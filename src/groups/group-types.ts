@@ -3,6 +3,7 @@
  * NONE). Request buffers may be views of a frame, so the coordinator copies what it keeps. Response
  * buffers belong to the coordinator and must not be modified.
  */
+import type { TransactionalProducer } from '../coordinator/coordinator-log.js';
 import type { TopicIdentity } from './offsets/topic-identity.js';
 
 /** Closed set; every name is one of Kafka's own, so a handler maps it by name. */
@@ -32,6 +33,11 @@ export type GroupError =
   | 'UNSUPPORTED_ASSIGNOR'
   | 'INVALID_REGULAR_EXPRESSION'
   | 'UNSUPPORTED_VERSION'
+  | 'UNSTABLE_OFFSET_COMMIT'
+  | 'INVALID_PRODUCER_EPOCH'
+  | 'INVALID_PRODUCER_ID_MAPPING'
+  | 'INVALID_TXN_STATE'
+  | 'TRANSACTION_ABORTABLE'
   | 'GROUP_SUBSCRIBED_TO_TOPIC';
 
 /** Names as Kafka's tools print them. */
@@ -161,6 +167,10 @@ export type OffsetCommitRequest = {
   }[];
 };
 
+export type TxnOffsetCommitRequest = OffsetCommitRequest & {
+  readonly producer: TransactionalProducer;
+};
+
 type PartitionErrors = {
   readonly name: string;
   readonly partitions: readonly {
@@ -176,6 +186,8 @@ export type OffsetFetchRequest = {
   readonly groupId: string;
   /** From version 9 on, a member of a consumer group identifies itself. */
   readonly member?: { readonly memberId: string | null; readonly memberEpoch: number };
+  /** Reports UNSTABLE_OFFSET_COMMIT for a partition with a pending transactional offset. */
+  readonly requireStable?: boolean;
   /** Null asks for every offset of the group. */
   readonly topics:
     | readonly {
@@ -290,7 +302,14 @@ export function groupErrorOf(error: string): GroupError {
     case 'UNKNOWN_LEADER_EPOCH':
       return 'NOT_COORDINATOR';
     case 'MESSAGE_TOO_LARGE':
-      return 'MESSAGE_TOO_LARGE';
+    case 'INVALID_PRODUCER_EPOCH':
+    case 'INVALID_PRODUCER_ID_MAPPING':
+    case 'INVALID_TXN_STATE':
+    case 'TRANSACTION_ABORTABLE':
+      return error;
+    // Every client retries this one, without looking up the coordinator again.
+    case 'CONCURRENT_TRANSACTIONS':
+      return 'COORDINATOR_LOAD_IN_PROGRESS';
     default:
       return 'COORDINATOR_NOT_AVAILABLE';
   }

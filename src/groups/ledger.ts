@@ -14,17 +14,27 @@ import {
   decodeOffsetValue,
   encodeGroupKey,
   encodeOffsetKey,
+  encodeOffsetCopy,
   encodeOffsetValue,
+  isOffsetCopy,
 } from './group-records.js';
 import { type OffsetKey, OffsetStore } from './offsets/offset-store.js';
+import { type PendingOffset, PendingOffsets } from './offsets/pending-offsets.js';
 
 /** One record to write; a null value removes the key. */
 export type Change =
-  | { readonly kind: 'offset'; readonly key: OffsetKey; readonly value: CommittedOffset | null }
+  | {
+      readonly kind: 'offset';
+      readonly key: OffsetKey;
+      readonly value: CommittedOffset | null;
+      /** Repeats the current value, and so leaves pending offsets in place. */
+      readonly isCopy?: boolean;
+    }
   | GroupChange;
 
 export class Ledger {
   readonly offsets = new OffsetStore();
+  readonly pending = new PendingOffsets();
   readonly consumers = new ConsumerRecordStore();
   readonly groupWriter: GroupWriter;
   /** Writes through the runtime, which calls {@link apply} for each batch. */
@@ -56,6 +66,7 @@ export class Ledger {
       ...this.#groups.keys(),
       ...this.consumers.groupIds(),
       ...this.offsets.groupIds(),
+      ...this.pending.liveGroupIds(),
     ]);
   }
 
@@ -68,16 +79,21 @@ export class Ledger {
     } else if (key.kind === 'consumer') {
       this.consumers.set({ ...key, value: valueBytes === null ? null : Buffer.from(valueBytes) });
     } else if (key.kind === 'offset') {
-      this.offsets.load(key, valueBytes === null ? null : decodeOffsetValue(asBuffer(valueBytes)));
+      const value = valueBytes && decodeOffsetValue(asBuffer(valueBytes));
+      this.offsets.load(key, value);
+      if (!(valueBytes && value && isOffsetCopy(valueBytes, value))) this.pending.supersede(key);
     }
   }
 
   /** Records a batch as in flight. Its offsets become visible to readers when it commits. */
   apply(changes: readonly Change[]): BatchDone {
     const removed: [groupId: string, value: Buffer][] = [];
+    const superseded: PendingOffset[] = [];
     for (const change of changes) {
       if (change.kind === 'offset') {
         this.offsets.appended(change.key, change.value);
+        if (change.isCopy === true) continue;
+        for (const offset of this.pending.supersede(change.key)) superseded.push(offset);
         continue;
       }
       if (change.kind === 'consumer') {
@@ -94,6 +110,7 @@ export class Ledger {
         if (change.kind === 'offset') this.offsets.settled(change.key, change.value, isCommitted);
       }
       if (isCommitted) return;
+      for (const offset of superseded) offset.isLive = true;
       // A group whose tombstone failed stays, so that its removal is retried.
       for (const [groupId, value] of removed) {
         if (!this.#groups.has(groupId)) this.#setGroup(groupId, value);
@@ -109,7 +126,8 @@ export class Ledger {
       yield* this.consumers.of(groupId).values();
       for (const key of this.offsets.keysOf(groupId)) {
         const offset = this.offsets.newest(key);
-        if (offset !== null) yield { kind: 'offset', key, value: offset };
+        if (offset === null) continue;
+        yield { kind: 'offset', key, value: offset, isCopy: this.pending.has(key) };
       }
     }
   }
@@ -129,9 +147,10 @@ export class Ledger {
 export function encodeChange(change: Change): CoordinatorRecord {
   if (change.kind === 'group') return { key: encodeGroupKey(change.groupId), value: change.value };
   if (change.kind === 'consumer') return { key: encodeConsumerKey(change), value: change.value };
-  const { key, value } = change;
+  const { key, value, isCopy } = change;
+  const encodeValue = isCopy === true ? encodeOffsetCopy : encodeOffsetValue;
   return {
     key: encodeOffsetKey(key.groupId, key.topic, key.partition),
-    value: value === null ? null : encodeOffsetValue(value),
+    value: value === null ? null : encodeValue(value),
   };
 }

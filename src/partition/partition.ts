@@ -113,6 +113,8 @@ export class Partition implements LocalPartition {
   readonly log: PartitionLog;
   readonly replica: Replica;
   readonly producers: ProducerState;
+  /** Set by the coordinator of an internal partition, which has to see every marker. */
+  markerWriter: ((marker: TransactionMarker, done: Done) => void) | null = null;
   readonly #disk: Disk;
   readonly #clock: Clock;
   readonly #meter: PartitionMeter;
@@ -395,6 +397,13 @@ export class Partition implements LocalPartition {
   }
 
   appendMarker(marker: TransactionMarker, timeoutMs: number, done: Done): void {
+    if (!this.isInternal) this.appendMarkerNow(marker, timeoutMs, done);
+    else if (this.markerWriter === null) done(produceFailure('NOT_LEADER', null));
+    else this.markerWriter(marker, done);
+  }
+
+  /** Bypasses {@link markerWriter}. Appends, if at all, before it returns. */
+  appendMarkerNow(marker: TransactionMarker, timeoutMs: number, done: Done): void {
     const options = { acks: -1, timeoutMs, isInternal: true } as const;
     const refusal = this.#refusal(options);
     if (refusal !== null) return done(refusal);

@@ -30,6 +30,7 @@ import type {
   OffsetFetchResponse,
   SyncRequest,
   SyncResponse,
+  TxnOffsetCommitRequest,
 } from '../groups/group-types.js';
 import type {
   ConsumerHeartbeatRequest,
@@ -66,6 +67,7 @@ export type GroupCalls = {
   heartbeat: [HeartbeatRequest, HeartbeatResponse];
   leave: [LeaveRequest, LeaveResponse];
   commitOffsets: [OffsetCommitRequest, OffsetCommitResponse];
+  commitTxnOffsets: [TxnOffsetCommitRequest, OffsetCommitResponse];
   fetchOffsets: [OffsetFetchRequest, OffsetFetchResponse];
   deleteOffsets: [OffsetDeleteRequest, OffsetDeleteResponse];
   describe: [GroupNamed, DescribedGroup];

@@ -2,13 +2,16 @@
  * A partition of an internal topic as a list of real batches, with the leaders that come and go.
  * Records are committed when the test says so, or at once; a failover keeps or loses what was not.
  */
-import { encodeBatch, nextOffsetOf, readBatchHeader } from '#src/records/batch.js';
+import {
+  encodeBatch,
+  nextOffsetOf,
+  readBatchHeader,
+  stampLeader,
+  TRANSACTIONAL_BIT,
+} from '#src/records/batch.js';
 import { iterateRecords } from '#src/records/records.js';
-import type {
-  AppendDone,
-  CoordinatorLog,
-  CoordinatorRecord,
-} from '#src/coordinator/coordinator-log.js';
+import { encodeMarker } from '#src/records/transaction-marker.js';
+import type { AppendDone, CoordinatorLog } from '#src/coordinator/coordinator-log.js';
 
 type Waiting = { readonly end: number; readonly baseOffset: number; readonly done: AppendDone };
 
@@ -23,6 +26,7 @@ export class FakePartition {
   isConfirming = true;
   /** Refuse appends with this error. */
   refusal: string | null = null;
+  verifyTransaction: CoordinatorLog['verifyTransaction'] = (_, done) => done(null);
   proposals: number[] = [];
   reads = 0;
   #leader = 0;
@@ -36,7 +40,16 @@ export class FakePartition {
     const leaderEpoch = this.#leader;
     const partition = this;
     return {
-      append: (records, done) => partition.#append(leaderEpoch, records, done),
+      append: (records, done, producer) => {
+        const attributes = producer === undefined ? 0 : TRANSACTIONAL_BIT;
+        const batch = encodeBatch({ records, attributes, ...producer }, () => 0);
+        partition.#append(leaderEpoch, batch, done);
+      },
+      appendMarker: (marker, done) => {
+        const batch = encodeMarker({ ...marker, timestamp: 0 }, () => 0);
+        partition.#append(leaderEpoch, batch, done);
+      },
+      verifyTransaction: (producer, done) => partition.verifyTransaction(producer, done),
       read: (from, maxBytes) => partition.#read(from, maxBytes),
       get logStartOffset() {
         return partition.logStartOffset;
@@ -102,15 +115,16 @@ export class FakePartition {
     return content;
   }
 
-  #append(leaderEpoch: number, records: readonly CoordinatorRecord[], done: AppendDone): void {
+  #append(leaderEpoch: number, batch: Buffer, done: AppendDone): void {
     const error = leaderEpoch === this.#leader ? this.refusal : 'NOT_LEADER';
     if (error !== null) {
       done(error, -1);
       return;
     }
     const baseOffset = this.logEndOffset;
-    this.batches.push(encodeBatch({ records, baseOffset }, () => 0));
-    this.logEndOffset += records.length;
+    stampLeader(batch, 0, baseOffset, 0);
+    this.batches.push(batch);
+    this.logEndOffset = nextOffsetOf(readBatchHeader(batch, 0));
     this.#waiting.push({ end: this.logEndOffset, baseOffset, done });
     if (this.isInstant) this.commit();
   }

@@ -367,7 +367,7 @@ export const deleteResults: readonly DeleteOutcome[] = [
 
 export const groupCalls: readonly Omit<
   GroupCalls,
-  'consumerHeartbeat' | 'describeConsumerGroup'
+  'consumerHeartbeat' | 'describeConsumerGroup' | 'commitTxnOffsets'
 >[] = [
   {
     join: [

@@ -11,7 +11,9 @@ import {
   encodeGroupKey,
   encodeGroupValue,
   encodeOffsetKey,
+  encodeOffsetCopy,
   encodeOffsetValue,
+  isOffsetCopy,
   groupValueBytes,
   offsetValueBytes,
 } from '#src/groups/group-records.js';
@@ -55,6 +57,23 @@ test('the topic of an offset follows the bytes that older releases read', () => 
     const trailer = `${'fe'.repeat(16)}0000000000000007`;
     assert.is(bytes.toString('hex'), encodeOffsetValue(value).toString('hex') + trailer);
     assert.equal(decodeOffsetValue(bytes), { ...value, identity });
+  }
+});
+
+test('a snapshot copy of an offset has one more byte, with or without a topic', () => {
+  const identity = { topicId: Buffer.alloc(16, 0xfe).toString('base64url'), createdAt: 1 };
+  const old = {
+    offset: 5,
+    leaderEpoch: -1,
+    metadata: 'é',
+    commitTimestamp: 1,
+    expireTimestamp: -1,
+  };
+  for (const value of [old, { ...old, identity }]) {
+    const [plain, copy] = [encodeOffsetValue(value), encodeOffsetCopy(value)];
+    assert.is(copy.toString('hex'), `${plain.toString('hex')}01`);
+    assert.equal(decodeOffsetValue(copy), value);
+    assert.equal([isOffsetCopy(plain, value), isOffsetCopy(copy, value)], [false, true]);
   }
 });
 

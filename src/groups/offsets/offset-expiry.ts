@@ -79,6 +79,10 @@ export class OffsetExpiry {
       if (this.#ledger.offsets.newest(key) === null) continue;
       changes.push({ kind: 'offset', key, value: null });
     }
+    for (const key of this.#ledger.pending.liveKeysOf(groupId)) {
+      if (this.#ledger.offsets.newest(key) !== null) continue;
+      changes.push({ kind: 'offset', key, value: null });
+    }
     const { consumers, groupWriter } = this.#ledger;
     const records: GroupChange[] = consumers.tombstones(groupId);
     const needsWriter = records.length > 0 || groupWriter.hasBacklog(groupId);
@@ -91,15 +95,16 @@ export class OffsetExpiry {
   }
 
   #expired(group: Group, wallMs: WallMs, retentionMs: number) {
-    const store = this.#ledger.offsets;
+    const { offsets: store, pending } = this.#ledger;
     const offsets: Change[] = [];
-    let isInUse = false;
+    let isInUse = pending.liveKeysOf(group.groupId).length > 0;
     for (const key of store.keysOf(group.groupId)) {
       const newest = store.newest(key);
       // A commit that is in flight counts as use; a removal in flight needs no second one.
       if (newest === null) continue;
       if (
         newest !== store.committed(key) ||
+        pending.has(key) ||
         !isExpired(group, key.topic, newest, wallMs, retentionMs)
       ) {
         isInUse = true;

@@ -16,7 +16,7 @@ import type {
 } from '../group-types.js';
 import type { Change, Ledger } from '../ledger.js';
 import { OFFSETS_MAX, TEXT_BYTES_MAX } from '../limits.js';
-import type { OffsetKey, OffsetStore } from './offset-store.js';
+import type { OffsetKey } from './offset-store.js';
 import {
   identityOf,
   isTopicDeleted,
@@ -31,6 +31,18 @@ export type CommitPlan = {
   /** Builds the response, with the write's outcome for every accepted partition. */
   response(logError: string | null): OffsetCommitResponse;
 };
+
+/** Fences the group member behind a transactional offset commit (KIP-447). */
+export function acceptTxnCommit(group: Group, request: OffsetCommitRequest): GroupError | null {
+  const { generationId, memberId, groupInstanceId } = request;
+  // Before version 3 the request names no member, and only the producer epoch fences it.
+  if (generationId < 0 && memberId === '' && groupInstanceId === null) return null;
+  const error = group.acceptCommit(request);
+  // The generation is current, and the next owner waits for stable offsets.
+  if (error === 'REBALANCE_IN_PROGRESS') return null;
+  // Producers know only the errors of the classic protocol.
+  return error === 'STALE_MEMBER_EPOCH' ? 'ILLEGAL_GENERATION' : error;
+}
 
 /** Validates each partition of an offset commit and collects the records to write. */
 export function planCommit(
@@ -124,7 +136,7 @@ function offsetRefusal(
   if (metadata.length > settings.offsetMetadataMaxBytes) return 'OFFSET_METADATA_TOO_LARGE';
   if (Buffer.byteLength(metadata) > TEXT_BYTES_MAX) return 'OFFSET_METADATA_TOO_LARGE';
   if (Buffer.byteLength(key.topic) > TEXT_BYTES_MAX) return 'INVALID_REQUEST';
-  if (ledger.offsets.liveCount + planned < OFFSETS_MAX) return null;
+  if (ledger.offsets.liveCount + ledger.pending.size + planned < OFFSETS_MAX) return null;
   return ledger.offsets.newest(key) === null ? 'INVALID_COMMIT_OFFSET_SIZE' : null;
 }
 
@@ -147,16 +159,27 @@ function committedOffset(
 /** Returns committed offsets only, not those in flight. */
 export function fetchOffsets(
   request: OffsetFetchRequest,
-  offsets: OffsetStore,
+  { offsets, pending }: Ledger,
   isStale: (topic: string, committed: CommittedOffset) => boolean,
 ): OffsetFetchResponse {
   const { groupId } = request;
+  const result = (
+    topic: string,
+    partition: number,
+    committed: CommittedOffset | null,
+  ): FetchedPartition => {
+    const isUnstable =
+      request.requireStable === true &&
+      pending.of({ groupId, topic, partition }).some(({ value }) => !isStale(topic, value));
+    if (isUnstable) return { ...fetched(partition, null), error: 'UNSTABLE_OFFSET_COMMIT' };
+    return fetched(partition, committed);
+  };
   if (request.topics === null) {
     const topics = Array.from(offsets.committedOf(groupId), ([name, partitions]) => ({
       name,
       partitions: partitions
         .filter(([, committed]) => !isStale(name, committed))
-        .map(([partition, committed]) => fetched(partition, committed)),
+        .map(([partition, committed]) => result(name, partition, committed)),
     })).filter(({ partitions }) => partitions.length > 0);
     return { groupId, error: null, topics };
   }
@@ -166,7 +189,7 @@ export function fetchOffsets(
       const committed = offsets.committed({ groupId, topic: name, partition });
       const isValid =
         committed !== null && !isStale(name, committed) && belongsTo(committed, identity);
-      return fetched(partition, isValid ? committed : null);
+      return result(name, partition, isValid ? committed : null);
     }),
   }));
   return { groupId, error: null, topics };
@@ -221,7 +244,8 @@ export function deleteOffsets(
       : null;
     for (const { partitionIndex: partition } of error === null ? partitions : []) {
       const key = { groupId, topic: name, partition };
-      if (ledger.offsets.newest(key) !== null) changes.push({ kind: 'offset', key, value: null });
+      if (ledger.offsets.newest(key) === null && !ledger.pending.has(key)) continue;
+      changes.push({ kind: 'offset', key, value: null });
     }
     return {
       name,

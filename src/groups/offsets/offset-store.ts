@@ -13,8 +13,8 @@ type Slot = {
   /** Null: no offset, or removed. */
   committed: CommittedOffset | null;
   newest: CommittedOffset | null;
-  /** Appends that have not completed. */
-  inFlight: number;
+  /** The values of the appends that have not completed, in order. Null if there are none. */
+  inFlight: (CommittedOffset | null)[] | null;
 };
 
 type Topics = Map<string, Map<number, Slot>>;
@@ -90,7 +90,8 @@ export class OffsetStore {
   /** Records an append in flight. Exactly one call of `settled` must follow. */
   appended(key: OffsetKey, value: CommittedOffset | null): void {
     const slot = this.#makeSlot(key);
-    slot.inFlight += 1;
+    slot.inFlight ??= [];
+    slot.inFlight.push(value);
     this.#inFlight += 1;
     this.#setNewest(key, slot, value);
   }
@@ -98,11 +99,13 @@ export class OffsetStore {
   /** Completes an append. Successful appends complete in order. */
   settled(key: OffsetKey, value: CommittedOffset | null, isCommitted: boolean): void {
     const slot = this.#slot(key);
-    assert(slot !== undefined && slot.inFlight > 0, 'an offset commit completed twice');
+    assert(slot !== undefined && slot.inFlight !== null, 'an offset commit completed twice');
     if (isCommitted) slot.committed = value;
-    slot.inFlight -= 1;
+    const { inFlight } = slot;
+    inFlight.splice(isCommitted ? inFlight.indexOf(value) : inFlight.lastIndexOf(value), 1);
     this.#inFlight -= 1;
-    if (slot.inFlight > 0) return;
+    if (inFlight.length > 0) return this.#setNewest(key, slot, inFlight.at(-1) ?? null);
+    slot.inFlight = null;
     // A failed append may still commit, but it was not acknowledged. The last value known to be
     // committed applies until the next load.
     this.#setNewest(key, slot, slot.committed);
@@ -127,7 +130,7 @@ export class OffsetStore {
     if (partitions === undefined) topics.set(topic, (partitions = new Map()));
     let slot = partitions.get(partition);
     if (slot === undefined) {
-      slot = { committed: null, newest: null, inFlight: 0 };
+      slot = { committed: null, newest: null, inFlight: null };
       partitions.set(partition, slot);
     }
     return slot;
@@ -145,7 +148,7 @@ export class OffsetStore {
   }
 
   #dropIfUnused({ groupId, topic, partition }: OffsetKey, slot: Slot): void {
-    if (slot.committed !== null || slot.newest !== null || slot.inFlight > 0) return;
+    if (slot.committed !== null || slot.newest !== null || slot.inFlight !== null) return;
     const topics = this.#groups.get(groupId);
     const partitions = topics?.get(topic);
     if (topics === undefined || partitions === undefined) return;

@@ -8,6 +8,7 @@ import type { CommittedOffset } from '../group-records.js';
 import type { Change, Ledger } from '../ledger.js';
 import { SWEEP_STEP_OFFSETS } from '../limits.js';
 import type { OffsetKey } from './offset-store.js';
+import type { PendingOffset } from './pending-offsets.js';
 import { identityOf, isTopicDeleted, type TopicCatalog } from './topic-identity.js';
 
 export class OffsetSweep {
@@ -25,6 +26,12 @@ export class OffsetSweep {
   topicsDeleted(names: ReadonlySet<string>): void {
     for (const name of names) this.#deletedNames.add(name);
     this.#needsPass = true;
+  }
+
+  /** A transaction can outlast its topic, and the pass that followed the deletion. */
+  transactionEnded(catalog: TopicCatalog | null, offsets: readonly PendingOffset[]): void {
+    this.#needsPass ||=
+      catalog === null || offsets.some(({ key, value }) => this.isStale(catalog, key.topic, value));
   }
 
   /** Whether the offset belongs to a deleted topic. */
@@ -51,7 +58,10 @@ export class OffsetSweep {
         break;
       }
       const change = this.#changeFor(catalog, key);
-      if (change !== null) changes.push(change);
+      if (change === null) continue;
+      // The change would supersede a pending offset, which may belong to a newer topic.
+      if (this.#ledger.pending.has(key)) this.#needsPass = true;
+      else changes.push(change);
     }
     this.#isWriting = true;
     this.#ledger.write(changes, (error) => {

@@ -2,6 +2,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { commitError, GROUP, mustBe } from '../group-bench.js';
+import { commitInTxn } from '../offsets/txn-calls.js';
 import { assigned, assignmentOf, ConsumerBench, classicOwning, owning } from './consumer-bench.js';
 
 const ALL = [0, 1, 2, 3];
@@ -183,6 +184,17 @@ test('offset commits and fetches check the member epoch', () => {
     bench.coordinator.fetchOffsets(request, ({ error }) => errors.push(error));
   }
   assert.equal(errors, [null, null, 'STALE_MEMBER_EPOCH', 'UNKNOWN_MEMBER_ID']);
+});
+
+test('a transactional offset commit is fenced with the errors of the classic protocol', () => {
+  const { bench, kept, moved } = revoking();
+  const commit = (memberId: string, generationId: number, [partition = 0]: number[]) =>
+    commitError(commitInTxn(bench, 1, 7, { memberId, generationId, partition }));
+  bench.call('a', 2, owning(kept));
+  assert.is(commit('a', 2, kept), null);
+  assert.is(commit('a', 2, moved), 'ILLEGAL_GENERATION');
+  assert.is(commit('x', 3, kept), 'UNKNOWN_MEMBER_ID');
+  assert.is(commit('', -1, kept), null);
 });
 
 test('a group survives a snapshot', () => {

@@ -39,6 +39,7 @@ import { listReassignmentsApi } from '../../../protocol/kafka/messages/list-reas
 import { lograftAdminApi } from '../../../protocol/kafka/messages/lograft-admin.js';
 import { lograftStatusApi } from '../../../protocol/kafka/messages/lograft-status.js';
 import { metadataApi } from '../../../protocol/kafka/messages/metadata.js';
+import { txnOffsetCommitApi } from '../../../protocol/kafka/messages/txn-offset-commit.js';
 import { offsetCommitApi } from '../../../protocol/kafka/messages/offset-commit.js';
 import { offsetDeleteApi } from '../../../protocol/kafka/messages/offset-delete.js';
 import { offsetFetchApi } from '../../../protocol/kafka/messages/offset-fetch.js';
@@ -84,6 +85,7 @@ import { listOffsets } from './data/list-offsets.js';
 import { listReassignments } from './cluster/list-reassignments.js';
 import { lograftAdmin, lograftStatus } from './cluster/lograft-status.js';
 import { metadata } from './topics/metadata.js';
+import { txnOffsetCommit } from './groups/txn-offset-commit.js';
 import { offsetCommit } from './groups/offset-commit.js';
 import { offsetDelete } from './groups/offset-delete.js';
 import { offsetFetch } from './groups/offset-fetch.js';
@@ -136,6 +138,7 @@ export const HANDLERS: ReadonlyMap<number, AnyHandler> = new Map([
   entry(lograftStatusApi, lograftStatus),
   entry(metadataApi, metadata),
   entry(offsetCommitApi, offsetCommit),
+  entry(txnOffsetCommitApi, txnOffsetCommit),
   entry(offsetDeleteApi, offsetDelete),
   entry(offsetFetchApi, offsetFetch),
   entry(offsetForLeaderEpochApi, offsetForLeaderEpoch),

@@ -6,7 +6,7 @@ export const txnOffsetCommitApi = defineApi({
   name: 'TxnOffsetCommit',
   advertised: '0-5',
   flexibleFrom: 3,
-  isServed: false,
+  isServed: true,
   request: {
     transactionalId: string('0+'),
     groupId: string('0+'),

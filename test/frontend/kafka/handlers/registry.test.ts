@@ -40,7 +40,7 @@ test('the advertised versions suit librdkafka and old clients', () => {
       assert.ok(isIn, `key ${key} version ${version}`);
     }
   }
-  const unserved = [17, 24, 25, 26, 28, 36, 71, 72, 76, 77, 78, 79, 10_000, 10_001];
+  const unserved = [17, 24, 25, 26, 36, 71, 72, 76, 77, 78, 79, 10_000, 10_001];
   for (const key of unserved) assert.not(ranges.has(key), `key ${key}`);
   assert.ok((ranges.get(0)?.maxVersion ?? 99) < 12, 'transactions of version 2 are not served');
 });

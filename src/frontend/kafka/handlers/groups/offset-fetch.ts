@@ -23,10 +23,11 @@ type Group = NonNullable<OffsetFetchResponse['groups']>[number];
 const MOVED = new CloseConnection('its group has moved to another coordinator');
 
 export const offsetFetch: Handler<typeof offsetFetchApi> = (context, request, info, respond) => {
+  const { requireStable } = request;
   if (info.apiVersion < 8) {
     const { groupId } = request;
     const topics = distinctTopics(request.topics);
-    fetchGroup(context, { groupId, topics }, (group) => {
+    fetchGroup(context, { groupId, topics, requireStable }, (group) => {
       if (group === null) respond(MOVED);
       else respond(info.apiVersion < 2 ? spreadError(group, topics) : { ...group, groups: [] });
     });
@@ -34,7 +35,7 @@ export const offsetFetch: Handler<typeof offsetFetchApi> = (context, request, in
   }
   gather<GroupQuery, Group | null>(
     distinctGroups(request.groups),
-    (query, done) => fetchGroup(context, query, done),
+    (query, done) => fetchGroup(context, { requireStable, ...query }, done),
     (results) => {
       const groups = results.filter((group) => group !== null);
       respond(groups.length < results.length ? MOVED : { topics: [], groups });
