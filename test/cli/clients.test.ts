@@ -39,6 +39,13 @@ test('a line above the limit of the topic fails alone, and fits when compressed'
   assert.ok((await stdoutOf('consume small -e')) === `a\nb\n${long.repeat(4)}`);
 });
 
+test('a compacted topic needs -K, and a line without a key fails alone', async () => {
+  await stdoutOf('topic create table -c cleanup.policy=compact,delete');
+  assert.match((await run('produce table', 'a\n')).stderr, /needs a key\n.*pass -K/);
+  const { stderr } = await run('produce table -K :', 'a:1\nb\n:3\n');
+  assert.match(stderr, /acked 2 failed 1\nlograft: line 2: it has no key/);
+});
+
 test('group seek moves a group to an offset, a time, the start and the end', async () => {
   const group = 'a\n\x1b[2J';
   const seek = async (args: string): Promise<number[]> => {

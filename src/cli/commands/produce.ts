@@ -3,6 +3,7 @@
  * unacknowledged, which bounds memory.
  */
 import { randomInt } from 'node:crypto';
+import { hasCleanupPolicy } from '../../base/cleanup-policy.js';
 import { ERROR } from '../../protocol/kafka/errors.js';
 import type { RecordHeader, RecordInput } from '../../records/batch.js';
 import type { LocateOptions } from '../cluster/locate.js';
@@ -101,7 +102,13 @@ class ProduceRun {
     const { keyDelimiter, partition, encoding, header: headers = [], tombstones } = this.#options;
     const split = splitter(keyDelimiter);
     const choose = chooser(await partitionsOf(this.#client, this.#topic), this.#topic, partition);
-    const lineBytesMax = await this.#lineBytesMax();
+    const { lineBytesMax, isKeyRequired } = await this.#topicRules();
+    if (isKeyRequired && keyDelimiter === undefined) {
+      throw usage(
+        `topic ${this.#topic} is compacted, so every record needs a key`,
+        'pass -K with the text between key and value, such as -K :',
+      );
+    }
     const bytes = decodeInput(input, encoding, (text) => this.#output.note(text));
     let lineNumber = 0;
     for await (const lines of readLines(bytes, lineBytesMax)) {
@@ -114,7 +121,8 @@ class ProduceRun {
         }
         const record = { ...split(line), headers, timestamp };
         if (tombstones === true && record.value?.length === 0) record.value = null;
-        this.#producer.send(choose.next(record), record);
+        if (isKeyRequired && record.key === undefined) this.#refuseKeyless(lineNumber);
+        else this.#producer.send(choose.next(record), record);
       }
       // Each chunk is a batch, so lines typed one by one reach all partitions in turn.
       choose.turn();
@@ -123,11 +131,27 @@ class ProduceRun {
     await this.#producer.drained();
   }
 
-  async #lineBytesMax(): Promise<number> {
-    const configs = await readTopicConfigs(this.#client, this.#topic, ['max.message.bytes']);
+  async #topicRules(): Promise<{ lineBytesMax: number; isKeyRequired: boolean }> {
+    const configs = await readTopicConfigs(this.#client, this.#topic, [
+      'max.message.bytes',
+      'cleanup.policy',
+    ]);
     const topicBytesMax = Number(configs.get('max.message.bytes') ?? LINE_BYTES_MAX);
     const floor = (this.#options.compression ?? 0) === 0 ? 0 : COMPRESSIBLE_LINE_BYTES;
-    return Math.min(Math.max(topicBytesMax, floor), LINE_BYTES_MAX);
+    return {
+      lineBytesMax: Math.min(Math.max(topicBytesMax, floor), LINE_BYTES_MAX),
+      isKeyRequired: hasCleanupPolicy(
+        { 'cleanup.policy': configs.get('cleanup.policy') ?? '' },
+        'compact',
+      ),
+    };
+  }
+
+  /** The broker would refuse the line's whole batch. */
+  #refuseKeyless(lineNumber: number): void {
+    const reason = 'it has no key delimiter, and a compacted topic needs a key';
+    this.#output.warn(`skipping line ${lineNumber}, which has no key`);
+    this.#count(1, new KafkaError(ERROR.INVALID_RECORD, `line ${lineNumber}`, reason));
   }
 
   #refuseLine(lineNumber: number, bytesMax: number): void {
