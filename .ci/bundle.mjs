@@ -15,6 +15,7 @@ const ENTRIES = {
   main: 'cli/main.js',
   'shard-worker': 'broker/shard/shard-worker.js',
   'codec-worker': 'pool/codec-worker.js',
+  'cleaner-worker': 'broker/cleaner/cleaner-worker.js',
   testing: 'testing/start-cluster.js',
   'demo-verifier/main': 'cli/demo-verifier/main.js',
 };

@@ -8,13 +8,12 @@
 import { createGunzip, gunzipSync } from 'node:zlib';
 import { asBuffer } from '../base/as-buffer.js';
 import { LograftError } from '../base/errors.js';
+import { PLAIN_BYTES_MAX } from '../records/batch-codecs.js';
 import { decodeLz4 } from './lz4.js';
 import { SizeLimitError } from './size-limit.js';
 import { decodeSnappy } from './snappy.js';
 import { decodeZstd, loadZstd } from './zstd.js';
 
-/** Limit on the decompressed records of one batch. */
-export const PLAIN_BYTES_MAX = 256 * 1024 * 1024;
 const CHUNK_BYTES_MAX = 128 * 1024;
 
 type Codec = {
@@ -45,19 +44,27 @@ export async function loadCodec(codec: number): Promise<void> {
 
 /** All records in one buffer. */
 export function decompress(codec: number, payload: Uint8Array, bytesMax = PLAIN_BYTES_MAX): Buffer {
+  const blocks = [...decompressBlocks(codec, payload, bytesMax)];
+  return blocks.length === 1 ? asBuffer(blocks[0] as Uint8Array) : Buffer.concat(blocks);
+}
+
+/** The records in the codec's own blocks, decoded on demand. A gzip payload is one block. */
+export function* decompressBlocks(
+  codec: number,
+  payload: Uint8Array,
+  bytesMax = PLAIN_BYTES_MAX,
+): Generator<Uint8Array, void> {
   const { name, decode } = codecAt(codec);
-  const blocks: Uint8Array[] = [];
   let plainBytes = 0;
   try {
     for (const block of decode(payload, bytesMax)) {
       plainBytes += block.length;
       if (plainBytes > bytesMax) throw new SizeLimitError(bytesMax);
-      blocks.push(block);
+      yield block;
     }
   } catch (cause) {
     throw corrupt(name, cause);
   }
-  return blocks.length === 1 ? asBuffer(blocks[0] as Uint8Array) : Buffer.concat(blocks);
 }
 
 /**

@@ -4,10 +4,12 @@ import * as zlib from 'node:zlib';
 import { compressFrameSync } from 'lz4-napi';
 import { compressSync } from 'snappy';
 import { assert } from '../base/assert.js';
+import type { BlockingCodecs } from '../records/batch-codecs.js';
+import { decompressBlocks, loadCodec } from './codecs.js';
 import { XERIAL_MAGIC } from './snappy.js';
-import { loadZstd } from './zstd.js';
+import { loadZstd, mustGetZstd } from './zstd.js';
 
-type Compressor = (plain: Uint8Array, level?: number) => Uint8Array | Promise<Uint8Array>;
+type Compressor = (plain: Uint8Array, level?: number) => Uint8Array;
 
 /** Kafka's default for compression.zstd.level. */
 const ZSTD_LEVEL = 3;
@@ -33,9 +35,19 @@ export async function compress(
   plain: Uint8Array,
   level?: number,
 ): Promise<Uint8Array> {
+  await loadCodec(codec);
+  return compressNow(codec, plain, level);
+}
+
+export async function loadBlockingCodecs(): Promise<BlockingCodecs> {
+  await loadZstd();
+  return { decompressBlocks, compress: compressNow };
+}
+
+function compressNow(codec: number, plain: Uint8Array, level?: number): Uint8Array {
   const compressor = COMPRESSORS[codec] ?? null;
   assert(compressor !== null, 'the codec has a compressor', { codec });
-  return await compressor(plain, level);
+  return compressor(plain, level);
 }
 
 function compressSnappy(plain: Uint8Array): Buffer {
@@ -49,7 +61,7 @@ function compressSnappy(plain: Uint8Array): Buffer {
   return Buffer.concat(parts);
 }
 
-async function compressZstd(plain: Uint8Array, level = ZSTD_LEVEL): Promise<Uint8Array> {
+function compressZstd(plain: Uint8Array, level = ZSTD_LEVEL): Uint8Array {
   // Node has it from 22.15 on.
   const { zstdCompressSync } = zlib as {
     zstdCompressSync?: (bytes: Uint8Array, options: object) => Buffer;
@@ -57,5 +69,5 @@ async function compressZstd(plain: Uint8Array, level = ZSTD_LEVEL): Promise<Uint
   if (zstdCompressSync !== undefined) {
     return zstdCompressSync(plain, { params: { [ZSTD_LEVEL_PARAMETER]: level } });
   }
-  return (await loadZstd()).compress(plain, level);
+  return mustGetZstd().compress(plain, level);
 }

@@ -2,6 +2,7 @@
  * A worker pool for one kind of task. The library loads and workers start on first use; idle
  * workers exit.
  */
+import type { MessagePort } from 'node:worker_threads';
 import type { Piscina } from 'piscina';
 import { LograftError } from '../base/errors.js';
 
@@ -25,7 +26,7 @@ export class LazyPool<Task, Result> {
   }
 
   /** @throws LograftError TIMED_OUT if the queue is full, or CORRUPT with the worker's message */
-  async run(task: Task): Promise<Result> {
+  async run(task: Task, transferList: MessagePort[] = []): Promise<Result> {
     const { name, waitingMax } = this.#options;
     this.#pool ??= this.#start();
     const pool = await this.#pool;
@@ -33,7 +34,7 @@ export class LazyPool<Task, Result> {
       throw new LograftError('TIMED_OUT', `over ${waitingMax} batches wait to be ${name}ed`);
     }
     try {
-      return await pool.run(task, { name });
+      return await pool.run(task, { name, transferList });
     } catch (cause) {
       // Error classes are lost between threads.
       throw new LograftError('CORRUPT', (cause as Error).message, undefined, { cause });

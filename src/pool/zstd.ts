@@ -5,6 +5,7 @@
  */
 import { Decompress as ZstdStream } from 'fzstd';
 import { asBuffer } from '../base/as-buffer.js';
+import { assert } from '../base/assert.js';
 import { SizeLimitError } from './size-limit.js';
 import { type ZstdFrame, zstdBlocks, zstdFrames } from './zstd-frames.js';
 
@@ -29,6 +30,11 @@ export function loadZstd(): Promise<LibZstd> {
     return library;
   });
   return loading;
+}
+
+export function mustGetZstd(): LibZstd {
+  assert(libzstd !== null, 'libzstd is loaded');
+  return libzstd;
 }
 
 /** Streams every frame until {@link loadZstd} has finished. */

@@ -1,8 +1,18 @@
 /**
- * The compression work that a partition needs for incoming batches; pool/codec-pool.ts does it.
+ * The compression work that a partition needs for produce and compaction; src/pool does it.
  * Every batch passed here is whole and has a valid header and CRC.
  */
 import type { RecordScan } from './record-scanner.js';
+
+/** Limit on the decompressed records of one batch. */
+export const PLAIN_BYTES_MAX = 256 * 1024 * 1024;
+
+/** Codecs that run on the calling thread, numbered as in a batch's attributes. */
+export type BlockingCodecs = {
+  /** Throws LograftError for an invalid payload. Blocks stay valid. */
+  decompressBlocks(codec: number, payload: Uint8Array): Iterable<Uint8Array>;
+  compress(codec: number, plain: Uint8Array): Uint8Array;
+};
 
 export type CodecTask = {
   readonly batch: Uint8Array;

@@ -212,6 +212,19 @@ export function replaceBatchPayload(
   return bytes;
 }
 
+/** Copies a batch with a subset of its records. An empty batch has no codec, as in Kafka. */
+export function replaceBatchRecords(
+  batch: Uint8Array,
+  { recordCount, maxTimestamp }: Pick<BatchHeader, 'recordCount' | 'maxTimestamp'>,
+  payload: Uint8Array,
+  crc: Checksum,
+): Buffer {
+  const header = Buffer.from(batch.subarray(0, BATCH_HEADER_BYTES));
+  writeUint32(header, recordCount, AT_RECORD_COUNT);
+  writeInt64(header, maxTimestamp, AT_MAX_TIMESTAMP);
+  return replaceBatchPayload(header, recordCount === 0 ? 0 : codecOf(batch), payload, crc);
+}
+
 /** Overwrites the header's maxTimestamp and updates the checksum. */
 export function setMaxTimestamp(batch: Uint8Array, timestamp: WallMs, crc: Checksum): void {
   writeInt64(batch, timestamp, AT_MAX_TIMESTAMP);

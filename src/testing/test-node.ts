@@ -5,6 +5,7 @@
 import type { Prng } from '../base/prng.js';
 import type { NodeId } from '../base/units.js';
 import { type RunningBroker, startBroker } from '../broker/broker.js';
+import { threadCleaner } from '../broker/cleaner/thread-cleaner.js';
 import type { BrokerConfig } from '../config/config.js';
 import { type Machine, thisMachine } from '../broker/runtime/machine.js';
 import type { NodeDirectory } from '../broker/node/node-directory.js';
@@ -143,6 +144,7 @@ export class TestNode {
       readRange,
       frontEnds: thisMachine.frontEnds,
       codecs: thisMachine.codecs,
+      cleaner: (disk) => threadCleaner(disk, clock),
       mountWarningFor: () => null,
     };
   }

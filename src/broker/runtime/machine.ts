@@ -4,6 +4,8 @@
  */
 import { type TimerClock, systemClock } from '../../base/clock.js';
 import type { LogLevel } from '../../base/log-levels.js';
+import type { Cleaner } from '../../log/compaction/clean-job.js';
+import type { Disk } from '../../log/disk/disk.js';
 import { readAt } from '../../native/files.js';
 import { SocketLayer, type SocketLayerOptions, type Sockets } from '../../native/sockets.js';
 import { StallBeacon } from '../../native/stall-beacon.js';
@@ -13,6 +15,7 @@ import type { SegmentAge } from '../../partition/shard/expiry-check.js';
 import { CodecPool } from '../../pool/codec-pool.js';
 import type { BatchCodecs } from '../../records/batch-codecs.js';
 import { STALL_NOTICE } from '../../replication/transport/peer-frame.js';
+import { PoolCleaner } from '../cleaner/pool-cleaner.js';
 import { mountWarning } from '../node/mount.js';
 import { segmentAgeOnDisk } from '../shard/segment-age.js';
 import { meteredDisk, type MeteredDisk } from './metered-disk.js';
@@ -29,6 +32,8 @@ export type Machine = {
   stallBeacon?(): StallBeacon;
   readonly frontEnds: readonly FrontEnd[];
   readonly codecs: BatchCodecs;
+  /** Compacts the logs of the shard that owns `disk`. */
+  cleaner(disk: Disk): Cleaner;
   /** Absent for a disk that cannot hold data of an earlier release. */
   readonly segmentAge?: SegmentAge;
   /** A warning about the directory's file system, or null. */
@@ -47,6 +52,7 @@ export const thisMachine: Machine = {
   stallBeacon: () => new StallBeacon(STALL_NOTICE),
   frontEnds: FRONT_ENDS,
   codecs,
+  cleaner: () => new PoolCleaner(),
   segmentAge: segmentAgeOnDisk(codecs),
   mountWarningFor: mountWarning,
   readRange: (fd, filePosition, length) => {
