@@ -26,7 +26,10 @@ export const METADATA_TOPIC = '__cluster_metadata';
 /** Stores consumer group state. The leaders of its partitions are the group coordinators. */
 export const OFFSETS_TOPIC = '__consumer_offsets';
 
-const INTERNAL_TOPICS = new Set([OFFSETS_TOPIC, '__transaction_state']);
+/** The leaders of its partitions are the transaction coordinators. */
+export const TRANSACTIONS_TOPIC = '__transaction_state';
+
+const INTERNAL_TOPICS = new Set([OFFSETS_TOPIC, TRANSACTIONS_TOPIC]);
 
 /** Only these names are internal. Other names that start with `__` are user topics, as in Kafka. */
 export function isInternalTopic(name: string): boolean {

@@ -22,7 +22,12 @@ import {
   PEER_PORT_SHIFT,
   packagedConfigFile,
 } from './defaults.js';
-import { type BrokerSettings, defaultSettings, type SettingName } from './settings.js';
+import {
+  type BrokerSettings,
+  defaultSettings,
+  REPLICATION_FACTORS,
+  type SettingName,
+} from './settings.js';
 import { resolveUserPath } from './user-path.js';
 
 const DEFAULT_NODES: readonly NodeEntry[] = [{ id: 1 }, { id: 2 }, { id: 3 }];
@@ -190,7 +195,7 @@ function fitReplication(
   nodeCount: number,
   overrides: readonly Override[],
 ): void {
-  for (const name of ['default.replication.factor', 'offsets.topic.replication.factor'] as const) {
+  for (const name of REPLICATION_FACTORS) {
     if (settings[name] <= nodeCount) continue;
     const override = overrides.findLast((o) => o.path[0] === 'settings' && o.path[1] === name);
     if (override !== undefined) {

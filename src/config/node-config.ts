@@ -63,7 +63,11 @@ export function readResolvedConfig(path: string): ClusterConfig {
     const { formatVersion, ...cluster } = JSON.parse(readFileSync(path, 'utf8')) as Resolved;
     if (formatVersion !== FORMAT_VERSION) throw new Error(`format version ${formatVersion}`);
     // A file written by an older release lacks the newer settings.
-    const settings = { ...defaultSettings(), ...cluster.settings };
+    const defaults = defaultSettings();
+    // Unlike the default, this factor is known to fit the number of nodes.
+    const factor = cluster.settings['offsets.topic.replication.factor'];
+    defaults['transaction.state.log.replication.factor'] = factor;
+    const settings = { ...defaults, ...cluster.settings };
     // The folder may have been moved, or be a copy.
     const dataDir = dirname(resolve(path));
     return { ...cluster, dataDir, settings, setNames: new Set(cluster.setNames) };

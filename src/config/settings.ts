@@ -365,6 +365,40 @@ const CLIENT_SETTINGS = {
   ),
 };
 
+const TRANSACTION_SETTINGS = {
+  'transaction.state.log.num.partitions': integer(
+    'count',
+    12,
+    { min: 1, max: 10_000 },
+    'Partitions of __transaction_state; fixed once the topic exists.',
+  ),
+  'transaction.state.log.replication.factor': integer(
+    'count',
+    3,
+    { min: 1, max: 32 },
+    'Replication factor of __transaction_state.',
+  ),
+  'transaction.max.timeout.ms': integer(
+    'ms',
+    900_000,
+    { min: 1 },
+    'The largest transaction.timeout.ms that a producer may request.',
+  ),
+  'transactional.id.expiration.ms': integer(
+    'ms',
+    7 * DAY_MS,
+    { min: 1 },
+    'Expire a transactional id after this long without a transaction.',
+  ),
+};
+
+/** The settings that cannot exceed the number of nodes. */
+export const REPLICATION_FACTORS = [
+  'default.replication.factor',
+  'offsets.topic.replication.factor',
+  'transaction.state.log.replication.factor',
+] as const;
+
 const GROUP_SETTINGS = {
   'offsets.topic.num.partitions': integer(
     'count',
@@ -479,6 +513,7 @@ export const SETTING_SHAPES = {
   ...NODE_SETTINGS,
   ...CLIENT_SETTINGS,
   ...GROUP_SETTINGS,
+  ...TRANSACTION_SETTINGS,
 };
 
 /** The settings by section of docs/configuration.md. */
@@ -488,6 +523,7 @@ export const SETTING_SECTIONS = {
   'Storage, replication and monitoring': NODE_SETTINGS,
   'Client connections': CLIENT_SETTINGS,
   'Consumer groups': GROUP_SETTINGS,
+  Transactions: TRANSACTION_SETTINGS,
 };
 
 export type SettingName = keyof typeof SETTING_SHAPES;

@@ -25,7 +25,10 @@ export type RuntimeOptions<Change, Machine> = {
   readonly clock: CoordinatorClock;
   readonly tuning: RuntimeTuning;
   /** Creates an empty instance for each load. */
-  readonly createMachine: (context: StateMachineContext<Change>) => Machine;
+  readonly createMachine: (
+    context: StateMachineContext<Change>,
+    leaderEpoch: LeaderEpoch,
+  ) => Machine;
 };
 
 type Phase<Change> =
@@ -135,7 +138,7 @@ export class CoordinatorRuntime<Change, Machine extends StateMachine<Change>> {
     this.onNotLeader();
     const { log, clock, tuning, createMachine } = this.#options;
     const timers = new Timers(clock, this.#stoppedAt);
-    const machine = createMachine({
+    const context: StateMachineContext<Change> = {
       deadlines: timers.deadlines,
       now: () => {
         timers.advance();
@@ -148,7 +151,8 @@ export class CoordinatorRuntime<Change, Machine extends StateMachine<Change>> {
         else instance.writer.write(changes, done);
       },
       confirm: (done) => this.#confirm(instance, done),
-    });
+    };
+    const machine = createMachine(context, leaderEpoch);
     // The state machine may be in mid-call when it diverges, so a later tick closes it.
     const writer = new Writer<Change>(log, machine, tuning, () => {
       instance.phase = { name: 'diverged', reloadAtMs: clock.monotonicMs() + LOAD_RETRY_MS };

@@ -37,10 +37,21 @@ import type {
   ConsumerHeartbeatResponse,
   DescribedConsumerGroup,
 } from '../groups/consumer/consumer-types.js';
-import type { LocalPartition, PartitionAccess } from '../partition/access.js';
+import type {
+  LocalPartition,
+  PartitionAccess,
+  PartitionError,
+  TransactionMarker,
+} from '../partition/access.js';
 import type { RecordAtQuery, BatchSearch } from './record-at.js';
 import type { TurnBatches } from '../partition/turn-batches.js';
 import type { ShardCounters } from '../observability/shard-counters.js';
+import type {
+  CallTransaction,
+  ListedTransaction,
+  Respond,
+  TransactionFilter,
+} from '../transactions/transaction-types.js';
 
 /** The broker settings that front ends read. */
 export type ServiceSettings = {
@@ -50,6 +61,10 @@ export type ServiceSettings = {
   readonly offsetsPartitions: number;
   /** offsets.topic.replication.factor */
   readonly offsetsReplicationFactor: number;
+  /** transaction.state.log.num.partitions */
+  readonly transactionsPartitions: number;
+  /** transaction.state.log.replication.factor */
+  readonly transactionsReplicationFactor: number;
   /** fetch.max.bytes */
   readonly fetchBytesMax: number;
   /** replica.selector.class */
@@ -84,6 +99,16 @@ export type CallGroup = <M extends keyof GroupCalls>(
   done: (response: GroupCalls[M][1] | null) => void,
 ) => void;
 
+export type TransactionBackend = {
+  readonly call: CallTransaction;
+  list(filter: TransactionFilter, done: Respond<ListedTransaction[]>): void;
+  appendMarker(
+    key: PartitionKey,
+    marker: TransactionMarker,
+    done: (error: PartitionError | null) => void,
+  ): void;
+};
+
 export type Backend = {
   readonly nodeId: NodeId;
   readonly clock: TimerClock;
@@ -112,6 +137,7 @@ export type ShardBackend = Omit<Backend, 'partition'> & {
   recordAt(query: RecordAtQuery, done: (found: BatchSearch | null) => void): void;
   readonly callGroup: CallGroup;
   listGroups(request: ListGroupsRequest, done: (response: ListGroupsResponse) => void): void;
+  readonly transactions: TransactionBackend;
   nextProducerId(): Promise<number>;
   logDir(): Promise<LogDir>;
   admin(command: string): Promise<string>;

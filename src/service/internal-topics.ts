@@ -2,12 +2,14 @@
  * Brokers create internal topics on first use. Unlike in Kafka, clients may not: groups hash to the
  * partitions of `__consumer_offsets`, so a badly chosen layout would be permanent.
  */
-import { isInternalTopic, OFFSETS_TOPIC } from '../base/partition-key.js';
+import { isInternalTopic, OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../base/partition-key.js';
 import type { ClusterImage } from '../control/image/image.js';
 import type { Refusal } from '../control/operations.js';
 import { LograftError } from '../base/errors.js';
 import { OFFSETS_BATCH_BYTES_MAX } from '../groups/limits.js';
+import { TRANSACTION_BATCH_BYTES_MAX } from '../transactions/limits.js';
 import type { Service } from './service.js';
+import { hasTransactions } from './transaction-lookup.js';
 
 /** Why a client may not create a topic of this name; null when the controller is to decide. */
 export function refuseInternalTopic(image: ClusterImage, name: string): Refusal | null {
@@ -18,23 +20,35 @@ export function refuseInternalTopic(image: ClusterImage, name: string): Refusal 
 
 const CREATE_MS_MAX = 5_000;
 
-/** Settings that coordinators need, regardless of the broker's topic defaults. */
-const OFFSETS_CONFIGS = {
-  'max.message.bytes': String(OFFSETS_BATCH_BYTES_MAX),
-  // Kafka's offsets.topic.segment.bytes. The log before a snapshot is deleted in whole segments.
-  'segment.bytes': '104857600',
-};
+/** Kafka's size for both topics. The log before a snapshot is deleted in whole segments. */
+const SEGMENT_BYTES = '104857600';
 
-export async function ensureOffsetsTopic(context: Service): Promise<void> {
-  if (context.image().topics.get(OFFSETS_TOPIC)) return;
-  const { offsetsPartitions, offsetsReplicationFactor } = context.settings;
-  const topic = {
-    name: OFFSETS_TOPIC,
-    partitions: offsetsPartitions,
-    replicationFactor: offsetsReplicationFactor,
-    assignments: null,
-    configs: OFFSETS_CONFIGS,
-  };
+type Layout = { partitions: number; replicationFactor: number; batchBytesMax: number };
+
+export function ensureOffsetsTopic(context: Service): Promise<void> {
+  return ensureTopic(context, OFFSETS_TOPIC, {
+    partitions: context.settings.offsetsPartitions,
+    replicationFactor: context.settings.offsetsReplicationFactor,
+    batchBytesMax: OFFSETS_BATCH_BYTES_MAX,
+  });
+}
+
+/** Every release has reserved the name, so an existing topic is never a user's. */
+export async function ensureTransactionsTopic(context: Service): Promise<void> {
+  if (!hasTransactions(context.image())) return;
+  await ensureTopic(context, TRANSACTIONS_TOPIC, {
+    partitions: context.settings.transactionsPartitions,
+    replicationFactor: context.settings.transactionsReplicationFactor,
+    batchBytesMax: TRANSACTION_BATCH_BYTES_MAX,
+  });
+}
+
+async function ensureTopic(context: Service, name: string, layout: Layout): Promise<void> {
+  if (context.image().topics.has(name)) return;
+  const { partitions, replicationFactor, batchBytesMax } = layout;
+  // Coordinators need these settings, regardless of the broker's topic defaults.
+  const configs = { 'max.message.bytes': String(batchBytesMax), 'segment.bytes': SEGMENT_BYTES };
+  const topic = { name, partitions, replicationFactor, assignments: null, configs };
   try {
     await context.control(
       { kind: 'createTopics', topics: [topic], isValidateOnly: false },

@@ -10,9 +10,23 @@ import type { ClusterImage } from '../control/image/image.js';
 import type { LeaderTable } from '../control/image/leader-table.js';
 import type { ControlOp, ControlResult } from '../control/operations.js';
 import type { ListGroupsRequest, ListGroupsResponse } from '../groups/group-types.js';
-import type { Acks, DeleteOutcome, LocalPartition, ProduceOutcome } from '../partition/access.js';
+import type {
+  Acks,
+  DeleteOutcome,
+  LocalPartition,
+  PartitionError,
+  ProduceOptions,
+  ProduceOutcome,
+  TransactionMarker,
+} from '../partition/access.js';
 import type { RecordDone, WaitingBlocks } from '../partition/turn-batches.js';
 import type { RecordInput } from '../records/batch.js';
+import type {
+  ListedTransaction,
+  Respond,
+  TransactionCalls,
+  TransactionFilter,
+} from '../transactions/transaction-types.js';
 import type {
   Backend,
   ConfigReader,
@@ -78,7 +92,7 @@ export class Service<B extends Backend = Backend> {
     bytes: Uint8Array,
     start: number,
     length: number,
-    options: PublishOptions,
+    options: PublishOptions & Pick<ProduceOptions, 'transaction'>,
     done: (outcome: ProduceOutcome) => void,
   ): void {
     this.backend.partition(key).produce(bytes, start, length, options, done);
@@ -175,6 +189,29 @@ export class ShardService extends Service<ShardBackend> {
   /** Lists the groups that this node coordinates. */
   listGroups(request: ListGroupsRequest, done: (response: ListGroupsResponse) => void): void {
     this.backend.listGroups(request, done);
+  }
+
+  /** Calls the transactional id's coordinator; NOT_COORDINATOR if that is not on this node. */
+  callTransaction<M extends keyof TransactionCalls>(
+    method: M,
+    request: TransactionCalls[M][0],
+    done: Respond<TransactionCalls[M][1]>,
+  ): void {
+    this.backend.transactions.call(method, request, done);
+  }
+
+  /** Lists the transactional ids that this node coordinates. */
+  listTransactions(filter: TransactionFilter, done: Respond<ListedTransaction[]>): void {
+    this.backend.transactions.list(filter, done);
+  }
+
+  /** Aborts a transaction in one partition that this node leads, without its coordinator. */
+  abortTransaction(
+    key: PartitionKey,
+    marker: Omit<TransactionMarker, 'isCommit' | 'decidedAtMs'>,
+    done: (error: PartitionError | null) => void,
+  ): void {
+    this.backend.transactions.appendMarker(key, { ...marker, isCommit: false }, done);
   }
 
   nextProducerId(): Promise<number> {

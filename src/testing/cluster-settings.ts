@@ -6,6 +6,7 @@ import { canonicalValue } from '../config/setting-values.js';
 import {
   type BrokerSettings,
   defaultSettings,
+  REPLICATION_FACTORS,
   type SettingName,
   type SettingShape,
 } from '../config/settings.js';
@@ -13,6 +14,7 @@ import {
 const TEST_DEFAULTS: Partial<BrokerSettings> = {
   'group.initial.rebalance.delay.ms': 0,
   'offsets.topic.num.partitions': 4,
+  'transaction.state.log.num.partitions': 4,
   // Advancing the clock must not disconnect idle clients.
   'connections.max.idle.ms': 0,
   'log.retention.check.interval.ms': 1_000,
@@ -32,7 +34,7 @@ export function settingsFor(
   wanted: Readonly<Record<string, string | number | boolean>>,
 ): ChosenSettings {
   const settings = { ...defaultSettings(), ...TEST_DEFAULTS };
-  for (const name of ['default.replication.factor', 'offsets.topic.replication.factor'] as const) {
+  for (const name of REPLICATION_FACTORS) {
     settings[name] = Math.min(settings[name], nodes);
   }
   const given: Record<string, unknown> = {};

@@ -20,7 +20,9 @@ export const IMPORT_RULES: Readonly<Record<string, readonly string[]>> = {
   control: ['partition', 'replication', 'raft', 'config', 'base', 'observability'],
   coordinator: ['partition', 'records', 'base', 'observability'],
   groups: ['coordinator', 'protocol', 'records', 'base', 'observability'],
+  transactions: ['coordinator', 'partition', 'protocol', 'base', 'observability'],
   service: [
+    'transactions',
     'groups',
     'coordinator',
     'control',
@@ -34,6 +36,7 @@ export const IMPORT_RULES: Readonly<Record<string, readonly string[]>> = {
   ],
   frontend: [
     'service',
+    'transactions',
     'groups',
     'control',
     'partition',
@@ -57,7 +60,7 @@ export const CONTROL_FOR_FRONT_ENDS = /^src\/control\/(image\/|operations|limits
 
 /** Pure logic: the simulator supplies its clock, randomness and disk. */
 export const PURE =
-  /^src\/((raft|records|protocol)\/|control\/.*placement|log\/retention\.|groups\/.*state)/;
+  /^src\/((raft|records|protocol|transactions)\/|control\/.*placement|log\/retention\.|groups\/.*state)/;
 
 /** node: modules that do no I/O and know no time. */
 export const PURE_MODULES = new Set(['node:buffer', 'node:util']);

@@ -8,11 +8,13 @@ import type { GroupHost } from '../../groups/group-host.js';
 import type { LoopMeter } from '../../observability/loop-meter.js';
 import type { ShardCounters } from '../../observability/shard-counters.js';
 import type { ThreadLink } from '../../partition/routing/thread-link.js';
+import type { TransactionStats } from '../../transactions/transaction-types.js';
 
 export type ShardMetrics = {
   /** The topic of each counter slot. */
   readonly owners: readonly (TopicId | null)[];
   readonly groups: GroupStatsList;
+  readonly transactions: TransactionStats;
   readonly connections: Readonly<Record<string, number>>;
   /** Pending calls on the busiest link to another thread. */
   readonly threadCalls: number;
@@ -25,6 +27,7 @@ export type ShardMetricParts = {
   readonly counters: ShardCounters;
   readonly loop: LoopMeter;
   readonly groups: GroupHost;
+  readonly transactions: TransactionStats;
   readonly connections: Readonly<Record<string, number>>;
   readonly links: readonly (ThreadLink | null)[];
   readonly forwardedCalls: number;
@@ -38,6 +41,7 @@ export function collectShardMetrics(parts: ShardMetricParts): ShardMetrics {
   return {
     owners: counters.owners,
     groups: groups.stats(groupsMax),
+    transactions: parts.transactions,
     connections,
     threadCalls: Math.max(0, ...links.map((link) => link?.openCalls ?? 0)),
     forwardedCalls: parts.forwardedCalls,

@@ -26,6 +26,7 @@ export type ShardBackendOptions = {
   readonly router: PartitionRouter;
   readonly forwarding: ShardForwarding;
   readonly groups: GroupRouter;
+  readonly transactions: ShardBackend['transactions'];
   readonly configs: ConfigReader;
   readonly counters: ShardCounters;
 };
@@ -64,6 +65,7 @@ export function shardBackend(options: ShardBackendOptions): ShardBackend {
     },
     callGroup: groups.call,
     listGroups: (request, done) => groups.list(request, done),
+    transactions: options.transactions,
     nextProducerId: () => main.request('producer-id', null) as Promise<number>,
     status: () => main.request('status', null) as Promise<string>,
     logDir: () => main.request('log-dir', null) as Promise<LogDir>,
@@ -78,6 +80,8 @@ export function serviceSettings({ cluster }: BrokerConfig): ServiceSettings {
     isAutoCreate: settings['auto.create.topics.enable'],
     offsetsPartitions: settings['offsets.topic.num.partitions'],
     offsetsReplicationFactor: settings['offsets.topic.replication.factor'],
+    transactionsPartitions: settings['transaction.state.log.num.partitions'],
+    transactionsReplicationFactor: settings['transaction.state.log.replication.factor'],
     fetchBytesMax: settings['fetch.max.bytes'],
     isRackAware: settings['replica.selector.class'] === RACK_AWARE_SELECTOR,
     isV2CommitPlusOne: settings['http.v2.commit.plus.one'],

@@ -37,6 +37,7 @@ import { shardBackend } from './shard-backend.js';
 import { reportWalRepairs, readFromLeader } from './repair-calls.js';
 import { ReplicaReconciler } from './replica-reconciler.js';
 import { ShardForwarding } from './shard-forwarding.js';
+import { ShardTransactions } from './shard-transactions.js';
 import { ShardView } from './shard-view.js';
 import { collectShardMetrics } from '../metrics/shard-metrics.js';
 import type { MeteredDisk } from '../runtime/metered-disk.js';
@@ -80,6 +81,7 @@ export class ShardThread {
   readonly #frontEnds: ShardFrontEnds;
   readonly #router: PartitionRouter;
   readonly #forwarding: ShardForwarding;
+  readonly #transactions: ShardTransactions;
   readonly #reporter: LeadershipReporter;
   readonly #turn: TurnLoop;
   readonly #stopTicks: CancelTimer;
@@ -139,6 +141,7 @@ export class ShardThread {
     this.#waiters = new MetadataWaiters(clock);
     this.#router = this.#makeRouter(this.#others);
     this.#forwarding = this.#makeForwarding();
+    this.#transactions = this.#makeTransactions();
     this.#batches = this.#makeBatches();
     this.#frontEnds = this.#makeFrontEnds();
     this.#listenToMain();
@@ -203,6 +206,7 @@ export class ShardThread {
   #runHousekeeping(): void {
     const nowMs = this.#clock.monotonicMs();
     this.#groups.tick(nowMs);
+    this.#transactions.host.tick(nowMs);
     this.#reconciler.tick(nowMs);
     this.#shard.visit((partition) => this.#reporter.update(partition));
     this.#frontEnds.tick();
@@ -258,9 +262,11 @@ export class ShardThread {
       scrubIntervalMs: settings['log.scrub.interval.ms'],
       scrubBytesPerSecond: settings['log.scrub.bytes.per.second'] / settings['num.shards'],
       readFromLeader: readFromLeader((key) => this.#forwarding.leader(key)),
+      verifyTransaction: (check, done) => this.#transactions.verify(check, done),
       onLeadership: (partition) => {
         this.#reporter.update(partition);
         this.#groups.leadershipChanged(partition);
+        this.#transactions.host.leadershipChanged(partition);
       },
       onCorruption: (group, from) => this.#reconciler.reopen(group, from),
       wantTurn: (afterMs) => this.#turn.schedule(afterMs),
@@ -349,6 +355,20 @@ export class ShardThread {
     });
   }
 
+  #makeTransactions(): ShardTransactions {
+    return new ShardTransactions({
+      machine: this.#machine,
+      settings: this.#init.config.cluster.settings,
+      logger: this.#logger,
+      main: this.#main,
+      shards: this.#others,
+      view: this.#view,
+      waiters: this.#waiters,
+      router: this.#router,
+      rpc: this.#forwarding.rpc,
+    });
+  }
+
   #makeRouter(others: readonly (ThreadLink | null)[]): PartitionRouter {
     return new PartitionRouter({
       links: others,
@@ -383,6 +403,7 @@ export class ShardThread {
       router,
       forwarding: this.#forwarding,
       groups,
+      transactions: this.#transactions,
       counters: this.#counters,
       configs: this.#configs,
     });
@@ -446,6 +467,7 @@ export class ShardThread {
             counters: this.#counters,
             loop: this.#loop,
             groups: this.#groups,
+            transactions: this.#transactions.host.stats(),
             connections,
             links: this.#others,
             forwardedCalls: this.#links.openRpcCalls,
@@ -462,6 +484,7 @@ export class ShardThread {
   async #close(): Promise<boolean> {
     this.#stopTicks();
     this.#frontEnds.stop();
+    this.#transactions.host.close();
     this.#forwarding.close();
     this.#links.close();
     // Sockets close at the end of the iteration, so yield before the slow work of closing logs.

@@ -175,13 +175,16 @@ export const FEATURE_LEVEL_FOLLOWER_FETCH = 3;
 /** From this feature level on, topics may be compacted. */
 export const FEATURE_LEVEL_COMPACTION = 3;
 
+/** Transactional batches, markers and __transaction_state. */
+export const FEATURE_LEVEL_TRANSACTIONS = 3;
+
 /** What each feature level allows that the one before it does not. */
 export const FEATURES: Readonly<Record<number, string>> = {
   1: 'everything of the first release',
   [FEATURE_LEVEL_VOTERS]: 'voters of a partition may change',
   [FEATURE_LEVEL_LARGE_BATCHES]:
     'record batches may exceed 28 MiB; follower fetching; dynamic broker and group configs; ' +
-    'KIP-848 consumer groups; log compaction',
+    'KIP-848 consumer groups; transactions; log compaction',
 };
 
 /** Highest feature level this program understands, and the one a new cluster starts with. */

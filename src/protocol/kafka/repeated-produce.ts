@@ -45,6 +45,7 @@ const PLACEHOLDER = 0x1f_fefd_fcfb_faf9;
 
 export class RepeatedProduce {
   readonly apiVersion: number;
+  readonly transactionalId: string | null;
   readonly acks: number;
   readonly timeoutMs: number;
   readonly topicName: string;
@@ -80,12 +81,13 @@ export class RepeatedProduce {
 
   private constructor(
     apiVersion: number,
-    { acks, timeoutMs }: ProduceRequest,
+    { transactionalId, acks, timeoutMs }: ProduceRequest,
     topicName: string,
     head: Buffer,
     tail: Buffer,
   ) {
     this.apiVersion = apiVersion;
+    this.transactionalId = transactionalId;
     this.acks = acks;
     this.timeoutMs = timeoutMs;
     this.topicName = topicName;

@@ -48,6 +48,12 @@ import { produceApi } from '../../../protocol/kafka/messages/produce.js';
 import { syncGroupApi } from '../../../protocol/kafka/messages/sync-group.js';
 import { unregisterBrokerApi } from '../../../protocol/kafka/messages/unregister-broker.js';
 import { updateFeaturesApi } from '../../../protocol/kafka/messages/update-features.js';
+import { addOffsetsToTxnApi } from '../../../protocol/kafka/messages/add-offsets-to-txn.js';
+import { addPartitionsToTxnApi } from '../../../protocol/kafka/messages/add-partitions-to-txn.js';
+import { describeTransactionsApi } from '../../../protocol/kafka/messages/describe-transactions.js';
+import { endTxnApi } from '../../../protocol/kafka/messages/end-txn.js';
+import { listTransactionsApi } from '../../../protocol/kafka/messages/list-transactions.js';
+import { writeTxnMarkersApi } from '../../../protocol/kafka/messages/write-txn-markers.js';
 import type { Api } from '../../../protocol/kafka/schema.js';
 import { alterClientQuotas } from './security/alter-client-quotas.js';
 import { alterConfigs } from './configs/alter-configs.js';
@@ -94,6 +100,12 @@ import { produce } from './data/produce.js';
 import { syncGroup } from './groups/sync-group.js';
 import { unregisterBroker } from './cluster/unregister-broker.js';
 import { updateFeatures } from './cluster/update-features.js';
+import { addOffsetsToTxn } from './transactions/add-offsets-to-txn.js';
+import { addPartitionsToTxn } from './transactions/add-partitions-to-txn.js';
+import { describeTransactions } from './transactions/describe-transactions.js';
+import { endTxn } from './transactions/end-txn.js';
+import { listTransactions } from './transactions/list-transactions.js';
+import { writeTxnMarkers } from './transactions/write-txn-markers.js';
 import type { Handler } from '../handler.js';
 
 /** A handler with its message types erased. */
@@ -146,6 +158,12 @@ export const HANDLERS: ReadonlyMap<number, AnyHandler> = new Map([
   entry(syncGroupApi, syncGroup),
   entry(unregisterBrokerApi, unregisterBroker),
   entry(updateFeaturesApi, updateFeatures),
+  entry(addOffsetsToTxnApi, addOffsetsToTxn),
+  entry(addPartitionsToTxnApi, addPartitionsToTxn),
+  entry(describeTransactionsApi, describeTransactions),
+  entry(endTxnApi, endTxn),
+  entry(listTransactionsApi, listTransactions),
+  entry(writeTxnMarkersApi, writeTxnMarkers),
 ]);
 
 /** Checks at compile time that the handler matches the API, then erases their types. */

@@ -6,7 +6,7 @@ export const describeTransactionsApi = defineApi({
   name: 'DescribeTransactions',
   advertised: '0-0',
   flexibleFrom: 0,
-  isServed: false,
+  isServed: true,
   request: {
     transactionalIds: strings('0+'),
   },

@@ -18,7 +18,7 @@ import {
 export const produceApi = defineApi({
   key: 0,
   name: 'Produce',
-  advertised: '0-11',
+  advertised: '0-12',
   serveFrom: 3,
   flexibleFrom: 9,
   isServed: true,

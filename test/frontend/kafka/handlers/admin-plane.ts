@@ -149,8 +149,14 @@ export function testFeatures({ door: { connection } }: Plane): void {
   test('ApiVersions reports the feature level, and UpdateFeatures cannot change it', async () => {
     const client = { clientSoftwareName: 'test', clientSoftwareVersion: '1' };
     const told = await connection.request(apiVersionsApi, 4, client);
-    const { name, maxVersionLevel: level } = only(told.finalizedFeatures);
-    assert.equal(told.supportedFeatures, [{ name, minVersion: 1, maxVersion: level }]);
+    const { name, maxVersionLevel: level } = only(told.finalizedFeatures.slice(0, 1));
+    assert.equal(told.finalizedFeatures.slice(1), [
+      { name: 'transaction.version', maxVersionLevel: 2, minVersionLevel: 2 },
+    ]);
+    assert.equal(told.supportedFeatures, [
+      { name, minVersion: 1, maxVersion: level },
+      { name: 'transaction.version', minVersion: 0, maxVersion: 2 },
+    ]);
     assert.ok(told.finalizedFeaturesEpoch >= 0);
     const order = async (feature: string, maxVersionLevel: number, version: number) => {
       const featureUpdates = [{ feature, maxVersionLevel }];

@@ -380,7 +380,7 @@ test('InitProducerId returns unique ids', async () => {
   assert.is(new Set(answers.map(({ producerId }) => producerId)).size, 150);
 });
 
-test('InitProducerId always returns a new id, and rejects transactions', async () => {
+test('InitProducerId returns a new id, unless it needs a transaction coordinator', async () => {
   const ask = (producerId: number, producerEpoch: number, transactionalId: string | null) => {
     const body = { transactionTimeoutMs: 60_000, producerId, producerEpoch, transactionalId };
     return door.connection.request(initProducerIdApi, 4, body);
@@ -394,7 +394,7 @@ test('InitProducerId always returns a new id, and rejects transactions', async (
     assert.equal([half.errorCode, half.producerId], [ERROR.INVALID_REQUEST, -1]);
   }
   const refused = await ask(7_000, 3, 'tx');
-  assert.is(refused.errorCode, ERROR.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
+  assert.is(refused.errorCode, ERROR.NOT_COORDINATOR);
 });
 
 test.run();

@@ -18,6 +18,7 @@ import { testAdmin, testClients, testFeatures, testReplicaDirs } from './admin-p
 import { testDeletedRecords, testOffsets, testPackedTimes } from './offset-plane.js';
 import { ALL, type Plane, openPlane } from './plane.js';
 import { testAcks, testProduceOrder, testProducers } from './produce-plane.js';
+import { testTransactions } from './transaction-plane.js';
 
 export async function testDataPlane(cluster: TestCluster): Promise<void> {
   const plane = await openPlane(cluster.bootstrap[0] as string);
@@ -41,6 +42,7 @@ export async function testDataPlane(cluster: TestCluster): Promise<void> {
   testReplicaDirs(plane);
   testClients(plane);
   testFeatures(plane);
+  testTransactions(plane);
   testTopicsThatGo(plane, cluster);
 }
 

@@ -58,8 +58,8 @@ export function testGroups({ door }: Plane): void {
       );
       return answer.coordinators.every(({ errorCode, nodeId }) => errorCode === 0 && nodeId === 1);
     });
-    const other = await door.connection.request(findCoordinatorApi, 2, { key: 'x', keyType: 1 });
-    assert.is(other.errorCode, ERROR.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
+    const other = await door.connection.request(findCoordinatorApi, 2, { key: 'x', keyType: 2 });
+    assert.is(other.errorCode, ERROR.INVALID_REQUEST);
   });
 
   test('groups: join, sync, commit, fetch, leave, in every group', async () => {

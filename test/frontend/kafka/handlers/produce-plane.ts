@@ -120,7 +120,7 @@ export function testProduceOrder({ door, newTopic }: Plane): void {
       const body = fetchBody([topic], [{ partition: 3 }], [topicId]);
       const answer = await door.connection.request(fetchApi, version, body);
       const fetched = only(only(answer.responses).partitions);
-      assert.is(batchesOf(fetched).length, 9, `Fetch v${version}`);
+      assert.is(batchesOf(fetched).length, 10, `Fetch v${version}`);
     }
   });
 

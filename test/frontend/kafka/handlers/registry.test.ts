@@ -40,9 +40,17 @@ test('the advertised versions suit librdkafka and old clients', () => {
       assert.ok(isIn, `key ${key} version ${version}`);
     }
   }
-  const unserved = [17, 24, 25, 26, 36, 71, 72, 76, 77, 78, 79, 10_000, 10_001];
+  const unserved = [17, 36, 71, 72, 76, 77, 78, 79, 10_000, 10_001];
   for (const key of unserved) assert.not(ranges.has(key), `key ${key}`);
-  assert.ok((ranges.get(0)?.maxVersion ?? 99) < 12, 'transactions of version 2 are not served');
+});
+
+test('transactions are advertised from feature level 3', () => {
+  const newestAt = (level: number) =>
+    advertisedVersions(level)
+      .filter(({ apiKey }) => [0, 24, 25, 26, 27, 65, 66].includes(apiKey))
+      .map(({ maxVersion }) => maxVersion);
+  assert.equal(newestAt(2), [11]);
+  assert.equal(newestAt(3), [12, 3, 4, 5, 2, 0, 2]);
 });
 
 test('the versions of KIP-848 are advertised from feature level 3', () => {

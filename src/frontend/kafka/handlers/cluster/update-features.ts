@@ -1,9 +1,9 @@
 /**
- * UpdateFeatures: lograft has one feature and raises its level automatically, so only the current
- * level is accepted. As in Kafka, one invalid update fails the whole request.
+ * UpdateFeatures: lograft raises feature levels automatically, so only the current levels are
+ * accepted. As in Kafka, one invalid update fails the whole request.
  */
 import type { updateFeaturesApi } from '../../../../protocol/kafka/messages/update-features.js';
-import { FEATURE } from './api-versions.js';
+import { finalizedFeatures } from './api-versions.js';
 import { kafkaCode } from '../error-code.js';
 import type { Handler } from '../../handler.js';
 
@@ -13,15 +13,18 @@ export const updateFeatures: Handler<typeof updateFeaturesApi> = (
   _info,
   respond,
 ) => {
-  const { featureLevel } = context.image();
+  const features = finalizedFeatures(context.image().featureLevel);
+  const levels = new Map(features.map(({ name, maxVersionLevel }) => [name, maxVersionLevel]));
   const refused = featureUpdates.find(
-    ({ feature, maxVersionLevel }) => feature !== FEATURE || maxVersionLevel !== featureLevel,
+    ({ feature, maxVersionLevel }) => maxVersionLevel !== levels.get(feature),
   );
   if (refused !== undefined) {
+    const { feature } = refused;
+    const level = levels.get(feature);
     const errorMessage =
-      refused.feature === FEATURE
-        ? `${FEATURE} is ${featureLevel}; it is raised automatically once all nodes are upgraded.`
-        : `There is no feature ${refused.feature}.`;
+      level !== undefined
+        ? `${feature} is ${level}; it is raised automatically once all nodes are upgraded.`
+        : `There is no feature ${feature}.`;
     return respond({ errorCode: kafkaCode('INVALID_UPDATE_VERSION'), errorMessage });
   }
   const done = { errorCode: kafkaCode('NONE'), errorMessage: null };

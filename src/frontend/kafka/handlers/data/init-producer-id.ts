@@ -1,30 +1,33 @@
 /**
- * InitProducerId for idempotent producers (KIP-98). Always returns a new id from this broker's
- * block, with epoch 0. Bumping the epoch of the requested id (KIP-360) needs a transaction
- * coordinator that knows its owner: some clients send id 0 when they have none, and producers that
- * share an id would lose records to deduplication.
+ * InitProducerId (KIP-98). A transactional producer gets its id and epoch from its coordinator. Any
+ * other gets a new id with epoch 0: without a coordinator nothing proves that it owns the id that
+ * it sent, and producers that share an id would lose records to deduplication.
  */
 import { LograftError } from '../../../../base/errors.js';
 import type { initProducerIdApi } from '../../../../protocol/kafka/messages/init-producer-id.js';
 import { kafkaCode } from '../error-code.js';
 import type { Handler } from '../../handler.js';
+import { NO_PRODUCER, UNSET } from '../../../../transactions/transaction-types.js';
+import { producerResponse } from '../transactions/producer-response.js';
 
-const UNSET = -1;
-const NO_PRODUCER = { producerId: UNSET, producerEpoch: UNSET };
+const FENCED_SINCE = 4;
 
 export const initProducerId: Handler<typeof initProducerIdApi> = (
   context,
   request,
-  _info,
+  info,
   respond,
 ) => {
   if ((request.producerId === UNSET) !== (request.producerEpoch === UNSET)) {
     respond({ errorCode: kafkaCode('INVALID_REQUEST'), ...NO_PRODUCER });
     return;
   }
-  if (request.transactionalId !== null) {
-    // All clients treat this as fatal, but would retry COORDINATOR_NOT_AVAILABLE forever.
-    respond({ errorCode: kafkaCode('TRANSACTIONAL_ID_AUTHORIZATION_FAILED'), ...NO_PRODUCER });
+  const { transactionalId, producerId, producerEpoch, transactionTimeoutMs: timeoutMs } = request;
+  if (transactionalId !== null) {
+    const call = { transactionalId, producerId, producerEpoch, timeoutMs };
+    context.callTransaction('init', call, (result) => {
+      respond(producerResponse(result, info.apiVersion >= FENCED_SINCE));
+    });
     return;
   }
   context.nextProducerId().then(

@@ -15,9 +15,15 @@ import { unknownPartition } from '../topic-lookup.js';
 import { type Handler, CloseConnection } from '../../handler.js';
 import type { ShardService } from '../../../../service/service.js';
 
+/** The versions of KIP-890's two parts. */
+const ABORTABLE_SINCE = 11;
+const IMPLICIT_ADD_SINCE = 12;
+
 type PartitionResponse = ProduceResponse['responses'][number]['partitionResponses'][number];
 
-export const produce: Handler<typeof produceApi> = (context, request, _info, respond) => {
+export const produce: Handler<typeof produceApi> = (context, request, info, respond) => {
+  const { transactionalId, acks, timeoutMs } = request;
+  const head = { transactionalId, acks, timeoutMs, apiVersion: info.apiVersion };
   const responses = request.topicData.map(({ name, partitionData }) => ({
     name,
     partitionResponses: new Array<PartitionResponse>(partitionData.length),
@@ -36,7 +42,7 @@ export const produce: Handler<typeof produceApi> = (context, request, _info, res
   request.topicData.forEach((topic, t) => {
     topic.partitionData.forEach((data, p) => {
       waiting++;
-      produceOne(context, request, topic.name, data, (outcome) => {
+      produceOne(context, head, topic.name, data, (outcome) => {
         const { partitionResponses } = responses[t] as (typeof responses)[number];
         partitionResponses[p] =
           outcome.error === null
@@ -55,7 +61,7 @@ type PartitionData = ProduceRequest['topicData'][number]['partitionData'][number
 /** Validates and appends the batch of one partition. */
 export function produceOne(
   context: ShardService,
-  request: Pick<ProduceRequest, 'acks' | 'timeoutMs'>,
+  request: Pick<ProduceRequest, 'transactionalId' | 'acks' | 'timeoutMs'> & { apiVersion: number },
   topicName: string,
   { index, records }: PartitionData,
   done: (outcome: ProduceOutcome) => void,
@@ -79,19 +85,20 @@ export function produceOne(
   }
   const timeoutMs = clientWaitMs(request.timeoutMs);
   const group = { topicId: topic.topicId, partition: index };
-  context.publish(
-    group,
-    records.bytes,
-    records.start,
-    records.length,
-    { acks: request.acks as Acks, timeoutMs },
-    (outcome) => {
-      const isLost = isLedElsewhere(outcome.error);
-      if (isLost)
-        whenNewLeadersKnown(context, [{ ...group, leaderEpoch: -1 }], () => done(outcome));
-      else done(outcome);
-    },
-  );
+  const { transactionalId, apiVersion } = request;
+  const acks = request.acks as Acks;
+  const isImplicitAdd = apiVersion >= IMPLICIT_ADD_SINCE;
+  const options =
+    transactionalId === null
+      ? { acks, timeoutMs }
+      : { acks, timeoutMs, transaction: { transactionalId, isImplicitAdd } };
+  context.publish(group, records.bytes, records.start, records.length, options, (outcome) => {
+    const isLost = isLedElsewhere(outcome.error);
+    if (isLost) whenNewLeadersKnown(context, [{ ...group, leaderEpoch: -1 }], () => done(outcome));
+    else if (outcome.error === 'TRANSACTION_ABORTABLE' && apiVersion < ABORTABLE_SINCE)
+      done(produceFailure('INVALID_TXN_STATE', outcome.message));
+    else done(outcome);
+  });
 }
 
 /** The error response for a single-batch request. */

@@ -1,21 +1,29 @@
 /**
- * FindCoordinator: the leader of the `__consumer_offsets` partition that a group id hashes to. The
- * first request creates that topic.
+ * FindCoordinator: the leader of the internal partition that a group id or transactional id hashes
+ * to. The first request creates the internal topic.
  */
 import type { BrokerImage } from '../../../../control/image/image.js';
 import { leaderSeenByClients } from '../../../../control/image/leader-table.js';
 import { coordinatorOf } from '../../../../groups/coordinator-of.js';
 import {
   COORDINATOR_GROUP,
+  COORDINATOR_TRANSACTION,
   type findCoordinatorApi,
 } from '../../../../protocol/kafka/messages/find-coordinator.js';
 import { kafkaCode } from '../error-code.js';
 import type { Handler } from '../../handler.js';
 import type { ShardService } from '../../../../service/service.js';
-import { ensureOffsetsTopic } from '../../../../service/internal-topics.js';
-
-/** Key type of a transactional id. */
-const COORDINATOR_TRANSACTION = 1;
+import {
+  ensureOffsetsTopic,
+  ensureTransactionsTopic,
+} from '../../../../service/internal-topics.js';
+import {
+  TRANSACTIONS_DISABLED,
+  transactionCoordinatorOf,
+} from '../../../../service/transaction-lookup.js';
+import { TRANSACTIONS_TOPIC } from '../../../../base/partition-key.js';
+import { ZERO_UUID } from '../../../../base/uuid.js';
+import { whenLeadersKnown } from '../topic-waits.js';
 
 type Found = {
   readonly nodeId: number;
@@ -32,25 +40,34 @@ export const findCoordinator: Handler<typeof findCoordinatorApi> = (
   respond,
 ) => {
   const keys = info.apiVersion >= 4 ? request.coordinatorKeys : [request.key];
-  const isGroup = request.keyType === COORDINATOR_GROUP;
-  void (isGroup ? ensureOffsetsTopic(context) : Promise.resolve()).then(() => {
+  void ensureTopic(context, request.keyType).then(() => {
     const coordinators = keys.map((key) => ({ key, ...find(context, request.keyType, key) }));
     const [first] = coordinators;
     respond({ ...(first ?? notFound('INVALID_REQUEST', null)), coordinators });
   });
 };
 
+async function ensureTopic(context: ShardService, keyType: number): Promise<void> {
+  if (keyType === COORDINATOR_GROUP) return ensureOffsetsTopic(context);
+  if (keyType !== COORDINATOR_TRANSACTION) return;
+  await ensureTransactionsTopic(context);
+  // An election takes less time than a client's backoff.
+  const topics = [{ name: TRANSACTIONS_TOPIC, topicId: ZERO_UUID }];
+  await new Promise<void>((resolve) => whenLeadersKnown(context, topics, resolve));
+}
+
 function find(context: ShardService, keyType: number, key: string): Found {
-  if (keyType === COORDINATOR_TRANSACTION) {
-    // All clients treat this as fatal. librdkafka retries any other error forever.
-    return notFound('TRANSACTIONAL_ID_AUTHORIZATION_FAILED', 'transactions are not supported');
-  }
-  if (keyType !== COORDINATOR_GROUP) {
+  if (keyType !== COORDINATOR_GROUP && keyType !== COORDINATOR_TRANSACTION) {
     return notFound('INVALID_REQUEST', `coordinators of type ${keyType} are not supported`);
   }
   const image = context.image();
-  const group = coordinatorOf(image.topics, key);
-  if (group === null) return notFound('COORDINATOR_NOT_AVAILABLE', null);
+  const group =
+    keyType === COORDINATOR_GROUP
+      ? coordinatorOf(image.topics, key)
+      : transactionCoordinatorOf(image, context.isCurrent(), key);
+  if (group === TRANSACTIONS_DISABLED.error) return notFound(group, TRANSACTIONS_DISABLED.message);
+  if (group === null || typeof group === 'string')
+    return notFound('COORDINATOR_NOT_AVAILABLE', null);
   const { topicId, partition } = group;
   const leaderId = leaderSeenByClients(image, context.leaders(), topicId, partition);
   const broker: BrokerImage | undefined = image.brokers.get(leaderId);
