@@ -123,8 +123,8 @@ export class TurnBatches {
   #send({ group, acks, parts, timeoutMs }: Gathered): void {
     const bytes = this.#batchOf(parts);
     const respond = ({ error, message, baseOffset }: ProduceOutcome, kept = parts): void => {
-      // Each part may fit on its own.
-      if (error === 'MESSAGE_TOO_LARGE' && kept.length > 1) {
+      // Each part may fit on its own, or the topic has just become compacted and one lacks a key.
+      if ((error === 'MESSAGE_TOO_LARGE' || error === 'INVALID_RECORD') && kept.length > 1) {
         for (const part of kept) this.#send({ group, acks, timeoutMs, bytes: 0, parts: [part] });
         return;
       }

@@ -45,7 +45,7 @@ function threeSegments(value = 'v') {
   return { disk, log };
 }
 
-test('a tombstone stays for delete.retention.ms after its first cleaning, and above the horizon', () => {
+test('a tombstone stays for delete.retention.ms once cleaned, and above the horizon', () => {
   const log = new CleanerLog();
   log.append(keyed('ab'), keyed('a', null, 1));
   const after = (nowMs: number, horizonOffset = 3) => {
@@ -57,7 +57,7 @@ test('a tombstone stays for delete.retention.ms after its first cleaning, and ab
   assert.equal(log.state, { cleanedOffset: 3, tombstones: [] });
 });
 
-test('frequent jobs keep the state small, and remove tombstones neither early nor much later', () => {
+test('frequent jobs keep the state small, and remove tombstones on time', () => {
   const log = new CleanerLog();
   for (let nowMs = 0; nowMs < 250; nowMs++) {
     log.append(batchOf({ records: [{ key: String(nowMs), value: null }] }));

@@ -244,7 +244,7 @@ export class FastPathListener implements ShardFrontEnd {
   /** Returns null if this shard cannot serve the request. */
   #destinationOf({ service }: FastConnection, request: FastRequest): Destination | null {
     if (request.kind === 'produce-many') return BY_BODY;
-    const group = choosePartition(service, request);
+    const group = choosePartition(service, request, request.kind === 'produce');
     // A shard cannot send from the segment files of another shard.
     const mayServe = group === null || request.kind === 'produce' || service.isOnThisShard(group);
     return mayServe ? group : null;

@@ -8,6 +8,7 @@ import { PRODUCE_MS_DEFAULT, topicToWrite } from '../handlers/produce/choose-par
 import { partitionProblem, Problem } from '../handlers/problem.js';
 import { mainProblem } from '../handlers/produce/produce.js';
 import { type ParsedBlocks, releaseBlocks } from '../../../native/json-record-parser.js';
+import { hasKeylessBlock } from '../../../records/record-blocks.js';
 import { parseBodyNatively } from './native-body.js';
 import { formatOf } from '../body/record-bodies.js';
 import type { RequestHead } from './request-head.js';
@@ -50,6 +51,10 @@ export function serveProduceMany(
     nowMs,
   });
   if (parsed === null) return false;
+  if (topic.isKeyRequired && parsed.shares.some(({ blocks }) => hasKeylessBlock(blocks))) {
+    releaseBlocks(parsed);
+    return false;
+  }
   const slot = connection.responses.reserve();
   const startMs = connection.activeMs;
   const { shares } = parsed;

@@ -205,6 +205,30 @@ test('errors use the format that the client accepts', async () => {
   }
 });
 
+test('on a compacted topic a keyless request fails alone, and order is kept', async () => {
+  await cluster.createTopic('table', 1, ['cleanup.policy=compact']);
+  const line = '{"key":"k","value":"v"}\n';
+  const keyed = { type: LINES, body: line };
+  let offset = 0;
+  for (const node of [1, 2, 3]) {
+    for (const keyless of [
+      { type: LINES, body: `${line}{"value":"v"}`, query: 'partition=0' },
+      { type: 'text/plain', body: 'v' },
+    ]) {
+      const client = rawClient(node);
+      client.write(
+        Buffer.concat([keyed, keyless, keyed].map((sent) => request('table', sent, HOT))),
+      );
+      assert.equal((await client.json())['records'], [{ partition: 0, offset: offset++ }]);
+      const refusal = await client.json();
+      assert.equal([refusal.status, refusal['code']], [400, 'INVALID_RECORD']);
+      assert.match(String(refusal['detail']), /key/);
+      assert.equal((await client.json())['records'], [{ partition: 0, offset: offset++ }]);
+      client.close();
+    }
+  }
+});
+
 test('pipelined requests stay in order when one needs several batches', async () => {
   const leader = await cluster.leaderOf('small', 1);
   const client = rawClient(leader);

@@ -4,7 +4,7 @@ import type { TopicId } from '../../../../base/units.js';
 import type { TopicImage } from '../../../../control/image/image.js';
 import type { Acks } from '../../../../partition/access.js';
 import { partitionOfKey } from '../../../../records/partitioner.js';
-import { batchBytesMaxOf } from './split-batches.js';
+import { type TopicRules, topicRules } from './topic-rules.js';
 import type { RecordDone } from '../../../../partition/turn-batches.js';
 import type { ShardService } from '../../../../service/service.js';
 
@@ -28,13 +28,15 @@ export type RecordParts = PlainRecord & {
 
 export const PRODUCE_MS_DEFAULT = 10_000;
 
-/** Returns null if the partition is unknown or this node does not lead it. */
+/** Returns null if the partition is unknown or led elsewhere, or if a required key is missing. */
 export function choosePartition(
   context: ShardService,
   { topic: name, partition, key }: RecordRequest,
+  isWrite: boolean,
 ): PartitionKey | null {
   const topic = context.isCurrent() ? context.image().topics.get(name) : undefined;
   if (topic === undefined || topic.isInternal) return null;
+  if (isWrite && key === null && topicRules(context, topic).isKeyRequired) return null;
   const { topicId, partitions } = topic;
   const wanted =
     partition ?? (key === null ? null : partitionOfKey(Buffer.from(key), partitions.length));
@@ -43,10 +45,9 @@ export function choosePartition(
 }
 
 /** The topic properties that a multi-record request needs. */
-export type TopicToWrite = {
+export type TopicToWrite = TopicRules & {
   readonly topicId: TopicId;
   readonly partitions: number;
-  readonly batchBytesMax: number;
   /** A partition led by this node, for records without a key; null if there is none. */
   readonly anyPartition: number | null;
 };
@@ -57,8 +58,14 @@ export function topicToWrite(context: ShardService, name: string): TopicToWrite 
   if (topic === undefined || topic.isInternal) return null;
   const { topicId, partitions } = topic;
   const anywhere = anyPartition(context, topic)?.partition ?? null;
-  const batchBytesMax = batchBytesMaxOf(context, topic);
-  return { topicId, partitions: partitions.length, batchBytesMax, anyPartition: anywhere };
+  const { batchBytesMax, isKeyRequired } = topicRules(context, topic);
+  return {
+    topicId,
+    partitions: partitions.length,
+    batchBytesMax,
+    isKeyRequired,
+    anyPartition: anywhere,
+  };
 }
 
 /** Keeps the value unchanged and stores its content type as a header. */

@@ -13,7 +13,8 @@ import type { HttpContext } from '../context.js';
 import { retryOnLeaderChange } from '../../../../service/leader-retry.js';
 import { badRequest, partitionProblem, Problem } from '../problem.js';
 import type { RecordDraft } from './record-input.js';
-import { batchBytesMaxOf, splitBatches } from './split-batches.js';
+import { splitBatches } from './split-batches.js';
+import { topicRules } from './topic-rules.js';
 import { partitionOf, writable } from '../topics.js';
 import { recordChecksum } from '../../../../native/checksum.js';
 
@@ -69,7 +70,7 @@ export async function produceRecords(
   if (drafts.length === 0) throw badRequest('there is no record in the request');
   const any = anyPartition(context, topic);
   const rule = { partition: query.partition, any, nowMs: context.clock.wallMs() };
-  const batchBytesMax = batchBytesMaxOf(context, topic);
+  const { batchBytesMax } = topicRules(context, topic);
   const writes = groupByPartition(topic, drafts, rule).map((share) => {
     return { ...share, batches: planBatches(share, batchBytesMax) };
   });
