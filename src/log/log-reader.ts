@@ -89,16 +89,6 @@ export class LogView {
   get prefix(): Generation | null {
     return this.#log.prefix.current;
   }
-
-  /** Where the part of a segment starts that the prefix does not hide. */
-  tailStartIn(segment: Segment): Boundary {
-    const { start, prefix } = this.state;
-    if (prefix === undefined || segment.baseOffset >= start.offset) {
-      return { offset: segment.baseOffset, filePosition: 0 };
-    }
-    if (segment.nextOffset <= start.offset) return segment.end();
-    return { offset: start.offset, filePosition: prefix.hiddenBytes };
-  }
 }
 
 export class LogReader {
@@ -208,8 +198,7 @@ export class LogReader {
   /** The position of a batch boundary of the tail in its segment. Throws CorruptLogError. */
   filePositionOf(offset: Offset): FilePosition {
     const segment = this.#segmentOf(offset);
-    const first = this.#view.tailStartIn(segment);
-    if (offset === first.offset) return first.filePosition;
+    if (offset === segment.start.offset) return segment.start.filePosition;
     if (offset === segment.nextOffset) return segment.sizeBytes;
     const range = this.#rangeFrom(offset, segment.nextOffset, 0);
     if (range?.baseOffset !== offset) throw new CorruptLogError(offset);
@@ -448,7 +437,8 @@ export class LogReader {
   }
 
   #walk(segment: Segment, from: FilePosition, visit: Parameters<typeof walkBatches>[4]): void {
-    walkBatches(this.#view.home.disk, segment.file, from, segment.end(), visit);
+    const start = Math.max(from, segment.start.filePosition);
+    walkBatches(this.#view.home.disk, segment.file, start, segment.end(), visit);
   }
 
   #segmentOf(offset: Offset): Segment {

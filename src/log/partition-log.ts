@@ -456,7 +456,7 @@ export class PartitionLog {
       staged.abort();
     }
     this.prefix.deleteObsolete();
-    if ((this.scrub.finding?.offset ?? endOffset) < endOffset) this.scrub.restart();
+    this.scrub.skipBelow(endOffset);
     return true;
   }
 
@@ -531,8 +531,7 @@ export class PartitionLog {
   applyRetention(nowMs: WallMs, highWatermark: Offset): Offset | null {
     const tail = this.#readableTail().map((segment) => {
       const { nextOffset, sizeBytes, maxTimestamp } = segment.forRetention();
-      const hiddenBytes = this.#view.tailStartIn(segment).filePosition;
-      return { nextOffset, sizeBytes: sizeBytes - hiddenBytes, maxTimestamp };
+      return { nextOffset, sizeBytes: sizeBytes - segment.start.filePosition, maxTimestamp };
     });
     const segments = [...this.prefix.forRetention(), ...tail];
     return proposeLogStart(segments, this.#config, nowMs, highWatermark);
@@ -566,6 +565,8 @@ export class PartitionLog {
         ? this.#state.start
         : positionBefore(this.#state, this.#reader.baseOffsetOf(offset));
       this.#apply({ kind: 'log-start', logStartOffset: offset, start });
+      // `log verify` tells a deleted cleaned segment from a lost one by the checkpoint.
+      if (this.prefix.current !== null) this.#folder.checkpoint();
       if (!isInPrefix) this.prefix.replace(null);
       this.prefix.deleteObsolete();
     });

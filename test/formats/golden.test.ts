@@ -20,6 +20,7 @@ import { encodeRecord } from '#src/control/image/records.js';
 import { writeMetaProperties } from '#src/control/meta-properties.js';
 import { encodeSnapshot, snapshotName } from '#src/control/snapshot-file.js';
 import { encodeCheckpoint } from '#src/log/checkpoint/replica-state.js';
+import { encodeManifest } from '#src/log/compaction/manifest.js';
 import {
   KIND_BATCH,
   KIND_FILE_END,
@@ -82,6 +83,21 @@ pin('state WAL frames', () => {
   return [...stored.stateWalFrames, ...frames].map((frame) =>
     hex(sealFrames([encodeFrame(frame)], { generation: 3, filePosition: 64, syncedTo: 32 })),
   );
+});
+
+pin('the compacted prefix', () => {
+  const prefix = { generation: 1, hiddenBytes: 2, logStartOffset: 3 };
+  const start = { offset: 4, marks: 5 };
+  const swap = { kind: 'prefix', start, prefix } as const;
+  const install = { kind: 'reset', to: start, epochs: [], voters: null, prefix } as const;
+  const frames = [swap, install].map((op) =>
+    encodeFrame({ kind: 'operation', group, sequence: 9, op }),
+  );
+  const range = { baseOffset: 1, nextOffset: 2, sizeBytes: 3, maxTimestamp: 4 };
+  const segments = [{ ...range, blocks: [{ ...range, filePosition: 5, crc: 6 }] }];
+  const contents = { segments, cleanedTo: 7, cleaner: 's8', state: Buffer.of(9) };
+  const manifest = encodeManifest({ startOffset: 1, endOffset: 10, ...contents });
+  return [prefix, ...frames.map(hex), hex(manifest)];
 });
 
 pin('data WAL frames', () =>

@@ -70,6 +70,12 @@ export type Checkpoint = {
 
 export type ClosedTail = { readonly logEndOffset: Offset };
 
+/**
+ * A compacted log's start may never move, so its epochs need a bound. An older epoch appears to end
+ * where the history starts, which never makes a consumer truncate.
+ */
+const PREFIX_EPOCHS_MAX = 256;
+
 const MAGIC = 'lograft-replica-state';
 const VERSION = 1;
 const COPY_BYTES = 4096;
@@ -186,7 +192,8 @@ function moveStart(state: ReplicaState, start: Position): void {
   state.votersBefore = votersOf(state).findLast(({ at }) => comparePositions(at, start) < 0);
   state.marks = state.marks.filter(({ at }) => comparePositions(at, start) >= 0);
   const first = state.prefix === undefined ? start : { offset: state.logStartOffset, marks: 0 };
-  state.epochs = pruneEpochs(state.epochs, first);
+  const countMax = pruneEpochs(state.epochs, start).length + PREFIX_EPOCHS_MAX;
+  state.epochs = pruneEpochs(state.epochs, first).slice(-countMax);
 }
 
 /** Removes control entries and epochs at or after `to`, and caps the durability offsets. */

@@ -22,7 +22,7 @@ import type { SegmentList } from '../segment/segment-list.js';
 import type { Wal } from '../wal/state/wal.js';
 import type { CleaningPlan, CleaningSource } from './cleaning-plan.js';
 import { Generation, type PrefixDamage, type StoredSegment } from './generation.js';
-import type { RecoveredPrefix } from './prefix-recovery.js';
+import { type RecoveredPrefix, hideCompactedHead } from './prefix-recovery.js';
 import { PrefixExport, PrefixInstall } from './prefix-transfer.js';
 import { writerOptions } from './prefix-writer.js';
 import { StagedPrefix } from './staged-prefix.js';
@@ -50,6 +50,7 @@ export class CompactedPrefix {
     this.#o = options;
     this.#current = current;
     this.#lastGeneration = lastGeneration;
+    hideCompactedHead(options.home, options.state, options.tail.all);
   }
 
   get current(): Generation | null {
@@ -159,9 +160,10 @@ export class CompactedPrefix {
 
   /** Follows a change of `state.prefix`. Deletes the old generation once that is durable. */
   replace(staged: StagedPrefix | null): void {
-    const { home, wal } = this.#o;
+    const { home, state, tail, wal } = this.#o;
     const old = this.#current;
     this.#current = staged && new Generation(home, staged.generation, staged.take());
+    hideCompactedHead(home, state, tail.all);
     if (old === null) return;
     wal.flush((error) => {
       if (error === null) old.deleteBelow(Number.POSITIVE_INFINITY);

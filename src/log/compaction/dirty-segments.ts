@@ -21,13 +21,13 @@ export function dirtySegments(view: LogView): DirtySegment[] {
   return segments
     .filter((it) => it.nextOffset > state.start.offset || it === segments.at(-1))
     .map((segment) => {
-      const { offset, filePosition } = view.tailStartIn(segment);
+      const { offset, filePosition } = segment.start;
       return {
         baseOffset: offset,
         nextOffset: segment.nextOffset,
         sizeBytes: segment.sizeBytes - filePosition,
         maxTimestamp: segment.maxTimestamp,
-        firstTimestamp: timestampAt(view, segment, filePosition),
+        firstTimestamp: firstTimestampOf(view, segment),
       };
     });
 }
@@ -48,8 +48,9 @@ export function tailSources(view: LogView, reader: LogReader, endOffset: Offset)
   });
 }
 
-function timestampAt({ home }: LogView, segment: Segment, filePosition: number): WallMs {
+function firstTimestampOf({ home }: LogView, segment: Segment): WallMs {
+  const { filePosition } = segment.start;
   if (filePosition === segment.sizeBytes) return -1;
-  if (filePosition === 0 && segment.firstTimestamp >= 0) return segment.firstTimestamp;
+  if (segment.firstTimestamp >= 0) return segment.firstTimestamp;
   return headerAt(home.disk, segment.file, filePosition, segment.sizeBytes)?.maxTimestamp ?? -1;
 }

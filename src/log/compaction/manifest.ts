@@ -15,6 +15,7 @@ import { readWhole } from '../../base/small-file.js';
 import type { FilePosition, Offset, WallMs } from '../../base/units.js';
 import { crc32c } from '../../native/crc32c.js';
 import type { Disk } from '../disk/disk.js';
+import { PARTITION_METADATA } from '../segment/names.js';
 
 export const MANIFEST_NAMES = ['manifest', 'manifest.copy'] as const;
 
@@ -72,6 +73,12 @@ type ManifestJson = Omit<Manifest, 'segments' | 'state'> & {
 
 export function generationFolder(directory: string, generation: number): string {
   return `${directory}/compacted-${generation}`;
+}
+
+export function isGenerationFolder(disk: Disk, path: string): boolean {
+  // A topic may be named "compacted" too.
+  const isPartition = disk.exists(`${path}/${PARTITION_METADATA}`);
+  return !isPartition && FOLDER_NAME.test(path.slice(path.lastIndexOf('/') + 1));
 }
 
 /** The generations among the names in a partition directory, oldest first. */

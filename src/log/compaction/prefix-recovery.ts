@@ -62,3 +62,17 @@ export function adoptPrefix(
     return;
   }
 }
+
+/** If the prefix ends inside one of the segments, hides the batches that it has replaced. */
+export function hideCompactedHead(
+  { disk }: SegmentContext,
+  { start, prefix }: ReplicaState,
+  segments: readonly Segment[],
+): void {
+  if (prefix === undefined || prefix.hiddenBytes === 0) return;
+  const segment = segments.findLast(({ baseOffset }) => baseOffset <= start.offset);
+  if (segment === undefined || segment.baseOffset === start.offset) return;
+  // Recovery deletes a file that has been cut short of the prefix's end.
+  if (disk.fileSize(segment.path) < prefix.hiddenBytes) return;
+  segment.hideBefore({ offset: start.offset, filePosition: prefix.hiddenBytes });
+}

@@ -19,6 +19,8 @@ import type { Block, CleanedSegment } from './manifest.js';
 
 /** The least that a read must verify. A larger batch is a block of its own. */
 export const BLOCK_BYTES = 256 << 10;
+/** Per retention period, so that a short segment.ms does not leave a file for every batch. */
+const AGE_ROLLS_MAX = 32;
 const INT32_MAX = 2 ** 31 - 1;
 
 export type WriterDisk = IndexDisk & Pick<Disk, 'readAt'>;
@@ -31,7 +33,10 @@ export type WriterOptions = { readonly folder: string } & Pick<
 export function writerOptions(folder: string, config: LogConfig): WriterOptions {
   const { segmentBytes, indexBytesMax, indexIntervalBytes, retentionMs } = config;
   // Retention deletes whole segments, so merging old records with new ones would keep them forever.
-  const segmentMs = retentionMs < 0 ? Number.POSITIVE_INFINITY : config.segmentMs;
+  const segmentMs =
+    retentionMs < 0
+      ? Number.POSITIVE_INFINITY
+      : Math.max(config.segmentMs, retentionMs / AGE_ROLLS_MAX);
   return { folder, segmentBytes, segmentMs, indexBytesMax, indexIntervalBytes };
 }
 

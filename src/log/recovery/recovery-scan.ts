@@ -6,6 +6,7 @@ import type { EpochEntry } from '../../base/position.js';
 import type { LeaderEpoch, Offset } from '../../base/units.js';
 import type { BatchHeader } from '../../records/batch.js';
 import { type DamageKind, findValidBatch, scanBatches } from '../segment/batch-scan.js';
+import { hideCompactedHead } from '../compaction/prefix-recovery.js';
 import { epochDamage } from '../epoch-history.js';
 import type { RecoveryCase, RecoveryFinding } from '../log-types.js';
 import { segmentPath } from '../segment/names.js';
@@ -71,6 +72,7 @@ export function scanSegments(options: ScanOptions, findings: RecoveryFinding[]):
       };
     }
     const segment = new Segment(home, baseOffset);
+    if (i === 0) hideCompactedHead(home, found.state, [segment]);
     segments.push(segment);
     const next = kept[i + 1];
     const isChecked = i >= checkedFrom || suspectFrom < (next ?? Number.POSITIVE_INFINITY);
@@ -160,7 +162,7 @@ function scanSegment(
   const { home, found, indexIntervalBytes } = options;
   const fileBytes = fileBytesOf(home, segment.baseOffset);
   const syncedOffset = found.isStateLost ? 0 : found.state.syncedOffset;
-  const trustedTo = Math.max(isChecked ? 0 : syncedOffset, hiddenTo(options, segment));
+  const trustedTo = isChecked ? 0 : syncedOffset;
   const resumed = segment.resume(fileBytes, trustedTo);
   if (!resumed.isOffsetIndexValid) findings.push(indexFinding('offset-index-rebuilt', segment));
   if (!resumed.isTimeIndexValid) findings.push(indexFinding('time-index-rebuilt', segment));
@@ -194,16 +196,6 @@ function scanSegment(
     offset: segment.nextOffset,
     hasValidBatchAfter,
   };
-}
-
-/**
- * Batches that the compacted prefix hides are not verified, so that their corruption does not cut
- * the tail, unless it has made a read fail.
- */
-function hiddenTo({ found, suspectFrom }: ScanOptions, { baseOffset }: Segment): Offset {
-  const { prefix, start } = found.state;
-  const isHidden = prefix !== undefined && baseOffset < start.offset;
-  return isHidden ? Math.min(start.offset, suspectFrom ?? start.offset) : 0;
 }
 
 /** Checks that a batch has the next offset and matches the epoch history. */

@@ -81,6 +81,11 @@ export class LogScrub {
     this.#prefixOffset = 0;
   }
 
+  /** Call when a compacted prefix has replaced the batches below `offset`. */
+  skipBelow(offset: Offset): void {
+    if (this.#nextOffset < offset) this.#forget();
+  }
+
   /** Checks the batch that contains `offset` first. */
   search(offset: Offset): void {
     const { segments } = this.#view;
@@ -196,7 +201,9 @@ export class LogScrub {
   }
 
   #has(segment: Segment): boolean {
-    return segment.hasFiles && this.#view.segments.includes(segment);
+    const { prefix, state, segments } = this.#view;
+    const isHidden = prefix !== null && segment.nextOffset <= state.start.offset;
+    return segment.hasFiles && !isHidden && segments.includes(segment);
   }
 
   #onReport(segment: Segment, report: BatchReport, to: FilePosition): void {
@@ -253,7 +260,7 @@ export class LogScrub {
   #begin(segment: Segment): void {
     const near =
       this.#searched === null
-        ? this.#view.tailStartIn(segment)
+        ? segment.start
         : segment.boundaryNear(this.#searched, this.#view.indexIntervalBytes);
     this.#position = near.filePosition;
     this.#nextOffset = near.offset;

@@ -6,8 +6,19 @@ import type { FilePosition, LeaderEpoch, Offset, WallMs } from '../../base/units
 import { type BatchHeader, nextOffsetOf } from '../../records/batch.js';
 import { type Decompress, iterateRecords } from '../../records/records.js';
 import { type DamageKind, findValidBatch, scanBatches } from '../segment/batch-scan.js';
-import type { Disk, DiskFile } from '../disk/disk.js';
-import { segmentOffsets, segmentPath } from '../segment/names.js';
+import { readCheckpoint } from '../checkpoint/replica-state.js';
+import {
+  type CleanedSegment,
+  MANIFEST_NAMES,
+  generationFolder,
+  generationsIn,
+  isBlockValid,
+  isGenerationFolder,
+  readManifest,
+  readManifestFile,
+} from '../compaction/manifest.js';
+import { type Disk, type DiskFile, parentOf } from '../disk/disk.js';
+import { REPLICA_STATE, segmentOffsets, segmentPath } from '../segment/names.js';
 
 export type FileDamage = { readonly position: FilePosition; readonly kind: DamageKind };
 
@@ -61,31 +72,109 @@ export type VerifyOptions = {
 const FILE_NAME = /(?:^|\/)(\d{20})\.log$/;
 /** Limit on the corrupt locations reported per file. */
 const DAMAGE_MAX = 100;
+const HOLE: FileDamage = { position: 0, kind: 'hole' };
 
-/** Verifies a partition directory's `.log` files, and that their offsets are contiguous. */
+/**
+ * Verifies a partition directory: the compacted prefix against its manifest, then the tail's `.log`
+ * files, and that their offsets are contiguous.
+ */
 export function verifyFolder(disk: Disk, directory: string, options: VerifyOptions = {}) {
-  const reports: FileReport[] = [];
+  if (isGenerationFolder(disk, directory)) return verifyPrefix(disk, directory, 0, options);
+  const prefix = findPrefix(disk, directory);
+  const reports = prefix ? verifyPrefix(disk, prefix.folder, prefix.startOffset, options) : [];
+  const tailStart = prefix?.endOffset ?? null;
+  let nextOffset: Offset | null = null;
   for (const baseOffset of segmentOffsets(disk.list(directory))) {
-    const report = verifyFile(disk, segmentPath(directory, baseOffset, 'log'), options);
-    const before = reports.at(-1);
-    const isHole = before !== undefined && before.nextOffset !== baseOffset;
-    const damage = isHole
-      ? [{ position: 0, kind: 'hole' as const }, ...report.damage]
-      : report.damage;
+    const path = segmentPath(directory, baseOffset, 'log');
+    const report = checkFile(disk, path, fromOffset(tailStart ?? 0, options));
+    const isHole =
+      nextOffset === null ? baseOffset > (tailStart ?? baseOffset) : baseOffset !== nextOffset;
+    const damage = isHole ? [HOLE, ...report.damage] : report.damage;
     reports.push({ ...report, damage });
+    nextOffset = report.nextOffset;
   }
   return reports;
 }
 
 /** Checks every batch of one `.log` file. */
 export function verifyFile(disk: Disk, path: string, options: VerifyOptions = {}): FileReport {
+  const folder = parentOf(path);
+  const segments = isGenerationFolder(disk, folder) ? readManifest(disk, folder)?.segments : [];
+  const cleaned = segments?.find((it) => segmentPath(folder, it.baseOffset, 'log') === path);
+  return checkFile(disk, path, options, cleaned);
+}
+
+/** Does not list the batches that the prefix has replaced. */
+function fromOffset(offset: Offset, options: VerifyOptions): VerifyOptions {
+  const { onBatch } = options;
+  if (onBatch === undefined) return options;
+  return { ...options, onBatch: (batch) => batch.baseOffset >= offset && onBatch(batch) };
+}
+
+/** The newest complete generation, or the checkpoint's. The state WAL may know better. */
+function findPrefix(disk: Disk, directory: string) {
+  const state = readCheckpoint(disk, `${directory}/${REPLICA_STATE}`)?.state;
+  const startOffset = state?.logStartOffset ?? 0;
+  for (const generation of generationsIn(disk.list(directory)).reverse()) {
+    const folder = generationFolder(directory, generation);
+    const manifest = readManifest(disk, folder);
+    if (manifest !== null) return { folder, startOffset, endOffset: manifest.endOffset };
+  }
+  if (state?.prefix === undefined) return null;
+  const folder = generationFolder(directory, state.prefix.generation);
+  return { folder, startOffset, endOffset: state.start.offset };
+}
+
+function verifyPrefix(disk: Disk, folder: string, startOffset: Offset, options: VerifyOptions) {
+  const reports = MANIFEST_NAMES.map((name) => `${folder}/${name}`)
+    .filter((path) => readManifestFile(disk, path) === null)
+    .map((path) => unreadable(disk, path, startOffset));
+  for (const segment of readManifest(disk, folder)?.segments ?? []) {
+    const path = segmentPath(folder, segment.baseOffset, 'log');
+    if (disk.exists(path)) reports.push(checkFile(disk, path, options, segment));
+    else if (segment.nextOffset > startOffset)
+      reports.push(unreadable(disk, path, segment.baseOffset));
+  }
+  return reports;
+}
+
+function unreadable(disk: Disk, file: string, baseOffset: Offset): FileReport {
+  const bytes = Math.max(0, disk.fileSize(file));
+  const damage = [disk.exists(file) ? { position: 0, kind: 'bad-crc' as const } : HOLE];
+  return { file, batches: 0, baseOffset, nextOffset: baseOffset, bytes, damage };
+}
+
+function checkFile(
+  disk: Disk,
+  path: string,
+  options: VerifyOptions,
+  cleaned?: CleanedSegment,
+): FileReport {
   const bytes = Math.max(0, disk.fileSize(path));
   const file = disk.openFile(path, 'read');
   try {
-    return new FileCheck(disk, file, bytes, options).run();
+    const report = new FileCheck(disk, file, bytes, options).run();
+    if (cleaned === undefined || report.damage.length > 0) return report;
+    return { ...report, damage: blockDamage(disk, file, cleaned, bytes) };
   } finally {
     disk.close(file);
   }
+}
+
+function blockDamage(
+  disk: Disk,
+  file: DiskFile,
+  { blocks, sizeBytes }: CleanedSegment,
+  fileBytes: number,
+): FileDamage[] {
+  if (fileBytes !== sizeBytes)
+    return [{ position: Math.min(fileBytes, sizeBytes), kind: 'torn-tail' }];
+  const corrupt = blocks.filter((block) => {
+    const bytes = Buffer.alloc(block.sizeBytes);
+    disk.readAt(file, block.filePosition, bytes, 0, bytes.length);
+    return !isBlockValid(block, bytes);
+  });
+  return corrupt.slice(0, DAMAGE_MAX).map((it) => ({ position: it.filePosition, kind: 'bad-crc' }));
 }
 
 class FileCheck {
@@ -94,6 +183,7 @@ class FileCheck {
   readonly #bytes: number;
   readonly #options: VerifyOptions;
   readonly #named: Offset | null;
+  readonly #mayHaveGaps: boolean;
   readonly #damage: FileDamage[] = [];
   #batches = 0;
   #baseOffset: Offset = -1;
@@ -109,6 +199,7 @@ class FileCheck {
     this.#options = options;
     const match = FILE_NAME.exec(file.path);
     this.#named = match === null ? null : Number(match[1]);
+    this.#mayHaveGaps = isGenerationFolder(disk, parentOf(file.path));
   }
 
   run(): FileReport {
@@ -146,7 +237,8 @@ class FileCheck {
 
   #contextFault(header: BatchHeader): DamageKind | null {
     const expected = this.#batches > 0 ? this.#nextOffset : this.#named;
-    if (expected !== null && header.baseOffset !== expected) return 'hole';
+    const gap = header.baseOffset - (expected ?? header.baseOffset);
+    if (gap < 0 || (gap > 0 && !this.#mayHaveGaps)) return 'hole';
     return header.leaderEpoch < this.#leaderEpoch ? 'stale-epoch' : null;
   }
 

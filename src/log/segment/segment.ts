@@ -73,6 +73,7 @@ export class Segment {
   #isLoaded = true;
   /** Where the last lookup ended, which is where a sequential consumer continues. */
   #hint: Boundary;
+  #start: Boundary;
 
   constructor(home: SegmentContext, baseOffset: Offset) {
     this.#context = home;
@@ -80,7 +81,20 @@ export class Segment {
     this.nextOffset = baseOffset;
     this.offsetIndex = new OffsetIndex(home.directory, baseOffset);
     this.timeIndex = new TimeIndex(home.directory, baseOffset);
-    this.#hint = { offset: baseOffset, filePosition: 0 };
+    this.#start = { offset: baseOffset, filePosition: 0 };
+    this.#hint = this.#start;
+  }
+
+  /** The first batch that the compacted prefix does not hide. */
+  get start(): Boundary {
+    return this.#start;
+  }
+
+  /** Nothing before `start` is read from now on, so corruption there cannot affect the rest. */
+  hideBefore(start: Boundary): void {
+    this.#start = start;
+    this.#hint = start;
+    this.firstTimestamp = -1;
   }
 
   get path(): string {
@@ -141,7 +155,7 @@ export class Segment {
     const isTimeLoaded =
       this.timeIndex.load(disk, anyOffset) &&
       (this.timeIndex.count > 0 || this.offsetIndex.count === 0);
-    const entry = this.offsetIndex.lookup(offset - 1);
+    const entry = this.#entryFor(offset - 1);
     const from = isLoaded && entry !== null ? this.#batchAt(entry, fileBytes) : null;
     const isUsed = isTimeLoaded && from !== null && this.#resumeAt(from);
     if (!isUsed) {
@@ -196,7 +210,7 @@ export class Segment {
     indexIntervalBytes: number,
   ): void {
     this.#unchangedSinceMs = null;
-    if (this.sizeBytes === 0) this.firstTimestamp = maxTimestamp;
+    if (this.sizeBytes === this.#start.filePosition) this.firstTimestamp = maxTimestamp;
     if (maxTimestamp > this.maxTimestamp) {
       this.maxTimestamp = maxTimestamp;
       this.maxTimestampOffset = nextOffset - 1;
@@ -263,7 +277,7 @@ export class Segment {
     this.timeIndex.reset(disk);
     this.#restart();
     try {
-      walkBatches(disk, this.file, 0, end, (header) => {
+      walkBatches(disk, this.file, this.#start.filePosition, end, (header) => {
         this.acceptHeader(header, indexIntervalBytes);
         return true;
       });
@@ -308,7 +322,7 @@ export class Segment {
       return this.#nearestTo(offset, indexIntervalBytes);
     } catch (error) {
       if (!(error instanceof LograftError && error.code === 'CORRUPT')) throw error;
-      return { offset: this.baseOffset, filePosition: 0 };
+      return this.#start;
     }
   }
 
@@ -368,7 +382,7 @@ export class Segment {
     const isInside = offset >= baseOffset && offset <= nextOffset;
     assert(isInside, 'an offset of this segment', { offset, baseOffset, nextOffset });
     if (offset === this.nextOffset) return this.end();
-    if (offset === this.baseOffset) return { offset, filePosition: 0 };
+    if (offset <= this.#start.offset) return this.#start;
     this.load(indexIntervalBytes);
     const from = this.#nearestTo(offset, indexIntervalBytes);
     let found = from.offset;
@@ -411,7 +425,7 @@ export class Segment {
     this.sizeBytes = boundary.filePosition;
     this.syncedBytes = Math.min(this.syncedBytes, this.sizeBytes);
     this.nextOffset = boundary.offset;
-    this.#hint = { offset: this.baseOffset, filePosition: 0 };
+    this.#hint = this.#start;
     this.#bytesSinceIndexEntry = this.#unindexedBytes();
     const isMaxGone = this.maxTimestampOffset >= boundary.offset;
     if (isMaxGone && !this.#reloadTimestamps()) this.rebuildIndexes(indexIntervalBytes);
@@ -428,9 +442,9 @@ export class Segment {
    */
   #reloadTimestamps(): boolean {
     const last = this.timeIndex.last();
-    const entry = last === null ? null : this.offsetIndex.lookup(last.lastOffset);
+    const entry = last === null ? null : this.#entryFor(last.lastOffset);
     if (entry !== null && this.#batchAt(entry, this.sizeBytes) === null) return false;
-    let isFound = last === null;
+    let isFound = last === null || last.lastOffset < this.#start.offset;
     this.maxTimestamp = last?.timestamp ?? -1;
     this.maxTimestampOffset = last?.lastOffset ?? -1;
     this.#walk(entry?.filePosition ?? 0, (header) => {
@@ -456,7 +470,8 @@ export class Segment {
 
   #unindexedBytes(): number {
     const { count } = this.offsetIndex;
-    return this.sizeBytes - (count === 0 ? 0 : this.offsetIndex.entry(count - 1).filePosition);
+    const indexedTo = count === 0 ? 0 : this.offsetIndex.entry(count - 1).filePosition;
+    return this.sizeBytes - Math.max(indexedTo, this.#start.filePosition);
   }
 
   /** The batches are not verified yet, so corruption only means that the indexes are unusable. */
@@ -472,8 +487,8 @@ export class Segment {
   /** Where to start looking for `offset`: hint or index entry, whichever is nearer. */
   #nearestTo(offset: Offset, indexIntervalBytes: number): Boundary {
     const hint = this.#hint;
-    const start = { offset: this.baseOffset, filePosition: 0 };
-    const entry = this.offsetIndex.lookup(offset);
+    const start = this.#start;
+    const entry = this.#entryFor(offset);
     if (entry === null || (hint.offset <= offset && hint.filePosition >= entry.filePosition)) {
       return hint.offset <= offset ? hint : start;
     }
@@ -484,6 +499,11 @@ export class Segment {
     return start;
   }
 
+  #entryFor(offset: Offset): OffsetEntry | null {
+    const entry = this.offsetIndex.lookup(offset);
+    return entry !== null && entry.lastOffset >= this.#start.offset ? entry : null;
+  }
+
   /** The boundary that an index entry points to, or null if it does not match the batch there. */
   #batchAt({ lastOffset, filePosition }: OffsetEntry, fileBytes: number): Boundary | null {
     const header = headerAt(this.#context.disk, this.file, filePosition, fileBytes);
@@ -492,17 +512,18 @@ export class Segment {
   }
 
   #walk(from: FilePosition, visit: Parameters<typeof walkBatches>[4]): FilePosition {
-    return walkBatches(this.#context.disk, this.file, from, this.end(), visit);
+    const start = Math.max(from, this.#start.filePosition);
+    return walkBatches(this.#context.disk, this.file, start, this.end(), visit);
   }
 
   #restart(): void {
-    this.sizeBytes = 0;
-    this.nextOffset = this.baseOffset;
+    this.sizeBytes = this.#start.filePosition;
+    this.nextOffset = this.#start.offset;
     this.maxTimestamp = -1;
     this.maxTimestampOffset = -1;
     this.firstTimestamp = -1;
     this.#bytesSinceIndexEntry = 0;
-    this.#hint = { offset: this.baseOffset, filePosition: 0 };
+    this.#hint = this.#start;
   }
 }
 

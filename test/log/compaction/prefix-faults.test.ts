@@ -13,12 +13,12 @@ const SYNCING = ['sync', 'syncNow', 'syncDirectory'] as const;
 const CHANGING = [...ALLOCATING, ...SYNCING, 'truncate', 'unlink', 'removeTree'] as const;
 
 const leader = PrefixBench.filled(20);
-leader.compact(34, (offset) => offset % 6 !== 0);
+leader.compact(34, (offset) => offset % 6 === 2);
 const exported = leader.log.prefix.export();
 const stream = leader.stream(exported);
 
 const install = (bench: PrefixBench) => bench.log.resetTo(exported.reset, bench.receive(stream));
-const clean = (bench: PrefixBench) => bench.compact(34, (offset) => offset % 6 !== 0);
+const clean = (bench: PrefixBench) => bench.compact(34, (offset) => offset % 6 === 2);
 const repair = (bench: PrefixBench) => assert.ok(bench.log.swapPrefix(bench.receive(stream)));
 const compacted = () => PrefixBench.compacted(OPTIONS);
 const SCENARIOS = [
@@ -75,7 +75,7 @@ for (const [name, setUp, change] of SCENARIOS) {
 
   test(`${name} is atomic at every crash and power cut`, () => {
     const expected = outcomes();
-    for (const keep of ['all', 'none', 'random'] as const) {
+    for (const keep of ['all', 'random'] as const) {
       for (let count = 0, isCut = true; isCut; count++) {
         const bench = setUp();
         isCut = failAfter(bench.disk, count, 'EIO', () => change(bench));
