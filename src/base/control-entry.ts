@@ -45,6 +45,8 @@ export type CompactionLimits = {
   readonly cleaned: readonly CleanedCheckpoint[];
 };
 
+export const NO_COMPACTION: CompactionLimits = { pointOffset: 0, horizonOffset: 0, cleaned: [] };
+
 /** Replaces the previous compaction limits once committed. */
 export type CompactionEntry = ControlEntryBase & CompactionLimits & { readonly kind: 'compaction' };
 

@@ -173,6 +173,12 @@ const COMPACTION_SETTINGS = {
     0.5,
     'Share of uncompacted bytes at which a log is compacted.',
   ),
+  'log.cleaner.replica.wait.ms': integer(
+    'ms',
+    300_000,
+    { min: 0 },
+    'Compaction waits this long for a stalled replica, which then has to download the cleaned log.',
+  ),
   'log.cleaner.backoff.ms': integer(
     'ms',
     15_000,

@@ -10,6 +10,7 @@
  *   wal        WAL frames, restored from their copy
  *   metadata   the metadata log or its snapshot, replaced by a new snapshot or a peer's
  *   identity   the directory's identity and initial voters, restored from their copy
+ *   prefix     the compacted part of a log, replaced with another replica's
  */
 import type { Clock } from '../base/clock.js';
 import type { WallMs } from '../base/units.js';

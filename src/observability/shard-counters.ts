@@ -43,7 +43,9 @@ export const REPAIR_KINDS = [
   'wal',
   'metadata',
   'identity',
+  'prefix',
 ] as const;
+export const COMPACTION_EVENTS = ['cleaned', 'failed', 'installed'] as const;
 /** Kafka APIs are indexed by their position in the API list. */
 const KAFKA_APIS_MAX = 64;
 
@@ -56,6 +58,7 @@ const FIELDS = {
   gcMs: counters(GC_KINDS),
   refusals: counters(REFUSALS),
   repairs: counters(REPAIR_KINDS),
+  compactions: counters(COMPACTION_EVENTS),
   syncs: histograms(1),
   commits: histograms(1),
   loopDelays: histograms(1),
@@ -64,7 +67,13 @@ const FIELDS = {
 } as const;
 
 type Field = keyof typeof FIELDS;
-export type CounterField = 'elections' | 'gcPauses' | 'gcMs' | 'refusals' | 'repairs';
+export type CounterField =
+  | 'elections'
+  | 'gcPauses'
+  | 'gcMs'
+  | 'refusals'
+  | 'repairs'
+  | 'compactions';
 export type HistogramField = Exclude<Field, CounterField>;
 
 /** First cell of each field, and where topics begin. */

@@ -132,10 +132,13 @@ export class AppendSender {
 
   #capture(order: Order & { kind: 'capture' }): void {
     const { snapshots, log } = this.#options;
-    const captured = snapshots?.capture() ?? { position: log.logStart, bytes: NOTHING };
+    // The follower downloads a compacted prefix, which includes the state.
+    const isOffer = log.prefix.endOffset > 0;
+    const state = isOffer ? undefined : snapshots?.capture();
+    const captured = state ?? { position: log.logStart, bytes: NOTHING };
     this.#captured ??= new Map();
     this.#captured.set(order.to.nodeId, captured);
-    this.#raft.offerSnapshot(order.to, captured.position, captured.bytes.length);
+    this.#raft.offerSnapshot(order.to, captured.position, captured.bytes.length, isOffer);
   }
 
   #sendChunk(order: Order & { kind: 'chunk' }): void {

@@ -5,6 +5,7 @@
 import { assert } from '../base/assert.js';
 import { isSamePosition } from '../base/position.js';
 import type { Offset } from '../base/units.js';
+import type { StagedPrefix } from '../log/compaction/staged-prefix.js';
 import type { PartitionLog } from '../log/partition-log.js';
 import type { Append } from '../raft/messages.js';
 import type { LogWrite } from '../raft/ready.js';
@@ -24,6 +25,8 @@ export class LogWriter {
   readonly #snapshots: StateSnapshots | undefined;
   readonly #applied: CommitNotifier;
   #payload: Payload | null = null;
+  /** The downloaded prefix that the next `reset` write installs. */
+  staged: StagedPrefix | undefined;
 
   constructor({ log, events, snapshots }: ReplicaOptions, applied: CommitNotifier) {
     this.#log = log;
@@ -53,9 +56,12 @@ export class LogWriter {
         this.#log.appendControlEntry(write.mark);
         return;
       case 'reset':
-        if (write.state !== null) this.#snapshots?.install(write.to, write.state);
+        this.#snapshots?.install(write.to, write.state ?? this.#stagedState());
         try {
-          this.#log.resetTo({ to: write.to, epochs: write.epochs, voters: write.voters });
+          this.#log.resetTo(
+            { to: write.to, epochs: write.epochs, voters: write.voters },
+            this.staged,
+          );
         } finally {
           // On a full disk, the reset can succeed although its checkpoint fails.
           if (isSamePosition(this.#log.logEnd, write.to)) this.#applied.resetTo(write.to);
@@ -75,6 +81,11 @@ export class LogWriter {
     });
     this.#append(bytes, start, header);
     return header.lastOffsetDelta + 1;
+  }
+
+  #stagedState(): Uint8Array {
+    assert(this.staged !== undefined, 'an offered snapshot is downloaded before it is accepted');
+    return this.staged.state;
   }
 
   #append(bytes: Uint8Array, start: number, header: BatchHeader): void {

@@ -1,5 +1,6 @@
 /** Notifies the owner of a replica of role changes, commits and confirmed leadership. */
 import { assert } from '../base/assert.js';
+import { type CompactionLimits, NO_COMPACTION } from '../base/control-entry.js';
 import { comparePositions, type Position } from '../base/position.js';
 import { LEADER_NONE, type LeaderEpoch, type NodeId } from '../base/units.js';
 import type { PartitionLog } from '../log/partition-log.js';
@@ -43,6 +44,8 @@ export class CommitNotifier {
   readonly #log: PartitionLog;
   readonly #events: ReplicaEvents;
   #position: Position;
+  /** From the last committed compaction entry. */
+  compaction: CompactionLimits = NO_COMPACTION;
 
   constructor(log: PartitionLog, events: ReplicaEvents, position: Position) {
     this.#log = log;
@@ -73,8 +76,10 @@ export class CommitNotifier {
     });
     this.#position = commit;
     if (commit.marks > before.marks) {
-      for (const entry of this.#log.controlEntriesBetween(before, commit))
+      for (const entry of this.#log.controlEntriesBetween(before, commit)) {
+        if (entry.kind === 'compaction') this.compaction = entry;
         this.#events.onControlEntryCommitted(entry);
+      }
     }
     if (commit.offset > before.offset) this.#events.onCommitted(commit.offset);
   }

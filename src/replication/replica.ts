@@ -4,6 +4,7 @@
  * stops this replica, but not the node. Shard thread.
  */
 import { assert } from '../base/assert.js';
+import type { CompactionLimits } from '../base/control-entry.js';
 import { LograftError } from '../base/errors.js';
 import type { PartitionKey, VoterId } from '../base/partition-key.js';
 import { isSamePosition, type Position } from '../base/position.js';
@@ -14,8 +15,9 @@ import {
   type NodeId,
   type Offset,
 } from '../base/units.js';
+import type { StagedPrefix } from '../log/compaction/staged-prefix.js';
 import type { PartitionLog } from '../log/partition-log.js';
-import type { RaftMessage } from '../raft/messages.js';
+import type { RaftMessage, SnapshotChunk } from '../raft/messages.js';
 import { RaftGroup } from '../raft/raft-group.js';
 import type { FollowerStatus, RaftEvent, RaftRole, Ready, SyncToken } from '../raft/ready.js';
 import type { QuiescenceContext } from '../raft/quiescence.js';
@@ -79,6 +81,7 @@ export class Replica {
     this.#openedMs = options.clock.monotonicMs();
     this.#log = options.log;
     this.#raft = new RaftGroup(raftConfigOf(options));
+    this.#raft.setCleanedOffset(this.#log.prefix.cleanedTo);
     this.#applied = new CommitNotifier(this.#log, options.events, this.#raft.commit);
     this.#writer = new LogWriter(options, this.#applied);
     this.#sender = new AppendSender(this.#raft, options, () => this.#holdSpares());
@@ -215,6 +218,49 @@ export class Replica {
   proposeLogStart(offset: Offset): boolean {
     if (!this.mayAppend || !this.#raft.proposeLogStart(offset)) return false;
     this.#markDirty();
+    return true;
+  }
+
+  /** Proposes new compaction limits. They take effect when their control entry commits. */
+  proposeCompaction(limits: CompactionLimits): boolean {
+    // A quiescent leader is unconfirmed after a pause, until it wakes.
+    this.wake();
+    if (this.mayAppend) this.#raft.proposeCompaction(limits);
+    return this.mayAppend;
+  }
+
+  /** The committed compaction limits. */
+  get compaction(): CompactionLimits {
+    return this.#applied.compaction;
+  }
+
+  /** How far the local log is durably compacted. */
+  get cleanedOffset(): Offset {
+    return this.#raft.cleanedOffset;
+  }
+
+  /** Set while this log ends below the leader's compacted prefix, which it must download. */
+  get snapshotOffer(): SnapshotChunk | null {
+    return this.#raft.snapshotOffer;
+  }
+
+  /** Replaces the whole log by a downloaded prefix. False if it is not on offer, or on an error. */
+  installPrefix(staged: StagedPrefix): boolean {
+    if (this.snapshotOffer?.position.offset !== staged.endOffset) return false;
+    this.#guard(() => {
+      this.#writer.staged = staged;
+      this.#raft.acceptSnapshotOffer();
+      this.#processReadys();
+      this.#writer.staged = undefined;
+    });
+    this.#onPrefixChanged();
+    return this.#failure === null && this.#log.prefix.endOffset === staged.endOffset;
+  }
+
+  /** Replaces the committed start of the log by a prefix. False if that is outdated. */
+  swapPrefix(staged: StagedPrefix): boolean {
+    if (staged.endOffset > this.highWatermark || !this.#log.swapPrefix(staged)) return false;
+    this.#onPrefixChanged();
     return true;
   }
 
@@ -398,6 +444,17 @@ export class Replica {
     this.#isClosed = true;
     this.#reportQuiescence();
     this.#settleConfirmations();
+  }
+
+  /** Reports the cleaned offset only once a crash can no longer bring the old records back. */
+  #onPrefixChanged(): void {
+    const { cleanedTo } = this.#log.prefix;
+    this.#markDirty();
+    this.#log.syncTo((error) => {
+      const isCurrent = error === null && cleanedTo === this.#log.prefix.cleanedTo;
+      if (isCurrent) this.#raft.setCleanedOffset(cleanedTo);
+      this.#onSyncDone(error, null);
+    });
   }
 
   #holdSpares(): boolean {

@@ -36,6 +36,8 @@ export type Machine = {
   cleaner(disk: Disk): Cleaner;
   /** Absent for a disk that cannot hold data of an earlier release. */
   readonly segmentAge?: SegmentAge;
+  /** Overrides the chunk size in which compacted prefixes are transferred. */
+  readonly prefixChunkBytes?: number;
   /** A warning about the directory's file system, or null. */
   mountWarningFor(directory: string): string | null;
   /** Copies a range of a file that this thread has open. */

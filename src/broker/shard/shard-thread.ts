@@ -36,6 +36,7 @@ import type { Machine } from '../runtime/machine.js';
 import { shardBackend } from './shard-backend.js';
 import { reportWalRepairs, readFromLeader } from './repair-calls.js';
 import { ReplicaReconciler } from './replica-reconciler.js';
+import { compactionOptions, servePrefixes } from './shard-compaction.js';
 import { ShardForwarding } from './shard-forwarding.js';
 import { ShardTransactions } from './shard-transactions.js';
 import { ShardView } from './shard-view.js';
@@ -142,6 +143,7 @@ export class ShardThread {
     this.#router = this.#makeRouter(this.#others);
     this.#forwarding = this.#makeForwarding();
     this.#transactions = this.#makeTransactions();
+    servePrefixes(this.#forwarding.rpc, this.#shard);
     this.#batches = this.#makeBatches();
     this.#frontEnds = this.#makeFrontEnds();
     this.#listenToMain();
@@ -263,6 +265,13 @@ export class ShardThread {
       scrubBytesPerSecond: settings['log.scrub.bytes.per.second'] / settings['num.shards'],
       readFromLeader: readFromLeader((key) => this.#forwarding.leader(key)),
       verifyTransaction: (check, done) => this.#transactions.verify(check, done),
+      compaction: compactionOptions({
+        machine: this.#machine,
+        settings,
+        disk: this.#disk,
+        peers: this.#links,
+        featureLevel: () => this.#view.image.featureLevel,
+      }),
       onLeadership: (partition) => {
         this.#reporter.update(partition);
         this.#groups.leadershipChanged(partition);

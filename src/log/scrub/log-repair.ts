@@ -55,7 +55,9 @@ export function validRepairPrefix(
     }
     const isNext = header.baseOffset === offset && nextOffsetOf(header) <= endOffset;
     const isOfEpoch = epochDamage(state.epochs, state.start.offset, header) === null;
-    if (!isNext || !isOfEpoch || at + sizeBytes > availableBytes) break;
+    // The leader may have compacted this range already. The cleaner copies whole batches unchanged.
+    const isCleaned = header.recordCount !== header.lastOffsetDelta + 1;
+    if (!isNext || !isOfEpoch || isCleaned || at + sizeBytes > availableBytes) break;
     at += sizeBytes;
     offset = nextOffsetOf(header);
   }

@@ -8,12 +8,9 @@ import type { Disk } from '../../log/disk/disk.js';
 import type { PartitionLog } from '../../log/partition-log.js';
 import { crc32c } from '../../native/crc32c.js';
 import { AbortedFiles } from '../transactions/aborted-files.js';
-import {
-  NO_TRANSACTIONS,
-  type TransactionIndexOptions,
-} from '../transactions/transaction-index.js';
+import type { TransactionIndexOptions } from '../transactions/transaction-index.js';
 import { walkHeaders } from './header-walk.js';
-import { parseProducers, type ProducerSnapshot, serializeProducers } from './producer-snapshot.js';
+import { parseProducers, serializeProducers } from './producer-snapshot.js';
 import { ProducerState } from './producer-state.js';
 
 const SNAPSHOT = 'producer-state';
@@ -71,20 +68,14 @@ export function saveProducers(disk: Disk, log: PartitionLog, producers: Producer
 }
 
 /**
- * Rebuilds the state from `base` and the batches after it, or from the whole log. Throws
- * CorruptLogError.
+ * Rebuilds the state from the one stored with the compacted prefix, if any, and the batches after
+ * it. Throws CorruptLogError.
  */
-export function replayProducers(
-  disk: Disk,
-  log: PartitionLog,
-  producers: ProducerState,
-  base: ProducerSnapshot | null = null,
-): void {
-  const from = Math.max(log.logStart.offset, base?.endOffset ?? 0);
-  // If the log starts after the base, the markers of its transactions may be gone.
-  const transactions = base?.endOffset === from ? base.transactions : NO_TRANSACTIONS;
+export function replayProducers(disk: Disk, log: PartitionLog, producers: ProducerState): void {
+  const from = log.logStart.offset;
+  const base = log.prefix.state && parseProducers(log.prefix.state, crc32c);
   if (base === null) producers.reset();
-  else producers.restore(from, base.producers, transactions);
+  else producers.restore(from, base.producers, base.transactions);
   walkHeaders(disk, log, from, (header, marker) => {
     producers.replayed(header, header.baseOffset, marker);
     return true;

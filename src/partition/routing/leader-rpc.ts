@@ -111,24 +111,17 @@ export class LeaderRpc {
 
   /** Makes one attempt at the current leader. Owner shard only. */
   send<Request, Response>(
-    { name, isResponse }: RpcMethod<Request, Response>,
-    { key, request, timeoutMs }: LeaderCall<Request>,
+    method: RpcMethod<Request, Response>,
+    call: LeaderCall<Request>,
     done: RpcCallback<Response>,
   ): CancelCall {
+    const { key, request } = call;
     const route = this.#options.owner?.routeTo(key) ?? 'unavailable';
     if (route === 'local') {
       const respond = (response: unknown) => done({ error: null, response: response as Response });
-      return this.#mustFind(name).handler.serve(key, request, respond) ?? NOTHING_TO_CANCEL;
+      return this.#mustFind(method.name).handler.serve(key, request, respond) ?? NOTHING_TO_CANCEL;
     }
-    if (typeof route === 'string') {
-      done(REFUSED);
-      return NOTHING_TO_CANCEL;
-    }
-    const envelope: Envelope = { name, topicId: key.topicId, partition: key.partition, request };
-    return route.call(envelope, timeoutMs, (result) => {
-      const isValid = result.error !== null || isResponse(result.response);
-      done(isValid ? (result as RpcResult<Response>) : INDEFINITE);
-    });
+    return callPeer(route, method, call, done);
   }
 
   /** Serves a request from another node. Returns null for an unknown method or invalid request. */
@@ -150,4 +143,22 @@ export class LeaderRpc {
     assert(found !== undefined, 'RPC method is not registered', { name });
     return found;
   }
+}
+
+/** Makes one attempt at another node, which need not be the leader. Owner shard only. */
+export function callPeer<Request, Response>(
+  route: Exclude<LeaderRoute, 'local'>,
+  { name, isResponse }: RpcMethod<Request, Response>,
+  { key, request, timeoutMs }: LeaderCall<Request>,
+  done: RpcCallback<Response>,
+): CancelCall {
+  if (typeof route === 'string') {
+    done(REFUSED);
+    return NOTHING_TO_CANCEL;
+  }
+  const envelope: Envelope = { name, topicId: key.topicId, partition: key.partition, request };
+  return route.call(envelope, timeoutMs, (result) => {
+    const isValid = result.error !== null || isResponse(result.response);
+    done(isValid ? (result as RpcResult<Response>) : INDEFINITE);
+  });
 }

@@ -79,6 +79,9 @@ export class Scrubber {
 
   /** Reports corruption that a reader found. */
   found(partition: Partition, finding: ScrubFinding): void {
+    // The compaction scheduler repairs the prefix.
+    const { prefix } = partition.log;
+    if (finding.offset < prefix.endOffset) return prefix.suspect(finding.offset);
     if (this.#damaged.has(partition)) return;
     this.#note(partition, finding);
     partition.log.scrub.search(finding.offset);

@@ -12,6 +12,7 @@ import type { TargetVoters } from '../../raft/membership-plan.js';
 import type { PeerLiveness, PeerTransport, ReplicationTuning } from '../../replication/replica.js';
 import type { ReadFromLeader } from './batch-repairer.js';
 import type { TransactionVerifier } from '../access.js';
+import type { CompactionOptions } from '../compaction/compaction-options.js';
 import type { Partition } from '../partition.js';
 import type { BatchCodecs } from '../../records/batch-codecs.js';
 import type { SegmentAge } from './expiry-check.js';
@@ -74,6 +75,8 @@ export type ShardOptions = {
   readonly scrubBytesPerSecond: number;
   /** Without it, a corrupt replica is truncated instead of repaired in place. */
   readonly readFromLeader?: ReadFromLeader | undefined;
+  /** Without it, nothing is compacted. */
+  readonly compaction?: CompactionOptions | undefined;
   /** Role, epoch or serving state of a partition changed. */
   readonly onLeadership: (partition: Partition) => void;
   /** Close the replica and open it again with `suspectFrom`: its peers will repair it. */

@@ -19,6 +19,7 @@ import { QuiescenceTracker } from '../../replication/quiescence-tracker.js';
 import { DelayedAppends } from '../../replication/delayed-appends.js';
 import { Replica, type ReplicaEvent } from '../../replication/replica.js';
 import type { ReplicaStatus } from '../access.js';
+import { CompactionScheduler } from '../compaction/compaction-scheduler.js';
 import { appendRulesOf, minInSyncOf } from '../incoming-batch.js';
 import { PendingConfirmations } from './pending-confirmations.js';
 import { Partition } from '../partition.js';
@@ -50,6 +51,7 @@ const PRODUCER_EXPIRY_MS = 60_000;
 
 export class Shard {
   readonly repairs: Repairs;
+  readonly compaction: CompactionScheduler | undefined;
   readonly #options: ShardOptions;
   readonly #counters: ShardCounters;
   readonly #partitions = new PartitionMap<Partition>();
@@ -101,6 +103,18 @@ export class Shard {
     this.#codecContext = { codecs: options.codecs, clock: options.clock, queuedBytes: 0 };
     this.#verification = new VerificationContext(options.clock, options.verifyTransaction);
     this.#retention = new RetentionScheduler(options);
+    this.compaction =
+      options.compaction &&
+      new CompactionScheduler({
+        ...options,
+        ...options.compaction,
+        counters: this.#counters,
+        repairs: this.repairs,
+        copies: this.#copies,
+        // Cleaning frees space, so it may use half of the reserve at which produce stops.
+        isOutOfSpace: () => options.disk.freeBytes(options.directory) <= options.freeBytesMin / 2,
+        onCorruption: this.#listener.damaged,
+      });
     this.#quiet = new QuiescenceTracker({
       self: options.self.nodeId,
       shardAt: (nodeId, group) => options.liveness?.shardAt(nodeId, group) ?? 0,
@@ -204,6 +218,7 @@ export class Shard {
     this.#partitions.delete(group);
     this.#awake.delete(partition);
     this.#scrubber.remove(partition);
+    this.compaction?.remove(partition);
     partition.failed('the replica was removed');
     partition.replica.close();
     partition.log.closeAbruptly();
@@ -299,6 +314,7 @@ export class Shard {
     this.#scrubber.tick();
     if (nowMs >= this.#nextDiskCheckMs) this.#checkDisk(nowMs);
     this.#retention.tick(nowMs, this.#partitions.values(), this.#awake);
+    this.compaction?.tick(nowMs, this.#partitions.values(), this.#awake);
     this.#checkpoint(nowMs);
     if (nowMs >= this.#nextExpiryMs) this.#expireProducers(nowMs);
     this.turn();
@@ -353,6 +369,7 @@ export class Shard {
     for (const partition of this.#partitions.values()) {
       const { failure, log, producers, replica } = partition;
       isWhole &&= failure === null && log.failure === null;
+      this.compaction?.remove(partition);
       partition.failed('the broker is closing');
       replica.close();
       saveProducers(this.#options.disk, log, producers);
