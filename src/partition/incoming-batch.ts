@@ -187,7 +187,7 @@ function describeFault(fault: number): Rejection {
     default:
       return reject(
         'INVALID_RECORD',
-        'attributes a client may not set (control, reserved, codec, or transactional without an id)',
+        'attributes a client may not set (control, reserved, codec, transactional without an id)',
       );
   }
 }

@@ -60,7 +60,6 @@ import {
 } from './incoming-batch.js';
 import { LogStart } from './log-start.js';
 import type { PartitionMeter } from './partition-meter.js';
-import { replayProducers } from './producers/producer-recovery.js';
 import { type CorruptionListener, PartitionReads } from './partition-reads.js';
 import { CodecQueue, type CodecQueueContext } from './codec-queue.js';
 import {
@@ -115,7 +114,6 @@ export class Partition implements LocalPartition {
   readonly producers: ProducerState;
   /** Set by the coordinator of an internal partition, which has to see every marker. */
   markerWriter: ((marker: TransactionMarker, done: Done) => void) | null = null;
-  readonly #disk: Disk;
   readonly #clock: Clock;
   readonly #meter: PartitionMeter;
   readonly #isDiskFull: () => boolean;
@@ -142,7 +140,6 @@ export class Partition implements LocalPartition {
     this.log = options.log;
     this.replica = options.replica;
     this.producers = options.producers;
-    this.#disk = options.disk;
     this.#clock = options.clock;
     this.#meter = options.meter;
     this.#rules = options.rules;
@@ -267,7 +264,7 @@ export class Partition implements LocalPartition {
    * quorum confirms leadership first.
    */
   #refuseSequence(error: PartitionError, batch: IncomingBatch, done: Done): void {
-    const refusal = produceFailure(error, describeSequence(batch));
+    const refusal = produceFailure(error, describeSequence(error, batch));
     this.replica.confirmLeadership((isConfirmed) => {
       done(isConfirmed ? refusal : produceFailure('NOT_LEADER', null));
     });
@@ -546,7 +543,12 @@ export class Partition implements LocalPartition {
 
   /** The log was truncated to `to`: rolls the producer state back. */
   truncated(to: Offset): void {
-    if (!this.producers.truncated(to)) replayProducers(this.#disk, this.log, this.producers);
+    this.#transactions.truncated(to);
+  }
+
+  /** Corrupt batches below `endOffset` were replaced with the leader's. Throws storage errors. */
+  repaired(endOffset: Offset): void {
+    this.#transactions.repaired(endOffset);
   }
 
   controlEntryCommitted(entry: ControlEntry): void {
@@ -627,7 +629,10 @@ export class Partition implements LocalPartition {
   }
 }
 
-function describeSequence(batch: IncomingBatch): string {
+function describeSequence(error: PartitionError, batch: IncomingBatch): string {
   const { producerId, producerEpoch, baseSequence } = batch;
+  if (error === 'INVALID_TXN_STATE') {
+    return `producer ${producerId} has an open transaction, but the batch is not transactional`;
+  }
   return `producer ${producerId} epoch ${producerEpoch} sent sequence ${baseSequence}`;
 }

@@ -42,6 +42,7 @@ import { bytesOf } from '../replication/transport/wire-values.js';
 import { tempDir } from '../support/temp-dir.js';
 import * as cli from './cli-samples.js';
 import { consumerGroupLog } from './consumer-group-samples.js';
+import { transactionSamples } from './partition-transaction-samples.js';
 import * as stored from './disk-samples.js';
 import * as peer from './peer-samples.js';
 
@@ -115,6 +116,8 @@ pin('consumer group records', () =>
     record.map((text) => hex(Buffer.from(text, 'latin1'))).join(' '),
   ),
 );
+
+pin('transactions in a partition', () => transactionSamples().map(hex));
 
 pin('the producer snapshot', () => {
   const producers = new Map(stored.producers.map((entry) => [1000, entry]));

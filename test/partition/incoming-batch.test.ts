@@ -10,6 +10,7 @@ import {
   checkReplicable,
   isRejection,
 } from '#src/partition/incoming-batch.js';
+import { encodeBatch } from '#src/records/batch.js';
 import { makeBatch, spoilt } from '../frontend/kafka/handlers/kit.js';
 
 const NOW_MS = 1_700_000_000_000;
@@ -41,6 +42,17 @@ test('a good batch yields the fields that the partition needs', () => {
   });
   const plain = check(makeBatch({ timestamp: NOW_MS })) as IncomingBatch;
   assert.is(plain.producerId, -1);
+});
+
+test('a compacted topic needs a key in every record, and an empty one counts', () => {
+  const withKeys = (...keys: (Buffer | null)[]) =>
+    encodeBatch({ records: keys.map((key) => ({ key, value: null })) }, crc32c);
+  const rules = { ...RULES, isKeyRequired: true };
+  const keyed = withKeys(Buffer.of(1), Buffer.alloc(0));
+  assert.is(refused(withKeys(Buffer.of(1), null), rules).error, 'INVALID_RECORD');
+  assert.not(isRejection(check(keyed, rules)));
+  const scanned = { minTimestamp: NOW_MS, maxTimestamp: NOW_MS, keylessCount: 1 };
+  assert.ok(isRejection(checkIncoming(keyed, 0, keyed.length, rules, NOW_MS, scanned)));
 });
 
 test('size: none at all, a part, too large, and the bound exactly', () => {

@@ -55,9 +55,10 @@ function markerAt(
   disk: Disk,
   file: DiskFile,
   filePosition: FilePosition,
-  { attributes, sizeBytes, baseOffset }: BatchHeader,
+  { attributes, sizeBytes, baseOffset, producerId, baseSequence }: BatchHeader,
 ): MarkerRecord | null {
-  if ((attributes & CONTROL_BIT) === 0) return null;
+  // Only a marker has a producer and no sequence, so one that lost its control bit is noticed.
+  if ((attributes & CONTROL_BIT) === 0 && (producerId < 0 || baseSequence >= 0)) return null;
   const bytes = Buffer.allocUnsafe(sizeBytes);
   const isWhole = disk.readAt(file, filePosition, bytes, 0, sizeBytes) === sizeBytes;
   if (!isWhole || !hasValidCrc(bytes, 0, sizeBytes, crc32c)) throw new CorruptLogError(baseOffset);

@@ -100,6 +100,7 @@ export class BatchRepairer {
         const { partition: index } = group;
         this.#options.repairs.record({ what: 'batches', detail, topic, partition: index });
         this.#options.onRepaired(partition);
+        partition.repaired(result.nextOffset);
       }
     } catch (error) {
       // The log has recorded the write failure, which stops this replica.

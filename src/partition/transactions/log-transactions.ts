@@ -1,6 +1,6 @@
 /**
  * The operations on a partition's transaction index that need its log: the last stable offset,
- * rebuilding lost pages, and following the log start. Runs on the shard thread.
+ * rebuilding lost pages, and following truncations and the log start. Runs on the shard thread.
  */
 import { LograftError } from '../../base/errors.js';
 import type { Offset } from '../../base/units.js';
@@ -55,6 +55,24 @@ export class LogTransactions {
       crc32c,
       snapshotAt(offset, this.abortedBetween(offset, offset)),
     );
+  }
+
+  /** Rolls the producer and transaction state back. */
+  truncated(to: Offset): void {
+    const { disk, log, producers } = this.#sources;
+    if (producers.truncated(to)) return;
+    try {
+      replayProducers(disk, log, producers);
+    } catch (cause) {
+      // Never transient: with half of its state, the replica would serve aborted records.
+      const message = `cannot rebuild the producer state: ${(cause as Error).message}`;
+      throw new LograftError('STORAGE_FAILED', message, 'restart the node', { cause });
+    }
+  }
+
+  /** A replay does not verify data batches, so a corrupt header may have opened a transaction. */
+  repaired(endOffset: Offset): void {
+    if (this.lastStableOffset < endOffset) this.#rebuild();
   }
 
   logStartMoved(): void {

@@ -5,7 +5,7 @@
  *     first batch ─▶ open ─ marker appended ─▶ ended ─ marker committed ─▶ aborted index, or gone
  *                     ▲── marker truncated ──────┘
  */
-import type { Offset, WallMs } from '../../base/units.js';
+import type { MonotonicMs, Offset } from '../../base/units.js';
 import type { AbortedTransaction } from '../../records/transaction-marker.js';
 import { AbortedIndex, type AbortedIndexOptions, type AbortedSnapshot } from './aborted-index.js';
 
@@ -21,8 +21,8 @@ export type UnstableTransaction = {
   /** -1 while it is open. */
   markerOffset: Offset | -1;
   isAborted: boolean;
-  /** When {@link TransactionIndex.countLate} first saw it, or -1. Not stored. */
-  seenAtMs: WallMs;
+  /** When {@link TransactionIndex.oldestAgeMs} first saw it, or -1. Not stored. */
+  seenAtMs: MonotonicMs;
 };
 
 export type TransactionSnapshot = {
@@ -87,14 +87,14 @@ export class TransactionIndex {
     return Math.min(limit, (oldest as UnstableTransaction).firstOffset);
   }
 
-  /** Counts the transactions open for over `ageMs`, measured from the first call that saw them. */
-  countLate(nowMs: WallMs, ageMs: number): number {
-    let count = 0;
+  /** The age of the oldest open transaction, from the first call that saw it; 0 without one. */
+  oldestAgeMs(nowMs: MonotonicMs): number {
+    let ageMs = 0;
     for (const transaction of this.#open.values()) {
       if (transaction.seenAtMs < 0) transaction.seenAtMs = nowMs;
-      if (nowMs - transaction.seenAtMs > ageMs) count++;
+      ageMs = Math.max(ageMs, nowMs - transaction.seenAtMs);
     }
-    return count;
+    return Math.round(ageMs);
   }
 
   batchAppended(producerId: number, baseOffset: Offset): void {

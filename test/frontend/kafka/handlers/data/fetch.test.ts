@@ -110,6 +110,20 @@ test('local partitions are read once, synchronously', () => {
   assert.is(played.onGone.size, 0);
 });
 
+test('read_committed lists aborts, and undecided records are no backlog', () => {
+  const aborted = [{ producerId: 7, firstOffset: 1, lastOffset: 4 }];
+  const played = new Played([
+    (asked, done) => {
+      assert.ok(asked.isReadCommitted);
+      done({ ...EMPTY, highWatermark: 9, data: rangeAt(1), aborted });
+    },
+  ]);
+  played.fetch({ isolationLevel: 1, minBytes: 500, maxWaitMs: 10_000 });
+  assert.is(played.responses.length, 0);
+  for (const expire of played.onUrgentRequest) expire();
+  assert.equal(played.responses[0]?.responses[0]?.partitions[0]?.abortedTransactions, aborted);
+});
+
 test('the byte budget is passed on, and only the first data may exceed it', () => {
   const budgets: [number, boolean][] = [];
   const take =
