@@ -59,8 +59,10 @@ export const IMPORT_RULES: Readonly<Record<string, readonly string[]>> = {
 export const CONTROL_FOR_FRONT_ENDS = /^src\/control\/(image\/|operations|limits)/;
 
 /** Pure logic: the simulator supplies its clock, randomness and disk. */
-export const PURE =
-  /^src\/((raft|records|protocol|transactions)\/|control\/.*placement|log\/retention\.|groups\/.*state)/;
+export const PURE = new RegExp(
+  '^src/((raft|records|protocol|transactions)/|' +
+    'control/.*placement|log/retention\\.|groups/.*state)',
+);
 
 /** node: modules that do no I/O and know no time. */
 export const PURE_MODULES = new Set(['node:buffer', 'node:util']);
