@@ -22,7 +22,8 @@ for await (const bytes of body) {
     if (crc32c(batch.subarray(21)) !== batch.readUInt32BE(17))
       throw new Error(`damaged: ${reached}`);
     reached = Number(batch.readBigInt64BE()) + batch.readInt32BE(23) + 1;
-    records += batch.readInt32BE(57);
+    const isMarker = (batch[22] & 0x20) !== 0;
+    if (!isMarker) records += batch.readInt32BE(57);
     batches += 1;
     unread = unread.subarray(batch.length);
   }

@@ -26,7 +26,8 @@ with urllib.request.urlopen(sys.argv[1]) as stream:
             sys.exit(f"the batch at offset {reached} is damaged or cut off")
         base_offset, last_delta = struct.unpack_from(">q15xi", batch)
         reached = base_offset + last_delta + 1
-        records += int.from_bytes(batch[57:61], "big")
+        if not batch[22] & 0x20:  # a transaction marker is not a record
+            records += int.from_bytes(batch[57:61], "big")
         batches += 1
     if reached != int(stream.headers.get("Lograft-Next-Offset", reached)):
         sys.exit(f"the stream was cut off at offset {reached}")

@@ -9,6 +9,7 @@ import { newCommand } from './command-line.js';
 import {
   collect,
   collectHeader,
+  ISOLATION_OPTION,
   parseAcks,
   parseCodec,
   parseStartOffset,
@@ -356,6 +357,7 @@ function defineClients(): void {
     .option('-g, --group <group>', 'join this consumer group and start at its committed offsets')
     .option('-n, --number <count>', 'exit after this many records', wholeNumber('-n', 1))
     .option('-e, --exit', 'exit at the end offsets that the partitions had at startup')
+    .option(...ISOLATION_OPTION)
     .option('-f <format>', "record format, with kcat's placeholders (default: %v\\n)")
     .action(
       action(async (output, options, [topic]) =>

@@ -2,6 +2,7 @@
 import { LograftError } from '../base/errors.js';
 import { parseQuantity, type Unit, unitAdvice } from '../base/quantities.js';
 import type { RecordHeader } from '../records/batch.js';
+import { ISOLATION_LEVELS, type IsolationLevel } from '../records/batch-filter.js';
 import type { Address } from '../client/address.js';
 import type { StartOffset } from '../client/offsets.js';
 import type { Acks } from '../client/producer.js';
@@ -76,6 +77,18 @@ export function parseAcks(text: string): Acks {
   if (text === '1') return 1;
   if (text === '0') return 0;
   throw usage(`--acks ${text}: expected all, 1 or 0`);
+}
+
+export const ISOLATION_OPTION = [
+  '--isolation <level>',
+  'read_committed (default), or read_uncommitted to include open and aborted transactions',
+  parseIsolation,
+] as const;
+
+function parseIsolation(text: string): IsolationLevel {
+  const level = ISOLATION_LEVELS.find((name) => name === text.toLowerCase());
+  if (level !== undefined) return level;
+  throw usage(`--isolation ${text}: expected ${ISOLATION_LEVELS.join(' or ')}`);
 }
 
 export function parseCodec(text: string): number {

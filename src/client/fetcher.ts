@@ -7,12 +7,8 @@ import { LograftError } from '../base/errors.js';
 import { ERROR } from '../protocol/kafka/errors.js';
 import { fetchApi } from '../protocol/kafka/messages/fetch.js';
 import type { RecordsView } from '../protocol/kafka/schema.js';
-import {
-  BATCH_HEADER_BYTES,
-  CONTROL_BIT,
-  nextOffsetOf,
-  readBatchHeader,
-} from '../records/batch.js';
+import { BATCH_HEADER_BYTES, nextOffsetOf, readBatchHeader } from '../records/batch.js';
+import { BatchFilter } from '../records/batch-filter.js';
 import type { LogRecord } from '../records/records.js';
 import { readBatch } from './batch-reader.js';
 import type { KafkaClient } from './client.js';
@@ -45,6 +41,7 @@ export class Fetcher {
   readonly #client: KafkaClient;
   readonly #topic: string;
   readonly #events: FetcherEvents;
+  readonly #isReadCommitted: boolean;
   /** Partition → next offset to read. */
   readonly positions: Map<number, number>;
   /** Partition → offset to stop at; a partition without one is read for ever. */
@@ -61,12 +58,14 @@ export class Fetcher {
     positions: ReadonlyMap<number, number>,
     ends: ReadonlyMap<number, number>,
     events: FetcherEvents,
+    isReadCommitted = true,
   ) {
     this.#client = client;
     this.#topic = topic;
     this.positions = new Map(positions);
     this.#ends = ends;
     this.#events = events;
+    this.#isReadCommitted = isReadCommitted;
   }
 
   /** Resolves when stopped, or when every partition has reached its end. */
@@ -153,7 +152,8 @@ export class Fetcher {
         onSuccess();
         const { records } = result;
         if (records === null) continue;
-        const delivery = this.#delivery.then(() => this.#deliverAll(partition, records));
+        const filter = new BatchFilter(result.abortedTransactions);
+        const delivery = this.#delivery.then(() => this.#deliverAll(partition, records, filter));
         this.#delivery = Promise.allSettled([delivery]);
         await delivery;
       }
@@ -164,6 +164,7 @@ export class Fetcher {
     return {
       maxWaitMs: POLL_MS,
       minBytes: 1,
+      isolationLevel: this.#isReadCommitted ? 1 : 0,
       maxBytes: RESPONSE_BYTES_MAX,
       topics: [
         {
@@ -180,21 +181,22 @@ export class Fetcher {
   }
 
   /** The last batch may be cut short, and is fetched again. */
-  async #deliverAll(partition: number, view: RecordsView): Promise<void> {
+  async #deliverAll(partition: number, view: RecordsView, filter: BatchFilter): Promise<void> {
     const end = view.start + view.length;
+    const from = this.positions.get(partition);
     try {
       for (let at = view.start; at + BATCH_HEADER_BYTES <= end; ) {
         const header = readBatchHeader(view.bytes, at);
         if (header.sizeBytes < BATCH_HEADER_BYTES || at + header.sizeBytes > end) break;
         const batch = view.bytes.subarray(at, at + header.sizeBytes);
-        const isControl = (header.attributes & CONTROL_BIT) !== 0;
-        if (!isControl && !(await this.#deliverBatch(partition, batch))) break;
+        if (filter.accepts(header) && !(await this.#deliverBatch(partition, batch))) break;
         const next = nextOffsetOf(header);
         if (next > (this.positions.get(partition) as number)) this.positions.set(partition, next);
         at += header.sizeBytes;
       }
     } finally {
-      await this.#flush();
+      // Also after skipped batches alone, so that a group commits the position behind them.
+      if (this.positions.get(partition) !== from) await this.#flush();
     }
   }
 
@@ -220,7 +222,6 @@ export class Fetcher {
   }
 
   async #flush(): Promise<void> {
-    if (this.#unflushedBytes === 0) return;
     this.#unflushedBytes = 0;
     await this.#events.flush();
   }

@@ -76,6 +76,7 @@ export class GroupMember {
       groupId: this.#group,
       topics,
       groups: [{ groupId: this.#group, topics }],
+      requireStable: true,
     });
     const result = body.groups[0] ?? body;
     throwIfError(result.errorCode, `offsets of group ${this.#group}`);

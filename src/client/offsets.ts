@@ -16,19 +16,20 @@ export type StartOffset =
 
 export type OffsetBound = 'earliest' | 'latest';
 
-/** First offset (`earliest`), high watermark (`latest`), or first offset at or after a time. */
+/** First offset (`earliest`), visible end (`latest`), or first offset at or after a time. */
 export async function listOffsets(
   client: KafkaClient,
   topic: string,
   partitions: readonly number[],
   at: OffsetBound | number,
   deadline: number,
+  isReadCommitted = false,
 ): Promise<Map<number, number>> {
   const timestamp = typeof at === 'number' ? at : BOUNDS[at];
   const entries = partitions.map(async (partition) => {
     const offset = await retrying(deadline, async (number) => {
       if (number > 0) await client.refresh([topic]);
-      return listOne(client, topic, partition, timestamp);
+      return listOne(client, topic, partition, timestamp, isReadCommitted);
     });
     return [partition, offset] as const;
   });
@@ -37,7 +38,10 @@ export async function listOffsets(
   // Partitions with no record at or after the timestamp resolve to their end offset.
   const late = [...found].filter(([, offset]) => offset < 0).map(([partition]) => partition);
   if (late.length === 0) return found;
-  return new Map([...found, ...(await listOffsets(client, topic, late, 'latest', deadline))]);
+  return new Map([
+    ...found,
+    ...(await listOffsets(client, topic, late, 'latest', deadline, isReadCommitted)),
+  ]);
 }
 
 /** Resolves `where` to an offset in each partition. `list` wraps {@link listOffsets}. */
@@ -62,9 +66,11 @@ async function listOne(
   topic: string,
   partition: number,
   timestamp: number,
+  isReadCommitted: boolean,
 ): Promise<number> {
   const request = {
     replicaId: -1,
+    isolationLevel: isReadCommitted ? 1 : 0,
     topics: [{ name: topic, partitions: [{ partitionIndex: partition, timestamp }] }],
   };
   const body = await client.toLeader(topic, partition, (c) => c.request(listOffsetsApi, request));

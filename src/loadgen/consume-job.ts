@@ -8,11 +8,11 @@ import { fetchApi } from '../protocol/kafka/messages/fetch.js';
 import type { RecordsView } from '../protocol/kafka/schema.js';
 import {
   BATCH_HEADER_BYTES,
-  CONTROL_BIT,
   emptyHeader,
   nextOffsetOf,
   readBatchHeader,
 } from '../records/batch.js';
+import { BatchFilter } from '../records/batch-filter.js';
 import { FrameSocket } from '../client/frame-socket.js';
 import type { ConsumeJob, ConsumeLane, JobEvents, JobResult, Recovery } from './jobs.js';
 import { Meter } from './meter.js';
@@ -70,6 +70,7 @@ class LaneReader {
   #sentMs = Infinity;
   /** Bytes of the complete batches in the last response. */
   #bytes = 0;
+  #hasFoundRecords = false;
   #isStopping = false;
   #onEnd: () => void = () => undefined;
 
@@ -109,12 +110,23 @@ class LaneReader {
   #sendNext(): void {
     if (this.#isStopping) return this.#onEnd();
     const { startOffset = 0, endOffset, partition } = this.#lane;
-    if (this.#position >= endOffset) this.#position = startOffset;
-    const { topic, fetchBytes } = this.#context.job;
+    if (this.#position >= endOffset) {
+      // A log of only markers and aborted records would never reach `recordsMax`.
+      if (!this.#hasFoundRecords) return this.#onEnd();
+      this.#position = startOffset;
+    }
+    const { topic, fetchBytes, isReadCommitted } = this.#context.job;
     this.#correlationId += 1;
     this.#sentMs = performance.now();
     this.#connection?.send(
-      fetchFrame(topic, partition, this.#position, fetchBytes, this.#correlationId),
+      fetchFrame(
+        topic,
+        partition,
+        this.#position,
+        fetchBytes,
+        this.#correlationId,
+        isReadCommitted,
+      ),
     );
   }
 
@@ -130,18 +142,20 @@ class LaneReader {
       return this.#failConnection(errorInfo(errorCode).name);
     }
     this.#bytes = 0;
+    const filter = new BatchFilter(found.abortedTransactions);
     const records =
-      found.records === null ? 0 : this.#walk(found.records, job.mayHaveGaps === true);
+      found.records === null ? 0 : this.#walk(found.records, filter, job.mayHaveGaps === true);
     if (records < 0) return this.#abandon('batches that do not follow each other');
     if (this.#bytes === 0) return this.#abandon('a fetch without a whole batch');
     meter.done(this.#lane.partition, records, this.#bytes, this.#sentMs);
     this.#sentMs = Infinity;
+    this.#hasFoundRecords ||= records > 0;
     onRecords(records);
     this.#sendNext();
   }
 
   /** Counts the records in complete batches. Returns -1 if offsets are out of sequence. */
-  #walk(view: RecordsView, mayHaveGaps: boolean): number {
+  #walk(view: RecordsView, filter: BatchFilter, mayHaveGaps: boolean): number {
     const end = view.start + view.length;
     let records = 0;
     for (let at = view.start; at + BATCH_HEADER_BYTES <= end; ) {
@@ -151,7 +165,7 @@ class LaneReader {
       const follows = mayHaveGaps ? next > this.#position : header.baseOffset === this.#position;
       if (!follows || header.sizeBytes < BATCH_HEADER_BYTES) return -1;
       if (at > end) break;
-      if ((header.attributes & CONTROL_BIT) === 0) records += header.recordCount;
+      if (filter.accepts(header)) records += header.recordCount;
       this.#bytes += header.sizeBytes;
       this.#position = next;
     }

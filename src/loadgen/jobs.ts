@@ -41,6 +41,7 @@ export type ConsumeJob = {
   readonly recordsMax?: number;
   /** Offsets may be missing: a topic that was compacted, or that begins within a batch. */
   readonly mayHaveGaps?: boolean;
+  readonly isReadCommitted?: boolean;
 };
 
 export type Latencies = {

@@ -86,6 +86,7 @@ export function fetchFrame(
   fetchOffset: number,
   maxBytes: number,
   correlationId: number,
+  isReadCommitted = false,
 ): Buffer {
   const partitions = [{ partition, fetchOffset, partitionMaxBytes: maxBytes }];
   return encodeRequestFrame(fetchApi, {
@@ -95,6 +96,7 @@ export function fetchFrame(
     body: {
       maxWaitMs: FETCH_WAIT_MS,
       minBytes: 1,
+      isolationLevel: isReadCommitted ? 1 : 0,
       maxBytes,
       topics: [{ topic, partitions }],
       forgottenTopicsData: [],

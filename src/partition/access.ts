@@ -134,6 +134,8 @@ export type FetchOutcome = {
   readonly data: FetchData | null;
   /** With `isReadCommitted`, the aborted transactions that overlap `data`, if any. */
   readonly aborted?: readonly AbortedTransaction[];
+  /** Set if the fetch offset lies in the compacted prefix, whose bytes it identifies. */
+  readonly prefixFingerprint?: string;
   /** The node that the client should fetch from instead. */
   readonly readReplica?: NodeId;
 };
@@ -156,6 +158,8 @@ export type Extent = {
   readonly highWatermark: Offset;
   /** Nodes without transactions omit it. */
   readonly lastStableOffset?: Offset;
+  /** Set for a compacted log. Bytes below `endOffset` differ by replica and over time. */
+  readonly prefix?: { readonly fingerprint: string; readonly endOffset: Offset };
   readonly logStartOffset: Offset;
   readonly leaderEpoch: LeaderEpoch | -1;
 };

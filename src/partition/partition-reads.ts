@@ -149,14 +149,18 @@ export class PartitionReads {
   }
 
   #read(request: FetchRequest, logStartOffset: Offset, highWatermark: Offset): FetchOutcome {
-    const { transactions } = this.#options;
+    const { transactions, log } = this.#options;
     const { lastStableOffset } = transactions;
     const { offset, maxBytes, isReadCommitted = false } = request;
     const endOffset = isReadCommitted ? lastStableOffset : highWatermark;
     const range = offset < endOffset && maxBytes > 0 ? this.#validRange(request, endOffset) : null;
     const isSent = range !== null && (request.isFirst || range.length <= maxBytes);
     const data = isSent ? ({ kind: 'range', range } as const) : null;
-    const outcome = { error: null, highWatermark, lastStableOffset, logStartOffset, data };
+    const plain = { error: null, highWatermark, lastStableOffset, logStartOffset, data };
+    const outcome =
+      offset < log.prefix.endOffset
+        ? { ...plain, prefixFingerprint: log.prefix.fingerprint }
+        : plain;
     if (!isSent || !isReadCommitted) return outcome;
     const aborted = transactions.abortedBetween(offset, range.nextOffset);
     return aborted.length === 0 ? outcome : { ...outcome, aborted };
@@ -185,7 +189,11 @@ export class PartitionReads {
       return { ...extentFailure('OFFSET_OUT_OF_RANGE'), ...watermarks };
     }
     const end = Math.min(endOffset ?? highWatermark, this.readableEnd(isReadCommitted));
-    return { error: null, ...log.extent(offset, Math.max(offset, end)), ...watermarks };
+    const extent = { error: null, ...log.extent(offset, Math.max(offset, end)), ...watermarks };
+    const prefix = { fingerprint: log.prefix.fingerprint, endOffset: log.prefix.endOffset };
+    return log.config.compaction === null && prefix.endOffset === 0
+      ? extent
+      : { ...extent, prefix };
   }
 
   /** Why this replica cannot serve a reader with this leader epoch, or null. */

@@ -10,10 +10,10 @@ import {
   BATCH_HEADER_BYTES,
   type BatchHeader,
   CODEC_MASK,
-  CONTROL_BIT,
   nextOffsetOf,
   readBatchHeader,
 } from '../records/batch.js';
+import { type AbortedList, BatchFilter } from '../records/batch-filter.js';
 import { type LogRecord, readFields, timestampOf } from '../records/records.js';
 import { VarintReader } from '../records/varint.js';
 import { PayloadReader, VARINT_BYTES_MAX } from './payload-reader.js';
@@ -55,7 +55,9 @@ export async function* recordPages(
   bytes: Uint8Array,
   from: Offset,
   max: number,
+  aborted?: AbortedList,
 ): AsyncGenerator<RecordPage, void> {
+  const filter = new BatchFilter(aborted);
   const page = new PageBuilder(from, max);
   for (let at = 0; at + BATCH_HEADER_BYTES <= bytes.length; ) {
     const header = readBatchHeader(bytes, at);
@@ -65,7 +67,7 @@ export async function* recordPages(
     const open = () => new PayloadReader(codec === 0 ? payload : decompress(codec, payload));
     if (!page.fits(0)) yield page.take();
     try {
-      if ((header.attributes & CONTROL_BIT) === 0) yield* scanBatch(header, open, page);
+      if (filter.accepts(header)) yield* scanBatch(header, open, page);
     } catch (error) {
       if (!(error instanceof LograftError)) throw error;
       if (!page.isEmpty) yield page.take();

@@ -99,10 +99,11 @@ export async function offsetsOf(
   client: KafkaClient,
   { name, partitions }: LoadTopic,
   at: OffsetBound,
+  isReadCommitted = false,
 ): Promise<number[]> {
   const numbers = partitions.map(({ partition }) => partition);
   const deadline = performance.now() + READY_TIMEOUT_MS;
-  const offsets = await listOffsets(client, name, numbers, at, deadline);
+  const offsets = await listOffsets(client, name, numbers, at, deadline, isReadCommitted);
   return numbers.map((partition) => offsets.get(partition) ?? 0);
 }
 

@@ -1,6 +1,6 @@
 /** Options and help of `lograft bench`. The implementations are loaded on demand. */
 import { type Command, Option } from 'commander';
-import { collect, parseAcks, quantity, usage, wholeNumber } from '../options.js';
+import { collect, ISOLATION_OPTION, parseAcks, quantity, usage, wholeNumber } from '../options.js';
 import type { Output } from '../output.js';
 
 type Run = (output: Output, options: never, args: readonly string[]) => Promise<number>;
@@ -184,6 +184,7 @@ function addConsumeOptions(command: Command): Command {
       'stop after this many records, instead of --seconds',
       wholeNumber('--records', 1),
     )
+    .option(...ISOLATION_OPTION)
     .option('--fetch-bytes <n>', 'maximum response size', fetch, 1_048_576)
     .option(
       '--fill-bytes <n>',

@@ -18,6 +18,7 @@ import {
 } from '../bench/load-topic.js';
 import { runProduce } from '../../loadgen/produce-job.js';
 import { recordsThatFit } from '../../loadgen/requests.js';
+import type { IsolationLevel } from '../../records/batch-filter.js';
 import { usage } from '../options.js';
 import { EXIT, formatBytes, type Output } from '../output.js';
 import { withClient } from '../with-client.js';
@@ -25,6 +26,7 @@ import { withClient } from '../with-client.js';
 export type BenchConsumeOptions = LocateOptions &
   TopicOptions & {
     readonly fetchBytes: number;
+    readonly isolation?: IsolationLevel;
     readonly seconds?: number;
     readonly warmup?: number;
     readonly records?: number;
@@ -113,8 +115,9 @@ async function read(
   signal: AbortSignal,
 ): Promise<number> {
   const { fetchBytes, records } = options;
+  const isReadCommitted = options.isolation !== 'read_uncommitted';
   const starts = await offsetsOf(client, topic, 'earliest');
-  const ends = await offsetsOf(client, topic, 'latest');
+  const ends = await offsetsOf(client, topic, 'latest', isReadCommitted);
   const lanesOf = ({ partitions }: LoadTopic): ConsumeLane[] =>
     lanePerPartition(partitions)
       .map((lane, i) => ({ ...lane, startOffset: starts[i] ?? 0, endOffset: ends[i] ?? 0 }))
@@ -130,6 +133,7 @@ async function read(
     lanes,
     fetchBytes,
     mayHaveGaps: true,
+    isReadCommitted,
     window: {
       warmupMs: (options.warmup ?? WARMUP_SECONDS) * MS_PER_S,
       measureMs: (options.seconds ?? SECONDS) * MS_PER_S,

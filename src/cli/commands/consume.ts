@@ -2,11 +2,12 @@
  * `lograft consume`: prints records, by partition or as a group member. An offset is committed only
  * after its record has been written to stdout.
  */
+import type { IsolationLevel } from '../../records/batch-filter.js';
 import type { LogRecord } from '../../records/records.js';
 import type { LocateOptions } from '../cluster/locate.js';
 import { type KafkaClient, retrying } from '../../client/client.js';
 import { KafkaError } from '../../client/errors.js';
-import { Fetcher } from '../../client/fetcher.js';
+import { Fetcher, type FetcherEvents } from '../../client/fetcher.js';
 import { GroupMember } from '../../client/group-member.js';
 import { listOffsets, resolveOffsets } from '../../client/offsets.js';
 import type { StartOffset } from '../../client/offsets.js';
@@ -26,6 +27,7 @@ export type ConsumeOptions = LocateOptions & {
   readonly partition?: number;
   readonly group?: string;
   readonly number?: number;
+  readonly isolation?: IsolationLevel;
   readonly exit?: boolean;
   /** The `-f` format, which has no long option name. */
   readonly f?: string;
@@ -62,6 +64,7 @@ class ConsumeRun {
   readonly #options: ConsumeOptions;
   readonly #output: Output;
   readonly #format: RecordFormatter;
+  readonly #isReadCommitted: boolean;
   #left: number;
   #isInterrupted = false;
   #fetcher: Fetcher | null = null;
@@ -76,6 +79,7 @@ class ConsumeRun {
     this.#format = output.isJson
       ? formatJson
       : compileFormat(options.f ?? DEFAULT_FORMAT, process.stdout.isTTY);
+    this.#isReadCommitted = options.isolation !== 'read_uncommitted';
     this.#left = options.number ?? Infinity;
   }
 
@@ -146,7 +150,7 @@ class ConsumeRun {
     onWritten: (positions: ReadonlyMap<number, number>) => Promise<void> | void,
   ): Promise<void> {
     if (this.#isDone()) return;
-    const fetcher = new Fetcher(this.#client, this.#topic, positions, ends, {
+    const events: FetcherEvents = {
       deliver: (partition, record) => this.#deliver(partition, record),
       flush: async () => {
         await this.#flush();
@@ -154,7 +158,15 @@ class ConsumeRun {
       },
       onSkip: (partition, from, to) =>
         this.#output.note(`${this.#topic}-${partition}: offsets ${from} to ${to - 1} were deleted`),
-    });
+    };
+    const fetcher = new Fetcher(
+      this.#client,
+      this.#topic,
+      positions,
+      ends,
+      events,
+      this.#isReadCommitted,
+    );
     this.#fetcher = fetcher;
     await fetcher.run();
   }
@@ -210,7 +222,7 @@ class ConsumeRun {
 
   #list(partitions: readonly number[], at: 'earliest' | 'latest' | number) {
     const deadline = performance.now() + OFFSETS_TIMEOUT_MS;
-    return listOffsets(this.#client, this.#topic, partitions, at, deadline);
+    return listOffsets(this.#client, this.#topic, partitions, at, deadline, this.#isReadCommitted);
   }
 }
 

@@ -1,6 +1,7 @@
 /** Parameter schemas shared by several routes. */
 import Type from 'typebox';
 import type { Offset } from '../../base/units.js';
+import { ISOLATION_LEVELS } from '../../records/batch-filter.js';
 
 export const TopicParams = Type.Object({ topic: Type.String({ description: 'name of a topic' }) });
 
@@ -12,6 +13,10 @@ export const PartitionParams = Type.Object({
 export const OFFSET = Type.String({
   pattern: '^(earliest|latest|[0-9]{1,16})$',
   description: 'must be earliest, latest or a non-negative offset',
+});
+
+export const ISOLATION = Type.Enum([...ISOLATION_LEVELS], {
+  description: 'must be read_committed (the default) or read_uncommitted',
 });
 
 /** Counts are int32 in Kafka's requests. */

@@ -8,6 +8,7 @@ import { jsonArray, sendText } from './body/text-body.js';
 export function sendRecords(request: FastifyRequest, reply: FastifyReply, found: ReadResult) {
   reply.header('lograft-next-offset', found.nextOffset);
   reply.header('lograft-high-watermark', found.highWatermark);
+  reply.header('lograft-last-stable-offset', found.lastStableOffset);
   reply.header('lograft-log-start-offset', found.logStartOffset);
   return request.headers.accept?.includes(NDJSON_TYPE)
     ? sendText(reply, NDJSON_TYPE, asLines(found))

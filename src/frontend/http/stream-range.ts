@@ -3,7 +3,7 @@
  * ranges or an unknown unit gets the whole stream, as the standard allows.
  */
 import { Problem } from './handlers/problem.js';
-import type { Extent } from './handlers/read/stream.js';
+import { type Extent, isSized, type StreamQuery } from './handlers/read/stream.js';
 
 export const BATCHES_TYPE = 'application/vnd.lograft.batches';
 
@@ -37,7 +37,7 @@ export function rangeProblem(bytes: number): Problem {
 export function streamHeaders(
   extent: Extent,
   range: ByteRange | null,
-  isFollowing: boolean,
+  query: StreamQuery,
   etag: string,
 ): Record<string, string | number> {
   const { firstOffset, nextOffset, bytes, leaderEpoch, highWatermark, logStartOffset } = extent;
@@ -45,11 +45,11 @@ export function streamHeaders(
     'content-type': BATCHES_TYPE,
     'cache-control': 'no-store',
     'lograft-first-offset': firstOffset,
-    ...(isFollowing ? {} : { etag, 'lograft-next-offset': nextOffset }),
+    ...(isSized(query) ? { etag, 'lograft-next-offset': nextOffset } : {}),
     'lograft-leader-epoch': leaderEpoch,
     'lograft-high-watermark': highWatermark,
     'lograft-log-start-offset': logStartOffset,
-    ...(isFollowing ? {} : lengthHeaders(range, bytes)),
+    ...(isSized(query) ? lengthHeaders(range, bytes) : {}),
   };
 }
 

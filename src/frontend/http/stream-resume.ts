@@ -3,15 +3,16 @@
  * it began with (RFC 9110 §13.1.5). The same URL starts at another batch after a trim, and in
  * another log after the topic is re-created. Pure; shared by the fast path and the Fastify route.
  *
- *     ETag: "topicId.partition.firstOffset.nextOffset.bytes"
+ *     ETag: "topicId.partition.firstOffset.nextOffset.bytes[.fingerprint]"
  *
  * The tag names no node or leader, so any node can resume. It names the end, so that a download can
- * be completed while the log grows: If-Range selects the extent that the tag was issued for.
+ * be completed while the log grows: If-Range selects the extent that the tag was issued for. A stream
+ * that starts in the compacted prefix also names the fingerprint of that prefix's contents.
  */
 import type { PartitionKey } from '../../base/partition-key.js';
 import type { Offset } from '../../base/units.js';
 import { Problem } from './handlers/problem.js';
-import type { Extent, StreamQuery } from './handlers/read/stream.js';
+import { type Extent, fingerprintAt, isSized, type StreamQuery } from './handlers/read/stream.js';
 import { type ByteRange, byteRange, rangeProblem } from './stream-range.js';
 
 export type StreamRequest = StreamQuery & {
@@ -26,12 +27,15 @@ export type StreamRequest = StreamQuery & {
 /** A null range is the whole extent. */
 export type StreamSelection = { readonly extent: Extent; readonly range: ByteRange | null };
 
-const ETAG = /^"[\w-]+\.\d+\.\d+\.(\d{1,15})\.\d+"$/;
+const ETAG = /^"[\w-]+\.\d+\.\d+\.(\d{1,15})\.\d+(\.[^"]+)?"$/;
 /** What `curl -C -` and `wget -c` send. */
 const RESUMING_RANGE = /^bytes=0*[1-9]\d*-$/;
 
 export function etagOf({ topicId, partition }: PartitionKey, extent: Extent): string {
-  return `"${topicId}.${partition}.${extent.firstOffset}.${extent.nextOffset}.${extent.bytes}"`;
+  const { firstOffset, nextOffset, bytes } = extent;
+  const fingerprint = fingerprintAt(extent, firstOffset);
+  const suffix = fingerprint === undefined ? '' : `.${fingerprint}`;
+  return `"${topicId}.${partition}.${firstOffset}.${nextOffset}.${bytes}${suffix}"`;
 }
 
 /** The end offset in If-Range, if the log has grown past it; otherwise null. */
@@ -47,7 +51,7 @@ export function selectBytes(
   tagged: Extent,
 ): StreamSelection | Problem {
   const whole = { extent: current, range: null };
-  if (request.isFollowing || request.range === null) return whole;
+  if (!isSized(request) || request.range === null) return whole;
   if (request.ifRange !== null) {
     if (request.ifRange !== etagOf(request.group, tagged)) return whole;
   } else if (RESUMING_RANGE.test(request.range)) {
@@ -64,6 +68,7 @@ export function selectBytes(
 function resumeRisk({ offset, isNameReused }: StreamRequest, extent: Extent): string | null {
   const remedy = 'to resume, send the ETag of the first response as If-Range';
   if (isNameReused) return `the topic was deleted and created again: ${remedy}`;
+  if (extent.prefix !== undefined) return `the topic is compacted: ${remedy}`;
   if (typeof offset === 'number' || extent.firstOffset === 0) return null;
   const moved = `the start of this stream has moved to offset ${extent.firstOffset}`;
   return `${moved}: ${remedy}, or its Lograft-First-Offset as ?offset=`;

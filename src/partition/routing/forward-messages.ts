@@ -123,6 +123,7 @@ export const isFetchOutcome = shape({
   lastStableOffset: isInteger,
   logStartOffset: isInteger,
   data: (value) => value === null || fetchData(value),
+  prefixFingerprint: optional(isText),
   aborted: optional(
     listOf(shape({ producerId: isCount, firstOffset: isCount, lastOffset: isCount })),
   ),
@@ -133,6 +134,7 @@ export const isExtent = shape({
   nextOffset: isInteger,
   bytes: isCount,
   lastStableOffset: optional(isInteger),
+  prefix: optional(shape({ fingerprint: isText, endOffset: isCount })),
   highWatermark: isInteger,
   logStartOffset: isInteger,
   leaderEpoch: isInteger,

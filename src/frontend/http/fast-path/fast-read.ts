@@ -6,7 +6,9 @@
 import { HTTP_FAST_PATH_READ_BYTES_MAX } from '../../../base/limits.js';
 import type { PartitionKey } from '../../../base/partition-key.js';
 import type { MonotonicMs, Offset } from '../../../base/units.js';
-import { onNewRecords } from '../handlers/read/leader-reads.js';
+import { onNewRecords, visibleEnd } from '../handlers/read/leader-reads.js';
+import { SKIP_MS_MAX } from '../handlers/read/read.js';
+import { filterBatches } from '../../../records/batch-filter.js';
 import type { BatchRange, FetchOutcome } from '../handlers/read/stream.js';
 import { readAt } from '../../../native/files.js';
 import {
@@ -63,12 +65,12 @@ export class FastRead {
 
   /** Returns false if Fastify must handle the request. */
   start(): boolean {
-    const { offset } = this.#options.request;
+    const { offset, isReadCommitted } = this.#options.request;
     if (typeof offset === 'number') return this.#pollFrom(offset);
     let isStarted = false;
     let isTaken = true;
     // The callback is asynchronous if the leader must first confirm its leadership.
-    this.#partition().offsetFor({ kind: offset }, -1, (found) => {
+    this.#partition().offsetFor({ kind: offset, isReadCommitted }, -1, (found) => {
       if (this.#isOver) return;
       isTaken = found.error === null && this.#pollFrom(found.offset);
       if (isStarted && !isTaken) this.#fallBack();
@@ -97,23 +99,18 @@ export class FastRead {
   }
 
   #poll(): boolean {
-    const { clock } = this.#options.context;
-    for (;;) {
-      const found = this.#read();
-      if (found === null) return false;
-      const { encoded, outcome } = found;
-      const { nextOffset } = encoded;
-      if (encoded.records > 0 || clock.monotonicMs() >= this.#deadlineMs) {
-        this.#complete(found);
-        return true;
-      }
-      // Skip batches that contain no records for the client.
-      const hasSkipped = nextOffset > this.#from;
-      this.#from = nextOffset;
-      if (hasSkipped) continue;
-      this.#await(Math.max(outcome.highWatermark, nextOffset));
-      return true;
-    }
+    const { context, request } = this.#options;
+    const found = this.#read();
+    if (found === null) return false;
+    const { records, nextOffset } = found.encoded;
+    const end = visibleEnd(found.outcome, request.isReadCommitted);
+    const isSkipping = this.#from < nextOffset && nextOffset < end;
+    const deadlineMs = this.#deadlineMs + (isSkipping ? SKIP_MS_MAX : 0);
+    this.#from = nextOffset;
+    if (records > 0 || context.clock.monotonicMs() >= deadlineMs) this.#complete(found);
+    // Skipping resumes in the next turn, so a long aborted transaction does not block the shard.
+    else this.#await(isSkipping ? nextOffset : Math.max(end, nextOffset));
+    return true;
   }
 
   /** Returns null if Fastify must handle the request. */
@@ -121,7 +118,8 @@ export class FastRead {
     const first = this.#readBytes(FIRST_READ_BYTES);
     if (first === null || first.encoded.records === this.#options.request.max) return first;
     const range = rangeOf(first.outcome);
-    const isAll = range === null || range.nextOffset >= first.outcome.highWatermark;
+    const end = visibleEnd(first.outcome, this.#options.request.isReadCommitted);
+    const isAll = range === null || range.nextOffset >= end;
     return isAll ? first : this.#readBytes(HTTP_FAST_PATH_READ_BYTES_MAX);
   }
 
@@ -130,7 +128,7 @@ export class FastRead {
     const outcome = this.#fetch(maxBytes);
     if (outcome === null) return null;
     const range = rangeOf(outcome);
-    const encoded = range === null ? this.#nothing() : this.#encode(range);
+    const encoded = range === null ? this.#nothing() : this.#encode(range, outcome);
     return encoded === null ? null : { encoded, outcome };
   }
 
@@ -141,7 +139,14 @@ export class FastRead {
   /** Returns null if this node is not the leader or the offset is out of range. */
   #fetch(maxBytes: number): FetchOutcome | null {
     let found: FetchOutcome | null = null;
-    const request = { offset: this.#from, maxBytes, isFirst: true, currentLeaderEpoch: -1 };
+    const { isReadCommitted } = this.#options.request;
+    const request = {
+      offset: this.#from,
+      maxBytes,
+      isFirst: true,
+      currentLeaderEpoch: -1,
+      isReadCommitted,
+    };
     // The callback is synchronous on the shard that owns the partition.
     this.#partition().fetch(request, (outcome) => {
       found = outcome.error === null ? outcome : null;
@@ -149,20 +154,28 @@ export class FastRead {
     return found;
   }
 
-  #encode({ length, readBuffered, fd, filePosition }: BatchRange): EncodedJson | null {
+  #encode(range: BatchRange, { aborted }: FetchOutcome): EncodedJson | null {
     const { max, isLines } = this.#options.request;
     const request = { from: this.#from, max, isLines };
-    if (length > HTTP_FAST_PATH_READ_BYTES_MAX) return null;
-    const bytes = readBuffered();
-    if (bytes !== null) return encodeRecordsAsJson(bytes, 0, length, request);
-    if (batches.length < length) batches = Buffer.allocUnsafeSlow(HTTP_FAST_PATH_READ_BYTES_MAX);
-    const read = readAt(fd, filePosition, batches, 0, length);
-    return read < length ? null : encodeRecordsAsJson(batches, 0, length, request);
+    const bytes = readRange(range);
+    if (bytes === null) return null;
+    if (aborted === undefined) return encodeRecordsAsJson(bytes, 0, range.length, request);
+    const kept = filterBatches(bytes.subarray(0, range.length), aborted);
+    const encoded = kept && encodeRecordsAsJson(kept, 0, kept.length, request);
+    if (encoded === null || encoded.records === max) return encoded;
+    return { ...encoded, nextOffset: range.nextOffset };
   }
 
   #await(offset: Offset): void {
     const { clock } = this.#options.context;
-    const wait = { partition: this.#partition(), clock, offset, deadlineMs: this.#deadlineMs };
+    const { isReadCommitted } = this.#options.request;
+    const wait = {
+      partition: this.#partition(),
+      clock,
+      offset,
+      isReadCommitted,
+      deadlineMs: this.#deadlineMs,
+    };
     this.#cancelWait = onNewRecords(wait, () => {
       this.#cancelWait = null;
       if (!this.#poll()) this.#fallBack();
@@ -187,6 +200,15 @@ export class FastRead {
   }
 }
 
+/** The range's bytes start the returned buffer. Null if they are too many or unreadable. */
+function readRange({ length, readBuffered, fd, filePosition }: BatchRange): Uint8Array | null {
+  if (length > HTTP_FAST_PATH_READ_BYTES_MAX) return null;
+  const bytes = readBuffered();
+  if (bytes !== null) return bytes;
+  if (batches.length < length) batches = Buffer.allocUnsafeSlow(HTTP_FAST_PATH_READ_BYTES_MAX);
+  return readAt(fd, filePosition, batches, 0, length) < length ? null : batches;
+}
+
 function rangeOf({ data }: FetchOutcome): BatchRange | null {
   return data?.kind === 'range' ? data.range : null;
 }
@@ -198,7 +220,7 @@ function responseOf(
   isLines: boolean,
   isLast: boolean,
 ): Buffer {
-  const { highWatermark, logStartOffset } = outcome;
+  const { highWatermark, lastStableOffset, logStartOffset } = outcome;
   const { nextOffset } = encoded;
   const offsets =
     `"nextOffset":${nextOffset},"highWatermark":${highWatermark},` +
@@ -209,6 +231,7 @@ function responseOf(
   const headText =
     `HTTP/1.1 200 OK\r\nlograft-next-offset: ${nextOffset}\r\n` +
     `lograft-high-watermark: ${highWatermark}\r\nlograft-log-start-offset: ${logStartOffset}\r\n` +
+    `lograft-last-stable-offset: ${lastStableOffset}\r\n` +
     `content-type: ${isLines ? NDJSON_CONTENT : JSON_CONTENT}\r\n` +
     `${isLast ? 'connection: close\r\n' : ''}content-length: ${bodyBytes}\r\n\r\n${before}`;
   const size = headText.length + encoded.bytes + after.length;

@@ -44,6 +44,7 @@ export type FastReadRequest = {
   /** Maximum number of records. */
   readonly max: number;
   readonly waitMs: number;
+  readonly isReadCommitted: boolean;
   /** Whether the response is NDJSON. */
   readonly isLines: boolean;
 };
@@ -98,6 +99,8 @@ function streamOf(head: RequestHead, query: Map<string, string>): FastStreamRequ
   if (topic === undefined) return null;
   const offset = takeOffset(query);
   const end = takeWhole(query, 'end', null);
+  // Fastify filters a read_committed stream.
+  if ((take(query, 'isolation') ?? 'read_uncommitted') !== 'read_uncommitted') return null;
   const follow = take(query, 'follow') ?? 'false';
   if (query.size > 0 || end === undefined || (follow !== 'true' && follow !== 'false')) return null;
   if (offset === undefined) return null;
@@ -118,10 +121,13 @@ function readOf(head: RequestHead, query: Map<string, string>): FastReadRequest 
   const offset = takeOffset(query);
   const max = takeWhole(query, 'max', READ_RECORDS_DEFAULT);
   const waitMs = takeWhole(query, 'wait', 0);
+  const isolation = take(query, 'isolation') ?? 'read_committed';
+  const isReadCommitted = isolation === 'read_committed';
   if (topic === undefined || offset === undefined || query.size > 0) return null;
   // Fastify reports invalid parameters.
   if (max === undefined || waitMs === undefined) return null;
   if (max < 1 || max > HTTP_RECORDS_MAX || waitMs > HTTP_WAIT_MS_MAX) return null;
+  if (!isReadCommitted && isolation !== 'read_uncommitted') return null;
   const isLines = head.accept?.includes(NDJSON_TYPE) ?? false;
   return {
     kind: 'read',
@@ -131,6 +137,7 @@ function readOf(head: RequestHead, query: Map<string, string>): FastReadRequest 
     offset,
     max,
     waitMs,
+    isReadCommitted,
     isLines,
   };
 }

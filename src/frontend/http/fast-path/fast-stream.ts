@@ -12,7 +12,7 @@ import type { PartitionKey } from '../../../base/partition-key.js';
 import type { MonotonicMs, Offset } from '../../../base/units.js';
 import { onNewRecords } from '../handlers/read/leader-reads.js';
 import { outOfRange, partitionProblem, Problem } from '../handlers/problem.js';
-import type { Extent } from '../handlers/read/stream.js';
+import { type Extent, fingerprintAt } from '../handlers/read/stream.js';
 import { HTTP_KINDS, type ShardCounters } from '../../../observability/shard-counters.js';
 import type { RequestHead } from './request-head.js';
 import { type ByteRange, streamHeaders } from '../stream-range.js';
@@ -46,7 +46,8 @@ export class FastStream {
   /** The offset of the next batch. `#at` is its byte position in the extent. */
   #offset: Offset = 0;
   #at = 0;
-  #endOffset: Offset = 0;
+  /** What the headers have promised. Null when following. */
+  #extent: Extent | null = null;
   #isOver = false;
   #hasBegun = false;
   #cancelWait: (() => void) | null = null;
@@ -121,19 +122,19 @@ export class FastStream {
     const { extent, range } = selection;
     connection.sockets.write(connection.id, this.#headBytes(extent, range));
     this.#offset = extent.firstOffset;
-    this.#endOffset = request.isFollowing ? Infinity : extent.nextOffset;
+    this.#extent = request.isFollowing ? null : extent;
     this.#range = range ?? { start: 0, end: request.isFollowing ? Infinity : extent.bytes };
     this.#hasBegun = true;
     this.pump();
   }
 
   #headBytes(extent: Extent, range: ByteRange | null): Buffer {
-    const { isFollowing } = this.#options.request;
+    const { request } = this.#options;
     const etag = etagOf(this.#options.group, extent);
-    const headers = Object.entries(streamHeaders(extent, range, isFollowing, etag));
+    const headers = Object.entries(streamHeaders(extent, range, request, etag));
     const status = range === null ? '200 OK' : '206 Partial Content';
     // Without Content-Length, closing the connection ends the body.
-    const last = isFollowing ? 'connection: close\r\n' : '';
+    const last = request.isFollowing ? 'connection: close\r\n' : '';
     const lines = headers.map(([name, value]) => `${name}: ${value}\r\n`).join('');
     return Buffer.from(`HTTP/1.1 ${status}\r\n${lines}${last}\r\n`, 'latin1');
   }
@@ -148,8 +149,10 @@ export class FastStream {
       isFirst: true,
       currentLeaderEpoch: -1,
     };
-    this.#partition().fetch(request, ({ error, data, highWatermark }) => {
+    this.#partition().fetch(request, ({ error, data, highWatermark, prefixFingerprint }) => {
       if (error !== null || this.#isOver) return this.#abort();
+      const extent = this.#extent;
+      if (extent && prefixFingerprint !== fingerprintAt(extent, this.#offset)) return this.#abort();
       if (data === null || data.kind !== 'range') return this.#await(highWatermark);
       const { fd, filePosition, length, nextOffset, readBuffered } = data.range;
       const from = Math.max(this.#range.start - this.#at, 0);
@@ -170,17 +173,23 @@ export class FastStream {
   }
 
   #await(highWatermark: Offset): void {
-    if (this.#offset >= this.#endOffset) return this.#complete(EMPTY);
+    if (this.#offset >= (this.#extent?.nextOffset ?? Infinity)) return this.#complete(EMPTY);
     const offset = Math.max(highWatermark, this.#offset);
     const { clock } = this.#options.context;
-    const wait = { partition: this.#partition(), clock, offset, deadlineMs: Infinity };
+    const wait = {
+      partition: this.#partition(),
+      clock,
+      offset,
+      isReadCommitted: false,
+      deadlineMs: Infinity,
+    };
     this.#cancelWait = onNewRecords(wait, () => {
       this.#cancelWait = null;
       this.pump();
     });
   }
 
-  /** Aborts after lost leadership, a disk error or retention. The client sees a truncated body. */
+  /** Truncates the body after lost leadership, a disk error, retention or compaction. */
   #abort(): void {
     this.end();
     this.#options.connection.sockets.close(this.#options.connection.id);

@@ -6,6 +6,7 @@ import {
   HTTP_WAIT_MS_MAX,
 } from '../../../base/limits.js';
 import { REGEX_LENGTH_MAX } from '../../../groups/limits.js';
+import { ISOLATION } from '../parameters.js';
 
 export const GroupParams = Type.Object({ group: Type.String({ description: 'the group id' }) });
 export const InstanceParams = Type.Object({
@@ -29,6 +30,7 @@ export const NewConsumer = Type.Object(
     'auto.offset.reset': Type.Optional(
       Type.Enum(['earliest', 'latest', 'none'], { description: 'default: latest' }),
     ),
+    'isolation.level': Type.Optional(ISOLATION),
     'auto.commit.enable': Type.Optional(Flag),
     'enable.auto.commit': Type.Optional(Flag),
     'consumer.request.timeout.ms': Type.Optional(Milliseconds),

@@ -62,6 +62,7 @@ function instanceRoutes(app: FastifyInstance, consumers: Consumers): void {
       clientHost: request.ip,
       format: body.format ?? 'binary',
       reset: body['auto.offset.reset'] ?? 'latest',
+      isReadCommitted: body['isolation.level'] !== 'read_uncommitted',
       isAutoCommit: isAutoCommit(body),
       waitMs: Math.min(waitMs, HTTP_WAIT_MS_MAX),
     });

@@ -19,9 +19,12 @@ import { partitionOf, topicNamed } from '../handlers/topics.js';
 import type { Logger } from '../../../observability/logger.js';
 import { EventStream, isEventSource, sendReconnect, type ServerEvent } from '../event-stream.js';
 import { responses } from '../openapi.js';
-import { OFFSET, PartitionParams, offsetOf } from '../parameters.js';
+import { ISOLATION, OFFSET, PartitionParams, offsetOf } from '../parameters.js';
 
-const EventsQuery = Type.Object({ offset: Type.Optional(OFFSET) }, { additionalProperties: false });
+const EventsQuery = Type.Object(
+  { offset: Type.Optional(OFFSET), isolation: Type.Optional(ISOLATION) },
+  { additionalProperties: false },
+);
 const EventsHeaders = Type.Object({
   'last-event-id': Type.Optional(
     Type.String({
@@ -67,7 +70,8 @@ export function eventRoutes(app: FastifyInstance, logger: Logger): void {
       const stream = new EventStream(reply.raw);
       streams.add(stream);
       reply.raw.once('close', () => streams.delete(stream));
-      const batches = recordsFrom(service, { topic, group, from }, stream.gone);
+      const isReadCommitted = query.isolation !== 'read_uncommitted';
+      const batches = recordsFrom(service, { topic, group, from, isReadCommitted }, stream.gone);
       // Read once before sending the headers, so that an invalid request gets an error status.
       let next = await batches.next();
       reply.hijack();

@@ -6,12 +6,13 @@ import { READ_RECORDS_DEFAULT, readRecords } from '../handlers/read/read.js';
 import { partitionOf, topicNamed } from '../handlers/topics.js';
 import { JSON_TYPE, NDJSON_TYPE } from '../body/body.js';
 import { responses } from '../openapi.js';
-import { OFFSET, PartitionParams, offsetOf } from '../parameters.js';
+import { ISOLATION, OFFSET, PartitionParams, offsetOf } from '../parameters.js';
 import { sendRecords } from '../records-response.js';
 
 const ReadQuery = Type.Object(
   {
     offset: Type.Optional(OFFSET),
+    isolation: Type.Optional(ISOLATION),
     max: Type.Optional(
       Type.Integer({
         minimum: 1,
@@ -70,7 +71,8 @@ export function recordRoutes(app: FastifyInstance): void {
       const { offset = 'earliest', max = READ_RECORDS_DEFAULT, wait = 0 } = query;
       const gone = new AbortController();
       reply.raw.once('close', () => gone.abort());
-      const readQuery = { offset: offsetOf(offset), max, waitMs: wait };
+      const isReadCommitted = query.isolation !== 'read_uncommitted';
+      const readQuery = { offset: offsetOf(offset), max, waitMs: wait, isReadCommitted };
       const found = await readRecords(request.service, group, readQuery, gone.signal);
       return sendRecords(request, reply, found);
     },

@@ -5,6 +5,7 @@
 import { pipeline } from 'node:stream/promises';
 import type { FastifyInstance } from 'fastify';
 import Type, { type Static } from 'typebox';
+import { ISOLATION_LEVELS } from '../../../records/batch-filter.js';
 import type { HttpContext } from '../handlers/context.js';
 import { Problem } from '../handlers/problem.js';
 import { extentOf, streamPieces } from '../handlers/read/stream.js';
@@ -19,6 +20,11 @@ const StreamQuery = Type.Object(
     offset: Type.Optional(OFFSET),
     end: Type.Optional(
       Type.Integer({ minimum: 0, description: 'must be the exclusive end offset' }),
+    ),
+    isolation: Type.Optional(
+      Type.Enum([...ISOLATION_LEVELS], {
+        description: 'must be read_uncommitted (the default: as stored) or read_committed',
+      }),
     ),
     follow: Type.Optional(
       Type.Boolean({ description: 'must be true (continue with new records) or false' }),
@@ -59,24 +65,26 @@ export function streamRoutes(app: FastifyInstance): void {
     async ({ service, method, params, query, headers }, reply) => {
       const group = partitionOf(topicNamed(service, params.topic), params.partition);
       const { offset = 'earliest', end = null, follow: isFollowing = false } = query;
-      const { extent, range } = await select(service, {
+      const request: StreamRequest = {
         group,
         offset: offsetOf(offset),
         end,
         isFollowing,
+        isReadCommitted: query.isolation === 'read_committed',
         range: headers.range ?? null,
         ifRange: headers['if-range'] ?? null,
         isNameReused: headers.range !== undefined && (await service.wasTopicDeleted(params.topic)),
-      });
+      };
+      const { extent, range } = await select(service, request);
       reply.hijack();
-      const head = streamHeaders(extent, range, isFollowing, etagOf(group, extent));
+      const head = streamHeaders(extent, range, request, etagOf(group, extent));
       reply.raw.writeHead(range === null ? 200 : 206, head);
       if (method === 'HEAD') return void reply.raw.end();
       // Send the headers now, because a followed partition may be idle for hours.
       reply.raw.flushHeaders();
       const gone = new AbortController();
       reply.raw.once('close', () => gone.abort());
-      const pieces = readAhead(streamPieces(service, group, extent, isFollowing, gone.signal));
+      const pieces = readAhead(streamPieces(service, group, extent, request, gone.signal));
       const body = range === null ? pieces : skipBytes(pieces, range);
       // The status is already sent, so a truncated body is the only way to signal an error.
       await pipeline(body, reply.raw).catch(() => reply.raw.destroy());

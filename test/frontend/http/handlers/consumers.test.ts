@@ -22,6 +22,7 @@ const NEW = {
   format: 'json',
   reset: 'earliest',
   isAutoCommit: true,
+  isReadCommitted: true,
   waitMs: 0,
 } as const;
 const TOPIC = {

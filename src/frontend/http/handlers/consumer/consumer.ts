@@ -14,7 +14,6 @@ import type { Assignment } from '../../../../protocol/kafka/consumer-protocol.js
 import type { HttpContext } from '../context.js';
 import { badRequest, Problem } from '../problem.js';
 import { queryLeaderOffset } from '../read/leader-reads.js';
-import type { EmbeddedFormat } from '../produce/rest-produce.js';
 import { partitionOf, topicNamed } from '../topics.js';
 import type { BodyText } from '../read/record-text.js';
 import { bytesOf, consumedText } from './consumed.js';
@@ -37,15 +36,18 @@ import {
   type TopicPartition,
   type TopicPartitionOffset,
 } from './owned.js';
-import { findPositions, findRecords, type Found, type Reset, watchForRecords } from './reader.js';
+import {
+  findPositions,
+  findRecords,
+  type Found,
+  type ReadOptions,
+  watchForRecords,
+} from './reader.js';
 import { createSubscription, type Subscription, type SubscriptionRequest } from './subscription.js';
 
-export type ConsumerOptions = {
-  readonly groupId: string;
+export type ConsumerOptions = ReadOptions & {
   readonly instanceId: string;
   readonly clientHost: string;
-  readonly format: EmbeddedFormat;
-  readonly reset: Reset;
   readonly isAutoCommit: boolean;
   /** The default timeout of a read. */
   readonly waitMs: number;
@@ -171,7 +173,6 @@ export class Consumer {
     gone: AbortSignal,
   ): Promise<BodyText[]> {
     const { clock } = this.#context;
-    const { groupId, reset, format } = this.options;
     const deadlineMs = clock.monotonicMs() + waitMs;
     this.#markProcessed();
     if (clock.monotonicMs() - this.#committedAtMs >= AUTO_COMMIT_MS) {
@@ -180,8 +181,8 @@ export class Consumer {
     for (;;) {
       this.#mustRead();
       const owned = this.#refreshOwned();
-      await findPositions(this.#context, groupId, owned, reset);
-      const found = await findRecords(this.#context, owned, { reset, format, bytesMax }, gone);
+      await findPositions(this.#context, owned, this.options);
+      const found = await findRecords(this.#context, owned, this.options, bytesMax, gone);
       // Discard the records if the assignment changed during the read or the client disconnected.
       const isMine = owned === this.#owned && !gone.aborted;
       const taken = isMine ? this.#take(found, bytesMax) : [];
@@ -220,10 +221,11 @@ export class Consumer {
   }
 
   async seekTo(kind: 'earliest' | 'latest', partitions: readonly TopicPartition[]): Promise<void> {
+    const { isReadCommitted } = this.options;
     const offsets: TopicPartitionOffset[] = [];
     for (const { topic, partition } of partitions) {
       const group = partitionOf(topicNamed(this.#context, topic), partition);
-      const { offset } = await queryLeaderOffset(this.#context, group, { kind });
+      const { offset } = await queryLeaderOffset(this.#context, group, { kind, isReadCommitted });
       offsets.push({ topic, partition, offset });
     }
     await this.seek(offsets);
@@ -291,7 +293,7 @@ export class Consumer {
       };
       this.#wakers.add(wake);
       gone.addEventListener('abort', end);
-      const watch = watchForRecords(this.#context, owned, wake);
+      const watch = watchForRecords(this.#context, owned, this.options, wake);
       const leftMs = Math.max(0, deadlineMs - this.#context.clock.monotonicMs());
       const timer = setTimeout(end, Math.min(leftMs, watch.withinMs, TOPIC_CHECK_MS));
     });

@@ -64,26 +64,50 @@ export async function committedOffsets(
   partitions: readonly TopicPartition[] | null,
 ): Promise<ReadonlyMap<string, Committed>> {
   const found = new Map<string, Committed>();
-  if (partitions?.length === 0) return found;
+  for (const { error: _, ...one } of await fetchOffsets(context, groupId, partitions, false)) {
+    if (one.offset >= 0) found.set(ownedKey(one), one);
+  }
+  return found;
+}
+
+/** Where to resume, keyed by {@link ownedKey}; `unstable` while one is in a transaction. */
+export async function stableOffsets(
+  context: HttpContext,
+  groupId: string,
+  partitions: readonly TopicPartition[],
+): Promise<ReadonlyMap<string, Offset | 'unstable'>> {
+  const found = new Map<string, Offset | 'unstable'>();
+  for (const one of await fetchOffsets(context, groupId, partitions, true)) {
+    if (one.error !== null) found.set(ownedKey(one), 'unstable');
+    else if (one.offset >= 0) found.set(ownedKey(one), one.offset);
+  }
+  return found;
+}
+
+async function fetchOffsets(
+  context: HttpContext,
+  groupId: string,
+  partitions: readonly TopicPartition[] | null,
+  requireStable: boolean,
+) {
+  if (partitions?.length === 0) return [];
   const named = partitions === null ? null : byTopic(partitions);
   const topics =
     named?.map(({ partitions: ofTopic, ...topic }) => ({
       ...topic,
       partitionIndexes: ofTopic.map(({ partition }) => partition),
     })) ?? null;
-  const request = { groupId, topics };
+  const request = { groupId, topics, requireStable };
   const response = await callCoordinator(context, 'fetchOffsets', request);
   if (response === null) throw noCoordinator(groupId);
-  const [error] = errorsOf(response);
+  const error = errorsOf(response).find((name) => name !== 'UNSTABLE_OFFSET_COMMIT');
   if (error !== undefined)
     throw new Problem(409, error, `cannot fetch the offsets of group ${groupId}: ${error}`);
-  for (const { name: topic, partitions: results } of response.topics) {
-    for (const { partitionIndex: partition, committedOffset: offset, metadata } of results) {
-      if (offset < 0) continue;
-      found.set(ownedKey({ topic, partition }), { topic, partition, offset, metadata });
-    }
-  }
-  return found;
+  return response.topics.flatMap(({ name: topic, partitions: results }) =>
+    results.map(({ partitionIndex: partition, committedOffset: offset, metadata, error }) => {
+      return { topic, partition, offset, metadata, error };
+    }),
+  );
 }
 
 /** The offsets after the delivered (`position`) or the `processed` records. */

@@ -6,15 +6,20 @@ import { HTTP_RECORDS_MAX } from '../../../../base/limits.js';
 import { LEADER_NONE, type Offset } from '../../../../base/units.js';
 import type { HttpContext } from '../context.js';
 import { Problem } from '../problem.js';
-import { queryLeaderOffset } from '../read/leader-reads.js';
+import { resolveOffset } from '../read/leader-reads.js';
 import { readRecords } from '../read/read.js';
 import type { EmbeddedFormat } from '../produce/rest-produce.js';
 import { type CheckedRecord, checkLargeRecords } from './consumed.js';
-import { committedOffsets } from './group-offsets.js';
+import { stableOffsets } from './group-offsets.js';
 import type { Owned, OwnedMap } from './owned.js';
 import { ownedKey } from './owned.js';
 
-export type Reset = 'earliest' | 'latest' | 'none';
+export type ReadOptions = {
+  readonly groupId: string;
+  readonly format: EmbeddedFormat;
+  readonly reset: 'earliest' | 'latest' | 'none';
+  readonly isReadCommitted: boolean;
+};
 
 export type Found = {
   readonly owned: Owned;
@@ -37,7 +42,8 @@ let rotation = 0;
 export async function findRecords(
   context: HttpContext,
   owned: OwnedMap,
-  { reset, format, bytesMax }: { reset: Reset; format: EmbeddedFormat; bytesMax: number },
+  options: ReadOptions,
+  bytesMax: number,
   gone: AbortSignal,
 ): Promise<Found[]> {
   const all = [...owned.values()].filter((one) => hasLeader(context, one));
@@ -49,10 +55,10 @@ export async function findRecords(
   for (let at = 0, bytes = 0; at < order.length && bytes < bytesMax && !gone.aborted; ) {
     const some = order.slice(at, at + CONCURRENT_READS);
     at += some.length;
-    const reads = await Promise.all(some.map((one) => readOne(context, one, reset, gone)));
+    const reads = await Promise.all(some.map((one) => readOne(context, one, options, gone)));
     for (const read of reads) {
       if (read === null) continue;
-      found.push({ ...read, records: await checkLargeRecords(format, read.records) });
+      found.push({ ...read, records: await checkLargeRecords(options.format, read.records) });
       count += read.records.length;
       bytes += read.records.reduce((sum, record) => sum + record.sizeBytes, 0);
     }
@@ -66,12 +72,18 @@ export async function findRecords(
 async function readOne(
   context: HttpContext,
   owned: Owned,
-  reset: Reset,
+  { reset, isReadCommitted }: ReadOptions,
   gone: AbortSignal,
 ): Promise<Found | null> {
   const { group, position } = owned;
   if (position === null) return null;
-  const query = { offset: position, max: HTTP_RECORDS_MAX, waitMs: 0, leaderMs: LEADER_MS };
+  const query = {
+    offset: position,
+    max: HTTP_RECORDS_MAX,
+    waitMs: 0,
+    leaderMs: LEADER_MS,
+    isReadCommitted,
+  };
   try {
     const { records, nextOffset } = await readRecords(context, group, query, gone);
     return { owned, records, nextOffset };
@@ -82,7 +94,7 @@ async function readOne(
     return {
       owned,
       records: [],
-      nextOffset: (await queryLeaderOffset(context, group, { kind: reset })).offset,
+      nextOffset: await resolveOffset(context, group, reset, isReadCommitted),
     };
   }
 }
@@ -93,17 +105,19 @@ async function readOne(
  */
 export async function findPositions(
   context: HttpContext,
-  groupId: string,
   owned: OwnedMap,
-  reset: Reset,
+  { groupId, reset, isReadCommitted }: ReadOptions,
 ): Promise<void> {
   const unknown = [...owned.values()].filter(({ position }) => position === null);
   if (unknown.length === 0) return;
-  const committed = await committedOffsets(context, groupId, unknown);
+  const committed = await stableOffsets(context, groupId, unknown);
   for (const one of unknown) {
-    const offset = committed.get(ownedKey(one))?.offset ?? null;
+    const offset = committed.get(ownedKey(one)) ?? null;
+    // A transaction is about to decide this offset, so the next poll asks again.
+    if (offset === 'unstable') continue;
     if (offset === null && reset === 'none') throw noOffset(one, groupId);
-    const found = offset ?? (await resetOffset(context, one, reset as 'earliest' | 'latest'));
+    const found =
+      offset ?? (await resetOffset(context, one, reset as 'earliest' | 'latest', isReadCommitted));
     // A concurrent seek takes precedence.
     one.position ??= found;
   }
@@ -113,9 +127,10 @@ async function resetOffset(
   context: HttpContext,
   { group }: Owned,
   kind: 'earliest' | 'latest',
+  isReadCommitted: boolean,
 ): Promise<Offset | null> {
   try {
-    return (await queryLeaderOffset(context, group, { kind })).offset;
+    return await resolveOffset(context, group, kind, isReadCommitted);
   } catch (error) {
     // Skip a leaderless partition. The next request retries it.
     if (error instanceof Problem && isUnavailable(error)) return null;
@@ -137,13 +152,14 @@ function noOffset({ topic, partition }: Owned, groupId: string): Problem {
 export function watchForRecords(
   context: HttpContext,
   owned: OwnedMap,
+  { isReadCommitted }: ReadOptions,
   wake: () => void,
 ): { readonly withinMs: number; readonly cancel: () => void } {
   const all = [...owned.values()];
   const watched = all.filter((one) => one.position !== null && hasLeader(context, one));
   if (watched.length > WATCHED_MAX) return { withinMs: POLL_MS, cancel: () => {} };
   const cancels = watched.map(({ group, position }) =>
-    context.leader(group).onAdvance(position ?? 0, wake),
+    context.leader(group).onAdvance(position ?? 0, wake, false, isReadCommitted),
   );
   return {
     withinMs: watched.length < all.length ? POLL_MS : Number.POSITIVE_INFINITY,

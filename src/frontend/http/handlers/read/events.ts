@@ -14,6 +14,7 @@ export type EventSource = {
   readonly topic: string;
   readonly group: PartitionKey;
   readonly from: StartOffset;
+  readonly isReadCommitted: boolean;
 };
 
 /** The fetch is repeated at this interval, in case the leader has failed silently. */
@@ -29,11 +30,16 @@ export async function* recordsFrom(
   source: EventSource,
   gone: AbortSignal,
 ): AsyncGenerator<ReadResult, void> {
-  const { topic, group } = source;
+  const { topic, group, isReadCommitted } = source;
   let offset = source.from;
   let hasBegun = false;
   while (!gone.aborted) {
-    const query: ReadQuery = { offset, max: HTTP_RECORDS_MAX, waitMs: hasBegun ? WAIT_MS : 0 };
+    const query: ReadQuery = {
+      offset,
+      max: HTTP_RECORDS_MAX,
+      waitMs: hasBegun ? WAIT_MS : 0,
+      isReadCommitted,
+    };
     try {
       for await (const page of readPages(context, group, query, gone)) {
         if (gone.aborted) return;

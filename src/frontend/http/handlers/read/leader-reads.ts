@@ -18,6 +18,8 @@ import type { PartitionReader } from '../../../../service/service.js';
 
 export type StartOffset = Offset | 'earliest' | 'latest';
 
+export type ReadPosition = { readonly offset: Offset; readonly isReadCommitted: boolean };
+
 /** The size of one fetch, unless its first batch is larger. */
 const FETCH_BYTES_MAX = 1 << 20;
 /** A waiting reader polls at least this often, even without a notification. */
@@ -30,9 +32,10 @@ export async function resolveOffset(
   context: HttpContext,
   group: PartitionKey,
   start: StartOffset,
+  isReadCommitted = false,
 ): Promise<Offset> {
   if (typeof start === 'number') return start;
-  return (await queryLeaderOffset(context, group, { kind: start })).offset;
+  return (await queryLeaderOffset(context, group, { kind: start, isReadCommitted })).offset;
 }
 
 export async function queryLeaderOffset(
@@ -54,12 +57,18 @@ export async function queryLeaderOffset(
 export async function fetchFrom(
   context: HttpContext,
   group: PartitionKey,
-  offset: Offset,
+  { offset, isReadCommitted }: ReadPosition,
   leaderMs = LEADER_MS_MAX,
 ): Promise<FetchOutcome> {
   const deadlineMs = context.clock.monotonicMs() + leaderMs;
   const outcome = await retryOnLeaderChange<FetchOutcome>(context, deadlineMs, (done) => {
-    const request = { offset, maxBytes: FETCH_BYTES_MAX, isFirst: true, currentLeaderEpoch: -1 };
+    const request = {
+      offset,
+      maxBytes: FETCH_BYTES_MAX,
+      isFirst: true,
+      currentLeaderEpoch: -1,
+      isReadCommitted,
+    };
     context.leader(group).fetch(request, done);
   });
   if (outcome.error === null) return outcome;
@@ -70,18 +79,23 @@ export async function fetchFrom(
   throw outOfRange(extent, offset);
 }
 
-export type Wait = {
+/** The offset up to which a reader can see the log. */
+export function visibleEnd(outcome: FetchOutcome, isReadCommitted: boolean): Offset {
+  return isReadCommitted ? outcome.lastStableOffset : outcome.highWatermark;
+}
+
+export type Wait = ReadPosition & {
   readonly partition: PartitionReader;
   readonly clock: Clock;
-  readonly offset: Offset;
   readonly deadlineMs: MonotonicMs;
 };
 
 /**
- * Calls `wake` once, asynchronously, when the high watermark passes `offset` or the wait times out.
+ * Calls `wake` once, asynchronously, when the visible end passes `offset` or the wait times out.
  * Returns a function that cancels the wait.
  */
-export function onNewRecords({ partition, clock, offset, deadlineMs }: Wait, wake: () => void) {
+export function onNewRecords(wait: Wait, wake: () => void) {
+  const { partition, clock, offset, isReadCommitted, deadlineMs } = wait;
   let isOver = false;
   const end = (): void => {
     isOver = true;
@@ -96,15 +110,15 @@ export function onNewRecords({ partition, clock, offset, deadlineMs }: Wait, wak
   const leftMs = Math.min(deadlineMs - clock.monotonicMs(), POLL_MS_MAX);
   const timer = setTimeout(pass, Math.max(0, leftMs));
   // Deferred, so that `wake` runs neither inside the commit path nor before this function returns.
-  const cancel = partition.onAdvance(offset, () => setImmediate(pass));
+  const cancel = partition.onAdvance(offset, () => setImmediate(pass), false, isReadCommitted);
   return end;
 }
 
-/** Waits until the high watermark passes `offset`, the wait times out or the client disconnects. */
+/** Waits until the visible end passes `offset`, the wait times out or the client disconnects. */
 export function waitForRecords(
   context: HttpContext,
   group: PartitionKey,
-  offset: Offset,
+  position: ReadPosition,
   deadlineMs: MonotonicMs,
   gone: AbortSignal,
 ): Promise<void> {
@@ -116,7 +130,7 @@ export function waitForRecords(
     };
     const { clock } = context;
     const cancel = onNewRecords(
-      { partition: context.leader(group), clock, offset, deadlineMs },
+      { partition: context.leader(group), clock, deadlineMs, ...position },
       end,
     );
     gone.addEventListener('abort', end, { once: true });

@@ -4,6 +4,7 @@
  */
 import type { Offset } from '../../../../base/units.js';
 import type { PartitionKey } from '../../../../base/partition-key.js';
+import type { AbortedList } from '../../../../records/batch-filter.js';
 import type { HttpContext } from '../context.js';
 import {
   fetchFrom,
@@ -11,23 +12,28 @@ import {
   waitForRecords,
   type StartOffset,
   resolveOffset,
+  visibleEnd,
 } from './leader-reads.js';
 import { type RecordPage, recordPages, UnreadableBatch } from '../../../../service/record-pages.js';
 import { Problem } from '../problem.js';
 
 export const READ_RECORDS_DEFAULT = 500;
+/** How long past its wait a read keeps skipping markers and aborted records to fill a page. */
+export const SKIP_MS_MAX = 1_000;
 
 export type ReadQuery = {
   readonly offset: StartOffset;
   /** Maximum number of records. */
   readonly max: number;
   readonly waitMs: number;
+  readonly isReadCommitted: boolean;
   /** How long to wait for an election. Defaults to LEADER_MS_MAX. */
   readonly leaderMs?: number;
 };
 
 export type ReadResult = RecordPage & {
   readonly highWatermark: Offset;
+  readonly lastStableOffset: Offset;
   readonly logStartOffset: Offset;
 };
 
@@ -50,30 +56,33 @@ export async function readRecords(
 export async function* readPages(
   context: HttpContext,
   group: PartitionKey,
-  { offset, max, waitMs, leaderMs = LEADER_MS_MAX }: ReadQuery,
+  { offset, max, waitMs, isReadCommitted, leaderMs = LEADER_MS_MAX }: ReadQuery,
   gone: AbortSignal,
 ): AsyncGenerator<ReadResult, void> {
   const { clock } = context;
   const deadlineMs = clock.monotonicMs() + waitMs;
-  let from = await resolveOffset(context, group, offset);
+  let from = await resolveOffset(context, group, offset, isReadCommitted);
   for (;;) {
-    const outcome = await fetchFrom(context, group, from, leaderMs);
-    const { highWatermark, logStartOffset } = outcome;
+    const outcome = await fetchFrom(context, group, { offset: from, isReadCommitted }, leaderMs);
+    const { highWatermark, lastStableOffset, logStartOffset } = outcome;
+    const end = visibleEnd(outcome, isReadCommitted);
     const bytes = outcome.data?.kind === 'bytes' ? outcome.data.bytes : NOTHING;
     const fetchedFrom = from;
     let hasYielded = false;
-    for await (const page of readablePages(bytes, from, max)) {
+    for await (const page of readablePages(bytes, from, max, outcome.aborted)) {
       from = page.nextOffset;
       const count = page.records.length;
-      if (count === 0 && !gone.aborted && clock.monotonicMs() < deadlineMs) break;
+      const graceMs = fetchedFrom < from && from < end ? SKIP_MS_MAX : 0;
+      if (count === 0 && !gone.aborted && clock.monotonicMs() < deadlineMs + graceMs) break;
       if (count > 0) context.sent(group.topicId, hasYielded ? 0 : bytes.length, count);
       hasYielded = true;
-      yield { highWatermark, logStartOffset, ...page };
+      yield { highWatermark, lastStableOffset, logStartOffset, ...page };
     }
     if (hasYielded) return;
     // Skip batches that contain no records for the client.
     if (from > fetchedFrom) continue;
-    await waitForRecords(context, group, Math.max(highWatermark, from), deadlineMs, gone);
+    const position = { offset: Math.max(end, from), isReadCommitted };
+    await waitForRecords(context, group, position, deadlineMs, gone);
   }
 }
 
@@ -82,9 +91,10 @@ async function* readablePages(
   bytes: Uint8Array,
   from: Offset,
   max: number,
+  aborted: AbortedList,
 ): AsyncGenerator<RecordPage, void> {
   try {
-    yield* recordPages(bytes, from, max);
+    yield* recordPages(bytes, from, max, aborted);
   } catch (error) {
     if (!(error instanceof UnreadableBatch)) throw error;
     throw new Problem(500, 'UNREADABLE_BATCH', error.message, { nextOffset: error.nextOffset });
