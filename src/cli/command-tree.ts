@@ -44,6 +44,7 @@ defineRestarts();
 defineLogs();
 defineTopics();
 defineGroups();
+defineTransactions();
 defineMembers();
 defineRecovery();
 defineClients();
@@ -266,6 +267,39 @@ function defineGroups(): void {
       (await import('./commands/group.js')).deleteGroup(output, name as string, options),
     ),
   );
+}
+
+function defineTransactions(): void {
+  const txn = program.command('txn').description('list, describe, abort transactions');
+  withBootstrap(txn.command('list').description('list transactional ids'))
+    .option('--topic <topic>', 'list the open and hanging transactions of this topic instead')
+    .option('-p, --partition <number>', 'this partition only', wholeNumber('-p', 0))
+    .action(
+      action(async (output, options) =>
+        (await import('./commands/txn.js')).listCommand(output, options),
+      ),
+    );
+  withBootstrap(txn.command('describe <id>'))
+    .description('show the state, producer and partitions of a transactional id')
+    .action(
+      action(async (output, options, [id]) =>
+        (await import('./commands/txn.js')).describeCommand(output, id as string, options),
+      ),
+    );
+  withBootstrap(txn.command('abort [id]'))
+    .description('abort the transaction of an id and fence its producer, or abort a hanging one')
+    .option('--topic <topic>', 'topic of a hanging transaction')
+    .option('-p, --partition <number>', 'its partition', wholeNumber('-p', 0))
+    .option(
+      '--start-offset <offset>',
+      'its first offset',
+      wholeNumber('--start-offset', 0, Number.MAX_SAFE_INTEGER),
+    )
+    .action(
+      action(async (output, options, [id]) =>
+        (await import('./commands/txn.js')).abortCommand(output, id, options),
+      ),
+    );
 }
 
 function defineMembers(): void {

@@ -6,7 +6,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { LograftError } from '../base/errors.js';
 import type { NodeId } from '../base/units.js';
 import { ERROR } from '../protocol/kafka/errors.js';
-import { findCoordinatorApi } from '../protocol/kafka/messages/find-coordinator.js';
+import {
+  COORDINATOR_GROUP,
+  findCoordinatorApi,
+} from '../protocol/kafka/messages/find-coordinator.js';
 import { metadataApi } from '../protocol/kafka/messages/metadata.js';
 import type { Api, DecodedFields, EncodableFields, Fields } from '../protocol/kafka/schema.js';
 import { type Address, formatAddress } from './address.js';
@@ -148,11 +151,12 @@ export class KafkaClient {
     }
   }
 
-  /** The broker that coordinates `group`. */
-  async coordinatorOf(group: string): Promise<Address> {
-    const body = await this.any(findCoordinatorApi, { key: group, coordinatorKeys: [group] });
+  /** The broker that coordinates a group or a transactional id. */
+  async coordinatorOf(key: string, keyType = COORDINATOR_GROUP): Promise<Address> {
+    const body = await this.any(findCoordinatorApi, { key, keyType, coordinatorKeys: [key] });
     const found = body.coordinators[0] ?? body;
-    throwIfError(found.errorCode, `coordinator of group ${group}`, found.errorMessage);
+    const kind = keyType === COORDINATOR_GROUP ? 'group' : 'transactional id';
+    throwIfError(found.errorCode, `coordinator of ${kind} ${key}`, found.errorMessage);
     return { host: found.host, port: found.port };
   }
 
