@@ -1,6 +1,6 @@
 /**
  * SipHash-1-3 with 128 bits of output (Aumasson and Bernstein). Without the secret, nobody can
- * choose inputs that collide. A call into node:crypto per record would cost ten times as much.
+ * choose inputs that collide. A call into node:crypto per record would cost far more.
  *
  * Each 64-bit word of the state is a pair of int32: `l` is the low half and `h` the high half.
  */
@@ -64,8 +64,12 @@ export function sipHash128(
 
 /** Four little-endian bytes, padded with zeros from `end` on. */
 function wordAt(bytes: Uint8Array, at: number, end: number): number {
+  if (at + 4 <= end) {
+    const low = (bytes[at] as number) | ((bytes[at + 1] as number) << 8);
+    return low | ((bytes[at + 2] as number) << 16) | ((bytes[at + 3] as number) << 24);
+  }
   let word = 0;
-  for (let i = Math.min(at + 4, end) - 1; i >= at; i--) word = (word << 8) | (bytes[i] as number);
+  for (let i = end - 1; i >= at; i--) word = (word << 8) | (bytes[i] as number);
   return word;
 }
 

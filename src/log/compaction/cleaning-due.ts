@@ -48,18 +48,9 @@ export function duePoint({
     if (isYoung || segment.endOffset > limitOffset) break;
     point = segment.endOffset;
     dirtyBytes += segment.sizeBytes;
-    isOverdue ||= isRollDue(config, nowMs, segment.firstTimestamp);
+    isOverdue ||= nowMs - segment.firstTimestamp > config.maxLagMs;
   }
   return isOverdue || dirtyBytes > config.minDirtyRatio * (cleanBytes + dirtyBytes) ? point : null;
-}
-
-/** Whether a segment has exceeded max.compaction.lag.ms, so that it must be sealed and cleaned. */
-export function isRollDue(
-  config: CompactionConfig,
-  nowMs: WallMs,
-  firstTimestamp: WallMs,
-): boolean {
-  return nowMs - firstTimestamp > config.maxLagMs;
 }
 
 /** Whether a job would make progress: there are dirty records, or tombstones to remove. */
