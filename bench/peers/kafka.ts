@@ -58,7 +58,7 @@ export const kafkaPeer: Peer = {
     durability === 'synced'
       ? 'flush.messages=1: on the disk of all in-sync replicas'
       : 'in the page cache of all in-sync replicas',
-  launch: launchKafka,
+  launch: (directory, settings = {}) => launchKafka(directory, { nodeIds: NODE_IDS, settings }),
 };
 
 function install(): Promise<void> {

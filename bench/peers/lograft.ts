@@ -12,6 +12,7 @@ import {
   type Cluster,
   type Durability,
   type Peer,
+  type Settings,
   killQuietly,
   pauseProcess,
   track,
@@ -50,7 +51,7 @@ export const lograftPeer: Peer = {
     durability === 'synced'
       ? 'synced: on the disk of a majority'
       : 'cached: in the page cache of a majority',
-  launch: (directory) => launch(ROOT, directory),
+  launch: (directory, settings) => launch(ROOT, directory, settings),
 };
 
 /** Another built checkout, which is only read. Throws LograftError USAGE. */
@@ -62,18 +63,19 @@ export function baselinePeer(checkout: string): Peer {
     ...lograftPeer,
     name: 'baseline',
     label: `lograft in ${checkout}`,
-    launch: (directory) => launch(checkout, directory),
+    launch: (directory, settings) => launch(checkout, directory, settings),
   };
 }
 
-async function launch(checkout: string, directory: string): Promise<Cluster> {
+async function launch(checkout: string, directory: string, extra: Settings = {}): Promise<Cluster> {
   const basePort = await freeBasePort(PORT_OFFSETS);
   const lograft = async (...args: readonly string[]): Promise<void> => {
     await run(process.execPath, [join(checkout, MAIN), ...args, '--data', directory], {
       env: cleanEnvironment(),
     });
   };
-  const settings = SETTINGS.flatMap((setting) => ['--set', setting]);
+  const all = [...SETTINGS, ...Object.entries(extra).map((pair) => pair.join('='))];
+  const settings = all.flatMap((setting) => ['--set', setting]);
   const base = ['--config', join(checkout, 'cluster.yml'), '--base-port', String(basePort)];
   return track(directory, {
     directory,

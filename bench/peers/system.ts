@@ -9,6 +9,9 @@ import type { SystemName } from '../reporting/report.js';
 
 export type Durability = 'cached' | 'synced';
 
+/** Broker settings by Kafka's names, in addition to those of all benchmarks. */
+export type Settings = Readonly<Record<string, string>>;
+
 /** Three running nodes, numbered 1 to 3. */
 export type Cluster = {
   /** Data directory of all nodes. */
@@ -42,7 +45,7 @@ export type Peer = {
   /** What an acknowledgement with acks=all means at that durability. */
   describe(durability: Durability): string;
   /** Starts an empty cluster without waiting for it to be ready. */
-  launch(directory: string): Promise<Cluster>;
+  launch(directory: string, settings?: Settings): Promise<Cluster>;
 };
 
 /** A peer and its one long-lived cluster, started when first asked for. */
@@ -63,6 +66,12 @@ export class System {
     const cluster = await this.#cluster;
     await cluster.ready;
     return cluster;
+  }
+
+  /** The same peer with a cluster of its own, which the caller stops. */
+  withSettings(settings: Settings): System {
+    const launch = (directory: string) => this.peer.launch(directory, settings);
+    return new System({ ...this.peer, launch }, this.#root);
   }
 
   /** Another cluster, which the caller stops. */

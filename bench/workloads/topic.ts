@@ -61,7 +61,7 @@ async function removeTopic({ bootstrap, directory }: Cluster, name: string): Pro
 }
 
 /** Of its partitions, on every node: each system names them topic-partition. */
-function foldersOf(directory: string, topic: string): string[] {
+export function foldersOf(directory: string, topic: string): string[] {
   const nodes = readdirSync(directory, { withFileTypes: true }).filter((it) => it.isDirectory());
   return nodes.flatMap(({ name: node }) =>
     readdirSync(join(directory, node))

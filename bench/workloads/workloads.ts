@@ -1,6 +1,7 @@
 /** All workloads except `http` and the `--against` set, in run order. */
 import { CATCH_UP } from './catch-up.js';
 import { COLD_READER } from './cold-reader.js';
+import { COMPACTIONS } from './compaction.js';
 import { FAILOVERS } from './failover.js';
 import { IDLE_PARTITIONS } from './idle-partitions.js';
 import { NATS_WORKLOADS } from './nats.js';
@@ -23,6 +24,7 @@ export const WORKLOADS: readonly Workload[] = [
   RDKAFKA,
   CATCH_UP,
   COLD_READER,
+  ...COMPACTIONS,
   ...IDLE_PARTITIONS,
   ...FAILOVERS,
   ...NATS_WORKLOADS,
