@@ -91,6 +91,12 @@ const REPLICATION = {
     unit: 'seconds',
     help: 'Time from append on the leader to commit, sampling one batch per partition at a time.',
   },
+  lograft_compactions_total: {
+    type: 'counter',
+    labels: ['result'],
+    unit: 'count',
+    help: 'Cleaning passes (cleaned, failed) and compacted logs copied from a leader (installed).',
+  },
   lograft_elections_total: {
     type: 'counter',
     labels: ['reason'],

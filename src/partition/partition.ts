@@ -623,7 +623,7 @@ export class Partition implements LocalPartition {
       openProduces: this.#acks.size,
       openPolls: this.#pollCount,
       isQuiet: replica.isQuiescent,
-      damagedFrom: this.log.scrub.finding?.offset ?? -1,
+      damagedFrom: (this.log.prefix.damage ?? this.log.scrub.finding)?.offset ?? -1,
       failure: this.#failure ?? this.log.failure?.message ?? null,
     };
   }

@@ -17,6 +17,7 @@ const TEST_DEFAULTS: Partial<BrokerSettings> = {
   'transaction.state.log.num.partitions': 4,
   // Advancing the clock must not disconnect idle clients.
   'connections.max.idle.ms': 0,
+  'log.cleaner.backoff.ms': 1_000,
   'log.retention.check.interval.ms': 1_000,
   'log.wal.file.bytes': 256 << 10,
 };

@@ -33,7 +33,8 @@ export type TestClock = {
   now(): number;
   /**
    * Advances the clock and runs everything that becomes due: elections, session timeouts,
-   * retention. All but the last 11 minutes are skipped in one jump, as after a system suspend.
+   * retention, compaction. All but the last 11 minutes are skipped in one jump, as after a system
+   * suspend.
    */
   advance(ms: number): Promise<void>;
 };

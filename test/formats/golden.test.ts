@@ -41,6 +41,7 @@ import { MemoryDisk } from '#src/testing/memory-disk.js';
 import { bytesOf } from '../replication/transport/wire-values.js';
 import { tempDir } from '../support/temp-dir.js';
 import * as cli from './cli-samples.js';
+import * as compaction from './compaction-samples.js';
 import { consumerGroupLog } from './consumer-group-samples.js';
 import { transactionSamples } from './partition-transaction-samples.js';
 import * as stored from './disk-samples.js';
@@ -193,6 +194,14 @@ pin('the peer handshake', () =>
 );
 pin('the link heartbeat', () => hex(encodeHeartbeat({ groups: 2, sum: 3, isLost: true })));
 pin('Raft messages', () => raftMessages.map(bytesOf).map(hex));
+
+pin('replicated compaction', () => {
+  const { entry, messages, prefixCall } = compaction;
+  const op = { kind: 'mark', mark: entry } as const;
+  const frame = encodeFrame({ kind: 'operation', group, sequence: 9, op });
+  const sealed = sealFrames([frame], { generation: 3, filePosition: 64, syncedTo: 32 });
+  return [entry, hex(sealed), ...messages.map(bytesOf).map(hex), ...prefixCall];
+});
 
 // These have no encoder: their property names are the msgpack or JSON keys.
 for (const [name, samples] of Object.entries({ ...peerObjects, ...cli })) pin(name, () => samples);

@@ -10,6 +10,7 @@ import {
 } from '../../base/limits.js';
 import type { MetricPage } from '../../observability/metric-page.js';
 import {
+  COMPACTION_EVENTS,
   ELECTION_REASONS,
   GC_KINDS,
   type HistogramCells,
@@ -45,6 +46,10 @@ export function requestSamples(page: MetricPage, { counters }: ScrapeInput): voi
       { what },
       sum((one) => one.count('repairs', i)),
     );
+  });
+  COMPACTION_EVENTS.forEach((result, i) => {
+    const count = sum((one) => one.count('compactions', i));
+    page.set('lograft_compactions_total', { result }, count);
   });
   ELECTION_REASONS.forEach((reason, i) => {
     const won = sum((one) => one.count('elections', i));

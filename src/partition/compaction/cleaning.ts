@@ -21,6 +21,9 @@ export function dueCleaning(partition: Partition, nowMs: WallMs): Offset | null 
   const { compaction } = partition.replica;
   const config = log.config.compaction;
   if (config === null || partition.failure !== null || needsDownload(partition)) return null;
+  // With `durability=cached`, all voters can lose committed records. Only a voter's synced copy
+  // would win the next election, and a prefix cannot be truncated.
+  if (partition.replica.role === 'learner') return null;
   const endOffset = Math.max(compaction.pointOffset, log.prefix.endOffset);
   if (endOffset <= log.logStartOffset) return null;
   // After a restart, the replica first has to learn what is committed.

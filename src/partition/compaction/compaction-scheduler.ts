@@ -6,6 +6,7 @@
  */
 import { LograftError } from '../../base/errors.js';
 import type { MonotonicMs } from '../../base/units.js';
+import type { PrefixDamage } from '../../log/compaction/generation.js';
 import type { Partition } from '../partition.js';
 import { Cleaning, dueCleaning } from './cleaning.js';
 import { nextLimits } from './compaction-limits.js';
@@ -26,6 +27,7 @@ export class CompactionScheduler {
   readonly #holds: FollowerHolds;
   readonly #cleanings: TaskQueue<Partition>;
   readonly #downloads: TaskQueue<Partition>;
+  readonly #reported = new WeakSet<PrefixDamage>();
   #nextRoundMs: MonotonicMs = Number.NEGATIVE_INFINITY;
   #nextActiveCheckMs: MonotonicMs = Number.NEGATIVE_INFINITY;
 
@@ -72,7 +74,7 @@ export class CompactionScheduler {
   #check(partition: Partition, isRound: boolean): void {
     if (partition.failure !== null) return;
     // A topic keeps its prefix when compaction is turned off.
-    if (needsDownload(partition)) this.#downloads.request(partition);
+    if (needsDownload(partition)) this.#requestDownload(partition);
     if (partition.log.config.compaction === null) return;
     if (dueCleaning(partition, this.#context.clock.wallMs()) !== null) {
       this.#cleanings.request(partition);
@@ -84,6 +86,15 @@ export class CompactionScheduler {
       const { topic, group } = partition;
       this.#context.logger.warn({ topic, ...group, error: error.message }, 'log cannot be read');
     }
+  }
+
+  #requestDownload(partition: Partition): void {
+    this.#downloads.request(partition);
+    const { topic, group, log } = partition;
+    const { damage } = log.prefix;
+    if (damage === null || this.#reported.has(damage)) return;
+    this.#reported.add(damage);
+    this.#context.logger.error({ topic, ...group, ...damage }, 'corruption in the compacted log');
   }
 
   #maybePropose(partition: Partition, mayMovePoint: boolean): void {

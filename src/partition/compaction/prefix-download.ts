@@ -144,7 +144,13 @@ export class PrefixDownload extends PrefixTask {
     const { log, producers } = this.partition;
     const wasStateLost = log.prefix.state === null;
     if (!this.swap(staged)) throw abandoned('the log has changed');
-    if (wasStateLost) replayProducers(this.context.disk, log, producers);
+    try {
+      if (wasStateLost) replayProducers(this.context.disk, log, producers);
+    } catch (error) {
+      // A partial state would expose open and aborted transactions.
+      this.partition.failed(`the producer state cannot be rebuilt: ${(error as Error).message}`);
+      throw error;
+    }
     const detail = `compacted offsets below ${staged.endOffset} from node ${this.#plan.source}`;
     this.context.repairs.record({ what: 'prefix', detail, ...this.name });
   }

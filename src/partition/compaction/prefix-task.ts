@@ -4,6 +4,7 @@
  */
 import { LograftError } from '../../base/errors.js';
 import type { StagedPrefix } from '../../log/compaction/staged-prefix.js';
+import { asStorageError } from '../../log/disk/storage-error.js';
 import type { Partition } from '../partition.js';
 import type { CompactionContext } from './compaction-options.js';
 import type { Task } from './task-queue.js';
@@ -62,9 +63,9 @@ export abstract class PrefixTask implements Task {
       if (this.context.isOutOfSpace()) throw new LograftError('STORAGE_FULL', 'the disk is full');
       work();
     } catch (thrown) {
-      const isExpected = thrown === error || thrown instanceof LograftError;
-      if (!isExpected) throw thrown;
-      this.report(thrown as Error);
+      const failure = asStorageError(thrown, `compact ${this.partition.log.directory}`);
+      if (error === null && !(failure instanceof LograftError)) throw thrown;
+      this.report(failure as Error);
       this.end(false);
     }
   }

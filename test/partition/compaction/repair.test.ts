@@ -71,6 +71,16 @@ test('a replaced node installs the prefix', async () => {
   await expectCleaned(3);
 });
 
+test('the compacted partition becomes quiescent, and the install is counted', async () => {
+  const scrape = async () => {
+    const page = await (await fetch(`http://127.0.0.1:${cluster.basePort + 203}/metrics`)).text();
+    const replicas = /^lograft_replicas (\d+)/m.exec(page)?.[1];
+    return page.includes(`lograft_quiet_replicas ${replicas}\n`) && page;
+  };
+  const page = await waitFor('node 3 to be quiescent', scrape, PATIENT);
+  assert.match(page, 'lograft_compactions_total{result="installed"} 1');
+});
+
 test.after(() => cluster.down());
 
 test.run();

@@ -167,6 +167,30 @@ test('a disk that fills during cleaning loses nothing and keeps tombstones', asy
   await reach('b=1');
 });
 
+test('an open transaction holds the point, and a removed abort hides no later commit', async () => {
+  await start({ configs: { 'delete.retention.ms': 500 } });
+  const producer = kafkaOf(cluster).producer({ transactionalId: 'writer', idempotent: true });
+  const send = async (key: string, value: string) => {
+    const transaction = await producer.transaction();
+    await transaction.send({ topic: TOPIC, messages: [{ key, value }] });
+    return transaction;
+  };
+  await producer.connect();
+  await topic.write(1, 'a=1');
+  const open = await send('a', '2');
+  await cluster.clock.advance(2_000);
+  assert.is(await topic.read(1), 'a=1 a=2');
+  await open.abort();
+  await reach('a=1');
+  await (await send('b', '3')).commit();
+  await producer.disconnect();
+  await cluster.clock.advance(2_000);
+  const { consumer, values } = await readTopic(kafkaOf(cluster), TOPIC, 'readers');
+  await until('both committed records', () => values.length >= 2);
+  await consumer.disconnect();
+  assert.equal(values, ['1', '3']);
+});
+
 test('deleting a topic cancels its cleaning', async () => {
   await start();
   await topic.write(1, 'a=1 a=2');
