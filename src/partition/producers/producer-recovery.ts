@@ -68,12 +68,16 @@ export function saveProducers(disk: Disk, log: PartitionLog, producers: Producer
 }
 
 /**
- * Rebuilds the state from the one stored with the compacted prefix, if any, and the batches after
+ * Rebuilds the state from `base`, by default that of the compacted prefix, and the batches after
  * it. Throws CorruptLogError.
  */
-export function replayProducers(disk: Disk, log: PartitionLog, producers: ProducerState): void {
-  const from = log.logStart.offset;
-  const base = log.prefix.state && parseProducers(log.prefix.state, crc32c);
+export function replayProducers(
+  disk: Disk,
+  log: PartitionLog,
+  producers: ProducerState,
+  base = log.prefix.state && parseProducers(log.prefix.state, crc32c),
+): void {
+  const from = base?.endOffset ?? log.logStart.offset;
   if (base === null) producers.reset();
   else producers.restore(from, base.producers, base.transactions);
   walkHeaders(disk, log, from, (header, marker) => {
