@@ -181,14 +181,17 @@ test('an open transaction holds the point, and a removed abort hides no later co
   await cluster.clock.advance(2_000);
   assert.is(await topic.read(1), 'a=1 a=2');
   await open.abort();
-  await reach('a=1');
+  await cluster.clock.advance(500);
+  // A marker stays for as long as it is the last batch.
+  await topic.write(1, 'c=4');
+  await reach('a=1 c=4');
   await (await send('b', '3')).commit();
   await producer.disconnect();
   await cluster.clock.advance(2_000);
   const { consumer, values } = await readTopic(kafkaOf(cluster), TOPIC, 'readers');
-  await until('both committed records', () => values.length >= 2);
+  await until('the committed records', () => values.length >= 3);
   await consumer.disconnect();
-  assert.equal(values, ['1', '3']);
+  assert.equal(values, ['1', '4', '3']);
 });
 
 test('deleting a topic cancels its cleaning', async () => {
