@@ -32,7 +32,7 @@ class EntryFile {
   count = 0;
   /** Number of leading entries in the file that match memory. */
   #written = 0;
-  /** Total number of entries in the file. */
+  /** Total number of entries in the file, or -1 if the file is missing. */
   #onDisk = 0;
 
   constructor(directory: string, baseOffset: Offset, suffix: string, entryBytes: number) {
@@ -95,7 +95,7 @@ class EntryFile {
     const size = this.count * this.entryBytes;
     const from = this.#written * this.entryBytes;
     const isLonger = this.#onDisk > this.count;
-    if (from === size && !isLonger && !sync) return;
+    if (this.isFlushed && !sync) return;
     const file = disk.openFile(this.path, 'create');
     try {
       if (isLonger) disk.truncate(file, size);
@@ -116,7 +116,8 @@ class EntryFile {
 
   #forgetFile(disk: IndexDisk): void {
     this.#written = 0;
-    this.#onDisk = Math.ceil(Math.max(0, disk.fileSize(this.path)) / this.entryBytes);
+    const size = disk.fileSize(this.path);
+    this.#onDisk = size < 0 ? -1 : Math.ceil(size / this.entryBytes);
   }
 
   clear(): void {

@@ -147,6 +147,21 @@ test('any flipped bit in an index causes a rebuild or is harmless', () => {
   }
 });
 
+test('a missing index is rebuilt only once, even if it has no entries', () => {
+  const disk = new MemoryDisk();
+  const config = { segmentBytes: 2_000, indexIntervalBytes: 4_096 };
+  const bench = new Bench(disk).open({ config });
+  bench.startEpoch(1);
+  for (let i = 0; i < 10; i++) bench.append({ valueBytes: 420 });
+  bench.closeCleanly();
+  const again = new Bench(disk).open({ isCleanStop: true, config });
+  disk.unlink(FIRST_SEGMENT.replace(/log$/, 'index'));
+  scrubAll(again, 700);
+  again.log.scrub.restart();
+  scrubAll(again, 700);
+  assert.is(again.rebuilt.length, 1);
+});
+
 test('a corrupt time index never skips the requested record', () => {
   const config = { segmentBytes: 1 << 20, indexIntervalBytes: 0 };
   const disk = new MemoryDisk();
