@@ -232,7 +232,10 @@ export class Cluster {
 }
 
 /** A peer's port is its node id, and there is no HTTP listener. */
-function nodeConfig({ nodeId, port }: TestNode, racks: readonly string[]): NodeConfig {
+export function nodeConfig(
+  { nodeId, port }: Pick<TestNode, 'nodeId' | 'port'>,
+  racks: readonly string[],
+): NodeConfig {
   return {
     id: nodeId,
     host: HOST,

@@ -17,7 +17,7 @@ export type NodeSocketsOptions = SocketLayerOptions & {
   readonly wires: PeerWires;
   /** Connections being transferred between the node's threads, by pseudo-descriptor. */
   readonly inTransit: Map<number, WireEnd>;
-  readonly clientPort: ClientPort;
+  readonly clientPort: Pick<ClientPort, 'port' | 'onAccepted' | 'close'>;
   readonly soon: (run: () => void) => void;
   /** Replaces sendfile, because in-memory files have no OS descriptor. */
   readonly readRange: (fd: number, filePosition: number, length: number) => Uint8Array;

@@ -35,18 +35,18 @@ export type Totals = {
 
 const REPEATED_EVERY = 100;
 
-export function runCampaign(options: CampaignOptions): Totals {
+export async function runCampaign(options: CampaignOptions): Promise<Totals> {
   const { profile, isTraced = false, isOver } = options;
   const totals = newTotals();
   for (const seed of options.seeds) {
     const beforeMs = cpuMs();
     const plan = planOf(seed, profile);
-    const result = run(plan, { isTraced });
+    const result = await run(plan, { isTraced });
     const spentMs = cpuMs() - beforeMs;
     add(totals, result, plan.profile, spentMs);
     if (seed % REPEATED_EVERY === 0) {
       totals.repeated++;
-      if (run(plan).hash !== result.hash) totals.unstableSeed = seed;
+      if ((await run(plan)).hash !== result.hash) totals.unstableSeed = seed;
     }
     if (result.violation !== null) totals.failure = result;
     if (totals.failure !== null || totals.unstableSeed !== null) break;

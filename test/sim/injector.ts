@@ -44,7 +44,7 @@ export type Victim = {
 export type InjectorOptions = {
   readonly world: World;
   readonly random: Prng;
-  readonly network: Network;
+  readonly network: Pick<Network, 'cut' | 'slowDown' | 'heal' | 'calm'>;
   readonly nodes: readonly Victim[];
   /** Some leader is asked to hand over; false when there is none. */
   readonly transfer: () => boolean;

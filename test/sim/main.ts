@@ -45,14 +45,14 @@ const isJson = values.format === 'json';
 const startedMs = performance.now();
 
 tuneV8();
-if (values.plan === undefined) runSeeds();
-else runPlan(JSON.parse(readFileSync(values.plan, 'utf8')) as AnyPlan);
+if (values.plan === undefined) await runSeeds();
+else await runPlan(JSON.parse(readFileSync(values.plan, 'utf8')) as AnyPlan);
 
-function runSeeds(): void {
+async function runSeeds(): Promise<void> {
   const runsMax = values.runs ?? Number.POSITIVE_INFINITY;
   const endMs = startedMs + values.seconds * 1000;
   let saidMs = startedMs;
-  const totals = runCampaign({
+  const totals = await runCampaign({
     seeds: seedsFrom(values.seed),
     profile,
     isTraced: values.trace,
@@ -68,7 +68,7 @@ function runSeeds(): void {
   });
   const { failure, unstableSeed } = totals;
   const isShrunk = failure !== null && values.shrink && !values.trace;
-  const shrunk = isShrunk ? shrinkFailure(failure) : null;
+  const shrunk = isShrunk ? await shrinkFailure(failure) : null;
   if (isJson) reportJson(totals, shrunk);
   else reportText(totals, shrunk);
   const isOk = failure === null && unstableSeed === null;
@@ -79,7 +79,7 @@ function* seedsFrom(first: number): Generator<number> {
   for (let seed = first; ; seed++) yield seed;
 }
 
-function shrinkFailure(failure: SimResult): Shrunk {
+function shrinkFailure(failure: SimResult): Promise<Shrunk> {
   process.stderr.write(`seed ${failure.seed}: ${failure.violation?.message.split('\n')[0]}\n`);
   const invariant = invariantOf(failure.violation as Error);
   return shrink(planOf(failure.seed, profile), invariant, {
@@ -91,8 +91,8 @@ function shrinkFailure(failure: SimResult): Shrunk {
   });
 }
 
-function runPlan(plan: AnyPlan): void {
-  const result = run(plan, { isTraced: values.trace });
+async function runPlan(plan: AnyPlan): Promise<void> {
+  const result = await run(plan, { isTraced: values.trace });
   say(`plan       seed ${plan.seed}, ${hours(result.simulatedMs)} hours, ${result.events} events`);
   say(`hash       ${result.hash.toString(16)}`);
   if (result.violation === null) return;
@@ -109,7 +109,7 @@ function reportText(totals: Totals, shrunk: Shrunk | null): void {
   for (const [name, part] of Object.entries(totals.byProfile)) {
     const perCore = rate(part.simulatedMs, part.cpuMs);
     const what = `${part.runs} seeds, ${hours(part.simulatedMs)} hours`;
-    say(`  ${name.padEnd(9)}${what}, ${perCore} x the processor time of one core`);
+    say(`  ${name.padEnd(8)} ${what}, ${perCore} x the processor time of one core`);
   }
   say(`events     ${totals.events}`);
   say(`acked      ${totals.acked}`);

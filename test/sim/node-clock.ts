@@ -3,7 +3,7 @@ import type { Clock } from '#src/base/clock.js';
 import type { Prng } from '#src/base/prng.js';
 import type { World } from './world.js';
 
-const WALL_MS = 1_700_000_000_000;
+export const WALL_START_MS = 1_700_000_000_000;
 
 export class NodeClock implements Clock {
   readonly #world: World;
@@ -13,12 +13,12 @@ export class NodeClock implements Clock {
   #sinceMs = 0;
   #rate: number;
 
-  constructor(world: World, random: Prng) {
+  constructor(world: World, random: Prng, wallSkewMsMax = 30_000) {
     this.#world = world;
     // Clocks drift a little apart, and never showed the same time.
     this.#rate = 0.97 + random.float() * 0.06;
     this.#localMs = random.int(0, 100_000);
-    this.#wallSkewMs = random.int(-30_000, 30_000);
+    this.#wallSkewMs = random.int(-wallSkewMsMax, wallSkewMsMax);
   }
 
   get rate(): number {
@@ -36,6 +36,6 @@ export class NodeClock implements Clock {
   }
 
   wallMs(): number {
-    return WALL_MS + this.#wallSkewMs + Math.floor(this.#world.nowMs);
+    return WALL_START_MS + this.#wallSkewMs + Math.floor(this.#world.nowMs);
   }
 }

@@ -1,30 +1,31 @@
-/**
- * A seed and what kind of cluster it means: partitions alone, or brokers with their control plane.
- * Whoever runs seeds (campaigns, the shrinker, the hunt for mutants) comes through here.
- */
+/** Maps a seed and a profile to a plan, and a plan to its simulation. */
 import { Prng } from '#src/base/prng.js';
+import { BROKER_PROFILES, type BrokerPlan, makeBrokerPlan } from './broker/broker-plan.js';
+import { simulateBrokers } from './broker/broker-simulation.js';
 import { type ControlPlan, makeControlPlan } from './control/control-plan.js';
 import { simulateControl } from './control/control-simulation.js';
 import { makePlan, type Plan } from './plan.js';
-import { PROFILES, type Profile } from './profile.js';
+import { PROFILES } from './profile.js';
 import type { SimResult } from './sim-result.js';
 import { type SimOptions, simulate } from './simulation.js';
 
-export type AnyProfile = Profile | 'control' | 'groups';
-export const ALL_PROFILES: readonly AnyProfile[] = [...PROFILES, 'control', 'groups'];
+export const ALL_PROFILES = [...PROFILES, 'control', 'groups', ...BROKER_PROFILES] as const;
+export type AnyProfile = (typeof ALL_PROFILES)[number];
 
-export type AnyPlan = Plan | ControlPlan;
+export type AnyPlan = Plan | ControlPlan | BrokerPlan;
 
 /** Part of the seeds, when no profile is asked for, that are of the control plane. */
 const CONTROL_PART = 0.05;
 
 export function planOf(seed: number, wanted?: AnyProfile): AnyPlan {
   if (wanted === 'control') return makeControlPlan(seed);
+  if (wanted === 'transactions' || wanted === 'compaction') return makeBrokerPlan(seed, wanted);
   if (wanted === 'groups') return makePlan(seed, 'harsh', { hasMixedGroup: true });
   const isControl = wanted === undefined && new Prng(seed ^ 0x1060).chance(CONTROL_PART);
   return isControl ? makeControlPlan(seed) : makePlan(seed, wanted);
 }
 
-export function run(plan: AnyPlan, options: SimOptions = {}): SimResult {
+export async function run(plan: AnyPlan, options: SimOptions = {}): Promise<SimResult> {
+  if ('topicConfigs' in plan) return await simulateBrokers(plan, options);
   return plan.profile === 'control' ? simulateControl(plan, options) : simulate(plan, options);
 }

@@ -16,7 +16,11 @@ export type ShrinkOptions = {
 const RUNS_MAX = 600;
 const MS_MAX = 60_000;
 
-export function shrink(plan: AnyPlan, invariant: string, options: ShrinkOptions = {}): Shrunk {
+export function shrink(
+  plan: AnyPlan,
+  invariant: string,
+  options: ShrinkOptions = {},
+): Promise<Shrunk> {
   return new Shrinker(plan, invariant, options).run();
 }
 
@@ -34,25 +38,25 @@ class Shrinker {
     this.#endMs = performance.now() + MS_MAX;
   }
 
-  run(): Shrunk {
-    this.#removeConsumers();
-    this.#shorten('faults');
-    this.#shorten('operations');
-    this.#removeNodes();
+  async run(): Promise<Shrunk> {
+    await this.#removeConsumers();
+    await this.#shorten('faults');
+    await this.#shorten('operations');
+    await this.#removeNodes();
     // What the operations hid may now be superfluous.
-    this.#shorten('faults');
+    await this.#shorten('faults');
     return { plan: this.#best, runs: this.#runs };
   }
 
   /** Leaves out ever smaller pieces, from half of the list down to single entries. */
-  #shorten(part: 'faults' | 'operations'): void {
+  async #shorten(part: 'faults' | 'operations'): Promise<void> {
     let size = Math.ceil(this.#best[part].length / 2);
     while (size >= 1 && !this.#isOver) {
       let hasShrunk = false;
       for (let from = 0; from < this.#best[part].length && !this.#isOver; ) {
         const all: readonly unknown[] = this.#best[part];
         const rest = [...all.slice(0, from), ...all.slice(from + size)];
-        if (this.#try({ ...this.#best, [part]: rest })) hasShrunk = true;
+        if (await this.#try({ ...this.#best, [part]: rest })) hasShrunk = true;
         else from += size;
       }
       if (size === 1 && !hasShrunk) return;
@@ -60,21 +64,21 @@ class Shrinker {
     }
   }
 
-  #removeConsumers(): void {
+  async #removeConsumers(): Promise<void> {
     const best = this.#best;
-    if (best.profile === 'control' || best.coordinator === null) return;
+    if (!('coordinator' in best) || best.coordinator === null) return;
     const operations = best.operations.filter(({ operation }) => operation.kind !== 'member');
-    this.#try({ ...best, coordinator: null, operations });
+    await this.#try({ ...best, coordinator: null, operations });
   }
 
-  #removeNodes(): void {
+  async #removeNodes(): Promise<void> {
     while (this.#best.nodes > 3 && !this.#isOver) {
-      const nodes = this.#best.nodes - 2;
+      const nodes = Math.max(3, this.#best.nodes - 2);
       const faults = this.#best.faults.filter(({ fault }) => {
         const named = Object.entries(fault).filter(([key]) => NODE_KEYS.has(key));
         return named.every(([, value]) => (value as number) <= nodes);
       });
-      if (!this.#try({ ...this.#best, nodes, faults })) return;
+      if (!(await this.#try({ ...this.#best, nodes, faults }))) return;
     }
   }
 
@@ -82,9 +86,9 @@ class Shrinker {
     return this.#runs >= (this.#o.runsMax ?? RUNS_MAX) || performance.now() >= this.#endMs;
   }
 
-  #try(plan: AnyPlan): boolean {
+  async #try(plan: AnyPlan): Promise<boolean> {
     this.#runs++;
-    const { violation } = run(plan);
+    const { violation } = await run(plan);
     if (violation === null || invariantOf(violation) !== this.#invariant) return false;
     this.#best = plan;
     this.#o.onProgress?.(plan, this.#runs);

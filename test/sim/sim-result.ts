@@ -26,7 +26,14 @@ export function resultOf(seed: number, simulation: Runnable): SimResult {
   } catch (error) {
     violation = error instanceof Error ? error : new Error(String(error));
   }
-  const { world, acked } = simulation;
+  return summarize(seed, simulation, violation);
+}
+
+export function summarize(
+  seed: number,
+  { world, acked }: Omit<Runnable, 'run'>,
+  violation: Error | null,
+): SimResult {
   return {
     seed,
     violation,

@@ -30,9 +30,9 @@ const FOUND = new URL('../../../test/sim/found/', import.meta.url);
 
 tuneV8();
 
-test('no seed of the fixed set breaks an invariant, and all branches are reached', () => {
+test('no seed of the fixed set breaks an invariant, and all branches are reached', async () => {
   const seeds = Array.from({ length: SEEDS }, (_, i) => 5000 + i);
-  const totals = runCampaign({ seeds: [...REGRESSION_SEEDS, ...RARE, ...seeds] });
+  const totals = await runCampaign({ seeds: [...REGRESSION_SEEDS, ...RARE, ...seeds] });
   const { failure, branches, faults } = totals;
   if (failure !== null) throw new Error(`seed ${failure.seed}: ${failure.violation?.stack}`);
   assert.is(totals.unstableSeed, null);
@@ -76,9 +76,9 @@ test('a follower that died just before quiescence does not delay check-quorum', 
 });
 
 for (const name of existsSync(FOUND) ? readdirSync(FOUND) : []) {
-  test(`what was found once: ${name}`, () => {
+  test(`what was found once: ${name}`, async () => {
     const plan = JSON.parse(readFileSync(new URL(name, FOUND), 'utf8')) as AnyPlan;
-    assert.is(run(plan).violation, null);
+    assert.is((await run(plan)).violation, null);
   });
 }
 

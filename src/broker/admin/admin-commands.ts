@@ -6,8 +6,7 @@
  *     {"op":"replace-node","node":…,"directory":…}
  *     {"op":"give-up","nodes":[…]}            forced recovery without these nodes
  */
-import { setTimeout as sleep } from 'node:timers/promises';
-import type { Clock } from '../../base/clock.js';
+import type { TimerClock } from '../../base/clock.js';
 import { LograftError } from '../../base/errors.js';
 import { isLogLevel, LOG_LEVELS, type LogLevel } from '../../base/log-levels.js';
 import type { DirectoryId, NodeId } from '../../base/units.js';
@@ -29,7 +28,7 @@ type Command = Readonly<Record<string, unknown>>;
 /** The parts of a node that commands act on. */
 export type AdminTarget = {
   readonly nodeId: NodeId;
-  readonly clock: Clock;
+  readonly clock: TimerClock;
   readonly logger: ThreadLogger;
   /** Null while the node starts. */
   readonly control: ControlPlane | null;
@@ -93,7 +92,7 @@ async function replaceNode(
     if (error === null) return JSON.stringify({ partitions });
     const isWaiting = error === 'DUPLICATE_BROKER_REGISTRATION' && clock.monotonicMs() < deadlineMs;
     if (!isWaiting) throw new LograftError('INVALID_REQUEST', message ?? error);
-    await sleep(RETRY_DELAY_MS);
+    await new Promise<void>((resolve) => clock.after(RETRY_DELAY_MS, resolve));
   }
 }
 

@@ -19,8 +19,8 @@ const SEEDS = [
 
 tuneV8();
 
-test('no seed of the fixed set breaks an invariant, and all branches are reached', () => {
-  const totals = runCampaign({ seeds: SEEDS, profile: 'control' });
+test('no seed of the fixed set breaks an invariant, and all branches are reached', async () => {
+  const totals = await runCampaign({ seeds: SEEDS, profile: 'control' });
   const { failure, branches, faults } = totals;
   if (failure !== null) throw new Error(`seed ${failure.seed}: ${failure.violation?.stack}`);
   assert.is(totals.unstableSeed, null);
@@ -34,9 +34,9 @@ test('no seed of the fixed set breaks an invariant, and all branches are reached
   process.stdout.write(`${hours} hours, ${totals.acked} acknowledged, ${cpuMs} ms of processor\n`);
 });
 
-test('two runs of a seed are the same', () => {
+test('two runs of a seed are the same', async () => {
   const plan = planOf(7122, 'control');
-  const [one, other] = [run(plan), run(plan)];
+  const [one, other] = [await run(plan), await run(plan)];
   assert.is(one.hash, other.hash);
   assert.is(one.events, other.events);
 });

@@ -15,9 +15,9 @@ const BRANCHES = [
 
 tuneV8();
 
-test('a group with members of both protocols keeps its invariants', () => {
+test('a group with members of both protocols keeps its invariants', async () => {
   const seeds = [2, 5, 20, 21, 33];
-  const { failure, unstableSeed, branches } = runCampaign({ seeds, profile: 'groups' });
+  const { failure, unstableSeed, branches } = await runCampaign({ seeds, profile: 'groups' });
   if (failure !== null) throw new Error(`seed ${failure.seed}: ${failure.violation?.stack}`);
   assert.is(unstableSeed, null);
   assert.equal(

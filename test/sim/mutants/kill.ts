@@ -35,7 +35,7 @@ export async function killMutant(mutant: Mutant, search: Search): Promise<Kill |
   const kill =
     'test' in killedBy
       ? await killByTest(mutant, search.seconds)
-      : killBySeed(await buildMutant(mutant), killedBy, search);
+      : await killBySeed(await buildMutant(mutant), killedBy, search);
   if (kill !== null && BROKEN_PATCH.test(kill.message)) {
     throw new Error(`the patch is broken: ${kill.message}`);
   }
@@ -54,12 +54,16 @@ export function findFailure(
   return (JSON.parse(stdout) as { failed: SimFailure | null }).failed;
 }
 
-function killBySeed(program: string, { seed, profile }: KillingSeed, search: Search): Kill | null {
+async function killBySeed(
+  program: string,
+  { seed, profile }: KillingSeed,
+  search: Search,
+): Promise<Kill | null> {
   const args = [`--seed=${search.seed ?? seed}`, `--runs=${search.seeds}`, '--no-shrink'];
   if (profile !== undefined) args.push(`--profile=${profile}`);
   const failure = findFailure(program, args, search.seconds);
   if (failure === null) return null;
-  const { violation } = run(planOf(failure.seed, profile));
+  const { violation } = await run(planOf(failure.seed, profile));
   if (violation !== null) {
     throw new Error(`seed ${failure.seed} also fails without the patch: ${violation.message}`);
   }

@@ -36,8 +36,8 @@ const SIM = fileURLToPath(new URL('../main.js', import.meta.url));
 const FOUND = fileURLToPath(new URL('../../../../test/sim/found/', import.meta.url));
 /** Of one process, which starts with fresh memory. */
 const PIECE_SECONDS = 300;
-/** One piece in so many is of days, which are drawn only when they are asked for. */
-const DAYS_EVERY = 3;
+/** Successive processes take these profiles. With null, each seed draws a common one. */
+const ROTATION = ['days', null, 'transactions', null, 'compaction'];
 /** More than a core gets through in a piece. */
 const SEEDS_A_PIECE = 100_000;
 /** Of a seed that is chosen by the time of day; seeds are 32 bits. */
@@ -85,8 +85,9 @@ class Swarm {
   /** Null when it was told to end. */
   async #piece(seed: number, seconds: number): Promise<Outcome | null> {
     const args = [SIM, '--format', 'json', '--seed', String(seed), '--seconds', String(seconds)];
-    const days = this.#pieces++ % DAYS_EVERY === 0 ? ['--profile', 'days'] : [];
-    const child = spawn(process.execPath, [...args, ...days], {
+    const profile = ROTATION[this.#pieces++ % ROTATION.length];
+    if (profile) args.push('--profile', profile);
+    const child = spawn(process.execPath, args, {
       stdio: ['ignore', 'pipe', 'ignore'],
     });
     this.#children.add(child);

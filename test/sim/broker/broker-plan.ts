@@ -1,0 +1,162 @@
+/** The plan of a whole-broker simulation: settings, load, faults and operations, as data. */
+import { Prng } from '#src/base/prng.js';
+import type { RuntimeTuning } from '#src/coordinator/limits.js';
+import type { Keep } from '#src/testing/memory-disk.js';
+import { makeFaults, makeSlowWrites, mergeFaults, type TimedFault } from '../plan-faults.js';
+
+export const BROKER_PROFILES = ['transactions', 'compaction'] as const;
+export type BrokerProfile = (typeof BROKER_PROFILES)[number];
+
+export const PARTITIONS = 2;
+export const REPLICAS = 3;
+
+/** Moments that a crash can be aimed at, because a random time rarely hits them. */
+export type Step = 'transaction-state' | 'marker' | 'cleaning' | 'rename';
+
+/** Crashes the node that takes the step, `delayMs` later, after `skips` such steps have passed. */
+export type AimedCrash = {
+  readonly kind: 'crash-at';
+  readonly step: Step;
+  readonly skips: number;
+  readonly delayMs: number;
+  readonly keep: Keep;
+};
+
+export type BrokerOperation =
+  | AimedCrash
+  /** A second process starts with the same transactional id, and the first keeps running. */
+  | { readonly kind: 'zombie'; readonly producer: number }
+  | { readonly kind: 'reassign'; readonly partition: number }
+  | { readonly kind: 'delete-records'; readonly partition: number; readonly share: number };
+
+export type Load = {
+  /** One entry per transactional id. Version 2 is KIP-890's protocol. */
+  readonly transactionVersions: readonly (1 | 2)[];
+  readonly transactionTimeoutMs: number;
+  readonly keys: number;
+  readonly valueBytesMax: number;
+  readonly tombstoneShare: number;
+  readonly pauseMsMax: number;
+  /** Share of the writes that arrive late, arrive twice or lose their response. */
+  readonly requestFaultShare: number;
+};
+
+type Settings = Readonly<Record<string, string | number | boolean>>;
+
+export type BrokerPlan = {
+  readonly seed: number;
+  readonly profile: BrokerProfile;
+  readonly nodes: number;
+  readonly settings: Settings;
+  readonly topicConfigs: Settings;
+  readonly coordinatorTuning: Partial<RuntimeTuning>;
+  readonly load: Load;
+  readonly delayMsMax: number;
+  readonly syncMsMax: number;
+  readonly prefixChunkBytes: number;
+  /** Like the times of faults and operations, this counts from the topic's creation. */
+  readonly faultsUntilMs: number;
+  readonly faults: readonly TimedFault[];
+  readonly operations: readonly { readonly atMs: number; readonly operation: BrokerOperation }[];
+};
+
+export function makeBrokerPlan(seed: number, profile: BrokerProfile): BrokerPlan {
+  const random = new Prng(seed);
+  const isCompacted = profile === 'compaction';
+  const nodes = random.pick([3, 3, 4]);
+  const faultsUntilMs = random.int(6_000, 20_000);
+  const shape = { nodes, faultsUntilMs, profile: 'harsh', durability: 'synced' } as const;
+  // With all faults of a harsh plan, few transactions and cleanings would complete.
+  const faultShare = random.pick([0.2, 0.5, 1]);
+  const faults = mergeFaults(
+    makeFaults(random.fork(), shape),
+    makeSlowWrites(random.fork(), shape),
+  ).filter(() => random.chance(faultShare));
+  const absence: TimedFault = {
+    atMs: random.int(0, faultsUntilMs / 2),
+    fault: { kind: 'kill', node: random.int(1, nodes + 1), downMs: faultsUntilMs },
+  };
+  return {
+    seed,
+    profile,
+    nodes,
+    settings: makeSettings(random.fork()),
+    topicConfigs: makeTopicConfigs(random.fork(), isCompacted),
+    coordinatorTuning: {
+      appendRecordsMax: random.pick([1, 2_000]),
+      loadStepBytes: random.pick([200, 65_536]),
+      snapshotRecordsMin: random.pick([5, 30, 10_000]),
+    },
+    load: makeLoad(random.fork(), !isCompacted || random.chance(0.6)),
+    delayMsMax: random.pick([0.5, 3, 15]),
+    syncMsMax: random.pick([1, 5, 30]),
+    prefixChunkBytes: random.pick([200, 2_000, 1 << 20]),
+    faultsUntilMs,
+    faults: random.chance(0.5) ? mergeFaults(faults, [absence]) : faults,
+    operations: Array.from({ length: random.int(2, 14) }, () => ({
+      atMs: random.int(0, faultsUntilMs),
+      operation: makeOperation(random, isCompacted),
+    })).sort((a, b) => a.atMs - b.atMs),
+  };
+}
+
+function makeSettings(random: Prng): Settings {
+  return {
+    'auto.leader.rebalance.enable': random.chance(0.5),
+    'log.free.bytes.min': 1,
+    'log.scrub.interval.ms': 5_000,
+    'log.wal.file.bytes': 64 << 10,
+    'log.wal.batch.files.max': random.pick([2, 4]),
+    'replica.lag.time.max.ms': random.pick([1_000, 10_000]),
+    'replica.selector.class': 'org.apache.kafka.common.replica.RackAwareReplicaSelector',
+    'offsets.topic.num.partitions': 1,
+    'transaction.state.log.num.partitions': random.pick([1, 2]),
+    'log.cleaner.replica.wait.ms': random.pick([0, 1_000, 60_000]),
+    'log.cleaner.backoff.ms': random.pick([100, 500]),
+    'log.cleaner.dedupe.buffer.size': random.pick([1_024, 65_536]),
+  };
+}
+
+function makeTopicConfigs(random: Prng, isCompacted: boolean): Settings {
+  const segments = {
+    'segment.bytes': random.pick([1_024, 4_096, 65_536]),
+    'index.interval.bytes': random.pick([1, 256, 4_096]),
+  };
+  if (!isCompacted) return segments;
+  return {
+    ...segments,
+    'cleanup.policy': random.pick(['compact', 'compact', 'compact,delete']),
+    'delete.retention.ms': random.pick([0, 500, 3_000]),
+    'min.cleanable.dirty.ratio': random.pick([0.01, 0.5]),
+    'min.compaction.lag.ms': random.pick([0, 0, 700]),
+    'max.compaction.lag.ms': random.pick([1_000, 4_000]),
+  };
+}
+
+function makeLoad(random: Prng, hasTransactions: boolean): Load {
+  const producers = hasTransactions ? random.int(1, 4) : 0;
+  return {
+    transactionVersions: Array.from({ length: producers }, () => random.pick([1, 2] as const)),
+    transactionTimeoutMs: random.pick([700, 3_000]),
+    keys: random.pick([3, 20, 150]),
+    valueBytesMax: random.pick([8, 100, 600]),
+    tombstoneShare: random.pick([0.05, 0.3]),
+    pauseMsMax: random.pick([80, 250]),
+    requestFaultShare: random.pick([0, 0.03, 0.15]),
+  };
+}
+
+function makeOperation(random: Prng, isCompacted: boolean): BrokerOperation {
+  const draw = random.float();
+  const partition = random.int(0, PARTITIONS);
+  if (draw < 0.2) return { kind: 'zombie', producer: random.int(0, 3) };
+  if (draw < 0.45) return { kind: 'reassign', partition };
+  if (draw < 0.55) return { kind: 'delete-records', partition, share: random.float() };
+  return {
+    kind: 'crash-at',
+    step: random.pick<Step>(isCompacted ? ['cleaning', 'rename'] : ['transaction-state', 'marker']),
+    skips: random.int(0, 6),
+    delayMs: random.pick([0, 1, 10]) * random.float(),
+    keep: random.pick<Keep>(['all', 'all', 'none', 'prefix', 'random']),
+  };
+}

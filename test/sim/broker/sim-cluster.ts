@@ -1,0 +1,119 @@
+/** The simulated brokers. Feeds their commits to the reference model, and aims crashes at steps. */
+import { TRANSACTIONS_TOPIC } from '#src/base/partition-key.js';
+import { epochOfOffset } from '#src/log/epoch-history.js';
+import type { Partition } from '#src/partition/partition.js';
+import type { Shard } from '#src/partition/shard/shard.js';
+import { CONTROL_BIT, readBatchHeader } from '#src/records/batch.js';
+import type { MemoryDisk } from '#src/testing/memory-disk.js';
+import { TOPIC } from '../node-config.js';
+import type { CorruptibleFile } from '../plan-faults.js';
+import { BrokerNode } from './broker-node.js';
+import { type AimedCrash, REPLICAS, type Step } from './broker-plan.js';
+import type { CommittedLog } from './committed-log.js';
+import type { ClientContext } from './kafka-client.js';
+
+type PlacedReplica = { node: BrokerNode; model: CommittedLog; partition: Partition };
+
+export class SimCluster {
+  readonly nodes: readonly BrokerNode[];
+  readonly #context: ClientContext;
+  /** The number of steps that each crash still skips. */
+  readonly #aimed = new Map<AimedCrash, number>();
+
+  constructor(context: ClientContext) {
+    const { plan, world, wires, random } = context;
+    this.#context = context;
+    this.nodes = Array.from({ length: plan.nodes }, (_, i) => {
+      return new BrokerNode({
+        ...{ nodeId: i + 1, plan, world, wires, random: random.fork() },
+        observe: (partition) => this.#observe(partition),
+        onStep: (node, step) => this.#onStep(node, step),
+      });
+    });
+  }
+
+  /** The open replicas of the topic. */
+  get replicas(): PlacedReplica[] {
+    return this.#context.logs.flatMap((model) =>
+      this.nodes.flatMap((node) => {
+        const partition = node.replicaOf(model.partition);
+        return partition === undefined ? [] : [{ node, model, partition }];
+      }),
+    );
+  }
+
+  aim(crash: AimedCrash): void {
+    this.#aimed.set(crash, crash.skips);
+  }
+
+  onOpened(shard: Shard, partition: Partition): void {
+    const { log, replica, topic } = partition;
+    const folder = shard.folderOf(topic, 0);
+    const node = this.nodes.find(({ directory }) => folder.startsWith(directory)) as BrokerNode;
+    node.shard = shard;
+    const appendBatch = log.appendBatch.bind(log);
+    log.appendBatch = (bytes, start, length, header) => {
+      if (replica.role === 'leader') {
+        const batch = Buffer.from(bytes.subarray(start, start + length));
+        this.#modelOf(partition)?.onLeaderAppend(batch);
+        if (topic === TRANSACTIONS_TOPIC) this.#onStep(node, 'transaction-state');
+        if (readBatchHeader(batch, 0).attributes & CONTROL_BIT) this.#onStep(node, 'marker');
+      }
+      appendBatch(bytes, start, length, header);
+    };
+  }
+
+  /** A file for a bit flip. `index` stands for all files of a replica except its segments. */
+  pickFile(disk: MemoryDisk, kind: CorruptibleFile): string | null {
+    const { directory } = this.nodes.find((node) => node.disk === disk) as BrokerNode;
+    const below = (path: string): string[] =>
+      disk.list(path).flatMap((name) => [`${path}/${name}`, ...below(`${path}/${name}`)]);
+    const paths = below(directory)
+      .filter((path) => path.includes(`/${TOPIC}-`) && disk.fileSize(path) > 0)
+      .filter((path) => path.endsWith('.log') === (kind === 'log'));
+    return paths.length === 0 ? null : this.#context.random.pick(paths);
+  }
+
+  whyUnready(): string | undefined {
+    const node = this.nodes.find(({ broker }) => broker?.isReady !== true);
+    return node && `node ${node.nodeId} is not ready`;
+  }
+
+  whyUnsettled(): string | undefined {
+    const { replicas } = this;
+    for (const { node, model, partition } of replicas) {
+      const { replica } = partition;
+      const name = `partition ${model.partition} on node ${node.nodeId}`;
+      if (replica.highWatermark < model.endOffset) {
+        return `${name} is at ${replica.highWatermark} of ${model.endOffset}`;
+      }
+      if (replica.isForgetful) return `${name} is recovering`;
+    }
+    const isPlaced = replicas.length === REPLICAS * this.#context.logs.length;
+    return isPlaced ? this.whyUnready() : `${replicas.length} replicas are open`;
+  }
+
+  #modelOf({ topic, group }: Partition): CommittedLog | undefined {
+    return topic === TOPIC ? this.#context.logs[group.partition] : undefined;
+  }
+
+  #observe(partition: Partition): void {
+    const { replica, log } = partition;
+    const model = this.#modelOf(partition);
+    if (model === undefined) return;
+    model.advance(replica.highWatermark, (offset) => epochOfOffset(log.epochs, offset));
+    model.compactionPoint = Math.max(model.compactionPoint, replica.compaction.pointOffset);
+  }
+
+  #onStep(node: BrokerNode, step: Step): void {
+    const { world, random, phase } = this.#context;
+    for (const [crash, skips] of this.#aimed) {
+      if (crash.step !== step || phase !== 'faults') continue;
+      this.#aimed.set(crash, skips - 1);
+      if (skips > 0) continue;
+      this.#aimed.delete(crash);
+      world.fault(`crash-at-${step}`);
+      world.after(crash.delayMs, () => node.crash(crash.keep, random));
+    }
+  }
+}
