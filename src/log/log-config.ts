@@ -33,6 +33,8 @@ export type LogConfig = {
   readonly retentionMs: number;
   /** Where a batch must be before it is acknowledged: on disk, or in the page cache. */
   readonly durability: 'synced' | 'cached';
+  /** False if cleanup.policy is only compact, which rules out DeleteRecords. */
+  readonly isDeletable: boolean;
   /** Null unless cleanup.policy includes compact. */
   readonly compaction: CompactionConfig | null;
 };
@@ -46,6 +48,7 @@ export const DEFAULT_LOG_CONFIG: LogConfig = Object.freeze({
   retentionBytes: -1,
   retentionMs: 604_800_000,
   durability: 'synced',
+  isDeletable: true,
   compaction: null,
 });
 
@@ -73,6 +76,7 @@ export function logConfigOf(
       : -1,
     retentionMs: hasRetention ? numberOf(configs['retention.ms'], defaults.retentionMs) : -1,
     durability: mustSync ? 'synced' : durabilityOf(configs['durability'], defaults.durability),
+    isDeletable: hasRetention || compaction === null,
     compaction,
   };
 }

@@ -39,6 +39,7 @@ export class LogStart {
     const { log, replica } = this.#o;
     const { highWatermark } = replica;
     if (!replica.isServing) return done(deleteFailure('NOT_LEADER'));
+    if (!log.config.isDeletable) return done(deleteFailure('NOT_DELETABLE'));
     const offset = before === -1 ? highWatermark : before;
     if (offset < 0 || offset > highWatermark) return done(deleteFailure('OFFSET_OUT_OF_RANGE'));
     const succeed = (): void => done({ error: null, logStartOffset: log.logStartOffset });

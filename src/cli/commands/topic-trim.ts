@@ -76,7 +76,10 @@ function trimOne(
       connection.request(deleteRecordsApi, request, 2 * REQUEST_MS),
     );
     const response = body.topics[0]?.partitions[0];
-    throwIfError(response?.errorCode ?? ERROR.UNKNOWN_SERVER_ERROR, `${name}-${partition}`);
+    const code = response?.errorCode ?? ERROR.UNKNOWN_SERVER_ERROR;
+    const reason =
+      code === ERROR.POLICY_VIOLATION ? 'cleanup.policy does not include delete' : null;
+    throwIfError(code, `${name}-${partition}`, reason);
     return response?.lowWatermark ?? -1;
   });
 }

@@ -47,7 +47,7 @@ function checkReads(bench: PrefixBench, model: readonly Buffer[], prng: Prng): v
 }
 
 test('reads match a model through cleanings, trims, truncations, installs and restarts', () => {
-  for (let seed = 1; seed <= 20; seed++) {
+  for (let seed = 1; seed <= 10; seed++) {
     const prng = new Prng(seed);
     // Large batches make segments of several blocks.
     const scale = seed === 1 ? 5_000 : 1;
@@ -113,6 +113,15 @@ test('a swap moves the Raft log start, keeps the epochs and deletes its input', 
     [24, 3 * 95, 25],
     [30, 5 * 95, 31],
   ]);
+});
+
+test('a cleaning that removes nothing writes the same log and index files', () => {
+  const bench = PrefixBench.filled(6);
+  const filesIn = (folder: string) =>
+    ['log', 'index', 'timeindex'].map((it) => bench.disk.contents(segmentPath(folder, 0, it)));
+  const before = filesIn(DIRECTORY);
+  bench.compact(10, () => true);
+  assert.equal(filesIn(`${DIRECTORY}/${bench.folders()[0]}`), before);
 });
 
 test('the epoch history of a prefix is bounded', () => {

@@ -49,6 +49,20 @@ test('append, sync, stop, open, read', async () => {
   await disk.shutDown();
 });
 
+test('a background read stops at the end of the file', async () => {
+  const disk = new NodeDisk();
+  const path = join(tempDir('log'), 'file');
+  writeFileSync(path, 'abcdef');
+  const file = disk.openFile(path, 'read');
+  const bytes = Buffer.alloc(6, '.');
+  const result = await new Promise((resolve) =>
+    disk.readLater(file, 2, bytes, (...args) => resolve(args)),
+  );
+  assert.equal([result, `${bytes}`], [[null, 4], 'cdef..']);
+  disk.close(file);
+  await disk.shutDown();
+});
+
 test('after a clean stop 10 GiB open in well under a second', async () => {
   const disk = new NodeDisk();
   const bench = new Bench(disk, join(tempDir('log'), 'orders-0'));

@@ -41,6 +41,7 @@ const PARTITION_PROBLEMS: Readonly<Record<PartitionError, readonly [number, stri
   INVALID_RECORD: [400, 'a record is not valid'],
   INVALID_TIMESTAMP: [400, 'a timestamp is too far from the broker clock'],
   INTERNAL_TOPIC: [400, 'only brokers write to internal topics'],
+  NOT_DELETABLE: [409, 'the cleanup.policy of the topic does not include delete'],
   INVALID_ACKS: [400, 'acks must be 0, 1 or all'],
   MESSAGE_TOO_LARGE: [413, 'the records exceed the size limit of the topic (max.message.bytes)'],
   UNSUPPORTED_FOR_MESSAGE_FORMAT: [400, 'the record format is not supported'],

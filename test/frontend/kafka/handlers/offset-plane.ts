@@ -159,6 +159,16 @@ export function testDeletedRecords({ door, newTopic }: Plane): void {
     assert.is(errorCode, ERROR.UNKNOWN_TOPIC_OR_PARTITION);
   });
 
+  test('DeleteRecords: a compacted topic needs delete in its cleanup.policy', async () => {
+    const codes = { compact: ERROR.POLICY_VIOLATION, 'compact,delete': ERROR.NONE };
+    for (const [policy, code] of Object.entries(codes)) {
+      const name = await newTopic({ 'cleanup.policy': policy });
+      const topics = [{ name, partitions: [{ partitionIndex: 0, offset: -1 }] }];
+      const body = await door.connection.request(deleteRecordsApi, 2, { topics, timeoutMs: 9_000 });
+      assert.is(only(only(body.topics).partitions).errorCode, code);
+    }
+  });
+
   test('DeleteRecords: a pipelined request sees its effect', async () => {
     const topic = await newTopic();
     for (const partition of ALL) {

@@ -75,6 +75,7 @@ const PROVES: Readonly<Record<PartitionError, ErrorOutcome>> = {
   INVALID_RECORD: 'definite',
   INVALID_TIMESTAMP: 'definite',
   INTERNAL_TOPIC: 'definite',
+  NOT_DELETABLE: 'definite',
   INVALID_ACKS: 'definite',
   MESSAGE_TOO_LARGE: 'definite',
   UNSUPPORTED_FOR_MESSAGE_FORMAT: 'definite',
