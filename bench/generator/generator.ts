@@ -10,6 +10,7 @@ import type { FollowingJob, FromGenerator, Job, ToGenerator } from './jobs.js';
 import { describeTopic } from '../peers/kafka-calls.js';
 import { runNats } from './nats-job.js';
 import { runRdkafka } from './rdkafka-job.js';
+import { runTransactions } from './transactions-job.js';
 import { runProduce } from '#src/loadgen/produce-job.js';
 
 let notifyKilled: () => void = () => undefined;
@@ -25,6 +26,8 @@ function runJob(job: Job, events: JobEvents): Promise<JobResult> {
       return runConsume(job, events);
     case 'rdkafka':
       return runRdkafka(job, events);
+    case 'transactions':
+      return runTransactions(job, events);
     case 'nats':
       return runNats(job, events);
     case 'failover':

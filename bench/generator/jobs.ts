@@ -52,7 +52,22 @@ export type NatsJob = {
   readonly window: Window;
 };
 
-export type Job = FollowingJob | CatchUpJob | FailoverJob | RdkafkaJob | NatsJob;
+/** Each lane is a transactional producer that writes to one partition. */
+export type TransactionsJob = {
+  readonly kind: 'transactions';
+  readonly topic: string;
+  readonly partitions: number;
+  readonly lanes: readonly {
+    readonly transactionalId: string;
+    readonly partition: number;
+    readonly leader: Address;
+  }[];
+  readonly recordsPerTransaction: number;
+  readonly recordBytes: number;
+  readonly window: Window;
+};
+
+export type Job = TransactionsJob | FollowingJob | CatchUpJob | FailoverJob | RdkafkaJob | NatsJob;
 
 export type ToGenerator =
   | { readonly kind: 'job'; readonly job: Job }

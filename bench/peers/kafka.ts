@@ -170,6 +170,8 @@ function propertiesText(
     'log.initial.task.delay.ms': '500',
     // Of deleted topics, whose own setting is gone with them.
     'log.segment.delete.delay.ms': '100',
+    // The default of 20 ms would cap a producer near 50 transactions per second.
+    'add.partitions.to.txn.retry.backoff.ms': '1',
     ...settings,
   };
   return Object.entries(properties)

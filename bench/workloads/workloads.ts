@@ -8,6 +8,7 @@ import { NATS_WORKLOADS } from './nats.js';
 import { PRODUCE_WORKLOADS } from './produce.js';
 import { RDKAFKA } from './rdkafka.js';
 import { START } from './start.js';
+import { TRANSACTION_WORKLOADS } from './transactions.js';
 import type { Workload } from './workload.js';
 
 /** Small requests go first, because they trigger the JVM's compilation soonest. */
@@ -21,6 +22,7 @@ export const HEADLINE_NAMES = [
 export const WORKLOADS: readonly Workload[] = [
   START,
   ...PRODUCE_WORKLOADS,
+  ...TRANSACTION_WORKLOADS,
   RDKAFKA,
   CATCH_UP,
   COLD_READER,

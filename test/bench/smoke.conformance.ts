@@ -36,6 +36,8 @@ const WORKLOADS = [
     'W4-100x5',
     'W4-1x1',
     'W5',
+    'TXN-50',
+    'TXN-1',
     'W1c',
     'W6',
     'W6-cold',
