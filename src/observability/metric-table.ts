@@ -190,6 +190,36 @@ const PROCESS = {
     unit: 'bytes',
     help: 'JavaScript heap used by the thread, excluding native memory.',
   },
+  lograft_transactions_total: {
+    type: 'counter',
+    labels: ['outcome'],
+    unit: 'count',
+    help: 'Transactions that this node decided to commit or abort.',
+  },
+  lograft_transaction_timeouts_total: {
+    type: 'counter',
+    labels: [],
+    unit: 'count',
+    help: 'Transactions that this node aborted because they exceeded their timeout.',
+  },
+  lograft_transactional_ids: {
+    type: 'gauge',
+    labels: [],
+    unit: 'count',
+    help: 'Transactional ids that this node coordinates.',
+  },
+  lograft_transactions_open: {
+    type: 'gauge',
+    labels: [],
+    unit: 'count',
+    help: 'Transactions that are ongoing or wait for their markers.',
+  },
+  lograft_transaction_markers_pending: {
+    type: 'gauge',
+    labels: [],
+    unit: 'count',
+    help: 'Markers of decided transactions that their partitions have not committed yet.',
+  },
   lograft_info: {
     type: 'gauge',
     labels: ['version', 'node_version'],

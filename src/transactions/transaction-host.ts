@@ -78,14 +78,11 @@ export class TransactionHost extends CoordinatorHost<Coordinator> {
   }
 
   stats(): TransactionStats {
-    const { clock, counts, markers } = this.#options;
-    const stats = { ...counts, ids: 0, open: 0, oldestOpenMs: 0, pendingMarkers: markers.pending };
-    const nowMs = clock.wallMs();
+    const { counts, markers } = this.#options;
+    const stats = { ...counts, ids: 0, open: 0, pendingMarkers: markers.pending };
     for (const [, transaction] of this.#transactions()) {
       stats.ids++;
-      if (!isOpen(transaction)) continue;
-      stats.open++;
-      stats.oldestOpenMs = Math.max(stats.oldestOpenMs, nowMs - transaction.startedAtMs);
+      if (isOpen(transaction)) stats.open++;
     }
     return stats;
   }

@@ -113,6 +113,5 @@ export type TransactionCounts = { commits: number; aborts: number; timeouts: num
 export type TransactionStats = TransactionCounts & {
   ids: number;
   open: number;
-  oldestOpenMs: number;
   pendingMarkers: number;
 };

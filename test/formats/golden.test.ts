@@ -38,6 +38,7 @@ import {
   encodeRefusal,
 } from '#src/replication/transport/peer-frame.js';
 import { MemoryDisk } from '#src/testing/memory-disk.js';
+import { encodeTransaction, encodeTransactionKey } from '#src/transactions/transaction-records.js';
 import { bytesOf } from '../replication/transport/wire-values.js';
 import { tempDir } from '../support/temp-dir.js';
 import * as cli from './cli-samples.js';
@@ -46,6 +47,7 @@ import { consumerGroupLog } from './consumer-group-samples.js';
 import { transactionSamples } from './partition-transaction-samples.js';
 import * as stored from './disk-samples.js';
 import * as peer from './peer-samples.js';
+import { transaction, transactionCalls } from './transaction-samples.js';
 
 const GOLDEN_FILE = new URL('../../../test/formats/golden.json', import.meta.url);
 const golden = JSON.parse(readFileSync(GOLDEN_FILE, 'utf8')) as Record<string, unknown>;
@@ -119,6 +121,11 @@ pin('consumer group records', () =>
 );
 
 pin('transactions in a partition', () => transactionSamples().map(hex));
+
+pin('transaction records', () =>
+  [encodeTransactionKey('id'), encodeTransaction(transaction)].map(hex),
+);
+pin('transaction calls', () => transactionCalls);
 
 pin('the producer snapshot', () => {
   const producers = new Map(stored.producers.map((entry) => [1000, entry]));

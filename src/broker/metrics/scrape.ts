@@ -8,6 +8,7 @@ import { queueSamples, processSamples, requestSamples, threadSamples } from './n
 import { partitionSamples } from './partition-samples.js';
 import type { ScrapeInput } from './scrape-input.js';
 import { topicSamples } from './topic-samples.js';
+import { transactionSamples } from './transaction-samples.js';
 
 export async function scrape(input: ScrapeInput): Promise<string> {
   const page = new MetricPage();
@@ -18,6 +19,7 @@ export async function scrape(input: ScrapeInput): Promise<string> {
   threadSamples(page, input);
   processSamples(page);
   partitionSamples(page, input);
+  transactionSamples(page, input);
   await groupSamples(page, input);
   return page.text();
 }

@@ -42,7 +42,7 @@ export async function testDataPlane(cluster: TestCluster): Promise<void> {
   testReplicaDirs(plane);
   testClients(plane);
   testFeatures(plane);
-  testTransactions(plane);
+  testTransactions(plane, `http://127.0.0.1:${cluster.basePort + 201}/metrics`);
   testTopicsThatGo(plane, cluster);
 }
 

@@ -20,10 +20,18 @@ const ATTRIBUTES_AT = 21;
 
 type Identity = { transactionalId: string; producerId: number; producerEpoch: number };
 
-export function testTransactions(plane: Plane): void {
+export function testTransactions(plane: Plane, metricsUrl: string): void {
   testVersion1(plane);
   testVersion2(plane);
   testAdminApis(plane);
+
+  test('transactions: the metrics count the tests above, without their retries', async () => {
+    const page = await (await fetch(metricsUrl)).text();
+    assert.match(page, /^lograft_transactions_total\{outcome="commit"\} 4$/m);
+    assert.match(page, /^lograft_transactional_ids 6$/m);
+    assert.match(page, /^lograft_transactions_open 2$/m);
+    assert.match(page, /^lograft_transaction_markers_pending 0$/m);
+  });
 }
 
 function testVersion1({ door, newTopic }: Plane): void {
