@@ -392,6 +392,7 @@ function defineClients(): void {
     .option('-n, --number <count>', 'exit after this many records', wholeNumber('-n', 1))
     .option('-e, --exit', 'exit at the end offsets that the partitions had at startup')
     .option(...ISOLATION_OPTION)
+    .option('-Z, --tombstones', 'print null keys and values as NULL instead of as empty')
     .option('-f <format>', "record format, with kcat's placeholders (default: %v\\n)")
     .action(
       action(async (output, options, [topic]) =>

@@ -40,7 +40,11 @@ const LETTERS: Readonly<Record<string, Part>> = {
  * For a terminal, control characters in records are escaped; pipes and files get the exact bytes.
  * Throws LograftError USAGE for an unknown letter.
  */
-export function compileFormat(format: string, isTerminal = false): RecordFormatter {
+export function compileFormat(
+  format: string,
+  isTerminal = false,
+  nullText: string | null = null,
+): RecordFormatter {
   const parts: (Part | Buffer)[] = [];
   let rest = format;
   while (rest !== '') {
@@ -61,7 +65,7 @@ export function compileFormat(format: string, isTerminal = false): RecordFormatt
   }
   return function* (record, context) {
     for (const part of parts) {
-      const piece = typeof part === 'function' ? part(record, context) : part;
+      const piece = typeof part === 'function' ? (part(record, context) ?? nullText) : part;
       if (piece === null) continue;
       if (isTerminal && piece !== part && typeof piece !== 'string') {
         for (const text of textSlices(piece, 'utf8')) yield printableLines(text);

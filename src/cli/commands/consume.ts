@@ -28,6 +28,7 @@ export type ConsumeOptions = LocateOptions & {
   readonly group?: string;
   readonly number?: number;
   readonly isolation?: IsolationLevel;
+  readonly tombstones?: boolean;
   readonly exit?: boolean;
   /** The `-f` format, which has no long option name. */
   readonly f?: string;
@@ -76,9 +77,10 @@ class ConsumeRun {
     this.#topic = topic;
     this.#options = options;
     this.#output = output;
+    const nullText = options.tombstones === true ? 'NULL' : null;
     this.#format = output.isJson
       ? formatJson
-      : compileFormat(options.f ?? DEFAULT_FORMAT, process.stdout.isTTY);
+      : compileFormat(options.f ?? DEFAULT_FORMAT, process.stdout.isTTY, nullText);
     this.#isReadCommitted = options.isolation !== 'read_uncommitted';
     this.#left = options.number ?? Infinity;
   }

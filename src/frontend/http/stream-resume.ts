@@ -6,8 +6,8 @@
  *     ETag: "topicId.partition.firstOffset.nextOffset.bytes[.fingerprint]"
  *
  * The tag names no node or leader, so any node can resume. It names the end, so that a download can
- * be completed while the log grows: If-Range selects the extent that the tag was issued for. A stream
- * that starts in the compacted prefix also names the fingerprint of that prefix's contents.
+ * be completed while the log grows: If-Range selects the extent that the tag was issued for.
+ * For a stream that starts in the compacted prefix, it also names the prefix's fingerprint.
  */
 import type { PartitionKey } from '../../base/partition-key.js';
 import type { Offset } from '../../base/units.js';

@@ -3,8 +3,9 @@
  * treats all input as untrusted. The reports are printed as JSON, so their keys are public.
  */
 import type { FilePosition, LeaderEpoch, Offset, WallMs } from '../../base/units.js';
-import { type BatchHeader, nextOffsetOf } from '../../records/batch.js';
+import { type BatchHeader, CONTROL_BIT, nextOffsetOf } from '../../records/batch.js';
 import { type Decompress, iterateRecords } from '../../records/records.js';
+import { readMarker } from '../../records/transaction-marker.js';
 import { type DamageKind, findValidBatch, scanBatches } from '../segment/batch-scan.js';
 import { readCheckpoint } from '../checkpoint/replica-state.js';
 import {
@@ -49,6 +50,9 @@ export type BatchReport = {
   readonly baseSequence: number;
   /** The verified checksum from the header. */
   readonly crc: number;
+  /** Set for a transaction marker, which has no `records`. */
+  readonly marker?: 'commit' | 'abort';
+  readonly coordinatorEpoch?: number;
   readonly records?: readonly RecordReport[];
 };
 
@@ -255,9 +259,18 @@ class FileCheck {
     const { magic: _, ...fields } = header;
     const report = { filePosition, ...fields, lastOffset: nextOffsetOf(header) - 1 };
     const { lastOffsetDelta: __, ...shown } = report;
-    if (this.#options.hasRecords !== true) return shown;
+    const { hasRecords = false } = this.#options;
+    const isControl = (header.attributes & CONTROL_BIT) !== 0;
+    const empty = hasRecords ? { ...shown, records: [] } : shown;
+    if (header.recordCount === 0 || !(hasRecords || isControl)) return empty;
     const bytes = Buffer.alloc(header.sizeBytes);
     this.#disk.readAt(this.#file, filePosition, bytes, 0, header.sizeBytes);
+    if (isControl) {
+      const marker = readMarker(bytes, 0);
+      if (marker === null) return empty;
+      const { isCommit, coordinatorEpoch } = marker;
+      return { ...empty, marker: isCommit ? 'commit' : 'abort', coordinatorEpoch };
+    }
     const records: RecordReport[] = [];
     for (const record of iterateRecords(bytes, 0, this.#options.decompress)) {
       const { offset, timestamp, key, value } = record;

@@ -5,6 +5,7 @@
 import kafkajs, { type Producer, type Transaction } from 'kafkajs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import type { BatchReport } from '#src/log/scrub/verify.js';
 import { recordPages } from '#src/service/record-pages.js';
 import { TestCluster } from '../../support/cluster.js';
 import { waitFor } from '../../support/wait-for.js';
@@ -152,6 +153,21 @@ test('txn abort fences the producer and discards its offsets', async () => {
   await waitFor('the marker', async () => (await read(1, 'offset=10'))[1] === 12);
   assert.is(await consume('-g', 'k', '-o', '9'), '');
   assert.is((await cluster.json<{ lag: number }>(['group', 'describe', 'k'])).lag, 0);
+});
+
+test('log dump names markers, and does not list them as records', async () => {
+  const { contents } = await cluster.json<{ contents: BatchReport[] }>([
+    'log',
+    'dump',
+    cluster.dataDir,
+    '--records',
+  ]);
+  const markers = contents.filter(({ marker }) => marker !== undefined);
+  assert.equal([...new Set(markers.map(({ marker }) => marker))].sort(), ['abort', 'commit']);
+  assert.equal(
+    markers.flatMap(({ records }) => records),
+    [],
+  );
 });
 
 test.run();

@@ -68,6 +68,7 @@ class World {
       nodeId: 1,
       clock: { ...systemClock, monotonicMs: () => this.nowMs, wallMs: () => 0 },
       sent: () => {},
+      settings: {} as HttpContext['settings'],
       image: () => {
         const topics = new Map(['t', '__consumer_offsets'].map((name) => [name, TOPIC]));
         return { topics } as unknown as ClusterImage;
