@@ -151,6 +151,20 @@ const REPLICATION = {
     unit: 'count',
     help: 'Partitions of the cluster without a leader, as far as this node knows.',
   },
+  lograft_last_stable_offset_lag: {
+    type: 'gauge',
+    labels: ['topic', 'partition'],
+    unit: 'count',
+    help: 'Committed offsets that undecided transactions hide from read_committed consumers.',
+  },
+  lograft_oldest_open_transaction_seconds: {
+    type: 'gauge',
+    labels: [],
+    unit: 'seconds',
+    help:
+      'Age of the oldest open transaction in the partitions that this node leads, from the first ' +
+      'scrape that saw it. Beyond transaction.max.timeout.ms, the transaction is hanging.',
+  },
   lograft_log_size_bytes: {
     type: 'gauge',
     labels: ['topic', 'partition'],

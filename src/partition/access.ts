@@ -223,6 +223,9 @@ export type ReplicaStatus = {
   readonly inSync: readonly NodeId[];
   readonly logStartOffset: Offset;
   readonly highWatermark: Offset;
+  readonly lastStableOffset: Offset;
+  /** The age of the oldest open transaction, or 0. */
+  readonly openTransactionMs: number;
   readonly logEndOffset: Offset;
   /** Size of the local segments. */
   readonly logBytes: number;

@@ -618,6 +618,8 @@ export class Partition implements LocalPartition {
       inSync: replica.inSync(),
       logStartOffset: this.log.logStartOffset,
       highWatermark: replica.highWatermark,
+      lastStableOffset: this.lastStableOffset,
+      openTransactionMs: this.producers.transactions.oldestAgeMs(this.#clock.monotonicMs()),
       logEndOffset: this.log.logEnd.offset,
       logBytes: this.log.sizeBytes,
       openProduces: this.#acks.size,

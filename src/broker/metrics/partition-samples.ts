@@ -24,6 +24,8 @@ export function partitionSamples(page: MetricPage, input: ScrapeInput): void {
   page.set('lograft_quiet_replicas', {}, statuses.filter(({ isQuiet }) => isQuiet).length);
   page.set('lograft_under_replicated_partitions', {}, led.filter(isShort).length);
   page.set('lograft_leaderless_partitions', {}, leaderless(input));
+  const oldestMs = led.reduce((max, status) => Math.max(max, status.openTransactionMs), 0);
+  page.set('lograft_oldest_open_transaction_seconds', {}, oldestMs / 1_000);
   page.set('kafka_brokers', {}, [...image.brokers.values()].filter((b) => !b.isFenced).length);
   for (const { topicId, partitions } of image.topicsById.values()) {
     const topic = names.of(topicId);
@@ -38,6 +40,8 @@ export function partitionSamples(page: MetricPage, input: ScrapeInput): void {
     page.set('kafka_topic_partition_oldest_offset', labels, status.logStartOffset);
     page.set('kafka_topic_partition_replicas', labels, replicasOf(status, input));
     page.set('kafka_topic_partition_in_sync_replica', labels, status.inSync.length);
+    const lag = status.highWatermark - status.lastStableOffset;
+    page.set('lograft_last_stable_offset_lag', labels, lag);
     const flag = isShort(status) ? 1 : 0;
     page.set('kafka_topic_partition_under_replicated_partition', labels, flag);
   }

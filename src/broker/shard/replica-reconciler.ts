@@ -139,6 +139,8 @@ export class ReplicaReconciler {
       inSync: [],
       logStartOffset: -1,
       highWatermark: -1,
+      lastStableOffset: -1,
+      openTransactionMs: 0,
       logEndOffset: -1,
       logBytes: 0,
       openProduces: 0,

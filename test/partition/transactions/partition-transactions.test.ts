@@ -261,4 +261,20 @@ test('a replay that runs out of file descriptors stops the replica', () => {
   );
 });
 
+test('the status shows a transaction that stays open', () => {
+  const f = new Fixture();
+  const status = () => {
+    const { highWatermark, lastStableOffset, openTransactionMs } = f.partition.status();
+    return [highWatermark - lastStableOffset, openTransactionMs];
+  };
+  f.produce({ count: 3 });
+  f.commit();
+  assert.equal(status(), [3, 0]);
+  f.clock.nowMs += 9_000;
+  assert.equal(status(), [3, 9_000]);
+  f.end();
+  f.commit();
+  assert.equal(status(), [0, 0]);
+});
+
 test.run();
