@@ -249,10 +249,6 @@ export class PartitionLog {
     return this.prefix.sizeBytes + this.#segments.sizeBytes;
   }
 
-  get activeBaseOffset(): Offset {
-    return this.#segments.active.baseOffset;
-  }
-
   /** The reason why the log rejects writes, or null. */
   get failure(): LograftError | null {
     return this.#health.failure ?? this.#wal.failure ?? this.#coverage.failure;
@@ -446,7 +442,7 @@ export class PartitionLog {
     try {
       if (this.prefix.isStale(staged) || !this.prefix.canEndAt(endOffset)) return false;
       this.#checkWritable();
-      if (this.activeBaseOffset < endOffset) this.rollSegment();
+      if (this.#segments.active.baseOffset < endOffset) this.rollSegment();
       const hiddenBytes = this.#health.read(() => this.#reader.filePositionOf(endOffset));
       const prefix = staged.change(hiddenBytes, this.logStartOffset);
       this.#apply({ kind: 'prefix', start: positionBefore(this.#state, endOffset), prefix });

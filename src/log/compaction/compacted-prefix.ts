@@ -13,7 +13,6 @@ import { LograftError } from '../../base/errors.js';
 import type { Offset } from '../../base/units.js';
 import type { ReplicaState } from '../checkpoint/replica-state.js';
 import { CorruptLogError } from '../disk/storage-error.js';
-import { truncateEpochs } from '../epoch-history.js';
 import type { LogConfig } from '../log-config.js';
 import type { LogHealth } from '../log-health.js';
 import { type RetainedSegment, totalBytes } from '../retention.js';
@@ -115,9 +114,7 @@ export class CompactedPrefix {
   /** Pins the current generation for a transfer. Throws CORRUPT if it is damaged. */
   export(): PrefixExport {
     assert(this.#current !== null, 'only a log with a compacted prefix exports it');
-    const { start: to, epochs, votersBefore, logStartOffset } = this.#o.state;
-    const reset = { to, epochs: truncateEpochs(epochs, to), voters: votersBefore ?? null };
-    return new PrefixExport(this.#current, this.#o.health, logStartOffset, reset);
+    return new PrefixExport(this.#current, this.#o.health, this.#o.state.logStartOffset);
   }
 
   /** Starts receiving another replica's export. Throws storage errors. */

@@ -11,7 +11,6 @@ import type { Disk, DiskFile, SyncDone } from '../disk/disk.js';
 import { CorruptLogError, asStorageError, storageError } from '../disk/storage-error.js';
 import type { LogConfig } from '../log-config.js';
 import type { LogHealth } from '../log-health.js';
-import type { LogReset } from '../log-types.js';
 import { totalBytes } from '../retention.js';
 import type { Generation, StoredBlock } from './generation.js';
 import { type Manifest, decodeManifest, encodeManifest, isBlockValid } from './manifest.js';
@@ -24,8 +23,6 @@ const MANIFEST_BYTES_MAX = 512 << 20;
 const NO_BYTES = Buffer.alloc(0);
 
 export class PrefixExport {
-  /** The log's history at the end of the prefix. It is not part of the stream. */
-  readonly reset: LogReset;
   readonly fingerprint: string;
   readonly sizeBytes: number;
   readonly #generation: Generation;
@@ -36,14 +33,13 @@ export class PrefixExport {
   #last: { readonly stored: StoredBlock; readonly bytes: Buffer } | null = null;
   #unpin: (() => void) | null;
 
-  constructor(generation: Generation, health: LogHealth, startOffset: Offset, reset: LogReset) {
+  constructor(generation: Generation, health: LogHealth, startOffset: Offset) {
     const { manifest, damage } = generation;
     if (manifest === null || damage !== null) throw new CorruptLogError(damage?.offset ?? 0);
     const segments = manifest.segments.filter(({ nextOffset }) => nextOffset > startOffset);
     const encoded = encodeManifest({ ...manifest, startOffset, segments });
     this.#head = Buffer.concat([Buffer.alloc(LENGTH_BYTES), encoded]);
     this.#head.writeUInt32BE(encoded.length);
-    this.reset = reset;
     this.fingerprint = generation.fingerprint;
     this.sizeBytes = this.#head.length + totalBytes(segments);
     this.#shift = this.sizeBytes - totalBytes(manifest.segments);

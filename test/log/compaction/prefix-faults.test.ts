@@ -14,10 +14,10 @@ const CHANGING = [...ALLOCATING, ...SYNCING, 'truncate', 'unlink', 'removeTree']
 
 const leader = PrefixBench.filled(20);
 leader.compact(34, (offset) => offset % 6 === 2);
-const exported = leader.log.prefix.export();
-const stream = leader.stream(exported);
+const stream = leader.stream(leader.log.prefix.export());
+const reset = { to: leader.log.logStart, epochs: leader.log.epochs, voters: null };
 
-const install = (bench: PrefixBench) => bench.log.resetTo(exported.reset, bench.receive(stream));
+const install = (bench: PrefixBench) => bench.log.resetTo(reset, bench.receive(stream));
 const clean = (bench: PrefixBench) => bench.compact(34, (offset) => offset % 6 === 2);
 const repair = (bench: PrefixBench) => assert.ok(bench.log.swapPrefix(bench.receive(stream)));
 const compacted = () => PrefixBench.compacted(OPTIONS);
