@@ -1,5 +1,5 @@
 /** Compaction across the replicas of an in-process cluster. Node 1 leads at first. */
-import type { Admin } from 'kafkajs';
+import kafkajs, { type Admin } from 'kafkajs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { RACK_AWARE_SELECTOR } from '#src/config/settings.js';
@@ -7,12 +7,13 @@ import { type LogLine, startCluster, type TestCluster } from '#src/testing/start
 import { kafkaOf, readTopic, until } from '../../testing/kafka.js';
 import { KeyedTopic, TOPIC } from './keyed-topic.js';
 
-const RETENTION_MS = 6_000;
-const WAIT_MS = 5_000;
+const RETENTION_MS = 2_000;
+const WAIT_MS = 2_000;
 const PRODUCER = { producerId: 7, producerEpoch: 0, baseSequence: 0 };
 let cluster: TestCluster;
 let topic: KeyedTopic;
 let lines: LogLine[];
+let configs: Setup['configs'];
 
 type Setup = {
   readonly replicas?: number[];
@@ -20,7 +21,7 @@ type Setup = {
   readonly settings?: Record<string, number>;
 };
 
-async function start({ replicas = [1, 2, 3], configs, settings }: Setup = {}): Promise<void> {
+async function start({ replicas = [1, 2, 3], configs: own, settings }: Setup = {}): Promise<void> {
   lines = [];
   cluster = await startCluster({
     racks: ['1', '2', '3'],
@@ -33,15 +34,23 @@ async function start({ replicas = [1, 2, 3], configs, settings }: Setup = {}): P
     onLog: (line) => lines.push(line),
   });
   topic = new KeyedTopic(cluster.brokers, cluster.clock.now);
-  const configEntries = Object.entries({
-    'cleanup.policy': 'compact',
-    'max.compaction.lag.ms': 500,
-    'delete.retention.ms': RETENTION_MS,
-    ...configs,
-  }).map(([name, value]) => ({ name, value: String(value) }));
+  configs = { 'cleanup.policy': 'compact', 'max.compaction.lag.ms': 500, ...own };
+  const configEntries = currentConfigs();
   const topics = [{ topic: TOPIC, replicaAssignment: [{ partition: 0, replicas }], configEntries }];
   await withAdmin((admin) => admin.createTopics({ topics }));
   await cluster.settle();
+}
+
+function currentConfigs(): { name: string; value: string }[] {
+  return Object.entries({ ...configs }).map(([name, value]) => ({ name, value: String(value) }));
+}
+
+/** Until this is called tombstones stay, however slowly the test runs. */
+async function expireTombstones(afterMs = 0): Promise<void> {
+  configs = { ...configs, 'delete.retention.ms': afterMs };
+  const type = kafkajs.ConfigResourceTypes.TOPIC;
+  const resources = [{ type, name: TOPIC, configEntries: currentConfigs() }];
+  await withAdmin((admin) => admin.alterConfigs({ validateOnly: false, resources }));
 }
 
 async function withAdmin<T>(use: (admin: Admin) => Promise<T>): Promise<T> {
@@ -76,6 +85,8 @@ test('an idle partition is compacted on every replica, and then left alone', asy
   await start({ configs: { 'max.compaction.lag.ms': 1e9, 'segment.ms': 2_000 } });
   await topic.write(1, 'a=1 b=1 c=1 a=2 b');
   await reach('c=1 a=2 b');
+  await cluster.clock.advance(1_000);
+  await expireTombstones();
   await reach('c=1 a=2');
   await cluster.clock.advance(RETENTION_MS);
   // The point, the offset that all have cleaned, and the horizon.
@@ -102,17 +113,19 @@ test('a tombstone outlasts a follower that still has the value', async () => {
   await start();
   await topic.write(1, 'a=1 b=0 b=1');
   await reach('a=1 b=1');
+  await expireTombstones(RETENTION_MS);
   cluster.kill(3);
   await topic.write(1, 'a');
   await reach('b=1 a', [1, 2]);
   await cluster.clock.advance(2 * RETENTION_MS);
-  await cluster.start(3);
-  await reach('b=1 a');
-  assert.is(count('prefix installed'), 1);
-  // A consumer may have read the value from node 3 just now.
-  await cluster.clock.advance(1_000);
   assert.is(await topic.read(1), 'b=1 a');
+  const returnedMs = cluster.clock.now();
+  await cluster.start(3);
+  await reach('b=1', [1]);
+  // A consumer may have read the value from node 3 after its return.
+  assert.ok(cluster.clock.now() - returnedMs >= RETENTION_MS);
   await reach('b=1');
+  assert.is(count('prefix installed'), 1);
 });
 
 for (const durability of ['synced', 'cached']) {
@@ -123,6 +136,8 @@ for (const durability of ['synced', 'cached']) {
     await reach('a b=1');
     for (const nodeId of cluster.nodeIds) cluster.kill(nodeId);
     for (const nodeId of cluster.nodeIds) await cluster.start(nodeId);
+    await reach('a b=1');
+    await expireTombstones();
     await reach('b=1');
     assert.is(await topic.write(leader(), 'a=1', PRODUCER), 0, 'a retry is a duplicate');
     assert.is(await topic.read(leader()), 'b=1');
@@ -159,6 +174,7 @@ test('a disk that fills during cleaning loses nothing and keeps tombstones', asy
   cluster.slowDisk(3, 400);
   await reach('b=1 a', [1, 2]);
   cluster.fillDisk(3);
+  await expireTombstones();
   await cluster.clock.advance(2 * RETENTION_MS);
   assert.equal([await topic.read(1), await topic.read(3)], ['b=1 a', 'a=1 b=1 a']);
   const failures = count('log cleaning failed');
