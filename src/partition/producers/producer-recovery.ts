@@ -35,10 +35,12 @@ export function openProducers(
   const isThere = options.isCleanStop && disk.fileSize(path) > 0;
   const snapshot = isThere ? parseProducers(readWhole(disk, path), crc32c) : null;
   if (isThere && snapshot === null) options.onCorruption?.(SNAPSHOT);
-  if (snapshot !== null && snapshot.endOffset === log.logEnd.offset) {
+  const isCurrent = snapshot !== null && snapshot.endOffset === log.logEnd.offset;
+  // Only the snapshot refers to the pages of the last run.
+  if (!isCurrent && log.logEnd.offset > 0) store.removeAll();
+  if (isCurrent) {
     producers.restore(snapshot.endOffset, snapshot.producers, snapshot.transactions);
   } else {
-    if (log.logEnd.offset > 0) store.removeAll();
     replayProducers(disk, log, producers);
   }
   disk.unlink(path);
