@@ -161,10 +161,10 @@ export class BrokerNode implements Victim {
 
   #newDisk(): MemoryDisk {
     const disk = newDisk(this, this.directory);
-    const rename = disk.rename.bind(disk);
-    disk.rename = (from, to) => {
-      rename(from, to);
-      if (to.includes(`/${TOPIC}-`)) this.#o.onStep(this, 'rename');
+    const sync = disk.sync.bind(disk);
+    disk.sync = (file, done) => {
+      sync(file, done);
+      if (file.path.includes('/compacted-')) this.#o.onStep(this, 'prefix-sync');
     };
     return disk;
   }

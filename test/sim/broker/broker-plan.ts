@@ -1,8 +1,13 @@
 /** The plan of a whole-broker simulation: settings, load, faults and operations, as data. */
 import { Prng } from '#src/base/prng.js';
 import type { RuntimeTuning } from '#src/coordinator/limits.js';
-import type { Keep } from '#src/testing/memory-disk.js';
-import { makeFaults, makeSlowWrites, mergeFaults, type TimedFault } from '../plan-faults.js';
+import {
+  type Fault,
+  makeFaults,
+  makeSlowWrites,
+  mergeFaults,
+  type TimedFault,
+} from '../plan-faults.js';
 
 export const BROKER_PROFILES = ['transactions', 'compaction'] as const;
 export type BrokerProfile = (typeof BROKER_PROFILES)[number];
@@ -10,20 +15,22 @@ export type BrokerProfile = (typeof BROKER_PROFILES)[number];
 export const PARTITIONS = 2;
 export const REPLICAS = 3;
 
-/** Moments that a crash can be aimed at, because a random time rarely hits them. */
-export type Step = 'transaction-state' | 'marker' | 'cleaning' | 'rename';
+/** Moments that a fault can be aimed at, because a random time rarely hits them. */
+export type Step = 'transaction-state' | 'marker' | 'cleaning' | 'prefix-sync';
 
-/** Crashes the node that takes the step, `delayMs` later, after `skips` such steps have passed. */
-export type AimedCrash = {
-  readonly kind: 'crash-at';
+type NodeFault = Extract<Fault, { node: number }>;
+
+/** Hits the node that takes the step, `delayMs` later, after `skips` such steps have passed. */
+export type AimedFault = {
+  readonly kind: 'aim';
   readonly step: Step;
   readonly skips: number;
   readonly delayMs: number;
-  readonly keep: Keep;
+  readonly fault: NodeFault;
 };
 
 export type BrokerOperation =
-  | AimedCrash
+  | AimedFault
   /** A second process starts with the same transactional id, and the first keeps running. */
   | { readonly kind: 'zombie'; readonly producer: number }
   | { readonly kind: 'reassign'; readonly partition: number }
@@ -64,18 +71,7 @@ export function makeBrokerPlan(seed: number, profile: BrokerProfile): BrokerPlan
   const random = new Prng(seed);
   const isCompacted = profile === 'compaction';
   const nodes = random.pick([3, 3, 4]);
-  const faultsUntilMs = random.int(6_000, 20_000);
-  const shape = { nodes, faultsUntilMs, profile: 'harsh', durability: 'synced' } as const;
-  // With all faults of a harsh plan, few transactions and cleanings would complete.
-  const faultShare = random.pick([0.2, 0.5, 1]);
-  const faults = mergeFaults(
-    makeFaults(random.fork(), shape),
-    makeSlowWrites(random.fork(), shape),
-  ).filter(() => random.chance(faultShare));
-  const absence: TimedFault = {
-    atMs: random.int(0, faultsUntilMs / 2),
-    fault: { kind: 'kill', node: random.int(1, nodes + 1), downMs: faultsUntilMs },
-  };
+  const faultsUntilMs = random.int(5_000, 14_000);
   return {
     seed,
     profile,
@@ -92,12 +88,35 @@ export function makeBrokerPlan(seed: number, profile: BrokerProfile): BrokerPlan
     syncMsMax: random.pick([1, 5, 30]),
     prefixChunkBytes: random.pick([200, 2_000, 1 << 20]),
     faultsUntilMs,
-    faults: random.chance(0.5) ? mergeFaults(faults, [absence]) : faults,
+    faults: makeTimedFaults(random.fork(), nodes, faultsUntilMs),
     operations: Array.from({ length: random.int(2, 14) }, () => ({
       atMs: random.int(0, faultsUntilMs),
       operation: makeOperation(random, isCompacted),
     })).sort((a, b) => a.atMs - b.atMs),
   };
+}
+
+function makeTimedFaults(random: Prng, nodes: number, faultsUntilMs: number): TimedFault[] {
+  const shape = { nodes, faultsUntilMs, profile: 'harsh', durability: 'synced' } as const;
+  // With all faults of a harsh plan, few transactions and cleanings would complete.
+  const share = random.pick([0.2, 0.5, 1]);
+  const common = mergeFaults(makeFaults(random.fork(), shape), makeSlowWrites(random.fork(), shape))
+    .filter(({ fault }) => fault.kind !== 'wipe' && fault.kind !== 'rot')
+    .filter(() => random.chance(share));
+  // Only this node ever loses synced data.
+  const node = random.int(1, nodes + 1);
+  const needingCopies = Array.from({ length: random.int(0, 5) }, () => {
+    const flip = { kind: 'rot', node, isClean: random.chance(0.5), downMs: 200 } as const;
+    const fault = random.pick<Fault>([
+      { kind: 'kill', node: random.int(1, nodes + 1), downMs: faultsUntilMs },
+      { kind: 'isolate', node: random.int(1, nodes + 1), forMs: 3_000 },
+      { kind: 'wipe', node, downMs: 200 },
+      { ...flip, file: 'log' },
+      { ...flip, file: random.pick(['log', 'index'] as const) },
+    ]);
+    return { atMs: random.int(0, faultsUntilMs), fault };
+  });
+  return mergeFaults(common, needingCopies);
 }
 
 function makeSettings(random: Prng): Settings {
@@ -111,7 +130,7 @@ function makeSettings(random: Prng): Settings {
     'replica.selector.class': 'org.apache.kafka.common.replica.RackAwareReplicaSelector',
     'offsets.topic.num.partitions': 1,
     'transaction.state.log.num.partitions': random.pick([1, 2]),
-    'log.cleaner.replica.wait.ms': random.pick([0, 1_000, 60_000]),
+    'log.cleaner.replica.wait.ms': random.pick([0, 0, 1_000, 60_000]),
     'log.cleaner.backoff.ms': random.pick([100, 500]),
     'log.cleaner.dedupe.buffer.size': random.pick([1_024, 65_536]),
   };
@@ -129,7 +148,7 @@ function makeTopicConfigs(random: Prng, isCompacted: boolean): Settings {
     'delete.retention.ms': random.pick([0, 500, 3_000]),
     'min.cleanable.dirty.ratio': random.pick([0.01, 0.5]),
     'min.compaction.lag.ms': random.pick([0, 0, 700]),
-    'max.compaction.lag.ms': random.pick([1_000, 4_000]),
+    'max.compaction.lag.ms': random.pick([700, 700, 3_000]),
   };
 }
 
@@ -152,11 +171,23 @@ function makeOperation(random: Prng, isCompacted: boolean): BrokerOperation {
   if (draw < 0.2) return { kind: 'zombie', producer: random.int(0, 3) };
   if (draw < 0.45) return { kind: 'reassign', partition };
   if (draw < 0.55) return { kind: 'delete-records', partition, share: random.float() };
+  const steps: Step[] = isCompacted ? ['cleaning', 'prefix-sync'] : ['transaction-state', 'marker'];
+  const node = 0;
+  const downMs = random.pick([20, 1_500]);
+  const forMs = random.pick([50, 1_500]);
   return {
-    kind: 'crash-at',
-    step: random.pick<Step>(isCompacted ? ['cleaning', 'rename'] : ['transaction-state', 'marker']),
-    skips: random.int(0, 6),
-    delayMs: random.pick([0, 1, 10]) * random.float(),
-    keep: random.pick<Keep>(['all', 'all', 'none', 'prefix', 'random']),
+    kind: 'aim',
+    step: random.pick(steps),
+    skips: random.int(0, 12),
+    delayMs: random.pick([0, 1, 10, 40]) * random.float(),
+    fault: random.pick<NodeFault>([
+      { kind: 'kill', node, downMs },
+      { kind: 'kill-in-write', node, writes: random.int(0, 4), downMs },
+      { kind: 'power', node, keep: 'none', downMs },
+      { kind: 'power', node, keep: 'random', downMs },
+      { kind: 'full-disk', node, forMs },
+      { kind: 'isolate', node, forMs },
+      { kind: 'pause', node, forMs },
+    ]),
   };
 }

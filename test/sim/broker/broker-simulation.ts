@@ -45,7 +45,7 @@ class BrokerSimulation {
     const ledger = new Ledger();
     const logs = Array.from({ length: PARTITIONS }, (_, i) => new CommittedLog(i, world, ledger));
     this.#context = { world, plan, random, wires: network.wires, ledger, logs, phase: 'faults' };
-    this.#cluster = new SimCluster(this.#context);
+    this.#cluster = new SimCluster(this.#context, (fault) => this.#injector.inject(fault));
     const { nodes } = this.#cluster;
     this.#operator = new Operator(this.#context, nodes);
     this.#injector = new Injector({
@@ -157,7 +157,7 @@ class BrokerSimulation {
 
   #operate(operation: BrokerOperation): void {
     switch (operation.kind) {
-      case 'crash-at':
+      case 'aim':
         return this.#cluster.aim(operation);
       case 'reassign':
         return this.#spawn('a reassignment', this.#operator.reassign(operation.partition));

@@ -1,4 +1,4 @@
-/** The simulated brokers. Feeds their commits to the reference model, and aims crashes at steps. */
+/** The simulated brokers. Feeds their commits to the reference model, and aims faults at steps. */
 import { TRANSACTIONS_TOPIC } from '#src/base/partition-key.js';
 import { epochOfOffset } from '#src/log/epoch-history.js';
 import type { Partition } from '#src/partition/partition.js';
@@ -6,9 +6,9 @@ import type { Shard } from '#src/partition/shard/shard.js';
 import { CONTROL_BIT, readBatchHeader } from '#src/records/batch.js';
 import type { MemoryDisk } from '#src/testing/memory-disk.js';
 import { TOPIC } from '../node-config.js';
-import type { CorruptibleFile } from '../plan-faults.js';
+import type { CorruptibleFile, Fault } from '../plan-faults.js';
 import { BrokerNode } from './broker-node.js';
-import { type AimedCrash, REPLICAS, type Step } from './broker-plan.js';
+import { type AimedFault, REPLICAS, type Step } from './broker-plan.js';
 import type { CommittedLog } from './committed-log.js';
 import type { ClientContext } from './kafka-client.js';
 
@@ -17,12 +17,14 @@ type PlacedReplica = { node: BrokerNode; model: CommittedLog; partition: Partiti
 export class SimCluster {
   readonly nodes: readonly BrokerNode[];
   readonly #context: ClientContext;
-  /** The number of steps that each crash still skips. */
-  readonly #aimed = new Map<AimedCrash, number>();
+  readonly #inject: (fault: Fault) => void;
+  /** The number of steps that each fault still skips. */
+  readonly #aimed = new Map<AimedFault, number>();
 
-  constructor(context: ClientContext) {
+  constructor(context: ClientContext, inject: (fault: Fault) => void) {
     const { plan, world, wires, random } = context;
     this.#context = context;
+    this.#inject = inject;
     this.nodes = Array.from({ length: plan.nodes }, (_, i) => {
       return new BrokerNode({
         ...{ nodeId: i + 1, plan, world, wires, random: random.fork() },
@@ -42,8 +44,8 @@ export class SimCluster {
     );
   }
 
-  aim(crash: AimedCrash): void {
-    this.#aimed.set(crash, crash.skips);
+  aim(aimed: AimedFault): void {
+    this.#aimed.set(aimed, aimed.skips);
   }
 
   onOpened(shard: Shard, partition: Partition): void {
@@ -106,14 +108,15 @@ export class SimCluster {
   }
 
   #onStep(node: BrokerNode, step: Step): void {
-    const { world, random, phase } = this.#context;
-    for (const [crash, skips] of this.#aimed) {
-      if (crash.step !== step || phase !== 'faults') continue;
-      this.#aimed.set(crash, skips - 1);
+    const { world, phase } = this.#context;
+    if (phase !== 'faults') return;
+    for (const [aimed, skips] of this.#aimed) {
+      if (aimed.step !== step) continue;
+      this.#aimed.set(aimed, skips - 1);
       if (skips > 0) continue;
-      this.#aimed.delete(crash);
-      world.fault(`crash-at-${step}`);
-      world.after(crash.delayMs, () => node.crash(crash.keep, random));
+      this.#aimed.delete(aimed);
+      world.fault(`aimed-at-${step}`);
+      world.after(aimed.delayMs, () => this.#inject({ ...aimed.fault, node: node.nodeId }));
     }
   }
 }

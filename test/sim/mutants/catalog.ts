@@ -547,4 +547,92 @@ export const MUTANTS: readonly Mutant[] = [
       },
     ],
   },
+
+  // Transactions
+  {
+    name: 'open-transaction-is-stable',
+    killedBy: { seed: 1, profile: 'transactions' },
+    patches: [
+      {
+        in: 'src/partition',
+        find: 'if (this.#unstable.size === 0) return limit;',
+        replace: 'return limit;',
+      },
+    ],
+  },
+  {
+    name: 'transactional-write-not-verified',
+    killedBy: { seed: 1, profile: 'transactions' },
+    patches: [
+      {
+        in: 'src/partition',
+        find: '!this.#queue.has(producerId) && !opensTransaction()',
+        replace: '!isImplicitAdd || ($&)',
+      },
+    ],
+  },
+  {
+    name: 'late-end-txn-accepted',
+    killedBy: { seed: 1, profile: 'transactions' },
+    patches: [
+      {
+        in: 'src/transactions',
+        find: 'if (request.isEpochBumped && isBeforeBump(current, request))',
+        replace: "if (current.state === 'Ongoing') return prepare(current, request, inputs); $&",
+      },
+    ],
+  },
+  {
+    name: 'markers-not-resumed',
+    killedBy: { seed: 1, profile: 'transactions' },
+    patches: [
+      {
+        in: 'src/transactions',
+        find: 'this.#sendMarkers(transactionalId, transaction);',
+        replace: 'this.#store.set(transactionalId, complete(transaction, 0));',
+      },
+    ],
+  },
+  {
+    name: 'aborted-offsets-applied',
+    killedBy: { seed: 1, profile: 'transactions' },
+    patches: [{ in: 'src/groups', find: 'isCommit && isLive', replace: 'isLive' }],
+  },
+
+  // Compaction
+  {
+    name: 'aborted-record-supersedes',
+    killedBy: { seed: 1, profile: 'compaction' },
+    patches: [{ in: 'src/log', find: '|| aborted.isAborted(batch.header)', replace: '' }],
+  },
+  {
+    name: 'tombstone-removed-at-once',
+    killedBy: { seed: 1, profile: 'compaction' },
+    patches: [
+      { in: 'src/log', find: 'hasValue || this.#retainTombstone(offset)', replace: 'hasValue' },
+    ],
+  },
+  {
+    name: 'tombstone-does-not-supersede',
+    killedBy: { seed: 1, profile: 'compaction' },
+    patches: [{ in: 'src/log', find: 'keys.put(record.bytes', replace: 'if (record.hasValue) $&' }],
+  },
+  {
+    name: 'marker-removed-before-its-records',
+    killedBy: { seed: 1, profile: 'compaction' },
+    patches: [
+      { in: 'src/log', find: 'this.#awaitingMarker.delete(header.producerId)', replace: 'false' },
+    ],
+  },
+  {
+    name: 'aborted-range-outlives-marker',
+    killedBy: { seed: 1, profile: 'compaction' },
+    patches: [
+      {
+        in: 'src/partition',
+        find: 'producers.transactions.aborted.trim(staged.endOffset);',
+        replace: '',
+      },
+    ],
+  },
 ];
