@@ -2,6 +2,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { CorruptLogError } from '#src/log/disk/storage-error.js';
+import { reseal } from '../../native/sample-batch.js';
 import { Bench, DIRECTORY, makeBatch } from '../support.js';
 import { MemoryDisk } from '#src/testing/memory-disk.js';
 
@@ -115,6 +116,9 @@ test('a repair accepts only the matching committed batches', () => {
   assert.equal(scrub.repair(otherEpoch, logEnd.offset), { kind: 'unfit' });
   assert.equal(scrub.repair(tooLarge, logEnd.offset), { kind: 'unfit' });
   assert.equal(scrub.repair(second.subarray(0, 50), logEnd.offset), { kind: 'unfit' });
+  const emptied = Buffer.from(second.subarray(0, 61)).fill(0, 57);
+  emptied.writeInt32BE(49, 8);
+  assert.equal(scrub.repair(reseal(emptied), logEnd.offset), { kind: 'unfit' }, 'compacted');
   const damaged = rotten.subarray(BATCH_BYTES, 2 * BATCH_BYTES);
   assert.equal(scrub.repair(damaged, logEnd.offset), { kind: 'corrupt' });
   assert.equal(disk.contents(FIRST_SEGMENT), rotten, 'untouched');
