@@ -29,7 +29,7 @@ export interface Disk {
   /** Some writes are still buffered in memory and visible only through this Disk. */
   readonly isBehind: boolean;
   /** The write buffer is filling up, so writes may soon block. */
-  readonly hasManyActiveGroups: boolean;
+  readonly isBufferNearlyFull: boolean;
   /** Opens a file; a directory may be opened with 'read' in order to sync it. */
   openFile(path: string, mode: OpenMode): DiskFile;
   close(file: DiskFile): void;
@@ -138,7 +138,7 @@ export type WriteDone = (error: Error | null, hasStalled: boolean) => void;
 /** Defaults for a disk without a write buffer. */
 export abstract class WriteThrough {
   readonly isBehind = false;
-  hasManyActiveGroups = false;
+  isBufferNearlyFull = false;
 
   abstract writeAt(...args: Parameters<Disk['writeAt']>): void;
   abstract unlink(path: string): void;

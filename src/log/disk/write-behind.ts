@@ -84,7 +84,7 @@ export class WriteBehind extends DelegatingDisk<ThreadedDisk> implements Disk {
     return false;
   }
 
-  get hasManyActiveGroups(): boolean {
+  get isBufferNearlyFull(): boolean {
     return this.#waitingBytes > WRITE_BEHIND_BYTES_MAX / 2;
   }
 

@@ -87,7 +87,7 @@ export class PrefixDownload extends PrefixTask {
   #request(): void {
     const { readPrefix, self, disk } = this.context;
     // Wait for a nearly full write buffer instead of blocking on it.
-    this.#isRequestDue = disk.hasManyActiveGroups;
+    this.#isRequestDue = disk.isBufferNearlyFull;
     if (this.#isRequestDue) return;
     const { source, bounds } = this.#plan;
     const position = this.#install?.receivedBytes ?? 0;

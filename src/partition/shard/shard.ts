@@ -231,7 +231,7 @@ export class Shard {
   receive(group: PartitionKey, message: RaftMessage, bytes: Uint8Array, start: number): void {
     // Drop appends while the write buffer is nearly full, instead of blocking. The leader resends.
     const hasEntries = message.type === 'append' && message.slices.length > 0;
-    if (hasEntries && this.#options.disk.hasManyActiveGroups) return;
+    if (hasEntries && this.#options.disk.isBufferNearlyFull) return;
     // A message for a replica that is not open yet is dropped too.
     this.find(group)?.replica.receive(message, bytes, start);
   }

@@ -128,10 +128,10 @@ test('a disk that can take no more writes loses appends, which come again', () =
   const bench = new Bench();
   const spec = bench.open(0);
   const replica = bench.shard.find(spec.group)?.replica;
-  bench.disk.hasManyActiveGroups = true;
+  bench.disk.isBufferNearlyFull = true;
   bench.lead(spec, LEADER, 1);
   assert.is(replica?.logEnd.offset, 0);
-  bench.disk.hasManyActiveGroups = false;
+  bench.disk.isBufferNearlyFull = false;
   bench.lead(spec, LEADER, 1);
   assert.is(replica?.logEnd.offset, 1);
 });
