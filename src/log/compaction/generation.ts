@@ -21,6 +21,7 @@ import {
   readManifestFile,
 } from './manifest.js';
 import { BLOCK_BYTES } from './prefix-writer.js';
+import { ReadAhead } from './read-ahead.js';
 
 export type PrefixDamage = { readonly offset: Offset; readonly detail: string };
 
@@ -47,6 +48,7 @@ export class Generation {
   readonly blocks: readonly StoredBlock[];
   readonly #segments: readonly StoredSegment[];
   readonly #home: SegmentContext;
+  readonly #readAhead: ReadAhead;
   #damage: PrefixDamage | null = null;
   #pins = 0;
   /** Segments that end at or below this offset may be, and have been, deleted. */
@@ -55,6 +57,7 @@ export class Generation {
 
   constructor(home: SegmentContext, generation: number, manifest: Manifest | null) {
     this.#home = home;
+    this.#readAhead = new ReadAhead(home);
     this.folder = generationFolder(home.directory, generation);
     this.manifest = manifest;
     this.openedMs = home.clock.wallMs();
@@ -132,6 +135,12 @@ export class Generation {
       if (error !== null) done(storageError(error, `read ${file.path}`), bytes);
       else done(this.#verify(stored, bytes.subarray(0, count)), bytes);
     });
+  }
+
+  /** Starts loading the next blocks of the same segment into the page cache. */
+  readAheadOf({ segment, block }: StoredBlock): void {
+    const from = block.filePosition + block.sizeBytes;
+    this.#readAhead.request(this.fileOf(segment), from, segment.sizeBytes);
   }
 
   /** Records damage and returns false if the file is missing or has the wrong size. */

@@ -14,6 +14,7 @@ import { CorruptLogError } from '../disk/storage-error.js';
 import type { LogExtent, LogRange, TimestampOffset } from '../log-types.js';
 import { type OffsetRange, findRecord } from '../segment/record-search.js';
 import type { Generation, StoredBlock } from './generation.js';
+import { BLOCK_BYTES } from './prefix-writer.js';
 
 /** Bounds the time that one read spends verifying on the shard thread. */
 const RANGE_BYTES_MAX = 1 << 20;
@@ -33,6 +34,9 @@ export function locateInPrefix(
   const limit = Math.min(maxBytes, RANGE_BYTES_MAX);
   const range = { filePosition: 0, length: 0, baseOffset: 0, nextOffset: 0 };
   const extend = (stored: StoredBlock): boolean => {
+    // An oversized block is one batch, so it need not be read to see that it does not fit.
+    const { sizeBytes } = stored.block;
+    if (range.length > 0 && sizeBytes > Math.max(BLOCK_BYTES, limit - range.length)) return false;
     for (const { header, at } of batchesOf(generation, stored)) {
       const nextOffset = nextOffsetOf(header);
       if (nextOffset <= startOffset) continue;
@@ -54,6 +58,8 @@ export function locateInPrefix(
     if (range.length === 0 || !(error instanceof CorruptLogError)) throw error;
   }
   if (range.length === 0) return null;
+  const last = generation.blockIndexOf(range.nextOffset - 1);
+  generation.readAheadOf(generation.blocks[last] as StoredBlock);
   const { fd, path } = generation.fileOf(segment);
   return { fd, path, readBuffered: () => null, ...range };
 }
