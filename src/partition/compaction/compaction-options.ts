@@ -36,8 +36,9 @@ export type CompactionContext = CompactionOptions & {
   readonly counters: ShardCounters;
   readonly repairs: Repairs;
   readonly copies: ReplicationThrottle;
-  /** Whether writing a new prefix would take the space that the other partitions need. */
-  readonly isOutOfSpace: () => boolean;
+  readonly directory: string;
+  /** log.free.bytes.min */
+  readonly freeBytesMin: number;
   /** The cleaner found a corrupt batch. */
   readonly onCorruption: (partition: Partition, offset: Offset) => void;
 };

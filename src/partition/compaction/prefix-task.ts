@@ -9,9 +9,19 @@ import type { Partition } from '../partition.js';
 import type { CompactionContext } from './compaction-options.js';
 import type { Task } from './task-queue.js';
 
+/**
+ * The free space at which a task is abandoned. It is well above the reserve at which produce stops,
+ * so that output that does not fit leaves other topics writable. Cleaning frees space, so on a disk
+ * that is nearly full already it may use half of the reserve.
+ */
+export function freeBytesFloor(freeBytesAtStart: number, reserveBytes: number): number {
+  return Math.min(4 * reserveBytes, Math.max(freeBytesAtStart, reserveBytes) / 2);
+}
+
 export abstract class PrefixTask implements Task {
   protected readonly context: CompactionContext;
   protected readonly partition: Partition;
+  #freeBytesFloor: number | null = null;
   #staged: StagedPrefix | null = null;
   /** Cancels the job or request in flight. */
   protected cancelStep: (() => void) | null = null;
@@ -60,7 +70,7 @@ export abstract class PrefixTask implements Task {
     if (this.partition.failure !== null) return this.end(false);
     try {
       if (error !== null) throw error;
-      if (this.context.isOutOfSpace()) throw new LograftError('STORAGE_FULL', 'the disk is full');
+      this.#checkSpace();
       work();
     } catch (thrown) {
       const failure = asStorageError(thrown, `compact ${this.partition.log.directory}`);
@@ -84,5 +94,13 @@ export abstract class PrefixTask implements Task {
     const done = this.#done;
     this.cancel();
     done?.(isSuccess);
+  }
+
+  #checkSpace(): void {
+    const { disk, directory, freeBytesMin } = this.context;
+    const freeBytes = disk.freeBytes(directory);
+    this.#freeBytesFloor ??= freeBytesFloor(freeBytes, freeBytesMin);
+    if (freeBytes > this.#freeBytesFloor) return;
+    throw new LograftError('STORAGE_FULL', 'the disk has no space for a copy of the compacted log');
   }
 }

@@ -111,8 +111,6 @@ export class Shard {
         counters: this.#counters,
         repairs: this.repairs,
         copies: this.#copies,
-        // Cleaning frees space, so it may use half of the reserve at which produce stops.
-        isOutOfSpace: () => options.disk.freeBytes(options.directory) <= options.freeBytesMin / 2,
         onCorruption: this.#listener.damaged,
       });
     this.#quiet = new QuiescenceTracker({

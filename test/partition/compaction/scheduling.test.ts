@@ -1,7 +1,8 @@
-/** The tombstone horizon and the task queue. */
+/** The tombstone horizon, the task queue and the disk space of a task. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { NO_COMPACTION } from '#src/base/control-entry.js';
+import { freeBytesFloor } from '#src/partition/compaction/prefix-task.js';
 import { TaskQueue } from '#src/partition/compaction/task-queue.js';
 import { advanceHorizon } from '#src/partition/compaction/tombstone-horizon.js';
 
@@ -44,6 +45,11 @@ test('tasks take turns, and a failing one backs off', () => {
   for (const name of 'xab') queue.request(name);
   for (; nowMs < 16; nowMs++) queue.tick(nowMs);
   assert.is(started, 'xababxabababaxba');
+});
+
+test('a task stays clear of the produce reserve unless the disk is nearly full', () => {
+  const floors = [10_000, 200, 60, 0].map((freeBytes) => freeBytesFloor(freeBytes, 64));
+  assert.equal(floors, [256, 100, 32, 32]);
 });
 
 test.run();
