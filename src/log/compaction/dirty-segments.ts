@@ -11,8 +11,11 @@ import type { CleaningSource } from './cleaning-plan.js';
 
 export type DirtySegment = RetainedSegment & {
   readonly baseOffset: Offset;
-  /** The maximum timestamp of the first batch, or -1. */
+  /** The maximum timestamp of the first batch. `firstAppendMs` if it is missing or later. */
   readonly firstTimestamp: WallMs;
+  /** Upper bounds by this node's clock, which start over when the log is opened. */
+  readonly firstAppendMs: WallMs;
+  readonly lastAppendMs: WallMs;
 };
 
 /** Oldest first. The last one is active. */
@@ -22,12 +25,16 @@ export function dirtySegments(view: LogView): DirtySegment[] {
     .filter((it) => it.nextOffset > state.start.offset || it === segments.at(-1))
     .map((segment) => {
       const { offset, filePosition } = segment.start;
+      const { firstAppendMs } = segment;
+      const first = firstTimestampOf(view, segment);
       return {
         baseOffset: offset,
         nextOffset: segment.nextOffset,
         sizeBytes: segment.sizeBytes - filePosition,
-        maxTimestamp: segment.maxTimestamp,
-        firstTimestamp: firstTimestampOf(view, segment),
+        maxTimestamp: segment.forRetention().maxTimestamp,
+        firstTimestamp: first < 0 ? firstAppendMs : Math.min(first, firstAppendMs),
+        firstAppendMs,
+        lastAppendMs: segment.lastAppendMs(),
       };
     });
 }
@@ -50,7 +57,10 @@ export function tailSources(view: LogView, reader: LogReader, endOffset: Offset)
 
 function firstTimestampOf({ home }: LogView, segment: Segment): WallMs {
   const { filePosition } = segment.start;
-  if (filePosition === segment.sizeBytes) return -1;
+  if (filePosition === segment.sizeBytes || segment.maxTimestamp < 0) return -1;
   if (segment.firstTimestamp >= 0) return segment.firstTimestamp;
-  return headerAt(home.disk, segment.file, filePosition, segment.sizeBytes)?.maxTimestamp ?? -1;
+  // Cached, or every check would open and read each segment from before the last restart.
+  const header = headerAt(home.disk, segment.file, filePosition, segment.sizeBytes);
+  segment.firstTimestamp = header?.maxTimestamp ?? -1;
+  return segment.firstTimestamp;
 }

@@ -55,12 +55,14 @@ export class Segment {
   maxTimestampOffset: Offset = -1;
   /** maxTimestamp of the first batch, for segment.ms; -1 when there is none or it is unknown. */
   firstTimestamp: WallMs = -1;
+  /** No earlier than the append of the first visible batch, by this node's clock. */
+  firstAppendMs: WallMs;
   /** False until the first write creates the files. */
   hasFiles = true;
   /** Truncation count. A truncation invalidates syncs that started before it. */
   truncations = 0;
   readonly #context: SegmentContext;
-  /** When retention first looked at the segment after its last append. */
+  /** When {@link lastAppendMs} was first called after the last append. */
   #unchangedSinceMs: WallMs | null = null;
   /** Built lazily, since most partitions of a large cluster are never written. */
   #path: string | null = null;
@@ -79,6 +81,7 @@ export class Segment {
     this.#context = home;
     this.baseOffset = baseOffset;
     this.nextOffset = baseOffset;
+    this.firstAppendMs = home.clock.wallMs();
     this.offsetIndex = new OffsetIndex(home.directory, baseOffset);
     this.timeIndex = new TimeIndex(home.directory, baseOffset);
     this.#start = { offset: baseOffset, filePosition: 0 };
@@ -92,6 +95,7 @@ export class Segment {
 
   /** Nothing before `start` is read from now on, so corruption there cannot affect the rest. */
   hideBefore(start: Boundary): void {
+    if (start.offset > this.#start.offset) this.firstAppendMs = this.#context.clock.wallMs();
     this.#start = start;
     this.#hint = start;
     this.firstTimestamp = -1;
@@ -210,7 +214,10 @@ export class Segment {
     indexIntervalBytes: number,
   ): void {
     this.#unchangedSinceMs = null;
-    if (this.sizeBytes === this.#start.filePosition) this.firstTimestamp = maxTimestamp;
+    if (this.sizeBytes === this.#start.filePosition) {
+      this.firstTimestamp = maxTimestamp;
+      this.firstAppendMs = this.#context.clock.wallMs();
+    }
     if (maxTimestamp > this.maxTimestamp) {
       this.maxTimestamp = maxTimestamp;
       this.maxTimestampOffset = nextOffset - 1;
@@ -332,9 +339,14 @@ export class Segment {
    */
   forRetention(): RetainedSegment {
     if (this.maxTimestamp >= 0) return this;
-    this.#unchangedSinceMs ??= this.#context.clock.wallMs();
     const { nextOffset, sizeBytes } = this;
-    return { nextOffset, sizeBytes, maxTimestamp: this.#unchangedSinceMs };
+    return { nextOffset, sizeBytes, maxTimestamp: this.lastAppendMs() };
+  }
+
+  /** No earlier than the last append. Sampled here, so that appends need not read the clock. */
+  lastAppendMs(): WallMs {
+    this.#unchangedSinceMs ??= this.#context.clock.wallMs();
+    return this.#unchangedSinceMs;
   }
 
   acceptHeader(header: BatchHeader, indexIntervalBytes: number): void {

@@ -3,8 +3,14 @@ import type { CompactionLimits } from '../../base/control-entry.js';
 import type { Offset, WallMs } from '../../base/units.js';
 import { duePoint } from '../../log/compaction/cleaning-due.js';
 import type { CompactionConfig } from '../../log/log-config.js';
+import type { PartitionLog } from '../../log/partition-log.js';
 import type { Partition } from '../partition.js';
 import { advanceHorizon } from './tombstone-horizon.js';
+
+/** Old timestamps close the active segment at most this often, unless segment.ms is shorter. */
+const ACTIVE_AGE_MS_MIN = 3_600_000;
+/** A compacted log without appends for this long is cleaned to its end. */
+const IDLE_MS = 86_400_000;
 
 export type LimitsInput = {
   readonly config: CompactionConfig;
@@ -36,15 +42,31 @@ function nextPoint(partition: Partition, input: LimitsInput): Offset | null {
   const { config, nowMs, heldOffset } = input;
   // Only cleaning prunes old entries, so a leader that cannot clean must not add more.
   if (heldOffset === null || log.logStart.offset < compaction.pointOffset) return null;
+  return duePointOf(log, config, nowMs, Math.min(lastStableOffset, heldOffset));
+}
+
+/** The log's next compaction point, at most `limitOffset`, or null if none is due. */
+export function duePointOf(
+  log: PartitionLog,
+  config: CompactionConfig,
+  nowMs: WallMs,
+  limitOffset: Offset,
+): Offset | null {
+  const { segmentMs } = log.config;
   const segments = log.dirtySegments();
+  const isIdle = segments.every(({ lastAppendMs }) => nowMs - lastAppendMs > IDLE_MS);
   const active = segments.pop();
   // No append will roll the active segment of an idle log. Cleaning it does.
-  if (active !== undefined && nowMs - active.firstTimestamp > log.config.segmentMs) {
-    segments.push(active);
-  }
+  const isActiveDue =
+    active !== undefined &&
+    nowMs - active.firstTimestamp > segmentMs &&
+    nowMs - active.firstAppendMs > Math.min(segmentMs, ACTIVE_AGE_MS_MIN);
+  if (isActiveDue) segments.push(active);
   const dirty = segments
     .filter(({ sizeBytes }) => sizeBytes > 0)
     .map((segment) => ({ ...segment, endOffset: segment.nextOffset }));
-  const limitOffset = Math.min(lastStableOffset, heldOffset);
-  return duePoint({ config, nowMs, cleanBytes: log.prefix.sizeBytes, dirty, limitOffset });
+  // Any replica may hold replaced records in the segment that contains the last point. Only a point
+  // at the log end frees them everywhere, so the size of an idle log's prefix does not delay it.
+  const cleanBytes = isIdle ? 0 : log.prefix.sizeBytes;
+  return duePoint({ config, nowMs, cleanBytes, dirty, limitOffset });
 }
