@@ -81,6 +81,15 @@ export function logConfigOf(
   };
 }
 
+/**
+ * A maximum compaction lag is a deadline for removing data from disk (KIP-354), and a data WAL file
+ * keeps its batches until it is overwritten.
+ */
+export function usesDataWal({ durability, compaction }: LogConfig): boolean {
+  const hasDeadline = compaction !== null && compaction.maxLagMs < Number.MAX_SAFE_INTEGER;
+  return durability === 'synced' && !hasDeadline;
+}
+
 function compactionOf(configs: Readonly<Record<string, string>>): CompactionConfig {
   return {
     deleteRetentionMs: numberOf(configs['delete.retention.ms'], 86_400_000),

@@ -29,7 +29,7 @@ import type { StagedPrefix } from './compaction/staged-prefix.js';
 import { DataWalCoverage } from './wal/data/data-wal-coverage.js';
 import { epochEnd, epochEndingAt } from './epoch-history.js';
 import { FileCache } from './disk/file-cache.js';
-import type { LogConfig } from './log-config.js';
+import { type LogConfig, usesDataWal } from './log-config.js';
 import { ControlBarrier } from './control-barrier.js';
 import { LogHealth } from './log-health.js';
 import { LogReader, LogView } from './log-reader.js';
@@ -304,7 +304,7 @@ export class PartitionLog {
       active.write(bytes, start, length);
       const place = { segmentBase: active.baseOffset, filePosition: active.sizeBytes };
       // The data WAL would bypass the control entry barrier.
-      const isCovered = this.#config.durability === 'synced' && this.#barrier.isEmpty;
+      const isCovered = usesDataWal(this.#config) && this.#barrier.isEmpty;
       this.#coverage.add(isCovered, place, bytes, start, length);
       this.#recent.push(offset, active.sizeBytes);
       active.accept(length, nextOffset, maxTimestamp, this.#config.indexIntervalBytes);

@@ -2,7 +2,9 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { Prng } from '#src/base/prng.js';
+import { parentOf } from '#src/log/disk/disk.js';
 import { FileCache } from '#src/log/disk/file-cache.js';
+import { logConfigOf } from '#src/log/log-config.js';
 import type { LogRange } from '#src/log/log-types.js';
 import { verifyFolder } from '#src/log/scrub/verify.js';
 import { segmentOffsets, segmentPath } from '#src/log/segment/names.js';
@@ -122,6 +124,23 @@ test('a cleaning that removes nothing writes the same log and index files', () =
   const before = filesIn(DIRECTORY);
   bench.compact(10, () => true);
   assert.equal(filesIn(`${DIRECTORY}/${bench.folders()[0]}`), before);
+});
+
+test('with a maximum lag, a synced batch is durable without a copy in the data WAL', () => {
+  const isCopied = ['9223372036854775807', '60000'].map((lag) => {
+    const config = logConfigOf('t', { 'cleanup.policy': 'compact', 'max.compaction.lag.ms': lag });
+    const options = { config, batches: { fileBytes: 16 << 10, filesMax: 2 } };
+    const bench = PrefixBench.filled(1, options);
+    const { disk } = bench;
+    const batch = bench.append();
+    sync(bench, disk);
+    const wal = `${parentOf(DIRECTORY)}/wal`;
+    const hasCopy = disk.list(wal).some((name) => disk.contents(`${wal}/${name}`).includes(batch));
+    disk.crash('none', new Prng(1));
+    assert.equal(bench.open({ ...options, isPageCacheLost: true }).read(2), [batch]);
+    return hasCopy;
+  });
+  assert.equal(isCopied, [true, false]);
 });
 
 test('the epoch history of a prefix is bounded', () => {
