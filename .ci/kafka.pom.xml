@@ -1,4 +1,4 @@
-<!-- Apache Kafka as a peer: the client library, the broker and its tools. Fetched, never shipped. -->
+<!-- Apache Kafka as a peer: the client, broker, tools, Streams and Connect. Fetched, never shipped. -->
 <project
   xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
@@ -15,6 +15,16 @@
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-tools</artifactId>
+      <version>4.3.1</version>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>kafka-streams</artifactId>
+      <version>4.3.1</version>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>connect-file</artifactId>
       <version>4.3.1</version>
     </dependency>
     <dependency>
