@@ -14,13 +14,13 @@ import { AckGaps, type Percentiles, type Silence } from './ack-gaps.js';
 import { type ClientName, makeClients } from './clients/clients.js';
 import type { Fault, FaultKind } from './faults/fault.js';
 import { planFaults } from './faults/registry.js';
-import type { Readable } from './history/copies.js';
 import { History } from './history/history.js';
 import type { Violation } from './history/violation.js';
 import { type PartitionName, keyOf, readAll } from './reader.js';
 import { compareReplicas } from './replicas.js';
 import { keepRefreshing } from './watchers/keep-refreshing.js';
 import { makeWatchers, noteLeadersOfLogs, unseen } from './watchers/watchers.js';
+import { type WorkloadName, Workloads } from './workloads/workloads.js';
 import { Writer } from './writer.js';
 
 export type ChaosOptions = {
@@ -38,6 +38,7 @@ export type ChaosOptions = {
   readonly topicConfigs: readonly string[];
   /** Who writes and reads besides the writers of this project. */
   readonly clients?: readonly ClientName[];
+  readonly workloads?: readonly WorkloadName[];
   readonly log: (line: string) => void;
 };
 
@@ -117,6 +118,7 @@ class ChaosRun {
   readonly #cluster: TestCluster;
   readonly #options: ChaosOptions;
   readonly #history: History;
+  readonly #workloads: Workloads;
   readonly #gaps = new AckGaps();
   readonly #client: KafkaClient;
   readonly #names: readonly PartitionName[];
@@ -133,8 +135,9 @@ class ChaosRun {
   constructor(cluster: TestCluster, options: ChaosOptions) {
     this.#cluster = cluster;
     this.#options = options;
-    const { faults, topics, partitions } = options;
+    const { faults, topics, partitions, workloads = [], seed } = options;
     this.#history = new History(faults.some(({ mayServeDamage }) => mayServeDamage === true));
+    this.#workloads = new Workloads(cluster, workloads, seed, this.#history.toleratesDamage);
     this.#topics = Array.from({ length: topics }, (_, i) => `chaos-${i + 1}`);
     this.#names = this.#topics.flatMap((topic) =>
       Array.from({ length: partitions }, (_, partition) => ({ topic, partition })),
@@ -148,6 +151,7 @@ class ChaosRun {
     for (const topic of this.#topics) {
       await this.#cluster.createTopic(topic, partitions, configs);
     }
+    await this.#workloads.createTopics(configs);
     await this.#refreshUntilComplete();
     const writers = this.#makeWriters();
     const { seed } = this.#options;
@@ -159,7 +163,7 @@ class ChaosRun {
       random: new Prng(seed + 1),
       log: this.#options.log,
     });
-    const workers = [...writers, ...watchers, ...clients];
+    const workers = [...writers, ...watchers, ...clients, ...this.#workloads.workers];
     const refreshing = keepRefreshing(this.#client, () => this.#isStopping, METADATA_EVERY_MS);
     const work = [...workers.map((worker) => worker.run()), refreshing];
     try {
@@ -312,12 +316,16 @@ class ChaosRun {
 
   async #judge(): Promise<Violation[]> {
     const { log } = this.#options;
+    for (const [event, count] of await this.#workloads.judge()) {
+      if (count > 0) log(`${count} ${event}`);
+      else this.#fail(`no ${event}`);
+    }
     log('waiting for all replicas');
     await sleep(REPLICA_LAG_MS);
-    await waitInSync(this.#cluster, this.#topics);
+    await waitInSync(this.#cluster, [...this.#topics, ...this.#workloads.topics]);
     await this.#client.refresh();
     log('reading everything back');
-    const readable = new Map<string, Readable>();
+    const readable = await this.#workloads.readableRanges();
     for (const name of this.#names) {
       readable.set(keyOf(name), await readAll(this.#client, name, this.#history));
     }
@@ -342,7 +350,7 @@ class ChaosRun {
   #result(replicaViolations: readonly Violation[]): ChaosResult {
     const { log, rounds, seed } = this.#options;
     const verdict = this.#history.verdict(this.#stoppedAtMs);
-    const all = [...verdict.violations, ...replicaViolations];
+    const all = [...verdict.violations, ...this.#workloads.verdict(), ...replicaViolations];
     for (const { id, text } of all.slice(0, 40)) log(`${id} ${text}`);
     if (all.length > 40) log(`and ${all.length - 40} violations more`);
     for (const failure of this.#failures) log(failure);

@@ -6,6 +6,8 @@ import { collect, usage, wholeNumber } from '#src/cli/options.js';
 import { CLIENT_NAMES, type ClientName, isClientName, missingClient } from './clients/clients.js';
 import { KIND_NAMES, allKinds, choose, kindsNamed } from './faults/registry.js';
 import { runChaos, startChaosCluster } from './harness.js';
+import { WORKLOAD_NAMES, type WorkloadName } from './workloads/workloads.js';
+import { EAGER_CLEANER } from '../support/eager-compaction.js';
 import { longCommand, namesOf, optionsOf } from '../support/long-command.js';
 
 type Options = {
@@ -13,6 +15,7 @@ type Options = {
   readonly seed: number;
   readonly faults: readonly string[];
   readonly clients: readonly ClientName[];
+  readonly workloads: readonly WorkloadName[];
   readonly writers: number;
   readonly topics: number;
   readonly partitions: number;
@@ -33,6 +36,12 @@ const values: Options = optionsOf(
       ['kill'],
     )
     .option('--clients <list>', `of ${CLIENT_NAMES.join(',')}`, parseClients, ['own'])
+    .option(
+      '--workloads <list>',
+      `of ${WORKLOAD_NAMES.join(',')}; they run beside the plain writers`,
+      namesOf('--workloads', WORKLOAD_NAMES),
+      [],
+    )
     .option('--writers <n>', 'half of them idempotent', wholeNumber('--writers', 1), 8)
     .option('--topics <n>', 'written to', wholeNumber('--topics', 1), 3)
     .option('--partitions <n>', 'of each topic', wholeNumber('--partitions', 1), 6)
@@ -41,7 +50,11 @@ const values: Options = optionsOf(
     .option('--config <key=value>', 'topic config; repeatable', collect, []),
 );
 
-const { clients } = values;
+const { clients, workloads } = values;
+if (workloads.length > 0 && values.faults.includes('upgrade')) {
+  process.stderr.write('--workloads needs feature level 3, which --faults upgrade never reaches\n');
+  process.exit(2);
+}
 const isAll = values.faults.includes(ALL);
 // A topic's own word counts more than the broker's.
 const durability = [...values.set, ...values.config].findLast((pair) => /^durability=/.test(pair));
@@ -66,7 +79,8 @@ for (const [signal, code] of [
 
 // Each kind may have something to remove at the end.
 process.setMaxListeners(100);
-const cluster = await startChaosCluster(kinds, values.set);
+const settings = workloads.length > 0 ? [EAGER_CLEANER, ...values.set] : values.set;
+const cluster = await startChaosCluster(kinds, settings);
 const result = await runChaos(cluster, {
   seed: values.seed,
   rounds: values.rounds,
@@ -78,6 +92,7 @@ const result = await runChaos(cluster, {
   recordsPerBatch: 5,
   settleMs: 5_000,
   clients: clients.filter((name) => missingClient(name) === null),
+  workloads,
   topicConfigs: ['retention.ms=-1', 'retention.bytes=-1', ...values.config],
   log: (line) => process.stderr.write(`${line}\n`),
 });

@@ -40,7 +40,10 @@ export type Fetched = {
 export type PartitionName = { readonly topic: string; readonly partition: number };
 
 /** Leaders may still move back to their preferred nodes: asks again, bounded. */
-function latestOffset(client: KafkaClient, { topic, partition }: PartitionName): Promise<number> {
+export function latestOffset(
+  client: KafkaClient,
+  { topic, partition }: PartitionName,
+): Promise<number> {
   return waitFor(`the end of ${topic}:${partition}`, async () => {
     await client.refresh();
     return client.latestOffset(topic, partition);

@@ -58,8 +58,11 @@ export class Child {
     this.#child.stdin?.write(`${line}\n`);
   }
 
-  async kill(signal: 'SIGKILL' | 'SIGTERM' | 'SIGINT' = 'SIGKILL'): Promise<void> {
+  async kill(
+    signal: 'SIGKILL' | 'SIGTERM' | 'SIGINT' = 'SIGKILL',
+    timeoutMs = 10_000,
+  ): Promise<void> {
     if (!this.hasEnded) this.#child.kill(signal);
-    await waitFor(`${this.#name} to end`, () => this.hasEnded);
+    await waitFor(`${this.#name} to end`, () => this.hasEnded, { timeoutMs });
   }
 }

@@ -19,6 +19,7 @@ import { type CommandOptions, type CommandResult, runCommand, signalQuietly } fr
 import { exitOnSignal } from './exit-on-signal.js';
 import { freeBasePort } from './ports.js';
 import { tempDir } from './temp-dir.js';
+import { waitFor } from './wait-for.js';
 
 export const LOGRAFT = fileURLToPath(new URL('../../bundle/main.js', import.meta.url));
 
@@ -207,6 +208,14 @@ export class TestCluster {
   async startNode(nodeId: number, ...flags: readonly string[]): Promise<void> {
     if (this.launch !== null) return this.launch.start(nodeId, LOGRAFT);
     await this.mustRun(['start', String(nodeId), ...flags], { timeoutMs: UP_TIMEOUT_MS });
+  }
+
+  /** Kills the nodes with SIGKILL, all at once, and starts them again. */
+  async crashAndRestart(nodeIds: readonly number[]): Promise<void> {
+    const processes = nodeIds.map((id) => this.process(id));
+    for (const id of nodeIds) this.signal(id, 'SIGKILL');
+    await waitFor('the nodes to exit', () => processes.every((id) => stateOf(id) === 'gone'));
+    await Promise.all(nodeIds.map((id) => this.startNode(id)));
   }
 
   #processes(): Map<number, ProcessId> {

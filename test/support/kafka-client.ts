@@ -91,13 +91,13 @@ export class KafkaClient {
     throw last;
   }
 
-  /** High watermark as the leader tells it; throws unless it answers without an error. */
-  async latestOffset(topic: string, partition: number): Promise<number> {
+  /** The high watermark, or the last stable offset at isolation level 1. Throws on any error. */
+  async latestOffset(topic: string, partition: number, isolationLevel = 0): Promise<number> {
     const leader = this.leaderOf(topic, partition);
     if (leader === null) throw new ConnectionLost(`no leader of ${topic}:${partition}`);
     const connection = await this.connectionTo(leader.nodeId);
     const partitions = [{ partitionIndex: partition, timestamp: -1 }];
-    const body = { replicaId: -1, isolationLevel: 0, topics: [{ name: topic, partitions }] };
+    const body = { replicaId: -1, isolationLevel, topics: [{ name: topic, partitions }] };
     const answer = await connection.request(listOffsetsApi, LIST_OFFSETS_VERSION, body);
     const found = answer.topics[0]?.partitions[0];
     if (found === undefined || found.errorCode !== ERROR.NONE) {

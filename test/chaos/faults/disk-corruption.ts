@@ -55,6 +55,7 @@ const FLIPS_MAX = 5;
 const SCRUB_MS = 1_000;
 
 const SEGMENT = /^([^/]+)-(\d+)\/\d{20}\.log$/;
+const CLEANED = /\/compacted-\d+\//;
 const INTERNAL = /^__/;
 const RUNNING_FILES: readonly RegExp[] = [SEGMENT, SEGMENT, /\/\d{20}\.(index|timeindex)$/];
 const STOPPED_FILES: readonly RegExp[] = [
@@ -148,20 +149,25 @@ async function start(cluster: TestCluster, node: number, flips: readonly Flip[])
 /** The first hits a segment that holds something, so that there is always something to find. */
 function flipFiles(directory: string, { seed, flips, state }: RotFault): Flip[] {
   const random = new Prng(seed);
-  const wanted = state === 'running' ? RUNNING_FILES : STOPPED_FILES;
+  const wanted = [...(state === 'running' ? RUNNING_FILES : STOPPED_FILES)];
   const files = filesUnder(directory);
+  if (files.some((name) => CLEANED.test(name))) wanted.push(CLEANED);
   const done: Flip[] = [];
   for (let i = 0; i < flips; i++) {
     const pattern = i === 0 ? SEGMENT : random.pick(wanted);
     const matching = files.filter((name) => pattern.test(name) && mayRot(name, state));
     if (matching.length === 0) continue;
     const path = join(directory, random.pick(matching));
-    const { size } = statSync(path);
-    // Twice the same bit would be no flip.
-    const position = random.int(0, size);
-    if (done.some((flip) => flip.path === path && flip.position === position)) continue;
-    const mask = 1 << random.int(0, 8);
-    done.push({ path, position, mask, byte: turn(path, position, mask) });
+    try {
+      const position = random.int(0, statSync(path).size);
+      // Twice the same bit would be no flip.
+      if (done.some((flip) => flip.path === path && flip.position === position)) continue;
+      const mask = 1 << random.int(0, 8);
+      done.push({ path, position, mask, byte: turn(path, position, mask) });
+    } catch (error) {
+      // The cleaner of a running node has replaced the file.
+      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
+    }
   }
   return done;
 }

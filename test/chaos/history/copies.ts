@@ -9,6 +9,8 @@ export type Copy = {
   readonly node: number;
   /** Record batches one after another, as they lie in the segments. */
   readonly bytes: Buffer;
+  /** The cleaned batches. Each replica cleans alone, so they are not compared. */
+  readonly prefix?: Buffer;
 };
 
 const BASE_OFFSET_AT = 0;
@@ -29,12 +31,16 @@ export function compareCopies(
   const report = (text: string): void => {
     violations.push({ id: 'R3', text: `${partition}: ${text}` });
   };
-  if (logStartOffset === highWatermark) return violations;
+  const prefixEnds = copies.map(({ prefix }) =>
+    prefix ? sliceBetween(prefix, 0, Infinity).nextOffset : 0,
+  );
+  const from = Math.max(logStartOffset, ...prefixEnds);
+  if (from === highWatermark) return violations;
   const ranges = copies.map(({ node, bytes }) => {
-    const range = sliceBetween(bytes, logStartOffset, highWatermark);
-    if (range.firstOffset !== logStartOffset || range.nextOffset !== highWatermark) {
+    const range = sliceBetween(bytes, from, highWatermark);
+    if (range.firstOffset !== from || range.nextOffset !== highWatermark) {
       const has = `node ${node} has ${range.firstOffset} to ${range.nextOffset}`;
-      report(`${has}, readable is ${logStartOffset} to ${highWatermark}`);
+      report(`${has}, readable is ${from} to ${highWatermark}`);
     }
     return { node, bytes: range.bytes };
   });
@@ -42,7 +48,7 @@ export function compareCopies(
   for (const other of others) {
     if (model === undefined || model.bytes.equals(other.bytes)) continue;
     const at = firstDifference(model.bytes, other.bytes);
-    report(`nodes ${model.node} and ${other.node} differ ${at} bytes after the log start`);
+    report(`nodes ${model.node} and ${other.node} differ ${at} bytes after offset ${from}`);
   }
   return violations;
 }

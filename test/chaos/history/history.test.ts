@@ -31,10 +31,10 @@ for (const { id, what, before, broken, clean, endMs } of CASES) {
 }
 
 test('every invariant is broken somewhere', () => {
-  // R3 is about files, below.
+  // R3 is about files, below. Transactions and compaction have their own test files.
   const broken = new Set<string>([...CASES.map(({ id }) => id), 'R3']);
   assert.equal(
-    Object.keys(INVARIANTS).filter((id) => !broken.has(id)),
+    Object.keys(INVARIANTS).filter((id) => !broken.has(id) && !/^[TC]/.test(id)),
     [],
   );
 });
@@ -97,6 +97,14 @@ test('R3: a byte differs', () => {
   const violations = compareCopies(PARTITION, RANGE, [makeCopy(1, 0, [2, 1, 3]), changed]);
   assert.is(violations.length, 1);
   assert.match(violations[0]?.text ?? '', /nodes 1 and 2 differ 100 bytes/);
+});
+
+test('R3: compacted copies are compared above the longest cleaned prefix', () => {
+  const first = { ...makeCopy(1, 2, [1, 3]), prefix: makeCopy(1, 0, [2]).bytes };
+  const second = { ...makeCopy(2, 3, [3]), prefix: makeCopy(2, 2, [1]).bytes };
+  assert.equal(compareCopies(PARTITION, RANGE, [first, second]), []);
+  second.bytes[40] = 0xff;
+  assert.is(compareCopies(PARTITION, RANGE, [first, second]).length, 1);
 });
 
 test('R3: a copy is short, late or empty', () => {

@@ -22,6 +22,12 @@ export const INVARIANTS = {
   G4: 'a committed position is not the last acknowledged one',
   G5: 'a group went past a record that no member was given',
   G6: 'partitions of a dead member had no owner for too long',
+  T1: 'a read_committed consumer read an aborted or open transaction',
+  T2: 'a committed transaction is not in each of its partitions exactly once',
+  T4: 'the last stable offset does not reach the high watermark',
+  T5: "a group's offset is not that of the last committed transaction",
+  C1: 'the newest value of a key is lost',
+  C2: 'a deleted key has returned',
 } as const;
 
 export type ViolationId = keyof typeof INVARIANTS;

@@ -1,6 +1,6 @@
 /**
- * A connection of one's own to the coordinator of a group, looked for again when it was lost or
- * turned out to be elsewhere. It retries nothing.
+ * A connection to the coordinator of a group or transactional id, which is looked up again after
+ * the connection closes. It retries nothing.
  */
 import { ERROR } from '#src/protocol/kafka/errors.js';
 import { findCoordinatorApi } from '#src/protocol/kafka/messages/find-coordinator.js';
@@ -17,14 +17,16 @@ const ANSWER_MS = 4_000;
 
 export class CoordinatorLink {
   readonly #bootstrap: readonly string[];
-  readonly #group: string;
+  readonly #key: string;
+  readonly #keyType: number;
   #connection: KafkaConnection | null = null;
   #turn = 0;
   #hasEnded = false;
 
-  constructor(bootstrap: readonly string[], group: string) {
+  constructor(bootstrap: readonly string[], key: string, keyType = GROUP_KEY_TYPE) {
     this.#bootstrap = bootstrap;
-    this.#group = group;
+    this.#key = key;
+    this.#keyType = keyType;
   }
 
   /** Null when there is no coordinator now, or it can not be reached. */
@@ -35,7 +37,7 @@ export class CoordinatorLink {
     const address = this.#bootstrap[this.#turn % this.#bootstrap.length] as string;
     try {
       const guide = await KafkaConnection.open(parseAddress(address), 'member', CONNECT_MS);
-      const body = { key: this.#group, keyType: GROUP_KEY_TYPE };
+      const body = { key: this.#key, keyType: this.#keyType };
       const answer = await askQuietly(
         guide,
         findCoordinatorApi,

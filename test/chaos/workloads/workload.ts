@@ -1,0 +1,27 @@
+/** Load with its own topics and its own checker, which runs beside the plain writers. */
+import type { Prng } from '#src/base/prng.js';
+import type { TestCluster } from '../../support/cluster.js';
+import { EAGER_COMPACTION } from '../../support/eager-compaction.js';
+import type { Report } from '../history/violation.js';
+import type { Worker } from '../watchers/worker.js';
+
+export type WorkloadOptions = {
+  readonly cluster: TestCluster;
+  readonly random: Prng;
+  readonly report: Report;
+  /** Whether the faults corrupt data that a node may serve before it notices. */
+  readonly toleratesDamage: boolean;
+};
+
+export type Workload = Worker & {
+  /** Configs by topic name. Each topic has one partition. */
+  readonly topics: Readonly<Record<string, readonly string[]>>;
+  /** Reads everything back after `run`. Returns counts of events that must have occurred. */
+  judge(): Promise<Record<string, number>>;
+  /** Checks the files of the stopped nodes. */
+  judgeReplicas?(): void;
+};
+
+/** Short, so that tombstones and markers expire while a node is away. */
+export const DELETE_RETENTION_MS = 2_000;
+export const COMPACTED = [...EAGER_COMPACTION, `delete.retention.ms=${DELETE_RETENTION_MS}`];
