@@ -4,7 +4,7 @@
  * that no longer occurs. time limit: 600 s
  *
  *     DIFFERENTIAL_SEED=7              other random logs (default 1)
- *     DIFFERENTIAL_KAFKA=host:port     reuse a running, disposable node that has SETTINGS
+ *     DIFFERENTIAL_KAFKA=host:port     reuse a running, disposable node that has KAFKA_SETTINGS
  */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -15,6 +15,7 @@ import { type Address, KafkaConnection } from '../support/kafka-connection.js';
 import { testWith } from '../support/requires.js';
 import { tempDir } from '../support/temp-dir.js';
 import { ADMIN_SCENARIOS } from './differential/admin-scenarios.js';
+import { COMPACTION_SCENARIOS } from './differential/compaction-scenarios.js';
 import { CONFIG_SCENARIOS } from './differential/config-scenarios.js';
 import { DYNAMIC_CONFIG_SCENARIOS } from './differential/dynamic-config-scenarios.js';
 import { GROUP_SCENARIOS } from './differential/group-scenarios.js';
@@ -22,6 +23,7 @@ import { compare, listedDifferences } from './differential/listed-differences.js
 import { type Observations, Probe, type Scenario } from './differential/probe.js';
 import { PRODUCE_SCENARIOS } from './differential/produce-scenarios.js';
 import { READ_SCENARIOS } from './differential/read-scenarios.js';
+import { TRANSACTION_SCENARIOS } from './differential/transaction-scenarios.js';
 
 type Kafka = { bootstrap: [Address]; ready: Promise<void>; stop(): Promise<void> };
 
@@ -37,6 +39,14 @@ const SETTINGS = {
   'offsets.topic.replication.factor': '1',
   'offsets.topic.num.partitions': '1',
   'group.initial.rebalance.delay.ms': '0',
+  'transaction.state.log.replication.factor': '1',
+  'transaction.state.log.num.partitions': '1',
+  'log.cleaner.backoff.ms': '500',
+};
+const KAFKA_SETTINGS = {
+  ...SETTINGS,
+  'transaction.state.log.min.isr': '1',
+  'transaction.abort.timed.out.transaction.cleanup.interval.ms': '500',
 };
 const SCENARIOS = {
   ...PRODUCE_SCENARIOS,
@@ -45,6 +55,8 @@ const SCENARIOS = {
   ...DYNAMIC_CONFIG_SCENARIOS,
   ...ADMIN_SCENARIOS,
   ...GROUP_SCENARIOS,
+  ...TRANSACTION_SCENARIOS,
+  ...COMPACTION_SCENARIOS,
 };
 
 const listed = listedDifferences();
@@ -56,7 +68,7 @@ let addresses: { readonly kafka: Address; readonly lograft: Address };
 async function startKafka(): Promise<Address> {
   const running = process.env['DIFFERENTIAL_KAFKA'];
   if (running !== undefined) return parseAddress(running);
-  kafka = await launchKafka(tempDir('kafka'), { nodeIds: [1], settings: SETTINGS });
+  kafka = await launchKafka(tempDir('kafka'), { nodeIds: [1], settings: KAFKA_SETTINGS });
   await kafka.ready;
   return kafka.bootstrap[0];
 }

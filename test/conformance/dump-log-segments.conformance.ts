@@ -1,7 +1,7 @@
 /**
  * Kafka's own DumpLogSegments over segments and indexes of ours. It ends with exit code 0 on most
  * damage, so its words are read: none of its complaints may appear, every batch and index entry
- * must, and a flipped byte must be noticed, or the test proves nothing.
+ * must, and a flipped byte must be noticed, or the test proves nothing. time limit: 300 s
  */
 import { copyFileSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -13,11 +13,16 @@ import { crc32c } from '#src/native/crc32c.js';
 import { BATCH_CRC_START, BATCH_HEADER_BYTES, readBatchHeader } from '#src/records/batch.js';
 import { Prng } from '#src/base/prng.js';
 import { consumerGroupLog } from '../formats/consumer-group-samples.js';
+import { prefixDirectory } from '../chaos/replicas.js';
 import { Bench, makeBatch } from '../log/support.js';
 import { javaArguments, missingKafkaJars } from '../support/clients.js';
+import { TestCluster } from '../support/cluster.js';
+import { EAGER_CLEANER, EAGER_COMPACTION } from '../support/eager-compaction.js';
 import { mustRun } from '../support/command.js';
 import { testWith } from '../support/requires.js';
 import { tempDir } from '../support/temp-dir.js';
+import { untilCleanedTo } from './drivers/cleaning.js';
+import { JavaDriver } from './drivers/java.js';
 
 const kafkaTest = testWith(missingKafkaJars());
 const COMPLAINTS = [
@@ -171,6 +176,67 @@ kafkaTest('it decodes the records of a consumer group', async () => {
   ]) {
     assert.match(output, text, `${text} in ${output}`);
   }
+});
+
+const CODECS = ['none', 'gzip', 'snappy', 'lz4', 'zstd'];
+
+/** For each codec, a committed batch that loses one of two records, and an aborted one. */
+async function writeCleanedLog(): Promise<string> {
+  const cluster = await TestCluster.start({
+    nodes: 1,
+    settings: [EAGER_CLEANER, 'transaction.state.log.num.partitions=1'],
+  });
+  const java = new JavaDriver(cluster.bootstrap);
+  try {
+    await cluster.createTopic('table', 1, [...EAGER_COMPACTION, 'index.interval.bytes=100']);
+    for (const codec of CODECS) {
+      const producer = await java.producer({ transactionalId: codec, codec });
+      for (const outcome of ['abort', 'commit'] as const) {
+        await producer.begin();
+        await producer.send('table', [
+          [codec, 'replaced'],
+          [codec, outcome],
+        ]);
+        await producer[outcome]();
+      }
+    }
+    // The cleaner removes the first of these only after it has passed the last marker.
+    await (await java.producer()).send('table', [
+      ['end', 'replaced'],
+      ['end', null],
+    ]);
+    const kept = CODECS.map((codec, i) => [6 * i + 4, codec, 'commit'] as const);
+    await untilCleanedTo(java, 'table', [...kept, [31, 'end', null]]);
+  } finally {
+    await java.close();
+    await cluster.down();
+  }
+  return join(cluster.dataDir, 'node-1');
+}
+
+kafkaTest('it reads cleaned segments, their indexes, markers and the transaction log', async () => {
+  const node = await writeCleanedLog();
+  const directory = prefixDirectory(join(node, 'table-0')) as string;
+  const names = readdirSync(directory).filter((name) => /\.(log|index|timeindex)$/.test(name));
+  const output = await dump(
+    names.map((name) => join(directory, name)),
+    '--print-data-log',
+  );
+  // The tool lists every offset gap, also in a cleaned log.
+  assert.match(output, '2 is followed by 4');
+  assert.equal(complaintsIn(output.replaceAll('Non-consecutive offsets', '')), [], output);
+  for (const codec of CODECS) {
+    const batch = `count: 1 .*compresscodec: ${codec} .*\n.* key: ${codec} payload: commit`;
+    assert.match(output, new RegExp(batch), output);
+  }
+  assert.not.match(output, /payload: (replaced|abort)/);
+  for (const type of ['COMMIT', 'ABORT']) {
+    assert.is(output.split(`endTxnMarker: ${type} `).length - 1, CODECS.length, output);
+  }
+  const stateLog = join(node, '__transaction_state-0/00000000000000000000.log');
+  const states = await dump([stateLog], '--transaction-log-decoder');
+  assert.not.match(states, /Error|Exception/, states);
+  assert.match(states, /"transactionalId":"zstd".*"topic":"table"/, states);
 });
 
 test.run();

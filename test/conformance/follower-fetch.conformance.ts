@@ -1,17 +1,21 @@
 /**
- * kafkajs and librdkafka fetch from a follower in their rack (KIP-392), and continue when it is
- * killed or loses its replica. The nodes' metrics show which of them served the bytes.
+ * kafkajs, librdkafka and Java fetch from a follower in their rack (KIP-392), and continue when it
+ * is killed or loses its replica. The nodes' metrics show which of them served the bytes.
+ * time limit: 300 s
  */
+import { join } from 'node:path';
 import { Kafka, logLevel } from 'kafkajs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { RACK_AWARE_SELECTOR } from '#src/config/settings.js';
-import { missingRdkafka } from '../support/clients.js';
+import { javaArguments, missingJavaClient, missingRdkafka } from '../support/clients.js';
 import { TestCluster } from '../support/cluster.js';
 import { Exposition } from '../support/exposition.js';
 import { waitInSync } from '../support/in-sync.js';
+import { Program } from '../support/program.js';
 import { testWith } from '../support/requires.js';
 import { waitFor } from '../support/wait-for.js';
+import { REPOSITORY } from '../tidy/source-tree.js';
 import { makeConsumer, type RdMessage, settled } from './rdkafka.js';
 
 /** Enough to put some on each shard. */
@@ -23,7 +27,7 @@ const WAIT = { timeoutMs: 60_000 };
 
 type Fault = 'kill' | 'move';
 
-/** Starts a consumer in rack c that collects record keys. Returns a function that stops it. */
+/** Starts a consumer in rack c that adds an id of each record. Returns its stop function. */
 type Consume = (topic: string, keys: Set<string>, fault: Fault) => Promise<() => Promise<unknown>>;
 
 let cluster: TestCluster;
@@ -83,6 +87,23 @@ const librdkafka: Consume = async (topic, keys) => {
   };
 };
 
+const java: Consume = (topic, keys) => {
+  const source = join(REPOSITORY, 'test/conformance/java/GroupMember.java');
+  const configs = [
+    `bootstrap.servers=${cluster.bootstrap.join()}`,
+    `group.id=${topic}`,
+    'auto.offset.reset=earliest',
+    'client.rack=c',
+  ];
+  const member = new Program(['java', ...javaArguments(), source, topic, ...configs], {
+    onLine: (line) => /^\d/.test(line) && keys.add(line.split(' ', 2).join()),
+  });
+  return Promise.resolve(() => {
+    member.kill('SIGKILL');
+    return member.end;
+  });
+};
+
 async function recordsServed(nodeId: number, topic: string): Promise<number> {
   const page = await fetch(`http://127.0.0.1:${cluster.basePort + 200 + nodeId}/metrics`);
   const bytes = new Exposition(await page.text()).sum('lograft_topic_bytes_out_total', { topic });
@@ -131,6 +152,7 @@ for (const fault of ['move', 'kill'] as const) {
   testWith(missingRdkafka())(`librdkafka ${story}`, () =>
     readThrough(fault, `librdkafka-${fault}`, librdkafka),
   );
+  testWith(missingJavaClient())(`Java ${story}`, () => readThrough(fault, `java-${fault}`, java));
 }
 
 test.run();

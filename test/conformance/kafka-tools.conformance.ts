@@ -13,6 +13,7 @@ import { testWith } from '../support/requires.js';
 import { tempDir } from '../support/temp-dir.js';
 import { waitFor } from '../support/wait-for.js';
 import { REPOSITORY } from '../tidy/source-tree.js';
+import { KafkajsDriver } from './drivers/kafkajs.js';
 
 const SOURCE = join(REPOSITORY, 'test/conformance/java/Tools.java');
 
@@ -34,6 +35,7 @@ const TOOLS = {
   reassign: 'org.apache.kafka.tools.reassign.ReassignPartitionsCommand',
   features: 'org.apache.kafka.tools.FeatureCommand',
   offsets: 'org.apache.kafka.tools.GetOffsetShell',
+  transactions: 'org.apache.kafka.tools.TransactionsCommand',
 } as const;
 
 type Ended = { readonly status: number; readonly lines: readonly string[] };
@@ -140,6 +142,24 @@ kafkaTest('kafka-get-offsets: what is on disk, and nothing in remote storage', a
   assert.equal(await ask('earliest-local'), ['offsets:0:0']);
   assert.equal(await ask('latest-tiered'), []);
   assert.equal(await ask('earliest-pending-upload'), []);
+});
+
+kafkaTest('kafka-transactions: lists, describes and aborts an open transaction', async () => {
+  await cluster?.createTopic('held', 1);
+  const client = new KafkajsDriver(bootstrap.split(','));
+  const producer = await client.producer({ transactionalId: 'holder' });
+  await producer.begin();
+  await producer.send('held', [['key', 'value']]);
+  await client.close();
+  const rows = async (...args: string[]) =>
+    (await linesOf('transactions', ...args)).slice(1).join();
+  const partition = ['--topic', 'held', '--partition', '0'];
+  assert.match(await rows('list'), /^holder\s.*Ongoing/);
+  assert.match(await rows('describe', '--transactional-id', 'holder'), /Ongoing.*held-0/);
+  assert.is(await rows('find-hanging', ...partition, '--max-transaction-timeout', '0'), '');
+  assert.match(await rows('describe-producers', ...partition), /\s0\s*$/);
+  await rows('abort', ...partition, '--start-offset', '0');
+  assert.match(await rows('describe-producers', ...partition), /\sNone\s*$/);
 });
 
 test.run();

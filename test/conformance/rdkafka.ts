@@ -19,7 +19,17 @@ export type RdProducer = {
   disconnect(done: Callback): void;
   flush(timeoutMs: number, done: Callback): void;
   setPollInterval(ms: number): void;
-  produce(topic: string, partition: number | null, value: Buffer, key?: string | null): void;
+  produce(topic: string, partition: number | null, value: Buffer | null, key?: string | null): void;
+  initTransactions(timeoutMs: number, done: Callback): void;
+  beginTransaction(done: Callback): void;
+  commitTransaction(timeoutMs: number, done: Callback): void;
+  abortTransaction(timeoutMs: number, done: Callback): void;
+  sendOffsetsToTransaction(
+    offsets: readonly { topic: string; partition: number; offset: number }[],
+    consumer: RdConsumer,
+    timeoutMs: number,
+    done: Callback,
+  ): void;
   on(event: 'delivery-report', listener: (error: Error | null, report: RdReport) => void): void;
 };
 
@@ -32,6 +42,7 @@ export type RdConsumer = {
   assign(assignments: readonly { topic: string; partition: number; offset?: number }[]): void;
   setDefaultConsumeTimeout(ms: number): void;
   consume(count: number, done: Callback<readonly RdMessage[]>): void;
+  on(event: 'partition.eof', listener: () => void): void;
   queryWatermarkOffsets(
     topic: string,
     partition: number,

@@ -14,7 +14,7 @@ import { errorsOf, type Probe, TIMEOUT_MS } from './probe.js';
 
 export const GROUP_SCENARIOS = { commits, groups };
 
-async function awaitCoordinator(probe: Probe): Promise<void> {
+export async function awaitCoordinator(probe: Probe): Promise<void> {
   const isLoaded = async (): Promise<boolean> => {
     await probe.request(findCoordinatorApi, { coordinatorKeys: ['g'] });
     return (
