@@ -24,6 +24,7 @@ import { SteadyLoad } from '../support/steady-load.js';
 import { transferLeader } from '../support/transfer-leader.js';
 import { waitFor } from '../support/wait-for.js';
 import { checkProducer, readState, writeState } from './upgrade-data.js';
+import { checkFeaturesRefused, checkFeaturesWork, writeTable } from './upgrade-features.js';
 
 const TOPIC = 'orders';
 const PARTITIONS = 6;
@@ -110,6 +111,7 @@ testWith(missing, 'tool')('three nodes are replaced one by one under load', asyn
   await cluster.createTopic(HTTP_TOPIC, 1);
   await coordinatorOf(cluster.bootstrap, GROUP);
   await cluster.createTopic(TOPIC, PARTITIONS);
+  await writeTable(cluster);
   const load = new SteadyLoad(cluster.bootstrap, TOPIC);
   loads.push(load);
   await load.start(PARTITIONS);
@@ -133,6 +135,7 @@ testWith(missing, 'tool')('three nodes are replaced one by one under load', asyn
     alterConfig(cluster.bootstrap[1] as string, 'log.retention.ms', value);
   assert.is(await setRetention('-1'), 'UNSUPPORTED_VERSION');
   assert.is(await setRetention(null), 'NONE');
+  await checkFeaturesRefused(cluster, 2);
 
   // The way back is open: the level is still that of the previous release.
   await mustReplace(cluster, 2, previous);
@@ -144,6 +147,7 @@ testWith(missing, 'tool')('three nodes are replaced one by one under load', asyn
   await roundTrip(cluster, { via: 3, leader: 1 });
   assert.is(await setRetention('-1'), 'NONE');
   await load.stop();
+  await checkFeaturesWork(cluster);
   assert.equal(load.failures, []);
   assert.ok(load.acked.length > 1_000, `${load.acked.length} records`);
   assert.equal(load.lostFrom(await cluster.consumed(TOPIC)), []);
