@@ -142,13 +142,16 @@ function makeTopicConfigs(random: Prng, isCompacted: boolean): Settings {
     'index.interval.bytes': random.pick([1, 256, 4_096]),
   };
   if (!isCompacted) return segments;
+  const delayMs = random.pick([700, 700, 3_000]);
   return {
     ...segments,
     'cleanup.policy': random.pick(['compact', 'compact', 'compact,delete']),
     'delete.retention.ms': random.pick([0, 500, 3_000]),
-    'min.cleanable.dirty.ratio': random.pick([0.01, 0.5]),
     'min.compaction.lag.ms': random.pick([0, 0, 700]),
-    'max.compaction.lag.ms': random.pick([700, 700, 3_000]),
+    // Either gets an idle log cleaned. A topic with a maximum lag bypasses the data WAL.
+    ...(random.chance(0.35)
+      ? { 'max.compaction.lag.ms': delayMs, 'min.cleanable.dirty.ratio': random.pick([0.01, 0.5]) }
+      : { 'segment.ms': delayMs, 'min.cleanable.dirty.ratio': 0 }),
   };
 }
 

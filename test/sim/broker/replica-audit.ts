@@ -31,6 +31,7 @@ export function auditReplica(context: ClientContext, node: BrokerNode, of: Parti
     const message = `has ${offset} as a key's newest record, and lacks ${record.offset}`;
     throw check.violation(record.value === null ? 'C2' : 'C1', message);
   }
+  if (of.log.logEnd.offset === of.replica.highWatermark) checkProducers(model, of, check);
   return held;
 }
 
@@ -39,6 +40,21 @@ export function isObsolete(model: CommittedLog, entry: Entry): boolean {
   const { batch, record } = entry;
   if (batch.state !== 'commit') return batch.state === 'abort';
   return record.value === null || model.isSuperseded(entry);
+}
+
+/** A producer's state must outlive the compaction of its batches. */
+function checkProducers(model: CommittedLog, { producers, replica }: Partition, check: ReadCheck) {
+  const entries = model.entries.slice(model.deletedBelow);
+  const newest = new Map(entries.map(({ batch }) => [batch.header.producerId, batch]));
+  for (const [producerId, { header, state }] of newest) {
+    // A prefix omits state that later batches replace. The replica cannot lead without those.
+    if (header.baseOffset >= replica.highWatermark) continue;
+    const known = producers.get(producerId);
+    const isMarker = state === 'marker';
+    const offset = isMarker ? known?.lastMarker?.offset : known?.batches.at(-1)?.baseOffset;
+    if (offset === header.baseOffset && known?.producerEpoch === header.producerEpoch) continue;
+    throw check.violation('P2', `has forgotten the producer of ${header.baseOffset}`);
+  }
 }
 
 function newestByKey(entries: readonly Entry[]): Map<string, Entry> {

@@ -562,7 +562,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'transactional-write-not-verified',
-    killedBy: { seed: 1, profile: 'transactions' },
+    killedBy: { seed: 2, profile: 'transactions' },
     patches: [
       {
         in: 'src/partition',
@@ -573,7 +573,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'late-end-txn-accepted',
-    killedBy: { seed: 1, profile: 'transactions' },
+    killedBy: { seed: 2, profile: 'transactions' },
     patches: [
       {
         in: 'src/transactions',
@@ -584,7 +584,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'markers-not-resumed',
-    killedBy: { seed: 1, profile: 'transactions' },
+    killedBy: { seed: 8, profile: 'transactions' },
     patches: [
       {
         in: 'src/transactions',
