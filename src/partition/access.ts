@@ -115,6 +115,11 @@ export type FetchRequest = {
   readonly isFirst: boolean;
   /** The leader epoch that the client knows, or -1. */
   readonly currentLeaderEpoch: LeaderEpoch | -1;
+  /**
+   * Skips the empty batch that may end a compacted prefix, if later batches are readable. kafkajs
+   * never advances past a response without records. Streams count its bytes, so they do not skip.
+   */
+  readonly isEmptyBatchSkipped?: boolean | undefined;
   /** Without a rack, only the leader serves the fetch. */
   readonly rack?: ClientRack | undefined;
   /** Reads only below the last stable offset, and lists the aborted transactions. */

@@ -9,6 +9,7 @@ import type { LeaderEpoch, Offset, WallMs } from '../base/units.js';
 import { CorruptLogError } from '../log/disk/storage-error.js';
 import type { LogRange } from '../log/log-types.js';
 import type { PartitionLog } from '../log/partition-log.js';
+import { BATCH_HEADER_BYTES } from '../records/batch.js';
 import type { Replica } from '../replication/replica.js';
 import {
   type EpochEndResult,
@@ -153,7 +154,7 @@ export class PartitionReads {
     const { lastStableOffset } = transactions;
     const { offset, maxBytes, isReadCommitted = false } = request;
     const endOffset = isReadCommitted ? lastStableOffset : highWatermark;
-    const range = offset < endOffset && maxBytes > 0 ? this.#validRange(request, endOffset) : null;
+    const range = offset < endOffset && maxBytes > 0 ? this.#range(request, endOffset) : null;
     const isSent = range !== null && (request.isFirst || range.length <= maxBytes);
     const data = isSent ? ({ kind: 'range', range } as const) : null;
     const plain = { error: null, highWatermark, lastStableOffset, logStartOffset, data };
@@ -166,8 +167,14 @@ export class PartitionReads {
     return aborted.length === 0 ? outcome : { ...outcome, aborted };
   }
 
+  #range(request: FetchRequest, readableEnd: Offset): LogRange | null {
+    const range = this.#validRange(request.offset, request.maxBytes, readableEnd);
+    if (range?.length !== BATCH_HEADER_BYTES || !request.isEmptyBatchSkipped) return range;
+    return this.#validRange(range.nextOffset, request.maxBytes, readableEnd) ?? range;
+  }
+
   /** Stops before known corruption. The client reads the rest from the next leader. */
-  #validRange({ offset, maxBytes }: FetchRequest, readableEnd: Offset): LogRange | null {
+  #validRange(offset: Offset, maxBytes: number, readableEnd: Offset): LogRange | null {
     const { log } = this.#options;
     const damagedFrom = log.scrub.finding?.offset ?? Number.POSITIVE_INFINITY;
     const endOffset = offset < damagedFrom ? Math.min(readableEnd, damagedFrom) : readableEnd;

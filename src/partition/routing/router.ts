@@ -241,7 +241,15 @@ class OtherShardPartition implements LocalPartition {
     // Unlike a file range, these bytes stay in memory until the client has read them.
     const { offset, isFirst, currentLeaderEpoch, rack, isReadCommitted } = request;
     const maxBytes = Math.min(request.maxBytes, CLIENT_OUTBOUND_BYTES_MAX);
-    const shorter = { offset, maxBytes, isFirst, currentLeaderEpoch, rack, isReadCommitted };
+    const shorter = {
+      offset,
+      maxBytes,
+      isFirst,
+      currentLeaderEpoch,
+      rack,
+      isReadCommitted,
+      isEmptyBatchSkipped: request.isEmptyBatchSkipped,
+    };
     const call: FetchCall = { group: this.#group, request: shorter };
     this.#link.call('fetch', call, [], (error, result) => {
       done(error === null ? (result as FetchOutcome) : fetchFailure('NOT_LEADER'));

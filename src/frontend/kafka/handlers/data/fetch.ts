@@ -163,6 +163,7 @@ class FetchPoll {
       maxBytes: Math.min(Math.max(partition.partitionMaxBytes, isEmpty ? 1 : 0), bytesLeft),
       isFirst: isEmpty,
       currentLeaderEpoch: partition.currentLeaderEpoch,
+      isEmptyBatchSkipped: true,
       rack: this.#rack,
       isReadCommitted: this.#isReadCommitted,
     };
