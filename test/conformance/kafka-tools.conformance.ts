@@ -128,8 +128,9 @@ kafkaTest('kafka-reassign-partitions: back to the plan that it told, directories
 });
 
 kafkaTest('kafka-features: the level is shown, and rises by itself', async () => {
-  const [line = '', ...others] = await linesOf('features', 'describe');
+  const [line = '', transactions = '', ...others] = await linesOf('features', 'describe');
   assert.match(line, /^Feature: lograft\.feature\.level\s.*FinalizedVersionLevel: [1-9]/);
+  assert.match(transactions, /^Feature: transaction\.version\s.*FinalizedVersionLevel: 2/);
   assert.equal(others, []);
   const { status, lines } = await run('features', 'upgrade', '--feature', 'kraft.version=1');
   assert.is(status, 1);
