@@ -36,6 +36,8 @@ class Played {
   replicasInSync = [1, 2, 3];
   voters = [1, 2, 3, 4];
   scrub = { finding: null };
+  config = { isDeletable: true };
+  prefix = { endOffset: 0 };
   failure: Error | null = null;
   confirmations: ((isConfirmed: boolean) => void)[] = [];
   onAppend: (bytes: Uint8Array, start: number, baseOffset: number) => void = () => {};

@@ -104,7 +104,8 @@ test("attributes that are not a client's to set", async () => {
   const bits = { control: 0x20, transactional: 0x10, 'delete horizon': 0x40, reserved: 0x80 };
   for (const [name, bit] of Object.entries({ ...bits, 'top bit': 0x8000, 'codec 5': 5 })) {
     const batch = spoilt(makeBatch({ producerId: 1 }), (bytes) => bytes.writeUInt16BE(bit, 21));
-    await refuses(name, batch, ERROR.INVALID_RECORD);
+    const { TRANSACTIONAL_ID_AUTHORIZATION_FAILED: withoutId, INVALID_RECORD } = ERROR;
+    await refuses(name, batch, name === 'transactional' ? withoutId : INVALID_RECORD);
   }
 });
 

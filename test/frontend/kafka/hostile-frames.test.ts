@@ -110,7 +110,7 @@ test('a frame that comes byte by byte for ever is given up', async () => {
 });
 
 test('an API that nobody knows', async () => {
-  const unknown = [-1, 4, 5, 6, 7, 24, 27, 71, 9_999, 32_767, -32_768];
+  const unknown = [-1, 4, 5, 6, 7, 71, 9_999, 32_767, -32_768];
   for (const key of unknown) await refuses(framed(request(key, 0, 1)), /unknown API key/);
   const tableOnly = [...API_BY_KEY.values()].filter((api) => !api.isServed);
   for (const { key } of tableOnly) {
