@@ -4,7 +4,9 @@
  */
 import type { VoterId } from '../base/partition-key.js';
 import type { DirectoryId, LeaderEpoch, NodeId, Offset, TopicId, WallMs } from '../base/units.js';
+import type { AclBinding } from '../security/acl/acl-binding.js';
 import type { Endpoint } from './image/records.js';
+import type { SecurityOp } from './security-operations.js';
 
 /** The errors that the controller returns. */
 export type ControlError =
@@ -22,12 +24,22 @@ export type ControlError =
   | 'STALE_BROKER_EPOCH'
   | 'BROKER_ID_NOT_REGISTERED'
   | 'NO_REASSIGNMENT_IN_PROGRESS'
+  | 'RESOURCE_NOT_FOUND'
+  | 'DUPLICATE_RESOURCE'
+  | 'UNACCEPTABLE_CREDENTIAL'
+  | 'UNSUPPORTED_SASL_MECHANISM'
   | 'UNSUPPORTED_VERSION';
 
 export type Refusal = { readonly error: ControlError; readonly message: string | null };
 
 /** `error: null` means success. */
 export type Outcome = { readonly error: ControlError | null; readonly message: string | null };
+
+export const SUCCESS: Outcome = { error: null, message: null };
+
+export function invalidRequest(message: string | null): Refusal {
+  return { error: 'INVALID_REQUEST', message };
+}
 
 export type NewTopic = {
   readonly name: string;
@@ -149,7 +161,8 @@ export type DecidedOp =
   | AllocateProducerIdsOp
   | MovePartitionsOp
   | ReplaceNodeOp
-  | UnregisterBrokerOp;
+  | UnregisterBrokerOp
+  | SecurityOp;
 
 export type CreatedTopic = Outcome & {
   readonly name: string;
@@ -205,6 +218,12 @@ export type ControlResults = {
   replaceNode: Outcome & { readonly partitions: number };
   unregisterBroker: Outcome;
   describeQuorum: MetadataQuorumStatus;
+  /** One result per distinct user. */
+  alterUsers: readonly NamedOutcome[];
+  storeInitialUsers: readonly NamedOutcome[];
+  createAcls: readonly Outcome[];
+  deleteAcls: readonly (Outcome & { readonly deleted: readonly AclBinding[] })[];
+  alterQuotas: readonly Outcome[];
 };
 
 export type ControlResult<K extends ControlOp['kind']> = {

@@ -13,7 +13,7 @@ import { Bootstrap } from '#src/broker/metadata/bootstrap.js';
 import { updateCluster } from '#src/cli/cluster/cluster-file.js';
 import { writeResolvedConfig } from '#src/config/node-config.js';
 import { defaultSettings } from '#src/config/settings.js';
-import { type ClusterImage, EMPTY_IMAGE } from '#src/control/image/image.js';
+import { applyRecord, type ClusterImage, EMPTY_IMAGE } from '#src/control/image/image.js';
 import { encodeImage } from '#src/control/image/image-codec.js';
 import { PersistentMap } from '#src/control/image/persistent-map.js';
 import { encodeRecord } from '#src/control/image/records.js';
@@ -47,6 +47,7 @@ import { consumerGroupLog } from './consumer-group-samples.js';
 import { transactionSamples } from './partition-transaction-samples.js';
 import * as stored from './disk-samples.js';
 import * as peer from './peer-samples.js';
+import * as security from './security-samples.js';
 import { transaction, transactionCalls } from './transaction-samples.js';
 
 const GOLDEN_FILE = new URL('../../../test/formats/golden.json', import.meta.url);
@@ -153,6 +154,12 @@ pin('dynamic configs in the image', () => {
   const groupConfigs = PersistentMap.from([['s4', { s5: 's6' }]]);
   return hex(encodeImage({ ...EMPTY_IMAGE, featureLevel: 3, brokerConfigs, groupConfigs }));
 });
+
+pin('users, ACLs and quotas', () => [
+  ...security.records.map(encodeRecord).map(hex),
+  hex(encodeImage(security.records.reduce(applyRecord, EMPTY_IMAGE))),
+  ...security.operations.map((op) => JSON.stringify(op)),
+]);
 
 pin('meta.properties', () =>
   writtenText('meta.properties', (disk, directory) =>

@@ -258,6 +258,11 @@ export const controlResults: readonly ControlResults[] = [
     createPartitions: [{ error: 'INVALID_TOPIC_EXCEPTION', message: 's9', name: 's10' }],
     alterConfigs: [{ error: 'INVALID_TOPIC_EXCEPTION', message: 's11', name: 's12' }],
     alterDynamicConfigs: [{ error: 'INVALID_CONFIG', message: 's1' }],
+    alterUsers: [{ error: null, message: null, name: 's1' }],
+    storeInitialUsers: [],
+    createAcls: [],
+    deleteAcls: [{ error: null, message: null, deleted: [] }],
+    alterQuotas: [],
     registerBroker: { error: 'INVALID_TOPIC_EXCEPTION', message: 's13', isStranger: true },
     allocateProducerIds: {
       error: 'INVALID_TOPIC_EXCEPTION',

@@ -3,7 +3,7 @@
  * with structural sharing. `applyRecord` is pure, so the same records give the same image on every
  * node and thread (R5, M1).
  */
-import { assert, unreachable } from '../../base/assert.js';
+import { assert } from '../../base/assert.js';
 import { LograftError } from '../../base/errors.js';
 import { isInternalTopic, type VoterId } from '../../base/partition-key.js';
 import type { NodeId, Offset, TopicId } from '../../base/units.js';
@@ -38,6 +38,7 @@ import {
   type TopicConfigsRecord,
   type UnregisterBrokerRecord,
 } from './records.js';
+import { applySecurityRecord, EMPTY_SECURITY, type SecurityImage } from './security-image.js';
 import type { Configs } from './topic-config.js';
 import { foldTopicName } from './topic-name.js';
 
@@ -88,7 +89,7 @@ export type RecentOutcomes = {
   readonly previous: PersistentMap<Uint8Array>;
 };
 
-export type ClusterImage = {
+export type ClusterImage = SecurityImage & {
   readonly clusterId: string | null;
   readonly featureLevel: number;
   /** Everything below is applied; also the next offset to apply. */
@@ -118,6 +119,7 @@ export type ClusterImage = {
 };
 
 export const EMPTY_IMAGE: ClusterImage = Object.freeze({
+  ...EMPTY_SECURITY,
   clusterId: null,
   featureLevel: 0,
   appliedOffset: 0,
@@ -218,7 +220,7 @@ function change(image: ClusterImage, record: MetadataRecord): ClusterImage {
     case 'outcome':
       return rememberOutcome(image, record);
     default:
-      return unreachable(record);
+      return applySecurityRecord(image, record);
   }
 }
 

@@ -12,6 +12,7 @@ import { LograftError } from '../../base/errors.js';
 import type { VoterId } from '../../base/partition-key.js';
 import { isPlainMsgpack } from '../../base/plain-msgpack.js';
 import type { DirectoryId, NodeId, Offset, TopicId } from '../../base/units.js';
+import type { SecurityRecord } from './security-image.js';
 
 export type Endpoint = { readonly host: string; readonly port: number };
 
@@ -158,6 +159,7 @@ export type MetadataRecord =
   | TopicConfigsRecord
   | DynamicConfigsRecord
   | ProducerIdBlockRecord
+  | SecurityRecord
   | OutcomeRecord;
 
 /** From this feature level on, the voters of a partition may change. */
@@ -178,13 +180,16 @@ export const FEATURE_LEVEL_COMPACTION = 3;
 /** Transactional batches, markers and __transaction_state. */
 export const FEATURE_LEVEL_TRANSACTIONS = 3;
 
+/** Users, ACLs and quotas. */
+export const FEATURE_LEVEL_SECURITY = 3;
+
 /** What each feature level allows that the one before it does not. */
 export const FEATURES: Readonly<Record<number, string>> = {
   1: 'everything of the first release',
   [FEATURE_LEVEL_VOTERS]: 'voters of a partition may change',
   [FEATURE_LEVEL_LARGE_BATCHES]:
     'record batches may exceed 28 MiB; follower fetching; dynamic broker and group configs; ' +
-    'KIP-848 consumer groups; transactions; log compaction',
+    'KIP-848 consumer groups; transactions; log compaction; users, ACLs and quotas',
 };
 
 /** Highest feature level this program understands, and the one a new cluster starts with. */
@@ -209,6 +214,12 @@ const VERSIONS: Readonly<Record<MetadataRecord['kind'], number>> = {
   'topic-configs': 0,
   'dynamic-configs': 0,
   'producer-id-block': 0,
+  'scram-user': 0,
+  'initial-user': 0,
+  'cluster-secret': 0,
+  'create-acl': 0,
+  'delete-acls': 0,
+  'client-quota': 0,
   outcome: 0,
 };
 
