@@ -33,7 +33,7 @@ import { DEFAULT_PEER_TUNING } from '../replication/transport/link-ports.js';
 import { PeerLinks } from '../replication/transport/peer-links.js';
 import { PEER_VERSIONS } from '../replication/transport/peer-version.js';
 import { type AdminTarget, runAdminCommand } from './admin/admin-commands.js';
-import { listenAddress } from '../config/addresses.js';
+import { withListenAddresses } from '../config/addresses.js';
 import { peersOf } from '../config/node-config.js';
 import type { BrokerConfig } from '../config/config.js';
 import { requestFromController } from './metadata/controller-requests.js';
@@ -105,7 +105,7 @@ export async function startBroker(
   config: BrokerConfig,
   parts: BrokerParts = REAL_PARTS,
 ): Promise<RunningBroker> {
-  const node = { ...config.node, host: await listenAddress(config.node.host) };
+  const node = await withListenAddresses(config.node);
   const directory = parts.openDirectory(config.nodeDir);
   try {
     return new Broker({ ...config, node }, directory, parts);
@@ -190,7 +190,7 @@ class Broker implements RunningBroker {
     this.#links = this.#makeLinks();
     this.#acceptor = this.#makeAcceptor(shards);
     this.#acceptor.listenForPeers(node);
-    this.#acceptor.listenForClients(machine.frontEnds, node);
+    this.#acceptor.listenForClients(node.listeners);
     this.#shards = this.#startShards(shards, this.#recoverWals(shards));
     this.#fenceLostDirectories();
     const { forwarding, backend } = this.#startBackend();

@@ -7,7 +7,7 @@
  *     nodes.2.advertisedHost = LOGRAFT_NODES_2_ADVERTISED_HOST
  */
 import { LograftError } from '../base/errors.js';
-import { allowedKeys, nearestName } from './config-schema.js';
+import { allowedKeys, nearestName, shapeAt } from './config-schema.js';
 
 export type Override = {
   /** How the user gave it: `--set num.partitions=6`. */
@@ -24,8 +24,8 @@ export type Warn = (message: string) => void;
 const PRECEDENCE = { environment: 1, commandLine: 2 } as const;
 
 const ENV_PREFIX = 'LOGRAFT_';
-/** Variables of the supervisor, the build and the tests, which are not settings. */
-const RESERVED = /^LOGRAFT_(BOOT_ID$|CACHE$|(SUPERVISOR|BUILD|GLIBC|TEST|FUZZ)_)/;
+/** Variables of the client, the supervisor, the build and the tests, which are not settings. */
+const RESERVED = /^LOGRAFT_(BOOT_ID$|CACHE$|(CLIENT|SUPERVISOR|BUILD|GLIBC|TEST|FUZZ)_)/;
 const TYPO_DISTANCE_MAX = 3;
 /** Short names resemble each other by chance: PORT is not a misspelling of HOST. */
 const LETTERS_PER_TYPO = 6;
@@ -114,10 +114,10 @@ function pathOf(key: string): readonly string[] | undefined {
   const bare = key.startsWith('settings.') ? key.slice('settings.'.length) : key;
   if (allowedKeys(['settings']).includes(bare)) return ['settings', bare];
   if (PLAIN_KEYS.includes(key)) return [key];
-  const [head, id, field, ...rest] = key.split('.');
-  const isNodeKey = head === 'nodes' && rest.length === 0 && /^\d+$/.test(id ?? '');
-  if (!isNodeKey || field === undefined || field === 'id') return undefined;
-  return allowedKeys(['nodes']).includes(field) ? ['nodes', id as string, field] : undefined;
+  if (!/^nodes\.\d+\.(?!id$|listeners$)(listeners\.[A-Za-z][\w-]*\.)?\w+$/.test(key))
+    return undefined;
+  const path = key.split('.');
+  return shapeAt(['nodes', 0, ...path.slice(2)]) === undefined ? undefined : path;
 }
 
 function invalid(message: string): LograftError {

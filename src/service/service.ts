@@ -65,6 +65,12 @@ export class Service<B extends Backend = Backend> {
     this.configs = backend.configs;
   }
 
+  /** A service of the same kind for this connection, acting as another principal. */
+  withPrincipal(principal: string | null): this {
+    const Kind = this.constructor as new (backend: B, session: Session) => this;
+    return new Kind(this.backend, { ...this.session, principal });
+  }
+
   image(): ClusterImage {
     return this.backend.image();
   }

@@ -17,14 +17,14 @@ export type NodeSocketsOptions = SocketLayerOptions & {
   readonly wires: PeerWires;
   /** Connections being transferred between the node's threads, by pseudo-descriptor. */
   readonly inTransit: Map<number, WireEnd>;
-  readonly clientPort: Pick<ClientPort, 'port' | 'onAccepted' | 'close'>;
+  readonly clientPorts: readonly Pick<ClientPort, 'port' | 'onAccepted' | 'close'>[];
   readonly soon: (run: () => void) => void;
   /** Replaces sendfile, because in-memory files have no OS descriptor. */
   readonly readRange: (fd: number, filePosition: number, length: number) => Uint8Array;
 };
 
 /** Listener ids. The HTTP listener never accepts a connection. */
-const LISTENERS = { peers: 1, clients: 2, http: 3 };
+const LISTENERS = { peers: 1, http: 2, firstKafka: 3 };
 const LENGTH_BYTES = 4;
 
 export class NodeSockets implements Sockets, WireOwner {
@@ -39,19 +39,21 @@ export class NodeSockets implements Sockets, WireOwner {
   }
 
   listen(_host: string, port: number, mode: 'frames' | 'handoff') {
-    const { nodeId, wires, clientPort, handler } = this.#o;
+    const { nodeId, wires, clientPorts, handler } = this.#o;
     if (mode === 'frames') {
       wires.listen(nodeId, this);
       return { listenerId: LISTENERS.peers, port };
     }
-    if (port !== clientPort.port) return { listenerId: LISTENERS.http, port };
-    clientPort.onAccepted = (fd) => handler.onAccepted(fd, LISTENERS.clients);
-    return { listenerId: LISTENERS.clients, port };
+    const clientPort = clientPorts.find((each) => each.port === port);
+    if (clientPort === undefined) return { listenerId: LISTENERS.http, port };
+    const listenerId = LISTENERS.firstKafka + clientPorts.indexOf(clientPort);
+    clientPort.onAccepted = (fd) => handler.onAccepted(fd, listenerId);
+    return { listenerId, port };
   }
 
   unlisten(listenerId: number): void {
     if (listenerId === LISTENERS.peers) this.#o.wires.unlisten(this.#o.nodeId);
-    if (listenerId === LISTENERS.clients) this.#o.clientPort.close();
+    this.#o.clientPorts[listenerId - LISTENERS.firstKafka]?.close();
   }
 
   /** `port`: the other node's id. */

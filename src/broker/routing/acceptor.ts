@@ -16,8 +16,7 @@ import {
 import type { NodeConfig } from '../../config/config.js';
 import { TICK_MS } from '../runtime/tuning.js';
 import { assert } from '../../base/assert.js';
-import { type FrontEnd, listenerOf } from '../../frontend/front-end.js';
-import type { Listener } from '../../service/session.js';
+import type { Listener } from '../../config/listeners.js';
 
 /** Timeout for a peer's hello. */
 const HELLO_MS_MAX = 10_000;
@@ -69,12 +68,10 @@ export class Acceptor {
     this.#peerListener = this.#listen(host, peerPort, 'frames', 'peer port');
   }
 
-  listenForClients(frontEnds: readonly FrontEnd[], node: NodeConfig): void {
-    for (const frontEnd of frontEnds) {
-      const listener = listenerOf(frontEnd, node);
-      if (listener === null) continue;
+  listenForClients(listeners: readonly Listener[]): void {
+    for (const listener of listeners) {
       const { host, port } = listener.address;
-      const id = this.#listen(host, port, 'handoff', `${frontEnd.title} port`);
+      const id = this.#listen(host, port, 'handoff', `listener ${listener.name}`);
       this.#clients.set(id, { listener, accepted: 0 });
     }
   }

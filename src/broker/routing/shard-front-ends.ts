@@ -1,12 +1,13 @@
 /** Hosts the front ends of one shard, and maps each client connection to its front end. */
 import { assert } from '../../base/assert.js';
 import { shardConnectionsMax } from '../../base/limits.js';
+import type { Listener } from '../../config/listeners.js';
 import type { FrontEnd, ShardFrontEnd, ShardHost } from '../../frontend/front-end.js';
 import type { ConnectionId } from '../../native/sockets.js';
 import { REFUSALS } from '../../observability/shard-counters.js';
 import type { ShardBackend } from '../../service/backend.js';
 import { ShardService } from '../../service/service.js';
-import { type Listener, openSession, type Session } from '../../service/session.js';
+import { openSession, type Session } from '../../service/session.js';
 import type { MainNotices } from '../runtime/thread-messages.js';
 import { connectionsByProtocol, FrontEndSlot } from './front-end-slot.js';
 

@@ -15,7 +15,8 @@ import type { Greeting } from '../../replication/transport/peer-frame.js';
 import type { PeerAddress } from '../../replication/transport/link-ports.js';
 import type { BrokerConfig } from '../../config/config.js';
 import type { ShardMetrics } from '../metrics/shard-metrics.js';
-import type { Listener, Session } from '../../service/session.js';
+import type { Listener } from '../../config/listeners.js';
+import type { Session } from '../../service/session.js';
 
 /** A shard's startup data. The ports are transferred. */
 export type ShardInit = {

@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { LograftError } from '../../base/errors.js';
 import type { NodeId } from '../../base/units.js';
 import { stateOf } from '../../broker/node/processes.js';
+import { readResolvedConfig, resolvedConfigFile } from '../../config/node-config.js';
 import {
   type ClusterState,
   isSupervised,
@@ -73,18 +74,9 @@ export async function startNode(
 /** Under the lock, so that two commands cannot start the same node. */
 async function spawnRecorded(cluster: LocatedCluster, id: NodeId): Promise<SpawnedNode> {
   const { dataDir, state } = cluster;
-  const address = state.nodes.find((node) => node.id === id);
-  const isRunning = liveNodes(state).some((node) => node.id === id);
-  if (!isRunning && address !== undefined) {
-    await checkPorts([
-      {
-        id,
-        host: address.kafka.host,
-        kafkaPort: address.kafka.port,
-        peerPort: address.peer.port,
-        httpPort: address.http.port,
-      },
-    ]);
+  if (!liveNodes(state).some((node) => node.id === id)) {
+    const { nodes } = readResolvedConfig(resolvedConfigFile(dataDir));
+    await checkPorts(nodes.filter((node) => node.id === id));
   }
   let spawned: SpawnedNode | undefined;
   await updateCluster(dataDir, (before) => {

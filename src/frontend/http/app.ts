@@ -29,8 +29,8 @@ import { topicRoutes } from './routes/topics.js';
 import { v3Routes } from './routes/v3.js';
 import type { MainHost } from '../front-end.js';
 import type { Session } from '../../service/session.js';
-import { type OriginPolicy, originPolicyOf } from './origin-policy.js';
-import { formatAddress } from '../../config/addresses.js';
+import { type OriginPolicy, originPolicies } from './origin-policy.js';
+import { httpUrlOf } from '../../config/addresses.js';
 
 /** Fits a topic name of 249 percent-encoded characters. */
 const PARAM_CHARS_MAX = 3 * 249;
@@ -54,7 +54,7 @@ export async function makeApp(
   sessionOf: (socket: Socket) => Session,
 ): Promise<HttpApp> {
   const { logger } = host;
-  const originPolicy = originPolicyOf(host.config);
+  const originPolicyOf = originPolicies(host.config);
   let handle: HttpApp['handle'] = () => {};
   const app = Fastify({
     logger: false,
@@ -77,10 +77,10 @@ export async function makeApp(
   });
   app.decorateRequest('service');
   app.addHook('onRequest', async (request) => {
-    checkHostAndOrigin(originPolicy, request.headers.host, request.headers.origin);
     const session = sessionOf(request.socket);
-    const { advertised } = session.listener;
-    const baseUri = `http://${formatAddress(advertised.host, advertised.port)}`;
+    const { listener } = session;
+    checkHostAndOrigin(originPolicyOf(listener), request.headers.host, request.headers.origin);
+    const baseUri = httpUrlOf(listener);
     request.service = Object.assign(host.service(session), { baseUri });
   });
   const allowed = new AllowedMethods(app);

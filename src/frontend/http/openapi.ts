@@ -95,9 +95,9 @@ export async function describeRoutes(app: FastifyInstance, version: string): Pro
   });
   const summary = 'This document.';
   const schema = { summary, response: responses(200, 'OpenAPI 3.1.', Type.Object({})) };
-  app.get('/openapi.json', { schema }, ({ headers }) => ({
+  app.get('/openapi.json', { schema }, ({ headers, service }) => ({
     ...app.swagger(),
-    servers: [{ url: baseUriOf(headers, '/') }],
+    servers: [{ url: baseUriOf(headers, service.baseUri) }],
   }));
 }
 

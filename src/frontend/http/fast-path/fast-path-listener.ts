@@ -26,7 +26,7 @@ import { FastStream } from './fast-stream.js';
 import type { ParsedHead } from './head-cache.js';
 import type { ShardService } from '../../../service/service.js';
 import type { ShardFrontEnd, ShardHost } from '../../front-end.js';
-import { type OriginPolicy, originPolicyOf } from '../origin-policy.js';
+import { originPolicies } from '../origin-policy.js';
 
 /** Poll interval for a connection with unsent responses. */
 const POLL_MS = 5;
@@ -44,12 +44,12 @@ type Destination = PartitionKey | typeof BY_BODY;
 
 export class FastPathListener implements ShardFrontEnd {
   readonly #host: ShardHost;
-  readonly #originPolicy: OriginPolicy;
+  readonly #originPolicyOf: ReturnType<typeof originPolicies>;
   readonly #connections = new Map<ConnectionId, FastConnection>();
 
   constructor(host: ShardHost) {
     this.#host = host;
-    this.#originPolicy = originPolicyOf(host.config);
+    this.#originPolicyOf = originPolicies(host.config);
   }
 
   accept(id: ConnectionId, service: ShardService): void {
@@ -163,7 +163,7 @@ export class FastPathListener implements ShardFrontEnd {
 
   /** Parses a request head. Returns null if Fastify must handle the request. */
   #parseHead(
-    { headCache }: FastConnection,
+    { headCache, service }: FastConnection,
     bytes: Buffer,
     start: number,
     end: number,
@@ -172,7 +172,8 @@ export class FastPathListener implements ShardFrontEnd {
     if (cached !== null) return cached;
     const head = readRequestHead(bytes, start, end);
     if (head === 'incomplete') return head;
-    if (head === 'other' || !this.#originPolicy.isAllowedHost(head.host)) return null;
+    if (head === 'other') return null;
+    if (!this.#originPolicyOf(service.session.listener).isAllowedHost(head.host)) return null;
     const request = fastRequestOf(head);
     if (request === null) return null;
     if (head.contentLength > HTTP_FAST_PATH_BODY_BYTES_MAX) return null;
