@@ -450,7 +450,7 @@ class Broker implements RunningBroker {
       counters: this.#counters,
       loop: this.#loop,
       control: () => this.#control,
-      status: () => this.#status(),
+      status: (listener) => this.#status(listener),
       unready: () => (this.#readiness.isReady ? [] : unreadyReasons(this.#state())),
       send: (to, message, bytes) => this.#links.sendControl(to, message, bytes),
     });
@@ -518,7 +518,7 @@ class Broker implements RunningBroker {
         requestFromController(this.#control, this.#clock, call as ControlCall),
       );
       serve('producer-id', () => this.#producerIds.next(this.#control));
-      serve('status', () => this.#status());
+      serve('status', (listener) => this.#status(listener as string));
       serve('log-dir', async () =>
         describeLogDir(this.#config.nodeDir, await this.#shardStatuses()),
       );
@@ -638,8 +638,9 @@ class Broker implements RunningBroker {
     )) as ShardStatus[];
   }
 
-  async #status(): Promise<string> {
+  async #status(listener: string): Promise<string> {
     return nodeStatus({
+      listener,
       shards: await this.#shardStatuses(),
       config: this.#config,
       directoryId: this.#meta.directoryId,

@@ -75,7 +75,22 @@ function defineCluster(): void {
     ),
   );
   withLaunch(command('broker', 'run one node in the foreground'))
-    .option('--id <id>', 'node id in cluster.yml', wholeNumber('--id', 0, 9999))
+    .addOption(
+      new Option('--id <id>', 'node id in cluster.yml')
+        .env('LOGRAFT_NODE_ID')
+        .argParser(wholeNumber('--id', 0, 9999)),
+    )
+    .addOption(
+      new Option('--advertised-host <host>', "this node's advertisedHost").env(
+        'LOGRAFT_ADVERTISED_HOST',
+      ),
+    )
+    .addOption(
+      new Option(
+        '--advertised-listeners <name=host:port,…>',
+        "this node's addresses, by listener",
+      ).env('LOGRAFT_ADVERTISED_LISTENERS'),
+    )
     .addOption(new Option('--resolved <file>').hideHelp())
     .option('--list-settings', 'print every setting with its default, unit and description')
     .action(
@@ -461,7 +476,7 @@ function withLaunch(target: Command): Command {
     .option('--nodes <count>', 'number of nodes', wholeNumber('--nodes', 1, NODES_MAX))
     .option('--base-port <port>', 'first Kafka port', wholeNumber('--base-port', 1, PORT_MAX))
     .option('--set <key=value>', 'override a setting; repeatable', collect)
-    .addOption(new Option('--insecure', 'allow non-loopback listeners, without authentication'));
+    .addOption(new Option('--insecure', 'allow non-loopback ports without authentication'));
 }
 
 /** commander calls back with the arguments, the command's own options and the command. */

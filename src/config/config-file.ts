@@ -47,6 +47,8 @@ export function parseClusterFile(
   for (const override of overrides) {
     const at = applyOverride(value, override);
     applied.set(JSON.stringify(at), override);
+    // Errors about a node's listener refer to its mapping, which the text may lack.
+    if (at[2] === 'listeners') applied.set(JSON.stringify(at.slice(0, -1)), override);
   }
   const where = (path: Path, isAboutKey = false): string => {
     const override = applied.get(JSON.stringify(path));

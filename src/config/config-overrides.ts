@@ -46,6 +46,10 @@ export function environmentName(key: string): string {
   return `${ENV_PREFIX}${words.toUpperCase()}`;
 }
 
+export function flagOverride(label: string, path: readonly string[], text: string): Override {
+  return { label, path, value: text.trim(), precedence: PRECEDENCE.commandLine };
+}
+
 function setOverride(text: string): Override {
   const equals = text.indexOf('=');
   if (equals < 1) throw invalid(`--set ${text}: expected KEY=VALUE, such as num.partitions=6`);
@@ -56,8 +60,7 @@ function setOverride(text: string): Override {
     const advice = nearest === undefined ? '' : `; did you mean "${nearest}"?`;
     throw invalid(`--set ${text}: there is no setting "${key}"${advice}`);
   }
-  const value = text.slice(equals + 1).trim();
-  return { label: `--set ${text}`, path, value, precedence: PRECEDENCE.commandLine };
+  return flagOverride(`--set ${text}`, path, text.slice(equals + 1));
 }
 
 function environmentOverrides(

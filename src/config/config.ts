@@ -73,6 +73,8 @@ export type LoadOptions = {
   readonly env: Readonly<Record<string, string | undefined>>;
   /** `k=v` as given to `--set`; later ones win. */
   readonly sets?: readonly string[] | undefined;
+  /** From other flags. They win over `sets`. */
+  readonly overrides?: readonly Override[];
   readonly dataDir?: string | undefined;
   /** Use nodes 1..N instead of the list in the file. */
   readonly nodeCount?: number | undefined;
@@ -87,8 +89,20 @@ export type LoadOptions = {
 /** Reads, overlays, validates and completes. Throws LograftError CONFIG_INVALID. */
 export function loadClusterConfig(options: LoadOptions): ClusterConfig {
   const configFile = findConfigFile(options.cwd, options.file);
-  const overrides = overridesOf(options.env, options.sets ?? [], options.warn);
-  const parsed = parseClusterFile(configFile, readConfigText(configFile), overrides, options.warn);
+  return clusterConfigOf(configFile, readConfigText(configFile), options);
+}
+
+/** Like {@link loadClusterConfig} for the text of a file, which need not exist. */
+export function clusterConfigOf(
+  configFile: string,
+  text: string,
+  options: LoadOptions,
+): ClusterConfig {
+  const overrides = [
+    ...overridesOf(options.env, options.sets ?? [], options.warn),
+    ...(options.overrides ?? []),
+  ];
+  const parsed = parseClusterFile(configFile, text, overrides, options.warn);
   const file = parsed.value;
   const nodes = completeNodes(parsed, options);
   const settings: BrokerSettings = { ...defaultSettings(), ...file.settings };

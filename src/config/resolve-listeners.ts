@@ -54,7 +54,7 @@ export function resolveListeners(layout: Layout): NodeConfig[] {
       ...node,
       kafkaPort: kafka.address.port,
       advertisedPort: kafka.advertised.port,
-      httpPort: primaryListener(listeners, 'http')?.address.port ?? node.httpPort,
+      httpPort: primaryListener(listeners, 'http')?.address.port ?? 0,
       listeners,
     };
   });

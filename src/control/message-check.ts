@@ -66,6 +66,9 @@ const op = oneOf({
     peer: endpoint,
     rack: orNull(isText),
     shards: isCount,
+    listeners: optional(
+      listOf(shape({ name: isText, protocol: isText, tls: isFlag, advertised: endpoint })),
+    ),
   }),
   allocateProducerIds: shape({ nodeId: isCount }),
   movePartitions: shape({

@@ -5,7 +5,7 @@
 import type { VoterId } from '../base/partition-key.js';
 import type { DirectoryId, LeaderEpoch, NodeId, Offset, TopicId, WallMs } from '../base/units.js';
 import type { AclBinding } from '../security/acl/acl-binding.js';
-import type { Endpoint } from './image/records.js';
+import { type AdvertisedListener, type Endpoint } from './image/records.js';
 import type { SecurityOp } from './security-operations.js';
 
 /** The errors that the controller returns. */
@@ -115,6 +115,8 @@ export type RegisterBrokerOp = {
   readonly peer: Endpoint;
   readonly rack: string | null;
   readonly shards: number;
+  /** Omitted below feature level 3: an older controller would copy them into its record. */
+  readonly listeners?: readonly AdvertisedListener[];
 };
 
 export type AllocateProducerIdsOp = {

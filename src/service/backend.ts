@@ -123,7 +123,7 @@ export type Backend = {
   partition(key: PartitionKey): PartitionAccess;
   leader(key: PartitionKey): PartitionAccess;
   control(operation: ControlOp, timeoutMs: number): Promise<unknown>;
-  status(): Promise<string>;
+  status(listener: string): Promise<string>;
 };
 
 export type ShardBackend = Omit<Backend, 'partition'> & {

@@ -124,7 +124,7 @@ export class Service<B extends Backend = Backend> {
 
   /** This node's status document as JSON. */
   status(): Promise<string> {
-    return this.backend.status();
+    return this.backend.status(this.session.listener.name);
   }
 }
 

@@ -102,6 +102,11 @@ export const metadataRecords: readonly MetadataRecord[] = [
     rack: 's8',
     shards: 9,
   },
+  {
+    kind: 'broker-listeners',
+    nodeId: 1,
+    listeners: [{ name: 's12', protocol: 's13', tls: true, advertised: { host: 's14', port: 15 } }],
+  },
   { kind: 'fence-broker', nodeId: 1, incarnation: 's2' },
   {
     kind: 'create-topic',
@@ -161,6 +166,7 @@ export const brokers: readonly BrokerImage[] = [
     shards: 9,
     isFenced: true,
     registeredAt: 11,
+    listeners: [{ name: 's12', protocol: 's13', tls: true, advertised: { host: 's14', port: 15 } }],
   },
 ];
 

@@ -231,6 +231,7 @@ export const controlOps: readonly ControlOp[] = [
     peer: { host: 's6', port: 7 },
     rack: 's8',
     shards: 9,
+    listeners: [{ name: 's12', protocol: 's13', tls: true, advertised: { host: 's14', port: 15 } }],
   },
   { kind: 'allocateProducerIds', nodeId: 1 },
   {

@@ -33,7 +33,7 @@ export type MainBackendOptions = {
   readonly loop: LoopMeter;
   /** Null while the node does not know its cluster. */
   readonly control: () => ControlPlane | null;
-  readonly status: () => Promise<string>;
+  readonly status: (listener: string) => Promise<string>;
   readonly unready: () => readonly string[];
   /** Returns false if the message was not sent. */
   readonly send: (to: NodeId, message: ForwardMessage, bytes: number) => boolean;

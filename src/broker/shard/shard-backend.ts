@@ -67,7 +67,7 @@ export function shardBackend(options: ShardBackendOptions): ShardBackend {
     listGroups: (request, done) => groups.list(request, done),
     transactions: options.transactions,
     nextProducerId: () => main.request('producer-id', null) as Promise<number>,
-    status: () => main.request('status', null) as Promise<string>,
+    status: (listener) => main.request('status', listener) as Promise<string>,
     logDir: () => main.request('log-dir', null) as Promise<LogDir>,
     admin: (command) => main.request('admin', command) as Promise<string>,
     configs,

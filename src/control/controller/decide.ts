@@ -30,6 +30,7 @@ import type {
 } from '../operations.js';
 import { decideSecurity } from './security/decide-security.js';
 import type { UserContext } from './security/decide-users.js';
+import { needsListeners } from '../image/endpoints.js';
 
 export type DecisionContext = MoveContext & UserContext;
 
@@ -115,9 +116,12 @@ function decideRegisterBroker(
       isStranger: true,
     };
   }
+  const { kind: _kind, listeners, ...fields } = op;
   if (known === undefined || known.incarnation !== op.incarnation) {
-    const { kind: _kind, ...fields } = op;
     mustFit(draft.add({ kind: 'register-broker', ...fields }));
+  }
+  if (listeners !== undefined && needsListeners(draft.image, op.nodeId)) {
+    mustFit(draft.add({ kind: 'broker-listeners', nodeId: op.nodeId, listeners }));
   }
   return { error: null, message: null, isStranger: false };
 }

@@ -20,7 +20,7 @@ import {
 } from './image.js';
 import { withLoad } from './load.js';
 import { byKey, PersistentMap, sortedEntries } from './persistent-map.js';
-import { FEATURE_LEVEL_VOTERS } from './records.js';
+import { advertisedListener, FEATURE_LEVEL_VOTERS } from './records.js';
 import {
   applySecurityRecord,
   EMPTY_SECURITY,
@@ -163,6 +163,7 @@ function packBroker(broker: BrokerImage): BrokerImage {
     shards: broker.shards,
     isFenced: broker.isFenced,
     registeredAt: broker.registeredAt,
+    ...(broker.listeners && { listeners: broker.listeners.map(advertisedListener) }),
   };
 }
 

@@ -24,6 +24,8 @@ import {
 import { PersistentMap } from './persistent-map.js';
 import {
   type AddPartitionsRecord,
+  type AdvertisedListener,
+  type BrokerListenersRecord,
   type CreateTopicRecord,
   type DynamicConfigsRecord,
   type Endpoint,
@@ -46,7 +48,9 @@ export type BrokerImage = {
   readonly nodeId: NodeId;
   readonly directoryId: string;
   readonly incarnation: string;
+  /** The primary Kafka listener. Responses to clients use endpoints.ts instead. */
   readonly kafka: Endpoint;
+  readonly listeners?: readonly AdvertisedListener[];
   readonly peer: Endpoint;
   readonly rack: string | null;
   readonly shards: number;
@@ -187,6 +191,8 @@ function change(image: ClusterImage, record: MetadataRecord): ClusterImage {
       return { ...image, featureLevel: record.level };
     case 'register-broker':
       return registerBroker(image, record);
+    case 'broker-listeners':
+      return setListeners(image, record);
     case 'fence-broker':
     case 'unfence-broker':
       return setFenced(image, record);
@@ -239,6 +245,15 @@ function registerBroker(image: ClusterImage, record: RegisterBrokerRecord): Clus
   const brokers = new Map(image.brokers);
   brokers.set(record.nodeId, { ...fields, isFenced: true, registeredAt: image.appliedOffset });
   return { ...image, brokers };
+}
+
+function setListeners(
+  image: ClusterImage,
+  { nodeId, listeners }: BrokerListenersRecord,
+): ClusterImage {
+  const broker = image.brokers.get(nodeId);
+  if (broker === undefined) return image;
+  return { ...image, brokers: new Map(image.brokers).set(nodeId, { ...broker, listeners }) };
 }
 
 function unregisterBroker(image: ClusterImage, { nodeId }: UnregisterBrokerRecord): ClusterImage {

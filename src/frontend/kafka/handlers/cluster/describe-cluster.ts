@@ -4,6 +4,7 @@ import type { describeClusterApi } from '../../../../protocol/kafka/messages/des
 import { authorizedOperations } from '../security/authorized-operations.js';
 import { kafkaCode } from '../error-code.js';
 import type { Handler } from '../../handler.js';
+import { onListener } from '../../../../control/image/endpoints.js';
 
 export const describeCluster: Handler<typeof describeClusterApi> = (
   context,
@@ -20,9 +21,11 @@ export const describeCluster: Handler<typeof describeClusterApi> = (
     errorMessage: null,
     clusterId: image.clusterId ?? '',
     controllerId: context.controllerId(),
-    brokers: brokers.map(({ nodeId, kafka, rack, isFenced }) => {
-      return { brokerId: nodeId, ...kafka, rack, isFenced };
-    }),
+    brokers: onListener(brokers, context.session.listener.name).map(
+      ({ nodeId, kafka, rack, isFenced }) => {
+        return { brokerId: nodeId, ...kafka, rack, isFenced };
+      },
+    ),
     clusterAuthorizedOperations: authorizedOperations(
       'cluster',
       request.includeClusterAuthorizedOperations,

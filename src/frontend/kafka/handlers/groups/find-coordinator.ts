@@ -2,7 +2,7 @@
  * FindCoordinator: the leader of the internal partition that a group id or transactional id hashes
  * to. The first request creates the internal topic.
  */
-import type { BrokerImage } from '../../../../control/image/image.js';
+import { endpointOf } from '../../../../control/image/endpoints.js';
 import { leaderSeenByClients } from '../../../../control/image/leader-table.js';
 import { coordinatorOf } from '../../../../groups/coordinator-of.js';
 import {
@@ -70,9 +70,9 @@ function find(context: ShardService, keyType: number, key: string): Found {
     return notFound('COORDINATOR_NOT_AVAILABLE', null);
   const { topicId, partition } = group;
   const leaderId = leaderSeenByClients(image, context.leaders(), topicId, partition);
-  const broker: BrokerImage | undefined = image.brokers.get(leaderId);
-  if (broker === undefined) return notFound('COORDINATOR_NOT_AVAILABLE', null);
-  const { host, port } = broker.kafka;
+  const endpoint = endpointOf(image.brokers.get(leaderId), context.session.listener.name);
+  if (endpoint === undefined) return notFound('COORDINATOR_NOT_AVAILABLE', null);
+  const { host, port } = endpoint;
   return { nodeId: leaderId, host, port, errorCode: kafkaCode('NONE'), errorMessage: null };
 }
 

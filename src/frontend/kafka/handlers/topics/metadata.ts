@@ -19,6 +19,7 @@ import { whenAllLeadersKnown, whenCurrent, whenLeadersKnown } from '../topic-wai
 import { unknownTopic } from '../topic-lookup.js';
 import type { Handler } from '../../handler.js';
 import type { ShardService } from '../../../../service/service.js';
+import { onListener } from '../../../../control/image/endpoints.js';
 
 type TopicResponse = MetadataResponse['topics'][number];
 type RequestedTopic = NonNullable<MetadataRequest['topics']>[number];
@@ -129,7 +130,7 @@ function describe(
   topics: TopicResponse[],
 ): MetadataResponse {
   const image = context.image();
-  const brokers = liveBrokers(image);
+  const brokers = onListener(liveBrokers(image), context.session.listener.name);
   const controllerId = context.controllerId();
   const topicAuthorizedOperations = authorizedOperations('topic', true);
   const isLive = brokers.some(({ nodeId }) => nodeId === controllerId);
