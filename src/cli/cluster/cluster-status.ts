@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeId } from '../../base/units.js';
 import { formatAddress } from '../../config/addresses.js';
 import type { Address } from '../../client/address.js';
+import { isAccessError } from '../../client/errors.js';
 import type { ClusterNode, ClusterMembers } from './cluster-file.js';
 import { clusterIdOnDisk, topicsOnDisk } from './disk-topics.js';
 import {
@@ -57,7 +58,7 @@ export type FeatureLevel = {
   readonly missing: readonly NodeId[];
 };
 
-/** Queries all nodes. An unresponsive node is not an error. */
+/** Queries all nodes. An unresponsive node is not an error, unlike one that refuses access. */
 export async function clusterStatus(
   dataDir: string | null,
   state: ClusterMembers,
@@ -121,9 +122,9 @@ export async function statusByAddress(
     responses.push(await fetchNodeStatus(address, timeoutMs));
   });
   const allSettled = Promise.allSettled(requests);
-  // If no node responds, throw the first error.
+  // If no node responds, throw the most telling error.
   await Promise.any(requests).catch((error: AggregateError) => {
-    throw error.errors[0];
+    throw error.errors.find(isAccessError) ?? error.errors[0];
   });
   await Promise.race([allSettled, sleep(STRAGGLER_MS)]);
   return {
@@ -224,6 +225,7 @@ async function observe(node: ClusterNode, timeoutMs: number): Promise<Observed> 
     const response = await fetchNodeStatus(node.kafka, timeoutMs);
     return { summary: summarize(response.state), response };
   } catch (error) {
+    if (isAccessError(error)) throw error;
     // The node is not listening yet, or is too busy to respond.
     return { summary: summarize(isRefused(error) ? 'starting' : 'running'), response: null };
   }
@@ -237,6 +239,7 @@ async function observeExternal(node: ClusterNode, timeoutMs: number): Promise<Ob
     const addresses = addressesOf(response.members?.find((member) => member.id === id) ?? node);
     return { summary: { id, pid, state, ...addresses, rssBytes }, response };
   } catch (error) {
+    if (isAccessError(error)) throw error;
     const state = isRefused(error) ? 'stopped' : 'unreachable';
     return { summary: { id, pid: null, state, ...addressesOf(node), rssBytes: 0 }, response: null };
   }

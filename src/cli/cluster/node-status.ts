@@ -8,6 +8,7 @@ import { lograftStatusApi } from '../../protocol/kafka/messages/lograft-status.j
 import { Connection } from '../../client/connection.js';
 import { throwIfError } from '../../client/errors.js';
 import type { Address } from '../../client/address.js';
+import { commandSecurity } from '../security/command-security.js';
 
 export type PartitionStatus = {
   readonly partition: number;
@@ -86,6 +87,7 @@ export async function fetchNodeStatus(address: Address, timeoutMs: number): Prom
     clientId: CLIENT_ID,
     connectTimeoutMs: timeoutMs,
     requestTimeoutMs: timeoutMs,
+    security: commandSecurity(),
   });
   try {
     const body = await connection.request(lograftStatusApi, {});
