@@ -30,6 +30,8 @@ export type NodeState =
   | 'failed'
   | 'unreachable';
 
+type ListenerSummary = Readonly<{ name: string; protocol: string; tls: boolean; address: string }>;
+
 export type NodeSummary = {
   readonly id: NodeId;
   readonly pid: number | null;
@@ -38,6 +40,8 @@ export type NodeSummary = {
   readonly peer: string;
   readonly http: string;
   readonly rssBytes: number;
+  /** Missing if no responding node knows them. */
+  readonly listeners?: readonly ListenerSummary[];
 };
 
 export type ClusterStatus = {
@@ -91,11 +95,24 @@ export function describeCluster(
   return {
     clusterId: view.clusterId ?? (dataDir === null ? null : clusterIdOnDisk(dataDir, ids)),
     controllerId: view.controllerId,
-    nodes: observed.map(({ summary }) => summary),
+    nodes: observed.map(({ summary, response }) =>
+      withListeners(summary, response ? [response] : responses),
+    ),
     topics: responses.length > 0 || dataDir === null ? view.topics : topicsOnDisk(dataDir, ids),
     ...(view.strays.length > 0 ? { strays: view.strays } : {}),
     ...featureLevelOf(responses, ids),
   };
+}
+
+function withListeners(summary: NodeSummary, responses: readonly NodeStatus[]): NodeSummary {
+  const listeners = responses
+    .flatMap(({ members = [] }) => members)
+    .find(({ id }) => id === summary.id)
+    ?.listeners?.map(({ advertised: { host, port }, ...rest }) => ({
+      ...rest,
+      address: formatAddress(host, port),
+    }));
+  return listeners === undefined ? summary : { ...summary, listeners };
 }
 
 /** A node that reports no feature level supports level 1. */
