@@ -39,6 +39,7 @@ export const program = newCommand('lograft', 'A Raft-replicated log store that s
   .helpCommand(true);
 
 defineCluster();
+defineSetup();
 defineFaults();
 defineRestarts();
 defineLogs();
@@ -96,6 +97,34 @@ function defineCluster(): void {
     .action(
       action(async (output, options) =>
         (await import('./commands/broker.js')).broker(output, options),
+      ),
+    );
+}
+
+function defineSetup(): void {
+  command('init', 'write the configuration, certificates and admin user of a secured cluster')
+    .requiredOption('--hosts <host,…>', 'name or IP address of each node')
+    .option('--dir <dir>', 'where to write the files (default: the working directory)')
+    .option(
+      '--base-port <port>',
+      'Kafka port (default: 9092)',
+      wholeNumber('--base-port', 1, PORT_MAX),
+    )
+    .action(
+      action(async (output, options) => (await import('./commands/init.js')).init(output, options)),
+    );
+  command('cert', 'manage node certificates')
+    .command('issue <node>')
+    .description("issue or renew a node's certificate with the CA of `lograft init`")
+    .option(
+      '--hosts <host,…>',
+      'names besides those in cluster.yml (default: keep the current ones)',
+    )
+    .option('--days <count>', 'validity', wholeNumber('--days', 1, 3650), 825)
+    .option('--ca-key <file>', "the CA's key (default: ca.key beside cluster.yml)")
+    .action(
+      action(async (output, options, [node]) =>
+        (await import('./commands/cert.js')).issue(output, node as string, options),
       ),
     );
 }

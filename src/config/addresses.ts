@@ -5,6 +5,8 @@ import { systemLookup } from '../base/dns.js';
 import type { NodeConfig } from './node.js';
 import type { Listener } from './listeners.js';
 
+export const PORT_MAX = 65_535;
+
 type NodeHosts = { readonly host: string; readonly advertisedHost: string };
 
 /** `localhost` as the address it stands for; everything else unchanged. */

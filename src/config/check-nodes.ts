@@ -1,5 +1,5 @@
 /** Checks the resolved nodes: distinct ids and ports, and addresses that clients can use. */
-import { formatAddress, isWildcard, machineOf, normalHost } from './addresses.js';
+import { formatAddress, isWildcard, machineOf, normalHost, PORT_MAX } from './addresses.js';
 import type { NodeConfig } from './node.js';
 import {
   hostPath,
@@ -10,7 +10,6 @@ import {
 } from './config-source.js';
 import type { Address, Listener } from './listeners.js';
 
-const PORT_MAX = 65_535;
 const PORT_HINT = 'choose other ports with --base-port or in cluster.yml';
 
 type Binding = Address & { readonly machine: string; readonly owner: string; readonly path: Path };
