@@ -443,6 +443,7 @@ class Broker implements RunningBroker {
   #startBackend(): ReturnType<typeof startMainBackend> {
     return startMainBackend({
       config: this.#config,
+      logger: this.#logger,
       clock: this.#clock,
       connections: () => this.#frontEnds.connections,
       incarnation: this.#incarnation,

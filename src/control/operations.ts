@@ -8,7 +8,7 @@ import type { AclBinding } from '../security/acl/acl-binding.js';
 import { type AdvertisedListener, type Endpoint } from './image/records.js';
 import type { SecurityOp } from './security-operations.js';
 
-/** The errors that the controller returns. */
+/** The errors of controller operations. The service layer adds the authorization errors. */
 export type ControlError =
   | 'INVALID_TOPIC_EXCEPTION'
   | 'TOPIC_ALREADY_EXISTS'
@@ -20,6 +20,7 @@ export type ControlError =
   | 'INVALID_CONFIG'
   | 'INVALID_REQUEST'
   | 'POLICY_VIOLATION'
+  | `${'TOPIC' | 'GROUP' | 'CLUSTER'}_AUTHORIZATION_FAILED`
   | 'DUPLICATE_BROKER_REGISTRATION'
   | 'STALE_BROKER_EPOCH'
   | 'BROKER_ID_NOT_REGISTERED'

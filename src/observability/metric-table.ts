@@ -52,6 +52,12 @@ const REQUESTS = {
     unit: 'count',
     help: 'Connections rejected for exceeding the limit or sending a malformed request.',
   },
+  lograft_authorization_denials_total: {
+    type: 'counter',
+    labels: ['resource'],
+    unit: 'count',
+    help: 'Operations denied by ACLs, by resource type.',
+  },
   lograft_connections: {
     type: 'gauge',
     labels: ['door', 'thread'],

@@ -32,6 +32,7 @@ export const ELECTION_REASONS = [
 export const GC_KINDS = ['minor', 'major', 'incremental', 'weakcb'] as const;
 /** Why a listener closed a connection: the connection limit, or a malformed request. */
 export const REFUSALS = ['kafka-connection', 'kafka-request', 'http-connection'] as const;
+export const PROTECTED_RESOURCES = ['TOPIC', 'GROUP', 'CLUSTER', 'TRANSACTIONAL_ID'] as const;
 export const HTTP_KINDS = ['produce', 'stream', 'records'] as const;
 /** Described in `repairs.ts`. */
 export const REPAIR_KINDS = [
@@ -57,6 +58,7 @@ const FIELDS = {
   gcPauses: counters(GC_KINDS),
   gcMs: counters(GC_KINDS),
   refusals: counters(REFUSALS),
+  denials: counters(PROTECTED_RESOURCES),
   repairs: counters(REPAIR_KINDS),
   compactions: counters(COMPACTION_EVENTS),
   syncs: histograms(1),
@@ -72,6 +74,7 @@ export type CounterField =
   | 'gcPauses'
   | 'gcMs'
   | 'refusals'
+  | 'denials'
   | 'repairs'
   | 'compactions';
 export type HistogramField = Exclude<Field, CounterField>;

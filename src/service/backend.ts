@@ -52,6 +52,7 @@ import type {
   Respond,
   TransactionFilter,
 } from '../transactions/transaction-types.js';
+import type { Authorizer } from './access/authorizer.js';
 
 /** The broker settings that front ends read. */
 export type ServiceSettings = {
@@ -71,6 +72,8 @@ export type ServiceSettings = {
   readonly isRackAware: boolean;
   /** http.v2.commit.plus.one */
   readonly isV2CommitPlusOne: boolean;
+  /** authorization.enabled */
+  readonly hasAuthorization: boolean;
   /** The highest feature level that this version supports. Not configurable. */
   readonly featureLevelMax: number;
 };
@@ -115,6 +118,7 @@ export type Backend = {
   readonly settings: ServiceSettings;
   readonly configs: ConfigReader;
   readonly counters: ShardCounters;
+  readonly authorizer: Authorizer;
   image(): ClusterImage;
   isCurrent(): boolean;
   leaders(): LeaderTable;

@@ -16,6 +16,7 @@ import {
   type HistogramCells,
   type HistogramField,
   HTTP_KINDS,
+  PROTECTED_RESOURCES,
   REFUSALS,
   REPAIR_KINDS,
   type ShardCounters,
@@ -39,6 +40,10 @@ export function requestSamples(page: MetricPage, { counters }: ScrapeInput): voi
   REFUSALS.forEach((what, i) => {
     const refused = sum((one) => one.count('refusals', i));
     page.set('lograft_refused_total', { what }, refused);
+  });
+  PROTECTED_RESOURCES.forEach((type, i) => {
+    const denied = sum((one) => one.count('denials', i));
+    page.set('lograft_authorization_denials_total', { resource: type.toLowerCase() }, denied);
   });
   REPAIR_KINDS.forEach((what, i) => {
     page.set(

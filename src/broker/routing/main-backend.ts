@@ -21,10 +21,13 @@ import { serviceSettings } from '../shard/shard-backend.js';
 import { Metrics } from '../metrics/metrics.js';
 import type { ShardPool } from '../shard/shard-pool.js';
 import type { MainBackend } from '../../service/backend.js';
+import { Authorizer } from '../../service/access/authorizer.js';
+import type { Logger } from '../../observability/logger.js';
 
 export type MainBackendOptions = {
   readonly config: BrokerConfig;
   readonly clock: TimerClock;
+  readonly logger: Logger;
   readonly connections: () => Readonly<Record<string, number>>;
   readonly incarnation: string;
   readonly shards: ShardPool;
@@ -85,8 +88,17 @@ function createBackend(
   const { settings } = config.cluster;
   const parts = { nodeId, settings, pool: shards, counters, loop, connections, forwarding };
   const metrics = new Metrics({ ...parts, image, leaders, leader });
+  const isCurrent = (): boolean => control()?.registration === 'registered';
   return {
     nodeId,
+    authorizer: new Authorizer({
+      config: config.cluster.security.authorization,
+      clock,
+      logger: options.logger,
+      counters,
+      image,
+      isCurrent,
+    }),
     controllerId: () => control()?.controllerId ?? LEADER_NONE,
     configs: configReader(config, image),
     wasTopicDeleted: (name) =>
@@ -98,7 +110,7 @@ function createBackend(
     settings: serviceSettings(config),
     clock,
     image,
-    isCurrent: () => control()?.registration === 'registered',
+    isCurrent,
     leaders,
     control: (operation, timeoutMs) =>
       requestFromController(control(), clock, { operation, timeoutMs }),

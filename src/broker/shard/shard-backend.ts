@@ -28,6 +28,7 @@ export type ShardBackendOptions = {
   readonly groups: GroupRouter;
   readonly transactions: ShardBackend['transactions'];
   readonly configs: ConfigReader;
+  readonly authorizer: ShardBackend['authorizer'];
   readonly counters: ShardCounters;
 };
 
@@ -57,6 +58,7 @@ export function shardBackend(options: ShardBackendOptions): ShardBackend {
       });
     },
     batches: options.batches,
+    authorizer: options.authorizer,
     isOnThisShard: (key) => router.ownerOf(key) === options.index,
     counters,
     control: (operation, timeoutMs) => {
@@ -85,6 +87,7 @@ export function serviceSettings({ cluster }: BrokerConfig): ServiceSettings {
     fetchBytesMax: settings['fetch.max.bytes'],
     isRackAware: settings['replica.selector.class'] === RACK_AWARE_SELECTOR,
     isV2CommitPlusOne: settings['http.v2.commit.plus.one'],
+    hasAuthorization: cluster.security.authorization.enabled,
     featureLevelMax: FEATURE_LEVEL_MAX,
   };
 }

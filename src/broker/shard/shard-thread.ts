@@ -53,6 +53,7 @@ import { startTicks } from '../runtime/ticker.js';
 import { TurnLoop } from '../runtime/turn-loop.js';
 import { ShardFrontEnds } from '../routing/shard-front-ends.js';
 import type { ConfigReader, ShardBackend } from '../../service/backend.js';
+import { Authorizer } from '../../service/access/authorizer.js';
 
 /** Interval of the periodic checks, such as in-sync sets and idle connections. */
 const HOUSEKEEPING_TICKS = 5;
@@ -83,6 +84,7 @@ export class ShardThread {
   readonly #router: PartitionRouter;
   readonly #forwarding: ShardForwarding;
   readonly #transactions: ShardTransactions;
+  readonly #authorizer: Authorizer;
   readonly #reporter: LeadershipReporter;
   readonly #turn: TurnLoop;
   readonly #stopTicks: CancelTimer;
@@ -124,7 +126,8 @@ export class ShardThread {
     this.#wal = Wal.open(wal);
     this.#dataWal = DataWal.open({ ...wal, filesMax: settings['log.wal.batch.files.max'] });
     this.#reporter = new LeadershipReporter((updates) => this.#notifyMain('leadership', updates));
-    this.#groups = groupHostOf(machine, settings, this.#logger, () => this.#view);
+    this.#authorizer = this.#makeAuthorizer();
+    this.#groups = groupHostOf(machine, settings, this.#logger, () => this.#view, this.#authorizer);
     this.#configs = configReader(config, () => this.#view.image);
     this.#shard = this.#makeShard(self);
     this.#local = new LocalReplicas(this.#disk, nodeDir, this.#logger);
@@ -327,6 +330,17 @@ export class ShardThread {
     });
   }
 
+  #makeAuthorizer(): Authorizer {
+    return new Authorizer({
+      config: this.#init.config.cluster.security.authorization,
+      clock: this.#clock,
+      logger: this.#logger,
+      counters: this.#counters,
+      image: () => this.#view.image,
+      isCurrent: () => this.#view.isCurrent,
+    });
+  }
+
   #makeFrontEnds(): ShardFrontEnds {
     return new ShardFrontEnds(this.#machine.frontEnds, {
       config: this.#init.config,
@@ -412,6 +426,7 @@ export class ShardThread {
       router,
       forwarding: this.#forwarding,
       groups,
+      authorizer: this.#authorizer,
       transactions: this.#transactions,
       counters: this.#counters,
       configs: this.#configs,

@@ -11,8 +11,10 @@ import { alterReplicaDirsApi } from './messages/alter-replica-dirs.js';
 import { apiVersionsApi } from './messages/api-versions.js';
 import { consumerGroupDescribeApi } from './messages/consumer-group-describe.js';
 import { consumerGroupHeartbeatApi } from './messages/consumer-group-heartbeat.js';
+import { createAclsApi } from './messages/create-acls.js';
 import { createPartitionsApi } from './messages/create-partitions.js';
 import { createTopicsApi } from './messages/create-topics.js';
+import { deleteAclsApi } from './messages/delete-acls.js';
 import { deleteGroupsApi } from './messages/delete-groups.js';
 import { deleteRecordsApi } from './messages/delete-records.js';
 import { deleteTopicsApi } from './messages/delete-topics.js';
@@ -69,8 +71,10 @@ const ALL: readonly Api[] = [
   apiVersionsApi,
   consumerGroupDescribeApi,
   consumerGroupHeartbeatApi,
+  createAclsApi,
   createPartitionsApi,
   createTopicsApi,
+  deleteAclsApi,
   deleteGroupsApi,
   deleteRecordsApi,
   deleteTopicsApi,

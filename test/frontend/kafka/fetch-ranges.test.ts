@@ -49,7 +49,7 @@ class Client {
       ...{ currentLeaderEpoch: -1, lastFetchedEpoch: -1, logStartOffset: -1 },
     }));
     const request = {
-      ...{ sessionId: this.#sessionId, sessionEpoch, forgottenTopicsData: [] },
+      ...{ sessionId: this.#sessionId, sessionEpoch, forgottenTopicsData: [], replicaState: {} },
       ...{ maxWaitMs: 0, minBytes: 1, maxBytes: BYTES_MAX, ...shape },
       topics: sessionEpoch > 0 ? [] : [{ topic: 't', partitions }],
     } as unknown as FetchRequest;

@@ -24,7 +24,7 @@ const ADVERTISED = `
   18 ApiVersions 0-4, 19 CreateTopics 2-7, 20 DeleteTopics 1-6, 21 DeleteRecords 0-2,
   22 InitProducerId 0-5, 23 OffsetForLeaderEpoch 2-4, 24 AddPartitionsToTxn 0-3,
   25 AddOffsetsToTxn 0-4, 26 EndTxn 0-5, 27 WriteTxnMarkers 1-2, 28 TxnOffsetCommit 0-5,
-  29 DescribeAcls 1-3, 32 DescribeConfigs 1-4,
+  29 DescribeAcls 1-3, 30 CreateAcls 1-3, 31 DeleteAcls 1-3, 32 DescribeConfigs 1-4,
   33 AlterConfigs 0-2, 34 AlterReplicaLogDirs 1-2, 35 DescribeLogDirs 1-4,
   37 CreatePartitions 0-3, 42 DeleteGroups 0-2, 43 ElectLeaders 0-2,
   44 IncrementalAlterConfigs 0-1, 45 AlterPartitionReassignments 0-1,

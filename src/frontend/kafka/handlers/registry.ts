@@ -9,8 +9,10 @@ import { alterReplicaDirsApi } from '../../../protocol/kafka/messages/alter-repl
 import { apiVersionsApi } from '../../../protocol/kafka/messages/api-versions.js';
 import { consumerGroupDescribeApi } from '../../../protocol/kafka/messages/consumer-group-describe.js';
 import { consumerGroupHeartbeatApi } from '../../../protocol/kafka/messages/consumer-group-heartbeat.js';
+import { createAclsApi } from '../../../protocol/kafka/messages/create-acls.js';
 import { createPartitionsApi } from '../../../protocol/kafka/messages/create-partitions.js';
 import { createTopicsApi } from '../../../protocol/kafka/messages/create-topics.js';
+import { deleteAclsApi } from '../../../protocol/kafka/messages/delete-acls.js';
 import { deleteGroupsApi } from '../../../protocol/kafka/messages/delete-groups.js';
 import { deleteRecordsApi } from '../../../protocol/kafka/messages/delete-records.js';
 import { deleteTopicsApi } from '../../../protocol/kafka/messages/delete-topics.js';
@@ -67,6 +69,9 @@ import { createTopics } from './topics/create-topics.js';
 import { deleteGroups } from './groups/delete-groups.js';
 import { deleteRecords } from './data/delete-records.js';
 import { deleteTopics } from './topics/delete-topics.js';
+import { awaitAcls } from './security/await-acls.js';
+import { createAcls } from './security/create-acls.js';
+import { deleteAcls } from './security/delete-acls.js';
 import { describeAcls } from './security/describe-acls.js';
 import { describeClientQuotas } from './security/describe-client-quotas.js';
 import { describeCluster } from './cluster/describe-cluster.js';
@@ -119,8 +124,10 @@ export const HANDLERS: ReadonlyMap<number, AnyHandler> = new Map([
   entry(apiVersionsApi, apiVersions),
   entry(consumerGroupDescribeApi, consumerGroupDescribe),
   entry(consumerGroupHeartbeatApi, consumerGroupHeartbeat),
+  entry(createAclsApi, createAcls),
   entry(createPartitionsApi, createPartitions),
   entry(createTopicsApi, createTopics),
+  entry(deleteAclsApi, deleteAcls),
   entry(deleteGroupsApi, deleteGroups),
   entry(deleteRecordsApi, deleteRecords),
   entry(deleteTopicsApi, deleteTopics),
@@ -168,5 +175,5 @@ export const HANDLERS: ReadonlyMap<number, AnyHandler> = new Map([
 
 /** Checks at compile time that the handler matches the API, then erases their types. */
 function entry<A extends Api>(api: A, handler: Handler<A>): [number, AnyHandler] {
-  return [api.key, handler as unknown as AnyHandler];
+  return [api.key, awaitAcls(api, handler) as unknown as AnyHandler];
 }

@@ -87,6 +87,8 @@ const PROVES: Readonly<Record<PartitionError, ErrorOutcome>> = {
   CONCURRENT_TRANSACTIONS: 'definite',
   TRANSACTION_ABORTABLE: 'definite',
   TRANSACTIONAL_ID_AUTHORIZATION_FAILED: 'definite',
+  TOPIC_AUTHORIZATION_FAILED: 'definite',
+  CLUSTER_AUTHORIZATION_FAILED: 'definite',
   NOT_ENOUGH_REPLICAS: 'definite',
   TIMED_OUT: 'indefinite',
   STORAGE_FULL: 'definite',

@@ -1,7 +1,7 @@
 /** DescribeCluster: the brokers and the controller. */
 import { liveBrokers } from '../../../../control/image/image.js';
 import type { describeClusterApi } from '../../../../protocol/kafka/messages/describe-cluster.js';
-import { authorizedOperations } from '../security/authorized-operations.js';
+import { clusterOperations } from '../security/authorized-operations.js';
 import { kafkaCode } from '../error-code.js';
 import type { Handler } from '../../handler.js';
 import { onListener } from '../../../../control/image/endpoints.js';
@@ -26,8 +26,8 @@ export const describeCluster: Handler<typeof describeClusterApi> = (
         return { brokerId: nodeId, ...kafka, rack, isFenced };
       },
     ),
-    clusterAuthorizedOperations: authorizedOperations(
-      'cluster',
+    clusterAuthorizedOperations: clusterOperations(
+      context,
       request.includeClusterAuthorizedOperations,
     ),
   });

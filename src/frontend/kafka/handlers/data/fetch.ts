@@ -35,11 +35,13 @@ import type { Handler, RequestInfo } from '../../handler.js';
 import type { ShardService } from '../../../../service/service.js';
 
 type Wanted = {
-  /** Null when the image has no such partition. */
+  /** Null when the image has no such partition, or if `isDenied`. */
   readonly group: PartitionKey | null;
   readonly partition: FetchPartition;
   /** The topic id is unknown, for example because the topic was re-created. */
   readonly isUnknownId: boolean;
+  /** Denied without calling the service, which authorizes every read of an existing partition. */
+  readonly isDenied: boolean;
 };
 
 export const fetch: Handler<typeof fetchApi> = (context, request, info, respond) => {
@@ -95,11 +97,20 @@ class FetchPoll {
     const image = context.image();
     // Take a snapshot, because a later request may update the session while this one is pending.
     const isById = isByTopicId(info);
+    const { access } = context;
+    // Replicas do not use Fetch, but a client that claims to be one needs Kafka's permission too.
+    const isReplica = request.replicaId >= 0 || request.replicaState.replicaId >= 0;
+    const isDeniedReplica = isReplica && !access.authorize('CLUSTER_ACTION', 'CLUSTER');
     this.#wanted = plan.targets.map(({ topic, topicId, partition }) => {
       const known = isById ? image.topicsById.get(topicId) : image.topics.get(topic);
       const isKnown = known?.partitions[partition.partition] !== undefined;
-      const group = isKnown ? { topicId: known.topicId, partition: partition.partition } : null;
-      return { partition, group, isUnknownId: isById && known === undefined };
+      const isUnknownId = isById && known === undefined;
+      const isDenied =
+        isDeniedReplica ||
+        (!isKnown && !isUnknownId && !access.authorize('READ', 'TOPIC', known?.name ?? topic));
+      const group =
+        isKnown && !isDenied ? { topicId: known.topicId, partition: partition.partition } : null;
+      return { partition, group, isUnknownId, isDenied };
     });
   }
 
@@ -147,13 +158,13 @@ class FetchPoll {
   }
 
   #fetchPartition(
-    { group, partition }: Wanted,
+    { group, partition, isDenied }: Wanted,
     pass: FetchPass,
     done: (outcome: FetchOutcome) => void,
   ): void {
     if (group === null) {
       pass.requests.push(null);
-      done(fetchFailure(unknownPartition(this.#context)));
+      done(fetchFailure(isDenied ? 'TOPIC_AUTHORIZATION_FAILED' : unknownPartition(this.#context)));
       return;
     }
     const { bytesLeft, isEmpty } = pass;

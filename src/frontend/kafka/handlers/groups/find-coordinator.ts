@@ -14,10 +14,6 @@ import { kafkaCode } from '../error-code.js';
 import type { Handler } from '../../handler.js';
 import type { ShardService } from '../../../../service/service.js';
 import {
-  ensureOffsetsTopic,
-  ensureTransactionsTopic,
-} from '../../../../service/internal-topics.js';
-import {
   TRANSACTIONS_DISABLED,
   transactionCoordinatorOf,
 } from '../../../../service/transaction-lookup.js';
@@ -40,17 +36,22 @@ export const findCoordinator: Handler<typeof findCoordinatorApi> = (
   respond,
 ) => {
   const keys = info.apiVersion >= 4 ? request.coordinatorKeys : [request.key];
-  void ensureTopic(context, request.keyType).then(() => {
+  void ensureTopic(context, request.keyType, keys).then(() => {
     const coordinators = keys.map((key) => ({ key, ...find(context, request.keyType, key) }));
     const [first] = coordinators;
     respond({ ...(first ?? notFound('INVALID_REQUEST', null)), coordinators });
   });
 };
 
-async function ensureTopic(context: ShardService, keyType: number): Promise<void> {
-  if (keyType === COORDINATOR_GROUP) return ensureOffsetsTopic(context);
+async function ensureTopic(
+  context: ShardService,
+  keyType: number,
+  keys: readonly string[],
+): Promise<void> {
+  if (!keys.some((key) => context.access.allows('DESCRIBE', resourceOf(keyType), key))) return;
+  if (keyType === COORDINATOR_GROUP) return context.ensureOffsetsTopic();
   if (keyType !== COORDINATOR_TRANSACTION) return;
-  await ensureTransactionsTopic(context);
+  await context.ensureTransactionsTopic();
   // An election takes less time than a client's backoff.
   const topics = [{ name: TRANSACTIONS_TOPIC, topicId: ZERO_UUID }];
   await new Promise<void>((resolve) => whenLeadersKnown(context, topics, resolve));
@@ -59,6 +60,10 @@ async function ensureTopic(context: ShardService, keyType: number): Promise<void
 function find(context: ShardService, keyType: number, key: string): Found {
   if (keyType !== COORDINATOR_GROUP && keyType !== COORDINATOR_TRANSACTION) {
     return notFound('INVALID_REQUEST', `coordinators of type ${keyType} are not supported`);
+  }
+  const resource = resourceOf(keyType);
+  if (!context.access.authorize('DESCRIBE', resource, key)) {
+    return notFound(`${resource}_AUTHORIZATION_FAILED`, null);
   }
   const image = context.image();
   const group =
@@ -74,6 +79,10 @@ function find(context: ShardService, keyType: number, key: string): Found {
   if (endpoint === undefined) return notFound('COORDINATOR_NOT_AVAILABLE', null);
   const { host, port } = endpoint;
   return { nodeId: leaderId, host, port, errorCode: kafkaCode('NONE'), errorMessage: null };
+}
+
+function resourceOf(keyType: number) {
+  return keyType === COORDINATOR_GROUP ? 'GROUP' : 'TRANSACTIONAL_ID';
 }
 
 function notFound(error: Parameters<typeof kafkaCode>[0], errorMessage: string | null): Found {

@@ -58,7 +58,8 @@ class Played {
       ...{ apiVersion: 11, clientId: null, fetchSessions: new FetchSessions(systemClock) },
       ...{ onDisconnect: this.onGone, onUrgentRequest: this.onUrgentRequest },
     };
-    const full = { ...request, topics: [{ topic: 't', partitions }] } as unknown as FetchRequest;
+    const topics = [{ topic: 't', partitions }];
+    const full = { ...request, replicaState: {}, topics } as unknown as FetchRequest;
     fetch(context, full, info, (response) => this.responses.push(response as FetchResponse));
   }
 
