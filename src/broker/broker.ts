@@ -59,7 +59,7 @@ import { ProducerIds } from './metadata/producer-ids.js';
 import { Readiness } from './node/readiness.js';
 import { reportWalRepairs } from './shard/repair-calls.js';
 import { recoverWals } from './node/recover-wals.js';
-import { type ShardPool, startShards } from './shard/shard-pool.js';
+import { type ShardPool, type StartShards, startShards } from './shard/shard-pool.js';
 import { StableNodes } from './node/stable-nodes.js';
 import type { MeteredDisk } from './runtime/metered-disk.js';
 import type {
@@ -74,6 +74,7 @@ import { TurnLoop } from './runtime/turn-loop.js';
 import { MainFrontEnds } from './routing/main-front-ends.js';
 import { MainService } from '../service/service.js';
 import { packageVersion } from '../config/package-version.js';
+import { loadNodeTls, type NodeTls } from './runtime/node-tls.js';
 
 export type RunningBroker = {
   /** Registered, and every partition that it holds has a leader. */
@@ -88,7 +89,7 @@ export type RunningBroker = {
 export type BrokerParts = {
   readonly machine: Machine;
   readonly openDirectory: typeof openNodeDirectory;
-  readonly startShards: typeof startShards;
+  readonly startShards: StartShards;
 };
 
 const REAL_PARTS: BrokerParts = {
@@ -106,9 +107,10 @@ export async function startBroker(
   parts: BrokerParts = REAL_PARTS,
 ): Promise<RunningBroker> {
   const node = await withListenAddresses(config.node);
+  const tls = await loadNodeTls(config);
   const directory = parts.openDirectory(config.nodeDir);
   try {
-    return new Broker({ ...config, node }, directory, parts);
+    return new Broker({ ...config, node }, directory, parts, tls);
   } catch (error) {
     // No partition has been opened yet, so the previous shutdown still counts as clean.
     if (directory.isCleanStop) directory.markClean();
@@ -123,6 +125,7 @@ const MAIN_WAL_BYTES = 1 << 20;
 class Broker implements RunningBroker {
   readonly #config: BrokerConfig;
   readonly #parts: BrokerParts;
+  readonly #tls: NodeTls | null;
   readonly #directory: NodeDirectory;
   readonly #logger: ThreadLogger;
   readonly #metered: MeteredDisk;
@@ -154,9 +157,15 @@ class Broker implements RunningBroker {
   readonly #stopTicks: CancelTimer;
   #metadata: MetadataGroup | null = null;
 
-  constructor(config: BrokerConfig, directory: NodeDirectory, parts: BrokerParts) {
+  constructor(
+    config: BrokerConfig,
+    directory: NodeDirectory,
+    parts: BrokerParts,
+    tls: NodeTls | null,
+  ) {
     this.#config = config;
     this.#parts = parts;
+    this.#tls = tls;
     const { machine } = parts;
     const clock = this.#clock;
     this.#directory = directory;
@@ -182,11 +191,7 @@ class Broker implements RunningBroker {
       this.#logger.info({ uptimeMs: Math.round(process.uptime() * 1_000) }, 'ready');
     });
     this.#wal = this.#openWal();
-    this.#sockets = machine.sockets({
-      frameBytesMax: DEFAULT_PEER_TUNING.frameBytesMax,
-      outboundBytesMax: PEER_OUTBOUND_BYTES_MAX,
-      handler: this.#socketHandler(),
-    });
+    this.#sockets = this.#makeSockets();
     this.#links = this.#makeLinks();
     this.#acceptor = this.#makeAcceptor(shards);
     this.#acceptor.listenForPeers(node);
@@ -329,6 +334,13 @@ class Broker implements RunningBroker {
     return this.#metadata?.control ?? null;
   }
 
+  #makeSockets(): Sockets {
+    const { frameBytesMax } = DEFAULT_PEER_TUNING;
+    const handler = this.#socketHandler();
+    const options = { frameBytesMax, outboundBytesMax: PEER_OUTBOUND_BYTES_MAX, handler };
+    return this.#parts.machine.sockets(options, this.#tls?.thread);
+  }
+
   #socketHandler(): SocketHandler {
     return {
       onFrame: (connId, bytes, start, length) => {
@@ -368,6 +380,10 @@ class Broker implements RunningBroker {
     this.#acceptor.tick();
     this.#wal.tick();
     this.#diskSpace.tick();
+    if (this.#tls?.certificates.poll(this.#logger)) {
+      this.#tls.thread.update(this.#tls.certificates.material);
+      this.#notifyShards('tls', this.#tls.certificates.material);
+    }
     this.#forwarding.tick();
     this.#metadata?.tick();
     if (this.#control !== null) {
@@ -445,6 +461,7 @@ class Broker implements RunningBroker {
       config: this.#config,
       logger: this.#logger,
       clock: this.#clock,
+      certificates: () => this.#tls?.certificates.status,
       connections: () => this.#frontEnds.connections,
       incarnation: this.#incarnation,
       shards: this.#shards,
@@ -499,11 +516,13 @@ class Broker implements RunningBroker {
       isCleanStop,
       isPageCacheLost,
       areBatchesLost,
+      tls: this.#tls?.certificates.material,
     };
-    const pool = this.#parts.startShards(count, common, (error) => {
+    const onDeath = (error: Error): never => {
       // Exit the process, so that other nodes elect new leaders for the dead shard's partitions.
       throw error;
-    });
+    };
+    const pool = this.#parts.startShards(count, common, onDeath, this.#tls?.thread);
     for (const link of pool.links) {
       const on = <N extends keyof MainNotices>(name: N, take: (n: MainNotices[N]) => void): void =>
         link.onNotice(name, (payload) => take(payload as MainNotices[N]));

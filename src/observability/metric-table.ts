@@ -70,6 +70,18 @@ const REQUESTS = {
     unit: 'count',
     help: 'Connection limit of the thread: its share of max.connections.',
   },
+  lograft_tls_certificate_expiry_timestamp_seconds: {
+    type: 'gauge',
+    labels: ['file'],
+    unit: 'seconds',
+    help: 'Unix time of the earliest expiry in the loaded cert, ca or clientCa file.',
+  },
+  lograft_tls_reload_failed: {
+    type: 'gauge',
+    labels: [],
+    unit: '0 or 1',
+    help: 'Whether the TLS files on disk are invalid, so that earlier ones are still in use.',
+  },
   lograft_queue_length: {
     type: 'gauge',
     labels: ['queue'],

@@ -11,6 +11,8 @@ import type { SocketCounters } from '../native/socket-counters.js';
 import { toCounters } from '../native/socket-counters.js';
 import type { ClientPort } from './client-port.js';
 import type { PeerWires, WireEnd, WireOwner } from './peer-wires.js';
+import type { StartTlsOptions } from '../native/start-tls.js';
+import type { ThreadTls } from '../security/tls/thread-tls.js';
 
 export type NodeSocketsOptions = SocketLayerOptions & {
   readonly nodeId: NodeId;
@@ -18,6 +20,7 @@ export type NodeSocketsOptions = SocketLayerOptions & {
   /** Connections being transferred between the node's threads, by pseudo-descriptor. */
   readonly inTransit: Map<number, WireEnd>;
   readonly clientPorts: readonly Pick<ClientPort, 'port' | 'onAccepted' | 'close'>[];
+  readonly tls?: ThreadTls | undefined;
   readonly soon: (run: () => void) => void;
   /** Replaces sendfile, because in-memory files have no OS descriptor. */
   readonly readRange: (fd: number, filePosition: number, length: number) => Uint8Array;
@@ -31,7 +34,7 @@ export class NodeSockets implements Sockets, WireOwner {
   readonly #o: NodeSocketsOptions;
   readonly #ends = new Map<ConnectionId, WireEnd>();
   /** Created for the first client connection. */
-  #clients: SocketLayer | null = null;
+  #clients: Sockets | null = null;
   #isDestroyed = false;
 
   constructor(options: NodeSocketsOptions) {
@@ -83,6 +86,13 @@ export class NodeSockets implements Sockets, WireOwner {
     end.owner = null;
     this.#o.inTransit.set(fd, end);
     return { fd, leftover: Buffer.alloc(0) };
+  }
+
+  startTls(connId: ConnectionId, options: StartTlsOptions): ConnectionId {
+    const layer = this.#layer();
+    assert(!this.#ends.has(connId), 'in-memory connections do not use TLS', { connId });
+    assert(layer.startTls !== undefined, 'the node has a certificate');
+    return layer.startTls(connId, options);
   }
 
   write(connId: ConnectionId, bytes: Uint8Array, start = 0, stop: number = bytes.length): void {
@@ -203,9 +213,9 @@ export class NodeSockets implements Sockets, WireOwner {
     this.#o.handler.onTurnEnd();
   }
 
-  #layer(): SocketLayer {
+  #layer(): Sockets {
     assert(!this.#isDestroyed, 'sockets are not used after destroy');
-    this.#clients ??= new SocketLayer(this.#o);
+    this.#clients ??= this.#o.tls?.sockets(this.#o) ?? new SocketLayer(this.#o);
     return this.#clients;
   }
 }

@@ -138,11 +138,11 @@ export class TestNode {
         const disk = new WriteBehind({ disk: this.#disk, clock, onSlow });
         return { disk, syncCount: () => 0, shutDown: async () => disk.finish() };
       },
-      sockets: (options) => {
+      sockets: (options, tls) => {
         const { soon } = clock;
         const clientPorts = this.#clientPorts;
         const parts = { nodeId, wires, inTransit, clientPorts, soon, readRange };
-        const made = new NodeSockets({ ...options, ...parts });
+        const made = new NodeSockets({ ...options, ...parts, tls });
         sockets.push(made);
         return made;
       },

@@ -142,6 +142,13 @@ function loopSamples(
   page.set('lograft_heap_used_bytes', { thread }, heapBytes);
 }
 
+export function tlsSamples(page: MetricPage, { main: { certificates } }: ScrapeInput): void {
+  for (const [file, ms] of Object.entries(certificates?.expiryMs ?? {})) {
+    page.set('lograft_tls_certificate_expiry_timestamp_seconds', { file }, ms / 1_000);
+  }
+  page.set('lograft_tls_reload_failed', {}, certificates?.hasReloadFailed ? 1 : 0);
+}
+
 export function processSamples(page: MetricPage): void {
   const { user, system } = process.cpuUsage();
   page.set('process_cpu_seconds_total', {}, (user + system) / 1e6);

@@ -23,11 +23,13 @@ import type { ShardPool } from '../shard/shard-pool.js';
 import type { MainBackend } from '../../service/backend.js';
 import { Authorizer } from '../../service/access/authorizer.js';
 import type { Logger } from '../../observability/logger.js';
+import type { CertificateStatus } from '../../security/tls/certificate-watcher.js';
 
 export type MainBackendOptions = {
   readonly config: BrokerConfig;
   readonly clock: TimerClock;
   readonly logger: Logger;
+  readonly certificates: () => CertificateStatus | undefined;
   readonly connections: () => Readonly<Record<string, number>>;
   readonly incarnation: string;
   readonly shards: ShardPool;
@@ -87,7 +89,13 @@ function createBackend(
   const { nodeId } = config;
   const { settings } = config.cluster;
   const parts = { nodeId, settings, pool: shards, counters, loop, connections, forwarding };
-  const metrics = new Metrics({ ...parts, image, leaders, leader });
+  const metrics = new Metrics({
+    ...parts,
+    certificates: options.certificates,
+    image,
+    leaders,
+    leader,
+  });
   const isCurrent = (): boolean => control()?.registration === 'registered';
   return {
     nodeId,

@@ -21,13 +21,14 @@ import { segmentAgeOnDisk } from '../shard/segment-age.js';
 import { meteredDisk, type MeteredDisk } from './metered-disk.js';
 import type { FrontEnd } from '../../frontend/front-end.js';
 import { FRONT_ENDS } from '../../frontend/registry.js';
+import type { ThreadTls } from '../../security/tls/thread-tls.js';
 
 export type Machine = {
   readonly clock: TimerClock;
   /** `fields` are added to every log line. */
   logger(fields: Record<string, unknown>, level: LogLevel): ThreadLogger;
   disk(counters: ShardCounters, logger: Logger): MeteredDisk;
-  sockets(options: SocketLayerOptions): Sockets;
+  sockets(options: SocketLayerOptions, tls?: ThreadTls): Sockets;
   /** Absent where peers are not reached through real sockets. */
   stallBeacon?(): StallBeacon;
   readonly frontEnds: readonly FrontEnd[];
@@ -50,7 +51,7 @@ export const thisMachine: Machine = {
   clock: systemClock,
   logger: createLogger,
   disk: (counters, logger) => meteredDisk(systemClock, counters, logger),
-  sockets: (options) => new SocketLayer(options),
+  sockets: (options, tls) => tls?.sockets(options) ?? new SocketLayer(options),
   stallBeacon: () => new StallBeacon(STALL_NOTICE),
   frontEnds: FRONT_ENDS,
   codecs,

@@ -17,6 +17,7 @@ import type { BrokerConfig } from '../../config/config.js';
 import type { ShardMetrics } from '../metrics/shard-metrics.js';
 import type { Listener } from '../../config/listeners.js';
 import type { Session } from '../../service/session.js';
+import type { TlsMaterial } from '../../security/tls/contexts.js';
 
 /** A shard's startup data. The ports are transferred. */
 export type ShardInit = {
@@ -28,6 +29,7 @@ export type ShardInit = {
   readonly isCleanStop: boolean;
   readonly isPageCacheLost: boolean;
   readonly areBatchesLost: boolean;
+  readonly tls: TlsMaterial | undefined;
   readonly main: ThreadPort;
   /** Indexed by shard; null at this shard's own index. */
   readonly shards: readonly (ThreadPort | null)[];
@@ -49,6 +51,7 @@ export type ShardNotices = {
   /** The protocol whose listener has accepted its first connection. */
   'load-front-end': string;
   peer: { readonly fd: number; readonly greeting: Greeting; readonly leftover: Uint8Array };
+  tls: TlsMaterial;
   'log-level': LogLevel;
   'lost-directories': readonly DirectoryId[];
   'give-up': readonly NodeId[];

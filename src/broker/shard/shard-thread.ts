@@ -54,6 +54,7 @@ import { TurnLoop } from '../runtime/turn-loop.js';
 import { ShardFrontEnds } from '../routing/shard-front-ends.js';
 import type { ConfigReader, ShardBackend } from '../../service/backend.js';
 import { Authorizer } from '../../service/access/authorizer.js';
+import type { ThreadTls } from '../../security/tls/thread-tls.js';
 
 /** Interval of the periodic checks, such as in-sync sets and idle connections. */
 const HOUSEKEEPING_TICKS = 5;
@@ -61,6 +62,7 @@ const HOUSEKEEPING_TICKS = 5;
 export class ShardThread {
   readonly #init: ShardInit;
   readonly #machine: Machine;
+  readonly #tls: ThreadTls | undefined;
   readonly #logger: ThreadLogger;
   readonly #main: ThreadLink;
   readonly #metered: MeteredDisk;
@@ -90,9 +92,10 @@ export class ShardThread {
   readonly #stopTicks: CancelTimer;
   #ticks = 0;
 
-  constructor(init: ShardInit, machine: Machine) {
+  constructor(init: ShardInit, machine: Machine, tls?: ThreadTls) {
     this.#init = init;
     this.#machine = machine;
+    this.#tls = tls;
     const { clock } = machine;
     const { config, index } = init;
     const { nodeId, nodeDir, cluster } = config;
@@ -112,11 +115,7 @@ export class ShardThread {
       onPause: (elapsedMs) => this.#onPause(elapsedMs),
       onEnd: () => this.#drain(),
     });
-    this.#sockets = machine.sockets({
-      frameBytesMax: settings['socket.request.max.bytes'],
-      outboundBytesMax: PEER_OUTBOUND_BYTES_MAX,
-      handler: this.#socketHandler(),
-    });
+    this.#sockets = this.#makeSockets();
     this.#links = this.#makeLinks(shards);
     const wal = {
       disk: this.#disk,
@@ -161,6 +160,12 @@ export class ShardThread {
 
   get #clock(): TimerClock {
     return this.#machine.clock;
+  }
+
+  #makeSockets(): Sockets {
+    const frameBytesMax = this.#init.config.cluster.settings['socket.request.max.bytes'];
+    const limits = { frameBytesMax, outboundBytesMax: PEER_OUTBOUND_BYTES_MAX };
+    return this.#machine.sockets({ ...limits, handler: this.#socketHandler() }, this.#tls);
   }
 
   #socketHandler(): SocketHandler {
@@ -349,6 +354,7 @@ export class ShardThread {
       counters: this.#counters,
       sockets: this.#sockets,
       backend: this.#makeBackend(this.#others),
+      tls: this.#tls,
       sendToMain: (client) => this.#notifyMain('client', client),
     });
   }
@@ -445,6 +451,7 @@ export class ShardThread {
     this.#on('load-front-end', (protocol) => this.#frontEnds.load(protocol));
     this.#on('client', ({ fd, listener }) => this.#frontEnds.adopt(fd, listener));
     this.#on('peer', ({ fd, greeting, leftover }) => this.#links.adopt(fd, greeting, leftover));
+    this.#on('tls', (material) => this.#tls?.update(material));
     this.#on('log-level', (level) => {
       this.#logger.level = level;
     });

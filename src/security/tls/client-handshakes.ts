@@ -14,6 +14,7 @@ export type HandshakeOptions = {
   readonly sockets: Sockets;
   readonly clock: Clock;
   readonly principal: 'subject' | 'cn';
+  readonly shards: number;
 };
 
 /** Exactly one of the callbacks is called. */
@@ -25,9 +26,15 @@ export type HandshakeRequest = {
   onFailed(reason: string | null): void;
 };
 
-type Pending = HandshakeRequest & { readonly acceptedMs: MonotonicMs; hasInput: boolean };
+type Pending = HandshakeRequest & { readonly acceptedMs: MonotonicMs };
 
 const HANDSHAKE_MS_MAX = 5_000;
+/** Per node. A handshake in progress holds about 70 kB, so further ones wait. */
+const RUNNING_MAX = 384;
+/** A handshake that has run for this long makes way for a waiting one. */
+const CONTENDED_MS_MAX = 2_000;
+/** One full record. A client sends no more before the server responds. */
+const HELLO_BYTES_MAX = 5 + (16 << 10);
 /** The content type of the first TLS record (RFC 8446, 5.1). */
 const HANDSHAKE_RECORD = 0x16;
 const HTTP_HINT = 'This port requires TLS: use https://\n';
@@ -40,6 +47,10 @@ const ALERT = Uint8Array.of(0x15, 3, 3, 0, 2, 2, 70);
 export class ClientHandshakes {
   readonly #options: HandshakeOptions;
   readonly #pending = new Map<ConnectionId, Pending>();
+  /** The first input of the pending connections that wait to start. */
+  readonly #waiting = new Map<ConnectionId, Buffer>();
+  /** The start times of those that have started, oldest first. */
+  readonly #running = new Map<ConnectionId, MonotonicMs>();
 
   constructor(options: HandshakeOptions) {
     this.#options = options;
@@ -52,20 +63,21 @@ export class ClientHandshakes {
   add(id: ConnectionId, request: HandshakeRequest): void {
     const { sockets, clock } = this.#options;
     sockets.setRaw(id);
-    this.#pending.set(id, { ...request, acceptedMs: clock.monotonicMs(), hasInput: false });
+    this.#pending.set(id, { ...request, acceptedMs: clock.monotonicMs() });
   }
 
   onData(id: ConnectionId, bytes: Buffer, start: number, length: number): void {
     const { sockets } = this.#options;
     const unread = bytes.subarray(start, start + length);
-    if (unread[0] === HANDSHAKE_RECORD) return this.#start(id, unread);
+    if (unread[0] === HANDSHAKE_RECORD) return this.#onHello(id, unread);
     if (/^[A-Z]+ /.test(unread.toString('latin1', 0, 8))) sockets.writeAscii(id, HTTP_REFUSAL);
     else sockets.write(id, ALERT);
     this.#fail(id, 'plaintext on a TLS port');
   }
 
   onClosed(id: ConnectionId, reason: string): void {
-    this.#fail(id, this.#pending.get(id)?.hasInput ? reason : null);
+    this.#fail(id, this.#running.has(id) ? reason : null);
+    this.#startWaiting();
   }
 
   tick(): void {
@@ -73,6 +85,7 @@ export class ClientHandshakes {
     for (const [id, { acceptedMs }] of this.#pending) {
       if (acceptedMs < before) this.#fail(id, `no TLS handshake within ${HANDSHAKE_MS_MAX} ms`);
     }
+    this.#startWaiting();
   }
 
   /** Frees a connection at the limit, so that stalled handshakes cannot lock clients out. */
@@ -86,9 +99,28 @@ export class ClientHandshakes {
     for (const id of this.#pending.keys()) this.#fail(id, null);
   }
 
+  #onHello(id: ConnectionId, unread: Buffer): void {
+    if (unread.length > HELLO_BYTES_MAX) return this.#fail(id, 'the TLS hello is too large');
+    this.#options.sockets.pauseReading(id);
+    this.#waiting.set(id, Buffer.from(unread));
+    this.#startWaiting();
+  }
+
+  #startWaiting(): void {
+    const { clock, shards } = this.#options;
+    for (const [id, unread] of this.#waiting) {
+      const [oldest] = this.#running;
+      if (oldest !== undefined && this.#running.size >= RUNNING_MAX / shards) {
+        if (clock.monotonicMs() - oldest[1] < CONTENDED_MS_MAX) return;
+        this.#fail(oldest[0], 'too many incomplete TLS handshakes');
+      }
+      this.#waiting.delete(id);
+      this.#start(id, unread);
+    }
+  }
+
   #start(id: ConnectionId, unread: Buffer): void {
     const pending = this.#pending.get(id) as Pending;
-    pending.hasInput = true;
     try {
       const secureId = this.#options.sockets.startTls?.(id, {
         role: 'server',
@@ -100,6 +132,7 @@ export class ClientHandshakes {
       assert(secureId !== undefined, 'the socket layer supports TLS');
       this.#pending.delete(id);
       this.#pending.set(secureId, pending);
+      this.#running.set(secureId, this.#options.clock.monotonicMs());
     } catch (error) {
       // The connection has ended, and `onClosed` follows.
       if ((error as NodeJS.ErrnoException).code !== 'ENOTCONN') throw error;
@@ -112,6 +145,7 @@ export class ClientHandshakes {
     if (certificate !== null && principal === null)
       this.#fail(id, `the client certificate has no ${source} (see tls.principal)`);
     else this.#take(id)?.onSecure(id, principal);
+    this.#startWaiting();
   }
 
   #fail(id: ConnectionId, reason: string | null): void {
@@ -122,6 +156,8 @@ export class ClientHandshakes {
   #take(id: ConnectionId): Pending | undefined {
     const pending = this.#pending.get(id);
     this.#pending.delete(id);
+    this.#waiting.delete(id);
+    this.#running.delete(id);
     return pending;
   }
 }

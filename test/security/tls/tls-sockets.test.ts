@@ -11,6 +11,7 @@ import * as assert from 'uvu/assert';
 import type { SocketHandler } from '#src/native/sockets.js';
 import type { StartTlsOptions } from '#src/native/start-tls.js';
 import { createCa, issueCertificate } from '#src/security/tls/certificates.js';
+import { ClientHandshakes } from '#src/security/tls/client-handshakes.js';
 import { TlsContexts } from '#src/security/tls/contexts.js';
 import { TlsSockets } from '#src/security/tls/tls-sockets.js';
 import { frame, Peer, patterned, Recorder, soon } from '../../native/socket-kit.js';
@@ -267,6 +268,32 @@ test('a corrupt record closes the connection', async () => {
   wire.write(Buffer.concat([Buffer.from('1703030020', 'hex'), patterned(32)]));
   await soon('the close', () => events.closed.length === 1);
   assert.match(String(events.reasons), 'bad record mac');
+});
+
+test('a stalled handshake makes way for a waiting client, who gets its principal', async () => {
+  let nowMs = 0;
+  const results: unknown[] = [];
+  const { events, layer } = openLayer({
+    onFrame: (...input): void => handshakes.onData(...input),
+    onAccepted: (fd): void =>
+      handshakes.add(layer.adopt(fd), {
+        listener: { protocol: 'kafka', clientAuth: 'required' },
+        onSecure: (_id, principal) => results.push(principal),
+        onFailed: (reason) => results.push(reason),
+      }),
+  });
+  const clock = { monotonicMs: () => nowMs, wallMs: () => nowMs };
+  // With this many shards, each runs one handshake at a time.
+  const handshakes = new ClientHandshakes({ sockets: layer, clock, principal: 'cn', shards: 999 });
+  const { port } = layer.listen('127.0.0.1', 0, 'handoff');
+  (await Peer.open(port)).send(Buffer.from('1603', 'hex'));
+  await soon('the first hello', () => events.frames.length === 1);
+  toDestroy.push(new Peer(connect({ host: '127.0.0.1', port, ca: ca.cert, ...node })).socket);
+  await soon('the second hello', () => events.frames.length === 2);
+  nowMs = 2_000;
+  handshakes.tick();
+  await soon('both results', () => results.length === 2);
+  assert.equal(results, ['too many incomplete TLS handshakes', 'User:node']);
 });
 
 test.run();
