@@ -75,6 +75,9 @@ import { MainFrontEnds } from './routing/main-front-ends.js';
 import { MainService } from '../service/service.js';
 import { packageVersion } from '../config/package-version.js';
 import { loadNodeTls, type NodeTls } from './runtime/node-tls.js';
+import { EMPTY_IMAGE } from '../control/image/image.js';
+import { NodeUsers } from './authentication/node-users.js';
+import { startupUsers } from './authentication/startup-users.js';
 
 export type RunningBroker = {
   /** Registered, and every partition that it holds has a leader. */
@@ -155,6 +158,10 @@ class Broker implements RunningBroker {
   readonly #readiness: Readiness;
   readonly #wal: Wal;
   readonly #stopTicks: CancelTimer;
+  readonly #users = new NodeUsers({
+    image: () => this.#control?.image ?? EMPTY_IMAGE,
+    isCurrent: () => this.#control?.registration === 'registered',
+  });
   #metadata: MetadataGroup | null = null;
 
   constructor(
@@ -228,6 +235,7 @@ class Broker implements RunningBroker {
     this.#links.setPeers(peers);
     this.#notifyShards('peers', peers);
     this.#bootstrap.start();
+    if (this.#metadata === null) this.#publishStartupUsers();
     this.#stopTicks = startTicks({
       clock,
       turn: this.#turn,
@@ -467,6 +475,7 @@ class Broker implements RunningBroker {
       shards: this.#shards,
       counters: this.#counters,
       loop: this.#loop,
+      users: this.#users,
       control: () => this.#control,
       status: (listener) => this.#status(listener),
       unready: () => (this.#readiness.isReady ? [] : unreadyReasons(this.#state())),
@@ -607,7 +616,15 @@ class Broker implements RunningBroker {
     });
     this.#notifyShards('image', { delta: this.#metadata.control.fullDelta(), isCurrent: false });
     this.#metadata.start(this.#disk);
+    this.#publishStartupUsers();
     for (const nodeId of this.#links.linked()) this.#control?.onLinkUp(nodeId);
+  }
+
+  #publishStartupUsers(): void {
+    if (this.#config.node.listeners.every(({ sasl }) => sasl.length === 0)) return;
+    const startup = startupUsers(this.#metadata, this.#disk, []);
+    this.#users.start(startup);
+    this.#notifyShards('startup-users', startup);
   }
 
   #controlEvents(): ControlEvents {

@@ -33,7 +33,7 @@ export type ShardHost = {
    * Moves a connection with no pending output to the main thread, with its session and unprocessed
    * input. Returns false if it has already closed; only then does `onClosed` follow.
    */
-  moveToMain(id: ConnectionId, unread: Uint8Array): boolean;
+  moveToMain(id: ConnectionId, session: Session, unread: Uint8Array): boolean;
 };
 
 export type ShardFrontEnd = {

@@ -53,6 +53,7 @@ import type {
   TransactionFilter,
 } from '../transactions/transaction-types.js';
 import type { Authorizer } from './access/authorizer.js';
+import type { Authenticator } from '../security/sasl/authenticator.js';
 
 /** The broker settings that front ends read. */
 export type ServiceSettings = {
@@ -118,6 +119,7 @@ export type Backend = {
   readonly settings: ServiceSettings;
   readonly configs: ConfigReader;
   readonly counters: ShardCounters;
+  readonly authenticator: Authenticator;
   readonly authorizer: Authorizer;
   image(): ClusterImage;
   isCurrent(): boolean;

@@ -56,6 +56,7 @@ import {
 } from './access/partition-rules.js';
 import { transactionDenial, withVisibleTopics } from './access/transaction-rules.js';
 import { ensureOffsetsTopic, ensureTransactionsTopic } from './internal-topics.js';
+import type { Authenticator } from '../security/sasl/authenticator.js';
 
 /** Lacks the partition's `isInternal` option: clients never write to internal topics. */
 type PublishOptions = { readonly acks: Acks; readonly timeoutMs: number };
@@ -78,6 +79,11 @@ export class Service<B extends Backend = Backend> {
     this.clock = backend.clock;
     this.settings = backend.settings;
     this.configs = backend.configs;
+  }
+
+  /** Checks credentials. Pass the principal of a login to {@link withPrincipal}. */
+  get authenticator(): Authenticator {
+    return this.backend.authenticator;
   }
 
   /** A service of the same kind for this connection, acting as another principal. */

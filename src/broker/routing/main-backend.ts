@@ -24,6 +24,8 @@ import type { MainBackend } from '../../service/backend.js';
 import { Authorizer } from '../../service/access/authorizer.js';
 import type { Logger } from '../../observability/logger.js';
 import type { CertificateStatus } from '../../security/tls/certificate-watcher.js';
+import type { NodeUsers } from '../authentication/node-users.js';
+import { threadAuthenticator } from '../authentication/thread-authenticator.js';
 
 export type MainBackendOptions = {
   readonly config: BrokerConfig;
@@ -36,6 +38,7 @@ export type MainBackendOptions = {
   /** The main thread's own counters. */
   readonly counters: ShardCounters;
   readonly loop: LoopMeter;
+  readonly users: NodeUsers;
   /** Null while the node does not know its cluster. */
   readonly control: () => ControlPlane | null;
   readonly status: (listener: string) => Promise<string>;
@@ -128,6 +131,7 @@ function createBackend(
     unready,
     metrics: () => metrics.page(),
     counters,
+    authenticator: threadAuthenticator(options, options.users),
     callGroup: (method, groupId, request, timeoutMs) =>
       groups.call(method, groupId, request, timeoutMs),
     listGroups: () => groups.list(),

@@ -63,7 +63,7 @@ export class ShardFrontEnds {
   }
 
   adopt(fd: number, listener: Listener): void {
-    const { config, sockets } = this.#options;
+    const { config, sockets, clock } = this.#options;
     const { protocol } = listener;
     const slot = this.#slots.get(protocol);
     assert(slot !== undefined, 'the protocol is registered', { protocol });
@@ -72,7 +72,7 @@ export class ShardFrontEnds {
       const id = sockets.adopt(fd);
       const sendBufferBytes = config.cluster.settings['socket.send.buffer.bytes'];
       if (sendBufferBytes > 0) sockets.setSendBufferBytes(id, sendBufferBytes);
-      const session = openSession(listener, sockets.remoteAddress(id));
+      const session = openSession(listener, sockets.remoteAddress(id), clock.wallMs());
       if (listener.tls) this.#startHandshake(id, { slot, frontEnd, session });
       else this.#accept(id, { slot, frontEnd, session });
     });
@@ -143,10 +143,9 @@ export class ShardFrontEnds {
     sockets.close(id);
   }
 
-  #moveToMain(id: ConnectionId, unread: Uint8Array): boolean {
+  #moveToMain(id: ConnectionId, session: Session, unread: Uint8Array): boolean {
     const { sockets, sendToMain } = this.#options;
-    const session = this.#clients.get(id)?.session;
-    assert(session !== undefined, 'the connection belongs to a front end', { id });
+    assert(this.#clients.has(id), 'the connection belongs to a front end', { id });
     try {
       const { fd, leftover } = sockets.detach(id);
       this.release(id);

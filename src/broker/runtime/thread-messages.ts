@@ -18,6 +18,7 @@ import type { ShardMetrics } from '../metrics/shard-metrics.js';
 import type { Listener } from '../../config/listeners.js';
 import type { Session } from '../../service/session.js';
 import type { TlsMaterial } from '../../security/tls/contexts.js';
+import type { StartupUsers } from '../authentication/node-users.js';
 
 /** A shard's startup data. The ports are transferred. */
 export type ShardInit = {
@@ -43,6 +44,7 @@ export type ShardNotices = {
   image: { readonly delta: ImageDelta; readonly isCurrent: boolean };
   leaders: readonly LeaderEntry[];
   controller: NodeId;
+  'startup-users': StartupUsers;
   'cluster-id': string;
   /** Nodes that are low on disk space, including this one. */
   'low-disks': readonly NodeId[];

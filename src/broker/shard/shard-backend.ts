@@ -14,12 +14,16 @@ import type { ShardForwarding } from './shard-forwarding.js';
 import type { ShardView } from './shard-view.js';
 import type { ControlCall } from '../runtime/thread-messages.js';
 import type { TurnBatches } from '../../partition/turn-batches.js';
+import { NodeUsers, type StartupUsers } from '../authentication/node-users.js';
+import { threadAuthenticator } from '../authentication/thread-authenticator.js';
+import type { Logger } from '../../observability/logger.js';
 
 export type ShardBackendOptions = {
   readonly index: number;
   readonly batches: TurnBatches;
   readonly config: BrokerConfig;
   readonly clock: TimerClock;
+  readonly logger: Logger;
   readonly main: ThreadLink;
   readonly view: ShardView;
   readonly waiters: MetadataWaiters;
@@ -38,6 +42,8 @@ export function shardBackend(options: ShardBackendOptions): ShardBackend {
   main.onCall('was-topic-deleted', (name, respond) =>
     respond(view.wasTopicDeleted(name as string)),
   );
+  const users = new NodeUsers({ image: () => view.image, isCurrent: () => view.isCurrent });
+  main.onNotice('startup-users', (startup) => users.start(startup as StartupUsers));
   return {
     nodeId: config.nodeId,
     clock,
@@ -61,6 +67,7 @@ export function shardBackend(options: ShardBackendOptions): ShardBackend {
     authorizer: options.authorizer,
     isOnThisShard: (key) => router.ownerOf(key) === options.index,
     counters,
+    authenticator: threadAuthenticator(options, users),
     control: (operation, timeoutMs) => {
       const call: ControlCall = { operation, timeoutMs };
       return main.request('control', call);

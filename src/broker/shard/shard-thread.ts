@@ -430,6 +430,7 @@ export class ShardThread {
       view: this.#view,
       waiters: this.#waiters,
       router,
+      logger: this.#logger,
       forwarding: this.#forwarding,
       groups,
       authorizer: this.#authorizer,

@@ -13,8 +13,9 @@ import type { HttpContext } from './handlers/context.js';
 import { Problem } from './handlers/problem.js';
 import type { Logger } from '../../observability/logger.js';
 import { AllowedMethods } from './allowed-methods.js';
+import type { MainLogins } from './authentication/main-logins.js';
 import { lazyValidator } from './validation.js';
-import { describeRoutes } from './openapi.js';
+import { describeRoutes, isPublic } from './openapi.js';
 import { PROBLEM_TYPE, problemText, RETRY_AFTER_S } from './problem-json.js';
 import { ProduceQueue } from './produce-queue.js';
 import { restVersionOf, sendRestError } from './rest-format.js';
@@ -39,7 +40,7 @@ const DRAIN_MS_MAX = 2_000;
 
 declare module 'fastify' {
   interface FastifyRequest {
-    /** Bound to the session of the request's connection. */
+    /** Bound to the request's connection and principal. */
     service: HttpContext;
   }
 }
@@ -51,6 +52,7 @@ export type HttpApp = {
 
 export async function makeApp(
   host: MainHost,
+  logins: MainLogins,
   sessionOf: (socket: Socket) => Session,
 ): Promise<HttpApp> {
   const { logger } = host;
@@ -72,16 +74,23 @@ export async function makeApp(
   app.removeAllContentTypeParsers();
   app.addContentTypeParser('*', { parseAs: 'buffer' }, (_request, body, done) => done(null, body));
   app.setErrorHandler(async (error: FastifyError, { raw }, reply) => {
-    await drainBody(raw);
+    // On a connection that stays open, Node discards the body after the response.
+    const isUnauthenticated = error instanceof Problem && error.status === 401;
+    if (!isUnauthenticated || !reply.raw.shouldKeepAlive) await drainBody(raw);
     return sendError(reply, error, logger);
   });
   app.decorateRequest('service');
-  app.addHook('onRequest', async (request) => {
+  app.addHook('onRequest', async (request, reply) => {
     const session = sessionOf(request.socket);
     const { listener } = session;
     checkHostAndOrigin(originPolicyOf(listener), request.headers.host, request.headers.origin);
     const baseUri = httpUrlOf(listener);
-    request.service = Object.assign(host.service(session), { baseUri });
+    let service = host.service(session);
+    if (isPublic(request.routeOptions.schema)) logins.announceDeadline(reply.raw);
+    else if (session.principal === null) {
+      service = service.withPrincipal(await logins.authenticate(reply.raw));
+    }
+    request.service = Object.assign(service, { baseUri });
   });
   const allowed = new AllowedMethods(app);
   app.setNotFoundHandler(({ method, url }, reply) => {

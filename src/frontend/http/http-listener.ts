@@ -16,6 +16,7 @@ import {
   HTTP_IDLE_MS_MAX,
   HTTP_REQUEST_MS_MAX,
 } from '../../base/limits.js';
+import { MainLogins } from './authentication/main-logins.js';
 import { isEventSource, sendReconnect } from './event-stream.js';
 import { PipelineGuard } from './pipeline-guard.js';
 import { PROBLEM_TYPE, problemText, RETRY_AFTER_S } from './problem-json.js';
@@ -28,6 +29,7 @@ const LATE_CHECK_MS = 1_000;
 
 export class HttpListener implements MainFrontEnd {
   readonly #host: MainHost;
+  readonly #logins: MainLogins;
   readonly #sessions = new WeakMap<Socket, Session>();
   /** Created for the first connection, because it keeps a timer running. */
   #server: Server | null = null;
@@ -36,10 +38,12 @@ export class HttpListener implements MainFrontEnd {
 
   constructor(host: MainHost) {
     this.#host = host;
+    this.#logins = new MainLogins(host);
   }
 
   accept(socket: Socket, session: Session): void {
     this.#sessions.set(socket, session);
+    this.#logins.accept(socket, session);
     this.#server ??= this.#makeServer();
     this.#server.emit('connection', socket);
   }
@@ -63,7 +67,8 @@ export class HttpListener implements MainFrontEnd {
         noDelay: true,
       },
       (request, response) => {
-        if (pipeline.admit(response)) void this.#onRequest(request, response);
+        if (!pipeline.admit(response) || !this.#logins.admit(response)) return;
+        void this.#onRequest(request, response);
       },
     );
     server.on('clientError', (error, socket) => {
@@ -75,7 +80,11 @@ export class HttpListener implements MainFrontEnd {
   }
 
   async #onRequest(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    this.#app ??= loadApp(this.#host, (socket) => this.#sessions.get(socket) as Session);
+    this.#app ??= loadApp(
+      this.#host,
+      this.#logins,
+      (socket) => this.#sessions.get(socket) as Session,
+    );
     const app = await this.#app;
     if (app === null) sendUnavailable(response, 'REPLACED', 'this node must be restarted');
     else app.handle(request, response);
@@ -88,11 +97,12 @@ export class HttpListener implements MainFrontEnd {
  */
 async function loadApp(
   host: MainHost,
+  logins: MainLogins,
   sessionOf: (socket: Socket) => Session,
 ): Promise<HttpApp | null> {
   try {
     const { makeApp } = await import('./app.js');
-    return await makeApp(host, sessionOf);
+    return await makeApp(host, logins, sessionOf);
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
     if (code !== 'ERR_MODULE_NOT_FOUND') throw error;

@@ -79,6 +79,11 @@ function responseOf(description: string, schema: TSchema | null, types: readonly
   return { description, content: Object.fromEntries(types.map((type) => [type, { schema }])) };
 }
 
+/** Whether a route needs no credentials, which OpenAPI writes as an empty `security` list. */
+export function isPublic(schema: FastifySchema | undefined): boolean {
+  return schema?.security?.length === 0;
+}
+
 /** Must be called before the routes are added. */
 export async function describeRoutes(app: FastifyInstance, version: string): Promise<void> {
   app.addSchema(ProblemDocument);
@@ -88,6 +93,12 @@ export async function describeRoutes(app: FastifyInstance, version: string): Pro
     openapi: {
       openapi: VERSION,
       info: { title: 'lograft', version, description: ABOUT, license: { name: 'Apache-2.0' } },
+      components: {
+        securitySchemes: {
+          basic: { type: 'http', scheme: 'basic' },
+          bearer: { type: 'http', scheme: 'bearer', bearerFormat: 'JWT' },
+        },
+      },
     },
     convertConstToEnum: false,
     refResolver: { buildLocalReference: (json, _base, _fragment, i) => String(json.$id ?? i) },
@@ -97,6 +108,9 @@ export async function describeRoutes(app: FastifyInstance, version: string): Pro
   const schema = { summary, response: responses(200, 'OpenAPI 3.1.', Type.Object({})) };
   app.get('/openapi.json', { schema }, ({ headers, service }) => ({
     ...app.swagger(),
+    security: service.session.listener.sasl.map((name) =>
+      name === 'PLAIN' ? { basic: [] } : { bearer: [] },
+    ),
     servers: [{ url: baseUriOf(headers, service.baseUri) }],
   }));
 }

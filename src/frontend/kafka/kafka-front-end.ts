@@ -4,7 +4,11 @@
  * Memory grows with the bytes received, not with the lengths that a client declares.
  */
 import { assert } from '../../base/assert.js';
-import { CLIENT_OUTBOUND_BYTES_MAX, CLIENT_REQUESTS_MAX } from '../../base/limits.js';
+import {
+  CLIENT_OUTBOUND_BYTES_MAX,
+  CLIENT_REQUESTS_MAX,
+  shardConnectionsMax,
+} from '../../base/limits.js';
 import type { MonotonicMs } from '../../base/units.js';
 import { advertisedVersions } from './handlers/cluster/api-versions.js';
 import { kafkaCode } from './handlers/error-code.js';
@@ -31,10 +35,15 @@ import { type FileRange, CloseConnection, type RequestInfo } from './handler.js'
 import type { ShardService } from '../../service/service.js';
 import type { ShardFrontEnd, ShardHost } from '../front-end.js';
 import { FetchSessions } from './handlers/data/fetch-sessions.js';
+import { PendingLogins } from '../pending-logins.js';
+import { LOGIN_BYTES_MAX, SaslConnection } from './sasl-connection.js';
 
 type Connection = {
   readonly id: ConnectionId;
-  readonly service: ShardService;
+  /** Replaced at the login. */
+  service: ShardService;
+  /** Null on a listener without SASL. */
+  sasl: SaslConnection | null;
   readonly queue: ResponseQueue<Encoded>;
   readonly order: RequestOrder;
   /** See {@link RequestInfo} for both sets of callbacks. */
@@ -72,12 +81,16 @@ const CONGESTED_MS = 10;
 export class KafkaFrontEnd implements ShardFrontEnd {
   readonly #host: ShardHost;
   readonly #fetchSessions: FetchSessions;
+  readonly #pendingLogins: PendingLogins<Connection>;
   readonly #connections = new Map<ConnectionId, Connection>();
   /** Connections whose clients read responses too slowly. */
   readonly #congested = new Set<Connection>();
 
   constructor(host: ShardHost) {
+    const { settings } = host.config.cluster;
+    const connectionsMax = shardConnectionsMax(settings['max.connections'], settings['num.shards']);
     this.#host = host;
+    this.#pendingLogins = new PendingLogins(connectionsMax, (one) => this.#close(one));
     this.#fetchSessions = new FetchSessions(host.clock);
   }
 
@@ -88,6 +101,7 @@ export class KafkaFrontEnd implements ShardFrontEnd {
     const connection: Connection = {
       id,
       service,
+      sasl: null,
       queue: new ResponseQueue((encoded) => this.#send(connection, encoded)),
       order: new RequestOrder(),
       onDisconnect: new Set(),
@@ -100,12 +114,13 @@ export class KafkaFrontEnd implements ShardFrontEnd {
       lastRequestMs: this.#nowMs(),
       repeated: null,
     };
+    if (service.session.listener.sasl.length > 0) this.#requireSasl(connection);
     this.#connections.set(id, connection);
   }
 
   onData(id: ConnectionId, bytes: Buffer, start: number, length: number): void {
     const connection = this.#connections.get(id);
-    if (connection === undefined) return;
+    if (connection === undefined || connection.sasl?.admit(length) === false) return;
     const { waiting } = connection;
     if (waiting.length === 0 && this.#mayBegin(connection, bytes, start, length)) {
       this.#begin(connection, bytes, start, start + length);
@@ -120,10 +135,7 @@ export class KafkaFrontEnd implements ShardFrontEnd {
     if (connection === undefined) return;
     this.#remove(connection);
     if (reason === 'peer closed' || reason === 'closed here' || reason === 'ECONNRESET') return;
-    this.#host.logger.warn(
-      { client: connection.service.session.peer.host, reason },
-      'client connection closed',
-    );
+    this.#warn(connection, 'client connection closed', reason);
   }
 
   /**
@@ -138,15 +150,37 @@ export class KafkaFrontEnd implements ShardFrontEnd {
     }
   }
 
-  /** Closes idle connections. */
+  /** Closes idle connections and those of deleted users. */
   tick(): void {
     const { config, sockets } = this.#host;
+    for (const { sasl } of this.#connections.values()) sasl?.closeIfRevoked();
     const idleMsMax = config.cluster.settings['connections.max.idle.ms'];
     if (idleMsMax === 0) return;
     const before = this.#nowMs() - idleMsMax;
     for (const { id, queue, lastRequestMs } of this.#connections.values()) {
       if (queue.size === 0 && lastRequestMs < before) sockets.close(id);
     }
+  }
+
+  #requireSasl(connection: Connection): void {
+    const { id, service } = connection;
+    const { sockets, config } = this.#host;
+    const { settings } = config.cluster;
+    sockets.setFrameBytesMax(id, LOGIN_BYTES_MAX);
+    this.#pendingLogins.add(connection, service, this.#connections.size);
+    connection.sasl = new SaslConnection({
+      service,
+      reauthMsMax: settings['connections.max.reauth.ms'],
+      isOpen: () => this.#isOpen(connection),
+      write: (bytes) => sockets.write(id, bytes),
+      close: () => this.#close(connection),
+      onReady: () => this.#advance(connection),
+      onLogin: (principal) => {
+        this.#pendingLogins.delete(connection);
+        connection.service = service.withPrincipal(principal);
+        sockets.setFrameBytesMax(id, settings['socket.request.max.bytes']);
+      },
+    });
   }
 
   #nowMs(): MonotonicMs {
@@ -163,6 +197,8 @@ export class KafkaFrontEnd implements ShardFrontEnd {
       this.#markCongested(connection);
       return false;
     }
+    if (connection.sasl?.mayBegin(bytes, start, start + length, queue.size === 0) === false)
+      return false;
     if (queue.size === 0) return true;
     if (connection.produceBytes > PRODUCE_BYTES_MAX) return false;
     if (queue.size >= CLIENT_REQUESTS_MAX || requestBytes + length > REQUEST_BYTES_MAX)
@@ -173,6 +209,7 @@ export class KafkaFrontEnd implements ShardFrontEnd {
   }
 
   #begin(connection: Connection, bytes: Buffer, start: number, end: number): void {
+    if (connection.sasl?.intercept(bytes, start, end)) return;
     const { repeated } = connection;
     const batch = repeated?.find(bytes, start, end) ?? null;
     if (repeated !== null && batch !== null) {
@@ -347,11 +384,19 @@ export class KafkaFrontEnd implements ShardFrontEnd {
   }
 
   #refuse(connection: Connection, reason: string): void {
-    this.#host.logger.warn(
-      { client: connection.service.session.peer.host, reason },
-      'request refused',
-    );
+    this.#warn(connection, 'request refused', reason);
     this.#host.counters.add('refusals', REFUSALS.indexOf('kafka-request'));
+    this.#close(connection);
+  }
+
+  /** Before the login it is an authentication failure, whose log lines are rate limited. */
+  #warn({ service }: Connection, message: string, reason: string): void {
+    const { session, authenticator } = service;
+    if (session.principal === null) authenticator.record(session, { kind: 'failure', reason });
+    else this.#host.logger.warn({ client: session.peer.host, reason }, message);
+  }
+
+  #close(connection: Connection): void {
     this.#remove(connection);
     this.#host.sockets.close(connection.id);
   }
@@ -359,6 +404,7 @@ export class KafkaFrontEnd implements ShardFrontEnd {
   #remove(connection: Connection): void {
     this.#connections.delete(connection.id);
     this.#congested.delete(connection);
+    this.#pendingLogins.delete(connection);
     for (const callback of [...connection.onDisconnect]) callback();
   }
 

@@ -6,6 +6,7 @@ import { addOffsetsToTxnApi } from './messages/add-offsets-to-txn.js';
 import { addPartitionsToTxnApi } from './messages/add-partitions-to-txn.js';
 import { alterClientQuotasApi } from './messages/alter-client-quotas.js';
 import { alterConfigsApi } from './messages/alter-configs.js';
+import { alterCredentialsApi } from './messages/alter-credentials.js';
 import { alterReassignmentsApi } from './messages/alter-reassignments.js';
 import { alterReplicaDirsApi } from './messages/alter-replica-dirs.js';
 import { apiVersionsApi } from './messages/api-versions.js';
@@ -66,6 +67,7 @@ const ALL: readonly Api[] = [
   addPartitionsToTxnApi,
   alterClientQuotasApi,
   alterConfigsApi,
+  alterCredentialsApi,
   alterReassignmentsApi,
   alterReplicaDirsApi,
   apiVersionsApi,

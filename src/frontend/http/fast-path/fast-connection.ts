@@ -4,6 +4,7 @@ import type { ConnectionId, Sockets } from '../../../native/sockets.js';
 import { ResponseQueue } from '../../response-queue.js';
 import { HeadCache } from './head-cache.js';
 import type { ShardService } from '../../../service/service.js';
+import type { ConnectionLogin } from '../authentication/connection-login.js';
 
 const EMPTY = Buffer.alloc(0);
 const POLL_MS = 2;
@@ -26,7 +27,16 @@ export type ConnectionTask = {
 export class FastConnection {
   readonly id: ConnectionId;
   readonly sockets: Sockets;
-  readonly service: ShardService;
+  /** Bound to the principal of the current request. */
+  service: ShardService;
+  /** Null if requests need no credentials. */
+  login: ConnectionLogin | null = null;
+  /** The credentials of the first buffered request are being checked. */
+  isVerifying = false;
+  /** Consecutive requests that failed to authenticate. */
+  rejections = 0;
+  /** Input that still belongs to a rejected request. */
+  discardBytes = 0;
   readonly responses: ResponseQueue<FastResponse>;
   readonly headCache = new HeadCache();
   activeMs: MonotonicMs;

@@ -18,6 +18,7 @@ import type { MonotonicMs } from '../../../base/units.js';
 import { choosePartition } from '../handlers/produce/choose-partition.js';
 import type { ConnectionId } from '../../../native/sockets.js';
 import { FastConnection } from './fast-connection.js';
+import { FastLogins } from './fast-logins.js';
 import { serveProduce } from './fast-produce.js';
 import { serveProduceMany } from './fast-produce-many.js';
 import { type FastRequest, fastRequestOf } from './fast-request.js';
@@ -45,10 +46,15 @@ type Destination = PartitionKey | typeof BY_BODY;
 export class FastPathListener implements ShardFrontEnd {
   readonly #host: ShardHost;
   readonly #originPolicyOf: ReturnType<typeof originPolicies>;
+  readonly #logins: FastLogins;
   readonly #connections = new Map<ConnectionId, FastConnection>();
 
   constructor(host: ShardHost) {
     this.#host = host;
+    this.#logins = new FastLogins(host, {
+      resume: (connection) => this.#resume(connection),
+      fallBack: (connection) => this.#fallBack(connection),
+    });
     this.#originPolicyOf = originPolicies(host.config);
   }
 
@@ -56,7 +62,9 @@ export class FastPathListener implements ShardFrontEnd {
     const { sockets } = this.#host;
     sockets.setRaw(id);
     sockets.setHalfOpen(id);
-    this.#connections.set(id, new FastConnection(id, sockets, service, this.#nowMs()));
+    const connection = new FastConnection(id, sockets, service, this.#nowMs());
+    this.#logins.accept(connection, this.#connections.size);
+    this.#connections.set(id, connection);
   }
 
   /** `bytes` is valid until the end of this event loop iteration. */
@@ -90,6 +98,7 @@ export class FastPathListener implements ShardFrontEnd {
     const connection = this.#connections.get(id);
     if (connection === undefined) return;
     this.#connections.delete(id);
+    this.#logins.release(connection);
     connection.isDisconnected = true;
     connection.task?.end();
   }
@@ -111,7 +120,8 @@ export class FastPathListener implements ShardFrontEnd {
       const idleMs = nowMs - connection.activeMs;
       const isLate = isUnfinished && idleMs > HTTP_HEADERS_MS_MAX;
       const isIdle = connection.isIdle && idleMs > HTTP_IDLE_MS_MAX;
-      if (isStalled || isIdle) this.#host.sockets.close(connection.id);
+      if (isStalled || isIdle || this.#logins.hasEnded(connection))
+        this.#host.sockets.close(connection.id);
       // Node's server reports the timeout of an incomplete request.
       else if (isLate) this.#fallBack(connection);
     }
@@ -127,10 +137,12 @@ export class FastPathListener implements ShardFrontEnd {
   }
 
   #read(connection: FastConnection, bytes: Buffer, start: number, end: number): void {
-    let at = start;
+    let at = Math.min(start + connection.discardBytes, end);
+    connection.discardBytes -= at - start;
     while (at < end && this.#connections.has(connection.id)) {
       const parsed = this.#parseHead(connection, bytes, at, end);
       if (parsed === 'incomplete') break;
+      if (parsed !== null && !this.#logins.authenticate(connection, parsed.head)) break;
       const group = parsed === null ? null : this.#destinationOf(connection, parsed.request);
       if (parsed === null || group === null) {
         this.#fallBackWith(connection, bytes.subarray(at, end));
@@ -163,7 +175,7 @@ export class FastPathListener implements ShardFrontEnd {
 
   /** Parses a request head. Returns null if Fastify must handle the request. */
   #parseHead(
-    { headCache, service }: FastConnection,
+    { headCache, service, login }: FastConnection,
     bytes: Buffer,
     start: number,
     end: number,
@@ -174,6 +186,7 @@ export class FastPathListener implements ShardFrontEnd {
     if (head === 'incomplete') return head;
     if (head === 'other') return null;
     if (!this.#originPolicyOf(service.session.listener).isAllowedHost(head.host)) return null;
+    if (head.authorization !== null && login === null) return null;
     const request = fastRequestOf(head);
     if (request === null) return null;
     if (head.contentLength > HTTP_FAST_PATH_BODY_BYTES_MAX) return null;
@@ -254,7 +267,7 @@ export class FastPathListener implements ShardFrontEnd {
   /** Processes buffered input. */
   #resume(connection: FastConnection): void {
     const isOver = connection.isClosing || connection.isFallingBack;
-    if (!this.#connections.has(connection.id) || isOver) return;
+    if (!this.#connections.has(connection.id) || isOver || connection.isVerifying) return;
     // Another task has started since this call was scheduled. It resumes the input when it ends.
     if (connection.task !== null) return;
     if (connection.isHeld) this.#host.sockets.resumeReading(connection.id);
@@ -285,6 +298,7 @@ export class FastPathListener implements ShardFrontEnd {
 
   #detach(connection: FastConnection): void {
     const { id } = connection;
-    if (this.#host.moveToMain(id, connection.takeUnread())) this.#connections.delete(id);
+    const session = this.#logins.release(connection);
+    if (this.#host.moveToMain(id, session, connection.takeUnread())) this.#connections.delete(id);
   }
 }

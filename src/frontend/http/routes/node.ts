@@ -16,10 +16,12 @@ const ClusterDocument = Type.Object({
 });
 const live = {
   summary: 'Liveness probe.',
+  security: [],
   response: responses(200, 'The process is running.', Health),
 };
 const ready = {
   summary: 'Readiness probe.',
+  security: [],
   response: responses(200, 'The node is ready. Otherwise 503 lists the reasons.', Health),
 };
 const cluster = {

@@ -4,6 +4,7 @@
  */
 import { alterClientQuotasApi } from '../../../protocol/kafka/messages/alter-client-quotas.js';
 import { alterConfigsApi } from '../../../protocol/kafka/messages/alter-configs.js';
+import { alterCredentialsApi } from '../../../protocol/kafka/messages/alter-credentials.js';
 import { alterReassignmentsApi } from '../../../protocol/kafka/messages/alter-reassignments.js';
 import { alterReplicaDirsApi } from '../../../protocol/kafka/messages/alter-replica-dirs.js';
 import { apiVersionsApi } from '../../../protocol/kafka/messages/api-versions.js';
@@ -47,6 +48,8 @@ import { offsetDeleteApi } from '../../../protocol/kafka/messages/offset-delete.
 import { offsetFetchApi } from '../../../protocol/kafka/messages/offset-fetch.js';
 import { offsetForLeaderEpochApi } from '../../../protocol/kafka/messages/offset-for-leader-epoch.js';
 import { produceApi } from '../../../protocol/kafka/messages/produce.js';
+import { saslAuthenticateApi } from '../../../protocol/kafka/messages/sasl-authenticate.js';
+import { saslHandshakeApi } from '../../../protocol/kafka/messages/sasl-handshake.js';
 import { syncGroupApi } from '../../../protocol/kafka/messages/sync-group.js';
 import { unregisterBrokerApi } from '../../../protocol/kafka/messages/unregister-broker.js';
 import { updateFeaturesApi } from '../../../protocol/kafka/messages/update-features.js';
@@ -59,6 +62,7 @@ import { writeTxnMarkersApi } from '../../../protocol/kafka/messages/write-txn-m
 import type { Api } from '../../../protocol/kafka/schema.js';
 import { alterClientQuotas } from './security/alter-client-quotas.js';
 import { alterConfigs } from './configs/alter-configs.js';
+import { alterCredentials } from './security/alter-credentials.js';
 import { alterReassignments } from './cluster/alter-reassignments.js';
 import { alterReplicaDirs } from './cluster/alter-replica-dirs.js';
 import { apiVersions } from './cluster/api-versions.js';
@@ -102,6 +106,7 @@ import { offsetDelete } from './groups/offset-delete.js';
 import { offsetFetch } from './groups/offset-fetch.js';
 import { offsetForLeaderEpoch } from './data/offset-for-leader-epoch.js';
 import { produce } from './data/produce.js';
+import { saslAuthenticate, saslHandshake } from './security/sasl-disabled.js';
 import { syncGroup } from './groups/sync-group.js';
 import { unregisterBroker } from './cluster/unregister-broker.js';
 import { updateFeatures } from './cluster/update-features.js';
@@ -119,6 +124,7 @@ export type AnyHandler = Handler<Api>;
 export const HANDLERS: ReadonlyMap<number, AnyHandler> = new Map([
   entry(alterClientQuotasApi, alterClientQuotas),
   entry(alterConfigsApi, alterConfigs),
+  entry(alterCredentialsApi, alterCredentials),
   entry(alterReassignmentsApi, alterReassignments),
   entry(alterReplicaDirsApi, alterReplicaDirs),
   entry(apiVersionsApi, apiVersions),
@@ -162,6 +168,8 @@ export const HANDLERS: ReadonlyMap<number, AnyHandler> = new Map([
   entry(offsetFetchApi, offsetFetch),
   entry(offsetForLeaderEpochApi, offsetForLeaderEpoch),
   entry(produceApi, produce),
+  entry(saslAuthenticateApi, saslAuthenticate),
+  entry(saslHandshakeApi, saslHandshake),
   entry(syncGroupApi, syncGroup),
   entry(unregisterBrokerApi, unregisterBroker),
   entry(updateFeaturesApi, updateFeatures),
