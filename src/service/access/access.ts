@@ -45,6 +45,8 @@ export class Access {
   /** Null if no ACL applies to the session. */
   readonly #subject: Subject | null;
   #cache: Partial<Record<ProtectedResource, Map<string, OperationSet>>> = {};
+  /** Results of {@link allowsAny}, which scans all patterns. */
+  #anyCache: Partial<Record<`${AclOperation} ${ProtectedResource}`, boolean>> = {};
   /** The index's version. A reference would let idle sessions keep old indexes alive. */
   #cachedVersion = -1;
   #lastTopicId: TopicId | null = null;
@@ -72,7 +74,7 @@ export class Access {
 
   operations(type: ProtectedResource, name: string = CLUSTER_RESOURCE): OperationSet {
     if (this.#subject === null) return this.isUnrestricted ? ALL_OPERATIONS : 0;
-    const index = this.#authorizer.index();
+    const index = this.#index();
     return index === null ? 0 : this.#cached(index, this.#subject, type, name);
   }
 
@@ -84,7 +86,11 @@ export class Access {
   /** Whether the operation is allowed on some resource of the type. */
   allowsAny(operation: AclOperation, type: ProtectedResource): boolean {
     if (this.#subject === null) return this.isUnrestricted;
-    return this.#authorizer.index()?.allowsAny(this.#subject, operation, type) ?? false;
+    const index = this.#index();
+    if (index === null) return false;
+    const key = `${operation} ${type}` as const;
+    this.#anyCache[key] ??= index.allowsAny(this.#subject, operation, type);
+    return this.#anyCache[key];
   }
 
   /** Like {@link allows}, but logs and counts a denial. */
@@ -123,11 +129,18 @@ export class Access {
     return this.#authorizer.watch(onChange);
   }
 
-  #cached(index: AclIndex, subject: Subject, type: ProtectedResource, name: string): OperationSet {
+  /** Clears the caches if the ACLs have changed. */
+  #index(): AclIndex | null {
+    const index = this.#authorizer.index();
     if (this.#cachedVersion !== this.#authorizer.version) {
       this.#cachedVersion = this.#authorizer.version;
       this.#cache = {};
+      this.#anyCache = {};
     }
+    return index;
+  }
+
+  #cached(index: AclIndex, subject: Subject, type: ProtectedResource, name: string): OperationSet {
     const known = this.#cache[type]?.get(name);
     if (known !== undefined) return known;
     const operations = index.operations(subject, type, name);

@@ -1,10 +1,11 @@
 /** The authorization state that the sessions of one thread share: the ACL index and denial log. */
 import type { CancelTimer, TimerClock } from '../../base/clock.js';
 import { printable } from '../../base/printable.js';
-import type { MonotonicMs, TopicId } from '../../base/units.js';
+import type { TopicId } from '../../base/units.js';
 import type { AuthorizationConfig } from '../../config/security-config.js';
 import type { ClusterImage } from '../../control/image/image.js';
 import type { Logger } from '../../observability/logger.js';
+import { rateLimitedWarning, type Warn } from '../../observability/rate-limited-warning.js';
 import { PROTECTED_RESOURCES, type ShardCounters } from '../../observability/shard-counters.js';
 import type { AclOperation } from '../../security/acl/acl-binding.js';
 import { AclIndex, operationBit } from '../../security/acl/acl-index.js';
@@ -23,8 +24,6 @@ type AuthorizerOptions = {
 };
 
 const WATCH_INTERVAL_MS = 250;
-const LOG_WINDOW_MS = 10_000;
-const LOG_LINES_PER_WINDOW = 20;
 const LOGGED_LENGTH_MAX = 256;
 
 export class Authorizer {
@@ -32,16 +31,14 @@ export class Authorizer {
   version = 0;
   readonly #options: AuthorizerOptions;
   readonly #watchers = new Set<() => void>();
-  /** The distinct denials logged in the current window. */
-  readonly #logged = new Set<string>();
+  readonly #warn: Warn;
   #index: AclIndex | null = null;
   #indexed: ClusterImage['acls'] | null = null;
   #isWatching = false;
-  #windowEndMs: MonotonicMs = -Infinity;
-  #suppressed = 0;
 
   constructor(options: AuthorizerOptions) {
     this.#options = options;
+    this.#warn = rateLimitedWarning(options.logger, options.clock, 'access denied');
   }
 
   /** Depends only on the configuration, so super users need no quorum. */
@@ -83,31 +80,14 @@ export class Authorizer {
     return () => this.#watchers.delete(onChange);
   }
 
-  /** Counts every denial. Repeats are logged once per window, so that they do not hide others. */
   denied(session: Session, operation: AclOperation, type: ProtectedResource, name: string): void {
-    const { clock, counters, logger } = this.#options;
-    counters.add('denials', PROTECTED_RESOURCES.indexOf(type));
-    if (clock.monotonicMs() >= this.#windowEndMs) {
-      this.#windowEndMs = clock.monotonicMs() + LOG_WINDOW_MS;
-      this.#logged.clear();
-    }
-    const principal = session.principal?.slice(0, LOGGED_LENGTH_MAX) ?? '';
-    const resource = `${type}:${name.slice(0, LOGGED_LENGTH_MAX)}`;
-    const key = `${principal} ${operation} ${resource}`;
-    if (this.#logged.size === LOG_LINES_PER_WINDOW || this.#logged.has(key)) {
-      this.#suppressed++;
-      return;
-    }
-    this.#logged.add(key);
-    const fields = {
-      principal: printable(principal),
+    this.#options.counters.add('denials', PROTECTED_RESOURCES.indexOf(type));
+    this.#warn({
+      principal: printable(session.principal?.slice(0, LOGGED_LENGTH_MAX) ?? ''),
       client: session.peer.host,
       operation,
-      resource: printable(resource),
-      suppressed: this.#suppressed,
-    };
-    logger.warn(fields, 'access denied');
-    this.#suppressed = 0;
+      resource: `${type}:${printable(name.slice(0, LOGGED_LENGTH_MAX))}`,
+    });
   }
 
   #poll(): void {

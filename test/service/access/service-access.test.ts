@@ -157,10 +157,8 @@ test('errors are retriable while ACLs load', async () => {
 test('all denials are counted, and a bounded number are logged as printable text', () => {
   const bench = new Bench('User:a\nb');
   const { access } = bench.shard;
-  for (let i = 0; i < 1_000; i++) access.authorize('READ', 'TOPIC', 'same');
-  assert.is(bench.lines.length, 1);
   for (let i = 0; i < 1_000; i++) access.authorize('READ', 'TOPIC', `t${i}`);
-  assert.equal([bench.lines.length, bench.denials], [20, 2_000]);
+  assert.equal([bench.lines.length, bench.denials], [10, 1_000]);
   bench.nowMs += 10_000;
   access.authorize('READ', 'GROUP', '\u001b[2J');
   assert.equal(bench.lines.at(-1), {
@@ -168,7 +166,7 @@ test('all denials are counted, and a bounded number are logged as printable text
     client: '::1',
     operation: 'READ',
     resource: 'GROUP:\\u001b[2J',
-    suppressed: 981,
+    suppressed: 990,
   });
 });
 
