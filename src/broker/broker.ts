@@ -84,6 +84,8 @@ export type RunningBroker = {
   readonly isReady: boolean;
   /** This node's view of the cluster; null while it starts. */
   readonly known: Pick<ControlPlane, 'image' | 'leaders'> | null;
+  /** The status document as JSON, with the addresses of `listener` or else the primary ones. */
+  status(listener: string): Promise<string>;
   /** Transfers leadership, closes every log cleanly and stops the threads. */
   close(): Promise<void>;
 };
@@ -477,7 +479,7 @@ class Broker implements RunningBroker {
       loop: this.#loop,
       users: this.#users,
       control: () => this.#control,
-      status: (listener) => this.#status(listener),
+      status: (listener) => this.status(listener),
       unready: () => (this.#readiness.isReady ? [] : unreadyReasons(this.#state())),
       send: (to, message, bytes) => this.#links.sendControl(to, message, bytes),
     });
@@ -547,7 +549,7 @@ class Broker implements RunningBroker {
         requestFromController(this.#control, this.#clock, call as ControlCall),
       );
       serve('producer-id', () => this.#producerIds.next(this.#control));
-      serve('status', (listener) => this.#status(listener as string));
+      serve('status', (listener) => this.status(listener as string));
       serve('log-dir', async () =>
         describeLogDir(this.#config.nodeDir, await this.#shardStatuses()),
       );
@@ -675,7 +677,7 @@ class Broker implements RunningBroker {
     )) as ShardStatus[];
   }
 
-  async #status(listener: string): Promise<string> {
+  async status(listener: string): Promise<string> {
     return nodeStatus({
       listener,
       shards: await this.#shardStatuses(),

@@ -18,6 +18,7 @@ import {
   wholeNumber,
 } from './options.js';
 import { type Format, Output } from './output.js';
+import { addSecurityOptions, hasSecurityOptions } from './security/security-options.js';
 
 /** Commander does not type the parsed options, so each command module declares its own type. */
 type Run = (output: Output, options: never, args: readonly string[]) => Promise<number>;
@@ -371,8 +372,7 @@ function defineMembers(): void {
       (await import('./commands/node-drain.js')).drainCommand(output, id as string, options),
     ),
   );
-  node
-    .command('remove <node>')
+  addSecurityOptions(node.command('remove <node>'))
     .description('permanently remove the node with the highest id, after draining it')
     .action(
       action(async (output, options, [id]) =>
@@ -478,9 +478,9 @@ function command(nameAndArguments: string, description: string): Command {
   return program.command(nameAndArguments).description(description);
 }
 
-/** Adds `--bootstrap` to a command that needs only the Kafka protocol. */
+/** Adds `--bootstrap` and the security options to a command that needs only the Kafka protocol. */
 function withBootstrap(target: Command): Command {
-  return target
+  return addSecurityOptions(target)
     .option(
       '-b, --bootstrap <host:port,…>',
       'connect to these brokers instead of the local cluster',
@@ -490,7 +490,7 @@ function withBootstrap(target: Command): Command {
 }
 
 function withTarget(target: Command): Command {
-  return target
+  return addSecurityOptions(target)
     .option('--topic <topic>', 'topic that "leader" refers to')
     .option(
       '--partition <number>',
@@ -512,8 +512,13 @@ function withLaunch(target: Command): Command {
 function action(run: Run) {
   return async (...given: unknown[]): Promise<void> => {
     const self = given.at(-1) as Command;
-    const options = self.optsWithGlobals();
+    let options = self.optsWithGlobals();
     const output = new Output(parseFormat(String(options['format'])));
+    if (hasSecurityOptions(self)) {
+      const { prepareSecurity } = await import('./security/prepare-security.js');
+      const protocol = self.name() === 'http' ? 'http' : 'kafka';
+      options = await prepareSecurity(options, protocol, (text) => output.warn(text));
+    }
     process.exitCode = await run(output, options as never, self.args);
   };
 }

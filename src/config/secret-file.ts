@@ -9,6 +9,8 @@ import { detectEncoding } from '../base/text-encoding.js';
 /** Enough for a bundle of all public certificate authorities. */
 const FILE_BYTES_MAX = 1024 * 1024;
 const READABLE_BY_OTHERS = 0o004;
+/** Paths from cluster.yml are absolute, so only a command-line option can name this. */
+export const STDIN_PATH = '-';
 
 /**
  * Returns the text with LF line endings and no trailing newline. Spaces are part of the secret.
@@ -43,7 +45,7 @@ export function readSecretFile(
 
 /** Does not rely on the size, which pipes and devices lack. */
 function readBounded(path: string): { bytes: Buffer; isPublic: boolean } {
-  const fd = openSync(path, 'r');
+  const fd = path === STDIN_PATH ? 0 : openSync(path, 'r');
   try {
     const stats = fstatSync(fd);
     const bytes = Buffer.alloc(FILE_BYTES_MAX + 1);
@@ -54,7 +56,7 @@ function readBounded(path: string): { bytes: Buffer; isPublic: boolean } {
     const isPublic = stats.isFile() && (stats.mode & READABLE_BY_OTHERS) !== 0;
     return { bytes: bytes.subarray(0, length), isPublic };
   } finally {
-    closeSync(fd);
+    if (path !== STDIN_PATH) closeSync(fd);
   }
 }
 

@@ -10,6 +10,7 @@ import { SETTINGS } from '../../config/settings.js';
 import { watchSupervisor } from '../../broker/node/supervision.js';
 import type { LaunchOptions } from '../cluster/launch.js';
 import type { OwnAddresses } from '../cluster/own-addresses.js';
+import { serveStatus } from '../cluster/status-channel.js';
 import { usage } from '../options.js';
 import { EXIT, errorText, type Output, table } from '../output.js';
 
@@ -33,6 +34,7 @@ export async function broker(output: Output, options: BrokerOptions): Promise<nu
   const { startBroker } = await import('../../broker/broker.js');
   const running = await Promise.race([startBroker(config), ending.then(() => null)]);
   if (running === null) return EXIT.done;
+  serveStatus(() => running.status('kafka'));
   await ending;
   await closeInTime(running);
   return EXIT.done;

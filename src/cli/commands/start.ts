@@ -17,10 +17,11 @@ import {
 } from '../cluster/cluster-file.js';
 import { type ClusterStatus, clusterStatus } from '../cluster/cluster-status.js';
 import { type LocatedCluster, locateCluster } from '../cluster/locate.js';
-import { fetchNodeStatus, type NodeStatus } from '../cluster/node-status.js';
+import type { NodeStatus } from '../cluster/node-status.js';
 import { checkPorts } from '../cluster/ports.js';
 import { type SpawnedNode, spawnNode } from '../cluster/spawn.js';
-import type { Address } from '../../client/address.js';
+import { requestStatus } from '../cluster/status-channel.js';
+import { isAccessError } from '../../client/errors.js';
 import { EXIT, type Output } from '../output.js';
 import { findTarget, type TargetOptions } from './signal.js';
 
@@ -101,14 +102,13 @@ async function waitForNode(
 ): Promise<void> {
   const { id } = spawned;
   const deadline = performance.now() + request.timeoutMs;
-  const address = before.nodes.find((node) => node.id === id)?.kafka as Address;
   let committed: CommittedOffsets | null = null;
   for (let lastState = 'it is not listening'; ; await sleep(POLL_MS)) {
     if (spawned.child.exitCode !== null || spawned.child.signalCode !== null) {
       throw new LograftError('STORAGE_FAILED', `node ${id} exited: ${spawned.exitReason()}`);
     }
     try {
-      const status = await fetchNodeStatus(address, STATUS_TIMEOUT_MS);
+      const status = await requestStatus(spawned.child, STATUS_TIMEOUT_MS);
       const state = readCluster(dataDir) ?? before;
       if (!hasMajority(state)) {
         const nodes = state.nodes.length;
@@ -124,7 +124,7 @@ async function waitForNode(
         committed = committedOffsets(now, id);
       }
     } catch (error) {
-      if (error instanceof LograftError) throw error;
+      if (error instanceof LograftError || isAccessError(error)) throw error;
       lastState = (error as Error).message;
     }
     if (performance.now() > deadline) {
