@@ -52,6 +52,7 @@ import {
   LostDirectories,
 } from './node/lost-directories.js';
 import { type Machine, thisMachine } from './runtime/machine.js';
+import { InitialUsers } from './metadata/initial-users.js';
 import { MetadataGroup } from './metadata/metadata-group.js';
 import { type NodeDirectory, openNodeDirectory } from './node/node-directory.js';
 import { type NodeState, nodeStatus, unreadyReasons } from './admin/node-status.js';
@@ -78,6 +79,7 @@ import { loadNodeTls, type NodeTls } from './runtime/node-tls.js';
 import { EMPTY_IMAGE } from '../control/image/image.js';
 import { NodeUsers } from './authentication/node-users.js';
 import { startupUsers } from './authentication/startup-users.js';
+import { newUsageMemory } from '../security/quota/usage-table.js';
 
 export type RunningBroker = {
   /** Registered, and every partition that it holds has a leader. */
@@ -113,9 +115,10 @@ export async function startBroker(
 ): Promise<RunningBroker> {
   const node = await withListenAddresses(config.node);
   const tls = await loadNodeTls(config);
+  const initialUsers = await InitialUsers.load(config.cluster.security.initialUsers);
   const directory = parts.openDirectory(config.nodeDir);
   try {
-    return new Broker({ ...config, node }, directory, parts, tls);
+    return new Broker({ ...config, node }, directory, initialUsers, parts, tls);
   } catch (error) {
     // No partition has been opened yet, so the previous shutdown still counts as clean.
     if (directory.isCleanStop) directory.markClean();
@@ -140,6 +143,7 @@ class Broker implements RunningBroker {
   readonly #repairs: Repairs;
   readonly #reportIdentityRepair = (detail: string): void =>
     this.#repairs.record({ what: 'identity', detail });
+  readonly #quotaUsage = newUsageMemory();
   readonly #incarnation = randomUuid();
   readonly #random = new Prng(crypto.getRandomValues(new Uint32Array(1))[0] as number);
   #meta: MetaProperties;
@@ -157,6 +161,7 @@ class Broker implements RunningBroker {
   readonly #balancer: LeaderBalancer;
   readonly #diskSpace: DiskSpaceMonitor;
   readonly #turn: TurnLoop;
+  readonly #initialUsers: InitialUsers;
   readonly #readiness: Readiness;
   readonly #wal: Wal;
   readonly #stopTicks: CancelTimer;
@@ -169,11 +174,13 @@ class Broker implements RunningBroker {
   constructor(
     config: BrokerConfig,
     directory: NodeDirectory,
+    users: InitialUsers,
     parts: BrokerParts,
     tls: NodeTls | null,
   ) {
     this.#config = config;
     this.#parts = parts;
+    this.#initialUsers = users;
     this.#tls = tls;
     const { machine } = parts;
     const clock = this.#clock;
@@ -381,7 +388,7 @@ class Broker implements RunningBroker {
   #drain(): void {
     this.#metadata?.turn();
     this.#disk.endTurn();
-    if (this.#control !== null && !this.isReady) this.#readiness.update(this.#control);
+    if (this.#control !== null && !this.isReady) this.#updateReadiness(this.#control);
     this.#links.flush();
   }
 
@@ -398,9 +405,14 @@ class Broker implements RunningBroker {
     this.#metadata?.tick();
     if (this.#control !== null) {
       this.#balancer.tick(this.#control.image, this.#control.leaders);
-      this.#readiness.update(this.#control);
+      this.#updateReadiness(this.#control);
       if (this.#readiness.isComplete) this.#directory.clearLossMarkers();
     }
+  }
+
+  #updateReadiness(control: ControlPlane): void {
+    const isWaiting = this.#initialUsers.poll(control, this.#logger);
+    if (!isWaiting) this.#readiness.update(control);
   }
 
   #makeLinks(): PeerLinks {
@@ -477,6 +489,7 @@ class Broker implements RunningBroker {
       shards: this.#shards,
       counters: this.#counters,
       loop: this.#loop,
+      quotaUsage: this.#quotaUsage,
       users: this.#users,
       control: () => this.#control,
       status: (listener) => this.status(listener),
@@ -527,6 +540,7 @@ class Broker implements RunningBroker {
       isCleanStop,
       isPageCacheLost,
       areBatchesLost,
+      quotaUsage: this.#quotaUsage,
       tls: this.#tls?.certificates.material,
     };
     const onDeath = (error: Error): never => {
@@ -624,7 +638,7 @@ class Broker implements RunningBroker {
 
   #publishStartupUsers(): void {
     if (this.#config.node.listeners.every(({ sasl }) => sasl.length === 0)) return;
-    const startup = startupUsers(this.#metadata, this.#disk, []);
+    const startup = startupUsers(this.#metadata, this.#disk, this.#initialUsers.missing);
     this.#users.start(startup);
     this.#notifyShards('startup-users', startup);
   }

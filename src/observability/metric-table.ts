@@ -46,6 +46,12 @@ const REQUESTS = {
     unit: 'seconds',
     help: 'Duration of HTTP requests served by a shard: produces, reads and whole streams.',
   },
+  lograft_quota_violations_total: {
+    type: 'counter',
+    labels: ['quota'],
+    unit: 'count',
+    help: 'Writes and reads that exceeded a quota, and connections that a quota refused.',
+  },
   lograft_refused_total: {
     type: 'counter',
     labels: ['what'],

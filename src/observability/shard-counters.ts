@@ -33,6 +33,12 @@ export const GC_KINDS = ['minor', 'major', 'incremental', 'weakcb'] as const;
 /** Why a listener closed a connection: the connection limit, or a malformed request. */
 export const REFUSALS = ['kafka-connection', 'kafka-request', 'http-connection'] as const;
 export const PROTECTED_RESOURCES = ['TOPIC', 'GROUP', 'CLUSTER', 'TRANSACTIONAL_ID'] as const;
+export const QUOTA_KINDS = [
+  'producer_byte_rate',
+  'consumer_byte_rate',
+  'max_connections',
+  'connection_creation_rate',
+] as const;
 export const HTTP_KINDS = ['produce', 'stream', 'records'] as const;
 /** Described in `repairs.ts`. */
 export const REPAIR_KINDS = [
@@ -59,6 +65,7 @@ const FIELDS = {
   gcMs: counters(GC_KINDS),
   refusals: counters(REFUSALS),
   denials: counters(PROTECTED_RESOURCES),
+  quotaViolations: counters(QUOTA_KINDS),
   repairs: counters(REPAIR_KINDS),
   compactions: counters(COMPACTION_EVENTS),
   syncs: histograms(1),
@@ -75,6 +82,7 @@ export type CounterField =
   | 'gcMs'
   | 'refusals'
   | 'denials'
+  | 'quotaViolations'
   | 'repairs'
   | 'compactions';
 export type HistogramField = Exclude<Field, CounterField>;

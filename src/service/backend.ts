@@ -54,6 +54,7 @@ import type {
 } from '../transactions/transaction-types.js';
 import type { Authorizer } from './access/authorizer.js';
 import type { Authenticator } from '../security/sasl/authenticator.js';
+import type { UsageTable } from '../security/quota/usage-table.js';
 
 /** The broker settings that front ends read. */
 export type ServiceSettings = {
@@ -119,6 +120,7 @@ export type Backend = {
   readonly settings: ServiceSettings;
   readonly configs: ConfigReader;
   readonly counters: ShardCounters;
+  readonly quotaUsage: UsageTable;
   readonly authenticator: Authenticator;
   readonly authorizer: Authorizer;
   image(): ClusterImage;

@@ -57,6 +57,7 @@ import {
 import { transactionDenial, withVisibleTopics } from './access/transaction-rules.js';
 import { ensureOffsetsTopic, ensureTransactionsTopic } from './internal-topics.js';
 import type { Authenticator } from '../security/sasl/authenticator.js';
+import { SessionQuota } from './quota/session-quota.js';
 
 /** Lacks the partition's `isInternal` option: clients never write to internal topics. */
 type PublishOptions = { readonly acks: Acks; readonly timeoutMs: number };
@@ -65,6 +66,7 @@ type PublishOptions = { readonly acks: Acks; readonly timeoutMs: number };
 export class Service<B extends Backend = Backend> {
   readonly session: Session;
   readonly access: Access;
+  readonly quota: SessionQuota;
   readonly nodeId: NodeId;
   readonly clock: TimerClock;
   readonly settings: ServiceSettings;
@@ -75,6 +77,8 @@ export class Service<B extends Backend = Backend> {
     this.backend = backend;
     this.session = session;
     this.access = new Access(backend.authorizer, session);
+    const isSuperUser = backend.settings.hasAuthorization && this.access.isUnrestricted;
+    this.quota = new SessionQuota(backend, session.principal, isSuperUser);
     this.nodeId = backend.nodeId;
     this.clock = backend.clock;
     this.settings = backend.settings;
@@ -127,6 +131,7 @@ export class Service<B extends Backend = Backend> {
       transactionalWriteDenial(this.access, bytes, start, length, transactionalId) ??
       partitionDenial(this.access, 'WRITE', key);
     if (denial !== null) return done(produceFailure(denial, null));
+    this.quota.charge('produce', length);
     this.backend.partition(key).produce(bytes, start, length, options, done);
   }
 
@@ -135,8 +140,9 @@ export class Service<B extends Backend = Backend> {
     return guardReader(this.access, key, this.backend.leader(key));
   }
 
-  /** Accounts for records that were sent to the client. */
-  sent(topicId: TopicId, bytes: number, records: number): void {
+  /** Accounts for sent records. `bytes` were read, of which a page may deliver only some. */
+  sent(topicId: TopicId, bytes: number, records: number, deliveredBytes = bytes): void {
+    this.quota.charge('fetch', deliveredBytes);
     this.backend.counters.topic(topicId).out(bytes, records);
   }
 
@@ -183,6 +189,7 @@ export class ShardService extends Service<ShardBackend> {
   ): void {
     const denial = partitionDenial(this.access, 'WRITE', key);
     if (denial !== null) return done(denial, null, -1);
+    this.quota.charge('produce', options.bytes);
     this.backend.batches.add(key, record, options, done);
   }
 
@@ -195,6 +202,7 @@ export class ShardService extends Service<ShardBackend> {
   ): void {
     const denial = partitionDenial(this.access, 'WRITE', key);
     if (denial !== null) return done(denial, null, -1);
+    this.quota.charge('produce', blocks.blocks.length);
     this.backend.batches.addBlocks(key, blocks, options, done);
   }
 

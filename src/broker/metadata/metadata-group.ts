@@ -78,6 +78,7 @@ export class MetadataGroup {
       isLate: !isAmong(voters, self),
     });
     this.#reportFindings(options);
+    protectVerifiers(folder, options);
     this.#reserve = new MetadataReserve(disk, folder);
     this.control = new ControlPlane({
       self,
@@ -188,6 +189,15 @@ export class MetadataGroup {
     this.control.close();
     this.replica.close();
     this.log.closeCleanly();
+  }
+}
+
+/** Some file systems have no permissions, which must not stop the node. */
+function protectVerifiers(folder: string, { directory, logger }: MetadataGroupOptions): void {
+  try {
+    directory.makePrivate?.(folder);
+  } catch (error) {
+    logger.warn({ reason: String(error) }, 'cannot restrict the metadata folder to its owner');
   }
 }
 

@@ -17,6 +17,7 @@ import {
   type HistogramField,
   HTTP_KINDS,
   PROTECTED_RESOURCES,
+  QUOTA_KINDS,
   REFUSALS,
   REPAIR_KINDS,
   type ShardCounters,
@@ -44,6 +45,10 @@ export function requestSamples(page: MetricPage, { counters }: ScrapeInput): voi
   PROTECTED_RESOURCES.forEach((type, i) => {
     const denied = sum((one) => one.count('denials', i));
     page.set('lograft_authorization_denials_total', { resource: type.toLowerCase() }, denied);
+  });
+  QUOTA_KINDS.forEach((quota, i) => {
+    const violations = sum((one) => one.count('quotaViolations', i));
+    page.set('lograft_quota_violations_total', { quota }, violations);
   });
   REPAIR_KINDS.forEach((what, i) => {
     page.set(

@@ -26,6 +26,7 @@ import type { Logger } from '../../observability/logger.js';
 import type { CertificateStatus } from '../../security/tls/certificate-watcher.js';
 import type { NodeUsers } from '../authentication/node-users.js';
 import { threadAuthenticator } from '../authentication/thread-authenticator.js';
+import { UsageTable } from '../../security/quota/usage-table.js';
 
 export type MainBackendOptions = {
   readonly config: BrokerConfig;
@@ -37,6 +38,7 @@ export type MainBackendOptions = {
   readonly shards: ShardPool;
   /** The main thread's own counters. */
   readonly counters: ShardCounters;
+  readonly quotaUsage: SharedArrayBuffer;
   readonly loop: LoopMeter;
   readonly users: NodeUsers;
   /** Null while the node does not know its cluster. */
@@ -119,6 +121,7 @@ function createBackend(
         link.call('was-topic-deleted', name, [], (_error, result) => resolve(result !== false));
       }),
     settings: serviceSettings(config),
+    quotaUsage: new UsageTable(options.quotaUsage),
     clock,
     image,
     isCurrent,

@@ -13,6 +13,7 @@ import { connectionsByProtocol, FrontEndSlot } from './front-end-slot.js';
 import { rateLimitedWarning, type Warn } from '../../observability/rate-limited-warning.js';
 import type { ClientHandshakes } from '../../security/tls/client-handshakes.js';
 import type { ThreadTls } from '../../security/tls/thread-tls.js';
+import { admitAddress } from '../../service/quota/connection-quota.js';
 
 type Options = Omit<ShardHost, 'moveToMain'> & {
   readonly backend: ShardBackend;
@@ -73,6 +74,11 @@ export class ShardFrontEnds {
       const sendBufferBytes = config.cluster.settings['socket.send.buffer.bytes'];
       if (sendBufferBytes > 0) sockets.setSendBufferBytes(id, sendBufferBytes);
       const session = openSession(listener, sockets.remoteAddress(id), clock.wallMs());
+      if (!admitAddress(this.#options.backend, session.peer.host)) {
+        slot.release();
+        sockets.close(id);
+        return;
+      }
       if (listener.tls) this.#startHandshake(id, { slot, frontEnd, session });
       else this.#accept(id, { slot, frontEnd, session });
     });

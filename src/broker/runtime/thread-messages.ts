@@ -36,6 +36,8 @@ export type ShardInit = {
   readonly shards: readonly (ThreadPort | null)[];
   /** The memory of the shard's `ShardCounters`. */
   readonly counters: SharedArrayBuffer;
+  /** The memory of the node's UsageTable. */
+  readonly quotaUsage: SharedArrayBuffer;
 };
 
 /** main → shard, notices by name. */

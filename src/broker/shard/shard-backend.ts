@@ -17,6 +17,7 @@ import type { TurnBatches } from '../../partition/turn-batches.js';
 import { NodeUsers, type StartupUsers } from '../authentication/node-users.js';
 import { threadAuthenticator } from '../authentication/thread-authenticator.js';
 import type { Logger } from '../../observability/logger.js';
+import { UsageTable } from '../../security/quota/usage-table.js';
 
 export type ShardBackendOptions = {
   readonly index: number;
@@ -34,6 +35,7 @@ export type ShardBackendOptions = {
   readonly configs: ConfigReader;
   readonly authorizer: ShardBackend['authorizer'];
   readonly counters: ShardCounters;
+  readonly quotaUsage: SharedArrayBuffer;
 };
 
 export function shardBackend(options: ShardBackendOptions): ShardBackend {
@@ -48,6 +50,7 @@ export function shardBackend(options: ShardBackendOptions): ShardBackend {
     nodeId: config.nodeId,
     clock,
     settings: serviceSettings(config),
+    quotaUsage: new UsageTable(options.quotaUsage),
     image: () => view.image,
     wasTopicDeleted: (name) => view.wasTopicDeleted(name),
     isCurrent: () => view.isCurrent,

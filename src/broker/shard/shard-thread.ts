@@ -422,6 +422,7 @@ export class ShardThread {
       main: this.#main,
     });
     return shardBackend({
+      quotaUsage: this.#init.quotaUsage,
       index: this.#init.index,
       batches: this.#batches,
       config,

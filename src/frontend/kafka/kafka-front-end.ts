@@ -12,7 +12,7 @@ import {
 import type { MonotonicMs } from '../../base/units.js';
 import { advertisedVersions } from './handlers/cluster/api-versions.js';
 import { kafkaCode } from './handlers/error-code.js';
-import { produceOne, singleErrorResponse } from './handlers/data/produce.js';
+import { produceOne, singleResponse } from './handlers/data/produce.js';
 import { HANDLERS } from './handlers/registry.js';
 import type { ConnectionId } from '../../native/sockets.js';
 import { REFUSALS } from '../../observability/shard-counters.js';
@@ -37,6 +37,7 @@ import type { ShardFrontEnd, ShardHost } from '../front-end.js';
 import { FetchSessions } from './handlers/data/fetch-sessions.js';
 import { PendingLogins } from '../pending-logins.js';
 import { LOGIN_BYTES_MAX, SaslConnection } from './sasl-connection.js';
+import { ConnectionPermit } from '../../service/quota/connection-quota.js';
 
 type Connection = {
   readonly id: ConnectionId;
@@ -46,6 +47,7 @@ type Connection = {
   sasl: SaslConnection | null;
   readonly queue: ResponseQueue<Encoded>;
   readonly order: RequestOrder;
+  readonly permit: ConnectionPermit;
   /** See {@link RequestInfo} for both sets of callbacks. */
   readonly onDisconnect: Set<() => void>;
   readonly onUrgentRequest: Set<() => void>;
@@ -62,6 +64,8 @@ type Connection = {
   lastRequestMs: MonotonicMs;
   /** The last fully decoded Produce. The next one usually has the same header and topic. */
   repeated: RepeatedProduce | null;
+  /** The client id of `repeated`. */
+  producerClientId: string | null;
 };
 
 const PRODUCE_INDEX = apiIndex(produceApi);
@@ -75,15 +79,17 @@ const URGENT_APIS: ReadonlySet<number> = new Set([findCoordinatorApi.key, metada
 const REQUEST_BYTES_MAX = 4 << 20;
 /** Above this, a producer is slowed down by TCP instead of overflowing the codec queue. */
 const PRODUCE_BYTES_MAX = 16 << 20;
-/** Interval for rechecking a connection whose outbound queue is full. */
+/** Interval for rechecking a connection that is throttled, or whose outbound queue is full. */
 const CONGESTED_MS = 10;
+/** After this time a connection counts against its quota, even if it has not sent a client id. */
+const SILENT_MS = 1_000;
 
 export class KafkaFrontEnd implements ShardFrontEnd {
   readonly #host: ShardHost;
   readonly #fetchSessions: FetchSessions;
   readonly #pendingLogins: PendingLogins<Connection>;
   readonly #connections = new Map<ConnectionId, Connection>();
-  /** Connections whose clients read responses too slowly. */
+  /** Connections whose clients read responses too slowly, or are throttled. */
   readonly #congested = new Set<Connection>();
 
   constructor(host: ShardHost) {
@@ -104,6 +110,7 @@ export class KafkaFrontEnd implements ShardFrontEnd {
       sasl: null,
       queue: new ResponseQueue((encoded) => this.#send(connection, encoded)),
       order: new RequestOrder(),
+      permit: new ConnectionPermit(),
       onDisconnect: new Set(),
       onUrgentRequest: new Set(),
       waiting: [],
@@ -113,6 +120,7 @@ export class KafkaFrontEnd implements ShardFrontEnd {
       responseBytes: 0,
       lastRequestMs: this.#nowMs(),
       repeated: null,
+      producerClientId: null,
     };
     if (service.session.listener.sasl.length > 0) this.#requireSasl(connection);
     this.#connections.set(id, connection);
@@ -150,10 +158,14 @@ export class KafkaFrontEnd implements ShardFrontEnd {
     }
   }
 
-  /** Closes idle connections and those of deleted users. */
+  /** Closes idle connections, those of deleted users and those beyond a quota. */
   tick(): void {
     const { config, sockets } = this.#host;
-    for (const { sasl } of this.#connections.values()) sasl?.closeIfRevoked();
+    const silentBeforeMs = this.#nowMs() - SILENT_MS;
+    for (const connection of this.#connections.values()) {
+      if (connection.lastRequestMs < silentBeforeMs && !this.#renewPermit(connection)) continue;
+      connection.sasl?.closeIfRevoked();
+    }
     const idleMsMax = config.cluster.settings['connections.max.idle.ms'];
     if (idleMsMax === 0) return;
     const before = this.#nowMs() - idleMsMax;
@@ -193,7 +205,15 @@ export class KafkaFrontEnd implements ShardFrontEnd {
    */
   #mayBegin(connection: Connection, bytes: Buffer, start: number, length: number): boolean {
     const { id, queue, order, requestBytes, responseBytes } = connection;
-    if (this.#host.sockets.outboundBytes(id) + responseBytes > CLIENT_OUTBOUND_BYTES_MAX) {
+    // KIP-219: a throttled producer is muted, whether or not it honors the throttle time.
+    const isMuted =
+      connection.service.quota.throttleMs('produce') > 0 &&
+      length >= 2 &&
+      bytes.readInt16BE(start) === produceApi.key;
+    if (
+      isMuted ||
+      this.#host.sockets.outboundBytes(id) + responseBytes > CLIENT_OUTBOUND_BYTES_MAX
+    ) {
       this.#markCongested(connection);
       return false;
     }
@@ -213,7 +233,8 @@ export class KafkaFrontEnd implements ShardFrontEnd {
     const { repeated } = connection;
     const batch = repeated?.find(bytes, start, end) ?? null;
     if (repeated !== null && batch !== null) {
-      this.#produceRepeated(connection, repeated, bytes, batch);
+      if (this.#admit(connection, connection.producerClientId))
+        this.#produceRepeated(connection, repeated, bytes, batch);
       return;
     }
     try {
@@ -222,6 +243,18 @@ export class KafkaFrontEnd implements ShardFrontEnd {
       if (!(error instanceof CodecError)) throw error;
       this.#refuse(connection, error.message);
     }
+  }
+
+  /** Selects the quotas of a request. Returns false if they closed the connection. */
+  #admit(connection: Connection, clientId: string | null): boolean {
+    connection.service.quota.setClientId(clientId ?? '');
+    return this.#renewPermit(connection);
+  }
+
+  #renewPermit(connection: Connection): boolean {
+    if (connection.permit.renew(connection.service.quota)) return true;
+    this.#refuse(connection, 'the max_connections quota is exceeded');
+    return false;
   }
 
   /** Starts as many waiting requests as the limits allow. */
@@ -270,10 +303,12 @@ export class KafkaFrontEnd implements ShardFrontEnd {
       this.#rejectVersion(connection, head);
       return;
     }
+    if (!this.#admit(connection, head.clientId)) return;
     const request = decodeMessage(api.request, apiVersion, bytes, head.bodyStart, end);
     if (api.key === produceApi.key) {
       const produce = request as unknown as ProduceRequest;
       connection.repeated = RepeatedProduce.of(bytes, start, end, apiVersion, produce);
+      connection.producerClientId = head.clientId;
     }
     const { clientId } = head;
     const { service, onDisconnect, onUrgentRequest } = connection;
@@ -325,12 +360,12 @@ export class KafkaFrontEnd implements ShardFrontEnd {
       if (!this.#isOpen(connection)) return;
       connection.produceBytes -= length;
       connection.order.end(produceApi.key);
-      if (outcome.error === null) {
+      if (outcome.error === null && service.quota.throttleMs('produce') === 0) {
         const ready = repeated.acknowledge(batch, outcome);
         const encoded = connection.queue.isNext(slot) ? ready : Buffer.from(ready);
         this.#fill(connection, slot, { chunks: [encoded], totalLength: encoded.length });
       } else {
-        const response = singleErrorResponse(service, topicName, partition, outcome);
+        const response = singleResponse(service, topicName, partition, outcome);
         this.#respond(connection, slot, produceApi, { apiVersion, correlationId }, response);
       }
       this.#advance(connection);
@@ -404,6 +439,7 @@ export class KafkaFrontEnd implements ShardFrontEnd {
   #remove(connection: Connection): void {
     this.#connections.delete(connection.id);
     this.#congested.delete(connection);
+    connection.permit.release();
     this.#pendingLogins.delete(connection);
     for (const callback of [...connection.onDisconnect]) callback();
   }

@@ -1,4 +1,5 @@
 /** Client quotas and the entities that they apply to, as in KIP-546. Pure. */
+import { canonicalHost } from '../acl/canonical-host.js';
 
 export const ENTITY_TYPES = ['user', 'client-id', 'ip'] as const;
 export type EntityType = (typeof ENTITY_TYPES)[number];
@@ -17,6 +18,11 @@ export type Quota = {
   readonly entity: QuotaEntity;
   readonly values: { readonly [K in QuotaKey]?: number };
 };
+
+/** The name of an address as an entity. */
+export function canonicalIp(host: string): string {
+  return canonicalHost(host).replace(/^\[(.*)\]$/, '$1');
+}
 
 /** Equal for equal entities only. */
 export function entityKey(entity: QuotaEntity): string {

@@ -15,6 +15,7 @@ import { acl, type Permission } from '../../support/acl.js';
 const KEY = { topicId: 'id', partition: 0 };
 /** For arguments that authorization does not read. */
 const ANY = {} as never;
+const BLOCKS = { blocks: Buffer.alloc(9), records: 1 };
 const REACHED = new Error('reached the backend');
 const ignore = (): void => {};
 const reach = (): never => {
@@ -79,7 +80,7 @@ class Bench {
 const GUARDED: readonly (readonly [string, Permission, (bench: Bench) => unknown])[] = [
   ['publish', 'WRITE TOPIC', (b) => b.main.publish(KEY, Buffer.alloc(99), 0, 99, ANY, ignore)],
   ['publishRecord', 'WRITE TOPIC', (b) => b.shard.publishRecord(KEY, ANY, ANY, ignore)],
-  ['publishBlocks', 'WRITE TOPIC', (b) => b.shard.publishBlocks(KEY, ANY, ANY, ignore)],
+  ['publishBlocks', 'WRITE TOPIC', (b) => b.shard.publishBlocks(KEY, BLOCKS, ANY, ignore)],
   ['leader', 'READ TOPIC', (b) => b.main.leader(KEY).fetch(ANY, ignore)],
   ['partition', 'READ TOPIC', (b) => b.shard.partition(KEY).extent(ANY, ignore)],
   ['partition', 'READ TOPIC', (b) => b.shard.partition(KEY).onAdvance(0, ignore)],

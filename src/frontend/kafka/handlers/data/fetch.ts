@@ -132,10 +132,17 @@ class FetchPoll {
   /** Reads the partitions in request order, each with the remaining byte budget. */
   #attempt(): void {
     if (this.#isEnded || this.#isAttempting) return;
+    this.#cancelPolls();
+    // A throttled fetch waits. If the throttle outlasts its wait, it gets no records (KIP-219).
+    const { quota, clock } = this.#context;
+    const pauseMs = quota.pauseMs('fetch');
+    if (pauseMs > 0 && !this.#isExpired) {
+      this.#cancels.push(clock.after(pauseMs, () => this.#attempt()));
+      return;
+    }
     this.#isAttempting = true;
     this.#attempts++;
-    this.#cancelPolls();
-    const pass = new FetchPass(this.#bytesMax);
+    const pass = new FetchPass(pauseMs > 0 ? 0 : quota.fetchBytesMax(this.#bytesMax));
     const next = (): void => {
       while (pass.outcomes.length < this.#wanted.length) {
         let isPending = true;
@@ -172,7 +179,7 @@ class FetchPoll {
       offset: partition.fetchOffset,
       // The first batch may exceed the limits, so that the consumer makes progress (KIP-74).
       maxBytes: Math.min(Math.max(partition.partitionMaxBytes, isEmpty ? 1 : 0), bytesLeft),
-      isFirst: isEmpty,
+      isFirst: isEmpty && bytesLeft > 0,
       currentLeaderEpoch: partition.currentLeaderEpoch,
       isEmptyBatchSkipped: true,
       rack: this.#rack,
@@ -239,6 +246,7 @@ class FetchPoll {
     const leaders = results.flatMap((result) => result.currentLeader?.leaderId ?? []);
     this.#respond({
       errorCode: kafkaCode('NONE'),
+      throttleTimeMs: this.#context.quota.throttleMs('fetch'),
       nodeEndpoints: nodeEndpoints(this.#context, leaders),
       ...this.#plan.respond(results),
     });

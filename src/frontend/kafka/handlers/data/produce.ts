@@ -34,8 +34,13 @@ export const produce: Handler<typeof produceApi> = (context, request, info, resp
   const settle = (): void => {
     waiting--;
     if (waiting > 0) return;
+    const throttleTimeMs = context.quota.throttleMs('produce');
     if (request.acks !== 0)
-      respond(error === null ? { responses } : withEndpoints(context, responses));
+      respond(
+        error === null
+          ? { responses, throttleTimeMs }
+          : { ...withEndpoints(context, responses), throttleTimeMs },
+      );
     // With acks=0, only a closed connection makes the producer refresh its metadata.
     else
       respond(error === null ? null : new CloseConnection(`produce with acks=0 failed: ${error}`));
@@ -112,15 +117,16 @@ function denialOf(
   return access.authorize('WRITE', 'TOPIC', topicName) ? null : 'TOPIC_AUTHORIZATION_FAILED';
 }
 
-/** The error response for a single-batch request. */
-export function singleErrorResponse(
+/** The response to a single-batch request that has failed or is throttled. */
+export function singleResponse(
   context: ShardService,
   name: string,
   index: number,
   outcome: ProduceOutcome,
 ): ProduceResponse {
   const partitionResponses = [describeError(context, name, index, outcome)];
-  return withEndpoints(context, [{ name, partitionResponses }]);
+  const throttleTimeMs = context.quota.throttleMs('produce');
+  return { ...withEndpoints(context, [{ name, partitionResponses }]), throttleTimeMs };
 }
 
 /** Adds the endpoints of the hinted leaders to the response (KIP-951). */
