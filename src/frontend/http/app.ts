@@ -12,6 +12,7 @@ import { HTTP_BODY_BYTES_MAX } from '../../base/limits.js';
 import type { HttpContext } from './handlers/context.js';
 import { Problem } from './handlers/problem.js';
 import type { Logger } from '../../observability/logger.js';
+import { authorizeRoutes } from './access/authorize-routes.js';
 import { AllowedMethods } from './allowed-methods.js';
 import type { MainLogins } from './authentication/main-logins.js';
 import { lazyValidator } from './validation.js';
@@ -124,6 +125,7 @@ export async function addRoutes(
   version: string,
   logger: Logger,
 ): Promise<void> {
+  authorizeRoutes(app);
   await describeRoutes(app, version);
   nodeRoutes(app);
   topicRoutes(app);

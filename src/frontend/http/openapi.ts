@@ -9,6 +9,7 @@ import { baseUriOf } from './base-uri.js';
 import { JSON_TYPE } from './body/body.js';
 import { PROBLEM_TYPE } from './problem-json.js';
 import { V2_JSON_TYPE, V2_TYPE } from './rest-format.js';
+import { NO_ACL } from './access/route-rule.js';
 
 declare module 'fastify' {
   interface FastifySchema {
@@ -105,7 +106,11 @@ export async function describeRoutes(app: FastifyInstance, version: string): Pro
     transform: ({ schema, url }) => ({ schema: withBody(schema), url }),
   });
   const summary = 'This document.';
-  const schema = { summary, response: responses(200, 'OpenAPI 3.1.', Type.Object({})) };
+  const schema = {
+    summary,
+    access: NO_ACL,
+    response: responses(200, 'OpenAPI 3.1.', Type.Object({})),
+  };
   app.get('/openapi.json', { schema }, ({ headers, service }) => ({
     ...app.swagger(),
     security: service.session.listener.sasl.map((name) =>

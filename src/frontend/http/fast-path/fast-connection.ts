@@ -58,6 +58,8 @@ export class FastConnection {
   unreadBytes = 0;
   /** Bytes that must be buffered before the next request is complete. */
   neededBytes = 0;
+  /** Topics whose streams may still have output in the socket layer, and who requested them. */
+  #streamedTopics: Map<string, ShardService> | null = null;
   #leftBytes = 0;
   #stalledSinceMs: MonotonicMs = 0;
 
@@ -109,6 +111,23 @@ export class FastConnection {
     this.#leftBytes = left;
     if (hasMoved) this.#stalledSinceMs = nowMs;
     return nowMs - this.#stalledSinceMs > ms;
+  }
+
+  noteStream(topic: string): void {
+    this.#streamedTopics ??= new Map();
+    this.#streamedTopics.set(topic, this.service);
+  }
+
+  /** A stream queues megabytes ahead, which a slow client would receive long after a revocation. */
+  hasRevokedStream(): boolean {
+    if (this.#streamedTopics === null) return false;
+    if (this.isFlushed) {
+      this.#streamedTopics = null;
+      return false;
+    }
+    return [...this.#streamedTopics].some(
+      ([topic, { access }]) => !access.allows('READ', 'TOPIC', topic),
+    );
   }
 
   /** Closes the connection once all responses are sent. */

@@ -120,8 +120,8 @@ export class FastPathListener implements ShardFrontEnd {
       const idleMs = nowMs - connection.activeMs;
       const isLate = isUnfinished && idleMs > HTTP_HEADERS_MS_MAX;
       const isIdle = connection.isIdle && idleMs > HTTP_IDLE_MS_MAX;
-      if (isStalled || isIdle || this.#logins.hasEnded(connection))
-        this.#host.sockets.close(connection.id);
+      const isRevoked = this.#logins.hasEnded(connection) || connection.hasRevokedStream();
+      if (isStalled || isIdle || isRevoked) this.#host.sockets.close(connection.id);
       // Node's server reports the timeout of an incomplete request.
       else if (isLate) this.#fallBack(connection);
     }
@@ -212,6 +212,7 @@ export class FastPathListener implements ShardFrontEnd {
     if (request.kind === 'read') return this.#startRead({ request, ...task }, complete);
     const stream = new FastStream({ request, ...task });
     connection.task = stream;
+    connection.noteStream(request.topic);
     stream.start();
     return true;
   }
@@ -257,8 +258,11 @@ export class FastPathListener implements ShardFrontEnd {
 
   /** Returns null if this shard cannot serve the request. */
   #destinationOf({ service }: FastConnection, request: FastRequest): Destination | null {
+    const isWrite = request.kind === 'produce' || request.kind === 'produce-many';
+    // Fastify logs and reports a denial, so it looks the same for a topic that does not exist.
+    if (!service.access.allows(isWrite ? 'WRITE' : 'READ', 'TOPIC', request.topic)) return null;
     if (request.kind === 'produce-many') return BY_BODY;
-    const group = choosePartition(service, request, request.kind === 'produce');
+    const group = choosePartition(service, request, isWrite);
     // A shard cannot send from the segment files of another shard.
     const mayServe = group === null || request.kind === 'produce' || service.isOnThisShard(group);
     return mayServe ? group : null;

@@ -8,6 +8,7 @@ import { JSON_TYPE, NDJSON_TYPE } from '../body/body.js';
 import { responses } from '../openapi.js';
 import { ISOLATION, OFFSET, PartitionParams, offsetOf } from '../parameters.js';
 import { sendRecords } from '../records-response.js';
+import { needs } from '../access/route-rule.js';
 
 const ReadQuery = Type.Object(
   {
@@ -51,6 +52,7 @@ const Records = Type.Object({
 
 const readSchema = {
   summary: 'Read records from an offset, with an optional long poll at the log end.',
+  access: needs('READ', 'TOPIC'),
   params: PartitionParams,
   querystring: ReadQuery,
   response: responses(200, 'The records, one per line for NDJSON.', Records, [

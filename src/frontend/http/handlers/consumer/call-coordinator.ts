@@ -66,3 +66,7 @@ export function errorsOf(response: GroupCalls[keyof GroupCalls][1]): GroupError[
 export function noCoordinator(groupId: string): Problem {
   return new Problem(503, 'NO_COORDINATOR', `the coordinator of group ${groupId} is unavailable`);
 }
+
+export function groupProblem(error: GroupError, text: string): Problem {
+  return new Problem(error.endsWith('_AUTHORIZATION_FAILED') ? 403 : 409, error, text);
+}
