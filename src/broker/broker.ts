@@ -70,6 +70,7 @@ import type {
   ShardStatus,
   ShardNotices,
 } from './runtime/thread-messages.js';
+import { loadPeerSecurity, type ThreadPeerSecurity } from './runtime/peer-security.js';
 import { startTicks } from './runtime/ticker.js';
 import { TurnLoop } from './runtime/turn-loop.js';
 import { MainFrontEnds } from './routing/main-front-ends.js';
@@ -148,6 +149,7 @@ class Broker implements RunningBroker {
   readonly #random = new Prng(crypto.getRandomValues(new Uint32Array(1))[0] as number);
   #meta: MetaProperties;
   readonly #sockets: Sockets;
+  readonly #peerSecurity: ThreadPeerSecurity;
   readonly #links: PeerLinks;
   readonly #acceptor: Acceptor;
   readonly #frontEnds: MainFrontEnds;
@@ -190,6 +192,7 @@ class Broker implements RunningBroker {
     const tuning = replicationTuning(cluster.settings);
     this.#logger = machine.logger({ node: nodeId }, cluster.settings['log.level']);
     this.#counters = new ShardCounters(cluster.settings['metrics.topics.max']);
+    this.#peerSecurity = loadPeerSecurity(config, clock, this.#logger, this.#counters);
     this.#loop = new LoopMeter(this.#counters);
     this.#metered = machine.disk(this.#counters, this.#logger);
     this.#disk = this.#metered.disk;
@@ -418,6 +421,7 @@ class Broker implements RunningBroker {
   #makeLinks(): PeerLinks {
     return new PeerLinks({
       self: this.#hello(),
+      security: this.#peerSecurity,
       sockets: this.#sockets,
       random: this.#random.fork(),
       resolver: new HostResolver(this.#logger),
@@ -465,15 +469,16 @@ class Broker implements RunningBroker {
       logger: this.#logger,
       shards,
       self: () => this.#hello(),
+      peerSecurity: this.#peerSecurity,
       // All threads load together, so an upgrade of the files cannot leave only some without code.
       onFirstClient: ({ protocol }) => {
         this.#frontEnds.load(protocol);
         this.#notifyShards('load-front-end', protocol);
       },
       clientToShard: (shard, fd, listener) => this.#notifyShard(shard, 'client', { fd, listener }),
-      peerToShard: (shard, fd, greeting, leftover) =>
-        this.#notifyShard(shard, 'peer', { fd, greeting, leftover }),
-      peerToMain: (connId, greeting) => this.#links.accept(connId, greeting),
+      peerToShard: (shard, fd, opening, leftover) =>
+        this.#notifyShard(shard, 'peer', { fd, opening, leftover }),
+      peerToMain: (connId, opening) => this.#links.accept(connId, opening),
       onPeerRefused: ({ nodeId }, reason) => this.#onRefused(nodeId, reason),
     });
   }
@@ -701,6 +706,7 @@ class Broker implements RunningBroker {
       isReady: this.#readiness.isReady,
       control: this.#control,
       repairs: this.#repairs.newest,
+      peerAuthFailures: this.#peerSecurity.failures.unresolved(this.#links.linked()),
       isDiskLow: this.#diskSpace.isLow(this.#config.nodeId),
     });
   }

@@ -52,6 +52,12 @@ const REQUESTS = {
     unit: 'count',
     help: 'Writes and reads that exceeded a quota, and connections that a quota refused.',
   },
+  lograft_peer_authentication_failures_total: {
+    type: 'counter',
+    labels: ['cause'],
+    unit: 'count',
+    help: 'Failed handshakes with other nodes: method, secret, tls, identity or incomplete.',
+  },
   lograft_refused_total: {
     type: 'counter',
     labels: ['what'],

@@ -53,6 +53,7 @@ export const REPAIR_KINDS = [
   'prefix',
 ] as const;
 export const COMPACTION_EVENTS = ['cleaned', 'failed', 'installed'] as const;
+export const PEER_AUTH_FAILURES = ['method', 'secret', 'tls', 'identity', 'incomplete'] as const;
 /** Kafka APIs are indexed by their position in the API list. */
 const KAFKA_APIS_MAX = 64;
 
@@ -66,6 +67,7 @@ const FIELDS = {
   refusals: counters(REFUSALS),
   denials: counters(PROTECTED_RESOURCES),
   quotaViolations: counters(QUOTA_KINDS),
+  peerAuthFailures: counters(PEER_AUTH_FAILURES),
   repairs: counters(REPAIR_KINDS),
   compactions: counters(COMPACTION_EVENTS),
   syncs: histograms(1),
@@ -83,6 +85,7 @@ export type CounterField =
   | 'refusals'
   | 'denials'
   | 'quotaViolations'
+  | 'peerAuthFailures'
   | 'repairs'
   | 'compactions';
 export type HistogramField = Exclude<Field, CounterField>;

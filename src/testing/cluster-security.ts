@@ -29,6 +29,10 @@ export function securityFor(sections: object): ClusterSecurity {
     const problem = 'a test cluster has only Kafka listeners, and chooses their addresses';
     throw invalidAt(parsed, ['listeners', index], problem, 'brokersOf(name) returns them');
   }
+  if (value.peers?.security === 'tls' || value.peers?.accept?.includes('tls')) {
+    const problem = 'the nodes of a test cluster connect in memory, without TLS';
+    throw invalidAt(parsed, ['peers'], problem, 'use secret or none');
+  }
   return {
     listeners: value.listeners === undefined ? null : listenerSpecs(parsed),
     security: resolveSecurity(parsed, process.cwd()),

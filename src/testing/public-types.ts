@@ -55,7 +55,7 @@ export type ClusterOptions = {
   }>[];
 };
 
-type PeerSecurity = 'none' | 'secret' | 'tls';
+type PeerSecurity = 'none' | 'secret';
 
 /** A log line. Further fields depend on the message. */
 export type LogLine = {

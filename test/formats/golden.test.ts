@@ -37,6 +37,7 @@ import {
   encodeGreeting,
   encodeRefusal,
 } from '#src/replication/transport/peer-frame.js';
+import { encodePreface, encodeRejection } from '#src/replication/transport/auth/auth-frames.js';
 import { MemoryDisk } from '#src/testing/memory-disk.js';
 import { encodeTransaction, encodeTransactionKey } from '#src/transactions/transaction-records.js';
 import { bytesOf } from '../replication/transport/wire-values.js';
@@ -206,6 +207,15 @@ const { greetings, refusals, raftMessages, ...peerObjects } = peer;
 pin('the peer handshake', () =>
   [...greetings.map(encodeGreeting), ...refusals.map(encodeRefusal)].map(hex),
 );
+pin('peer authentication', () => {
+  const ends = { nodeId: 3, shard: -1, toNode: 1, toShard: 2, nonce: Buffer.alloc(32, 7) };
+  return [
+    encodePreface({ ...ends, method: 'secret' }),
+    encodePreface({ ...ends, method: 'tls', channel: 'rpc' }),
+    encodePreface({ ...ends, method: 'tls', channel: 'stall' }),
+    ...(['method', 'secret', 'identity'] as const).map(encodeRejection),
+  ].map(hex);
+});
 pin('the link heartbeat', () => hex(encodeHeartbeat({ groups: 2, sum: 3, isLost: true })));
 pin('Raft messages', () => raftMessages.map(bytesOf).map(hex));
 

@@ -13,6 +13,7 @@ import {
 } from '../../control/image/records.js';
 import type { RecordedRepair } from '../../observability/repairs.js';
 import type { ReplicaStatus } from '../../partition/access.js';
+import type { AuthFailure } from '../../replication/transport/auth/auth-failures.js';
 import type { BrokerConfig, NodeConfig } from '../../config/config.js';
 import type { ShardStatus } from '../runtime/thread-messages.js';
 import { primaryListener } from '../../config/listeners.js';
@@ -31,6 +32,7 @@ export type NodeStatusInput = {
   /** The main thread's repairs. Shards report their own. */
   readonly repairs: readonly RecordedRepair[];
   readonly isDiskLow: boolean;
+  readonly peerAuthFailures: readonly AuthFailure[];
   readonly shards: readonly ShardStatus[];
 };
 
@@ -97,6 +99,7 @@ export function nodeStatus(input: NodeStatusInput): string {
     topics: topics.map((topic) => describeTopic(topic, control as ControlPlane, nodeId, statuses)),
     replicas: [...statuses.values()].map(describeReplica),
     isDiskLow: input.isDiskLow,
+    peerAuthFailures: input.peerAuthFailures,
     repairs: [...input.repairs, ...shards.flatMap(({ repairs }) => repairs)],
     strays: [...new Set(shards.flatMap(({ strays }) => strays))],
     counters: shards.map(({ counters }) => counters),

@@ -18,6 +18,7 @@ import {
   HTTP_KINDS,
   PROTECTED_RESOURCES,
   QUOTA_KINDS,
+  PEER_AUTH_FAILURES,
   REFUSALS,
   REPAIR_KINDS,
   type ShardCounters,
@@ -26,7 +27,7 @@ import { API_NAMES } from '../../protocol/kafka/api-keys.js';
 import { packageVersion } from '../../config/package-version.js';
 import type { ScrapeInput } from './scrape-input.js';
 
-export function requestSamples(page: MetricPage, { counters }: ScrapeInput): void {
+export function requestSamples(page: MetricPage, { counters, main }: ScrapeInput): void {
   API_NAMES.forEach((api, i) => {
     const all = mergeHistograms(counters, 'kafkaRequests', i);
     // Omit APIs that this node has never served.
@@ -49,6 +50,11 @@ export function requestSamples(page: MetricPage, { counters }: ScrapeInput): voi
   QUOTA_KINDS.forEach((quota, i) => {
     const violations = sum((one) => one.count('quotaViolations', i));
     page.set('lograft_quota_violations_total', { quota }, violations);
+  });
+  PEER_AUTH_FAILURES.forEach((cause, i) => {
+    const failures = (one: ShardCounters): number => one.count('peerAuthFailures', i);
+    const total = sum(failures) + failures(main.counters);
+    page.set('lograft_peer_authentication_failures_total', { cause }, total);
   });
   REPAIR_KINDS.forEach((what, i) => {
     page.set(

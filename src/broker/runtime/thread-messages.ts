@@ -11,7 +11,7 @@ import type { ControlOp } from '../../control/operations.js';
 import type { RecordedRepair } from '../../observability/repairs.js';
 import type { ReplicaStatus } from '../../partition/access.js';
 import type { ThreadPort } from '../../partition/routing/thread-link.js';
-import type { Greeting } from '../../replication/transport/peer-frame.js';
+import type { Opening } from '../../replication/transport/auth/auth-frames.js';
 import type { PeerAddress } from '../../replication/transport/link-ports.js';
 import type { BrokerConfig } from '../../config/config.js';
 import type { ShardMetrics } from '../metrics/shard-metrics.js';
@@ -54,7 +54,7 @@ export type ShardNotices = {
   client: { readonly fd: number; readonly listener: Listener };
   /** The protocol whose listener has accepted its first connection. */
   'load-front-end': string;
-  peer: { readonly fd: number; readonly greeting: Greeting; readonly leftover: Uint8Array };
+  peer: { readonly fd: number; readonly opening: Opening; readonly leftover: Uint8Array };
   tls: TlsMaterial;
   'log-level': LogLevel;
   'lost-directories': readonly DirectoryId[];

@@ -49,6 +49,7 @@ import type {
   ShardInit,
   ShardNotices,
 } from '../runtime/thread-messages.js';
+import { loadPeerSecurity } from '../runtime/peer-security.js';
 import { startTicks } from '../runtime/ticker.js';
 import { TurnLoop } from '../runtime/turn-loop.js';
 import { ShardFrontEnds } from '../routing/shard-front-ends.js';
@@ -297,6 +298,7 @@ export class ShardThread {
     const { nodeId } = config;
     const self = { clusterId, nodeId, directoryId, incarnation, shard: index, shards };
     return new PeerLinks({
+      security: loadPeerSecurity(config, this.#clock, this.#logger, this.#counters),
       self: { versions: PEER_VERSIONS, ...self },
       sockets: this.#sockets,
       random: new Prng(randomSeed()),
@@ -452,7 +454,7 @@ export class ShardThread {
     this.#on('peers', (peers) => this.#links.setPeers(peers));
     this.#on('load-front-end', (protocol) => this.#frontEnds.load(protocol));
     this.#on('client', ({ fd, listener }) => this.#frontEnds.adopt(fd, listener));
-    this.#on('peer', ({ fd, greeting, leftover }) => this.#links.adopt(fd, greeting, leftover));
+    this.#on('peer', ({ fd, opening, leftover }) => this.#links.adopt(fd, opening, leftover));
     this.#on('tls', (material) => this.#tls?.update(material));
     this.#on('log-level', (level) => {
       this.#logger.level = level;

@@ -58,6 +58,7 @@ export type NodeStatus = {
   readonly strays?: readonly string[];
   readonly repairs?: readonly RepairStatus[];
   readonly isDiskLow?: boolean;
+  readonly peerAuthFailures?: readonly { readonly peer: NodeId; readonly detail: string }[];
 };
 
 export type ReplicaStatus = {
