@@ -58,7 +58,6 @@ test.before(async () => {
   });
   admin = await open(portOf(1, 'kafka'));
   await setPassword(admin, USER, PASSWORD);
-  await setPassword(admin, 'initial', PASSWORD);
   loggedIn = await open();
   await plain(loggedIn);
   idle = await RawSocket.open(portOf());
