@@ -5,6 +5,7 @@
 import { type Command, Option } from 'commander';
 import { packageVersion } from '../config/package-version.js';
 import { defineBench } from './commands/bench-commands.js';
+import { defineSecurity } from './commands/security-commands.js';
 import { newCommand } from './command-line.js';
 import {
   collect,
@@ -47,6 +48,7 @@ defineLogs();
 defineTopics();
 defineGroups();
 defineTransactions();
+defineSecurity(program, { kafka: withBootstrap, action });
 defineMembers();
 defineRecovery();
 defineClients();

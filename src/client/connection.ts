@@ -179,7 +179,10 @@ export class Connection {
       this.#renewAtMs = startMs + lifetimeMs * RENEWAL_SHARE;
     } catch (error) {
       this.close();
-      throw error;
+      if (!(error instanceof ConnectionError) || error.closure === undefined) throw error;
+      const reason =
+        'closed during login: the broker cannot verify these credentials at the moment';
+      throw new ConnectionError(this.address, reason, error.closure);
     }
   }
 

@@ -45,6 +45,19 @@ export function decodeBinding(wire: WireBinding): AclBinding | null {
   return { resourceType, resourceName, patternType, principal, host, operation, permissionType };
 }
 
+export function encodeFilter(filter: AclFilter): WireFilter {
+  const { resourceType, patternType, operation, permissionType } = filter;
+  return {
+    resourceTypeFilter: resourceType === null ? ANY : RESOURCE_TYPES[resourceType],
+    resourceNameFilter: filter.resourceName,
+    patternTypeFilter: patternType === null ? ANY : PATTERN_FILTERS[patternType],
+    principalFilter: filter.principal,
+    hostFilter: filter.host,
+    operation: operation === null ? ANY : ACL_OPERATIONS[operation],
+    permissionType: permissionType === null ? ANY : PERMISSION_TYPES[permissionType],
+  };
+}
+
 /** Null if a code is unknown. */
 export function decodeFilter(wire: WireFilter): AclFilter | null {
   const filter = {

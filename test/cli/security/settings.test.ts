@@ -65,6 +65,7 @@ test('an invalid file is refused without quoting a secret', () => {
     ['hunter2', /line 1: expected a property/],
     ['my.hunter2', /line 1: the property has no value/],
     ['\nssl.truststore.type=JKS', /line 2: ssl.truststore.type must be PEM/],
+    ['security.protocol="SSL"', /remove the quotes/],
     ['sasl.pasword=hunter2', /sasl.pasword is not supported/],
     ['sasl.password=hunter2', /need security.protocol/],
     ['security.protocol=SASL_PLAINTEXT\nssl.ca.location=ca', /need security.protocol/],
