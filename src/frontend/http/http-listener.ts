@@ -16,6 +16,9 @@ import {
   HTTP_IDLE_MS_MAX,
   HTTP_REQUEST_MS_MAX,
 } from '../../base/limits.js';
+import { systemClock } from '../../base/clock.js';
+import { TLS_HELLO_START, TLS_ON_PLAINTEXT } from '../../native/sockets.js';
+import { rateLimitedWarning } from '../../observability/rate-limited-warning.js';
 import { MainLogins } from './authentication/main-logins.js';
 import { isEventSource, sendReconnect } from './event-stream.js';
 import { PipelineGuard } from './pipeline-guard.js';
@@ -71,7 +74,12 @@ export class HttpListener implements MainFrontEnd {
         void this.#onRequest(request, response);
       },
     );
+    const warn = rateLimitedWarning(this.#host.logger, systemClock, 'client connection refused');
     server.on('clientError', (error, socket) => {
+      if (isTlsHello(error)) {
+        const { listener, peer } = this.#sessions.get(socket as Socket) as Session;
+        warn({ listener: listener.name, client: peer.host, reason: TLS_ON_PLAINTEXT });
+      }
       pipeline.onClientError(socket, () => refuse(error, socket as Socket));
     });
     // The server gets its connections from shards and never listens. This starts its timeouts.
@@ -118,6 +126,12 @@ function sendUnavailable(response: ServerResponse, code: string, text: string): 
   if (isEventSource(response.req)) return sendReconnect(response, code);
   const headers = { 'content-type': PROBLEM_TYPE, 'retry-after': RETRY_AFTER_S };
   response.writeHead(503, headers).end(problemText(503, code, text, {}));
+}
+
+function isTlsHello({ rawPacket }: Error & { rawPacket?: Buffer }): boolean {
+  return (
+    rawPacket !== undefined && rawPacket.length >= 2 && rawPacket.readUInt16BE() === TLS_HELLO_START
+  );
 }
 
 /** Responds to a request that is malformed, has oversized headers or has timed out. */

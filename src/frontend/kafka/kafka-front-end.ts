@@ -14,7 +14,8 @@ import { advertisedVersions } from './handlers/cluster/api-versions.js';
 import { kafkaCode } from './handlers/error-code.js';
 import { produceOne, singleResponse } from './handlers/data/produce.js';
 import { HANDLERS } from './handlers/registry.js';
-import type { ConnectionId } from '../../native/sockets.js';
+import { type ConnectionId, TLS_ON_PLAINTEXT } from '../../native/sockets.js';
+import { rateLimitedWarning, type Warn } from '../../observability/rate-limited-warning.js';
 import { REFUSALS } from '../../observability/shard-counters.js';
 import { apiIndex, isServed } from '../../protocol/kafka/api-keys.js';
 import { decodeMessage } from '../../protocol/kafka/decode.js';
@@ -86,6 +87,7 @@ const SILENT_MS = 1_000;
 
 export class KafkaFrontEnd implements ShardFrontEnd {
   readonly #host: ShardHost;
+  readonly #warnOfTls: Warn;
   readonly #fetchSessions: FetchSessions;
   readonly #pendingLogins: PendingLogins<Connection>;
   readonly #connections = new Map<ConnectionId, Connection>();
@@ -96,6 +98,7 @@ export class KafkaFrontEnd implements ShardFrontEnd {
     const { settings } = host.config.cluster;
     const connectionsMax = shardConnectionsMax(settings['max.connections'], settings['num.shards']);
     this.#host = host;
+    this.#warnOfTls = rateLimitedWarning(host.logger, host.clock, 'client connection refused');
     this.#pendingLogins = new PendingLogins(connectionsMax, (one) => this.#close(one));
     this.#fetchSessions = new FetchSessions(host.clock);
   }
@@ -427,8 +430,12 @@ export class KafkaFrontEnd implements ShardFrontEnd {
   /** Before the login it is an authentication failure, whose log lines are rate limited. */
   #warn({ service }: Connection, message: string, reason: string): void {
     const { session, authenticator } = service;
-    if (session.principal === null) authenticator.record(session, { kind: 'failure', reason });
-    else this.#host.logger.warn({ client: session.peer.host, reason }, message);
+    const client = session.peer.host;
+    if (reason === TLS_ON_PLAINTEXT) {
+      this.#warnOfTls({ listener: session.listener.name, client, reason });
+    } else if (session.principal === null)
+      authenticator.record(session, { kind: 'failure', reason });
+    else this.#host.logger.warn({ client, reason }, message);
   }
 
   #close(connection: Connection): void {

@@ -30,9 +30,9 @@ type Pending = HandshakeRequest & { readonly acceptedMs: MonotonicMs };
 
 const HANDSHAKE_MS_MAX = 5_000;
 /** Per node. A handshake in progress holds about 70 kB, so further ones wait. */
-const RUNNING_MAX = 384;
+const RUNNING_MAX = 256;
 /** A handshake that has run for this long makes way for a waiting one. */
-const CONTENDED_MS_MAX = 2_000;
+const CONTENDED_MS_MAX = 1_500;
 /** One full record. A client sends no more before the server responds. */
 const HELLO_BYTES_MAX = 5 + (16 << 10);
 /** The content type of the first TLS record (RFC 8446, 5.1). */

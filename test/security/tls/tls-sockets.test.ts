@@ -79,7 +79,7 @@ test('frames of any size survive any split into records', async () => {
   assert.ok(peer.received.equals(sent));
 });
 
-test('plaintext and TLS input of one iteration share a turn, and stay valid until it ends', async () => {
+test('plaintext and TLS frames share a turn, and stay valid until it ends', async () => {
   const views: Buffer[] = [];
   const turns: boolean[][] = [];
   const { events, open } = serve({
