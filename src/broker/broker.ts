@@ -569,9 +569,11 @@ class Broker implements RunningBroker {
       );
       serve('producer-id', () => this.#producerIds.next(this.#control));
       serve('status', (listener) => this.status(listener as string));
-      serve('log-dir', async () =>
-        describeLogDir(this.#config.nodeDir, await this.#shardStatuses()),
-      );
+      serve('log-dir', async () => {
+        const { nodeDir } = this.#config;
+        const capacity = await this.#parts.machine.capacityOf?.(nodeDir);
+        return describeLogDir(nodeDir, await this.#shardStatuses(), capacity);
+      });
       serve('admin', (text) => runAdminCommand(this.#adminTarget, text as string));
     }
     return pool;

@@ -15,6 +15,7 @@ import type { SegmentAge } from '../../partition/shard/expiry-check.js';
 import { CodecPool } from '../../pool/codec-pool.js';
 import type { BatchCodecs } from '../../records/batch-codecs.js';
 import { STALL_NOTICE } from '../../replication/transport/peer-frame.js';
+import { type Capacity, fileSystemCapacity } from '../admin/log-dir.js';
 import { PoolCleaner } from '../cleaner/pool-cleaner.js';
 import { mountWarning } from '../node/mount.js';
 import { segmentAgeOnDisk } from '../shard/segment-age.js';
@@ -39,6 +40,8 @@ export type Machine = {
   readonly segmentAge?: SegmentAge;
   /** Overrides the chunk size in which compacted prefixes are transferred. */
   readonly prefixChunkBytes?: number;
+  /** Absent for a disk in memory. */
+  capacityOf?(directory: string): Promise<Capacity>;
   /** A warning about the directory's file system, or null. */
   mountWarningFor(directory: string): string | null;
   /** Copies a range of a file that this thread has open. */
@@ -57,6 +60,7 @@ export const thisMachine: Machine = {
   codecs,
   cleaner: () => new PoolCleaner(),
   segmentAge: segmentAgeOnDisk(codecs),
+  capacityOf: fileSystemCapacity,
   mountWarningFor: mountWarning,
   readRange: (fd, filePosition, length) => {
     const bytes = new Uint8Array(length);
