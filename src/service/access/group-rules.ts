@@ -13,10 +13,12 @@ import type { AclOperation } from '../../security/acl/acl-binding.js';
 import type { GroupCalls } from '../backend.js';
 import type { Access } from './access.js';
 
-/** A denial, or the allowed part of a request and how to complete the coordinator's response. */
-type Plan<Request, Response> =
-  | { readonly denial: Response }
-  | { readonly request: Request; readonly finish?: (response: Response) => Response };
+/** The allowed part of a request, and how to complete the coordinator's response. */
+type Allowed<Request, Response> = {
+  readonly request: Request;
+  readonly finish?: (response: Response) => Response;
+};
+type Plan<Request, Response> = Allowed<Request, Response> | { readonly denial: Response };
 
 type GroupPlan<M extends keyof GroupCalls> = Plan<GroupCalls[M][0], GroupCalls[M][1]>;
 
@@ -42,12 +44,12 @@ const RULES: { readonly [M in keyof GroupCalls]: Rule<M> } = {
   sync: { operation: 'READ', failure: syncFailure },
   heartbeat: { operation: 'READ', failure: (error) => ({ error }) },
   leave: { operation: 'READ', failure: (error) => ({ error, members: [] }) },
-  commitOffsets: { operation: 'READ', failure: failPartitions, topics: planOffsetChange },
+  commitOffsets: { operation: 'READ', failure: failPartitions, topics: planOffsetCommit },
   commitTxnOffsets: {
     operation: 'READ',
     failure: failPartitions,
     transactionalId: ({ producer }) => producer.transactionalId,
-    topics: planOffsetChange,
+    topics: planOffsetCommit,
   },
   fetchOffsets: {
     operation: 'DESCRIBE',
@@ -107,10 +109,20 @@ function failPartitions(error: GroupError, request: Pick<OffsetDeleteRequest, 't
   return { topics };
 }
 
+/** A commit without topics could still open a transaction, so it is not sent. */
+function planOffsetCommit<Request extends OffsetDeleteRequest>(
+  access: Access,
+  request: Request,
+): Plan<Request, OffsetCommitResponse> {
+  const plan = planOffsetChange(access, request);
+  const isDenied = request.topics.length > 0 && plan.request.topics.length === 0;
+  return isDenied ? { denial: failPartitions(TOPIC_DENIED, request) } : plan;
+}
+
 function planOffsetChange<
   Request extends OffsetDeleteRequest,
   Response extends OffsetCommitResponse,
->(access: Access, request: Request): Plan<Request, Response> {
+>(access: Access, request: Request): Allowed<Request, Response> {
   const { allowed, denied } = splitTopics(access, 'READ', request.topics);
   if (denied.length === 0) return { request };
   const failed = failPartitions(TOPIC_DENIED, { topics: denied }).topics;
