@@ -47,15 +47,17 @@ kafkaTest('kafka-metadata-quorum: the controller leads, nobody is behind', async
   assert.is(replicas.filter((line) => /\t(Leader|Follower)\s*$/.test(line)).length, 3);
 });
 
-kafkaTest('kafka-configs: neither quotas nor users, and none can be made', async () => {
-  for (const type of ['clients', 'users']) {
-    assert.equal(await tools.linesOf('configs', '--describe', '--entity-type', type), []);
+kafkaTest('kafka-configs: sets, describes and deletes quotas', async () => {
+  for (const [key, ...entity] of [
+    ['producer_byte_rate', '--user-defaults', '--client', 'greedy'],
+    ['connection_creation_rate', '--ip', '::1'],
+  ] as const) {
+    const configs = async (...args: string[]) => (await tools.linesOf('configs', ...entity, ...args)).join('\n');
+    await configs('--alter', '--add-config', `${key}=1024`);
+    assert.match(await configs('--describe'), `${key}=1024`);
+    await configs('--alter', '--delete-config', key);
+    assert.not.match(await configs('--describe'), key);
   }
-  const greedy = ['--entity-type', 'clients', '--entity-name', 'greedy'];
-  const quota = ['--add-config', 'producer_byte_rate=1024'];
-  const { status, lines } = await tools.run('configs', '--alter', ...greedy, ...quota);
-  assert.is(status, 1);
-  assert.match(lines.join('\n'), 'Quotas are not supported yet');
 });
 
 kafkaTest('kafka-configs: alters and describes broker and group configs', async () => {

@@ -203,7 +203,8 @@ export const FEATURES: Readonly<Record<number, string>> = {
   [FEATURE_LEVEL_VOTERS]: 'voters of a partition may change',
   [FEATURE_LEVEL_LARGE_BATCHES]:
     'record batches may exceed 28 MiB; follower fetching; dynamic broker and group configs; ' +
-    'KIP-848 consumer groups; transactions; log compaction; named listeners; users, ACLs and quotas',
+    'KIP-848 consumer groups; transactions; log compaction; named listeners; ' +
+    'users, ACLs and quotas',
 };
 
 /** Highest feature level this program understands, and the one a new cluster starts with. */

@@ -537,12 +537,12 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'revocation-is-lost',
-    killedBy: { seed: 32, profile: 'control' },
+    killedBy: { seed: 6, profile: 'control' },
     patches: [{ in: 'src/control', find: 'left.without(key)', replace: 'left' }],
   },
   {
     name: 'initial-user-returns',
-    killedBy: { seed: 32, profile: 'control' },
+    killedBy: { seed: 6, profile: 'control' },
     patches: [{ in: 'src/control', find: 'if (initialUsers.has(name)) return null;', replace: '' }],
   },
   {
