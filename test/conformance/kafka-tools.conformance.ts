@@ -52,7 +52,8 @@ kafkaTest('kafka-configs: sets, describes and deletes quotas', async () => {
     ['producer_byte_rate', '--user-defaults', '--client', 'greedy'],
     ['connection_creation_rate', '--ip', '::1'],
   ] as const) {
-    const configs = async (...args: string[]) => (await tools.linesOf('configs', ...entity, ...args)).join('\n');
+    const configs = async (...args: string[]) =>
+      (await tools.linesOf('configs', ...entity, ...args)).join('\n');
     await configs('--alter', '--add-config', `${key}=1024`);
     assert.match(await configs('--describe'), `${key}=1024`);
     await configs('--alter', '--delete-config', key);

@@ -33,6 +33,7 @@ import type { MainHost } from '../front-end.js';
 import type { Session } from '../../service/session.js';
 import { type OriginPolicy, originPolicies } from './origin-policy.js';
 import { httpUrlOf } from '../../config/addresses.js';
+import { limitConnections, QuotaExceeded } from './throttle.js';
 
 /** Fits a topic name of 249 percent-encoded characters. */
 const PARAM_CHARS_MAX = 3 * 249;
@@ -93,6 +94,7 @@ export async function makeApp(
     }
     request.service = Object.assign(service, { baseUri });
   });
+  limitConnections(app);
   const allowed = new AllowedMethods(app);
   app.setNotFoundHandler(({ method, url }, reply) => {
     const shown = url.length > 200 ? `${url.slice(0, 200)}…` : url;
@@ -195,6 +197,7 @@ function sendProblem(reply: FastifyReply, problem: Problem): FastifyReply {
   const { status, code, message, details } = problem;
   const version = restVersionOf(reply.request);
   if (status === 503) reply.header('retry-after', RETRY_AFTER_S);
+  if (problem instanceof QuotaExceeded) reply.header('retry-after', problem.retryAfterS);
   if (version !== null) return sendRestError(reply, version, problem);
   return reply
     .code(status)

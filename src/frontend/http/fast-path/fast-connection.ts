@@ -5,6 +5,7 @@ import { ResponseQueue } from '../../response-queue.js';
 import { HeadCache } from './head-cache.js';
 import type { ShardService } from '../../../service/service.js';
 import type { ConnectionLogin } from '../authentication/connection-login.js';
+import { ConnectionPermit } from '../../../service/quota/connection-quota.js';
 
 const EMPTY = Buffer.alloc(0);
 const POLL_MS = 2;
@@ -38,6 +39,7 @@ export class FastConnection {
   /** Input that still belongs to a rejected request. */
   discardBytes = 0;
   readonly responses: ResponseQueue<FastResponse>;
+  readonly permit = new ConnectionPermit();
   readonly headCache = new HeadCache();
   activeMs: MonotonicMs;
   /** The connection moves to Fastify once its pending responses are sent. */

@@ -100,6 +100,7 @@ export class FastPathListener implements ShardFrontEnd {
     this.#connections.delete(id);
     this.#logins.release(connection);
     connection.isDisconnected = true;
+    connection.permit.release();
     connection.task?.end();
   }
 
@@ -199,6 +200,11 @@ export class FastPathListener implements ShardFrontEnd {
   #serve(connection: FastConnection, group: Destination, complete: ParsedRequest): boolean {
     const { counters } = this.#host;
     const { head, request, body } = complete;
+    // Fastify delays or refuses a client that is over its quota. A stream paces itself.
+    const { quota } = connection.service;
+    const direction = request.kind === 'read' ? 'fetch' : 'produce';
+    if (request.kind !== 'stream' && quota.throttleMs(direction) > 0) return false;
+    if (!connection.permit.renew(quota)) return false;
     if (request.kind === 'produce-many') {
       return serveProduceMany(counters, connection, head, request, body);
     }
@@ -303,6 +309,7 @@ export class FastPathListener implements ShardFrontEnd {
   #detach(connection: FastConnection): void {
     const { id } = connection;
     const session = this.#logins.release(connection);
+    connection.permit.release();
     if (this.#host.moveToMain(id, session, connection.takeUnread())) this.#connections.delete(id);
   }
 }

@@ -19,6 +19,7 @@ import { jsonArray, sendText } from '../body/text-body.js';
 import { systemClock } from '../../../base/clock.js';
 import * as Shape from './consumer-schemas.js';
 import { needs } from '../access/route-rule.js';
+import { throttle } from '../throttle.js';
 
 const EXPIRE_EVERY_MS = 5_000;
 const WAIT_MS_DEFAULT = 1_000;
@@ -166,6 +167,7 @@ function recordRoutes(app: FastifyInstance, consumers: Consumers): void {
     reply.raw.once('close', () => gone.abort());
     const { timeout = waitMs, max_bytes: bytesMax = BYTES_DEFAULT } = request.query;
     const limits = { waitMs: timeout, bytesMax };
+    await throttle(request.service.quota, 'fetch');
     const records = await consumer.enqueue(
       () => consumer.records(limits, gone.signal),
       request.service,

@@ -9,6 +9,7 @@ import { responses } from '../openapi.js';
 import { ISOLATION, OFFSET, PartitionParams, offsetOf } from '../parameters.js';
 import { sendRecords } from '../records-response.js';
 import { needs } from '../access/route-rule.js';
+import { throttle } from '../throttle.js';
 
 const ReadQuery = Type.Object(
   {
@@ -75,6 +76,7 @@ export function recordRoutes(app: FastifyInstance): void {
       reply.raw.once('close', () => gone.abort());
       const isReadCommitted = query.isolation !== 'read_uncommitted';
       const readQuery = { offset: offsetOf(offset), max, waitMs: wait, isReadCommitted };
+      await throttle(request.service.quota, 'fetch');
       const found = await readRecords(request.service, group, readQuery, gone.signal);
       return sendRecords(request, reply, found);
     },

@@ -64,7 +64,7 @@ export async function fetchFrom(
   const outcome = await retryOnLeaderChange<FetchOutcome>(context, deadlineMs, (done) => {
     const request = {
       offset,
-      maxBytes: FETCH_BYTES_MAX,
+      maxBytes: context.quota.fetchBytesMax(FETCH_BYTES_MAX),
       isFirst: true,
       currentLeaderEpoch: -1,
       isReadCommitted,
