@@ -15,6 +15,7 @@ import type { FetchOutcome, PartitionAccess } from '#src/partition/access.js';
 import { encodeAssignment } from '#src/protocol/kafka/consumer-protocol.js';
 import { encodeBatch } from '#src/records/batch.js';
 import { waitFor } from '../../../support/wait-for.js';
+import { NO_QUOTA } from '../../../support/no-quota.js';
 
 const NEW = {
   groupId: 'g',
@@ -69,6 +70,7 @@ class World {
     const context = {
       nodeId: 1,
       clock: { ...systemClock, monotonicMs: () => this.nowMs, wallMs: () => 0 },
+      quota: NO_QUOTA,
       sent: () => {},
       ensureOffsetsTopic: async () => {},
       session: { principal: 'User:ada' } as HttpContext['session'],
