@@ -13,8 +13,8 @@ const READABLE_BY_OTHERS = 0o004;
 export const STDIN_PATH = '-';
 
 /**
- * Returns the text with LF line endings and no trailing newline. Spaces are part of the secret.
- * `what` names the key or flag in messages. `warn` is called if every user can read the file.
+ * Returns the text with LF line endings and no trailing newline or blank lines. `what` names the
+ * key or flag in messages. `warn` reports a world-readable file, and spaces around a secret.
  * @throws LograftError CONFIG_INVALID if the file is unreadable, empty, too large or not text
  */
 export function readSecretFile(
@@ -39,7 +39,11 @@ export function readSecretFile(
   if (text.trim() === '') throw invalid('is empty', 'check the command that wrote it');
   if (file.isPublic) warn?.(`${what}: every user can read ${path}; restrict it with chmod 600`);
   const lines = text.split(/\r\n?|\n/);
-  while (lines.at(-1) === '') lines.pop();
+  while (lines.at(-1)?.trim() === '') lines.pop();
+  // On Windows, `echo secret > file` writes the space too.
+  if (lines.length === 1 && lines[0] !== text.trim()) {
+    warn?.(`${what}: ${path} starts or ends with a space, which is part of the secret`);
+  }
   return lines.join('\n');
 }
 

@@ -14,7 +14,7 @@ function read(content: string | Buffer): string {
 
 test('the encoding and line endings are not part of the secret, but spaces are', () => {
   const secret = ' pässword ';
-  for (const text of ['', '\n', '\r\n', '\r', '\n\n'].map((end) => secret + end)) {
+  for (const text of ['', '\n', '\r\n', '\r', '\n  \n'].map((end) => secret + end)) {
     for (const marked of [text, `\ufeff${text}`]) {
       const utf16 = () => Buffer.from(marked, 'utf16le');
       for (const content of [marked, utf16(), utf16().swap16()]) assert.is(read(content), secret);
@@ -38,6 +38,13 @@ test('only a world-readable file gets a warning', () => {
     readSecretFile(path, 'key', () => warned.push(mode));
   }
   assert.equal(warned, [0o644]);
+});
+
+test('a space at the end of a secret gets a warning', () => {
+  read('secret \r\n');
+  const warnings: string[] = [];
+  readSecretFile(path, 'key', (warning) => warnings.push(warning));
+  assert.match(warnings.join(), 'ends with a space');
 });
 
 test.run();
