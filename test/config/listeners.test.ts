@@ -134,8 +134,9 @@ test('off loopback, each port without authentication is named', () => {
   assert.equal(missing(HOSTS), ['listener kafka', 'listener http', 'peers.security']);
   assert.equal(missing(extra('port: 70, host: 0.0.0.0')), ['listener x']);
   assert.equal(missing(HOSTS + kafka('sasl: PLAIN') + peers('none')), ['peers.accept']);
+  const tls = 'tls: {cert: c, key: k, clientCa: a}';
   const mutual = (mode: string) =>
-    `${HOSTS + peers('') + kafka(`tls: true, clientAuth: ${mode}`)}tls: {cert: c, key: k, clientCa: a}`;
+    HOSTS + peers('') + kafka(`tls: true, clientAuth: ${mode}`) + tls;
   assert.equal(missing(mutual('requested')), ['listener kafka']);
   assert.is(refusal(mutual('required')), 'accepted');
 });
