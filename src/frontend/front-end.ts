@@ -31,7 +31,8 @@ export type ShardHost = {
   readonly sockets: Sockets;
   /**
    * Moves a connection with no pending output to the main thread, with its session and unprocessed
-   * input. Returns false if it has already closed; only then does `onClosed` follow.
+   * input, which the caller must own and not use again. Returns false if the connection has already
+   * closed; only then does `onClosed` follow.
    */
   moveToMain(id: ConnectionId, session: Session, unread: Uint8Array): boolean;
 };

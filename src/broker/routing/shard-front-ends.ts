@@ -18,7 +18,7 @@ import { admitAddress } from '../../service/quota/connection-quota.js';
 type Options = Omit<ShardHost, 'moveToMain'> & {
   readonly backend: ShardBackend;
   readonly tls: ThreadTls | undefined;
-  readonly sendToMain: (client: MainNotices['client']) => void;
+  readonly sendToMain: (client: MainNotices['client'], transfer: ArrayBuffer[]) => void;
 };
 
 type Client = {
@@ -155,7 +155,10 @@ export class ShardFrontEnds {
     try {
       const { fd, leftover } = sockets.detach(id);
       this.release(id);
-      sendToMain({ fd, session, unread: Buffer.concat([unread, leftover]) });
+      // Transferred unless pooled: in a flood of connections, copies would pile up as garbage.
+      const input = leftover.length === 0 ? unread : Buffer.concat([unread, leftover]);
+      const ownsBuffer = input.length > 0 && input.length === input.buffer.byteLength;
+      sendToMain({ fd, session, unread: input }, ownsBuffer ? [input.buffer as ArrayBuffer] : []);
       return true;
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'ENOTCONN') throw error;

@@ -357,7 +357,7 @@ export class ShardThread {
       sockets: this.#sockets,
       backend: this.#makeBackend(this.#others),
       tls: this.#tls,
-      sendToMain: (client) => this.#notifyMain('client', client),
+      sendToMain: (client, transfer) => this.#main.notify('client', client, transfer),
     });
   }
 
