@@ -70,6 +70,12 @@ const REQUESTS = {
     unit: 'count',
     help: 'Operations denied by ACLs, by resource type.',
   },
+  lograft_authentications_total: {
+    type: 'counter',
+    labels: ['result'],
+    unit: 'count',
+    help: 'SASL and uncached HTTP logins: success, failure, unavailable (retriable) or timeout.',
+  },
   lograft_connections: {
     type: 'gauge',
     labels: ['door', 'thread'],

@@ -39,6 +39,7 @@ export const QUOTA_KINDS = [
   'max_connections',
   'connection_creation_rate',
 ] as const;
+export const LOGIN_RESULTS = ['success', 'failure', 'unavailable', 'timeout'] as const;
 export const HTTP_KINDS = ['produce', 'stream', 'records'] as const;
 /** Described in `repairs.ts`. */
 export const REPAIR_KINDS = [
@@ -68,6 +69,7 @@ const FIELDS = {
   denials: counters(PROTECTED_RESOURCES),
   quotaViolations: counters(QUOTA_KINDS),
   peerAuthFailures: counters(PEER_AUTH_FAILURES),
+  logins: counters(LOGIN_RESULTS),
   repairs: counters(REPAIR_KINDS),
   compactions: counters(COMPACTION_EVENTS),
   syncs: histograms(1),
@@ -86,6 +88,7 @@ export type CounterField =
   | 'denials'
   | 'quotaViolations'
   | 'peerAuthFailures'
+  | 'logins'
   | 'repairs'
   | 'compactions';
 export type HistogramField = Exclude<Field, CounterField>;

@@ -4,6 +4,7 @@ import { printable } from '../../base/printable.js';
 import type { BrokerConfig } from '../../config/config.js';
 import type { Logger } from '../../observability/logger.js';
 import { rateLimitedWarning } from '../../observability/rate-limited-warning.js';
+import { LOGIN_RESULTS, type ShardCounters } from '../../observability/shard-counters.js';
 import { Authenticator } from '../../security/sasl/authenticator.js';
 import { type LoginResult, unavailable } from '../../security/sasl/login.js';
 import { readKeySet } from './key-set-source.js';
@@ -13,10 +14,11 @@ type Options = {
   readonly config: BrokerConfig;
   readonly clock: TimerClock;
   readonly logger: Logger;
+  readonly counters: ShardCounters;
 };
 
 export function threadAuthenticator(options: Options, users: NodeUsers): Authenticator {
-  const { config, clock, logger } = options;
+  const { config, clock, logger, counters } = options;
   // Limited separately, so that idle connections do not hide guessed passwords.
   const warnings = {
     failure: rateLimitedWarning(logger, clock, 'authentication failed'),
@@ -31,6 +33,7 @@ export function threadAuthenticator(options: Options, users: NodeUsers): Authent
     verifyToken: async (token): Promise<LoginResult> =>
       (await verifier)?.verify(token) ?? unavailable('this node cannot verify tokens'),
     record: ({ listener, peer }, event) => {
+      counters.add('logins', LOGIN_RESULTS.indexOf(event.kind));
       if (event.kind === 'success') return;
       const user = event.kind === 'timeout' ? undefined : event.user && printable(event.user);
       warnings[event.kind]({

@@ -16,6 +16,7 @@ import {
   type HistogramCells,
   type HistogramField,
   HTTP_KINDS,
+  LOGIN_RESULTS,
   PROTECTED_RESOURCES,
   QUOTA_KINDS,
   PEER_AUTH_FAILURES,
@@ -55,6 +56,10 @@ export function requestSamples(page: MetricPage, { counters, main }: ScrapeInput
     const failures = (one: ShardCounters): number => one.count('peerAuthFailures', i);
     const total = sum(failures) + failures(main.counters);
     page.set('lograft_peer_authentication_failures_total', { cause }, total);
+  });
+  LOGIN_RESULTS.forEach((result, i) => {
+    const logins = sum((one) => one.count('logins', i)) + main.counters.count('logins', i);
+    page.set('lograft_authentications_total', { result }, logins);
   });
   REPAIR_KINDS.forEach((what, i) => {
     page.set(

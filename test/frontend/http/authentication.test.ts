@@ -121,6 +121,7 @@ test('only the probes are open, also after a login on the fast path', async () =
   assert.is(await statusOf(client, get('/readyz')), 200);
   client.write(get('/openapi.json', basic('alice')) + get('/metrics', basic('alice')));
   assert.equal((await client.json())['security'], [{ basic: [] }, { bearer: [] }]);
+  assert.match(String((await client.answer())?.body), /authentications_total\{.*"failure".*\} 8\n/);
 });
 
 test('unauthenticated connections make way for users, and close at their deadline', async () => {
