@@ -56,7 +56,7 @@ test('a certificate for another host shows in doctor, the logs and a metric', as
   assert.match(String(text), /peer_authentication_failures_total\{cause="identity"\} [1-9]/);
 });
 
-test('with a reloaded certificate, a replaced node catches up and downloads the prefix', async () => {
+test('after a certificate reload, a new disk catches up and downloads the prefix', async () => {
   await pki.issue('node-3', { hosts: ['127.0.0.1'] });
   await waitFor('a link', () => logOf(3).includes('not admitted'), PATIENT);
   await cluster.mustRun(['node', 'replace', '3']);
