@@ -75,10 +75,11 @@ export async function benchHttp(
 async function httpUrlsOf(options: BenchHttpOptions): Promise<string[]> {
   if (options.url !== undefined) return options.url.split(',').map(originOf);
   const hint = 'start it with `lograft up`, or give its HTTP addresses with --url';
-  if (options.bootstrap !== undefined) throw usage('a remote cluster needs --url');
   const cluster = await findCluster(options);
   const nodes =
     cluster.dataDir === null ? await availableNodes(cluster) : runningNodes(cluster, hint);
+  if (nodes.some(({ http }) => http.port === 0))
+    throw usage('no HTTP listener is known: pass --url');
   const scheme = commandSecurity().tls === undefined ? 'http' : 'https';
   return nodes.map(({ http: { host, port } }) => `${scheme}://${formatAddress(host, port)}`);
 }

@@ -15,6 +15,7 @@ export type ClientConfig = {
   readonly bootstrap?: string;
   readonly protocol?: (typeof PROTOCOLS)[number];
   readonly caFile?: string | undefined;
+  readonly caText?: string;
   readonly certFile?: string;
   readonly keyFile?: string;
   readonly mechanism?: SaslMechanism | undefined;
@@ -43,6 +44,7 @@ const READERS: Readonly<Record<string, Reader>> = {
   },
   'ssl.truststore.type': readStoreType,
   'ssl.truststore.location': readCa,
+  'ssl.truststore.certificates': ({ value }) => ({ caText: value }),
   'ssl.ca.location': readCa,
   'ssl.keystore.type': readStoreType,
   'ssl.keystore.location': ({ path }) => ({ certFile: path }),
@@ -109,7 +111,10 @@ function readJaas({ value }: Property): ClientConfig | string {
 /** Kafka's clients would silently connect without the protection that these settings ask for. */
 function checkProtocol(file: string, config: ClientConfig): void {
   const { protocol = 'PLAINTEXT' } = config;
-  if ((config.caFile ?? config.certFile ?? config.keyFile) && !protocol.endsWith('SSL')) {
+  if (
+    (config.caFile ?? config.caText ?? config.certFile ?? config.keyFile) &&
+    !protocol.endsWith('SSL')
+  ) {
     throw invalid(`${file}: ssl.* properties need security.protocol=SSL or SASL_SSL`);
   }
   if ((config.mechanism ?? config.username ?? config.password) && !protocol.startsWith('SASL')) {

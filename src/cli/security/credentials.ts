@@ -30,8 +30,11 @@ async function resolveTls(sources: CredentialSources): Promise<ClientTls | undef
   const keyFile = options.tlsKey || options.tlsCert || config.keyFile || certFile;
   if (!(options.tls || caFile || keyFile || config.protocol?.endsWith('SSL'))) return undefined;
   if (keyFile && !certFile) throw usage('a client key needs its certificate: pass --tls-cert');
-  const { readCaBundle, readKeyPair } = await import('../../security/tls/pem-files.js');
+  const { parseCaBundle, readCaBundle, readKeyPair } = await import(
+    '../../security/tls/pem-files.js'
+  );
   return {
+    ...(config.caText ? { ca: parseCaBundle(config.caText, 'ssl.truststore.certificates') } : {}),
     ...(caFile ? { ca: readCaBundle(absolute(caFile)) } : {}),
     ...(certFile && keyFile ? readKeyPair(absolute(certFile), absolute(keyFile), Date.now()) : {}),
   };

@@ -48,7 +48,8 @@ function defaultsOf(cluster: ClusterConfig, protocol: string, warn: Warn): Clien
   const mechanism = offered.find((name) => name === (preferred ?? 'SCRAM-SHA-512')) ?? offered[0];
   const sasl = mechanism === undefined ? {} : { mechanism, username, password };
   if (!listener.tls || cluster.security.tls === null) return sasl;
-  const caFile = tls.caFile ?? tlsFilesOf(cluster.security.tls, node.id).ca ?? undefined;
+  const peerCa = tls.caText === undefined ? tlsFilesOf(cluster.security.tls, node.id).ca : null;
+  const caFile = tls.caFile ?? peerCa ?? undefined;
   return { ...sasl, ...tls, protocol: 'SSL', caFile };
 }
 

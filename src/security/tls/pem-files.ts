@@ -27,8 +27,8 @@ const OTHER_FORMATS: readonly (readonly [start: RegExp, name: string, command: s
 ];
 
 /** Returns at least one certificate, in file order. */
-export function readCertificates(path: string): X509Certificate[] {
-  return readBlocks(path, /^(X509 )?CERTIFICATE$/, 'certificate').map((block, index) => {
+export function readCertificates(path: string, bytes = readBytes(path)): X509Certificate[] {
+  return readBlocks(path, /^(X509 )?CERTIFICATE$/, 'certificate', bytes).map((block, index) => {
     try {
       return new X509Certificate(toPem(block));
     } catch {
@@ -39,6 +39,11 @@ export function readCertificates(path: string): X509Certificate[] {
 
 export function readCaBundle(path: string): string {
   return readCertificates(path).join('');
+}
+
+/** For PEM text outside a file of its own. `source` names it in errors. */
+export function parseCaBundle(text: string, source: string): string {
+  return readCertificates(source, Buffer.from(text)).join('');
 }
 
 /** The returned chain starts with the key's certificate. Both paths may name the same file. */
@@ -79,8 +84,7 @@ function readPrivateKey(path: string): KeyObject {
   }
 }
 
-function readBlocks(path: string, wanted: RegExp, what: string): Block[] {
-  const bytes = readBytes(path);
+function readBlocks(path: string, wanted: RegExp, what: string, bytes = readBytes(path)): Block[] {
   const encoding = detectEncoding(bytes)?.encoding;
   const text = new TextDecoder(encoding?.startsWith('utf-16') ? encoding : 'utf-8').decode(bytes);
   const blocks = text

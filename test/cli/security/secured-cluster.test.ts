@@ -9,7 +9,6 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from 'node:tls';
 import { pathToFileURL } from 'node:url';
-import { exportJWK, generateKeyPair, SignJWT } from 'jose';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { requireVerifiedServer } from '#src/cli/bench/http-client.js';
@@ -22,6 +21,7 @@ import { metadataApi } from '#src/protocol/kafka/messages/metadata.js';
 import { createCa, issueCertificate } from '#src/security/tls/certificates.js';
 import { writeCertificates } from '../../support/certificates.js';
 import { lograft, TestCluster } from '../../support/cluster.js';
+import { IdentityProvider, TOKEN_RULES } from '../../support/identity-provider.js';
 import { tempDir } from '../../support/temp-dir.js';
 import { waitFor } from '../../support/wait-for.js';
 import { fakeBroker } from '../fake-broker.js';
@@ -30,10 +30,10 @@ const SESSION_MS = 3_000;
 const directory = tempDir('secured-cli');
 const pki = await writeCertificates(directory, []);
 await pki.issue('node-1', { hosts: ['127.0.0.1'] });
-const signer = await generateKeyPair('ES256');
+const provider = new IdentityProvider();
 const tls = { ca: pki.ca.cert };
 const sasl = { mechanism: 'SCRAM-SHA-512', username: 'admin', password: 'correct horse' } as const;
-const jwks = write('jwks.json', JSON.stringify({ keys: [await exportJWK(signer.publicKey)] }));
+const jwks = write('jwks.json', provider.keySet);
 const AS_ADA = `--sasl-user ada --sasl-password-file ${write('ada', 'lovelace\n')}`;
 
 const cluster = await TestCluster.start({
@@ -47,7 +47,7 @@ const cluster = await TestCluster.start({
       { name: 'open', protocol: 'kafka' },
     ],
     tls: { ...pki.tls, clientCa: pki.caFile },
-    oauth: { jwksUrl: pathToFileURL(jwks).href, issuer: 'test', audience: 'lograft' },
+    oauth: { jwksUrl: pathToFileURL(jwks).href, ...TOKEN_RULES },
     authorization: { superUsers: ['User:admin'] },
     initialUsers: [{ name: 'admin', passwordFile: write('admin', sasl.password) }],
   },
@@ -60,7 +60,8 @@ const [secured, mutual, open] = [
 const properties = write(
   'client.properties',
   `bootstrap.servers=${formatAddress(secured)}\nsecurity.protocol=SASL_SSL\n` +
-    `ssl.ca.location=${pki.caFile}\nsasl.username=admin\nsasl.password=${sasl.password}\n`,
+    `ssl.truststore.certificates=${pki.ca.cert.replaceAll('\n', ' ')}\n` +
+    `sasl.username=admin\nsasl.password=${sasl.password}\n`,
   cluster.dataDir,
 );
 
@@ -84,10 +85,7 @@ async function run(line: string, status = 0, input = ''): Promise<string> {
 }
 
 test('the client logs in with every mechanism and with a certificate', async () => {
-  const token = await new SignJWT({ sub: 'admin', iss: 'test', aud: 'lograft' })
-    .setProtectedHeader({ alg: 'ES256' })
-    .setExpirationTime('1h')
-    .sign(signer.privateKey);
+  const token = await provider.sign();
   const bearer = { mechanism: 'OAUTHBEARER', token: () => token } as const;
   for (const login of [sasl, { ...sasl, mechanism: 'PLAIN' } as const, bearer]) {
     assert.is(await outcomeOf(secured, { tls, sasl: login }), 'ok');
