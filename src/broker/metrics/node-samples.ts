@@ -45,7 +45,7 @@ export function requestSamples(page: MetricPage, { counters, main }: ScrapeInput
     page.set('lograft_refused_total', { what }, refused);
   });
   PROTECTED_RESOURCES.forEach((type, i) => {
-    const denied = sum((one) => one.count('denials', i));
+    const denied = sum((one) => one.count('denials', i)) + main.counters.count('denials', i);
     page.set('lograft_authorization_denials_total', { resource: type.toLowerCase() }, denied);
   });
   QUOTA_KINDS.forEach((quota, i) => {

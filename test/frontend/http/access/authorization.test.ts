@@ -136,6 +136,16 @@ test('the fast path served each of its routes', async () => {
     assert.ok((await fastPathRequests(kind)) > 0, kind);
 });
 
+test('a denial is counted once', async () => {
+  const denials = async () => {
+    const metrics = new Exposition((await http.call('admin', 'GET /metrics')).text);
+    return metrics.sum('lograft_authorization_denials_total', { resource: 'topic' });
+  };
+  const before = await denials();
+  await http.call('nobody', 'GET /topics/orders/partitions/0/records');
+  assert.is(await denials(), before + 1);
+});
+
 test('listings, lags and configs have only what the user may describe', async () => {
   await readableTopic('listed');
   const listed = async (user: string, path: string, field: string) => {
