@@ -14,7 +14,6 @@ import { Connection } from '#src/client/connection.js';
 import { groupByLeader } from '#src/loadgen/lanes.js';
 import { recordBatch } from '#src/loadgen/requests.js';
 import type { Address } from '#src/client/address.js';
-import type { Broker } from './system.js';
 
 export type PartitionView = {
   readonly partition: number;
@@ -32,7 +31,7 @@ const POLL_MS = 50;
 
 /** Sends one request over a connection of its own. */
 async function call<Q extends Fields, S extends Fields>(
-  address: Broker,
+  address: Address,
   api: Api<Q, S>,
   body: EncodableFields<Q>,
 ): Promise<DecodedFields<S>> {
@@ -40,7 +39,6 @@ async function call<Q extends Fields, S extends Fields>(
     clientId: 'lograft-bench',
     connectTimeoutMs: CALL_TIMEOUT_MS,
     requestTimeoutMs: CALL_TIMEOUT_MS,
-    security: address.security,
   });
   try {
     return await connection.request(api, body);
@@ -49,19 +47,9 @@ async function call<Q extends Fields, S extends Fields>(
   }
 }
 
-/** Rejects unless the broker accepts a login and serves a request. */
-export async function checkBroker(broker: Broker): Promise<void> {
-  await call(broker, metadataApi, { topics: [], allowAutoTopicCreation: false });
-}
-
-/** Metadata has only the address of a leader. */
-function brokerAt(address: Address, bootstrap: readonly Broker[]): Broker {
-  return { ...address, security: bootstrap[0]?.security };
-}
-
 /** The topic as the first broker that answers sees it. */
 export async function describeTopic(
-  bootstrap: readonly Broker[],
+  bootstrap: readonly Address[],
   topic: string,
 ): Promise<readonly PartitionView[]> {
   const body = { topics: [{ name: topic }], allowAutoTopicCreation: false };
@@ -85,7 +73,7 @@ export async function describeTopic(
 }
 
 export async function createTopic(
-  bootstrap: readonly Broker[],
+  bootstrap: readonly Address[],
   topic: string,
   partitions: number,
   configs: Readonly<Record<string, string>>,
@@ -104,7 +92,7 @@ export async function createTopic(
   throw new Error(`create ${topic}: ${errorInfo(errorCode).name} ${errorMessage ?? ''}`);
 }
 
-export async function deleteTopic(bootstrap: readonly Broker[], topic: string): Promise<void> {
+export async function deleteTopic(bootstrap: readonly Address[], topic: string): Promise<void> {
   const body = { topics: [{ name: topic }], topicNames: [topic], timeoutMs: CALL_TIMEOUT_MS };
   const { responses } = await firstResponse(bootstrap, (at) => call(at, deleteTopicsApi, body));
   const errorCode = responses[0]?.errorCode ?? -1;
@@ -113,7 +101,7 @@ export async function deleteTopic(bootstrap: readonly Broker[], topic: string): 
 
 /** Waits until every partition has a leader that serves, and all of its replicas are in sync. */
 export function awaitInSync(
-  bootstrap: readonly Broker[],
+  bootstrap: readonly Address[],
   topic: string,
 ): Promise<readonly PartitionView[]> {
   return awaitAll(bootstrap, topic, ({ replicas, inSync }) => inSync.length === replicas.length);
@@ -121,7 +109,7 @@ export function awaitInSync(
 
 /** Also waits for preferred leaders, so that no leader rebalance is pending. */
 export function awaitSettled(
-  bootstrap: readonly Broker[],
+  bootstrap: readonly Address[],
   topic: string,
 ): Promise<readonly PartitionView[]> {
   return awaitAll(
@@ -133,7 +121,7 @@ export function awaitSettled(
 }
 
 function awaitAll(
-  bootstrap: readonly Broker[],
+  bootstrap: readonly Address[],
   topic: string,
   isReady: (view: PartitionView) => boolean,
 ): Promise<readonly PartitionView[]> {
@@ -144,24 +132,20 @@ function awaitAll(
       const [first] = pending;
       throw new Error(`${pending.length} of ${views.length}: ${JSON.stringify(first)}`);
     }
-    await offsetsOf(bootstrap, views, topic);
+    await offsetsOf(views, topic);
     return views;
   });
 }
 
 /** The next offset of every partition, asked of its leader. */
-export function endOffsets(bootstrap: readonly Broker[], topic: string): Promise<number[]> {
+export function endOffsets(bootstrap: readonly Address[], topic: string): Promise<number[]> {
   return retry(`the end offsets of ${topic}`, async () =>
-    offsetsOf(bootstrap, await describeTopic(bootstrap, topic), topic),
+    offsetsOf(await describeTopic(bootstrap, topic), topic),
   );
 }
 
 /** One request to each leader, so that a thousand partitions are not a thousand connections. */
-async function offsetsOf(
-  bootstrap: readonly Broker[],
-  views: readonly PartitionView[],
-  topic: string,
-): Promise<number[]> {
+async function offsetsOf(views: readonly PartitionView[], topic: string): Promise<number[]> {
   const answers = await Promise.all(
     groupByLeader(views).map(({ address, partitions }) => {
       const asked = partitions.map((partitionIndex) => ({
@@ -169,11 +153,7 @@ async function offsetsOf(
         timestamp: TIMESTAMP_LATEST,
       }));
       const topics = [{ name: topic, partitions: asked }];
-      return call(brokerAt(address, bootstrap), listOffsetsApi, {
-        replicaId: -1,
-        isolationLevel: 0,
-        topics,
-      });
+      return call(address, listOffsetsApi, { replicaId: -1, isolationLevel: 0, topics });
     }),
   );
   const offsets = new Map<number, number>();
@@ -191,14 +171,14 @@ async function offsetsOf(
 }
 
 /** One record to partition 0, acknowledged by all. */
-export async function produceOne(bootstrap: readonly Broker[], topic: string): Promise<void> {
+export async function produceOne(bootstrap: readonly Address[], topic: string): Promise<void> {
   const [view] = await describeTopic(bootstrap, topic);
   if (view === undefined || view.leader === null) throw new Error(`${topic}-0 has no leader`);
   const bytes = recordBatch(1, 200);
   const records = { bytes, start: 0, length: bytes.length };
   const topicData = [{ name: topic, partitionData: [{ index: 0, records }] }];
   const body = { acks: -1, timeoutMs: CALL_TIMEOUT_MS, topicData };
-  const { responses } = await call(brokerAt(view.leader, bootstrap), produceApi, body);
+  const { responses } = await call(view.leader, produceApi, body);
   const errorCode = responses[0]?.partitionResponses[0]?.errorCode ?? -1;
   if (errorCode !== ERROR.NONE) throw new Error(`${topic}-0: ${errorInfo(errorCode).name}`);
 }
@@ -223,8 +203,8 @@ export async function retry<T>(
 }
 
 async function firstResponse<T>(
-  bootstrap: readonly Broker[],
-  ask: (address: Broker) => Promise<T>,
+  bootstrap: readonly Address[],
+  ask: (address: Address) => Promise<T>,
 ): Promise<T> {
   let failure: unknown = new Error('no brokers are known');
   for (const address of bootstrap) {

@@ -4,23 +4,14 @@
  * normally allocates none. It uses node:net, so that measurements do not depend on the broker's
  * own socket layer.
  */
-import { type Socket, type TcpNetConnectOpts, connect } from 'node:net';
-import type { TLSSocket } from 'node:tls';
+import { type Socket, connect } from 'node:net';
 import type { Address } from './address.js';
-
-export type Dial = (options: TcpNetConnectOpts & Address) => Socket;
-
-export type Closure = {
-  /** How far the connection got. `unverified`: this client rejected the server's certificate. */
-  readonly stage: 'connecting' | 'connected' | 'unverified' | 'secure';
-  readonly error: Error | undefined;
-};
 
 export type FrameEvents = {
   /** A frame without its length prefix. The bytes are only valid during the call. */
   onFrame(bytes: Buffer, start: number, end: number): void;
   /** The connection failed or was closed remotely. Called at most once, never after `close`. */
-  onClosed(reason: string, closure?: Closure): void;
+  onClosed(reason: string): void;
 };
 
 const LENGTH_BYTES = 4;
@@ -36,13 +27,12 @@ export class FrameSocket {
   #buffer = Buffer.allocUnsafeSlow(BUFFER_BYTES);
   /** Undelivered bytes at the start of `#buffer`. */
   #filled = 0;
-  #stage: Closure['stage'] = 'connecting';
   #isClosed = false;
 
   /** Starts connecting. Frames sent in the meantime are queued. */
-  constructor({ host, port }: Address, events: FrameEvents, dial: Dial = connect) {
+  constructor({ host, port }: Address, events: FrameEvents) {
     this.#events = events;
-    this.#socket = dial({
+    this.#socket = connect({
       host,
       port,
       noDelay: true,
@@ -54,15 +44,9 @@ export class FrameSocket {
         },
       },
     });
-    this.#socket.once('connect', () => {
-      this.#stage = 'connected';
-    });
-    this.#socket.once('secureConnect', () => {
-      this.#stage = 'secure';
-    });
     // A host name with several addresses fails with an AggregateError, whose message is empty.
     this.#socket.on('error', (error: NodeJS.ErrnoException) =>
-      this.#fail(error.message || String(error.code), error),
+      this.#fail(error.message || String(error.code)),
     );
     this.#socket.on('close', () => this.#fail('closed by the broker'));
   }
@@ -79,10 +63,6 @@ export class FrameSocket {
         resolve(opening);
       });
     });
-  }
-
-  setEvents(events: FrameEvents): void {
-    this.#events = events;
   }
 
   /** `frame` includes its length prefix and must not change until it has been written. */
@@ -133,10 +113,9 @@ export class FrameSocket {
     this.#filled = rest;
   }
 
-  #fail(reason: string, error?: Error): void {
+  #fail(reason: string): void {
     if (this.#isClosed) return;
     this.close();
-    const stage = (this.#socket as TLSSocket).authorizationError ? 'unverified' : this.#stage;
-    this.#events.onClosed(reason, { stage, error });
+    this.#events.onClosed(reason);
   }
 }

@@ -1,6 +1,5 @@
 /** Load generator jobs and results. They are plain objects, sent between processes as JSON. */
 import type { Address } from '../client/address.js';
-import type { ClientSecurity } from '../client/security.js';
 
 /** A partition and its leader's address. Each lane has its own connection. */
 export type Lane = { readonly partition: number; readonly address: Address };
@@ -15,7 +14,6 @@ export type ProduceJob = {
   readonly kind: 'produce';
   readonly topic: string;
   readonly lanes: readonly ProduceLane[];
-  readonly security?: ClientSecurity | undefined;
   /** In-flight requests per lane: constant in a closed loop, a limit in an open loop. */
   readonly inFlight: number;
   readonly recordsPerBatch: number;
@@ -37,7 +35,6 @@ export type ConsumeJob = {
   readonly kind: 'consume';
   readonly topic: string;
   readonly lanes: readonly ConsumeLane[];
-  readonly security?: ClientSecurity | undefined;
   readonly fetchBytes: number;
   readonly window: Window;
   /** If set, the job stops after this many records in total and `window` is ignored. */

@@ -1,18 +1,17 @@
 /** Reconnects a lane to its current leader after an error. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isAccessError } from '../client/errors.js';
+import type { FrameSocket } from '../client/frame-socket.js';
 import type { Recovery } from './jobs.js';
-import type { LaneSocket } from './lane-socket.js';
 
 const RETRY_MS = 100;
 
-/** Returns the lane and its connection, or null if the job ends first. Throws access errors. */
+/** Returns the updated lane and its connection, or null if the job ends first. */
 export async function reopen<L>(
   index: number,
   recovery: Recovery<L>,
-  connect: (lane: L) => Promise<LaneSocket>,
+  connect: (lane: L) => Promise<FrameSocket>,
   isOver: () => boolean,
-): Promise<readonly [L, LaneSocket] | null> {
+): Promise<readonly [L, FrameSocket] | null> {
   for (;;) {
     await sleep(RETRY_MS);
     if (isOver()) return null;
@@ -21,8 +20,7 @@ export async function reopen<L>(
       const connection = await connect(lane);
       if (!isOver()) return [lane, connection];
       connection.close();
-    } catch (error) {
-      if (isAccessError(error)) throw error;
+    } catch {
       // The original error was counted; failed reconnects belong to the same outage.
     }
   }

@@ -52,9 +52,6 @@ import type {
   Respond,
   TransactionFilter,
 } from '../transactions/transaction-types.js';
-import type { Authorizer } from './access/authorizer.js';
-import type { Authenticator } from '../security/sasl/authenticator.js';
-import type { UsageTable } from '../security/quota/usage-table.js';
 
 /** The broker settings that front ends read. */
 export type ServiceSettings = {
@@ -74,8 +71,6 @@ export type ServiceSettings = {
   readonly isRackAware: boolean;
   /** http.v2.commit.plus.one */
   readonly isV2CommitPlusOne: boolean;
-  /** authorization.enabled */
-  readonly hasAuthorization: boolean;
   /** The highest feature level that this version supports. Not configurable. */
   readonly featureLevelMax: number;
 };
@@ -120,9 +115,6 @@ export type Backend = {
   readonly settings: ServiceSettings;
   readonly configs: ConfigReader;
   readonly counters: ShardCounters;
-  readonly quotaUsage: UsageTable;
-  readonly authenticator: Authenticator;
-  readonly authorizer: Authorizer;
   image(): ClusterImage;
   isCurrent(): boolean;
   leaders(): LeaderTable;
@@ -131,7 +123,7 @@ export type Backend = {
   partition(key: PartitionKey): PartitionAccess;
   leader(key: PartitionKey): PartitionAccess;
   control(operation: ControlOp, timeoutMs: number): Promise<unknown>;
-  status(listener: string): Promise<string>;
+  status(): Promise<string>;
 };
 
 export type ShardBackend = Omit<Backend, 'partition'> & {

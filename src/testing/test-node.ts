@@ -22,8 +22,8 @@ import type { PeerWires, WireEnd } from './peer-wires.js';
 export type TestNodeOptions = {
   readonly nodeId: NodeId;
   readonly host: string;
-  /** One per listener. With 0, the OS picks a port, which is reused after restarts. */
-  readonly ports: readonly number[];
+  /** With 0, the OS picks a port, which is reused after restarts. */
+  readonly port: number;
   readonly clock: ClusterClock;
   readonly wires: PeerWires;
   readonly random: Prng;
@@ -42,17 +42,17 @@ export class TestNode {
   syncMs = 0;
   /** When the disk becomes idle. It runs one operation at a time. */
   #diskFreeMs = 0;
-  #clientPorts: readonly ClientPort[];
+  #clientPort: ClientPort;
   #incarnation: Incarnation | null = null;
   #isCleanStop = false;
 
   /** @throws LograftError ADDRESS_IN_USE */
   constructor(options: TestNodeOptions) {
-    const { nodeId, host, ports, clock } = options;
+    const { nodeId, host, port, clock } = options;
     this.#o = options;
     this.nodeId = nodeId;
     this.directory = `/node-${nodeId}`;
-    this.#clientPorts = bindAll(host, ports);
+    this.#clientPort = new ClientPort(host, port);
     this.#disk = new MemoryDisk({
       root: this.directory,
       firstFd: FIRST_FD,
@@ -64,13 +64,8 @@ export class TestNode {
     });
   }
 
-  get ports(): number[] {
-    return this.#clientPorts.map(({ port }) => port);
-  }
-
-  /** The first listener's port. */
   get port(): number {
-    return this.ports[0] as number;
+    return this.#clientPort.port;
   }
 
   get isUp(): boolean {
@@ -92,7 +87,7 @@ export class TestNode {
 
   async start(config: BrokerConfig): Promise<void> {
     const { host, clock } = this.#o;
-    if (this.#clientPorts[0]?.isClosed) this.#clientPorts = bindAll(host, this.ports);
+    if (this.#clientPort.isClosed) this.#clientPort = new ClientPort(host, this.port);
     const incarnation: Incarnation = { clock: new NodeClock(clock), sockets: [], broker: null };
     const machine = this.#machine(incarnation);
     this.#incarnation = incarnation;
@@ -117,7 +112,7 @@ export class TestNode {
   /** Like `kill -9`: completed writes are kept, and pending operations never finish. */
   kill(): void {
     const { wires, random } = this.#o;
-    for (const port of this.#clientPorts) port.close();
+    this.#clientPort.close();
     this.#incarnation?.clock.stop();
     for (const sockets of this.#incarnation?.sockets ?? []) sockets.destroy();
     this.#incarnation = null;
@@ -138,11 +133,11 @@ export class TestNode {
         const disk = new WriteBehind({ disk: this.#disk, clock, onSlow });
         return { disk, syncCount: () => 0, shutDown: async () => disk.finish() };
       },
-      sockets: (options, tls) => {
+      sockets: (options) => {
         const { soon } = clock;
-        const clientPorts = this.#clientPorts;
-        const parts = { nodeId, wires, inTransit, clientPorts, soon, readRange };
-        const made = new NodeSockets({ ...options, ...parts, tls });
+        const clientPort = this.#clientPort;
+        const parts = { nodeId, wires, inTransit, clientPort, soon, readRange };
+        const made = new NodeSockets({ ...options, ...parts });
         sockets.push(made);
         return made;
       },
@@ -170,18 +165,6 @@ export class TestNode {
       },
       release: () => undefined,
     };
-  }
-}
-
-/** Binds all ports or none. */
-function bindAll(host: string, ports: readonly number[]): ClientPort[] {
-  const bound: ClientPort[] = [];
-  try {
-    for (const port of ports) bound.push(new ClientPort(host, port));
-    return bound;
-  } catch (error) {
-    for (const port of bound) port.close();
-    throw error;
   }
 }
 

@@ -1,7 +1,6 @@
 /** Generated sections of docs/cli.md, from the command tree. */
-import { Command } from 'commander';
+import type { Command } from 'commander';
 import { program } from '#src/cli/command-tree.js';
-import { addSecurityOptions, SECURITY_HEADING } from '#src/cli/security/security-options.js';
 import { code, type Sections, table } from './markdown.js';
 
 export function cliSections(): Sections {
@@ -13,16 +12,15 @@ export function cliSections(): Sections {
   return {
     index: table(['Command', 'Description'], index),
     'global options': optionTable(program),
-    'security options': optionTable(addSecurityOptions(new Command()), SECURITY_HEADING),
     commands: commands.map(commandSection).join('\n\n'),
   };
 }
 
-export function leaves(command: Command): Command[] {
+function leaves(command: Command): Command[] {
   return command.commands.length === 0 ? [command] : command.commands.flatMap(leaves);
 }
 
-export function fullName(command: Command): string {
+function fullName(command: Command): string {
   return command.parent === null ? command.name() : `${fullName(command.parent)} ${command.name()}`;
 }
 
@@ -31,10 +29,9 @@ function commandSection(command: Command): string {
   return `### ${fullName(command)}\n\n${summary}\n\n${optionTable(command)}`.trimEnd();
 }
 
-function optionTable(command: Command, heading?: string): string {
+function optionTable(command: Command): string {
   const help = command.createHelp();
   const rows = command.options
-    .filter(({ helpGroupHeading }) => helpGroupHeading === heading)
     // The page mentions this alias once instead of under every command.
     .filter(({ hidden, long }) => !hidden && long !== '--bootstrap-server')
     .map((option) => [

@@ -38,8 +38,6 @@ export type JoinOptions = {
 };
 
 export class GroupBench {
-  /** What ACLs hide, as `principal host topic`. */
-  hidden: ReadonlySet<string> = new Set();
   readonly partition = new FakePartition();
   settings: GroupSettings = {
     groupMinSessionTimeoutMs: 6_000,
@@ -86,12 +84,7 @@ export class GroupBench {
       },
       catalog: () => this.catalog,
       settings: () => this.settings,
-      consumer: {
-        topics: () => this.topics,
-        settings: () => this.consumerSettings,
-        topicFilter: (principal, host) => (topic) =>
-          !this.hidden.has(`${principal} ${host} ${topic}`),
-      },
+      consumer: { topics: () => this.topics, settings: () => this.consumerSettings },
       newId: () => `id${this.#ids++}`,
       tuning: this.#tuning,
     });

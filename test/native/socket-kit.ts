@@ -22,13 +22,9 @@ export class Recorder implements SocketHandler {
   turnEnds = 0;
   readonly #on: Partial<SocketHandler>;
 
-  constructor(
-    on: Partial<SocketHandler> = {},
-    options: Partial<SocketLayerOptions> = {},
-    create = (all: SocketLayerOptions) => new SocketLayer(all),
-  ) {
+  constructor(on: Partial<SocketHandler> = {}, options: Partial<SocketLayerOptions> = {}) {
     this.#on = on;
-    this.layer = create({
+    this.layer = new SocketLayer({
       frameBytesMax: FRAME_BYTES_MAX,
       outboundBytesMax: 1 << 20,
       ...options,
@@ -59,10 +55,6 @@ export class Recorder implements SocketHandler {
   onClosed(connId: ConnectionId, reason: string): void {
     this.closed.push({ connId, reason });
     this.#on.onClosed?.(connId, reason);
-  }
-
-  onReadEnded(connId: ConnectionId): void {
-    this.#on.onReadEnded?.(connId);
   }
 
   onDrained(connId: ConnectionId): void {

@@ -40,11 +40,9 @@ export async function restart(
 ): Promise<number> {
   const cluster = await locateCluster(options);
   runningNodes(cluster);
-  // Also checks the credentials before any node is stopped.
-  const { controllerId } = await clusterStatus(cluster.dataDir, cluster.state);
   const ids =
     target === undefined
-      ? everyNode(cluster, controllerId)
+      ? await everyNode(cluster)
       : [(await findTarget(cluster, target, options)).id];
   const restarted: { node: NodeId; pid: number }[] = [];
   for (const id of ids) {
@@ -64,7 +62,8 @@ export async function restart(
   return EXIT.done;
 }
 
-function everyNode({ state }: LocatedCluster, controllerId: NodeId): NodeId[] {
+async function everyNode({ dataDir, state }: LocatedCluster): Promise<NodeId[]> {
+  const { controllerId } = await clusterStatus(dataDir, state);
   const ids = liveNodes(state).map(({ id }) => id);
   return ids.sort((a, b) => Number(a === controllerId) - Number(b === controllerId) || a - b);
 }

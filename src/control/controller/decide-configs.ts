@@ -5,13 +5,7 @@ import { CLUSTER_DEFAULT, refuseDynamicConfigs } from '../image/dynamic-configs.
 import type { ClusterImage } from '../image/image.js';
 import { type Configs, changeConfigs, type TopicDefaults } from '../image/topic-config.js';
 import { CONFIGURED_GROUP_ID_LENGTH_MAX, CONFIGURED_GROUPS_MAX } from '../limits.js';
-import {
-  type AlterDynamicConfigsOp,
-  invalidRequest,
-  type Outcome,
-  type Refusal,
-  SUCCESS,
-} from '../operations.js';
+import type { AlterDynamicConfigsOp, Outcome, Refusal } from '../operations.js';
 import type { Draft } from './draft.js';
 
 type Resource = AlterDynamicConfigsOp['resources'][number];
@@ -22,7 +16,9 @@ export function decideDynamicConfigs(
   { resources }: AlterDynamicConfigsOp,
   settings: TopicDefaults,
 ): Outcome[] {
-  return resources.map((resource) => alter(draft, resource, settings) ?? SUCCESS);
+  return resources.map(
+    (resource) => alter(draft, resource, settings) ?? { error: null, message: null },
+  );
 }
 
 function alter(draft: Draft, resource: Resource, settings: TopicDefaults): Refusal | null {
@@ -90,4 +86,8 @@ function changeGroup(before: Configs, { changes }: Resource, settings: TopicDefa
   const [session, heartbeat] = ['consumer.session.timeout.ms', 'consumer.heartbeat.interval.ms'];
   if (effective(session) > effective(heartbeat)) return changed;
   return { error: 'INVALID_CONFIG', message: `${session} must be greater than ${heartbeat}.` };
+}
+
+function invalidRequest(message: string | null): Refusal {
+  return { error: 'INVALID_REQUEST', message };
 }

@@ -18,7 +18,6 @@ export type ConsumerTopics = {
   readonly featureLevel: number;
   readonly topics: ReadonlyMap<string, ConsumerTopic>;
   readonly topicsById: ReadonlyMap<TopicId, ConsumerTopic>;
-  readonly acls?: unknown;
 };
 
 export type ConsumerSettings = {
@@ -34,8 +33,6 @@ export type ConsumerDependencies = {
   /** Null until this node has caught up with the cluster metadata after its start. */
   readonly topics: () => ConsumerTopics | null;
   readonly settings: (groupId: string) => ConsumerSettings;
-  /** Tests whether a client may describe a topic. */
-  readonly topicFilter?: (principal: string, host: string) => (topic: string) => boolean;
 };
 
 export type ConsumerEnvironment = ConsumerDependencies &

@@ -1,7 +1,9 @@
 /** How accepted connections are spread over the shards. */
+import type { NodeConfig } from '#src/config/config.js';
 import { Acceptor, type AcceptorOptions } from '#src/broker/routing/acceptor.js';
 import { test } from 'uvu';
-import { defaultListeners, type Listener } from '#src/config/listeners.js';
+import { FRONT_ENDS } from '#src/frontend/registry.js';
+import type { Listener } from '#src/service/session.js';
 import * as assert from 'uvu/assert';
 
 test('alternating Kafka and HTTP connections each reach every shard', () => {
@@ -14,8 +16,8 @@ test('alternating Kafka and HTTP connections each reach every shard', () => {
     clientToShard: (shard: number, _fd: number, { protocol }: Listener) =>
       (protocol === 'kafka' ? kafka : http).push(shard),
   } as unknown as AcceptorOptions);
-  const node = { host: '127.0.0.1', kafkaPort: 1, httpPort: 2 };
-  listeners.listenForClients(defaultListeners({ ...node, advertisedHost: 'a', advertisedPort: 1 }));
+  const node = { host: '127.0.0.1', kafkaPort: 1, httpPort: 2 } as NodeConfig;
+  listeners.listenForClients(FRONT_ENDS, node);
   for (const [fd, port] of [1, 2, 1, 2].entries()) listeners.onAccepted(fd, port);
   assert.equal({ kafka, http }, { kafka: [0, 1], http: [0, 1] });
 });

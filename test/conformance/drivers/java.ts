@@ -2,7 +2,6 @@
 import { join } from 'node:path';
 import { Child } from '../../support/child.js';
 import { javaArguments } from '../../support/clients.js';
-import type { Command } from '../../support/program.js';
 import { REPOSITORY } from '../../tidy/source-tree.js';
 import {
   type ConsumedRecord,
@@ -20,16 +19,8 @@ export class JavaDriver implements Driver {
   readonly #jvm: Child;
   #calls = 0;
 
-  constructor(bootstrap: readonly string[], options: { java?: Command; configFile?: string } = {}) {
-    const [file, ...prefix] = options.java ?? ['java'];
-    const config = options.configFile === undefined ? [] : [options.configFile];
-    this.#jvm = new Child(file, [
-      ...prefix,
-      ...javaArguments(),
-      SOURCE,
-      bootstrap.join(),
-      ...config,
-    ]);
+  constructor(bootstrap: readonly string[]) {
+    this.#jvm = new Child('java', [...javaArguments(), SOURCE, bootstrap.join()]);
   }
 
   async producer(options: ProducerOptions = {}): Promise<Producer> {

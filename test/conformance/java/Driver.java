@@ -1,5 +1,5 @@
 // The JVM side of drivers/java.ts. Reads one JSON request per line and prints [id, error, result].
-// Arguments: the bootstrap servers, and optionally a client config file.
+// Argument: the bootstrap servers.
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,7 +20,6 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
-import org.apache.kafka.common.utils.Utils;
 
 public final class Driver {
   public record Request(
@@ -38,11 +37,10 @@ public final class Driver {
 
   private static final Duration POLL = Duration.ofMillis(50);
   private static final List<KafkaProducer<String, String>> producers = new ArrayList<>();
-  private static final Map<String, String> common = new HashMap<>();
+  private static String bootstrap;
 
   public static void main(String[] args) throws Exception {
-    if (args.length > 1) common.putAll(Utils.propsToStringMap(Utils.loadProps(args[1])));
-    common.put("bootstrap.servers", args[0]);
+    bootstrap = args[0];
     var json = new ObjectMapper();
     for (var in = new Scanner(System.in); in.hasNextLine(); ) {
       var request = json.readValue(in.nextLine(), Request.class);
@@ -164,7 +162,7 @@ public final class Driver {
 
   private static Map<String, Object> withBootstrap(Map<String, String> overrides) {
     var config = new HashMap<String, Object>(overrides);
-    config.putAll(common);
+    config.put("bootstrap.servers", bootstrap);
     return config;
   }
 }

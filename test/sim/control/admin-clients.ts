@@ -13,7 +13,6 @@ import { judgeAnswer } from './admin-checker.js';
 import type { AdminOperation } from './admin-load.js';
 import type { ControlHistory, Moment } from './control-history.js';
 import type { ControlNode } from './control-node.js';
-import { securityOpOf } from './security-changes.js';
 import { SettleWatch } from './settle-watch.js';
 
 export type Fate = ControlResult<ControlOp['kind']> | LograftError;
@@ -82,10 +81,6 @@ export class AdminClients {
       this.ask(node, op, `${type} ${resource}`);
       return;
     }
-    if (operation.kind === 'security') {
-      this.ask(node, securityOpOf(operation), operation.name);
-      return;
-    }
     const name = nameOf(operation.name);
     this.ask(node, this.#opOf(operation, name), name);
   }
@@ -100,10 +95,7 @@ export class AdminClients {
   }
 
   #opOf(
-    operation: Exclude<
-      AdminOperation,
-      { kind: 'produce' | 'block' | 'quorum' | 'dynamic-config' | 'security' }
-    >,
+    operation: Exclude<AdminOperation, { kind: 'produce' | 'block' | 'quorum' | 'dynamic-config' }>,
     name: string,
   ): ControlOp {
     switch (operation.kind) {

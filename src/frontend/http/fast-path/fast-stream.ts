@@ -83,20 +83,13 @@ export class FastStream {
   /** Queues ranges until the socket has enough pending output. */
   pump(): void {
     if (!this.#hasBegun || this.#isOver || this.#cancelWait !== null) return;
-    const { connection, context } = this.#options;
+    const { connection } = this.#options;
     const { sockets, id } = connection;
     while (!this.#isOver && sockets.outboundBytes(id) < HTTP_STREAM_AHEAD_BYTES) {
       if (this.#at >= this.#range.end) return this.#complete(EMPTY);
-      const pauseMs = context.quota.pauseMs('fetch');
-      if (pauseMs > 0) this.#cancelWait = context.clock.after(pauseMs, this.#wake);
-      if (pauseMs > 0 || !this.#sendNext()) return;
+      if (!this.#sendNext()) return;
     }
   }
-
-  readonly #wake = (): void => {
-    this.#cancelWait = null;
-    this.pump();
-  };
 
   #partition() {
     return this.#options.context.partition(this.#options.group);
@@ -148,12 +141,11 @@ export class FastStream {
 
   /** False when there is nothing to send now. */
   #sendNext(): boolean {
-    const { connection, context, group } = this.#options;
-    const skippedBytes = Math.max(this.#range.start - this.#at, 0);
+    const { connection } = this.#options;
     let isSent = false;
     const request = {
       offset: this.#offset,
-      maxBytes: Math.min(RANGE_BYTES_MAX, skippedBytes + context.quota.fetchBytesMax(Infinity)),
+      maxBytes: RANGE_BYTES_MAX,
       isFirst: true,
       currentLeaderEpoch: -1,
     };
@@ -163,13 +155,14 @@ export class FastStream {
       if (extent && prefixFingerprint !== fingerprintAt(extent, this.#offset)) return this.#abort();
       if (data === null || data.kind !== 'range') return this.#await(highWatermark);
       const { fd, filePosition, length, nextOffset, readBuffered } = data.range;
-      const from = skippedBytes;
+      const from = Math.max(this.#range.start - this.#at, 0);
       const to = Math.min(this.#range.end - this.#at, length);
       if (from < to) {
         const { sockets, id } = connection;
         const bytes = readBuffered();
         if (bytes !== null) sockets.write(id, bytes.subarray(from, to));
         else sockets.writeRange(id, fd, filePosition + from, to - from);
+        const { context, group } = this.#options;
         context.sent(group.topicId, to - from, nextOffset - this.#offset);
       }
       this.#at += length;
@@ -190,7 +183,10 @@ export class FastStream {
       isReadCommitted: false,
       deadlineMs: Infinity,
     };
-    this.#cancelWait = onNewRecords(wait, this.#wake);
+    this.#cancelWait = onNewRecords(wait, () => {
+      this.#cancelWait = null;
+      this.pump();
+    });
   }
 
   /** Truncates the body after lost leadership, a disk error, retention or compaction. */

@@ -22,7 +22,6 @@ export type RequestHead = {
   readonly host: string;
   readonly contentType: string | null;
   readonly accept: string | null;
-  readonly authorization: string | null;
   readonly range: string | null;
   readonly ifRange: string | null;
   /** Whether the client may send another request on this connection. */
@@ -59,8 +58,7 @@ const ACCEPT = 8;
 const RANGE = 16;
 const CONNECTION = 32;
 const IF_RANGE = 64;
-const AUTHORIZATION = 128;
-const UNSUPPORTED_HEADER = 256;
+const UNSUPPORTED_HEADER = 128;
 const IGNORED_HEADER = 0;
 const NAMES_BY_LENGTH = namesByLength([
   ['host', HOST],
@@ -70,7 +68,7 @@ const NAMES_BY_LENGTH = namesByLength([
   ['range', RANGE],
   ['if-range', IF_RANGE],
   ['connection', CONNECTION],
-  ['authorization', AUTHORIZATION],
+  ['authorization', UNSUPPORTED_HEADER],
   ['content-encoding', UNSUPPORTED_HEADER],
   ['expect', UNSUPPORTED_HEADER],
   // Requests from web pages need the Origin check.
@@ -136,7 +134,6 @@ function newHead(isPost: boolean, target: string): MutableHead {
     host: '',
     contentType: null,
     accept: null,
-    authorization: null,
     range: null,
     ifRange: null,
     isKeepAlive: true,
@@ -261,9 +258,6 @@ function take(name: number, bytes: Buffer, from: number, to: number, head: Mutab
       return true;
     case ACCEPT:
       head.accept = textOf(bytes, start, end);
-      return true;
-    case AUTHORIZATION:
-      head.authorization = textOf(bytes, start, end);
       return true;
     case RANGE:
       head.range = textOf(bytes, start, end);

@@ -18,8 +18,6 @@ import { V2_BINARY_TYPE, V2_JSON_TYPE, V2_TYPE } from '../rest-format.js';
 import { jsonArray, sendText } from '../body/text-body.js';
 import { systemClock } from '../../../base/clock.js';
 import * as Shape from './consumer-schemas.js';
-import { needs } from '../access/route-rule.js';
-import { throttle } from '../throttle.js';
 
 const EXPIRE_EVERY_MS = 5_000;
 const WAIT_MS_DEFAULT = 1_000;
@@ -50,7 +48,6 @@ export function consumerRoutes(app: FastifyInstance): void {
 function instanceRoutes(app: FastifyInstance, consumers: Consumers): void {
   const create = {
     summary: 'Create a consumer instance on this node (v2).',
-    access: needs('READ', 'GROUP'),
     params: Shape.GroupParams,
     requestBody: { [V2_TYPE]: Shape.NewConsumer },
     response: restResponses(200, 'The instance id and its base URI.', Shape.CreatedConsumer, v2),
@@ -78,12 +75,11 @@ function instanceRoutes(app: FastifyInstance, consumers: Consumers): void {
 
   const remove = {
     summary: 'Delete a consumer instance and leave its group (v2).',
-    access: needs('READ', 'GROUP'),
     params: Shape.InstanceParams,
     response: done,
   };
-  app.delete<Instance>(INSTANCE, { schema: remove }, async ({ service, params }, reply) => {
-    await consumers.delete(service, params.group, params.instance);
+  app.delete<Instance>(INSTANCE, { schema: remove }, async ({ params }, reply) => {
+    await consumers.delete(params.group, params.instance);
     return reply.code(204).send();
   });
 }
@@ -93,7 +89,6 @@ function subscriptionRoutes(app: FastifyInstance, consumers: Consumers): void {
   const act = actor(consumers);
   const subscribe = {
     summary: 'Subscribe to topics, replacing the current subscription (v2).',
-    access: needs('READ', 'GROUP'),
     params,
     requestBody: { [V2_TYPE]: Shape.NewSubscription },
     response: done,
@@ -105,7 +100,6 @@ function subscriptionRoutes(app: FastifyInstance, consumers: Consumers): void {
 
   const subscription = {
     summary: 'List the subscribed topics (v2).',
-    access: needs('READ', 'GROUP'),
     params,
     response: restResponses(200, 'The topics.', Subscription, v2),
   };
@@ -114,19 +108,13 @@ function subscriptionRoutes(app: FastifyInstance, consumers: Consumers): void {
     return reply.type(V2_TYPE).send({ topics });
   });
 
-  const unsubscribe = {
-    summary: 'Unsubscribe from all topics (v2).',
-    access: needs('READ', 'GROUP'),
-    params,
-    response: done,
-  };
+  const unsubscribe = { summary: 'Unsubscribe from all topics (v2).', params, response: done };
   app.delete<Instance>(`${INSTANCE}/subscription`, { schema: unsubscribe }, (request, reply) =>
     act(request, reply, (consumer) => consumer.unsubscribe()),
   );
 
   const assign = {
     summary: 'Assign partitions manually, without joining the group (v2).',
-    access: needs('READ', 'GROUP'),
     params,
     requestBody: { [V2_TYPE]: Partitions },
     response: done,
@@ -138,7 +126,6 @@ function subscriptionRoutes(app: FastifyInstance, consumers: Consumers): void {
 
   const assignments = {
     summary: 'List the assigned partitions (v2).',
-    access: needs('READ', 'GROUP'),
     params,
     response: restResponses(200, 'The partitions.', Partitions, v2),
   };
@@ -152,7 +139,6 @@ function recordRoutes(app: FastifyInstance, consumers: Consumers): void {
   const types = [V2_JSON_TYPE, V2_BINARY_TYPE];
   const read = {
     summary: 'Fetch the next records, or an empty list after the timeout (v2).',
-    access: needs('READ', 'GROUP'),
     params: Shape.InstanceParams,
     querystring: Shape.RecordsQuery,
     response: restResponses(200, 'The records.', Shape.ConsumedRecords, types),
@@ -167,11 +153,7 @@ function recordRoutes(app: FastifyInstance, consumers: Consumers): void {
     reply.raw.once('close', () => gone.abort());
     const { timeout = waitMs, max_bytes: bytesMax = BYTES_DEFAULT } = request.query;
     const limits = { waitMs: timeout, bytesMax };
-    await throttle(request.service.quota, 'fetch');
-    const records = await consumer.enqueue(
-      () => consumer.records(limits, gone.signal),
-      request.service,
-    );
+    const records = await consumer.enqueue(() => consumer.records(limits, gone.signal));
     // The records are already serialized, which keeps embedded JSON verbatim.
     const body = jsonArray(records, (text) => text);
     return sendText(reply, EMBEDDED_TYPES[format], body);
@@ -183,7 +165,6 @@ function offsetRoutes(app: FastifyInstance, consumers: Consumers): void {
   const act = actor(consumers);
   const commit = {
     summary: 'Commit offsets (the next to read), or the current positions without a body (v2).',
-    access: needs('READ', 'GROUP'),
     description: 'With the setting http.v2.commit.plus.one, give the last consumed offsets.',
     params,
     requestBody: { [V2_TYPE]: Shape.MaybeOffsets },
@@ -198,7 +179,6 @@ function offsetRoutes(app: FastifyInstance, consumers: Consumers): void {
 
   const committed = {
     summary: 'Get the committed offsets of the given partitions, or of all assigned ones (v2).',
-    access: needs('DESCRIBE', 'GROUP'),
     params,
     requestBody: { [V2_TYPE]: Shape.MaybePartitions },
     response: restResponses(200, 'The next offsets to read.', Shape.Committed, v2),
@@ -208,13 +188,12 @@ function offsetRoutes(app: FastifyInstance, consumers: Consumers): void {
     const body = await readBody(request.raw);
     const { partitions = null } = checked(body, Shape.MaybePartitions);
     const consumer = find(consumers, request);
-    const offsets = await consumer.enqueue(() => consumer.committed(partitions), request.service);
+    const offsets = await consumer.enqueue(() => consumer.committed(partitions));
     return reply.type(V2_TYPE).send({ offsets });
   });
 
   const seek = {
     summary: 'Seek to the given offsets (v2).',
-    access: needs('READ', 'GROUP'),
     params,
     requestBody: { [V2_TYPE]: Shape.Offsets },
     response: done,
@@ -230,7 +209,6 @@ function offsetRoutes(app: FastifyInstance, consumers: Consumers): void {
   ] as const) {
     const seekTo = {
       summary: `Seek to the ${place} of the given partitions (v2).`,
-      access: needs('READ', 'GROUP'),
       params,
       requestBody: { [V2_TYPE]: Shape.Partitions },
       response: done,
@@ -272,8 +250,8 @@ function plusOne(consumed: TopicPartitionOffset): TopicPartitionOffset {
 }
 
 /** Throws Problem 404. */
-function find(consumers: Consumers, { service, params }: FastifyRequest<Instance>): Consumer {
-  return consumers.find(service, params.group, params.instance);
+function find(consumers: Consumers, { params }: FastifyRequest<Instance>): Consumer {
+  return consumers.find(params.group, params.instance);
 }
 
 /** Runs an operation on an instance after its earlier requests, and responds with 204. */
@@ -284,7 +262,7 @@ function actor(consumers: Consumers) {
     work: (consumer: Consumer) => Promise<void>,
   ): Promise<FastifyReply> => {
     const consumer = find(consumers, request);
-    await consumer.enqueue(() => work(consumer), request.service);
+    await consumer.enqueue(() => work(consumer));
     return reply.code(204).send();
   };
 }

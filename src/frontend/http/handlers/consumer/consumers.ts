@@ -1,7 +1,6 @@
 /**
  * The registry of this node's consumer instances. An instance exists only on the node that created
- * it, and ends when it is deleted, when it has been idle too long, or when the node stops. Each
- * principal has its own instance names, and cannot see or use those of another.
+ * it, and ends when it is deleted, when it has been idle too long, or when the node stops.
  */
 import { HTTP_CONSUMER_IDLE_MS, HTTP_CONSUMERS_MAX } from '../../../../base/limits.js';
 import type { HttpContext } from '../context.js';
@@ -34,7 +33,7 @@ export class Consumers {
   create(context: HttpContext, { name, ...options }: NewConsumer): Consumer {
     const { groupId } = options;
     const instanceId = name ?? `rest-consumer-${context.nodeId}-${randomUuid()}`;
-    const key = keyOf(context, groupId, instanceId);
+    const key = keyOf(groupId, instanceId);
     if (this.#consumers.has(key)) {
       const text = `group ${groupId} already has a consumer ${instanceId} on this node`;
       throw new Problem(409, 'CONSUMER_EXISTS', text);
@@ -49,20 +48,19 @@ export class Consumers {
   }
 
   /** Throws Problem 404. */
-  find(context: HttpContext, groupId: string, instanceId: string): Consumer {
-    const consumer = this.#consumers.get(keyOf(context, groupId, instanceId));
+  find(groupId: string, instanceId: string): Consumer {
+    const consumer = this.#consumers.get(keyOf(groupId, instanceId));
     if (consumer !== undefined) return consumer;
     const text =
       `group ${groupId} has no consumer ${instanceId} on this node: an instance exists only ` +
-      'for its creator, on the node that created it (its base_uri), ' +
-      'and expires after five idle minutes';
+      'on the node that created it (its base_uri), and expires after five idle minutes';
     throw new Problem(404, 'UNKNOWN_CONSUMER', text);
   }
 
   /** Throws Problem 404. */
-  async delete(context: HttpContext, groupId: string, instanceId: string): Promise<void> {
-    const consumer = this.find(context, groupId, instanceId);
-    this.#consumers.delete(keyOf(context, groupId, instanceId));
+  async delete(groupId: string, instanceId: string): Promise<void> {
+    const consumer = this.find(groupId, instanceId);
+    this.#consumers.delete(keyOf(groupId, instanceId));
     await consumer.close(true);
   }
 
@@ -90,6 +88,6 @@ export class Consumers {
   }
 }
 
-function keyOf({ session }: HttpContext, groupId: string, instanceId: string): string {
-  return JSON.stringify([session.principal, groupId, instanceId]);
+function keyOf(groupId: string, instanceId: string): string {
+  return JSON.stringify([groupId, instanceId]);
 }

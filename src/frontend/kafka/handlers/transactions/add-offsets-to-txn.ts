@@ -1,6 +1,7 @@
 /** AddOffsetsToTxn: adds the group's partition of __consumer_offsets to the transaction. */
 import { OFFSETS_TOPIC } from '../../../../base/partition-key.js';
 import { coordinatorOf } from '../../../../groups/coordinator-of.js';
+import { ensureOffsetsTopic } from '../../../../service/internal-topics.js';
 import { transactionPartition } from '../../../../service/transaction-lookup.js';
 import type { addOffsetsToTxnApi } from '../../../../protocol/kafka/messages/add-offsets-to-txn.js';
 import type { Handler } from '../../handler.js';
@@ -13,14 +14,8 @@ export const addOffsetsToTxn: Handler<typeof addOffsetsToTxnApi> = (
   info,
   respond,
 ) => {
-  if (!context.access.authorize('WRITE', 'TRANSACTIONAL_ID', transactionalId)) {
-    return respond({ errorCode: kafkaCode('TRANSACTIONAL_ID_AUTHORIZATION_FAILED') });
-  }
-  if (!context.access.authorize('READ', 'GROUP', groupId)) {
-    return respond({ errorCode: kafkaCode('GROUP_AUTHORIZATION_FAILED') });
-  }
   // Clients look for the group coordinator only after this request.
-  void context.ensureOffsetsTopic().then(() => {
+  void ensureOffsetsTopic(context).then(() => {
     const { topics } = context.image();
     const topic = topics.get(OFFSETS_TOPIC);
     const key = coordinatorOf(topics, groupId);
