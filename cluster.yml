@@ -10,7 +10,7 @@
 # Data directory, with one subdirectory per node. A relative path is resolved against this file.
 dataDir: data
 
-# Listen address. There is no authentication, so a non-loopback address requires --insecure.
+# Listen address. A non-loopback address requires authentication on every port, or --insecure.
 host: 127.0.0.1
 
 # Node i serves Kafka clients on basePort + i - 1 (9092, 9093, 9094) and the other nodes on
@@ -18,8 +18,8 @@ host: 127.0.0.1
 basePort: 9092
 
 # A majority of the nodes must be up: three survive the loss of one, five the loss of two. On
-# several hosts, put a file like this on each, and run `lograft broker --id N --insecure` there
-# (docs/deployment.md):
+# several hosts, start from `lograft init --hosts a,b,c` (docs/security.md). Or, without any
+# security, put a file like this on each and run `lograft broker --id N --insecure` there:
 #
 #   host: 0.0.0.0                               # listen address
 #   nodes:
@@ -45,6 +45,15 @@ nodes:
   - id: 1
   - id: 2
   - id: 3
+
+# Each node has the listeners "kafka" and "http". To add one, or to secure one, list them all:
+#
+# listeners:
+# - name: kafka
+# - name: http
+# - { name: secured, protocol: kafka, port: 9112, sasl: [SCRAM-SHA-512] }
+# initialUsers:
+# - { name: admin, passwordFile: admin.password }
 
 # Broker settings. They have Kafka's names where Kafka has an equivalent.
 settings:

@@ -34,7 +34,7 @@ export async function runWorkload(
     try {
       const ready = await workload.prepare(system, size);
       prepared.set(system, ready);
-      const result = await warmSystem(system, ready, size);
+      const result = await warmSystem(ready.system ?? system, ready, size);
       if (result !== null) warmUps[system.peer.name] = result;
     } catch (error) {
       fail(system, error);

@@ -1,6 +1,7 @@
 /** JSON messages to and from the generator process. Jobs shared with the CLI are in src/loadgen. */
 import type { ConsumeJob, JobResult, ProduceJob, Window } from '#src/loadgen/jobs.js';
 import type { Address } from '#src/client/address.js';
+import type { Broker } from '../peers/system.js';
 
 /**
  * Keeps one record in flight per partition. Ends once `settleMs` have passed since the kill and
@@ -20,7 +21,7 @@ export type FailoverJob = {
 /** With `route`, a lane reconnects to the new leader after an error. */
 export type FollowingJob = ProduceJob & {
   readonly route?: {
-    readonly bootstrap: readonly Address[];
+    readonly bootstrap: readonly Broker[];
     /** Null: one to the leader of each partition. */
     readonly connections: number | null;
   };

@@ -14,6 +14,7 @@ import { Connection } from '#src/client/connection.js';
 import { groupByLeader } from '#src/loadgen/lanes.js';
 import { recordBatch } from '#src/loadgen/requests.js';
 import type { Address } from '#src/client/address.js';
+import type { Broker } from './system.js';
 
 export type PartitionView = {
   readonly partition: number;
@@ -31,7 +32,7 @@ const POLL_MS = 50;
 
 /** Sends one request over a connection of its own. */
 async function call<Q extends Fields, S extends Fields>(
-  address: Address,
+  address: Broker,
   api: Api<Q, S>,
   body: EncodableFields<Q>,
 ): Promise<DecodedFields<S>> {
@@ -39,6 +40,7 @@ async function call<Q extends Fields, S extends Fields>(
     clientId: 'lograft-bench',
     connectTimeoutMs: CALL_TIMEOUT_MS,
     requestTimeoutMs: CALL_TIMEOUT_MS,
+    security: address.security,
   });
   try {
     return await connection.request(api, body);
@@ -47,9 +49,19 @@ async function call<Q extends Fields, S extends Fields>(
   }
 }
 
+/** Rejects unless the broker accepts a login and serves a request. */
+export async function checkBroker(broker: Broker): Promise<void> {
+  await call(broker, metadataApi, { topics: [], allowAutoTopicCreation: false });
+}
+
+/** Metadata has only the address of a leader. */
+function brokerAt(address: Address, bootstrap: readonly Broker[]): Broker {
+  return { ...address, security: bootstrap[0]?.security };
+}
+
 /** The topic as the first broker that answers sees it. */
 export async function describeTopic(
-  bootstrap: readonly Address[],
+  bootstrap: readonly Broker[],
   topic: string,
 ): Promise<readonly PartitionView[]> {
   const body = { topics: [{ name: topic }], allowAutoTopicCreation: false };
@@ -73,7 +85,7 @@ export async function describeTopic(
 }
 
 export async function createTopic(
-  bootstrap: readonly Address[],
+  bootstrap: readonly Broker[],
   topic: string,
   partitions: number,
   configs: Readonly<Record<string, string>>,
@@ -92,7 +104,7 @@ export async function createTopic(
   throw new Error(`create ${topic}: ${errorInfo(errorCode).name} ${errorMessage ?? ''}`);
 }
 
-export async function deleteTopic(bootstrap: readonly Address[], topic: string): Promise<void> {
+export async function deleteTopic(bootstrap: readonly Broker[], topic: string): Promise<void> {
   const body = { topics: [{ name: topic }], topicNames: [topic], timeoutMs: CALL_TIMEOUT_MS };
   const { responses } = await firstResponse(bootstrap, (at) => call(at, deleteTopicsApi, body));
   const errorCode = responses[0]?.errorCode ?? -1;
@@ -101,7 +113,7 @@ export async function deleteTopic(bootstrap: readonly Address[], topic: string):
 
 /** Waits until every partition has a leader that serves, and all of its replicas are in sync. */
 export function awaitInSync(
-  bootstrap: readonly Address[],
+  bootstrap: readonly Broker[],
   topic: string,
 ): Promise<readonly PartitionView[]> {
   return awaitAll(bootstrap, topic, ({ replicas, inSync }) => inSync.length === replicas.length);
@@ -109,7 +121,7 @@ export function awaitInSync(
 
 /** Also waits for preferred leaders, so that no leader rebalance is pending. */
 export function awaitSettled(
-  bootstrap: readonly Address[],
+  bootstrap: readonly Broker[],
   topic: string,
 ): Promise<readonly PartitionView[]> {
   return awaitAll(
@@ -121,7 +133,7 @@ export function awaitSettled(
 }
 
 function awaitAll(
-  bootstrap: readonly Address[],
+  bootstrap: readonly Broker[],
   topic: string,
   isReady: (view: PartitionView) => boolean,
 ): Promise<readonly PartitionView[]> {
@@ -132,20 +144,24 @@ function awaitAll(
       const [first] = pending;
       throw new Error(`${pending.length} of ${views.length}: ${JSON.stringify(first)}`);
     }
-    await offsetsOf(views, topic);
+    await offsetsOf(bootstrap, views, topic);
     return views;
   });
 }
 
 /** The next offset of every partition, asked of its leader. */
-export function endOffsets(bootstrap: readonly Address[], topic: string): Promise<number[]> {
+export function endOffsets(bootstrap: readonly Broker[], topic: string): Promise<number[]> {
   return retry(`the end offsets of ${topic}`, async () =>
-    offsetsOf(await describeTopic(bootstrap, topic), topic),
+    offsetsOf(bootstrap, await describeTopic(bootstrap, topic), topic),
   );
 }
 
 /** One request to each leader, so that a thousand partitions are not a thousand connections. */
-async function offsetsOf(views: readonly PartitionView[], topic: string): Promise<number[]> {
+async function offsetsOf(
+  bootstrap: readonly Broker[],
+  views: readonly PartitionView[],
+  topic: string,
+): Promise<number[]> {
   const answers = await Promise.all(
     groupByLeader(views).map(({ address, partitions }) => {
       const asked = partitions.map((partitionIndex) => ({
@@ -153,7 +169,11 @@ async function offsetsOf(views: readonly PartitionView[], topic: string): Promis
         timestamp: TIMESTAMP_LATEST,
       }));
       const topics = [{ name: topic, partitions: asked }];
-      return call(address, listOffsetsApi, { replicaId: -1, isolationLevel: 0, topics });
+      return call(brokerAt(address, bootstrap), listOffsetsApi, {
+        replicaId: -1,
+        isolationLevel: 0,
+        topics,
+      });
     }),
   );
   const offsets = new Map<number, number>();
@@ -171,14 +191,14 @@ async function offsetsOf(views: readonly PartitionView[], topic: string): Promis
 }
 
 /** One record to partition 0, acknowledged by all. */
-export async function produceOne(bootstrap: readonly Address[], topic: string): Promise<void> {
+export async function produceOne(bootstrap: readonly Broker[], topic: string): Promise<void> {
   const [view] = await describeTopic(bootstrap, topic);
   if (view === undefined || view.leader === null) throw new Error(`${topic}-0 has no leader`);
   const bytes = recordBatch(1, 200);
   const records = { bytes, start: 0, length: bytes.length };
   const topicData = [{ name: topic, partitionData: [{ index: 0, records }] }];
   const body = { acks: -1, timeoutMs: CALL_TIMEOUT_MS, topicData };
-  const { responses } = await call(view.leader, produceApi, body);
+  const { responses } = await call(brokerAt(view.leader, bootstrap), produceApi, body);
   const errorCode = responses[0]?.partitionResponses[0]?.errorCode ?? -1;
   if (errorCode !== ERROR.NONE) throw new Error(`${topic}-0: ${errorInfo(errorCode).name}`);
 }
@@ -203,8 +223,8 @@ export async function retry<T>(
 }
 
 async function firstResponse<T>(
-  bootstrap: readonly Address[],
-  ask: (address: Address) => Promise<T>,
+  bootstrap: readonly Broker[],
+  ask: (address: Broker) => Promise<T>,
 ): Promise<T> {
   let failure: unknown = new Error('no brokers are known');
   for (const address of bootstrap) {

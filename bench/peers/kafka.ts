@@ -13,6 +13,8 @@ import { randomUuid } from '#src/base/uuid.js';
 import { CACHE } from './cache.js';
 import { freeBasePort } from './free-ports.js';
 import { retry } from './kafka-calls.js';
+import { createUser, securedProperties } from './kafka-security.js';
+import { type Secrets, writeSecrets } from './secrets.js';
 import {
   type Cluster,
   type Durability,
@@ -30,7 +32,10 @@ const FETCH = fileURLToPath(new URL('../../../.ci/fetch-kafka', import.meta.url)
 const NODE_IDS = [1, 2, 3];
 /** Controllers listen this far above the brokers. */
 const CONTROLLER_OFFSET = 10;
-const PORT_OFFSETS = NODE_IDS.flatMap((id) => [id - 1, CONTROLLER_OFFSET + id - 1]);
+const REPLICATION_OFFSET = 20;
+const PORT_OFFSETS = NODE_IDS.flatMap((id) =>
+  [0, CONTROLLER_OFFSET, REPLICATION_OFFSET].map((offset) => offset + id - 1),
+);
 /** What kafka-server-start.sh and kafka-run-class.sh give the JVM. */
 const JVM = [
   '-server',
@@ -58,7 +63,10 @@ export const kafkaPeer: Peer = {
     durability === 'synced'
       ? 'flush.messages=1: on the disk of all in-sync replicas'
       : 'in the page cache of all in-sync replicas',
-  launch: (directory, settings = {}) => launchKafka(directory, { nodeIds: NODE_IDS, settings }),
+  launch: async (directory, settings = {}, protection = undefined) => {
+    const secrets = protection === 'tls-scram' ? await writeSecrets(directory) : undefined;
+    return launchKafka(directory, { nodeIds: NODE_IDS, settings, secrets });
+  },
 };
 
 function install(): Promise<void> {
@@ -75,13 +83,14 @@ type Layout = {
   readonly nodeIds: readonly number[];
   /** Broker settings in addition to those of the benchmarks. */
   readonly settings: Readonly<Record<string, string>>;
+  readonly secrets?: Secrets | undefined;
 };
 
 export async function launchKafka(
   directory: string,
   layout: Layout = { nodeIds: NODE_IDS, settings: {} },
 ): Promise<Cluster> {
-  const { nodeIds } = layout;
+  const { nodeIds, secrets } = layout;
   const basePort = await freeBasePort(PORT_OFFSETS);
   const clusterId = randomUuid();
   await Promise.all(
@@ -101,12 +110,19 @@ export async function launchKafka(
     killQuietly(nodes.get(id)?.pid as number);
     nodes.delete(id);
   };
+  const bootstrap = nodeIds.map((id) => ({
+    host: '127.0.0.1',
+    port: basePort + id - 1,
+    security: secrets?.client,
+  }));
   const commandMs = performance.now();
   return track(directory, {
     directory,
-    bootstrap: nodeIds.map((id) => ({ host: '127.0.0.1', port: basePort + id - 1 })),
+    bootstrap,
     commandMs,
-    ready: Promise.all(nodeIds.map(start)).then(() => undefined),
+    ready: Promise.all(nodeIds.map(start)).then(
+      () => secrets && createUser(secrets, basePort + REPLICATION_OFFSET, bootstrap),
+    ),
     pids,
     elections: () => Promise.resolve(null),
     kill: stop,
@@ -151,11 +167,17 @@ function propertiesText(
   directory: string,
   id: number,
   basePort: number,
-  { nodeIds, settings }: Layout,
+  { nodeIds, settings, secrets }: Layout,
 ): string {
   const address = (listener: string, port: number): string => `${listener}://127.0.0.1:${port}`;
   const broker = address('PLAINTEXT', basePort + id - 1);
   const controllerPort = (node: number): number => basePort + CONTROLLER_OFFSET + node - 1;
+  const client = basePort + id - 1;
+  const ports = {
+    client,
+    replication: client + REPLICATION_OFFSET,
+    controller: controllerPort(id),
+  };
   const properties = {
     'process.roles': 'broker,controller',
     'node.id': String(id),
@@ -172,6 +194,7 @@ function propertiesText(
     'log.segment.delete.delay.ms': '100',
     // The default of 20 ms would cap a producer near 50 transactions per second.
     'add.partitions.to.txn.retry.backoff.ms': '1',
+    ...(secrets && securedProperties(secrets, ports)),
     ...settings,
   };
   return Object.entries(properties)

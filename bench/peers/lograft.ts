@@ -2,16 +2,20 @@
  * Starts three lograft nodes through a checkout's CLI, ignoring LOGRAFT_* environment variables.
  */
 import { execFile } from 'node:child_process';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { stringify } from 'yaml';
+import type { ClientSecurity } from '#src/client/security.js';
 import { usage } from '#src/cli/options.js';
 import { freeBasePort } from './free-ports.js';
+import { writeSecrets } from './secrets.js';
 import {
   type Cluster,
   type Durability,
   type Peer,
+  type Protection,
   type Settings,
   killQuietly,
   pauseProcess,
@@ -51,7 +55,7 @@ export const lograftPeer: Peer = {
     durability === 'synced'
       ? 'synced: on the disk of a majority'
       : 'cached: in the page cache of a majority',
-  launch: (directory, settings) => launch(ROOT, directory, settings),
+  launch: (...args) => launch(ROOT, ...args),
 };
 
 /** Another built checkout, which is only read. Throws LograftError USAGE. */
@@ -63,11 +67,16 @@ export function baselinePeer(checkout: string): Peer {
     ...lograftPeer,
     name: 'baseline',
     label: `lograft in ${checkout}`,
-    launch: (directory, settings) => launch(checkout, directory, settings),
+    launch: (...args) => launch(checkout, ...args),
   };
 }
 
-async function launch(checkout: string, directory: string, extra: Settings = {}): Promise<Cluster> {
+async function launch(
+  checkout: string,
+  directory: string,
+  extra: Settings = {},
+  protection?: Protection,
+): Promise<Cluster> {
   const basePort = await freeBasePort(PORT_OFFSETS);
   const lograft = async (...args: readonly string[]): Promise<void> => {
     await run(process.execPath, [join(checkout, MAIN), ...args, '--data', directory], {
@@ -76,10 +85,11 @@ async function launch(checkout: string, directory: string, extra: Settings = {})
   };
   const all = [...SETTINGS, ...Object.entries(extra).map((pair) => pair.join('='))];
   const settings = all.flatMap((setting) => ['--set', setting]);
-  const base = ['--config', join(checkout, 'cluster.yml'), '--base-port', String(basePort)];
+  const { file, security } = await configure(join(checkout, 'cluster.yml'), directory, protection);
+  const base = ['--config', file, '--base-port', String(basePort)];
   return track(directory, {
     directory,
-    bootstrap: NODE_IDS.map((id) => ({ host: '127.0.0.1', port: basePort + id - 1 })),
+    bootstrap: NODE_IDS.map((id) => ({ host: '127.0.0.1', port: basePort + id - 1, security })),
     commandMs: performance.now(),
     ready: lograft('up', '--detach', ...base, ...settings),
     pids: () => [...readPids(directory).values()],
@@ -92,6 +102,30 @@ async function launch(checkout: string, directory: string, extra: Settings = {})
       for (const pid of readPids(directory).values()) killQuietly(pid);
     },
   });
+}
+
+/** Extends the packaged cluster.yml. HTTP stays open, for the election counters. */
+async function configure(
+  packaged: string,
+  directory: string,
+  protection: Protection | undefined,
+): Promise<{ file: string; security?: ClientSecurity }> {
+  if (protection === undefined) return { file: packaged };
+  const file = join(directory, 'cluster.yml');
+  const extend = (sections: object) =>
+    writeFileSync(file, readFileSync(packaged, 'utf8') + stringify(sections));
+  if (protection === 'acls') {
+    extend({ authorization: { enabled: true, allowIfNoAcl: true } });
+    return { file };
+  }
+  const { caFile, nodeFile, passwordFile, client } = await writeSecrets(directory);
+  extend({
+    listeners: [{ name: 'kafka', tls: true, sasl: [client.sasl.mechanism] }, { name: 'http' }],
+    tls: { cert: nodeFile, key: nodeFile, ca: caFile },
+    peers: { security: 'tls' },
+    initialUsers: [{ name: client.sasl.username, passwordFile }],
+  });
+  return { file, security: client };
 }
 
 /** Includes leadership transfers, which also pause acknowledgements. */

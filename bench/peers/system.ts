@@ -5,6 +5,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Address } from '#src/client/address.js';
+import type { ClientSecurity } from '#src/client/security.js';
 import type { SystemName } from '../reporting/report.js';
 
 export type Durability = 'cached' | 'synced';
@@ -12,11 +13,17 @@ export type Durability = 'cached' | 'synced';
 /** Broker settings by Kafka's names, in addition to those of all benchmarks. */
 export type Settings = Readonly<Record<string, string>>;
 
+/** `acls` turns authorization on, and is supported by lograft only. */
+export type Protection = 'tls-scram' | 'acls';
+
+/** An address and what it takes to connect to it. */
+export type Broker = Address & { readonly security?: ClientSecurity | undefined };
+
 /** Three running nodes, numbered 1 to 3. */
 export type Cluster = {
   /** Data directory of all nodes. */
   readonly directory: string;
-  readonly bootstrap: readonly Address[];
+  readonly bootstrap: readonly Broker[];
   /** When the command that starts it was given. */
   readonly commandMs: number;
   /** Resolves when the cluster is up, and rejects if it fails to start. */
@@ -45,7 +52,7 @@ export type Peer = {
   /** What an acknowledgement with acks=all means at that durability. */
   describe(durability: Durability): string;
   /** Starts an empty cluster without waiting for it to be ready. */
-  launch(directory: string, settings?: Settings): Promise<Cluster>;
+  launch(directory: string, settings?: Settings, protection?: Protection): Promise<Cluster>;
 };
 
 /** A peer and its one long-lived cluster, started when first asked for. */
@@ -69,8 +76,8 @@ export class System {
   }
 
   /** The same peer with a cluster of its own, which the caller stops. */
-  withSettings(settings: Settings): System {
-    const launch = (directory: string) => this.peer.launch(directory, settings);
+  withSettings(settings: Settings, protection?: Protection): System {
+    const launch = (directory: string) => this.peer.launch(directory, settings, protection);
     return new System({ ...this.peer, launch }, this.#root);
   }
 

@@ -52,7 +52,7 @@ const MACHINE: readonly Metric[] = [
   RESIDENT,
   ELECTIONS,
 ];
-const BULK: readonly Metric[] = [THROUGHPUT, RECORD_RATE, P50, P99, CPU_PER_GB, ...MACHINE];
+export const BULK: readonly Metric[] = [THROUGHPUT, RECORD_RATE, P50, P99, CPU_PER_GB, ...MACHINE];
 const SINGLE: readonly Metric[] = [RECORD_RATE, P50, P99, P999, CPU_PER_MILLION, ...MACHINE];
 
 const SIX = { partitions: 6, connections: null };
@@ -195,6 +195,7 @@ async function runOnce(
     kind: 'produce',
     topic: name,
     lanes,
+    security: cluster.bootstrap[0]?.security,
     inFlight,
     recordsPerBatch,
     recordBytes,

@@ -124,6 +124,8 @@ export type Prepared = {
   run(): Promise<RunOutcome>;
   /** Applies the load for warm-up. Absent if the workload measures no rate. */
   readonly warm?: (ms: number) => Promise<RunOutcome>;
+  /** Set if the load runs on a cluster of its own, whose JVM is still cold. */
+  readonly system?: System;
   /** Removes what was prepared. */
   close(): Promise<void>;
 };

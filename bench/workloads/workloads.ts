@@ -7,6 +7,7 @@ import { IDLE_PARTITIONS } from './idle-partitions.js';
 import { NATS_WORKLOADS } from './nats.js';
 import { PRODUCE_WORKLOADS } from './produce.js';
 import { RDKAFKA } from './rdkafka.js';
+import { SECURITY_WORKLOADS } from './security.js';
 import { START } from './start.js';
 import { TRANSACTION_WORKLOADS } from './transactions.js';
 import type { Workload } from './workload.js';
@@ -27,6 +28,7 @@ export const WORKLOADS: readonly Workload[] = [
   CATCH_UP,
   COLD_READER,
   ...COMPACTIONS,
+  ...SECURITY_WORKLOADS,
   ...IDLE_PARTITIONS,
   ...FAILOVERS,
   ...NATS_WORKLOADS,

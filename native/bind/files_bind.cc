@@ -1,9 +1,12 @@
 // Positioned file access. Every function: JavaScript thread, and blocks it while the kernel works
 // (microseconds for the page cache; `syncFile` and `syncDirectory` wait for the disk).
+#include <fcntl.h>
+#include <sys/socket.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <vector>
 
 #include "../core/write_watch.h"
@@ -89,6 +92,40 @@ Napi::Value ReadAtCall(const Napi::CallbackInfo& info) {
   return Napi::Number::New(info.Env(), static_cast<double>(got));
 }
 
+// Returns 0 if the first byte is not in the page cache.
+Napi::Value ReadResidentCall(const Napi::CallbackInfo& info) {
+  Args args(info);
+  const int32_t fd = args.Int32(0);
+  const int64_t position = args.Integer(1);
+  const Bytes bytes = args.Range(2);
+  if (!args.ok()) return info.Env().Undefined();
+  const int64_t got =
+      platform::ReadResident(fd, bytes.data, bytes.length, static_cast<uint64_t>(position));
+  if (got < 0 && got != -EAGAIN) ThrowErrno(info.Env(), static_cast<int>(-got), "read");
+  return Napi::Number::New(info.Env(), static_cast<double>(std::max<int64_t>(got, 0)));
+}
+
+Napi::Value DuplicateDescriptorCall(const Napi::CallbackInfo& info) {
+  Args args(info);
+  const int32_t fd = args.Int32(0);
+  if (!args.ok()) return info.Env().Undefined();
+  const int copy = platform::Duplicate(fd);
+  if (copy < 0) ThrowErrno(info.Env(), -copy, "dup");
+  return Napi::Number::New(info.Env(), copy);
+}
+
+Napi::Value SocketPairCall(const Napi::CallbackInfo& info) {
+  Args args(info);
+  int32_t* ends = args.Array<int32_t>(0, napi_int32_array, 2);
+  if (!args.ok()) return info.Env().Undefined();
+  if (socketpair(AF_UNIX, SOCK_STREAM, 0, ends) != 0) {
+    ThrowErrno(info.Env(), errno, "socketpair");
+  } else {
+    for (int i = 0; i < 2; i++) fcntl(ends[i], F_SETFD, FD_CLOEXEC);
+  }
+  return info.Env().Undefined();
+}
+
 Napi::Value AllocateCall(const Napi::CallbackInfo& info) {
   Args args(info);
   const int32_t fd = args.Int32(0);
@@ -123,7 +160,7 @@ Napi::Value LockFileCall(const Napi::CallbackInfo& info) {
   return info.Env().Undefined();
 }
 
-Napi::Value UnlockFileCall(const Napi::CallbackInfo& info) {
+Napi::Value CloseCall(const Napi::CallbackInfo& info) {
   Args args(info);
   const int32_t fd = args.Int32(0);
   if (args.ok()) close(fd);
@@ -182,7 +219,11 @@ void RegisterFiles(Napi::Env env, Napi::Object exports) {
   Export<AllocateCall>(env, exports, "allocate");
   Export<SyncFileCall>(env, exports, "syncFile");
   Export<LockFileCall>(env, exports, "lockFile");
-  Export<UnlockFileCall>(env, exports, "unlockFile");
+  Export<CloseCall>(env, exports, "unlockFile");
+  Export<CloseCall>(env, exports, "closeDescriptor");
+  Export<DuplicateDescriptorCall>(env, exports, "duplicateDescriptor");
+  Export<ReadResidentCall>(env, exports, "readResident");
+  Export<SocketPairCall>(env, exports, "socketPair");
   Export<SyncDirectoryCall>(env, exports, "syncDirectory");
   Export<FreeBytesCall>(env, exports, "freeBytes");
   Export<UniqueMountIdCall>(env, exports, "uniqueMountId");

@@ -20,6 +20,7 @@ export type ErrorCode =
   | 'NOT_RUNNING'
   | 'ALREADY_RUNNING'
   | 'NOT_FOUND'
+  | 'NOT_AUTHORIZED'
   | 'USAGE'
   | 'PROMISE_BROKEN';
 

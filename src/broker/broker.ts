@@ -33,7 +33,7 @@ import { DEFAULT_PEER_TUNING } from '../replication/transport/link-ports.js';
 import { PeerLinks } from '../replication/transport/peer-links.js';
 import { PEER_VERSIONS } from '../replication/transport/peer-version.js';
 import { type AdminTarget, runAdminCommand } from './admin/admin-commands.js';
-import { listenAddress } from '../config/addresses.js';
+import { withListenAddresses } from '../config/addresses.js';
 import { peersOf } from '../config/node-config.js';
 import type { BrokerConfig } from '../config/config.js';
 import { requestFromController } from './metadata/controller-requests.js';
@@ -52,6 +52,7 @@ import {
   LostDirectories,
 } from './node/lost-directories.js';
 import { type Machine, thisMachine } from './runtime/machine.js';
+import { InitialUsers } from './metadata/initial-users.js';
 import { MetadataGroup } from './metadata/metadata-group.js';
 import { type NodeDirectory, openNodeDirectory } from './node/node-directory.js';
 import { type NodeState, nodeStatus, unreadyReasons } from './admin/node-status.js';
@@ -59,7 +60,7 @@ import { ProducerIds } from './metadata/producer-ids.js';
 import { Readiness } from './node/readiness.js';
 import { reportWalRepairs } from './shard/repair-calls.js';
 import { recoverWals } from './node/recover-wals.js';
-import { type ShardPool, startShards } from './shard/shard-pool.js';
+import { type ShardPool, type StartShards, startShards } from './shard/shard-pool.js';
 import { StableNodes } from './node/stable-nodes.js';
 import type { MeteredDisk } from './runtime/metered-disk.js';
 import type {
@@ -69,17 +70,25 @@ import type {
   ShardStatus,
   ShardNotices,
 } from './runtime/thread-messages.js';
+import { loadPeerSecurity, type ThreadPeerSecurity } from './runtime/peer-security.js';
 import { startTicks } from './runtime/ticker.js';
 import { TurnLoop } from './runtime/turn-loop.js';
 import { MainFrontEnds } from './routing/main-front-ends.js';
 import { MainService } from '../service/service.js';
 import { packageVersion } from '../config/package-version.js';
+import { loadNodeTls, type NodeTls } from './runtime/node-tls.js';
+import { EMPTY_IMAGE } from '../control/image/image.js';
+import { NodeUsers } from './authentication/node-users.js';
+import { startupUsers } from './authentication/startup-users.js';
+import { newUsageMemory } from '../security/quota/usage-table.js';
 
 export type RunningBroker = {
   /** Registered, and every partition that it holds has a leader. */
   readonly isReady: boolean;
   /** This node's view of the cluster; null while it starts. */
   readonly known: Pick<ControlPlane, 'image' | 'leaders'> | null;
+  /** The status document as JSON, with the addresses of `listener` or else the primary ones. */
+  status(listener: string): Promise<string>;
   /** Transfers leadership, closes every log cleanly and stops the threads. */
   close(): Promise<void>;
 };
@@ -88,7 +97,7 @@ export type RunningBroker = {
 export type BrokerParts = {
   readonly machine: Machine;
   readonly openDirectory: typeof openNodeDirectory;
-  readonly startShards: typeof startShards;
+  readonly startShards: StartShards;
 };
 
 const REAL_PARTS: BrokerParts = {
@@ -105,10 +114,12 @@ export async function startBroker(
   config: BrokerConfig,
   parts: BrokerParts = REAL_PARTS,
 ): Promise<RunningBroker> {
-  const node = { ...config.node, host: await listenAddress(config.node.host) };
+  const node = await withListenAddresses(config.node);
+  const tls = await loadNodeTls(config);
+  const initialUsers = await InitialUsers.load(config.cluster.security.initialUsers);
   const directory = parts.openDirectory(config.nodeDir);
   try {
-    return new Broker({ ...config, node }, directory, parts);
+    return new Broker({ ...config, node }, directory, initialUsers, parts, tls);
   } catch (error) {
     // No partition has been opened yet, so the previous shutdown still counts as clean.
     if (directory.isCleanStop) directory.markClean();
@@ -123,6 +134,7 @@ const MAIN_WAL_BYTES = 1 << 20;
 class Broker implements RunningBroker {
   readonly #config: BrokerConfig;
   readonly #parts: BrokerParts;
+  readonly #tls: NodeTls | null;
   readonly #directory: NodeDirectory;
   readonly #logger: ThreadLogger;
   readonly #metered: MeteredDisk;
@@ -132,10 +144,12 @@ class Broker implements RunningBroker {
   readonly #repairs: Repairs;
   readonly #reportIdentityRepair = (detail: string): void =>
     this.#repairs.record({ what: 'identity', detail });
+  readonly #quotaUsage = newUsageMemory();
   readonly #incarnation = randomUuid();
   readonly #random = new Prng(crypto.getRandomValues(new Uint32Array(1))[0] as number);
   #meta: MetaProperties;
   readonly #sockets: Sockets;
+  readonly #peerSecurity: ThreadPeerSecurity;
   readonly #links: PeerLinks;
   readonly #acceptor: Acceptor;
   readonly #frontEnds: MainFrontEnds;
@@ -149,14 +163,27 @@ class Broker implements RunningBroker {
   readonly #balancer: LeaderBalancer;
   readonly #diskSpace: DiskSpaceMonitor;
   readonly #turn: TurnLoop;
+  readonly #initialUsers: InitialUsers;
   readonly #readiness: Readiness;
   readonly #wal: Wal;
   readonly #stopTicks: CancelTimer;
+  readonly #users = new NodeUsers({
+    image: () => this.#control?.image ?? EMPTY_IMAGE,
+    isCurrent: () => this.#control?.registration === 'registered',
+  });
   #metadata: MetadataGroup | null = null;
 
-  constructor(config: BrokerConfig, directory: NodeDirectory, parts: BrokerParts) {
+  constructor(
+    config: BrokerConfig,
+    directory: NodeDirectory,
+    users: InitialUsers,
+    parts: BrokerParts,
+    tls: NodeTls | null,
+  ) {
     this.#config = config;
     this.#parts = parts;
+    this.#initialUsers = users;
+    this.#tls = tls;
     const { machine } = parts;
     const clock = this.#clock;
     this.#directory = directory;
@@ -165,6 +192,7 @@ class Broker implements RunningBroker {
     const tuning = replicationTuning(cluster.settings);
     this.#logger = machine.logger({ node: nodeId }, cluster.settings['log.level']);
     this.#counters = new ShardCounters(cluster.settings['metrics.topics.max']);
+    this.#peerSecurity = loadPeerSecurity(config, clock, this.#logger, this.#counters);
     this.#loop = new LoopMeter(this.#counters);
     this.#metered = machine.disk(this.#counters, this.#logger);
     this.#disk = this.#metered.disk;
@@ -182,15 +210,11 @@ class Broker implements RunningBroker {
       this.#logger.info({ uptimeMs: Math.round(process.uptime() * 1_000) }, 'ready');
     });
     this.#wal = this.#openWal();
-    this.#sockets = machine.sockets({
-      frameBytesMax: DEFAULT_PEER_TUNING.frameBytesMax,
-      outboundBytesMax: PEER_OUTBOUND_BYTES_MAX,
-      handler: this.#socketHandler(),
-    });
+    this.#sockets = this.#makeSockets();
     this.#links = this.#makeLinks();
     this.#acceptor = this.#makeAcceptor(shards);
     this.#acceptor.listenForPeers(node);
-    this.#acceptor.listenForClients(machine.frontEnds, node);
+    this.#acceptor.listenForClients(node.listeners);
     this.#shards = this.#startShards(shards, this.#recoverWals(shards));
     this.#fenceLostDirectories();
     const { forwarding, backend } = this.#startBackend();
@@ -223,6 +247,7 @@ class Broker implements RunningBroker {
     this.#links.setPeers(peers);
     this.#notifyShards('peers', peers);
     this.#bootstrap.start();
+    if (this.#metadata === null) this.#publishStartupUsers();
     this.#stopTicks = startTicks({
       clock,
       turn: this.#turn,
@@ -329,6 +354,13 @@ class Broker implements RunningBroker {
     return this.#metadata?.control ?? null;
   }
 
+  #makeSockets(): Sockets {
+    const { frameBytesMax } = DEFAULT_PEER_TUNING;
+    const handler = this.#socketHandler();
+    const options = { frameBytesMax, outboundBytesMax: PEER_OUTBOUND_BYTES_MAX, handler };
+    return this.#parts.machine.sockets(options, this.#tls?.thread);
+  }
+
   #socketHandler(): SocketHandler {
     return {
       onFrame: (connId, bytes, start, length) => {
@@ -359,7 +391,7 @@ class Broker implements RunningBroker {
   #drain(): void {
     this.#metadata?.turn();
     this.#disk.endTurn();
-    if (this.#control !== null && !this.isReady) this.#readiness.update(this.#control);
+    if (this.#control !== null && !this.isReady) this.#updateReadiness(this.#control);
     this.#links.flush();
   }
 
@@ -368,18 +400,28 @@ class Broker implements RunningBroker {
     this.#acceptor.tick();
     this.#wal.tick();
     this.#diskSpace.tick();
+    if (this.#tls?.certificates.poll(this.#logger)) {
+      this.#tls.thread.update(this.#tls.certificates.material);
+      this.#notifyShards('tls', this.#tls.certificates.material);
+    }
     this.#forwarding.tick();
     this.#metadata?.tick();
     if (this.#control !== null) {
       this.#balancer.tick(this.#control.image, this.#control.leaders);
-      this.#readiness.update(this.#control);
+      this.#updateReadiness(this.#control);
       if (this.#readiness.isComplete) this.#directory.clearLossMarkers();
     }
+  }
+
+  #updateReadiness(control: ControlPlane): void {
+    const isWaiting = this.#initialUsers.poll(control, this.#logger);
+    if (!isWaiting) this.#readiness.update(control);
   }
 
   #makeLinks(): PeerLinks {
     return new PeerLinks({
       self: this.#hello(),
+      security: this.#peerSecurity,
       sockets: this.#sockets,
       random: this.#random.fork(),
       resolver: new HostResolver(this.#logger),
@@ -427,15 +469,16 @@ class Broker implements RunningBroker {
       logger: this.#logger,
       shards,
       self: () => this.#hello(),
+      peerSecurity: this.#peerSecurity,
       // All threads load together, so an upgrade of the files cannot leave only some without code.
       onFirstClient: ({ protocol }) => {
         this.#frontEnds.load(protocol);
         this.#notifyShards('load-front-end', protocol);
       },
       clientToShard: (shard, fd, listener) => this.#notifyShard(shard, 'client', { fd, listener }),
-      peerToShard: (shard, fd, greeting, leftover) =>
-        this.#notifyShard(shard, 'peer', { fd, greeting, leftover }),
-      peerToMain: (connId, greeting) => this.#links.accept(connId, greeting),
+      peerToShard: (shard, fd, opening, leftover) =>
+        this.#notifyShard(shard, 'peer', { fd, opening, leftover }),
+      peerToMain: (connId, opening) => this.#links.accept(connId, opening),
       onPeerRefused: ({ nodeId }, reason) => this.#onRefused(nodeId, reason),
     });
   }
@@ -443,14 +486,18 @@ class Broker implements RunningBroker {
   #startBackend(): ReturnType<typeof startMainBackend> {
     return startMainBackend({
       config: this.#config,
+      logger: this.#logger,
       clock: this.#clock,
+      certificates: () => this.#tls?.certificates.status,
       connections: () => this.#frontEnds.connections,
       incarnation: this.#incarnation,
       shards: this.#shards,
       counters: this.#counters,
       loop: this.#loop,
+      quotaUsage: this.#quotaUsage,
+      users: this.#users,
       control: () => this.#control,
-      status: () => this.#status(),
+      status: (listener) => this.status(listener),
       unready: () => (this.#readiness.isReady ? [] : unreadyReasons(this.#state())),
       send: (to, message, bytes) => this.#links.sendControl(to, message, bytes),
     });
@@ -498,11 +545,14 @@ class Broker implements RunningBroker {
       isCleanStop,
       isPageCacheLost,
       areBatchesLost,
+      quotaUsage: this.#quotaUsage,
+      tls: this.#tls?.certificates.material,
     };
-    const pool = this.#parts.startShards(count, common, (error) => {
+    const onDeath = (error: Error): never => {
       // Exit the process, so that other nodes elect new leaders for the dead shard's partitions.
       throw error;
-    });
+    };
+    const pool = this.#parts.startShards(count, common, onDeath, this.#tls?.thread);
     for (const link of pool.links) {
       const on = <N extends keyof MainNotices>(name: N, take: (n: MainNotices[N]) => void): void =>
         link.onNotice(name, (payload) => take(payload as MainNotices[N]));
@@ -518,10 +568,12 @@ class Broker implements RunningBroker {
         requestFromController(this.#control, this.#clock, call as ControlCall),
       );
       serve('producer-id', () => this.#producerIds.next(this.#control));
-      serve('status', () => this.#status());
-      serve('log-dir', async () =>
-        describeLogDir(this.#config.nodeDir, await this.#shardStatuses()),
-      );
+      serve('status', (listener) => this.status(listener as string));
+      serve('log-dir', async () => {
+        const { nodeDir } = this.#config;
+        const capacity = await this.#parts.machine.capacityOf?.(nodeDir);
+        return describeLogDir(nodeDir, await this.#shardStatuses(), capacity);
+      });
       serve('admin', (text) => runAdminCommand(this.#adminTarget, text as string));
     }
     return pool;
@@ -587,7 +639,15 @@ class Broker implements RunningBroker {
     });
     this.#notifyShards('image', { delta: this.#metadata.control.fullDelta(), isCurrent: false });
     this.#metadata.start(this.#disk);
+    this.#publishStartupUsers();
     for (const nodeId of this.#links.linked()) this.#control?.onLinkUp(nodeId);
+  }
+
+  #publishStartupUsers(): void {
+    if (this.#config.node.listeners.every(({ sasl }) => sasl.length === 0)) return;
+    const startup = startupUsers(this.#metadata, this.#disk, this.#initialUsers.missing);
+    this.#users.start(startup);
+    this.#notifyShards('startup-users', startup);
   }
 
   #controlEvents(): ControlEvents {
@@ -638,8 +698,9 @@ class Broker implements RunningBroker {
     )) as ShardStatus[];
   }
 
-  async #status(): Promise<string> {
+  async status(listener: string): Promise<string> {
     return nodeStatus({
+      listener,
       shards: await this.#shardStatuses(),
       config: this.#config,
       directoryId: this.#meta.directoryId,
@@ -647,6 +708,7 @@ class Broker implements RunningBroker {
       isReady: this.#readiness.isReady,
       control: this.#control,
       repairs: this.#repairs.newest,
+      peerAuthFailures: this.#peerSecurity.failures.unresolved(this.#links.linked()),
       isDiskLow: this.#diskSpace.isLow(this.#config.nodeId),
     });
   }

@@ -13,6 +13,8 @@ import {
 import type { ConfigReader } from '../service/backend.js';
 import type { BrokerConfig, ClusterConfig } from '../config/config.js';
 import { defaultSettings, SETTINGS, type SettingInfo } from '../config/settings.js';
+import { formatAddress } from '../config/addresses.js';
+import { type Listener } from '../config/listeners.js';
 
 /** What topics inherit from this cluster's settings. */
 export function topicDefaults({ settings, setNames }: ClusterConfig): TopicDefaults {
@@ -73,22 +75,35 @@ function describeSetting({ settings, setNames }: ClusterConfig, info: SettingInf
 
 /** Kafka broker configs that are derived from the cluster layout. */
 function derivedConfigs({ cluster, node }: BrokerConfig): ConfigEntry[] {
-  const { host, kafkaPort, advertisedHost, advertisedPort } = node;
+  const listeners = node.listeners.filter(({ protocol }) => protocol === 'kafka');
+  // Kafka names a sole listener after its security protocol.
+  const isSole = listeners.every(({ name }) => name === 'kafka');
+  const list = (value: (listener: Listener) => string): string =>
+    listeners
+      .map((each) => `${isSole ? securityProtocol(each) : each.name.toUpperCase()}:${value(each)}`)
+      .join(',');
+  const urls = (key: 'address' | 'advertised') =>
+    list(({ [key]: { host, port } }) => `//${formatAddress(host, port)}`);
   const fixed = (name: string, value: string, documentation: string): ConfigEntry =>
     entry(name, value, 'STATIC_BROKER_CONFIG', { type: 'string', documentation, synonyms: [] });
   return [
     fixed('log.dirs', cluster.dataDir, 'Directory for the data of the nodes.'),
-    fixed('listeners', `PLAINTEXT://${host}:${kafkaPort}`, 'Listen address for Kafka clients.'),
+    fixed('listeners', urls('address'), 'Listen addresses for Kafka clients.'),
     fixed(
       'advertised.listeners',
-      `PLAINTEXT://${advertisedHost}:${advertisedPort}`,
-      'Address that Metadata responses advertise for this node.',
+      urls('advertised'),
+      'Addresses that Metadata responses advertise for this node.',
     ),
+    fixed('listener.security.protocol.map', list(securityProtocol), 'Security of each listener.'),
     fixed('process.roles', 'broker,controller', 'Every node has both roles.'),
     ...(cluster.clusterName === null
       ? []
       : [fixed('cluster.name', cluster.clusterName, 'The clusterName of cluster.yml.')]),
   ];
+}
+
+function securityProtocol({ tls, sasl }: Listener): string {
+  return `${sasl.length > 0 ? 'SASL_' : ''}${tls ? 'SSL' : 'PLAINTEXT'}`;
 }
 
 function entry(

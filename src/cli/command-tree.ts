@@ -5,6 +5,7 @@
 import { type Command, Option } from 'commander';
 import { packageVersion } from '../config/package-version.js';
 import { defineBench } from './commands/bench-commands.js';
+import { defineSecurity } from './commands/security-commands.js';
 import { newCommand } from './command-line.js';
 import {
   collect,
@@ -18,6 +19,7 @@ import {
   wholeNumber,
 } from './options.js';
 import { type Format, Output } from './output.js';
+import { addSecurityOptions, hasSecurityOptions } from './security/security-options.js';
 
 /** Commander does not type the parsed options, so each command module declares its own type. */
 type Run = (output: Output, options: never, args: readonly string[]) => Promise<number>;
@@ -39,12 +41,14 @@ export const program = newCommand('lograft', 'A Raft-replicated log store that s
   .helpCommand(true);
 
 defineCluster();
+defineSetup();
 defineFaults();
 defineRestarts();
 defineLogs();
 defineTopics();
 defineGroups();
 defineTransactions();
+defineSecurity(program, { kafka: withBootstrap, action });
 defineMembers();
 defineRecovery();
 defineClients();
@@ -75,12 +79,55 @@ function defineCluster(): void {
     ),
   );
   withLaunch(command('broker', 'run one node in the foreground'))
-    .option('--id <id>', 'node id in cluster.yml', wholeNumber('--id', 0, 9999))
+    .addOption(
+      new Option('--id <id>', 'node id in cluster.yml')
+        .env('LOGRAFT_NODE_ID')
+        .argParser(wholeNumber('--id', 0, 9999)),
+    )
+    .addOption(
+      new Option('--advertised-host <host>', "this node's advertisedHost").env(
+        'LOGRAFT_ADVERTISED_HOST',
+      ),
+    )
+    .addOption(
+      new Option(
+        '--advertised-listeners <name=host:port,…>',
+        "this node's addresses, by listener",
+      ).env('LOGRAFT_ADVERTISED_LISTENERS'),
+    )
     .addOption(new Option('--resolved <file>').hideHelp())
     .option('--list-settings', 'print every setting with its default, unit and description')
     .action(
       action(async (output, options) =>
         (await import('./commands/broker.js')).broker(output, options),
+      ),
+    );
+}
+
+function defineSetup(): void {
+  command('init', 'write the configuration, certificates and admin user of a secured cluster')
+    .requiredOption('--hosts <host,…>', 'name or IP address of each node')
+    .option('--dir <dir>', 'where to write the files (default: the working directory)')
+    .option(
+      '--base-port <port>',
+      'Kafka port (default: 9092)',
+      wholeNumber('--base-port', 1, PORT_MAX),
+    )
+    .action(
+      action(async (output, options) => (await import('./commands/init.js')).init(output, options)),
+    );
+  command('cert', 'manage node certificates')
+    .command('issue <node>')
+    .description("issue or renew a node's certificate with the CA of `lograft init`")
+    .option(
+      '--hosts <host,…>',
+      'names besides those in cluster.yml (default: keep the current ones)',
+    )
+    .option('--days <count>', 'validity', wholeNumber('--days', 1, 3650), 825)
+    .option('--ca-key <file>', "the CA's key (default: ca.key beside cluster.yml)")
+    .action(
+      action(async (output, options, [node]) =>
+        (await import('./commands/cert.js')).issue(output, node as string, options),
       ),
     );
 }
@@ -327,8 +374,7 @@ function defineMembers(): void {
       (await import('./commands/node-drain.js')).drainCommand(output, id as string, options),
     ),
   );
-  node
-    .command('remove <node>')
+  addSecurityOptions(node.command('remove <node>'))
     .description('permanently remove the node with the highest id, after draining it')
     .action(
       action(async (output, options, [id]) =>
@@ -434,9 +480,9 @@ function command(nameAndArguments: string, description: string): Command {
   return program.command(nameAndArguments).description(description);
 }
 
-/** Adds `--bootstrap` to a command that needs only the Kafka protocol. */
+/** Adds `--bootstrap` and the security options to a command that needs only the Kafka protocol. */
 function withBootstrap(target: Command): Command {
-  return target
+  return addSecurityOptions(target)
     .option(
       '-b, --bootstrap <host:port,…>',
       'connect to these brokers instead of the local cluster',
@@ -446,7 +492,7 @@ function withBootstrap(target: Command): Command {
 }
 
 function withTarget(target: Command): Command {
-  return target
+  return addSecurityOptions(target)
     .option('--topic <topic>', 'topic that "leader" refers to')
     .option(
       '--partition <number>',
@@ -461,15 +507,20 @@ function withLaunch(target: Command): Command {
     .option('--nodes <count>', 'number of nodes', wholeNumber('--nodes', 1, NODES_MAX))
     .option('--base-port <port>', 'first Kafka port', wholeNumber('--base-port', 1, PORT_MAX))
     .option('--set <key=value>', 'override a setting; repeatable', collect)
-    .addOption(new Option('--insecure', 'allow non-loopback listeners, without authentication'));
+    .addOption(new Option('--insecure', 'allow non-loopback ports without authentication'));
 }
 
 /** commander calls back with the arguments, the command's own options and the command. */
 function action(run: Run) {
   return async (...given: unknown[]): Promise<void> => {
     const self = given.at(-1) as Command;
-    const options = self.optsWithGlobals();
+    let options = self.optsWithGlobals();
     const output = new Output(parseFormat(String(options['format'])));
+    if (hasSecurityOptions(self)) {
+      const { prepareSecurity } = await import('./security/prepare-security.js');
+      const protocol = self.name() === 'http' ? 'http' : 'kafka';
+      options = await prepareSecurity(options, protocol, (text) => output.warn(text));
+    }
     process.exitCode = await run(output, options as never, self.args);
   };
 }

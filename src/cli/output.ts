@@ -72,7 +72,7 @@ export class Output {
 export function errorText(error: unknown, format: Format): string {
   const message = error instanceof Error ? error.message : String(error);
   const code = codeOf(error);
-  const hint = error instanceof LograftError ? error.hint : undefined;
+  const hint = (error as { readonly hint?: string } | null)?.hint;
   if (format === 'json') {
     return printable(
       JSON.stringify({ error: { code: code ?? 'FAILED', message, hint: hint ?? null } }),

@@ -16,6 +16,7 @@ import { KafkaError, throwIfError } from './errors.js';
 const REQUEST_TIMEOUT_MS = 15_000;
 const DEADLINE_MS = 30_000;
 const RESOURCE_TOPIC = 2;
+const SOURCE_TOPIC = 1;
 const OPERATION_SET = 0;
 const OPERATION_DELETE = 1;
 
@@ -94,6 +95,17 @@ export async function readTopicConfigs(
     if (error instanceof KafkaError) return new Map();
     throw error;
   }
+}
+
+/** The configs that are set on the topic itself. Empty if the user may not describe them. */
+export async function readTopicOverrides(
+  client: KafkaClient,
+  name: string,
+): Promise<Record<string, string>> {
+  const resource = { resourceType: RESOURCE_TOPIC, resourceName: name, configurationKeys: null };
+  const { results } = await client.any(describeConfigsApi, { resources: [resource] });
+  const own = results[0]?.configs.filter(({ configSource }) => configSource === SOURCE_TOPIC) ?? [];
+  return Object.fromEntries(own.map((config) => [config.name, config.value ?? '']));
 }
 
 /** Sets configs and resets those in `unset` to their defaults. Throws KafkaError. */

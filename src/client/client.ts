@@ -15,6 +15,7 @@ import type { Api, DecodedFields, EncodableFields, Fields } from '../protocol/ka
 import { type Address, formatAddress } from './address.js';
 import { Connection } from './connection.js';
 import { ConnectionError, isRetriable, KafkaError, throwIfError } from './errors.js';
+import type { ClientSecurity } from './security.js';
 
 const CONNECT_TIMEOUT_MS = 3_000;
 const REQUEST_TIMEOUT_MS = 30_000;
@@ -44,6 +45,7 @@ export type ClientOptions = {
   readonly clientId?: string;
   readonly connectTimeoutMs?: number;
   readonly requestTimeoutMs?: number;
+  readonly security?: ClientSecurity | undefined;
 };
 
 /** `connection` is null while it is being opened. */
@@ -67,6 +69,7 @@ export class KafkaClient {
       clientId: options.clientId ?? 'lograft-cli',
       connectTimeoutMs: options.connectTimeoutMs ?? CONNECT_TIMEOUT_MS,
       requestTimeoutMs: options.requestTimeoutMs ?? REQUEST_TIMEOUT_MS,
+      security: options.security,
     };
   }
 

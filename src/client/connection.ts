@@ -1,24 +1,30 @@
 /**
- * Typed requests over a {@link FrameSocket}: version negotiation, correlation ids and timeouts.
- * Every request settles with a response or a ConnectionError. A timeout closes the connection,
+ * Typed requests over a {@link FrameSocket}: version negotiation, login, correlation ids, timeouts.
+ * Every request settles with a response or an error. A timeout closes the connection,
  * because Kafka responds in order and all later requests are blocked too.
  */
 import { decodeResponse, encodeRequestFrame } from '../protocol/kafka/frame.js';
 import { apiVersionsApi } from '../protocol/kafka/messages/api-versions.js';
+import { saslHandshakeApi } from '../protocol/kafka/messages/sasl-handshake.js';
 import { ERROR } from '../protocol/kafka/errors.js';
 import type { Api, DecodedFields, EncodableFields, Fields } from '../protocol/kafka/schema.js';
 import type { Address } from './address.js';
 import { ConnectionError, KafkaError } from './errors.js';
-import { FrameSocket } from './frame-socket.js';
+import { type Closure, type Dial, type FrameEvents, FrameSocket } from './frame-socket.js';
+import type { ClientSasl, ClientSecurity } from './security.js';
+import { findMissingSasl, findTlsMismatch, type Probe } from './security-mismatch.js';
 
 /** The broker's ranges are not known yet, and every broker understands this one. */
 const HANDSHAKE_VERSION = 0;
+/** The share of a SASL session's lifetime after which it is renewed. */
+const RENEWAL_SHARE = 0.5;
 
 export type ConnectionOptions = {
   readonly clientId: string;
   /** For connecting and for the handshake together. */
   readonly connectTimeoutMs: number;
   readonly requestTimeoutMs: number;
+  readonly security?: ClientSecurity | undefined;
 };
 
 type Waiter = {
@@ -37,20 +43,52 @@ export class Connection {
   #versions: ReadonlyMap<number, { minVersion: number; maxVersion: number }> = new Map();
   #nextCorrelationId = 1;
   #error: ConnectionError | null = null;
+  /** Including that of ApiVersions. */
+  #responses = 0;
+  /** Shared by all requests that failed with the connection. */
+  #diagnosis: Promise<Error | null> | null = null;
+  #renewAtMs = Infinity;
+  /** Set during re-authentication, when no other request may be sent. */
+  #renewal: Promise<void> | null = null;
+  /** Responses arrive in order, so nothing is in flight once this has settled. */
+  #lastExchange: Promise<unknown> = Promise.resolve();
 
-  private constructor(address: Address, options: ConnectionOptions) {
+  private constructor(address: Address, options: ConnectionOptions, dial: Dial | undefined) {
     this.address = address;
     this.#options = options;
-    this.#socket = new FrameSocket(address, {
+    const events: FrameEvents = {
       // Copied, because decoded responses keep views of the frame.
       onFrame: (bytes, start, end) => this.#settle(Buffer.from(bytes.subarray(start, end))),
-      onClosed: (reason) => this.#fail(reason),
-    });
+      onClosed: (reason, closure) => this.#fail(reason, closure),
+    };
+    this.#socket = new FrameSocket(address, events, dial);
   }
 
-  /** Connects and fetches the broker's API versions. Throws ConnectionError. */
+  /** Connects, fetches the API versions and logs in. Throws ConnectionError, SecurityError. */
   static async open(address: Address, options: ConnectionOptions): Promise<Connection> {
-    const connection = new Connection(address, options);
+    const { tls, sasl } = options.security ?? {};
+    const connection = await Connection.#connect(address, options).catch(async (error) => {
+      if (!(error instanceof ConnectionError)) throw error;
+      const probe = Connection.#probeOf(address, options);
+      throw (await findTlsMismatch(address, tls, error, probe)) ?? error;
+    });
+    if (sasl !== undefined) await connection.#logIn(sasl);
+    return connection;
+  }
+
+  static #probeOf(address: Address, options: ConnectionOptions): Probe {
+    return async (tls) => {
+      const connection = await Connection.#connect(address, { ...options, security: { tls } });
+      // A failed probe must not start another one.
+      connection.#diagnosis = Promise.resolve(null);
+      return connection;
+    };
+  }
+
+  static async #connect(address: Address, options: ConnectionOptions): Promise<Connection> {
+    const tls = options.security?.tls;
+    const dial = tls && (await import('./tls.js')).tlsDialer(tls);
+    const connection = new Connection(address, options, dial);
     // Until 'connect' the request below waits in the socket, so one timeout covers both.
     const body = await connection.#exchange(
       apiVersionsApi,
@@ -70,21 +108,41 @@ export class Connection {
     return this.#error === null;
   }
 
-  /** Sends in the newest version both sides support. Throws ConnectionError, KafkaError. */
+  /** When the SASL session is due for renewal, in performance.now() time; Infinity for never. */
+  get renewAtMs(): number {
+    return this.#renewAtMs;
+  }
+
+  /** Gives the socket of an idle connection to the caller, which must not use this object again. */
+  detach(events: FrameEvents): FrameSocket {
+    this.#socket.setEvents(events);
+    return this.#socket;
+  }
+
+  /** Sends in the newest common version. Throws ConnectionError, KafkaError, SecurityError. */
   async request<Q extends Fields, S extends Fields>(
     api: Api<Q, S>,
     body: EncodableFields<Q>,
     timeoutMs = this.#options.requestTimeoutMs,
   ): Promise<DecodedFields<S>> {
-    return this.#exchange(api, this.versionOf(api), body, timeoutMs);
+    if (this.#maybeRenew()) await this.#renewal;
+    const exchange = this.#exchange(api, this.versionOf(api), body, timeoutMs);
+    this.#lastExchange = exchange;
+    try {
+      return await exchange;
+    } catch (error) {
+      this.#diagnosis ??= this.#diagnose();
+      throw (await this.#diagnosis) ?? error;
+    }
   }
 
   /** For the one request without a response, Produce with acks=0; resolves once it is sent. */
-  post<Q extends Fields, S extends Fields>(
+  async post<Q extends Fields, S extends Fields>(
     api: Api<Q, S>,
     body: EncodableFields<Q>,
   ): Promise<void> {
-    if (this.#error !== null) return Promise.reject(this.#error);
+    if (this.#maybeRenew()) await this.#renewal;
+    if (this.#error !== null) throw this.#error;
     const frame = this.#encode(api, this.versionOf(api), this.#nextCorrelationId++, body);
     return new Promise((resolve, reject) => {
       this.#socket.send(frame, (error) => {
@@ -108,6 +166,44 @@ export class Connection {
 
   close(): void {
     this.#fail('closed by this client');
+  }
+
+  async #logIn(sasl: ClientSasl): Promise<void> {
+    const { logIn, saslNotEnabled } = await import('./sasl.js');
+    const startMs = performance.now();
+    try {
+      if (!this.#versions.has(saslHandshakeApi.key)) throw saslNotEnabled(this.address);
+      const lifetimeMs = await logIn(this.address, sasl, (api, body) =>
+        this.#exchange(api, this.versionOf(api), body, this.#options.requestTimeoutMs),
+      );
+      this.#renewAtMs = startMs + lifetimeMs * RENEWAL_SHARE;
+    } catch (error) {
+      this.close();
+      if (!(error instanceof ConnectionError) || error.closure === undefined) throw error;
+      const reason =
+        'closed during login: the broker cannot verify these credentials at the moment';
+      throw new ConnectionError(this.address, reason, error.closure);
+    }
+  }
+
+  /** Starts re-authentication (KIP-368) if it is due. Returns whether it is in progress. */
+  #maybeRenew(): boolean {
+    const sasl = this.#options.security?.sasl;
+    if (sasl !== undefined && performance.now() >= this.#renewAtMs) {
+      this.#renewal ??= this.#lastExchange.then(async () => {
+        await this.#logIn(sasl);
+        this.#renewal = null;
+      });
+    }
+    return this.#renewal !== null;
+  }
+
+  /** A listener with SASL answers ApiVersions, and closes the connection at any other request. */
+  async #diagnose(): Promise<Error | null> {
+    if (this.#responses > 1 || this.#error?.closure === undefined) return null;
+    if (!this.#versions.has(saslHandshakeApi.key)) return null;
+    const probe = Connection.#probeOf(this.address, this.#options);
+    return findMissingSasl(this.address, this.#options.security?.tls, probe);
   }
 
   #exchange<Q extends Fields, S extends Fields>(
@@ -152,6 +248,7 @@ export class Connection {
     }
     this.#waiters.delete(frame.readInt32BE(0));
     clearTimeout(waiter.timer);
+    this.#responses += 1;
     try {
       const { body } = decodeResponse(waiter.api, waiter.version, frame, 0, frame.length);
       waiter.resolve(body);
@@ -162,9 +259,9 @@ export class Connection {
     }
   }
 
-  #fail(reason: string): void {
+  #fail(reason: string, closure?: Closure): void {
     if (this.#error !== null) return;
-    this.#error = new ConnectionError(this.address, reason);
+    this.#error = new ConnectionError(this.address, reason, closure);
     this.#socket.close();
     for (const waiter of this.#waiters.values()) {
       clearTimeout(waiter.timer);

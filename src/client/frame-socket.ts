@@ -4,14 +4,23 @@
  * normally allocates none. It uses node:net, so that measurements do not depend on the broker's
  * own socket layer.
  */
-import { type Socket, connect } from 'node:net';
+import { type Socket, type TcpNetConnectOpts, connect } from 'node:net';
+import type { TLSSocket } from 'node:tls';
 import type { Address } from './address.js';
+
+export type Dial = (options: TcpNetConnectOpts & Address) => Socket;
+
+export type Closure = {
+  /** How far the connection got. `unverified`: this client rejected the server's certificate. */
+  readonly stage: 'connecting' | 'connected' | 'unverified' | 'secure';
+  readonly error: Error | undefined;
+};
 
 export type FrameEvents = {
   /** A frame without its length prefix. The bytes are only valid during the call. */
   onFrame(bytes: Buffer, start: number, end: number): void;
   /** The connection failed or was closed remotely. Called at most once, never after `close`. */
-  onClosed(reason: string): void;
+  onClosed(reason: string, closure?: Closure): void;
 };
 
 const LENGTH_BYTES = 4;
@@ -27,12 +36,13 @@ export class FrameSocket {
   #buffer = Buffer.allocUnsafeSlow(BUFFER_BYTES);
   /** Undelivered bytes at the start of `#buffer`. */
   #filled = 0;
+  #stage: Closure['stage'] = 'connecting';
   #isClosed = false;
 
   /** Starts connecting. Frames sent in the meantime are queued. */
-  constructor({ host, port }: Address, events: FrameEvents) {
+  constructor({ host, port }: Address, events: FrameEvents, dial: Dial = connect) {
     this.#events = events;
-    this.#socket = connect({
+    this.#socket = dial({
       host,
       port,
       noDelay: true,
@@ -44,9 +54,15 @@ export class FrameSocket {
         },
       },
     });
+    this.#socket.once('connect', () => {
+      this.#stage = 'connected';
+    });
+    this.#socket.once('secureConnect', () => {
+      this.#stage = 'secure';
+    });
     // A host name with several addresses fails with an AggregateError, whose message is empty.
     this.#socket.on('error', (error: NodeJS.ErrnoException) =>
-      this.#fail(error.message || String(error.code)),
+      this.#fail(error.message || String(error.code), error),
     );
     this.#socket.on('close', () => this.#fail('closed by the broker'));
   }
@@ -63,6 +79,10 @@ export class FrameSocket {
         resolve(opening);
       });
     });
+  }
+
+  setEvents(events: FrameEvents): void {
+    this.#events = events;
   }
 
   /** `frame` includes its length prefix and must not change until it has been written. */
@@ -113,9 +133,10 @@ export class FrameSocket {
     this.#filled = rest;
   }
 
-  #fail(reason: string): void {
+  #fail(reason: string, error?: Error): void {
     if (this.#isClosed) return;
     this.close();
-    this.#events.onClosed(reason);
+    const stage = (this.#socket as TLSSocket).authorizationError ? 'unverified' : this.#stage;
+    this.#events.onClosed(reason, { stage, error });
   }
 }

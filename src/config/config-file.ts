@@ -12,20 +12,14 @@ import {
   type SchemaFinding,
   shapeAt,
 } from './config-schema.js';
+import type { ParsedClusterFile, Path } from './config-source.js';
 import { foldAliases } from './setting-aliases.js';
 import { canonicalValue } from './setting-values.js';
 
-type Path = readonly (string | number)[];
 /** Guards against exponential expansion of YAML aliases. */
 const ALIASES_MAX = 100;
 const FINDINGS_MAX = 10;
-const NAME_KEYS = new Set<unknown>(['clusterName', 'dataDir', 'rack']);
-
-export type ParsedClusterFile = {
-  readonly value: ClusterFile;
-  /** Source of the value at `path`: `file:line:column`, or the override. */
-  where(path: Path): string;
-};
+const NAME_KEYS = new Set<unknown>(['clusterName', 'dataDir', 'rack', 'name', 'audience']);
 
 /** Throws CONFIG_INVALID with one line per error. `file` is used only in messages. */
 export function parseClusterFile(
@@ -53,6 +47,8 @@ export function parseClusterFile(
   for (const override of overrides) {
     const at = applyOverride(value, override);
     applied.set(JSON.stringify(at), override);
+    // Errors about a node's listener refer to its mapping, which the text may lack.
+    if (at[2] === 'listeners') applied.set(JSON.stringify(at.slice(0, -1)), override);
   }
   const where = (path: Path, isAboutKey = false): string => {
     const override = applied.get(JSON.stringify(path));
@@ -110,16 +106,18 @@ function expandNodes(nodes: unknown): unknown {
   return Array.from({ length: count }, (_, i) => ({ id: i + 1 }));
 }
 
-/** Converts the values of known keys at and below `path` to their canonical form, in place. */
-function canonicalize(mapping: unknown, path: Path): void {
-  if (!isMapping(mapping)) return;
-  for (const [key, value] of Object.entries(mapping)) {
-    const at = [...path, key];
-    const shape = shapeAt(at);
-    if (shape === undefined) continue;
-    mapping[key] = canonicalValue(shape, value);
-    if (path.length === 0) for (const child of [value].flat()) canonicalize(child, at);
+/** Returns the canonical form of the value at `path`. Mappings are converted in place. */
+function canonicalize(value: unknown, path: Path): unknown {
+  const shape = shapeAt(path);
+  if (shape === undefined) return value;
+  // A list of one word may be written without brackets.
+  const isWord = typeof value === 'string' && shape.items && shape.items.type !== 'object';
+  if (isWord || Array.isArray(value)) {
+    return [value].flat().map((item, index) => canonicalize(item, [...path, index]));
   }
+  if (!isMapping(value)) return canonicalValue(shape, value);
+  for (const key of Object.keys(value)) value[key] = canonicalize(value[key], [...path, key]);
+  return value;
 }
 
 function isMapping(value: unknown): value is Record<string, unknown> {
@@ -144,7 +142,7 @@ function toValue(file: string, document: Document.Parsed): Record<string, unknow
 
 /** Writes the override into `value` and returns its path in the document. */
 function applyOverride(value: Record<string, unknown>, override: Override): Path {
-  const [head, second, third] = override.path as [string, string?, string?];
+  const [head, second, ...below] = override.path as [string, ...string[]];
   if (second === undefined) {
     value[head] = override.value;
     return [head];
@@ -161,8 +159,14 @@ function applyOverride(value: Record<string, unknown>, override: Override): Path
     : -1;
   const node = nodes[index];
   if (node === undefined) throw invalid([`${override.label}: there is no node ${second}`]);
-  node[third as string] = override.value;
-  return ['nodes', index, third as string];
+  let parent: unknown = node;
+  for (const key of below.slice(0, -1)) {
+    if (!isMapping(parent)) break;
+    if (!Object.hasOwn(parent, key)) parent[key] = {};
+    parent = parent[key];
+  }
+  if (isMapping(parent)) parent[below.at(-1) as string] = override.value;
+  return ['nodes', index, ...below];
 }
 
 function formatFinding(finding: SchemaFinding, at: string, isOverride: boolean): string {

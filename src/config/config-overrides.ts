@@ -7,7 +7,7 @@
  *     nodes.2.advertisedHost = LOGRAFT_NODES_2_ADVERTISED_HOST
  */
 import { LograftError } from '../base/errors.js';
-import { allowedKeys, nearestName } from './config-schema.js';
+import { allowedKeys, nearestName, shapeAt } from './config-schema.js';
 
 export type Override = {
   /** How the user gave it: `--set num.partitions=6`. */
@@ -24,8 +24,8 @@ export type Warn = (message: string) => void;
 const PRECEDENCE = { environment: 1, commandLine: 2 } as const;
 
 const ENV_PREFIX = 'LOGRAFT_';
-/** Variables of the supervisor, the build and the tests, which are not settings. */
-const RESERVED = /^LOGRAFT_(BOOT_ID$|CACHE$|(SUPERVISOR|BUILD|GLIBC|TEST|FUZZ)_)/;
+/** Variables of the client, the supervisor, the build and the tests, which are not settings. */
+const RESERVED = /^LOGRAFT_(BOOT_ID$|CACHE$|(CLIENT|SUPERVISOR|BUILD|GLIBC|TEST|FUZZ)_)/;
 const TYPO_DISTANCE_MAX = 3;
 /** Short names resemble each other by chance: PORT is not a misspelling of HOST. */
 const LETTERS_PER_TYPO = 6;
@@ -46,6 +46,10 @@ export function environmentName(key: string): string {
   return `${ENV_PREFIX}${words.toUpperCase()}`;
 }
 
+export function flagOverride(label: string, path: readonly string[], text: string): Override {
+  return { label, path, value: text.trim(), precedence: PRECEDENCE.commandLine };
+}
+
 function setOverride(text: string): Override {
   const equals = text.indexOf('=');
   if (equals < 1) throw invalid(`--set ${text}: expected KEY=VALUE, such as num.partitions=6`);
@@ -56,8 +60,7 @@ function setOverride(text: string): Override {
     const advice = nearest === undefined ? '' : `; did you mean "${nearest}"?`;
     throw invalid(`--set ${text}: there is no setting "${key}"${advice}`);
   }
-  const value = text.slice(equals + 1).trim();
-  return { label: `--set ${text}`, path, value, precedence: PRECEDENCE.commandLine };
+  return flagOverride(`--set ${text}`, path, text.slice(equals + 1));
 }
 
 function environmentOverrides(
@@ -114,10 +117,10 @@ function pathOf(key: string): readonly string[] | undefined {
   const bare = key.startsWith('settings.') ? key.slice('settings.'.length) : key;
   if (allowedKeys(['settings']).includes(bare)) return ['settings', bare];
   if (PLAIN_KEYS.includes(key)) return [key];
-  const [head, id, field, ...rest] = key.split('.');
-  const isNodeKey = head === 'nodes' && rest.length === 0 && /^\d+$/.test(id ?? '');
-  if (!isNodeKey || field === undefined || field === 'id') return undefined;
-  return allowedKeys(['nodes']).includes(field) ? ['nodes', id as string, field] : undefined;
+  if (!/^nodes\.\d+\.(?!id$|listeners$)(listeners\.[A-Za-z][\w-]*\.)?\w+$/.test(key))
+    return undefined;
+  const path = key.split('.');
+  return shapeAt(['nodes', 0, ...path.slice(2)]) === undefined ? undefined : path;
 }
 
 function invalid(message: string): LograftError {

@@ -12,20 +12,13 @@ import {
   HTTP_PORT_SHIFT,
   PEER_PORT_SHIFT,
 } from './defaults.js';
+import { host, port, text } from './schema-fields.js';
+import { ListenerAddressSchema, SECURITY_SECTIONS } from './security-schema.js';
 import { INPUT_SHAPES } from './setting-aliases.js';
 import type { ValueShape } from './setting-values.js';
 import type { BrokerSettings } from './settings.js';
 
 export const NODES_MAX = 99;
-
-const port = (description: string) =>
-  Type.Optional(Type.Integer({ minimum: 1, maximum: 65_535, description }));
-const host = (description: string) =>
-  Type.Optional(
-    Type.String({ minLength: 1, maxLength: 255, pattern: '^[A-Za-z0-9._:-]+$', description }),
-  );
-const text = (maxLength: number, description: string) =>
-  Type.Optional(Type.String({ minLength: 1, maxLength, description }));
 
 export const NodeSchema = Type.Object(
   {
@@ -36,24 +29,37 @@ export const NodeSchema = Type.Object(
     kafkaPort: port('Port for Kafka clients. Default: `basePort + id - 1`.'),
     peerPort: port(`Port for other nodes. Default: the default Kafka port + ${PEER_PORT_SHIFT}.`),
     httpPort: port(`Port for HTTP. Default: the default Kafka port + ${HTTP_PORT_SHIFT}.`),
-    rack: text(249, 'Replicas of a partition are spread across racks.'),
+    rack: Type.Optional(text(249, 'Replicas of a partition are spread across racks.')),
+    listeners: Type.Optional(
+      Type.Unsafe<Record<string, Static<typeof ListenerAddressSchema>>>({
+        type: 'object',
+        additionalProperties: ListenerAddressSchema,
+        description: 'By listener name: `host`, `port`, `advertisedHost` and `advertisedPort`.',
+      }),
+    ),
   },
   { additionalProperties: false },
 );
 
 export const DocumentSchema = Type.Object(
   {
-    clusterName: text(100, 'A label, printed by `up` and described as `cluster.name`.'),
-    dataDir: text(4096, `Data directory, relative to this file. Default: ${DEFAULT_DATA_DIR}.`),
+    clusterName: Type.Optional(
+      text(100, 'A label, printed by `up` and described as `cluster.name`.'),
+    ),
+    dataDir: Type.Optional(
+      text(4096, `Data directory, relative to this file. Default: ${DEFAULT_DATA_DIR}.`),
+    ),
     host: host(`Listen address of every node. Default: ${DEFAULT_HOST}.`),
     basePort: port(`Kafka port of the first node. Default: ${DEFAULT_BASE_PORT}.`),
     nodes: Type.Optional(
       Type.Array(NodeSchema, {
         minItems: 1,
         maxItems: NODES_MAX,
+        expected: `a list of 1 to ${NODES_MAX} nodes, or their number`,
         description: 'A list of nodes, a list of ids (`[1, 2, 3]`) or a count. Default: 3.',
       }),
     ),
+    ...SECURITY_SECTIONS,
     /** Each entry is validated separately against the settings registry. */
     settings: Type.Optional(
       Type.Unsafe<Partial<BrokerSettings>>({ type: 'object', description: 'Broker settings.' }),
@@ -81,7 +87,7 @@ const ajv = new Ajv({
   validateSchema: false,
   code: { optimize: false },
 });
-ajv.addVocabulary(['unit']);
+ajv.addVocabulary(['unit', 'expected']);
 
 /** ajv compiles a schema on first use and caches it, so unused settings cost nothing. */
 function errorsOf(schema: object, value: unknown): readonly ErrorObject[] {
@@ -89,9 +95,22 @@ function errorsOf(schema: object, value: unknown): readonly ErrorObject[] {
   return validate(value) ? [] : (validate.errors ?? []);
 }
 
+/** Spares a file without security sections the time to compile them. */
+const PLAIN_SCHEMA = {
+  ...DocumentSchema,
+  properties: Object.fromEntries(
+    Object.entries(DocumentSchema.properties).filter(([key]) => !(key in SECURITY_SECTIONS)),
+  ),
+};
+
+/** Sections in which an invalid value may be a secret, given in place of its file. */
+const SECRET_SECTIONS = new Set<unknown>(['tls', 'peers', 'oauth', 'initialUsers']);
+
 /** Returns the errors in schema order, settings last. Empty for a valid {@link ClusterFile}. */
 export function checkClusterFile(value: unknown): readonly SchemaFinding[] {
-  const findings = errorsOf(DocumentSchema, value).map((error) => finding(error, value));
+  const isPlain = Object.keys(SECURITY_SECTIONS).every((key) => !(key in Object(value)));
+  const schema = isPlain ? PLAIN_SCHEMA : DocumentSchema;
+  const findings = errorsOf(schema, value).map((error) => finding(error, value));
   const settings = (value as { readonly settings?: unknown } | null)?.settings;
   if (typeof settings !== 'object' || settings === null) return findings;
   for (const [name, setting] of Object.entries(settings)) {
@@ -107,23 +126,29 @@ export function checkClusterFile(value: unknown): readonly SchemaFinding[] {
   return findings;
 }
 
-const PARENTS: Readonly<Record<string, { properties: object }>> = {
-  settings: { properties: INPUT_SHAPES },
-  nodes: NodeSchema,
+type Shape = ValueShape & {
+  readonly properties?: Readonly<Record<string, Shape>>;
+  readonly additionalProperties?: Shape | false;
+  readonly items?: Shape;
 };
 
-/** Keys allowed at `path` in cluster.yml. */
+const ROOT = {
+  properties: { ...DocumentSchema.properties, settings: { properties: INPUT_SHAPES } },
+} as unknown as Shape;
+
+/** Keys allowed at `path` in cluster.yml; for a list, those of its entries. */
 export function allowedKeys(path: readonly (string | number)[]): readonly string[] {
-  const parent = path.length === 0 ? DocumentSchema : PARENTS[String(path[0])];
-  return Object.keys(parent?.properties ?? {});
+  const shape = shapeAt(path);
+  return Object.keys((shape?.items ?? shape)?.properties ?? {});
 }
 
 /** The schema of the value at `path`; undefined for an unknown key. */
-export function shapeAt(path: readonly (string | number)[]): ValueShape | undefined {
-  const parent = path.length === 1 ? DocumentSchema : PARENTS[String(path[0])];
-  const shapes = (parent?.properties ?? {}) as Record<string, ValueShape>;
-  const key = String(path.at(-1));
-  return Object.hasOwn(shapes, key) ? shapes[key] : undefined;
+export function shapeAt(path: readonly (string | number)[]): Shape | undefined {
+  return path.reduce<Shape | undefined>((shape, key) => {
+    if (typeof key === 'number') return shape?.items;
+    const { properties = {}, additionalProperties } = shape ?? {};
+    return Object.hasOwn(properties, key) ? properties[key] : additionalProperties || undefined;
+  }, ROOT);
 }
 
 /** The member of `names` closest to `name`, if it is close enough to be a typo. */
@@ -150,7 +175,9 @@ function finding(error: ErrorObject, root: unknown): SchemaFinding {
     const key = String(error.params['missingProperty']);
     return { path, message: `the key "${key}" is missing`, isAboutKey: false };
   }
-  const bad = JSON.stringify(error.data) ?? 'nothing';
+  const bad = SECRET_SECTIONS.has(path[0])
+    ? 'this value'
+    : (JSON.stringify(error.data) ?? 'nothing');
   const shown = bad.length > 80 ? `${bad.slice(0, 77)}…` : bad;
   return {
     path,
@@ -170,6 +197,7 @@ function unknownKey(path: readonly (string | number)[], key: string): SchemaFind
 
 function allowed(error: ErrorObject): string {
   const shape = (error.parentSchema ?? {}) as Record<string, unknown>;
+  if (typeof shape['expected'] === 'string') return shape['expected'];
   if (Array.isArray(shape['enum'])) {
     return `one of ${(shape['enum'] as unknown[]).map((v) => JSON.stringify(v)).join(', ')}`;
   }
@@ -183,9 +211,11 @@ function allowed(error: ErrorObject): string {
     case 'boolean':
       return 'true or false';
     case 'string':
-      return error.keyword === 'pattern' ? 'a host name or an IP address' : 'a non-empty string';
+      return error.keyword === 'maxLength'
+        ? `at most ${shape['maxLength']} characters`
+        : 'a non-empty string';
     case 'array':
-      return `a list of 1 to ${NODES_MAX} nodes, or their number`;
+      return 'a list';
     default:
       return 'a mapping of keys to values';
   }

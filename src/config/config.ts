@@ -9,11 +9,13 @@ import { dirname, join, sep } from 'node:path';
 import { LograftError } from '../base/errors.js';
 import { detectEncoding } from '../base/text-encoding.js';
 import type { NodeId } from '../base/units.js';
-import { isLoopback, isWildcard, normalHost, peerHost } from './addresses.js';
-import { type ParsedClusterFile, parseClusterFile } from './config-file.js';
+import { normalHost } from './addresses.js';
+import { checkNodes } from './check-nodes.js';
+import { parseClusterFile } from './config-file.js';
 import type { Override, Warn } from './config-overrides.js';
 import { overridesOf } from './config-overrides.js';
 import type { ClusterFile, NodeEntry } from './config-schema.js';
+import type { ParsedClusterFile } from './config-source.js';
 import {
   DEFAULT_BASE_PORT,
   DEFAULT_DATA_DIR,
@@ -22,6 +24,12 @@ import {
   PEER_PORT_SHIFT,
   packagedConfigFile,
 } from './defaults.js';
+import { cleartextWarnings, refuseOpenPorts } from './exposure.js';
+import { defaultListeners } from './listeners.js';
+import type { NodeConfig } from './node.js';
+import { resolveListeners } from './resolve-listeners.js';
+import { resolveSecurity } from './resolve-security.js';
+import { type SecurityConfig, withNodeId } from './security-config.js';
 import {
   type BrokerSettings,
   defaultSettings,
@@ -32,20 +40,7 @@ import { resolveUserPath } from './user-path.js';
 
 const DEFAULT_NODES: readonly NodeEntry[] = [{ id: 1 }, { id: 2 }, { id: 3 }];
 
-/** Listen and advertised addresses of a node. */
-export type NodeConfig = {
-  readonly id: NodeId;
-  /** Listen address. */
-  readonly host: string;
-  readonly kafkaPort: number;
-  readonly peerPort: number;
-  readonly httpPort: number;
-  /** What clients and peers connect to; never a wildcard address. */
-  readonly advertisedHost: string;
-  /** Kafka port advertised to clients. */
-  readonly advertisedPort: number;
-  readonly rack: string | null;
-};
+export type { NodeConfig };
 
 export type ClusterConfig = {
   readonly clusterName: string | null;
@@ -57,6 +52,7 @@ export type ClusterConfig = {
   readonly nodes: readonly NodeConfig[];
   /** Initial voters of the metadata group: the ids of `nodes`. */
   readonly voters: readonly NodeId[];
+  readonly security: SecurityConfig;
   readonly settings: BrokerSettings;
   /** Settings that were set explicitly, which DescribeConfigs reports as such. */
   readonly setNames: ReadonlySet<SettingName>;
@@ -77,34 +73,52 @@ export type LoadOptions = {
   readonly env: Readonly<Record<string, string | undefined>>;
   /** `k=v` as given to `--set`; later ones win. */
   readonly sets?: readonly string[] | undefined;
+  /** From other flags. They win over `sets`. */
+  readonly overrides?: readonly Override[];
   readonly dataDir?: string | undefined;
   /** Use nodes 1..N instead of the list in the file. */
   readonly nodeCount?: number | undefined;
   /** Derive every port from this one, ignoring the ports in the file. */
   readonly basePort?: number | undefined;
-  /** Allow listening on addresses other than loopback although there is no authentication yet. */
+  /** Allow ports without authentication on addresses other than loopback. */
   readonly isInsecure?: boolean | undefined;
-  /** Called for input that is ignored, such as an unknown variable. */
+  /** Called for input that is risky or ignored, such as an unknown variable. */
   readonly warn?: Warn;
 };
 
 /** Reads, overlays, validates and completes. Throws LograftError CONFIG_INVALID. */
 export function loadClusterConfig(options: LoadOptions): ClusterConfig {
   const configFile = findConfigFile(options.cwd, options.file);
-  const overrides = overridesOf(options.env, options.sets ?? [], options.warn);
-  const parsed = parseClusterFile(configFile, readConfigText(configFile), overrides, options.warn);
+  return clusterConfigOf(configFile, readConfigText(configFile), options);
+}
+
+/** Like {@link loadClusterConfig} for the text of a file, which need not exist. */
+export function clusterConfigOf(
+  configFile: string,
+  text: string,
+  options: LoadOptions,
+): ClusterConfig {
+  const overrides = [
+    ...overridesOf(options.env, options.sets ?? [], options.warn),
+    ...(options.overrides ?? []),
+  ];
+  const parsed = parseClusterFile(configFile, text, overrides, options.warn);
   const file = parsed.value;
-  const nodes = completeNodes(file, options);
+  const nodes = completeNodes(parsed, options);
   const settings: BrokerSettings = { ...defaultSettings(), ...file.settings };
   fitReplication(settings, nodes.length, overrides);
   checkSettings(settings, parsed);
-  checkNodes(nodes, parsed, options.isInsecure === true);
+  checkNodes(parsed, nodes);
+  const security = resolveSecurity(parsed, dirname(configFile));
+  if (options.isInsecure !== true) refuseOpenPorts(parsed, nodes, security.peers);
+  for (const warning of cleartextWarnings(parsed, nodes)) options.warn?.(warning);
   return {
     clusterName: file.clusterName ?? null,
     configFile,
     dataDir: dataDirectory(file, configFile, options),
     nodes,
     voters: nodes.map((node) => node.id),
+    security,
     settings,
     setNames: new Set(Object.keys(file.settings ?? {}) as SettingName[]),
   };
@@ -145,16 +159,18 @@ function readConfigText(path: string): string {
   }
 }
 
-function completeNodes(file: ClusterFile, options: LoadOptions): NodeConfig[] {
+function completeNodes(parsed: ParsedClusterFile, options: LoadOptions): NodeConfig[] {
+  const file = parsed.value;
   const listed = file.nodes ?? DEFAULT_NODES;
   // Ids and ports are counted from the same node, whether it is called 1 or 0.
   const firstId = listed.some(({ id }) => id === 0) ? 0 : 1;
   const entries = chosenEntries(listed, firstId, options.nodeCount);
   const basePort = options.basePort ?? file.basePort ?? DEFAULT_BASE_PORT;
   const isDerived = options.basePort !== undefined;
-  return entries
+  const nodes = entries
     .map((entry) => completeNode(entry, file, basePort + entry.id - firstId, isDerived))
     .sort((a, b) => a.id - b.id);
+  return resolveListeners({ parsed, nodes, firstId, isDerived });
 }
 
 function chosenEntries(entries: readonly NodeEntry[], firstId: number, count: number | undefined) {
@@ -171,19 +187,20 @@ function completeNode(
   port: number,
   isDerived: boolean,
 ): NodeConfig {
-  const host = normalHost(entry.host ?? file.host ?? DEFAULT_HOST);
+  const host = normalHost(withNodeId(entry.host ?? file.host ?? DEFAULT_HOST, entry.id));
   const own = isDerived ? { id: entry.id } : entry;
   const kafkaPort = own.kafkaPort ?? port;
-  return {
+  const node = {
     id: entry.id,
     host,
     kafkaPort,
     peerPort: own.peerPort ?? port + PEER_PORT_SHIFT,
     httpPort: own.httpPort ?? port + HTTP_PORT_SHIFT,
-    advertisedHost: entry.advertisedHost ?? host,
+    advertisedHost: withNodeId(entry.advertisedHost ?? host, entry.id),
     advertisedPort: own.advertisedPort ?? kafkaPort,
     rack: entry.rack ?? null,
   };
+  return { ...node, listeners: defaultListeners(node) };
 }
 
 /**
@@ -232,52 +249,6 @@ function checkSettings(settings: BrokerSettings, parsed: ParsedClusterFile): voi
   }
 }
 
-const PORT_HINT = 'choose other ports with --base-port or in cluster.yml';
-
-function checkNodes(
-  nodes: readonly NodeConfig[],
-  parsed: ParsedClusterFile,
-  isInsecure: boolean,
-): void {
-  const ids = new Set<number>();
-  const used = new Map<string, string>();
-  for (const node of nodes) {
-    const index = parsed.value.nodes?.findIndex((entry) => entry.id === node.id) ?? -1;
-    const where = (key: string) => parsed.where(['nodes', Math.max(index, 0), key]);
-    if (ids.has(node.id)) throw invalid(`${where('id')}: two nodes have the id ${node.id}`);
-    ids.add(node.id);
-    const hasOwnHost = parsed.value.nodes?.[index]?.host !== undefined;
-    checkHosts(node, hasOwnHost ? where('host') : parsed.where(['host']), isInsecure);
-    // Nodes that listen on every address are told apart by the host they advertise.
-    const machine = (isWildcard(node.host) ? peerHost(node) : node.host).toLowerCase();
-    for (const key of ['kafkaPort', 'peerPort', 'httpPort'] as const) {
-      const owner = `${key} of node ${node.id}`;
-      if (node[key] > 65_535) {
-        throw invalid(`${where(key)}: ${owner} would be ${node[key]}, above 65535`, PORT_HINT);
-      }
-      const other = used.get(`${machine}:${node[key]}`);
-      if (other !== undefined) {
-        throw invalid(`${where(key)}: ${node[key]} is both ${other} and ${owner}`, PORT_HINT);
-      }
-      used.set(`${machine}:${node[key]}`, owner);
-    }
-  }
-}
-
-function checkHosts(node: NodeConfig, where: string, isInsecure: boolean): void {
-  if (isWildcard(node.advertisedHost)) {
-    throw invalid(
-      `${where}: node ${node.id} listens on every address (${node.host}) and needs an ` +
-        'advertisedHost that clients and other nodes can reach',
-    );
-  }
-  if (isLoopback(node.host) || isInsecure) return;
-  throw invalid(
-    `${where}: node ${node.id} would listen on ${node.host}, which other hosts can reach`,
-    'there is no authentication: listen on 127.0.0.1, or accept the risk with --insecure',
-  );
-}
-
-function invalid(message: string, hint?: string): LograftError {
-  return new LograftError('CONFIG_INVALID', message, hint);
+function invalid(message: string): LograftError {
+  return new LograftError('CONFIG_INVALID', message);
 }

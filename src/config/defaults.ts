@@ -7,6 +7,8 @@ export const DEFAULT_BASE_PORT = 9092;
 /** Added to a node's default Kafka port. */
 export const PEER_PORT_SHIFT = 101;
 export const HTTP_PORT_SHIFT = 201;
+/** Likewise for further listeners, in their order, when all ports derive from --base-port. */
+export const LISTENER_PORT_SHIFTS = [20, 40, 60, 80, 120, 140, 160, 180] as const;
 
 /** The cluster.yml that ships with the package. */
 export function packagedConfigFile(): string {

@@ -5,13 +5,18 @@
  */
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { LograftError } from '../base/errors.js';
 import type { NodeId } from '../base/units.js';
 import { peerHost } from './addresses.js';
 import type { BrokerConfig, ClusterConfig } from './config.js';
+import { defaultListeners } from './listeners.js';
+import { NO_SECURITY } from './security-config.js';
 import { defaultSettings, type SettingName } from './settings.js';
 
 const FORMAT_VERSION = 1;
+/** Version 0.1.0 must refuse such a file: it would serve the same ports without security. */
+const SECURED_FORMAT_VERSION = 2;
 
 /** The configuration of one node. Throws CONFIG_INVALID if the cluster has no such node. */
 export function brokerConfig(cluster: ClusterConfig, nodeId: NodeId): BrokerConfig {
@@ -46,8 +51,11 @@ type Resolved = Omit<ClusterConfig, 'setNames'> & {
 
 /** Atomically replaces DIR/config.json. */
 export function writeResolvedConfig(cluster: ClusterConfig): void {
+  const isPlain =
+    isDeepStrictEqual(cluster.security, NO_SECURITY) &&
+    cluster.nodes.every((node) => isDeepStrictEqual(node.listeners, defaultListeners(node)));
   const resolved: Resolved = {
-    formatVersion: FORMAT_VERSION,
+    formatVersion: isPlain ? FORMAT_VERSION : SECURED_FORMAT_VERSION,
     ...cluster,
     setNames: [...cluster.setNames],
   };
@@ -61,8 +69,15 @@ export function writeResolvedConfig(cluster: ClusterConfig): void {
 export function readResolvedConfig(path: string): ClusterConfig {
   try {
     const { formatVersion, ...cluster } = JSON.parse(readFileSync(path, 'utf8')) as Resolved;
-    if (formatVersion !== FORMAT_VERSION) throw new Error(`format version ${formatVersion}`);
-    // A file written by an older release lacks the newer settings.
+    if (formatVersion !== FORMAT_VERSION && formatVersion !== SECURED_FORMAT_VERSION) {
+      throw new Error(`format version ${formatVersion}`);
+    }
+    // A file written by an older release lacks the newer keys and settings.
+    const security = cluster.security ?? NO_SECURITY;
+    const nodes = cluster.nodes.map((node) => ({
+      ...node,
+      listeners: node.listeners ?? defaultListeners(node),
+    }));
     const defaults = defaultSettings();
     // Unlike the default, this factor is known to fit the number of nodes.
     const factor = cluster.settings['offsets.topic.replication.factor'];
@@ -70,7 +85,7 @@ export function readResolvedConfig(path: string): ClusterConfig {
     const settings = { ...defaults, ...cluster.settings };
     // The folder may have been moved, or be a copy.
     const dataDir = dirname(resolve(path));
-    return { ...cluster, dataDir, settings, setNames: new Set(cluster.setNames) };
+    return { ...cluster, dataDir, nodes, security, settings, setNames: new Set(cluster.setNames) };
   } catch (cause) {
     const message = `cannot use ${path}: ${(cause as Error).message}`;
     throw new LograftError('CONFIG_INVALID', message, 'it is written by `lograft up`', { cause });

@@ -352,6 +352,19 @@ const CLIENT_SETTINGS = {
     { min: 0 },
     'Close a Kafka connection after this long without a request; 0 means no limit.',
   ),
+  'connections.max.reauth.ms': integer(
+    'ms',
+    0,
+    { min: 0 },
+    'A Kafka client must repeat its SASL login after this long; 0 means only when its token ' +
+      'expires.',
+  ),
+  'connection.failed.authentication.delay.ms': integer(
+    'ms',
+    100,
+    { min: 0, max: 5_000 },
+    'Delay before a wrong password or token is rejected.',
+  ),
   'fetch.max.bytes': integer(
     'bytes',
     55 * MIB,

@@ -433,7 +433,7 @@ export class ControlPlane {
       log,
       leaders: this.leaders,
       clock,
-      context: topics,
+      context: { ...topics, newSecret: () => Buffer.from(newUuid() + newUuid()) },
       ...settings,
       newClusterId: () => clusterId ?? newUuid(),
       logger,

@@ -22,6 +22,15 @@ export const CONFIG_VALUE_LENGTH_MAX = 1_000;
 export const CONFIGURED_GROUPS_MAX = 10_000;
 export const CONFIGURED_GROUP_ID_LENGTH_MAX = 1_000;
 
+/** Users, ACL bindings, entities with quotas, and each name in them. They bound the image. */
+export const USERS_MAX = 10_000;
+export const ACLS_MAX = 20_000;
+export const QUOTAS_MAX = 10_000;
+export const SECURITY_NAME_BYTES_MAX = 512;
+
+/** Filters times bindings in one deletion, which runs on the controller's event loop. */
+export const ACL_COMPARISONS_MAX = 2_000_000;
+
 /** One operation is one batch; larger requests are refused and can be split by the client. */
 export const METADATA_BATCH_BYTES_MAX = 1024 * 1024;
 

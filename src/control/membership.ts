@@ -7,7 +7,9 @@ import { LograftError } from '../base/errors.js';
 import type { VoterId } from '../base/partition-key.js';
 import { LEADER_NONE, type MonotonicMs, type NodeId, type Offset } from '../base/units.js';
 import type { Logger } from '../observability/logger.js';
+import { DEFAULT_LISTENER, needsListeners } from './image/endpoints.js';
 import type { ClusterImage } from './image/image.js';
+import { FEATURE_LEVEL_LISTENERS } from './image/records.js';
 import { REGISTRATION_RETRY_MS, UNADMITTED_RETRY_MS } from './limits.js';
 import type { HeartbeatMessage } from './messages.js';
 import type { ControlResult, RegisterBrokerOp } from './operations.js';
@@ -42,6 +44,11 @@ export class Membership {
   readonly #options: MembershipOptions;
   #registration: Registration = 'pending';
   #isRegistering = false;
+  #featureLevel = 0;
+  /** The process registered before its image had the feature level, so it registers again. */
+  #needsListeners = false;
+  /** It stays fenced while the clients of its named listeners could not find it. */
+  #mustStayFenced = false;
   #registerAtMs: MonotonicMs = -Infinity;
   #heartbeatAtMs: MonotonicMs = -Infinity;
   #isReady = false;
@@ -84,8 +91,20 @@ export class Membership {
     const known = image.brokers.get(self.nodeId);
     const isOurs =
       known?.directoryId === self.directoryId && known.incarnation === broker.incarnation;
+    this.#featureLevel = image.featureLevel;
+    const needed = isOurs && broker.listeners !== undefined && needsListeners(image, self.nodeId);
+    this.#mustStayFenced = needed && known.isFenced && this.#hasNamedListeners();
+    if (needed !== this.#needsListeners) {
+      this.#needsListeners = needed;
+      this.#registerAtMs = -Infinity;
+      this.heartbeatSoon();
+    }
     if (isOurs === (this.#registration === 'registered')) return;
     this.#registration = isOurs ? 'registered' : 'pending';
+    if (isOurs && image.featureLevel < FEATURE_LEVEL_LISTENERS && this.#hasNamedListeners()) {
+      const message = 'only the listener "kafka" is advertised until all nodes are upgraded';
+      this.#options.logger.warn({ featureLevel: image.featureLevel }, message);
+    }
     this.heartbeatSoon();
     this.#options.onState();
   }
@@ -95,16 +114,25 @@ export class Membership {
     this.#maybeHeartbeat(nowMs);
   }
 
+  #hasNamedListeners(): boolean {
+    const { listeners = [] } = this.#options.broker;
+    return listeners.some(
+      ({ name, protocol }) => protocol === 'kafka' && name !== DEFAULT_LISTENER,
+    );
+  }
+
   #maybeRegister(nowMs: MonotonicMs): void {
     const { self, broker, controllerId, register } = this.#options;
-    if (this.#registration === 'registered' || this.#isRegistering) return;
-    if (controllerId() === LEADER_NONE) return;
+    if (this.#registration === 'registered' && !this.#needsListeners) return;
+    if (this.#isRegistering || controllerId() === LEADER_NONE) return;
     const isStranger = this.#registration === 'stranger';
     const pauseMs = isStranger ? UNADMITTED_RETRY_MS : REGISTRATION_RETRY_MS;
     if (nowMs - this.#registerAtMs < pauseMs) return;
     this.#registerAtMs = nowMs;
     this.#isRegistering = true;
-    register({ kind: 'registerBroker', ...self, ...broker }, (result) => {
+    const { listeners: _listeners, ...basic } = broker;
+    const fields = this.#featureLevel >= FEATURE_LEVEL_LISTENERS ? broker : basic;
+    register({ kind: 'registerBroker', ...self, ...fields }, (result) => {
       this.#isRegistering = false;
       if (!(result instanceof LograftError)) {
         if (result.value.isStranger) this.#onNotAdmitted(result.value.message);
@@ -136,7 +164,7 @@ export class Membership {
       incarnation: broker.incarnation,
       appliedOffset: this.#options.appliedOffset(),
       reconciledOffset: this.#reconciledOffset,
-      isReady: this.#isReady,
+      isReady: this.#isReady && !this.#mustStayFenced,
       featureLevelMax,
     });
     if (isSent) this.#heartbeatAtMs = nowMs;

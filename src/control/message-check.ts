@@ -21,6 +21,7 @@ import {
 import { isUuidText } from '../base/uuid.js';
 import type { ControlMessage } from './messages.js';
 import type { ControlOp } from './operations.js';
+import { SECURITY_OP_CHECKS } from './security-check.js';
 
 const endpoint = shape({ host: isText, port: isCount });
 const assignments = orNull(listOf(listOf(isInteger)));
@@ -65,6 +66,9 @@ const op = oneOf({
     peer: endpoint,
     rack: orNull(isText),
     shards: isCount,
+    listeners: optional(
+      listOf(shape({ name: isText, protocol: isText, tls: isFlag, advertised: endpoint })),
+    ),
   }),
   allocateProducerIds: shape({ nodeId: isCount }),
   movePartitions: shape({
@@ -78,6 +82,7 @@ const op = oneOf({
   replaceNode: shape({ nodeId: isCount, directoryId: isUuidText }),
   unregisterBroker: shape({ nodeId: isCount }),
   describeQuorum: isAnything,
+  ...SECURITY_OP_CHECKS,
 } satisfies Record<ControlOp['kind'], Check>);
 
 const answer = oneOf({

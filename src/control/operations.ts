@@ -4,9 +4,11 @@
  */
 import type { VoterId } from '../base/partition-key.js';
 import type { DirectoryId, LeaderEpoch, NodeId, Offset, TopicId, WallMs } from '../base/units.js';
-import type { Endpoint } from './image/records.js';
+import type { AclBinding } from '../security/acl/acl-binding.js';
+import { type AdvertisedListener, type Endpoint } from './image/records.js';
+import type { SecurityOp } from './security-operations.js';
 
-/** The errors that the controller returns. */
+/** The errors of controller operations. The service layer adds the authorization errors. */
 export type ControlError =
   | 'INVALID_TOPIC_EXCEPTION'
   | 'TOPIC_ALREADY_EXISTS'
@@ -18,16 +20,27 @@ export type ControlError =
   | 'INVALID_CONFIG'
   | 'INVALID_REQUEST'
   | 'POLICY_VIOLATION'
+  | `${'TOPIC' | 'GROUP' | 'CLUSTER'}_AUTHORIZATION_FAILED`
   | 'DUPLICATE_BROKER_REGISTRATION'
   | 'STALE_BROKER_EPOCH'
   | 'BROKER_ID_NOT_REGISTERED'
   | 'NO_REASSIGNMENT_IN_PROGRESS'
+  | 'RESOURCE_NOT_FOUND'
+  | 'DUPLICATE_RESOURCE'
+  | 'UNACCEPTABLE_CREDENTIAL'
+  | 'UNSUPPORTED_SASL_MECHANISM'
   | 'UNSUPPORTED_VERSION';
 
 export type Refusal = { readonly error: ControlError; readonly message: string | null };
 
 /** `error: null` means success. */
 export type Outcome = { readonly error: ControlError | null; readonly message: string | null };
+
+export const SUCCESS: Outcome = { error: null, message: null };
+
+export function invalidRequest(message: string | null): Refusal {
+  return { error: 'INVALID_REQUEST', message };
+}
 
 export type NewTopic = {
   readonly name: string;
@@ -103,6 +116,8 @@ export type RegisterBrokerOp = {
   readonly peer: Endpoint;
   readonly rack: string | null;
   readonly shards: number;
+  /** Omitted below feature level 3: an older controller would copy them into its record. */
+  readonly listeners?: readonly AdvertisedListener[];
 };
 
 export type AllocateProducerIdsOp = {
@@ -149,7 +164,8 @@ export type DecidedOp =
   | AllocateProducerIdsOp
   | MovePartitionsOp
   | ReplaceNodeOp
-  | UnregisterBrokerOp;
+  | UnregisterBrokerOp
+  | SecurityOp;
 
 export type CreatedTopic = Outcome & {
   readonly name: string;
@@ -205,6 +221,12 @@ export type ControlResults = {
   replaceNode: Outcome & { readonly partitions: number };
   unregisterBroker: Outcome;
   describeQuorum: MetadataQuorumStatus;
+  /** One result per distinct user. */
+  alterUsers: readonly NamedOutcome[];
+  storeInitialUsers: readonly NamedOutcome[];
+  createAcls: readonly Outcome[];
+  deleteAcls: readonly (Outcome & { readonly deleted: readonly AclBinding[] })[];
+  alterQuotas: readonly Outcome[];
 };
 
 export type ControlResult<K extends ControlOp['kind']> = {

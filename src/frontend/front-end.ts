@@ -5,22 +5,16 @@
  */
 import type { Socket } from 'node:net';
 import type { TimerClock } from '../base/clock.js';
-import type { BrokerConfig, NodeConfig } from '../config/config.js';
+import type { BrokerConfig } from '../config/config.js';
 import type { ConnectionId, Sockets } from '../native/sockets.js';
 import type { Logger } from '../observability/logger.js';
 import type { ShardCounters } from '../observability/shard-counters.js';
 import type { MainService, ShardService } from '../service/service.js';
-import type { Listener, Session } from '../service/session.js';
+import type { Session } from '../service/session.js';
 
 export type FrontEnd = {
   /** Appears in metric labels, log lines and the status document. */
   readonly protocol: string;
-  /** The protocol's name in error messages. */
-  readonly title: string;
-  /** The port to listen on; null disables the front end on that node. */
-  port(node: Pick<NodeConfig, 'id' | 'host' | 'kafkaPort' | 'httpPort'>): number | null;
-  /** Defaults to the listen port. */
-  advertisedPort?(node: NodeConfig): number;
   /** Loads the code at startup instead of on the first connection. */
   readonly isPreloaded?: boolean;
   /** Imports the class that each shard instantiates. */
@@ -37,9 +31,10 @@ export type ShardHost = {
   readonly sockets: Sockets;
   /**
    * Moves a connection with no pending output to the main thread, with its session and unprocessed
-   * input. Returns false if it has already closed; only then does `onClosed` follow.
+   * input, which the caller must own and not use again. Returns false if the connection has already
+   * closed; only then does `onClosed` follow.
    */
-  moveToMain(id: ConnectionId, unread: Uint8Array): boolean;
+  moveToMain(id: ConnectionId, session: Session, unread: Uint8Array): boolean;
 };
 
 export type ShardFrontEnd = {
@@ -72,15 +67,3 @@ export type MainFrontEnd = {
   /** Finishes the requests in progress. The broker then destroys the remaining sockets. */
   close(): Promise<void>;
 };
-
-/** The front end's listener on a node; null if it is disabled there. */
-export function listenerOf(frontEnd: FrontEnd, node: NodeConfig): Listener | null {
-  const port = frontEnd.port(node);
-  if (port === null) return null;
-  return {
-    name: frontEnd.protocol,
-    protocol: frontEnd.protocol,
-    address: { host: node.host, port },
-    advertised: { host: node.advertisedHost, port: frontEnd.advertisedPort?.(node) ?? port },
-  };
-}

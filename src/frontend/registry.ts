@@ -1,20 +1,18 @@
-/** The protocols that a broker serves. To add one, create its folder and register it here. */
+/**
+ * The protocols that a broker serves. To add one, create its folder, register it here, and name it
+ * in config/listeners.ts.
+ */
 import type { FrontEnd } from './front-end.js';
 
 export const FRONT_ENDS: readonly FrontEnd[] = [
   {
     protocol: 'kafka',
-    title: 'Kafka',
-    port: (node) => node.kafkaPort,
-    advertisedPort: (node) => node.advertisedPort,
     // The CLI needs this port during an upgrade, when the running version's files are already gone.
     isPreloaded: true,
     loadShard: async () => (await import('./kafka/kafka-front-end.js')).KafkaFrontEnd,
   },
   {
     protocol: 'http',
-    title: 'HTTP',
-    port: (node) => node.httpPort,
     // The fast path keeps working during an upgrade. Fastify loads on the first request for it.
     isPreloaded: true,
     loadShard: async () =>

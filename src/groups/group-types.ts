@@ -38,6 +38,7 @@ export type GroupError =
   | 'INVALID_PRODUCER_ID_MAPPING'
   | 'INVALID_TXN_STATE'
   | 'TRANSACTION_ABORTABLE'
+  | `${'GROUP' | 'TOPIC' | 'TRANSACTIONAL_ID'}_AUTHORIZATION_FAILED`
   | 'GROUP_SUBSCRIBED_TO_TOPIC';
 
 /** Names as Kafka's tools print them. */
@@ -289,6 +290,10 @@ export function joinFailure(error: GroupError, memberId: string): JoinResponse {
 
 export function syncFailure(error: GroupError): SyncResponse {
   return { error, protocolType: null, protocolName: null, assignment: EMPTY_BYTES };
+}
+
+export function describeGroupFailure(groupId: string, error: GroupError): DescribedGroup {
+  return { error, groupId, groupState: '', protocolType: '', protocolData: '', members: [] };
 }
 
 /** Maps a partition's append error to the error that a group client receives. */

@@ -13,8 +13,9 @@ import {
   readBatchHeader,
 } from '../records/batch.js';
 import { BatchFilter } from '../records/batch-filter.js';
-import { FrameSocket } from '../client/frame-socket.js';
+import { isDenial } from '../client/errors.js';
 import type { ConsumeJob, ConsumeLane, JobEvents, JobResult, Recovery } from './jobs.js';
+import { type LaneSocket, openLaneSocket } from './lane-socket.js';
 import { Meter } from './meter.js';
 import { reopen } from './reopen.js';
 import { FETCH_VERSION, fetchFrame, readResponse } from './requests.js';
@@ -63,7 +64,7 @@ class LaneReader {
   readonly #context: LaneContext;
   #lane: ConsumeLane;
   readonly #header = emptyHeader();
-  #connection: FrameSocket | null = null;
+  #connection: LaneSocket | null = null;
   /** Offset of the next record to read. */
   #position: number;
   #correlationId = 0;
@@ -100,8 +101,8 @@ class LaneReader {
     if (this.#sentMs === Infinity) this.#onEnd();
   }
 
-  #connect(lane: ConsumeLane): Promise<FrameSocket> {
-    return FrameSocket.open(lane.address, {
+  #connect(lane: ConsumeLane): Promise<LaneSocket> {
+    return openLaneSocket(lane.address, this.#context.job.security, {
       onFrame: (bytes, start, end) => this.#onFrame(bytes, start, end),
       onClosed: (reason) => this.#failConnection(reason),
     });
@@ -179,9 +180,9 @@ class LaneReader {
 
   /** Records a fault and reconnects if the job allows it. */
   #failConnection(reason: string): void {
-    if (this.#context.recovery === null) return this.#abandon(reason);
+    if (this.#context.recovery === null || isDenial(reason)) return this.#abandon(reason);
     this.#context.meter.fault(reason);
-    void this.#recover(this.#context.recovery);
+    this.#recover(this.#context.recovery).catch((error: Error) => this.#abandon(error.message));
   }
 
   async #recover(recovery: Recovery<ConsumeLane>): Promise<void> {

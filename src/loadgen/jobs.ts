@@ -1,5 +1,6 @@
 /** Load generator jobs and results. They are plain objects, sent between processes as JSON. */
 import type { Address } from '../client/address.js';
+import type { ClientSecurity } from '../client/security.js';
 
 /** A partition and its leader's address. Each lane has its own connection. */
 export type Lane = { readonly partition: number; readonly address: Address };
@@ -14,6 +15,7 @@ export type ProduceJob = {
   readonly kind: 'produce';
   readonly topic: string;
   readonly lanes: readonly ProduceLane[];
+  readonly security?: ClientSecurity | undefined;
   /** In-flight requests per lane: constant in a closed loop, a limit in an open loop. */
   readonly inFlight: number;
   readonly recordsPerBatch: number;
@@ -35,6 +37,7 @@ export type ConsumeJob = {
   readonly kind: 'consume';
   readonly topic: string;
   readonly lanes: readonly ConsumeLane[];
+  readonly security?: ClientSecurity | undefined;
   readonly fetchBytes: number;
   readonly window: Window;
   /** If set, the job stops after this many records in total and `window` is ignored. */

@@ -5,8 +5,9 @@
  */
 import { ERROR, errorInfo } from '../protocol/kafka/errors.js';
 import { produceApi } from '../protocol/kafka/messages/produce.js';
-import { FrameSocket } from '../client/frame-socket.js';
+import { isDenial } from '../client/errors.js';
 import type { JobEvents, JobResult, ProduceJob, ProduceLane, Recovery } from './jobs.js';
+import { type LaneSocket, openLaneSocket } from './lane-socket.js';
 import { Meter } from './meter.js';
 import { Pace } from './pace.js';
 import { reopen } from './reopen.js';
@@ -70,7 +71,7 @@ class LaneWriter {
   readonly #partitions: Int32Array;
   /** Partition → lowest valid base offset of the next response. */
   readonly #nextOffsets = new Map<number, number>();
-  #connection: FrameSocket | null = null;
+  #connection: LaneSocket | null = null;
   /** Requests sent and answered so far; their difference is in flight. Also correlation ids. */
   #sent = 0;
   #completed = 0;
@@ -126,8 +127,8 @@ class LaneWriter {
     this.#sendAll();
   }
 
-  #connect(lane: ProduceLane): Promise<FrameSocket> {
-    return FrameSocket.open(lane.address, {
+  #connect(lane: ProduceLane): Promise<LaneSocket> {
+    return openLaneSocket(lane.address, this.#context.job.security, {
       onFrame: (bytes, start, end) => this.#onFrame(bytes, start, end),
       onClosed: (reason) => this.#failConnection(reason),
     });
@@ -203,7 +204,8 @@ class LaneWriter {
 
   #resume(): void {
     if (!this.#needsReconnect) this.#sendAll();
-    else if (this.#completed === this.#sent) void this.#recover();
+    else if (this.#completed === this.#sent)
+      this.#recover().catch((error: Error) => this.#abandon(error.message));
   }
 
   #checkTime(): void {
@@ -216,7 +218,7 @@ class LaneWriter {
 
   /** Handles a failed request on a healthy connection. */
   #failRequest(reason: string): void {
-    if (this.#context.recovery === null) return this.#abandon(reason);
+    if (this.#context.recovery === null || isDenial(reason)) return this.#abandon(reason);
     this.#context.meter.fault(reason);
     this.#completed += 1;
     this.#lastActivityMs = performance.now();
@@ -232,7 +234,7 @@ class LaneWriter {
     meter.fault(reason, Math.max(1, this.#sent - this.#completed));
     this.#completed = this.#sent;
     this.#needsReconnect = true;
-    void this.#recover();
+    this.#recover().catch((error: Error) => this.#abandon(error.message));
   }
 
   async #recover(): Promise<void> {

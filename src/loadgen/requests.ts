@@ -16,7 +16,7 @@ import { measureRecord, recordBytes } from '../records/record-writer.js';
 export const PRODUCE_VERSION = 8;
 export const FETCH_VERSION = 11;
 
-const CLIENT_ID = 'lograft-bench';
+export const CLIENT_ID = 'lograft-bench';
 /** Follows the length (4), API key (2) and version (2). */
 const AT_CORRELATION_ID = 8;
 /** Sentinel that locates the partition field. No earlier field can contain these bytes. */

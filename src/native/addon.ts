@@ -80,6 +80,10 @@ export type NativeAddon = {
   syncFile(fd: number): void;
   lockFile(path: string): number;
   unlockFile(fd: number): void;
+  closeDescriptor(fd: number): void;
+  duplicateDescriptor(fd: number): number;
+  readResident: NativeAddon['readAt'];
+  socketPair(ends: Int32Array): void;
   syncDirectory(path: string): void;
   freeBytes(path: string): number;
   uniqueMountId(path: string): string;

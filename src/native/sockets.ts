@@ -14,6 +14,7 @@ import { native } from './addon.js';
 import type { NativeHandle } from './addon.js';
 import { type SocketCounters, toCounters } from './socket-counters.js';
 import { NATIVE_CONSTANTS } from './constants.js';
+import type { StartTlsOptions } from './start-tls.js';
 import { reportUncaught } from './uncaught.js';
 
 const { EVENTS_MAX, EVENT_STRIDE, SOCKET_COUNTER_COUNT } = NATIVE_CONSTANTS;
@@ -27,6 +28,10 @@ const OUTSIDE_TURN = -1;
 const NO_CONNECTION: ConnectionId = -1;
 /** Frame buffers up to this size are reused. */
 const BIG_FRAME_KEEP_MAX = 4 * 1024 * 1024;
+
+/** The first two bytes of a TLS connection. As a frame length, they exceed any usual limit. */
+export const TLS_HELLO_START = 0x1603;
+export const TLS_ON_PLAINTEXT = 'TLS on a plaintext port';
 
 /** Event kinds. The values must match the C++ enum. */
 const EVENT_FRAME = 0;
@@ -62,7 +67,13 @@ export type SocketHandler = {
 };
 
 /** The public interface of {@link SocketLayer}, so that tests can supply in-memory connections. */
-export type Sockets = Pick<SocketLayer, keyof SocketLayer>;
+export type Sockets = Pick<SocketLayer, keyof SocketLayer> & {
+  /**
+   * Starts TLS on an open connection, which continues under the returned id with default limits.
+   * The caller enforces a handshake deadline. Throws like `detach`. Absent without a certificate.
+   */
+  startTls?(connId: ConnectionId, options: StartTlsOptions): ConnectionId;
+};
 
 export type SocketLayerOptions = {
   /** Bytes read before TypeScript is entered; larger costs cache misses. */
@@ -355,8 +366,8 @@ export class SocketLayer {
 }
 
 /** Has the same code as the native error for a closed connection. */
-function notConnected(): NodeJS.ErrnoException {
-  return Object.assign(new Error('ENOTCONN: the socket layer is closed, detach'), {
+export function notConnected(): NodeJS.ErrnoException {
+  return Object.assign(new Error('ENOTCONN: the connection is closed, detach'), {
     code: 'ENOTCONN',
   });
 }
@@ -373,6 +384,7 @@ function closeReason(reason: number, first: number, second: number): string {
     case 1:
       return 'peer closed';
     case 2:
+      if (first >>> 16 === TLS_HELLO_START) return TLS_ON_PLAINTEXT;
       return `frame too large (${first} > ${second})`;
     case 3:
       return 'negative frame length';

@@ -46,11 +46,35 @@ const REQUESTS = {
     unit: 'seconds',
     help: 'Duration of HTTP requests served by a shard: produces, reads and whole streams.',
   },
+  lograft_quota_violations_total: {
+    type: 'counter',
+    labels: ['quota'],
+    unit: 'count',
+    help: 'Writes and reads that exceeded a quota, and connections that a quota refused.',
+  },
+  lograft_peer_authentication_failures_total: {
+    type: 'counter',
+    labels: ['cause'],
+    unit: 'count',
+    help: 'Failed handshakes with other nodes: method, secret, tls, identity or incomplete.',
+  },
   lograft_refused_total: {
     type: 'counter',
     labels: ['what'],
     unit: 'count',
     help: 'Connections rejected for exceeding the limit or sending a malformed request.',
+  },
+  lograft_authorization_denials_total: {
+    type: 'counter',
+    labels: ['resource'],
+    unit: 'count',
+    help: 'Operations denied by ACLs, by resource type.',
+  },
+  lograft_authentications_total: {
+    type: 'counter',
+    labels: ['result'],
+    unit: 'count',
+    help: 'SASL and uncached HTTP logins: success, failure, unavailable (retriable) or timeout.',
   },
   lograft_connections: {
     type: 'gauge',
@@ -63,6 +87,18 @@ const REQUESTS = {
     labels: ['door', 'thread'],
     unit: 'count',
     help: 'Connection limit of the thread: its share of max.connections.',
+  },
+  lograft_tls_certificate_expiry_timestamp_seconds: {
+    type: 'gauge',
+    labels: ['file'],
+    unit: 'seconds',
+    help: 'Unix time of the earliest expiry in the loaded cert, ca or clientCa file.',
+  },
+  lograft_tls_reload_failed: {
+    type: 'gauge',
+    labels: [],
+    unit: '0 or 1',
+    help: 'Whether the TLS files on disk are invalid, so that earlier ones are still in use.',
   },
   lograft_queue_length: {
     type: 'gauge',

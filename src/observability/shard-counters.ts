@@ -32,6 +32,14 @@ export const ELECTION_REASONS = [
 export const GC_KINDS = ['minor', 'major', 'incremental', 'weakcb'] as const;
 /** Why a listener closed a connection: the connection limit, or a malformed request. */
 export const REFUSALS = ['kafka-connection', 'kafka-request', 'http-connection'] as const;
+export const PROTECTED_RESOURCES = ['TOPIC', 'GROUP', 'CLUSTER', 'TRANSACTIONAL_ID'] as const;
+export const QUOTA_KINDS = [
+  'producer_byte_rate',
+  'consumer_byte_rate',
+  'max_connections',
+  'connection_creation_rate',
+] as const;
+export const LOGIN_RESULTS = ['success', 'failure', 'unavailable', 'timeout'] as const;
 export const HTTP_KINDS = ['produce', 'stream', 'records'] as const;
 /** Described in `repairs.ts`. */
 export const REPAIR_KINDS = [
@@ -46,6 +54,7 @@ export const REPAIR_KINDS = [
   'prefix',
 ] as const;
 export const COMPACTION_EVENTS = ['cleaned', 'failed', 'installed'] as const;
+export const PEER_AUTH_FAILURES = ['method', 'secret', 'tls', 'identity', 'incomplete'] as const;
 /** Kafka APIs are indexed by their position in the API list. */
 const KAFKA_APIS_MAX = 64;
 
@@ -57,6 +66,10 @@ const FIELDS = {
   gcPauses: counters(GC_KINDS),
   gcMs: counters(GC_KINDS),
   refusals: counters(REFUSALS),
+  denials: counters(PROTECTED_RESOURCES),
+  quotaViolations: counters(QUOTA_KINDS),
+  peerAuthFailures: counters(PEER_AUTH_FAILURES),
+  logins: counters(LOGIN_RESULTS),
   repairs: counters(REPAIR_KINDS),
   compactions: counters(COMPACTION_EVENTS),
   syncs: histograms(1),
@@ -72,6 +85,10 @@ export type CounterField =
   | 'gcPauses'
   | 'gcMs'
   | 'refusals'
+  | 'denials'
+  | 'quotaViolations'
+  | 'peerAuthFailures'
+  | 'logins'
   | 'repairs'
   | 'compactions';
 export type HistogramField = Exclude<Field, CounterField>;

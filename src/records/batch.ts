@@ -196,6 +196,10 @@ export function codecOf(bytes: Uint8Array, start = 0): number {
   return readInt16(bytes, start + AT_ATTRIBUTES) & CODEC_MASK;
 }
 
+export function isTransactionalBatch(bytes: Uint8Array, start: number): boolean {
+  return (readInt16(bytes, start + AT_ATTRIBUTES) & TRANSACTIONAL_BIT) !== 0;
+}
+
 /** Copies a batch with a recompressed payload, updating its codec, length and CRC. */
 export function replaceBatchPayload(
   batch: Uint8Array,

@@ -52,6 +52,9 @@ import type {
   Respond,
   TransactionFilter,
 } from '../transactions/transaction-types.js';
+import type { Authorizer } from './access/authorizer.js';
+import type { Authenticator } from '../security/sasl/authenticator.js';
+import type { UsageTable } from '../security/quota/usage-table.js';
 
 /** The broker settings that front ends read. */
 export type ServiceSettings = {
@@ -71,6 +74,8 @@ export type ServiceSettings = {
   readonly isRackAware: boolean;
   /** http.v2.commit.plus.one */
   readonly isV2CommitPlusOne: boolean;
+  /** authorization.enabled */
+  readonly hasAuthorization: boolean;
   /** The highest feature level that this version supports. Not configurable. */
   readonly featureLevelMax: number;
 };
@@ -115,6 +120,9 @@ export type Backend = {
   readonly settings: ServiceSettings;
   readonly configs: ConfigReader;
   readonly counters: ShardCounters;
+  readonly quotaUsage: UsageTable;
+  readonly authenticator: Authenticator;
+  readonly authorizer: Authorizer;
   image(): ClusterImage;
   isCurrent(): boolean;
   leaders(): LeaderTable;
@@ -123,7 +131,7 @@ export type Backend = {
   partition(key: PartitionKey): PartitionAccess;
   leader(key: PartitionKey): PartitionAccess;
   control(operation: ControlOp, timeoutMs: number): Promise<unknown>;
-  status(): Promise<string>;
+  status(listener: string): Promise<string>;
 };
 
 export type ShardBackend = Omit<Backend, 'partition'> & {

@@ -8,7 +8,7 @@ import type { Refusal } from '../control/operations.js';
 import { LograftError } from '../base/errors.js';
 import { OFFSETS_BATCH_BYTES_MAX } from '../groups/limits.js';
 import { TRANSACTION_BATCH_BYTES_MAX } from '../transactions/limits.js';
-import type { Service } from './service.js';
+import type { Backend } from './backend.js';
 import { hasTransactions } from './transaction-lookup.js';
 
 /** Why a client may not create a topic of this name; null when the controller is to decide. */
@@ -25,7 +25,7 @@ const SEGMENT_BYTES = '104857600';
 
 type Layout = { partitions: number; replicationFactor: number; batchBytesMax: number };
 
-export function ensureOffsetsTopic(context: Service): Promise<void> {
+export function ensureOffsetsTopic(context: Backend): Promise<void> {
   return ensureTopic(context, OFFSETS_TOPIC, {
     partitions: context.settings.offsetsPartitions,
     replicationFactor: context.settings.offsetsReplicationFactor,
@@ -34,7 +34,7 @@ export function ensureOffsetsTopic(context: Service): Promise<void> {
 }
 
 /** Every release has reserved the name, so an existing topic is never a user's. */
-export async function ensureTransactionsTopic(context: Service): Promise<void> {
+export async function ensureTransactionsTopic(context: Backend): Promise<void> {
   if (!hasTransactions(context.image())) return;
   await ensureTopic(context, TRANSACTIONS_TOPIC, {
     partitions: context.settings.transactionsPartitions,
@@ -43,7 +43,7 @@ export async function ensureTransactionsTopic(context: Service): Promise<void> {
   });
 }
 
-async function ensureTopic(context: Service, name: string, layout: Layout): Promise<void> {
+async function ensureTopic(context: Backend, name: string, layout: Layout): Promise<void> {
   if (context.image().topics.has(name)) return;
   const { partitions, replicationFactor, batchBytesMax } = layout;
   // Coordinators need these settings, regardless of the broker's topic defaults.

@@ -2,6 +2,10 @@
  * The service layer: the broker's operations, bound to one session. Front ends never see a backend,
  * so every client write, read, group call and admin call passes through a method of this file.
  * Rules that hold for all protocols, such as authorization and quotas, belong here.
+ *
+ * Every operation authorizes itself. A denial is the error of its result, or an AccessDenied
+ * rejection. Only `image`, `leaders` and `configs` are unfiltered: a front end checks `access`
+ * before it reveals their contents, including whether a topic exists.
  */
 import type { TimerClock } from '../base/clock.js';
 import type { PartitionKey } from '../base/partition-key.js';
@@ -10,14 +14,16 @@ import type { ClusterImage } from '../control/image/image.js';
 import type { LeaderTable } from '../control/image/leader-table.js';
 import type { ControlOp, ControlResult } from '../control/operations.js';
 import type { ListGroupsRequest, ListGroupsResponse } from '../groups/group-types.js';
-import type {
-  Acks,
-  DeleteOutcome,
-  LocalPartition,
-  PartitionError,
-  ProduceOptions,
-  ProduceOutcome,
-  TransactionMarker,
+import {
+  type Acks,
+  type DeleteOutcome,
+  deleteFailure,
+  type PartitionError,
+  type ProduceOptions,
+  type ProduceOutcome,
+  type ProducersResult,
+  produceFailure,
+  type TransactionMarker,
 } from '../partition/access.js';
 import type { RecordDone, WaitingBlocks } from '../partition/turn-batches.js';
 import type { RecordInput } from '../records/batch.js';
@@ -38,18 +44,29 @@ import type {
 } from './backend.js';
 import type { BatchSearch, RecordAtQuery } from './record-at.js';
 import type { Session } from './session.js';
+import { Access } from './access/access.js';
+import { authorizeControl } from './access/control-rules.js';
+import { planGroupCall, visibleGroups } from './access/group-rules.js';
+import {
+  guardReader,
+  markerDenial,
+  partitionDenial,
+  type PartitionReader,
+  transactionalWriteDenial,
+} from './access/partition-rules.js';
+import { transactionDenial, withVisibleTopics } from './access/transaction-rules.js';
+import { ensureOffsetsTopic, ensureTransactionsTopic } from './internal-topics.js';
+import type { Authenticator } from '../security/sasl/authenticator.js';
+import { SessionQuota } from './quota/session-quota.js';
 
 /** Lacks the partition's `isInternal` option: clients never write to internal topics. */
 type PublishOptions = { readonly acks: Acks; readonly timeoutMs: number };
 
-export type PartitionReader = Pick<
-  LocalPartition,
-  'fetch' | 'extent' | 'onAdvance' | 'offsetFor' | 'epochEnd'
->;
-
 /** The operations that are available on every thread. */
 export class Service<B extends Backend = Backend> {
   readonly session: Session;
+  readonly access: Access;
+  readonly quota: SessionQuota;
   readonly nodeId: NodeId;
   readonly clock: TimerClock;
   readonly settings: ServiceSettings;
@@ -59,10 +76,24 @@ export class Service<B extends Backend = Backend> {
   constructor(backend: B, session: Session) {
     this.backend = backend;
     this.session = session;
+    this.access = new Access(backend.authorizer, session);
+    const isSuperUser = backend.settings.hasAuthorization && this.access.isUnrestricted;
+    this.quota = new SessionQuota(backend, session.principal, isSuperUser);
     this.nodeId = backend.nodeId;
     this.clock = backend.clock;
     this.settings = backend.settings;
     this.configs = backend.configs;
+  }
+
+  /** Checks credentials. Pass the principal of a login to {@link withPrincipal}. */
+  get authenticator(): Authenticator {
+    return this.backend.authenticator;
+  }
+
+  /** A service of the same kind for this connection, acting as another principal. */
+  withPrincipal(principal: string | null): this {
+    const Kind = this.constructor as new (backend: B, session: Session) => this;
+    return new Kind(this.backend, { ...this.session, principal });
   }
 
   image(): ClusterImage {
@@ -95,16 +126,23 @@ export class Service<B extends Backend = Backend> {
     options: PublishOptions & Pick<ProduceOptions, 'transaction'>,
     done: (outcome: ProduceOutcome) => void,
   ): void {
+    const transactionalId = options.transaction?.transactionalId ?? null;
+    const denial =
+      transactionalWriteDenial(this.access, bytes, start, length, transactionalId) ??
+      partitionDenial(this.access, 'WRITE', key);
+    if (denial !== null) return done(produceFailure(denial, null));
+    this.quota.charge('produce', length);
     this.backend.partition(key).produce(bytes, start, length, options, done);
   }
 
   /** Read access to the leader on any node. Without a leader, reads fail with NOT_LEADER. */
   leader(key: PartitionKey): PartitionReader {
-    return this.backend.leader(key);
+    return guardReader(this.access, key, this.backend.leader(key));
   }
 
-  /** Accounts for records that were sent to the client. */
-  sent(topicId: TopicId, bytes: number, records: number): void {
+  /** Accounts for sent records. `bytes` were read, of which a page may deliver only some. */
+  sent(topicId: TopicId, bytes: number, records: number, deliveredBytes = bytes): void {
+    this.quota.charge('fetch', deliveredBytes);
     this.backend.counters.topic(topicId).out(bytes, records);
   }
 
@@ -113,12 +151,27 @@ export class Service<B extends Backend = Backend> {
     operation: Extract<ControlOp, { kind: K }>,
     timeoutMs: number,
   ): Promise<ControlResult<K>> {
-    return this.backend.control(operation, timeoutMs) as Promise<ControlResult<K>>;
+    return authorizeControl<K>({
+      access: this.access,
+      image: this.image(),
+      operation,
+      send: (allowed) => this.backend.control(allowed, timeoutMs) as Promise<ControlResult<K>>,
+    });
+  }
+
+  /** The broker creates internal topics on its own behalf, so this needs no permission. */
+  ensureOffsetsTopic(): Promise<void> {
+    return ensureOffsetsTopic(this.backend);
+  }
+
+  ensureTransactionsTopic(): Promise<void> {
+    return ensureTransactionsTopic(this.backend);
   }
 
   /** This node's status document as JSON. */
-  status(): Promise<string> {
-    return this.backend.status();
+  async status(): Promise<string> {
+    this.access.require('DESCRIBE', 'CLUSTER');
+    return this.backend.status(this.session.listener.name);
   }
 }
 
@@ -134,6 +187,9 @@ export class ShardService extends Service<ShardBackend> {
     options: PublishOptions & { readonly bytes: number },
     done: RecordDone,
   ): void {
+    const denial = partitionDenial(this.access, 'WRITE', key);
+    if (denial !== null) return done(denial, null, -1);
+    this.quota.charge('produce', options.bytes);
     this.backend.batches.add(key, record, options, done);
   }
 
@@ -144,12 +200,21 @@ export class ShardService extends Service<ShardBackend> {
     options: PublishOptions,
     done: RecordDone,
   ): void {
+    const denial = partitionDenial(this.access, 'WRITE', key);
+    if (denial !== null) return done(denial, null, -1);
+    this.quota.charge('produce', blocks.blocks.length);
     this.backend.batches.addBlocks(key, blocks, options, done);
   }
 
   /** Read access to this node's replica, on whichever shard it is. */
-  partition(key: PartitionKey): PartitionReader & Pick<LocalPartition, 'describeProducers'> {
-    return this.backend.partition(key);
+  partition(key: PartitionKey): PartitionReader {
+    return guardReader(this.access, key, this.backend.partition(key));
+  }
+
+  describeProducers(key: PartitionKey, done: (result: ProducersResult) => void): void {
+    const error = partitionDenial(this.access, 'READ', key);
+    if (error !== null) return done({ error, producers: [] });
+    this.backend.partition(key).describeProducers(done);
   }
 
   isOnThisShard(key: PartitionKey): boolean {
@@ -158,6 +223,7 @@ export class ShardService extends Service<ShardBackend> {
 
   /** Searches a compressed batch by timestamp; null if the batch cannot be read now. */
   recordAt(query: RecordAtQuery, done: (found: BatchSearch | null) => void): void {
+    if (partitionDenial(this.access, 'DESCRIBE', query.group) !== null) return done(null);
     this.backend.recordAt(query, done);
   }
 
@@ -183,12 +249,19 @@ export class ShardService extends Service<ShardBackend> {
     request: GroupCalls[M][0],
     done: (response: GroupCalls[M][1] | null) => void,
   ): void {
-    this.backend.callGroup(method, groupId, request, done);
+    const plan = planGroupCall(this.access, method, request);
+    if ('denial' in plan) return done(plan.denial);
+    this.backend.callGroup(method, groupId, plan.request, (response) => {
+      done(response === null ? null : (plan.finish?.(response) ?? response));
+    });
   }
 
   /** Lists the groups that this node coordinates. */
   listGroups(request: ListGroupsRequest, done: (response: ListGroupsResponse) => void): void {
-    this.backend.listGroups(request, done);
+    if (this.access.isLoading) return done({ error: 'COORDINATOR_LOAD_IN_PROGRESS', groups: [] });
+    this.backend.listGroups(request, ({ error, groups }) => {
+      done({ error, groups: visibleGroups(this.access, groups) });
+    });
   }
 
   /** Calls the transactional id's coordinator; NOT_COORDINATOR if that is not on this node. */
@@ -197,12 +270,21 @@ export class ShardService extends Service<ShardBackend> {
     request: TransactionCalls[M][0],
     done: Respond<TransactionCalls[M][1]>,
   ): void {
-    this.backend.transactions.call(method, request, done);
+    const denial = transactionDenial(this.access, method, request);
+    if (denial !== null) return done(denial);
+    this.backend.transactions.call(method, request, (result) => {
+      done(typeof result === 'string' ? result : withVisibleTopics(this.access, result));
+    });
   }
 
   /** Lists the transactional ids that this node coordinates. */
   listTransactions(filter: TransactionFilter, done: Respond<ListedTransaction[]>): void {
-    this.backend.transactions.list(filter, done);
+    if (this.access.isLoading) return done('COORDINATOR_LOAD_IN_PROGRESS');
+    const isVisible = ({ transactionalId }: ListedTransaction): boolean =>
+      this.access.allows('DESCRIBE', 'TRANSACTIONAL_ID', transactionalId);
+    this.backend.transactions.list(filter, (result) => {
+      done(typeof result === 'string' ? result : result.filter(isVisible));
+    });
   }
 
   /** Aborts a transaction in one partition that this node leads, without its coordinator. */
@@ -211,10 +293,15 @@ export class ShardService extends Service<ShardBackend> {
     marker: Omit<TransactionMarker, 'isCommit' | 'decidedAtMs'>,
     done: (error: PartitionError | null) => void,
   ): void {
+    const denial = markerDenial(this.access);
+    if (denial !== null) return done(denial);
     this.backend.transactions.appendMarker(key, { ...marker, isCommit: false }, done);
   }
 
-  nextProducerId(): Promise<number> {
+  /** WRITE on any topic is enough (KIP-679). */
+  async nextProducerId(): Promise<number> {
+    if (!this.access.allowsAny('WRITE', 'TOPIC'))
+      this.access.require('IDEMPOTENT_WRITE', 'CLUSTER');
     return this.backend.nextProducerId();
   }
 
@@ -225,20 +312,25 @@ export class ShardService extends Service<ShardBackend> {
     timeoutMs: number,
     done: (outcome: DeleteOutcome) => void,
   ): void {
+    const denial = partitionDenial(this.access, 'DELETE', key);
+    if (denial !== null) return done(deleteFailure(denial));
     this.backend.partition(key).deleteRecords(before, timeoutMs, done);
   }
 
   /** Asks the partition's leader, on any node, to transfer leadership. */
   transferLeadership(key: PartitionKey, to: NodeId, done: (isTransferring: boolean) => void): void {
+    if (!this.access.authorize('ALTER', 'CLUSTER')) return done(false);
     this.backend.transferLeadership(key, to, done);
   }
 
-  logDir(): Promise<LogDir> {
+  async logDir(): Promise<LogDir> {
+    this.access.require('DESCRIBE', 'CLUSTER');
     return this.backend.logDir();
   }
 
   /** Runs an administrative command. The command and its result are JSON. */
-  admin(command: string): Promise<string> {
+  async admin(command: string): Promise<string> {
+    this.access.require('ALTER', 'CLUSTER');
     return this.backend.admin(command);
   }
 }
@@ -251,18 +343,22 @@ export class MainService extends Service<MainBackend> {
   }
 
   /** Calls the group's coordinator; null if it does not respond. */
-  callGroup<M extends keyof GroupCalls>(
+  async callGroup<M extends keyof GroupCalls>(
     method: M,
     groupId: string,
     request: GroupCalls[M][0],
     timeoutMs: number,
   ): Promise<GroupCalls[M][1] | null> {
-    return this.backend.callGroup(method, groupId, request, timeoutMs);
+    const plan = planGroupCall(this.access, method, request);
+    if ('denial' in plan) return plan.denial;
+    const response = await this.backend.callGroup(method, groupId, plan.request, timeoutMs);
+    return response === null ? null : (plan.finish?.(response) ?? response);
   }
 
   /** Lists the groups of the cluster; null if any coordinator does not respond. */
-  listGroups(): Promise<ListGroupsResponse['groups'] | null> {
-    return this.backend.listGroups();
+  async listGroups(): Promise<ListGroupsResponse['groups'] | null> {
+    const groups = this.access.isLoading ? null : await this.backend.listGroups();
+    return groups && visibleGroups(this.access, groups);
   }
 
   /** The reasons why this node is not ready; empty when it is. */
@@ -271,7 +367,8 @@ export class MainService extends Service<MainBackend> {
   }
 
   /** This node's metrics in the Prometheus text format. */
-  metrics(): Promise<string> {
+  async metrics(): Promise<string> {
+    this.access.require('DESCRIBE', 'CLUSTER');
     return this.backend.metrics();
   }
 }

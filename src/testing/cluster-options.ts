@@ -3,7 +3,8 @@ import { inspect } from 'node:util';
 import { LograftError } from '../base/errors.js';
 import type { ClusterOptions } from './public-types.js';
 
-const OPTION_NAMES = ['nodes', 'port', 'settings', 'onLog', 'racks'];
+const SECTION_NAMES = ['listeners', 'tls', 'peers', 'oauth', 'authorization', 'initialUsers'];
+const OPTION_NAMES = ['nodes', 'port', 'settings', 'onLog', 'racks', ...SECTION_NAMES];
 const NODES_MAX = 9;
 const RACK_LENGTH_MAX = 249;
 const PORT_MAX = 65_535;
@@ -23,7 +24,7 @@ export function completeOptions(options: ClusterOptions) {
       "broker settings go under settings: { 'num.partitions': 6 }",
     );
   }
-  const { nodes = 3, port = 0, settings = {}, onLog, racks } = options;
+  const { nodes = 3, port = 0, settings = {}, onLog, racks, ...sections } = options;
   if (!Number.isInteger(nodes) || nodes < 1 || nodes > NODES_MAX) {
     throw invalid('nodes', nodes, `a test cluster has 1 to ${NODES_MAX} nodes`);
   }
@@ -40,7 +41,7 @@ export function completeOptions(options: ClusterOptions) {
     const hint = `give one name per node (${nodes}), of 1 to ${RACK_LENGTH_MAX} characters`;
     throw invalid('racks', racks, hint);
   }
-  return { nodes, port, settings, onLog, racks: [...(racks ?? [])] };
+  return { nodes, port, settings, onLog, racks: [...(racks ?? [])], sections };
 }
 
 function isRackList(racks: unknown, nodes: number): boolean {

@@ -5,9 +5,12 @@ import { Prng } from '../base/prng.js';
 import { LOG_LEVELS } from '../base/log-levels.js';
 import type { NodeId } from '../base/units.js';
 import type { BrokerConfig, ClusterConfig, NodeConfig } from '../config/config.js';
+import { defaultListeners } from '../config/listeners.js';
+import { NO_SECURITY } from '../config/security-config.js';
 import { type Logger, silentLogger } from '../observability/logger.js';
 import { ClusterClock } from './cluster-clock.js';
 import { completeOptions } from './cluster-options.js';
+import type { ClusterSecurity } from './cluster-security.js';
 import { type ChosenSettings, settingsFor } from './cluster-settings.js';
 import { PeerWires } from './peer-wires.js';
 import type { ClusterOptions, LogLine } from './public-types.js';
@@ -27,9 +30,11 @@ export class Cluster {
   readonly #nodes: TestNode[] = [];
   readonly #chosen: ChosenSettings;
   readonly #racks: readonly string[];
+  readonly #secured: ClusterSecurity;
   #isClosed = false;
 
-  private constructor(chosen: ChosenSettings, racks: readonly string[]) {
+  private constructor(chosen: ChosenSettings, racks: readonly string[], secured: ClusterSecurity) {
+    this.#secured = secured;
     this.#racks = racks;
     this.#chosen = chosen;
     this.#clock = new ClusterClock(chosen.settings['raft.election.timeout.ms']);
@@ -45,8 +50,13 @@ export class Cluster {
   }
 
   static async start(options: ClusterOptions): Promise<Cluster> {
-    const { nodes, port, settings, onLog, racks } = completeOptions(options);
-    const cluster = new Cluster(settingsFor(nodes, settings), racks);
+    const { nodes, port, settings, onLog, racks, sections } = completeOptions(options);
+    // Loaded on demand, so that other clusters start without the schema validator.
+    const secured =
+      Object.keys(sections).length === 0
+        ? { listeners: null, security: NO_SECURITY }
+        : (await import('./cluster-security.js')).securityFor(sections);
+    const cluster = new Cluster(settingsFor(nodes, settings), racks, secured);
     try {
       for (let i = 0; i < nodes; i++) cluster.#add(i + 1, port === 0 ? 0 : port + i, onLog);
       await Promise.all(cluster.#nodes.map((node) => node.start(cluster.#configOf(node))));
@@ -64,6 +74,14 @@ export class Cluster {
 
   get brokers(): string[] {
     return this.#nodes.map(({ port }) => `${HOST}:${port}`);
+  }
+
+  brokersOf(listener: string): string[] {
+    const names = this.#secured.listeners?.map(({ name }) => name) ?? ['kafka'];
+    const index = names.indexOf(listener);
+    if (index >= 0) return this.#nodes.map(({ ports }) => `${HOST}:${ports[index]}`);
+    const hint = `the listeners are ${names.join(', ')}`;
+    throw new LograftError('NOT_FOUND', `there is no listener ${listener}`, hint);
   }
 
   leaderOf(topic: string, partition: number): number | null {
@@ -155,7 +173,7 @@ export class Cluster {
     const node = new TestNode({
       nodeId,
       host: HOST,
-      port,
+      ports: this.#secured.listeners?.map((_, index) => (index === 0 ? port : 0)) ?? [port],
       clock: this.#clock,
       wires: this.#wires,
       random: this.#random,
@@ -165,7 +183,7 @@ export class Cluster {
   }
 
   #configOf(node: TestNode): BrokerConfig {
-    const nodes = this.#nodes.map((each) => nodeConfig(each, this.#racks));
+    const nodes = this.#nodes.map((each) => this.#nodeConfig(each));
     const { settings, setNames } = this.#chosen;
     const cluster: ClusterConfig = {
       clusterName: null,
@@ -173,11 +191,21 @@ export class Cluster {
       dataDir: '/',
       nodes,
       voters: this.#nodes.map(({ nodeId }) => nodeId),
+      security: this.#secured.security,
       settings,
       setNames,
     };
     const { nodeId, directory: nodeDir } = node;
-    return { nodeId, node: nodeConfig(node, this.#racks), nodeDir, cluster };
+    return { nodeId, node: this.#nodeConfig(node), nodeDir, cluster };
+  }
+
+  #nodeConfig(node: TestNode): NodeConfig {
+    const config = nodeConfig(node, this.#racks);
+    const listeners = this.#secured.listeners?.map((spec, index) => {
+      const address = { host: HOST, port: node.ports[index] as number };
+      return { ...spec, address, advertised: address };
+    });
+    return { ...config, listeners: listeners ?? config.listeners };
   }
 
   #node(nodeId: number | null): TestNode {
@@ -236,7 +264,7 @@ export function nodeConfig(
   { nodeId, port }: Pick<TestNode, 'nodeId' | 'port'>,
   racks: readonly string[],
 ): NodeConfig {
-  return {
+  const node = {
     id: nodeId,
     host: HOST,
     kafkaPort: port,
@@ -246,6 +274,7 @@ export function nodeConfig(
     advertisedPort: port,
     rack: racks[nodeId - 1] ?? null,
   };
+  return { ...node, listeners: defaultListeners(node) };
 }
 
 function loggerOf(node: NodeId, common: object, onLog: (line: LogLine) => void): Logger {

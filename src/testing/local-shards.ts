@@ -5,19 +5,19 @@
 import type { TransferListItem } from 'node:worker_threads';
 import { assert } from '../base/assert.js';
 import type { Machine } from '../broker/runtime/machine.js';
-import type { ShardPool, startShards } from '../broker/shard/shard-pool.js';
+import type { ShardPool, StartShards } from '../broker/shard/shard-pool.js';
 import { ShardThread } from '../broker/shard/shard-thread.js';
 import { ShardCounters } from '../observability/shard-counters.js';
 import { ThreadLink, type ThreadPort } from '../partition/routing/thread-link.js';
 
-export function localShards(machine: Machine): typeof startShards {
-  return (count, common): ShardPool => {
+export function localShards(machine: Machine): StartShards {
+  return (count, common, _onDeath, tls): ShardPool => {
     assert(count === 1, 'an in-process node has exactly one shard', { count });
     const counters = new ShardCounters(common.config.cluster.settings['metrics.topics.max']);
     const [here, there] = portPair(machine.clock.soon);
     const link = new ThreadLink(here);
     const init = { ...common, index: 0, main: there, shards: [null], counters: counters.memory };
-    new ShardThread(init, machine);
+    new ShardThread(init, machine, tls);
     return {
       links: [link],
       counters: [counters],

@@ -11,27 +11,30 @@ import type { SocketCounters } from '../native/socket-counters.js';
 import { toCounters } from '../native/socket-counters.js';
 import type { ClientPort } from './client-port.js';
 import type { PeerWires, WireEnd, WireOwner } from './peer-wires.js';
+import type { StartTlsOptions } from '../native/start-tls.js';
+import type { ThreadTls } from '../security/tls/thread-tls.js';
 
 export type NodeSocketsOptions = SocketLayerOptions & {
   readonly nodeId: NodeId;
   readonly wires: PeerWires;
   /** Connections being transferred between the node's threads, by pseudo-descriptor. */
   readonly inTransit: Map<number, WireEnd>;
-  readonly clientPort: Pick<ClientPort, 'port' | 'onAccepted' | 'close'>;
+  readonly clientPorts: readonly Pick<ClientPort, 'port' | 'onAccepted' | 'close'>[];
+  readonly tls?: ThreadTls | undefined;
   readonly soon: (run: () => void) => void;
   /** Replaces sendfile, because in-memory files have no OS descriptor. */
   readonly readRange: (fd: number, filePosition: number, length: number) => Uint8Array;
 };
 
 /** Listener ids. The HTTP listener never accepts a connection. */
-const LISTENERS = { peers: 1, clients: 2, http: 3 };
+const LISTENERS = { peers: 1, http: 2, firstKafka: 3 };
 const LENGTH_BYTES = 4;
 
 export class NodeSockets implements Sockets, WireOwner {
   readonly #o: NodeSocketsOptions;
   readonly #ends = new Map<ConnectionId, WireEnd>();
   /** Created for the first client connection. */
-  #clients: SocketLayer | null = null;
+  #clients: Sockets | null = null;
   #isDestroyed = false;
 
   constructor(options: NodeSocketsOptions) {
@@ -39,19 +42,21 @@ export class NodeSockets implements Sockets, WireOwner {
   }
 
   listen(_host: string, port: number, mode: 'frames' | 'handoff') {
-    const { nodeId, wires, clientPort, handler } = this.#o;
+    const { nodeId, wires, clientPorts, handler } = this.#o;
     if (mode === 'frames') {
       wires.listen(nodeId, this);
       return { listenerId: LISTENERS.peers, port };
     }
-    if (port !== clientPort.port) return { listenerId: LISTENERS.http, port };
-    clientPort.onAccepted = (fd) => handler.onAccepted(fd, LISTENERS.clients);
-    return { listenerId: LISTENERS.clients, port };
+    const clientPort = clientPorts.find((each) => each.port === port);
+    if (clientPort === undefined) return { listenerId: LISTENERS.http, port };
+    const listenerId = LISTENERS.firstKafka + clientPorts.indexOf(clientPort);
+    clientPort.onAccepted = (fd) => handler.onAccepted(fd, listenerId);
+    return { listenerId, port };
   }
 
   unlisten(listenerId: number): void {
     if (listenerId === LISTENERS.peers) this.#o.wires.unlisten(this.#o.nodeId);
-    if (listenerId === LISTENERS.clients) this.#o.clientPort.close();
+    this.#o.clientPorts[listenerId - LISTENERS.firstKafka]?.close();
   }
 
   /** `port`: the other node's id. */
@@ -81,6 +86,13 @@ export class NodeSockets implements Sockets, WireOwner {
     end.owner = null;
     this.#o.inTransit.set(fd, end);
     return { fd, leftover: Buffer.alloc(0) };
+  }
+
+  startTls(connId: ConnectionId, options: StartTlsOptions): ConnectionId {
+    const layer = this.#layer();
+    assert(!this.#ends.has(connId), 'in-memory connections do not use TLS', { connId });
+    assert(layer.startTls !== undefined, 'the node has a certificate');
+    return layer.startTls(connId, options);
   }
 
   write(connId: ConnectionId, bytes: Uint8Array, start = 0, stop: number = bytes.length): void {
@@ -201,9 +213,9 @@ export class NodeSockets implements Sockets, WireOwner {
     this.#o.handler.onTurnEnd();
   }
 
-  #layer(): SocketLayer {
+  #layer(): Sockets {
     assert(!this.#isDestroyed, 'sockets are not used after destroy');
-    this.#clients ??= new SocketLayer(this.#o);
+    this.#clients ??= this.#o.tls?.sockets(this.#o) ?? new SocketLayer(this.#o);
     return this.#clients;
   }
 }

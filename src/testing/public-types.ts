@@ -14,7 +14,48 @@ export type ClusterOptions = {
   readonly settings?: Readonly<Record<string, string | number | boolean>>;
   /** Receives the nodes' log lines: all of them, unless `settings` has a `log.level`. */
   readonly onLog?: (line: LogLine) => void;
+  /**
+   * Kafka listeners. This and the following options are the keys of cluster.yml, with files
+   * relative to the working directory. Default: one plaintext listener named `kafka`.
+   */
+  readonly listeners?: readonly {
+    readonly name: string;
+    readonly protocol?: 'kafka';
+    readonly tls?: boolean;
+    readonly clientAuth?: 'none' | 'requested' | 'required';
+    readonly sasl?: readonly ('SCRAM-SHA-256' | 'SCRAM-SHA-512' | 'PLAIN' | 'OAUTHBEARER')[];
+  }[];
+  readonly tls?: Readonly<{
+    cert: string;
+    key: string;
+    ca?: string;
+    clientCa?: string;
+    principal?: 'subject' | 'cn';
+  }>;
+  readonly peers?: Readonly<{
+    security?: PeerSecurity;
+    accept?: readonly PeerSecurity[];
+    secretFile?: string;
+  }>;
+  readonly oauth?: Readonly<{
+    jwksUrl: string;
+    issuer: string;
+    audience: string;
+    subjectClaim?: string;
+  }>;
+  readonly authorization?: Readonly<{
+    enabled?: boolean;
+    superUsers?: readonly string[];
+    allowIfNoAcl?: boolean;
+  }>;
+  readonly initialUsers?: readonly Readonly<{
+    name: string;
+    passwordFile?: string;
+    credentials?: string;
+  }>[];
 };
+
+type PeerSecurity = 'none' | 'secret';
 
 /** A log line. Further fields depend on the message. */
 export type LogLine = {
@@ -48,6 +89,8 @@ export type TestCluster = {
   readonly brokers: string[];
   readonly nodeIds: readonly number[];
   readonly clock: TestClock;
+  /** The bootstrap list of a listener; `brokers` is that of the first. Throws NOT_FOUND. */
+  brokersOf(listener: string): string[];
   /** The leader's id, or null if there is none. Throws NOT_FOUND for an unknown partition. */
   leaderOf(topic: string, partition: number): number | null;
   /** Kills a node as `kill -9` does, keeping its disk. Throws NOT_RUNNING if it is down. */

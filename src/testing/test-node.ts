@@ -22,8 +22,8 @@ import type { PeerWires, WireEnd } from './peer-wires.js';
 export type TestNodeOptions = {
   readonly nodeId: NodeId;
   readonly host: string;
-  /** With 0, the OS picks a port, which is reused after restarts. */
-  readonly port: number;
+  /** One per listener. With 0, the OS picks a port, which is reused after restarts. */
+  readonly ports: readonly number[];
   readonly clock: ClusterClock;
   readonly wires: PeerWires;
   readonly random: Prng;
@@ -42,17 +42,17 @@ export class TestNode {
   syncMs = 0;
   /** When the disk becomes idle. It runs one operation at a time. */
   #diskFreeMs = 0;
-  #clientPort: ClientPort;
+  #clientPorts: readonly ClientPort[];
   #incarnation: Incarnation | null = null;
   #isCleanStop = false;
 
   /** @throws LograftError ADDRESS_IN_USE */
   constructor(options: TestNodeOptions) {
-    const { nodeId, host, port, clock } = options;
+    const { nodeId, host, ports, clock } = options;
     this.#o = options;
     this.nodeId = nodeId;
     this.directory = `/node-${nodeId}`;
-    this.#clientPort = new ClientPort(host, port);
+    this.#clientPorts = bindAll(host, ports);
     this.#disk = new MemoryDisk({
       root: this.directory,
       firstFd: FIRST_FD,
@@ -64,8 +64,13 @@ export class TestNode {
     });
   }
 
+  get ports(): number[] {
+    return this.#clientPorts.map(({ port }) => port);
+  }
+
+  /** The first listener's port. */
   get port(): number {
-    return this.#clientPort.port;
+    return this.ports[0] as number;
   }
 
   get isUp(): boolean {
@@ -87,7 +92,7 @@ export class TestNode {
 
   async start(config: BrokerConfig): Promise<void> {
     const { host, clock } = this.#o;
-    if (this.#clientPort.isClosed) this.#clientPort = new ClientPort(host, this.port);
+    if (this.#clientPorts[0]?.isClosed) this.#clientPorts = bindAll(host, this.ports);
     const incarnation: Incarnation = { clock: new NodeClock(clock), sockets: [], broker: null };
     const machine = this.#machine(incarnation);
     this.#incarnation = incarnation;
@@ -112,7 +117,7 @@ export class TestNode {
   /** Like `kill -9`: completed writes are kept, and pending operations never finish. */
   kill(): void {
     const { wires, random } = this.#o;
-    this.#clientPort.close();
+    for (const port of this.#clientPorts) port.close();
     this.#incarnation?.clock.stop();
     for (const sockets of this.#incarnation?.sockets ?? []) sockets.destroy();
     this.#incarnation = null;
@@ -133,11 +138,11 @@ export class TestNode {
         const disk = new WriteBehind({ disk: this.#disk, clock, onSlow });
         return { disk, syncCount: () => 0, shutDown: async () => disk.finish() };
       },
-      sockets: (options) => {
+      sockets: (options, tls) => {
         const { soon } = clock;
-        const clientPort = this.#clientPort;
-        const parts = { nodeId, wires, inTransit, clientPort, soon, readRange };
-        const made = new NodeSockets({ ...options, ...parts });
+        const clientPorts = this.#clientPorts;
+        const parts = { nodeId, wires, inTransit, clientPorts, soon, readRange };
+        const made = new NodeSockets({ ...options, ...parts, tls });
         sockets.push(made);
         return made;
       },
@@ -165,6 +170,18 @@ export class TestNode {
       },
       release: () => undefined,
     };
+  }
+}
+
+/** Binds all ports or none. */
+function bindAll(host: string, ports: readonly number[]): ClientPort[] {
+  const bound: ClientPort[] = [];
+  try {
+    for (const port of ports) bound.push(new ClientPort(host, port));
+    return bound;
+  } catch (error) {
+    for (const port of bound) port.close();
+    throw error;
   }
 }
 

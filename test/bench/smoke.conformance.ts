@@ -2,7 +2,7 @@
  * The whole bench at its smoke size: every workload runs against three real nodes, every run is
  * valid, every number is there. What the numbers are is not judged here.
  *
- * time limit: 180 s
+ * time limit: 240 s
  */
 import { mkdtempSync, readdirSync, rmdirSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -43,6 +43,9 @@ const WORKLOADS = [
     'W6-cold',
     'W14-1m',
     'W14-10m',
+    'SEC-tls',
+    'SEC-acl',
+    'SEC-idle',
   ],
   ...['W7', 'W7-10000', 'W8', 'W8-stop', 'W8-50', 'W2n', 'W5n'],
 ];
@@ -65,7 +68,7 @@ type Report = {
 };
 
 function bench(...args: readonly string[]) {
-  return runCommand(process.execPath, [BENCH, ...args], { timeoutMs: 170_000 });
+  return runCommand(process.execPath, [BENCH, ...args], { timeoutMs: 230_000 });
 }
 
 test('every workload on three nodes', async () => {

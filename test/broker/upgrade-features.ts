@@ -1,4 +1,4 @@
-/** Transactions and compaction on a topic of the previous release, before and after level 3. */
+/** The features of level 3 in a cluster of the previous release, before and after its upgrade. */
 import * as assert from 'uvu/assert';
 import {
   readResolvedConfig,
@@ -16,6 +16,7 @@ import { alterConfig } from '../support/alter-config.js';
 import type { TestCluster } from '../support/cluster.js';
 import { parseAddress } from '../support/kafka-client.js';
 import { KafkaConnection } from '../support/kafka-connection.js';
+import { setQuota, setUser, withConnection } from '../support/security-admin.js';
 import { type Send, TransactionRequests } from '../support/transaction-requests.js';
 import { transferLeader } from '../support/transfer-leader.js';
 import { waitFor } from '../support/wait-for.js';
@@ -43,6 +44,7 @@ export async function writeTable(cluster: TestCluster): Promise<void> {
 /** `nodeId` runs this build, in a mixed cluster. */
 export async function checkFeaturesRefused(cluster: TestCluster, nodeId: number): Promise<void> {
   assert.is(await enableCompaction(cluster, nodeId), 'INVALID_CONFIG');
+  await checkSecurityChanges(cluster, nodeId, 'UNSUPPORTED_VERSION');
   await transferLeader(cluster, TOPIC, nodeId);
   const address = parseAddress(cluster.bootstrap[nodeId - 1] as string);
   const connection = await KafkaConnection.open(address, 'upgrade');
@@ -63,6 +65,7 @@ export async function checkFeaturesRefused(cluster: TestCluster, nodeId: number)
 
 /** A committed record replaces one of the previous release, and an aborted one does not. */
 export async function checkFeaturesWork(cluster: TestCluster): Promise<void> {
+  await checkSecurityChanges(cluster, 1, 'NONE');
   const client = new RetryingClient(cluster.bootstrap, [TOPIC], TOPIC);
   const requests = new TransactionRequests(client.send, TOPIC, 2);
   try {
@@ -88,6 +91,13 @@ export async function checkFeaturesWork(cluster: TestCluster): Promise<void> {
   } finally {
     await client.close();
   }
+}
+
+function checkSecurityChanges(cluster: TestCluster, nodeId: number, error: string): Promise<void> {
+  return withConnection(cluster.bootstrap[nodeId - 1] as string, async (connection) => {
+    assert.is(await setUser(connection, 'alice', true), error);
+    assert.is(await setQuota(connection, { user: 'alice' }, 'producer_byte_rate', 1), error);
+  });
 }
 
 function enableCompaction(cluster: TestCluster, nodeId: number): Promise<string> {

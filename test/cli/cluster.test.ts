@@ -66,6 +66,7 @@ test('status has the shape of the contract', async () => {
     'peer',
     'http',
     'rssBytes',
+    'listeners',
   ]);
   assert.is(node?.kafka, `127.0.0.1:${cluster.basePort}`);
   assert.ok(status.nodes.every((n) => n.state === 'running' && isAlive(n.pid as number)));

@@ -5,6 +5,7 @@ import { describeCluster, observeAll } from '#src/cli/cluster/cluster-status.js'
 import { diagnose } from '#src/cli/cluster/diagnosis.js';
 import { anotherNode, bootstrapOf, findCluster, locateCluster } from '#src/cli/cluster/locate.js';
 import { checkPorts } from '#src/cli/cluster/ports.js';
+import { plainNode } from '#src/config/node.js';
 import { startCluster } from '#src/testing/start-cluster.js';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -27,8 +28,7 @@ test('the multi-host example of cluster.yml loads and names its brokers', async 
 });
 
 test('nodes with equal ports are not started on one machine', async () => {
-  const listeners = { host: '127.0.0.1', kafkaPort: 9092, peerPort: 9192, httpPort: 9292 };
-  const checked = checkPorts([1, 2].map((id) => ({ id, ...listeners })));
+  const checked = checkPorts([1, 2].map((id) => plainNode(id, '127.0.0.1', 9092)));
   assert.match(await checked.then(String, String), 'cannot share this machine');
 });
 

@@ -18,6 +18,7 @@ import { clusterIdOnDisk, topicsOnDisk } from '#src/cli/cluster/disk-topics.js';
 import { planLaunch } from '#src/cli/cluster/launch.js';
 import type { NodeStatus, PartitionStatus } from '#src/cli/cluster/node-status.js';
 import { checkPorts } from '#src/cli/cluster/ports.js';
+import { plainNode } from '#src/config/node.js';
 import { stopProcesses } from '#src/cli/cluster/shutdown.js';
 import { waitForState } from '#src/cli/cluster/wait.js';
 import { test } from 'uvu';
@@ -150,15 +151,16 @@ test('a port in use is named with its purpose and the flag', async () => {
   const server = createServer().unref();
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const { port } = server.address() as AddressInfo;
-  const free = await freeBasePort();
-  const ports = { kafkaPort: port, peerPort: free, httpPort: free + 1 };
-  const node = { id: 2, host: '127.0.0.1', ...ports };
+  const node = { ...plainNode(2, '127.0.0.1', port), peerPort: await freeBasePort() };
   let caught: { code?: string; message?: string; hint?: string } = {};
   await checkPorts([node]).catch((error: typeof caught) => {
     caught = error;
   });
   assert.is(caught.code, 'ADDRESS_IN_USE');
-  assert.match(caught.message ?? '', `port ${port} on 127.0.0.1 (Kafka of node 2) is in use`);
+  assert.match(
+    caught.message ?? '',
+    `port ${port} on 127.0.0.1 (listener kafka of node 2) is in use`,
+  );
   assert.match(caught.hint ?? '', '--base-port');
   server.close();
 });

@@ -24,12 +24,7 @@ import { type Observations, Probe, type Scenario } from './differential/probe.js
 import { PRODUCE_SCENARIOS } from './differential/produce-scenarios.js';
 import { READ_SCENARIOS } from './differential/read-scenarios.js';
 import { TRANSACTION_SCENARIOS } from './differential/transaction-scenarios.js';
-
-type Kafka = { bootstrap: [Address]; ready: Promise<void>; stop(): Promise<void> };
-
-const { launchKafka } = (await import(
-  new URL('../../bench/peers/kafka.js', import.meta.url).href
-)) as { launchKafka(directory: string, layout: object): Promise<Kafka> };
+import { type Kafka, launchKafka } from './kafka-node.js';
 
 const SEED = Number(process.env['DIFFERENTIAL_SEED'] ?? 1);
 const SETTINGS = {

@@ -6,61 +6,29 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { Child } from '../support/child.js';
-import { javaArguments, missingJavaClient } from '../support/clients.js';
+import { missingJavaClient } from '../support/clients.js';
 import { TestCluster } from '../support/cluster.js';
 import { testWith } from '../support/requires.js';
 import { tempDir } from '../support/temp-dir.js';
 import { waitFor } from '../support/wait-for.js';
-import { REPOSITORY } from '../tidy/source-tree.js';
+import { KafkaTools } from './kafka-tools.js';
 import { KafkajsDriver } from './drivers/kafkajs.js';
-
-const SOURCE = join(REPOSITORY, 'test/conformance/java/Tools.java');
 
 const missing = missingJavaClient();
 const kafkaTest = testWith(missing);
 const cluster = missing === null ? await TestCluster.start() : null;
 const bootstrap = cluster?.bootstrap.join(',') ?? '';
-const tools = missing === null ? new Child('java', [...javaArguments(), SOURCE]) : null;
+const tools = new KafkaTools(['--bootstrap-server', bootstrap]);
 
 test.after(async () => {
-  await tools?.kill();
+  await tools.close();
   await cluster?.down();
 });
-
-const TOOLS = {
-  topics: 'org.apache.kafka.tools.TopicCommand',
-  quorum: 'org.apache.kafka.tools.MetadataQuorumCommand',
-  configs: 'kafka.admin.ConfigCommand',
-  reassign: 'org.apache.kafka.tools.reassign.ReassignPartitionsCommand',
-  features: 'org.apache.kafka.tools.FeatureCommand',
-  offsets: 'org.apache.kafka.tools.GetOffsetShell',
-  transactions: 'org.apache.kafka.tools.TransactionsCommand',
-} as const;
-
-type Ended = { readonly status: number; readonly lines: readonly string[] };
-
-async function run(tool: keyof typeof TOOLS, ...args: string[]): Promise<Ended> {
-  if (tools === null) throw new Error('no Java');
-  const { lines } = tools;
-  const from = lines.length;
-  tools.send([TOOLS[tool], '--bootstrap-server', bootstrap, ...args].join('\t'));
-  const ending = (): string | null =>
-    lines.length > from ? (/^exit (\d+)$/.exec(lines.at(-1) ?? '')?.[1] ?? null) : null;
-  const status = await waitFor(`${tool} ${args.join(' ')}`, ending, { timeoutMs: 60_000 });
-  return { status: Number(status), lines: lines.slice(from, -1).filter((line) => line !== '') };
-}
-
-async function linesOf(tool: keyof typeof TOOLS, ...args: string[]): Promise<readonly string[]> {
-  const { status, lines } = await run(tool, ...args);
-  assert.is(status, 0, `${tool} ${args.join(' ')}\n${lines.join('\n')}`);
-  return lines;
-}
 
 kafkaTest('kafka-topics: every partition once, whatever fits a page', async () => {
   await cluster?.createTopic('paged', 10);
   const page = ['--partition-size-limit-per-response', '3'];
-  const lines = await linesOf('topics', '--describe', '--topic', 'paged', ...page);
+  const lines = await tools.linesOf('topics', '--describe', '--topic', 'paged', ...page);
   const told = lines.flatMap((line) => /Partition: (\d+)\tLeader: [123]\t/.exec(line)?.[1] ?? []);
   assert.equal(
     told.map(Number),
@@ -70,24 +38,27 @@ kafkaTest('kafka-topics: every partition once, whatever fits a page', async () =
 
 kafkaTest('kafka-metadata-quorum: the controller leads, nobody is behind', async () => {
   const status = await cluster?.status();
-  const lines = await linesOf('quorum', 'describe', '--status');
+  const lines = await tools.linesOf('quorum', 'describe', '--status');
   const told = new Map(lines.map((line) => line.split(/:\s+/, 2) as [string, string]));
   assert.is(told.get('ClusterId'), status?.clusterId);
   assert.is(Number(told.get('LeaderId')), status?.controllerId);
   assert.is(told.get('MaxFollowerLag'), '0');
-  const replicas = await linesOf('quorum', 'describe', '--replication');
+  const replicas = await tools.linesOf('quorum', 'describe', '--replication');
   assert.is(replicas.filter((line) => /\t(Leader|Follower)\s*$/.test(line)).length, 3);
 });
 
-kafkaTest('kafka-configs: neither quotas nor users, and none can be made', async () => {
-  for (const type of ['clients', 'users']) {
-    assert.equal(await linesOf('configs', '--describe', '--entity-type', type), []);
+kafkaTest('kafka-configs: sets, describes and deletes quotas', async () => {
+  for (const [key, ...entity] of [
+    ['producer_byte_rate', '--user-defaults', '--client', 'greedy'],
+    ['connection_creation_rate', '--ip', '::1'],
+  ] as const) {
+    const configs = async (...args: string[]) =>
+      (await tools.linesOf('configs', ...entity, ...args)).join('\n');
+    await configs('--alter', '--add-config', `${key}=1024`);
+    assert.match(await configs('--describe'), `${key}=1024`);
+    await configs('--alter', '--delete-config', key);
+    assert.not.match(await configs('--describe'), key);
   }
-  const greedy = ['--entity-type', 'clients', '--entity-name', 'greedy'];
-  const quota = ['--add-config', 'producer_byte_rate=1024'];
-  const { status, lines } = await run('configs', '--alter', ...greedy, ...quota);
-  assert.is(status, 1);
-  assert.match(lines.join('\n'), 'Quotas are not supported yet');
 });
 
 kafkaTest('kafka-configs: alters and describes broker and group configs', async () => {
@@ -98,13 +69,20 @@ kafkaTest('kafka-configs: alters and describes broker and group configs', async 
   ] as const;
   for (const [entity, name, source] of cases) {
     const configs = async (...args: string[]) =>
-      (await linesOf('configs', '--entity-type', ...entity, ...args)).join('\n');
+      (await tools.linesOf('configs', '--entity-type', ...entity, ...args)).join('\n');
     await configs('--alter', '--add-config', `${name}=50000`);
     assert.match(await configs('--describe'), `synonyms={${source}:${name}=50000`);
     await configs('--alter', '--delete-config', name);
     assert.not.match(await configs('--describe'), name);
   }
-  const refused = await run('configs', '--alter', '--broker', '1', '--add-config', 'num.shards=2');
+  const refused = await tools.run(
+    'configs',
+    '--alter',
+    '--broker',
+    '1',
+    '--add-config',
+    'num.shards=2',
+  );
   assert.is(refused.status, 1);
   assert.match(refused.lines.join('\n'), 'Cannot update num.shards dynamically');
 });
@@ -114,7 +92,7 @@ kafkaTest('kafka-reassign-partitions: back to the plan that it told, directories
   const plan = join(tempDir('plan'), 'plan.json');
   const place = { topic: 'placed', partition: 0, replicas: [1, 2, 3] };
   writeFileSync(plan, JSON.stringify({ version: 1, partitions: [place] }));
-  const act = (verb: string) => linesOf('reassign', '--reassignment-json-file', plan, verb);
+  const act = (verb: string) => tools.linesOf('reassign', '--reassignment-json-file', plan, verb);
   const lines = await act('--execute');
   const before = lines.find((line) => line.startsWith('{')) ?? '';
   assert.match(before, /"log_dirs":\["\/.*\/node-\d"/);
@@ -128,18 +106,18 @@ kafkaTest('kafka-reassign-partitions: back to the plan that it told, directories
 });
 
 kafkaTest('kafka-features: the level is shown, and rises by itself', async () => {
-  const [line = '', transactions = '', ...others] = await linesOf('features', 'describe');
+  const [line = '', transactions = '', ...others] = await tools.linesOf('features', 'describe');
   assert.match(line, /^Feature: lograft\.feature\.level\s.*FinalizedVersionLevel: [1-9]/);
   assert.match(transactions, /^Feature: transaction\.version\s.*FinalizedVersionLevel: 2/);
   assert.equal(others, []);
-  const { status, lines } = await run('features', 'upgrade', '--feature', 'kraft.version=1');
+  const { status, lines } = await tools.run('features', 'upgrade', '--feature', 'kraft.version=1');
   assert.is(status, 1);
   assert.match(lines.join('\n'), 'There is no feature kraft.version');
 });
 
 kafkaTest('kafka-get-offsets: what is on disk, and nothing in remote storage', async () => {
   await cluster?.createTopic('offsets', 1);
-  const ask = (time: string) => linesOf('offsets', '--topic', 'offsets', '--time', time);
+  const ask = (time: string) => tools.linesOf('offsets', '--topic', 'offsets', '--time', time);
   assert.equal(await ask('earliest-local'), ['offsets:0:0']);
   assert.equal(await ask('latest-tiered'), []);
   assert.equal(await ask('earliest-pending-upload'), []);
@@ -153,7 +131,7 @@ kafkaTest('kafka-transactions: lists, describes and aborts an open transaction',
   await producer.send('held', [['key', 'value']]);
   await client.close();
   const rows = async (...args: string[]) =>
-    (await linesOf('transactions', ...args)).slice(1).join();
+    (await tools.linesOf('transactions', ...args)).slice(1).join();
   const partition = ['--topic', 'held', '--partition', '0'];
   assert.match(await rows('list'), /^holder\s.*Ongoing/);
   assert.match(await rows('describe', '--transactional-id', 'holder'), /Ongoing.*held-0/);

@@ -1,7 +1,7 @@
 /** Small builders shared by the control-plane tests. */
 import { createHash } from 'node:crypto';
 import { defaultSettings } from '#src/config/settings.js';
-import type { MoveContext } from '#src/control/controller/decide-moves.js';
+import type { DecisionContext } from '#src/control/controller/decide.js';
 import { applyRecord, type ClusterImage, EMPTY_IMAGE } from '#src/control/image/image.js';
 import { encodeImage } from '#src/control/image/image-codec.js';
 import type { MetadataRecord } from '#src/control/image/records.js';
@@ -63,13 +63,14 @@ export function createRecord(
   };
 }
 
-export function decisionContext(): MoveContext {
+export function decisionContext(): DecisionContext {
   let next = 1;
   return {
     partitionsDefault: 6,
     replicationFactorDefault: 3,
     topicDefaults: { defaults: defaultSettings(), explicit: {} },
     newTopicId: () => idOf('topic', next++),
+    newSecret: () => Buffer.from(idOf('secret', next++)),
     quorum: [],
   };
 }

@@ -1,6 +1,7 @@
 /** Generated sections of docs/cli.md, from the command tree. */
-import type { Command } from 'commander';
+import { Command } from 'commander';
 import { program } from '#src/cli/command-tree.js';
+import { addSecurityOptions, SECURITY_HEADING } from '#src/cli/security/security-options.js';
 import { code, type Sections, table } from './markdown.js';
 
 export function cliSections(): Sections {
@@ -12,15 +13,16 @@ export function cliSections(): Sections {
   return {
     index: table(['Command', 'Description'], index),
     'global options': optionTable(program),
+    'security options': optionTable(addSecurityOptions(new Command()), SECURITY_HEADING),
     commands: commands.map(commandSection).join('\n\n'),
   };
 }
 
-function leaves(command: Command): Command[] {
+export function leaves(command: Command): Command[] {
   return command.commands.length === 0 ? [command] : command.commands.flatMap(leaves);
 }
 
-function fullName(command: Command): string {
+export function fullName(command: Command): string {
   return command.parent === null ? command.name() : `${fullName(command.parent)} ${command.name()}`;
 }
 
@@ -29,9 +31,10 @@ function commandSection(command: Command): string {
   return `### ${fullName(command)}\n\n${summary}\n\n${optionTable(command)}`.trimEnd();
 }
 
-function optionTable(command: Command): string {
+function optionTable(command: Command, heading?: string): string {
   const help = command.createHelp();
   const rows = command.options
+    .filter(({ helpGroupHeading }) => helpGroupHeading === heading)
     // The page mentions this alias once instead of under every command.
     .filter(({ hidden, long }) => !hidden && long !== '--bootstrap-server')
     .map((option) => [

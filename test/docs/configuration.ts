@@ -4,6 +4,7 @@ import { parseClusterFile } from '#src/config/config-file.js';
 import { DocumentSchema, NodeSchema } from '#src/config/config-schema.js';
 import { packagedConfigFile } from '#src/config/defaults.js';
 import { DYNAMIC_BROKER_CONFIGS, GROUP_CONFIGS } from '#src/config/dynamic-config-registry.js';
+import { SECURITY_SECTIONS } from '#src/config/security-schema.js';
 import { SETTING_SECTIONS, type SettingShape } from '#src/config/settings.js';
 import { TOPIC_CONFIGS, type TopicConfigInfo } from '#src/config/topic-config-registry.js';
 import { code, type Sections, table } from './markdown.js';
@@ -23,11 +24,21 @@ export function configurationSections(): Sections {
   return {
     'cluster keys': keyTable(DocumentSchema.properties),
     'node keys': keyTable(NodeSchema.properties),
+    'security keys': keyTable(securityKeys()),
     'broker settings': sections.join('\n\n'),
     'dynamic broker configs': code(...[...DYNAMIC_BROKER_CONFIGS.keys()].sort()),
     'group configs': table(HEADER, GROUP_CONFIGS.map(topicConfigRow)),
     'topic configs': table(HEADER, TOPIC_CONFIGS.map(topicConfigRow)),
   };
+}
+
+function securityKeys(): object {
+  const keys = Object.entries(SECURITY_SECTIONS).flatMap(([section, schema]) => {
+    const [prefix, { properties }] =
+      'items' in schema ? [`${section}[]`, schema.items] : [section, schema];
+    return Object.entries(properties).map(([key, shape]) => [`${prefix}.${key}`, shape]);
+  });
+  return Object.fromEntries(keys);
 }
 
 function keyTable(properties: object): string {

@@ -102,6 +102,11 @@ export const metadataRecords: readonly MetadataRecord[] = [
     rack: 's8',
     shards: 9,
   },
+  {
+    kind: 'broker-listeners',
+    nodeId: 1,
+    listeners: [{ name: 's12', protocol: 's13', tls: true, advertised: { host: 's14', port: 15 } }],
+  },
   { kind: 'fence-broker', nodeId: 1, incarnation: 's2' },
   {
     kind: 'create-topic',
@@ -161,6 +166,7 @@ export const brokers: readonly BrokerImage[] = [
     shards: 9,
     isFenced: true,
     registeredAt: 11,
+    listeners: [{ name: 's12', protocol: 's13', tls: true, advertised: { host: 's14', port: 15 } }],
   },
 ];
 
@@ -228,8 +234,26 @@ export const configs: readonly Omit<ClusterConfig, 'settings' | 'setNames'>[] = 
         advertisedHost: 's9',
         advertisedPort: 10,
         rack: 's11',
+        listeners: [
+          {
+            name: 's13',
+            protocol: 's14',
+            address: { host: 's15', port: 16 },
+            advertised: { host: 's17', port: 18 },
+            tls: true,
+            clientAuth: 'required',
+            sasl: ['PLAIN'],
+          },
+        ],
       },
     ],
     voters: [12],
+    security: {
+      tls: { cert: 's19', key: 's20', ca: 's21', clientCa: 's22', principal: 'cn' },
+      peers: { security: 'tls', accept: ['secret'], secretFile: 's23' },
+      oauth: { jwksUrl: 's24', issuer: 's25', audience: 's26', subjectClaim: 's27' },
+      authorization: { enabled: true, superUsers: ['s28'], allowIfNoAcl: false },
+      initialUsers: [{ name: 's29', passwordFile: 's30', credentials: null }],
+    },
   },
 ];

@@ -13,7 +13,7 @@ import { Bootstrap } from '#src/broker/metadata/bootstrap.js';
 import { updateCluster } from '#src/cli/cluster/cluster-file.js';
 import { writeResolvedConfig } from '#src/config/node-config.js';
 import { defaultSettings } from '#src/config/settings.js';
-import { type ClusterImage, EMPTY_IMAGE } from '#src/control/image/image.js';
+import { applyRecord, type ClusterImage, EMPTY_IMAGE } from '#src/control/image/image.js';
 import { encodeImage } from '#src/control/image/image-codec.js';
 import { PersistentMap } from '#src/control/image/persistent-map.js';
 import { encodeRecord } from '#src/control/image/records.js';
@@ -37,6 +37,7 @@ import {
   encodeGreeting,
   encodeRefusal,
 } from '#src/replication/transport/peer-frame.js';
+import { encodePreface, encodeRejection } from '#src/replication/transport/auth/auth-frames.js';
 import { MemoryDisk } from '#src/testing/memory-disk.js';
 import { encodeTransaction, encodeTransactionKey } from '#src/transactions/transaction-records.js';
 import { bytesOf } from '../replication/transport/wire-values.js';
@@ -47,6 +48,7 @@ import { consumerGroupLog } from './consumer-group-samples.js';
 import { transactionSamples } from './partition-transaction-samples.js';
 import * as stored from './disk-samples.js';
 import * as peer from './peer-samples.js';
+import * as security from './security-samples.js';
 import { transaction, transactionCalls } from './transaction-samples.js';
 
 const GOLDEN_FILE = new URL('../../../test/formats/golden.json', import.meta.url);
@@ -154,6 +156,12 @@ pin('dynamic configs in the image', () => {
   return hex(encodeImage({ ...EMPTY_IMAGE, featureLevel: 3, brokerConfigs, groupConfigs }));
 });
 
+pin('users, ACLs and quotas', () => [
+  ...security.records.map(encodeRecord).map(hex),
+  hex(encodeImage(security.records.reduce(applyRecord, EMPTY_IMAGE))),
+  ...security.operations.map((op) => JSON.stringify(op)),
+]);
+
 pin('meta.properties', () =>
   writtenText('meta.properties', (disk, directory) =>
     writeMetaProperties(disk, directory, { ...voter, clusterId: group.topicId }),
@@ -199,6 +207,15 @@ const { greetings, refusals, raftMessages, ...peerObjects } = peer;
 pin('the peer handshake', () =>
   [...greetings.map(encodeGreeting), ...refusals.map(encodeRefusal)].map(hex),
 );
+pin('peer authentication', () => {
+  const ends = { nodeId: 3, shard: -1, toNode: 1, toShard: 2, nonce: Buffer.alloc(32, 7) };
+  return [
+    encodePreface({ ...ends, method: 'secret' }),
+    encodePreface({ ...ends, method: 'tls', channel: 'rpc' }),
+    encodePreface({ ...ends, method: 'tls', channel: 'stall' }),
+    ...(['method', 'secret', 'identity'] as const).map(encodeRejection),
+  ].map(hex);
+});
 pin('the link heartbeat', () => hex(encodeHeartbeat({ groups: 2, sum: 3, isLost: true })));
 pin('Raft messages', () => raftMessages.map(bytesOf).map(hex));
 

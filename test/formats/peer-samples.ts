@@ -231,6 +231,7 @@ export const controlOps: readonly ControlOp[] = [
     peer: { host: 's6', port: 7 },
     rack: 's8',
     shards: 9,
+    listeners: [{ name: 's12', protocol: 's13', tls: true, advertised: { host: 's14', port: 15 } }],
   },
   { kind: 'allocateProducerIds', nodeId: 1 },
   {
@@ -258,6 +259,11 @@ export const controlResults: readonly ControlResults[] = [
     createPartitions: [{ error: 'INVALID_TOPIC_EXCEPTION', message: 's9', name: 's10' }],
     alterConfigs: [{ error: 'INVALID_TOPIC_EXCEPTION', message: 's11', name: 's12' }],
     alterDynamicConfigs: [{ error: 'INVALID_CONFIG', message: 's1' }],
+    alterUsers: [{ error: null, message: null, name: 's1' }],
+    storeInitialUsers: [],
+    createAcls: [],
+    deleteAcls: [{ error: null, message: null, deleted: [] }],
+    alterQuotas: [],
     registerBroker: { error: 'INVALID_TOPIC_EXCEPTION', message: 's13', isStranger: true },
     allocateProducerIds: {
       error: 'INVALID_TOPIC_EXCEPTION',

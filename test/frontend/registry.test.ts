@@ -5,6 +5,7 @@ import { type RunningBroker, startBroker } from '#src/broker/broker.js';
 import { openNodeDirectory } from '#src/broker/node/node-directory.js';
 import { thisMachine } from '#src/broker/runtime/machine.js';
 import { loadClusterConfig, type NodeConfig } from '#src/config/config.js';
+import type { Listener } from '#src/config/listeners.js';
 import type { FrontEnd } from '#src/frontend/front-end.js';
 import { FRONT_ENDS } from '#src/frontend/registry.js';
 import { localShards } from '#src/testing/local-shards.js';
@@ -20,8 +21,6 @@ let loads = 0;
 
 const LINE: FrontEnd = {
   protocol: 'line',
-  title: 'line protocol',
-  port: (node) => node.kafkaPort + 1,
   loadShard: async () => {
     loads++;
     return (await import('./line/line-protocol.js')).LineProtocol;
@@ -30,8 +29,6 @@ const LINE: FrontEnd = {
 
 const MISSING: FrontEnd = {
   protocol: 'missing',
-  title: 'missing protocol',
-  port: (node) => node.kafkaPort + 2,
   loadShard: () => Promise.reject(new Error('the file was deleted')),
 };
 
@@ -39,6 +36,12 @@ let broker: RunningBroker;
 let basePort: number;
 let httpUrl: string;
 let client: Socket;
+
+function listenerOf({ protocol }: FrontEnd, port: number): Listener {
+  const address = { host, port };
+  const security = { tls: false, clientAuth: 'none', sasl: [] } as const;
+  return { name: protocol, protocol, address, advertised: address, ...security };
+}
 
 async function request(line: string, socket = client): Promise<string> {
   socket.write(`${line}\n`);
@@ -56,9 +59,11 @@ test.before(async () => {
   const cwd = tempDir();
   const sets = ['num.shards=1', 'log.level=error', `max.connections=${CONNECTIONS_MAX}`];
   const cluster = loadClusterConfig({ cwd, env: {}, dataDir: cwd, nodeCount: 1, basePort, sets });
+  const node = cluster.nodes[0] as NodeConfig;
+  const added = [listenerOf(LINE, basePort + 1), listenerOf(MISSING, basePort + 2)];
   const config = {
     nodeId: 1,
-    node: cluster.nodes[0] as NodeConfig,
+    node: { ...node, listeners: [...node.listeners, ...added] },
     nodeDir: `${cwd}/node-1`,
     cluster,
   };
@@ -76,7 +81,7 @@ test('a front end loads on its first connection, which has a session', async () 
   const address = { host, port: basePort + 1 };
   client = connect(address);
   assert.equal(JSON.parse(await request('SESSION')), {
-    listener: { name: 'line', protocol: 'line', address, advertised: address },
+    listener: listenerOf(LINE, address.port),
     peer: { host, port: client.localPort },
     principal: 'User:ANONYMOUS',
   });

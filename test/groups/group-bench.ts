@@ -38,6 +38,8 @@ export type JoinOptions = {
 };
 
 export class GroupBench {
+  /** What ACLs hide, as `principal host topic`. */
+  hidden: ReadonlySet<string> = new Set();
   readonly partition = new FakePartition();
   settings: GroupSettings = {
     groupMinSessionTimeoutMs: 6_000,
@@ -84,7 +86,12 @@ export class GroupBench {
       },
       catalog: () => this.catalog,
       settings: () => this.settings,
-      consumer: { topics: () => this.topics, settings: () => this.consumerSettings },
+      consumer: {
+        topics: () => this.topics,
+        settings: () => this.consumerSettings,
+        topicFilter: (principal, host) => (topic) =>
+          !this.hidden.has(`${principal} ${host} ${topic}`),
+      },
       newId: () => `id${this.#ids++}`,
       tuning: this.#tuning,
     });

@@ -22,9 +22,13 @@ export class Recorder implements SocketHandler {
   turnEnds = 0;
   readonly #on: Partial<SocketHandler>;
 
-  constructor(on: Partial<SocketHandler> = {}, options: Partial<SocketLayerOptions> = {}) {
+  constructor(
+    on: Partial<SocketHandler> = {},
+    options: Partial<SocketLayerOptions> = {},
+    create = (all: SocketLayerOptions) => new SocketLayer(all),
+  ) {
     this.#on = on;
-    this.layer = new SocketLayer({
+    this.layer = create({
       frameBytesMax: FRAME_BYTES_MAX,
       outboundBytesMax: 1 << 20,
       ...options,
@@ -55,6 +59,10 @@ export class Recorder implements SocketHandler {
   onClosed(connId: ConnectionId, reason: string): void {
     this.closed.push({ connId, reason });
     this.#on.onClosed?.(connId, reason);
+  }
+
+  onReadEnded(connId: ConnectionId): void {
+    this.#on.onReadEnded?.(connId);
   }
 
   onDrained(connId: ConnectionId): void {

@@ -1,5 +1,5 @@
 /** Three nodes of an installed lograft on three hosts, configured by the example in cluster.yml. */
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ClusterStatus } from '#src/cli/cluster/cluster-status.js';
 import { mustRun } from '../support/command.js';
@@ -25,9 +25,13 @@ export class Deployment {
   readonly hosts: NamedHosts;
   /** The output of all nodes. */
   readonly log: string[] = [];
+  /** Where `lograft init` writes. */
+  readonly operatorFolder = tempDir('operator');
   readonly #bin: string;
   readonly #folders = new Map(NODE_IDS.map((id) => [id, tempDir(`host-${id}`)]));
   readonly #nodes = new Map<number, Program>();
+  #brokerOptions = ['--insecure'];
+  #clientOptions: string[] = [];
 
   private constructor(bin: string, hosts: NamedHosts) {
     this.#bin = bin;
@@ -49,9 +53,30 @@ export class Deployment {
     }
   }
 
+  /** Replaces the example with the output of `lograft init`. Each host gets only its own files. */
+  async secure(): Promise<void> {
+    const init = ['init', '--hosts', NODE_IDS.map(hostName).join(), '--dir', this.operatorFolder];
+    const written = JSON.parse(
+      await this.exec('clients', [this.#bin, ...init, '--format', 'json']),
+    );
+    for (const { id, files } of written.nodes) {
+      for (const file of files) cpSync(join(this.operatorFolder, file), this.#path(id, file));
+    }
+    this.#brokerOptions = [];
+    this.#clientOptions = ['--command-config', written.clientConfigFile];
+  }
+
   start(id: number): void {
     const config = this.#path(id, 'cluster.yml');
-    const command = [this.#bin, 'broker', '--id', String(id), '--insecure', '--config', config];
+    const command = [
+      this.#bin,
+      'broker',
+      '--id',
+      String(id),
+      ...this.#brokerOptions,
+      '--config',
+      config,
+    ];
     const onLine = (line: string) => this.log.push(`${id}: ${line}`);
     this.#nodes.set(id, new Program(this.hosts.on(id, command), { onLine, onNote: onLine }));
   }
@@ -75,7 +100,7 @@ export class Deployment {
   lograft(host: number | 'clients', ...args: string[]): Promise<string> {
     const where =
       host === 'clients' ? ['--bootstrap', BROKERS] : ['--config', this.#path(host, 'cluster.yml')];
-    return this.exec(host, [this.#bin, ...args, ...where]);
+    return this.exec(host, [this.#bin, ...args, ...where, ...this.#clientOptions]);
   }
 
   async status(): Promise<ClusterStatus> {

@@ -23,18 +23,20 @@ export class NamedHosts {
   readonly #clients: Namespace;
   readonly #nodes = new Map<number, Namespace>();
   readonly #addresses = new Map<number, string>();
+  readonly #nameOf: typeof hostName;
   #lastAddress = 0;
 
-  private constructor(clients: Namespace) {
+  private constructor(clients: Namespace, nameOf: typeof hostName) {
+    this.#nameOf = nameOf;
     this.#clients = clients;
     writeFileSync(join(this.#etc, 'nsswitch.conf'), 'hosts: files\n');
     this.#writeHostsFile();
   }
 
   /** The hosts have no address, and their names do not resolve, until {@link assignAddress}. */
-  static async create(ids: readonly number[]): Promise<NamedHosts> {
+  static async create(ids: readonly number[], nameOf = hostName): Promise<NamedHosts> {
     const clients = await Namespace.open();
-    const hosts = new NamedHosts(clients);
+    const hosts = new NamedHosts(clients, nameOf);
     await clients.ip([
       'link add br0 type bridge',
       `addr add ${SUBNET}.254/24 dev br0`,
@@ -79,7 +81,7 @@ export class NamedHosts {
 
   /** In place, because a bind mount follows the inode. */
   #writeHostsFile(): void {
-    const lines = [...this.#addresses].map(([id, address]) => `${address} ${hostName(id)}\n`);
+    const lines = [...this.#addresses].map(([id, address]) => `${address} ${this.#nameOf(id)}\n`);
     writeFileSync(join(this.#etc, 'hosts'), `127.0.0.1 localhost\n${lines.join('')}`);
   }
 }

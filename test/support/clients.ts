@@ -12,6 +12,9 @@ const CACHE =
   process.env['LOGRAFT_CACHE'] ??
   join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'lograft');
 
+/** The tools that check examples/deploy. */
+export const LINTERS = join(CACHE, 'linters/bin');
+
 /** Apache Kafka's jars: client, broker, tools, and the message definitions inside. */
 export const KAFKA_LIBS = join(CACHE, 'kafka/libs');
 const RDKAFKA = join(CACHE, 'rdkafka');

@@ -9,6 +9,7 @@ import { spawn } from 'node:child_process';
 import { closeSync, fstatSync, mkdirSync, openSync, readFileSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { type ClusterConfig, loadClusterConfig } from '#src/config/config.js';
+import { defaultListeners } from '#src/config/listeners.js';
 import { packagedConfigFile } from '#src/config/defaults.js';
 import { nodeDirectory, resolvedConfigFile, writeResolvedConfig } from '#src/config/node-config.js';
 import { type ProcessId, identify, stateOf } from '#src/broker/node/processes.js';
@@ -212,7 +213,10 @@ export class ClusterLaunch {
       if (other === undefined) return plain;
       return { ...plain, advertisedHost: other.host, peerPort: other.port };
     });
-    return { ...config, nodes };
+    return {
+      ...config,
+      nodes: nodes.map((node) => ({ ...node, listeners: defaultListeners(node) })),
+    };
   }
 
   #configFile(nodeId: number): string {

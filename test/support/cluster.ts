@@ -2,7 +2,7 @@
  * A cluster of real processes, driven through the command line as a user would. Its promise: what a
  * test starts here is gone when the test's process is, however that ends.
  */
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { ProcessId } from '#src/broker/node/processes.js';
@@ -14,6 +14,10 @@ import { keyValues } from '#src/cli/options.js';
 import { visibleTopics } from '#src/cli/commands/status.js';
 import { settledTopic } from '#src/cli/commands/topic.js';
 import { withClient } from '#src/cli/with-client.js';
+import { packagedConfigFile } from '#src/config/defaults.js';
+import type { Address } from '#src/config/listeners.js';
+import { brokerConfig, readResolvedConfig, resolvedConfigFile } from '#src/config/node-config.js';
+import { stringify } from 'yaml';
 import type { ClusterLaunch } from './cluster-launch.js';
 import { type CommandOptions, type CommandResult, runCommand, signalQuietly } from './command.js';
 import { exitOnSignal } from './exit-on-signal.js';
@@ -57,6 +61,10 @@ export type ClusterOptions = {
   readonly nodes?: number;
   /** `k=v` in Kafka's own names. */
   readonly settings?: readonly string[];
+  /** Sections to add to the packaged cluster.yml, such as `listeners`. Ports are derived. */
+  readonly config?: object;
+  /** Added to the environment of every command. */
+  readonly env?: NodeJS.ProcessEnv;
   /** Starts the nodes as it says instead of by `lograft up`; it also says how many there are. */
   readonly launch?: ClusterLaunch;
   /** Runs the commands of another copy than this checkout's. */
@@ -81,6 +89,7 @@ export class TestCluster {
   readonly #settings: readonly string[];
   readonly #upArgs: readonly string[];
   readonly #command: typeof lograft;
+  readonly #env: NodeJS.ProcessEnv | undefined;
   #isClaimed = false;
 
   private constructor(dataDir: string, basePort: number, options: ClusterOptions) {
@@ -95,9 +104,11 @@ export class TestCluster {
     );
     this.#settings = options.settings ?? [];
     this.#command = options.command ?? lograft;
+    this.#env = options.env;
     this.#upArgs = [
       ...['up', '--detach', '--nodes', String(count), '--base-port', String(basePort)],
       ...(options.settings ?? []).flatMap((setting) => ['--set', setting]),
+      ...(options.config === undefined ? [] : ['--config', writeConfig(dataDir, options.config)]),
     ];
     exitOnSignal();
     // Before the folder goes, which says whom to kill.
@@ -129,7 +140,16 @@ export class TestCluster {
   }
 
   run(args: readonly string[], options?: CommandOptions): Promise<CommandResult> {
-    return this.#command([...args, '--data', this.dataDir], options);
+    const env = this.#env && { env: { ...process.env, ...this.#env } };
+    return this.#command([...args, '--data', this.dataDir], { ...env, ...options });
+  }
+
+  /** Where a node's listener is bound. */
+  address(listener: string, nodeId = 1): Address {
+    const { node } = brokerConfig(readResolvedConfig(resolvedConfigFile(this.dataDir)), nodeId);
+    const found = node.listeners.find(({ name }) => name === listener);
+    if (found === undefined) throw new Error(`node ${nodeId} has no listener ${listener}`);
+    return found.address;
   }
 
   /** The values of a topic, one a line, as `lograft consume` prints them. */
@@ -155,7 +175,7 @@ export class TestCluster {
   /** What `lograft status` prints, without a process for each look: tests look very often. */
   async status(): Promise<ClusterStatus> {
     const state = readCluster(this.dataDir);
-    if (this.#command !== lograft || state === null) return this.json(['status']);
+    if (this.#command !== lograft || this.#env || state === null) return this.json(['status']);
     const { clusterId, topics, ...rest } = await clusterStatus(this.dataDir, state);
     return {
       ...rest,
@@ -255,6 +275,12 @@ export class TestCluster {
       })
       .join('');
   }
+}
+
+function writeConfig(directory: string, sections: object): string {
+  const path = join(directory, 'cluster.yml');
+  writeFileSync(path, readFileSync(packagedConfigFile(), 'utf8') + stringify(sections));
+  return path;
 }
 
 function readTail(path: string): string {

@@ -14,10 +14,11 @@ export const IMPORT_RULES: Readonly<Record<string, readonly string[]>> = {
   config: ['base'],
   native: ['records', 'base', 'observability'],
   pool: ['records', 'base', 'observability'],
+  security: ['config', 'native', 'base', 'observability'],
   log: ENGINE,
-  replication: ['raft', ...ENGINE],
+  replication: ['raft', 'security', ...ENGINE],
   partition: ['replication', 'raft', ...ENGINE],
-  control: ['partition', 'replication', 'raft', 'config', 'base', 'observability'],
+  control: ['partition', 'replication', 'raft', 'security', 'config', 'base', 'observability'],
   coordinator: ['partition', 'records', 'base', 'observability'],
   groups: ['coordinator', 'protocol', 'records', 'base', 'observability'],
   transactions: ['coordinator', 'partition', 'protocol', 'base', 'observability'],
@@ -27,6 +28,7 @@ export const IMPORT_RULES: Readonly<Record<string, readonly string[]>> = {
     'coordinator',
     'control',
     'partition',
+    'security',
     'pool',
     'config',
     'native',
@@ -41,6 +43,7 @@ export const IMPORT_RULES: Readonly<Record<string, readonly string[]>> = {
     'control',
     'partition',
     'protocol',
+    'security',
     'pool',
     'config',
     'native',
@@ -49,10 +52,20 @@ export const IMPORT_RULES: Readonly<Record<string, readonly string[]>> = {
     'observability',
   ],
   broker: ['*'],
-  client: ['protocol', 'pool', 'native', 'records', 'base'],
+  client: ['security', 'protocol', 'pool', 'native', 'records', 'base'],
   loadgen: ['client', 'protocol', 'native', 'records', 'base'],
-  cli: ['loadgen', 'client', 'broker', 'frontend', 'config', 'protocol', 'pool', ...ENGINE],
-  testing: ['broker', 'config', 'partition', ...ENGINE],
+  cli: [
+    'loadgen',
+    'client',
+    'broker',
+    'frontend',
+    'security',
+    'config',
+    'protocol',
+    'pool',
+    ...ENGINE,
+  ],
+  testing: ['broker', 'security', 'config', 'partition', ...ENGINE],
 };
 
 /** Front ends see the cluster image and the operations on it, not the controller. */
@@ -133,7 +146,7 @@ export const BANS: readonly Ban[] = [
 
 /** Modules that may open files. All others use the `Disk` interface, which can be simulated. */
 export const MAY_IMPORT_FS =
-  /^src\/((cli|broker|config|native|observability)\/|log\/disk\/(node-)?disk\.ts$)/;
+  /^src\/((cli|broker|config|native|observability|security\/tls)\/|log\/disk\/(node-)?disk\.ts$)/;
 
 export const COLUMNS_MAX = 100;
 

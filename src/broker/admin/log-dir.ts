@@ -4,13 +4,22 @@ import type { LogDir } from '../../service/backend.js';
 import { asStorageError } from '../../log/disk/storage-error.js';
 import type { ShardStatus } from '../runtime/thread-messages.js';
 
-export async function describeLogDir(
-  path: string,
-  shards: readonly ShardStatus[],
-): Promise<LogDir> {
+export type Capacity = Pick<LogDir, 'totalBytes' | 'usableBytes'>;
+
+const UNKNOWN: Capacity = { totalBytes: -1, usableBytes: -1 };
+
+export async function fileSystemCapacity(path: string): Promise<Capacity> {
   const { blocks, bavail, bsize } = await statfs(path).catch((error: unknown) => {
     throw asStorageError(error, `cannot get the disk usage of ${path}`);
   });
+  return { totalBytes: blocks * bsize, usableBytes: bavail * bsize };
+}
+
+export function describeLogDir(
+  path: string,
+  shards: readonly ShardStatus[],
+  capacity = UNKNOWN,
+): LogDir {
   const partitions = shards.flatMap((shard) => shard.partitions);
   const replicas = partitions.map(({ group, topic, logBytes, highWatermark, logEndOffset }) => ({
     topic,
@@ -18,5 +27,5 @@ export async function describeLogDir(
     bytes: logBytes,
     offsetLag: Math.max(0, highWatermark - logEndOffset),
   }));
-  return { path, totalBytes: blocks * bsize, usableBytes: bavail * bsize, replicas };
+  return { path, ...capacity, replicas };
 }

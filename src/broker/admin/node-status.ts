@@ -5,16 +5,26 @@
 import type { NodeId } from '../../base/units.js';
 import type { ControlPlane } from '../../control/control-plane.js';
 import type { TopicImage } from '../../control/image/image.js';
-import { type Endpoint, FEATURE_LEVEL_MAX } from '../../control/image/records.js';
+import {
+  advertisedListener,
+  type AdvertisedListener,
+  type Endpoint,
+  FEATURE_LEVEL_MAX,
+} from '../../control/image/records.js';
 import type { RecordedRepair } from '../../observability/repairs.js';
 import type { ReplicaStatus } from '../../partition/access.js';
+import type { AuthFailure } from '../../replication/transport/auth/auth-failures.js';
 import type { BrokerConfig, NodeConfig } from '../../config/config.js';
 import type { ShardStatus } from '../runtime/thread-messages.js';
+import { primaryListener } from '../../config/listeners.js';
+import { advertisedAddresses } from '../../config/node.js';
 
 export type NodeState = 'starting' | 'running' | 'stranger' | 'failed';
 
 export type NodeStatusInput = {
   readonly config: BrokerConfig;
+  /** The listener that the client connected to. */
+  readonly listener: string;
   readonly directoryId: string;
   readonly state: NodeState;
   readonly isReady: boolean;
@@ -22,6 +32,7 @@ export type NodeStatusInput = {
   /** The main thread's repairs. Shards report their own. */
   readonly repairs: readonly RecordedRepair[];
   readonly isDiskLow: boolean;
+  readonly peerAuthFailures: readonly AuthFailure[];
   readonly shards: readonly ShardStatus[];
 };
 
@@ -29,18 +40,24 @@ export type NodeAddresses = {
   readonly id: NodeId;
   readonly kafka: Endpoint;
   readonly peer: Endpoint;
-  /** Port 0 when unknown: the cluster image does not hold HTTP ports. */
+  /** Port 0 if it is unknown or the node has no HTTP listener. */
   readonly http: Endpoint;
+  /** Missing if the node has not registered them. */
+  readonly listeners?: readonly AdvertisedListener[];
 };
 
 export function nodeAddresses(node: NodeConfig): NodeAddresses {
-  const host = node.advertisedHost;
   return {
     id: node.id,
-    kafka: { host, port: node.advertisedPort },
-    peer: { host, port: node.peerPort },
-    http: { host, port: node.httpPort },
+    ...advertisedAddresses(node),
+    listeners: node.listeners.map(advertisedListener),
   };
+}
+
+/** Replaces the primary listener's address with that of the client's listener, if it has one. */
+function seenFrom(listener: string, node: NodeAddresses): NodeAddresses {
+  const own = node.listeners?.find(({ name }) => name === listener);
+  return own === undefined ? node : { ...node, [own.protocol]: own.advertised };
 }
 
 /** The reasons that `/readyz` reports. */
@@ -55,6 +72,7 @@ const UNKNOWN_OFFSETS = { logStartOffset: -1, highWatermark: -1, logEndOffset: -
 export function nodeStatus(input: NodeStatusInput): string {
   const { config, control, shards, state, isReady, directoryId } = input;
   const { node, nodeId } = config;
+  const { kafka } = seenFrom(input.listener, nodeAddresses(node));
   const statuses = new Map<string, ReplicaStatus>();
   for (const { partitions } of shards) {
     for (const status of partitions)
@@ -71,16 +89,17 @@ export function nodeStatus(input: NodeStatusInput): string {
     isReady,
     pid: process.pid,
     rssBytes: process.memoryUsage.rss(),
-    kafka: `${node.advertisedHost}:${node.advertisedPort}`,
+    kafka: `${kafka.host}:${kafka.port}`,
     peer: `${node.advertisedHost}:${node.peerPort}`,
     featureLevel: control?.image.featureLevel ?? 0,
     featureLevelMax: FEATURE_LEVEL_MAX,
     uptimeMs: Math.round(process.uptime() * 1_000),
     brokers: control === null ? [] : brokersOf(control),
-    members: membersOf(config, control),
+    members: membersOf(config, control).map((member) => seenFrom(input.listener, member)),
     topics: topics.map((topic) => describeTopic(topic, control as ControlPlane, nodeId, statuses)),
     replicas: [...statuses.values()].map(describeReplica),
     isDiskLow: input.isDiskLow,
+    peerAuthFailures: input.peerAuthFailures,
     repairs: [...input.repairs, ...shards.flatMap(({ repairs }) => repairs)],
     strays: [...new Set(shards.flatMap(({ strays }) => strays))],
     counters: shards.map(({ counters }) => counters),
@@ -100,7 +119,12 @@ function membersOf(config: BrokerConfig, control: ControlPlane | null): NodeAddr
   const configured = config.cluster.nodes.map(nodeAddresses);
   if (control === null || control.image.brokers.size === 0) return configured;
   const voters = configured.filter(({ id }) => control.quorum.some(({ nodeId }) => nodeId === id));
-  const registered = [...control.image.brokers.values()].map(({ nodeId: id, kafka, peer }) => {
+  const registered = [...control.image.brokers.values()].map((broker) => {
+    const { nodeId: id, kafka, peer, listeners } = broker;
+    if (listeners !== undefined) {
+      const http = primaryListener(listeners, 'http')?.advertised ?? { host: peer.host, port: 0 };
+      return { id, kafka, peer, http, listeners };
+    }
     const port = configured.find((node) => node.id === id)?.http.port ?? 0;
     return { id, kafka, peer, http: { host: kafka.host, port } };
   });

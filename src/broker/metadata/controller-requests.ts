@@ -6,7 +6,9 @@ import type { Clock } from '../../base/clock.js';
 import { LograftError } from '../../base/errors.js';
 import type { TopicId } from '../../base/units.js';
 import type { ControlPlane } from '../../control/control-plane.js';
+import { refuseBeforeUpgrade } from '../../control/controller/security/decide-security.js';
 import type { ControlOp, ControlResult } from '../../control/operations.js';
+import { isSecurityOp } from '../../control/security-check.js';
 import type { ControlCall } from '../runtime/thread-messages.js';
 
 /** @throws LograftError TIMED_OUT if no controller responds in time; the outcome is then unknown */
@@ -16,6 +18,11 @@ export async function requestFromController(
   { operation, timeoutMs }: ControlCall,
 ): Promise<ControlResult<ControlOp['kind']>> {
   if (control === null) throw new LograftError('TIMED_OUT', 'this node is starting');
+  if (isSecurityOp(operation) && control.registration === 'registered') {
+    // A controller of an older version would drop the request without a response.
+    const value = refuseBeforeUpgrade(control.image, operation);
+    if (value !== null) return { offset: control.image.appliedOffset, value };
+  }
   const deadlineMs = clock.monotonicMs() + timeoutMs;
   const result = await control.request(operation, timeoutMs);
   const isDryRun = 'isValidateOnly' in operation && operation.isValidateOnly;
@@ -23,6 +30,11 @@ export async function requestFromController(
   // The client may use the topic on any broker next, and kafkajs does not retry an unknown topic.
   const leftMs = Math.max(0, deadlineMs - clock.monotonicMs());
   await control.awaitPropagation(result.offset, topicsToLead(control, operation), leftMs);
+  if (isSecurityOp(operation) && control.image.appliedOffset < result.offset)
+    throw new LograftError(
+      'TIMED_OUT',
+      'the change is committed, but not applied on this node yet',
+    );
   return result;
 }
 

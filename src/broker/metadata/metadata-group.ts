@@ -8,7 +8,7 @@ import type { Prng } from '../../base/prng.js';
 import { randomUuid } from '../../base/uuid.js';
 import { ControlPlane, type ControlEvents } from '../../control/control-plane.js';
 import type { ControlTransport } from '../../control/ports.js';
-import { FEATURE_LEVEL_MAX } from '../../control/image/records.js';
+import { advertisedListener, FEATURE_LEVEL_MAX } from '../../control/image/records.js';
 import type { Disk } from '../../log/disk/disk.js';
 import { FileCache } from '../../log/disk/file-cache.js';
 import { logConfigOf } from '../../log/log-config.js';
@@ -24,6 +24,7 @@ import { metadataLog } from './metadata-log.js';
 import { MetadataReserve } from './metadata-reserve.js';
 import { MetadataScrub } from './metadata-scrub.js';
 import type { NodeDirectory } from '../node/node-directory.js';
+import { advertisedAddresses } from '../../config/node.js';
 
 const SEGMENT_BYTES_MAX = 16 << 20;
 
@@ -77,6 +78,7 @@ export class MetadataGroup {
       isLate: !isAmong(voters, self),
     });
     this.#reportFindings(options);
+    protectVerifiers(folder, options);
     this.#reserve = new MetadataReserve(disk, folder);
     this.control = new ControlPlane({
       self,
@@ -190,14 +192,24 @@ export class MetadataGroup {
   }
 }
 
+/** Some file systems have no permissions, which must not stop the node. */
+function protectVerifiers(folder: string, { directory, logger }: MetadataGroupOptions): void {
+  try {
+    directory.makePrivate?.(folder);
+  } catch (error) {
+    logger.warn({ reason: String(error) }, 'cannot restrict the metadata folder to its owner');
+  }
+}
+
 function brokerRegistration({ config, incarnation }: MetadataGroupOptions) {
   const { node, cluster } = config;
-  const { advertisedHost, advertisedPort, peerPort, rack } = node;
+  const { kafka, peer } = advertisedAddresses(node);
   return {
     incarnation,
-    kafka: { host: advertisedHost, port: advertisedPort },
-    peer: { host: advertisedHost, port: peerPort },
-    rack,
+    kafka,
+    peer,
+    listeners: node.listeners.map(advertisedListener),
+    rack: node.rack,
     shards: cluster.settings['num.shards'],
   };
 }

@@ -14,6 +14,7 @@ import type { BrokerSettings } from '../../config/settings.js';
 import type { ShardPool } from '../shard/shard-pool.js';
 import { TopicNames } from './topic-names.js';
 import type { StatusCall, ShardStatus } from '../runtime/thread-messages.js';
+import type { CertificateStatus } from '../../security/tls/certificate-watcher.js';
 
 export type MetricsOptions = {
   readonly nodeId: NodeId;
@@ -22,6 +23,7 @@ export type MetricsOptions = {
   /** The main thread's counters. */
   readonly counters: ShardCounters;
   readonly loop: LoopMeter;
+  readonly certificates: () => CertificateStatus | undefined;
   readonly connections: () => Readonly<Record<string, number>>;
   readonly forwarding: MainLinkForwarding;
   readonly image: () => ClusterImage;
@@ -65,6 +67,7 @@ export class Metrics {
       workers: pool.workers,
       main: {
         counters,
+        certificates: this.#options.certificates(),
         connections: connections(),
         forwardedCalls: forwarding.openCalls,
         threadCalls: Math.max(...pool.links.map(({ openCalls }) => openCalls)),

@@ -16,6 +16,10 @@ import {
   type HistogramCells,
   type HistogramField,
   HTTP_KINDS,
+  LOGIN_RESULTS,
+  PROTECTED_RESOURCES,
+  QUOTA_KINDS,
+  PEER_AUTH_FAILURES,
   REFUSALS,
   REPAIR_KINDS,
   type ShardCounters,
@@ -24,7 +28,7 @@ import { API_NAMES } from '../../protocol/kafka/api-keys.js';
 import { packageVersion } from '../../config/package-version.js';
 import type { ScrapeInput } from './scrape-input.js';
 
-export function requestSamples(page: MetricPage, { counters }: ScrapeInput): void {
+export function requestSamples(page: MetricPage, { counters, main }: ScrapeInput): void {
   API_NAMES.forEach((api, i) => {
     const all = mergeHistograms(counters, 'kafkaRequests', i);
     // Omit APIs that this node has never served.
@@ -39,6 +43,23 @@ export function requestSamples(page: MetricPage, { counters }: ScrapeInput): voi
   REFUSALS.forEach((what, i) => {
     const refused = sum((one) => one.count('refusals', i));
     page.set('lograft_refused_total', { what }, refused);
+  });
+  PROTECTED_RESOURCES.forEach((type, i) => {
+    const denied = sum((one) => one.count('denials', i)) + main.counters.count('denials', i);
+    page.set('lograft_authorization_denials_total', { resource: type.toLowerCase() }, denied);
+  });
+  QUOTA_KINDS.forEach((quota, i) => {
+    const violations = sum((one) => one.count('quotaViolations', i));
+    page.set('lograft_quota_violations_total', { quota }, violations);
+  });
+  PEER_AUTH_FAILURES.forEach((cause, i) => {
+    const failures = (one: ShardCounters): number => one.count('peerAuthFailures', i);
+    const total = sum(failures) + failures(main.counters);
+    page.set('lograft_peer_authentication_failures_total', { cause }, total);
+  });
+  LOGIN_RESULTS.forEach((result, i) => {
+    const logins = sum((one) => one.count('logins', i)) + main.counters.count('logins', i);
+    page.set('lograft_authentications_total', { result }, logins);
   });
   REPAIR_KINDS.forEach((what, i) => {
     page.set(
@@ -135,6 +156,13 @@ function loopSamples(
     page.set('lograft_gc_pause_seconds_total', { thread, kind }, seconds);
   });
   page.set('lograft_heap_used_bytes', { thread }, heapBytes);
+}
+
+export function tlsSamples(page: MetricPage, { main: { certificates } }: ScrapeInput): void {
+  for (const [file, ms] of Object.entries(certificates?.expiryMs ?? {})) {
+    page.set('lograft_tls_certificate_expiry_timestamp_seconds', { file }, ms / 1_000);
+  }
+  page.set('lograft_tls_reload_failed', {}, certificates?.hasReloadFailed ? 1 : 0);
 }
 
 export function processSamples(page: MetricPage): void {

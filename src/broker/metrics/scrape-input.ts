@@ -7,6 +7,7 @@ import type { LeaderTable } from '../../control/image/leader-table.js';
 import type { ShardCounters } from '../../observability/shard-counters.js';
 import type { ShardStatus } from '../runtime/thread-messages.js';
 import type { TopicNames } from './topic-names.js';
+import type { CertificateStatus } from '../../security/tls/certificate-watcher.js';
 
 export type ScrapeInput = {
   readonly nodeId: NodeId;
@@ -24,6 +25,7 @@ export type ScrapeInput = {
 
 export type MainThreadStatus = {
   readonly counters: ShardCounters;
+  readonly certificates: CertificateStatus | undefined;
   readonly connections: Readonly<Record<string, number>>;
   readonly forwardedCalls: number;
   readonly threadCalls: number;

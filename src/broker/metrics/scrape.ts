@@ -4,7 +4,13 @@
  */
 import { MetricPage } from '../../observability/metric-page.js';
 import { groupSamples } from './group-samples.js';
-import { queueSamples, processSamples, requestSamples, threadSamples } from './node-samples.js';
+import {
+  queueSamples,
+  processSamples,
+  requestSamples,
+  threadSamples,
+  tlsSamples,
+} from './node-samples.js';
 import { partitionSamples } from './partition-samples.js';
 import type { ScrapeInput } from './scrape-input.js';
 import { topicSamples } from './topic-samples.js';
@@ -17,6 +23,7 @@ export async function scrape(input: ScrapeInput): Promise<string> {
   requestSamples(page, input);
   queueSamples(page, input);
   threadSamples(page, input);
+  tlsSamples(page, input);
   processSamples(page);
   partitionSamples(page, input);
   transactionSamples(page, input);

@@ -11,6 +11,7 @@
  * it again.
  */
 import {
+  chmodSync,
   closeSync,
   mkdirSync,
   openSync,
@@ -41,6 +42,8 @@ export type NodeDirectory = {
   clearLossMarkers(): boolean;
   /** Writes the clean-shutdown marker, unless the disk is full. Call after closing every log. */
   markClean(): void;
+  /** Restricts a folder to its owner; throws if that fails. Absent for a disk in memory. */
+  makePrivate?(folder: string): void;
   release(): void;
 };
 
@@ -89,6 +92,7 @@ export function openNodeDirectory(path: string): NodeDirectory {
       // The marker would hide the loss from a replica that has not been opened.
       if (!areBatchesLost && (isSettled || !isPageCacheLost)) writeMarker(path, CLEAN);
     },
+    makePrivate: (folder) => chmodSync(folder, 0o700),
     release: () => lock.release(),
   };
 }

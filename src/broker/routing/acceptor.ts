@@ -1,14 +1,15 @@
 /**
  * Listens on the node's ports. Client connections go to the shards round-robin. A peer connection
- * is read until its hello names a thread, and moves there with any bytes that followed. Main
+ * is read until its first frame names a thread, and moves there with any bytes that followed. Main
  * thread.
  */
 import { LograftError } from '../../base/errors.js';
 import type { ConnectionId, Sockets } from '../../native/sockets.js';
 import type { Logger } from '../../observability/logger.js';
+import type { Opening } from '../../replication/transport/auth/auth-frames.js';
+import type { PeerSecurity } from '../../replication/transport/auth/peer-security.js';
 import { PeerListener } from '../../replication/transport/peer-listener.js';
 import {
-  type Greeting,
   MAIN_SHARD,
   type PeerHello,
   type RefusalReason,
@@ -16,11 +17,10 @@ import {
 import type { NodeConfig } from '../../config/config.js';
 import { TICK_MS } from '../runtime/tuning.js';
 import { assert } from '../../base/assert.js';
-import { type FrontEnd, listenerOf } from '../../frontend/front-end.js';
-import type { Listener } from '../../service/session.js';
+import type { Listener } from '../../config/listeners.js';
 
-/** Timeout for a peer's hello. */
-const HELLO_MS_MAX = 10_000;
+/** Timeout for a peer's first frame. */
+const HELLO_MS_MAX = 5_000;
 /** Minimum interval between warnings about failed accepts. */
 const WARNING_TICKS = 1_000 / TICK_MS;
 
@@ -28,18 +28,14 @@ export type AcceptorOptions = {
   readonly sockets: Sockets;
   readonly logger: Logger;
   readonly shards: number;
+  readonly peerSecurity: PeerSecurity;
   /** This node's current hello. */
   readonly self: () => PeerHello;
   readonly onFirstClient: (listener: Listener) => void;
   readonly clientToShard: (shard: number, fd: number, listener: Listener) => void;
-  readonly peerToShard: (
-    shard: number,
-    fd: number,
-    greeting: Greeting,
-    leftover: Uint8Array,
-  ) => void;
+  readonly peerToShard: (shard: number, fd: number, opening: Opening, leftover: Uint8Array) => void;
   /** A peer's connection for the main thread itself; it stays in this socket layer. */
-  readonly peerToMain: (connId: ConnectionId, greeting: Greeting) => void;
+  readonly peerToMain: (connId: ConnectionId, opening: Opening) => void;
   readonly onPeerRefused: (from: PeerHello, reason: RefusalReason) => void;
 };
 
@@ -58,8 +54,9 @@ export class Acceptor {
     this.peers = new PeerListener({
       sockets,
       self,
+      security: options.peerSecurity,
       helloTicksMax: HELLO_MS_MAX / TICK_MS,
-      route: (connId, greeting) => this.#route(connId, greeting),
+      route: (connId, opening, shard) => this.#route(connId, opening, shard),
       onRefused: onPeerRefused,
     });
   }
@@ -69,12 +66,10 @@ export class Acceptor {
     this.#peerListener = this.#listen(host, peerPort, 'frames', 'peer port');
   }
 
-  listenForClients(frontEnds: readonly FrontEnd[], node: NodeConfig): void {
-    for (const frontEnd of frontEnds) {
-      const listener = listenerOf(frontEnd, node);
-      if (listener === null) continue;
+  listenForClients(listeners: readonly Listener[]): void {
+    for (const listener of listeners) {
       const { host, port } = listener.address;
-      const id = this.#listen(host, port, 'handoff', `${frontEnd.title} port`);
+      const id = this.#listen(host, port, 'handoff', `listener ${listener.name}`);
       this.#clients.set(id, { listener, accepted: 0 });
     }
   }
@@ -126,10 +121,10 @@ export class Acceptor {
     }
   }
 
-  #route(connId: ConnectionId, greeting: Greeting): void {
+  #route(connId: ConnectionId, opening: Opening, shard: number): void {
     const { sockets, peerToMain, peerToShard } = this.#options;
-    if (greeting.toShard === MAIN_SHARD) {
-      peerToMain(connId, greeting);
+    if (shard === MAIN_SHARD) {
+      peerToMain(connId, opening);
       return;
     }
     // The node is shutting down, so its shards accept no connections.
@@ -145,6 +140,6 @@ export class Acceptor {
       if ((error as NodeJS.ErrnoException).code !== 'ENOTCONN') throw error;
       return;
     }
-    peerToShard(greeting.toShard, detached.fd, greeting, detached.leftover);
+    peerToShard(shard, detached.fd, opening, detached.leftover);
   }
 }

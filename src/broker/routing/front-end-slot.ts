@@ -34,9 +34,13 @@ export class FrontEndSlot<T> {
     return this.#connections;
   }
 
+  get isFull(): boolean {
+    return this.#connections >= this.#options.connectionsMax;
+  }
+
   /** Calls `accept` once the code has loaded. At the limit, returns false and leaves `fd` open. */
   admit(fd: number, accept: (frontEnd: T) => void): boolean {
-    if (this.#connections >= this.#options.connectionsMax) return false;
+    if (this.isFull) return false;
     if (this.#isClosed) {
       closeSync(fd);
       return true;

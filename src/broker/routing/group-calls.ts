@@ -18,6 +18,7 @@ import { groupSettings } from '../runtime/tuning.js';
 import type { Machine } from '../runtime/machine.js';
 import type { BrokerSettings } from '../../config/settings.js';
 import type { ShardView } from '../shard/shard-view.js';
+import type { Authorizer } from '../../service/access/authorizer.js';
 
 export type GroupRouterOptions = {
   readonly host: GroupHost;
@@ -34,6 +35,7 @@ export function groupHostOf(
   settings: BrokerSettings,
   logger: Logger,
   view: () => ShardView,
+  authorizer: Authorizer,
 ): GroupHost {
   const currentImage = (): ClusterImage | null => (view().isCurrent ? view().image : null);
   return new GroupHost({
@@ -42,6 +44,7 @@ export function groupHostOf(
     settings: groupSettings(settings),
     consumer: {
       topics: currentImage,
+      topicFilter: (principal, host) => authorizer.topicFilter(principal, host),
       settings: (groupId) => consumerSettings(settings, view().image, groupId),
     },
     newId: randomUuid,

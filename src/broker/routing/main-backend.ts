@@ -21,19 +21,29 @@ import { serviceSettings } from '../shard/shard-backend.js';
 import { Metrics } from '../metrics/metrics.js';
 import type { ShardPool } from '../shard/shard-pool.js';
 import type { MainBackend } from '../../service/backend.js';
+import { Authorizer } from '../../service/access/authorizer.js';
+import type { Logger } from '../../observability/logger.js';
+import type { CertificateStatus } from '../../security/tls/certificate-watcher.js';
+import type { NodeUsers } from '../authentication/node-users.js';
+import { threadAuthenticator } from '../authentication/thread-authenticator.js';
+import { UsageTable } from '../../security/quota/usage-table.js';
 
 export type MainBackendOptions = {
   readonly config: BrokerConfig;
   readonly clock: TimerClock;
+  readonly logger: Logger;
+  readonly certificates: () => CertificateStatus | undefined;
   readonly connections: () => Readonly<Record<string, number>>;
   readonly incarnation: string;
   readonly shards: ShardPool;
   /** The main thread's own counters. */
   readonly counters: ShardCounters;
+  readonly quotaUsage: SharedArrayBuffer;
   readonly loop: LoopMeter;
+  readonly users: NodeUsers;
   /** Null while the node does not know its cluster. */
   readonly control: () => ControlPlane | null;
-  readonly status: () => Promise<string>;
+  readonly status: (listener: string) => Promise<string>;
   readonly unready: () => readonly string[];
   /** Returns false if the message was not sent. */
   readonly send: (to: NodeId, message: ForwardMessage, bytes: number) => boolean;
@@ -84,9 +94,24 @@ function createBackend(
   const { nodeId } = config;
   const { settings } = config.cluster;
   const parts = { nodeId, settings, pool: shards, counters, loop, connections, forwarding };
-  const metrics = new Metrics({ ...parts, image, leaders, leader });
+  const metrics = new Metrics({
+    ...parts,
+    certificates: options.certificates,
+    image,
+    leaders,
+    leader,
+  });
+  const isCurrent = (): boolean => control()?.registration === 'registered';
   return {
     nodeId,
+    authorizer: new Authorizer({
+      config: config.cluster.security.authorization,
+      clock,
+      logger: options.logger,
+      counters,
+      image,
+      isCurrent,
+    }),
     controllerId: () => control()?.controllerId ?? LEADER_NONE,
     configs: configReader(config, image),
     wasTopicDeleted: (name) =>
@@ -96,9 +121,10 @@ function createBackend(
         link.call('was-topic-deleted', name, [], (_error, result) => resolve(result !== false));
       }),
     settings: serviceSettings(config),
+    quotaUsage: new UsageTable(options.quotaUsage),
     clock,
     image,
-    isCurrent: () => control()?.registration === 'registered',
+    isCurrent,
     leaders,
     control: (operation, timeoutMs) =>
       requestFromController(control(), clock, { operation, timeoutMs }),
@@ -108,6 +134,7 @@ function createBackend(
     unready,
     metrics: () => metrics.page(),
     counters,
+    authenticator: threadAuthenticator(options, options.users),
     callGroup: (method, groupId, request, timeoutMs) =>
       groups.call(method, groupId, request, timeoutMs),
     listGroups: () => groups.list(),

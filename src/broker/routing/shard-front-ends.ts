@@ -1,18 +1,24 @@
 /** Hosts the front ends of one shard, and maps each client connection to its front end. */
 import { assert } from '../../base/assert.js';
 import { shardConnectionsMax } from '../../base/limits.js';
+import type { Listener } from '../../config/listeners.js';
 import type { FrontEnd, ShardFrontEnd, ShardHost } from '../../frontend/front-end.js';
 import type { ConnectionId } from '../../native/sockets.js';
 import { REFUSALS } from '../../observability/shard-counters.js';
 import type { ShardBackend } from '../../service/backend.js';
 import { ShardService } from '../../service/service.js';
-import { type Listener, openSession, type Session } from '../../service/session.js';
+import { openSession, type Session } from '../../service/session.js';
 import type { MainNotices } from '../runtime/thread-messages.js';
 import { connectionsByProtocol, FrontEndSlot } from './front-end-slot.js';
+import { rateLimitedWarning, type Warn } from '../../observability/rate-limited-warning.js';
+import type { ClientHandshakes } from '../../security/tls/client-handshakes.js';
+import type { ThreadTls } from '../../security/tls/thread-tls.js';
+import { admitAddress } from '../../service/quota/connection-quota.js';
 
 type Options = Omit<ShardHost, 'moveToMain'> & {
   readonly backend: ShardBackend;
-  readonly sendToMain: (client: MainNotices['client']) => void;
+  readonly tls: ThreadTls | undefined;
+  readonly sendToMain: (client: MainNotices['client'], transfer: ArrayBuffer[]) => void;
 };
 
 type Client = {
@@ -21,16 +27,24 @@ type Client = {
   readonly session: Session;
 };
 
+type ConnectionOwner = Omit<ShardFrontEnd, 'accept'>;
+
 export class ShardFrontEnds {
   readonly #options: Options;
   readonly #slots = new Map<string, FrontEndSlot<ShardFrontEnd>>();
   readonly #clients = new Map<ConnectionId, Client>();
+  readonly #handshakes: ClientHandshakes | undefined;
+  readonly #warnOfHandshake: Warn;
 
   constructor(frontEnds: readonly FrontEnd[], options: Options) {
     this.#options = options;
     const { config, clock, logger, counters, sockets } = options;
     const { settings } = config.cluster;
     const connectionsMax = shardConnectionsMax(settings['max.connections'], settings['num.shards']);
+    const shards = settings['num.shards'];
+    const principal = config.cluster.security.tls?.principal;
+    this.#handshakes = principal && options.tls?.handshakes({ sockets, clock, principal, shards });
+    this.#warnOfHandshake = rateLimitedWarning(logger, clock, 'client connection refused');
     const moveToMain = this.#moveToMain.bind(this);
     const host: ShardHost = { config, clock, logger, counters, sockets, moveToMain };
     for (const { protocol, loadShard, isPreloaded } of frontEnds) {
@@ -50,43 +64,79 @@ export class ShardFrontEnds {
   }
 
   adopt(fd: number, listener: Listener): void {
-    const { config, sockets, backend } = this.#options;
+    const { config, sockets, clock } = this.#options;
     const { protocol } = listener;
     const slot = this.#slots.get(protocol);
     assert(slot !== undefined, 'the protocol is registered', { protocol });
+    if (slot.isFull) this.#handshakes?.closeOldest(protocol);
     const isAdmitted = slot.admit(fd, (frontEnd) => {
       const id = sockets.adopt(fd);
       const sendBufferBytes = config.cluster.settings['socket.send.buffer.bytes'];
       if (sendBufferBytes > 0) sockets.setSendBufferBytes(id, sendBufferBytes);
-      const session = openSession(listener, sockets.remoteAddress(id));
-      this.#clients.set(id, { slot, frontEnd, session });
-      frontEnd.accept(id, new ShardService(backend, session));
+      const session = openSession(listener, sockets.remoteAddress(id), clock.wallMs());
+      if (!admitAddress(this.#options.backend, session.peer.host)) {
+        slot.release();
+        sockets.close(id);
+        return;
+      }
+      if (listener.tls) this.#startHandshake(id, { slot, frontEnd, session });
+      else this.#accept(id, { slot, frontEnd, session });
     });
     if (!isAdmitted) this.#refuse(fd, protocol, slot.connections);
   }
 
   /** Undefined if the connection is not a client's. */
-  ownerOf(id: ConnectionId): ShardFrontEnd | undefined {
-    return this.#clients.get(id)?.frontEnd;
+  ownerOf(id: ConnectionId): ConnectionOwner | undefined {
+    return this.#clients.get(id)?.frontEnd ?? this.#handshakeOf(id);
   }
 
   /** Removes a connection, and returns its front end if it was a client's. */
-  release(id: ConnectionId): ShardFrontEnd | undefined {
+  release(id: ConnectionId): ConnectionOwner | undefined {
     const client = this.#clients.get(id);
     this.#clients.delete(id);
     client?.slot.release();
-    return client?.frontEnd;
+    return client?.frontEnd ?? this.#handshakeOf(id);
   }
 
   tick(): void {
+    this.#handshakes?.tick();
     for (const { frontEnd } of this.#slots.values()) frontEnd?.tick?.();
   }
 
   stop(): void {
+    this.#handshakes?.stop();
     for (const slot of this.#slots.values()) {
       slot.close();
       slot.frontEnd?.stop();
     }
+  }
+
+  #accept(id: ConnectionId, client: Client): void {
+    this.#clients.set(id, client);
+    client.frontEnd.accept(id, new ShardService(this.#options.backend, client.session));
+  }
+
+  #startHandshake(plainId: ConnectionId, client: Client): void {
+    const { session, slot } = client;
+    const { listener, peer } = session;
+    assert(this.#handshakes !== undefined, 'a TLS listener has a certificate');
+    this.#handshakes.add(plainId, {
+      listener,
+      onSecure: (id, principal) => {
+        // As in Kafka, a certificate does not replace SASL on a listener that has both.
+        if (principal === null || listener.sasl.length > 0) this.#accept(id, client);
+        else this.#accept(id, { ...client, session: { ...session, principal } });
+      },
+      onFailed: (reason) => {
+        slot.release();
+        if (reason !== null)
+          this.#warnOfHandshake({ listener: listener.name, client: peer.host, reason });
+      },
+    });
+  }
+
+  #handshakeOf(id: ConnectionId): ClientHandshakes | undefined {
+    return this.#handshakes?.owns(id) ? this.#handshakes : undefined;
   }
 
   #refuse(fd: number, protocol: string, connections: number): void {
@@ -99,14 +149,16 @@ export class ShardFrontEnds {
     sockets.close(id);
   }
 
-  #moveToMain(id: ConnectionId, unread: Uint8Array): boolean {
+  #moveToMain(id: ConnectionId, session: Session, unread: Uint8Array): boolean {
     const { sockets, sendToMain } = this.#options;
-    const session = this.#clients.get(id)?.session;
-    assert(session !== undefined, 'the connection belongs to a front end', { id });
+    assert(this.#clients.has(id), 'the connection belongs to a front end', { id });
     try {
       const { fd, leftover } = sockets.detach(id);
       this.release(id);
-      sendToMain({ fd, session, unread: Buffer.concat([unread, leftover]) });
+      // Transferred unless pooled: in a flood of connections, copies would pile up as garbage.
+      const input = leftover.length === 0 ? unread : Buffer.concat([unread, leftover]);
+      const ownsBuffer = input.length > 0 && input.length === input.buffer.byteLength;
+      sendToMain({ fd, session, unread: input }, ownsBuffer ? [input.buffer as ArrayBuffer] : []);
       return true;
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'ENOTCONN') throw error;

@@ -15,19 +15,21 @@ import type { SegmentAge } from '../../partition/shard/expiry-check.js';
 import { CodecPool } from '../../pool/codec-pool.js';
 import type { BatchCodecs } from '../../records/batch-codecs.js';
 import { STALL_NOTICE } from '../../replication/transport/peer-frame.js';
+import { type Capacity, fileSystemCapacity } from '../admin/log-dir.js';
 import { PoolCleaner } from '../cleaner/pool-cleaner.js';
 import { mountWarning } from '../node/mount.js';
 import { segmentAgeOnDisk } from '../shard/segment-age.js';
 import { meteredDisk, type MeteredDisk } from './metered-disk.js';
 import type { FrontEnd } from '../../frontend/front-end.js';
 import { FRONT_ENDS } from '../../frontend/registry.js';
+import type { ThreadTls } from '../../security/tls/thread-tls.js';
 
 export type Machine = {
   readonly clock: TimerClock;
   /** `fields` are added to every log line. */
   logger(fields: Record<string, unknown>, level: LogLevel): ThreadLogger;
   disk(counters: ShardCounters, logger: Logger): MeteredDisk;
-  sockets(options: SocketLayerOptions): Sockets;
+  sockets(options: SocketLayerOptions, tls?: ThreadTls): Sockets;
   /** Absent where peers are not reached through real sockets. */
   stallBeacon?(): StallBeacon;
   readonly frontEnds: readonly FrontEnd[];
@@ -38,6 +40,8 @@ export type Machine = {
   readonly segmentAge?: SegmentAge;
   /** Overrides the chunk size in which compacted prefixes are transferred. */
   readonly prefixChunkBytes?: number;
+  /** Absent for a disk in memory. */
+  capacityOf?(directory: string): Promise<Capacity>;
   /** A warning about the directory's file system, or null. */
   mountWarningFor(directory: string): string | null;
   /** Copies a range of a file that this thread has open. */
@@ -50,12 +54,13 @@ export const thisMachine: Machine = {
   clock: systemClock,
   logger: createLogger,
   disk: (counters, logger) => meteredDisk(systemClock, counters, logger),
-  sockets: (options) => new SocketLayer(options),
+  sockets: (options, tls) => tls?.sockets(options) ?? new SocketLayer(options),
   stallBeacon: () => new StallBeacon(STALL_NOTICE),
   frontEnds: FRONT_ENDS,
   codecs,
   cleaner: () => new PoolCleaner(),
   segmentAge: segmentAgeOnDisk(codecs),
+  capacityOf: fileSystemCapacity,
   mountWarningFor: mountWarning,
   readRange: (fd, filePosition, length) => {
     const bytes = new Uint8Array(length);

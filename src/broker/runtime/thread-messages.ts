@@ -11,11 +11,14 @@ import type { ControlOp } from '../../control/operations.js';
 import type { RecordedRepair } from '../../observability/repairs.js';
 import type { ReplicaStatus } from '../../partition/access.js';
 import type { ThreadPort } from '../../partition/routing/thread-link.js';
-import type { Greeting } from '../../replication/transport/peer-frame.js';
+import type { Opening } from '../../replication/transport/auth/auth-frames.js';
 import type { PeerAddress } from '../../replication/transport/link-ports.js';
 import type { BrokerConfig } from '../../config/config.js';
 import type { ShardMetrics } from '../metrics/shard-metrics.js';
-import type { Listener, Session } from '../../service/session.js';
+import type { Listener } from '../../config/listeners.js';
+import type { Session } from '../../service/session.js';
+import type { TlsMaterial } from '../../security/tls/contexts.js';
+import type { StartupUsers } from '../authentication/node-users.js';
 
 /** A shard's startup data. The ports are transferred. */
 export type ShardInit = {
@@ -27,11 +30,14 @@ export type ShardInit = {
   readonly isCleanStop: boolean;
   readonly isPageCacheLost: boolean;
   readonly areBatchesLost: boolean;
+  readonly tls: TlsMaterial | undefined;
   readonly main: ThreadPort;
   /** Indexed by shard; null at this shard's own index. */
   readonly shards: readonly (ThreadPort | null)[];
   /** The memory of the shard's `ShardCounters`. */
   readonly counters: SharedArrayBuffer;
+  /** The memory of the node's UsageTable. */
+  readonly quotaUsage: SharedArrayBuffer;
 };
 
 /** main → shard, notices by name. */
@@ -40,6 +46,7 @@ export type ShardNotices = {
   image: { readonly delta: ImageDelta; readonly isCurrent: boolean };
   leaders: readonly LeaderEntry[];
   controller: NodeId;
+  'startup-users': StartupUsers;
   'cluster-id': string;
   /** Nodes that are low on disk space, including this one. */
   'low-disks': readonly NodeId[];
@@ -47,7 +54,8 @@ export type ShardNotices = {
   client: { readonly fd: number; readonly listener: Listener };
   /** The protocol whose listener has accepted its first connection. */
   'load-front-end': string;
-  peer: { readonly fd: number; readonly greeting: Greeting; readonly leftover: Uint8Array };
+  peer: { readonly fd: number; readonly opening: Opening; readonly leftover: Uint8Array };
+  tls: TlsMaterial;
   'log-level': LogLevel;
   'lost-directories': readonly DirectoryId[];
   'give-up': readonly NodeId[];

@@ -14,12 +14,17 @@ import type { ShardForwarding } from './shard-forwarding.js';
 import type { ShardView } from './shard-view.js';
 import type { ControlCall } from '../runtime/thread-messages.js';
 import type { TurnBatches } from '../../partition/turn-batches.js';
+import { NodeUsers, type StartupUsers } from '../authentication/node-users.js';
+import { threadAuthenticator } from '../authentication/thread-authenticator.js';
+import type { Logger } from '../../observability/logger.js';
+import { UsageTable } from '../../security/quota/usage-table.js';
 
 export type ShardBackendOptions = {
   readonly index: number;
   readonly batches: TurnBatches;
   readonly config: BrokerConfig;
   readonly clock: TimerClock;
+  readonly logger: Logger;
   readonly main: ThreadLink;
   readonly view: ShardView;
   readonly waiters: MetadataWaiters;
@@ -28,7 +33,9 @@ export type ShardBackendOptions = {
   readonly groups: GroupRouter;
   readonly transactions: ShardBackend['transactions'];
   readonly configs: ConfigReader;
+  readonly authorizer: ShardBackend['authorizer'];
   readonly counters: ShardCounters;
+  readonly quotaUsage: SharedArrayBuffer;
 };
 
 export function shardBackend(options: ShardBackendOptions): ShardBackend {
@@ -37,10 +44,13 @@ export function shardBackend(options: ShardBackendOptions): ShardBackend {
   main.onCall('was-topic-deleted', (name, respond) =>
     respond(view.wasTopicDeleted(name as string)),
   );
+  const users = new NodeUsers({ image: () => view.image, isCurrent: () => view.isCurrent });
+  main.onNotice('startup-users', (startup) => users.start(startup as StartupUsers));
   return {
     nodeId: config.nodeId,
     clock,
     settings: serviceSettings(config),
+    quotaUsage: new UsageTable(options.quotaUsage),
     image: () => view.image,
     wasTopicDeleted: (name) => view.wasTopicDeleted(name),
     isCurrent: () => view.isCurrent,
@@ -57,8 +67,10 @@ export function shardBackend(options: ShardBackendOptions): ShardBackend {
       });
     },
     batches: options.batches,
+    authorizer: options.authorizer,
     isOnThisShard: (key) => router.ownerOf(key) === options.index,
     counters,
+    authenticator: threadAuthenticator(options, users),
     control: (operation, timeoutMs) => {
       const call: ControlCall = { operation, timeoutMs };
       return main.request('control', call);
@@ -67,7 +79,7 @@ export function shardBackend(options: ShardBackendOptions): ShardBackend {
     listGroups: (request, done) => groups.list(request, done),
     transactions: options.transactions,
     nextProducerId: () => main.request('producer-id', null) as Promise<number>,
-    status: () => main.request('status', null) as Promise<string>,
+    status: (listener) => main.request('status', listener) as Promise<string>,
     logDir: () => main.request('log-dir', null) as Promise<LogDir>,
     admin: (command) => main.request('admin', command) as Promise<string>,
     configs,
@@ -85,6 +97,7 @@ export function serviceSettings({ cluster }: BrokerConfig): ServiceSettings {
     fetchBytesMax: settings['fetch.max.bytes'],
     isRackAware: settings['replica.selector.class'] === RACK_AWARE_SELECTOR,
     isV2CommitPlusOne: settings['http.v2.commit.plus.one'],
+    hasAuthorization: cluster.security.authorization.enabled,
     featureLevelMax: FEATURE_LEVEL_MAX,
   };
 }

@@ -8,6 +8,7 @@ import { LograftError } from '../../base/errors.js';
 import { ShardCounters } from '../../observability/shard-counters.js';
 import { ThreadLink } from '../../partition/routing/thread-link.js';
 import type { ShardInit } from '../runtime/thread-messages.js';
+import type { ThreadTls } from '../../security/tls/thread-tls.js';
 
 export type ShardPool = {
   readonly links: readonly ThreadLink[];
@@ -25,6 +26,14 @@ export type ShardPool = {
 const YOUNG_GENERATION_MB = 16;
 
 type Common = Omit<ShardInit, 'index' | 'main' | 'shards' | 'counters'>;
+
+/** `mainTls` is for shards that run on the calling thread. A worker creates its own. */
+export type StartShards = (
+  count: number,
+  common: Common,
+  onDeath: (error: Error) => void,
+  mainTls?: ThreadTls,
+) => ShardPool;
 
 export function startShards(
   count: number,

@@ -49,10 +49,13 @@ import type {
   ShardInit,
   ShardNotices,
 } from '../runtime/thread-messages.js';
+import { loadPeerSecurity } from '../runtime/peer-security.js';
 import { startTicks } from '../runtime/ticker.js';
 import { TurnLoop } from '../runtime/turn-loop.js';
 import { ShardFrontEnds } from '../routing/shard-front-ends.js';
 import type { ConfigReader, ShardBackend } from '../../service/backend.js';
+import { Authorizer } from '../../service/access/authorizer.js';
+import type { ThreadTls } from '../../security/tls/thread-tls.js';
 
 /** Interval of the periodic checks, such as in-sync sets and idle connections. */
 const HOUSEKEEPING_TICKS = 5;
@@ -60,6 +63,7 @@ const HOUSEKEEPING_TICKS = 5;
 export class ShardThread {
   readonly #init: ShardInit;
   readonly #machine: Machine;
+  readonly #tls: ThreadTls | undefined;
   readonly #logger: ThreadLogger;
   readonly #main: ThreadLink;
   readonly #metered: MeteredDisk;
@@ -83,14 +87,16 @@ export class ShardThread {
   readonly #router: PartitionRouter;
   readonly #forwarding: ShardForwarding;
   readonly #transactions: ShardTransactions;
+  readonly #authorizer: Authorizer;
   readonly #reporter: LeadershipReporter;
   readonly #turn: TurnLoop;
   readonly #stopTicks: CancelTimer;
   #ticks = 0;
 
-  constructor(init: ShardInit, machine: Machine) {
+  constructor(init: ShardInit, machine: Machine, tls?: ThreadTls) {
     this.#init = init;
     this.#machine = machine;
+    this.#tls = tls;
     const { clock } = machine;
     const { config, index } = init;
     const { nodeId, nodeDir, cluster } = config;
@@ -110,11 +116,7 @@ export class ShardThread {
       onPause: (elapsedMs) => this.#onPause(elapsedMs),
       onEnd: () => this.#drain(),
     });
-    this.#sockets = machine.sockets({
-      frameBytesMax: settings['socket.request.max.bytes'],
-      outboundBytesMax: PEER_OUTBOUND_BYTES_MAX,
-      handler: this.#socketHandler(),
-    });
+    this.#sockets = this.#makeSockets();
     this.#links = this.#makeLinks(shards);
     const wal = {
       disk: this.#disk,
@@ -124,7 +126,8 @@ export class ShardThread {
     this.#wal = Wal.open(wal);
     this.#dataWal = DataWal.open({ ...wal, filesMax: settings['log.wal.batch.files.max'] });
     this.#reporter = new LeadershipReporter((updates) => this.#notifyMain('leadership', updates));
-    this.#groups = groupHostOf(machine, settings, this.#logger, () => this.#view);
+    this.#authorizer = this.#makeAuthorizer();
+    this.#groups = groupHostOf(machine, settings, this.#logger, () => this.#view, this.#authorizer);
     this.#configs = configReader(config, () => this.#view.image);
     this.#shard = this.#makeShard(self);
     this.#local = new LocalReplicas(this.#disk, nodeDir, this.#logger);
@@ -158,6 +161,12 @@ export class ShardThread {
 
   get #clock(): TimerClock {
     return this.#machine.clock;
+  }
+
+  #makeSockets(): Sockets {
+    const frameBytesMax = this.#init.config.cluster.settings['socket.request.max.bytes'];
+    const limits = { frameBytesMax, outboundBytesMax: PEER_OUTBOUND_BYTES_MAX };
+    return this.#machine.sockets({ ...limits, handler: this.#socketHandler() }, this.#tls);
   }
 
   #socketHandler(): SocketHandler {
@@ -289,6 +298,7 @@ export class ShardThread {
     const { nodeId } = config;
     const self = { clusterId, nodeId, directoryId, incarnation, shard: index, shards };
     return new PeerLinks({
+      security: loadPeerSecurity(config, this.#clock, this.#logger, this.#counters),
       self: { versions: PEER_VERSIONS, ...self },
       sockets: this.#sockets,
       random: new Prng(randomSeed()),
@@ -327,6 +337,17 @@ export class ShardThread {
     });
   }
 
+  #makeAuthorizer(): Authorizer {
+    return new Authorizer({
+      config: this.#init.config.cluster.security.authorization,
+      clock: this.#clock,
+      logger: this.#logger,
+      counters: this.#counters,
+      image: () => this.#view.image,
+      isCurrent: () => this.#view.isCurrent,
+    });
+  }
+
   #makeFrontEnds(): ShardFrontEnds {
     return new ShardFrontEnds(this.#machine.frontEnds, {
       config: this.#init.config,
@@ -335,7 +356,8 @@ export class ShardThread {
       counters: this.#counters,
       sockets: this.#sockets,
       backend: this.#makeBackend(this.#others),
-      sendToMain: (client) => this.#notifyMain('client', client),
+      tls: this.#tls,
+      sendToMain: (client, transfer) => this.#main.notify('client', client, transfer),
     });
   }
 
@@ -402,6 +424,7 @@ export class ShardThread {
       main: this.#main,
     });
     return shardBackend({
+      quotaUsage: this.#init.quotaUsage,
       index: this.#init.index,
       batches: this.#batches,
       config,
@@ -410,8 +433,10 @@ export class ShardThread {
       view: this.#view,
       waiters: this.#waiters,
       router,
+      logger: this.#logger,
       forwarding: this.#forwarding,
       groups,
+      authorizer: this.#authorizer,
       transactions: this.#transactions,
       counters: this.#counters,
       configs: this.#configs,
@@ -429,7 +454,8 @@ export class ShardThread {
     this.#on('peers', (peers) => this.#links.setPeers(peers));
     this.#on('load-front-end', (protocol) => this.#frontEnds.load(protocol));
     this.#on('client', ({ fd, listener }) => this.#frontEnds.adopt(fd, listener));
-    this.#on('peer', ({ fd, greeting, leftover }) => this.#links.adopt(fd, greeting, leftover));
+    this.#on('peer', ({ fd, opening, leftover }) => this.#links.adopt(fd, opening, leftover));
+    this.#on('tls', (material) => this.#tls?.update(material));
     this.#on('log-level', (level) => {
       this.#logger.level = level;
     });

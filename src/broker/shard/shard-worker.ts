@@ -4,4 +4,6 @@ import { thisMachine } from '../runtime/machine.js';
 import { ShardThread } from './shard-thread.js';
 import type { ShardInit } from '../runtime/thread-messages.js';
 
-new ShardThread(workerData as ShardInit, thisMachine);
+const init = workerData as ShardInit;
+const tls = init.tls && new (await import('../../security/tls/thread-tls.js')).ThreadTls(init.tls);
+new ShardThread(init, thisMachine, tls);

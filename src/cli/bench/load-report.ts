@@ -1,4 +1,6 @@
 /** Output of `lograft bench`: one progress line per second on a terminal, then the result. */
+import { KafkaError } from '../../client/errors.js';
+import { ERROR } from '../../protocol/kafka/errors.js';
 import { EXIT, type Output, table } from '../output.js';
 import type { LoadTopic } from './load-topic.js';
 import type { JobEvents, JobResult, Second } from '../../loadgen/jobs.js';
@@ -106,5 +108,12 @@ export async function untilSignal<T>(work: (signal: AbortSignal) => Promise<T>):
     return await work(controller.signal);
   } finally {
     for (const name of signals) process.off(name, onSignal);
+  }
+}
+
+/** A denial ends the run, so there is no result to report. */
+export function throwIfDenied(faults: JobResult['faults'], topic: string): void {
+  if ('TOPIC_AUTHORIZATION_FAILED' in faults) {
+    throw new KafkaError(ERROR.TOPIC_AUTHORIZATION_FAILED, `topic ${topic}`);
   }
 }

@@ -124,6 +124,9 @@ type NodeJson = {
   kafkaPort: number;
   peerPort: number;
   httpPort: number;
+  /** Only if they differ from `host`. */
+  peerHost?: string;
+  httpHost?: string;
 };
 
 type ClusterJson = {
@@ -154,6 +157,8 @@ function toJson(state: ClusterState): ClusterJson {
       kafkaPort: node.kafka.port,
       peerPort: node.peer.port,
       httpPort: node.http.port,
+      ...(node.peer.host !== node.kafka.host && { peerHost: node.peer.host }),
+      ...(node.http.host !== node.kafka.host && { httpHost: node.http.host }),
     })),
   };
 }
@@ -175,8 +180,8 @@ function fromJson(json: ClusterJson): ClusterState {
     nodes: json.nodes.map((node) => ({
       id: node.id,
       kafka: { host: node.host, port: node.kafkaPort },
-      peer: { host: node.host, port: node.peerPort },
-      http: { host: node.host, port: node.httpPort },
+      peer: { host: node.peerHost ?? node.host, port: node.peerPort },
+      http: { host: node.httpHost ?? node.host, port: node.httpPort },
       process: node.pid === null ? null : { pid: node.pid, startTime: node.startTime ?? '' },
       hasFailed: node.failed,
     })),

@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeId } from '../../base/units.js';
 import { formatAddress } from '../../config/addresses.js';
 import type { Address } from '../../client/address.js';
+import { isAccessError } from '../../client/errors.js';
 import type { ClusterNode, ClusterMembers } from './cluster-file.js';
 import { clusterIdOnDisk, topicsOnDisk } from './disk-topics.js';
 import {
@@ -29,6 +30,8 @@ export type NodeState =
   | 'failed'
   | 'unreachable';
 
+type ListenerSummary = Readonly<{ name: string; protocol: string; tls: boolean; address: string }>;
+
 export type NodeSummary = {
   readonly id: NodeId;
   readonly pid: number | null;
@@ -37,6 +40,8 @@ export type NodeSummary = {
   readonly peer: string;
   readonly http: string;
   readonly rssBytes: number;
+  /** Missing if no responding node knows them. */
+  readonly listeners?: readonly ListenerSummary[];
 };
 
 export type ClusterStatus = {
@@ -57,7 +62,7 @@ export type FeatureLevel = {
   readonly missing: readonly NodeId[];
 };
 
-/** Queries all nodes. An unresponsive node is not an error. */
+/** Queries all nodes. An unresponsive node is not an error, unlike one that refuses access. */
 export async function clusterStatus(
   dataDir: string | null,
   state: ClusterMembers,
@@ -90,11 +95,24 @@ export function describeCluster(
   return {
     clusterId: view.clusterId ?? (dataDir === null ? null : clusterIdOnDisk(dataDir, ids)),
     controllerId: view.controllerId,
-    nodes: observed.map(({ summary }) => summary),
+    nodes: observed.map(({ summary, response }) =>
+      withListeners(summary, response ? [response] : responses),
+    ),
     topics: responses.length > 0 || dataDir === null ? view.topics : topicsOnDisk(dataDir, ids),
     ...(view.strays.length > 0 ? { strays: view.strays } : {}),
     ...featureLevelOf(responses, ids),
   };
+}
+
+function withListeners(summary: NodeSummary, responses: readonly NodeStatus[]): NodeSummary {
+  const listeners = responses
+    .flatMap(({ members = [] }) => members)
+    .find(({ id }) => id === summary.id)
+    ?.listeners?.map(({ advertised: { host, port }, ...rest }) => ({
+      ...rest,
+      address: formatAddress(host, port),
+    }));
+  return listeners === undefined ? summary : { ...summary, listeners };
 }
 
 /** A node that reports no feature level supports level 1. */
@@ -121,9 +139,9 @@ export async function statusByAddress(
     responses.push(await fetchNodeStatus(address, timeoutMs));
   });
   const allSettled = Promise.allSettled(requests);
-  // If no node responds, throw the first error.
+  // If no node responds, throw the most telling error.
   await Promise.any(requests).catch((error: AggregateError) => {
-    throw error.errors[0];
+    throw error.errors.find(isAccessError) ?? error.errors[0];
   });
   await Promise.race([allSettled, sleep(STRAGGLER_MS)]);
   return {
@@ -224,6 +242,7 @@ async function observe(node: ClusterNode, timeoutMs: number): Promise<Observed> 
     const response = await fetchNodeStatus(node.kafka, timeoutMs);
     return { summary: summarize(response.state), response };
   } catch (error) {
+    if (isAccessError(error)) throw error;
     // The node is not listening yet, or is too busy to respond.
     return { summary: summarize(isRefused(error) ? 'starting' : 'running'), response: null };
   }
@@ -237,6 +256,7 @@ async function observeExternal(node: ClusterNode, timeoutMs: number): Promise<Ob
     const addresses = addressesOf(response.members?.find((member) => member.id === id) ?? node);
     return { summary: { id, pid, state, ...addresses, rssBytes }, response };
   } catch (error) {
+    if (isAccessError(error)) throw error;
     const state = isRefused(error) ? 'stopped' : 'unreachable';
     return { summary: { id, pid: null, state, ...addressesOf(node), rssBytes: 0 }, response: null };
   }

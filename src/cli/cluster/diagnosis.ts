@@ -5,6 +5,7 @@ import type { RepairStatus, ReplicaStatus, TopicStatus } from './node-status.js'
 
 export type ProblemKind =
   | 'node'
+  | 'peer-authentication'
   | 'disk-full'
   | 'replica-failed'
   | 'damaged'
@@ -78,6 +79,11 @@ function nodeProblems(
   } else if (response === null) {
     const help = `lograft log-level ${node} debug, and read node-${node}/lograft.log`;
     problems.push({ kind: 'node', node, what: 'runs, but does not answer', help });
+  }
+  for (const { peer, detail } of response?.peerAuthFailures ?? []) {
+    const what = `authentication with node ${peer} fails: ${detail}`;
+    const help = 'compare `peers` and `tls` in cluster.yml, and their files, on both nodes';
+    problems.push({ kind: 'peer-authentication', node, what, help });
   }
   if (response?.isDiskLow === true) {
     const help = 'free space there, or: lograft topic alter TOPIC -c retention.bytes=BYTES';

@@ -8,6 +8,7 @@ import { type ClusterConfig, type LoadOptions, loadClusterConfig } from '../../c
 import { resolveUserPath } from '../../config/user-path.js';
 import { clusterIdOnDisk } from './disk-topics.js';
 import { type ClusterNode, type ClusterState, type Launch, readCluster } from './cluster-file.js';
+import { advertisedAddresses } from '../../config/node.js';
 
 export type LaunchOptions = {
   readonly config?: string;
@@ -61,14 +62,17 @@ export function planLaunch(options: LaunchOptions): LaunchPlan {
 
 /** Nodes of a fresh cluster.json. */
 export function plannedNodes(config: ClusterConfig): ClusterNode[] {
-  return config.nodes.map((node) => ({
-    id: node.id,
-    kafka: { host: node.advertisedHost, port: node.kafkaPort },
-    peer: { host: node.advertisedHost, port: node.peerPort },
-    http: { host: node.advertisedHost, port: node.httpPort },
-    process: null,
-    hasFailed: false,
-  }));
+  return config.nodes.map((node) => {
+    const { kafka, peer, http } = advertisedAddresses(node);
+    return {
+      id: node.id,
+      kafka: { ...kafka, port: node.kafkaPort },
+      peer,
+      http: { ...http, port: node.httpPort },
+      process: null,
+      hasFailed: false,
+    };
+  });
 }
 
 /** `--set` is not carried over, so that an omitted override does not silently stay in effect. */

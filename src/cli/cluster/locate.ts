@@ -1,8 +1,10 @@
 /** Resolves `--data`, cluster.yml and `--bootstrap` to a data directory or broker addresses. */
+import { existsSync } from 'node:fs';
 import { LograftError } from '../../base/errors.js';
 import type { NodeId } from '../../base/units.js';
 import type { ClusterConfig } from '../../config/config.js';
 import { DEFAULT_BASE_PORT } from '../../config/defaults.js';
+import { readResolvedConfig, resolvedConfigFile } from '../../config/node-config.js';
 import type { NodeAddresses } from '../../broker/admin/node-status.js';
 import { stateOf } from '../../broker/node/processes.js';
 import { resolveUserPath } from '../../config/user-path.js';
@@ -41,6 +43,23 @@ async function configOf(options: LocateOptions): Promise<ClusterConfig> {
   });
 }
 
+/** The configuration that the selected cluster runs with, or null if it is not known here. */
+export async function clusterConfigOf(options: LocateOptions): Promise<ClusterConfig | null> {
+  const resolved = resolvedConfigFile(await dataDirectoryOf(options));
+  if (!existsSync(resolved)) return usesConfigFile(options) ? configOf(options) : null;
+  try {
+    return readResolvedConfig(resolved);
+  } catch {
+    // A damaged file must not keep `status` or `stop` from working; `start` reports it.
+    return null;
+  }
+}
+
+/** With only --data, a cluster.yml in the working directory may describe another cluster. */
+function usesConfigFile({ data, config }: LocateOptions): boolean {
+  return data === undefined || config !== undefined;
+}
+
 export type LocatedCluster = { readonly dataDir: string; readonly state: ClusterState };
 
 /** An external cluster, which `lograft up` did not start, has no data directory. */
@@ -74,8 +93,7 @@ async function readLocation(options: LocateOptions): Promise<LocatedCluster | No
   const dataDir = await dataDirectoryOf(options);
   const state = readCluster(dataDir);
   if (state !== null) return { dataDir, state };
-  // With only --data, a cluster.yml in the working directory may describe another cluster.
-  if (options.data === undefined || options.config !== undefined) {
+  if (usesConfigFile(options)) {
     const nodes = configuredNodes(await configOf(options), dataDir);
     if (nodes.length > 0) return nodes;
   }

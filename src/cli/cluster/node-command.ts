@@ -6,6 +6,9 @@ import { LograftError } from '../../base/errors.js';
 import { lograftAdminApi } from '../../protocol/kafka/messages/lograft-admin.js';
 import { Connection } from '../../client/connection.js';
 import type { Address } from '../../client/address.js';
+import { KafkaError } from '../../client/errors.js';
+import { ERROR } from '../../protocol/kafka/errors.js';
+import { commandSecurity } from '../security/command-security.js';
 
 const CONNECT_TIMEOUT_MS = 5_000;
 
@@ -27,12 +30,16 @@ export async function sendAdminCommand<Response>(
     clientId: 'lograft-cli',
     connectTimeoutMs: CONNECT_TIMEOUT_MS,
     requestTimeoutMs: timeoutMs,
+    security: commandSecurity(),
   });
   try {
     const body = { command: JSON.stringify(command) };
     const { errorCode, json } = await connection.request(lograftAdminApi, body);
     const response = JSON.parse(json) as Response & { readonly message?: string };
     if (errorCode === 0) return response;
+    if (errorCode === ERROR.CLUSTER_AUTHORIZATION_FAILED) {
+      throw new KafkaError(errorCode, errorPrefix + command.op, response.message);
+    }
     throw new LograftError('INVALID_REQUEST', `${errorPrefix}${response.message ?? json}`);
   } finally {
     connection.close();

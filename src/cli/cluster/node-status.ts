@@ -8,6 +8,7 @@ import { lograftStatusApi } from '../../protocol/kafka/messages/lograft-status.j
 import { Connection } from '../../client/connection.js';
 import { throwIfError } from '../../client/errors.js';
 import type { Address } from '../../client/address.js';
+import { commandSecurity } from '../security/command-security.js';
 
 export type PartitionStatus = {
   readonly partition: number;
@@ -57,6 +58,7 @@ export type NodeStatus = {
   readonly strays?: readonly string[];
   readonly repairs?: readonly RepairStatus[];
   readonly isDiskLow?: boolean;
+  readonly peerAuthFailures?: readonly { readonly peer: NodeId; readonly detail: string }[];
 };
 
 export type ReplicaStatus = {
@@ -86,6 +88,7 @@ export async function fetchNodeStatus(address: Address, timeoutMs: number): Prom
     clientId: CLIENT_ID,
     connectTimeoutMs: timeoutMs,
     requestTimeoutMs: timeoutMs,
+    security: commandSecurity(),
   });
   try {
     const body = await connection.request(lograftStatusApi, {});

@@ -2,21 +2,19 @@
 import { createServer } from 'node:net';
 import { LograftError } from '../../base/errors.js';
 import type { NodeConfig } from '../../config/config.js';
-import { FRONT_ENDS } from '../../frontend/registry.js';
 
-export type Listeners = Pick<NodeConfig, 'id' | 'host' | 'kafkaPort' | 'peerPort' | 'httpPort'>;
+type NodePorts = Pick<NodeConfig, 'id' | 'host' | 'peerPort' | 'listeners'>;
 
 /**
  * @throws LograftError ADDRESS_IN_USE naming every port in use; CONFIG_INVALID when the nodes are
  *   configured for separate hosts
  */
-export async function checkPorts(nodes: readonly Listeners[]): Promise<void> {
+export async function checkPorts(nodes: readonly NodePorts[]): Promise<void> {
   const wanted = nodes.flatMap((node) => [
-    ...FRONT_ENDS.flatMap((frontEnd) => {
-      const port = frontEnd.port(node);
-      const purpose = `${frontEnd.title} of node ${node.id}`;
-      return port === null ? [] : [{ host: node.host, port, purpose }];
-    }),
+    ...node.listeners.map(({ name, address }) => ({
+      ...address,
+      purpose: `listener ${name} of node ${node.id}`,
+    })),
     { host: node.host, port: node.peerPort, purpose: `peers of node ${node.id}` },
   ]);
   if (new Set(wanted.map(({ host, port }) => `${host}:${port}`)).size < wanted.length) {

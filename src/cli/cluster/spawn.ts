@@ -11,6 +11,7 @@ import { nodeDirectory, resolvedConfigFile } from '../../config/node-config.js';
 import { SUPERVISOR_PID, SUPERVISOR_START } from '../../broker/node/supervision.js';
 import { identify, type ProcessId } from '../../broker/node/processes.js';
 import { PROGRAM } from '../program.js';
+import { CLIENT_ENV_PREFIX } from '../security/security-options.js';
 
 const LOG_LINES_SHOWN = 5;
 /** Enough for an error with its stack trace. */
@@ -33,10 +34,11 @@ export function spawnNode(dataDir: string, id: NodeId, supervisor: ProcessId | n
   const logStart = fstatSync(log).size;
   const child = spawn(process.execPath, [PROGRAM, ...brokerArguments(dataDir, id)], {
     detached: true,
-    stdio: ['ignore', log, log],
+    stdio: ['ignore', log, log, 'ipc'],
     env: supervisedEnvironment(supervisor),
   });
   closeSync(log);
+  child.channel?.unref();
   const found = child.pid === undefined ? null : identify(child.pid);
   // A late 'error' event without a listener would end this process.
   child.on('error', () => undefined);
@@ -51,7 +53,9 @@ function brokerArguments(dataDir: string, id: NodeId): string[] {
 }
 
 function supervisedEnvironment(supervisor: ProcessId | null): NodeJS.ProcessEnv {
-  const env = { ...process.env };
+  const env = Object.fromEntries(
+    Object.entries(process.env).filter(([name]) => !name.startsWith(CLIENT_ENV_PREFIX)),
+  );
   delete env[SUPERVISOR_PID];
   delete env[SUPERVISOR_START];
   if (supervisor === null) return env;

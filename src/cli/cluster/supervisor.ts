@@ -18,10 +18,10 @@ import {
   withoutProcesses,
 } from './cluster-file.js';
 import { type LaunchPlan, plannedNodes } from './launch.js';
-import { fetchNodeStatus } from './node-status.js';
 import { checkPorts } from './ports.js';
 import { stopProcesses } from './shutdown.js';
 import { type SpawnedNode, spawnNode } from './spawn.js';
+import { requestStatus } from './status-channel.js';
 
 /** Startup fails after this long without opening another replica. */
 const READY_TIMEOUT_MS = 60_000;
@@ -117,8 +117,6 @@ export class Supervisor {
   }
 
   async #waitForNode(node: SpawnedNode): Promise<void> {
-    const config = this.#plan.config.nodes.find((n) => n.id === node.id);
-    const address = { host: config?.advertisedHost ?? '', port: config?.kafkaPort ?? 0 };
     let lastState = 'it is not listening';
     let deadline = performance.now() + READY_TIMEOUT_MS;
     while (performance.now() < deadline) {
@@ -129,7 +127,7 @@ export class Supervisor {
         throw new LograftError('STORAGE_FAILED', `node ${node.id} exited: ${node.exitReason()}`);
       }
       try {
-        const status = await fetchNodeStatus(address, STATUS_TIMEOUT_MS);
+        const status = await requestStatus(node.child, STATUS_TIMEOUT_MS);
         // An unadmitted node waits for `node replace`; the cluster works without it.
         if (status.isReady || status.state === 'stranger') return;
         lastState = `it is ${status.state}`;

@@ -2,6 +2,7 @@
 import { type Command, Option } from 'commander';
 import { collect, ISOLATION_OPTION, parseAcks, quantity, usage, wholeNumber } from '../options.js';
 import type { Output } from '../output.js';
+import { addSecurityOptions } from '../security/security-options.js';
 
 type Run = (output: Output, options: never, args: readonly string[]) => Promise<number>;
 
@@ -88,10 +89,9 @@ export function defineBench(program: Command, shared: Shared): void {
 }
 
 function defineHttp(bench: Command, { action }: Shared): void {
-  bench
-    .command('http [topic]')
+  addSecurityOptions(bench.command('http [topic]'))
     .description('produce over HTTP with autocannon, to the given topic or a temporary one')
-    .option('--url <http://host:port,…>', 'HTTP listeners to use (default: all nodes in --data)')
+    .option('--url <http://host:port,…>', 'HTTP or HTTPS listeners (default: all nodes)')
     .option('--connections <count>', 'connections', wholeNumber('--connections', 1, 10_000), 100)
     .option(
       '--pipelining <count>',

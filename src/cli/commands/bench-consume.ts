@@ -8,7 +8,14 @@ import { LograftError } from '../../base/errors.js';
 import { runConsume } from '../../loadgen/consume-job.js';
 import type { ConsumeLane, ProduceJob } from '../../loadgen/jobs.js';
 import { lanePerPartition, producerPerPartition } from '../../loadgen/lanes.js';
-import { counted, reportLoad, shapeOf, untilSignal, progressEvents } from '../bench/load-report.js';
+import {
+  counted,
+  reportLoad,
+  shapeOf,
+  untilSignal,
+  progressEvents,
+  throwIfDenied,
+} from '../bench/load-report.js';
 import {
   lookUp,
   type LoadTopic,
@@ -21,6 +28,7 @@ import { recordsThatFit } from '../../loadgen/requests.js';
 import type { IsolationLevel } from '../../records/batch-filter.js';
 import { usage } from '../options.js';
 import { EXIT, formatBytes, type Output } from '../output.js';
+import { commandSecurity } from '../security/command-security.js';
 import { withClient } from '../with-client.js';
 
 export type BenchConsumeOptions = LocateOptions &
@@ -89,6 +97,7 @@ async function fill(
   const recordsPerBatch = Math.min(recordsThatFit(FILL_BATCH_BYTES, recordBytes), records);
   const job: ProduceJob = {
     kind: 'produce',
+    security: commandSecurity(),
     topic: topic.name,
     lanes,
     inFlight: 4,
@@ -101,6 +110,7 @@ async function fill(
   const relocate = () => Promise.reject(new Error('a topic that is being filled must not move'));
   const work = runProduce(job, events, { relocate, signal });
   const { faults } = await output.progress(() => `writing ${formatBytes(fillBytes)}`, work);
+  throwIfDenied(faults, job.topic);
   const [fault] = Object.entries(faults);
   if (fault !== undefined) {
     throw new LograftError('STORAGE_FAILED', `${topic.name} could not be filled: ${fault[0]}`);
@@ -129,6 +139,7 @@ async function read(
   }
   const job = {
     kind: 'consume' as const,
+    security: commandSecurity(),
     topic: topic.name,
     lanes,
     fetchBytes,
@@ -144,6 +155,7 @@ async function read(
     lanesOf(await lookUp(client, topic.name))[index] as ConsumeLane;
   const events = progressEvents(output, ({ bytes }) => bytes);
   const result = await runConsume(job, events, { relocate, signal });
+  throwIfDenied(result.faults, job.topic);
   const backlog = starts.reduce((sum, start, i) => sum + (ends[i] ?? 0) - start, 0);
   const done = result.recordsPerPartition.reduce((sum, count) => sum + count, 0);
   const partitions = topic.partitions.length;

@@ -4,10 +4,23 @@
  */
 import { createRequire } from 'node:module';
 import { randomBytes } from 'node:crypto';
-import { LograftError } from '../../base/errors.js';
-import { locateCluster, runningNodes, type LocateOptions } from '../cluster/locate.js';
+import type { EventEmitter } from 'node:events';
+import { formatAddress } from '../../config/addresses.js';
+import {
+  accessError,
+  authorizationHeader,
+  call,
+  requireVerifiedServer,
+} from '../bench/http-client.js';
+import {
+  availableNodes,
+  findCluster,
+  runningNodes,
+  type LocateOptions,
+} from '../cluster/locate.js';
 import { usage } from '../options.js';
 import { EXIT, type Output, table } from '../output.js';
+import { commandSecurity } from '../security/command-security.js';
 
 export type BenchHttpOptions = LocateOptions & {
   readonly url?: string;
@@ -33,7 +46,6 @@ type LoadResult = {
 };
 
 const RESPONSE_TIMEOUT_S = 20;
-const CALL_TIMEOUT_MS = 10_000;
 const PARTITIONS = 3;
 const MB = 1e6;
 
@@ -63,14 +75,23 @@ export async function benchHttp(
 async function httpUrlsOf(options: BenchHttpOptions): Promise<string[]> {
   if (options.url !== undefined) return options.url.split(',').map(originOf);
   const hint = 'start it with `lograft up`, or give its HTTP addresses with --url';
-  const nodes = runningNodes(await locateCluster(options), hint);
-  return nodes.map(({ http: { host, port } }) => `http://${host}:${port}`);
+  const cluster = await findCluster(options);
+  const nodes =
+    cluster.dataDir === null ? await availableNodes(cluster) : runningNodes(cluster, hint);
+  if (nodes.some(({ http }) => http.port === 0))
+    throw usage('no HTTP listener is known: pass --url');
+  const scheme = commandSecurity().tls === undefined ? 'http' : 'https';
+  return nodes.map(({ http: { host, port } }) => `${scheme}://${formatAddress(host, port)}`);
 }
 
 function originOf(text: string): string {
+  if (text.includes('@')) throw usage('--url: must not hold credentials', 'pass --sasl-user');
   const url = URL.canParse(text) ? new URL(text) : null;
-  if (url?.protocol === 'http:' && url.pathname === '/') return url.origin;
-  throw usage(`--url ${text}: expected http://HOST:PORT,…`);
+  if (url?.protocol === 'http:' && commandSecurity().tls !== undefined) {
+    throw usage(`--url ${text}: the TLS settings need an https URL`);
+  }
+  if (url !== null && /^https?:$/.test(url.protocol) && url.pathname === '/') return url.origin;
+  throw usage(`--url ${text}: expected http://HOST:PORT,… or https://HOST:PORT,…`);
 }
 
 async function load(
@@ -82,20 +103,35 @@ async function load(
   // autocannon ships no type declarations.
   const autocannon = createRequire(import.meta.url)('autocannon') as (
     options: Readonly<Record<string, unknown>>,
-  ) => Promise<LoadResult>;
+  ) => Promise<LoadResult> & EventEmitter & { stop(): void };
   const value = 'x'.repeat(size);
   const isOne = records === 1;
   const line = `${JSON.stringify({ value })}\n`;
-  return autocannon({
+  const run = autocannon({
     url: urls.map((url) => `${url}/topics/${encodeURIComponent(topic)}/records`),
     method: 'POST',
     body: isOne ? value : line.repeat(records),
-    ...(isOne ? {} : { headers: { 'content-type': 'application/x-ndjson' } }),
+    headers: {
+      ...authorizationHeader(),
+      ...(isOne ? {} : { 'content-type': 'application/x-ndjson' }),
+    },
+    tlsOptions: commandSecurity().tls,
+    setupClient: requireVerifiedServer,
     connections,
     pipelining,
     duration: seconds,
     timeout: RESPONSE_TIMEOUT_S,
     ...(rate === undefined ? {} : { overallRate: rate }),
+  });
+  return new Promise((resolve, reject) => {
+    run.then(resolve, reject);
+    run.on('response', (_, status: number) => {
+      if (status < 400) return;
+      const error = accessError(urls[0] as string, status, `writing to ${topic}: HTTP ${status}`);
+      if (error === null) return;
+      run.stop();
+      reject(error);
+    });
   });
 }
 
@@ -112,23 +148,6 @@ async function recordsIn(url: string, topic: string): Promise<number> {
     }),
   );
   return ends.reduce((sum, { highWatermark }) => sum + highWatermark, 0);
-}
-
-/** Returns the JSON body, or null if empty. Throws LograftError with the server's message. */
-async function call(url: string, method: string, path: string, body?: object): Promise<unknown> {
-  const signal = AbortSignal.timeout(CALL_TIMEOUT_MS);
-  const json = body === undefined ? {} : { body: JSON.stringify(body) };
-  const headers = body === undefined ? {} : { 'content-type': 'application/json' };
-  const response = await fetch(`${url}${path}`, { method, signal, headers, ...json }).catch(
-    (cause: Error) => {
-      const why = cause.cause instanceof Error ? cause.cause.message : cause.message;
-      throw new LograftError('NOT_RUNNING', `${url} does not answer: ${why}`, undefined, { cause });
-    },
-  );
-  const text = await response.text();
-  if (response.ok) return text === '' ? null : JSON.parse(text);
-  const { detail = text } = JSON.parse(text) as { readonly detail?: string };
-  throw new LograftError('INVALID_REQUEST', `${method} ${url}${path}: ${detail}`);
 }
 
 function report(

@@ -9,7 +9,14 @@ import type { KafkaClient } from '../../client/client.js';
 import { boundedConfigs } from '../../loadgen/bounded-configs.js';
 import type { ProduceJob, ProduceLane } from '../../loadgen/jobs.js';
 import { producerPerPartition, spreadLanes } from '../../loadgen/lanes.js';
-import { counted, reportLoad, shapeOf, untilSignal, progressEvents } from '../bench/load-report.js';
+import {
+  counted,
+  reportLoad,
+  shapeOf,
+  untilSignal,
+  progressEvents,
+  throwIfDenied,
+} from '../bench/load-report.js';
 import {
   durabilityOf,
   lookUp,
@@ -23,6 +30,7 @@ import { runProduce } from '../../loadgen/produce-job.js';
 import { batchBytesOf, recordsThatFit } from '../../loadgen/requests.js';
 import { usage } from '../options.js';
 import { formatBytes, type Output } from '../output.js';
+import { commandSecurity } from '../security/command-security.js';
 import { withClient } from '../with-client.js';
 
 export type BenchProduceOptions = LocateOptions &
@@ -129,6 +137,7 @@ async function loadTopic(
     return lane;
   };
   const result = await runProduce(job, events, { relocate, signal });
+  throwIfDenied(result.faults, job.topic);
   const acknowledged = result.recordsPerPartition.reduce((sum, count) => sum + count, 0);
   const grown = await growthOf(client, topic, before, acknowledged);
   const connections = job.lanes.length;
@@ -199,6 +208,7 @@ function jobOf(topic: LoadTopic, options: Load): ProduceJob {
   }
   return {
     kind: 'produce',
+    security: commandSecurity(),
     topic: topic.name,
     lanes,
     inFlight,

@@ -9,38 +9,48 @@ import { brokerConfig, readResolvedConfig } from '../../config/node-config.js';
 import { SETTINGS } from '../../config/settings.js';
 import { watchSupervisor } from '../../broker/node/supervision.js';
 import type { LaunchOptions } from '../cluster/launch.js';
+import type { OwnAddresses } from '../cluster/own-addresses.js';
+import { serveStatus } from '../cluster/status-channel.js';
 import { usage } from '../options.js';
 import { EXIT, errorText, type Output, table } from '../output.js';
 
 /** A longer shutdown is considered hung. Acknowledged data is safe without a clean shutdown. */
 const CLOSE_MS_MAX = 7_000;
 
-export type BrokerOptions = LaunchOptions & {
-  readonly id?: number;
-  readonly listSettings?: boolean;
-  /** The config.json written by `lograft up`. It replaces all other sources. */
-  readonly resolved?: string;
-};
+export type BrokerOptions = LaunchOptions &
+  OwnAddresses & {
+    readonly id?: number;
+    readonly listSettings?: boolean;
+    /** The config.json written by `lograft up`. It replaces all other sources. */
+    readonly resolved?: string;
+  };
 
 export async function broker(output: Output, options: BrokerOptions): Promise<number> {
   if (options.listSettings === true) return listSettings(output);
   if (options.id === undefined) throw usage('broker: --id is required');
-  const config = brokerConfig(await clusterConfig(output, options), options.id);
+  const config = brokerConfig(await clusterConfig(output, options, options.id), options.id);
   const ending = shutdownRequested();
   process.once('uncaughtException', exitOnFatalError);
   const { startBroker } = await import('../../broker/broker.js');
   const running = await Promise.race([startBroker(config), ending.then(() => null)]);
   if (running === null) return EXIT.done;
+  serveStatus(() => running.status('kafka'));
   await ending;
   await closeInTime(running);
   return EXIT.done;
 }
 
-async function clusterConfig(output: Output, options: BrokerOptions): Promise<ClusterConfig> {
+async function clusterConfig(
+  output: Output,
+  options: BrokerOptions,
+  id: number,
+): Promise<ClusterConfig> {
   if (options.resolved !== undefined) return readResolvedConfig(options.resolved);
   const { loadClusterConfig } = await import('../../config/config.js');
   const { loadOptionsOf } = await import('../cluster/launch.js');
-  return loadClusterConfig({ ...loadOptionsOf(options), warn: (text) => output.warn(text) });
+  const { withOwnAddresses } = await import('../cluster/own-addresses.js');
+  const load = withOwnAddresses(loadOptionsOf(options), id, options);
+  return loadClusterConfig({ ...load, warn: (text) => output.warn(text) });
 }
 
 /** After a thread crash or a failed assertion, exit so that the other nodes take over. */

@@ -15,6 +15,7 @@ import {
   verifyFolder,
 } from '../../log/scrub/verify.js';
 import { decompress } from '../../pool/codecs.js';
+import { isSecretRecord } from '../../security/secret-records.js';
 import { EXIT, type Output, table } from '../output.js';
 
 /** Partition directories are two levels below the cluster's data directory. */
@@ -41,7 +42,8 @@ export async function dumpLog(
   options: { readonly records?: boolean },
 ): Promise<number> {
   let separator = '{"contents":[';
-  const onBatch = (batch: BatchReport): void => {
+  const onBatch = (stored: BatchReport): void => {
+    const batch = withoutSecrets(stored);
     if (output.isJson) {
       output.write(`${separator}${JSON.stringify(batch)}`);
       separator = ',\n';
@@ -58,6 +60,15 @@ export async function dumpLog(
     output.result(report, `\n${reportText(report)}`);
   }
   return report.damage.length === 0 ? EXIT.done : EXIT.failed;
+}
+
+function withoutSecrets(batch: BatchReport): BatchReport {
+  const records = batch.records?.map((record) =>
+    isSecretRecord(Buffer.from(record.value ?? '', 'base64'))
+      ? { ...record, value: btoa('[redacted]') }
+      : record,
+  );
+  return records === undefined ? batch : { ...batch, records };
 }
 
 async function inspect(target: string, options: VerifyOptions): Promise<Report> {

@@ -2,13 +2,16 @@
  * `lograft node add`: adds a node with the next id and ports to a local cluster. It gets replicas
  * of new topics. Existing replicas and metadata voters must be moved explicitly.
  */
+import { existsSync } from 'node:fs';
+import { isDeepStrictEqual } from 'node:util';
 import { LograftError } from '../../base/errors.js';
-import { loadClusterConfig, type NodeConfig } from '../../config/config.js';
+import { type ClusterConfig, loadClusterConfig, type NodeConfig } from '../../config/config.js';
 import {
   readResolvedConfig,
   resolvedConfigFile,
   writeResolvedConfig,
 } from '../../config/node-config.js';
+import { tlsFilesOf } from '../../config/security-config.js';
 import { type ClusterState, updateCluster } from '../cluster/cluster-file.js';
 import { plannedNodes } from '../cluster/launch.js';
 import { locateCluster, type LocateOptions } from '../cluster/locate.js';
@@ -60,7 +63,7 @@ function nextNode(dataDir: string, before: ClusterState | null, id: number): Nod
     );
   }
   const { configFile, basePort, isInsecure } = before.launch;
-  const { nodes } = loadClusterConfig({
+  const config = loadClusterConfig({
     cwd: process.cwd(),
     env: {},
     file: configFile,
@@ -69,5 +72,22 @@ function nextNode(dataDir: string, before: ClusterState | null, id: number): Nod
     basePort: basePort ?? undefined,
     isInsecure,
   });
-  return nodes.find((node) => node.id === id) as NodeConfig;
+  checkSecurity(readResolvedConfig(resolvedConfigFile(dataDir)), config, id);
+  return config.nodes.find((node) => node.id === id) as NodeConfig;
+}
+
+/** The new node gets its listeners from the file, but the other sections from the last `up`. */
+function checkSecurity(running: ClusterConfig, current: ClusterConfig, id: number): void {
+  const securityOf = ({ security, nodes }: ClusterConfig) => [
+    security,
+    nodes[0]?.listeners.map(({ address: _address, advertised: _advertised, ...rest }) => rest),
+  ];
+  if (!isDeepStrictEqual(securityOf(running), securityOf(current))) {
+    const message = `the listeners or security in ${current.configFile} changed since \`up\``;
+    throw new LograftError('CONFIG_INVALID', message, 'run `lograft down` and `lograft up` first');
+  }
+  const files = current.security.tls && tlsFilesOf(current.security.tls, id);
+  if (files === null || existsSync(files.cert)) return;
+  const hint = `add the node to cluster.yml, run \`lograft cert issue ${id}\`, and try again`;
+  throw new LograftError('CONFIG_INVALID', `node ${id} has no certificate ${files.cert}`, hint);
 }

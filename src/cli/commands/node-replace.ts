@@ -5,6 +5,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LograftError } from '../../base/errors.js';
 import type { NodeId } from '../../base/units.js';
+import { isAccessError } from '../../client/errors.js';
 import { clusterStatus, type ClusterStatus } from '../cluster/cluster-status.js';
 import {
   anotherNode,
@@ -77,6 +78,7 @@ async function newDirectoryOf({ state }: FoundCluster, nodeId: NodeId): Promise<
     throw new LograftError('NOT_FOUND', `there is no node ${nodeId}; the nodes are ${known}`);
   }
   const status = await fetchNodeStatus(node.kafka, TIMEOUT_MS).catch((error: Error) => {
+    if (isAccessError(error)) throw error;
     const why = `node ${nodeId} does not respond: ${error.message}`;
     throw new LograftError(
       'NOT_RUNNING',

@@ -11,12 +11,14 @@ import { describeOutage, explainOutage } from '../cluster/outage.js';
 import { decodeInput } from '../input-encoding.js';
 import { readTopicConfigs } from '../../client/admin.js';
 import { type KafkaClient, retrying } from '../../client/client.js';
-import { KafkaError } from '../../client/errors.js';
+import { isAccessError, KafkaError } from '../../client/errors.js';
 import { partitionOfKey, StickyPartitioner } from '../../records/partitioner.js';
 import { type Acks, Producer, recordBytes } from '../../client/producer.js';
 import { readLines } from '../lines.js';
 import { unescape, usage } from '../options.js';
 import { EXIT, type Output } from '../output.js';
+import { STDIN_PATH } from '../../config/secret-file.js';
+import type { SecurityOptions } from '../security/security-options.js';
 import { withClient } from '../with-client.js';
 
 const BATCH_BYTES_MAX = 256 * 1024;
@@ -31,17 +33,18 @@ const LINE_BYTES_MAX = 100 * 1024 * 1024;
 /** A topic limits the compressed size, so with compression lines up to this length are tried. */
 const COMPRESSIBLE_LINE_BYTES = 16 * 1024 * 1024;
 
-export type ProduceOptions = LocateOptions & {
-  readonly partition?: number;
-  /** Text between key and value. */
-  readonly keyDelimiter?: string;
-  readonly header?: readonly RecordHeader[];
-  readonly tombstones?: boolean;
-  readonly compression?: number;
-  readonly encoding?: string;
-  readonly acks: Acks;
-  readonly timeout: number;
-};
+export type ProduceOptions = LocateOptions &
+  SecurityOptions & {
+    readonly partition?: number;
+    /** Text between key and value. */
+    readonly keyDelimiter?: string;
+    readonly header?: readonly RecordHeader[];
+    readonly tombstones?: boolean;
+    readonly compression?: number;
+    readonly encoding?: string;
+    readonly acks: Acks;
+    readonly timeout: number;
+  };
 
 export async function produce(
   output: Output,
@@ -49,6 +52,9 @@ export async function produce(
   options: ProduceOptions,
   input: AsyncIterable<Buffer> = process.stdin,
 ): Promise<number> {
+  if ([options.saslPasswordFile, options.saslTokenFile].includes(STDIN_PATH)) {
+    throw usage('standard input carries the records', 'pass the secret in a file or variable');
+  }
   return withClient(options, (client) => new ProduceRun(client, topic, options, output).run(input));
 }
 
@@ -59,6 +65,7 @@ class ProduceRun {
   readonly #output: Output;
   readonly #producer: Producer;
   readonly #counts = { acked: 0, failed: 0 };
+  #abort: (error: Error) => void = () => undefined;
   #firstError: Error | null = null;
 
   constructor(client: KafkaClient, topic: string, options: ProduceOptions, output: Output) {
@@ -82,7 +89,13 @@ class ProduceRun {
     const counts = this.#counts;
     const timer = setTimeout(() => void this.#maybeReportOutage(), OUTAGE_CHECK_MS);
     try {
-      await output.progress(() => `acked ${counts.acked}`, this.#send(input));
+      const aborted = new Promise<never>((_, reject) => {
+        this.#abort = reject;
+      });
+      await output.progress(
+        () => `acked ${counts.acked}`,
+        Promise.race([this.#send(input), aborted]),
+      );
     } catch (error) {
       // The user needs to know how much was stored before the input turned out to be invalid.
       await this.#producer.drained();
@@ -112,6 +125,7 @@ class ProduceRun {
     const bytes = decodeInput(input, encoding, (text) => this.#output.note(text));
     let lineNumber = 0;
     for await (const lines of readLines(bytes, lineBytesMax)) {
+      if (isAccessError(this.#firstError)) return;
       const timestamp = Date.now();
       for (const line of lines) {
         lineNumber += 1;
@@ -165,6 +179,8 @@ class ProduceRun {
   #count(records: number, error: Error | null): void {
     this.#counts[error === null ? 'acked' : 'failed'] += records;
     this.#firstError ??= error;
+    // No later line would be accepted either, so stop waiting for input.
+    if (isAccessError(error)) this.#abort(error);
   }
 
   async #maybeReportOutage(): Promise<void> {

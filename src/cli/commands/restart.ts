@@ -40,9 +40,11 @@ export async function restart(
 ): Promise<number> {
   const cluster = await locateCluster(options);
   runningNodes(cluster);
+  // Also checks the credentials before any node is stopped.
+  const { controllerId } = await clusterStatus(cluster.dataDir, cluster.state);
   const ids =
     target === undefined
-      ? await everyNode(cluster)
+      ? everyNode(cluster, controllerId)
       : [(await findTarget(cluster, target, options)).id];
   const restarted: { node: NodeId; pid: number }[] = [];
   for (const id of ids) {
@@ -62,8 +64,7 @@ export async function restart(
   return EXIT.done;
 }
 
-async function everyNode({ dataDir, state }: LocatedCluster): Promise<NodeId[]> {
-  const { controllerId } = await clusterStatus(dataDir, state);
+function everyNode({ state }: LocatedCluster, controllerId: NodeId): NodeId[] {
   const ids = liveNodes(state).map(({ id }) => id);
   return ids.sort((a, b) => Number(a === controllerId) - Number(b === controllerId) || a - b);
 }

@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { LograftError } from '../../base/errors.js';
 import type { NodeId } from '../../base/units.js';
 import { stateOf } from '../../broker/node/processes.js';
+import { readResolvedConfig, resolvedConfigFile } from '../../config/node-config.js';
 import {
   type ClusterState,
   isSupervised,
@@ -16,10 +17,11 @@ import {
 } from '../cluster/cluster-file.js';
 import { type ClusterStatus, clusterStatus } from '../cluster/cluster-status.js';
 import { type LocatedCluster, locateCluster } from '../cluster/locate.js';
-import { fetchNodeStatus, type NodeStatus } from '../cluster/node-status.js';
+import type { NodeStatus } from '../cluster/node-status.js';
 import { checkPorts } from '../cluster/ports.js';
 import { type SpawnedNode, spawnNode } from '../cluster/spawn.js';
-import type { Address } from '../../client/address.js';
+import { requestStatus } from '../cluster/status-channel.js';
+import { isAccessError } from '../../client/errors.js';
 import { EXIT, type Output } from '../output.js';
 import { findTarget, type TargetOptions } from './signal.js';
 
@@ -73,18 +75,9 @@ export async function startNode(
 /** Under the lock, so that two commands cannot start the same node. */
 async function spawnRecorded(cluster: LocatedCluster, id: NodeId): Promise<SpawnedNode> {
   const { dataDir, state } = cluster;
-  const address = state.nodes.find((node) => node.id === id);
-  const isRunning = liveNodes(state).some((node) => node.id === id);
-  if (!isRunning && address !== undefined) {
-    await checkPorts([
-      {
-        id,
-        host: address.kafka.host,
-        kafkaPort: address.kafka.port,
-        peerPort: address.peer.port,
-        httpPort: address.http.port,
-      },
-    ]);
+  if (!liveNodes(state).some((node) => node.id === id)) {
+    const { nodes } = readResolvedConfig(resolvedConfigFile(dataDir));
+    await checkPorts(nodes.filter((node) => node.id === id));
   }
   let spawned: SpawnedNode | undefined;
   await updateCluster(dataDir, (before) => {
@@ -109,14 +102,13 @@ async function waitForNode(
 ): Promise<void> {
   const { id } = spawned;
   const deadline = performance.now() + request.timeoutMs;
-  const address = before.nodes.find((node) => node.id === id)?.kafka as Address;
   let committed: CommittedOffsets | null = null;
   for (let lastState = 'it is not listening'; ; await sleep(POLL_MS)) {
     if (spawned.child.exitCode !== null || spawned.child.signalCode !== null) {
       throw new LograftError('STORAGE_FAILED', `node ${id} exited: ${spawned.exitReason()}`);
     }
     try {
-      const status = await fetchNodeStatus(address, STATUS_TIMEOUT_MS);
+      const status = await requestStatus(spawned.child, STATUS_TIMEOUT_MS);
       const state = readCluster(dataDir) ?? before;
       if (!hasMajority(state)) {
         const nodes = state.nodes.length;
@@ -132,7 +124,7 @@ async function waitForNode(
         committed = committedOffsets(now, id);
       }
     } catch (error) {
-      if (error instanceof LograftError) throw error;
+      if (error instanceof LograftError || isAccessError(error)) throw error;
       lastState = (error as Error).message;
     }
     if (performance.now() > deadline) {

@@ -8,6 +8,8 @@ import { canonicalTopicConfigs } from '../../config/setting-values.js';
 import { statusByAddress, topicDocument } from '../cluster/cluster-status.js';
 import type { LocateOptions } from '../cluster/locate.js';
 import type { TopicStatus } from '../cluster/node-status.js';
+import { permittedTopics } from '../cluster/permitted-topics.js';
+import { KafkaError } from '../../client/errors.js';
 import { alterConfigs, createPartitions, createTopic, deleteTopic } from '../../client/admin.js';
 import type { KafkaClient } from '../../client/client.js';
 import { keyValues, usage } from '../options.js';
@@ -143,13 +145,19 @@ function topicConfigs({ config = '', topicConfig = [] }: CreateOptions): Record<
   return canonicalTopicConfigs(keyValues('-c', topicConfig));
 }
 
-async function gather(client: KafkaClient): Promise<readonly TopicStatus[]> {
+async function gather(client: KafkaClient, wanted?: string): Promise<readonly TopicStatus[]> {
   await client.refresh([]);
-  return (await statusByAddress([...client.brokers.values()])).topics;
+  try {
+    return (await statusByAddress([...client.brokers.values()])).topics;
+  } catch (error) {
+    const isDenied = error instanceof KafkaError && error.code === 'CLUSTER_AUTHORIZATION_FAILED';
+    if (isDenied) return permittedTopics(client, wanted);
+    throw error;
+  }
 }
 
 async function mustFind(client: KafkaClient, name: string): Promise<TopicStatus> {
-  const found = (await gather(client)).find((topic) => topic.name === name);
+  const found = (await gather(client, name)).find((topic) => topic.name === name);
   if (found === undefined) throw new LograftError('NOT_FOUND', `there is no topic ${name}`);
   return found;
 }
@@ -165,7 +173,7 @@ export async function settledTopic(
 ): Promise<TopicStatus> {
   const deadline = performance.now() + SETTLE_MS;
   for (;;) {
-    const topic = (await gather(client)).find((t) => t.name === name);
+    const topic = (await gather(client, name)).find((t) => t.name === name);
     const isSettled =
       topic !== undefined &&
       isExpected(topic) &&

@@ -1,6 +1,7 @@
 /** `lograft up`: runs a local cluster, in the foreground or detached. */
 import { LograftError } from '../../base/errors.js';
-import { formatAddress } from '../../config/addresses.js';
+import { formatAddress, httpUrlOf } from '../../config/addresses.js';
+import { primaryListener } from '../../config/listeners.js';
 import { type LaunchOptions, planLaunch } from '../cluster/launch.js';
 import { Supervisor } from '../cluster/supervisor.js';
 import { EXIT, type Output } from '../output.js';
@@ -44,12 +45,12 @@ function startingLine(ids: string, openedReplicas: number): string {
 }
 
 function announce(output: Output, plan: ReturnType<typeof planLaunch>): void {
-  const bootstrap = plan.config.nodes
-    .map((node) => formatAddress(node.advertisedHost, node.advertisedPort))
+  const primaries = (protocol: string) =>
+    plan.config.nodes.flatMap(({ listeners }) => primaryListener(listeners, protocol) ?? []);
+  const bootstrap = primaries('kafka')
+    .map(({ advertised }) => formatAddress(advertised.host, advertised.port))
     .join(',');
-  const http = plan.config.nodes.map(
-    ({ advertisedHost, httpPort }) => `http://${formatAddress(advertisedHost, httpPort)}`,
-  );
+  const http = primaries('http').map(httpUrlOf);
   const { dataDir, warnings } = plan;
   const nodes = plan.config.nodes.length;
   // From the start of this process, which is what the user waited for.
@@ -58,7 +59,7 @@ function announce(output: Output, plan: ReturnType<typeof planLaunch>): void {
     { nodes, bootstrap, http, ms, dataDir, ...(warnings.length > 0 ? { warnings } : {}) },
     `lograft started: ${nodes} nodes, bootstrap ${bootstrap}, ${ms} ms`,
   );
-  output.note(`HTTP on ${http.join(' ')}`);
+  if (http.length > 0) output.note(`HTTP on ${http.join(' ')}`);
   const { clusterName } = plan.config;
   output.note(`data${clusterName === null ? '' : ` of ${clusterName}`} in ${dataDir}`);
 }

@@ -1,6 +1,7 @@
 /** Finds a base port for which all ports of a small cluster are free. */
 import { randomInt } from 'node:crypto';
 import { LograftError } from '../../base/errors.js';
+import { plainNode } from '../../config/node.js';
 import { checkPorts } from '../cluster/ports.js';
 
 /** Below the ephemeral port range. */
@@ -11,13 +12,7 @@ const TRIES = 20;
 export async function freeBasePort(nodes: number, host: string): Promise<number> {
   for (let i = 0; i < TRIES; i++) {
     const base = randomInt(LOWEST, HIGHEST);
-    const wanted = Array.from({ length: nodes }, (_, k) => ({
-      id: k + 1,
-      host,
-      kafkaPort: base + k,
-      peerPort: base + 101 + k,
-      httpPort: base + 201 + k,
-    }));
+    const wanted = Array.from({ length: nodes }, (_, k) => plainNode(k + 1, host, base + k));
     try {
       await checkPorts(wanted);
       return base;

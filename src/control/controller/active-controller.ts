@@ -12,8 +12,7 @@ import { LograftError } from '../../base/errors.js';
 import type { VoterId } from '../../base/partition-key.js';
 import type { MonotonicMs, NodeId, Offset } from '../../base/units.js';
 import type { Logger } from '../../observability/logger.js';
-import { type Decision, decide } from './decide.js';
-import type { TopicDecisionContext } from './decide-topics.js';
+import { type Decision, type DecisionContext, decide } from './decide.js';
 import { Draft } from './draft.js';
 import { FeatureLevels } from './feature-levels.js';
 import type { ClusterImage } from '../image/image.js';
@@ -43,7 +42,7 @@ export type ActiveControllerOptions = {
   readonly log: MetadataLog;
   readonly leaders: LeaderTable;
   readonly clock: Clock;
-  readonly context: TopicDecisionContext;
+  readonly context: Omit<DecisionContext, 'quorum'>;
   readonly sessionTimeoutMs: number;
   /** Highest level that this process supports, and the level of a cluster that it bootstraps. */
   readonly featureLevelMax: number;

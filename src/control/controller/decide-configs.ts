@@ -5,7 +5,13 @@ import { CLUSTER_DEFAULT, refuseDynamicConfigs } from '../image/dynamic-configs.
 import type { ClusterImage } from '../image/image.js';
 import { type Configs, changeConfigs, type TopicDefaults } from '../image/topic-config.js';
 import { CONFIGURED_GROUP_ID_LENGTH_MAX, CONFIGURED_GROUPS_MAX } from '../limits.js';
-import type { AlterDynamicConfigsOp, Outcome, Refusal } from '../operations.js';
+import {
+  type AlterDynamicConfigsOp,
+  invalidRequest,
+  type Outcome,
+  type Refusal,
+  SUCCESS,
+} from '../operations.js';
 import type { Draft } from './draft.js';
 
 type Resource = AlterDynamicConfigsOp['resources'][number];
@@ -16,9 +22,7 @@ export function decideDynamicConfigs(
   { resources }: AlterDynamicConfigsOp,
   settings: TopicDefaults,
 ): Outcome[] {
-  return resources.map(
-    (resource) => alter(draft, resource, settings) ?? { error: null, message: null },
-  );
+  return resources.map((resource) => alter(draft, resource, settings) ?? SUCCESS);
 }
 
 function alter(draft: Draft, resource: Resource, settings: TopicDefaults): Refusal | null {
@@ -86,8 +90,4 @@ function changeGroup(before: Configs, { changes }: Resource, settings: TopicDefa
   const [session, heartbeat] = ['consumer.session.timeout.ms', 'consumer.heartbeat.interval.ms'];
   if (effective(session) > effective(heartbeat)) return changed;
   return { error: 'INVALID_CONFIG', message: `${session} must be greater than ${heartbeat}.` };
-}
-
-function invalidRequest(message: string | null): Refusal {
-  return { error: 'INVALID_REQUEST', message };
 }

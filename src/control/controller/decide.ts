@@ -1,10 +1,10 @@
 /**
  * Evaluates a controller operation against an image, producing one batch of records and a result.
  * The result of a non-idempotent operation is committed in that batch, so that a retry does not
- * fail with "already exists". Pure, apart from the injected topic id generator.
+ * fail with "already exists". Pure, apart from the injected random generators.
  */
 import { Packr } from 'msgpackr/pack';
-import { assert, unreachable } from '../../base/assert.js';
+import { assert } from '../../base/assert.js';
 import {
   decideAlterConfigs,
   decideCreatePartitions,
@@ -28,6 +28,11 @@ import type {
   Refusal,
   RegisterBrokerOp,
 } from '../operations.js';
+import { decideSecurity } from './security/decide-security.js';
+import type { UserContext } from './security/decide-users.js';
+import { needsListeners } from '../image/endpoints.js';
+
+export type DecisionContext = MoveContext & UserContext;
 
 export type Decision = {
   /** Encoded records of the batch; empty when nothing changes. */
@@ -44,7 +49,7 @@ export function decide(
   image: ClusterImage,
   requestId: string,
   op: DecidedOp,
-  context: MoveContext,
+  context: DecisionContext,
 ): Decision {
   const remembered = storedOutcome(image, requestId);
   if (remembered !== undefined) return { values: [], image, value: packr.unpack(remembered) };
@@ -59,7 +64,7 @@ export function decide(
 function decideInto(
   draft: Draft,
   op: DecidedOp,
-  context: MoveContext,
+  context: DecisionContext,
 ): ControlResults[DecidedOp['kind']] {
   switch (op.kind) {
     case 'createTopics':
@@ -83,7 +88,7 @@ function decideInto(
     case 'unregisterBroker':
       return decideUnregister(draft, op, context);
     default:
-      return unreachable(op);
+      return decideSecurity(draft, op, context);
   }
 }
 
@@ -111,9 +116,12 @@ function decideRegisterBroker(
       isStranger: true,
     };
   }
+  const { kind: _kind, listeners, ...fields } = op;
   if (known === undefined || known.incarnation !== op.incarnation) {
-    const { kind: _kind, ...fields } = op;
     mustFit(draft.add({ kind: 'register-broker', ...fields }));
+  }
+  if (listeners !== undefined && needsListeners(draft.image, op.nodeId)) {
+    mustFit(draft.add({ kind: 'broker-listeners', nodeId: op.nodeId, listeners }));
   }
   return { error: null, message: null, isStranger: false };
 }

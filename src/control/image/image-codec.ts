@@ -19,8 +19,15 @@ import {
   type TopicImage,
 } from './image.js';
 import { withLoad } from './load.js';
-import { PersistentMap } from './persistent-map.js';
-import { FEATURE_LEVEL_VOTERS } from './records.js';
+import { byKey, PersistentMap, sortedEntries } from './persistent-map.js';
+import { advertisedListener, FEATURE_LEVEL_VOTERS } from './records.js';
+import {
+  applySecurityRecord,
+  EMPTY_SECURITY,
+  type SecurityImage,
+  type SecurityRecord,
+  securityRecords,
+} from './security-image.js';
 import type { Configs } from './topic-config.js';
 import { foldTopicName } from './topic-name.js';
 
@@ -68,6 +75,7 @@ type PackedImage = {
   /** Absent if empty, as they always are below feature level 3. */
   readonly brokerConfigs?: PackedConfigs;
   readonly groupConfigs?: PackedConfigs;
+  readonly security?: readonly SecurityRecord[];
   readonly currentBytes: number;
   readonly current: readonly (readonly [string, Uint8Array])[];
   readonly previous: readonly (readonly [string, Uint8Array])[];
@@ -79,6 +87,7 @@ const packr = new Packr({ useRecords: false, copyBuffers: true });
 export function encodeImage(image: ClusterImage): Buffer {
   const topics = sortedEntries(image.topics).map(([, topic]) => topic);
   const voters = new VoterTable();
+  const security = securityRecords(image);
   const packed: PackedImage = {
     version: image.featureLevel < FEATURE_LEVEL_VOTERS ? 0 : IMAGE_VERSION_MAX,
     clusterId: image.clusterId,
@@ -95,6 +104,7 @@ export function encodeImage(image: ClusterImage): Buffer {
     })),
     ...(image.brokerConfigs.size === 0 ? {} : { brokerConfigs: packConfigs(image.brokerConfigs) }),
     ...(image.groupConfigs.size === 0 ? {} : { groupConfigs: packConfigs(image.groupConfigs) }),
+    ...(security.length === 0 ? {} : { security }),
     currentBytes: image.outcomes.currentBytes,
     current: sortedEntries(image.outcomes.current),
     previous: sortedEntries(image.outcomes.previous),
@@ -118,6 +128,7 @@ export function decodeImage(bytes: Uint8Array): ClusterImage {
     topic.partitions.map((partition) => partition.replicas),
   );
   return {
+    ...(packed.security ?? []).reduce(applySecurityRecord<SecurityImage>, EMPTY_SECURITY),
     clusterId: packed.clusterId,
     featureLevel: packed.featureLevel,
     appliedOffset: packed.appliedOffset,
@@ -152,6 +163,7 @@ function packBroker(broker: BrokerImage): BrokerImage {
     shards: broker.shards,
     isFenced: broker.isFenced,
     registeredAt: broker.registeredAt,
+    ...(broker.listeners && { listeners: broker.listeners.map(advertisedListener) }),
   };
 }
 
@@ -229,12 +241,4 @@ export class VoterTable {
     this.#indexes.set(key, this.list.length);
     return this.list.push({ nodeId: voter.nodeId, directoryId: voter.directoryId }) - 1;
   }
-}
-
-function sortedEntries<V>(map: ReadonlyMap<string, V>): [string, V][] {
-  return [...map].sort(byKey);
-}
-
-function byKey(a: readonly [string, unknown], b: readonly [string, unknown]): number {
-  return a[0] < b[0] ? -1 : a[0] > b[0] ? 1 : 0;
 }

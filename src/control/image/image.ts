@@ -3,7 +3,7 @@
  * with structural sharing. `applyRecord` is pure, so the same records give the same image on every
  * node and thread (R5, M1).
  */
-import { assert, unreachable } from '../../base/assert.js';
+import { assert } from '../../base/assert.js';
 import { LograftError } from '../../base/errors.js';
 import { isInternalTopic, type VoterId } from '../../base/partition-key.js';
 import type { NodeId, Offset, TopicId } from '../../base/units.js';
@@ -24,6 +24,8 @@ import {
 import { PersistentMap } from './persistent-map.js';
 import {
   type AddPartitionsRecord,
+  type AdvertisedListener,
+  type BrokerListenersRecord,
   type CreateTopicRecord,
   type DynamicConfigsRecord,
   type Endpoint,
@@ -38,6 +40,7 @@ import {
   type TopicConfigsRecord,
   type UnregisterBrokerRecord,
 } from './records.js';
+import { applySecurityRecord, EMPTY_SECURITY, type SecurityImage } from './security-image.js';
 import type { Configs } from './topic-config.js';
 import { foldTopicName } from './topic-name.js';
 
@@ -45,7 +48,9 @@ export type BrokerImage = {
   readonly nodeId: NodeId;
   readonly directoryId: string;
   readonly incarnation: string;
+  /** The primary Kafka listener. Responses to clients use endpoints.ts instead. */
   readonly kafka: Endpoint;
+  readonly listeners?: readonly AdvertisedListener[];
   readonly peer: Endpoint;
   readonly rack: string | null;
   readonly shards: number;
@@ -88,7 +93,7 @@ export type RecentOutcomes = {
   readonly previous: PersistentMap<Uint8Array>;
 };
 
-export type ClusterImage = {
+export type ClusterImage = SecurityImage & {
   readonly clusterId: string | null;
   readonly featureLevel: number;
   /** Everything below is applied; also the next offset to apply. */
@@ -118,6 +123,7 @@ export type ClusterImage = {
 };
 
 export const EMPTY_IMAGE: ClusterImage = Object.freeze({
+  ...EMPTY_SECURITY,
   clusterId: null,
   featureLevel: 0,
   appliedOffset: 0,
@@ -185,6 +191,8 @@ function change(image: ClusterImage, record: MetadataRecord): ClusterImage {
       return { ...image, featureLevel: record.level };
     case 'register-broker':
       return registerBroker(image, record);
+    case 'broker-listeners':
+      return setListeners(image, record);
     case 'fence-broker':
     case 'unfence-broker':
       return setFenced(image, record);
@@ -218,7 +226,7 @@ function change(image: ClusterImage, record: MetadataRecord): ClusterImage {
     case 'outcome':
       return rememberOutcome(image, record);
     default:
-      return unreachable(record);
+      return applySecurityRecord(image, record);
   }
 }
 
@@ -237,6 +245,15 @@ function registerBroker(image: ClusterImage, record: RegisterBrokerRecord): Clus
   const brokers = new Map(image.brokers);
   brokers.set(record.nodeId, { ...fields, isFenced: true, registeredAt: image.appliedOffset });
   return { ...image, brokers };
+}
+
+function setListeners(
+  image: ClusterImage,
+  { nodeId, listeners }: BrokerListenersRecord,
+): ClusterImage {
+  const broker = image.brokers.get(nodeId);
+  if (broker === undefined) return image;
+  return { ...image, brokers: new Map(image.brokers).set(nodeId, { ...broker, listeners }) };
 }
 
 function unregisterBroker(image: ClusterImage, { nodeId }: UnregisterBrokerRecord): ClusterImage {

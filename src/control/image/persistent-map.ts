@@ -88,3 +88,11 @@ export class PersistentMap<V> implements ReadonlyMap<string, V> {
 function bucketOf(key: string): number {
   return fnv1a(key) % BUCKETS;
 }
+
+export function sortedEntries<V>(map: ReadonlyMap<string, V>): [string, V][] {
+  return [...map].sort(byKey);
+}
+
+export function byKey(a: readonly [string, unknown], b: readonly [string, unknown]): number {
+  return a[0] < b[0] ? -1 : a[0] > b[0] ? 1 : 0;
+}

@@ -12,6 +12,8 @@ import { LograftError } from '../../base/errors.js';
 import type { VoterId } from '../../base/partition-key.js';
 import { isPlainMsgpack } from '../../base/plain-msgpack.js';
 import type { DirectoryId, NodeId, Offset, TopicId } from '../../base/units.js';
+import type { Listener } from '../../config/listeners.js';
+import type { SecurityRecord } from './security-image.js';
 
 export type Endpoint = { readonly host: string; readonly port: number };
 
@@ -32,6 +34,15 @@ export type RegisterBrokerRecord = {
   readonly peer: Endpoint;
   readonly rack: string | null;
   readonly shards: number;
+};
+
+export type AdvertisedListener = Pick<Listener, 'name' | 'protocol' | 'tls' | 'advertised'>;
+
+/** The listeners of the registered process. The next registration clears them. */
+export type BrokerListenersRecord = {
+  readonly kind: 'broker-listeners';
+  readonly nodeId: NodeId;
+  readonly listeners: readonly AdvertisedListener[];
 };
 
 /** Fencing names the incarnation, so that a late fence never hits a restarted broker. */
@@ -145,6 +156,7 @@ export type MetadataRecord =
   | ClusterIdRecord
   | FeatureLevelRecord
   | RegisterBrokerRecord
+  | BrokerListenersRecord
   | FenceBrokerRecord
   | CreateTopicRecord
   | AddPartitionsRecord
@@ -158,6 +170,7 @@ export type MetadataRecord =
   | TopicConfigsRecord
   | DynamicConfigsRecord
   | ProducerIdBlockRecord
+  | SecurityRecord
   | OutcomeRecord;
 
 /** From this feature level on, the voters of a partition may change. */
@@ -178,13 +191,20 @@ export const FEATURE_LEVEL_COMPACTION = 3;
 /** Transactional batches, markers and __transaction_state. */
 export const FEATURE_LEVEL_TRANSACTIONS = 3;
 
+/** Users, ACLs and quotas. */
+export const FEATURE_LEVEL_SECURITY = 3;
+
+/** From this feature level on, brokers register their listeners. */
+export const FEATURE_LEVEL_LISTENERS = 3;
+
 /** What each feature level allows that the one before it does not. */
 export const FEATURES: Readonly<Record<number, string>> = {
   1: 'everything of the first release',
   [FEATURE_LEVEL_VOTERS]: 'voters of a partition may change',
   [FEATURE_LEVEL_LARGE_BATCHES]:
     'record batches may exceed 28 MiB; follower fetching; dynamic broker and group configs; ' +
-    'KIP-848 consumer groups; transactions; log compaction',
+    'KIP-848 consumer groups; transactions; log compaction; named listeners; ' +
+    'users, ACLs and quotas',
 };
 
 /** Highest feature level this program understands, and the one a new cluster starts with. */
@@ -195,6 +215,7 @@ const VERSIONS: Readonly<Record<MetadataRecord['kind'], number>> = {
   'cluster-id': 0,
   'feature-level': 0,
   'register-broker': 0,
+  'broker-listeners': 0,
   'fence-broker': 0,
   'unfence-broker': 0,
   'create-topic': 0,
@@ -209,11 +230,27 @@ const VERSIONS: Readonly<Record<MetadataRecord['kind'], number>> = {
   'topic-configs': 0,
   'dynamic-configs': 0,
   'producer-id-block': 0,
+  'scram-user': 0,
+  'initial-user': 0,
+  'cluster-secret': 0,
+  'create-acl': 0,
+  'delete-acls': 0,
+  'client-quota': 0,
   outcome: 0,
 };
 
 /** Copies byte fields: a view would keep the whole read buffer of the log in memory. */
 const packr = new Packr({ useRecords: false, copyBuffers: true });
+
+/** Only the replicated fields, in a fixed order. */
+export function advertisedListener({
+  name,
+  protocol,
+  tls,
+  advertised,
+}: AdvertisedListener): AdvertisedListener {
+  return { name, protocol, tls, advertised: { host: advertised.host, port: advertised.port } };
+}
 
 /** Value bytes of one record. */
 export function encodeRecord(record: MetadataRecord): Buffer {

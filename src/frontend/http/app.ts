@@ -12,9 +12,11 @@ import { HTTP_BODY_BYTES_MAX } from '../../base/limits.js';
 import type { HttpContext } from './handlers/context.js';
 import { Problem } from './handlers/problem.js';
 import type { Logger } from '../../observability/logger.js';
+import { authorizeRoutes } from './access/authorize-routes.js';
 import { AllowedMethods } from './allowed-methods.js';
+import type { MainLogins } from './authentication/main-logins.js';
 import { lazyValidator } from './validation.js';
-import { describeRoutes } from './openapi.js';
+import { describeRoutes, isPublic } from './openapi.js';
 import { PROBLEM_TYPE, problemText, RETRY_AFTER_S } from './problem-json.js';
 import { ProduceQueue } from './produce-queue.js';
 import { restVersionOf, sendRestError } from './rest-format.js';
@@ -29,8 +31,9 @@ import { topicRoutes } from './routes/topics.js';
 import { v3Routes } from './routes/v3.js';
 import type { MainHost } from '../front-end.js';
 import type { Session } from '../../service/session.js';
-import { type OriginPolicy, originPolicyOf } from './origin-policy.js';
-import { formatAddress } from '../../config/addresses.js';
+import { type OriginPolicy, originPolicies } from './origin-policy.js';
+import { httpUrlOf } from '../../config/addresses.js';
+import { limitConnections, QuotaExceeded } from './throttle.js';
 
 /** Fits a topic name of 249 percent-encoded characters. */
 const PARAM_CHARS_MAX = 3 * 249;
@@ -39,7 +42,7 @@ const DRAIN_MS_MAX = 2_000;
 
 declare module 'fastify' {
   interface FastifyRequest {
-    /** Bound to the session of the request's connection. */
+    /** Bound to the request's connection and principal. */
     service: HttpContext;
   }
 }
@@ -51,10 +54,11 @@ export type HttpApp = {
 
 export async function makeApp(
   host: MainHost,
+  logins: MainLogins,
   sessionOf: (socket: Socket) => Session,
 ): Promise<HttpApp> {
   const { logger } = host;
-  const originPolicy = originPolicyOf(host.config);
+  const originPolicyOf = originPolicies(host.config);
   let handle: HttpApp['handle'] = () => {};
   const app = Fastify({
     logger: false,
@@ -72,17 +76,25 @@ export async function makeApp(
   app.removeAllContentTypeParsers();
   app.addContentTypeParser('*', { parseAs: 'buffer' }, (_request, body, done) => done(null, body));
   app.setErrorHandler(async (error: FastifyError, { raw }, reply) => {
-    await drainBody(raw);
+    // On a connection that stays open, Node discards the body after the response.
+    const isUnauthenticated = error instanceof Problem && error.status === 401;
+    if (!isUnauthenticated || !reply.raw.shouldKeepAlive) await drainBody(raw);
     return sendError(reply, error, logger);
   });
   app.decorateRequest('service');
-  app.addHook('onRequest', async (request) => {
-    checkHostAndOrigin(originPolicy, request.headers.host, request.headers.origin);
+  app.addHook('onRequest', async (request, reply) => {
     const session = sessionOf(request.socket);
-    const { advertised } = session.listener;
-    const baseUri = `http://${formatAddress(advertised.host, advertised.port)}`;
-    request.service = Object.assign(host.service(session), { baseUri });
+    const { listener } = session;
+    checkHostAndOrigin(originPolicyOf(listener), request.headers.host, request.headers.origin);
+    const baseUri = httpUrlOf(listener);
+    let service = host.service(session);
+    if (isPublic(request.routeOptions.schema)) logins.announceDeadline(reply.raw);
+    else if (session.principal === null) {
+      service = service.withPrincipal(await logins.authenticate(reply.raw));
+    }
+    request.service = Object.assign(service, { baseUri });
   });
+  limitConnections(app);
   const allowed = new AllowedMethods(app);
   app.setNotFoundHandler(({ method, url }, reply) => {
     const shown = url.length > 200 ? `${url.slice(0, 200)}…` : url;
@@ -115,6 +127,7 @@ export async function addRoutes(
   version: string,
   logger: Logger,
 ): Promise<void> {
+  authorizeRoutes(app);
   await describeRoutes(app, version);
   nodeRoutes(app);
   topicRoutes(app);
@@ -184,6 +197,7 @@ function sendProblem(reply: FastifyReply, problem: Problem): FastifyReply {
   const { status, code, message, details } = problem;
   const version = restVersionOf(reply.request);
   if (status === 503) reply.header('retry-after', RETRY_AFTER_S);
+  if (problem instanceof QuotaExceeded) reply.header('retry-after', problem.retryAfterS);
   if (version !== null) return sendRestError(reply, version, problem);
   return reply
     .code(status)

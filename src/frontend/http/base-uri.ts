@@ -9,12 +9,16 @@ const AUTHORITY = /^([\w.~-]{1,255}|\[[\da-f:.]{2,45}\])(:\d{1,5})?$/i;
 const PREFIX = /^(\/[\w.~%-]+)*\/?$/;
 const PREFIX_CHARS_MAX = 255;
 
-/** Has no trailing slash. `fallback` is for requests without a usable host (HTTP/1.0). */
+/**
+ * Has no trailing slash. `fallback` is the listener's own URL. It supplies the default scheme, and
+ * serves requests without a usable host (HTTP/1.0).
+ */
 export function baseUriOf(headers: IncomingHttpHeaders, fallback: string): string {
   const hosts = [forwarded(headers, 'host'), headers.host ?? ''];
   const host = hosts.find((one) => AUTHORITY.test(one) && URL.canParse(`http://${one}`));
   if (host === undefined) return fallback;
-  const scheme = forwarded(headers, 'proto').toLowerCase() === 'https' ? 'https' : 'http';
+  const proto = forwarded(headers, 'proto').toLowerCase();
+  const scheme = /^https?$/.test(proto) ? proto : fallback.split(':', 1)[0];
   const url = new URL(`${scheme}://${host}`);
   // A port in the host wins: the proxy's own port may be mapped, too.
   if (!/:\d+$/.test(host)) url.port = firstOf(headers['x-forwarded-port']);

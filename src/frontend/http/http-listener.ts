@@ -16,6 +16,10 @@ import {
   HTTP_IDLE_MS_MAX,
   HTTP_REQUEST_MS_MAX,
 } from '../../base/limits.js';
+import { systemClock } from '../../base/clock.js';
+import { TLS_HELLO_START, TLS_ON_PLAINTEXT } from '../../native/sockets.js';
+import { rateLimitedWarning } from '../../observability/rate-limited-warning.js';
+import { MainLogins } from './authentication/main-logins.js';
 import { isEventSource, sendReconnect } from './event-stream.js';
 import { PipelineGuard } from './pipeline-guard.js';
 import { PROBLEM_TYPE, problemText, RETRY_AFTER_S } from './problem-json.js';
@@ -28,6 +32,7 @@ const LATE_CHECK_MS = 1_000;
 
 export class HttpListener implements MainFrontEnd {
   readonly #host: MainHost;
+  readonly #logins: MainLogins;
   readonly #sessions = new WeakMap<Socket, Session>();
   /** Created for the first connection, because it keeps a timer running. */
   #server: Server | null = null;
@@ -36,10 +41,12 @@ export class HttpListener implements MainFrontEnd {
 
   constructor(host: MainHost) {
     this.#host = host;
+    this.#logins = new MainLogins(host);
   }
 
   accept(socket: Socket, session: Session): void {
     this.#sessions.set(socket, session);
+    this.#logins.accept(socket, session);
     this.#server ??= this.#makeServer();
     this.#server.emit('connection', socket);
   }
@@ -63,10 +70,16 @@ export class HttpListener implements MainFrontEnd {
         noDelay: true,
       },
       (request, response) => {
-        if (pipeline.admit(response)) void this.#onRequest(request, response);
+        if (!pipeline.admit(response) || !this.#logins.admit(response)) return;
+        void this.#onRequest(request, response);
       },
     );
+    const warn = rateLimitedWarning(this.#host.logger, systemClock, 'client connection refused');
     server.on('clientError', (error, socket) => {
+      if (isTlsHello(error)) {
+        const { listener, peer } = this.#sessions.get(socket as Socket) as Session;
+        warn({ listener: listener.name, client: peer.host, reason: TLS_ON_PLAINTEXT });
+      }
       pipeline.onClientError(socket, () => refuse(error, socket as Socket));
     });
     // The server gets its connections from shards and never listens. This starts its timeouts.
@@ -75,7 +88,11 @@ export class HttpListener implements MainFrontEnd {
   }
 
   async #onRequest(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    this.#app ??= loadApp(this.#host, (socket) => this.#sessions.get(socket) as Session);
+    this.#app ??= loadApp(
+      this.#host,
+      this.#logins,
+      (socket) => this.#sessions.get(socket) as Session,
+    );
     const app = await this.#app;
     if (app === null) sendUnavailable(response, 'REPLACED', 'this node must be restarted');
     else app.handle(request, response);
@@ -88,11 +105,12 @@ export class HttpListener implements MainFrontEnd {
  */
 async function loadApp(
   host: MainHost,
+  logins: MainLogins,
   sessionOf: (socket: Socket) => Session,
 ): Promise<HttpApp | null> {
   try {
     const { makeApp } = await import('./app.js');
-    return await makeApp(host, sessionOf);
+    return await makeApp(host, logins, sessionOf);
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
     if (code !== 'ERR_MODULE_NOT_FOUND') throw error;
@@ -108,6 +126,12 @@ function sendUnavailable(response: ServerResponse, code: string, text: string): 
   if (isEventSource(response.req)) return sendReconnect(response, code);
   const headers = { 'content-type': PROBLEM_TYPE, 'retry-after': RETRY_AFTER_S };
   response.writeHead(503, headers).end(problemText(503, code, text, {}));
+}
+
+function isTlsHello({ rawPacket }: Error & { rawPacket?: Buffer }): boolean {
+  return (
+    rawPacket !== undefined && rawPacket.length >= 2 && rawPacket.readUInt16BE() === TLS_HELLO_START
+  );
 }
 
 /** Responds to a request that is malformed, has oversized headers or has timed out. */

@@ -9,6 +9,7 @@ import { baseUriOf } from './base-uri.js';
 import { JSON_TYPE } from './body/body.js';
 import { PROBLEM_TYPE } from './problem-json.js';
 import { V2_JSON_TYPE, V2_TYPE } from './rest-format.js';
+import { NO_ACL } from './access/route-rule.js';
 
 declare module 'fastify' {
   interface FastifySchema {
@@ -79,6 +80,11 @@ function responseOf(description: string, schema: TSchema | null, types: readonly
   return { description, content: Object.fromEntries(types.map((type) => [type, { schema }])) };
 }
 
+/** Whether a route needs no credentials, which OpenAPI writes as an empty `security` list. */
+export function isPublic(schema: FastifySchema | undefined): boolean {
+  return schema?.security?.length === 0;
+}
+
 /** Must be called before the routes are added. */
 export async function describeRoutes(app: FastifyInstance, version: string): Promise<void> {
   app.addSchema(ProblemDocument);
@@ -88,16 +94,29 @@ export async function describeRoutes(app: FastifyInstance, version: string): Pro
     openapi: {
       openapi: VERSION,
       info: { title: 'lograft', version, description: ABOUT, license: { name: 'Apache-2.0' } },
+      components: {
+        securitySchemes: {
+          basic: { type: 'http', scheme: 'basic' },
+          bearer: { type: 'http', scheme: 'bearer', bearerFormat: 'JWT' },
+        },
+      },
     },
     convertConstToEnum: false,
     refResolver: { buildLocalReference: (json, _base, _fragment, i) => String(json.$id ?? i) },
     transform: ({ schema, url }) => ({ schema: withBody(schema), url }),
   });
   const summary = 'This document.';
-  const schema = { summary, response: responses(200, 'OpenAPI 3.1.', Type.Object({})) };
-  app.get('/openapi.json', { schema }, ({ headers }) => ({
+  const schema = {
+    summary,
+    access: NO_ACL,
+    response: responses(200, 'OpenAPI 3.1.', Type.Object({})),
+  };
+  app.get('/openapi.json', { schema }, ({ headers, service }) => ({
     ...app.swagger(),
-    servers: [{ url: baseUriOf(headers, '/') }],
+    security: service.session.listener.sasl.map((name) =>
+      name === 'PLAIN' ? { basic: [] } : { bearer: [] },
+    ),
+    servers: [{ url: baseUriOf(headers, service.baseUri) }],
   }));
 }
 

@@ -6,6 +6,7 @@
 import { isIP } from 'node:net';
 import { isLoopback } from '../../config/addresses.js';
 import type { BrokerConfig } from '../../config/config.js';
+import type { Listener } from '../../config/listeners.js';
 
 export type OriginPolicy = {
   /** `Host` is an IP address, or a name that another site cannot own. */
@@ -16,10 +17,21 @@ export type OriginPolicy = {
 
 const ALLOW_ALL: OriginPolicy = { isAllowedHost: () => true, isAllowedOrigin: () => true };
 
-/** A node that does not listen on loopback allows every host and origin. */
-export function originPolicyOf({ node, cluster }: BrokerConfig): OriginPolicy {
-  if (!isLoopback(node.host)) return ALLOW_ALL;
-  const names = new Set(cluster.nodes.map(({ advertisedHost }) => advertisedHost.toLowerCase()));
+/** Returns the policy of each of the node's listeners. */
+export function originPolicies(config: BrokerConfig): (listener: Listener) => OriginPolicy {
+  const { listeners } = config.node;
+  const policies = new Map(listeners.map((each) => [each.name, originPolicyOf(config, each)]));
+  return ({ name }) => policies.get(name) as OriginPolicy;
+}
+
+/** A listener that is not on loopback allows every host and origin. */
+function originPolicyOf({ cluster }: BrokerConfig, listener: Listener): OriginPolicy {
+  if (!isLoopback(listener.address.host)) return ALLOW_ALL;
+  const names = new Set(
+    cluster.nodes
+      .flatMap(({ listeners }) => listeners.filter(({ name }) => name === listener.name))
+      .map(({ advertised }) => advertised.host.toLowerCase()),
+  );
   const isOwnName = (name: string): boolean =>
     name === 'localhost' || name.endsWith('.localhost') || names.has(name);
   return {

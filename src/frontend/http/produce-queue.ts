@@ -8,6 +8,7 @@ import type { FastifyRequest } from 'fastify';
 import { HTTP_BODY_BYTES_MAX, HTTP_DECOMPRESSED_BYTES_MAX } from '../../base/limits.js';
 import { bodyBytes } from './body/body.js';
 import { type ContentCoding, contentCodingOf, decompress } from './body/content-coding.js';
+import { throttle } from './throttle.js';
 
 /** Calling `onSubmitted` lets the connection's next request start before this one completes. */
 type Produce<T> = (body: Buffer, onSubmitted: () => void) => Promise<T>;
@@ -20,7 +21,7 @@ export class ProduceQueue {
   #decompressedBytes = 0;
   #onReleased = (): void => {};
 
-  /** Calls `produce` with the decompressed body. Throws Problem 400, 413 or 415. */
+  /** Calls `produce` with the decompressed body. Throws Problem 400, 413, 415 or 429. */
   async run<T>(request: FastifyRequest, produce: Produce<T>): Promise<T> {
     const coding = contentCodingOf(request.headers);
     const previous = this.#submitted.get(request.socket);
@@ -32,6 +33,7 @@ export class ProduceQueue {
     await previous;
     let decompressed: Buffer | null = null;
     try {
+      await throttle(request.service.quota, 'produce');
       if (coding !== null) decompressed = await this.#decompress(bodyBytes(request), coding);
       return await produce(decompressed ?? bodyBytes(request), onSubmitted);
     } finally {

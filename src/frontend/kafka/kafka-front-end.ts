@@ -4,13 +4,18 @@
  * Memory grows with the bytes received, not with the lengths that a client declares.
  */
 import { assert } from '../../base/assert.js';
-import { CLIENT_OUTBOUND_BYTES_MAX, CLIENT_REQUESTS_MAX } from '../../base/limits.js';
+import {
+  CLIENT_OUTBOUND_BYTES_MAX,
+  CLIENT_REQUESTS_MAX,
+  shardConnectionsMax,
+} from '../../base/limits.js';
 import type { MonotonicMs } from '../../base/units.js';
 import { advertisedVersions } from './handlers/cluster/api-versions.js';
 import { kafkaCode } from './handlers/error-code.js';
-import { produceOne, singleErrorResponse } from './handlers/data/produce.js';
+import { produceOne, singleResponse } from './handlers/data/produce.js';
 import { HANDLERS } from './handlers/registry.js';
-import type { ConnectionId } from '../../native/sockets.js';
+import { type ConnectionId, TLS_ON_PLAINTEXT } from '../../native/sockets.js';
+import { rateLimitedWarning, type Warn } from '../../observability/rate-limited-warning.js';
 import { REFUSALS } from '../../observability/shard-counters.js';
 import { apiIndex, isServed } from '../../protocol/kafka/api-keys.js';
 import { decodeMessage } from '../../protocol/kafka/decode.js';
@@ -31,12 +36,19 @@ import { type FileRange, CloseConnection, type RequestInfo } from './handler.js'
 import type { ShardService } from '../../service/service.js';
 import type { ShardFrontEnd, ShardHost } from '../front-end.js';
 import { FetchSessions } from './handlers/data/fetch-sessions.js';
+import { PendingLogins } from '../pending-logins.js';
+import { LOGIN_BYTES_MAX, SaslConnection } from './sasl-connection.js';
+import { ConnectionPermit } from '../../service/quota/connection-quota.js';
 
 type Connection = {
   readonly id: ConnectionId;
-  readonly service: ShardService;
+  /** Replaced at the login. */
+  service: ShardService;
+  /** Null on a listener without SASL. */
+  sasl: SaslConnection | null;
   readonly queue: ResponseQueue<Encoded>;
   readonly order: RequestOrder;
+  readonly permit: ConnectionPermit;
   /** See {@link RequestInfo} for both sets of callbacks. */
   readonly onDisconnect: Set<() => void>;
   readonly onUrgentRequest: Set<() => void>;
@@ -53,6 +65,8 @@ type Connection = {
   lastRequestMs: MonotonicMs;
   /** The last fully decoded Produce. The next one usually has the same header and topic. */
   repeated: RepeatedProduce | null;
+  /** The client id of `repeated`. */
+  producerClientId: string | null;
 };
 
 const PRODUCE_INDEX = apiIndex(produceApi);
@@ -66,18 +80,26 @@ const URGENT_APIS: ReadonlySet<number> = new Set([findCoordinatorApi.key, metada
 const REQUEST_BYTES_MAX = 4 << 20;
 /** Above this, a producer is slowed down by TCP instead of overflowing the codec queue. */
 const PRODUCE_BYTES_MAX = 16 << 20;
-/** Interval for rechecking a connection whose outbound queue is full. */
+/** Interval for rechecking a connection that is throttled, or whose outbound queue is full. */
 const CONGESTED_MS = 10;
+/** After this time a connection counts against its quota, even if it has not sent a client id. */
+const SILENT_MS = 1_000;
 
 export class KafkaFrontEnd implements ShardFrontEnd {
   readonly #host: ShardHost;
+  readonly #warnOfTls: Warn;
   readonly #fetchSessions: FetchSessions;
+  readonly #pendingLogins: PendingLogins<Connection>;
   readonly #connections = new Map<ConnectionId, Connection>();
-  /** Connections whose clients read responses too slowly. */
+  /** Connections whose clients read responses too slowly, or are throttled. */
   readonly #congested = new Set<Connection>();
 
   constructor(host: ShardHost) {
+    const { settings } = host.config.cluster;
+    const connectionsMax = shardConnectionsMax(settings['max.connections'], settings['num.shards']);
     this.#host = host;
+    this.#warnOfTls = rateLimitedWarning(host.logger, host.clock, 'client connection refused');
+    this.#pendingLogins = new PendingLogins(connectionsMax, (one) => this.#close(one));
     this.#fetchSessions = new FetchSessions(host.clock);
   }
 
@@ -88,8 +110,10 @@ export class KafkaFrontEnd implements ShardFrontEnd {
     const connection: Connection = {
       id,
       service,
+      sasl: null,
       queue: new ResponseQueue((encoded) => this.#send(connection, encoded)),
       order: new RequestOrder(),
+      permit: new ConnectionPermit(),
       onDisconnect: new Set(),
       onUrgentRequest: new Set(),
       waiting: [],
@@ -99,13 +123,15 @@ export class KafkaFrontEnd implements ShardFrontEnd {
       responseBytes: 0,
       lastRequestMs: this.#nowMs(),
       repeated: null,
+      producerClientId: null,
     };
+    if (service.session.listener.sasl.length > 0) this.#requireSasl(connection);
     this.#connections.set(id, connection);
   }
 
   onData(id: ConnectionId, bytes: Buffer, start: number, length: number): void {
     const connection = this.#connections.get(id);
-    if (connection === undefined) return;
+    if (connection === undefined || connection.sasl?.admit(length) === false) return;
     const { waiting } = connection;
     if (waiting.length === 0 && this.#mayBegin(connection, bytes, start, length)) {
       this.#begin(connection, bytes, start, start + length);
@@ -120,10 +146,7 @@ export class KafkaFrontEnd implements ShardFrontEnd {
     if (connection === undefined) return;
     this.#remove(connection);
     if (reason === 'peer closed' || reason === 'closed here' || reason === 'ECONNRESET') return;
-    this.#host.logger.warn(
-      { client: connection.service.session.peer.host, reason },
-      'client connection closed',
-    );
+    this.#warn(connection, 'client connection closed', reason);
   }
 
   /**
@@ -138,15 +161,41 @@ export class KafkaFrontEnd implements ShardFrontEnd {
     }
   }
 
-  /** Closes idle connections. */
+  /** Closes idle connections, those of deleted users and those beyond a quota. */
   tick(): void {
     const { config, sockets } = this.#host;
+    const silentBeforeMs = this.#nowMs() - SILENT_MS;
+    for (const connection of this.#connections.values()) {
+      if (connection.lastRequestMs < silentBeforeMs && !this.#renewPermit(connection)) continue;
+      connection.sasl?.closeIfRevoked();
+    }
     const idleMsMax = config.cluster.settings['connections.max.idle.ms'];
     if (idleMsMax === 0) return;
     const before = this.#nowMs() - idleMsMax;
     for (const { id, queue, lastRequestMs } of this.#connections.values()) {
       if (queue.size === 0 && lastRequestMs < before) sockets.close(id);
     }
+  }
+
+  #requireSasl(connection: Connection): void {
+    const { id, service } = connection;
+    const { sockets, config } = this.#host;
+    const { settings } = config.cluster;
+    sockets.setFrameBytesMax(id, LOGIN_BYTES_MAX);
+    this.#pendingLogins.add(connection, service, this.#connections.size);
+    connection.sasl = new SaslConnection({
+      service,
+      reauthMsMax: settings['connections.max.reauth.ms'],
+      isOpen: () => this.#isOpen(connection),
+      write: (bytes) => sockets.write(id, bytes),
+      close: () => this.#close(connection),
+      onReady: () => this.#advance(connection),
+      onLogin: (principal) => {
+        this.#pendingLogins.delete(connection);
+        connection.service = service.withPrincipal(principal);
+        sockets.setFrameBytesMax(id, settings['socket.request.max.bytes']);
+      },
+    });
   }
 
   #nowMs(): MonotonicMs {
@@ -159,10 +208,20 @@ export class KafkaFrontEnd implements ShardFrontEnd {
    */
   #mayBegin(connection: Connection, bytes: Buffer, start: number, length: number): boolean {
     const { id, queue, order, requestBytes, responseBytes } = connection;
-    if (this.#host.sockets.outboundBytes(id) + responseBytes > CLIENT_OUTBOUND_BYTES_MAX) {
+    // KIP-219: a throttled producer is muted, whether or not it honors the throttle time.
+    const isMuted =
+      connection.service.quota.throttleMs('produce') > 0 &&
+      length >= 2 &&
+      bytes.readInt16BE(start) === produceApi.key;
+    if (
+      isMuted ||
+      this.#host.sockets.outboundBytes(id) + responseBytes > CLIENT_OUTBOUND_BYTES_MAX
+    ) {
       this.#markCongested(connection);
       return false;
     }
+    if (connection.sasl?.mayBegin(bytes, start, start + length, queue.size === 0) === false)
+      return false;
     if (queue.size === 0) return true;
     if (connection.produceBytes > PRODUCE_BYTES_MAX) return false;
     if (queue.size >= CLIENT_REQUESTS_MAX || requestBytes + length > REQUEST_BYTES_MAX)
@@ -173,10 +232,12 @@ export class KafkaFrontEnd implements ShardFrontEnd {
   }
 
   #begin(connection: Connection, bytes: Buffer, start: number, end: number): void {
+    if (connection.sasl?.intercept(bytes, start, end)) return;
     const { repeated } = connection;
     const batch = repeated?.find(bytes, start, end) ?? null;
     if (repeated !== null && batch !== null) {
-      this.#produceRepeated(connection, repeated, bytes, batch);
+      if (this.#admit(connection, connection.producerClientId))
+        this.#produceRepeated(connection, repeated, bytes, batch);
       return;
     }
     try {
@@ -185,6 +246,18 @@ export class KafkaFrontEnd implements ShardFrontEnd {
       if (!(error instanceof CodecError)) throw error;
       this.#refuse(connection, error.message);
     }
+  }
+
+  /** Selects the quotas of a request. Returns false if they closed the connection. */
+  #admit(connection: Connection, clientId: string | null): boolean {
+    connection.service.quota.setClientId(clientId ?? '');
+    return this.#renewPermit(connection);
+  }
+
+  #renewPermit(connection: Connection): boolean {
+    if (connection.permit.renew(connection.service.quota)) return true;
+    this.#refuse(connection, 'the max_connections quota is exceeded');
+    return false;
   }
 
   /** Starts as many waiting requests as the limits allow. */
@@ -233,10 +306,12 @@ export class KafkaFrontEnd implements ShardFrontEnd {
       this.#rejectVersion(connection, head);
       return;
     }
+    if (!this.#admit(connection, head.clientId)) return;
     const request = decodeMessage(api.request, apiVersion, bytes, head.bodyStart, end);
     if (api.key === produceApi.key) {
       const produce = request as unknown as ProduceRequest;
       connection.repeated = RepeatedProduce.of(bytes, start, end, apiVersion, produce);
+      connection.producerClientId = head.clientId;
     }
     const { clientId } = head;
     const { service, onDisconnect, onUrgentRequest } = connection;
@@ -288,12 +363,12 @@ export class KafkaFrontEnd implements ShardFrontEnd {
       if (!this.#isOpen(connection)) return;
       connection.produceBytes -= length;
       connection.order.end(produceApi.key);
-      if (outcome.error === null) {
+      if (outcome.error === null && service.quota.throttleMs('produce') === 0) {
         const ready = repeated.acknowledge(batch, outcome);
         const encoded = connection.queue.isNext(slot) ? ready : Buffer.from(ready);
         this.#fill(connection, slot, { chunks: [encoded], totalLength: encoded.length });
       } else {
-        const response = singleErrorResponse(service, topicName, partition, outcome);
+        const response = singleResponse(service, topicName, partition, outcome);
         this.#respond(connection, slot, produceApi, { apiVersion, correlationId }, response);
       }
       this.#advance(connection);
@@ -347,11 +422,23 @@ export class KafkaFrontEnd implements ShardFrontEnd {
   }
 
   #refuse(connection: Connection, reason: string): void {
-    this.#host.logger.warn(
-      { client: connection.service.session.peer.host, reason },
-      'request refused',
-    );
+    this.#warn(connection, 'request refused', reason);
     this.#host.counters.add('refusals', REFUSALS.indexOf('kafka-request'));
+    this.#close(connection);
+  }
+
+  /** Before the login it is an authentication failure, whose log lines are rate limited. */
+  #warn({ service }: Connection, message: string, reason: string): void {
+    const { session, authenticator } = service;
+    const client = session.peer.host;
+    if (reason === TLS_ON_PLAINTEXT) {
+      this.#warnOfTls({ listener: session.listener.name, client, reason });
+    } else if (session.principal === null)
+      authenticator.record(session, { kind: 'failure', reason });
+    else this.#host.logger.warn({ client, reason }, message);
+  }
+
+  #close(connection: Connection): void {
     this.#remove(connection);
     this.#host.sockets.close(connection.id);
   }
@@ -359,6 +446,8 @@ export class KafkaFrontEnd implements ShardFrontEnd {
   #remove(connection: Connection): void {
     this.#connections.delete(connection.id);
     this.#congested.delete(connection);
+    connection.permit.release();
+    this.#pendingLogins.delete(connection);
     for (const callback of [...connection.onDisconnect]) callback();
   }
 

@@ -18,6 +18,7 @@ export type ConsumerTopics = {
   readonly featureLevel: number;
   readonly topics: ReadonlyMap<string, ConsumerTopic>;
   readonly topicsById: ReadonlyMap<TopicId, ConsumerTopic>;
+  readonly acls?: unknown;
 };
 
 export type ConsumerSettings = {
@@ -33,6 +34,8 @@ export type ConsumerDependencies = {
   /** Null until this node has caught up with the cluster metadata after its start. */
   readonly topics: () => ConsumerTopics | null;
   readonly settings: (groupId: string) => ConsumerSettings;
+  /** Tests whether a client may describe a topic. */
+  readonly topicFilter?: (principal: string, host: string) => (topic: string) => boolean;
 };
 
 export type ConsumerEnvironment = ConsumerDependencies &

@@ -6,6 +6,7 @@
  *     5 MemberMetadata            instanceId? | rackId? | clientId | clientHost | [topic] | regex?
  *                                 | int32 rebalanceTimeout | assignor?
  *                                 | tag 0: (int32 sessionTimeout | [name, bytes])? if classic
+ *                                 | tag 10000: principal (lograft's own; Kafka's tools skip it)
  *     6 TargetAssignmentMetadata  int32 assignmentEpoch | tag 0: int64 timestamp
  *     7 TargetAssignmentMember    partitions = [uuid, [int32]]
  *     8 CurrentMemberAssignment   int32 memberEpoch | int32 previousMemberEpoch | int8 state
@@ -25,6 +26,8 @@ export type ConsumerMetadata = ClientContext & {
   readonly topicNames: readonly string[];
   /** Empty if there is none. */
   readonly topicRegex: string;
+  /** If set, the regex matches only the topics that this principal may describe. */
+  readonly principal?: string;
   readonly rebalanceTimeoutMs: number;
   readonly serverAssignor: string | null;
   /** Set if the member uses the classic protocol. */
@@ -38,6 +41,7 @@ export type ConsumerMetadata = ClientContext & {
 type Codec<T> = { encode(value: T): Buffer; decode(bytes: Buffer): T };
 
 const VALUE_VERSION = 0;
+const PRINCIPAL_TAG = 10_000;
 
 /** Types 3 and 6: an epoch, with the metadata hash or the timestamp. */
 export const EPOCH_VALUE = codec<readonly [number, number]>(
@@ -58,7 +62,7 @@ export const MEMBER_VALUE = codec<ConsumerMetadata>(
     writeText(out, member.topicRegex);
     out.int32(member.rebalanceTimeoutMs);
     writeText(out, member.serverAssignor);
-    writeOnlyTag(out, () => writeClassic(out, member.classic));
+    writeMemberTags(out, member);
   },
   (input) => ({
     instanceId: readText(input),
@@ -69,7 +73,7 @@ export const MEMBER_VALUE = codec<ConsumerMetadata>(
     topicRegex: readText(input) ?? '',
     rebalanceTimeoutMs: input.int32(),
     serverAssignor: readText(input),
-    classic: seekFirstTag(input) ? readClassic(input) : null,
+    ...readMemberTags(input),
   }),
 );
 
@@ -119,6 +123,26 @@ function codec<T>(write: (out: Writer, value: T) => void, read: (input: Reader) 
 
 function failCorrupt(reason: string): never {
   throw new LograftError('CORRUPT', `record of __consumer_offsets: consumer group: ${reason}`);
+}
+
+type MemberTags = Pick<ConsumerMetadata, 'classic' | 'principal'>;
+
+function writeMemberTags(out: Writer, { classic, principal }: MemberTags): void {
+  out.unsignedVarint(principal === undefined ? 1 : 2);
+  writeTag(out, 0, () => writeClassic(out, classic));
+  if (principal !== undefined) writeTag(out, PRINCIPAL_TAG, () => writeText(out, principal));
+}
+
+function readMemberTags(input: Reader): MemberTags {
+  let tags: MemberTags = { classic: null };
+  for (let left = input.unsignedVarint(); left > 0; left--) {
+    const tag = input.unsignedVarint();
+    const bytes = input.copy(input.unsignedVarint());
+    const value = new Reader(bytes, 0, bytes.length);
+    if (tag === 0) tags = { ...tags, classic: readClassic(value) };
+    if (tag === PRINCIPAL_TAG) tags = { ...tags, principal: readText(value) ?? '' };
+  }
+  return tags;
 }
 
 function writeClassic(out: Writer, classic: ConsumerMetadata['classic']): void {
@@ -190,7 +214,11 @@ function writeNoTags(out: Writer): void {
 /** Writes a tag section that holds only tag 0. */
 function writeOnlyTag(out: Writer, write: () => void): void {
   out.unsignedVarint(1);
-  out.unsignedVarint(0);
+  writeTag(out, 0, write);
+}
+
+function writeTag(out: Writer, tag: number, write: () => void): void {
+  out.unsignedVarint(tag);
   out.sized(write);
 }
 

@@ -24,6 +24,8 @@ export type ConsumerHeartbeatRequest = {
   readonly serverAssignor: string | null;
   /** The partitions that the member owns. */
   readonly topicPartitions: readonly TopicPartitions[] | null;
+  /** Set by the service layer if ACLs apply to the sender. */
+  readonly principal?: string | undefined;
 };
 
 export type ConsumerHeartbeatResponse = {

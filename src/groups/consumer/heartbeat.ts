@@ -40,7 +40,7 @@ export function heartbeatRefusal(
 }
 
 function fieldProblem(request: Request): string | null {
-  const { groupId, memberId, memberEpoch, instanceId, rackId, clientId } = request;
+  const { groupId, memberId, memberEpoch, instanceId, rackId, clientId, principal } = request;
   if (groupId.trim() === '') return 'GroupId is empty.';
   if (instanceId?.trim() === '') return 'InstanceId is empty.';
   if (rackId?.trim() === '') return 'RackId is empty.';
@@ -49,7 +49,14 @@ function fieldProblem(request: Request): string | null {
   if (memberEpoch === STATIC_LEAVE_EPOCH && instanceId === null)
     return 'MemberEpoch -2 requires an InstanceId.';
   if (request.rebalanceTimeoutMs < -1) return 'RebalanceTimeoutMs is negative.';
-  const texts = [memberId, instanceId, rackId, clientId, ...(request.subscribedTopicNames ?? [])];
+  const texts = [
+    memberId,
+    instanceId,
+    rackId,
+    clientId,
+    principal,
+    ...(request.subscribedTopicNames ?? []),
+  ];
   const isTooLong = texts.some((text) => Buffer.byteLength(text ?? '') > TEXT_BYTES_MAX);
   return isTooLong ? `An id or topic name exceeds ${TEXT_BYTES_MAX} bytes.` : null;
 }
@@ -100,7 +107,7 @@ function advance(group: Membership, request: Request, image: ConsumerTopics): Re
       : findSender(group, request, owned);
   if (typeof old === 'string') return senderFailure(old);
   let member = old;
-  if (member === undefined || hasMetadata(request)) {
+  if (member === undefined || hasMetadata(request) || hasNewPrincipal(request, member)) {
     const metadata = metadataOf(request, old);
     const limit = group.exceededLimit(metadata, old);
     if (limit !== null)
@@ -181,17 +188,24 @@ function hasMetadata(request: Request): boolean {
   );
 }
 
+function hasNewPrincipal({ principal }: Request, { metadata }: Member): boolean {
+  return metadata.topicRegex !== '' && metadata.principal !== principal;
+}
+
 function metadataOf(request: Request, member: Member | undefined): ConsumerMetadata {
   // A join states everything, so it inherits nothing.
   const old = request.memberEpoch === JOIN_EPOCH ? undefined : member?.metadata;
   const { rebalanceTimeoutMs } = request.rebalanceTimeoutMs === -1 ? (old ?? request) : request;
+  const topicRegex = request.subscribedTopicRegex ?? old?.topicRegex ?? '';
+  const { principal } = request;
   return {
     instanceId: (old ?? request).instanceId,
     rackId: request.rackId ?? old?.rackId ?? null,
     clientId: request.clientId,
     clientHost: request.clientHost,
     topicNames: [...new Set(request.subscribedTopicNames ?? old?.topicNames)].sort(),
-    topicRegex: request.subscribedTopicRegex ?? old?.topicRegex ?? '',
+    topicRegex,
+    ...(topicRegex !== '' && principal !== undefined && { principal }),
     rebalanceTimeoutMs,
     serverAssignor: request.serverAssignor ?? old?.serverAssignor ?? null,
     classic: null,

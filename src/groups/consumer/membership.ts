@@ -34,7 +34,7 @@ import {
 } from './partition-set.js';
 import { type CurrentAssignment, nextAssignment, stableAssignment } from './reconciliation.js';
 import { type ConsumerRecord, type GroupChange, keyName } from './record-store.js';
-import { Subscriptions } from './subscriptions.js';
+import { regexViewKey, Subscriptions } from './subscriptions.js';
 import {
   computeTargets,
   hashTopics,
@@ -60,7 +60,7 @@ export class Membership {
   readonly groupId: string;
   readonly env: ConsumerEnvironment;
   readonly members = new Map<string, Member>();
-  readonly subscriptions = new Subscriptions();
+  readonly subscriptions: Subscriptions;
   /** Starts above JOIN_EPOCH, since a member may be admitted before the first assignment. */
   groupEpoch = 1;
   assignmentEpoch = 1;
@@ -71,12 +71,14 @@ export class Membership {
   readonly #nextScan: Deadline;
   #metadataHash = 0;
   #hashedTopics: ConsumerTopics['topics'] | null = null;
+  #hashedAcls: ConsumerTopics['acls'];
   #metadataBytes = 0;
   #queue: GroupChange[] = [];
 
   constructor(groupId: string, env: ConsumerEnvironment) {
     this.groupId = groupId;
     this.env = env;
+    this.subscriptions = new Subscriptions(env.topicFilter);
     this.#nextScan = env.deadlines.create(() => {
       const image = env.topics();
       if (image !== null) this.updateTarget(image);
@@ -198,18 +200,20 @@ export class Membership {
     if (current.state === 'unrevoked') this.startRebalanceTimer(member);
   }
 
-  /** Computes a new target assignment if the members or their topics have changed. */
+  /** Computes a new target assignment if the members, their topics or the ACLs have changed. */
   updateTarget(image: ConsumerTopics): void {
-    if (image.topics === this.#hashedTopics && this.assignmentEpoch === this.groupEpoch) return;
+    const isHashed = image.topics === this.#hashedTopics && image.acls === this.#hashedAcls;
+    if (isHashed && this.assignmentEpoch === this.groupEpoch) return;
     if (!this.subscriptions.resolve(image)) {
       this.env.deadlines.set(this.#nextScan, this.env.now() + 1);
       return;
     }
     const partitionCounts = subscribedPartitionCounts(this, image);
-    const hash = hashTopics(partitionCounts);
+    const hash = hashTopics(this, partitionCounts);
     // Checked once after loading: a partial write may hold a removal without its epoch bump.
     const isIncomplete = this.#hashedTopics === null && !isTargetComplete(this, partitionCounts);
     this.#hashedTopics = image.topics;
+    this.#hashedAcls = image.acls;
     if (hash !== this.#metadataHash || isIncomplete) {
       this.#metadataHash = hash;
       this.#bumpEpoch();
@@ -361,7 +365,7 @@ function ownerKeys({ assigned, revoking }: CurrentAssignment): string[] {
 
 function isSameSubscription(a: ConsumerMetadata, b: ConsumerMetadata): boolean {
   return (
-    a.topicRegex === b.topicRegex &&
+    regexViewKey(a) === regexViewKey(b) &&
     a.serverAssignor === b.serverAssignor &&
     a.topicNames.length === b.topicNames.length &&
     a.topicNames.every((name, i) => name === b.topicNames[i])

@@ -27,9 +27,9 @@ export function subscribedPartitionCounts(group: Group, image: ConsumerTopics): 
   return new Map(topics.map(({ topicId, partitions }) => [topicId, partitions.length]));
 }
 
-export function hashTopics(counts: PartitionCounts): number {
+export function hashTopics({ subscriptions }: Group, counts: PartitionCounts): number {
   return createHash('sha256')
-    .update([...counts].join())
+    .update([...counts, ...subscriptions.restrictedMatches()].join())
     .digest()
     .readUIntBE(0, HASH_BYTES);
 }

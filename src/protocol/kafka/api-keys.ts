@@ -6,13 +6,16 @@ import { addOffsetsToTxnApi } from './messages/add-offsets-to-txn.js';
 import { addPartitionsToTxnApi } from './messages/add-partitions-to-txn.js';
 import { alterClientQuotasApi } from './messages/alter-client-quotas.js';
 import { alterConfigsApi } from './messages/alter-configs.js';
+import { alterCredentialsApi } from './messages/alter-credentials.js';
 import { alterReassignmentsApi } from './messages/alter-reassignments.js';
 import { alterReplicaDirsApi } from './messages/alter-replica-dirs.js';
 import { apiVersionsApi } from './messages/api-versions.js';
 import { consumerGroupDescribeApi } from './messages/consumer-group-describe.js';
 import { consumerGroupHeartbeatApi } from './messages/consumer-group-heartbeat.js';
+import { createAclsApi } from './messages/create-acls.js';
 import { createPartitionsApi } from './messages/create-partitions.js';
 import { createTopicsApi } from './messages/create-topics.js';
+import { deleteAclsApi } from './messages/delete-acls.js';
 import { deleteGroupsApi } from './messages/delete-groups.js';
 import { deleteRecordsApi } from './messages/delete-records.js';
 import { deleteTopicsApi } from './messages/delete-topics.js';
@@ -64,13 +67,16 @@ const ALL: readonly Api[] = [
   addPartitionsToTxnApi,
   alterClientQuotasApi,
   alterConfigsApi,
+  alterCredentialsApi,
   alterReassignmentsApi,
   alterReplicaDirsApi,
   apiVersionsApi,
   consumerGroupDescribeApi,
   consumerGroupHeartbeatApi,
+  createAclsApi,
   createPartitionsApi,
   createTopicsApi,
+  deleteAclsApi,
   deleteGroupsApi,
   deleteRecordsApi,
   deleteTopicsApi,

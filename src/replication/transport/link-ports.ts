@@ -6,6 +6,7 @@ import type { NodeId } from '../../base/units.js';
 import type { Sockets } from '../../native/sockets.js';
 import type { StallBeacon } from '../../native/stall-beacon.js';
 import type { RaftMessage } from '../../raft/messages.js';
+import type { PeerSecurity } from './auth/peer-security.js';
 import type { HostResolver } from './host-resolver.js';
 import { DEFAULT_FAILURE_DETECTOR_TUNING, type FailureDetectorTuning } from './failure-detector.js';
 import type { LinkHeartbeat, PeerHello, RefusalReason } from './peer-frame.js';
@@ -57,13 +58,14 @@ export type PeerLinksHandler = {
   onHeartbeat?(nodeId: NodeId, shard: number, heartbeat: LinkHeartbeat): void;
   /** A link that refused a message is writable again. */
   onLinkReady(nodeId: NodeId): void;
-  /** The peer refused the link, for example because it belongs to another cluster. */
+  /** The link was refused, for example because the peer belongs to another cluster. */
   onRefused?(nodeId: NodeId, reason: RefusalReason): void;
 };
 
 export type PeerLinksOptions = {
   readonly self: PeerHello;
   readonly sockets: Sockets;
+  readonly security: PeerSecurity;
   /** Closed with the links. Without one, stall notices are neither sent nor received. */
   readonly beacon?: StallBeacon | undefined;
   readonly rpc?: Pick<RpcSessionOptions, 'clock' | 'serve'>;

@@ -15,7 +15,8 @@
  *     0        1              5           9         10
  *     | kind   | groups int32 | sum int32 | is lost |
  *
- * The frames of an RPC channel are described in credit-stream.ts. Decoders never throw. Pure.
+ * The frames of an RPC channel are described in credit-stream.ts, and those of authentication in
+ * auth/auth-frames.ts. Decoders never throw. Pure.
  */
 import { Packr } from 'msgpackr/pack';
 import { readUint32, writeUint32 } from '../../base/int64.js';
@@ -33,6 +34,9 @@ export const FRAME_KEEPALIVE = 7;
 export const FRAME_FRAGMENT = 8;
 export const FRAME_LAST_FRAGMENT = 9;
 export const FRAME_CREDIT = 10;
+export const FRAME_PREFACE = 11;
+export const FRAME_AUTH_STEP = 12;
+export const FRAME_REJECTION = 13;
 
 /** The frames of a stall channel are a length and a kind, with no body. */
 export const STALL_NOTICE = Uint8Array.of(0, 0, 0, 1, FRAME_STALL);
@@ -86,6 +90,7 @@ export type RefusalReason =
   | 'no-such-shard'
   /** A forced recovery declared the refused node's directory lost. */
   | 'lost-directory'
+  | 'authentication-required'
   | 'closing';
 
 export type Refusal = {

@@ -5,6 +5,8 @@
  *
  *   idle ──dial──▶ connecting ──opened──▶ greeting ──welcome──▶ up
  *    ▲                 └──────── closed, refused, silent ─────────┘
+ *
+ * Connecting includes authentication.
  */
 import { assert } from '../../base/assert.js';
 import type { PartitionKey } from '../../base/partition-key.js';
@@ -41,12 +43,14 @@ export class PeerLink {
   dialed: { readonly address: string; readonly port: number } | null = null;
   /** Null until the handshake completes. */
   peer: PeerHello | null = null;
+  /** Authenticates the stall channel. Null unless the connection is authenticated. */
+  stallKey: Uint8Array | null = null;
   /** The negotiated protocol version. Valid while the link is up. */
   version = PEER_VERSIONS.lowest;
   /** Why the peer refused the last attempt. */
   refusal: RefusalReason | null = null;
   readonly detector: FailureDetector;
-  /** Ticks since the dial. */
+  /** Ticks since the dial or the greeting. */
   handshakeTicks = 0;
   /** Dials since the link was last up, and ticks until the next one. */
   attempts = 0;
@@ -136,6 +140,7 @@ export class PeerLink {
     this.state = 'idle';
     this.connId = -1;
     this.peer = null;
+    this.stallKey = null;
     this.hasRefused = false;
     this.#heldBytes = 0;
     this.aliases.clear();

@@ -11,6 +11,8 @@ import type { DirectoryId, NodeId } from '../../base/units.js';
 import type { LogRange } from '../../log/log-types.js';
 import type { ConnectionId } from '../../native/sockets.js';
 import type { RaftMessage } from '../../raft/messages.js';
+import type { Opening } from './auth/auth-frames.js';
+import { Authenticator } from './auth/authenticator.js';
 import type { PeerAddress, PeerLinksOptions } from './link-ports.js';
 import {
   type LinkHeartbeat,
@@ -58,6 +60,7 @@ export class PeerLinks implements PeerTransport {
   readonly #peers = new Map<NodeId, PeerAddress>();
   readonly #links = new Map<string, PeerLink>();
   readonly #byConnection = new Map<ConnectionId, PeerLink>();
+  readonly #authenticator: Authenticator;
   readonly #stalls: StallChannels | undefined;
   readonly #rpc: RpcChannels | undefined;
   #lostDirectories: ReadonlySet<DirectoryId> = new Set();
@@ -66,18 +69,32 @@ export class PeerLinks implements PeerTransport {
   constructor(options: PeerLinksOptions) {
     this.#options = options;
     this.#self = options.self;
-    const { sockets, beacon, handler, rpc } = options;
+    const { sockets, beacon, handler, rpc, security } = options;
+    this.#authenticator = new Authenticator({
+      sockets,
+      security,
+      self: () => this.#self,
+      linkFrom: (nodeId, shard) => this.#links.get(linkKey(nodeId, shard)),
+      onDialed: (dialId, connId) => this.#onDialed(dialId, connId),
+      onDialFailed: (dialId, reason) => this.onClosed(dialId, reason),
+      onGreeting: (connId, greeting, stallKey) => this.#onGreeting(connId, greeting, stallKey),
+      onRefused: ({ nodeId }, reason) => handler.onRefused?.(nodeId, reason),
+      onStallChannel: (link, connId) =>
+        this.#stalls === undefined ? sockets.close(connId) : this.#stalls.accept(link, connId),
+    });
     this.#rpc =
       rpc &&
       new RpcChannels({
         ...rpc,
         sockets,
+        dialer: this.#authenticator,
         wantFlush: options.wantTurn,
         greetingFor: (link) => encodeGreeting({ ...this.#greetingFor(link), channel: 'rpc' }),
       });
     if (beacon === undefined) return;
     this.#stalls = new StallChannels({
       sockets,
+      dialer: this.#authenticator,
       beacon,
       greetingFor: (link) => encodeGreeting({ ...this.#greetingFor(link), channel: 'stall' }),
       onNotice: (link) => {
@@ -218,13 +235,19 @@ export class PeerLinks implements PeerTransport {
     );
   }
 
-  /** Takes over a connection whose greeting was read by another thread. */
-  adopt(fd: number, greeting: Greeting, leftover?: Uint8Array): void {
-    this.accept(this.#options.sockets.adopt(fd, leftover), greeting);
+  /** Takes over a connection whose first frame was read by another thread. */
+  adopt(fd: number, opening: Opening, leftover?: Uint8Array): void {
+    this.accept(this.#options.sockets.adopt(fd, leftover), opening);
   }
 
-  /** Accepts or refuses a connection whose greeting has been read. */
-  accept(connId: ConnectionId, greeting: Greeting): void {
+  /** Takes a connection that the peer listener has admitted. */
+  accept(connId: ConnectionId, opening: Opening): void {
+    if (!('method' in opening)) this.#onGreeting(connId, opening, null);
+    else if (this.#isClosed) this.#options.sockets.close(connId);
+    else this.#authenticator.accept(connId, opening);
+  }
+
+  #onGreeting(connId: ConnectionId, greeting: Greeting, stallKey: Uint8Array | null): void {
     const { sockets, tuning } = this.#options;
     const reason = this.#isClosed ? 'closing' : this.#refusalOf(greeting);
     if (reason !== null) {
@@ -238,22 +261,35 @@ export class PeerLinks implements PeerTransport {
     sockets.setFrameBytesMax(connId, tuning.frameBytesMax);
     sockets.write(connId, encodeWelcome(this.#self));
     link.connId = connId;
+    link.stallKey = stallKey;
     this.#byConnection.set(connId, link);
     this.#welcome(link, greeting);
   }
 
   onOpened(connId: ConnectionId): void {
-    if (this.#rpc?.owns(connId)) return this.#rpc.onOpened(connId);
-    const link = this.#byConnection.get(connId);
+    if (this.#authenticator.owns(connId)) this.#authenticator.onOpened(connId);
+    else this.#onDialed(connId, connId);
+  }
+
+  #onDialed(dialId: ConnectionId, connId: ConnectionId): void {
+    if (this.#rpc?.owns(dialId)) return this.#rpc.onOpened(dialId, connId);
+    const link = this.#byConnection.get(dialId);
     if (link === undefined) return this.#stalls?.onOpened(connId);
     assert(link.state === 'connecting', 'a dialed connection opens once', { state: link.state });
     const { sockets, tuning } = this.#options;
+    this.#byConnection.delete(dialId);
+    this.#byConnection.set(connId, link);
+    link.connId = connId;
     link.state = 'greeting';
+    link.handshakeTicks = 0;
     sockets.setFrameBytesMax(connId, tuning.frameBytesMax);
     sockets.write(connId, encodeGreeting(this.#greetingFor(link)));
   }
 
   onFrame(connId: ConnectionId, bytes: Uint8Array, start: number, length: number): void {
+    if (this.#authenticator.owns(connId)) {
+      return this.#authenticator.onFrame(connId, bytes.subarray(start, start + length));
+    }
     const link = this.#byConnection.get(connId);
     if (link === undefined) {
       this.#rpc?.onFrame(connId, bytes.subarray(start, start + length));
@@ -277,6 +313,7 @@ export class PeerLinks implements PeerTransport {
   }
 
   onClosed(connId: ConnectionId, reason: string): void {
+    if (this.#authenticator.owns(connId)) return this.#authenticator.onClosed(connId, reason);
     const link = this.#byConnection.get(connId);
     if (link !== undefined) return this.#onDisconnected(link, reason);
     this.#rpc?.onClosed(connId);
@@ -290,6 +327,7 @@ export class PeerLinks implements PeerTransport {
 
   /** Dials, sends heartbeats and closes silent links. */
   tick(): void {
+    this.#authenticator.tick();
     this.#stalls?.tick(this.#links.values());
     this.#rpc?.tick(this.#links.values());
     for (const link of [...this.#links.values()]) {
@@ -350,7 +388,7 @@ export class PeerLinks implements PeerTransport {
   }
 
   #maybeDial(link: PeerLink): void {
-    const { sockets, tuning, random, resolver } = this.#options;
+    const { tuning, random, resolver } = this.#options;
     const peer = this.#peers.get(link.nodeId);
     const isOurs = this.#self.nodeId > link.nodeId && peer !== undefined;
     if (!isOurs || this.#isClosed || --link.waitTicks > 0) return;
@@ -366,7 +404,7 @@ export class PeerLinks implements PeerTransport {
     link.state = 'connecting';
     link.handshakeTicks = 0;
     link.dialed = { address, port: peer.port };
-    link.connId = sockets.connect(address, peer.port);
+    link.connId = this.#authenticator.connect(link);
     this.#byConnection.set(link.connId, link);
   }
 
@@ -404,7 +442,8 @@ export class PeerLinks implements PeerTransport {
     link.refusal = reason;
     this.#drop(link, `refused: ${reason}`);
     if (reason === 'no-such-shard' && shards > 0) this.#noteShards(link.nodeId, shards);
-    if (isNew) this.#options.handler.onRefused?.(link.nodeId, reason);
+    if (reason === 'authentication-required') this.#authenticator.onAuthenticationRequired(link);
+    else if (isNew) this.#options.handler.onRefused?.(link.nodeId, reason);
   }
 
   #welcome(link: PeerLink, peer: PeerHello): void {
@@ -492,7 +531,7 @@ export class PeerLinks implements PeerTransport {
     if (link.connId < 0) return;
     const { connId } = link;
     this.#onDisconnected(link, reason);
-    this.#options.sockets.close(connId);
+    this.#authenticator.close(connId);
   }
 
   #onDisconnected(link: PeerLink, reason: string): void {

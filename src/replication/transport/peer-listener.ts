@@ -1,47 +1,34 @@
 /**
- * The peer listener. It reads each connection's greeting and passes the connection to the thread
- * that it names. A late or oversized greeting closes the connection. Main thread.
+ * The peer listener. It reads each connection's first frame, a greeting or an authentication
+ * preface, and passes the connection to the thread that it names. The connection is closed if that
+ * frame is late or oversized, or its method is not accepted. Main thread.
  */
-import type { ConnectionId, Sockets } from '../../native/sockets.js';
-import {
-  acceptHello,
-  encodeRefusal,
-  type Greeting,
-  HELLO_BYTES_MAX,
-  type PeerHello,
-  type RefusalReason,
-  refusalOf,
-} from './peer-frame.js';
+import type { NodeId } from '../../base/units.js';
+import type { ConnectionId } from '../../native/sockets.js';
+import { decodePreface, encodeRejection, type Opening, type Preface } from './auth/auth-frames.js';
+import type { PeerMethod, PeerSecurity } from './auth/peer-security.js';
+import { GreetingCheck, type GreetingCheckOptions } from './greeting-check.js';
+import { acceptHello, encodeRefusal, HELLO_BYTES_MAX, MAIN_SHARD } from './peer-frame.js';
+import { PendingConnections } from './pending-connections.js';
 
-/** The limit on connections that have not sent a greeting. */
-const WAITING_MAX = 256;
-/** The limit on remembered refusals. */
-const REFUSED_MAX = 1_024;
-
-export type PeerListenerOptions = {
-  readonly sockets: Sockets;
-  /** A function, because the cluster id may be assigned later. */
-  readonly self: () => PeerHello;
-  /** The timeout for the greeting. */
+export type PeerListenerOptions = GreetingCheckOptions & {
+  readonly security: PeerSecurity;
+  /** The timeout for the first frame. */
   readonly helloTicksMax: number;
-  /**
-   * Passes an accepted connection to the main thread's links or to a shard. `helloBytes` is a copy
-   * of the greeting frame.
-   */
-  readonly route: (connId: ConnectionId, greeting: Greeting, helloBytes: Uint8Array) => void;
-  /** `from` is the identity that the refused node claims. */
-  readonly onRefused?: (from: PeerHello, reason: RefusalReason) => void;
+  /** Passes a connection to the links of a shard or of the main thread. */
+  readonly route: (connId: ConnectionId, opening: Opening, shard: number) => void;
 };
 
 export class PeerListener {
   readonly #options: PeerListenerOptions;
-  /** Ticks left, by connection. */
-  readonly #waiting = new Map<ConnectionId, number>();
-  /** A refused node redials several times a second, so each reason is reported only once. */
-  readonly #refused = new Map<string, RefusalReason>();
+  readonly #waiting: PendingConnections;
+  readonly #greetings: GreetingCheck;
 
   constructor(options: PeerListenerOptions) {
+    const { helloTicksMax, sockets } = options;
     this.#options = options;
+    this.#waiting = new PendingConnections(helloTicksMax, (connId) => sockets.close(connId));
+    this.#greetings = new GreetingCheck(options);
   }
 
   owns(connId: ConnectionId): boolean {
@@ -49,36 +36,21 @@ export class PeerListener {
   }
 
   onOpened(connId: ConnectionId): void {
-    const { sockets, helloTicksMax } = this.#options;
-    if (this.#waiting.size >= WAITING_MAX) {
-      sockets.close(connId);
-      return;
-    }
+    const { sockets } = this.#options;
     sockets.setFrameBytesMax(connId, HELLO_BYTES_MAX);
-    this.#waiting.set(connId, helloTicksMax);
+    this.#waiting.add(connId, sockets.remoteAddress(connId));
   }
 
   onFrame(connId: ConnectionId, bytes: Uint8Array, start: number, length: number): void {
     if (!this.#waiting.delete(connId)) return;
-    const { sockets, self, route } = this.#options;
+    const { sockets, security, route } = this.#options;
+    const preface = decodePreface(bytes.subarray(start, start + length));
+    if (preface !== null) return this.#onPreface(connId, preface);
     const greeting = acceptHello(bytes, start, length);
-    const reason = typeof greeting === 'string' ? greeting : refusalOf(greeting, self());
-    if (typeof greeting === 'string' || reason !== null) {
-      const refusal = { reason: reason ?? 'not-a-peer', shards: self().shards } as const;
-      sockets.write(connId, encodeRefusal(refusal));
-      sockets.close(connId);
-      if (typeof greeting !== 'string') this.#reportRefusal(greeting, refusal.reason);
-      return;
-    }
-    this.#refused.delete(linkOf(greeting));
-    route(connId, greeting, new Uint8Array(bytes.subarray(start, start + length)));
-  }
-
-  #reportRefusal(from: Greeting, reason: RefusalReason): void {
-    if (this.#refused.get(linkOf(from)) === reason) return;
-    if (this.#refused.size >= REFUSED_MAX) this.#refused.clear();
-    this.#refused.set(linkOf(from), reason);
-    this.#options.onRefused?.(from, reason);
+    if (security.accepted.includes('none')) {
+      if (this.#greetings.admit(connId, greeting)) route(connId, greeting, greeting.toShard);
+    } else if (typeof greeting === 'string') sockets.close(connId);
+    else this.#rejectMethod(connId, greeting.nodeId, 'none');
   }
 
   onClosed(connId: ConnectionId): void {
@@ -86,16 +58,26 @@ export class PeerListener {
   }
 
   tick(): void {
-    for (const [connId, ticks] of this.#waiting) {
-      if (ticks > 1) this.#waiting.set(connId, ticks - 1);
-      else {
-        this.#waiting.delete(connId);
-        this.#options.sockets.close(connId);
-      }
-    }
+    this.#waiting.tick();
   }
-}
 
-function linkOf({ nodeId, shard, toShard }: Greeting): string {
-  return `${nodeId}/${shard}/${toShard}`;
+  #onPreface(connId: ConnectionId, preface: Preface): void {
+    const { security, self, route } = this.#options;
+    const { method, nodeId, toShard } = preface;
+    if (!security.accepted.includes(method)) return this.#rejectMethod(connId, nodeId, method);
+    // The main thread refuses a missing shard, but only after the peer has authenticated.
+    route(connId, preface, toShard < self().shards ? toShard : MAIN_SHARD);
+  }
+
+  #rejectMethod(connId: ConnectionId, peer: NodeId, method: PeerMethod): void {
+    const { sockets, security } = this.#options;
+    const accepted = security.accepted.join(', ');
+    const detail = `the peer has peers.security ${method}, but this node accepts ${accepted}`;
+    const address = sockets.remoteAddress(connId);
+    security.failures.record({ peer, address, cause: 'method', detail });
+    // A release without authentication logs the reason of a refusal.
+    const refusal = { reason: 'authentication-required', shards: 0 } as const;
+    sockets.write(connId, method === 'none' ? encodeRefusal(refusal) : encodeRejection('method'));
+    sockets.close(connId);
+  }
 }

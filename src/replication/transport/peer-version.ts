@@ -6,7 +6,8 @@
  *     3   quiescent partitions, and their digest in heartbeats
  *     4   voters in appends and snapshots
  *     5   stall and RPC connections beside a link, named by `channel` in the greeting;
- *         compaction entries, cleaned offsets and snapshot offers (only at feature level 3)
+ *         compaction entries, cleaned offsets and snapshot offers (only at feature level 3);
+ *         authentication before the greeting (configured, never negotiated)
  *
  * In a hello, `version` is the lowest version and `versionMax` the highest. Builds that only
  * support version 3 neither read nor write `versionMax`.

@@ -3,6 +3,7 @@
  * Raft messages. It is dialed by the same side as its link and closed with it. Shard thread.
  */
 import type { ConnectionId, Sockets } from '../../native/sockets.js';
+import type { PeerDialer } from './auth/authenticator.js';
 import { FRAGMENT_BYTES_MAX, STREAM_HEADER_BYTES, type WriteBytes } from './credit-stream.js';
 import { KEEPALIVE } from './peer-frame.js';
 import type { PeerLink } from './peer-link.js';
@@ -16,6 +17,7 @@ const SILENT_TICKS_MAX = 3 * KEEPALIVE_TICKS;
 
 export type RpcChannelsOptions = RpcSessionOptions & {
   readonly sockets: Sockets;
+  readonly dialer: PeerDialer;
   readonly greetingFor: (link: PeerLink) => Uint8Array;
 };
 
@@ -55,7 +57,7 @@ export class RpcChannels {
 
   maybeDial(link: PeerLink): void {
     if (link.dialed === null || !link.hasChannels || this.#byLink.has(link)) return;
-    this.#add(link, this.#options.sockets.connect(link.dialed.address, link.dialed.port), false);
+    this.#add(link, this.#options.dialer.connect(link, 'rpc'), false);
   }
 
   accept(link: PeerLink, connId: ConnectionId): void {
@@ -65,10 +67,13 @@ export class RpcChannels {
     this.#options.wantFlush();
   }
 
-  onOpened(connId: ConnectionId): void {
-    const channel = this.#byConnection.get(connId);
+  onOpened(dialId: ConnectionId, connId: ConnectionId): void {
+    const link = this.#byConnection.get(dialId)?.link;
+    if (link === undefined) return;
+    this.#byConnection.delete(dialId);
+    this.#add(link, connId, false);
     this.#limitFrames(connId);
-    channel?.write(this.#options.greetingFor(channel.link));
+    this.#options.sockets.write(connId, this.#options.greetingFor(link));
   }
 
   onFrame(connId: ConnectionId, frame: Uint8Array): void {
@@ -110,7 +115,7 @@ export class RpcChannels {
     const connId = this.#byLink.get(link)?.connId;
     if (connId === undefined) return;
     this.onClosed(connId);
-    this.#options.sockets.close(connId);
+    this.#options.dialer.close(connId);
   }
 
   #limitFrames(connId: ConnectionId): void {

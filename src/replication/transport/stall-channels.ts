@@ -8,6 +8,7 @@
  */
 import type { ConnectionId, Sockets } from '../../native/sockets.js';
 import type { StallBeacon } from '../../native/stall-beacon.js';
+import type { PeerDialer } from './auth/authenticator.js';
 import { FRAME_STALL, HELLO_BYTES_MAX, KEEPALIVE } from './peer-frame.js';
 import type { PeerLink } from './peer-link.js';
 
@@ -17,6 +18,7 @@ const REDIAL_TICKS = 20;
 
 export type StallChannelsOptions = {
   readonly sockets: Sockets;
+  readonly dialer: PeerDialer;
   readonly beacon: StallBeacon;
   readonly greetingFor: (link: PeerLink) => Uint8Array;
   readonly onNotice: (link: PeerLink) => void;
@@ -56,11 +58,10 @@ export class StallChannels {
   }
 
   maybeDial(link: PeerLink): void {
-    const { dialed } = link;
-    if (dialed === null || !link.hasChannels) return;
+    if (link.dialed === null || !link.hasChannels) return;
     if (this.covers(link)) return;
     this.close(link);
-    const connId = this.#options.sockets.connect(dialed.address, dialed.port);
+    const connId = this.#options.dialer.connect(link, 'stall');
     this.#add({ link, connId, beaconKey: null });
   }
 
@@ -76,7 +77,9 @@ export class StallChannels {
     const { sockets, greetingFor } = this.#options;
     this.#remove(channel);
     const shared = this.#share(channel.link, connId);
-    if (shared !== null) sockets.write(shared, greetingFor(channel.link));
+    if (shared === null) return;
+    // The channel is never encrypted, and its key has already identified the link.
+    sockets.write(shared, channel.link.stallKey === null ? greetingFor(channel.link) : KEEPALIVE);
   }
 
   onFrame(connId: ConnectionId, kind: number | undefined): void {
@@ -104,7 +107,7 @@ export class StallChannels {
     const channel = this.#byLink.get(link);
     if (channel === undefined) return;
     this.#remove(channel);
-    this.#options.sockets.close(channel.connId);
+    this.#options.dialer.close(channel.connId);
   }
 
   /** Gives the beacon a duplicate of the socket. Returns the connection's new id, or null. */
@@ -114,7 +117,10 @@ export class StallChannels {
     try {
       detached = sockets.detach(oldId);
     } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== 'ENOTCONN') throw error;
+      // EBUSY: the other side did not wait for the end of the handshake.
+      const { code } = error as NodeJS.ErrnoException;
+      if (code !== 'ENOTCONN' && code !== 'EBUSY') throw error;
+      sockets.close(oldId);
       return null;
     }
     const beaconKey = beacon.add(detached.fd);

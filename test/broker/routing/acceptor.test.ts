@@ -1,9 +1,7 @@
 /** How accepted connections are spread over the shards. */
-import type { NodeConfig } from '#src/config/config.js';
 import { Acceptor, type AcceptorOptions } from '#src/broker/routing/acceptor.js';
 import { test } from 'uvu';
-import { FRONT_ENDS } from '#src/frontend/registry.js';
-import type { Listener } from '#src/service/session.js';
+import { defaultListeners, type Listener } from '#src/config/listeners.js';
 import * as assert from 'uvu/assert';
 
 test('alternating Kafka and HTTP connections each reach every shard', () => {
@@ -16,8 +14,8 @@ test('alternating Kafka and HTTP connections each reach every shard', () => {
     clientToShard: (shard: number, _fd: number, { protocol }: Listener) =>
       (protocol === 'kafka' ? kafka : http).push(shard),
   } as unknown as AcceptorOptions);
-  const node = { host: '127.0.0.1', kafkaPort: 1, httpPort: 2 } as NodeConfig;
-  listeners.listenForClients(FRONT_ENDS, node);
+  const node = { host: '127.0.0.1', kafkaPort: 1, httpPort: 2 };
+  listeners.listenForClients(defaultListeners({ ...node, advertisedHost: 'a', advertisedPort: 1 }));
   for (const [fd, port] of [1, 2, 1, 2].entries()) listeners.onAccepted(fd, port);
   assert.equal({ kafka, http }, { kafka: [0, 1], http: [0, 1] });
 });

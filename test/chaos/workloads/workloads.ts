@@ -6,10 +6,15 @@ import type { Readable } from '../history/copies.js';
 import type { Report, Violation } from '../history/violation.js';
 import { keyOf, latestOffset } from '../reader.js';
 import { CompactionWorkload } from './compaction.js';
+import { SecurityWorkload } from './security.js';
 import { TransactionWorkload } from './transactions.js';
 import type { Workload } from './workload.js';
 
-const WORKLOADS = { transactions: TransactionWorkload, compaction: CompactionWorkload };
+const WORKLOADS = {
+  transactions: TransactionWorkload,
+  compaction: CompactionWorkload,
+  security: SecurityWorkload,
+};
 
 export type WorkloadName = keyof typeof WORKLOADS;
 

@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import { Child } from '../../support/child.js';
 import { javaArguments } from '../../support/clients.js';
+import type { Command } from '../../support/program.js';
 import { REPOSITORY } from '../../tidy/source-tree.js';
 import {
   type ConsumedRecord,
@@ -19,8 +20,16 @@ export class JavaDriver implements Driver {
   readonly #jvm: Child;
   #calls = 0;
 
-  constructor(bootstrap: readonly string[]) {
-    this.#jvm = new Child('java', [...javaArguments(), SOURCE, bootstrap.join()]);
+  constructor(bootstrap: readonly string[], options: { java?: Command; configFile?: string } = {}) {
+    const [file, ...prefix] = options.java ?? ['java'];
+    const config = options.configFile === undefined ? [] : [options.configFile];
+    this.#jvm = new Child(file, [
+      ...prefix,
+      ...javaArguments(),
+      SOURCE,
+      bootstrap.join(),
+      ...config,
+    ]);
   }
 
   async producer(options: ProducerOptions = {}): Promise<Producer> {

@@ -1,5 +1,5 @@
 // The JVM side of drivers/java.ts. Reads one JSON request per line and prints [id, error, result].
-// Argument: the bootstrap servers.
+// Arguments: the bootstrap servers, and optionally a client config file.
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,6 +20,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.apache.kafka.common.utils.Utils;
 
 public final class Driver {
   public record Request(
@@ -37,10 +38,11 @@ public final class Driver {
 
   private static final Duration POLL = Duration.ofMillis(50);
   private static final List<KafkaProducer<String, String>> producers = new ArrayList<>();
-  private static String bootstrap;
+  private static final Map<String, String> common = new HashMap<>();
 
   public static void main(String[] args) throws Exception {
-    bootstrap = args[0];
+    if (args.length > 1) common.putAll(Utils.propsToStringMap(Utils.loadProps(args[1])));
+    common.put("bootstrap.servers", args[0]);
     var json = new ObjectMapper();
     for (var in = new Scanner(System.in); in.hasNextLine(); ) {
       var request = json.readValue(in.nextLine(), Request.class);
@@ -162,7 +164,7 @@ public final class Driver {
 
   private static Map<String, Object> withBootstrap(Map<String, String> overrides) {
     var config = new HashMap<String, Object>(overrides);
-    config.put("bootstrap.servers", bootstrap);
+    config.putAll(common);
     return config;
   }
 }

@@ -37,6 +37,8 @@ const METHODS = new Set(['get', 'post', 'put', 'delete']);
 /** The routes of the application, which never serves a request here. */
 async function appOf(): Promise<{ routes: string[]; document: Document }> {
   const app = Fastify();
+  const service = { baseUri: 'http://localhost', session: { listener: { sasl: [] } } };
+  app.addHook('onRequest', async (request) => void Object.assign(request, { service }));
   const routes: string[] = [];
   app.addHook('onRoute', ({ method, url }) => {
     for (const name of [method].flat()) if (name !== 'HEAD') routes.push(`${name} ${url}`);

@@ -2,11 +2,17 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { BrokerConfig } from '#src/config/config.js';
-import { originPolicyOf } from '#src/frontend/http/origin-policy.js';
+import { defaultListeners, type Listener } from '#src/config/listeners.js';
+import { plainNode } from '#src/config/node.js';
+import { originPolicies } from '#src/frontend/http/origin-policy.js';
 
 function visitorsAt(host: string, advertisedHost = host) {
-  const node = { host, advertisedHost };
-  return originPolicyOf({ node, cluster: { nodes: [node] } } as unknown as BrokerConfig);
+  // The node's other listeners must have no influence.
+  const others = plainNode(1, '10.0.0.1', 9092);
+  const [, http] = defaultListeners({ ...others, host, advertisedHost });
+  const listener = { ...(http as Listener), name: 'tested' };
+  const node = { ...others, listeners: [...others.listeners, listener] };
+  return originPolicies({ node, cluster: { nodes: [node] } } as unknown as BrokerConfig)(listener);
 }
 
 test('Host must be an IP address, localhost or an advertised host', () => {

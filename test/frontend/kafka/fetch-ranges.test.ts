@@ -12,6 +12,7 @@ import { test } from 'uvu';
 import type { RequestInfo } from '#src/frontend/kafka/handler.js';
 import type { ShardService } from '#src/service/service.js';
 import * as assert from 'uvu/assert';
+import { NO_QUOTA } from '../../support/no-quota.js';
 
 const PARTITIONS = FETCH_RANGES_MAX + 10;
 const BYTES_MAX = 55 << 20;
@@ -38,6 +39,7 @@ class Client {
       settings: { fetchBytesMax: BYTES_MAX },
       image: () => ({ topics }),
       partition: () => partition,
+      quota: NO_QUOTA,
       sent: () => undefined,
     } as unknown as ShardService;
   }
@@ -49,7 +51,7 @@ class Client {
       ...{ currentLeaderEpoch: -1, lastFetchedEpoch: -1, logStartOffset: -1 },
     }));
     const request = {
-      ...{ sessionId: this.#sessionId, sessionEpoch, forgottenTopicsData: [] },
+      ...{ sessionId: this.#sessionId, sessionEpoch, forgottenTopicsData: [], replicaState: {} },
       ...{ maxWaitMs: 0, minBytes: 1, maxBytes: BYTES_MAX, ...shape },
       topics: sessionEpoch > 0 ? [] : [{ topic: 't', partitions }],
     } as unknown as FetchRequest;

@@ -69,7 +69,7 @@ test('a length that cannot be', async () => {
 test('the hello of another protocol', async () => {
   await refuses(Buffer.from('GET / HTTP/1.1\r\nHost: localhost\r\n\r\n'), /frame too large/);
   const clientHello = Buffer.from('16030100c8010000c40303', 'hex');
-  await refuses(Buffer.concat([clientHello, randomBytes(192)]), /frame too large/);
+  await refuses(Buffer.concat([clientHello, randomBytes(192)]), /TLS on a plaintext port/);
 });
 
 test('a header that ends too early', async () => {

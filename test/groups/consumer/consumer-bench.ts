@@ -56,6 +56,11 @@ export class ConsumerBench extends GroupBench {
     };
   }
 
+  hide(...hidden: string[]): void {
+    this.hidden = new Set(hidden);
+    this.topics &&= { ...this.topics, acls: this.hidden };
+  }
+
   send(
     memberId: string,
     memberEpoch: number,

@@ -120,6 +120,28 @@ test('a regex follows created, grown and deleted topics', () => {
   assert.is(assigned(bench.call('a', 3))?.length, 5);
 });
 
+test('a regex matches what each member may describe, also after a failover', () => {
+  const bench = new ConsumerBench();
+  const regex = { subscribedTopicNames: null, subscribedTopicRegex: '.*' };
+  const targets = () =>
+    bench
+      .described()
+      .members.map((member) => member.targetAssignment.map(({ topicName }) => topicName).join());
+  bench.setTopics({ t: 2, u: 2 });
+  bench.hide('A 127.0.0.1 u', 'B 127.0.0.1 t');
+  bench.call('a', 0, { ...regex, principal: 'A' });
+  assert.equal(targets(), ['t']);
+  bench.call('b', 0, { ...regex, principal: 'B' });
+  bench.failover();
+  assert.is(bench.call('b', 3, { principal: 'B' }).memberEpoch, 3);
+  assert.equal(targets(), ['t', 'u']);
+  bench.hide('A 127.0.0.1 t', 'B 127.0.0.1 u');
+  bench.call('b', 3, { principal: 'B' });
+  assert.equal(targets(), ['u', 't']);
+  bench.call('b', 3, { principal: 'A' });
+  assert.equal(targets(), ['u', 'u']);
+});
+
 test('a costly regex is matched in steps, and a failover revokes nothing meanwhile', () => {
   const bench = new ConsumerBench();
   bench.setTopics(Object.fromEntries(Array.from({ length: 300 }, (_, i) => [`topic${i}`, 1])));

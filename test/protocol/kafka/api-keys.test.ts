@@ -21,15 +21,17 @@ const ADVERTISED = `
   0 Produce 0-12, 1 Fetch 4-17, 2 ListOffsets 1-11, 3 Metadata 0-13, 8 OffsetCommit 2-9,
   9 OffsetFetch 1-9, 10 FindCoordinator 0-4, 11 JoinGroup 0-9, 12 Heartbeat 0-4,
   13 LeaveGroup 0-5, 14 SyncGroup 0-5, 15 DescribeGroups 0-6, 16 ListGroups 0-5,
+  17 SaslHandshake 0-1,
   18 ApiVersions 0-4, 19 CreateTopics 2-7, 20 DeleteTopics 1-6, 21 DeleteRecords 0-2,
   22 InitProducerId 0-5, 23 OffsetForLeaderEpoch 2-4, 24 AddPartitionsToTxn 0-3,
   25 AddOffsetsToTxn 0-4, 26 EndTxn 0-5, 27 WriteTxnMarkers 1-2, 28 TxnOffsetCommit 0-5,
-  29 DescribeAcls 1-3, 32 DescribeConfigs 1-4,
+  29 DescribeAcls 1-3, 30 CreateAcls 1-3, 31 DeleteAcls 1-3, 32 DescribeConfigs 1-4,
   33 AlterConfigs 0-2, 34 AlterReplicaLogDirs 1-2, 35 DescribeLogDirs 1-4,
-  37 CreatePartitions 0-3, 42 DeleteGroups 0-2, 43 ElectLeaders 0-2,
+  36 SaslAuthenticate 0-2, 37 CreatePartitions 0-3, 42 DeleteGroups 0-2, 43 ElectLeaders 0-2,
   44 IncrementalAlterConfigs 0-1, 45 AlterPartitionReassignments 0-1,
   46 ListPartitionReassignments 0-0, 47 OffsetDelete 0-0, 48 DescribeClientQuotas 0-1,
-  49 AlterClientQuotas 0-1, 50 DescribeUserScramCredentials 0-0, 55 DescribeQuorum 0-2,
+  49 AlterClientQuotas 0-1, 50 DescribeUserScramCredentials 0-0,
+  51 AlterUserScramCredentials 0-0, 55 DescribeQuorum 0-2,
   57 UpdateFeatures 0-2, 60 DescribeCluster 0-2, 61 DescribeProducers 0-0,
   64 UnregisterBroker 0-0, 65 DescribeTransactions 0-0, 66 ListTransactions 0-2,
   68 ConsumerGroupHeartbeat 0-1, 69 ConsumerGroupDescribe 0-1,
@@ -76,10 +78,9 @@ test('Produce is advertised from 0 and served from 3', () => {
   assert.is(isServed(produceApi, 13), false);
 });
 
-test('private and unserved APIs have tables but are not advertised', () => {
+test('private APIs have tables but are not advertised', () => {
   assert.is(isServed(lograftStatusApi, 0), true);
-  assert.is(isServed(saslHandshakeApi, 1), false);
-  for (const key of [10_000, 10_001, 17, 36]) {
+  for (const key of [10_000, 10_001]) {
     assert.ok(API_BY_KEY.has(key), `${key}`);
     assert.not.ok(
       advertisedApis().some((api) => api.key === key),

@@ -5,16 +5,19 @@ import type { Sockets } from '#src/native/sockets.js';
 import { PeerListener } from '#src/replication/transport/peer-listener.js';
 import { encodeGreeting, type Greeting } from '#src/replication/transport/peer-frame.js';
 import { GREETING } from '../raft-values.js';
+import { UNSECURED } from './test-node.js';
 
 test('a refusal is reported once, and again when its reason changes', () => {
   const told: string[] = [];
   const door = new PeerListener({
     sockets: {
       setFrameBytesMax: () => undefined,
+      remoteAddress: () => '',
       write: () => undefined,
       close: () => undefined,
     } as unknown as Sockets,
     self: () => ({ ...GREETING, nodeId: GREETING.toNode }),
+    security: UNSECURED,
     helloTicksMax: 10,
     route: () => told.push('welcome'),
     onRefused: ({ nodeId }, reason) => told.push(`${nodeId} ${reason}`),

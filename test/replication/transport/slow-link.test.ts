@@ -15,6 +15,7 @@ import { PeerLinks } from '#src/replication/transport/peer-links.js';
 import { PEER_VERSIONS } from '#src/replication/transport/peer-version.js';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { UNSECURED } from './test-node.js';
 import { waitFor } from '../../support/wait-for.js';
 
 const { closeTicks } = DEFAULT_PEER_TUNING.failureDetector;
@@ -43,6 +44,7 @@ function openLinks(log: string[]): { sockets: SocketLayer; links: PeerLinks } {
   const links: PeerLinks = new PeerLinks({
     self: helloOf(2),
     sockets,
+    security: UNSECURED,
     random: new Prng(2),
     resolver: new HostResolver(silentLogger),
     tuning: DEFAULT_PEER_TUNING,

@@ -4,6 +4,7 @@ import type { Prng } from '#src/base/prng.js';
 import { type RunningBroker, startBroker } from '#src/broker/broker.js';
 import type { NodeDirectory } from '#src/broker/node/node-directory.js';
 import type { BrokerConfig, NodeConfig } from '#src/config/config.js';
+import { NO_SECURITY } from '#src/config/security-config.js';
 import type { Partition } from '#src/partition/partition.js';
 import type { Shard } from '#src/partition/shard/shard.js';
 import { settingsFor } from '#src/testing/cluster-settings.js';
@@ -229,7 +230,7 @@ function configOf(plan: BrokerPlan, { nodeId, directory }: BrokerNode): BrokerCo
   // Each node is its own rack, so that a consumer can choose any replica.
   const racks = Array.from({ length: plan.nodes }, (_, i) => String(i + 1));
   const nodes = racks.map((_, i) => nodeConfig({ nodeId: i + 1, port: kafkaPortOf(i + 1) }, racks));
-  const names = { clusterName: null, configFile: '', dataDir: '/' };
-  const cluster = { ...names, nodes, voters: [1, 2, 3], ...settingsFor(plan.nodes, plan.settings) };
+  const fixed = { clusterName: null, configFile: '', dataDir: '/', security: NO_SECURITY };
+  const cluster = { ...fixed, nodes, voters: [1, 2, 3], ...settingsFor(plan.nodes, plan.settings) };
   return { nodeId, node: nodes[nodeId - 1] as NodeConfig, nodeDir: directory, cluster };
 }

@@ -41,11 +41,11 @@ export class BrokerProcess {
     this.#o = options;
     const { nodeId, world, wires, disk } = options;
     const clock = this.#timerClock();
-    const clientPort = this.#listenForClients();
+    const clientPorts = [this.#listenForClients()];
     const inTransit = this.#inTransit;
     const readRange: Machine['readRange'] = (fd, filePosition, length) =>
       new Uint8Array(disk.readFd(fd, filePosition, length));
-    const socketParts = { nodeId, wires, inTransit, clientPort, readRange, soon: clock.soon };
+    const socketParts = { nodeId, wires, inTransit, clientPorts, readRange, soon: clock.soon };
     this.machine = {
       clock,
       logger: (_fields, level) => ({ ...branchLogger(world, nodeId), level }),

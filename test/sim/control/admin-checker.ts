@@ -13,9 +13,12 @@ import type {
   Outcome,
 } from '#src/control/operations.js';
 import { FEATURE_LEVEL_DYNAMIC_CONFIGS, type MetadataRecord } from '#src/control/image/records.js';
+import { isSecurityOp } from '#src/control/security-check.js';
+import type { SecurityOp } from '#src/control/security-operations.js';
 import { Violation } from '../world.js';
 import type { Asked } from './admin-clients.js';
 import type { ControlHistory } from './control-history.js';
+import { isSecurityResultTrue } from './security-changes.js';
 
 type Result = ControlResult<ControlOp['kind']>;
 
@@ -41,7 +44,7 @@ export function judgeAnswer(
   if (op.kind === 'replaceNode') return (value as Outcome).error ?? 'done';
   const [outcome] = value as readonly Outcome[];
   const { error } = outcome as Outcome;
-  if (op.kind === 'alterDynamicConfigs')
+  if (op.kind === 'alterDynamicConfigs' || isSecurityOp(op))
     judgeConfigChange(history, op, moment.length, offset, error);
   else if (error === null) judgeDone(history, asked, { offset, value });
   else judgeRefused(history, asked, offset, error);
@@ -67,19 +70,21 @@ function judgeBlock(
 /** The result must be true of some image between the request and its response. */
 function judgeConfigChange(
   history: ControlHistory,
-  op: AlterDynamicConfigsOp,
+  op: AlterDynamicConfigsOp | SecurityOp,
   from: number,
   to: number,
   error: Outcome['error'],
 ): void {
   const holdsIn = (image: ClusterImage): boolean =>
-    op.resources.every(({ type, name, changes }) => {
-      if (error === 'UNSUPPORTED_VERSION')
-        return image.featureLevel < FEATURE_LEVEL_DYNAMIC_CONFIGS;
-      if (error !== null) return Number(name) > 0 && !image.brokers.has(Number(name));
-      const stored = image[`${type}Configs`].get(name);
-      return changes.every((change) => (stored?.[change.name] ?? null) === change.value);
-    });
+    isSecurityOp(op)
+      ? isSecurityResultTrue(image, op, error)
+      : op.resources.every(({ type, name, changes }) => {
+          if (error === 'UNSUPPORTED_VERSION')
+            return image.featureLevel < FEATURE_LEVEL_DYNAMIC_CONFIGS;
+          if (error !== null) return Number(name) > 0 && !image.brokers.has(Number(name));
+          const stored = image[`${type}Configs`].get(name);
+          return changes.every((change) => (stored?.[change.name] ?? null) === change.value);
+        });
   for (let at = from; at <= to; at++) if (holdsIn(history.imageAt(at))) return;
   throw new Violation('M1', `${JSON.stringify(op)} got ${error}, which is false in ${from}..${to}`);
 }

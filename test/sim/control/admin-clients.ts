@@ -13,6 +13,7 @@ import { judgeAnswer } from './admin-checker.js';
 import type { AdminOperation } from './admin-load.js';
 import type { ControlHistory, Moment } from './control-history.js';
 import type { ControlNode } from './control-node.js';
+import { securityOpOf } from './security-changes.js';
 import { SettleWatch } from './settle-watch.js';
 
 export type Fate = ControlResult<ControlOp['kind']> | LograftError;
@@ -81,6 +82,10 @@ export class AdminClients {
       this.ask(node, op, `${type} ${resource}`);
       return;
     }
+    if (operation.kind === 'security') {
+      this.ask(node, securityOpOf(operation), operation.name);
+      return;
+    }
     const name = nameOf(operation.name);
     this.ask(node, this.#opOf(operation, name), name);
   }
@@ -95,7 +100,10 @@ export class AdminClients {
   }
 
   #opOf(
-    operation: Exclude<AdminOperation, { kind: 'produce' | 'block' | 'quorum' | 'dynamic-config' }>,
+    operation: Exclude<
+      AdminOperation,
+      { kind: 'produce' | 'block' | 'quorum' | 'dynamic-config' | 'security' }
+    >,
     name: string,
   ): ControlOp {
     switch (operation.kind) {

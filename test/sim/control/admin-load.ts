@@ -3,6 +3,7 @@
  * grown, configured and moved, producer ids, and a few records. Pure data, drawn from a seed.
  */
 import type { Prng } from '#src/base/prng.js';
+import type { SecurityChange } from './security-changes.js';
 
 /** `node`: whom the client asks first; `name`: a number that stands for a topic's name. */
 export type AdminOperation =
@@ -29,6 +30,7 @@ export type AdminOperation =
       /** Null deletes the config. */
       readonly value: number | null;
     }
+  | SecurityChange
   | { readonly kind: 'block'; readonly node: number }
   | {
       readonly kind: 'move';

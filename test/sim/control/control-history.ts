@@ -13,6 +13,7 @@ import type { ControlOp } from '#src/control/operations.js';
 import { encodeRecord, type MetadataRecord } from '#src/control/image/records.js';
 import type { PartitionLog } from '#src/log/partition-log.js';
 import { Violation, type World } from '../world.js';
+import { causeOf } from './security-changes.js';
 
 /** What was committed and acknowledged when a client asked. */
 export type Moment = { readonly length: number; readonly ackedOffset: number };
@@ -178,6 +179,11 @@ export class ControlHistory {
   }
 
   #judge(record: MetadataRecord, offset: number): void {
+    const cause = causeOf(this.image, record);
+    if (cause !== null) {
+      this.#mustBeAskedFor(...cause, offset);
+      if (this.image.featureLevel < 3) throw new Violation('M1', `${record.kind} before level 3`);
+    }
     switch (record.kind) {
       case 'create-topic':
         if (this.#topicIds.has(record.topicId)) {

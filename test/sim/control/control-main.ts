@@ -78,10 +78,12 @@ export class ControlMain {
   #clusterId: string | null;
   #metadata: Metadata | null = null;
   #levelSeen = 0;
+  readonly #committedAtStart: number;
 
   constructor(options: MainOptions) {
     const { plan, self, disk, directory, clock, voterIds, shards } = options;
     this.#o = options;
+    this.#committedAtStart = options.history.length;
     this.#clusterId = options.clusterId;
     this.wal = Wal.open({
       disk,
@@ -268,6 +270,7 @@ export class ControlMain {
           this.#checkLevel(image.featureLevel);
           if (image.clusterId !== null) this.#join(image.clusterId);
           if (this.control?.registration === 'registered') this.#founding.onRegistered();
+          this.#checkCurrent(image.appliedOffset);
           this.#steady.onImage(image);
           this.#o.onImage(delta, this.control?.registration === 'registered');
         },
@@ -279,6 +282,13 @@ export class ControlMain {
       logger,
       soon,
     });
+  }
+
+  /** M5: a registered node authorizes clients, so it must know every earlier revocation. */
+  #checkCurrent(appliedOffset: number): void {
+    if (this.control?.registration !== 'registered' || appliedOffset >= this.#committedAtStart)
+      return;
+    throw new Violation('M5', `registered at ${appliedOffset} of ${this.#committedAtStart}`);
   }
 
   /** The controller raises it only when no build that runs would have to stop. */

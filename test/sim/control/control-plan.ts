@@ -13,6 +13,7 @@ import {
   makeConfigChanges,
   makeMoves,
 } from './admin-load.js';
+import { makeSecurityChanges } from './security-changes.js';
 
 export type ControlKnobs = {
   readonly sessionTimeoutMs: number;
@@ -98,6 +99,7 @@ export function makeControlPlan(seed: number): ControlPlan {
       ...makeAdminOperations(random.fork(), { names, nodes, faultsUntilMs }),
       ...makeMoves(new Prng(seed ^ 0x30fe), { names, nodes, faultsUntilMs }),
       ...makeConfigChanges(new Prng(seed ^ 0x7a53), { names, nodes, faultsUntilMs }),
+      ...makeSecurityChanges(new Prng(seed ^ 0x6133), nodes, faultsUntilMs),
     ].sort((a, b) => a.atMs - b.atMs),
   };
 }

@@ -531,6 +531,28 @@ export const MUTANTS: readonly Mutant[] = [
     ],
   },
   {
+    name: 'snapshot-drops-security',
+    killedBy: { seed: 32, profile: 'control' },
+    patches: [{ in: 'src/control', find: 'packed.security ?? []', replace: '[]' }],
+  },
+  {
+    name: 'revocation-is-lost',
+    killedBy: { seed: 6, profile: 'control' },
+    patches: [{ in: 'src/control', find: 'left.without(key)', replace: 'left' }],
+  },
+  {
+    name: 'initial-user-returns',
+    killedBy: { seed: 6, profile: 'control' },
+    patches: [{ in: 'src/control', find: 'if (initialUsers.has(name)) return null;', replace: '' }],
+  },
+  {
+    name: 'stale-image-is-current',
+    killedBy: { seed: 32, profile: 'control' },
+    patches: [
+      { in: 'src/control', find: '&& known.incarnation === broker.incarnation', replace: '' },
+    ],
+  },
+  {
     name: 'deletes-orphans',
     killedBy: { seed: 1, profile: 'control' },
     isQuick: true,

@@ -4,6 +4,8 @@ import type { ConnectionId, Sockets } from '../../../native/sockets.js';
 import { ResponseQueue } from '../../response-queue.js';
 import { HeadCache } from './head-cache.js';
 import type { ShardService } from '../../../service/service.js';
+import type { ConnectionLogin } from '../authentication/connection-login.js';
+import { ConnectionPermit } from '../../../service/quota/connection-quota.js';
 
 const EMPTY = Buffer.alloc(0);
 const POLL_MS = 2;
@@ -26,8 +28,18 @@ export type ConnectionTask = {
 export class FastConnection {
   readonly id: ConnectionId;
   readonly sockets: Sockets;
-  readonly service: ShardService;
+  /** Bound to the principal of the current request. */
+  service: ShardService;
+  /** Null if requests need no credentials. */
+  login: ConnectionLogin | null = null;
+  /** The credentials of the first buffered request are being checked. */
+  isVerifying = false;
+  /** Consecutive requests that failed to authenticate. */
+  rejections = 0;
+  /** Input that still belongs to a rejected request. */
+  discardBytes = 0;
   readonly responses: ResponseQueue<FastResponse>;
+  readonly permit = new ConnectionPermit();
   readonly headCache = new HeadCache();
   activeMs: MonotonicMs;
   /** The connection moves to Fastify once its pending responses are sent. */
@@ -48,6 +60,8 @@ export class FastConnection {
   unreadBytes = 0;
   /** Bytes that must be buffered before the next request is complete. */
   neededBytes = 0;
+  /** Topics whose streams may still have output in the socket layer, and who requested them. */
+  #streamedTopics: Map<string, ShardService> | null = null;
   #leftBytes = 0;
   #stalledSinceMs: MonotonicMs = 0;
 
@@ -99,6 +113,23 @@ export class FastConnection {
     this.#leftBytes = left;
     if (hasMoved) this.#stalledSinceMs = nowMs;
     return nowMs - this.#stalledSinceMs > ms;
+  }
+
+  noteStream(topic: string): void {
+    this.#streamedTopics ??= new Map();
+    this.#streamedTopics.set(topic, this.service);
+  }
+
+  /** A stream queues megabytes ahead, which a slow client would receive long after a revocation. */
+  hasRevokedStream(): boolean {
+    if (this.#streamedTopics === null) return false;
+    if (this.isFlushed) {
+      this.#streamedTopics = null;
+      return false;
+    }
+    return [...this.#streamedTopics].some(
+      ([topic, { access }]) => !access.allows('READ', 'TOPIC', topic),
+    );
   }
 
   /** Closes the connection once all responses are sent. */

@@ -18,6 +18,7 @@ import type { MonotonicMs } from '../../../base/units.js';
 import { choosePartition } from '../handlers/produce/choose-partition.js';
 import type { ConnectionId } from '../../../native/sockets.js';
 import { FastConnection } from './fast-connection.js';
+import { FastLogins } from './fast-logins.js';
 import { serveProduce } from './fast-produce.js';
 import { serveProduceMany } from './fast-produce-many.js';
 import { type FastRequest, fastRequestOf } from './fast-request.js';
@@ -26,7 +27,7 @@ import { FastStream } from './fast-stream.js';
 import type { ParsedHead } from './head-cache.js';
 import type { ShardService } from '../../../service/service.js';
 import type { ShardFrontEnd, ShardHost } from '../../front-end.js';
-import { type OriginPolicy, originPolicyOf } from '../origin-policy.js';
+import { originPolicies } from '../origin-policy.js';
 
 /** Poll interval for a connection with unsent responses. */
 const POLL_MS = 5;
@@ -44,19 +45,26 @@ type Destination = PartitionKey | typeof BY_BODY;
 
 export class FastPathListener implements ShardFrontEnd {
   readonly #host: ShardHost;
-  readonly #originPolicy: OriginPolicy;
+  readonly #originPolicyOf: ReturnType<typeof originPolicies>;
+  readonly #logins: FastLogins;
   readonly #connections = new Map<ConnectionId, FastConnection>();
 
   constructor(host: ShardHost) {
     this.#host = host;
-    this.#originPolicy = originPolicyOf(host.config);
+    this.#logins = new FastLogins(host, {
+      resume: (connection) => this.#resume(connection),
+      fallBack: (connection) => this.#fallBack(connection),
+    });
+    this.#originPolicyOf = originPolicies(host.config);
   }
 
   accept(id: ConnectionId, service: ShardService): void {
     const { sockets } = this.#host;
     sockets.setRaw(id);
     sockets.setHalfOpen(id);
-    this.#connections.set(id, new FastConnection(id, sockets, service, this.#nowMs()));
+    const connection = new FastConnection(id, sockets, service, this.#nowMs());
+    this.#logins.accept(connection, this.#connections.size);
+    this.#connections.set(id, connection);
   }
 
   /** `bytes` is valid until the end of this event loop iteration. */
@@ -90,7 +98,9 @@ export class FastPathListener implements ShardFrontEnd {
     const connection = this.#connections.get(id);
     if (connection === undefined) return;
     this.#connections.delete(id);
+    this.#logins.release(connection);
     connection.isDisconnected = true;
+    connection.permit.release();
     connection.task?.end();
   }
 
@@ -111,7 +121,8 @@ export class FastPathListener implements ShardFrontEnd {
       const idleMs = nowMs - connection.activeMs;
       const isLate = isUnfinished && idleMs > HTTP_HEADERS_MS_MAX;
       const isIdle = connection.isIdle && idleMs > HTTP_IDLE_MS_MAX;
-      if (isStalled || isIdle) this.#host.sockets.close(connection.id);
+      const isRevoked = this.#logins.hasEnded(connection) || connection.hasRevokedStream();
+      if (isStalled || isIdle || isRevoked) this.#host.sockets.close(connection.id);
       // Node's server reports the timeout of an incomplete request.
       else if (isLate) this.#fallBack(connection);
     }
@@ -127,10 +138,12 @@ export class FastPathListener implements ShardFrontEnd {
   }
 
   #read(connection: FastConnection, bytes: Buffer, start: number, end: number): void {
-    let at = start;
+    let at = Math.min(start + connection.discardBytes, end);
+    connection.discardBytes -= at - start;
     while (at < end && this.#connections.has(connection.id)) {
       const parsed = this.#parseHead(connection, bytes, at, end);
       if (parsed === 'incomplete') break;
+      if (parsed !== null && !this.#logins.authenticate(connection, parsed.head)) break;
       const group = parsed === null ? null : this.#destinationOf(connection, parsed.request);
       if (parsed === null || group === null) {
         this.#fallBackWith(connection, bytes.subarray(at, end));
@@ -163,7 +176,7 @@ export class FastPathListener implements ShardFrontEnd {
 
   /** Parses a request head. Returns null if Fastify must handle the request. */
   #parseHead(
-    { headCache }: FastConnection,
+    { headCache, service, login }: FastConnection,
     bytes: Buffer,
     start: number,
     end: number,
@@ -172,7 +185,9 @@ export class FastPathListener implements ShardFrontEnd {
     if (cached !== null) return cached;
     const head = readRequestHead(bytes, start, end);
     if (head === 'incomplete') return head;
-    if (head === 'other' || !this.#originPolicy.isAllowedHost(head.host)) return null;
+    if (head === 'other') return null;
+    if (!this.#originPolicyOf(service.session.listener).isAllowedHost(head.host)) return null;
+    if (head.authorization !== null && login === null) return null;
     const request = fastRequestOf(head);
     if (request === null) return null;
     if (head.contentLength > HTTP_FAST_PATH_BODY_BYTES_MAX) return null;
@@ -185,6 +200,11 @@ export class FastPathListener implements ShardFrontEnd {
   #serve(connection: FastConnection, group: Destination, complete: ParsedRequest): boolean {
     const { counters } = this.#host;
     const { head, request, body } = complete;
+    // Fastify delays or refuses a client that is over its quota. A stream paces itself.
+    const { quota } = connection.service;
+    const direction = request.kind === 'read' ? 'fetch' : 'produce';
+    if (request.kind !== 'stream' && quota.throttleMs(direction) > 0) return false;
+    if (!connection.permit.renew(quota)) return false;
     if (request.kind === 'produce-many') {
       return serveProduceMany(counters, connection, head, request, body);
     }
@@ -198,6 +218,7 @@ export class FastPathListener implements ShardFrontEnd {
     if (request.kind === 'read') return this.#startRead({ request, ...task }, complete);
     const stream = new FastStream({ request, ...task });
     connection.task = stream;
+    connection.noteStream(request.topic);
     stream.start();
     return true;
   }
@@ -243,8 +264,11 @@ export class FastPathListener implements ShardFrontEnd {
 
   /** Returns null if this shard cannot serve the request. */
   #destinationOf({ service }: FastConnection, request: FastRequest): Destination | null {
+    const isWrite = request.kind === 'produce' || request.kind === 'produce-many';
+    // Fastify logs and reports a denial, so it looks the same for a topic that does not exist.
+    if (!service.access.allows(isWrite ? 'WRITE' : 'READ', 'TOPIC', request.topic)) return null;
     if (request.kind === 'produce-many') return BY_BODY;
-    const group = choosePartition(service, request, request.kind === 'produce');
+    const group = choosePartition(service, request, isWrite);
     // A shard cannot send from the segment files of another shard.
     const mayServe = group === null || request.kind === 'produce' || service.isOnThisShard(group);
     return mayServe ? group : null;
@@ -253,7 +277,7 @@ export class FastPathListener implements ShardFrontEnd {
   /** Processes buffered input. */
   #resume(connection: FastConnection): void {
     const isOver = connection.isClosing || connection.isFallingBack;
-    if (!this.#connections.has(connection.id) || isOver) return;
+    if (!this.#connections.has(connection.id) || isOver || connection.isVerifying) return;
     // Another task has started since this call was scheduled. It resumes the input when it ends.
     if (connection.task !== null) return;
     if (connection.isHeld) this.#host.sockets.resumeReading(connection.id);
@@ -284,6 +308,8 @@ export class FastPathListener implements ShardFrontEnd {
 
   #detach(connection: FastConnection): void {
     const { id } = connection;
-    if (this.#host.moveToMain(id, connection.takeUnread())) this.#connections.delete(id);
+    const session = this.#logins.release(connection);
+    connection.permit.release();
+    if (this.#host.moveToMain(id, session, connection.takeUnread())) this.#connections.delete(id);
   }
 }

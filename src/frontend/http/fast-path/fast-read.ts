@@ -142,7 +142,7 @@ export class FastRead {
     const { isReadCommitted } = this.#options.request;
     const request = {
       offset: this.#from,
-      maxBytes,
+      maxBytes: this.#options.context.quota.fetchBytesMax(maxBytes),
       isFirst: true,
       currentLeaderEpoch: -1,
       isReadCommitted,
@@ -191,7 +191,8 @@ export class FastRead {
     const { context, counters, connection, group, head, request, onEnd } = this.#options;
     counters.observe('httpRequests', RECORDS, context.clock.monotonicMs() - this.#startMs);
     const bytes = rangeOf(outcome)?.length ?? 0;
-    if (encoded.records > 0) context.sent(group.topicId, bytes, encoded.records);
+    if (encoded.records > 0)
+      context.sent(group.topicId, bytes, encoded.records, Math.min(bytes, encoded.bytes));
     const isLast = !head.isKeepAlive;
     const content = responseOf(encoded, outcome, request.isLines, isLast);
     this.end();

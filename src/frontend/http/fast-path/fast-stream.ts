@@ -83,13 +83,20 @@ export class FastStream {
   /** Queues ranges until the socket has enough pending output. */
   pump(): void {
     if (!this.#hasBegun || this.#isOver || this.#cancelWait !== null) return;
-    const { connection } = this.#options;
+    const { connection, context } = this.#options;
     const { sockets, id } = connection;
     while (!this.#isOver && sockets.outboundBytes(id) < HTTP_STREAM_AHEAD_BYTES) {
       if (this.#at >= this.#range.end) return this.#complete(EMPTY);
-      if (!this.#sendNext()) return;
+      const pauseMs = context.quota.pauseMs('fetch');
+      if (pauseMs > 0) this.#cancelWait = context.clock.after(pauseMs, this.#wake);
+      if (pauseMs > 0 || !this.#sendNext()) return;
     }
   }
+
+  readonly #wake = (): void => {
+    this.#cancelWait = null;
+    this.pump();
+  };
 
   #partition() {
     return this.#options.context.partition(this.#options.group);
@@ -141,11 +148,12 @@ export class FastStream {
 
   /** False when there is nothing to send now. */
   #sendNext(): boolean {
-    const { connection } = this.#options;
+    const { connection, context, group } = this.#options;
+    const skippedBytes = Math.max(this.#range.start - this.#at, 0);
     let isSent = false;
     const request = {
       offset: this.#offset,
-      maxBytes: RANGE_BYTES_MAX,
+      maxBytes: Math.min(RANGE_BYTES_MAX, skippedBytes + context.quota.fetchBytesMax(Infinity)),
       isFirst: true,
       currentLeaderEpoch: -1,
     };
@@ -155,14 +163,13 @@ export class FastStream {
       if (extent && prefixFingerprint !== fingerprintAt(extent, this.#offset)) return this.#abort();
       if (data === null || data.kind !== 'range') return this.#await(highWatermark);
       const { fd, filePosition, length, nextOffset, readBuffered } = data.range;
-      const from = Math.max(this.#range.start - this.#at, 0);
+      const from = skippedBytes;
       const to = Math.min(this.#range.end - this.#at, length);
       if (from < to) {
         const { sockets, id } = connection;
         const bytes = readBuffered();
         if (bytes !== null) sockets.write(id, bytes.subarray(from, to));
         else sockets.writeRange(id, fd, filePosition + from, to - from);
-        const { context, group } = this.#options;
         context.sent(group.topicId, to - from, nextOffset - this.#offset);
       }
       this.#at += length;
@@ -183,10 +190,7 @@ export class FastStream {
       isReadCommitted: false,
       deadlineMs: Infinity,
     };
-    this.#cancelWait = onNewRecords(wait, () => {
-      this.#cancelWait = null;
-      this.pump();
-    });
+    this.#cancelWait = onNewRecords(wait, this.#wake);
   }
 
   /** Truncates the body after lost leadership, a disk error, retention or compaction. */

@@ -5,8 +5,8 @@
 import type { RequestHead } from './request-head.js';
 import type { FastRequest } from './fast-request.js';
 
-/** Longer heads are not cached. */
-const CACHED_BYTES_MAX = 512;
+/** Longer heads are not cached. This fits a typical bearer token. */
+const CACHED_BYTES_MAX = 2048;
 
 export type ParsedHead = { readonly head: RequestHead; readonly request: FastRequest };
 

@@ -22,6 +22,7 @@ export type RequestHead = {
   readonly host: string;
   readonly contentType: string | null;
   readonly accept: string | null;
+  readonly authorization: string | null;
   readonly range: string | null;
   readonly ifRange: string | null;
   /** Whether the client may send another request on this connection. */
@@ -58,7 +59,8 @@ const ACCEPT = 8;
 const RANGE = 16;
 const CONNECTION = 32;
 const IF_RANGE = 64;
-const UNSUPPORTED_HEADER = 128;
+const AUTHORIZATION = 128;
+const UNSUPPORTED_HEADER = 256;
 const IGNORED_HEADER = 0;
 const NAMES_BY_LENGTH = namesByLength([
   ['host', HOST],
@@ -68,7 +70,7 @@ const NAMES_BY_LENGTH = namesByLength([
   ['range', RANGE],
   ['if-range', IF_RANGE],
   ['connection', CONNECTION],
-  ['authorization', UNSUPPORTED_HEADER],
+  ['authorization', AUTHORIZATION],
   ['content-encoding', UNSUPPORTED_HEADER],
   ['expect', UNSUPPORTED_HEADER],
   // Requests from web pages need the Origin check.
@@ -134,6 +136,7 @@ function newHead(isPost: boolean, target: string): MutableHead {
     host: '',
     contentType: null,
     accept: null,
+    authorization: null,
     range: null,
     ifRange: null,
     isKeepAlive: true,
@@ -258,6 +261,9 @@ function take(name: number, bytes: Buffer, from: number, to: number, head: Mutab
       return true;
     case ACCEPT:
       head.accept = textOf(bytes, start, end);
+      return true;
+    case AUTHORIZATION:
+      head.authorization = textOf(bytes, start, end);
       return true;
     case RANGE:
       head.range = textOf(bytes, start, end);

@@ -41,6 +41,8 @@ const PARTITION_PROBLEMS: Readonly<Record<PartitionError, readonly [number, stri
   INVALID_RECORD: [400, 'a record is not valid'],
   INVALID_TIMESTAMP: [400, 'a timestamp is too far from the broker clock'],
   INTERNAL_TOPIC: [400, 'only brokers write to internal topics'],
+  TOPIC_AUTHORIZATION_FAILED: [403, 'not authorized for this topic'],
+  CLUSTER_AUTHORIZATION_FAILED: [403, 'not authorized for the cluster'],
   NOT_DELETABLE: [409, 'the cleanup.policy of the topic does not include delete'],
   INVALID_ACKS: [400, 'acks must be 0, 1 or all'],
   MESSAGE_TOO_LARGE: [413, 'the records exceed the size limit of the topic (max.message.bytes)'],

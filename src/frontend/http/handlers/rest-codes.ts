@@ -6,7 +6,13 @@ import type { Problem } from './problem.js';
 
 export type RestVersion = 'v2' | 'v3';
 
+const DENIAL_CODES = {
+  TOPIC_AUTHORIZATION_FAILED: 40301,
+  GROUP_AUTHORIZATION_FAILED: 40301,
+  CLUSTER_AUTHORIZATION_FAILED: 40301,
+};
 const V2_CODES: Readonly<Record<string, number>> = {
+  ...DENIAL_CODES,
   UNKNOWN_TOPIC: 40401,
   UNKNOWN_PARTITION: 40402,
   UNKNOWN_CONSUMER: 40403,
@@ -16,6 +22,7 @@ const V2_CODES: Readonly<Record<string, number>> = {
   INVALID_CONSUMER_CONFIG: 42204,
 };
 const V3_CODES: Readonly<Record<string, number>> = {
+  ...DENIAL_CODES,
   UNKNOWN_TOPIC: 40403,
   UNKNOWN_PARTITION: 40403,
   TOPIC_ALREADY_EXISTS: 40002,

@@ -7,6 +7,7 @@ import type { HttpContext } from './context.js';
 import { refuseInternalTopic } from '../../../service/internal-topics.js';
 import { Problem } from './problem.js';
 import { topicNamed } from './topics.js';
+import { mustBeAllowed } from './permissions.js';
 
 export type PartitionDescription = {
   readonly partition: number;
@@ -31,7 +32,7 @@ export function describeTopic(context: HttpContext, topic: TopicImage): TopicDes
   const { name, configs, partitions } = topic;
   return {
     name,
-    configs,
+    configs: context.access.allows('DESCRIBE_CONFIGS', 'TOPIC', name) ? configs : {},
     partitions: partitions.map(({ partition }) => describePartition(context, topic, partition)),
   };
 }
@@ -70,6 +71,8 @@ export async function createTopic(
   context: HttpContext,
   { name, partitions = -1, replicationFactor = -1, configs = {} }: NewTopic,
 ): Promise<TopicDescription> {
+  const { access } = context;
+  if (!access.allows('CREATE', 'CLUSTER')) mustBeAllowed(access, 'CREATE', 'TOPIC', name);
   const refusal = refuseInternalTopic(context.image(), name);
   throwIfError(refusal?.error ?? null, refusal?.message ?? null, name);
   const texts = Object.entries(configs).map(([config, value]) => [config, String(value)] as const);
@@ -107,6 +110,7 @@ async function awaitController<T>(call: Promise<T>): Promise<T> {
 }
 
 const CONTROL_STATUS: Readonly<Partial<Record<ControlError, number>>> = {
+  TOPIC_AUTHORIZATION_FAILED: 403,
   TOPIC_ALREADY_EXISTS: 409,
   UNKNOWN_TOPIC_OR_PARTITION: 404,
   UNKNOWN_TOPIC_ID: 404,

@@ -18,6 +18,8 @@ import { V2_BINARY_TYPE, V2_JSON_TYPE, V2_TYPE } from '../rest-format.js';
 import { jsonArray, sendText } from '../body/text-body.js';
 import { systemClock } from '../../../base/clock.js';
 import * as Shape from './consumer-schemas.js';
+import { needs } from '../access/route-rule.js';
+import { throttle } from '../throttle.js';
 
 const EXPIRE_EVERY_MS = 5_000;
 const WAIT_MS_DEFAULT = 1_000;
@@ -48,6 +50,7 @@ export function consumerRoutes(app: FastifyInstance): void {
 function instanceRoutes(app: FastifyInstance, consumers: Consumers): void {
   const create = {
     summary: 'Create a consumer instance on this node (v2).',
+    access: needs('READ', 'GROUP'),
     params: Shape.GroupParams,
     requestBody: { [V2_TYPE]: Shape.NewConsumer },
     response: restResponses(200, 'The instance id and its base URI.', Shape.CreatedConsumer, v2),
@@ -75,11 +78,12 @@ function instanceRoutes(app: FastifyInstance, consumers: Consumers): void {
 
   const remove = {
     summary: 'Delete a consumer instance and leave its group (v2).',
+    access: needs('READ', 'GROUP'),
     params: Shape.InstanceParams,
     response: done,
   };
-  app.delete<Instance>(INSTANCE, { schema: remove }, async ({ params }, reply) => {
-    await consumers.delete(params.group, params.instance);
+  app.delete<Instance>(INSTANCE, { schema: remove }, async ({ service, params }, reply) => {
+    await consumers.delete(service, params.group, params.instance);
     return reply.code(204).send();
   });
 }
@@ -89,6 +93,7 @@ function subscriptionRoutes(app: FastifyInstance, consumers: Consumers): void {
   const act = actor(consumers);
   const subscribe = {
     summary: 'Subscribe to topics, replacing the current subscription (v2).',
+    access: needs('READ', 'GROUP'),
     params,
     requestBody: { [V2_TYPE]: Shape.NewSubscription },
     response: done,
@@ -100,6 +105,7 @@ function subscriptionRoutes(app: FastifyInstance, consumers: Consumers): void {
 
   const subscription = {
     summary: 'List the subscribed topics (v2).',
+    access: needs('READ', 'GROUP'),
     params,
     response: restResponses(200, 'The topics.', Subscription, v2),
   };
@@ -108,13 +114,19 @@ function subscriptionRoutes(app: FastifyInstance, consumers: Consumers): void {
     return reply.type(V2_TYPE).send({ topics });
   });
 
-  const unsubscribe = { summary: 'Unsubscribe from all topics (v2).', params, response: done };
+  const unsubscribe = {
+    summary: 'Unsubscribe from all topics (v2).',
+    access: needs('READ', 'GROUP'),
+    params,
+    response: done,
+  };
   app.delete<Instance>(`${INSTANCE}/subscription`, { schema: unsubscribe }, (request, reply) =>
     act(request, reply, (consumer) => consumer.unsubscribe()),
   );
 
   const assign = {
     summary: 'Assign partitions manually, without joining the group (v2).',
+    access: needs('READ', 'GROUP'),
     params,
     requestBody: { [V2_TYPE]: Partitions },
     response: done,
@@ -126,6 +138,7 @@ function subscriptionRoutes(app: FastifyInstance, consumers: Consumers): void {
 
   const assignments = {
     summary: 'List the assigned partitions (v2).',
+    access: needs('READ', 'GROUP'),
     params,
     response: restResponses(200, 'The partitions.', Partitions, v2),
   };
@@ -139,6 +152,7 @@ function recordRoutes(app: FastifyInstance, consumers: Consumers): void {
   const types = [V2_JSON_TYPE, V2_BINARY_TYPE];
   const read = {
     summary: 'Fetch the next records, or an empty list after the timeout (v2).',
+    access: needs('READ', 'GROUP'),
     params: Shape.InstanceParams,
     querystring: Shape.RecordsQuery,
     response: restResponses(200, 'The records.', Shape.ConsumedRecords, types),
@@ -153,7 +167,11 @@ function recordRoutes(app: FastifyInstance, consumers: Consumers): void {
     reply.raw.once('close', () => gone.abort());
     const { timeout = waitMs, max_bytes: bytesMax = BYTES_DEFAULT } = request.query;
     const limits = { waitMs: timeout, bytesMax };
-    const records = await consumer.enqueue(() => consumer.records(limits, gone.signal));
+    await throttle(request.service.quota, 'fetch');
+    const records = await consumer.enqueue(
+      () => consumer.records(limits, gone.signal),
+      request.service,
+    );
     // The records are already serialized, which keeps embedded JSON verbatim.
     const body = jsonArray(records, (text) => text);
     return sendText(reply, EMBEDDED_TYPES[format], body);
@@ -165,6 +183,7 @@ function offsetRoutes(app: FastifyInstance, consumers: Consumers): void {
   const act = actor(consumers);
   const commit = {
     summary: 'Commit offsets (the next to read), or the current positions without a body (v2).',
+    access: needs('READ', 'GROUP'),
     description: 'With the setting http.v2.commit.plus.one, give the last consumed offsets.',
     params,
     requestBody: { [V2_TYPE]: Shape.MaybeOffsets },
@@ -179,6 +198,7 @@ function offsetRoutes(app: FastifyInstance, consumers: Consumers): void {
 
   const committed = {
     summary: 'Get the committed offsets of the given partitions, or of all assigned ones (v2).',
+    access: needs('DESCRIBE', 'GROUP'),
     params,
     requestBody: { [V2_TYPE]: Shape.MaybePartitions },
     response: restResponses(200, 'The next offsets to read.', Shape.Committed, v2),
@@ -188,12 +208,13 @@ function offsetRoutes(app: FastifyInstance, consumers: Consumers): void {
     const body = await readBody(request.raw);
     const { partitions = null } = checked(body, Shape.MaybePartitions);
     const consumer = find(consumers, request);
-    const offsets = await consumer.enqueue(() => consumer.committed(partitions));
+    const offsets = await consumer.enqueue(() => consumer.committed(partitions), request.service);
     return reply.type(V2_TYPE).send({ offsets });
   });
 
   const seek = {
     summary: 'Seek to the given offsets (v2).',
+    access: needs('READ', 'GROUP'),
     params,
     requestBody: { [V2_TYPE]: Shape.Offsets },
     response: done,
@@ -209,6 +230,7 @@ function offsetRoutes(app: FastifyInstance, consumers: Consumers): void {
   ] as const) {
     const seekTo = {
       summary: `Seek to the ${place} of the given partitions (v2).`,
+      access: needs('READ', 'GROUP'),
       params,
       requestBody: { [V2_TYPE]: Shape.Partitions },
       response: done,
@@ -250,8 +272,8 @@ function plusOne(consumed: TopicPartitionOffset): TopicPartitionOffset {
 }
 
 /** Throws Problem 404. */
-function find(consumers: Consumers, { params }: FastifyRequest<Instance>): Consumer {
-  return consumers.find(params.group, params.instance);
+function find(consumers: Consumers, { service, params }: FastifyRequest<Instance>): Consumer {
+  return consumers.find(service, params.group, params.instance);
 }
 
 /** Runs an operation on an instance after its earlier requests, and responds with 204. */
@@ -262,7 +284,7 @@ function actor(consumers: Consumers) {
     work: (consumer: Consumer) => Promise<void>,
   ): Promise<FastifyReply> => {
     const consumer = find(consumers, request);
-    await consumer.enqueue(() => work(consumer));
+    await consumer.enqueue(() => work(consumer), request.service);
     return reply.code(204).send();
   };
 }

@@ -20,6 +20,7 @@ import type { Logger } from '../../../observability/logger.js';
 import { EventStream, isEventSource, sendReconnect, type ServerEvent } from '../event-stream.js';
 import { responses } from '../openapi.js';
 import { ISOLATION, OFFSET, PartitionParams, offsetOf } from '../parameters.js';
+import { needs } from '../access/route-rule.js';
 
 const EventsQuery = Type.Object(
   { offset: Type.Optional(OFFSET), isolation: Type.Optional(ISOLATION) },
@@ -35,6 +36,7 @@ const EventsHeaders = Type.Object({
 });
 const schema = {
   summary: 'Follow a partition with Server-Sent Events, starting at an offset (default: latest).',
+  access: needs('READ', 'TOPIC'),
   params: PartitionParams,
   querystring: EventsQuery,
   headers: EventsHeaders,

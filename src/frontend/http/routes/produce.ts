@@ -22,6 +22,7 @@ import { TopicParams } from '../parameters.js';
 import { PROBLEM_TYPE, problemText, RETRY_AFTER_S } from '../problem-json.js';
 import type { ProduceQueue } from '../produce-queue.js';
 import { decodeRecordBody, draftsOfMany, type RecordBody } from '../body/record-bodies.js';
+import { needs } from '../access/route-rule.js';
 
 const ACKS = { '0': 0, '1': 1, all: -1, '-1': -1 } as const;
 
@@ -67,6 +68,7 @@ const Placed = Type.Object({
 
 const produceSchema = {
   summary: 'Write one record of raw bytes, or many as NDJSON or a JSON array.',
+  access: needs('WRITE', 'TOPIC'),
   params: TopicParams,
   querystring: ProduceQuery,
   requestBody: {

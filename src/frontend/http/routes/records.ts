@@ -8,6 +8,8 @@ import { JSON_TYPE, NDJSON_TYPE } from '../body/body.js';
 import { responses } from '../openapi.js';
 import { ISOLATION, OFFSET, PartitionParams, offsetOf } from '../parameters.js';
 import { sendRecords } from '../records-response.js';
+import { needs } from '../access/route-rule.js';
+import { throttle } from '../throttle.js';
 
 const ReadQuery = Type.Object(
   {
@@ -51,6 +53,7 @@ const Records = Type.Object({
 
 const readSchema = {
   summary: 'Read records from an offset, with an optional long poll at the log end.',
+  access: needs('READ', 'TOPIC'),
   params: PartitionParams,
   querystring: ReadQuery,
   response: responses(200, 'The records, one per line for NDJSON.', Records, [
@@ -73,6 +76,7 @@ export function recordRoutes(app: FastifyInstance): void {
       reply.raw.once('close', () => gone.abort());
       const isReadCommitted = query.isolation !== 'read_uncommitted';
       const readQuery = { offset: offsetOf(offset), max, waitMs: wait, isReadCommitted };
+      await throttle(request.service.quota, 'fetch');
       const found = await readRecords(request.service, group, readQuery, gone.signal);
       return sendRecords(request, reply, found);
     },

@@ -13,6 +13,7 @@ import { RETRY_AFTER_S } from '../problem-json.js';
 import type { ProduceQueue } from '../produce-queue.js';
 import { V2_BINARY_TYPE, V2_JSON_TYPE, V2_TYPE } from '../rest-format.js';
 import { PartitionParams, TopicParams } from '../parameters.js';
+import { needs } from '../access/route-rule.js';
 
 const Embedded = Type.Optional(
   Type.Unknown({ description: 'any JSON, or base64 text; defaults to null' }),
@@ -66,12 +67,14 @@ const response = restResponses(200, 'The offset or error of each record.', Produ
 
 const toTopic = {
   summary: 'Write records to a topic (v2).',
+  access: needs('WRITE', 'TOPIC'),
   params: TopicParams,
   requestBody: { [V2_JSON_TYPE]: TopicBody, [V2_BINARY_TYPE]: TopicBody },
   response,
 };
 const toPartition = {
   summary: 'Write records to one partition (v2).',
+  access: needs('WRITE', 'TOPIC'),
   params: PartitionParams,
   requestBody: { [V2_JSON_TYPE]: PartitionBody, [V2_BINARY_TYPE]: PartitionBody },
   response,

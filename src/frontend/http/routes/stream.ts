@@ -14,6 +14,7 @@ import { responses } from '../openapi.js';
 import { OFFSET, offsetOf, PartitionParams } from '../parameters.js';
 import { BATCHES_TYPE, readAhead, skipBytes, streamHeaders } from '../stream-range.js';
 import { earlierEndOf, etagOf, selectBytes, type StreamRequest } from '../stream-resume.js';
+import { needs } from '../access/route-rule.js';
 
 const StreamQuery = Type.Object(
   {
@@ -43,6 +44,7 @@ const StreamHeaders = Type.Object({
 const part = responses(206, 'The requested byte range.', Type.String(), [BATCHES_TYPE]);
 const schema = {
   summary: 'Download the raw record batches of a partition.',
+  access: needs('READ', 'TOPIC'),
   params: PartitionParams,
   querystring: StreamQuery,
   headers: StreamHeaders,

@@ -16,6 +16,8 @@ import { checkedBody } from '../validation.js';
 import { responses } from '../openapi.js';
 import { jsonTypeFor, V2_TYPE } from '../rest-format.js';
 import { COUNT_MAX, PartitionParams, TopicParams } from '../parameters.js';
+import { needs, NO_ACL, PER_ITEM } from '../access/route-rule.js';
+import { visibleTopics } from '../handlers/permissions.js';
 
 const Partition = Type.Object({
   partition: Type.Integer(),
@@ -25,7 +27,7 @@ const Partition = Type.Object({
   ),
 });
 const Configs = Type.Record(Type.String(), Type.String(), {
-  description: 'topic-level config overrides, by their Kafka names',
+  description: 'topic-level config overrides, by their Kafka names; empty without DESCRIBE_CONFIGS',
 });
 const Topic = Type.Object({
   name: Type.String(),
@@ -57,20 +59,24 @@ const TYPES = [JSON_TYPE, V2_TYPE];
 
 const list = {
   summary: 'List topic names, excluding internal topics.',
+  access: PER_ITEM,
   response: responses(200, 'The names.', Type.Array(Type.String()), TYPES),
 };
 const describe = {
   summary: 'A topic with its settings, leaders and replicas.',
+  access: needs('DESCRIBE', 'TOPIC'),
   params: TopicParams,
   response: responses(200, 'The topic.', Topic, TYPES),
 };
 const allPartitions = {
   summary: 'The partitions of a topic.',
+  access: needs('DESCRIBE', 'TOPIC'),
   params: TopicParams,
   response: responses(200, 'The partitions.', Type.Array(Partition), TYPES),
 };
 const onePartition = {
   summary: 'One partition of a topic.',
+  access: needs('DESCRIBE', 'TOPIC'),
   params: PartitionParams,
   response: responses(200, 'The partition.', Partition, TYPES),
 };
@@ -80,28 +86,32 @@ const Offsets = Type.Object({
 });
 const offsets = {
   summary: 'The first offset of a partition, and the offset after its last record.',
+  access: needs('DESCRIBE', 'TOPIC'),
   params: PartitionParams,
   response: responses(200, 'The offsets.', Offsets, TYPES),
 };
 const Brokers = Type.Object({ brokers: Type.Array(Type.Integer()) });
 const brokers = {
   summary: 'Ids of the live brokers.',
+  access: NO_ACL,
   response: responses(200, 'The ids.', Brokers, TYPES),
 };
 const create = {
   summary: 'Create a topic.',
+  access: PER_ITEM,
   requestBody: { [JSON_TYPE]: NewTopic },
   response: responses(201, 'The created topic.', Topic),
 };
 const remove = {
   summary: 'Delete a topic and its records.',
+  access: needs('DELETE', 'TOPIC'),
   params: TopicParams,
   response: responses(204, 'The topic was deleted.', null),
 };
 
 export function topicRoutes(app: FastifyInstance): void {
   app.get('/topics', { schema: list }, (request, reply) => {
-    const topics = [...request.service.image().topics.values()].filter((t) => !t.isInternal);
+    const topics = visibleTopics(request.service).filter((t) => !t.isInternal);
     return reply.type(jsonTypeFor(request)).send(topics.map(({ name }) => name));
   });
 

@@ -13,6 +13,8 @@ import { JSON_TYPE } from '../body/body.js';
 import { checkedBody } from '../validation.js';
 import { restResponses } from '../openapi.js';
 import * as Shape from './v3-schemas.js';
+import { needs, NO_ACL, PER_ITEM } from '../access/route-rule.js';
+import { visibleTopics } from '../handlers/permissions.js';
 
 const CLUSTER = '/v3/clusters/:cluster';
 const TOPIC = `${CLUSTER}/topics/:topic`;
@@ -38,6 +40,7 @@ function clusterRoutes(app: FastifyInstance): void {
   const inCluster = { params: Shape.ClusterParams };
   const clusters = {
     summary: 'List clusters; there is only one (v3).',
+    access: NO_ACL,
     response: restResponses(200, 'The cluster.', Shape.listOf('KafkaClusterList', Shape.Cluster)),
   };
   app.get('/v3/clusters', { schema: clusters }, ({ service, headers }) => {
@@ -50,6 +53,7 @@ function clusterRoutes(app: FastifyInstance): void {
   const cluster = {
     ...inCluster,
     summary: 'The cluster (v3).',
+    access: NO_ACL,
     response: restResponses(200, 'The cluster.', Shape.Cluster),
   };
   app.get<InCluster>(CLUSTER, { schema: cluster }, ({ service, params, headers }) => {
@@ -60,6 +64,7 @@ function clusterRoutes(app: FastifyInstance): void {
   const brokers = {
     ...inCluster,
     summary: 'The brokers (v3).',
+    access: NO_ACL,
     response: restResponses(200, 'The brokers.', Shape.listOf('KafkaBrokerList', Shape.Broker)),
   };
   app.get<InCluster>(`${CLUSTER}/brokers`, { schema: brokers }, ({ service, params, headers }) => {
@@ -73,6 +78,7 @@ function clusterRoutes(app: FastifyInstance): void {
   const broker = {
     params: Shape.BrokerParams,
     summary: 'One broker (v3).',
+    access: NO_ACL,
     response: restResponses(200, 'The broker.', Shape.Broker),
   };
   app.get<OfBroker>(
@@ -90,12 +96,13 @@ function topicRoutes(app: FastifyInstance): void {
   const topics = {
     params: Shape.ClusterParams,
     summary: 'List all topics, including internal ones (v3).',
+    access: PER_ITEM,
     response: restResponses(200, 'The topics.', Shape.listOf('KafkaTopicList', Shape.Topic)),
   };
   app.get<InCluster>(`${CLUSTER}/topics`, { schema: topics }, ({ service, params, headers }) => {
     const context = contextFor(service, headers);
     const id = V3.mustMatchCluster(context, params.cluster);
-    const all = [...context.image().topics.values()];
+    const all = visibleTopics(context);
     const data = all.map((topic) => V3.describeTopicV3(context, id, topic));
     return V3.listOf('KafkaTopicList', V3.urlOf(context, id, ['topics']), data);
   });
@@ -104,6 +111,7 @@ function topicRoutes(app: FastifyInstance): void {
   const topic = {
     ...ofTopic,
     summary: 'One topic (v3).',
+    access: needs('DESCRIBE', 'TOPIC'),
     response: restResponses(200, 'The topic.', Shape.Topic),
   };
   app.get<OfTopic>(TOPIC, { schema: topic }, ({ service, params, headers }) => {
@@ -115,6 +123,7 @@ function topicRoutes(app: FastifyInstance): void {
   const partitions = {
     ...ofTopic,
     summary: 'The partitions of a topic (v3).',
+    access: needs('DESCRIBE', 'TOPIC'),
     response: restResponses(
       200,
       'The partitions.',
@@ -139,6 +148,7 @@ function topicRoutes(app: FastifyInstance): void {
   const partition = {
     params: Shape.PartitionParams,
     summary: 'One partition of a topic (v3).',
+    access: needs('DESCRIBE', 'TOPIC'),
     response: restResponses(200, 'The partition.', Shape.Partition),
   };
   const path = `${TOPIC}/partitions/:partition`;
@@ -155,6 +165,7 @@ function configRoutes(app: FastifyInstance): void {
   const configs = {
     params: Shape.TopicParams,
     summary: 'The effective configs of a topic, with their sources (v3).',
+    access: needs('DESCRIBE_CONFIGS', 'TOPIC'),
     response: restResponses(
       200,
       'The configs.',
@@ -173,6 +184,7 @@ function configRoutes(app: FastifyInstance): void {
   const config = {
     params: Shape.ConfigParams,
     summary: 'One setting of a topic (v3).',
+    access: needs('DESCRIBE_CONFIGS', 'TOPIC'),
     response: restResponses(200, 'The setting.', Shape.TopicConfig),
   };
   app.get<OfConfig>(
@@ -192,6 +204,7 @@ function changeRoutes(app: FastifyInstance): void {
   const create = {
     params: Shape.ClusterParams,
     summary: 'Create a topic (v3).',
+    access: PER_ITEM,
     requestBody: { [JSON_TYPE]: Shape.NewTopic },
     response: restResponses(201, 'The topic.', Shape.Topic),
   };
@@ -214,6 +227,7 @@ function changeRoutes(app: FastifyInstance): void {
   const remove = {
     params: Shape.TopicParams,
     summary: 'Delete a topic and its records (v3).',
+    access: needs('DELETE', 'TOPIC'),
     response: restResponses(204, 'The topic was deleted.', null),
   };
   app.delete<OfTopic>(TOPIC, { schema: remove }, async ({ service, params }, reply) => {
@@ -227,6 +241,7 @@ function groupRoutes(app: FastifyInstance): void {
   const groups = {
     params: Shape.ClusterParams,
     summary: 'The consumer groups of all coordinators (v3).',
+    access: PER_ITEM,
     response: restResponses(
       200,
       'The groups.',
@@ -247,6 +262,7 @@ function groupRoutes(app: FastifyInstance): void {
   const group = {
     params: Shape.GroupParams,
     summary: 'One consumer group (v3).',
+    access: needs('DESCRIBE', 'GROUP'),
     response: restResponses(200, 'The group.', Shape.Group),
   };
   app.get<OfGroup>(GROUP, { schema: group }, ({ service, params, headers }) => {
@@ -257,6 +273,7 @@ function groupRoutes(app: FastifyInstance): void {
   const lags = {
     params: Shape.GroupParams,
     summary: 'The lag of a group in each partition with a committed offset (v3).',
+    access: needs('DESCRIBE', 'GROUP'),
     response: restResponses(200, 'The lags.', Shape.listOf('KafkaConsumerLagList', Shape.Lag)),
   };
   app.get<OfGroup>(`${GROUP}/lags`, { schema: lags }, async ({ service, params, headers }) => {
@@ -269,6 +286,7 @@ function groupRoutes(app: FastifyInstance): void {
   const lag = {
     params: Shape.LagParams,
     summary: 'The lag of a group in one partition (v3).',
+    access: needs('DESCRIBE', 'GROUP'),
     response: restResponses(200, 'The lag.', Shape.Lag),
   };
   app.get<OfLag>(`${GROUP}/lags/:name`, { schema: lag }, async ({ service, params, headers }) => {

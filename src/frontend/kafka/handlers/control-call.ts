@@ -1,6 +1,7 @@
 /** Translates the outcome of a controller call into a value or a Kafka error code. */
 import { LograftError } from '../../../base/errors.js';
 import { kafkaCode } from './error-code.js';
+import { AccessDenied } from '../../../service/access/access.js';
 
 export function onControlResult<V>(
   call: Promise<{ readonly value: V }>,
@@ -11,6 +12,7 @@ export function onControlResult<V>(
     ({ value }) => done(value),
     (error: unknown) => {
       if (!(error instanceof LograftError)) throw error;
+      if (error instanceof AccessDenied) return failed(kafkaCode(error.error), error.message);
       // An oversized request fails permanently. Any other error is a timeout: the operation may
       // still take effect, and the client retries.
       const isTooLarge = error.code === 'INVALID_REQUEST';

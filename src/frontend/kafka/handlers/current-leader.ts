@@ -7,8 +7,9 @@ import { LEADER_NONE, type LeaderEpoch, type NodeId, type TopicId } from '../../
 import { leaderSeenByClients } from '../../../control/image/leader-table.js';
 import type { PartitionError } from '../../../partition/access.js';
 import type { ShardService } from '../../../service/service.js';
+import { endpointOf } from '../../../control/image/endpoints.js';
 
-type View = Pick<ShardService, 'nodeId' | 'image' | 'leaders'>;
+type View = Pick<ShardService, 'nodeId' | 'image' | 'leaders' | 'session'>;
 
 type CurrentLeader = { readonly leaderId: NodeId; readonly leaderEpoch: LeaderEpoch };
 
@@ -39,6 +40,8 @@ export function currentLeader(
   const leaderId = leaderSeenByClients(context.image(), leaders, topicId, partition);
   const entry = leaders.get(topicId, partition);
   if (entry === undefined || leaderId === LEADER_NONE) return NO_HINT;
+  if (!endpointOf(context.image().brokers.get(leaderId), context.session.listener.name))
+    return NO_HINT;
   // A client with a stale epoch may still be connected to the leader.
   const isRefused = error !== 'FENCED_LEADER_EPOCH';
   if (isRefused && leaderId === context.nodeId) return NO_HINT;
@@ -50,6 +53,7 @@ export function nodeEndpoints(context: View, leaders: readonly NodeId[]): NodeEn
   const { brokers } = context.image();
   return [...new Set(leaders)].flatMap((nodeId) => {
     const broker = brokers.get(nodeId);
-    return broker === undefined ? [] : { nodeId, ...broker.kafka, rack: broker.rack };
+    const endpoint = broker && endpointOf(broker, context.session.listener.name);
+    return endpoint === undefined ? [] : { nodeId, ...endpoint, rack: broker?.rack ?? null };
   });
 }

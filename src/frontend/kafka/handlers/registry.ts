@@ -4,13 +4,16 @@
  */
 import { alterClientQuotasApi } from '../../../protocol/kafka/messages/alter-client-quotas.js';
 import { alterConfigsApi } from '../../../protocol/kafka/messages/alter-configs.js';
+import { alterCredentialsApi } from '../../../protocol/kafka/messages/alter-credentials.js';
 import { alterReassignmentsApi } from '../../../protocol/kafka/messages/alter-reassignments.js';
 import { alterReplicaDirsApi } from '../../../protocol/kafka/messages/alter-replica-dirs.js';
 import { apiVersionsApi } from '../../../protocol/kafka/messages/api-versions.js';
 import { consumerGroupDescribeApi } from '../../../protocol/kafka/messages/consumer-group-describe.js';
 import { consumerGroupHeartbeatApi } from '../../../protocol/kafka/messages/consumer-group-heartbeat.js';
+import { createAclsApi } from '../../../protocol/kafka/messages/create-acls.js';
 import { createPartitionsApi } from '../../../protocol/kafka/messages/create-partitions.js';
 import { createTopicsApi } from '../../../protocol/kafka/messages/create-topics.js';
+import { deleteAclsApi } from '../../../protocol/kafka/messages/delete-acls.js';
 import { deleteGroupsApi } from '../../../protocol/kafka/messages/delete-groups.js';
 import { deleteRecordsApi } from '../../../protocol/kafka/messages/delete-records.js';
 import { deleteTopicsApi } from '../../../protocol/kafka/messages/delete-topics.js';
@@ -45,6 +48,8 @@ import { offsetDeleteApi } from '../../../protocol/kafka/messages/offset-delete.
 import { offsetFetchApi } from '../../../protocol/kafka/messages/offset-fetch.js';
 import { offsetForLeaderEpochApi } from '../../../protocol/kafka/messages/offset-for-leader-epoch.js';
 import { produceApi } from '../../../protocol/kafka/messages/produce.js';
+import { saslAuthenticateApi } from '../../../protocol/kafka/messages/sasl-authenticate.js';
+import { saslHandshakeApi } from '../../../protocol/kafka/messages/sasl-handshake.js';
 import { syncGroupApi } from '../../../protocol/kafka/messages/sync-group.js';
 import { unregisterBrokerApi } from '../../../protocol/kafka/messages/unregister-broker.js';
 import { updateFeaturesApi } from '../../../protocol/kafka/messages/update-features.js';
@@ -57,6 +62,7 @@ import { writeTxnMarkersApi } from '../../../protocol/kafka/messages/write-txn-m
 import type { Api } from '../../../protocol/kafka/schema.js';
 import { alterClientQuotas } from './security/alter-client-quotas.js';
 import { alterConfigs } from './configs/alter-configs.js';
+import { alterCredentials } from './security/alter-credentials.js';
 import { alterReassignments } from './cluster/alter-reassignments.js';
 import { alterReplicaDirs } from './cluster/alter-replica-dirs.js';
 import { apiVersions } from './cluster/api-versions.js';
@@ -67,6 +73,9 @@ import { createTopics } from './topics/create-topics.js';
 import { deleteGroups } from './groups/delete-groups.js';
 import { deleteRecords } from './data/delete-records.js';
 import { deleteTopics } from './topics/delete-topics.js';
+import { awaitAcls } from './security/await-acls.js';
+import { createAcls } from './security/create-acls.js';
+import { deleteAcls } from './security/delete-acls.js';
 import { describeAcls } from './security/describe-acls.js';
 import { describeClientQuotas } from './security/describe-client-quotas.js';
 import { describeCluster } from './cluster/describe-cluster.js';
@@ -97,6 +106,7 @@ import { offsetDelete } from './groups/offset-delete.js';
 import { offsetFetch } from './groups/offset-fetch.js';
 import { offsetForLeaderEpoch } from './data/offset-for-leader-epoch.js';
 import { produce } from './data/produce.js';
+import { saslAuthenticate, saslHandshake } from './security/sasl-disabled.js';
 import { syncGroup } from './groups/sync-group.js';
 import { unregisterBroker } from './cluster/unregister-broker.js';
 import { updateFeatures } from './cluster/update-features.js';
@@ -114,13 +124,16 @@ export type AnyHandler = Handler<Api>;
 export const HANDLERS: ReadonlyMap<number, AnyHandler> = new Map([
   entry(alterClientQuotasApi, alterClientQuotas),
   entry(alterConfigsApi, alterConfigs),
+  entry(alterCredentialsApi, alterCredentials),
   entry(alterReassignmentsApi, alterReassignments),
   entry(alterReplicaDirsApi, alterReplicaDirs),
   entry(apiVersionsApi, apiVersions),
   entry(consumerGroupDescribeApi, consumerGroupDescribe),
   entry(consumerGroupHeartbeatApi, consumerGroupHeartbeat),
+  entry(createAclsApi, createAcls),
   entry(createPartitionsApi, createPartitions),
   entry(createTopicsApi, createTopics),
+  entry(deleteAclsApi, deleteAcls),
   entry(deleteGroupsApi, deleteGroups),
   entry(deleteRecordsApi, deleteRecords),
   entry(deleteTopicsApi, deleteTopics),
@@ -155,6 +168,8 @@ export const HANDLERS: ReadonlyMap<number, AnyHandler> = new Map([
   entry(offsetFetchApi, offsetFetch),
   entry(offsetForLeaderEpochApi, offsetForLeaderEpoch),
   entry(produceApi, produce),
+  entry(saslAuthenticateApi, saslAuthenticate),
+  entry(saslHandshakeApi, saslHandshake),
   entry(syncGroupApi, syncGroup),
   entry(unregisterBrokerApi, unregisterBroker),
   entry(updateFeaturesApi, updateFeatures),
@@ -168,5 +183,5 @@ export const HANDLERS: ReadonlyMap<number, AnyHandler> = new Map([
 
 /** Checks at compile time that the handler matches the API, then erases their types. */
 function entry<A extends Api>(api: A, handler: Handler<A>): [number, AnyHandler] {
-  return [api.key, handler as unknown as AnyHandler];
+  return [api.key, awaitAcls(api, handler) as unknown as AnyHandler];
 }

@@ -10,12 +10,16 @@ type Topic<P> = { readonly name: string; readonly partitions: readonly P[] };
 type Partition = { readonly partitionIndex: number };
 type PartitionResult = Partition & { readonly error: GroupError | null };
 
-/** Keeps the partitions that exist, so that the group coordinator never sees the others. */
+/**
+ * Keeps the partitions that exist, so that the group coordinator never sees the others. Topics that
+ * the service will deny are kept whole, so that the error does not reveal whether they exist.
+ */
 export function knownPartitions<P extends Partition>(
   context: ShardService,
   topics: readonly Topic<P>[],
 ): Topic<P>[] {
   const known = topics.map(({ name, partitions }) => {
+    if (!context.access.allows('READ', 'TOPIC', name)) return { name, partitions };
     const topic = context.image().topics.get(name);
     const exists = (p: P): boolean => topic?.partitions[p.partitionIndex] !== undefined;
     return { name, partitions: partitions.filter(exists) };

@@ -79,14 +79,16 @@ function waitWhileLeaderless(
 }
 
 /**
- * Like {@link whenLeadersKnown} for all current topics. Topics created during the wait are
- * omitted, because clients do not expect to see a new topic without leaders.
+ * Like {@link whenLeadersKnown} for all topics that the session may describe. Topics created during
+ * the wait are omitted, because clients do not expect to see a new topic without leaders.
  */
 export function whenAllLeadersKnown(
   context: ShardService,
   then: (topics: readonly TopicImage[]) => void,
 ): void {
-  const requested = [...context.image().topics.values()];
+  const requested = [...context.image().topics.values()].filter(({ name }) =>
+    context.access.allows('DESCRIBE', 'TOPIC', name),
+  );
   whenLeadersKnown(context, requested, () => {
     const { topicsById } = context.image();
     then(requested.flatMap(({ topicId }) => topicsById.get(topicId) ?? []));

@@ -2,7 +2,17 @@
 import { array, defineApi, int16, int32, int8, nullableString, string } from '../schema.js';
 
 /** The pattern type that matches a resource name exactly. */
-const LITERAL = 3;
+export const LITERAL = 3;
+
+export const ACL_FILTER = {
+  resourceTypeFilter: int8('0+'),
+  resourceNameFilter: nullableString('0+'),
+  patternTypeFilter: int8('1+', { default: LITERAL }),
+  principalFilter: nullableString('0+'),
+  hostFilter: nullableString('0+'),
+  operation: int8('0+'),
+  permissionType: int8('0+'),
+};
 
 export const describeAclsApi = defineApi({
   key: 29,
@@ -10,15 +20,7 @@ export const describeAclsApi = defineApi({
   advertised: '1-3',
   flexibleFrom: 2,
   isServed: true,
-  request: {
-    resourceTypeFilter: int8('0+'),
-    resourceNameFilter: nullableString('0+'),
-    patternTypeFilter: int8('1+', { default: LITERAL }),
-    principalFilter: nullableString('0+'),
-    hostFilter: nullableString('0+'),
-    operation: int8('0+'),
-    permissionType: int8('0+'),
-  },
+  request: ACL_FILTER,
   response: {
     throttleTimeMs: int32('0+', { default: 0 }),
     errorCode: int16('0+'),

@@ -7,7 +7,7 @@ export const saslAuthenticateApi = defineApi({
   name: 'SaslAuthenticate',
   advertised: '0-2',
   flexibleFrom: 2,
-  isServed: false,
+  isServed: true,
   request: {
     authBytes: bytes('0+'),
   },

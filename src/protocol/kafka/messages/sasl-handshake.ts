@@ -7,7 +7,7 @@ export const saslHandshakeApi = defineApi({
   name: 'SaslHandshake',
   advertised: '0-1',
   flexibleFrom: Infinity,
-  isServed: false,
+  isServed: true,
   request: {
     mechanism: string('0+'),
   },

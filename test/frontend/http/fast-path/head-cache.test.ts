@@ -59,7 +59,7 @@ test('the cache copies its input', () => {
 });
 
 test('a long head is not cached', () => {
-  const long = requestOf(`X-Long: ${'x'.repeat(600)}\r\n`);
+  const long = requestOf(`X-Long: ${'x'.repeat(2100)}\r\n`);
   assert.is(noted(long, 0).find(long, 0, long.length), null);
 });
 

@@ -19,6 +19,7 @@ const PLAIN = {
   accept: null,
   range: null,
   ifRange: null,
+  authorization: null,
   isKeepAlive: true,
 };
 
@@ -229,7 +230,7 @@ const OTHER_AT_LAST_BYTE: Readonly<Record<string, string>> = {
   Expect: 'GET / HTTP/1.1\r\nexpect:',
   Upgrade: 'GET / HTTP/1.1\r\nUPGRADE:',
   'Content-Encoding': 'GET / HTTP/1.1\r\nContent-Encoding:',
-  Authorization: 'GET / HTTP/1.1\r\nAuthorization:',
+  'a second Authorization': 'GET / HTTP/1.1\r\nAuthorization: a\r\nAuthorization:',
   'Proxy-Connection': 'GET / HTTP/1.1\r\nProxy-Connection:',
   'a second Host': 'GET / HTTP/1.1\r\nHost: a\r\nhost:',
   'a second Content-Length': 'GET / HTTP/1.1\r\nContent-Length: 1\r\ncontent-length:',

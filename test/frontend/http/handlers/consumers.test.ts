@@ -15,6 +15,7 @@ import type { FetchOutcome, PartitionAccess } from '#src/partition/access.js';
 import { encodeAssignment } from '#src/protocol/kafka/consumer-protocol.js';
 import { encodeBatch } from '#src/records/batch.js';
 import { waitFor } from '../../../support/wait-for.js';
+import { NO_QUOTA } from '../../../support/no-quota.js';
 
 const NEW = {
   groupId: 'g',
@@ -31,6 +32,8 @@ const TOPIC = {
   createdAt: 0,
   partitions: [{ partition: 0, replicas: [] }],
 };
+
+const ALLOW_ALL = { allows: () => true, authorize: () => true, watch: () => () => {} };
 
 type Call = { readonly method: string; readonly request: Record<string, unknown> };
 
@@ -67,7 +70,11 @@ class World {
     const context = {
       nodeId: 1,
       clock: { ...systemClock, monotonicMs: () => this.nowMs, wallMs: () => 0 },
+      quota: NO_QUOTA,
       sent: () => {},
+      ensureOffsetsTopic: async () => {},
+      session: { principal: 'User:ada' } as HttpContext['session'],
+      access: ALLOW_ALL as unknown as HttpContext['access'],
       settings: {} as HttpContext['settings'],
       image: () => {
         const topics = new Map(['t', '__consumer_offsets'].map((name) => [name, TOPIC]));
@@ -163,8 +170,11 @@ test('an idle instance expires and leaves its group', async () => {
   await used.enqueue(async () => {});
   world.nowMs = 1_000;
   consumers.expire();
-  assert.is(consumers.find('g', 'used'), used);
-  assert.is((await refusal(() => consumers.find('g', 'idle'))).code, 'UNKNOWN_CONSUMER');
+  assert.is(consumers.find(world.context, 'g', 'used'), used);
+  assert.is(
+    (await refusal(() => consumers.find(world.context, 'g', 'idle'))).code,
+    'UNKNOWN_CONSUMER',
+  );
   await waitFor('a leave', () => world.named('leave').length === 1);
   // One that is being waited for is in use however long that takes.
   const waiting = used.enqueue(() => new Promise((resolve) => setTimeout(resolve, 50)));
@@ -181,7 +191,7 @@ test('instances, and requests for one of them, are bounded', async () => {
     consumers.create(world.context, { ...NEW, name: `n${i}` });
   const full = await refusal(() => consumers.create(world.context, { ...NEW, name: null }));
   assert.equal([full.status, full.code], [503, 'TOO_MANY_CONSUMERS']);
-  const consumer = consumers.find('g', 'n0');
+  const consumer = consumers.find(world.context, 'g', 'n0');
   const ends: (() => void)[] = [];
   const work = (): Promise<void> => new Promise((resolve) => ends.push(resolve));
   const waiting = Array.from({ length: HTTP_CONSUMER_REQUESTS_MAX }, () => consumer.enqueue(work));
@@ -212,7 +222,7 @@ test('a rebalance commits only processed records', async () => {
   await waitFor('an assignment', () => consumer.assignments.length === 1);
   // Nobody else had it in between: it goes on where it was.
   assert.equal((await next()).map(offsetOf), [2]);
-  await consumers.delete('g', 'a');
+  await consumers.delete(world.context, 'g', 'a');
   assert.match(JSON.stringify(world.named('commitOffsets').at(-1)?.request), '"committedOffset":3');
 });
 

@@ -195,7 +195,7 @@ export function testClients({ door, newTopic }: Plane): void {
     assert.is((await ask(1, [99])).errorCode, ERROR.UNSUPPORTED_VERSION);
   });
 
-  test('quotas: none are listed or accepted', async () => {
+  test('quotas: none are listed, and a fractional rate is refused', async () => {
     const { connection } = door;
     const nobody = { components: [], strict: false };
     const entity = [{ entityType: 'client-id', entityName: 'greedy' }];
@@ -205,8 +205,8 @@ export function testClients({ door, newTopic }: Plane): void {
       assert.equal([told.errorCode, told.errorMessage, told.entries], [ERROR.NONE, null, []]);
       const body = { entries: [{ entity, ops }], validateOnly: false };
       const { entries } = await connection.request(alterClientQuotasApi, version, body);
-      const errorMessage = 'Quotas are not supported yet.';
-      assert.equal(entries, [{ errorCode: ERROR.UNSUPPORTED_VERSION, errorMessage, entity }]);
+      const errorMessage = 'producer_byte_rate must be a positive whole number.';
+      assert.equal(entries, [{ errorCode: ERROR.INVALID_REQUEST, errorMessage, entity }]);
     }
   });
 

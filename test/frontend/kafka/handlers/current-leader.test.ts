@@ -5,6 +5,7 @@ import { applyRecord } from '#src/control/image/image.js';
 import { LeaderTable } from '#src/control/image/leader-table.js';
 import { currentLeader, nodeEndpoints } from '#src/frontend/kafka/handlers/current-leader.js';
 import type { PartitionError } from '#src/partition/access.js';
+import type { Session } from '#src/service/session.js';
 import { idOf, imageWithBrokers, registerRecord } from '../../../control/fixtures.js';
 
 const TOPIC = idOf('topic', 1);
@@ -23,7 +24,13 @@ for (const leaderId of [-1, 1, 2, 3, 4]) {
   const inSync = [1, 2, 3];
   table.merge([{ topicId: TOPIC, partition, leaderId, leaderEpoch: EPOCH, version: 1, inSync }]);
 }
-const view = { nodeId: NODE, image: () => image, leaders: () => table };
+const sessionOn = (name: string) => ({ listener: { name } }) as Session;
+const view = {
+  nodeId: NODE,
+  session: sessionOn('kafka'),
+  image: () => image,
+  leaders: () => table,
+};
 
 type Row = readonly [why: string, error: PartitionError | null, partition: number, leader: number];
 
@@ -45,6 +52,16 @@ for (const [why, error, partition, leaderId] of ROWS) {
     assert.equal(currentLeader(view, error, TOPIC, partition), expected);
   });
 }
+
+test("a hint has the address of the client's listener, or is omitted", () => {
+  const advertised = { host: 'outside', port: 1 };
+  const listeners = [{ name: 'external', protocol: 'kafka', tls: false, advertised }];
+  const named = applyRecord(image, { kind: 'broker-listeners', nodeId: 2, listeners });
+  const external = { ...view, session: sessionOn('external'), image: () => named };
+  assert.is(currentLeader(external, 'NOT_LEADER', TOPIC, 2).leaderId, 2);
+  assert.equal(currentLeader(external, 'NOT_LEADER', TOPIC, 3), NOBODY);
+  assert.equal(nodeEndpoints(external, [2, 3]), [{ nodeId: 2, ...advertised, rack: null }]);
+});
 
 test('a topic that the image lacks', () => {
   assert.equal(currentLeader(view, 'NOT_LEADER', undefined, 2), NOBODY);

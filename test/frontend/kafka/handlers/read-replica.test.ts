@@ -68,7 +68,12 @@ test('racks are ignored below feature level 3', () => {
   const rackAt = (featureLevel: number) => {
     const image = () => ({ ...imageWithBrokers(2, String), featureLevel });
     return clientRack(
-      { nodeId: 1, settings: { isRackAware: true }, image } as unknown as ShardService,
+      {
+        nodeId: 1,
+        settings: { isRackAware: true },
+        image,
+        session: { listener: { name: 'kafka' } },
+      } as unknown as ShardService,
       '2',
     );
   };

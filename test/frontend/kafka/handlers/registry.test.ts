@@ -40,7 +40,7 @@ test('the advertised versions suit librdkafka and old clients', () => {
       assert.ok(isIn, `key ${key} version ${version}`);
     }
   }
-  const unserved = [17, 36, 71, 72, 76, 77, 78, 79, 10_000, 10_001];
+  const unserved = [71, 72, 76, 77, 78, 79, 10_000, 10_001];
   for (const key of unserved) assert.not(ranges.has(key), `key ${key}`);
 });
 
@@ -87,6 +87,8 @@ const PROVES: Readonly<Record<PartitionError, ErrorOutcome>> = {
   CONCURRENT_TRANSACTIONS: 'definite',
   TRANSACTION_ABORTABLE: 'definite',
   TRANSACTIONAL_ID_AUTHORIZATION_FAILED: 'definite',
+  TOPIC_AUTHORIZATION_FAILED: 'definite',
+  CLUSTER_AUTHORIZATION_FAILED: 'definite',
   NOT_ENOUGH_REPLICAS: 'definite',
   TIMED_OUT: 'indefinite',
   STORAGE_FULL: 'definite',

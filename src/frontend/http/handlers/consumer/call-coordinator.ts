@@ -7,7 +7,6 @@ import type { GroupError } from '../../../../groups/group-types.js';
 import type { GroupCalls } from '../../../../service/backend.js';
 import type { HttpContext } from '../context.js';
 import { Problem } from '../problem.js';
-import { ensureOffsetsTopic } from '../../../../service/internal-topics.js';
 
 /** The request was not executed: the coordinator is elsewhere or not ready. */
 const MOVED: ReadonlySet<GroupError> = new Set([
@@ -38,7 +37,7 @@ export async function callCoordinator<M extends keyof GroupCalls>(
   times: Timeouts = defaultTimeouts(context.clock.monotonicMs()),
 ): Promise<GroupCalls[M][1] | null> {
   const { timeoutMs, deadlineMs } = times;
-  await ensureOffsetsTopic(context);
+  await context.ensureOffsetsTopic();
   for (;;) {
     const response = await context.callGroup(method, request.groupId, request, timeoutMs);
     if (response !== null && !errorsOf(response).some((error) => MOVED.has(error))) return response;
@@ -66,4 +65,8 @@ export function errorsOf(response: GroupCalls[keyof GroupCalls][1]): GroupError[
 
 export function noCoordinator(groupId: string): Problem {
   return new Problem(503, 'NO_COORDINATOR', `the coordinator of group ${groupId} is unavailable`);
+}
+
+export function groupProblem(error: GroupError, text: string): Problem {
+  return new Problem(error.endsWith('_AUTHORIZATION_FAILED') ? 403 : 409, error, text);
 }

@@ -27,8 +27,8 @@ import {
 import { Membership } from './membership.js';
 import { OffsetOrigins } from './offset-origins.js';
 import {
+  checkPartitions,
   isSameOwned,
-  mustExist,
   type Owned,
   ownedKey,
   type OwnedMap,
@@ -44,6 +44,7 @@ import {
   watchForRecords,
 } from './reader.js';
 import { createSubscription, type Subscription, type SubscriptionRequest } from './subscription.js';
+import { mustBeAllowed } from '../permissions.js';
 
 export type ConsumerOptions = ReadOptions & {
   readonly instanceId: string;
@@ -64,7 +65,8 @@ const NOTHING: OwnedMap = new Map();
 
 export class Consumer {
   readonly options: ConsumerOptions;
-  readonly #context: HttpContext;
+  /** That of the latest request, because ACLs can depend on the client's address. */
+  #context: HttpContext;
   readonly #closed = new AbortController();
   readonly #origins = new OffsetOrigins();
   #membership: Membership | null = null;
@@ -90,7 +92,7 @@ export class Consumer {
   }
 
   /** Runs `work` after all earlier requests have completed. Throws Problem 429. */
-  async enqueue<T>(work: () => Promise<T>): Promise<T> {
+  async enqueue<T>(work: () => Promise<T>, context = this.#context): Promise<T> {
     if (this.#waiting >= HTTP_CONSUMER_REQUESTS_MAX) {
       const text = `${this.#waiting} requests are already queued for this consumer`;
       throw new Problem(429, 'TOO_MANY_REQUESTS', text);
@@ -99,6 +101,7 @@ export class Consumer {
     const before = this.#queue;
     const done = (async () => {
       await before;
+      this.#context = context;
       return work();
     })();
     this.#queue = done.catch(() => {
@@ -161,7 +164,7 @@ export class Consumer {
     if (partitions.length > HTTP_CONSUMER_PARTITIONS_MAX) {
       throw badRequest(`more than ${HTTP_CONSUMER_PARTITIONS_MAX} partitions`);
     }
-    mustExist(this.#context, partitions);
+    checkPartitions(this.#context, 'READ', partitions);
     this.#isAssigned = true;
     this.#partitions = partitions;
     this.#setOwned(ownedOf(this.#context, partitions, this.#owned ?? NOTHING));
@@ -194,7 +197,7 @@ export class Consumer {
 
   /** Commits `offsets`, or the current positions if null. Throws Problem. */
   async commit(offsets: readonly TopicPartitionOffset[] | null): Promise<void> {
-    if (offsets !== null) mustExist(this.#context, offsets);
+    if (offsets !== null) checkPartitions(this.#context, 'READ', offsets);
     const explicit = offsets?.map((one) => ({
       ...one,
       identity: this.#origins.get(one) ?? identityOf(topicNamed(this.#context, one.topic)),
@@ -206,7 +209,7 @@ export class Consumer {
 
   /** The committed offsets of `partitions`, or of all assigned partitions if null. */
   async committed(partitions: readonly TopicPartition[] | null): Promise<Committed[]> {
-    if (partitions !== null) mustExist(this.#context, partitions);
+    if (partitions !== null) checkPartitions(this.#context, 'DESCRIBE', partitions);
     const wanted = partitions ?? (await this.#assigned());
     return [...(await committedOffsets(this.#context, this.options.groupId, wanted)).values()];
   }
@@ -222,6 +225,7 @@ export class Consumer {
 
   async seekTo(kind: 'earliest' | 'latest', partitions: readonly TopicPartition[]): Promise<void> {
     const { isReadCommitted } = this.options;
+    checkPartitions(this.#context, 'DESCRIBE', partitions);
     const offsets: TopicPartitionOffset[] = [];
     for (const { topic, partition } of partitions) {
       const group = partitionOf(topicNamed(this.#context, topic), partition);
@@ -243,10 +247,18 @@ export class Consumer {
     return this.#membership?.identity ?? NO_MEMBER;
   }
 
+  /** The topics that the client chose. Without permission for one of them, reads fail. */
+  get #chosenTopics(): ReadonlySet<string> {
+    return new Set(this.#subscription?.topics ?? this.#partitions.map(({ topic }) => topic));
+  }
+
   #mustRead(): void {
     if (this.#membership === null && !this.#isAssigned) {
       throw new Problem(409, 'NOT_SUBSCRIBED', 'subscribe to topics or assign partitions first');
     }
+    const { access } = this.#context;
+    mustBeAllowed(access, 'READ', 'GROUP', this.options.groupId);
+    for (const topic of this.#chosenTopics) mustBeAllowed(access, 'READ', 'TOPIC', topic);
     if (this.#membership?.failure) throw this.#membership.failure;
   }
 
@@ -274,7 +286,7 @@ export class Consumer {
     return texts;
   }
 
-  /** Waits for new records, an assignment change, the deadline or a client disconnect. */
+  /** Waits for new records, an assignment or ACL change, the deadline or a client disconnect. */
   #waitForChange(owned: OwnedMap, deadlineMs: MonotonicMs, gone: AbortSignal): Promise<void> {
     return new Promise((resolve) => {
       let isWoken = false;
@@ -283,6 +295,7 @@ export class Consumer {
         this.#wakers.delete(wake);
         gone.removeEventListener('abort', end);
         watch.cancel();
+        cancelAclWatch();
         resolve();
       };
       const wake = (): void => {
@@ -294,6 +307,7 @@ export class Consumer {
       this.#wakers.add(wake);
       gone.addEventListener('abort', end);
       const watch = watchForRecords(this.#context, owned, this.options, wake);
+      const cancelAclWatch = this.#context.access.watch(wake);
       const leftMs = Math.max(0, deadlineMs - this.#context.clock.monotonicMs());
       const timer = setTimeout(end, Math.min(leftMs, watch.withinMs, TOPIC_CHECK_MS));
     });
@@ -315,7 +329,12 @@ export class Consumer {
   /** Drops the partitions of deleted topics. Those of a re-created topic have no position yet. */
   #refreshOwned(): OwnedMap {
     if (this.#owned === null) return NOTHING;
-    const owned = ownedOf(this.#context, this.#partitions, this.#owned);
+    // The group may have assigned a forbidden topic, such as one that has just left the pattern.
+    const chosen = this.#chosenTopics;
+    const partitions = this.#partitions.filter(
+      ({ topic }) => chosen.has(topic) || this.#context.access.allows('READ', 'TOPIC', topic),
+    );
+    const owned = ownedOf(this.#context, partitions, this.#owned);
     if (!isSameOwned(owned, this.#owned)) this.#setOwned(owned);
     return this.#owned;
   }

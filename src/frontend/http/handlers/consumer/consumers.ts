@@ -1,6 +1,7 @@
 /**
  * The registry of this node's consumer instances. An instance exists only on the node that created
- * it, and ends when it is deleted, when it has been idle too long, or when the node stops.
+ * it, and ends when it is deleted, when it has been idle too long, or when the node stops. Each
+ * principal has its own instance names, and cannot see or use those of another.
  */
 import { HTTP_CONSUMER_IDLE_MS, HTTP_CONSUMERS_MAX } from '../../../../base/limits.js';
 import type { HttpContext } from '../context.js';
@@ -33,7 +34,7 @@ export class Consumers {
   create(context: HttpContext, { name, ...options }: NewConsumer): Consumer {
     const { groupId } = options;
     const instanceId = name ?? `rest-consumer-${context.nodeId}-${randomUuid()}`;
-    const key = keyOf(groupId, instanceId);
+    const key = keyOf(context, groupId, instanceId);
     if (this.#consumers.has(key)) {
       const text = `group ${groupId} already has a consumer ${instanceId} on this node`;
       throw new Problem(409, 'CONSUMER_EXISTS', text);
@@ -48,19 +49,20 @@ export class Consumers {
   }
 
   /** Throws Problem 404. */
-  find(groupId: string, instanceId: string): Consumer {
-    const consumer = this.#consumers.get(keyOf(groupId, instanceId));
+  find(context: HttpContext, groupId: string, instanceId: string): Consumer {
+    const consumer = this.#consumers.get(keyOf(context, groupId, instanceId));
     if (consumer !== undefined) return consumer;
     const text =
       `group ${groupId} has no consumer ${instanceId} on this node: an instance exists only ` +
-      'on the node that created it (its base_uri), and expires after five idle minutes';
+      'for its creator, on the node that created it (its base_uri), ' +
+      'and expires after five idle minutes';
     throw new Problem(404, 'UNKNOWN_CONSUMER', text);
   }
 
   /** Throws Problem 404. */
-  async delete(groupId: string, instanceId: string): Promise<void> {
-    const consumer = this.find(groupId, instanceId);
-    this.#consumers.delete(keyOf(groupId, instanceId));
+  async delete(context: HttpContext, groupId: string, instanceId: string): Promise<void> {
+    const consumer = this.find(context, groupId, instanceId);
+    this.#consumers.delete(keyOf(context, groupId, instanceId));
     await consumer.close(true);
   }
 
@@ -88,6 +90,6 @@ export class Consumers {
   }
 }
 
-function keyOf(groupId: string, instanceId: string): string {
-  return JSON.stringify([groupId, instanceId]);
+function keyOf({ session }: HttpContext, groupId: string, instanceId: string): string {
+  return JSON.stringify([session.principal, groupId, instanceId]);
 }

@@ -3,7 +3,13 @@ import type { Offset } from '../../../../base/units.js';
 import { isTopicDeleted } from '../../../../groups/offsets/topic-identity.js';
 import type { HttpContext } from '../context.js';
 import { Problem } from '../problem.js';
-import { callCoordinator, errorsOf, REJOIN_ERRORS, noCoordinator } from './call-coordinator.js';
+import {
+  callCoordinator,
+  errorsOf,
+  groupProblem,
+  REJOIN_ERRORS,
+  noCoordinator,
+} from './call-coordinator.js';
 import type { Identity } from './membership.js';
 import {
   byTopic,
@@ -51,7 +57,7 @@ export async function commitOffsets(
   const [error] = errorsOf(response);
   if (error === undefined) return;
   if (!REJOIN_ERRORS.has(error)) {
-    throw new Problem(409, error, `the offset commit failed: ${error}`);
+    throw groupProblem(error, `the offset commit failed: ${error}`);
   }
   const text = 'the group has rebalanced: the partitions may now belong to another consumer';
   throw new Problem(409, 'REBALANCED', `${text} (${error})`);
@@ -102,7 +108,7 @@ async function fetchOffsets(
   if (response === null) throw noCoordinator(groupId);
   const error = errorsOf(response).find((name) => name !== 'UNSTABLE_OFFSET_COMMIT');
   if (error !== undefined)
-    throw new Problem(409, error, `cannot fetch the offsets of group ${groupId}: ${error}`);
+    throw groupProblem(error, `cannot fetch the offsets of group ${groupId}: ${error}`);
   return response.topics.flatMap(({ name: topic, partitions: results }) =>
     results.map(({ partitionIndex: partition, committedOffset: offset, metadata, error }) => {
       return { topic, partition, offset, metadata, error };

@@ -19,7 +19,7 @@ import {
 import type { GroupCalls } from '../../../../service/backend.js';
 import type { HttpContext } from '../context.js';
 import { Problem } from '../problem.js';
-import { callCoordinator, REJOIN_ERRORS } from './call-coordinator.js';
+import { callCoordinator, groupProblem, REJOIN_ERRORS } from './call-coordinator.js';
 import type { Subscription } from './subscription.js';
 
 /** If this node fails, the group evicts its instances after this time. */
@@ -161,9 +161,14 @@ export class Membership {
     }));
   }
 
+  /** Other members name these topics, so the assignment must not reveal a hidden one to them. */
   #partitionCounts(names: Iterable<string>): Map<string, number> {
-    const { topics } = this.#options.context.image();
-    return new Map(Array.from(names, (name) => [name, topics.get(name)?.partitions.length ?? 0]));
+    const { context } = this.#options;
+    const countOf = (name: string): number => {
+      if (!context.access.allows('DESCRIBE', 'TOPIC', name)) return 0;
+      return context.image().topics.get(name)?.partitions.length ?? 0;
+    };
+    return new Map(Array.from(names, (name) => [name, countOf(name)]));
   }
 
   /** In the classic protocol the members, not the coordinator, react to topic changes. */
@@ -181,7 +186,7 @@ export class Membership {
     if (error === 'UNKNOWN_MEMBER_ID') this.#memberId = '';
     if (!REJOIN_ERRORS.has(error)) {
       const text = `group ${this.#options.groupId} rejected this consumer: ${error}`;
-      this.failure = new Problem(409, error, text);
+      this.failure = groupProblem(error, text);
     }
     return null;
   }

@@ -4,6 +4,7 @@ import type { Offset } from '../../../../base/units.js';
 import { identityOf, type TopicIdentity } from '../../../../groups/offsets/topic-identity.js';
 import type { HttpContext } from '../context.js';
 import { partitionOf, topicNamed } from '../topics.js';
+import { mustBeAllowed } from '../permissions.js';
 
 export type TopicPartition = { readonly topic: string; readonly partition: number };
 export type TopicPartitionOffset = TopicPartition & { readonly offset: Offset };
@@ -52,8 +53,13 @@ export function isSameOwned(a: OwnedMap, b: OwnedMap): boolean {
   return a.size === b.size && [...a].every(([key, owned]) => b.get(key) === owned);
 }
 
-/** Throws Problem 404. */
-export function mustExist(context: HttpContext, partitions: readonly TopicPartition[]): void {
+/** Throws Problem 403 or, only if all topics are permitted, 404. */
+export function checkPartitions(
+  context: HttpContext,
+  operation: 'READ' | 'DESCRIBE',
+  partitions: readonly TopicPartition[],
+): void {
+  for (const { topic } of partitions) mustBeAllowed(context.access, operation, 'TOPIC', topic);
   for (const { topic, partition } of partitions) partitionOf(topicNamed(context, topic), partition);
 }
 

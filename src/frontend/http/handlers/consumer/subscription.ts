@@ -1,5 +1,5 @@
 /**
- * The topics that a consumer instance subscribes to: a fixed list, or all that match a pattern.
+ * The subscribed topics of a consumer instance: a list, or the readable ones matching a pattern.
  * Patterns come from clients and run on the main thread, so they use RE2, which matches in linear
  * time, and a scan of many topics yields to the event loop.
  */
@@ -10,6 +10,7 @@ import type { Offset } from '../../../../base/units.js';
 import type { HttpContext } from '../context.js';
 import { badRequest, Problem } from '../problem.js';
 import { topicNamed } from '../topics.js';
+import { mustBeAllowed } from '../permissions.js';
 
 const SCAN_SLICE_MS = 5;
 
@@ -35,13 +36,14 @@ export async function createSubscription(
   if (request.length > HTTP_CONSUMER_PARTITIONS_MAX) {
     throw badRequest(`more than ${HTTP_CONSUMER_PARTITIONS_MAX} topics`);
   }
+  for (const topic of request) mustBeAllowed(context.access, 'READ', 'TOPIC', topic);
   for (const topic of request) topicNamed(context, topic);
   return { topics: [...new Set(request)] };
 }
 
 /** As in Kafka's Java consumer, the whole name must match and internal topics are excluded. */
 class PatternSubscription implements Subscription {
-  topics: readonly string[] = [];
+  #matched: readonly string[] = [];
   readonly #context: HttpContext;
   readonly #pattern: RE2JS;
   /** Topics created below this metadata offset have been matched already. */
@@ -52,11 +54,15 @@ class PatternSubscription implements Subscription {
     this.#pattern = pattern;
   }
 
+  get topics(): readonly string[] {
+    return this.#matched.filter((name) => this.#context.access.allows('READ', 'TOPIC', name));
+  }
+
   async refresh(): Promise<void> {
     const { clock } = this.#context;
     const { topics, appliedOffset } = this.#context.image();
     if (appliedOffset === this.#scannedOffset) return;
-    const matched = new Set(this.topics.filter((name) => topics.has(name)));
+    const matched = new Set(this.#matched.filter((name) => topics.has(name)));
     let sliceStartMs = clock.monotonicMs();
     for (const { name, isInternal, createdAt } of topics.values()) {
       if (isInternal || createdAt < this.#scannedOffset) continue;
@@ -65,7 +71,7 @@ class PatternSubscription implements Subscription {
       await setImmediate();
       sliceStartMs = clock.monotonicMs();
     }
-    this.topics = [...matched].sort();
+    this.#matched = [...matched].sort();
     this.#scannedOffset = appliedOffset;
   }
 }

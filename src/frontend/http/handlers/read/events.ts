@@ -33,6 +33,7 @@ export async function* recordsFrom(
   const { topic, group, isReadCommitted } = source;
   let offset = source.from;
   let hasBegun = false;
+  await context.quota.wait('fetch', gone);
   while (!gone.aborted) {
     const query: ReadQuery = {
       offset,
@@ -46,6 +47,7 @@ export async function* recordsFrom(
         hasBegun = true;
         offset = page.nextOffset;
         yield page;
+        await context.quota.wait('fetch', gone);
       }
     } catch (error) {
       if (!hasBegun || !(error instanceof Problem) || error.status !== 503) throw error;

@@ -14,7 +14,7 @@ import type {
 import type { HttpContext } from '../context.js';
 import { retryOnLeaderChange } from '../../../../service/leader-retry.js';
 import { outOfRange, partitionProblem } from '../problem.js';
-import type { PartitionReader } from '../../../../service/service.js';
+import type { PartitionReader } from '../../../../service/access/partition-rules.js';
 
 export type StartOffset = Offset | 'earliest' | 'latest';
 
@@ -64,7 +64,7 @@ export async function fetchFrom(
   const outcome = await retryOnLeaderChange<FetchOutcome>(context, deadlineMs, (done) => {
     const request = {
       offset,
-      maxBytes: FETCH_BYTES_MAX,
+      maxBytes: context.quota.fetchBytesMax(FETCH_BYTES_MAX),
       isFirst: true,
       currentLeaderEpoch: -1,
       isReadCommitted,

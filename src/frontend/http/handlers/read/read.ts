@@ -74,7 +74,8 @@ export async function* readPages(
       const count = page.records.length;
       const graceMs = fetchedFrom < from && from < end ? SKIP_MS_MAX : 0;
       if (count === 0 && !gone.aborted && clock.monotonicMs() < deadlineMs + graceMs) break;
-      if (count > 0) context.sent(group.topicId, hasYielded ? 0 : bytes.length, count);
+      const pageBytes = page.records.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+      if (count > 0) context.sent(group.topicId, hasYielded ? 0 : bytes.length, count, pageBytes);
       hasYielded = true;
       yield { highWatermark, lastStableOffset, logStartOffset, ...page };
     }

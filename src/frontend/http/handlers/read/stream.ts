@@ -77,6 +77,8 @@ export async function* streamPieces(
   let offset = firstOffset;
   while (!gone.aborted) {
     if (!isFollowing && offset >= nextOffset) return;
+    await context.quota.wait('fetch', gone);
+    if (gone.aborted) return;
     const outcome = await fetchFrom(context, group, { offset, isReadCommitted });
     const { data, aborted } = outcome;
     if (isSized(query) && outcome.prefixFingerprint !== fingerprintAt(extent, offset)) {

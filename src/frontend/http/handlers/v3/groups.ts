@@ -22,7 +22,10 @@ export type Group = Awaited<ReturnType<typeof describeGroupV3>>;
 export async function listGroupsV3(context: HttpContext, clusterId: string) {
   const listed = await context.listGroups();
   if (listed === null) throw new Problem(503, 'NO_COORDINATOR', 'a coordinator is unavailable');
-  const ids = listed.map(({ groupId }) => groupId).sort();
+  const ids = listed
+    .map(({ groupId }) => groupId)
+    .filter((groupId) => context.access.allows('DESCRIBE', 'GROUP', groupId))
+    .sort();
   const groups = await mapInChunks(ids, (groupId) => describe(context, groupId));
   return groups
     .filter(({ groupState }) => groupState !== 'Dead')

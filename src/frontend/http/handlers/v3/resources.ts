@@ -6,6 +6,7 @@ import { leaderSeenByClients } from '../../../../control/image/leader-table.js';
 import type { BrokerImage, TopicImage } from '../../../../control/image/image.js';
 import type { HttpContext } from '../context.js';
 import { Problem } from '../problem.js';
+import { primaryListener } from '../../../../config/listeners.js';
 
 export type Link = { readonly related: string };
 export type Resource<K extends string> = {
@@ -80,7 +81,11 @@ export function describeCluster(context: HttpContext, clusterId: string) {
 }
 
 export function describeBroker(context: HttpContext, clusterId: string, broker: BrokerImage) {
-  const { nodeId, kafka, rack } = broker;
+  const { nodeId, rack, listeners = [] } = broker;
+  // A Kafka listener on the same host as this HTTP listener is on the client's network.
+  const http = listeners.find(({ name }) => name === context.session.listener.name);
+  const nearby = listeners.filter(({ advertised }) => advertised.host === http?.advertised.host);
+  const kafka = primaryListener(nearby, 'kafka')?.advertised ?? broker.kafka;
   return {
     ...resource(context, clusterId, 'KafkaBroker', ['brokers', nodeId]),
     cluster_id: clusterId,

@@ -2,12 +2,11 @@
 import { resolve } from 'node:path';
 import { LograftError } from '../../../../base/errors.js';
 import { holdersOf } from '../../../../control/image/moves.js';
-import type { ErrorName } from '../../../../protocol/kafka/errors.js';
 import type {
   AlterReplicaDirsRequest,
   alterReplicaDirsApi,
 } from '../../../../protocol/kafka/messages/alter-replica-dirs.js';
-import { codeOf, kafkaCode } from '../error-code.js';
+import { codeOf, CLUSTER_DENIED, kafkaCode } from '../error-code.js';
 import { unknownPartition } from '../topic-lookup.js';
 import type { Handler } from '../../handler.js';
 import type { ShardService } from '../../../../service/service.js';
@@ -18,29 +17,40 @@ export const alterReplicaDirs: Handler<typeof alterReplicaDirsApi> = (
   _info,
   respond,
 ) => {
-  const reply = (codeIn: (path: string) => ErrorName): void =>
-    respond({ results: resultsOf(context, dirs, codeIn) });
+  if (!context.access.authorize('ALTER', 'CLUSTER')) {
+    return respond({ results: resultsOf(dirs, () => CLUSTER_DENIED.errorCode) });
+  }
+  const reply = (codeIn: (path: string) => number): void =>
+    respond({
+      results: resultsOf(
+        dirs,
+        (path, name, index) => codeOfReplica(context, name, index) ?? codeIn(path),
+      ),
+    });
   context.logDir().then(
-    (own) => reply((path) => (resolve(path) === own.path ? 'NONE' : 'LOG_DIR_NOT_FOUND')),
+    (own) => {
+      const ownPaths = new Set(
+        dirs.map(({ path }) => path).filter((path) => resolve(path) === own.path),
+      );
+      reply((path) => kafkaCode(ownPaths.has(path) ? 'NONE' : 'LOG_DIR_NOT_FOUND'));
+    },
     (error: unknown) => {
       if (!(error instanceof LograftError)) throw error;
-      reply(() => 'KAFKA_STORAGE_ERROR');
+      reply(() => kafkaCode('KAFKA_STORAGE_ERROR'));
     },
   );
 };
 
 /** One result per partition. If a partition is repeated, the last entry wins, as in Kafka. */
 function resultsOf(
-  context: ShardService,
   dirs: AlterReplicaDirsRequest['dirs'],
-  codeIn: (path: string) => ErrorName,
+  codeFor: (path: string, topic: string, partition: number) => number,
 ) {
   const topics = new Map<string, Map<number, number>>();
   for (const { path, topics: moved } of dirs) {
-    const code = kafkaCode(codeIn(path));
     for (const { name, partitions } of moved) {
       const codes = topics.get(name) ?? new Map<number, number>();
-      for (const index of partitions) codes.set(index, codeOfReplica(context, name, index) ?? code);
+      for (const index of partitions) codes.set(index, codeFor(path, name, index));
       topics.set(name, codes);
     }
   }

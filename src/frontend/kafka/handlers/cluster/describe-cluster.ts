@@ -1,9 +1,10 @@
 /** DescribeCluster: the brokers and the controller. */
 import { liveBrokers } from '../../../../control/image/image.js';
 import type { describeClusterApi } from '../../../../protocol/kafka/messages/describe-cluster.js';
-import { authorizedOperations } from '../security/authorized-operations.js';
+import { clusterOperations } from '../security/authorized-operations.js';
 import { kafkaCode } from '../error-code.js';
 import type { Handler } from '../../handler.js';
+import { onListener } from '../../../../control/image/endpoints.js';
 
 export const describeCluster: Handler<typeof describeClusterApi> = (
   context,
@@ -20,11 +21,13 @@ export const describeCluster: Handler<typeof describeClusterApi> = (
     errorMessage: null,
     clusterId: image.clusterId ?? '',
     controllerId: context.controllerId(),
-    brokers: brokers.map(({ nodeId, kafka, rack, isFenced }) => {
-      return { brokerId: nodeId, ...kafka, rack, isFenced };
-    }),
-    clusterAuthorizedOperations: authorizedOperations(
-      'cluster',
+    brokers: onListener(brokers, context.session.listener.name).map(
+      ({ nodeId, kafka, rack, isFenced }) => {
+        return { brokerId: nodeId, ...kafka, rack, isFenced };
+      },
+    ),
+    clusterAuthorizedOperations: clusterOperations(
+      context,
       request.includeClusterAuthorizedOperations,
     ),
   });

@@ -6,7 +6,7 @@ import type {
   describeLogDirsApi,
 } from '../../../../protocol/kafka/messages/describe-log-dirs.js';
 import type { LogDir } from '../../../../service/backend.js';
-import { kafkaCode } from '../error-code.js';
+import { CLUSTER_DENIED, kafkaCode } from '../error-code.js';
 import type { Handler } from '../../handler.js';
 
 type Result = DescribeLogDirsResponse['results'][number];
@@ -18,6 +18,9 @@ export const describeLogDirs: Handler<typeof describeLogDirsApi> = (
   _info,
   respond,
 ) => {
+  if (!context.access.authorize('DESCRIBE', 'CLUSTER')) {
+    return respond({ ...CLUSTER_DENIED, results: [] });
+  }
   context.logDir().then(
     ({ path, totalBytes, usableBytes, replicas }) => {
       const topics = topicsOf(replicas.filter(wanted(request.topics)));

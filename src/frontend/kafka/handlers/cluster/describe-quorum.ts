@@ -10,7 +10,7 @@ import type {
   describeQuorumApi,
 } from '../../../../protocol/kafka/messages/describe-quorum.js';
 import { onControlResult } from '../control-call.js';
-import { kafkaCode } from '../error-code.js';
+import { CLUSTER_DENIED, kafkaCode } from '../error-code.js';
 import { distinctPartitions } from '../../../../service/gather.js';
 import type { Handler } from '../../handler.js';
 
@@ -28,6 +28,9 @@ export const describeQuorum: Handler<typeof describeQuorumApi> = (
   _info,
   respond,
 ) => {
+  if (!context.access.authorize('DESCRIBE', 'CLUSTER')) {
+    return respond({ ...CLUSTER_DENIED, topics: [] });
+  }
   const requested = distinctPartitions(
     request.topics.map(({ topicName, partitions }) => [
       topicName,

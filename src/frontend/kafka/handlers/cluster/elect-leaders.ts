@@ -12,7 +12,7 @@ import type {
 } from '../../../../protocol/kafka/messages/elect-leaders.js';
 import type { ErrorName } from '../../../../protocol/kafka/errors.js';
 import { clientWaitMs } from '../client-wait.js';
-import { codeOf, kafkaCode } from '../error-code.js';
+import { codeOf, CLUSTER_DENIED, kafkaCode } from '../error-code.js';
 import { distinctPartitions, gatherPartitions } from '../../../../service/gather.js';
 import { unknownPartition } from '../topic-lookup.js';
 import type { Handler } from '../../handler.js';
@@ -32,6 +32,9 @@ export const electLeaders: Handler<typeof electLeadersApi> = (
   _info,
   respond,
 ) => {
+  if (!context.access.authorize('ALTER', 'CLUSTER')) {
+    return respond({ ...CLUSTER_DENIED, replicaElectionResults: denied(topicPartitions) });
+  }
   const reply = (name: ErrorName, results: Results): void =>
     respond({ errorCode: kafkaCode(name), replicaElectionResults: results });
   if (electionType !== PREFERRED && electionType !== UNCLEAN) return reply('INVALID_REQUEST', []);
@@ -56,6 +59,14 @@ export const electLeaders: Handler<typeof electLeadersApi> = (
     },
   );
 };
+
+/** Version 0 has no top-level error. */
+function denied(requested: ElectLeadersRequest['topicPartitions']): Results {
+  return (requested ?? []).map(({ topic, partitions }) => ({
+    topic,
+    partitionResult: partitions.map((partitionId) => ({ ...CLUSTER_DENIED, partitionId })),
+  }));
+}
 
 function topicsOf(context: ShardService, requested: ElectLeadersRequest['topicPartitions']) {
   if (requested !== null) {

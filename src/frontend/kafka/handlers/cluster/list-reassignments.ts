@@ -5,7 +5,7 @@ import type {
   ListReassignmentsResponse,
   listReassignmentsApi,
 } from '../../../../protocol/kafka/messages/list-reassignments.js';
-import { kafkaCode } from '../error-code.js';
+import { CLUSTER_DENIED, kafkaCode } from '../error-code.js';
 import type { Handler } from '../../handler.js';
 
 type TopicResponse = ListReassignmentsResponse['topics'][number];
@@ -16,6 +16,9 @@ export const listReassignments: Handler<typeof listReassignmentsApi> = (
   _info,
   respond,
 ) => {
+  if (!context.access.authorize('DESCRIBE', 'CLUSTER')) {
+    return respond({ ...CLUSTER_DENIED, topics: [] });
+  }
   const { topics } = context.image();
   const requested =
     request.topics === null

@@ -4,6 +4,7 @@ import type { lograftAdminApi } from '../../../../protocol/kafka/messages/lograf
 import type { lograftStatusApi } from '../../../../protocol/kafka/messages/lograft-status.js';
 import { kafkaCode } from '../error-code.js';
 import type { Handler } from '../../handler.js';
+import { AccessDenied } from '../../../../service/access/access.js';
 
 export const lograftStatus: Handler<typeof lograftStatusApi> = (context, _r, _info, respond) => {
   context.status().then(
@@ -41,7 +42,7 @@ function isCommand(text: string): boolean {
 function failure(error: unknown): { errorCode: number; json: string } {
   if (!(error instanceof LograftError)) throw error;
   return {
-    errorCode: kafkaCode('INVALID_REQUEST'),
+    errorCode: kafkaCode(error instanceof AccessDenied ? error.error : 'INVALID_REQUEST'),
     json: JSON.stringify({ code: error.code, message: error.message, hint: error.hint ?? null }),
   };
 }

@@ -4,7 +4,7 @@
  */
 import type { updateFeaturesApi } from '../../../../protocol/kafka/messages/update-features.js';
 import { finalizedFeatures } from './api-versions.js';
-import { kafkaCode } from '../error-code.js';
+import { CLUSTER_DENIED, kafkaCode } from '../error-code.js';
 import type { Handler } from '../../handler.js';
 
 export const updateFeatures: Handler<typeof updateFeaturesApi> = (
@@ -13,6 +13,9 @@ export const updateFeatures: Handler<typeof updateFeaturesApi> = (
   _info,
   respond,
 ) => {
+  if (!context.access.authorize('ALTER', 'CLUSTER')) {
+    return respond(CLUSTER_DENIED);
+  }
   const features = finalizedFeatures(context.image().featureLevel);
   const levels = new Map(features.map(({ name, maxVersionLevel }) => [name, maxVersionLevel]));
   const refused = featureUpdates.find(

@@ -21,6 +21,12 @@ import type { ShardService } from '../../../../service/service.js';
 type Resource = DescribeConfigsRequest['resources'][number];
 type Result = DescribeConfigsResponse['results'][number];
 
+/** The configs of all other types belong to the cluster. */
+const NAMED_RESOURCES = new Map<number, 'TOPIC' | 'GROUP'>([
+  [RESOURCE_TOPIC, 'TOPIC'],
+  [RESOURCE_GROUP, 'GROUP'],
+]);
+
 export const describeConfigs: Handler<typeof describeConfigsApi> = (
   context,
   request,
@@ -29,7 +35,7 @@ export const describeConfigs: Handler<typeof describeConfigsApi> = (
 ) => {
   const results = distinct(request.resources).map((resource): Result => {
     const { resourceType, resourceName } = resource;
-    const found = entriesOf(context, resource);
+    const found = denialOf(context, resource) ?? entriesOf(context, resource);
     if ('error' in found) {
       const { error: errorMessage, code } = found;
       return { errorCode: code, errorMessage, resourceType, resourceName, configs: [] };
@@ -72,6 +78,19 @@ function distinct(resources: readonly Resource[]): Resource[] {
 }
 
 type Found = { entries: readonly ConfigEntry[] } | { error: string | null; code: number };
+
+function denialOf(
+  { access }: ShardService,
+  { resourceType, resourceName }: Resource,
+): Found | null {
+  const type = NAMED_RESOURCES.get(resourceType);
+  const isAllowed =
+    type === undefined
+      ? access.authorize('DESCRIBE_CONFIGS', 'CLUSTER')
+      : access.authorize('DESCRIBE_CONFIGS', type, resourceName);
+  if (isAllowed) return null;
+  return { error: null, code: kafkaCode(`${type ?? 'CLUSTER'}_AUTHORIZATION_FAILED`) };
+}
 
 function entriesOf(context: ShardService, resource: Resource): Found {
   const { resourceType, resourceName, configurationKeys } = resource;

@@ -4,7 +4,7 @@ import {
   type listConfigResourcesApi,
   RESOURCE_CLIENT_METRICS,
 } from '../../../../protocol/kafka/messages/list-config-resources.js';
-import { kafkaCode } from '../error-code.js';
+import { CLUSTER_DENIED, kafkaCode } from '../error-code.js';
 import { RESOURCE_BROKER, RESOURCE_GROUP, RESOURCE_TOPIC } from './config-codes.js';
 import type { Handler } from '../../handler.js';
 import type { ShardService } from '../../../../service/service.js';
@@ -27,6 +27,9 @@ export const listConfigResources: Handler<typeof listConfigResourcesApi> = (
   { apiVersion },
   respond,
 ) => {
+  if (!context.access.authorize('DESCRIBE_CONFIGS', 'CLUSTER')) {
+    return respond({ ...CLUSTER_DENIED, configResources: [] });
+  }
   const requested = apiVersion === 0 ? [RESOURCE_CLIENT_METRICS] : resourceTypes;
   if (requested.some((type) => !KNOWN_TYPES.includes(type))) {
     respond({ errorCode: kafkaCode('UNSUPPORTED_VERSION'), configResources: [] });

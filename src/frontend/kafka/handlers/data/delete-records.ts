@@ -5,7 +5,7 @@ import type {
   deleteRecordsApi,
 } from '../../../../protocol/kafka/messages/delete-records.js';
 import { clientWaitMs } from '../client-wait.js';
-import { codeOf, kafkaCode } from '../error-code.js';
+import { codeOf, kafkaCode, TOPIC_DENIED } from '../error-code.js';
 import { gatherPartitions } from '../../../../service/gather.js';
 import { unknownPartition } from '../topic-lookup.js';
 import type { Handler } from '../../handler.js';
@@ -41,6 +41,9 @@ function deleteOne(
   timeoutMs: number,
   done: (response: PartitionResponse) => void,
 ): void {
+  if (!context.access.authorize('DELETE', 'TOPIC', name)) {
+    return done({ ...TOPIC_DENIED, partitionIndex, lowWatermark: -1 });
+  }
   const topic = context.image().topics.get(name);
   const refuse = (errorCode: number): void => done({ partitionIndex, lowWatermark: -1, errorCode });
   if (topic?.partitions[partitionIndex] === undefined) {

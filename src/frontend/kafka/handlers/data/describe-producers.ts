@@ -3,7 +3,7 @@ import type {
   DescribeProducersResponse,
   describeProducersApi,
 } from '../../../../protocol/kafka/messages/describe-producers.js';
-import { codeOf, kafkaCode } from '../error-code.js';
+import { codeOf, kafkaCode, TOPIC_DENIED } from '../error-code.js';
 import { distinctPartitions, gatherPartitions } from '../../../../service/gather.js';
 import { unknownPartition } from '../topic-lookup.js';
 import type { Handler } from '../../handler.js';
@@ -30,15 +30,17 @@ function describeOne(
   partitionIndex: number,
   done: (response: PartitionResponse) => void,
 ): void {
+  if (!context.access.authorize('READ', 'TOPIC', name)) {
+    return done({ ...TOPIC_DENIED, partitionIndex, activeProducers: [] });
+  }
   const topic = context.image().topics.get(name);
   if (topic?.partitions[partitionIndex] === undefined) {
     const errorCode = codeOf(unknownPartition(context));
     return done({ partitionIndex, errorCode, activeProducers: [] });
   }
-  context
-    .partition({ topicId: topic.topicId, partition: partitionIndex })
-    .describeProducers(({ error, producers }) => {
-      const errorCode = error === null ? kafkaCode('NONE') : codeOf(error);
-      done({ partitionIndex, errorCode, activeProducers: producers });
-    });
+  const key = { topicId: topic.topicId, partition: partitionIndex };
+  context.describeProducers(key, ({ error, producers }) => {
+    const errorCode = error === null ? kafkaCode('NONE') : codeOf(error);
+    done({ partitionIndex, errorCode, activeProducers: producers });
+  });
 }

@@ -35,11 +35,13 @@ import type { Handler, RequestInfo } from '../../handler.js';
 import type { ShardService } from '../../../../service/service.js';
 
 type Wanted = {
-  /** Null when the image has no such partition. */
+  /** Null when the image has no such partition, or if `isDenied`. */
   readonly group: PartitionKey | null;
   readonly partition: FetchPartition;
   /** The topic id is unknown, for example because the topic was re-created. */
   readonly isUnknownId: boolean;
+  /** Denied without calling the service, which authorizes every read of an existing partition. */
+  readonly isDenied: boolean;
 };
 
 export const fetch: Handler<typeof fetchApi> = (context, request, info, respond) => {
@@ -95,11 +97,20 @@ class FetchPoll {
     const image = context.image();
     // Take a snapshot, because a later request may update the session while this one is pending.
     const isById = isByTopicId(info);
+    const { access } = context;
+    // Replicas do not use Fetch, but a client that claims to be one needs Kafka's permission too.
+    const isReplica = request.replicaId >= 0 || request.replicaState.replicaId >= 0;
+    const isDeniedReplica = isReplica && !access.authorize('CLUSTER_ACTION', 'CLUSTER');
     this.#wanted = plan.targets.map(({ topic, topicId, partition }) => {
       const known = isById ? image.topicsById.get(topicId) : image.topics.get(topic);
       const isKnown = known?.partitions[partition.partition] !== undefined;
-      const group = isKnown ? { topicId: known.topicId, partition: partition.partition } : null;
-      return { partition, group, isUnknownId: isById && known === undefined };
+      const isUnknownId = isById && known === undefined;
+      const isDenied =
+        isDeniedReplica ||
+        (!isKnown && !isUnknownId && !access.authorize('READ', 'TOPIC', known?.name ?? topic));
+      const group =
+        isKnown && !isDenied ? { topicId: known.topicId, partition: partition.partition } : null;
+      return { partition, group, isUnknownId, isDenied };
     });
   }
 
@@ -121,10 +132,17 @@ class FetchPoll {
   /** Reads the partitions in request order, each with the remaining byte budget. */
   #attempt(): void {
     if (this.#isEnded || this.#isAttempting) return;
+    this.#cancelPolls();
+    // A throttled fetch waits. If the throttle outlasts its wait, it gets no records (KIP-219).
+    const { quota, clock } = this.#context;
+    const pauseMs = quota.pauseMs('fetch');
+    if (pauseMs > 0 && !this.#isExpired) {
+      this.#cancels.push(clock.after(pauseMs, () => this.#attempt()));
+      return;
+    }
     this.#isAttempting = true;
     this.#attempts++;
-    this.#cancelPolls();
-    const pass = new FetchPass(this.#bytesMax);
+    const pass = new FetchPass(pauseMs > 0 ? 0 : quota.fetchBytesMax(this.#bytesMax));
     const next = (): void => {
       while (pass.outcomes.length < this.#wanted.length) {
         let isPending = true;
@@ -147,13 +165,13 @@ class FetchPoll {
   }
 
   #fetchPartition(
-    { group, partition }: Wanted,
+    { group, partition, isDenied }: Wanted,
     pass: FetchPass,
     done: (outcome: FetchOutcome) => void,
   ): void {
     if (group === null) {
       pass.requests.push(null);
-      done(fetchFailure(unknownPartition(this.#context)));
+      done(fetchFailure(isDenied ? 'TOPIC_AUTHORIZATION_FAILED' : unknownPartition(this.#context)));
       return;
     }
     const { bytesLeft, isEmpty } = pass;
@@ -161,7 +179,7 @@ class FetchPoll {
       offset: partition.fetchOffset,
       // The first batch may exceed the limits, so that the consumer makes progress (KIP-74).
       maxBytes: Math.min(Math.max(partition.partitionMaxBytes, isEmpty ? 1 : 0), bytesLeft),
-      isFirst: isEmpty,
+      isFirst: isEmpty && bytesLeft > 0,
       currentLeaderEpoch: partition.currentLeaderEpoch,
       isEmptyBatchSkipped: true,
       rack: this.#rack,
@@ -228,6 +246,7 @@ class FetchPoll {
     const leaders = results.flatMap((result) => result.currentLeader?.leaderId ?? []);
     this.#respond({
       errorCode: kafkaCode('NONE'),
+      throttleTimeMs: this.#context.quota.throttleMs('fetch'),
       nodeEndpoints: nodeEndpoints(this.#context, leaders),
       ...this.#plan.respond(results),
     });

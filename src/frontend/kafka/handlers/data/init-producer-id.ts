@@ -9,6 +9,7 @@ import { kafkaCode } from '../error-code.js';
 import type { Handler } from '../../handler.js';
 import { NO_PRODUCER, UNSET } from '../../../../transactions/transaction-types.js';
 import { producerResponse } from '../transactions/producer-response.js';
+import { AccessDenied } from '../../../../service/access/access.js';
 
 const FENCED_SINCE = 4;
 
@@ -34,7 +35,8 @@ export const initProducerId: Handler<typeof initProducerIdApi> = (
     (fresh) => respond({ errorCode: kafkaCode('NONE'), producerId: fresh, producerEpoch: 0 }),
     (error: unknown) => {
       if (!(error instanceof LograftError)) throw error;
-      respond({ errorCode: kafkaCode('COORDINATOR_LOAD_IN_PROGRESS'), ...NO_PRODUCER });
+      const name = error instanceof AccessDenied ? error.error : 'COORDINATOR_LOAD_IN_PROGRESS';
+      respond({ errorCode: kafkaCode(name), ...NO_PRODUCER });
     },
   );
 };

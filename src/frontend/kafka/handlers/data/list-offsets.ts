@@ -13,7 +13,7 @@ import {
   TIMESTAMP_LATEST_TIERED,
   TIMESTAMP_MAX,
 } from '../../../../protocol/kafka/messages/list-offsets.js';
-import { codeOf, kafkaCode } from '../error-code.js';
+import { codeOf, kafkaCode, TOPIC_DENIED } from '../error-code.js';
 import { gatherPartitions } from '../../../../service/gather.js';
 import { unknownPartition } from '../topic-lookup.js';
 import type { Handler } from '../../handler.js';
@@ -78,6 +78,9 @@ function lookUpPartition(
   done: (result: PartitionResponse) => void,
 ): void {
   const { partitionIndex } = requested;
+  if (!context.access.authorize('DESCRIBE', 'TOPIC', name)) {
+    return done({ ...TOPIC_DENIED, partitionIndex });
+  }
   const topic = context.image().topics.get(name);
   if (topic?.partitions[partitionIndex] === undefined) {
     done({ partitionIndex, errorCode: codeOf(unknownPartition(context)) });

@@ -4,7 +4,7 @@ import type {
   OffsetForLeaderEpochResponse,
   offsetForLeaderEpochApi,
 } from '../../../../protocol/kafka/messages/offset-for-leader-epoch.js';
-import { codeOf, kafkaCode } from '../error-code.js';
+import { codeOf, kafkaCode, TOPIC_DENIED } from '../error-code.js';
 import { gatherPartitions } from '../../../../service/gather.js';
 import { unknownPartition } from '../topic-lookup.js';
 import type { Handler } from '../../handler.js';
@@ -34,6 +34,12 @@ function lookUpPartition(
   { partition, leaderEpoch, currentLeaderEpoch }: PartitionRequest,
   done: (result: PartitionResponse) => void,
 ): void {
+  if (
+    !context.access.allows('CLUSTER_ACTION', 'CLUSTER') &&
+    !context.access.authorize('DESCRIBE', 'TOPIC', name)
+  ) {
+    return done({ ...TOPIC_DENIED, partition, leaderEpoch: -1, endOffset: -1 });
+  }
   const topic = context.image().topics.get(name);
   if (topic?.partitions[partition] === undefined) {
     const errorCode = codeOf(unknownPartition(context));

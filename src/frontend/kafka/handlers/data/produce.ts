@@ -1,6 +1,6 @@
 /** Produce: appends each batch to its partition, and responds when all have completed. */
 import { LEADER_NONE } from '../../../../base/units.js';
-import type { Acks, ProduceOutcome } from '../../../../partition/access.js';
+import type { Acks, PartitionError, ProduceOutcome } from '../../../../partition/access.js';
 import { produceFailure } from '../../../../partition/access.js';
 import type {
   ProduceRequest,
@@ -14,6 +14,7 @@ import { whenNewLeadersKnown } from '../topic-waits.js';
 import { unknownPartition } from '../topic-lookup.js';
 import { type Handler, CloseConnection } from '../../handler.js';
 import type { ShardService } from '../../../../service/service.js';
+import { transactionalWriteDenial } from '../../../../service/access/partition-rules.js';
 
 /** The versions of KIP-890's two parts. */
 const ABORTABLE_SINCE = 11;
@@ -33,8 +34,13 @@ export const produce: Handler<typeof produceApi> = (context, request, info, resp
   const settle = (): void => {
     waiting--;
     if (waiting > 0) return;
+    const throttleTimeMs = context.quota.throttleMs('produce');
     if (request.acks !== 0)
-      respond(error === null ? { responses } : withEndpoints(context, responses));
+      respond(
+        error === null
+          ? { responses, throttleTimeMs }
+          : { ...withEndpoints(context, responses), throttleTimeMs },
+      );
     // With acks=0, only a closed connection makes the producer refresh its metadata.
     else
       respond(error === null ? null : new CloseConnection(`produce with acks=0 failed: ${error}`));
@@ -67,25 +73,21 @@ export function produceOne(
   done: (outcome: ProduceOutcome) => void,
 ): void {
   const topic = context.image().topics.get(topicName);
-  if (topic === undefined || topic.partitions[index] === undefined) {
-    done(produceFailure(unknownPartition(context), null));
-    return;
-  }
+  const { transactionalId, apiVersion } = request;
+  const refuse = (error: PartitionError, message: string | null): void => {
+    const denial = denialOf(context, topicName, transactionalId, records);
+    done(denial === null ? produceFailure(error, message) : produceFailure(denial, null));
+  };
+  if (topic?.partitions[index] === undefined) return refuse(unknownPartition(context), null);
   if (request.acks < -1 || request.acks > 1) {
-    done(produceFailure('INVALID_ACKS', `acks is ${request.acks}, it must be -1, 0 or 1`));
-    return;
+    return refuse('INVALID_ACKS', `acks is ${request.acks}, it must be -1, 0 or 1`);
   }
-  if (topic.isInternal) {
-    done(produceFailure('INTERNAL_TOPIC', `only brokers write to ${topicName}`));
-    return;
-  }
+  if (topic.isInternal) return refuse('INTERNAL_TOPIC', `only brokers write to ${topicName}`);
   if (records === null) {
-    done(produceFailure('INVALID_RECORD', 'each partition needs exactly one record batch'));
-    return;
+    return refuse('INVALID_RECORD', 'each partition needs exactly one record batch');
   }
   const timeoutMs = clientWaitMs(request.timeoutMs);
   const group = { topicId: topic.topicId, partition: index };
-  const { transactionalId, apiVersion } = request;
   const acks = request.acks as Acks;
   const isImplicitAdd = apiVersion >= IMPLICIT_ADD_SINCE;
   const options =
@@ -101,15 +103,30 @@ export function produceOne(
   });
 }
 
-/** The error response for a single-batch request. */
-export function singleErrorResponse(
+/** The denial that `publish` would return. Any other error could reveal that the topic exists. */
+function denialOf(
+  { access }: ShardService,
+  topicName: string,
+  transactionalId: string | null,
+  records: PartitionData['records'],
+): PartitionError | null {
+  const denial =
+    records &&
+    transactionalWriteDenial(access, records.bytes, records.start, records.length, transactionalId);
+  if (denial !== null) return denial;
+  return access.authorize('WRITE', 'TOPIC', topicName) ? null : 'TOPIC_AUTHORIZATION_FAILED';
+}
+
+/** The response to a single-batch request that has failed or is throttled. */
+export function singleResponse(
   context: ShardService,
   name: string,
   index: number,
   outcome: ProduceOutcome,
 ): ProduceResponse {
   const partitionResponses = [describeError(context, name, index, outcome)];
-  return withEndpoints(context, [{ name, partitionResponses }]);
+  const throttleTimeMs = context.quota.throttleMs('produce');
+  return { ...withEndpoints(context, [{ name, partitionResponses }]), throttleTimeMs };
 }
 
 /** Adds the endpoints of the hinted leaders to the response (KIP-951). */

@@ -5,15 +5,18 @@ import { leaderSeenByClients } from '../../../../control/image/leader-table.js';
 import { FEATURE_LEVEL_FOLLOWER_FETCH } from '../../../../control/image/records.js';
 import { type ClientRack, type FetchOutcome, fetchRedirect } from '../../../../partition/access.js';
 import type { ShardService } from '../../../../service/service.js';
+import { endpointOf } from '../../../../control/image/endpoints.js';
 
-type View = Pick<ShardService, 'nodeId' | 'image' | 'leaders' | 'settings'>;
+type View = Pick<ShardService, 'nodeId' | 'image' | 'leaders' | 'settings' | 'session'>;
 
 /** Undefined if the client may read only from leaders. */
 export function clientRack(context: View, rackId: string): ClientRack | undefined {
   if (rackId === '' || !context.settings.isRackAware) return undefined;
   const { featureLevel, brokers } = context.image();
   if (featureLevel < FEATURE_LEVEL_FOLLOWER_FETCH) return undefined;
-  const inRack = [...brokers.values()].filter(({ rack }) => rack === rackId);
+  const inRack = [...brokers.values()].filter(
+    (broker) => broker.rack === rackId && endpointOf(broker, context.session.listener.name),
+  );
   if (inRack.length === 0) return undefined;
   return {
     isLocal: inRack.some(({ nodeId }) => nodeId === context.nodeId),

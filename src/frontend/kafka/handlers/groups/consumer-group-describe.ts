@@ -11,6 +11,7 @@ import { gather } from '../../../../service/gather.js';
 import type { Handler } from '../../handler.js';
 import { kafkaCode } from '../error-code.js';
 import { authorizedOperations } from '../security/authorized-operations.js';
+import type { ShardService } from '../../../../service/service.js';
 
 type Group = ConsumerGroupDescribeResponse['groups'][number];
 
@@ -31,11 +32,14 @@ export const consumerGroupDescribe: Handler<typeof consumerGroupDescribeApi> = (
         done(response ?? describeFailure(groupId, 'NOT_COORDINATOR')),
       ),
     (groups) =>
-      respond({ groups: groups.map((group) => encodable(group, includeAuthorizedOperations)) }),
+      respond({
+        groups: groups.map((group) => encodable(context, group, includeAuthorizedOperations)),
+      }),
   );
 };
 
 function encodable(
+  context: ShardService,
   { error, ...group }: DescribedConsumerGroup,
   includesOperations: boolean,
 ): Group {
@@ -48,6 +52,11 @@ function encodable(
       targetAssignment: { topicPartitions: member.targetAssignment },
       memberType: isClassic ? MEMBER_TYPE.classic : MEMBER_TYPE.consumer,
     })),
-    authorizedOperations: authorizedOperations('group', includesOperations && error === null),
+    authorizedOperations: authorizedOperations(
+      context,
+      'GROUP',
+      group.groupId,
+      includesOperations && error === null,
+    ),
   };
 }

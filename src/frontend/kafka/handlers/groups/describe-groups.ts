@@ -1,5 +1,5 @@
 /** DescribeGroups: state, protocol and members of groups coordinated here. */
-import type { DescribedGroup } from '../../../../groups/group-types.js';
+import { type DescribedGroup, describeGroupFailure } from '../../../../groups/group-types.js';
 import type {
   DescribeGroupsResponse,
   describeGroupsApi,
@@ -8,6 +8,7 @@ import { authorizedOperations } from '../security/authorized-operations.js';
 import { kafkaCode } from '../error-code.js';
 import { gather } from '../../../../service/gather.js';
 import type { Handler } from '../../handler.js';
+import type { ShardService } from '../../../../service/service.js';
 
 type Group = DescribeGroupsResponse['groups'][number];
 
@@ -23,18 +24,28 @@ export const describeGroups: Handler<typeof describeGroupsApi> = (
     // Deduplicated, so that a small request cannot cause a huge response.
     [...new Set(request.groups)],
     (groupId, done) =>
-      context.callGroup('describe', groupId, { groupId }, (response) =>
-        done(orMissing(describe(response ?? elsewhere(groupId), includesOperations))),
-      ),
+      context.callGroup('describe', groupId, { groupId }, (response) => {
+        const group = response ?? describeGroupFailure(groupId, 'NOT_COORDINATOR');
+        done(orMissing(describe(context, group, includesOperations)));
+      }),
     (groups) => respond({ groups }),
   );
 };
 
-function describe({ error, ...group }: DescribedGroup, includesOperations: boolean): Group {
+function describe(
+  context: ShardService,
+  { error, ...group }: DescribedGroup,
+  includesOperations: boolean,
+): Group {
   return {
     ...group,
     errorCode: kafkaCode(error ?? 'NONE'),
-    authorizedOperations: authorizedOperations('group', includesOperations && error === null),
+    authorizedOperations: authorizedOperations(
+      context,
+      'GROUP',
+      group.groupId,
+      includesOperations && error === null,
+    ),
   };
 }
 
@@ -43,15 +54,4 @@ function missing(group: Group): Group {
   if (group.groupState !== 'Dead') return group;
   const errorMessage = `Group ${group.groupId} not found.`;
   return { ...group, errorCode: kafkaCode('GROUP_ID_NOT_FOUND'), errorMessage };
-}
-
-function elsewhere(groupId: string): DescribedGroup {
-  return {
-    error: 'NOT_COORDINATOR',
-    groupId,
-    groupState: '',
-    protocolType: '',
-    protocolData: '',
-    members: [],
-  };
 }

@@ -2,7 +2,7 @@
  * FindCoordinator: the leader of the internal partition that a group id or transactional id hashes
  * to. The first request creates the internal topic.
  */
-import type { BrokerImage } from '../../../../control/image/image.js';
+import { endpointOf } from '../../../../control/image/endpoints.js';
 import { leaderSeenByClients } from '../../../../control/image/leader-table.js';
 import { coordinatorOf } from '../../../../groups/coordinator-of.js';
 import {
@@ -13,10 +13,6 @@ import {
 import { kafkaCode } from '../error-code.js';
 import type { Handler } from '../../handler.js';
 import type { ShardService } from '../../../../service/service.js';
-import {
-  ensureOffsetsTopic,
-  ensureTransactionsTopic,
-} from '../../../../service/internal-topics.js';
 import {
   TRANSACTIONS_DISABLED,
   transactionCoordinatorOf,
@@ -40,17 +36,22 @@ export const findCoordinator: Handler<typeof findCoordinatorApi> = (
   respond,
 ) => {
   const keys = info.apiVersion >= 4 ? request.coordinatorKeys : [request.key];
-  void ensureTopic(context, request.keyType).then(() => {
+  void ensureTopic(context, request.keyType, keys).then(() => {
     const coordinators = keys.map((key) => ({ key, ...find(context, request.keyType, key) }));
     const [first] = coordinators;
     respond({ ...(first ?? notFound('INVALID_REQUEST', null)), coordinators });
   });
 };
 
-async function ensureTopic(context: ShardService, keyType: number): Promise<void> {
-  if (keyType === COORDINATOR_GROUP) return ensureOffsetsTopic(context);
+async function ensureTopic(
+  context: ShardService,
+  keyType: number,
+  keys: readonly string[],
+): Promise<void> {
+  if (!keys.some((key) => context.access.allows('DESCRIBE', resourceOf(keyType), key))) return;
+  if (keyType === COORDINATOR_GROUP) return context.ensureOffsetsTopic();
   if (keyType !== COORDINATOR_TRANSACTION) return;
-  await ensureTransactionsTopic(context);
+  await context.ensureTransactionsTopic();
   // An election takes less time than a client's backoff.
   const topics = [{ name: TRANSACTIONS_TOPIC, topicId: ZERO_UUID }];
   await new Promise<void>((resolve) => whenLeadersKnown(context, topics, resolve));
@@ -59,6 +60,10 @@ async function ensureTopic(context: ShardService, keyType: number): Promise<void
 function find(context: ShardService, keyType: number, key: string): Found {
   if (keyType !== COORDINATOR_GROUP && keyType !== COORDINATOR_TRANSACTION) {
     return notFound('INVALID_REQUEST', `coordinators of type ${keyType} are not supported`);
+  }
+  const resource = resourceOf(keyType);
+  if (!context.access.authorize('DESCRIBE', resource, key)) {
+    return notFound(`${resource}_AUTHORIZATION_FAILED`, null);
   }
   const image = context.image();
   const group =
@@ -70,10 +75,14 @@ function find(context: ShardService, keyType: number, key: string): Found {
     return notFound('COORDINATOR_NOT_AVAILABLE', null);
   const { topicId, partition } = group;
   const leaderId = leaderSeenByClients(image, context.leaders(), topicId, partition);
-  const broker: BrokerImage | undefined = image.brokers.get(leaderId);
-  if (broker === undefined) return notFound('COORDINATOR_NOT_AVAILABLE', null);
-  const { host, port } = broker.kafka;
+  const endpoint = endpointOf(image.brokers.get(leaderId), context.session.listener.name);
+  if (endpoint === undefined) return notFound('COORDINATOR_NOT_AVAILABLE', null);
+  const { host, port } = endpoint;
   return { nodeId: leaderId, host, port, errorCode: kafkaCode('NONE'), errorMessage: null };
+}
+
+function resourceOf(keyType: number) {
+  return keyType === COORDINATOR_GROUP ? 'GROUP' : 'TRANSACTIONAL_ID';
 }
 
 function notFound(error: Parameters<typeof kafkaCode>[0], errorMessage: string | null): Found {

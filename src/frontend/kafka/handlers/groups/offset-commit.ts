@@ -6,7 +6,8 @@ import type { Handler } from '../../handler.js';
 
 export const offsetCommit: Handler<typeof offsetCommitApi> = (context, request, _info, respond) => {
   const { generationIdOrMemberEpoch: generationId, topics, ...fields } = request;
-  const known = knownPartitions(context, topics);
+  const isAllowed = context.access.allows('READ', 'GROUP', request.groupId);
+  const known = isAllowed ? knownPartitions(context, topics) : topics;
   const commit: OffsetCommitRequest = { generationId, topics: known, ...fields };
   context.callGroup('commitOffsets', request.groupId, commit, (response) => {
     const otherwise = response === null ? 'NOT_COORDINATOR' : 'UNKNOWN_TOPIC_OR_PARTITION';

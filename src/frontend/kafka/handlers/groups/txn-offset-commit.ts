@@ -15,9 +15,12 @@ export const txnOffsetCommit: Handler<typeof txnOffsetCommitApi> = (
 ) => {
   const { transactionalId, producerId, producerEpoch, topics, ...member } = request;
   const isImplicitAdd = apiVersion >= IMPLICIT_ADD_VERSION;
+  const isAllowed =
+    context.access.allows('WRITE', 'TRANSACTIONAL_ID', transactionalId) &&
+    context.access.allows('READ', 'GROUP', request.groupId);
   const commit = {
     producer: { transactionalId, producerId, producerEpoch, isImplicitAdd },
-    topics: knownPartitions(context, topics),
+    topics: isAllowed ? knownPartitions(context, topics) : topics,
     retentionTimeMs: -1,
     ...member,
   };

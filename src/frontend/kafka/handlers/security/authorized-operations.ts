@@ -1,33 +1,33 @@
-/**
- * The bit set of authorized operations (KIP-430). There are no ACLs, so it has every operation of
- * the resource type, as in Kafka without an authorizer.
- */
+/** The bit set of the operations that a session may perform on a resource (KIP-430). */
 import { OPERATIONS_UNKNOWN } from '../../../../protocol/kafka/messages/metadata.js';
+import type { AclOperation } from '../../../../security/acl/acl-binding.js';
+import { operationBit } from '../../../../security/acl/acl-index.js';
+import type { ShardService } from '../../../../service/service.js';
 
-/** Kafka's operation codes, which are the bit positions. */
-const READ = 3;
-const WRITE = 4;
-const CREATE = 5;
-const DELETE = 6;
-const ALTER = 7;
-const DESCRIBE = 8;
-const CLUSTER_ACTION = 9;
-const DESCRIBE_CONFIGS = 10;
-const ALTER_CONFIGS = 11;
-const IDEMPOTENT_WRITE = 12;
+const COMMON = ['DESCRIBE', 'DESCRIBE_CONFIGS', 'ALTER_CONFIGS'] as const;
 
-const CONFIGS = [DESCRIBE_CONFIGS, ALTER_CONFIGS];
-
-const ALL = {
-  topic: bitsOf([READ, WRITE, CREATE, DELETE, ALTER, DESCRIBE, ...CONFIGS]),
-  group: bitsOf([READ, DELETE, DESCRIBE, ...CONFIGS]),
-  cluster: bitsOf([CREATE, ALTER, DESCRIBE, CLUSTER_ACTION, ...CONFIGS, IDEMPOTENT_WRITE]),
+const SUPPORTED = {
+  TOPIC: bitsOf([...COMMON, 'READ', 'WRITE', 'CREATE', 'DELETE', 'ALTER']),
+  GROUP: bitsOf([...COMMON, 'READ', 'DELETE']),
+  CLUSTER: bitsOf([...COMMON, 'CREATE', 'ALTER', 'CLUSTER_ACTION', 'IDEMPOTENT_WRITE']),
 };
 
-export function authorizedOperations(kind: keyof typeof ALL, isRequested: boolean): number {
-  return isRequested ? ALL[kind] : OPERATIONS_UNKNOWN;
+export function authorizedOperations(
+  { access }: ShardService,
+  type: 'TOPIC' | 'GROUP',
+  name: string,
+  isRequested = true,
+): number {
+  return isRequested ? access.operations(type, name) & SUPPORTED[type] : OPERATIONS_UNKNOWN;
 }
 
-function bitsOf(operations: readonly number[]): number {
-  return operations.reduce((bits, operation) => bits | (1 << operation), 0);
+export function clusterOperations({ access }: ShardService, isRequested: boolean): number {
+  if (!isRequested) return OPERATIONS_UNKNOWN;
+  return access.allows('DESCRIBE', 'CLUSTER')
+    ? access.operations('CLUSTER') & SUPPORTED.CLUSTER
+    : 0;
+}
+
+function bitsOf(operations: readonly AclOperation[]): number {
+  return operations.reduce((bits, operation) => bits | operationBit(operation), 0);
 }

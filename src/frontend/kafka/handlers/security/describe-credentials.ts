@@ -1,20 +1,47 @@
-/** DescribeUserScramCredentials: SCRAM is not supported, so no user is found. */
+/** DescribeUserScramCredentials: each user's mechanisms and iterations, never salts or keys. */
+import { groupBy } from '../../../../base/group-by.js';
+import type { ErrorName } from '../../../../protocol/kafka/errors.js';
 import type { describeCredentialsApi } from '../../../../protocol/kafka/messages/describe-credentials.js';
+import { SCRAM, SCRAM_MECHANISMS, type UserCredentials } from '../../../../security/sasl/scram.js';
+import { CloseConnection, type Handler } from '../../handler.js';
 import { kafkaCode } from '../error-code.js';
-import type { Handler } from '../../handler.js';
 
 export const describeCredentials: Handler<typeof describeCredentialsApi> = (
-  _context,
+  context,
   request,
   _info,
   respond,
 ) => {
-  const names = new Set(request.users?.map(({ name }) => name));
-  const results = Array.from(names, (user) => ({
-    user,
-    errorCode: kafkaCode('RESOURCE_NOT_FOUND'),
-    errorMessage: `There is no user ${user}.`,
-    credentialInfos: [],
-  }));
+  if (!context.access.authorize('DESCRIBE', 'CLUSTER')) {
+    const errorCode = kafkaCode('CLUSTER_AUTHORIZATION_FAILED');
+    return respond({ errorCode, errorMessage: null, results: [] });
+  }
+  // Admin clients retry this request only after a disconnect.
+  if (!context.isCurrent()) return respond(new CloseConnection('the users are not loaded yet'));
+  const { users } = context.image();
+  const names = request.users?.length
+    ? request.users.map(({ name }) => name)
+    : [...users.keys()].sort();
+  const results = Array.from(
+    groupBy(names, (name) => name),
+    ([user, { length }]) =>
+      length > 1
+        ? refusal(user, 'DUPLICATE_RESOURCE', 'The request names this user twice.')
+        : describe(user, users.get(user)),
+  );
   respond({ errorCode: kafkaCode('NONE'), errorMessage: null, results });
 };
+
+function describe(user: string, credentials: UserCredentials | undefined) {
+  if (credentials === undefined)
+    return refusal(user, 'RESOURCE_NOT_FOUND', `There is no user ${user}.`);
+  const credentialInfos = SCRAM_MECHANISMS.flatMap((name) => {
+    const iterations = credentials[name]?.iterations;
+    return iterations === undefined ? [] : [{ mechanism: SCRAM[name].code, iterations }];
+  });
+  return { user, errorCode: kafkaCode('NONE'), errorMessage: null, credentialInfos };
+}
+
+function refusal(user: string, error: ErrorName, errorMessage: string) {
+  return { user, errorCode: kafkaCode(error), errorMessage, credentialInfos: [] };
+}

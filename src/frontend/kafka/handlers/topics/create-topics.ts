@@ -9,10 +9,11 @@ import type {
 import { clientWaitMs } from '../client-wait.js';
 import { CONFIG_SOURCES } from '../configs/config-codes.js';
 import { onControlResult } from '../control-call.js';
-import { kafkaCode } from '../error-code.js';
+import { kafkaCode, TOPIC_DENIED } from '../error-code.js';
 import { refuseInternalTopic } from '../../../../service/internal-topics.js';
 import type { Handler } from '../../handler.js';
 import type { ShardService } from '../../../../service/service.js';
+import { mayCreateTopic } from '../../../../service/access/control-rules.js';
 
 type RequestedTopic = CreateTopicsRequest['topics'][number];
 type TopicResult = CreateTopicsResponse['topics'][number];
@@ -48,6 +49,8 @@ const GAP: Refusal = {
 
 /** The validation that does not need the controller. */
 function refusalOf(context: ShardService, requested: RequestedTopic): Refusal | null {
+  // The service's denial takes precedence.
+  if (!mayCreateTopic(context.access, requested.name)) return null;
   if (hasGap(requested)) return GAP;
   return refuseInternalTopic(context.image(), requested.name) ?? refuseNoValue(requested);
 }
@@ -84,11 +87,17 @@ function describe(
 ): TopicResult {
   const { name, topicId, error, message, partitions, replicationFactor } = result;
   const requested = request.topics.find((topic) => topic.name === name);
-  return {
+  const outcome = {
     name,
     topicId: topicId ?? ZERO_UUID,
     errorCode: kafkaCode(error ?? 'NONE'),
     errorMessage: message,
+  };
+  if (error === null && !context.access.allows('DESCRIBE_CONFIGS', 'TOPIC', name)) {
+    return { ...outcome, topicConfigErrorCode: TOPIC_DENIED.errorCode, configs: [] };
+  }
+  return {
+    ...outcome,
     numPartitions: partitions,
     replicationFactor,
     // The Java admin client expects the configs of every created topic (KIP-525).

@@ -8,6 +8,7 @@ import { holdersOf } from '../../../../control/image/moves.js';
 import type { MetadataResponse } from '../../../../protocol/kafka/messages/metadata.js';
 import { kafkaCode } from '../error-code.js';
 import type { ShardService } from '../../../../service/service.js';
+import { endpointOf } from '../../../../control/image/endpoints.js';
 
 type Described = Required<MetadataResponse['topics'][number]['partitions'][number]>;
 
@@ -20,7 +21,15 @@ export function describePartition(
   const image = context.image();
   const leaders = context.leaders();
   const entry = leaders.get(topicId, partition);
-  const leaderId = leaderSeenByClients(image, leaders, topicId, partition);
+  // To this client, a broker without its listener is offline.
+  const isOnline = (id: number): boolean => {
+    const broker = image.brokers.get(id);
+    return (
+      broker?.isFenced === false && endpointOf(broker, context.session.listener.name) !== undefined
+    );
+  };
+  const leader = leaderSeenByClients(image, leaders, topicId, partition);
+  const leaderId = isOnline(leader) ? leader : -1;
   const replicaNodes = holdersOf(partitionImage).map(({ nodeId }) => nodeId);
   return {
     errorCode: kafkaCode(leaderId === -1 ? 'LEADER_NOT_AVAILABLE' : 'NONE'),
@@ -29,6 +38,6 @@ export function describePartition(
     leaderEpoch: entry?.leaderEpoch ?? -1,
     replicaNodes,
     isrNodes: inSyncSeenByClients(image, leaders, topicId, partition),
-    offlineReplicas: replicaNodes.filter((id) => image.brokers.get(id)?.isFenced !== false),
+    offlineReplicas: replicaNodes.filter((id) => !isOnline(id)),
   };
 }

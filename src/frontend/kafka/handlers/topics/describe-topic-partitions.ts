@@ -8,7 +8,7 @@ import type {
 } from '../../../../protocol/kafka/messages/describe-topic-partitions.js';
 import { authorizedOperations } from '../security/authorized-operations.js';
 import { describePartition } from './describe-partition.js';
-import { kafkaCode } from '../error-code.js';
+import { kafkaCode, TOPIC_DENIED } from '../error-code.js';
 import { whenAllLeadersKnown, whenCurrent, whenLeadersKnown } from '../topic-waits.js';
 import { unknownTopic } from '../topic-lookup.js';
 import type { Handler } from '../../handler.js';
@@ -43,7 +43,9 @@ export const describeTopicPartitions: Handler<typeof describeTopicPartitionsApi>
       whenAllLeadersKnown(context, (all) => reply(all.map(({ name }) => name)));
       return;
     }
-    const waited = requested.map((name) => ({ name, topicId: ZERO_UUID }));
+    const waited = requested
+      .filter((name) => context.access.allows('DESCRIBE', 'TOPIC', name))
+      .map((name) => ({ name, topicId: ZERO_UUID }));
     whenLeadersKnown(context, waited, () => reply(requested));
   });
 };
@@ -64,9 +66,18 @@ function pageOf(
   let remaining = limit;
   for (const topicName of names) {
     if (remaining === 0) return { topics, nextCursor: { topicName, partitionIndex: 0 } };
+    if (!context.access.authorize('DESCRIBE', 'TOPIC', topicName)) {
+      topics.push({ ...NO_TOPIC, ...TOPIC_DENIED, name: topicName });
+      continue;
+    }
     const topic = context.image().topics.get(topicName);
     if (topic === undefined) {
-      topics.push({ ...NO_TOPIC, errorCode: unknownTopic(context, topicName), name: topicName });
+      topics.push({
+        ...NO_TOPIC,
+        errorCode: unknownTopic(context, topicName),
+        name: topicName,
+        topicAuthorizedOperations: authorizedOperations(context, 'TOPIC', topicName),
+      });
       continue;
     }
     const from = topicName === cursor?.topicName ? cursor.partitionIndex : 0;
@@ -80,11 +91,7 @@ function pageOf(
   return { topics };
 }
 
-const NO_TOPIC = {
-  topicId: ZERO_UUID,
-  partitions: [],
-  topicAuthorizedOperations: authorizedOperations('topic', true),
-};
+const NO_TOPIC = { topicId: ZERO_UUID, partitions: [] };
 
 function describeTopic(context: ShardService, topic: TopicImage, from: number, end: number): Topic {
   return {
@@ -99,6 +106,6 @@ function describeTopic(context: ShardService, topic: TopicImage, from: number, e
       eligibleLeaderReplicas: [],
       lastKnownElr: [],
     })),
-    topicAuthorizedOperations: authorizedOperations('topic', true),
+    topicAuthorizedOperations: authorizedOperations(context, 'TOPIC', topic.name),
   };
 }

@@ -12,13 +12,14 @@ import type {
   MetadataResponse,
   metadataApi,
 } from '../../../../protocol/kafka/messages/metadata.js';
-import { authorizedOperations } from '../security/authorized-operations.js';
+import { authorizedOperations, clusterOperations } from '../security/authorized-operations.js';
 import { describePartition } from './describe-partition.js';
-import { kafkaCode } from '../error-code.js';
+import { kafkaCode, TOPIC_DENIED } from '../error-code.js';
 import { whenAllLeadersKnown, whenCurrent, whenLeadersKnown } from '../topic-waits.js';
 import { unknownTopic } from '../topic-lookup.js';
 import type { Handler } from '../../handler.js';
 import type { ShardService } from '../../../../service/service.js';
+import { onListener } from '../../../../control/image/endpoints.js';
 
 type TopicResponse = MetadataResponse['topics'][number];
 type RequestedTopic = NonNullable<MetadataRequest['topics']>[number];
@@ -53,7 +54,11 @@ function respondWithTopics(
     });
     return;
   }
-  const missing = missingNames(context.image(), requested);
+  // Neither a wait nor auto-creation may reveal whether any other topic exists.
+  const visible = requested.filter(({ name, topicId }) =>
+    context.access.allows('DESCRIBE', 'TOPIC', name ?? context.access.topicName(topicId) ?? ''),
+  );
+  const missing = missingNames(context.image(), visible);
   const mayCreate =
     missing.length > 0 && request.allowAutoTopicCreation && context.settings.isAutoCreate;
   const reply = (refused: ReadonlyMap<string, number>): void => {
@@ -62,10 +67,10 @@ function respondWithTopics(
   };
   if (mayCreate) {
     void autoCreate(context, missing).then((refused) =>
-      whenLeadersKnown(context, requested, () => reply(refused)),
+      whenLeadersKnown(context, visible, () => reply(refused)),
     );
   } else {
-    whenLeadersKnown(context, requested, () => reply(NO_CREATE_ERRORS));
+    whenLeadersKnown(context, visible, () => reply(NO_CREATE_ERRORS));
   }
 }
 
@@ -129,9 +134,8 @@ function describe(
   topics: TopicResponse[],
 ): MetadataResponse {
   const image = context.image();
-  const brokers = liveBrokers(image);
+  const brokers = onListener(liveBrokers(image), context.session.listener.name);
   const controllerId = context.controllerId();
-  const topicAuthorizedOperations = authorizedOperations('topic', true);
   const isLive = brokers.some(({ nodeId }) => nodeId === controllerId);
   return {
     brokers: brokers.map(({ nodeId, kafka, rack }) => ({ nodeId, ...kafka, rack })),
@@ -139,13 +143,19 @@ function describe(
     // kafkajs cannot work without a controller that is in the list.
     controllerId: isLive ? controllerId : (brokers[0]?.nodeId ?? -1),
     topics: request.includeTopicAuthorizedOperations
-      ? topics.map((topic) => ({ ...topic, topicAuthorizedOperations }))
+      ? topics.map((topic) => withOperations(context, topic))
       : topics,
-    clusterAuthorizedOperations: authorizedOperations(
-      'cluster',
+    clusterAuthorizedOperations: clusterOperations(
+      context,
       request.includeClusterAuthorizedOperations,
     ),
   };
+}
+
+function withOperations(context: ShardService, topic: TopicResponse): TopicResponse {
+  const { name, errorCode } = topic;
+  if (name === null || errorCode === TOPIC_DENIED.errorCode) return topic;
+  return { ...topic, topicAuthorizedOperations: authorizedOperations(context, 'TOPIC', name) };
 }
 
 function describeRequested(
@@ -155,6 +165,10 @@ function describeRequested(
 ): TopicResponse {
   const image = context.image();
   const { name, topicId } = requested;
+  const resolved = name ?? image.topicsById.get(topicId)?.name;
+  if (resolved !== undefined && !context.access.authorize('DESCRIBE', 'TOPIC', resolved)) {
+    return { ...NO_TOPIC, ...TOPIC_DENIED, name, topicId };
+  }
   if (name === null) {
     const topic = image.topicsById.get(topicId);
     return topic === undefined

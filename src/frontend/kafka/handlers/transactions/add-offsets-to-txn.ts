@@ -1,7 +1,6 @@
 /** AddOffsetsToTxn: adds the group's partition of __consumer_offsets to the transaction. */
 import { OFFSETS_TOPIC } from '../../../../base/partition-key.js';
 import { coordinatorOf } from '../../../../groups/coordinator-of.js';
-import { ensureOffsetsTopic } from '../../../../service/internal-topics.js';
 import { transactionPartition } from '../../../../service/transaction-lookup.js';
 import type { addOffsetsToTxnApi } from '../../../../protocol/kafka/messages/add-offsets-to-txn.js';
 import type { Handler } from '../../handler.js';
@@ -14,8 +13,14 @@ export const addOffsetsToTxn: Handler<typeof addOffsetsToTxnApi> = (
   info,
   respond,
 ) => {
+  if (!context.access.authorize('WRITE', 'TRANSACTIONAL_ID', transactionalId)) {
+    return respond({ errorCode: kafkaCode('TRANSACTIONAL_ID_AUTHORIZATION_FAILED') });
+  }
+  if (!context.access.authorize('READ', 'GROUP', groupId)) {
+    return respond({ errorCode: kafkaCode('GROUP_AUTHORIZATION_FAILED') });
+  }
   // Clients look for the group coordinator only after this request.
-  void ensureOffsetsTopic(context).then(() => {
+  void context.ensureOffsetsTopic().then(() => {
     const { topics } = context.image();
     const topic = topics.get(OFFSETS_TOPIC);
     const key = coordinatorOf(topics, groupId);

@@ -29,7 +29,15 @@ export const addPartitionsToTxn: Handler<typeof addPartitionsToTxnApi> = (
     }));
     respond({ resultsByTopicV3AndBelow });
   };
+  const { access } = context;
+  if (!access.authorize('WRITE', 'TRANSACTIONAL_ID', request.v3AndBelowTransactionalId)) {
+    return respondWith(() => kafkaCode('TRANSACTIONAL_ID_AUTHORIZATION_FAILED'));
+  }
+  const denied = new Set(
+    requested.map(({ name }) => name).filter((name) => !access.authorize('WRITE', 'TOPIC', name)),
+  );
   const refusal = (name: string, index: number): ErrorName | null => {
+    if (denied.has(name)) return 'TOPIC_AUTHORIZATION_FAILED';
     if (name === TRANSACTIONS_TOPIC) return 'INVALID_TOPIC_EXCEPTION';
     return topics.get(name)?.partitions[index] === undefined ? 'UNKNOWN_TOPIC_OR_PARTITION' : null;
   };

@@ -11,6 +11,7 @@ import type { writeTxnMarkersApi } from '../../../../protocol/kafka/messages/wri
 import type { Handler } from '../../handler.js';
 import { codeOf, kafkaCode } from '../error-code.js';
 import { unknownPartition } from '../topic-lookup.js';
+import { markerDenial } from '../../../../service/access/partition-rules.js';
 
 type Marker = Decoded<typeof writeTxnMarkersApi.request>['markers'][number];
 type MarkerResult = Encodable<typeof writeTxnMarkersApi.response>['markers'][number];
@@ -44,6 +45,8 @@ function abort(
   done: (errorCode: number) => void,
 ): void {
   const { producerId, producerEpoch, coordinatorEpoch } = marker;
+  const denial = markerDenial(context.access);
+  if (denial !== null) return done(codeOf(denial));
   const topic = context.image().topics.get(name);
   if (topic?.partitions[partition] === undefined) return done(codeOf(unknownPartition(context)));
   if (!hasTransactions(context.image())) return done(kafkaCode('UNSUPPORTED_VERSION'));

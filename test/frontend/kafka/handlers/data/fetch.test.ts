@@ -13,6 +13,7 @@ import type { FetchRequest, FetchResponse } from '#src/protocol/kafka/messages/f
 import { sleep, waitFor } from '../../../../support/wait-for.js';
 import type { RequestInfo } from '#src/frontend/kafka/handler.js';
 import type { ShardService } from '#src/service/service.js';
+import { NO_QUOTA } from '../../../../support/no-quota.js';
 
 const EMPTY: FetchOutcome = {
   ...{ error: null, highWatermark: 5, lastStableOffset: 5, logStartOffset: 0, data: null },
@@ -46,6 +47,7 @@ class Played {
       settings: { fetchBytesMax: 1_000 },
       image: () => ({ topics: new Map([['t', topic]]) }),
       partition: ({ partition }: { partition: number }) => this.#access(partition),
+      quota: NO_QUOTA,
       sent: () => {},
     } as unknown as ShardService;
     const partitions = this.#answers.map((_, partition) => ({
@@ -58,7 +60,8 @@ class Played {
       ...{ apiVersion: 11, clientId: null, fetchSessions: new FetchSessions(systemClock) },
       ...{ onDisconnect: this.onGone, onUrgentRequest: this.onUrgentRequest },
     };
-    const full = { ...request, topics: [{ topic: 't', partitions }] } as unknown as FetchRequest;
+    const topics = [{ topic: 't', partitions }];
+    const full = { ...request, replicaState: {}, topics } as unknown as FetchRequest;
     fetch(context, full, info, (response) => this.responses.push(response as FetchResponse));
   }
 

@@ -1,0 +1,59 @@
+/** A node's client listeners, as plain data. Importing this does not load the schema. */
+
+export const LISTENER_PROTOCOLS = ['kafka', 'http'] as const;
+export const CLIENT_AUTH_MODES = ['none', 'requested', 'required'] as const;
+export const SASL_MECHANISMS = ['SCRAM-SHA-256', 'SCRAM-SHA-512', 'PLAIN', 'OAUTHBEARER'] as const;
+
+export type SaslMechanism = (typeof SASL_MECHANISMS)[number];
+
+export type Address = { readonly host: string; readonly port: number };
+
+export type Listener = {
+  /** Unique within a node. Clients are directed to the listener of the same name on other nodes. */
+  readonly name: string;
+  /** The front end that serves this listener's connections. */
+  readonly protocol: string;
+  readonly address: Address;
+  /** The address that clients are told to connect to. */
+  readonly advertised: Address;
+  readonly tls: boolean;
+  /** Whether clients present a certificate. Invariant: `none` without `tls`. */
+  readonly clientAuth: (typeof CLIENT_AUTH_MODES)[number];
+  /** The accepted mechanisms; empty if SASL is off. */
+  readonly sasl: readonly SaslMechanism[];
+};
+
+type NodePorts = Readonly<
+  Record<'host' | 'advertisedHost', string> &
+    Record<'kafkaPort' | 'advertisedPort' | 'httpPort', number>
+>;
+
+/** The listeners of a node whose cluster.yml lists none. */
+export function defaultListeners(node: NodePorts): Listener[] {
+  const plaintext = (protocol: string, port: number, advertisedPort: number): Listener => ({
+    name: protocol,
+    protocol,
+    address: { host: node.host, port },
+    advertised: { host: node.advertisedHost, port: advertisedPort },
+    tls: false,
+    clientAuth: 'none',
+    sasl: [],
+  });
+  return [
+    plaintext('kafka', node.kafkaPort, node.advertisedPort),
+    plaintext('http', node.httpPort, node.httpPort),
+  ];
+}
+
+/** The listener that stands for a protocol: the one named after it, or else its first. */
+export function primaryListener<L extends Pick<Listener, 'name' | 'protocol'>>(
+  listeners: readonly L[],
+  protocol: string,
+): L | undefined {
+  const candidates = listeners.filter((listener) => listener.protocol === protocol);
+  return candidates.find(({ name }) => name === protocol) ?? candidates[0];
+}
+
+export function requiresAuthentication({ sasl, clientAuth }: Listener): boolean {
+  return sasl.length > 0 || clientAuth === 'required';
+}

@@ -1,0 +1,110 @@
+/** Validates changes of SCRAM credentials (KIP-554). A user's changes apply together. Pure. */
+import { groupBy } from '../../../base/group-by.js';
+import {
+  SCRAM,
+  SCRAM_ITERATIONS_MAX,
+  SCRAM_ITERATIONS_MIN,
+  type ScramCredential,
+  type ScramMechanism,
+  SCRAM_MECHANISMS,
+} from '../../../security/sasl/scram.js';
+import { USERS_MAX } from '../../limits.js';
+import { type NamedOutcome, type Refusal, SUCCESS } from '../../operations.js';
+import type { InitialUser, UserChange } from '../../security-operations.js';
+import type { Draft } from '../draft.js';
+import { refuseGrowth, refuseName } from './refusals.js';
+
+const SALT_BYTES_MAX = 128;
+
+export type UserContext = { readonly newSecret: () => Uint8Array };
+
+export function decideUsers(
+  draft: Draft,
+  changes: readonly UserChange[],
+  context: UserContext,
+): NamedOutcome[] {
+  const byUser = groupBy(changes, ({ name }) => name);
+  return [...byUser].map(([name, own]) => ({
+    ...(alter(draft, name, own, context) ?? SUCCESS),
+    name,
+  }));
+}
+
+export function decideInitialUsers(
+  draft: Draft,
+  users: readonly InitialUser[],
+  context: UserContext,
+): NamedOutcome[] {
+  return users.map((user) => ({
+    ...(storeOnce(draft, user, context) ?? SUCCESS),
+    name: user.name,
+  }));
+}
+
+function storeOnce(
+  draft: Draft,
+  { name, credentials }: InitialUser,
+  context: UserContext,
+): Refusal | null {
+  const { users, initialUsers } = draft.image;
+  if (initialUsers.has(name)) return null;
+  const changes = SCRAM_MECHANISMS.flatMap((mechanism) => {
+    const credential = credentials[mechanism];
+    return credential === undefined ? [] : [{ name, mechanism, credential }];
+  });
+  return (
+    refuseGrowth(initialUsers, name, USERS_MAX, 'initial users') ??
+    (users.has(name) ? null : alter(draft, name, changes, context)) ??
+    draft.add({ kind: 'initial-user', name })
+  );
+}
+
+function alter(
+  draft: Draft,
+  name: string,
+  changes: readonly UserChange[],
+  { newSecret }: UserContext,
+): Refusal | null {
+  const invalid = refuseName('user name', name, 'UNACCEPTABLE_CREDENTIAL');
+  if (invalid !== null) return invalid;
+  const { users, clusterSecret } = draft.image;
+  const credentials = { ...users.get(name) };
+  const seen = new Set<string>();
+  for (const { mechanism, credential } of changes) {
+    if (mechanism === null) {
+      const message = `The mechanism must be ${SCRAM_MECHANISMS.join(' or ')}.`;
+      return { error: 'UNSUPPORTED_SASL_MECHANISM', message };
+    }
+    if (seen.has(mechanism))
+      return { error: 'DUPLICATE_RESOURCE', message: `The request changes ${mechanism} twice.` };
+    seen.add(mechanism);
+    if (credential !== null) {
+      const message = credentialProblem(mechanism, credential);
+      if (message !== null) return { error: 'UNACCEPTABLE_CREDENTIAL', message };
+      const { salt, iterations, storedKey, serverKey } = credential;
+      credentials[mechanism] = { salt, iterations, storedKey, serverKey };
+    } else if (credentials[mechanism] === undefined) {
+      return { error: 'RESOURCE_NOT_FOUND', message: `The user has no ${mechanism} credential.` };
+    } else {
+      delete credentials[mechanism];
+    }
+  }
+  return (
+    refuseGrowth(users, name, USERS_MAX, 'users') ??
+    (clusterSecret === null ? draft.add({ kind: 'cluster-secret', secret: newSecret() }) : null) ??
+    draft.add({ kind: 'scram-user', name, credentials })
+  );
+}
+
+function credentialProblem(
+  mechanism: ScramMechanism,
+  { salt, iterations, storedKey, serverKey }: ScramCredential,
+): string | null {
+  if (iterations < SCRAM_ITERATIONS_MIN || iterations > SCRAM_ITERATIONS_MAX)
+    return `Iterations must be from ${SCRAM_ITERATIONS_MIN} to ${SCRAM_ITERATIONS_MAX}.`;
+  if (salt.length === 0 || salt.length > SALT_BYTES_MAX)
+    return `The salt must have 1 to ${SALT_BYTES_MAX} bytes.`;
+  const { keyBytes } = SCRAM[mechanism];
+  if (storedKey.length === keyBytes && serverKey.length === keyBytes) return null;
+  return `The keys of ${mechanism} must have ${keyBytes} bytes.`;
+}

@@ -1,0 +1,54 @@
+/** The result of authenticating a client, in any protocol. */
+import type { WallMs } from '../../base/units.js';
+import type { ScramMechanism } from './scram.js';
+
+/** Unauthenticated connections close after this time, which leaves a second for late timers. */
+export const LOGIN_MS_MAX = 9_000;
+
+export type Login = {
+  readonly kind: 'success';
+  readonly user: string;
+  readonly principal: string;
+  /** Infinity for a password. */
+  readonly expiresAtMs: WallMs;
+  /** The credential that the client proved; null for a token. */
+  readonly credential: {
+    readonly mechanism: ScramMechanism;
+    readonly storedKey: Uint8Array;
+    readonly source: UserSource;
+  } | null;
+};
+
+/**
+ * `current`: the cluster's metadata. `stale`: this node's copy, before it has caught up. `initial`:
+ * cluster.yml, on a node without stored users. Those may have been deleted long ago, so front ends
+ * give them nothing but the node's status.
+ */
+export type UserSource = 'current' | 'stale' | 'initial';
+
+export type Rejection = {
+  /** `unavailable`: the credentials may be valid, and the client should retry. */
+  readonly kind: 'failure' | 'unavailable';
+  /** Safe to log and to send to the client. */
+  readonly reason: string;
+  /** For the log, and only if the user exists: an unknown name may be a misplaced password. */
+  readonly user?: string | undefined;
+};
+
+export type LoginResult = Login | Rejection;
+export type SaslStep =
+  | Rejection
+  | { readonly kind: 'challenge'; readonly message: Buffer }
+  | (Login & { readonly message?: Buffer });
+
+export function failure(reason: string): Rejection {
+  return { kind: 'failure', reason };
+}
+
+export function unavailable(reason: string): Rejection {
+  return { kind: 'unavailable', reason };
+}
+
+export function success(user: string, expiresAtMs: WallMs, credential: Login['credential']): Login {
+  return { kind: 'success', user, principal: `User:${user}`, expiresAtMs, credential };
+}

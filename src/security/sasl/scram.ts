@@ -1,0 +1,116 @@
+/**
+ * SCRAM's key derivation and proofs (RFC 5802), for both clients and brokers. As in Kafka,
+ * passwords are UTF-8 without SASLprep normalization.
+ */
+import { createHash, createHmac, pbkdf2, randomBytes, timingSafeEqual } from 'node:crypto';
+import { promisify } from 'node:util';
+
+/** `code` identifies the mechanism in Kafka's admin APIs. */
+export const SCRAM = {
+  'SCRAM-SHA-256': { code: 1, hash: 'sha256', keyBytes: 32 },
+  'SCRAM-SHA-512': { code: 2, hash: 'sha512', keyBytes: 64 },
+} as const;
+
+export type ScramMechanism = keyof typeof SCRAM;
+export const SCRAM_MECHANISMS = Object.keys(SCRAM) as readonly ScramMechanism[];
+
+/** Kafka's bounds. The minimum is also the default. */
+export const SCRAM_ITERATIONS_MIN = 4096;
+export const SCRAM_ITERATIONS_MAX = 16_384;
+
+/** What a broker stores. It verifies a password, but does not suffice to log in. */
+export type ScramCredential = {
+  readonly iterations: number;
+  readonly salt: Uint8Array;
+  readonly storedKey: Uint8Array;
+  readonly serverKey: Uint8Array;
+};
+
+/** Never empty. */
+export type UserCredentials = Readonly<Partial<Record<ScramMechanism, ScramCredential>>>;
+
+export function scramMechanismOf(code: number): ScramMechanism | undefined {
+  return SCRAM_MECHANISMS.find((mechanism) => SCRAM[mechanism].code === code);
+}
+
+/** Formats random bytes in base 36 like Kafka's tools, so that all salts look alike. */
+export function newSalt(random: Buffer = randomBytes(32)): Buffer {
+  const bits130 = BigInt.asUintN(130, BigInt(`0x${random.toString('hex')}`));
+  return Buffer.from(bits130.toString(36));
+}
+
+/** Runs on the libuv pool. */
+export function saltPassword(
+  mechanism: ScramMechanism,
+  password: string | Uint8Array,
+  salt: Uint8Array,
+  iterations: number,
+): Promise<Buffer> {
+  const { hash, keyBytes } = SCRAM[mechanism];
+  return promisify(pbkdf2)(password, salt, iterations, keyBytes, hash);
+}
+
+export function credentialOf(
+  mechanism: ScramMechanism,
+  saltedPassword: Uint8Array,
+  salt: Uint8Array,
+  iterations: number,
+): ScramCredential {
+  const storedKey = digest(mechanism, hmac(mechanism, saltedPassword, 'Client Key'));
+  return { iterations, salt, storedKey, serverKey: hmac(mechanism, saltedPassword, 'Server Key') };
+}
+
+export async function createCredential(
+  mechanism: ScramMechanism,
+  password: string | Uint8Array,
+  iterations = SCRAM_ITERATIONS_MIN,
+  salt: Uint8Array = newSalt(),
+): Promise<ScramCredential> {
+  const saltedPassword = await saltPassword(mechanism, password, salt, iterations);
+  return credentialOf(mechanism, saltedPassword, salt, iterations);
+}
+
+export function clientProof(
+  mechanism: ScramMechanism,
+  saltedPassword: Uint8Array,
+  authMessage: string,
+): Buffer {
+  const clientKey = hmac(mechanism, saltedPassword, 'Client Key');
+  return xor(clientKey, hmac(mechanism, digest(mechanism, clientKey), authMessage));
+}
+
+export function isValidProof(
+  mechanism: ScramMechanism,
+  { storedKey }: ScramCredential,
+  authMessage: string,
+  proof: Uint8Array,
+): boolean {
+  if (proof.length !== SCRAM[mechanism].keyBytes) return false;
+  const clientKey = xor(proof, hmac(mechanism, storedKey, authMessage));
+  return isSameSecret(digest(mechanism, clientKey), storedKey);
+}
+
+export function serverSignature(
+  mechanism: ScramMechanism,
+  { serverKey }: ScramCredential,
+  authMessage: string,
+): Buffer {
+  return hmac(mechanism, serverKey, authMessage);
+}
+
+/** Compares in constant time. */
+export function isSameSecret(a: Uint8Array, b: Uint8Array): boolean {
+  return a.length === b.length && timingSafeEqual(a, b);
+}
+
+function hmac(mechanism: ScramMechanism, key: Uint8Array, text: string): Buffer {
+  return createHmac(SCRAM[mechanism].hash, key).update(text).digest();
+}
+
+function digest(mechanism: ScramMechanism, bytes: Uint8Array): Buffer {
+  return createHash(SCRAM[mechanism].hash).update(bytes).digest();
+}
+
+function xor(a: Uint8Array, b: Uint8Array): Buffer {
+  return Buffer.from(a.map((byte, index) => byte ^ (b[index] as number)));
+}

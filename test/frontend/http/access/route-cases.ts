@@ -1,0 +1,64 @@
+/** Every route of the application, with the permission it should need and a valid request. */
+import Fastify from 'fastify';
+import type { RouteRule } from '#src/frontend/http/access/route-rule.js';
+import { addRoutes } from '#src/frontend/http/app.js';
+import { V2_JSON_TYPE } from '#src/frontend/http/rest-format.js';
+import { createLogger } from '#src/observability/logger.js';
+import type { CallOptions } from './secured-http.js';
+
+/** By the equivalent Kafka API. The first match counts, and HEAD counts as GET. */
+const EXPECTED: readonly (readonly [RegExp, string])[] = [
+  // ApiVersions, DescribeCluster
+  [/^GET \/(livez|readyz|openapi.json|brokers(\/:broker)?|v3\/clusters(\/:cluster)?)$/, 'no-acl'],
+  // Metadata for all topics, ListGroups, CreateTopics
+  [/^(GET \/topics|GET \/consumer-groups|POST \/topics)$/, 'per-item'],
+  // DescribeQuorum, DescribeLogDirs
+  [/^GET \/(cluster|metrics)$/, 'DESCRIBE CLUSTER'],
+  // Metadata, ListOffsets
+  [/^GET \/topics\/:topic(\/partitions(\/:partition(\/offsets)?)?)?$/, 'DESCRIBE TOPIC'],
+  [/^GET \/topics\/:topic\/configs/, 'DESCRIBE_CONFIGS TOPIC'],
+  [/^GET \/topics\/.*\/(records|stream|events)$/, 'READ TOPIC'],
+  [/^POST \/topics\/:topic(\/records|\/partitions\/:partition)?$/, 'WRITE TOPIC'],
+  [/^DELETE \/topics\/:topic$/, 'DELETE TOPIC'],
+  // DescribeGroups, OffsetFetch
+  [/^GET \/(consumer-groups\/|consumers\/.*\/offsets$)/, 'DESCRIBE GROUP'],
+  // JoinGroup, OffsetCommit, LeaveGroup
+  [/ \/consumers\//, 'READ GROUP'],
+];
+
+/** Keyed by method and path. */
+export async function registeredRoutes(): Promise<Map<string, RouteRule | undefined>> {
+  const routes = new Map<string, RouteRule | undefined>();
+  const app = Fastify();
+  app.addHook('onRoute', ({ method, url, schema }) => {
+    routes.set(`${method} ${url}`, schema?.access);
+  });
+  await addRoutes(app, '1.2.3', createLogger({ node: 1 }, 'error'));
+  await app.ready();
+  await app.close();
+  return routes;
+}
+
+export function expectedRule(route: string): string {
+  const plain = route.replace('HEAD', 'GET').replace('/v3/clusters/:cluster/', '/');
+  return EXPECTED.find(([pattern]) => pattern.test(plain))?.[1] ?? 'an entry in EXPECTED';
+}
+
+/** A valid body for `line`, a method and a path. If it names a topic, that is `topic`. */
+export function bodyFor(line: string, topic: string): CallOptions {
+  if (!line.startsWith('POST')) return {};
+  const partitions = [{ topic, partition: 0 }];
+  const bodies: [RegExp, CallOptions][] = [
+    [/v3.*\/topics$/, { body: { topic_name: topic } }],
+    [/\/topics$/, { body: { name: topic } }],
+    [/\/records$/, { body: [{ value: 'a' }] }],
+    [
+      /\/topics\//,
+      { body: { records: [{ value: 1 }] }, headers: { 'content-type': V2_JSON_TYPE } },
+    ],
+    [/\/subscription$/, { body: { topics: [topic] } }],
+    [/\/(assignments|beginning|end)$/, { body: { partitions } }],
+    [/\/(offsets|positions)$/, { body: { offsets: [{ topic, partition: 0, offset: 0 }] } }],
+  ];
+  return bodies.find(([pattern]) => pattern.test(line))?.[1] ?? { body: {} };
+}
