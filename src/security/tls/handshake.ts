@@ -10,9 +10,6 @@ export type HandshakeEvents = {
   onError(cause: string): void;
 };
 
-/** Only `tls.Server` sets `authorized`, so a server socket without one asks OpenSSL. */
-type Verifiable = TLSSocket & { readonly ssl: { verifyError(): NodeJS.ErrnoException | null } };
-
 /** The returned socket owns `fd`. `unread` are the bytes already read from it. */
 export function startHandshake(
   { fd, unread }: { readonly fd: number; readonly unread: Buffer },
@@ -35,17 +32,31 @@ export function startHandshake(
     : connect({ socket: plain, secureContext, rejectUnauthorized: false });
   const report = (error: Error): void => onError(causeOf(error));
   // A server socket without a `tls.Server` reports a corrupt record only as `_tlsError`.
+  // Security does not depend on that event: OpenSSL delivers nothing after an error.
   socket.on('error', report).on('_tlsError', report);
   socket.once(isServer ? 'secure' : 'secureConnect', () => {
-    const error = (socket as Verifiable).ssl.verifyError();
+    const failure = verificationFailure(socket);
     const certificate = policy === 'none' ? undefined : socket.getPeerX509Certificate();
     if (certificate === undefined) {
       if (policy === 'required') onError('no certificate was presented');
       else onSecure(null);
-    } else if (error) onError(`the certificate is not trusted: ${error.message} (${error.code})`);
+    } else if (failure !== null) onError(failure);
     else onSecure(certificate);
   });
   return socket;
+}
+
+/**
+ * Why the other side's chain is not trusted, or null. Only `tls.Server` sets `authorized`, so this
+ * asks OpenSSL through an undocumented method. Any unexpected result is a failure.
+ */
+export function verificationFailure(socket: object): string | null {
+  const { ssl } = socket as { ssl?: { verifyError?: unknown } | null };
+  const error: unknown = typeof ssl?.verifyError === 'function' ? ssl.verifyError() : undefined;
+  if (error === null) return null;
+  if (!(error instanceof Error)) return `cannot verify certificates on Node ${process.version}`;
+  const { message, code } = error as NodeJS.ErrnoException;
+  return `the certificate is not trusted: ${message} (${code})`;
 }
 
 /** OpenSSL's messages include addresses and source paths, so prefer the short forms. */
