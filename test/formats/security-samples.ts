@@ -23,7 +23,12 @@ const entity = { user: 's1', 'client-id': null };
 
 export const records: readonly SecurityRecord[] = [
   { kind: 'cluster-secret', secret: Buffer.of(1) },
-  { kind: 'scram-user', name: 's1', credentials: { 'SCRAM-SHA-512': credential } },
+  {
+    kind: 'scram-user',
+    name: 's1',
+    credentials: { 'SCRAM-SHA-512': credential },
+    createdOffset: 5,
+  },
   { kind: 'initial-user', name: 's1' },
   { kind: 'delete-acls', bindings: [binding] },
   { kind: 'create-acl', binding },

@@ -2,14 +2,20 @@
  * The users, ACLs and quotas of the cluster image, and the records that change them. A snapshot
  * stores this part as the list of records that rebuilds it. Pure.
  */
+import type { Offset } from '../../base/units.js';
 import { type AclBinding, aclKey } from '../../security/acl/acl-binding.js';
 import { entityKey, type Quota } from '../../security/quota/quota-entity.js';
-import type { UserCredentials } from '../../security/sasl/scram.js';
+import type { StoredUser, UserCredentials } from '../../security/sasl/scram.js';
 import { PersistentMap, sortedEntries } from './persistent-map.js';
 
 export type SecurityRecord =
   /** All credentials of a user after the change. None deletes the user. */
-  | { readonly kind: 'scram-user'; readonly name: string; readonly credentials: UserCredentials }
+  | {
+      readonly kind: 'scram-user';
+      readonly name: string;
+      readonly credentials: UserCredentials;
+      readonly createdOffset: Offset;
+    }
   | { readonly kind: 'initial-user'; readonly name: string }
   | { readonly kind: 'cluster-secret'; readonly secret: Uint8Array }
   | { readonly kind: 'create-acl'; readonly binding: AclBinding }
@@ -19,7 +25,7 @@ export type SecurityRecord =
 
 /** A record replaces only the map that it changes, so readers may cache by identity. */
 export type SecurityImage = {
-  readonly users: PersistentMap<UserCredentials>;
+  readonly users: PersistentMap<StoredUser>;
   /** The names from `initialUsers` that were stored once, even if they are deleted by now. */
   readonly initialUsers: PersistentMap<true>;
   /** Random, and committed with the first user. It keys the fake salts of unknown users. */
@@ -42,9 +48,9 @@ export function applySecurityRecord<I extends SecurityImage>(image: I, record: S
   const { users, initialUsers, acls, quotas } = image;
   switch (record.kind) {
     case 'scram-user': {
-      const { name, credentials } = record;
-      const isEmpty = Object.keys(credentials).length === 0;
-      return { ...image, users: isEmpty ? users.without(name) : users.with(name, credentials) };
+      const { name, credentials, createdOffset } = record;
+      if (Object.keys(credentials).length === 0) return { ...image, users: users.without(name) };
+      return { ...image, users: users.with(name, { ...credentials, createdOffset }) };
     }
     case 'initial-user':
       return { ...image, initialUsers: initialUsers.with(record.name, true) };
@@ -72,7 +78,12 @@ export function securityRecords(image: SecurityImage): SecurityRecord[] {
   const secret = image.clusterSecret;
   return [
     ...(secret === null ? [] : [{ kind: 'cluster-secret', secret } as const]),
-    ...each(image.users, ([name, credentials]) => ({ kind: 'scram-user', name, credentials })),
+    ...each(image.users, ([name, { createdOffset, ...credentials }]) => ({
+      kind: 'scram-user',
+      name,
+      credentials,
+      createdOffset,
+    })),
     ...each(image.initialUsers, ([name]) => ({ kind: 'initial-user', name })),
     ...each(image.acls, ([, binding]) => ({ kind: 'create-acl', binding })),
     ...each(image.quotas, ([, quota]) => ({ kind: 'client-quota', ...quota })),

@@ -14,7 +14,8 @@ import { createCredential, SCRAM_MECHANISMS } from './scram.js';
 import type { UserTable } from './user-table.js';
 
 const CACHED_LOGINS_MAX = 4096;
-const PENDING_TOKENS_MAX = 1024;
+/** Above the hash queue plus the tokens that may wait for keys, so those cannot fill it. */
+const PENDING_CHECKS_MAX = 1024;
 /** Bounds how long a token outlives the removal of its key from the cached key set. */
 const TOKEN_CACHE_MS = 60_000;
 const BUSY = unavailable('too many logins are in progress');
@@ -101,7 +102,10 @@ export class Authenticator {
   isRevoked({ user, credential }: Login): boolean {
     if (credential === null) return false;
     const table = this.#options.users();
-    if (credential.source === 'current') return !table.set.users.has(user);
+    if (credential.source === 'current') {
+      const stored = table.set.users.get(user);
+      return stored === undefined || stored.createdOffset !== credential.createdOffset;
+    }
     return table.match(user, credential.mechanism, credential.storedKey) === null;
   }
 
@@ -142,7 +146,6 @@ export class Authenticator {
     const known = this.#cachedAt(key) ?? this.#pending.get(key);
     if (known !== undefined) return known;
     const check = this.#startCheck(peer.host, credentials);
-    if (check === null) return BUSY;
     this.#pending.set(key, check);
     const result = await check;
     this.#pending.delete(key);
@@ -150,13 +153,14 @@ export class Authenticator {
     return result;
   }
 
-  #startCheck(host: string, credentials: Credentials): Promise<LoginResult> | null {
+  async #startCheck(host: string, credentials: Credentials): Promise<LoginResult> {
     if ('user' in credentials) {
       const { user, password } = credentials;
-      return this.#hashQueue.run(host, () => this.#checkPassword(user, password));
+      const check = () => this.#checkPassword(user, password);
+      return (await this.#hashQueue.run(host, user, check)) ?? BUSY;
     }
-    const isFull = this.#pending.size >= PENDING_TOKENS_MAX;
-    return isFull ? null : this.#options.verifyToken(credentials.token);
+    const isFull = this.#pending.size >= PENDING_CHECKS_MAX;
+    return isFull ? BUSY : this.#options.verifyToken(credentials.token);
   }
 
   /** A rejection costs one hash per mechanism, whichever credentials the user has. */

@@ -17,6 +17,8 @@ export const KEYS_FRESH_MS = 5 * 60_000;
 export const KEYS_AGE_MS_MAX = 60 * 60_000;
 /** Keeps forged tokens from flooding the identity provider. */
 const RELOAD_INTERVAL_MS_MIN = 1_000;
+/** Keeps forged tokens from using up the logins that a thread may have in progress. */
+export const WAITING_TOKENS_MAX = 256;
 /** For `nbf`, if the issuer's clock is ahead. Expiry is exact. */
 const CLOCK_SKEW_S = 30;
 const SUBJECT = /^[^\p{Cc}]{1,255}$/u;
@@ -38,6 +40,7 @@ export class JwtVerifier {
   #loadedMs = -Infinity;
   #attemptedMs = -Infinity;
   #isFailing = false;
+  #waiting = 0;
   #reloading: Promise<void> | null = null;
 
   constructor(options: Options) {
@@ -52,7 +55,10 @@ export class JwtVerifier {
       const result = await this.#check(token);
       if (result !== UNVERIFIED) return result;
     }
+    if (this.#waiting >= WAITING_TOKENS_MAX) return unavailable('too many tokens wait for keys');
+    this.#waiting++;
     await this.#reload();
+    this.#waiting--;
     const result = await this.#check(token);
     const isUndecided = result === UNVERIFIED && this.#isFailing;
     return isUndecided ? unavailable('cannot load the token signing keys') : result;

@@ -1,5 +1,5 @@
 /** The result of authenticating a client, in any protocol. */
-import type { WallMs } from '../../base/units.js';
+import type { Offset, WallMs } from '../../base/units.js';
 import type { ScramMechanism } from './scram.js';
 
 /** Unauthenticated connections close after this time, which leaves a second for late timers. */
@@ -16,6 +16,8 @@ export type Login = {
     readonly mechanism: ScramMechanism;
     readonly storedKey: Uint8Array;
     readonly source: UserSource;
+    /** Identifies the user, whose name may be reused. */
+    readonly createdOffset: Offset | undefined;
   } | null;
 };
 

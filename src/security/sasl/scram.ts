@@ -4,6 +4,7 @@
  */
 import { createHash, createHmac, pbkdf2, randomBytes, timingSafeEqual } from 'node:crypto';
 import { promisify } from 'node:util';
+import type { Offset } from '../../base/units.js';
 
 /** `code` identifies the mechanism in Kafka's admin APIs. */
 export const SCRAM = {
@@ -28,6 +29,11 @@ export type ScramCredential = {
 
 /** Never empty. */
 export type UserCredentials = Readonly<Partial<Record<ScramMechanism, ScramCredential>>>;
+
+export type StoredUser = UserCredentials & {
+  /** In the metadata log. It tells a recreated user from a changed password. */
+  readonly createdOffset: Offset;
+};
 
 export function scramMechanismOf(code: number): ScramMechanism | undefined {
   return SCRAM_MECHANISMS.find((mechanism) => SCRAM[mechanism].code === code);

@@ -12,12 +12,13 @@ import {
   SCRAM_ITERATIONS_MIN,
   type ScramCredential,
   type ScramMechanism,
-  type UserCredentials,
+  type StoredUser,
 } from './scram.js';
 
 /** Plain data, so that it can be sent to another thread. */
 export type UserSet = {
-  readonly users: ReadonlyMap<string, UserCredentials>;
+  /** Users from cluster.yml have no `createdOffset`. */
+  readonly users: ReadonlyMap<string, Partial<StoredUser>>;
   readonly secret: Uint8Array;
   readonly source: UserSource;
 };
@@ -50,7 +51,9 @@ export class UserTable {
   admit(user: string, mechanism: ScramMechanism, key: Uint8Array): Login | null {
     const storedKey = this.match(user, mechanism, key)?.storedKey;
     if (storedKey === undefined) return null;
-    return success(user, Infinity, { mechanism, storedKey, source: this.set.source });
+    const { users, source } = this.set;
+    const createdOffset = users.get(user)?.createdOffset;
+    return success(user, Infinity, { mechanism, storedKey, source, createdOffset });
   }
 
   /** Clients treat a failure as fatal, so only a node with current metadata reports one. */

@@ -200,6 +200,15 @@ test('a connection survives a password change, but not the deletion of its user'
   assert.is(await status(connection), 'closed');
 });
 
+test('a connection ends even if its user is recreated at once', async () => {
+  const connection = await open();
+  assert.is(await plain(connection), 0);
+  await setPassword(admin, USER, null);
+  await setPassword(admin, USER, PASSWORD);
+  await cluster.clock.advance(1_000);
+  assert.equal([await status(connection), await plain(await open())], ['closed', 0]);
+});
+
 test('the admin APIs describe users and refuse unacceptable credentials', async () => {
   const valid = {
     mechanism: 1,

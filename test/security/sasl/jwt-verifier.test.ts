@@ -7,7 +7,12 @@ import * as assert from 'uvu/assert';
 import { systemClock } from '#src/base/clock.js';
 import { readKeySet } from '#src/broker/authentication/key-set-source.js';
 import { silentLogger } from '#src/observability/logger.js';
-import { JwtVerifier, KEYS_AGE_MS_MAX, KEYS_FRESH_MS } from '#src/security/sasl/jwt-verifier.js';
+import {
+  JwtVerifier,
+  KEYS_AGE_MS_MAX,
+  KEYS_FRESH_MS,
+  WAITING_TOKENS_MAX,
+} from '#src/security/sasl/jwt-verifier.js';
 import { IdentityProvider, TOKEN_RULES } from '../../support/identity-provider.js';
 import { tempDir } from '../../support/temp-dir.js';
 
@@ -103,6 +108,15 @@ test('a key set comes from a file or a server, within limits', async () => {
   assert.match(await read('/slow', 50), /timeout/);
   assert.match(await read('/large'), /more than 1048576 bytes/);
   assert.match(await read('/moved'), /HTTP status 302/);
+});
+
+test('a limited number of tokens wait for keys', async () => {
+  const { provider, verify } = setUp();
+  const tokens = Array(WAITING_TOKENS_MAX + 3).fill('forged');
+  const results = await Promise.all(tokens.map(verify));
+  assert.is(results.filter((result) => result.startsWith('unavailable')).length, 3);
+  assert.match(await verify(new IdentityProvider().sign()), /^failure/);
+  assert.is(await verify(provider.sign()), 'User:service');
 });
 
 test.run();

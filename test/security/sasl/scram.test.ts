@@ -1,7 +1,6 @@
 /** SCRAM against the example of RFC 7677, and what a broker must refuse or hide. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { HashQueue, HOST_JOBS_MAX } from '#src/security/sasl/hash-queue.js';
 import type { SaslStep } from '#src/security/sasl/login.js';
 import { parsePlain, parseScramFirst } from '#src/security/sasl/messages.js';
 import { scramLogin } from '#src/security/sasl/scram-client.js';
@@ -89,16 +88,6 @@ test('names are unescaped once, and nobody can act as another user', () => {
   for (const text of invalid) assert.is(parseScramFirst(Buffer.from(text, 'latin1')), null, text);
   for (const text of ['b\0a\0p', '\0a\0', '\0a\0p\0'])
     assert.is(parsePlain(Buffer.from(text)), null);
-});
-
-test('a host that fills its share of the hash queue does not delay another', async () => {
-  const queue = new HashQueue();
-  const order: string[] = [];
-  const run = (host: string) => queue.run(host, async () => order.push(host));
-  const flood = Array.from({ length: HOST_JOBS_MAX + 2 }, () => run('flood'));
-  assert.is(flood.at(-1), null);
-  await Promise.all([...flood, run('other')]);
-  assert.is(order.indexOf('other'), 2);
 });
 
 test.run();

@@ -67,8 +67,8 @@ function alter(
 ): Refusal | null {
   const invalid = refuseName('user name', name, 'UNACCEPTABLE_CREDENTIAL');
   if (invalid !== null) return invalid;
-  const { users, clusterSecret } = draft.image;
-  const credentials = { ...users.get(name) };
+  const { users, clusterSecret, appliedOffset } = draft.image;
+  const { createdOffset = appliedOffset, ...credentials } = { ...users.get(name) };
   const seen = new Set<string>();
   for (const { mechanism, credential } of changes) {
     if (mechanism === null) {
@@ -92,7 +92,7 @@ function alter(
   return (
     refuseGrowth(users, name, USERS_MAX, 'users') ??
     (clusterSecret === null ? draft.add({ kind: 'cluster-secret', secret: newSecret() }) : null) ??
-    draft.add({ kind: 'scram-user', name, credentials })
+    draft.add({ kind: 'scram-user', name, credentials, createdOffset })
   );
 }
 
