@@ -708,6 +708,7 @@ class Broker implements RunningBroker {
       isReady: this.#readiness.isReady,
       control: this.#control,
       repairs: this.#repairs.newest,
+      links: this.#links.status(),
       peerAuthFailures: this.#peerSecurity.failures.unresolved(this.#links.linked()),
       isDiskLow: this.#diskSpace.isLow(this.#config.nodeId),
     });

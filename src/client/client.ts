@@ -14,7 +14,7 @@ import { metadataApi } from '../protocol/kafka/messages/metadata.js';
 import type { Api, DecodedFields, EncodableFields, Fields } from '../protocol/kafka/schema.js';
 import { type Address, formatAddress } from './address.js';
 import { Connection } from './connection.js';
-import { ConnectionError, isRetriable, KafkaError, throwIfError } from './errors.js';
+import { ConnectionError, isRetriable, KafkaError, SecurityError, throwIfError } from './errors.js';
 import type { ClientSecurity } from './security.js';
 
 const CONNECT_TIMEOUT_MS = 3_000;
@@ -182,20 +182,23 @@ export class KafkaClient {
   }
 
   /**
-   * Tries each known broker until one responds. If none does, throws LograftError NOT_RUNNING, or
-   * ConnectionError if the cluster has responded before.
+   * Tries each known broker until one responds. If none does, throws ConnectionError if the cluster
+   * has responded before, and otherwise SecurityError or LograftError NOT_RUNNING.
    */
   async any<Q extends Fields, S extends Fields>(
     api: Api<Q, S>,
     body: EncodableFields<Q>,
   ): Promise<DecodedFields<S>> {
     const errors: string[] = [];
+    let tlsError: SecurityError | undefined;
     for (const address of this.knownAddresses()) {
       try {
         const connection = await this.toAddress(address);
         return await connection.request(api, body);
       } catch (error) {
-        if (!(error instanceof ConnectionError)) throw error;
+        // Each broker has its own certificate, but a wrong password is wrong everywhere.
+        if (error instanceof SecurityError && error.code === 'TLS_FAILED') tlsError ??= error;
+        else if (!(error instanceof ConnectionError)) throw error;
         this.#suspects.add(formatAddress(address));
         errors.push(error.message);
       }
@@ -205,6 +208,7 @@ export class KafkaClient {
     if (this.clusterId !== null && address !== undefined) {
       throw new ConnectionError(address, `no broker answers any more (${errors.join('; ')})`);
     }
+    if (tlsError !== undefined) throw tlsError;
     throw new LograftError(
       'NOT_RUNNING',
       `no broker answers (${errors.join('; ')})`,

@@ -1,9 +1,14 @@
 /** The problems and fixes that `lograft doctor` derives from status responses. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { ClusterStatus, Observed } from '#src/cli/cluster/cluster-status.js';
+import {
+  type ClusterStatus,
+  type Observed,
+  withPeerReports,
+} from '#src/cli/cluster/cluster-status.js';
 import { type Diagnosis, diagnose } from '#src/cli/cluster/diagnosis.js';
 import type { NodeStatus, PartitionStatus } from '#src/cli/cluster/node-status.js';
+import { SecurityError } from '#src/client/errors.js';
 
 const ADDRESSES = { kafka: 'k', peer: 'p', http: 'h', rssBytes: 1 };
 const SOUND = { topic: 'orders', partition: 0, failure: null, logEndOffset: 9, damagedFrom: -1 };
@@ -64,6 +69,30 @@ test('each problem names its node and the command that helps', () => {
     );
     assert.match(problems[0]?.help ?? '', help);
   }
+});
+
+const UNREACHABLE: Observed = {
+  summary: { id: 1, pid: null, state: 'unreachable', ...ADDRESSES },
+  response: null,
+};
+
+test("one node's bad certificate is a problem of that node", () => {
+  const accessError = new SecurityError('TLS_FAILED', { host: 'a', port: 1 }, 'expired', '');
+  const { problems } = judge([{ ...UNREACHABLE, accessError }, ...REST]);
+  assert.equal(
+    problems.map(({ kind, node, what }) => [kind, node, what]),
+    [['access', 1, 'a:1: expired']],
+  );
+  assert.match(problems[0]?.help ?? '', 'lograft cert issue 1');
+});
+
+test('a node without a response is unadmitted if its running peers agree on that', () => {
+  const report = (isAdmitted: boolean, state: NodeStatus['state'] = 'running') =>
+    node(2, { state, peers: [{ nodeId: 1, directoryId: 'd', isAdmitted }] }).response as NodeStatus;
+  const stateBy = (...reports: NodeStatus[]) => withPeerReports(UNREACHABLE, reports).summary.state;
+  assert.is(stateBy(report(false), report(true, 'stranger')), 'stranger');
+  assert.is(stateBy(report(false), report(true)), 'unreachable');
+  assert.is(stateBy(report(false, 'starting')), 'unreachable');
 });
 
 test('corruption of the only replica is reported as unrepairable', () => {

@@ -17,6 +17,7 @@ const TOOLS = {
   reassign: 'org.apache.kafka.tools.reassign.ReassignPartitionsCommand',
   features: 'org.apache.kafka.tools.FeatureCommand',
   offsets: 'org.apache.kafka.tools.GetOffsetShell',
+  producerPerformance: 'org.apache.kafka.tools.ProducerPerformance',
   transactions: 'org.apache.kafka.tools.TransactionsCommand',
 } as const;
 

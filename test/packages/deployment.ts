@@ -36,7 +36,7 @@ export class Deployment {
   private constructor(bin: string, hosts: NamedHosts) {
     this.#bin = bin;
     this.hosts = hosts;
-    for (const id of NODE_IDS) writeFileSync(this.#path(id, 'cluster.yml'), multiHostExample());
+    for (const id of NODE_IDS) writeFileSync(this.path(id, 'cluster.yml'), multiHostExample());
   }
 
   /** Runs a scenario, prints the nodes' output if it fails, and stops them. */
@@ -54,20 +54,25 @@ export class Deployment {
   }
 
   /** Replaces the example with the output of `lograft init`. Each host gets only its own files. */
-  async secure(): Promise<void> {
+  async secure(brokerOptions: string[] = []): Promise<void> {
     const init = ['init', '--hosts', NODE_IDS.map(hostName).join(), '--dir', this.operatorFolder];
     const written = JSON.parse(
       await this.exec('clients', [this.#bin, ...init, '--format', 'json']),
     );
     for (const { id, files } of written.nodes) {
-      for (const file of files) cpSync(join(this.operatorFolder, file), this.#path(id, file));
+      for (const file of files) cpSync(join(this.operatorFolder, file), this.path(id, file));
     }
-    this.#brokerOptions = [];
-    this.#clientOptions = ['--command-config', written.clientConfigFile];
+    this.#brokerOptions = brokerOptions;
+    this.useClientConfig(written.clientConfigFile);
+  }
+
+  /** Later commands log in with this file. */
+  useClientConfig(file: string): void {
+    this.#clientOptions = ['--command-config', file];
   }
 
   start(id: number): void {
-    const config = this.#path(id, 'cluster.yml');
+    const config = this.path(id, 'cluster.yml');
     const command = [
       this.#bin,
       'broker',
@@ -87,7 +92,7 @@ export class Deployment {
   }
 
   eraseDisk(id: number): void {
-    rmSync(this.#path(id, 'data'), { recursive: true });
+    rmSync(this.path(id, 'data'), { recursive: true });
   }
 
   /** Runs a command that must succeed, and returns its output. */
@@ -99,7 +104,7 @@ export class Deployment {
   /** The CLI: on a node's host with its cluster.yml, on the clients' host with `--bootstrap`. */
   lograft(host: number | 'clients', ...args: string[]): Promise<string> {
     const where =
-      host === 'clients' ? ['--bootstrap', BROKERS] : ['--config', this.#path(host, 'cluster.yml')];
+      host === 'clients' ? ['--bootstrap', BROKERS] : ['--config', this.path(host, 'cluster.yml')];
     return this.exec(host, [this.#bin, ...args, ...where, ...this.#clientOptions]);
   }
 
@@ -112,7 +117,8 @@ export class Deployment {
     await waitFor('`lograft doctor` to find no problem', () => this.lograft(1, 'doctor'), WAIT);
   }
 
-  #path(id: number, name: string): string {
+  /** A file on a node's host. */
+  path(id: number, name: string): string {
     return join(this.#folders.get(id) as string, name);
   }
 }

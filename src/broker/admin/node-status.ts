@@ -14,8 +14,10 @@ import {
 import type { RecordedRepair } from '../../observability/repairs.js';
 import type { ReplicaStatus } from '../../partition/access.js';
 import type { AuthFailure } from '../../replication/transport/auth/auth-failures.js';
+import type { LinkStatus } from '../../replication/transport/peer-links.js';
 import type { BrokerConfig, NodeConfig } from '../../config/config.js';
 import type { ShardStatus } from '../runtime/thread-messages.js';
+import { formatAddress } from '../../config/addresses.js';
 import { primaryListener } from '../../config/listeners.js';
 import { advertisedAddresses } from '../../config/node.js';
 
@@ -32,8 +34,18 @@ export type NodeStatusInput = {
   /** The main thread's repairs. Shards report their own. */
   readonly repairs: readonly RecordedRepair[];
   readonly isDiskLow: boolean;
+  /** The main thread's links: one per node. */
+  readonly links: readonly LinkStatus[];
   readonly peerAuthFailures: readonly AuthFailure[];
   readonly shards: readonly ShardStatus[];
+};
+
+/** A node with an open link to this one, and the data directory that it runs on. */
+export type LinkedPeer = {
+  readonly nodeId: NodeId;
+  readonly directoryId: string;
+  /** False if its node id belongs to another directory. */
+  readonly isAdmitted: boolean;
 };
 
 export type NodeAddresses = {
@@ -89,12 +101,13 @@ export function nodeStatus(input: NodeStatusInput): string {
     isReady,
     pid: process.pid,
     rssBytes: process.memoryUsage.rss(),
-    kafka: `${kafka.host}:${kafka.port}`,
-    peer: `${node.advertisedHost}:${node.peerPort}`,
+    kafka: formatAddress(kafka.host, kafka.port),
+    peer: formatAddress(node.advertisedHost, node.peerPort),
     featureLevel: control?.image.featureLevel ?? 0,
     featureLevelMax: FEATURE_LEVEL_MAX,
     uptimeMs: Math.round(process.uptime() * 1_000),
     brokers: control === null ? [] : brokersOf(control),
+    peers: control === null ? [] : peersOf(input.links, control),
     members: membersOf(config, control).map((member) => seenFrom(input.listener, member)),
     topics: topics.map((topic) => describeTopic(topic, control as ControlPlane, nodeId, statuses)),
     replicas: [...statuses.values()].map(describeReplica),
@@ -112,6 +125,16 @@ function brokersOf(control: ControlPlane): object[] {
     isFenced,
     directoryId,
   }));
+}
+
+function peersOf(links: readonly LinkStatus[], { image, quorum }: ControlPlane): LinkedPeer[] {
+  return links.flatMap(({ nodeId, state, peer }) => {
+    if (state !== 'up' || peer === null) return [];
+    const { directoryId } = peer;
+    const known = image.brokers.get(nodeId) ?? quorum.find((voter) => voter.nodeId === nodeId);
+    const isAdmitted = known === undefined || known.directoryId === directoryId;
+    return [{ nodeId, directoryId, isAdmitted }];
+  });
 }
 
 /** This node, the metadata voters and all registered brokers; cluster.yml until those are known. */

@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeId } from '../../base/units.js';
 import { formatAddress } from '../../config/addresses.js';
 import type { Address } from '../../client/address.js';
-import { isAccessError } from '../../client/errors.js';
+import { isAccessError, type KafkaError, type SecurityError } from '../../client/errors.js';
 import type { ClusterNode, ClusterMembers } from './cluster-file.js';
 import { clusterIdOnDisk, topicsOnDisk } from './disk-topics.js';
 import {
@@ -15,6 +15,7 @@ import {
   type PartitionStatus,
   type TopicStatus,
 } from './node-status.js';
+import type { LinkedPeer } from '../../broker/admin/node-status.js';
 import { residentBytes, stateOf } from '../../broker/node/processes.js';
 
 const STATUS_TIMEOUT_MS = 2_000;
@@ -40,6 +41,8 @@ export type NodeSummary = {
   readonly peer: string;
   readonly http: string;
   readonly rssBytes: number;
+  /** Why TLS, the login or authorization failed at this node. */
+  readonly error?: string;
   /** Missing if no responding node knows them. */
   readonly listeners?: readonly ListenerSummary[];
 };
@@ -62,7 +65,7 @@ export type FeatureLevel = {
   readonly missing: readonly NodeId[];
 };
 
-/** Queries all nodes. An unresponsive node is not an error, unlike one that refuses access. */
+/** Queries all nodes. Throws like {@link observeAll}. */
 export async function clusterStatus(
   dataDir: string | null,
   state: ClusterMembers,
@@ -72,13 +75,38 @@ export async function clusterStatus(
 }
 
 /** A node as seen from outside, and its status response if it sent one. */
-export type Observed = { readonly summary: NodeSummary; readonly response: NodeStatus | null };
+export type Observed = {
+  readonly summary: NodeSummary;
+  readonly response: NodeStatus | null;
+  readonly accessError?: SecurityError | KafkaError;
+  /** What the other nodes know of a node that sent no response. */
+  readonly asPeer?: LinkedPeer;
+};
 
-export function observeAll(
+/** Throws an access error only if no node responds: the client's settings are then the cause. */
+export async function observeAll(
   state: ClusterMembers,
   timeoutMs = STATUS_TIMEOUT_MS,
 ): Promise<readonly Observed[]> {
-  return Promise.all(state.nodes.map((node) => observe(node, timeoutMs)));
+  const observed = await Promise.all(state.nodes.map((node) => observe(node, timeoutMs)));
+  const responses = observed.flatMap(({ response }) => response ?? []);
+  const refused = observed.find(({ accessError }) => accessError !== undefined);
+  if (responses.length === 0 && refused !== undefined) throw refused.accessError;
+  return observed.map((node) => withPeerReports(node, responses));
+}
+
+/** A node with an empty disk does not know the cluster's users, so its peers must describe it. */
+export function withPeerReports(node: Observed, responses: readonly NodeStatus[]): Observed {
+  const { summary, response } = node;
+  if (response !== null || !['running', 'unreachable'].includes(summary.state)) return node;
+  const reports = responses
+    // The metadata of other nodes may be empty or outdated.
+    .filter(({ state }) => state === 'running')
+    .flatMap(({ peers = [] }) => peers.filter(({ nodeId }) => nodeId === summary.id));
+  const asPeer = reports.find(({ isAdmitted }) => isAdmitted) ?? reports[0];
+  if (asPeer === undefined) return node;
+  const state = asPeer.isAdmitted ? summary.state : 'stranger';
+  return { ...node, summary: { ...summary, state }, asPeer };
 }
 
 export function describeCluster(
@@ -88,9 +116,7 @@ export function describeCluster(
 ): ClusterStatus {
   const ids = state.nodes.map((node) => node.id);
   const responses = observed.flatMap(({ response }) => (response === null ? [] : [response]));
-  const reachable = new Set(
-    observed.filter(({ summary }) => isAlive(summary)).map(({ summary }) => summary.id),
-  );
+  const reachable = new Set(observed.filter(isAlive).map(({ summary }) => summary.id));
   const view = mergeResponses(responses, reachable);
   return {
     clusterId: view.clusterId ?? (dataDir === null ? null : clusterIdOnDisk(dataDir, ids)),
@@ -219,8 +245,8 @@ function mergePartition(
   return { ...best, replicas, leader: -1, inSync: [], ...unknown };
 }
 
-function isAlive(summary: NodeSummary): boolean {
-  return summary.pid !== null;
+function isAlive({ summary, accessError }: Observed): boolean {
+  return summary.pid !== null || accessError !== undefined;
 }
 
 async function observe(node: ClusterNode, timeoutMs: number): Promise<Observed> {
@@ -242,7 +268,7 @@ async function observe(node: ClusterNode, timeoutMs: number): Promise<Observed> 
     const response = await fetchNodeStatus(node.kafka, timeoutMs);
     return { summary: summarize(response.state), response };
   } catch (error) {
-    if (isAccessError(error)) throw error;
+    if (isAccessError(error)) return withoutResponse(summarize('unreachable'), error);
     // The node is not listening yet, or is too busy to respond.
     return { summary: summarize(isRefused(error) ? 'starting' : 'running'), response: null };
   }
@@ -256,10 +282,14 @@ async function observeExternal(node: ClusterNode, timeoutMs: number): Promise<Ob
     const addresses = addressesOf(response.members?.find((member) => member.id === id) ?? node);
     return { summary: { id, pid, state, ...addresses, rssBytes }, response };
   } catch (error) {
-    if (isAccessError(error)) throw error;
     const state = isRefused(error) ? 'stopped' : 'unreachable';
-    return { summary: { id, pid: null, state, ...addressesOf(node), rssBytes: 0 }, response: null };
+    return withoutResponse({ id, pid: null, state, ...addressesOf(node), rssBytes: 0 }, error);
   }
+}
+
+function withoutResponse(summary: NodeSummary, error: unknown): Observed {
+  if (!isAccessError(error)) return { summary, response: null };
+  return { summary: { ...summary, error: error.message }, response: null, accessError: error };
 }
 
 function addressesOf({ kafka, peer, http }: Pick<ClusterNode, 'kafka' | 'peer' | 'http'>) {

@@ -5,6 +5,7 @@ import type { RepairStatus, ReplicaStatus, TopicStatus } from './node-status.js'
 
 export type ProblemKind =
   | 'node'
+  | 'access'
   | 'peer-authentication'
   | 'disk-full'
   | 'replica-failed'
@@ -65,12 +66,19 @@ const STATE_HELP: Readonly<Record<Exclude<NodeState, 'running'>, (node: NodeId) 
 
 function nodeProblems(
   dataDir: string | null,
-  { summary, response }: Observed,
+  { summary, response, accessError }: Observed,
   topics: readonly TopicStatus[],
 ): Problem[] {
   const { id: node, state } = summary;
   const problems: Problem[] = [];
-  if (state !== 'running') {
+  if (accessError !== undefined && state !== 'stranger') {
+    // The error's own hint blames the client's settings, but other nodes accept those.
+    const help =
+      accessError.code === 'TLS_FAILED'
+        ? `check its \`tls\` files and listener; for a new certificate: lograft cert issue ${node}`
+        : "compare `listeners` and `authorization` in its cluster.yml with the other nodes'";
+    problems.push({ kind: 'access', node, what: accessError.message, help });
+  } else if (state !== 'running') {
     const isDownElsewhere = dataDir === null && (state === 'stopped' || state === 'failed');
     const help = isDownElsewhere
       ? `on its host, read its log, then: lograft broker --id ${node}`

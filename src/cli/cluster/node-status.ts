@@ -3,7 +3,7 @@
  * merges the responses.
  */
 import type { NodeId } from '../../base/units.js';
-import type { NodeAddresses } from '../../broker/admin/node-status.js';
+import type { LinkedPeer, NodeAddresses } from '../../broker/admin/node-status.js';
 import { lograftStatusApi } from '../../protocol/kafka/messages/lograft-status.js';
 import { Connection } from '../../client/connection.js';
 import { throwIfError } from '../../client/errors.js';
@@ -52,6 +52,7 @@ export type NodeStatus = {
   readonly brokers: readonly { readonly nodeId: NodeId; readonly isFenced: boolean }[];
   /** Missing in older versions. */
   readonly members?: readonly NodeAddresses[];
+  readonly peers?: readonly LinkedPeer[];
   readonly topics: readonly TopicStatus[];
   /** Replicas of this node. */
   readonly replicas?: readonly ReplicaStatus[];

@@ -5,8 +5,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LograftError } from '../../base/errors.js';
 import type { NodeId } from '../../base/units.js';
-import { isAccessError } from '../../client/errors.js';
-import { clusterStatus, type ClusterStatus } from '../cluster/cluster-status.js';
+import { type ClusterStatus, describeCluster, observeAll } from '../cluster/cluster-status.js';
 import {
   anotherNode,
   type FoundCluster,
@@ -14,7 +13,6 @@ import {
   type LocateOptions,
 } from '../cluster/locate.js';
 import { sendAdminCommand } from '../cluster/node-command.js';
-import { fetchNodeStatus } from '../cluster/node-status.js';
 import { usage } from '../options.js';
 import { EXIT, type Output } from '../output.js';
 
@@ -61,8 +59,13 @@ export async function replaceCommand(
 /** @throws LograftError NOT_RUNNING if the node has exited */
 async function statusWhileItRuns(options: LocateOptions, nodeId: NodeId): Promise<ClusterStatus> {
   const cluster = await findCluster(options);
-  const status = await clusterStatus(cluster.dataDir, cluster.state, TIMEOUT_MS);
-  if (status.nodes.some(({ id, pid }) => id === nodeId && pid !== null)) return status;
+  const observed = await observeAll(cluster.state, TIMEOUT_MS);
+  const node = observed.find(({ summary }) => summary.id === nodeId);
+  // A failed login may succeed once the node has the users, but a failed handshake stays.
+  if (node?.accessError?.code === 'TLS_FAILED') throw node.accessError;
+  if (node !== undefined && (node.summary.pid !== null || node.asPeer !== undefined)) {
+    return describeCluster(cluster.dataDir, cluster.state, observed);
+  }
   throw new LograftError(
     'NOT_RUNNING',
     `node ${nodeId} exited before it caught up`,
@@ -72,24 +75,23 @@ async function statusWhileItRuns(options: LocateOptions, nodeId: NodeId): Promis
 
 /** @throws LograftError NOT_FOUND, NOT_RUNNING, or INVALID_REQUEST if it is already admitted */
 async function newDirectoryOf({ state }: FoundCluster, nodeId: NodeId): Promise<string> {
-  const node = state.nodes.find(({ id }) => id === nodeId);
+  const observed = await observeAll(state, TIMEOUT_MS);
+  const node = observed.find(({ summary }) => summary.id === nodeId);
   if (node === undefined) {
     const known = state.nodes.map(({ id }) => id).join(', ');
     throw new LograftError('NOT_FOUND', `there is no node ${nodeId}; the nodes are ${known}`);
   }
-  const status = await fetchNodeStatus(node.kafka, TIMEOUT_MS).catch((error: Error) => {
-    if (isAccessError(error)) throw error;
-    const why = `node ${nodeId} does not respond: ${error.message}`;
-    throw new LograftError(
-      'NOT_RUNNING',
-      why,
-      `start it with its new disk: lograft start ${nodeId}`,
-    );
-  });
-  if (status.state === 'stranger') return status.directoryId;
+  const { summary, response, asPeer, accessError } = node;
+  const directoryId = (response ?? asPeer)?.directoryId;
+  if (directoryId === undefined) {
+    const why = `node ${nodeId} does not respond: it is ${summary.state}`;
+    const hint = `start it with its new disk: lograft start ${nodeId}`;
+    throw accessError ?? new LograftError('NOT_RUNNING', why, hint);
+  }
+  if (summary.state === 'stranger') return directoryId;
   throw new LograftError(
     'INVALID_REQUEST',
-    `node ${nodeId} is ${status.state} and its disk is already registered`,
+    `node ${nodeId} is ${summary.state} and its disk is already registered`,
     'only a node that restarted with an empty disk needs to be replaced',
   );
 }

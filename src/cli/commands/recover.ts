@@ -71,6 +71,10 @@ export async function recover(output: Output, options: RecoverOptions): Promise<
 
 /** @throws LograftError INVALID_REQUEST when a lost node runs, NOT_RUNNING when another does not */
 function survivorsOf(observed: readonly Observed[], lost: readonly NodeId[]): NodeStatus[] {
+  for (const { summary, accessError } of observed) {
+    // Such a node runs, so it is not lost, and its data cannot be compared.
+    if (accessError !== undefined && summary.state !== 'stranger') throw accessError;
+  }
   const known = observed.map(({ summary }) => summary.id);
   for (const id of lost) {
     const state = observed.find(({ summary }) => summary.id === id)?.summary.state;

@@ -7,7 +7,7 @@ import { LograftError } from '../../base/errors.js';
 import type { NodeId } from '../../base/units.js';
 import type { ProcessId } from '../../broker/node/processes.js';
 import { liveNodes } from '../cluster/cluster-file.js';
-import { clusterStatus } from '../cluster/cluster-status.js';
+import { describeCluster, observeAll } from '../cluster/cluster-status.js';
 import { type LocatedCluster, locateCluster, runningNodes } from '../cluster/locate.js';
 import { stopProcesses } from '../cluster/shutdown.js';
 import { EXIT, type Output } from '../output.js';
@@ -40,12 +40,16 @@ export async function restart(
 ): Promise<number> {
   const cluster = await locateCluster(options);
   runningNodes(cluster);
-  // Also checks the credentials before any node is stopped.
-  const { controllerId } = await clusterStatus(cluster.dataDir, cluster.state);
+  const observed = await observeAll(cluster.state);
+  const { controllerId } = describeCluster(cluster.dataDir, cluster.state, observed);
   const ids =
     target === undefined
       ? everyNode(cluster, controllerId)
       : [(await findTarget(cluster, target, options)).id];
+  for (const { summary, accessError } of observed) {
+    // Only the other nodes can tell whether a restarted one has caught up.
+    if (accessError !== undefined && ids.some((id) => id !== summary.id)) throw accessError;
+  }
   const restarted: { node: NodeId; pid: number }[] = [];
   for (const id of ids) {
     const before = await locateCluster(options);

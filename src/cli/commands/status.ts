@@ -64,6 +64,7 @@ function statusText(status: ClusterStatus, dataDir: string | null): string {
   const blocks = [
     `cluster ${status.clusterId ?? '(not formed yet)'}${place}; * is the controller`,
     nodes,
+    ...status.nodes.flatMap(({ id, error }) => (error === undefined ? [] : `node ${id}: ${error}`)),
   ];
   if (status.topics.length > 0) blocks.push(partitionTable(status.topics));
   if (status.featureLevel !== undefined) blocks.push(levelText(status.featureLevel));

@@ -98,7 +98,7 @@ function caOf(cluster: Deployment): string {
 }
 
 /** A copy of the administrator's client config, for another user. */
-function configOf({ operatorFolder }: Deployment, name: string, user: string): string {
+export function configOf({ operatorFolder }: Deployment, name: string, user: string): string {
   const read = (file: string) => readFileSync(join(operatorFolder, file), 'utf8');
   const text = read(name)
     .replace('certs/ca.crt', join(operatorFolder, 'certs/ca.crt'))
