@@ -17,7 +17,7 @@ import { HANDLERS } from './handlers/registry.js';
 import { type ConnectionId, TLS_ON_PLAINTEXT } from '../../native/sockets.js';
 import { rateLimitedWarning, type Warn } from '../../observability/rate-limited-warning.js';
 import { REFUSALS } from '../../observability/shard-counters.js';
-import { apiIndex, isServed } from '../../protocol/kafka/api-keys.js';
+import { apiIndex } from '../../protocol/kafka/api-keys.js';
 import { decodeMessage } from '../../protocol/kafka/decode.js';
 import { encodeResponse } from '../../protocol/kafka/frame.js';
 import { type RequestHead, readRequestHeader } from '../../protocol/kafka/header.js';
@@ -302,7 +302,7 @@ export class KafkaFrontEnd implements ShardFrontEnd {
       this.#refuse(connection, `unknown API key ${head.apiKey}`);
       return;
     }
-    if (!head.isKnownVersion || !isServed(api, apiVersion)) {
+    if (!head.isKnownVersion) {
       this.#rejectVersion(connection, head);
       return;
     }

@@ -60,7 +60,6 @@ import { unregisterBrokerApi } from './messages/unregister-broker.js';
 import { updateFeaturesApi } from './messages/update-features.js';
 import { writeTxnMarkersApi } from './messages/write-txn-markers.js';
 import type { Api } from './schema.js';
-import { isIn } from './schema.js';
 
 const ALL: readonly Api[] = [
   addOffsetsToTxnApi,
@@ -134,16 +133,9 @@ export function apiIndex(api: Api): number {
   return INDEXES.get(api) as number;
 }
 
-const ADVERTISED = ALL.filter((api) => api.isServed && !api.isPrivate).sort(
-  (a, b) => a.key - b.key,
-);
+const ADVERTISED = ALL.filter((api) => !api.isPrivate).sort((a, b) => a.key - b.key);
 
 /** The APIs that ApiVersions lists, sorted by key. */
 export function advertisedApis(): readonly Api[] {
   return ADVERTISED;
-}
-
-/** Whether a request of this version can be decoded and has a handler. */
-export function isServed(api: Api, apiVersion: number): boolean {
-  return api.isServed && isIn(api.request.versions, apiVersion);
 }

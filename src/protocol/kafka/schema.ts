@@ -73,8 +73,6 @@ export type Api<Q extends Fields = Fields, S extends Fields = Fields> = {
   /** First supported version. The last is `advertised.max`. */
   readonly serveFrom: number;
   readonly flexibleFrom: number;
-  /** False if the API has no handler, in which case it is not advertised. */
-  readonly isServed: boolean;
   /** Specific to lograft: served but never advertised. */
   readonly isPrivate: boolean;
   readonly request: Message<Q>;
@@ -248,12 +246,11 @@ export function defineApi<Q extends Fields, S extends Fields>(definition: {
   readonly advertised: VersionText;
   readonly serveFrom?: number;
   readonly flexibleFrom: number;
-  readonly isServed: boolean;
   readonly isPrivate?: boolean;
   readonly request: Q;
   readonly response: S;
 }): Api<Q, S> {
-  const { key, name, flexibleFrom, isServed } = definition;
+  const { key, name, flexibleFrom } = definition;
   const advertised = parseVersions(definition.advertised);
   const serveFrom = definition.serveFrom ?? advertised.min;
   const versions = { min: serveFrom, max: advertised.max };
@@ -267,7 +264,6 @@ export function defineApi<Q extends Fields, S extends Fields>(definition: {
     advertised,
     serveFrom,
     flexibleFrom,
-    isServed,
     isPrivate: definition.isPrivate ?? false,
     request: message('Request', definition.request),
     response: message('Response', definition.response),

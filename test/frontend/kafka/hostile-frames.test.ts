@@ -6,7 +6,7 @@ import { randomBytes } from 'node:crypto';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { Prng } from '#src/base/prng.js';
-import { API_BY_KEY, isServed } from '#src/protocol/kafka/api-keys.js';
+import { API_BY_KEY } from '#src/protocol/kafka/api-keys.js';
 import { ERROR } from '#src/protocol/kafka/errors.js';
 import { decodeResponse, encodeRequestFrame } from '#src/protocol/kafka/frame.js';
 import { apiVersionsApi } from '#src/protocol/kafka/messages/api-versions.js';
@@ -112,18 +112,13 @@ test('a frame that comes byte by byte for ever is given up', async () => {
 test('an API that nobody knows', async () => {
   const unknown = [-1, 4, 5, 6, 7, 71, 9_999, 32_767, -32_768];
   for (const key of unknown) await refuses(framed(request(key, 0, 1)), /unknown API key/);
-  const tableOnly = [...API_BY_KEY.values()].filter((api) => !api.isServed);
-  for (const { key } of tableOnly) {
-    await refuses(framed(request(key, 0, 1)), /unknown API key|is not served/);
-  }
 });
 
 test('versions outside the served range', async () => {
   for (const api of API_BY_KEY.values()) {
-    if (!api.isServed || api.key === apiVersionsApi.key) continue;
+    if (api.key === apiVersionsApi.key) continue;
     const versions = [-1, api.serveFrom - 1, api.advertised.max + 1, 32_767];
     for (const version of new Set(versions)) {
-      if (isServed(api, version)) continue;
       await RawSocket.refused(port, framed(request(api.key, version, 1)));
     }
   }

@@ -62,7 +62,6 @@ test('strange values in every API and version', async () => {
   const random = new Prng(SEED);
   const frames: Buffer[] = [];
   for (const api of API_BY_KEY.values()) {
-    if (!api.isServed) continue;
     for (let version = api.serveFrom; version <= api.advertised.max; version++) {
       frames.push(...strangeFrames(api, version, random));
     }

@@ -1,5 +1,5 @@
 /** The registry, the headers and the error codes. */
-import { API_BY_KEY, advertisedApis, isServed } from '#src/protocol/kafka/api-keys.js';
+import { API_BY_KEY, advertisedApis } from '#src/protocol/kafka/api-keys.js';
 import { ERROR, errorInfo } from '#src/protocol/kafka/errors.js';
 import {
   readRequestHeader,
@@ -72,14 +72,12 @@ test('the versions that librdkafka detects features by are advertised', () => {
 });
 
 test('Produce is advertised from 0 and served from 3', () => {
-  assert.is(isServed(produceApi, 2), false);
-  assert.is(isServed(produceApi, 3), true);
-  assert.is(isServed(produceApi, 12), true);
-  assert.is(isServed(produceApi, 13), false);
+  assert.is(produceApi.advertised.min, 0);
+  assert.equal(produceApi.request.versions, { min: 3, max: 12 });
 });
 
 test('private APIs have tables but are not advertised', () => {
-  assert.is(isServed(lograftStatusApi, 0), true);
+  assert.ok(lograftStatusApi.isPrivate);
   for (const key of [10_000, 10_001]) {
     assert.ok(API_BY_KEY.has(key), `${key}`);
     assert.not.ok(

@@ -6,7 +6,6 @@ export const addOffsetsToTxnApi = defineApi({
   name: 'AddOffsetsToTxn',
   advertised: '0-4',
   flexibleFrom: 3,
-  isServed: true,
   request: {
     transactionalId: string('0+'),
     producerId: int64('0+'),

@@ -9,7 +9,6 @@ export const addPartitionsToTxnApi = defineApi({
   name: 'AddPartitionsToTxn',
   advertised: '0-3',
   flexibleFrom: 3,
-  isServed: true,
   request: {
     v3AndBelowTransactionalId: string('0-3'),
     v3AndBelowProducerId: int64('0-3'),

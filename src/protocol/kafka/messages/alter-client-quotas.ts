@@ -17,7 +17,6 @@ export const alterClientQuotasApi = defineApi({
   name: 'AlterClientQuotas',
   advertised: '0-1',
   flexibleFrom: 1,
-  isServed: true,
   request: {
     entries: array('0+', {
       entity: quotaEntity,

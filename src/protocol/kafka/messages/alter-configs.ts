@@ -7,7 +7,6 @@ export const alterConfigsApi = defineApi({
   name: 'AlterConfigs',
   advertised: '0-2',
   flexibleFrom: 2,
-  isServed: true,
   request: {
     resources: array('0+', {
       resourceType: int8('0+'),

@@ -6,7 +6,6 @@ export const alterCredentialsApi = defineApi({
   name: 'AlterUserScramCredentials',
   advertised: '0-0',
   flexibleFrom: 0,
-  isServed: true,
   request: {
     deletions: array('0+', {
       name: string('0+'),

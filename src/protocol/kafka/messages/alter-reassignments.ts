@@ -19,7 +19,6 @@ export const alterReassignmentsApi = defineApi({
   name: 'AlterPartitionReassignments',
   advertised: '0-1',
   flexibleFrom: 0,
-  isServed: true,
   request: {
     timeoutMs: int32('0+', { default: 60_000 }),
     allowReplicationFactorChange: bool('1+', { default: true }),

@@ -7,7 +7,6 @@ export const alterReplicaDirsApi = defineApi({
   name: 'AlterReplicaLogDirs',
   advertised: '1-2',
   flexibleFrom: 2,
-  isServed: true,
   request: {
     dirs: array('0+', {
       path: string('0+'),

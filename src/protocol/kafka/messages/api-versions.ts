@@ -10,7 +10,6 @@ export const apiVersionsApi = defineApi({
   name: 'ApiVersions',
   advertised: '0-4',
   flexibleFrom: 3,
-  isServed: true,
   request: {
     clientSoftwareName: string('3+'),
     clientSoftwareVersion: string('3+'),

@@ -29,7 +29,6 @@ export const consumerGroupDescribeApi = defineApi({
   name: 'ConsumerGroupDescribe',
   advertised: '0-1',
   flexibleFrom: 0,
-  isServed: true,
   request: {
     groupIds: strings('0+'),
     includeAuthorizedOperations: bool('0+', { default: false }),

@@ -23,7 +23,6 @@ export const consumerGroupHeartbeatApi = defineApi({
   name: 'ConsumerGroupHeartbeat',
   advertised: '0-1',
   flexibleFrom: 0,
-  isServed: true,
   request: {
     groupId: string('0+'),
     memberId: string('0+'),

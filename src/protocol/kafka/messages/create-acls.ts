@@ -7,7 +7,6 @@ export const createAclsApi = defineApi({
   name: 'CreateAcls',
   advertised: '1-3',
   flexibleFrom: 2,
-  isServed: true,
   request: {
     creations: array('0+', {
       resourceType: int8('0+'),

@@ -17,7 +17,6 @@ export const createPartitionsApi = defineApi({
   name: 'CreatePartitions',
   advertised: '0-3',
   flexibleFrom: 2,
-  isServed: true,
   request: {
     topics: array('0+', {
       name: string('0+'),

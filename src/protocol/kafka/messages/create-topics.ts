@@ -19,7 +19,6 @@ export const createTopicsApi = defineApi({
   name: 'CreateTopics',
   advertised: '2-7',
   flexibleFrom: 5,
-  isServed: true,
   request: {
     topics: array('0+', {
       name: string('0+'),

@@ -7,7 +7,6 @@ export const deleteAclsApi = defineApi({
   name: 'DeleteAcls',
   advertised: '1-3',
   flexibleFrom: 2,
-  isServed: true,
   request: { filters: array('0+', ACL_FILTER) },
   response: {
     throttleTimeMs: int32('0+', { default: 0 }),

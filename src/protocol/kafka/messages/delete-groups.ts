@@ -7,7 +7,6 @@ export const deleteGroupsApi = defineApi({
   name: 'DeleteGroups',
   advertised: '0-2',
   flexibleFrom: 2,
-  isServed: true,
   request: {
     groupsNames: strings('0+'),
   },

@@ -9,7 +9,6 @@ export const deleteRecordsApi = defineApi({
   name: 'DeleteRecords',
   advertised: '0-2',
   flexibleFrom: 2,
-  isServed: true,
   request: {
     topics: array('0+', {
       name: string('0+'),

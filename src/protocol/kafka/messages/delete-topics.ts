@@ -7,7 +7,6 @@ export const deleteTopicsApi = defineApi({
   name: 'DeleteTopics',
   advertised: '1-6',
   flexibleFrom: 4,
-  isServed: true,
   request: {
     topics: array('6+', {
       name: nullableString('6+', { default: null }),

@@ -19,7 +19,6 @@ export const describeAclsApi = defineApi({
   name: 'DescribeAcls',
   advertised: '1-3',
   flexibleFrom: 2,
-  isServed: true,
   request: ACL_FILTER,
   response: {
     throttleTimeMs: int32('0+', { default: 0 }),

@@ -24,7 +24,6 @@ export const describeClientQuotasApi = defineApi({
   name: 'DescribeClientQuotas',
   advertised: '0-1',
   flexibleFrom: 1,
-  isServed: true,
   request: {
     components: array('0+', {
       entityType: string('0+'),

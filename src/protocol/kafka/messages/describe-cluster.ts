@@ -11,7 +11,6 @@ export const describeClusterApi = defineApi({
   name: 'DescribeCluster',
   advertised: '0-2',
   flexibleFrom: 0,
-  isServed: true,
   request: {
     includeClusterAuthorizedOperations: bool('0+'),
     endpointType: int8('1+', { default: 1 }),

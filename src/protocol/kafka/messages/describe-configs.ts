@@ -17,7 +17,6 @@ export const describeConfigsApi = defineApi({
   name: 'DescribeConfigs',
   advertised: '1-4',
   flexibleFrom: 4,
-  isServed: true,
   request: {
     resources: array('0+', {
       resourceType: int8('0+'),

@@ -16,7 +16,6 @@ export const describeCredentialsApi = defineApi({
   name: 'DescribeUserScramCredentials',
   advertised: '0-0',
   flexibleFrom: 0,
-  isServed: true,
   request: {
     users: nullableArray('0+', {
       name: string('0+'),

@@ -18,7 +18,6 @@ export const describeGroupsApi = defineApi({
   name: 'DescribeGroups',
   advertised: '0-6',
   flexibleFrom: 5,
-  isServed: true,
   request: {
     groups: strings('0+'),
     includeAuthorizedOperations: bool('3+'),

@@ -17,7 +17,6 @@ export const describeLogDirsApi = defineApi({
   name: 'DescribeLogDirs',
   advertised: '1-4',
   flexibleFrom: 2,
-  isServed: true,
   request: {
     topics: nullableArray('0+', {
       topic: string('0+'),

@@ -16,7 +16,6 @@ export const describeProducersApi = defineApi({
   name: 'DescribeProducers',
   advertised: '0-0',
   flexibleFrom: 0,
-  isServed: true,
   request: {
     topics: array('0+', {
       name: string('0+'),

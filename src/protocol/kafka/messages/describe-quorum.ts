@@ -25,7 +25,6 @@ export const describeQuorumApi = defineApi({
   name: 'DescribeQuorum',
   advertised: '0-2',
   flexibleFrom: 0,
-  isServed: true,
   request: {
     topics: array('0+', {
       topicName: string('0+'),

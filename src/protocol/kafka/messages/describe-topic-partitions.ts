@@ -26,7 +26,6 @@ export const describeTopicPartitionsApi = defineApi({
   name: 'DescribeTopicPartitions',
   advertised: '0-0',
   flexibleFrom: 0,
-  isServed: true,
   request: {
     topics: array('0+', {
       name: string('0+'),

@@ -6,7 +6,6 @@ export const describeTransactionsApi = defineApi({
   name: 'DescribeTransactions',
   advertised: '0-0',
   flexibleFrom: 0,
-  isServed: true,
   request: {
     transactionalIds: strings('0+'),
   },

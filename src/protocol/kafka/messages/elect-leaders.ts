@@ -17,7 +17,6 @@ export const electLeadersApi = defineApi({
   name: 'ElectLeaders',
   advertised: '0-2',
   flexibleFrom: 2,
-  isServed: true,
   request: {
     /** 0: preferred, 1: unclean. */
     electionType: int8('1+', { default: 0 }),

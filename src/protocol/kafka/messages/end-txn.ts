@@ -6,7 +6,6 @@ export const endTxnApi = defineApi({
   name: 'EndTxn',
   advertised: '0-5',
   flexibleFrom: 3,
-  isServed: true,
   request: {
     transactionalId: string('0+'),
     producerId: int64('0+'),

@@ -32,7 +32,6 @@ export const fetchApi = defineApi({
   name: 'Fetch',
   advertised: '4-17',
   flexibleFrom: 12,
-  isServed: true,
   request: {
     clusterId: nullableString('12+', { tag: 0, default: null }),
     replicaId: int32('0-14', { default: -1 }),

@@ -22,7 +22,6 @@ export const findCoordinatorApi = defineApi({
   name: 'FindCoordinator',
   advertised: '0-4',
   flexibleFrom: 3,
-  isServed: true,
   request: {
     key: string('0-3'),
     keyType: int8('1+', { default: COORDINATOR_GROUP }),

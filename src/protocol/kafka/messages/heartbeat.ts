@@ -7,7 +7,6 @@ export const heartbeatApi = defineApi({
   name: 'Heartbeat',
   advertised: '0-4',
   flexibleFrom: 4,
-  isServed: true,
   request: {
     groupId: string('0+'),
     generationId: int32('0+'),

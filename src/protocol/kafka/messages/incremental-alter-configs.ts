@@ -7,7 +7,6 @@ export const incrementalAlterConfigsApi = defineApi({
   name: 'IncrementalAlterConfigs',
   advertised: '0-1',
   flexibleFrom: 1,
-  isServed: true,
   request: {
     resources: array('0+', {
       resourceType: int8('0+'),

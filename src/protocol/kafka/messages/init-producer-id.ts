@@ -7,7 +7,6 @@ export const initProducerIdApi = defineApi({
   name: 'InitProducerId',
   advertised: '0-5',
   flexibleFrom: 2,
-  isServed: true,
   request: {
     transactionalId: nullableString('0+'),
     transactionTimeoutMs: int32('0+'),

@@ -7,7 +7,6 @@ export const joinGroupApi = defineApi({
   name: 'JoinGroup',
   advertised: '0-9',
   flexibleFrom: 6,
-  isServed: true,
   request: {
     groupId: string('0+'),
     sessionTimeoutMs: int32('0+'),

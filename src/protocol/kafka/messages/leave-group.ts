@@ -7,7 +7,6 @@ export const leaveGroupApi = defineApi({
   name: 'LeaveGroup',
   advertised: '0-5',
   flexibleFrom: 4,
-  isServed: true,
   request: {
     groupId: string('0+'),
     memberId: string('0-2'),

@@ -10,7 +10,6 @@ export const listConfigResourcesApi = defineApi({
   name: 'ListConfigResources',
   advertised: '0-1',
   flexibleFrom: 0,
-  isServed: true,
   request: {
     resourceTypes: int8s('1+'),
   },

@@ -7,7 +7,6 @@ export const listGroupsApi = defineApi({
   name: 'ListGroups',
   advertised: '0-5',
   flexibleFrom: 3,
-  isServed: true,
   request: {
     statesFilter: strings('4+'),
     typesFilter: strings('5+'),

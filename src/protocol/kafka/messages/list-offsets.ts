@@ -18,7 +18,6 @@ export const listOffsetsApi = defineApi({
   name: 'ListOffsets',
   advertised: '1-11',
   flexibleFrom: 6,
-  isServed: true,
   request: {
     replicaId: int32('0+'),
     isolationLevel: int8('2+'),

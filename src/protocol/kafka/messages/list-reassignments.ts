@@ -16,7 +16,6 @@ export const listReassignmentsApi = defineApi({
   name: 'ListPartitionReassignments',
   advertised: '0-0',
   flexibleFrom: 0,
-  isServed: true,
   request: {
     timeoutMs: int32('0+', { default: 60_000 }),
     /** Null: all. */

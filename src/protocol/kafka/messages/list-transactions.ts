@@ -16,7 +16,6 @@ export const listTransactionsApi = defineApi({
   name: 'ListTransactions',
   advertised: '0-2',
   flexibleFrom: 0,
-  isServed: true,
   request: {
     stateFilters: strings('0+'),
     producerIdFilters: int64s('0+'),

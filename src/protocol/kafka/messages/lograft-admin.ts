@@ -10,7 +10,6 @@ export const lograftAdminApi = defineApi({
   name: 'LograftAdmin',
   advertised: '0-0',
   flexibleFrom: 0,
-  isServed: true,
   isPrivate: true,
   request: {
     command: text('0+'),

@@ -10,7 +10,6 @@ export const lograftStatusApi = defineApi({
   name: 'LograftStatus',
   advertised: '0-0',
   flexibleFrom: 0,
-  isServed: true,
   isPrivate: true,
   request: {},
   response: {

@@ -24,7 +24,6 @@ export const metadataApi = defineApi({
   name: 'Metadata',
   advertised: '0-13',
   flexibleFrom: 9,
-  isServed: true,
   request: {
     topics: nullableArray(
       '0+',

@@ -9,7 +9,6 @@ export const offsetCommitApi = defineApi({
   name: 'OffsetCommit',
   advertised: '2-9',
   flexibleFrom: 8,
-  isServed: true,
   request: {
     groupId: string('0+'),
     generationIdOrMemberEpoch: int32('1+', { default: -1 }),

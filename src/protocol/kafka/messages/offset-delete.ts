@@ -7,7 +7,6 @@ export const offsetDeleteApi = defineApi({
   name: 'OffsetDelete',
   advertised: '0-0',
   flexibleFrom: Infinity,
-  isServed: true,
   request: {
     groupId: string('0+'),
     topics: array('0+', {

@@ -21,7 +21,6 @@ export const offsetFetchApi = defineApi({
   name: 'OffsetFetch',
   advertised: '1-9',
   flexibleFrom: 6,
-  isServed: true,
   request: {
     groupId: string('0-7'),
     topics: nullableArray(

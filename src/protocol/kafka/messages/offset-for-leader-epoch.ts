@@ -10,7 +10,6 @@ export const offsetForLeaderEpochApi = defineApi({
   name: 'OffsetForLeaderEpoch',
   advertised: '2-4',
   flexibleFrom: 4,
-  isServed: true,
   request: {
     replicaId: int32('3+', { default: REPLICA_DEBUG }),
     topics: array('0+', {

@@ -21,7 +21,6 @@ export const produceApi = defineApi({
   advertised: '0-12',
   serveFrom: 3,
   flexibleFrom: 9,
-  isServed: true,
   request: {
     transactionalId: nullableString('3+', { default: null }),
     acks: int16('0+'),

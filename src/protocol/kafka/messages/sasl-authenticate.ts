@@ -7,7 +7,6 @@ export const saslAuthenticateApi = defineApi({
   name: 'SaslAuthenticate',
   advertised: '0-2',
   flexibleFrom: 2,
-  isServed: true,
   request: {
     authBytes: bytes('0+'),
   },

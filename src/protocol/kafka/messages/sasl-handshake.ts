@@ -7,7 +7,6 @@ export const saslHandshakeApi = defineApi({
   name: 'SaslHandshake',
   advertised: '0-1',
   flexibleFrom: Infinity,
-  isServed: true,
   request: {
     mechanism: string('0+'),
   },

@@ -7,7 +7,6 @@ export const syncGroupApi = defineApi({
   name: 'SyncGroup',
   advertised: '0-5',
   flexibleFrom: 4,
-  isServed: true,
   request: {
     groupId: string('0+'),
     generationId: int32('0+'),

@@ -6,7 +6,6 @@ export const txnOffsetCommitApi = defineApi({
   name: 'TxnOffsetCommit',
   advertised: '0-5',
   flexibleFrom: 3,
-  isServed: true,
   request: {
     transactionalId: string('0+'),
     groupId: string('0+'),

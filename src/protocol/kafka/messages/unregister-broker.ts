@@ -6,7 +6,6 @@ export const unregisterBrokerApi = defineApi({
   name: 'UnregisterBroker',
   advertised: '0-0',
   flexibleFrom: 0,
-  isServed: true,
   request: { brokerId: int32('0+') },
   response: {
     throttleTimeMs: int32('0+', { default: 0 }),

@@ -7,7 +7,6 @@ export const updateFeaturesApi = defineApi({
   name: 'UpdateFeatures',
   advertised: '0-2',
   flexibleFrom: 0,
-  isServed: true,
   request: {
     timeoutMs: int32('0+', { default: 60_000 }),
     featureUpdates: array('0+', {

@@ -6,7 +6,6 @@ export const writeTxnMarkersApi = defineApi({
   name: 'WriteTxnMarkers',
   advertised: '1-2',
   flexibleFrom: 1,
-  isServed: true,
   request: {
     markers: array('0+', {
       producerId: int64('0+'),

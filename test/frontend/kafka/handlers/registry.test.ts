@@ -5,13 +5,11 @@ import { advertisedVersions } from '#src/frontend/kafka/handlers/cluster/api-ver
 import { codeOf } from '#src/frontend/kafka/handlers/error-code.js';
 import { HANDLERS } from '#src/frontend/kafka/handlers/registry.js';
 import type { PartitionError } from '#src/partition/access.js';
-import { API_BY_KEY, advertisedApis } from '#src/protocol/kafka/api-keys.js';
+import { API_BY_KEY } from '#src/protocol/kafka/api-keys.js';
 import { ERROR, type ErrorOutcome, errorInfo } from '#src/protocol/kafka/errors.js';
 
-test('every served API has a handler, and every handler an API that is served', () => {
-  const served = [...API_BY_KEY.values()].filter(({ isServed }) => isServed);
-  assert.equal(served.map(({ key }) => key).sort(), [...HANDLERS.keys()].sort());
-  for (const { key, name } of advertisedApis()) assert.ok(HANDLERS.has(key), name);
+test('every API has a handler, and every handler an API', () => {
+  assert.equal([...API_BY_KEY.keys()].sort(), [...HANDLERS.keys()].sort());
 });
 
 test('the advertised versions suit librdkafka and old clients', () => {
