@@ -62,6 +62,9 @@ import { SessionQuota } from './quota/session-quota.js';
 /** Lacks the partition's `isInternal` option: clients never write to internal topics. */
 type PublishOptions = { readonly acks: Acks; readonly timeoutMs: number };
 
+/** The encoded size of an empty record, which must not be free under a quota. */
+const RECORD_OVERHEAD_BYTES = 7;
+
 /** The operations that are available on every thread. */
 export class Service<B extends Backend = Backend> {
   readonly session: Session;
@@ -116,7 +119,8 @@ export class Service<B extends Backend = Backend> {
 
   /**
    * Appends one encoded batch, whose bytes are read only during the call. If another node leads the
-   * partition, a shard responds NOT_LEADER and the main thread forwards the batch.
+   * partition, a shard responds NOT_LEADER and the main thread forwards the batch. `isRetry` marks
+   * a front end's own repetition, which is not charged to the client's quota again.
    */
   publish(
     key: PartitionKey,
@@ -125,13 +129,14 @@ export class Service<B extends Backend = Backend> {
     length: number,
     options: PublishOptions & Pick<ProduceOptions, 'transaction'>,
     done: (outcome: ProduceOutcome) => void,
+    isRetry = false,
   ): void {
     const transactionalId = options.transaction?.transactionalId ?? null;
     const denial =
       transactionalWriteDenial(this.access, bytes, start, length, transactionalId) ??
       partitionDenial(this.access, 'WRITE', key);
     if (denial !== null) return done(produceFailure(denial, null));
-    this.quota.charge('produce', length);
+    if (!isRetry) this.quota.charge('produce', length);
     this.backend.partition(key).produce(bytes, start, length, options, done);
   }
 
@@ -189,7 +194,7 @@ export class ShardService extends Service<ShardBackend> {
   ): void {
     const denial = partitionDenial(this.access, 'WRITE', key);
     if (denial !== null) return done(denial, null, -1);
-    this.quota.charge('produce', options.bytes);
+    this.quota.charge('produce', RECORD_OVERHEAD_BYTES + options.bytes);
     this.backend.batches.add(key, record, options, done);
   }
 

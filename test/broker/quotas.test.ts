@@ -11,6 +11,7 @@ import { fetchApi } from '#src/protocol/kafka/messages/fetch.js';
 import { produceApi } from '#src/protocol/kafka/messages/produce.js';
 import { encodeBatch } from '#src/records/batch.js';
 import type { QuotaEntity, QuotaKey } from '#src/security/quota/quota-entity.js';
+import { HttpClient } from '../frontend/http/http-client.js';
 import { lograft, TestCluster } from '../support/cluster.js';
 import { KafkaConnection } from '../support/kafka-connection.js';
 import { listUsers, setQuota, setUser } from '../support/security-admin.js';
@@ -80,6 +81,26 @@ function http(path: string, body?: Buffer) {
   });
 }
 
+async function violations(key: QuotaKey): Promise<number> {
+  const page = String((await http('/metrics')).body);
+  return Number(page.match(`violations_total.*${key}"} (\\d+)`)?.[1]);
+}
+
+function events(offset: string): Promise<Response> {
+  const { host, port } = cluster.address('http');
+  const url = `http://${host}:${port}/topics/t/partitions/0/events?offset=${offset}`;
+  return fetch(url, { signal: AbortSignal.timeout(20_000) });
+}
+
+async function readUntil({ body }: Response, wanted: string): Promise<void> {
+  let text = '';
+  for await (const chunk of body ?? []) {
+    text += Buffer.from(chunk).toString();
+    if (text.includes(wanted)) return;
+  }
+  assert.unreachable(`the stream ended without ${wanted}`);
+}
+
 test('a producer over its quota is muted on every shard, until the quota is removed', async () => {
   const first = await connect('greedy');
   assert.is(await produce(first), 0);
@@ -145,10 +166,53 @@ test('HTTP requests far over a quota get 429', async () => {
       assert.ok(retryAfter > 900);
     }
   }
-  assert.match(
-    String((await http('/metrics')).body),
-    /violations_total.*producer_byte_rate"\} [1-9]/,
-  );
+  assert.ok((await violations('producer_byte_rate')) > 0);
+});
+
+test('an event stream is paced', async () => {
+  await limit({ 'client-id': null }, 'consumer_byte_rate', 100_000);
+  const startMs = performance.now();
+  await readUntil(await events('0'), 'id: 19\n');
+  assert.ok(performance.now() - startMs >= 700);
+});
+
+test('a throttled event stream starts at once, and misses no record', async () => {
+  await limit({ 'client-id': null }, 'consumer_byte_rate', 1);
+  await http('/topics/t/partitions/0/records?offset=0');
+  assert.is((await events('99999')).status, 416);
+  const response = await events('latest');
+  await http('/topics/t/records', Buffer.from('meanwhile'));
+  await limit({ 'client-id': null }, 'consumer_byte_rate', null);
+  await readUntil(response, 'meanwhile');
+});
+
+test('a REST consumer is charged for the records that it receives', async () => {
+  const client = new HttpClient(cluster);
+  const post = (path: string, body: object) =>
+    client.post(1, path, JSON.stringify(body), 'application/vnd.kafka.v2+json');
+  const path = '/consumers/g/instances/c';
+  await post('/consumers/g', { name: 'c', 'auto.offset.reset': 'earliest' });
+  await post(`${path}/assignments`, { partitions: [{ topic: 't', partition: 0 }] });
+  const poll = () => client.ask(1, `${path}/records?max_bytes=1&timeout=20000`);
+  // Each poll reads over 200 kB and delivers 10 kB. Earlier tests left up to 300 kB of usage.
+  await limit(ANONYMOUS, 'consumer_byte_rate', 500_000);
+  const before = await violations('consumer_byte_rate');
+  for (let i = 0; i < 10; i++) assert.is((await poll()).json.length, 1);
+  assert.is(await violations('consumer_byte_rate'), before);
+  await limit(ANONYMOUS, 'consumer_byte_rate', 10);
+  await poll();
+  assert.is((await poll()).status, 429);
+});
+
+test('a REST producer over its quota gets 429, and the metric counts it', async () => {
+  await limit(ANONYMOUS, 'producer_byte_rate', 10);
+  const before = await violations('producer_byte_rate');
+  const body = JSON.stringify({ records: [{ value: String(VALUE) }] });
+  const type = 'application/vnd.kafka.json.v2+json';
+  for (const status of [200, 429]) {
+    assert.is((await new HttpClient(cluster).post(1, '/topics/t', body, type)).status, status);
+  }
+  assert.is(await violations('producer_byte_rate'), before + 1);
 });
 
 test("a user's connections count across shards and protocols", async () => {

@@ -5,11 +5,13 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { systemClock } from '#src/base/clock.js';
 import { applyRecord, EMPTY_IMAGE } from '#src/control/image/image.js';
+import { produceBatches } from '#src/frontend/http/handlers/produce/produce.js';
 import { ShardCounters } from '#src/observability/shard-counters.js';
 import type { Quota, QuotaEntity } from '#src/security/quota/quota-entity.js';
 import { newUsageMemory, UsageTable } from '#src/security/quota/usage-table.js';
 import { admitAddress, ConnectionPermit } from '#src/service/quota/connection-quota.js';
 import { type QuotaBackend, SessionQuota } from '#src/service/quota/session-quota.js';
+import { MainService, ShardService } from '#src/service/service.js';
 
 let image = EMPTY_IMAGE;
 let nowMs = 0;
@@ -121,6 +123,34 @@ test('threads share one clock, and lose no updates', async () => {
   for (const [startMs] of await Promise.all(workers.map((one) => once(one, 'message'))))
     assert.ok(beforeMs < startMs && startMs < performance.now());
   assert.is(new UsageTable(memory).add(7, 0, 0, 0), 400_000);
+});
+
+/** The constructor arguments of a service for user `u`, without authorization. */
+function serviceArgs(parts: object): [never, never] {
+  const all = { ...backend, ...parts, settings: {}, authorizer: { isUnrestricted: () => true } };
+  return [all as never, { principal: 'User:u' } as never];
+}
+
+test('an HTTP write that waits for a leader is charged once', async () => {
+  set({ user: 'u' }, { producer_byte_rate: 1_000 });
+  const errors = ['NOT_LEADER', 'NOT_LEADER', null];
+  const produce = (...args: ((outcome: object) => void)[]) =>
+    args.at(-1)?.({ error: errors.shift(), baseOffset: 0 });
+  const service = new MainService(...serviceArgs({ partition: () => ({ produce }) }));
+  const topic = { name: 't', partitions: [{}] };
+  const batches = [{ partition: 0, indexes: [0], bytes: Buffer.alloc(3_000) }];
+  const query = { partition: 0, acks: -1, timeoutMs: 9_000, onSubmitted: () => {} } as const;
+  await produceBatches(service as never, topic as never, batches, query);
+  assert.equal([errors, service.quota.throttleMs('produce')], [[], 2_000]);
+});
+
+test('an empty record is charged its encoded size', () => {
+  set({ user: 'u' }, { producer_byte_rate: 1 });
+  const service = new ShardService(...serviceArgs({ batches: { add: () => {} } }));
+  const record = { key: null, value: null, timestamp: 0 };
+  const options = { acks: -1, timeoutMs: 0, bytes: 0 } as const;
+  service.publishRecord({ topicId: 'id', partition: 0 }, record, options, () => {});
+  assert.is(service.quota.throttleMs('produce'), 6_000);
 });
 
 test.run();

@@ -40,25 +40,25 @@ export function requestSamples(page: MetricPage, { counters, main }: ScrapeInput
   });
   const sum = (of: (one: ShardCounters) => number): number =>
     counters.reduce((total, one) => total + of(one), 0);
+  const onAllThreads = (of: (one: ShardCounters) => number): number => sum(of) + of(main.counters);
   REFUSALS.forEach((what, i) => {
     const refused = sum((one) => one.count('refusals', i));
     page.set('lograft_refused_total', { what }, refused);
   });
   PROTECTED_RESOURCES.forEach((type, i) => {
-    const denied = sum((one) => one.count('denials', i)) + main.counters.count('denials', i);
+    const denied = onAllThreads((one) => one.count('denials', i));
     page.set('lograft_authorization_denials_total', { resource: type.toLowerCase() }, denied);
   });
   QUOTA_KINDS.forEach((quota, i) => {
-    const violations = sum((one) => one.count('quotaViolations', i));
+    const violations = onAllThreads((one) => one.count('quotaViolations', i));
     page.set('lograft_quota_violations_total', { quota }, violations);
   });
   PEER_AUTH_FAILURES.forEach((cause, i) => {
-    const failures = (one: ShardCounters): number => one.count('peerAuthFailures', i);
-    const total = sum(failures) + failures(main.counters);
+    const total = onAllThreads((one) => one.count('peerAuthFailures', i));
     page.set('lograft_peer_authentication_failures_total', { cause }, total);
   });
   LOGIN_RESULTS.forEach((result, i) => {
-    const logins = sum((one) => one.count('logins', i)) + main.counters.count('logins', i);
+    const logins = onAllThreads((one) => one.count('logins', i));
     page.set('lograft_authentications_total', { result }, logins);
   });
   REPAIR_KINDS.forEach((what, i) => {

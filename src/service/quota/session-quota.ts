@@ -55,7 +55,7 @@ export class SessionQuota {
   }
 
   charge(direction: Direction, bytes: number): void {
-    const meter = this.meter(direction);
+    const meter = bytes === 0 ? null : this.meter(direction);
     if (meter !== null && this.#add(meter, bytes)) countExceeded(this.backend, meter.key);
   }
 

@@ -13,7 +13,7 @@ import { HTTP_EVENT_STREAMS_MAX } from '../../../base/limits.js';
 import type { Offset } from '../../../base/units.js';
 import { recordsFrom } from '../handlers/read/events.js';
 import { Problem } from '../handlers/problem.js';
-import type { ReadResult } from '../handlers/read/read.js';
+import type { RecordPage } from '../../../service/record-pages.js';
 import { recordText } from '../handlers/read/record-text.js';
 import { partitionOf, topicNamed } from '../handlers/topics.js';
 import type { Logger } from '../../../observability/logger.js';
@@ -91,7 +91,7 @@ export function eventRoutes(app: FastifyInstance, logger: Logger): void {
   );
 }
 
-function* eventsOf({ records }: ReadResult): Generator<ServerEvent> {
+function* eventsOf({ records }: RecordPage): Generator<ServerEvent> {
   for (const record of records)
     yield { id: record.offset, event: 'record', data: recordText(record) };
 }
@@ -112,7 +112,7 @@ function problemOf(error: unknown, logger: Logger): object {
 }
 
 /** Offset of the next record that the client will see. */
-function positionOf({ records, nextOffset }: ReadResult): Offset {
+function positionOf({ records, nextOffset }: RecordPage): Offset {
   return records[0]?.offset ?? nextOffset;
 }
 

@@ -10,6 +10,7 @@ import { startCluster, type TestCluster } from '#src/testing/start-cluster.js';
 import { acl } from '../../../support/acl.js';
 import { parseAddress } from '../../../support/kafka-client.js';
 import { ConnectionLost, KafkaConnection } from '../../../support/kafka-connection.js';
+import { setQuota } from '../../../support/security-admin.js';
 import { tempDir } from '../../../support/temp-dir.js';
 import {
   type Clients,
@@ -93,6 +94,18 @@ test('a revocation ends a long poll in a fetch session', async () => {
   // Longer than the request timeout, so a poll that is not woken fails the test.
   const next = { sessionId, sessionEpoch: 1, topics: [], minBytes: 1, maxWaitMs: 30_000 };
   const poll = send(clients.alice, 'Fetch', next);
+  await cluster.clock.advance(100);
+  await setAcls(clients, []);
+  assert.equal(errorsOf(await poll), TOPIC_DENIED);
+});
+
+test('a revocation ends a fetch that waits for its quota', async () => {
+  const fixture = await createFixture(clients);
+  await setQuota(clients.admin, { user: 'alice' }, 'consumer_byte_rate', 1);
+  await setAcls(clients, [acl('READ TOPIC', fixture.name)]);
+  const body = { ...fetchBody(fixture, 0), minBytes: 1, maxWaitMs: 30_000 };
+  assert.ok((await clients.alice.request(fetchApi, 17, body)).throttleTimeMs > 30_000);
+  const poll = send(clients.alice, 'Fetch', body);
   await cluster.clock.advance(100);
   await setAcls(clients, []);
   assert.equal(errorsOf(await poll), TOPIC_DENIED);

@@ -172,11 +172,12 @@ export class Consumer {
 
   /** Returns JSON array elements. `gone` signals a client disconnect. Throws Problem. */
   async records(
-    { waitMs, bytesMax }: { waitMs: number; bytesMax: number },
+    limits: { waitMs: number; bytesMax: number },
     gone: AbortSignal,
   ): Promise<BodyText[]> {
-    const { clock } = this.#context;
-    const deadlineMs = clock.monotonicMs() + waitMs;
+    const { clock, quota } = this.#context;
+    const deadlineMs = clock.monotonicMs() + limits.waitMs;
+    const bytesMax = quota.fetchBytesMax(limits.bytesMax);
     this.#markProcessed();
     if (clock.monotonicMs() - this.#committedAtMs >= AUTO_COMMIT_MS) {
       await this.#maybeCommit();
@@ -189,6 +190,7 @@ export class Consumer {
       // Discard the records if the assignment changed during the read or the client disconnected.
       const isMine = owned === this.#owned && !gone.aborted;
       const taken = isMine ? this.#take(found, bytesMax) : [];
+      quota.charge('fetch', sizeOfFirst(found, taken.length));
       const isOver = gone.aborted || this.#closed.signal.aborted;
       if (taken.length > 0 || isOver || clock.monotonicMs() >= deadlineMs) return taken;
       await this.#waitForChange(owned, deadlineMs, gone);
@@ -378,6 +380,12 @@ export class Consumer {
       await this.#waitForChange(NOTHING, deadlineMs, gone);
     }
   }
+}
+
+/** The encoded size of the first `count` records. */
+function sizeOfFirst(found: readonly Found[], count: number): number {
+  const first = found.flatMap(({ records }) => records).slice(0, count);
+  return first.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
 }
 
 function ownedAmong(assigned: readonly Owned[], wanted: TopicPartition): Owned {

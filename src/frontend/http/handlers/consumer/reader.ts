@@ -82,6 +82,7 @@ async function readOne(
     max: HTTP_RECORDS_MAX,
     waitMs: 0,
     leaderMs: LEADER_MS,
+    isChargedByCaller: true,
     isReadCommitted,
   };
   try {

@@ -171,10 +171,11 @@ function produceBatch(
   acks: Acks,
   deadlineMs: MonotonicMs,
 ): Promise<ProduceOutcome> {
+  let attempts = 0;
   return retryOnLeaderChange<ProduceOutcome>(context, deadlineMs, (done) => {
     const leftMs = Math.max(1, Math.round(deadlineMs - context.clock.monotonicMs()));
     const options = { acks, timeoutMs: leftMs };
-    context.publish(group, bytes, 0, bytes.length, options, done);
+    context.publish(group, bytes, 0, bytes.length, options, done, attempts++ > 0);
   });
 }
 

@@ -4,11 +4,13 @@
  */
 import { HTTP_RECORDS_MAX } from '../../../../base/limits.js';
 import type { PartitionKey } from '../../../../base/partition-key.js';
-import type { StartOffset } from './leader-reads.js';
+import { resolveOffset, type StartOffset } from './leader-reads.js';
+import type { RecordPage } from '../../../../service/record-pages.js';
 import type { HttpContext } from '../context.js';
 import { Problem } from '../problem.js';
-import { readPages, type ReadQuery, type ReadResult } from './read.js';
+import { readPages, type ReadQuery } from './read.js';
 import { topicNamed } from '../topics.js';
+import { extentOf } from './stream.js';
 
 export type EventSource = {
   readonly topic: string;
@@ -29,11 +31,18 @@ export async function* recordsFrom(
   context: HttpContext,
   source: EventSource,
   gone: AbortSignal,
-): AsyncGenerator<ReadResult, void> {
+): AsyncGenerator<RecordPage, void> {
   const { topic, group, isReadCommitted } = source;
   let offset = source.from;
   let hasBegun = false;
-  await context.quota.wait('fetch', gone);
+  if (context.quota.throttleMs('fetch') > 0) {
+    // Only records wait for the quota. Resolving `latest` afterwards would skip some.
+    offset = await resolveOffset(context, group, offset, isReadCommitted);
+    await extentOf(context, group, { offset, end: null, isFollowing: true });
+    hasBegun = true;
+    yield { records: [], nextOffset: offset };
+    await context.quota.wait('fetch', gone);
+  }
   while (!gone.aborted) {
     const query: ReadQuery = {
       offset,

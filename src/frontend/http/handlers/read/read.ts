@@ -29,6 +29,8 @@ export type ReadQuery = {
   readonly isReadCommitted: boolean;
   /** How long to wait for an election. Defaults to LEADER_MS_MAX. */
   readonly leaderMs?: number;
+  /** The caller may deliver only some of the records, and charges the quota for those. */
+  readonly isChargedByCaller?: boolean;
 };
 
 export type ReadResult = RecordPage & {
@@ -56,7 +58,7 @@ export async function readRecords(
 export async function* readPages(
   context: HttpContext,
   group: PartitionKey,
-  { offset, max, waitMs, isReadCommitted, leaderMs = LEADER_MS_MAX }: ReadQuery,
+  { offset, max, waitMs, isReadCommitted, leaderMs = LEADER_MS_MAX, isChargedByCaller }: ReadQuery,
   gone: AbortSignal,
 ): AsyncGenerator<ReadResult, void> {
   const { clock } = context;
@@ -74,7 +76,8 @@ export async function* readPages(
       const count = page.records.length;
       const graceMs = fetchedFrom < from && from < end ? SKIP_MS_MAX : 0;
       if (count === 0 && !gone.aborted && clock.monotonicMs() < deadlineMs + graceMs) break;
-      const pageBytes = page.records.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+      const charged = isChargedByCaller ? [] : page.records;
+      const pageBytes = charged.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
       if (count > 0) context.sent(group.topicId, hasYielded ? 0 : bytes.length, count, pageBytes);
       hasYielded = true;
       yield { highWatermark, lastStableOffset, logStartOffset, ...page };

@@ -136,7 +136,7 @@ class FetchPoll {
     // A throttled fetch waits. If the throttle outlasts its wait, it gets no records (KIP-219).
     const { quota, clock } = this.#context;
     const pauseMs = quota.pauseMs('fetch');
-    if (pauseMs > 0 && !this.#isExpired) {
+    if (pauseMs > 0 && !this.#isExpired && !this.#hasDenial()) {
       this.#cancels.push(clock.after(pauseMs, () => this.#attempt()));
       return;
     }
@@ -162,6 +162,14 @@ class FetchPoll {
       this.#decide(pass);
     };
     next();
+  }
+
+  #hasDenial(): boolean {
+    const { access } = this.#context;
+    return this.#wanted.some(({ group, isDenied }) => {
+      const name = group === null ? undefined : access.topicName(group.topicId);
+      return name === undefined ? isDenied : !access.allows('READ', 'TOPIC', name);
+    });
   }
 
   #fetchPartition(
