@@ -13,20 +13,9 @@ import { PARTITION_POLLS_MAX, PARTITION_PRODUCES_MAX } from '../base/limits.js';
 import type { LeaderEpoch, MonotonicMs, NodeId, Offset, WallMs } from '../base/units.js';
 import type { Disk } from '../log/disk/disk.js';
 import type { PartitionLog } from '../log/partition-log.js';
-import { crc32c } from '../native/crc32c.js';
-import {
-  BATCH_HEADER_BYTES,
-  type BatchHeader,
-  CONTROL_BIT,
-  codecOf,
-  readBatchHeader,
-} from '../records/batch.js';
+import { BATCH_HEADER_BYTES, type BatchHeader, CONTROL_BIT, codecOf } from '../records/batch.js';
 import type { RecordSummary } from '../records/record-scanner.js';
-import {
-  type AbortedTransaction,
-  encodeMarker,
-  readMarker,
-} from '../records/transaction-marker.js';
+import { type AbortedTransaction, readMarker } from '../records/transaction-marker.js';
 import type { Replica } from '../replication/replica.js';
 import {
   type DeleteOutcome,
@@ -69,7 +58,6 @@ import {
 } from './producers/producer-state.js';
 import { appendErrorOf } from './storage-code.js';
 import { LogTransactions } from './transactions/log-transactions.js';
-import { checkMarker } from './transactions/marker-check.js';
 import { TransactionalWrites } from './transactions/transactional-writes.js';
 import type { VerificationContext } from './transactions/verification-queue.js';
 import { Waiters } from './waiters.js';
@@ -236,7 +224,12 @@ export class Partition implements LocalPartition {
       return;
     }
     if (isTransactional(batch)) {
-      this.#admitTransactional(bytes.subarray(start, start + length), batch, options, done);
+      this.#transactionalWrites.produce(
+        bytes.subarray(start, start + length),
+        batch,
+        options,
+        done,
+      );
     } else if (this.#mayAppend(this.producers.check(batch), batch, options, done)) {
       this.#append(bytes, start, length, batch, options, done);
     }
@@ -362,28 +355,6 @@ export class Partition implements LocalPartition {
 
   // --- transactions ------------------------------------------------------------------------
 
-  #admitTransactional(
-    bytes: Uint8Array,
-    batch: IncomingBatch,
-    options: ProduceOptions,
-    done: Done,
-  ): void {
-    if (options.isInternal === true) {
-      if (this.producers.isFenced(batch)) done(produceFailure('INVALID_PRODUCER_EPOCH', null));
-      else this.#append(bytes, 0, bytes.length, batch, options, done);
-      return;
-    }
-    const proceed = (held: Uint8Array, verdict: ProducerVerdict): void => {
-      const refusal = this.#refusal(options);
-      if (refusal !== null) done(refusal);
-      else if (this.#mayAppend(verdict, batch, options, done)) {
-        this.#append(held, 0, held.length, batch, options, done);
-      }
-    };
-    const refuse = ({ error, message }: Rejection): void => done(produceFailure(error, message));
-    this.#transactionalWrites.admit(bytes, batch, options, proceed, refuse);
-  }
-
   /** A coordinator may append a batch for the producer during `done(null)`, and no later. */
   verifyTransaction(
     producer: TransactionalProducer,
@@ -401,20 +372,7 @@ export class Partition implements LocalPartition {
 
   /** Bypasses {@link markerWriter}. Appends, if at all, before it returns. */
   appendMarkerNow(marker: TransactionMarker, timeoutMs: number, done: Done): void {
-    const options = { acks: -1, timeoutMs, isInternal: true } as const;
-    const refusal = this.#refusal(options);
-    if (refusal !== null) return done(refusal);
-    const verdict = checkMarker(marker, this.producers.get(marker.producerId));
-    // Epochs never decrease, so even a deposed leader is right to refuse.
-    if (verdict !== 'append' && typeof verdict === 'string')
-      return done(produceFailure(verdict, null));
-    const timestamp = marker.decidedAtMs ?? this.#clock.wallMs();
-    const isLogAppendTime = marker.decidedAtMs === undefined;
-    const bytes = encodeMarker({ ...marker, timestamp, isLogAppendTime }, crc32c);
-    const header = readBatchHeader(bytes, 0);
-    if (!this.#mayAppend(verdict, header, options, done)) return;
-    this.#writes?.markerAppended(marker);
-    this.#append(bytes, 0, bytes.length, header, options, done);
+    this.#transactionalWrites.appendMarker(marker, timeoutMs, done);
   }
 
   get lastStableOffset(): Offset {
@@ -432,7 +390,12 @@ export class Partition implements LocalPartition {
   }
 
   get #transactionalWrites(): TransactionalWrites {
-    this.#writes ??= new TransactionalWrites(this, this.#verification);
+    this.#writes ??= new TransactionalWrites(this, this.#verification, {
+      refusal: this.#refusal.bind(this),
+      mayAppend: this.#mayAppend.bind(this),
+      append: (bytes, batch, options, done) =>
+        this.#append(bytes, 0, bytes.length, batch, options, done),
+    });
     return this.#writes;
   }
 
@@ -510,8 +473,7 @@ export class Partition implements LocalPartition {
   }
 
   #logStartMoved(offset: Offset): void {
-    this.producers.logStartMoved(offset);
-    this.#transactions.logStartMoved();
+    this.#transactions.logStartMoved(offset);
     this.#stablePolls.advance(this.lastStableOffset);
   }
 

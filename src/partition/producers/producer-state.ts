@@ -273,14 +273,6 @@ export class ProducerState {
   }
 
   /**
-   * The log starts at `offset` now. Producers whose batches are gone stay known until they expire,
-   * so that their next batch is still checked (KIP-360); `offset` is committed.
-   */
-  logStartMoved(offset: Offset): void {
-    this.committed(offset);
-  }
-
-  /**
    * Removes producers that have been idle for `producer.id.expiration.ms`, and returns their
    * number. Idle time counts from the first call that sees an entry, because clients choose batch
    * timestamps and may be copying old data. Only replayed batches use their timestamps.

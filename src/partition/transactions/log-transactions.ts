@@ -75,9 +75,10 @@ export class LogTransactions {
     if (this.lastStableOffset < endOffset) this.#rebuild();
   }
 
-  logStartMoved(): void {
+  /** Producers whose batches are gone stay known, so that their next one is checked (KIP-360). */
+  logStartMoved(offset: Offset): void {
     const { log, producers, replica } = this.#sources;
-    producers.transactions.committed(replica.highWatermark);
+    producers.committed(Math.max(replica.highWatermark, offset, log.logStart.offset));
     try {
       producers.transactions.logStartMoved(log.logStart.offset, (cut) => this.#firstOffsets(cut));
     } catch (error) {

@@ -134,12 +134,12 @@ export class TransactionIndex {
    * The batches below `offset` were deleted. A transaction that began there now begins at its first
    * remaining batch, which `locate` finds by producer id, or is forgotten if it has none. A replay
    * gives the same result, so replicas agree whether or not they have restarted.
+   * {@link committed} must have reached `offset`.
    */
   logStartMoved(
     offset: Offset,
     locate: (transactions: readonly UnstableTransaction[]) => ReadonlyMap<number, Offset>,
   ): void {
-    this.committed(offset);
     this.aborted.trim(offset);
     const cut = this.#startedBelow(offset);
     if (cut.length === 0) return;

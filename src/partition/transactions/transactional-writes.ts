@@ -1,12 +1,23 @@
 /**
- * The leader's rules for the transactional writes of clients: which need verification, and with
+ * Admits transactional batches and markers on the leader: which batches need verification, and with
  * which sequence an unknown producer may begin (KIP-890). Runs on the shard thread.
  */
+import type { Clock } from '../../base/clock.js';
 import { copyBytes } from '../../base/copy-bytes.js';
 import type { PartitionKey } from '../../base/partition-key.js';
-import type { ProduceOptions, TransactionalProducer, TransactionMarker } from '../access.js';
-import { type Rejection, retriable } from '../incoming-batch.js';
+import { crc32c } from '../../native/crc32c.js';
+import { readBatchHeader } from '../../records/batch.js';
+import { encodeMarker } from '../../records/transaction-marker.js';
+import {
+  type ProduceOptions,
+  type ProduceOutcome,
+  produceFailure,
+  type TransactionalProducer,
+  type TransactionMarker,
+} from '../access.js';
+import { type IncomingBatch, retriable } from '../incoming-batch.js';
 import type { ProducerBatch, ProducerState, ProducerVerdict } from '../producers/producer-state.js';
+import { checkMarker } from './marker-check.js';
 import {
   type HeldWrite,
   type VerificationContext,
@@ -25,8 +36,26 @@ type Owner = {
   readonly producers: ProducerState;
 };
 
+type Done = (outcome: ProduceOutcome) => void;
+
+/** The steps of the partition that plain writes take too. */
+type AppendPath = {
+  /** Why an append is impossible now, or null. */
+  refusal(options: ProduceOptions): ProduceOutcome | null;
+  /** Responds to a duplicate or a refused batch, and then returns false. */
+  mayAppend(
+    verdict: ProducerVerdict,
+    batch: IncomingBatch,
+    options: ProduceOptions,
+    done: Done,
+  ): boolean;
+  append(bytes: Uint8Array, batch: IncomingBatch, options: ProduceOptions, done: Done): void;
+};
+
 export class TransactionalWrites {
   readonly #owner: Owner;
+  readonly #clock: Clock;
+  readonly #path: AppendPath;
   readonly #queue: VerificationQueue;
   /**
    * The lowest batch that each unknown producer has sent. If its verification fails, a later batch
@@ -34,36 +63,19 @@ export class TransactionalWrites {
    */
   readonly #firstBatches = new Map<number, ProducerBatch>();
 
-  constructor(owner: Owner, context: VerificationContext) {
+  constructor(owner: Owner, context: VerificationContext, path: AppendPath) {
     this.#owner = owner;
+    this.#clock = context.clock;
+    this.#path = path;
     this.#queue = new VerificationQueue(context);
   }
 
-  /** Calls `proceed`, possibly later and with a copy of `bytes`, or else `refuse`. */
-  admit(
-    bytes: Uint8Array,
-    batch: ProducerBatch,
-    { transaction, timeoutMs }: ProduceOptions,
-    proceed: (bytes: Uint8Array, verdict: ProducerVerdict) => void,
-    refuse: (refusal: Rejection) => void,
-  ): void {
-    if (transaction === undefined) {
-      const message = 'a transactional batch needs a transactional id';
-      return refuse({ error: 'TRANSACTIONAL_ID_AUTHORIZATION_FAILED', message });
-    }
-    const { producerId, producerEpoch } = batch;
-    const { transactionalId, isImplicitAdd } = transaction;
-    const verdict = () => this.#check(batch, isImplicitAdd);
-    const opensTransaction = () =>
-      !this.#owner.producers.isInTransaction(batch) && verdict() === 'append';
-    if (!this.#queue.has(producerId) && !opensTransaction()) return proceed(bytes, verdict());
-    this.#noteFirstBatch(batch);
-    const copy = copyBytes(bytes);
-    this.#hold({ transactionalId, isImplicitAdd, producerId, producerEpoch }, timeoutMs, {
-      sizeBytes: copy.length,
-      opensTransaction,
-      done: (refusal) => (refusal === null ? proceed(copy, verdict()) : refuse(refusal)),
-    });
+  /** Takes a valid batch. One that has to wait for verification is copied. */
+  produce(bytes: Uint8Array, batch: IncomingBatch, options: ProduceOptions, done: Done): void {
+    if (options.isInternal !== true) this.#admit(bytes, batch, options, done);
+    else if (this.#owner.producers.isFenced(batch))
+      done(produceFailure('INVALID_PRODUCER_EPOCH', null));
+    else this.#path.append(bytes, batch, options, done);
   }
 
   /** For a write that a coordinator makes on the producer's behalf. */
@@ -72,14 +84,58 @@ export class TransactionalWrites {
     this.#hold(producer, timeoutMs, { sizeBytes: 0, opensTransaction, done });
   }
 
-  markerAppended(marker: TransactionMarker): void {
+  /** Appends, if at all, before it returns. */
+  appendMarker(marker: TransactionMarker, timeoutMs: number, done: Done): void {
+    const options = { acks: -1, timeoutMs, isInternal: true } as const;
+    const refusal = this.#path.refusal(options);
+    if (refusal !== null) return done(refusal);
+    const verdict = checkMarker(marker, this.#owner.producers.get(marker.producerId));
+    // Epochs never decrease, so even a deposed leader is right to refuse.
+    if (verdict !== 'append' && typeof verdict === 'string') {
+      return done(produceFailure(verdict, null));
+    }
+    const timestamp = marker.decidedAtMs ?? this.#clock.wallMs();
+    const isLogAppendTime = marker.decidedAtMs === undefined;
+    const bytes = encodeMarker({ ...marker, timestamp, isLogAppendTime }, crc32c);
+    const header = readBatchHeader(bytes, 0);
+    if (!this.#path.mayAppend(verdict, header, options, done)) return;
     this.#firstBatches.delete(marker.producerId);
     this.#queue.markerAppended(marker);
+    this.#path.append(bytes, header, options, done);
   }
 
   leadershipChanged(): void {
     this.#firstBatches.clear();
     this.#queue.refuseAll();
+  }
+
+  #admit(bytes: Uint8Array, batch: IncomingBatch, options: ProduceOptions, done: Done): void {
+    const { transaction, timeoutMs } = options;
+    if (transaction === undefined) {
+      const message = 'a transactional batch needs a transactional id';
+      return done(produceFailure('TRANSACTIONAL_ID_AUTHORIZATION_FAILED', message));
+    }
+    const { producerId, producerEpoch } = batch;
+    const { transactionalId, isImplicitAdd } = transaction;
+    const verdict = () => this.#check(batch, isImplicitAdd);
+    const opensTransaction = () =>
+      !this.#owner.producers.isInTransaction(batch) && verdict() === 'append';
+    const proceed = (held: Uint8Array): void => {
+      const refusal = this.#path.refusal(options);
+      if (refusal !== null) done(refusal);
+      else if (this.#path.mayAppend(verdict(), batch, options, done)) {
+        this.#path.append(held, batch, options, done);
+      }
+    };
+    if (!this.#queue.has(producerId) && !opensTransaction()) return proceed(bytes);
+    this.#noteFirstBatch(batch);
+    const copy = copyBytes(bytes);
+    this.#hold({ transactionalId, isImplicitAdd, producerId, producerEpoch }, timeoutMs, {
+      sizeBytes: copy.length,
+      opensTransaction,
+      done: (refusal) =>
+        refusal === null ? proceed(copy) : done(produceFailure(refusal.error, refusal.message)),
+    });
   }
 
   #hold(producer: TransactionalProducer, waitMs: number, write: Omit<HeldWrite, 'check'>): void {

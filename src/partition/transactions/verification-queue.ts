@@ -18,21 +18,21 @@ export class VerificationContext {
   /** Without it, no transaction can be opened. */
   readonly verify: TransactionVerifier | undefined;
   heldBytes = 0;
-  readonly #clock: Clock;
+  readonly clock: Clock;
   /** Kept here, because a quiescent partition gets no ticks. */
   readonly #timeouts = new Waiters();
 
   constructor(clock: Clock, verify?: TransactionVerifier) {
-    this.#clock = clock;
+    this.clock = clock;
     this.verify = verify;
   }
 
   after(ms: number, run: () => void): CancelTimer {
-    return this.#timeouts.add(0, this.#clock.monotonicMs() + ms, run);
+    return this.#timeouts.add(0, this.clock.monotonicMs() + ms, run);
   }
 
   tick(): void {
-    if (this.#timeouts.size > 0) this.#timeouts.expire(this.#clock.monotonicMs());
+    if (this.#timeouts.size > 0) this.#timeouts.expire(this.clock.monotonicMs());
   }
 }
 

@@ -106,10 +106,10 @@ test('committed batches need no memory of what was before them', () => {
   assert.is(state.truncated(3), false, 'never happens: it is below the commit point');
 });
 
-test('the log start moves, and its producers stay known', () => {
+test('a producer stays known once all of its batches are committed', () => {
   const state = fresh();
   state.applied(batch(0), 0);
-  state.logStartMoved(1);
+  state.committed(1);
   assert.is(state.check(batch(5)), 'OUT_OF_ORDER_SEQUENCE_NUMBER');
   assert.is(state.check(batch(1)), 'append');
 });
