@@ -4,6 +4,7 @@ import { GroupCoordinator } from './coordinator.js';
 import { type GroupStatsList, groupStats } from './group-stats.js';
 import type { GroupDependencies } from './group-state-machine.js';
 import type { GroupSettings, ListGroupsRequest, ListGroupsResponse } from './group-types.js';
+import { joinLists } from './join-lists.js';
 import type { GroupTuning } from './limits.js';
 import type { CoordinatorLog } from '../coordinator/coordinator-log.js';
 import { CoordinatorHost, type HostOptions } from '../coordinator/host.js';
@@ -32,10 +33,4 @@ export class GroupHost extends CoordinatorHost<GroupCoordinator> {
   topicsDeleted(names: ReadonlySet<string>): void {
     for (const coordinator of this.coordinators()) coordinator.topicsDeleted(names);
   }
-}
-
-/** Merges the responses of several coordinators, keeping the first error. */
-export function joinLists(lists: readonly ListGroupsResponse[]): ListGroupsResponse {
-  const error = lists.find((list) => list.error !== null)?.error ?? null;
-  return { error, groups: lists.flatMap(({ groups }) => groups) };
 }

@@ -14,7 +14,7 @@ import type { GroupCalls } from '../../service/backend.js';
 import type { MainLinkForwarding } from '../../partition/routing/main-link-forwarding.js';
 import type { PartitionRouter } from '../../partition/routing/router.js';
 import type { ThreadLink } from '../../partition/routing/thread-link.js';
-import { listShardGroups, withBuffers } from './group-calls.js';
+import { listShardGroups, withBuffers } from './group-links.js';
 
 export type ClusterGroupsOptions = {
   readonly nodeId: NodeId;

@@ -6,10 +6,9 @@ import type { PartitionKey } from '../../base/partition-key.js';
 import { randomUuid } from '../../base/uuid.js';
 import type { ClusterImage } from '../../control/image/image.js';
 import { coordinatorOf } from '../../groups/coordinator-of.js';
-import { GroupHost, joinLists } from '../../groups/group-host.js';
+import { GroupHost } from '../../groups/group-host.js';
 import type { ListGroupsRequest, ListGroupsResponse } from '../../groups/group-types.js';
 import type { CallGroup, GroupCalls } from '../../service/backend.js';
-import { gather } from '../../service/gather.js';
 import type { Logger } from '../../observability/logger.js';
 import type { ThreadLink } from '../../partition/routing/thread-link.js';
 import { recordChecksum } from '../../native/checksum.js';
@@ -19,6 +18,7 @@ import type { Machine } from '../runtime/machine.js';
 import type { BrokerSettings } from '../../config/settings.js';
 import type { ShardView } from '../shard/shard-view.js';
 import type { Authorizer } from '../../service/access/authorizer.js';
+import { listShardGroups, withBuffers } from './group-links.js';
 
 export type GroupRouterOptions = {
   readonly host: GroupHost;
@@ -119,28 +119,4 @@ export class GroupRouter {
     ) => void;
     call(request, done);
   }
-}
-
-/** Merges `known` with the groups of the shards behind `links`, or returns the error of one. */
-export function listShardGroups(
-  links: readonly ThreadLink[],
-  known: readonly ListGroupsResponse[],
-  request: ListGroupsRequest,
-  done: (response: ListGroupsResponse) => void,
-): void {
-  const none: ListGroupsResponse = { error: 'COORDINATOR_NOT_AVAILABLE', groups: [] };
-  const ask = (link: ThreadLink, respond: (list: ListGroupsResponse) => void): void => {
-    link.call('list-groups', request, [], (error, response) => {
-      respond(error === null ? (response as ListGroupsResponse) : none);
-    });
-  };
-  gather(links, ask, (lists) => done(joinLists([...known, ...lists])));
-}
-
-/** Structured clone turns Buffers into plain Uint8Arrays; coordinators and codecs want Buffers. */
-export function withBuffers(value: unknown): unknown {
-  if (value instanceof Uint8Array) return Buffer.from(value.buffer, value.byteOffset, value.length);
-  if (Array.isArray(value)) return value.map(withBuffers);
-  if (value === null || typeof value !== 'object') return value;
-  return Object.fromEntries(Object.entries(value).map(([key, inner]) => [key, withBuffers(inner)]));
 }

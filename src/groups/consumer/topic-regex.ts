@@ -1,6 +1,9 @@
 /**
  * A regex subscription and the topics that it matches. RE2 matches in linear time, and a scan runs
  * in bounded steps. The whole name must match, and internal topics are excluded. Pure.
+ *
+ * Shards load re2js at start, because a coordinator can neither await an import nor survive one
+ * that fails. The main thread imports this file on first use.
  */
 import { RE2JS, RE2JSException } from 're2js';
 import { REGEX_INSTRUCTIONS_MAX, REGEX_LENGTH_MAX } from '../limits.js';
