@@ -153,3 +153,27 @@ tests:
           - exp_labels: { job: lograft, instance: a, severity: warning }
             exp_annotations:
               summary: A transaction on a has been open for over 15 minutes.
+  - interval: 1m
+    input_series:
+      - series: lograft_authentications_total{job="lograft",instance="a",result="failure"}
+        values: 0x30 0+60x30
+    alert_rule_test:
+      - { alertname: LograftLoginsFailing, eval_time: 30m }
+      - alertname: LograftLoginsFailing
+        eval_time: 60m
+        exp_alerts:
+          - exp_labels: { job: lograft, instance: a, severity: warning }
+            exp_annotations:
+              summary: Logins on a keep failing. See its log.
+  - interval: 1m
+    input_series:
+      - series: lograft_peer_authentication_failures_total{job="lograft",instance="a",cause="tls"}
+        values: 0x30 0+60x30
+    alert_rule_test:
+      - { alertname: LograftPeerAuthenticationFailing, eval_time: 30m }
+      - alertname: LograftPeerAuthenticationFailing
+        eval_time: 60m
+        exp_alerts:
+          - exp_labels: { job: lograft, instance: a, severity: warning }
+            exp_annotations:
+              summary: Peer handshakes of a keep failing. Run lograft doctor.

@@ -9,6 +9,7 @@ import { runCompose } from './compose.js';
 import { missingTool } from './files.js';
 import { runChart } from './helm.js';
 import { buildImage } from './image.js';
+import { verifyMonitoring } from './prometheus.js';
 import type { Sandbox } from './sandbox.js';
 import { runUnits } from './systemd.js';
 
@@ -31,5 +32,13 @@ for (const [name, run, missingParser] of [
     },
   );
 }
+
+testWith(missing ?? missingTool('prometheus'), 'tool')(
+  'Prometheus scrapes a secured cluster, and every panel has data',
+  async () => {
+    image ??= buildImage();
+    await runUnits(await image, verifyMonitoring);
+  },
+);
 
 test.run();

@@ -16,14 +16,19 @@ export function deployText(name: string): string {
   return readFileSync(deployPath(name), 'utf8');
 }
 
+/** With values for Grafana's variables. */
 export function dashboardQueries(): string[] {
   const { panels } = JSON.parse(deployText('monitoring/dashboard.json')) as {
     panels: { targets: { expr: string }[] }[];
   };
-  return panels.flatMap(({ targets }) => targets.map(({ expr }) => expr));
+  return panels
+    .flatMap(({ targets }) => targets.map(({ expr }) => expr))
+    .map((query) =>
+      query.replaceAll('$__rate_interval', '1m').replaceAll(/\$(job|instance)/g, '.+'),
+    );
 }
 
-function toolPath(name: string): string {
+export function toolPath(name: string): string {
   return existsSync(join(LINTERS, name)) ? join(LINTERS, name) : name;
 }
 

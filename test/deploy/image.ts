@@ -38,7 +38,7 @@ async function runBuildStage(): Promise<Mount> {
   return { source: join(cwd, relative(first('WORKDIR'), built)), target };
 }
 
-function instructions(name: string): string[] {
+export function instructions(name: string): string[] {
   return deployText('Dockerfile').match(new RegExp(`(?<=^${name} ).*`, 'gm')) ?? [];
 }
 

@@ -18,6 +18,7 @@ import {
   renderChart,
   runTool,
 } from './files.js';
+import { instructions } from './image.js';
 
 const scratch = tempDir('linters');
 
@@ -32,6 +33,11 @@ function scratchFile(name: string, text: string): string {
 
 withTools('hadolint')('hadolint accepts the Dockerfile', async () => {
   assert.is(await runTool('hadolint', deployPath('Dockerfile')), '');
+});
+
+withTools('shellcheck')('ShellCheck accepts init.sh and the RUN commands', async () => {
+  const commands = scratchFile('run.sh', instructions('RUN').join('\n'));
+  await runTool('shellcheck', '--shell=sh', deployPath('compose/init.sh'), commands);
 });
 
 withTools('docker-compose')(
@@ -80,10 +86,7 @@ withTools('promtool')('promtool accepts the configuration, and every alert fires
 });
 
 withTools('promtool')('the queries of the dashboard are valid PromQL', async () => {
-  const rules = dashboardQueries().map((query, index) => ({
-    record: `panel:${index}`,
-    expr: query.replaceAll('$__rate_interval', '1m'),
-  }));
+  const rules = dashboardQueries().map((expr, index) => ({ record: `panel:${index}`, expr }));
   const file = scratchFile('panels.yml', stringify({ groups: [{ name: 'panels', rules }] }));
   assert.match(await runTool('promtool', 'check', 'rules', file), `${rules.length} rules found`);
 });

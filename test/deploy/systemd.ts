@@ -12,7 +12,10 @@ import { SandboxCluster } from './sandbox-cluster.js';
 const UID = 990;
 
 /** `image` supplies only the installation in /opt/lograft. */
-export function runUnits(image: Sandbox): Promise<void> {
+export function runUnits(
+  image: Sandbox,
+  verifyMore?: (cluster: SandboxCluster, cli: Sandbox, caFile: string) => Promise<void>,
+): Promise<void> {
   return SandboxCluster.run(hostName, async (cluster) => {
     const { dir, cli } = await initCluster(cluster, image, NODE_IDS.map(hostName));
     await cluster.verify((id) => {
@@ -32,6 +35,7 @@ export function runUnits(image: Sandbox): Promise<void> {
       const probe = () => cluster.httpGet(id, 'https', 9293, '/readyz');
       return { sandbox, probe, stopSeconds: Number(option('TimeoutStopSec')) };
     }, cli);
+    await verifyMore?.(cluster, cli, join(dir, 'certs/ca.crt'));
   });
 }
 

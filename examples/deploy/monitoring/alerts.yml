@@ -73,6 +73,22 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} cannot load its new certificate files. See its log."
+      - alert: LograftLoginsFailing
+        expr: >-
+          sum without (result)
+          (rate(lograft_authentications_total{result=~"failure|unavailable"}[5m])) > 0.1
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "Logins on {{ $labels.instance }} keep failing. See its log."
+      - alert: LograftPeerAuthenticationFailing
+        expr: >-
+          sum without (cause)
+          (rate(lograft_peer_authentication_failures_total{cause!="incomplete"}[5m])) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "Peer handshakes of {{ $labels.instance }} keep failing. Run lograft doctor."
       - alert: LograftHangingTransaction
         expr: lograft_oldest_open_transaction_seconds > 900
         for: 5m
