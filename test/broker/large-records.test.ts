@@ -3,7 +3,12 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { stateOf } from '#src/broker/node/processes.js';
 import { ERROR } from '#src/protocol/kafka/errors.js';
-import { bytesOf, Door, leaderDoor, makeBatch } from '../frontend/kafka/handlers/kit.js';
+import {
+  bytesOf,
+  BrokerClient,
+  connectToLeader,
+  makeBatch,
+} from '../frontend/kafka/handlers/kit.js';
 import { TestCluster } from '../support/cluster.js';
 import { waitFor } from '../support/wait-for.js';
 
@@ -16,11 +21,13 @@ const cluster = await TestCluster.start({ nodes: 3 });
 test.after(() => cluster.down());
 
 /** Retries, because leadership may move on a busy machine. */
-function atLeader<T extends { errorCode: number }>(send: (client: Door) => Promise<T>): Promise<T> {
+function atLeader<T extends { errorCode: number }>(
+  send: (client: BrokerClient) => Promise<T>,
+): Promise<T> {
   return waitFor(
     'a response of the leader',
     async () => {
-      const client = await leaderDoor(cluster.bootstrap, TOPIC);
+      const client = await connectToLeader(cluster.bootstrap, TOPIC);
       const response = await send(client).finally(() => client.close());
       assert.is(response.errorCode, ERROR.NONE, `error ${response.errorCode}`);
       return response;
@@ -30,7 +37,7 @@ function atLeader<T extends { errorCode: number }>(send: (client: Door) => Promi
 }
 
 test('the followers serve them after every node was killed', async () => {
-  const admin = await Door.open(cluster.bootstrap[0] as string);
+  const admin = await BrokerClient.open(cluster.bootstrap[0] as string);
   await admin.createTopic(TOPIC, 1, { 'max.message.bytes': String(100 << 20) });
   admin.close();
   const batches = SIZES.map((valueBytes, sequence) =>

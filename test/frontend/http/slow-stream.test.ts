@@ -10,7 +10,7 @@ import {
   nextOffsetOf,
   readBatchHeader,
 } from '#src/records/batch.js';
-import { Door, makeBatch } from '../kafka/handlers/kit.js';
+import { BrokerClient, makeBatch } from '../kafka/handlers/kit.js';
 import { TestCluster } from '../../support/cluster.js';
 import { openFiles, residentBytes } from '../../support/process-stats.js';
 import { waitFor } from '../../support/wait-for.js';
@@ -25,14 +25,14 @@ const cluster = await TestCluster.start({
   settings: ['log.retention.check.interval.ms=500'],
 });
 const pid = cluster.pid(1);
-const door = await Door.open(cluster.bootstrap[0] as string);
-await door.createTopic('big', 1, { 'segment.bytes': String(4 * MIB) });
+const client = await BrokerClient.open(cluster.bootstrap[0] as string);
+await client.createTopic('big', 1, { 'segment.bytes': String(4 * MIB) });
 for (let i = 0; i < BATCHES; i++) {
-  assert.is((await door.produce('big', 0, makeBatch({ valueBytes: VALUE_BYTES }))).errorCode, 0);
+  assert.is((await client.produce('big', 0, makeBatch({ valueBytes: VALUE_BYTES }))).errorCode, 0);
 }
 
 test.after(async () => {
-  door.close();
+  client.close();
   await cluster.down();
 });
 
@@ -94,7 +94,7 @@ test('retention visibly truncates the stream of a slow reader', async () => {
   const slow = await begin('?offset=0');
   const said = Number(slow.headers['content-length']);
   await cluster.mustRun(['topic', 'alter', 'big', '-c', `retention.bytes=${8 * MIB}`]);
-  const logStart = async (): Promise<number> => (await door.offset('big', 0, -2)).offset;
+  const logStart = async (): Promise<number> => (await client.offset('big', 0, -2)).offset;
   await waitFor('the log to begin later', async () => (await logStart()) > 40);
   const bytes = await rest(slow);
   assert.ok(bytes.length > 0 && bytes.length < said, `${bytes.length} of ${said} bytes`);

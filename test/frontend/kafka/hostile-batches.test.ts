@@ -10,7 +10,7 @@ import { ERROR, errorInfo } from '#src/protocol/kafka/errors.js';
 import { produceApi } from '#src/protocol/kafka/messages/produce.js';
 import { BATCH_HEADER_BYTES, replaceBatchPayload } from '#src/records/batch.js';
 import {
-  Door,
+  BrokerClient,
   TIMESTAMP_LATEST,
   batchesOf,
   makeBatch,
@@ -25,31 +25,31 @@ const DAY_MS = 86_400_000;
 const TOPIC = 'orders';
 
 const cluster = await TestCluster.start({ nodes: 1 });
-const door = await Door.open(cluster.bootstrap[0] as string);
-await door.createTopic(TOPIC, 1, { 'max.message.bytes': '10000' });
+const client = await BrokerClient.open(cluster.bootstrap[0] as string);
+await client.createTopic(TOPIC, 1, { 'max.message.bytes': '10000' });
 
 test.after(async () => {
-  door.close();
+  client.close();
   await cluster.down();
 });
 
 /** Asserts that the batch gets a definite error and is not appended. */
 async function refuses(what: string, batch: Buffer | null, error: number): Promise<void> {
-  const before = await door.offset(TOPIC, 0, TIMESTAMP_LATEST);
-  const answer = await door.produce(TOPIC, 0, batch);
+  const before = await client.offset(TOPIC, 0, TIMESTAMP_LATEST);
+  const answer = await client.produce(TOPIC, 0, batch);
   assert.is(answer.errorCode, error, `${what}: ${answer.errorCode} ${answer.errorMessage}`);
   assert.is(errorInfo(answer.errorCode)?.outcome, 'definite', what);
   assert.is(answer.baseOffset, -1, what);
-  const after = await door.offset(TOPIC, 0, TIMESTAMP_LATEST);
+  const after = await client.offset(TOPIC, 0, TIMESTAMP_LATEST);
   assert.is(after.offset, before.offset, what);
 }
 
 test('a true batch is taken', async () => {
   const batch = makeBatch({ count: 3 });
-  const answer = await door.produce(TOPIC, 0, batch);
+  const answer = await client.produce(TOPIC, 0, batch);
   assert.is(answer.errorCode, ERROR.NONE);
   assert.is(answer.baseOffset, 0);
-  const fetched = await door.fetch(TOPIC);
+  const fetched = await client.fetch(TOPIC);
   assert.equal(batchesOf(fetched).map(ownBytes), [ownBytes(batch)]);
 });
 
@@ -68,7 +68,7 @@ test('lying length', async () => {
   for (const length of [true_ + 1, true_ - 1, 49, 48, 0, -1, 2 ** 31 - 1, -(2 ** 31)]) {
     const liar = Buffer.from(batch);
     liar.writeInt32BE(length, 8);
-    const answer = await door.produce(TOPIC, 0, liar);
+    const answer = await client.produce(TOPIC, 0, liar);
     const expected: number[] = [ERROR.CORRUPT_MESSAGE, ERROR.INVALID_RECORD];
     assert.ok(expected.includes(answer.errorCode), `length ${length}: ${answer.errorCode}`);
   }
@@ -120,18 +120,18 @@ test('timestamps', async () => {
     bytes.writeBigInt64BE(2n ** 63n - 1n, 35);
   });
   await refuses('beyond what a number holds', beyond, ERROR.INVALID_TIMESTAMP);
-  const old = await door.produce(TOPIC, 0, makeBatch({ timestamp: nowMs - 365 * DAY_MS }));
+  const old = await client.produce(TOPIC, 0, makeBatch({ timestamp: nowMs - 365 * DAY_MS }));
   assert.is(old.errorCode, ERROR.NONE);
 });
 
 test("a max timestamp that is not the records' own is put right, as Kafka does", async () => {
-  await door.createTopic('corrected');
+  await client.createTopic('corrected');
   const nowMs = Date.now();
   const batch = spoilt(makeBatch({ timestamp: nowMs }), (bytes) => {
     bytes.writeBigInt64BE(BigInt(nowMs - 1), 35);
   });
-  assert.is((await door.produce('corrected', 0, batch)).errorCode, ERROR.NONE);
-  const [stored] = batchesOf(await door.fetch('corrected'));
+  assert.is((await client.produce('corrected', 0, batch)).errorCode, ERROR.NONE);
+  const [stored] = batchesOf(await client.fetch('corrected'));
   assert.is(Number(stored?.readBigInt64BE(35)), nowMs);
 });
 
@@ -153,19 +153,19 @@ test('too large, none, and two', async () => {
 
 test('acks that do not exist, topics and partitions that do not exist', async () => {
   for (const acks of [2, -2, 32_767]) {
-    const { errorCode } = await door.produce(TOPIC, 0, makeBatch(), { acks });
+    const { errorCode } = await client.produce(TOPIC, 0, makeBatch(), { acks });
     assert.is(errorCode, ERROR.INVALID_REQUIRED_ACKS, `acks ${acks}`);
   }
   for (const partition of [1, -1, 2 ** 31 - 1]) {
-    const { errorCode } = await door.produce(TOPIC, partition, makeBatch());
+    const { errorCode } = await client.produce(TOPIC, partition, makeBatch());
     assert.is(errorCode, ERROR.UNKNOWN_TOPIC_OR_PARTITION, `partition ${partition}`);
   }
-  const { errorCode } = await door.produce('nowhere', 0, makeBatch());
+  const { errorCode } = await client.produce('nowhere', 0, makeBatch());
   assert.is(errorCode, ERROR.UNKNOWN_TOPIC_OR_PARTITION);
 });
 
 test('one lie of several partitions does not touch the others', async () => {
-  await door.createTopic('several', 3);
+  await client.createTopic('several', 3);
   const good = produceBody('several', 0, makeBatch());
   const bad = produceBody(
     'several',
@@ -174,13 +174,13 @@ test('one lie of several partitions does not touch the others', async () => {
   );
   const partitionData = [...good.topicData, ...bad.topicData].flatMap((t) => [...t.partitionData]);
   const topicData = [{ name: 'several', partitionData }];
-  const answer = await door.connection.request(produceApi, 9, { ...good, topicData });
+  const answer = await client.connection.request(produceApi, 9, { ...good, topicData });
   const codes = only(answer.responses).partitionResponses.map(({ errorCode }) => errorCode);
   assert.equal(codes, [ERROR.NONE, ERROR.UNSUPPORTED_FOR_MESSAGE_FORMAT]);
 });
 
 test('valid compressed batches are stored as sent, mislabelled ones are refused', async () => {
-  await door.createTopic('compressed');
+  await client.createTopic('compressed');
   const sent: string[] = [];
   for (const codec of [1, 2, 3, 4]) {
     const plain = makeBatch({ count: 2 });
@@ -188,11 +188,11 @@ test('valid compressed batches are stored as sent, mislabelled ones are refused'
     const mislabelled = replaceBatchPayload(plain, codec, records, crc32c);
     await refuses(`codec ${codec}`, mislabelled, ERROR.INVALID_RECORD);
     const batch = replaceBatchPayload(plain, codec, await compress(codec, records), crc32c);
-    const { errorCode } = await door.produce('compressed', 0, batch, { version: 7 });
+    const { errorCode } = await client.produce('compressed', 0, batch, { version: 7 });
     assert.is(errorCode, ERROR.NONE, `codec ${codec}`);
     sent.push(ownBytes(batch));
   }
-  assert.equal(batchesOf(await door.fetch('compressed')).map(ownBytes), sent);
+  assert.equal(batchesOf(await client.fetch('compressed')).map(ownBytes), sent);
 });
 
 test.run();

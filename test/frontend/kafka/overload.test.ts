@@ -16,7 +16,7 @@ import { produceApi } from '#src/protocol/kafka/messages/produce.js';
 import { askNode } from '../../broker/node-inspection.js';
 import { DiskShim } from '../../chaos/faults/disk-shim.js';
 import { prepareShim, shimOf } from '../../chaos/faults/node-disks.js';
-import { Door, makeBatch, only, produceBody } from './handlers/kit.js';
+import { BrokerClient, makeBatch, only, produceBody } from './handlers/kit.js';
 import { TestCluster } from '../../support/cluster.js';
 import { ClusterLaunch } from '../../support/cluster-launch.js';
 import { openFiles, residentBytes } from '../../support/process-stats.js';
@@ -50,17 +50,17 @@ const cluster = await TestCluster.start({
   ...(launch === null ? {} : { launch }),
 });
 const pid = cluster.pid(1);
-const door = await Door.open(cluster.bootstrap[0] as string);
-await door.createTopic('flood');
-await door.createTopic('small');
+const client = await BrokerClient.open(cluster.bootstrap[0] as string);
+await client.createTopic('flood');
+await client.createTopic('small');
 
 test.after(async () => {
-  door.close();
+  client.close();
   await cluster.down();
 });
 
 async function connectedClients(): Promise<number> {
-  const { json } = await door.connection.request(lograftStatusApi, 0, {});
+  const { json } = await client.connection.request(lograftStatusApi, 0, {});
   const { counters } = JSON.parse(json) as { counters: { clients: number }[] };
   return counters.reduce((sum, { clients }) => sum + clients, 0);
 }
@@ -110,7 +110,7 @@ function flood(socket: RawSocket): void {
 async function write(topic: string, partition: number): Promise<void> {
   await waitFor(
     `a record in ${topic}-${partition}`,
-    async () => (await door.produce(topic, partition, makeBatch())).errorCode === ERROR.NONE,
+    async () => (await client.produce(topic, partition, makeBatch())).errorCode === ERROR.NONE,
     { timeoutMs: SLOW_MS },
   );
 }
@@ -180,10 +180,10 @@ test('a thousand partitions that come and go leave nothing behind', async () => 
 
 /** A topic from its creation to its deletion, with a record in each partition. */
 async function passBy(name: string): Promise<void> {
-  await door.createTopic(name, PARTITIONS);
+  await client.createTopic(name, PARTITIONS);
   await Promise.all(ALL.map((partition) => write(name, partition)));
   const body = { topicNames: [name], timeoutMs: 30_000 };
-  const { responses } = await door.connection.request(deleteTopicsApi, 4, body);
+  const { responses } = await client.connection.request(deleteTopicsApi, 4, body);
   assert.is(only(responses).errorCode, ERROR.NONE);
 }
 

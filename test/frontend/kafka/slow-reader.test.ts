@@ -11,7 +11,14 @@ import { joinGroupApi } from '#src/protocol/kafka/messages/join-group.js';
 import { lograftStatusApi } from '#src/protocol/kafka/messages/lograft-status.js';
 import { metadataApi } from '#src/protocol/kafka/messages/metadata.js';
 import { produceApi } from '#src/protocol/kafka/messages/produce.js';
-import { Door, batchesOf, fetchBody, makeBatch, only, produceBody } from './handlers/kit.js';
+import {
+  BrokerClient,
+  batchesOf,
+  fetchBody,
+  makeBatch,
+  only,
+  produceBody,
+} from './handlers/kit.js';
 import { TestCluster } from '../../support/cluster.js';
 import { openFiles, residentBytes } from '../../support/process-stats.js';
 import { waitFor } from '../../support/wait-for.js';
@@ -23,23 +30,27 @@ const BATCHES = 24;
 
 const cluster = await TestCluster.start({ nodes: 1, settings: ['num.shards=2'] });
 const pid = cluster.pid(1);
-const door = await Door.open(cluster.bootstrap[0] as string);
-await door.createTopic('big', 2);
-await door.createTopic('empty');
+const client = await BrokerClient.open(cluster.bootstrap[0] as string);
+await client.createTopic('big', 2);
+await client.createTopic('empty');
 for (const partition of [0, 1]) {
   for (let i = 0; i < BATCHES; i++) {
-    const { errorCode } = await door.produce('big', partition, makeBatch({ valueBytes: 900_000 }));
+    const { errorCode } = await client.produce(
+      'big',
+      partition,
+      makeBatch({ valueBytes: 900_000 }),
+    );
     assert.is(errorCode, ERROR.NONE);
   }
 }
 
 test.after(async () => {
-  door.close();
+  client.close();
   await cluster.down();
 });
 
 async function connectedClients(): Promise<number> {
-  const { json } = await door.connection.request(lograftStatusApi, 0, {});
+  const { json } = await client.connection.request(lograftStatusApi, 0, {});
   const { counters } = JSON.parse(json) as { counters: { clients: number }[] };
   return counters.reduce((sum, { clients }) => sum + clients, 0);
 }
@@ -69,7 +80,7 @@ test('hundreds of big fetches in one go: memory and files stay', async () => {
   }
   // The broker has looked at all it wants to look at when another client got several answers.
   for (let i = 0; i < 20; i++) {
-    assert.is((await door.produce('empty', 0, makeBatch())).errorCode, ERROR.NONE);
+    assert.is((await client.produce('empty', 0, makeBatch())).errorCode, ERROR.NONE);
   }
   const grown = residentBytes(pid) - before;
   assert.ok(grown < 250 * MIB, `${Math.round(grown / MIB)} MiB more for four slow readers`);
@@ -84,7 +95,7 @@ test('answers come in order when the reader wakes up', async () => {
   const socket = await RawSocket.open(cluster.basePort);
   socket.pause();
   for (let i = 0; i < 6; i++) socket.send(fetchFrame(i, 'big'));
-  assert.is((await door.produce('empty', 0, makeBatch())).errorCode, ERROR.NONE);
+  assert.is((await client.produce('empty', 0, makeBatch())).errorCode, ERROR.NONE);
   socket.resume();
   const last = await socket.frame(5, 15_000);
   assert.is(last.readInt32BE(0), 5);
@@ -100,7 +111,7 @@ test('answers come in order when the reader wakes up', async () => {
 test('a produce behind a long poll ends it, and a fetch behind that waits for both', async () => {
   const socket = await RawSocket.open(cluster.basePort);
   const header = { clientId: 'slow' };
-  const { offset } = await door.offset('empty', 0, -1);
+  const { offset } = await client.offset('empty', 0, -1);
   const waiting = fetchBody(['empty'], [{ offset, maxWaitMs: 20_000 }]);
   const requests = [
     encodeRequestFrame(fetchApi, { ...header, apiVersion: 11, correlationId: 0, body: waiting }),
@@ -127,7 +138,7 @@ test('a produce behind a long poll ends it, and a fetch behind that waits for bo
 });
 
 test('clients that leave their long polls behind do not fill the partition', async () => {
-  const { offset } = await door.offset('empty', 0, -1);
+  const { offset } = await client.offset('empty', 0, -1);
   const body = fetchBody(['empty'], [{ offset, maxWaitMs: 300_000 }]);
   const header = { apiVersion: FETCH_VERSION, correlationId: 1, clientId: 'gone' };
   for (let i = 0; i < 200; i++) {
@@ -136,8 +147,8 @@ test('clients that leave their long polls behind do not fill the partition', asy
     socket.destroy();
   }
   await waitFor('the broker to see them go', async () => (await connectedClients()) < 10);
-  const waiting = door.fetch('empty', { offset, maxWaitMs: 10_000 });
-  const other = await Door.open(cluster.bootstrap[0] as string);
+  const waiting = client.fetch('empty', { offset, maxWaitMs: 10_000 });
+  const other = await BrokerClient.open(cluster.bootstrap[0] as string);
   await other.produce('empty', 0, makeBatch());
   assert.is(batchesOf(await waiting).length, 1);
   other.close();
@@ -156,7 +167,7 @@ test('a member that waits for its group holds up nobody but its own connection',
     ]),
   );
   const before = residentBytes(pid);
-  assert.is((await door.produce('empty', 0, makeBatch())).errorCode, ERROR.NONE);
+  assert.is((await client.produce('empty', 0, makeBatch())).errorCode, ERROR.NONE);
   assert.ok(residentBytes(pid) - before < 150 * MIB);
   assert.is((await socket.frame(0, 10_000)).readInt32BE(0), 0);
   socket.destroy();

@@ -21,7 +21,7 @@ import { metadataApi } from '#src/protocol/kafka/messages/metadata.js';
 import { offsetFetchApi } from '#src/protocol/kafka/messages/offset-fetch.js';
 import { CodecError } from '#src/protocol/kafka/reader.js';
 import type { Api } from '#src/protocol/kafka/schema.js';
-import { Door, makeBatch, only } from './handlers/kit.js';
+import { BrokerClient, makeBatch, only } from './handlers/kit.js';
 import { messageValues } from '../../protocol/kafka/table-values.js';
 import { TestCluster } from '../../support/cluster.js';
 import { ConnectionLost } from '../../support/kafka-connection.js';
@@ -40,12 +40,12 @@ const cluster = await TestCluster.start({
   settings: [`max.connections=${CONNECTIONS_MAX}`],
 });
 const [address] = cluster.bootstrap as [string];
-const door = await Door.open(address);
-await door.createTopic('orders', 2);
+const client = await BrokerClient.open(address);
+await client.createTopic('orders', 2);
 const pid = cluster.pid(1);
 
 test.after(async () => {
-  door.close();
+  client.close();
   await cluster.down();
 });
 
@@ -82,8 +82,8 @@ test('strange values in every API and version', async () => {
   };
   await Promise.all([lane(), lane(), lane(), lane()]);
   await isAlive();
-  await door.createTopic('afterwards', 1);
-  const { errorCode } = await door.produce('afterwards', 0, makeBatch());
+  await client.createTopic('afterwards', 1);
+  const { errorCode } = await client.produce('afterwards', 0, makeBatch());
   assert.is(errorCode, ERROR.NONE);
 });
 
@@ -127,12 +127,12 @@ test('commands of the private API', async () => {
     '{"op":"transfer-leader","topic":"nowhere","partition":0,"to":1}',
   ];
   for (const command of commands) {
-    const answer = await door.connection.request(lograftAdminApi, 0, { command });
+    const answer = await client.connection.request(lograftAdminApi, 0, { command });
     assert.is(answer.errorCode, ERROR.INVALID_REQUEST, command);
   }
   for (const rest of ['"partition":99,"to":1', '"partition":0,"to":99', '"partition":-1,"to":-1']) {
     const command = `{"op":"transfer-leader","topic":"afterwards",${rest}}`;
-    await door.connection.request(lograftAdminApi, 0, { command });
+    await client.connection.request(lograftAdminApi, 0, { command });
   }
   await isAlive();
 });
@@ -167,7 +167,7 @@ async function answersOrCloses(
   version: number,
   body: Readonly<Record<string, unknown>>,
 ): Promise<void> {
-  const own = await Door.open(address);
+  const own = await BrokerClient.open(address);
   try {
     await own.connection.request(api, version, body);
   } catch (error) {
@@ -179,9 +179,9 @@ async function answersOrCloses(
 }
 
 test('a name that is repeated without end is answered once', async () => {
-  const { connection } = door;
+  const { connection } = client;
   const repeat = <T>(value: T): T[] => new Array<T>(100_000).fill(value);
-  await door.createTopic('repeated', 2);
+  await client.createTopic('repeated', 2);
   const topics = repeat({ name: 'repeated' });
   const metadata = await connection.request(metadataApi, 1, { topics });
   assert.is(only(metadata.topics).partitions.length, 2);
@@ -206,7 +206,7 @@ test('an empty list of keys asks for all configs, and so does a resource named t
   const ask = async (...lists: (string[] | null)[]): Promise<string[]> => {
     const resource = { resourceType: 2, resourceName: 'repeated' };
     const resources = lists.map((configurationKeys) => ({ ...resource, configurationKeys }));
-    const { results } = await door.connection.request(describeConfigsApi, 4, { resources });
+    const { results } = await client.connection.request(describeConfigsApi, 4, { resources });
     return only(results).configs.map(({ name }) => name);
   };
   const all = await ask(null);
@@ -219,9 +219,9 @@ test('more new topics than one operation may have are refused for good', async (
   const names = Array.from({ length: 6_000 }, (_, i) => `${'n'.repeat(240)}${i}`);
   const topic = { numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] };
   const topics = names.map((name) => ({ name, ...topic }));
-  const created = await door.connection.request(createTopicsApi, 5, { topics });
+  const created = await client.connection.request(createTopicsApi, 5, { topics });
   const asked = { topics: names.map((name) => ({ name })), allowAutoTopicCreation: true };
-  const metadata = await door.connection.request(metadataApi, 6, asked);
+  const metadata = await client.connection.request(metadataApi, 6, asked);
   const codes = [...created.topics, ...metadata.topics].map(({ errorCode }) => errorCode);
   assert.is(codes.length, 2 * names.length);
   assert.equal([...new Set(codes)], [ERROR.INVALID_REQUEST]);
@@ -232,11 +232,11 @@ test('config names that JavaScript knows too', async () => {
     const topic = { name: 'odd', numPartitions: 1, replicationFactor: 1, assignments: [] };
     const topics = [{ ...topic, configs: [{ name, value: '1' }] }];
     const body = { topics, timeoutMs: 5_000, validateOnly: false };
-    const answer = await door.connection.request(createTopicsApi, 5, body);
+    const answer = await client.connection.request(createTopicsApi, 5, body);
     assert.is(only(answer.topics).errorCode, ERROR.INVALID_CONFIG, name);
     const configs = [{ name, configOperation: 0, value: '1' }];
     const resources = [{ resourceType: 2, resourceName: 'afterwards', configs }];
-    const altered = await door.connection.request(incrementalAlterConfigsApi, 1, {
+    const altered = await client.connection.request(incrementalAlterConfigsApi, 1, {
       resources,
       validateOnly: false,
     });
@@ -251,10 +251,10 @@ test('connections beyond the limit are closed, until others go', async () => {
   const sockets = await Promise.all(opening);
   await waitFor('the last ones to be closed', () => sockets.filter((s) => s.isClosed).length > 19);
   assert.ok(sockets.filter((s) => s.isClosed).length < 25);
-  assert.is((await door.produce('afterwards', 0, makeBatch())).errorCode, ERROR.NONE);
+  assert.is((await client.produce('afterwards', 0, makeBatch())).errorCode, ERROR.NONE);
   for (const socket of sockets) socket.destroy();
   await waitFor('room', async () => {
-    const own = await Door.open(address);
+    const own = await BrokerClient.open(address);
     const { errorCode } = await own
       .produce('afterwards', 0, makeBatch())
       .finally(() => own.close());

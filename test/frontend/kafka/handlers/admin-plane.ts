@@ -21,17 +21,17 @@ const TOPIC = 2;
 const BROKER = 4;
 const SET_FOR_THE_TOPIC = 1;
 
-export function testAdmin({ door, address, newTopic }: Plane): void {
+export function testAdmin({ client, address, newTopic }: Plane): void {
   test('AlterConfigs: replaces all configs of a topic', async () => {
     const name = await newTopic({ 'retention.ms': '5000', 'max.message.bytes': '2000' });
     const replace = async (configs: { name: string; value: string | null }[]) => {
       const resources = [{ resourceType: TOPIC, resourceName: name, configs }];
       const body = { resources, validateOnly: false };
-      return only((await door.connection.request(alterConfigsApi, 1, body)).responses);
+      return only((await client.connection.request(alterConfigsApi, 1, body)).responses);
     };
     const configs = async () => {
       const resources = [{ resourceType: TOPIC, resourceName: name, configurationKeys: null }];
-      const answer = await door.connection.request(describeConfigsApi, 1, { resources });
+      const answer = await client.connection.request(describeConfigsApi, 1, { resources });
       const own = only(answer.results).configs.filter((c) => c.configSource === SET_FOR_THE_TOPIC);
       return own.map((config) => `${config.name}=${config.value}`);
     };
@@ -50,7 +50,7 @@ export function testAdmin({ door, address, newTopic }: Plane): void {
     const move = async (replicas: number[], allowReplicationFactorChange: boolean) => {
       const topics = [{ name, partitions: [{ partitionIndex: 0, replicas }] }];
       const body = { timeoutMs: 5_000, allowReplicationFactorChange, topics };
-      const answer = await door.connection.request(alterReassignmentsApi, 1, body);
+      const answer = await client.connection.request(alterReassignmentsApi, 1, body);
       return only(only(answer.responses).partitions).errorCode;
     };
     assert.is(await move([1, 2], false), ERROR.INVALID_REPLICATION_FACTOR);
@@ -61,7 +61,7 @@ export function testAdmin({ door, address, newTopic }: Plane): void {
   test('DescribeConfigs: listeners and advertised listeners', async () => {
     const configurationKeys = ['listeners', 'advertised.listeners'];
     const resources = [{ resourceType: BROKER, resourceName: '', configurationKeys }];
-    const answer = await door.connection.request(describeConfigsApi, 1, { resources });
+    const answer = await client.connection.request(describeConfigsApi, 1, { resources });
     const told = only(answer.results).configs.map(({ name, value }) => [name, value]);
     assert.equal(
       told,
@@ -71,7 +71,7 @@ export function testAdmin({ door, address, newTopic }: Plane): void {
 
   test('DescribeAcls: security is disabled', async () => {
     const anything = 1;
-    const answer = await door.connection.request(describeAclsApi, 3, {
+    const answer = await client.connection.request(describeAclsApi, 3, {
       resourceTypeFilter: anything,
       resourceNameFilter: null,
       principalFilter: null,
@@ -85,9 +85,9 @@ export function testAdmin({ door, address, newTopic }: Plane): void {
   test('DescribeLogDirs: replica sizes of all or selected topics', async () => {
     const name = await newTopic();
     const batch = makeBatch({ valueBytes: 5_000 });
-    await door.produce(name, 1, batch);
+    await client.produce(name, 1, batch);
     const ask = async (topics: { topic: string; partitions: number[] }[] | null) => {
-      const answer = await door.connection.request(describeLogDirsApi, 4, { topics });
+      const answer = await client.connection.request(describeLogDirsApi, 4, { topics });
       assert.is(answer.errorCode, ERROR.NONE);
       return only(answer.results);
     };
@@ -102,14 +102,14 @@ export function testAdmin({ door, address, newTopic }: Plane): void {
   });
 }
 
-export function testReplicaDirs({ door, newTopic }: Plane): void {
+export function testReplicaDirs({ client, newTopic }: Plane): void {
   test('AlterReplicaLogDirs: there is only one log directory', async () => {
     const name = await newTopic();
-    const { results } = await door.connection.request(describeLogDirsApi, 4, { topics: [] });
+    const { results } = await client.connection.request(describeLogDirsApi, 4, { topics: [] });
     const { logDir } = only(results);
     const move = async (path: string, topic: string, partitions: number[], version = 2) => {
       const dirs = [{ path, topics: [{ name: topic, partitions }] }];
-      const answer = await door.connection.request(alterReplicaDirsApi, version, { dirs });
+      const answer = await client.connection.request(alterReplicaDirsApi, version, { dirs });
       const { topicName, partitions: moved } = only(answer.results);
       assert.is(topicName, topic);
       return moved.map(({ partitionIndex, errorCode }) => [partitionIndex, errorCode]);
@@ -122,7 +122,7 @@ export function testReplicaDirs({ door, newTopic }: Plane): void {
   });
 }
 
-export function testFeatures({ door: { connection } }: Plane): void {
+export function testFeatures({ client: { connection } }: Plane): void {
   test('ApiVersions: validates the client software name and version', async () => {
     const ask = async (
       version: number,
@@ -175,11 +175,11 @@ export function testFeatures({ door: { connection } }: Plane): void {
 }
 
 /** What Kafka's config tool asks about what has configs, and clients and users have none. */
-export function testClients({ door, newTopic }: Plane): void {
+export function testClients({ client, newTopic }: Plane): void {
   test('ListConfigResources: topics and brokers have configs, nothing else has', async () => {
     const name = await newTopic({});
     const ask = async (version: number, resourceTypes: number[]) => {
-      const { connection } = door;
+      const { connection } = client;
       const answer = await connection.request(listConfigResourcesApi, version, { resourceTypes });
       return { ...answer, names: answer.configResources.map((found) => found.resourceName) };
     };
@@ -196,7 +196,7 @@ export function testClients({ door, newTopic }: Plane): void {
   });
 
   test('quotas: none are listed, and a fractional rate is refused', async () => {
-    const { connection } = door;
+    const { connection } = client;
     const nobody = { components: [], strict: false };
     const entity = [{ entityType: 'client-id', entityName: 'greedy' }];
     const ops = [{ key: 'producer_byte_rate', value: 0.5, remove: false }];
@@ -212,7 +212,7 @@ export function testClients({ door, newTopic }: Plane): void {
 
   test('DescribeUserScramCredentials: there are no users', async () => {
     const ask = async (users: { name: string }[] | null) => {
-      const answer = await door.connection.request(describeCredentialsApi, 0, { users });
+      const answer = await client.connection.request(describeCredentialsApi, 0, { users });
       assert.equal([answer.errorCode, answer.errorMessage], [ERROR.NONE, null]);
       return answer.results.map(({ user, errorCode }) => [user, errorCode]);
     };

@@ -14,23 +14,23 @@ import { incrementalAlterConfigsApi } from '#src/protocol/kafka/messages/increme
 import { initProducerIdApi } from '#src/protocol/kafka/messages/init-producer-id.js';
 import { metadataApi } from '#src/protocol/kafka/messages/metadata.js';
 import { TestCluster } from '../../../support/cluster.js';
-import { Door, leaderDoor, makeBatch, only } from './kit.js';
+import { BrokerClient, connectToLeader, makeBatch, only } from './kit.js';
 
 const TOPIC = 2;
 const BROKER = 4;
 const cluster = await TestCluster.start({ settings: ['num.partitions=4'] });
-const doors = await Promise.all(cluster.bootstrap.map((address) => Door.open(address)));
-const [door] = doors as [Door];
+const clients = await Promise.all(cluster.bootstrap.map((address) => BrokerClient.open(address)));
+const [client] = clients as [BrokerClient];
 
 test.after(async () => {
-  for (const open of doors) open.close();
+  for (const open of clients) open.close();
   await cluster.down();
 });
 
 // --- metadata --------------------------------------------------------------------------------
 
 test('Metadata has brokers, a live controller and a cluster id', async () => {
-  for (const own of doors) {
+  for (const own of clients) {
     for (let version = 1; version <= metadataApi.advertised.max; version++) {
       const answer = await own.connection.request(metadataApi, version, { topics: [] });
       assert.equal(
@@ -46,10 +46,10 @@ test('Metadata has brokers, a live controller and a cluster id', async () => {
 });
 
 test('an empty list is all topics in version 0 and none later; null is all', async () => {
-  await door.createTopic('one');
-  await door.createTopic('two');
+  await client.createTopic('one');
+  await client.createTopic('two');
   const names = async (version: number, topics: [] | null): Promise<(string | null)[]> => {
-    const answer = await door.connection.request(metadataApi, version, { topics });
+    const answer = await client.connection.request(metadataApi, version, { topics });
     return answer.topics.map(({ name }) => name).sort();
   };
   assert.equal(await names(0, []), ['one', 'two']);
@@ -59,7 +59,7 @@ test('an empty list is all topics in version 0 and none later; null is all', asy
 });
 
 test('every broker reports an auto-created topic with its leaders', async () => {
-  for (const [i, own] of doors.entries()) {
+  for (const [i, own] of clients.entries()) {
     for (let n = 0; n < 5; n++) {
       const name = `auto-${i}-${n}`;
       const body = { topics: [{ name }], allowAutoTopicCreation: true };
@@ -73,7 +73,7 @@ test('every broker reports an auto-created topic with its leaders', async () => 
         assert.is(partition.replicaNodes.length, 3);
       }
       // And nobody else calls it unknown.
-      for (const other of doors) {
+      for (const other of clients) {
         const known = await other.connection.request(metadataApi, 6, {
           topics: [{ name }],
           allowAutoTopicCreation: false,
@@ -87,8 +87,8 @@ test('every broker reports an auto-created topic with its leaders', async () => 
 test('after CreateTopics every broker knows the topic and its leaders', async () => {
   for (let n = 0; n < 6; n++) {
     const name = `made-${n}`;
-    await (doors[n % 3] as Door).createTopic(name, 3);
-    for (const other of doors) {
+    await (clients[n % 3] as BrokerClient).createTopic(name, 3);
+    for (const other of clients) {
       const body = { topics: [{ name }], allowAutoTopicCreation: false };
       const topic = only((await other.connection.request(metadataApi, 6, body)).topics);
       assert.is(topic.errorCode, ERROR.NONE);
@@ -100,7 +100,7 @@ test('after CreateTopics every broker knows the topic and its leaders', async ()
 test('topics that are not auto-created', async () => {
   const ask = async (name: string, allowAutoTopicCreation = true): Promise<number> => {
     const body = { topics: [{ name }], allowAutoTopicCreation };
-    return only((await door.connection.request(metadataApi, 6, body)).topics).errorCode;
+    return only((await client.connection.request(metadataApi, 6, body)).topics).errorCode;
   };
   assert.is(await ask('not-wanted', false), ERROR.UNKNOWN_TOPIC_OR_PARTITION);
   for (const name of ['', '.', '..', 'a b', 'ä', 'x'.repeat(250), '../../etc', '__proto__/x']) {
@@ -108,25 +108,25 @@ test('topics that are not auto-created', async () => {
     assert.is(await ask(name, false), ERROR.INVALID_TOPIC_EXCEPTION, name);
   }
   assert.is(await ask('__consumer_offsets'), ERROR.UNKNOWN_TOPIC_OR_PARTITION);
-  const all = await door.connection.request(metadataApi, 6, { topics: null });
+  const all = await client.connection.request(metadataApi, 6, { topics: null });
   assert.not(all.topics.some(({ isInternal }) => isInternal));
 });
 
 test('topics by id', async () => {
   const topics = [{ name: 'one' }];
-  const named = only((await door.connection.request(metadataApi, 12, { topics })).topics);
+  const named = only((await client.connection.request(metadataApi, 12, { topics })).topics);
   const { topicId } = named;
   const byId = { topics: [{ topicId, name: null }] };
-  assert.is(only((await door.connection.request(metadataApi, 12, byId)).topics).name, 'one');
+  assert.is(only((await client.connection.request(metadataApi, 12, byId)).topics).name, 'one');
   const stranger = { topics: [{ topicId: 'AAAAAAAAAAAAAAAAAAAAZg', name: null }] };
-  const unknown = only((await door.connection.request(metadataApi, 12, stranger)).topics);
+  const unknown = only((await client.connection.request(metadataApi, 12, stranger)).topics);
   assert.equal([unknown.errorCode, unknown.name], [ERROR.UNKNOWN_TOPIC_ID, null]);
 });
 
 test('DescribeCluster', async () => {
   const asked = { includeClusterAuthorizedOperations: false, includeFencedBrokers: true };
   for (const version of [0, 2]) {
-    const answer = await door.connection.request(describeClusterApi, version, asked);
+    const answer = await client.connection.request(describeClusterApi, version, asked);
     assert.equal([answer.errorCode, answer.errorMessage], [ERROR.NONE, null]);
     assert.equal(answer.brokers.map(({ brokerId }) => brokerId).sort(), [1, 2, 3]);
     assert.ok(answer.controllerId >= 1 && answer.brokers.every(({ isFenced }) => !isFenced));
@@ -147,7 +147,7 @@ const PLAIN = { numPartitions: 1, replicationFactor: 1, assignments: [], configs
 
 async function create(asked: Asked, validateOnly = false) {
   const body = { topics: [{ name: 'new', ...PLAIN, ...asked }], timeoutMs: 10_000, validateOnly };
-  return only((await door.connection.request(createTopicsApi, 7, body)).topics);
+  return only((await client.connection.request(createTopicsApi, 7, body)).topics);
 }
 
 test('CreateTopics: errors', async () => {
@@ -182,7 +182,7 @@ test('CreateTopics: errors', async () => {
   }
   const twice = { name: 'twice', ...PLAIN };
   const body = { topics: [twice, twice], timeoutMs: 5_000, validateOnly: false };
-  const answer = await door.connection.request(createTopicsApi, 7, body);
+  const answer = await client.connection.request(createTopicsApi, 7, body);
   assert.is(only(answer.topics).errorCode, ERROR.INVALID_REQUEST);
 });
 
@@ -194,7 +194,7 @@ test('CreateTopics: as assigned, with defaults, and only validated', async () =>
   const assigned = { name: 'assigned', numPartitions: -1, replicationFactor: -1, assignments };
   assert.is((await create(assigned)).errorCode, ERROR.NONE);
   const body = { topics: [{ name: 'assigned' }] };
-  const { partitions } = only((await door.connection.request(metadataApi, 9, body)).topics);
+  const { partitions } = only((await client.connection.request(metadataApi, 9, body)).topics);
   assert.equal(
     partitions.map(({ leaderId }) => leaderId),
     [2, 3],
@@ -207,17 +207,17 @@ test('CreateTopics: as assigned, with defaults, and only validated', async () =>
     defaults.configs?.some(({ name, value }) => name === 'cleanup.policy' && value !== null),
   );
   assert.is((await create({ name: 'tried' }, true)).errorCode, ERROR.NONE);
-  const all = await door.connection.request(metadataApi, 9, { topics: null });
+  const all = await client.connection.request(metadataApi, 9, { topics: null });
   assert.not(all.topics.some(({ name }) => name === 'tried'));
 });
 
 test('CreatePartitions', async () => {
-  await door.createTopic('growing', 2);
+  await client.createTopic('growing', 2);
   const grow = async (name: string, count: number, brokers: number[][] | null = null) => {
     const assignments = brokers === null ? null : brokers.map((brokerIds) => ({ brokerIds }));
     const topics = [{ name, count, assignments }];
     const body = { topics, timeoutMs: 10_000, validateOnly: false };
-    const answer = await door.connection.request(createPartitionsApi, 3, body);
+    const answer = await client.connection.request(createPartitionsApi, 3, body);
     const { errorCode, errorMessage } = only(answer.results);
     // What an unknown topic is, clients say in their own words, as they do with Kafka.
     assert.is(errorMessage === null, errorCode === ERROR.NONE || name === 'nowhere');
@@ -228,18 +228,18 @@ test('CreatePartitions', async () => {
   assert.is(await grow('nowhere', 5), ERROR.UNKNOWN_TOPIC_OR_PARTITION);
   assert.is(await grow('growing', 3, [[9, 1, 2]]), ERROR.INVALID_REPLICA_ASSIGNMENT);
   assert.is(await grow('growing', 5), ERROR.NONE);
-  const leader = await leaderDoor(cluster.bootstrap, 'growing', 4);
+  const leader = await connectToLeader(cluster.bootstrap, 'growing', 4);
   assert.is((await leader.produce('growing', 4, makeBatch())).baseOffset, 0);
   leader.close();
 });
 
 test('DeleteTopics by name and by id takes effect on every broker', async () => {
-  await door.createTopic('short');
-  await door.createTopic('lived');
+  await client.createTopic('short');
+  await client.createTopic('lived');
   const topics = [{ name: 'lived' }];
-  const { topicId } = only((await door.connection.request(metadataApi, 12, { topics })).topics);
+  const { topicId } = only((await client.connection.request(metadataApi, 12, { topics })).topics);
   const byName = { topicNames: ['short', 'nowhere'], timeoutMs: 10_000 };
-  const first = await door.connection.request(deleteTopicsApi, 5, byName);
+  const first = await client.connection.request(deleteTopicsApi, 5, byName);
   assert.equal(
     first.responses.map(({ name, errorCode }) => [name, errorCode]),
     [
@@ -248,17 +248,17 @@ test('DeleteTopics by name and by id takes effect on every broker', async () => 
     ],
   );
   const byBoth = { topics: [{ name: 'lived', topicId }], timeoutMs: 10_000 };
-  const unclear = await door.connection.request(deleteTopicsApi, 6, byBoth);
+  const unclear = await client.connection.request(deleteTopicsApi, 6, byBoth);
   assert.is(only(unclear.responses).errorCode, ERROR.INVALID_REQUEST);
   const byId = { topics: [{ name: null, topicId }], timeoutMs: 10_000 };
-  const second = await door.connection.request(deleteTopicsApi, 6, byId);
+  const second = await client.connection.request(deleteTopicsApi, 6, byId);
   assert.equal(
     [only(second.responses).errorCode, only(second.responses).name],
     [ERROR.NONE, 'lived'],
   );
-  const again = await door.connection.request(deleteTopicsApi, 6, byId);
+  const again = await client.connection.request(deleteTopicsApi, 6, byId);
   assert.is(only(again.responses).errorCode, ERROR.UNKNOWN_TOPIC_ID);
-  for (const own of doors) {
+  for (const own of clients) {
     const { errorCode } = await own.produce('short', 0, makeBatch());
     assert.is(errorCode, ERROR.UNKNOWN_TOPIC_OR_PARTITION);
   }
@@ -266,7 +266,7 @@ test('DeleteTopics by name and by id takes effect on every broker', async () => 
 
 // --- configs ---------------------------------------------------------------------------------
 
-async function configOf(resourceType: number, resourceName: string, key: string, at = door) {
+async function configOf(resourceType: number, resourceName: string, key: string, at = client) {
   const resources = [{ resourceType, resourceName, configurationKeys: [key] }];
   const body = { resources, includeSynonyms: true, includeDocumentation: true };
   const answer = await at.connection.request(describeConfigsApi, 4, body);
@@ -277,12 +277,12 @@ async function alter(name: string, configs: { name: string; value: string | null
   const changes = configs.map((config) => ({ ...config, configOperation: config.op ?? 0 }));
   const resources = [{ resourceType: TOPIC, resourceName: name, configs: changes }];
   const body = { resources, validateOnly: false };
-  const answer = await door.connection.request(incrementalAlterConfigsApi, 1, body);
+  const answer = await client.connection.request(incrementalAlterConfigsApi, 1, body);
   return only(answer.responses);
 }
 
 test('DescribeConfigs reports effective values and their sources', async () => {
-  await door.createTopic('described', 1, { 'retention.ms': '1234567' });
+  await client.createTopic('described', 1, { 'retention.ms': '1234567' });
   const set = await configOf(TOPIC, 'described', 'retention.ms');
   assert.equal([set.value, set.configSource, set.isSensitive], ['1234567', 1, false]);
   const sources = set.synonyms.map(({ source }) => source);
@@ -300,7 +300,7 @@ test('DescribeConfigs reports effective values and their sources', async () => {
     { resourceType: 8, resourceName: '', configurationKeys: null },
     { resourceType: BROKER, resourceName: '1', configurationKeys: null },
   ];
-  const answer = await door.connection.request(describeConfigsApi, 1, { resources });
+  const answer = await client.connection.request(describeConfigsApi, 1, { resources });
   assert.equal(
     answer.results.map(({ errorCode }) => errorCode),
     [
@@ -314,12 +314,12 @@ test('DescribeConfigs reports effective values and their sources', async () => {
 });
 
 test('IncrementalAlterConfigs takes effect on every leader', async () => {
-  await door.createTopic('altered', 3);
+  await client.createTopic('altered', 3);
   const big = (): Buffer => makeBatch({ valueBytes: 5_000 });
   const errors = async (): Promise<number[]> => {
     const codes: number[] = [];
     for (const partition of [0, 1, 2]) {
-      const leader = await leaderDoor(cluster.bootstrap, 'altered', partition);
+      const leader = await connectToLeader(cluster.bootstrap, 'altered', partition);
       codes.push((await leader.produce('altered', partition, big())).errorCode);
       leader.close();
     }
@@ -330,7 +330,7 @@ test('IncrementalAlterConfigs takes effect on every leader', async () => {
   assert.equal([lowered.errorCode, lowered.errorMessage], [ERROR.NONE, null]);
   const tooLarge = ERROR.MESSAGE_TOO_LARGE;
   assert.equal(await errors(), [tooLarge, tooLarge, tooLarge]);
-  for (const own of doors) {
+  for (const own of clients) {
     assert.is((await configOf(TOPIC, 'altered', 'max.message.bytes', own)).value, '2000');
   }
   const reset = await alter('altered', [{ name: 'max.message.bytes', value: null, op: 1 }]);
@@ -355,7 +355,7 @@ test('a replication throttle is refused, but can be cleared', async () => {
     const configs = [{ name: 'leader.replication.throttled.rate', configOperation, value }];
     const resources = [{ resourceType: BROKER, resourceName: '1', configs }];
     const body = { resources, validateOnly: false };
-    const answer = await door.connection.request(incrementalAlterConfigsApi, 1, body);
+    const answer = await client.connection.request(incrementalAlterConfigsApi, 1, body);
     return only(answer.responses);
   };
   const set = await change(0, '1000');
@@ -367,12 +367,12 @@ test('a replication throttle is refused, but can be cleared', async () => {
 // --- producer ids ----------------------------------------------------------------------------
 
 test('InitProducerId returns unique ids', async () => {
-  const ask = (own: Door, version: number) =>
+  const ask = (own: BrokerClient, version: number) =>
     own.connection.request(initProducerIdApi, version, {
       transactionalId: null,
       transactionTimeoutMs: 60_000,
     });
-  const asked = doors.flatMap((own) => Array.from({ length: 50 }, (_, i) => ask(own, i % 5)));
+  const asked = clients.flatMap((own) => Array.from({ length: 50 }, (_, i) => ask(own, i % 5)));
   const answers = await Promise.all(asked);
   assert.ok(
     answers.every(({ errorCode, producerEpoch }) => errorCode === 0 && producerEpoch === 0),
@@ -383,7 +383,7 @@ test('InitProducerId returns unique ids', async () => {
 test('InitProducerId returns a new id, unless it needs a transaction coordinator', async () => {
   const ask = (producerId: number, producerEpoch: number, transactionalId: string | null) => {
     const body = { transactionTimeoutMs: 60_000, producerId, producerEpoch, transactionalId };
-    return door.connection.request(initProducerIdApi, 4, body);
+    return client.connection.request(initProducerIdApi, 4, body);
   };
   const named = [0, 0, 7_000];
   const answers = await Promise.all(named.map((producerId) => ask(producerId, 0, null)));

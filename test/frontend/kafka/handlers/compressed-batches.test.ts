@@ -16,7 +16,7 @@ import {
 import { startCluster } from '#src/testing/start-cluster.js';
 import {
   batchesOf,
-  Door,
+  BrokerClient,
   makeBatch,
   only,
   spoilt,
@@ -42,7 +42,7 @@ const cluster = await startCluster({
   nodes: 1,
   settings: { 'log.retention.check.interval.ms': 1_000 },
 });
-const client = await Door.open(cluster.brokers[0] as string);
+const client = await BrokerClient.open(cluster.brokers[0] as string);
 let topicCount = 0;
 
 test.after(async () => {

@@ -13,7 +13,7 @@ import {
   testRefusedFetches,
 } from './fetch-plane.js';
 import { testGroups } from './group-plane.js';
-import { Door, makeBatch } from './kit.js';
+import { BrokerClient, makeBatch } from './kit.js';
 import { testAdmin, testClients, testFeatures, testReplicaDirs } from './admin-plane.js';
 import { testDeletedRecords, testOffsets, testPackedTimes } from './offset-plane.js';
 import { ALL, type Plane, openPlane } from './plane.js';
@@ -23,7 +23,7 @@ import { testTransactions } from './transaction-plane.js';
 export async function testDataPlane(cluster: TestCluster): Promise<void> {
   const plane = await openPlane(cluster.bootstrap[0] as string);
   test.after(async () => {
-    plane.door.close();
+    plane.client.close();
     await cluster.down();
   });
   // First: no coordinator exists yet.
@@ -46,12 +46,12 @@ export async function testDataPlane(cluster: TestCluster): Promise<void> {
   testTopicsThatGo(plane, cluster);
 }
 
-function testTopicsThatGo({ door, address, newTopic }: Plane, cluster: TestCluster): void {
+function testTopicsThatGo({ client, address, newTopic }: Plane, cluster: TestCluster): void {
   test('requests that wait at a topic are answered when it is deleted', async () => {
     const topic = await newTopic();
     const startMs = performance.now();
     const polls = ALL.map(async (partition) => {
-      const own = await Door.open(address);
+      const own = await BrokerClient.open(address);
       const { errorCode } = await own.fetch(topic, { partition, maxWaitMs: 8_000 });
       own.close();
       return errorCode;
@@ -60,7 +60,7 @@ function testTopicsThatGo({ door, address, newTopic }: Plane, cluster: TestClust
     const gone = [ERROR.NOT_LEADER_OR_FOLLOWER, ERROR.UNKNOWN_TOPIC_OR_PARTITION] as number[];
     for (const errorCode of await Promise.all(polls)) assert.ok(gone.includes(errorCode));
     assert.ok(performance.now() - startMs < 7_000);
-    const { errorCode } = await door.produce(topic, 0, makeBatch());
+    const { errorCode } = await client.produce(topic, 0, makeBatch());
     assert.is(errorCode, ERROR.UNKNOWN_TOPIC_OR_PARTITION);
   });
 }

@@ -6,23 +6,23 @@ import { describeClusterApi } from '#src/protocol/kafka/messages/describe-cluste
 import { describeTopicPartitionsApi } from '#src/protocol/kafka/messages/describe-topic-partitions.js';
 import { metadataApi, OPERATIONS_UNKNOWN } from '#src/protocol/kafka/messages/metadata.js';
 import { TestCluster } from '../../../support/cluster.js';
-import { Door, only } from './kit.js';
+import { BrokerClient, only } from './kit.js';
 
 /** What Kafka 4.3 answers without an authorizer. */
 const TOPIC_OPERATIONS = 3576;
 const CLUSTER_OPERATIONS = 8096;
 
 const cluster = await TestCluster.start({ nodes: 1 });
-const door = await Door.open(cluster.bootstrap[0] as string);
+const client = await BrokerClient.open(cluster.bootstrap[0] as string);
 
 test.after(async () => {
-  door.close();
+  client.close();
   await cluster.down();
 });
 
 test('DescribeTopicPartitions: all topics or some, page after page', async () => {
-  await door.createTopic('paged-b', 5);
-  await door.createTopic('paged-a', 3);
+  await client.createTopic('paged-b', 5);
+  await client.createTopic('paged-a', 3);
   const ask = async (
     names: readonly string[],
     responsePartitionLimit: number,
@@ -30,7 +30,7 @@ test('DescribeTopicPartitions: all topics or some, page after page', async () =>
   ) => {
     const topics = names.map((name) => ({ name }));
     const body = { topics, responsePartitionLimit, cursor };
-    const answer = await door.connection.request(describeTopicPartitionsApi, 0, body);
+    const answer = await client.connection.request(describeTopicPartitionsApi, 0, body);
     const told = answer.topics.map(({ errorCode, name, partitions }) =>
       errorCode === ERROR.NONE
         ? `${name} ${partitions.map(({ partitionIndex }) => partitionIndex).join('')}`
@@ -58,11 +58,11 @@ test('DescribeTopicPartitions: all topics or some, page after page', async () =>
 });
 
 test('DescribeTopicPartitions and Metadata agree', async () => {
-  await door.createTopic('paged-one');
+  await client.createTopic('paged-one');
   const topics = [{ name: 'paged-one' }];
   const cursor = null;
-  const paged = await door.connection.request(describeTopicPartitionsApi, 0, { topics, cursor });
-  const known = only((await door.connection.request(metadataApi, 12, { topics })).topics);
+  const paged = await client.connection.request(describeTopicPartitionsApi, 0, { topics, cursor });
+  const known = only((await client.connection.request(metadataApi, 12, { topics })).topics);
   const { eligibleLeaderReplicas, lastKnownElr, ...told } = only(only(paged.topics).partitions);
   assert.equal([eligibleLeaderReplicas, lastKnownElr], [[], []], "Kafka's client fails on null");
   assert.equal([told], known.partitions);
@@ -70,11 +70,11 @@ test('DescribeTopicPartitions and Metadata agree', async () => {
 });
 
 test('Metadata: an id takes precedence over a name since version 12', async () => {
-  await door.createTopic('by-id');
-  const topicId = await door.topicId('by-id');
+  await client.createTopic('by-id');
+  const topicId = await client.topicId('by-id');
   const ask = async (version: number, name: string | null) => {
     const body = { topics: [{ name, topicId }] };
-    const topic = only((await door.connection.request(metadataApi, version, body)).topics);
+    const topic = only((await client.connection.request(metadataApi, version, body)).topics);
     return [topic.errorCode, topic.name, topic.topicId];
   };
   assert.equal(await ask(12, null), [ERROR.NONE, 'by-id', topicId]);
@@ -83,10 +83,10 @@ test('Metadata: an id takes precedence over a name since version 12', async () =
 });
 
 test('authorized operations are all allowed, and reported on request', async () => {
-  await door.createTopic('paged-all');
+  await client.createTopic('paged-all');
   const topics = [{ name: 'paged-all' }];
   const ask = async (version: number, isAsked: boolean) => {
-    const answer = await door.connection.request(metadataApi, version, {
+    const answer = await client.connection.request(metadataApi, version, {
       topics,
       includeTopicAuthorizedOperations: isAsked,
       includeClusterAuthorizedOperations: isAsked && version <= 10,
@@ -97,14 +97,14 @@ test('authorized operations are all allowed, and reported on request', async () 
   assert.equal(await ask(12, true), [TOPIC_OPERATIONS, OPERATIONS_UNKNOWN]);
   assert.equal(await ask(10, false), [OPERATIONS_UNKNOWN, OPERATIONS_UNKNOWN]);
   const body = { topics, cursor: null };
-  const paged = await door.connection.request(describeTopicPartitionsApi, 0, body);
+  const paged = await client.connection.request(describeTopicPartitionsApi, 0, body);
   assert.is(only(paged.topics).topicAuthorizedOperations, TOPIC_OPERATIONS);
   for (const [includeClusterAuthorizedOperations, told] of [
     [true, CLUSTER_OPERATIONS],
     [false, OPERATIONS_UNKNOWN],
   ] as const) {
     const asked = { includeClusterAuthorizedOperations };
-    const described = await door.connection.request(describeClusterApi, 0, asked);
+    const described = await client.connection.request(describeClusterApi, 0, asked);
     assert.is(described.clusterAuthorizedOperations, told);
   }
 });

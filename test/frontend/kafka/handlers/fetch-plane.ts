@@ -6,14 +6,22 @@ import { ERROR } from '#src/protocol/kafka/errors.js';
 import { fetchApi } from '#src/protocol/kafka/messages/fetch.js';
 import { findCoordinatorApi } from '#src/protocol/kafka/messages/find-coordinator.js';
 import { metadataApi } from '#src/protocol/kafka/messages/metadata.js';
-import { Door, TIMESTAMP_LATEST, batchesOf, bytesOf, fetchBody, makeBatch, only } from './kit.js';
+import {
+  BrokerClient,
+  TIMESTAMP_LATEST,
+  batchesOf,
+  bytesOf,
+  fetchBody,
+  makeBatch,
+  only,
+} from './kit.js';
 import { ALL, PARTITIONS, type Plane } from './plane.js';
 
-export function testLongPolls({ door, newTopic, address }: Plane): void {
+export function testLongPolls({ client, newTopic, address }: Plane): void {
   test('an empty topic ends at 0 and a fetch of it times out empty', async () => {
     const topic = await newTopic();
     const startMs = performance.now();
-    const fetched = await door.fetch(topic, { maxWaitMs: 200 });
+    const fetched = await client.fetch(topic, { maxWaitMs: 200 });
     assert.ok(performance.now() - startMs >= 190);
     assert.is(fetched.errorCode, ERROR.NONE);
     assert.is(fetched.highWatermark, 0);
@@ -25,10 +33,10 @@ export function testLongPolls({ door, newTopic, address }: Plane): void {
 
   test('a long poll returns as soon as there is something', async () => {
     const topic = await newTopic();
-    const writer = await Door.open(address);
+    const writer = await BrokerClient.open(address);
     for (const partition of ALL) {
       const startMs = performance.now();
-      const fetching = door.fetch(topic, { partition, maxWaitMs: 20_000 });
+      const fetching = client.fetch(topic, { partition, maxWaitMs: 20_000 });
       await writer.produce(topic, partition, makeBatch());
       assert.is(batchesOf(await fetching).length, 1);
       assert.ok(performance.now() - startMs < 5_000);
@@ -38,7 +46,7 @@ export function testLongPolls({ door, newTopic, address }: Plane): void {
 
   test('a long poll over all partitions wakes for each of them', async () => {
     const topic = await newTopic();
-    const writer = await Door.open(address);
+    const writer = await BrokerClient.open(address);
     const ends = ALL.map(() => 0);
     for (const partition of ALL) {
       const shapes = ALL.map((p) => ({
@@ -46,7 +54,7 @@ export function testLongPolls({ door, newTopic, address }: Plane): void {
         offset: ends[p] as number,
         maxWaitMs: 20_000,
       }));
-      const fetching = door.connection.request(fetchApi, 11, fetchBody([topic], shapes), 30_000);
+      const fetching = client.connection.request(fetchApi, 11, fetchBody([topic], shapes), 30_000);
       await writer.produce(topic, partition, makeBatch());
       const found = only((await fetching).responses).partitions;
       assert.equal(
@@ -64,8 +72,8 @@ export function testLongPolls({ door, newTopic, address }: Plane): void {
 
   test('min bytes: the fetch keeps waiting across small writes', async () => {
     const topic = await newTopic();
-    const writer = await Door.open(address);
-    const fetching = door.fetch(topic, { partition: 4, minBytes: 5_000, maxWaitMs: 20_000 });
+    const writer = await BrokerClient.open(address);
+    const fetching = client.fetch(topic, { partition: 4, minBytes: 5_000, maxWaitMs: 20_000 });
     let isBack = false;
     void fetching.then(() => {
       isBack = true;
@@ -77,19 +85,19 @@ export function testLongPolls({ door, newTopic, address }: Plane): void {
     await writer.produce(topic, 4, makeBatch({ valueBytes: 1_000 }));
     const fetched = await fetching;
     assert.is(batchesOf(fetched).length, 5);
-    const waited = await door.fetch(topic, { partition: 4, minBytes: 1 << 20, maxWaitMs: 100 });
+    const waited = await client.fetch(topic, { partition: 4, minBytes: 1 << 20, maxWaitMs: 100 });
     assert.is(batchesOf(waited).length, 5, 'when time is over what is there is enough');
     writer.close();
   });
 }
 
-export function testHurriedPolls({ door, newTopic }: Plane): void {
+export function testHurriedPolls({ client, newTopic }: Plane): void {
   /** Sends a Fetch that would wait for long, and asks something else behind it. */
   async function askBehindPoll<T>(ask: (topic: string) => Promise<T>): Promise<T> {
     const topic = await newTopic();
     const startMs = performance.now();
     const shapes = ALL.map((partition) => ({ partition, maxWaitMs: 20_000 }));
-    const fetching = door.connection.request(fetchApi, 11, fetchBody([topic], shapes), 30_000);
+    const fetching = client.connection.request(fetchApi, 11, fetchBody([topic], shapes), 30_000);
     const answer = await ask(topic);
     assert.is(only((await fetching).responses).partitions.length, PARTITIONS);
     assert.ok(performance.now() - startMs < 5_000);
@@ -99,25 +107,25 @@ export function testHurriedPolls({ door, newTopic }: Plane): void {
   test('FindCoordinator completes an earlier long poll', async () => {
     const group = { key: 'a group', keyType: 0 };
     const found = await askBehindPoll(() =>
-      door.connection.request(findCoordinatorApi, 2, group, 30_000),
+      client.connection.request(findCoordinatorApi, 2, group, 30_000),
     );
     assert.is(found.errorCode, ERROR.NONE);
   });
 
   test('Metadata completes an earlier long poll', async () => {
     const told = await askBehindPoll((name) =>
-      door.connection.request(metadataApi, 4, { topics: [{ name }] }, 30_000),
+      client.connection.request(metadataApi, 4, { topics: [{ name }] }, 30_000),
     );
     assert.is(only(told.topics).partitions.length, PARTITIONS);
   });
 }
 
-export function testByteLimits({ door, newTopic }: Plane): void {
+export function testByteLimits({ client, newTopic }: Plane): void {
   test('max bytes: whole batches up to it, and the first one always', async () => {
     const topic = await newTopic();
-    for (let i = 0; i < 5; i++) await door.produce(topic, 0, makeBatch({ valueBytes: 1_000 }));
+    for (let i = 0; i < 5; i++) await client.produce(topic, 0, makeBatch({ valueBytes: 1_000 }));
     const count = async (shape: object): Promise<number> =>
-      batchesOf(await door.fetch(topic, shape)).length;
+      batchesOf(await client.fetch(topic, shape)).length;
     assert.is(await count({ partitionMaxBytes: 1 }), 1);
     assert.is(await count({ maxBytes: 1 }), 1);
     assert.is(await count({ maxBytes: 0, partitionMaxBytes: 0 }), 1);
@@ -129,10 +137,10 @@ export function testByteLimits({ door, newTopic }: Plane): void {
   test('max bytes is shared by the partitions in their order', async () => {
     const topic = await newTopic();
     for (const partition of ALL) {
-      await door.produce(topic, partition, makeBatch({ valueBytes: 1_000 }));
+      await client.produce(topic, partition, makeBatch({ valueBytes: 1_000 }));
     }
     const shapes = [3, 1, 2, 0].map((partition) => ({ partition, maxBytes: 2_500 }));
-    const answer = await door.connection.request(fetchApi, 11, fetchBody([topic], shapes));
+    const answer = await client.connection.request(fetchApi, 11, fetchBody([topic], shapes));
     const found = only(answer.responses).partitions;
     assert.equal(
       found.map((fetched) => batchesOf(fetched).length),
@@ -142,25 +150,25 @@ export function testByteLimits({ door, newTopic }: Plane): void {
   });
 }
 
-export function testRefusedFetches({ door, newTopic }: Plane): void {
+export function testRefusedFetches({ client, newTopic }: Plane): void {
   test('out-of-range offsets', async () => {
     const topic = await newTopic();
-    await door.produce(topic, 0, makeBatch({ count: 4 }));
+    await client.produce(topic, 0, makeBatch({ count: 4 }));
     for (const offset of [5, 1_000_000, -1, -2]) {
-      const { errorCode } = await door.fetch(topic, { offset, maxWaitMs: 20_000 });
+      const { errorCode } = await client.fetch(topic, { offset, maxWaitMs: 20_000 });
       assert.is(errorCode, ERROR.OFFSET_OUT_OF_RANGE, `offset ${offset}`);
     }
     // In the middle of a batch: the whole batch.
-    assert.is(batchesOf(await door.fetch(topic, { offset: 2 })).length, 1);
-    const unknown = await door.fetch(topic, { partition: PARTITIONS, maxWaitMs: 20_000 });
+    assert.is(batchesOf(await client.fetch(topic, { offset: 2 })).length, 1);
+    const unknown = await client.fetch(topic, { partition: PARTITIONS, maxWaitMs: 20_000 });
     assert.is(unknown.errorCode, ERROR.UNKNOWN_TOPIC_OR_PARTITION);
   });
 
   test('topics by id: unknown id and unknown partition', async () => {
     const topic = await newTopic();
-    const ids = [randomUuid(), await door.topicId(topic)];
+    const ids = [randomUuid(), await client.topicId(topic)];
     const shapes = [{ partition: PARTITIONS, maxWaitMs: 20_000 }];
-    const { responses } = await door.connection.request(
+    const { responses } = await client.connection.request(
       fetchApi,
       13,
       fetchBody(['', ''], shapes, ids),
@@ -176,11 +184,11 @@ export function testRefusedFetches({ door, newTopic }: Plane): void {
 
   test('leader epochs: an old one is fenced, a new one unknown', async () => {
     const topic = await newTopic();
-    await door.produce(topic, 2, makeBatch());
-    const { leaderEpoch } = await door.offset(topic, 2, TIMESTAMP_LATEST);
+    await client.produce(topic, 2, makeBatch());
+    const { leaderEpoch } = await client.offset(topic, 2, TIMESTAMP_LATEST);
     const errors = async (epoch: number): Promise<number[]> => [
-      (await door.fetch(topic, { partition: 2, currentLeaderEpoch: epoch })).errorCode,
-      (await door.offset(topic, 2, TIMESTAMP_LATEST, epoch)).errorCode,
+      (await client.fetch(topic, { partition: 2, currentLeaderEpoch: epoch })).errorCode,
+      (await client.offset(topic, 2, TIMESTAMP_LATEST, epoch)).errorCode,
     ];
     assert.equal(await errors(leaderEpoch), [ERROR.NONE, ERROR.NONE]);
     assert.equal(await errors(-1), [ERROR.NONE, ERROR.NONE]);
@@ -193,15 +201,15 @@ export function testRefusedFetches({ door, newTopic }: Plane): void {
   test('a fetch session returns only changes', async () => {
     const topic = await newTopic();
     const body = fetchBody([topic], [{ partition: 0 }, { partition: 1 }]);
-    const first = await door.connection.request(fetchApi, 11, { ...body, sessionEpoch: 0 });
+    const first = await client.connection.request(fetchApi, 11, { ...body, sessionEpoch: 0 });
     assert.is(first.errorCode, ERROR.NONE);
     assert.ok(first.sessionId > 0);
     assert.is(only(first.responses).partitions.length, 2);
     const { sessionId } = first;
     const goOn = (sessionEpoch: number) =>
-      door.connection.request(fetchApi, 11, { ...body, topics: [], sessionId, sessionEpoch });
+      client.connection.request(fetchApi, 11, { ...body, topics: [], sessionId, sessionEpoch });
     assert.equal((await goOn(1)).responses, []);
-    await door.produce(topic, 1, makeBatch());
+    await client.produce(topic, 1, makeBatch());
     const news = only((await goOn(2)).responses).partitions;
     assert.equal(
       news.map(({ partitionIndex }) => partitionIndex),
@@ -209,12 +217,12 @@ export function testRefusedFetches({ door, newTopic }: Plane): void {
     );
     assert.is(batchesOf(only(news)).length, 1);
     assert.is((await goOn(2)).errorCode, ERROR.INVALID_FETCH_SESSION_EPOCH);
-    const ended = await door.connection.request(fetchApi, 11, {
+    const ended = await client.connection.request(fetchApi, 11, {
       ...{ ...body, sessionId, sessionEpoch: -1 },
     });
     assert.is(ended.sessionId, 0);
     assert.is((await goOn(3)).errorCode, ERROR.FETCH_SESSION_ID_NOT_FOUND);
-    const none = await door.connection.request(fetchApi, 11, { ...body, topics: [] });
+    const none = await client.connection.request(fetchApi, 11, { ...body, topics: [] });
     assert.equal(none.responses, []);
   });
 }

@@ -80,15 +80,15 @@ const LIST_OFFSETS_VERSION = 7;
 const CREATE_TOPICS_VERSION = 5;
 
 /** One connection to one broker. */
-export class Door {
+export class BrokerClient {
   readonly connection: KafkaConnection;
 
   private constructor(connection: KafkaConnection) {
     this.connection = connection;
   }
 
-  static async open(address: string): Promise<Door> {
-    return new Door(await KafkaConnection.open(parseAddress(address), 'test'));
+  static async open(address: string): Promise<BrokerClient> {
+    return new BrokerClient(await KafkaConnection.open(parseAddress(address), 'test'));
   }
 
   close(): void {
@@ -149,19 +149,19 @@ export class Door {
   }
 }
 
-/** A door to the leader of a partition. */
-export async function leaderDoor(
+/** A client of the leader of a partition. */
+export async function connectToLeader(
   bootstrap: readonly string[],
   topic: string,
   partition = 0,
-): Promise<Door> {
+): Promise<BrokerClient> {
   const client = new KafkaClient(bootstrap, [topic], 'test');
   try {
     return await waitFor(`a leader of ${topic}-${partition}`, async () => {
       await client.refresh();
       const leader = client.leaderOf(topic, partition);
       const address = leader === null ? undefined : bootstrap[leader.nodeId - 1];
-      return address === undefined ? null : Door.open(address);
+      return address === undefined ? null : BrokerClient.open(address);
     });
   } finally {
     await client.close();

@@ -17,12 +17,12 @@ import { TestCluster } from '../../../support/cluster.js';
 import { transferLeader } from '../../../support/transfer-leader.js';
 import { waitFor } from '../../../support/wait-for.js';
 import {
-  Door,
+  BrokerClient,
   TIMESTAMP_EARLIEST,
   TIMESTAMP_LATEST,
   batchesOf,
   fetchBody,
-  leaderDoor,
+  connectToLeader,
   makeBatch,
   only,
   ownBytes,
@@ -31,11 +31,11 @@ import {
 
 // Who was made the leader here stays it.
 const cluster = await TestCluster.start({ settings: ['auto.leader.rebalance.enable=false'] });
-const doors = await Promise.all(cluster.bootstrap.map((address) => Door.open(address)));
-const [door] = doors as [Door];
+const clients = await Promise.all(cluster.bootstrap.map((address) => BrokerClient.open(address)));
+const [client] = clients as [BrokerClient];
 
 test.after(async () => {
-  for (const open of doors) open.close();
+  for (const open of clients) open.close();
   await cluster.down();
 });
 
@@ -47,9 +47,9 @@ async function leaderOf(topic: string): Promise<number> {
 }
 
 test('a follower rejects every request for the partition', async () => {
-  await door.createTopic('led');
+  await client.createTopic('led');
   const leader = await leaderOf('led');
-  const follower = doors[leader % 3] as Door;
+  const follower = clients[leader % 3] as BrokerClient;
   const expected = ERROR.NOT_LEADER_OR_FOLLOWER;
   assert.is((await follower.produce('led', 0, makeBatch())).errorCode, expected);
   assert.is((await follower.produce('led', 0, makeBatch(), { acks: 1 })).errorCode, expected);
@@ -62,10 +62,10 @@ test('a follower rejects every request for the partition', async () => {
 });
 
 test('Metadata for all topics omits new topics until they have leaders', async () => {
-  const other = doors[1] as Door;
+  const other = clients[1] as BrokerClient;
   let isCreating = true;
   const created = (async () => {
-    for (const name of ['new-a', 'new-b', 'new-c', 'new-d']) await door.createTopic(name, 3);
+    for (const name of ['new-a', 'new-b', 'new-c', 'new-d']) await client.createTopic(name, 3);
     isCreating = false;
   })();
   while (isCreating) {
@@ -83,7 +83,7 @@ test('Metadata for all topics omits new topics until they have leaders', async (
 
 test('KIP-951: a follower returns the leader and its endpoint', async () => {
   const leader = await leaderOf('led');
-  const follower = doors[leader % 3] as Door;
+  const follower = clients[leader % 3] as BrokerClient;
   const leaderEpoch = (await cluster.topic('led')).partitions[0]?.leaderEpoch ?? -1;
   const named = { leaderId: leader, leaderEpoch };
   const { connection } = follower;
@@ -93,11 +93,11 @@ test('KIP-951: a follower returns the leader and its endpoint', async () => {
   const endpoint = { nodeId: leader, host: '127.0.0.1', port, rack: null };
   assert.equal(refused.nodeEndpoints, [endpoint]);
   assert.equal((await follower.fetch('led')).currentLeader, named);
-  const byId = fetchBody(['led'], [{}], [await door.topicId('led')]);
+  const byId = fetchBody(['led'], [{}], [await client.topicId('led')]);
   const sent = await connection.request(fetchApi, 16, byId);
   assert.equal(only(only(sent.responses).partitions).currentLeader, named);
   assert.equal(sent.nodeEndpoints, [endpoint]);
-  const own = doors[leader - 1] as Door;
+  const own = clients[leader - 1] as BrokerClient;
   const taken = await own.connection.request(produceApi, 10, produceBody('led', 0, makeBatch()));
   assert.equal(taken.nodeEndpoints, []);
   assert.is(only(only(taken.responses).partitionResponses).currentLeader.leaderId, -1);
@@ -115,9 +115,9 @@ test('a produce with acks=0 to a follower closes the connection', async () => {
 });
 
 test('a leadership transfer completes a long poll immediately', async () => {
-  await door.createTopic('handed');
+  await client.createTopic('handed');
   const leader = await leaderOf('handed');
-  const own = await Door.open(cluster.bootstrap[leader - 1] as string);
+  const own = await BrokerClient.open(cluster.bootstrap[leader - 1] as string);
   const polling = own.fetch('handed', { maxWaitMs: 30_000 });
   const startMs = performance.now();
   const to = (leader % 3) + 1;
@@ -130,10 +130,10 @@ test('a leadership transfer completes a long poll immediately', async () => {
 });
 
 test('a produce rejected during a leadership transfer names the new leader', async () => {
-  await door.createTopic('sent-on');
+  await client.createTopic('sent-on');
   for (let round = 0; round < 6; round++) {
     const leader = await leaderOf('sent-on');
-    const own = await Door.open(cluster.bootstrap[leader - 1] as string);
+    const own = await BrokerClient.open(cluster.bootstrap[leader - 1] as string);
     const moving = transferLeader(cluster, 'sent-on', (leader % 3) + 1);
     for (;;) {
       const body = produceBody('sent-on', 0, makeBatch());
@@ -150,16 +150,16 @@ test('a produce rejected during a leadership transfer names the new leader', asy
 });
 
 test('P2: a retry at the next leader gets the original offset', async () => {
-  await door.createTopic('moved');
+  await client.createTopic('moved');
   const batches = [0, 1, 2].map((sequence) => makeBatch({ producerId: 11, sequence }));
-  let leader = await leaderDoor(cluster.bootstrap, 'moved');
+  let leader = await connectToLeader(cluster.bootstrap, 'moved');
   for (const batch of batches) {
     assert.is((await leader.produce('moved', 0, batch)).errorCode, ERROR.NONE);
   }
   leader.close();
   const before = await leaderOf('moved');
   await transferLeader(cluster, 'moved', (before % 3) + 1);
-  leader = await leaderDoor(cluster.bootstrap, 'moved');
+  leader = await connectToLeader(cluster.bootstrap, 'moved');
   for (const [i, batch] of batches.entries()) {
     const again = await waitFor('the new leader to take it', async () => {
       const answer = await leader.produce('moved', 0, batch);
@@ -175,14 +175,14 @@ test('P2: a retry at the next leader gets the original offset', async () => {
 });
 
 test('ElectLeaders brings leadership back to the first replica, from any broker', async () => {
-  await door.createTopic('wished');
+  await client.createTopic('wished');
   const partitions = [0];
   const { replicas = [] } = (await cluster.topic('wished')).partitions[0] ?? {};
   const preferred = replicas[0] as number;
   const elect = async (name: string, electionType = 0) => {
     const topicPartitions = [{ topic: name, partitions }];
     const body = { electionType, topicPartitions, timeoutMs: 10_000 };
-    const answer = await door.connection.request(electLeadersApi, 2, body);
+    const answer = await client.connection.request(electLeadersApi, 2, body);
     return only(only(answer.replicaElectionResults).partitionResult).errorCode;
   };
   for (const leader of replicas.slice(1)) {
@@ -194,7 +194,7 @@ test('ElectLeaders brings leadership back to the first replica, from any broker'
   assert.is(await elect('wished', 1), ERROR.ELECTION_NOT_NEEDED);
   assert.is(await elect('nowhere'), ERROR.UNKNOWN_TOPIC_OR_PARTITION);
   const nonsense = { electionType: 7, topicPartitions: null, timeoutMs: 0 };
-  const refused = await door.connection.request(electLeadersApi, 1, nonsense);
+  const refused = await client.connection.request(electLeadersApi, 1, nonsense);
   assert.is(refused.errorCode, ERROR.INVALID_REQUEST);
 });
 
@@ -202,7 +202,7 @@ test('ElectLeaders for all partitions lists only those that moved', async () => 
   const { replicas = [] } = (await cluster.topic('wished')).partitions[0] ?? {};
   await transferLeader(cluster, 'wished', replicas[1] as number);
   const body = { electionType: 0, topicPartitions: null, timeoutMs: 10_000 };
-  const elect = async () => await door.connection.request(electLeadersApi, 2, body);
+  const elect = async () => await client.connection.request(electLeadersApi, 2, body);
   const moved = (await elect()).replicaElectionResults.find(({ topic }) => topic === 'wished');
   assert.equal(
     moved?.partitionResult.map(({ partitionId, errorCode }) => [partitionId, errorCode]),
@@ -212,9 +212,9 @@ test('ElectLeaders for all partitions lists only those that moved', async () => 
 });
 
 test('every request completes even without a quorum', async () => {
-  await door.createTopic('alone');
+  await client.createTopic('alone');
   const leader = await leaderOf('alone');
-  const own = await Door.open(cluster.bootstrap[leader - 1] as string);
+  const own = await BrokerClient.open(cluster.bootstrap[leader - 1] as string);
   assert.is((await own.produce('alone', 0, makeBatch())).errorCode, ERROR.NONE);
   const others = cluster.nodeIds.filter((id) => id !== leader);
   for (const id of others) cluster.signal(id, 'SIGSTOP');
@@ -237,7 +237,7 @@ test('every request completes even without a quorum', async () => {
     for (const id of others) cluster.signal(id, 'SIGCONT');
   }
   await waitFor('acks to flow again', async () => {
-    const next = await leaderDoor(cluster.bootstrap, 'alone');
+    const next = await connectToLeader(cluster.bootstrap, 'alone');
     const { errorCode } = await next.produce('alone', 0, makeBatch());
     next.close();
     return errorCode === ERROR.NONE;

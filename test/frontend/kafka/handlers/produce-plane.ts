@@ -16,22 +16,22 @@ import {
 } from './kit.js';
 import { ALL, type Plane } from './plane.js';
 
-export function testAcks({ door, newTopic }: Plane): void {
+export function testAcks({ client, newTopic }: Plane): void {
   test('the first record has offset 0, and acks 1 and all give offsets without a gap', async () => {
     const topic = await newTopic();
     for (const partition of ALL) {
-      const first = await door.produce(topic, partition, makeBatch({ count: 3 }), { acks: 1 });
+      const first = await client.produce(topic, partition, makeBatch({ count: 3 }), { acks: 1 });
       assert.is(first.errorCode, ERROR.NONE);
       assert.is(first.baseOffset, 0);
       assert.is(first.logStartOffset, 0);
       assert.is(first.logAppendTimeMs, -1);
-      const second = await door.produce(topic, partition, makeBatch(), { acks: -1 });
+      const second = await client.produce(topic, partition, makeBatch(), { acks: -1 });
       assert.is(second.baseOffset, 3);
     }
   });
 
   test('an absent error message is null', async () => {
-    const { errorCode, errorMessage } = await door.produce('nowhere', 0, makeBatch());
+    const { errorCode, errorMessage } = await client.produce('nowhere', 0, makeBatch());
     assert.is(errorCode, ERROR.UNKNOWN_TOPIC_OR_PARTITION);
     assert.is(errorMessage, null);
   });
@@ -40,8 +40,8 @@ export function testAcks({ door, newTopic }: Plane): void {
     const topic = await newTopic();
     const body = produceBody(topic, 1, makeBatch(), 0);
     // An answer that nobody asked for would end the connection.
-    door.connection.request(produceApi, 9, body, 60_000).catch(() => undefined);
-    const { errorCode, baseOffset } = await door.produce(topic, 1, makeBatch());
+    client.connection.request(produceApi, 9, body, 60_000).catch(() => undefined);
+    const { errorCode, baseOffset } = await client.produce(topic, 1, makeBatch());
     assert.is(errorCode, ERROR.NONE);
     assert.is(baseOffset, 1);
   });
@@ -49,33 +49,33 @@ export function testAcks({ door, newTopic }: Plane): void {
   test('a zero or negative timeout gets a response, and the record may be written', async () => {
     const topic = await newTopic();
     for (const timeoutMs of [0, -1, -(2 ** 31)]) {
-      const { errorCode } = await door.produce(topic, 0, makeBatch(), { timeoutMs });
+      const { errorCode } = await client.produce(topic, 0, makeBatch(), { timeoutMs });
       assert.ok([ERROR.NONE, ERROR.REQUEST_TIMED_OUT].includes(errorCode as 0), `${errorCode}`);
     }
-    const { errorCode, baseOffset } = await door.produce(topic, 0, makeBatch());
+    const { errorCode, baseOffset } = await client.produce(topic, 0, makeBatch());
     assert.is(errorCode, ERROR.NONE);
     assert.is(baseOffset, 3);
   });
 
   test('min.insync.replicas is capped at the replication factor', async () => {
     const topic = await newTopic({ 'min.insync.replicas': '9' });
-    assert.is((await door.produce(topic, 0, makeBatch())).errorCode, ERROR.NONE);
+    assert.is((await client.produce(topic, 0, makeBatch())).errorCode, ERROR.NONE);
   });
 
   test('internal topics are not written by clients', async () => {
-    const { errorCode } = await door.produce('__consumer_offsets', 0, makeBatch());
+    const { errorCode } = await client.produce('__consumer_offsets', 0, makeBatch());
     assert.is.not(errorCode, ERROR.NONE);
   });
 }
 
-export function testProduceOrder({ door, newTopic }: Plane): void {
+export function testProduceOrder({ client, newTopic }: Plane): void {
   test('pipelined produces keep their order in the log and in the responses', async () => {
     const topic = await newTopic();
     const batches = Array.from({ length: 60 }, () => makeBatch());
     const order: number[] = [];
     const answers = await Promise.all(
       batches.map(async (batch, i) => {
-        const answer = await door.produce(topic, i % 2, batch);
+        const answer = await client.produce(topic, i % 2, batch);
         order.push(i);
         return answer;
       }),
@@ -88,7 +88,7 @@ export function testProduceOrder({ door, newTopic }: Plane): void {
       answers.map(({ baseOffset }) => baseOffset),
       batches.map((_, i) => Math.floor(i / 2)),
     );
-    const stored = batchesOf(await door.fetch(topic, { partition: 1 }));
+    const stored = batchesOf(await client.fetch(topic, { partition: 1 }));
     const sent = batches.filter((_, i) => i % 2 === 1);
     assert.equal(stored.map(ownBytes), sent.map(ownBytes));
   });
@@ -99,7 +99,7 @@ export function testProduceOrder({ door, newTopic }: Plane): void {
       produceBody(topic, partition, makeBatch()).topicData.flatMap((t) => [...t.partitionData]),
     );
     const body = { acks: -1, timeoutMs: 5_000, topicData: [{ name: topic, partitionData }] };
-    const answer = await door.connection.request(produceApi, 9, body);
+    const answer = await client.connection.request(produceApi, 9, body);
     const found = only(answer.responses).partitionResponses;
     assert.equal(
       found.map(({ index }) => index),
@@ -111,14 +111,14 @@ export function testProduceOrder({ door, newTopic }: Plane): void {
   test('every served version of Produce and Fetch', async () => {
     const topic = await newTopic();
     for (let version = produceApi.serveFrom; version <= produceApi.advertised.max; version++) {
-      const { errorCode } = await door.produce(topic, 3, makeBatch(), { version });
+      const { errorCode } = await client.produce(topic, 3, makeBatch(), { version });
       assert.is(errorCode, ERROR.NONE, `Produce v${version}`);
     }
     const { min, max } = fetchApi.advertised;
-    const topicId = await door.topicId(topic);
+    const topicId = await client.topicId(topic);
     for (let version = min; version <= max; version++) {
       const body = fetchBody([topic], [{ partition: 3 }], [topicId]);
-      const answer = await door.connection.request(fetchApi, version, body);
+      const answer = await client.connection.request(fetchApi, version, body);
       const fetched = only(only(answer.responses).partitions);
       assert.is(batchesOf(fetched).length, 10, `Fetch v${version}`);
     }
@@ -127,15 +127,15 @@ export function testProduceOrder({ door, newTopic }: Plane): void {
   test('LogAppendTime is set in the response and in the batch', async () => {
     const topic = await newTopic({ 'message.timestamp.type': 'LogAppendTime' });
     const beforeMs = Date.now();
-    const answer = await door.produce(topic, 2, makeBatch({ timestamp: 1_000 }));
+    const answer = await client.produce(topic, 2, makeBatch({ timestamp: 1_000 }));
     assert.ok(answer.logAppendTimeMs >= beforeMs && answer.logAppendTimeMs <= Date.now());
-    const [batch] = batchesOf(await door.fetch(topic, { partition: 2 }));
+    const [batch] = batchesOf(await client.fetch(topic, { partition: 2 }));
     assert.is(Number(batch?.readBigInt64BE(35)), answer.logAppendTimeMs);
     assert.is((batch?.readUInt16BE(21) ?? 0) & 8, 8);
   });
 }
 
-export function testProducers({ door, newTopic }: Plane): void {
+export function testProducers({ client, newTopic }: Plane): void {
   test('P3: a retry in the window of five gets the original offset', async () => {
     const topic = await newTopic();
     for (const partition of [0, 1, 2, 3]) {
@@ -143,10 +143,10 @@ export function testProducers({ door, newTopic }: Plane): void {
         makeBatch({ count: 2, producerId: 77, sequence: 2 * i }),
       );
       for (const batch of batches) {
-        assert.is((await door.produce(topic, partition, batch)).errorCode, ERROR.NONE);
+        assert.is((await client.produce(topic, partition, batch)).errorCode, ERROR.NONE);
       }
       for (const [i, batch] of batches.entries()) {
-        const again = await door.produce(topic, partition, batch);
+        const again = await client.produce(topic, partition, batch);
         if (i === 0) {
           assert.is(again.errorCode, ERROR.OUT_OF_ORDER_SEQUENCE_NUMBER, 'outside the window');
         } else {
@@ -154,7 +154,7 @@ export function testProducers({ door, newTopic }: Plane): void {
           assert.is(again.baseOffset, 2 * i);
         }
       }
-      assert.is((await door.offset(topic, partition, TIMESTAMP_LATEST)).offset, 12);
+      assert.is((await client.offset(topic, partition, TIMESTAMP_LATEST)).offset, 12);
     }
   });
 
@@ -162,7 +162,7 @@ export function testProducers({ door, newTopic }: Plane): void {
     const topic = await newTopic();
     const send = async (sequence: number, producerEpoch = 3, count = 1): Promise<number> => {
       const batch = makeBatch({ count, producerId: 9, producerEpoch, sequence });
-      return (await door.produce(topic, 1, batch)).errorCode;
+      return (await client.produce(topic, 1, batch)).errorCode;
     };
     assert.is(await send(0), ERROR.NONE);
     assert.is(await send(2), ERROR.OUT_OF_ORDER_SEQUENCE_NUMBER);
@@ -171,28 +171,28 @@ export function testProducers({ door, newTopic }: Plane): void {
     assert.is(await send(5, 4), ERROR.OUT_OF_ORDER_SEQUENCE_NUMBER);
     assert.is(await send(0, 4), ERROR.NONE);
     assert.is(await send(1, 3), ERROR.INVALID_PRODUCER_EPOCH);
-    assert.is((await door.offset(topic, 1, TIMESTAMP_LATEST)).offset, 2);
+    assert.is((await client.offset(topic, 1, TIMESTAMP_LATEST)).offset, 2);
   });
 
   test('five batches in flight, each sent twice, are there once', async () => {
     const topic = await newTopic();
     const batches = Array.from({ length: 5 }, (_, i) => makeBatch({ producerId: 4, sequence: i }));
     const twice = batches.flatMap((batch) => [batch, batch]);
-    const answers = await Promise.all(twice.map((batch) => door.produce(topic, 6, batch)));
+    const answers = await Promise.all(twice.map((batch) => client.produce(topic, 6, batch)));
     assert.equal(
       answers.map(({ errorCode, baseOffset }) => [errorCode, baseOffset]),
       twice.map((_, i) => [ERROR.NONE, Math.floor(i / 2)]),
     );
-    assert.is(batchesOf(await door.fetch(topic, { partition: 6 })).length, 5);
+    assert.is(batchesOf(await client.fetch(topic, { partition: 6 })).length, 5);
   });
 
   test('DescribeProducers: the newest batch of each', async () => {
     const topic = await newTopic();
     for (const partition of ALL) {
       const shape = { count: 3, timestamp: 1_000, producerId: 8, producerEpoch: 2 };
-      await door.produce(topic, partition, makeBatch(shape));
+      await client.produce(topic, partition, makeBatch(shape));
       const topics = [{ name: topic, partitionIndexes: [partition, partition] }];
-      const answer = await door.connection.request(describeProducersApi, 0, { topics });
+      const answer = await client.connection.request(describeProducersApi, 0, { topics });
       const { errorCode, activeProducers } = only(only(answer.topics).partitions);
       assert.is(errorCode, ERROR.NONE);
       const { producerId, producerEpoch, lastSequence, lastTimestamp } = only(activeProducers);

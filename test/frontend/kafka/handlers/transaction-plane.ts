@@ -13,7 +13,7 @@ import { produceApi } from '#src/protocol/kafka/messages/produce.js';
 import { writeTxnMarkersApi } from '#src/protocol/kafka/messages/write-txn-markers.js';
 import { TRANSACTIONAL_BIT } from '#src/records/batch.js';
 import { waitFor } from '../../../support/wait-for.js';
-import { type Door, makeBatch, only, produceBody, spoilt } from './kit.js';
+import { type BrokerClient, makeBatch, only, produceBody, spoilt } from './kit.js';
 import { ALL, type Plane } from './plane.js';
 
 const ATTRIBUTES_AT = 21;
@@ -34,8 +34,8 @@ export function testTransactions(plane: Plane, metricsUrl: string): void {
   });
 }
 
-function testVersion1({ door, newTopic }: Plane): void {
-  const { connection } = door;
+function testVersion1({ client, newTopic }: Plane): void {
+  const { connection } = client;
   const add = async (producer: Identity, name: string, partitions: number[], version = 3) => {
     const response = await connection.request(addPartitionsToTxnApi, version, {
       v3AndBelowTransactionalId: producer.transactionalId,
@@ -49,7 +49,7 @@ function testVersion1({ door, newTopic }: Plane): void {
 
   test('transactions: an old client writes only to partitions that it has added', async () => {
     const topic = await newTopic();
-    const producer = await init(door, 'old');
+    const producer = await init(client, 'old');
     assert.equal(await add(producer, topic, [0, 99]), [
       ERROR.OPERATION_NOT_ATTEMPTED,
       ERROR.UNKNOWN_TOPIC_OR_PARTITION,
@@ -57,20 +57,20 @@ function testVersion1({ door, newTopic }: Plane): void {
     // The second request of each version takes the repeated-produce path.
     for (const version of [10, 10, 11, 11]) {
       const expected = version < 11 ? ERROR.INVALID_TXN_STATE : ERROR.TRANSACTION_ABORTABLE;
-      assert.is(await write(door, producer, { topic, version }), expected);
+      assert.is(await write(client, producer, { topic, version }), expected);
     }
     assert.equal(await add(producer, topic, [0]), [ERROR.NONE]);
-    assert.is(await write(door, producer, { topic, version: 11 }), ERROR.NONE);
+    assert.is(await write(client, producer, { topic, version: 11 }), ERROR.NONE);
     await connection.request(endTxnApi, 4, { ...producer, committed: true });
-    await waitForStable(door, topic, 0, 2);
-    const late = await write(door, producer, { topic, version: 11, sequence: 1 });
+    await waitForStable(client, topic, 0, 2);
+    const late = await write(client, producer, { topic, version: 11, sequence: 1 });
     assert.is(late, ERROR.TRANSACTION_ABORTABLE);
   });
 
   test('transactions: a fenced producer gets the code that its version knows', async () => {
     const topic = await newTopic();
-    const zombie = await init(door, 'fenced');
-    await init(door, 'fenced');
+    const zombie = await init(client, 'fenced');
+    await init(client, 'fenced');
     for (const version of [1, 2]) {
       const responses = [
         await connection.request(endTxnApi, version, { ...zombie, committed: true }),
@@ -90,12 +90,12 @@ function testVersion1({ door, newTopic }: Plane): void {
   });
 }
 
-function testVersion2({ door, newTopic }: Plane): void {
+function testVersion2({ client, newTopic }: Plane): void {
   test('transactions: version 2 adds implicitly, and fences a late EndTxn', async () => {
     const topic = await newTopic();
-    const first = await init(door, 'new');
+    const first = await init(client, 'new');
     const commit = async (producer: Identity) => {
-      const response = await door.connection.request(endTxnApi, 5, {
+      const response = await client.connection.request(endTxnApi, 5, {
         ...producer,
         committed: true,
       });
@@ -103,24 +103,24 @@ function testVersion2({ door, newTopic }: Plane): void {
     };
     for (const producerEpoch of [0, 1, 2]) {
       const producer = { ...first, producerEpoch };
-      const writes = ALL.map((partition) => write(door, producer, { topic, partition }));
+      const writes = ALL.map((partition) => write(client, producer, { topic, partition }));
       assert.equal(await Promise.all(writes), Array(ALL.length).fill(ERROR.NONE));
       if (producerEpoch > 0) assert.equal(await commit(first), [ERROR.PRODUCER_FENCED, -1]);
       assert.equal(await commit(producer), [ERROR.NONE, producerEpoch + 1]);
       assert.equal(await commit(producer), [ERROR.NONE, producerEpoch + 1]);
       for (const partition of ALL)
-        await waitForStable(door, topic, partition, 2 * producerEpoch + 2);
+        await waitForStable(client, topic, partition, 2 * producerEpoch + 2);
     }
   });
 }
 
-function testAdminApis({ door, newTopic }: Plane): void {
-  const { connection } = door;
+function testAdminApis({ client, newTopic }: Plane): void {
+  const { connection } = client;
 
   test('transactions: describe, and list with each filter', async () => {
     const topic = await newTopic();
-    const { producerId } = await init(door, 'list-idle');
-    await write(door, await init(door, 'list-open'), { topic });
+    const { producerId } = await init(client, 'list-idle');
+    await write(client, await init(client, 'list-open'), { topic });
     const transactionalIds = ['list-open', 'missing', ''];
     const described = await connection.request(describeTransactionsApi, 0, { transactionalIds });
     assert.equal(
@@ -146,11 +146,11 @@ function testAdminApis({ door, newTopic }: Plane): void {
 
   test('transactions: WriteTxnMarkers aborts, and refuses to commit', async () => {
     const name = await newTopic();
-    const producer = await init(door, 'hanging');
-    await write(door, producer, { topic: name });
+    const producer = await init(client, 'hanging');
+    await write(client, producer, { topic: name });
     const topics = [{ name, partitionIndexes: [0, 99] }];
     for (const transactionResult of [true, false]) {
-      assert.is((await door.fetch(name)).lastStableOffset, 0);
+      assert.is((await client.fetch(name)).lastStableOffset, 0);
       const markers = [{ ...producer, transactionResult, topics, coordinatorEpoch: -1 }];
       const response = await connection.request(writeTxnMarkersApi, 1, { markers });
       assert.equal(
@@ -158,11 +158,11 @@ function testAdminApis({ door, newTopic }: Plane): void {
         [transactionResult ? ERROR.INVALID_REQUEST : ERROR.NONE, ERROR.UNKNOWN_TOPIC_OR_PARTITION],
       );
     }
-    assert.is((await door.fetch(name)).lastStableOffset, 2);
+    assert.is((await client.fetch(name)).lastStableOffset, 2);
   });
 }
 
-function init({ connection }: Door, transactionalId: string): Promise<Identity> {
+function init({ connection }: BrokerClient, transactionalId: string): Promise<Identity> {
   return waitFor('a transaction coordinator', async () => {
     await connection.request(findCoordinatorApi, 3, { key: transactionalId, keyType: 1 });
     const body = { transactionalId, transactionTimeoutMs: 600_000 };
@@ -176,7 +176,7 @@ function init({ connection }: Door, transactionalId: string): Promise<Identity> 
 }
 
 async function write(
-  { connection }: Door,
+  { connection }: BrokerClient,
   { transactionalId, ...producer }: Identity,
   options: { topic: string; partition?: number; version?: number; sequence?: number },
 ): Promise<number> {
@@ -189,7 +189,8 @@ async function write(
   return only(only(responses).partitionResponses).errorCode;
 }
 
-function waitForStable(door: Door, topic: string, partition: number, offset: number) {
-  const isStable = async () => (await door.fetch(topic, { partition })).lastStableOffset === offset;
+function waitForStable(client: BrokerClient, topic: string, partition: number, offset: number) {
+  const isStable = async () =>
+    (await client.fetch(topic, { partition })).lastStableOffset === offset;
   return waitFor('the marker', isStable);
 }

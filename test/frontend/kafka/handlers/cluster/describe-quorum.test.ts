@@ -4,13 +4,13 @@ import * as assert from 'uvu/assert';
 import { ERROR } from '#src/protocol/kafka/errors.js';
 import { describeQuorumApi } from '#src/protocol/kafka/messages/describe-quorum.js';
 import { TestCluster } from '../../../../support/cluster.js';
-import { Door, only } from '../kit.js';
+import { BrokerClient, only } from '../kit.js';
 
 const cluster = await TestCluster.start();
-const doors = await Promise.all(cluster.bootstrap.map((address) => Door.open(address)));
+const clients = await Promise.all(cluster.bootstrap.map((address) => BrokerClient.open(address)));
 
 test.after(async () => {
-  for (const door of doors) door.close();
+  for (const client of clients) client.close();
   await cluster.down();
 });
 
@@ -20,7 +20,7 @@ const asked = (topicName: string, ...indexes: number[]) => ({
 
 test('all brokers describe the same metadata quorum', async () => {
   const { controllerId } = await cluster.status();
-  for (const { connection } of doors) {
+  for (const { connection } of clients) {
     for (const version of [0, 1, 2]) {
       const body = asked('__cluster_metadata', 0, 0);
       const answer = await connection.request(describeQuorumApi, version, body);
@@ -46,7 +46,7 @@ test('all brokers describe the same metadata quorum', async () => {
 });
 
 test('other partitions are unknown', async () => {
-  const [{ connection }] = doors as [Door];
+  const [{ connection }] = clients as [BrokerClient];
   await cluster.createTopic('orders', 1);
   for (const [topic, partition] of [
     ['orders', 0],
