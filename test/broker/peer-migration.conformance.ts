@@ -19,6 +19,7 @@ import { lograft, TestCluster } from '../support/cluster.js';
 import { runCommand } from '../support/command.js';
 import { buildPrevious, missingPreviousBuild } from '../support/previous-build.js';
 import { testWith } from '../support/requires.js';
+import { listUsers, withConnection } from '../support/security-admin.js';
 import { SteadyLoad } from '../support/steady-load.js';
 import { tempDir } from '../support/temp-dir.js';
 
@@ -50,7 +51,7 @@ async function underLoad(cluster: TestCluster, migrate: () => Promise<void>): Pr
   }
 }
 
-testWith(missingPreviousBuild(), 'tool')('upgrade to TLS, then add a node', async () => {
+testWith(missingPreviousBuild(), 'tool')('upgrade to TLS and users, then add a node', async () => {
   const previous = await buildPrevious();
   const cluster = await TestCluster.start({
     command: (args, options) =>
@@ -59,11 +60,20 @@ testWith(missingPreviousBuild(), 'tool')('upgrade to TLS, then add a node', asyn
         : lograft(args, options),
   });
   const { tls } = await writeCertificates(folder, [1, 2, 3, 4]);
+  const passwordFile = join(folder, 'password');
+  writeFileSync(passwordFile, 'secret', { mode: 0o600 });
+  const [a, b] = ['a', 'b'].map((name) => ({ name, passwordFile }));
   await underLoad(cluster, async () => {
-    await roll(cluster, { tls, peers: { security: 'none', accept: ['tls'] } });
-    await roll(cluster, { tls, peers: { security: 'tls', accept: ['none'] } });
+    await roll(cluster, { tls, initialUsers: [a], peers: { security: 'none', accept: ['tls'] } });
+    await roll(cluster, {
+      tls,
+      initialUsers: [a, b],
+      peers: { security: 'tls', accept: ['none'] },
+    });
     await roll(cluster, { tls, peers: { security: 'tls' } });
   });
+  for (const address of cluster.bootstrap)
+    assert.equal(await withConnection(address, listUsers), ['a', 'b']);
   await cluster.mustRun(['node', 'add']);
   await cluster.down();
 });
