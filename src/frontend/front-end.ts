@@ -35,6 +35,8 @@ export type ShardHost = {
    * closed; only then does `onClosed` follow.
    */
   moveToMain(id: ConnectionId, session: Session, unread: Uint8Array): boolean;
+  /** Call when a client of a SASL listener has logged in. Until then it may be evicted. */
+  readonly onLogin: (id: ConnectionId) => void;
 };
 
 export type ShardFrontEnd = {

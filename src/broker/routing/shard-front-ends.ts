@@ -15,7 +15,7 @@ import type { ClientHandshakes } from '../../security/tls/client-handshakes.js';
 import type { ThreadTls } from '../../security/tls/thread-tls.js';
 import { admitAddress } from '../../service/quota/connection-quota.js';
 
-type Options = Omit<ShardHost, 'moveToMain'> & {
+type Options = Omit<ShardHost, 'moveToMain' | 'onLogin'> & {
   readonly backend: ShardBackend;
   readonly tls: ThreadTls | undefined;
   readonly sendToMain: (client: MainNotices['client'], transfer: ArrayBuffer[]) => void;
@@ -28,6 +28,8 @@ type Client = {
 };
 
 type ConnectionOwner = Omit<ShardFrontEnd, 'accept'>;
+
+const EVICTED = { kind: 'timeout', reason: 'too many unauthenticated TLS connections' } as const;
 
 export class ShardFrontEnds {
   readonly #options: Options;
@@ -46,7 +48,8 @@ export class ShardFrontEnds {
     this.#handshakes = principal && options.tls?.handshakes({ sockets, clock, principal, shards });
     this.#warnOfHandshake = rateLimitedWarning(logger, clock, 'client connection refused');
     const moveToMain = this.#moveToMain.bind(this);
-    const host: ShardHost = { config, clock, logger, counters, sockets, moveToMain };
+    const onLogin = (id: ConnectionId) => this.#handshakes?.endLogin(id);
+    const host: ShardHost = { config, clock, logger, counters, sockets, moveToMain, onLogin };
     for (const { protocol, loadShard, isPreloaded } of frontEnds) {
       const create = async () => new (await loadShard())(host);
       const slot = new FrontEndSlot({ protocol, connectionsMax, clock, logger, create });
@@ -95,6 +98,7 @@ export class ShardFrontEnds {
     const client = this.#clients.get(id);
     this.#clients.delete(id);
     client?.slot.release();
+    this.#handshakes?.endLogin(id);
     return client?.frontEnd ?? this.#handshakeOf(id);
   }
 
@@ -120,9 +124,12 @@ export class ShardFrontEnds {
     const { session, slot } = client;
     const { listener, peer } = session;
     assert(this.#handshakes !== undefined, 'a TLS listener has a certificate');
+    const { authenticator } = this.#options.backend;
+    const onEvicted = () => authenticator.record(session, EVICTED);
     this.#handshakes.add(plainId, {
       listener,
       onSecure: (id, principal) => {
+        if (listener.sasl.length > 0) this.#handshakes?.awaitLogin(id, onEvicted);
         // As in Kafka, a certificate does not replace SASL on a listener that has both.
         if (principal === null || listener.sasl.length > 0) this.#accept(id, client);
         else this.#accept(id, { ...client, session: { ...session, principal } });

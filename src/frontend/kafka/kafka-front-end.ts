@@ -192,6 +192,7 @@ export class KafkaFrontEnd implements ShardFrontEnd {
       onReady: () => this.#advance(connection),
       onLogin: (principal) => {
         this.#pendingLogins.delete(connection);
+        this.#host.onLogin(id);
         connection.service = service.withPrincipal(principal);
         sockets.setFrameBytesMax(id, settings['socket.request.max.bytes']);
       },

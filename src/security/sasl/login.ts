@@ -2,8 +2,8 @@
 import type { Offset, WallMs } from '../../base/units.js';
 import type { ScramMechanism } from './scram.js';
 
-/** Unauthenticated connections close after this time, which leaves a second for late timers. */
-export const LOGIN_MS_MAX = 9_000;
+/** Unauthenticated connections close after this time, which leaves 2 of 10 s for a busy node. */
+export const LOGIN_MS_MAX = 8_000;
 
 export type Login = {
   readonly kind: 'success';

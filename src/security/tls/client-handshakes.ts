@@ -1,6 +1,7 @@
 /**
  * The connections of TLS listeners, from accept to the end of the handshake. A connection stays in
- * the native layer until its first bytes arrive, so an idle one has no OpenSSL state. Shard thread.
+ * the native layer until its first bytes arrive, so an idle one has no OpenSSL state. New
+ * handshakes also wait while too many earlier connections have yet to log in. Shard thread.
  */
 import type { X509Certificate } from 'node:crypto';
 import { assert } from '../../base/assert.js';
@@ -33,6 +34,10 @@ const HANDSHAKE_MS_MAX = 5_000;
 const RUNNING_MAX = 256;
 /** A handshake that has run for this long makes way for a waiting one. */
 const CONTENDED_MS_MAX = 1_500;
+/** Per node: running handshakes plus connections that await their login, at about 50 kB each. */
+const UNAUTHENTICATED_MAX = 2 * RUNNING_MAX;
+/** A connection that has awaited its login for this long makes way for a waiting one. */
+const CONTENDED_LOGIN_MS_MAX = 3_000;
 /** One full record. A client sends no more before the server responds. */
 const HELLO_BYTES_MAX = 5 + (16 << 10);
 /** The content type of the first TLS record (RFC 8446, 5.1). */
@@ -51,6 +56,8 @@ export class ClientHandshakes {
   readonly #waiting = new Map<ConnectionId, Buffer>();
   /** The start times of those that have started, oldest first. */
   readonly #running = new Map<ConnectionId, MonotonicMs>();
+  /** Oldest first. A front end owns these connections. */
+  readonly #loggingIn = new Map<ConnectionId, { sinceMs: MonotonicMs; onEvicted(): void }>();
 
   constructor(options: HandshakeOptions) {
     this.#options = options;
@@ -78,6 +85,16 @@ export class ClientHandshakes {
   onClosed(id: ConnectionId, reason: string): void {
     this.#fail(id, this.#running.has(id) ? reason : null);
     this.#startWaiting();
+  }
+
+  /** Counts a secured connection as unauthenticated until {@link endLogin}. */
+  awaitLogin(id: ConnectionId, onEvicted: () => void): void {
+    this.#loggingIn.set(id, { sinceMs: this.#options.clock.monotonicMs(), onEvicted });
+  }
+
+  /** The connection has logged in, closed or left this thread. */
+  endLogin(id: ConnectionId): void {
+    if (this.#loggingIn.delete(id)) this.#startWaiting();
   }
 
   tick(): void {
@@ -114,9 +131,24 @@ export class ClientHandshakes {
         if (clock.monotonicMs() - oldest[1] < CONTENDED_MS_MAX) return;
         this.#fail(oldest[0], 'too many incomplete TLS handshakes');
       }
+      if (!this.#freeLoginSlot()) return;
       this.#waiting.delete(id);
       this.#start(id, unread);
     }
+  }
+
+  /** Returns false if the limit is reached and no login is overdue. */
+  #freeLoginSlot(): boolean {
+    const { sockets, clock, shards } = this.#options;
+    const [oldest] = this.#loggingIn;
+    const count = this.#running.size + this.#loggingIn.size;
+    if (oldest === undefined || count < UNAUTHENTICATED_MAX / shards) return true;
+    const [id, { sinceMs, onEvicted }] = oldest;
+    if (clock.monotonicMs() - sinceMs < CONTENDED_LOGIN_MS_MAX) return false;
+    this.#loggingIn.delete(id);
+    sockets.close(id);
+    onEvicted();
+    return true;
   }
 
   #start(id: ConnectionId, unread: Buffer): void {

@@ -23,12 +23,14 @@ type Listener = {
 };
 
 export class FastLogins {
+  readonly #onLogin: ShardHost['onLogin'];
   readonly #listener: Listener;
   readonly #pending: PendingLogins<FastConnection>;
 
-  constructor({ config, sockets }: ShardHost, listener: Listener) {
+  constructor({ config, sockets, onLogin }: ShardHost, listener: Listener) {
     const { settings } = config.cluster;
     const connectionsMax = shardConnectionsMax(settings['max.connections'], settings['num.shards']);
+    this.#onLogin = onLogin;
     this.#listener = listener;
     this.#pending = new PendingLogins(connectionsMax, ({ id }) => sockets.close(id));
   }
@@ -52,6 +54,7 @@ export class FastLogins {
     connection.rejections = 0;
     if (principal === service.session.principal) return true;
     this.#pending.delete(connection);
+    this.#onLogin(connection.id);
     connection.service = service.withPrincipal(principal);
     return true;
   }
