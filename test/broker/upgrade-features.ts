@@ -12,16 +12,26 @@ import { findCoordinatorApi } from '#src/protocol/kafka/messages/find-coordinato
 import { readCommitted } from '../chaos/workloads/committed-reader.js';
 import { RetryingClient } from '../chaos/workloads/retrying-client.js';
 import { KafkajsDriver } from '../conformance/drivers/kafkajs.js';
+import { errorsOf, send as sendNamed } from '../frontend/kafka/authorization/clients.js';
+import { acl } from '../support/acl.js';
 import { alterConfig } from '../support/alter-config.js';
 import type { TestCluster } from '../support/cluster.js';
 import { parseAddress } from '../support/kafka-client.js';
 import { KafkaConnection } from '../support/kafka-connection.js';
-import { setQuota, setUser, withConnection } from '../support/security-admin.js';
+import { setAcl, setQuota, setUser, withConnection } from '../support/security-admin.js';
 import { type Send, TransactionRequests } from '../support/transaction-requests.js';
 import { transferLeader } from '../support/transfer-leader.js';
 import { waitFor } from '../support/wait-for.js';
 
 const TOPIC = 'table';
+const PRIVATE_TOPIC = 'private';
+
+/** Applies to the nodes that start from now on. The previous release has no authorization. */
+export function setAuthorization(cluster: TestCluster, enabled: boolean): void {
+  const config = readResolvedConfig(resolvedConfigFile(cluster.dataDir));
+  const authorization = { enabled, superUsers: [], allowIfNoAcl: enabled };
+  writeResolvedConfig({ ...config, security: { ...config.security, authorization } });
+}
 
 export async function writeTable(cluster: TestCluster): Promise<void> {
   // For the upgraded nodes. The previous release refuses this setting on its command line.
@@ -66,6 +76,9 @@ export async function checkFeaturesRefused(cluster: TestCluster, nodeId: number)
 /** A committed record replaces one of the previous release, and an aborted one does not. */
 export async function checkFeaturesWork(cluster: TestCluster): Promise<void> {
   await checkSecurityChanges(cluster, 1, 'NONE');
+  for (const address of cluster.bootstrap) {
+    await waitFor(`a denial by ${address}`, () => withConnection(address, isDenied));
+  }
   const client = new RetryingClient(cluster.bootstrap, [TOPIC], TOPIC);
   const requests = new TransactionRequests(client.send, TOPIC, 2);
   try {
@@ -97,7 +110,14 @@ function checkSecurityChanges(cluster: TestCluster, nodeId: number, error: strin
   return withConnection(cluster.bootstrap[nodeId - 1] as string, async (connection) => {
     assert.is(await setUser(connection, 'alice', true), error);
     assert.is(await setQuota(connection, { user: 'alice' }, 'producer_byte_rate', 1), error);
+    assert.is(await setAcl(connection, acl('READ TOPIC', PRIVATE_TOPIC), true), error);
   });
+}
+
+async function isDenied(connection: KafkaConnection): Promise<boolean> {
+  const body = { topics: [{ name: PRIVATE_TOPIC }], allowAutoTopicCreation: false };
+  const errors = errorsOf(await sendNamed(connection, 'Metadata', body));
+  return errors.includes('TOPIC_AUTHORIZATION_FAILED');
 }
 
 function enableCompaction(cluster: TestCluster, nodeId: number): Promise<string> {

@@ -24,7 +24,12 @@ import { SteadyLoad } from '../support/steady-load.js';
 import { transferLeader } from '../support/transfer-leader.js';
 import { waitFor } from '../support/wait-for.js';
 import { checkProducer, readState, writeState } from './upgrade-data.js';
-import { checkFeaturesRefused, checkFeaturesWork, writeTable } from './upgrade-features.js';
+import {
+  checkFeaturesRefused,
+  checkFeaturesWork,
+  setAuthorization,
+  writeTable,
+} from './upgrade-features.js';
 
 const TOPIC = 'orders';
 const PARTITIONS = 6;
@@ -56,6 +61,7 @@ async function replace(cluster: TestCluster, nodeId: number, build: Build): Prom
   const old = cluster.process(nodeId);
   cluster.signal(nodeId, 'SIGTERM');
   await waitFor(`the end of node ${nodeId}`, () => stateOf(old) === 'gone');
+  setAuthorization(cluster, build !== previous);
   return build(['start', String(nodeId), '--wait-in-sync', '--data', cluster.dataDir]);
 }
 

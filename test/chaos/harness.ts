@@ -93,6 +93,10 @@ export async function startChaosCluster(
   const launch = await ClusterLaunch.make();
   try {
     for (const kind of kinds) await kind.prepareCluster?.(launch);
+    // For the ACL APIs, which the previous release lacks. Only super users work without a quorum.
+    if (launch.nodeIds.every((id) => launch.node(id).main === null)) {
+      launch.authorization = { enabled: true, superUsers: ['User:ANONYMOUS'], allowIfNoAcl: false };
+    }
     const wanted = kinds.flatMap((kind) => kind.settings ?? []);
     const all = [...CHAOS_SETTINGS, ...wanted, ...settings];
     return await TestCluster.start({ launch, settings: all });

@@ -14,3 +14,10 @@ export function consumerGroupLog(): FakePartition {
   bench.call('a', 2);
   return bench.partition;
 }
+
+/** A member whose regex is subject to ACLs, so that its record carries the principal. */
+export function restrictedMemberLog(): FakePartition {
+  const bench = new ConsumerBench();
+  bench.call('a', 0, { subscribedTopicRegex: 't.*', principal: 'User:alice' });
+  return bench.partition;
+}

@@ -44,7 +44,7 @@ import { bytesOf } from '../replication/transport/wire-values.js';
 import { tempDir } from '../support/temp-dir.js';
 import * as cli from './cli-samples.js';
 import * as compaction from './compaction-samples.js';
-import { consumerGroupLog } from './consumer-group-samples.js';
+import { consumerGroupLog, restrictedMemberLog } from './consumer-group-samples.js';
 import { transactionSamples } from './partition-transaction-samples.js';
 import * as stored from './disk-samples.js';
 import * as peer from './peer-samples.js';
@@ -120,6 +120,12 @@ pin('consumer group records', () =>
   Array.from(consumerGroupLog().content(), (record) =>
     record.map((text) => hex(Buffer.from(text, 'latin1'))).join(' '),
   ),
+);
+
+pin('the principal of a consumer group member', () =>
+  Array.from(restrictedMemberLog().content(), ([, value]) => Buffer.from(value, 'latin1'))
+    .filter((value) => value.includes('User:alice'))
+    .map(hex),
 );
 
 pin('transactions in a partition', () => transactionSamples().map(hex));

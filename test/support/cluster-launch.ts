@@ -12,6 +12,7 @@ import { type ClusterConfig, loadClusterConfig } from '#src/config/config.js';
 import { defaultListeners } from '#src/config/listeners.js';
 import { packagedConfigFile } from '#src/config/defaults.js';
 import { nodeDirectory, resolvedConfigFile, writeResolvedConfig } from '#src/config/node-config.js';
+import { NO_SECURITY } from '#src/config/security-config.js';
 import { type ProcessId, identify, stateOf } from '#src/broker/node/processes.js';
 import { SUPERVISOR_PID, SUPERVISOR_START } from '#src/broker/node/supervision.js';
 import { readCluster, updateCluster, withNode } from '#src/cli/cluster/cluster-file.js';
@@ -47,6 +48,7 @@ export class ClusterLaunch {
   readonly dataDir: string;
   readonly basePort: number;
   readonly nodeIds: readonly number[];
+  authorization = NO_SECURITY.authorization;
   readonly #nodes: ReadonlyMap<number, NodeLaunch>;
   readonly #releases: (() => void)[] = [];
   readonly #listeners: ((pid: number) => void)[] = [];
@@ -215,6 +217,7 @@ export class ClusterLaunch {
     });
     return {
       ...config,
+      security: { ...config.security, authorization: this.authorization },
       nodes: nodes.map((node) => ({ ...node, listeners: defaultListeners(node) })),
     };
   }

@@ -1,9 +1,13 @@
-/** Admin requests for quotas and users, which kafkajs lacks. Changes return the error's name. */
+/** Admin requests for quotas, users and ACLs. Changes return the error's name. */
 import { encodeEntity } from '#src/frontend/kafka/handlers/security/quota-entities.js';
 import { errorInfo } from '#src/protocol/kafka/errors.js';
 import { alterClientQuotasApi } from '#src/protocol/kafka/messages/alter-client-quotas.js';
 import { alterCredentialsApi } from '#src/protocol/kafka/messages/alter-credentials.js';
+import { createAclsApi } from '#src/protocol/kafka/messages/create-acls.js';
+import { deleteAclsApi } from '#src/protocol/kafka/messages/delete-acls.js';
 import { describeCredentialsApi } from '#src/protocol/kafka/messages/describe-credentials.js';
+import type { AclBinding } from '#src/security/acl/acl-binding.js';
+import { encodeBinding, encodeFilter } from '#src/security/acl/acl-codes.js';
 import type { QuotaEntity, QuotaKey } from '#src/security/quota/quota-entity.js';
 import { parseAddress } from './kafka-client.js';
 import { KafkaConnection } from './kafka-connection.js';
@@ -44,6 +48,20 @@ export async function setUser(
   }));
   const body = { upsertions: exists ? changes : [], deletions: exists ? [] : changes };
   const { results } = await connection.request(alterCredentialsApi, 0, body);
+  return errorInfo(results[0]?.errorCode ?? -1).name;
+}
+
+export async function setAcl(
+  connection: KafkaConnection,
+  binding: AclBinding,
+  exists: boolean,
+): Promise<string> {
+  const encoded = encodeBinding(binding);
+  const creations = [{ ...encoded, resourcePatternType: encoded.patternType }];
+  const filters = [encodeFilter(binding)];
+  const results = exists
+    ? (await connection.request(createAclsApi, 3, { creations })).results
+    : (await connection.request(deleteAclsApi, 3, { filters })).filterResults;
   return errorInfo(results[0]?.errorCode ?? -1).name;
 }
 

@@ -1,10 +1,19 @@
 /**
- * Creates users and quotas through random nodes, and deletes some. In the end every node must show
- * each acknowledged change. A name with an unacknowledged change is not used or checked again.
+ * Creates users, quotas and ACLs through random nodes, and deletes some. In the end every node must
+ * show each acknowledged change. A name with an unacknowledged change is not used or checked again.
  */
+import { describeAclsApi } from '#src/protocol/kafka/messages/describe-acls.js';
 import { describeClientQuotasApi } from '#src/protocol/kafka/messages/describe-client-quotas.js';
+import { ANY_ACL } from '../../frontend/kafka/authorization/rules.js';
+import { acl } from '../../support/acl.js';
 import { ConnectionLost, type KafkaConnection } from '../../support/kafka-connection.js';
-import { listUsers, setQuota, setUser, withConnection } from '../../support/security-admin.js';
+import {
+  listUsers,
+  setAcl,
+  setQuota,
+  setUser,
+  withConnection,
+} from '../../support/security-admin.js';
 import { sleep, waitFor } from '../../support/wait-for.js';
 import type { Workload, WorkloadOptions } from './workload.js';
 
@@ -22,7 +31,7 @@ export class SecurityWorkload implements Workload {
   async run(): Promise<void> {
     const { random } = this.#options;
     for (let n = 0; !this.#isStopped; n++) {
-      const name = `${random.pick(['user', 'quota'])}-${n}`;
+      const name = `${random.pick(['user', 'quota', 'acl'])}-${n}`;
       await this.#set(name, true);
       await sleep(200);
       if (this.#acked.has(name) && random.chance(0.5)) await this.#set(name, false);
@@ -44,8 +53,12 @@ export class SecurityWorkload implements Workload {
           report('M1', `${name} is ${exists ? 'lost' : 'back'} on ${address}`);
       }
     }
-    const kept = [...this.#acked.values()].filter(Boolean).length;
-    return { 'users and quotas kept': kept, 'users and quotas deleted': this.#acked.size - kept };
+    const counts: Record<string, number> = {};
+    for (const [name, exists] of this.#acked) {
+      const event = `${name.split('-')[0]}s ${exists ? 'kept' : 'deleted'}`;
+      counts[event] = (counts[event] ?? 0) + 1;
+    }
+    return counts;
   }
 
   async #set(name: string, exists: boolean): Promise<void> {
@@ -57,10 +70,11 @@ export class SecurityWorkload implements Workload {
 
 /** Returns whether the change was acknowledged. */
 async function change(address: string, name: string, exists: boolean): Promise<boolean> {
-  const send = (connection: KafkaConnection) =>
-    name.startsWith('user')
-      ? setUser(connection, name, exists)
-      : setQuota(connection, { user: name }, 'max_connections', exists ? 1 : null);
+  const send = (connection: KafkaConnection) => {
+    if (name.startsWith('user')) return setUser(connection, name, exists);
+    if (name.startsWith('acl')) return setAcl(connection, acl('READ TOPIC', name), exists);
+    return setQuota(connection, { user: name }, 'max_connections', exists ? 1 : null);
+  };
   try {
     return (await withConnection(address, send)) === 'NONE';
   } catch (error) {
@@ -75,5 +89,7 @@ async function listNames(connection: KafkaConnection): Promise<Set<unknown>> {
     strict: false,
   });
   const quotas = (entries ?? []).map(({ entity }) => entity[0]?.entityName);
-  return new Set([...quotas, ...(await listUsers(connection))]);
+  const { resources } = await connection.request(describeAclsApi, 3, ANY_ACL);
+  const acls = resources.map(({ resourceName }) => resourceName);
+  return new Set([...quotas, ...acls, ...(await listUsers(connection))]);
 }
