@@ -37,14 +37,22 @@ export async function alterPartitionReassignments(
   });
 }
 
-/** The `topic-partition` names with a reassignment in progress. Throws KafkaError. */
-export async function listPartitionReassignments(client: KafkaClient): Promise<string[]> {
+/**
+ * The `topic-partition` names with a reassignment in progress; with `nodeId`, only those with an
+ * old or new replica there. Throws KafkaError.
+ */
+export async function listPartitionReassignments(
+  client: KafkaClient,
+  nodeId?: NodeId,
+): Promise<string[]> {
   let moving: string[] = [];
   const request = { timeoutMs: REQUEST_TIMEOUT_MS, topics: null };
   await onController(client, listReassignmentsApi, request, null, (body) => {
     throwIfError(body.errorCode, 'moves', body.errorMessage);
     moving = body.topics.flatMap(({ name, partitions }) => {
-      return partitions.map(({ partitionIndex }) => `${name}-${partitionIndex}`);
+      return partitions
+        .filter(({ replicas }) => nodeId === undefined || replicas.includes(nodeId))
+        .map(({ partitionIndex }) => `${name}-${partitionIndex}`);
     });
   });
   return moving;

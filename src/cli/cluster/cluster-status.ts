@@ -198,9 +198,10 @@ export function mergeResponses(
   alive: ReadonlySet<NodeId>,
 ): MergedView {
   const controllerId = agreedController(responses, alive);
-  const byTrust = [...responses].sort(
-    (a, b) => Number(b.nodeId === controllerId) - Number(a.nodeId === controllerId),
-  );
+  // A node that is starting or unadmitted may know no topics.
+  const trust = ({ nodeId, state }: NodeStatus) =>
+    nodeId === controllerId ? 2 : Number(state === 'running');
+  const byTrust = [...responses].sort((a, b) => trust(b) - trust(a));
   const described = byTrust[0]?.topics ?? [];
   const topics = described.map((topic) => ({
     ...topic,

@@ -17,8 +17,10 @@ import {
   liveNodes,
   readCluster,
 } from './cluster-file.js';
-import { observeAll } from './cluster-status.js';
+import { type NodeState, observeAll } from './cluster-status.js';
 import { configuredNodes, discoverNodes } from './external-cluster.js';
+
+const ANOTHER_NODE_TIMEOUT_MS = 5_000;
 
 export type LocateOptions = {
   readonly data?: string;
@@ -125,9 +127,14 @@ export async function availableNodes(cluster: FoundCluster): Promise<ClusterNode
   throw new LograftError('NOT_RUNNING', 'no node responds at its advertised address');
 }
 
-/** Any running node but this one. Throws LograftError NOT_RUNNING when there is none. */
+/** Any responding, admitted node but this one. Throws LograftError NOT_RUNNING if there is none. */
 export async function anotherNode(cluster: FoundCluster, nodeId: NodeId): Promise<ClusterNode> {
-  const other = (await availableNodes(cluster)).find(({ id }) => id !== nodeId);
+  const observed = await observeAll(cluster.state, ANOTHER_NODE_TIMEOUT_MS);
+  const inState = (state: NodeState) =>
+    cluster.state.nodes.find(
+      ({ id }, i) => id !== nodeId && observed[i]?.response?.state === state,
+    );
+  const other = inState('running') ?? inState('starting');
   if (other === undefined) throw new LograftError('NOT_RUNNING', 'no other node is running');
   return other;
 }

@@ -1,11 +1,13 @@
 /** `lograft node drain`: moves all replicas and leaderships off a node, without downtime. */
 import { LograftError } from '../../base/errors.js';
 import type { NodeId } from '../../base/units.js';
+import { statusByAddress } from '../cluster/cluster-status.js';
 import type { LocateOptions } from '../cluster/locate.js';
 import type { TopicMetadata } from '../../client/client.js';
 import {
   type PartitionReassignment,
   alterPartitionReassignments,
+  listPartitionReassignments,
 } from '../../client/reassignments.js';
 import { awaitMoves } from './topic-move.js';
 import { nodeIds } from '../options.js';
@@ -19,16 +21,19 @@ export async function drainCommand(
 ): Promise<number> {
   const [nodeId = 0] = nodeIds('drain', text);
   return withClient(options, async (client) => {
-    await client.refresh(null);
+    await client.refresh([]);
+    // Metadata would leave out the topics that this user may not describe.
+    const { topics } = await statusByAddress([...client.brokers.values()]);
     const others = [...client.brokers.keys()].filter((id) => id !== nodeId);
-    const moves = drainPlan([...client.topics.values()], nodeId, others);
-    if (moves.length > 0) {
-      await alterPartitionReassignments(client, moves);
-      await awaitMoves(output, client, new Set(moves.map((m) => `${m.topic}-${m.partition}`)));
-    }
+    const moves = drainPlan(topics, nodeId, others);
+    // The status has only target assignments, and earlier moves may still need this node.
+    const earlier = await listPartitionReassignments(client, nodeId);
+    const moving = new Set([...earlier, ...moves.map((m) => `${m.topic}-${m.partition}`)]);
+    if (moves.length > 0) await alterPartitionReassignments(client, moves);
+    await awaitMoves(output, client, moving);
     output.note('to change the voters of the metadata quorum, use `lograft node quorum`');
-    const done = `node ${nodeId} is drained; ${moves.length} partitions moved`;
-    output.result({ node: nodeId, moved: moves.length }, done);
+    const done = `node ${nodeId} is drained; ${moving.size} partitions moved`;
+    output.result({ node: nodeId, moved: moving.size }, done);
     return EXIT.done;
   });
 }
@@ -38,7 +43,7 @@ export async function drainCommand(
  * @throws LograftError INVALID_REQUEST if all other nodes already hold a partition
  */
 export function drainPlan(
-  topics: readonly TopicMetadata[],
+  topics: readonly Pick<TopicMetadata, 'name' | 'partitions'>[],
   nodeId: NodeId,
   others: readonly NodeId[],
 ): PartitionReassignment[] {

@@ -19,11 +19,12 @@ import {
   locateCluster,
   type LocateOptions,
 } from '../cluster/locate.js';
-import { fetchNodeStatus } from '../cluster/node-status.js';
+import { fetchNodeStatus, type NodeStatus } from '../cluster/node-status.js';
 import { stopProcesses } from '../cluster/shutdown.js';
 import { unregisterBroker } from '../../client/admin.js';
 import type { KafkaClient } from '../../client/client.js';
 import { KafkaError } from '../../client/errors.js';
+import { listPartitionReassignments } from '../../client/reassignments.js';
 import { nodeIds } from '../options.js';
 import { EXIT, type Output } from '../output.js';
 import { withClient } from '../with-client.js';
@@ -42,17 +43,9 @@ export async function removeCommand(
   const cluster = await locateCluster(options);
   mustBeLast(cluster, nodeId);
   const other = await anotherNode(cluster, nodeId);
-  await mustNotVote(other, nodeId);
-  await withClient(options, async (client) => {
-    await client.refresh(null);
-    const held = [...client.topics.values()].find(({ partitions }) =>
-      partitions.some(({ replicas }) => replicas.includes(nodeId)),
-    );
-    if (held !== undefined) {
-      const message = `node ${nodeId} holds replicas of ${held.name}`;
-      throw new LograftError('INVALID_REQUEST', message, `lograft node drain ${nodeId}`);
-    }
-  });
+  const status = await fetchNodeStatus(other.kafka, STATUS_TIMEOUT_MS);
+  mustNotVote(status, nodeId);
+  await withClient(options, (client) => mustBeDrained(client, status, nodeId));
   const leaving = liveNodes(cluster.state).filter(({ id }) => id === nodeId);
   await stopProcesses(leaving.map((node) => node.process));
   await output.progress(() => 'waiting for the controller', untilFenced(other, nodeId));
@@ -83,12 +76,25 @@ function mustBeLast({ state }: LocatedCluster, nodeId: NodeId): void {
   );
 }
 
-async function mustNotVote({ kafka }: ClusterNode, nodeId: NodeId): Promise<void> {
-  const { quorum = [] } = await fetchNodeStatus(kafka, STATUS_TIMEOUT_MS);
+function mustNotVote({ quorum = [] }: NodeStatus, nodeId: NodeId): void {
   if (!quorum.includes(nodeId)) return;
   const others = quorum.filter((id) => id !== nodeId).join();
   const message = `node ${nodeId} is a voter in the metadata quorum`;
   throw new LograftError('INVALID_REQUEST', message, `lograft node quorum ${others}`);
+}
+
+async function mustBeDrained(
+  client: KafkaClient,
+  { topics }: NodeStatus,
+  nodeId: NodeId,
+): Promise<void> {
+  const assigned = topics.find(({ partitions }) =>
+    partitions.some(({ replicas }) => replicas.includes(nodeId)),
+  );
+  const held = assigned?.name ?? (await listPartitionReassignments(client, nodeId))[0];
+  if (held === undefined) return;
+  const message = `node ${nodeId} holds replicas of ${held}`;
+  throw new LograftError('INVALID_REQUEST', message, `lograft node drain ${nodeId}`);
 }
 
 /** The controller considers the node alive until its session expires. */

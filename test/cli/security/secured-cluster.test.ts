@@ -192,6 +192,11 @@ test('deleting more than one exact rule must be asked for', async () => {
   assert.is(JSON.parse(await run('acl delete --user ada --all-matching --format json')).length, 4);
 });
 
+test('a drain includes the topics that its user may not describe', async () => {
+  await run('acl add --user ada --cluster --operation alter');
+  assert.match(await run(`node drain 1 ${AS_ADA}`, 1), 'no other node can take one');
+});
+
 test('a password is changed, and a user deleted', async () => {
   const login = (password: string) =>
     outcomeOf(secured, { tls, sasl: { mechanism: 'PLAIN', username: 'ada', password } });

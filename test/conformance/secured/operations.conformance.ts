@@ -38,7 +38,10 @@ testOnHosts('re-authentication, a bad certificate, a new disk and a drain', asyn
     await replaceDisk(cluster);
     assert.is((await run('consume orders -e')).trimEnd().split('\n').length, RECORDS);
     await run('topic move orders --to 2,3');
-    await run('node drain 3');
+    await run('acl delete --user ops --operation all --topic *');
+    assert.match(await run('node drain 3'), '3 partitions moved');
+    const { topics } = await cluster.status();
+    assert.not(topics[0]?.partitions.some(({ replicas }) => replicas.includes(3)));
     assert.match(await run('node quorum 1,2'), 'voters: 1, 2');
   });
 });
@@ -47,9 +50,12 @@ async function reauthenticate(cluster: Deployment): Promise<void> {
   const config = configOf(cluster, 'java.properties', 'ops');
   const common = ['--bootstrap-server', BROKERS, '--command-config', config];
   const tools = new KafkaTools(common, cluster.hosts.on('clients', ['java']));
-  const load = `--topic orders --num-records ${RECORDS} --record-size 10 --throughput 20`;
-  const lines = await tools
-    .linesOf('producerPerformance', ...load.split(' '), '--print-metrics')
+  const load = '--topic orders --record-size 10 --throughput 20 --print-metrics'.split(' ');
+  const produce = (count: number) =>
+    tools.linesOf('producerPerformance', ...load, '--num-records', String(count));
+  // A cold JVM can spend most of the run connecting, and then no session expires.
+  const lines = await produce(1)
+    .then(() => produce(RECORDS - 1))
     .finally(() => tools.close());
   const total = (name: string) => {
     const line = lines.find((each) => each.startsWith(`producer-metrics:${name}-total:`));
