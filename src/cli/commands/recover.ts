@@ -45,6 +45,9 @@ export async function recover(output: Output, options: RecoverOptions): Promise<
     return EXIT.done;
   }
   const report = lossText(lost, isMetadataLost, losses);
+  if (survivors.every(({ state }) => state !== 'running')) {
+    output.warn('the survivors started without a quorum, so the list may lack recent topics');
+  }
   if (options.acceptLoss !== true) {
     const command = `lograft cluster recover --lost ${lost.join()} --accept-loss`;
     const text = `${report}\n\nNothing was changed. To continue without them: ${command}`;
