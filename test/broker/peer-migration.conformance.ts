@@ -26,10 +26,10 @@ import { tempDir } from '../support/temp-dir.js';
 const TOPIC = 'orders';
 const PARTITIONS = 3;
 const folder = tempDir();
+const file = join(folder, 'cluster.yml');
 
 /** Restarts each node with these keys of cluster.yml. */
 async function roll(cluster: TestCluster, keys: object): Promise<void> {
-  const file = join(folder, 'cluster.yml');
   writeFileSync(file, JSON.stringify({ nodes: cluster.nodeIds.map((id) => ({ id })), ...keys }));
   const { security } = loadClusterConfig({ cwd: folder, env: {}, file });
   writeResolvedConfig({ ...readResolvedConfig(resolvedConfigFile(cluster.dataDir)), security });
@@ -53,10 +53,12 @@ async function underLoad(cluster: TestCluster, migrate: () => Promise<void>): Pr
 
 testWith(missingPreviousBuild(), 'tool')('upgrade to TLS and users, then add a node', async () => {
   const previous = await buildPrevious();
+  // `node add` compares the running configuration with the file that `up` was given.
+  writeFileSync(file, JSON.stringify({ nodes: [1, 2, 3].map((id) => ({ id })) }));
   const cluster = await TestCluster.start({
     command: (args, options) =>
       args[0] === 'up'
-        ? runCommand(process.execPath, [previous, ...args], options)
+        ? runCommand(process.execPath, [previous, ...args, '--config', file], options)
         : lograft(args, options),
   });
   const { tls } = await writeCertificates(folder, [1, 2, 3, 4]);
