@@ -13,6 +13,7 @@ import type { StartTlsOptions } from '../../native/start-tls.js';
 import type { HandshakeEvents } from './handshake.js';
 import { InboundQueue } from './inbound-queue.js';
 import { type Block, OutboundQueue } from './outbound-queue.js';
+import { readRecords } from './record-reader.js';
 import { startRelay } from './relay.js';
 
 export type ConnectionOwner = SocketLayerOptions & {
@@ -48,6 +49,7 @@ export class TlsConnection {
   isRaw = false;
   isHalfOpen = false;
   readonly #owner: ConnectionOwner;
+  readonly #restoreStream: () => void;
   #state: 'handshake' | 'open' | 'closing' | 'released' = 'handshake';
   #closeReason = '';
   /** The socket has failed, but the frames before the failure are still to be delivered. */
@@ -77,7 +79,7 @@ export class TlsConnection {
       onSecure: (certificate) => this.#onSecure(certificate, onSecure),
       onError: (cause) => this.#abort(cause),
     });
-    this.socket.on('data', this.#onData);
+    this.#restoreStream = readRecords(this.socket, this.#onBytes);
     this.socket.on('end', () => {
       if (this.#state === 'handshake') return this.#abort('peer closed');
       this.#readEnd = 'received';
@@ -107,7 +109,11 @@ export class TlsConnection {
       this.#wasOverHalf = false;
       handler.onDrained(this.id);
     }
-    if (this.#isReading) this.#startFrameDeadline();
+    if (this.#isReading) {
+      // Only now that no complete frame is left, or each short resume would add to the backlog.
+      if (!this.socket.readableFlowing) this.socket.resume();
+      this.#startFrameDeadline();
+    } else if (this.#state === 'open' && this.inbound.bytes > 0) this.socket.pause();
     if (this.#state !== 'closing') return;
     this.#release();
     handler.onClosed(this.id, this.#closeReason);
@@ -171,6 +177,7 @@ export class TlsConnection {
     }
     this.#cancelTimer();
     this.#release();
+    this.#restoreStream();
     const leftover = Buffer.allocUnsafe(this.inbound.bytes);
     this.inbound.consume(leftover.length, leftover);
     return { fd, leftover };
@@ -199,11 +206,12 @@ export class TlsConnection {
     this.#owner.wantFlush(this);
   }
 
-  readonly #onData = (chunk: Buffer): void => {
+  readonly #onBytes = (bytes: Buffer, length: number): void => {
     if (this.#state !== 'open') return;
-    this.#owner.counters.bytesIn += chunk.length;
-    this.inbound.push(chunk);
-    this.#owner.wantDelivery(this);
+    this.#owner.counters.bytesIn += length;
+    this.inbound.push(bytes, length);
+    if (this.#isReading) this.#owner.wantDelivery(this);
+    else this.socket.pause();
   };
 
   /** Returns false if there is no complete frame. */
@@ -284,13 +292,8 @@ export class TlsConnection {
 
   #updateReading(): void {
     if (this.#state !== 'open') return;
-    if (this.#isReading) {
-      this.socket.resume();
-      this.#owner.wantDelivery(this);
-    } else {
-      this.socket.pause();
-      this.#cancelTimer();
-    }
+    if (this.#isReading) this.#owner.wantDelivery(this);
+    else this.#cancelTimer();
   }
 
   #abort(cause: string): void {

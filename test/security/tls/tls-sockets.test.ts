@@ -13,6 +13,7 @@ import type { StartTlsOptions } from '#src/native/start-tls.js';
 import { createCa, issueCertificate } from '#src/security/tls/certificates.js';
 import { ClientHandshakes } from '#src/security/tls/client-handshakes.js';
 import { TlsContexts } from '#src/security/tls/contexts.js';
+import { readRecords } from '#src/security/tls/record-reader.js';
 import { TlsSockets } from '#src/security/tls/tls-sockets.js';
 import { frame, Peer, patterned, Recorder, soon } from '../../native/socket-kit.js';
 import { tempDir } from '../../support/temp-dir.js';
@@ -159,6 +160,31 @@ test('a truncated range closes the connection and its descriptors', async () => 
   await soon('the close', () => peer.isEnded && readdirSync('/dev/fd').length <= before);
   closeSync(fd);
   assert.equal([events.reasons, peer.receivedBytes], [['file range ended early'], 0]);
+});
+
+test('input does not pile up when the handler pauses after every frame', async () => {
+  const { events, layer, open } = serve({ onFrame: (id): void => layer.pauseReading(id) });
+  const { peer, id } = await open();
+  peer.send(Buffer.concat(new Array(24_000).fill(frame(1_000))));
+  while (events.frames.length < 100) {
+    layer.resumeReading(id);
+    await sleep(1);
+  }
+  assert.ok(layer.heldBytes(id) < 4 << 20, `${layer.heldBytes(id)} bytes are held`);
+});
+
+test('this version of Node reads all records into one buffer', async () => {
+  const { layer, open } = serve();
+  const { peer, id } = await open();
+  const buffers = new Set<ArrayBufferLike>();
+  let receivedBytes = 0;
+  readRecords(peer.socket as TLSSocket, (bytes, length) => {
+    buffers.add(bytes.buffer);
+    receivedBytes += length;
+  });
+  layer.write(id, patterned(100_000));
+  await soon('the records', () => receivedBytes === 100_000);
+  assert.is(buffers.size, 1);
 });
 
 test('a half-closed client gets its response after a pause', async () => {
