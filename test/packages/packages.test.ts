@@ -5,7 +5,9 @@
  * time limit: 240 s.
  */
 import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { connect } from 'node:net';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { findNode } from '../support/clients.js';
@@ -71,6 +73,10 @@ testWith(unsupported, 'tool')('a node outlives its program, which npm replaces',
     command: (args, options) => copy.lograft(args, options),
   });
   const bundle = join(copy.folder, 'node_modules/lograft/dist/bundle');
+  // A node can be ready before its preloading ends. This request waits for it, but loads no routes.
+  const socket = connect(cluster.basePort + HTTP_PORT_SHIFT, '127.0.0.1');
+  socket.write('not HTTP\r\n\r\n');
+  assert.match(await text(socket), 'HTTP/1.1 400');
   renameSync(bundle, `${bundle}-before`);
   const answer = await fetch(`http://127.0.0.1:${cluster.basePort + HTTP_PORT_SHIFT}/openapi.json`);
   assert.is(answer.status, 503);
