@@ -31,10 +31,10 @@ for (const { id, what, before, broken, clean, endMs } of CASES) {
 }
 
 test('every invariant is broken somewhere', () => {
-  // R3 is about files, below. Transactions and compaction have their own test files.
+  // R3 is about files, below. The T, C and M invariants belong to other workloads.
   const broken = new Set<string>([...CASES.map(({ id }) => id), 'R3']);
   assert.equal(
-    Object.keys(INVARIANTS).filter((id) => !broken.has(id) && !/^[TC]/.test(id)),
+    Object.keys(INVARIANTS).filter((id) => !broken.has(id) && !/^[TCM]/.test(id)),
     [],
   );
 });

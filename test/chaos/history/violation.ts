@@ -26,7 +26,7 @@ export const INVARIANTS = {
   T2: 'a committed transaction is not in each of its partitions exactly once',
   T4: 'the last stable offset does not reach the high watermark',
   T5: "a group's offset is not that of the last committed transaction",
-  M1: 'an acknowledged change of a user or quota is lost',
+  M6: 'an acknowledged change of a user, ACL or quota is lost',
   C1: 'the newest value of a key is lost',
   C2: 'a deleted key has returned',
 } as const;

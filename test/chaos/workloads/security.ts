@@ -50,7 +50,7 @@ export class SecurityWorkload implements Workload {
       const names = await withConnection(address, listNames);
       for (const [name, exists] of this.#acked) {
         if (names.has(name) !== exists)
-          report('M1', `${name} is ${exists ? 'lost' : 'back'} on ${address}`);
+          report('M6', `${name} is ${exists ? 'lost' : 'back'} on ${address}`);
       }
     }
     const counts: Record<string, number> = {};

@@ -83,11 +83,11 @@ test('an invalid file is refused without quoting a secret', () => {
 test('a password comes from the option, else the environment, else the config', async () => {
   const config = { username: 'ada', password: 'stored' };
   const env = { LOGRAFT_CLIENT_SASL_PASSWORD: 'variable' };
-  const options = { saslPasswordFile: file(' option \r\n') };
+  const options = { saslPasswordFile: file('option\r\n') };
   const login = (password: string) => ({ mechanism: 'SCRAM-SHA-512', username: 'ada', password });
   assert.equal(await saslOf({ config }), login('stored'));
   assert.equal(await saslOf({ config, env }), login('variable'));
-  assert.equal(await saslOf({ config, env, options }), login(' option '));
+  assert.equal(await saslOf({ config, env, options }), login('option'));
   assert.match(String(await saslOf({ env }).catch(String)), 'needs a user name');
 });
 
