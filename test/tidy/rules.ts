@@ -22,7 +22,9 @@ export const IMPORT_RULES: Readonly<Record<string, readonly string[]>> = {
   coordinator: ['partition', 'records', 'base', 'observability'],
   groups: ['coordinator', 'protocol', 'records', 'base', 'observability'],
   transactions: ['coordinator', 'partition', 'protocol', 'base', 'observability'],
+  delivery: ['coordinator', 'partition', 'pool', ...ENGINE],
   service: [
+    'delivery',
     'transactions',
     'groups',
     'coordinator',
@@ -38,6 +40,7 @@ export const IMPORT_RULES: Readonly<Record<string, readonly string[]>> = {
   ],
   frontend: [
     'service',
+    'delivery',
     'transactions',
     'groups',
     'control',

@@ -1,0 +1,146 @@
+/**
+ * The requests that a dispatcher serves, each for one partition of one subscription. They are plain
+ * values, because they cross threads and nodes. A change is committed before its response.
+ */
+import type { PartitionKey } from '../base/partition-key.js';
+import type { NodeId, Offset, WallMs } from '../base/units.js';
+import type { SubscriptionId } from './subscription.js';
+
+export type SubscriptionPartition = PartitionKey & { readonly subscriptionId: SubscriptionId };
+
+export type LeaseOwner = {
+  /** Random, and unique in the cluster. */
+  readonly consumerId: string;
+  /** The leases end when this process is fenced or restarts. Null: only their deadline ends them. */
+  readonly process: { readonly nodeId: NodeId; readonly incarnation: string } | null;
+};
+
+/** Leases on consecutive offsets. */
+export type LeaseRun = {
+  readonly baseOffset: Offset;
+  readonly count: number;
+  /** 1 for the first delivery. */
+  readonly attempt: number;
+  /** A seek starts a new generation, in which attempts start again. */
+  readonly generation: number;
+};
+
+export type Disposition =
+  | { readonly kind: 'ack' }
+  /** Without `delayMs`, the policy's retry delay applies. */
+  | { readonly kind: 'release'; readonly delayMs: number | null; readonly detail: string | null }
+  | { readonly kind: 'reject'; readonly detail: string | null }
+  | { readonly kind: 'extend'; readonly leaseMs: number };
+
+/** `stale`: the lease has ended. `foreign`: another consumer holds it. */
+export type SettleOutcome = 'ok' | 'stale' | 'foreign';
+
+export type LeaseRequest = {
+  readonly owner: LeaseOwner;
+  /** 0 leases nothing, and responds once something is available. */
+  readonly countMax: number;
+  /** The first message is leased whatever its size. */
+  readonly bytesMax: number;
+  /** Null for no deadline, which needs an owner with a process. */
+  readonly leaseMs: number | null;
+  /** With 0, the dispatcher still looks at the log once. */
+  readonly waitMs: number;
+};
+
+export type Leased = {
+  /** In delivery order. */
+  readonly runs: readonly LeaseRun[];
+  readonly deadlineMs: WallMs | null;
+  readonly hasMore: boolean;
+};
+
+export type SettleRequest = {
+  readonly consumerId: string;
+  readonly items: readonly { readonly run: LeaseRun; readonly disposition: Disposition }[];
+  /** An earlier attempt had an indefinite result, so an ack of a settled message succeeds. */
+  readonly isRetry: boolean;
+};
+
+/** Ends the owner's waiting requests, and releases its leases other than `held` without a delay. */
+export type SyncRequest = { readonly consumerId: string; readonly held: readonly LeaseRun[] };
+
+export type MessageState =
+  | 'scheduled'
+  | 'available'
+  | 'leased'
+  | 'retrying'
+  | 'dead-lettering'
+  | 'settled'
+  | 'skipped';
+
+export type MessageStatus = {
+  readonly offset: Offset;
+  readonly state: MessageState;
+  readonly attempts: number;
+  /** The due time, the time of the retry, or the lease's deadline. */
+  readonly untilMs: WallMs | null;
+};
+
+/** Totals since the subscription was created. They are replicated. */
+export type DeliveryTotals = {
+  readonly delivered: number;
+  readonly redelivered: number;
+  readonly acked: number;
+  readonly deadLettered: number;
+  /** Rejected or exhausted, without a dead-letter topic. */
+  readonly discarded: number;
+  /** Expired, without a dead-letter topic. */
+  readonly expired: number;
+  /** Removed by a length limit, a purge, a cancellation or retention. */
+  readonly dropped: number;
+  readonly filtered: number;
+  readonly duplicates: number;
+};
+
+export type DeliveryStats = {
+  /** Everything below is settled. */
+  readonly floor: Offset;
+  readonly available: number;
+  readonly scheduled: number;
+  readonly leased: number;
+  readonly retrying: number;
+  readonly deadLettering: number;
+  readonly oldestAtMs: WallMs | null;
+  /** The tracked state is at its cap, so no new messages are taken. */
+  readonly isStateFull: boolean;
+  readonly totals: DeliveryTotals;
+};
+
+export type DispatcherCalls = {
+  /** Commits the initial state if there is none. Any other call does that too. */
+  open: [null, null];
+  lease: [LeaseRequest, Leased];
+  /** One outcome per item. An item applies to all of its run or to none. */
+  settle: [SettleRequest, readonly SettleOutcome[]];
+  sync: [SyncRequest, { readonly lost: readonly LeaseRun[] }];
+  stats: [null, DeliveryStats];
+  list: [{ readonly state: MessageState; readonly countMax: number }, readonly MessageStatus[]];
+  inspect: [{ readonly offsets: readonly Offset[] }, readonly (MessageStatus | null)[]];
+  /** Settles a message that is not leased. Returns its previous status. */
+  cancel: [{ readonly offset: Offset }, MessageStatus | null];
+  /** Settles everything that is not leased. */
+  purge: [null, { readonly count: number }];
+  /** Ends all leases. Everything below the offset is settled, and the rest is delivered again. */
+  seek: [{ readonly offset: Offset }, null];
+  /** Moves available messages to `topic`, or else to the topic that each came from. */
+  redrive: [
+    { readonly countMax: number; readonly topic: string | null },
+    { readonly count: number },
+  ];
+};
+
+/** `UNAVAILABLE` changed nothing. After `INDEFINITE` the change may still commit. */
+export type DispatcherError = 'UNAVAILABLE' | 'INDEFINITE' | 'UNKNOWN_SUBSCRIPTION';
+
+/** Returns a function that ends a long poll. `done` runs exactly once. */
+export type CallDispatcher = <M extends keyof DispatcherCalls>(
+  method: M,
+  target: SubscriptionPartition,
+  request: DispatcherCalls[M][0],
+  done: (response: DispatcherCalls[M][1] | DispatcherError) => void,
+) => () => void;

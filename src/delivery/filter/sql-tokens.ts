@@ -1,0 +1,56 @@
+/** Splits an SQL-92 condition into tokens. Pure. */
+import { LograftError } from '../../base/errors.js';
+
+export type Token = {
+  /** A `symbol` is an operator, or a keyword in upper case. */
+  readonly kind: 'symbol' | 'name' | 'string' | 'number' | 'end';
+  readonly text: string;
+  readonly index: number;
+};
+
+const KEYWORD = /^(AND|OR|NOT|IS|NULL|TRUE|FALSE|BETWEEN|IN|LIKE|ESCAPE)$/i;
+
+const PATTERNS = [
+  ['number', /(\d+\.?\d*|\.\d+)(e[+-]?\d+)?/iy],
+  ['word', /[\p{L}_$][\p{L}\p{M}\p{N}_$.]*/uy],
+  ['string', /'([^']|'')*'(?!')/y],
+  ['name', /"([^"]|"")*"(?!")/y],
+  ['symbol', /<>|!=|<=|>=|[=<>(),+*/%-]/y],
+] as const;
+
+export function filterError(index: number, problem: string): LograftError {
+  const message = `invalid SQL filter at character ${index + 1}: ${problem}`;
+  return new LograftError('INVALID_REQUEST', message);
+}
+
+/** The last token is `end`. */
+export function tokenize(source: string): Token[] {
+  const tokens: Token[] = [];
+  let index = 0;
+  for (;;) {
+    while (/\s/.test(source.charAt(index))) index += 1;
+    if (index === source.length) return [...tokens, { kind: 'end', text: '', index }];
+    const [kind, text] = matchAt(source, index);
+    if (kind === 'word') {
+      if (KEYWORD.test(text)) tokens.push({ kind: 'symbol', text: text.toUpperCase(), index });
+      else tokens.push({ kind: 'name', text, index });
+    } else if (kind === 'string' || kind === 'name') {
+      const quote = text.charAt(0);
+      tokens.push({ kind, text: text.slice(1, -1).replaceAll(quote + quote, quote), index });
+    } else {
+      tokens.push({ kind, text, index });
+    }
+    index += text.length;
+  }
+}
+
+function matchAt(source: string, index: number): [(typeof PATTERNS)[number][0], string] {
+  for (const [kind, pattern] of PATTERNS) {
+    pattern.lastIndex = index;
+    const match = pattern.exec(source);
+    if (match !== null) return [kind, match[0]];
+  }
+  const [character] = source.slice(index, index + 2);
+  if (character === "'" || character === '"') throw filterError(index, 'the quote is not closed');
+  throw filterError(index, `unexpected ${JSON.stringify(character)}`);
+}
