@@ -91,6 +91,8 @@ export type RunningBroker = {
   status(listener: string): Promise<string>;
   /** Transfers leadership, closes every log cleanly and stops the threads. */
   close(): Promise<void>;
+  /** For killing an in-process node: these connections are outside its socket layer. */
+  dropMainClients(): void;
 };
 
 /** The dependencies that an in-process test cluster replaces. */
@@ -321,6 +323,10 @@ class Broker implements RunningBroker {
 
   get known(): Pick<ControlPlane, 'image' | 'leaders'> | null {
     return this.#control;
+  }
+
+  dropMainClients(): void {
+    this.#frontEnds.destroy();
   }
 
   async close(): Promise<void> {

@@ -1,5 +1,5 @@
 /**
- * A test node's Kafka listener. It is bound before the node starts, because the node advertises the
+ * One listener of a test node. It is bound before the node starts, because the node advertises the
  * port, and closed while the node is down, so that connections are refused.
  */
 import { SocketLayer } from '../native/sockets.js';

@@ -2,6 +2,7 @@
 import { LograftError } from '../base/errors.js';
 import { type ClusterFile, checkClusterFile } from '../config/config-schema.js';
 import { invalidAt, type ParsedClusterFile } from '../config/config-source.js';
+import { LISTENER_PROTOCOLS } from '../config/listeners.js';
 import { type ListenerSpec, listenerSpecs } from '../config/resolve-listeners.js';
 import { resolveSecurity } from '../config/resolve-security.js';
 import type { SecurityConfig } from '../config/security-config.js';
@@ -23,10 +24,10 @@ export function securityFor(sections: object): ClusterSecurity {
     throw new LograftError('CONFIG_INVALID', `${parsed.where(finding.path)}: ${finding.message}`);
   }
   for (const [index, entry] of (value.listeners ?? []).entries()) {
-    entry.protocol ??= 'kafka';
+    entry.protocol ??= LISTENER_PROTOCOLS.find((protocol) => protocol === entry.name) ?? 'kafka';
     const hasAddress = Object.keys(ListenerAddressSchema.properties).some((key) => key in entry);
-    if (entry.protocol === 'kafka' && !hasAddress) continue;
-    const problem = 'a test cluster has only Kafka listeners, and chooses their addresses';
+    if (!hasAddress) continue;
+    const problem = 'a test cluster chooses the addresses of its listeners';
     throw invalidAt(parsed, ['listeners', index], problem, 'brokersOf(name) returns them');
   }
   if (value.peers?.security === 'tls' || value.peers?.accept?.includes('tls')) {

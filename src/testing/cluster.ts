@@ -6,7 +6,8 @@ import { LOG_LEVELS } from '../base/log-levels.js';
 import type { NodeId } from '../base/units.js';
 import type { BrokerConfig, ClusterConfig, NodeConfig } from '../config/config.js';
 import { defaultListeners } from '../config/listeners.js';
-import { NO_SECURITY } from '../config/security-config.js';
+import type { ListenerSpec } from '../config/resolve-listeners.js';
+import { NO_SECURITY, type SecurityConfig } from '../config/security-config.js';
 import { type Logger, silentLogger } from '../observability/logger.js';
 import { ClusterClock } from './cluster-clock.js';
 import { completeOptions } from './cluster-options.js';
@@ -21,6 +22,9 @@ const HOST = '127.0.0.1';
 const POLL_MS = 50;
 const SETTLE_MS_MAX = 60_000;
 const UNLIMITED_BYTES = Number.MAX_SAFE_INTEGER / 2;
+const DEFAULT_LISTENERS = ['kafka', 'http'].map(
+  (name): ListenerSpec => ({ name, protocol: name, tls: false, clientAuth: 'none', sasl: [] }),
+);
 
 export class Cluster {
   readonly clock: { now(): number; advance(ms: number): Promise<void> };
@@ -30,11 +34,13 @@ export class Cluster {
   readonly #nodes: TestNode[] = [];
   readonly #chosen: ChosenSettings;
   readonly #racks: readonly string[];
-  readonly #secured: ClusterSecurity;
+  readonly #listeners: readonly ListenerSpec[];
+  readonly #security: SecurityConfig;
   #isClosed = false;
 
   private constructor(chosen: ChosenSettings, racks: readonly string[], secured: ClusterSecurity) {
-    this.#secured = secured;
+    this.#listeners = secured.listeners ?? DEFAULT_LISTENERS;
+    this.#security = secured.security;
     this.#racks = racks;
     this.#chosen = chosen;
     this.#clock = new ClusterClock(chosen.settings['raft.election.timeout.ms']);
@@ -73,11 +79,17 @@ export class Cluster {
   }
 
   get brokers(): string[] {
-    return this.#nodes.map(({ port }) => `${HOST}:${port}`);
+    return this.brokersOf(this.#kafkaListener().name);
+  }
+
+  get urls(): string[] {
+    const http = this.#listeners.find(({ protocol }) => protocol === 'http');
+    if (http === undefined) return [];
+    return this.brokersOf(http.name).map((address) => `${http.tls ? 'https' : 'http'}://${address}`);
   }
 
   brokersOf(listener: string): string[] {
-    const names = this.#secured.listeners?.map(({ name }) => name) ?? ['kafka'];
+    const names = this.#listeners.map(({ name }) => name);
     const index = names.indexOf(listener);
     if (index >= 0) return this.#nodes.map(({ ports }) => `${HOST}:${ports[index]}`);
     const hint = `the listeners are ${names.join(', ')}`;
@@ -173,7 +185,7 @@ export class Cluster {
     const node = new TestNode({
       nodeId,
       host: HOST,
-      ports: this.#secured.listeners?.map((_, index) => (index === 0 ? port : 0)) ?? [port],
+      ports: this.#listeners.map((each) => (each === this.#kafkaListener() ? port : 0)),
       clock: this.#clock,
       wires: this.#wires,
       random: this.#random,
@@ -191,7 +203,7 @@ export class Cluster {
       dataDir: '/',
       nodes,
       voters: this.#nodes.map(({ nodeId }) => nodeId),
-      security: this.#secured.security,
+      security: this.#security,
       settings,
       setNames,
     };
@@ -200,12 +212,17 @@ export class Cluster {
   }
 
   #nodeConfig(node: TestNode): NodeConfig {
-    const config = nodeConfig(node, this.#racks);
-    const listeners = this.#secured.listeners?.map((spec, index) => {
+    const port = node.ports[this.#listeners.indexOf(this.#kafkaListener())] as number;
+    const listeners = this.#listeners.map((spec, index) => {
       const address = { host: HOST, port: node.ports[index] as number };
       return { ...spec, address, advertised: address };
     });
-    return { ...config, listeners: listeners ?? config.listeners };
+    return { ...nodeConfig({ nodeId: node.nodeId, port }, this.#racks), listeners };
+  }
+
+  /** The options are refused without one. */
+  #kafkaListener(): ListenerSpec {
+    return this.#listeners.find(({ protocol }) => protocol === 'kafka') as ListenerSpec;
   }
 
   #node(nodeId: number | null): TestNode {
@@ -259,9 +276,9 @@ export class Cluster {
   }
 }
 
-/** A peer's port is its node id, and there is no HTTP listener. */
+/** A peer's port is its node id. Only the Kafka listener has a port. */
 export function nodeConfig(
-  { nodeId, port }: Pick<TestNode, 'nodeId' | 'port'>,
+  { nodeId, port }: { readonly nodeId: NodeId; readonly port: number },
   racks: readonly string[],
 ): NodeConfig {
   const node = {

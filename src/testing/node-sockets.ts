@@ -26,8 +26,8 @@ export type NodeSocketsOptions = SocketLayerOptions & {
   readonly readRange: (fd: number, filePosition: number, length: number) => Uint8Array;
 };
 
-/** Listener ids. The HTTP listener never accepts a connection. */
-const LISTENERS = { peers: 1, http: 2, firstKafka: 3 };
+/** Listener ids. One without a client port never accepts a connection. */
+const LISTENERS = { peers: 1, unbound: 2, firstClient: 3 };
 const LENGTH_BYTES = 4;
 
 export class NodeSockets implements Sockets, WireOwner {
@@ -48,15 +48,15 @@ export class NodeSockets implements Sockets, WireOwner {
       return { listenerId: LISTENERS.peers, port };
     }
     const clientPort = clientPorts.find((each) => each.port === port);
-    if (clientPort === undefined) return { listenerId: LISTENERS.http, port };
-    const listenerId = LISTENERS.firstKafka + clientPorts.indexOf(clientPort);
+    if (clientPort === undefined) return { listenerId: LISTENERS.unbound, port };
+    const listenerId = LISTENERS.firstClient + clientPorts.indexOf(clientPort);
     clientPort.onAccepted = (fd) => handler.onAccepted(fd, listenerId);
     return { listenerId, port };
   }
 
   unlisten(listenerId: number): void {
     if (listenerId === LISTENERS.peers) this.#o.wires.unlisten(this.#o.nodeId);
-    this.#o.clientPorts[listenerId - LISTENERS.firstKafka]?.close();
+    this.#o.clientPorts[listenerId - LISTENERS.firstClient]?.close();
   }
 
   /** `port`: the other node's id. */

@@ -15,12 +15,13 @@ export type ClusterOptions = {
   /** Receives the nodes' log lines: all of them, unless `settings` has a `log.level`. */
   readonly onLog?: (line: LogLine) => void;
   /**
-   * Kafka listeners. This and the following options are the keys of cluster.yml, with files
-   * relative to the working directory. Default: one plaintext listener named `kafka`.
+   * Client listeners. This and the following options are the keys of cluster.yml, with files
+   * relative to the working directory. Default: plaintext listeners named `kafka` and `http`.
    */
   readonly listeners?: readonly {
     readonly name: string;
-    readonly protocol?: 'kafka';
+    /** Default: the name, if that is a protocol, or else `kafka`. */
+    readonly protocol?: string;
     readonly tls?: boolean;
     readonly clientAuth?: 'none' | 'requested' | 'required';
     readonly sasl?: readonly ('SCRAM-SHA-256' | 'SCRAM-SHA-512' | 'PLAIN' | 'OAUTHBEARER')[];
@@ -87,9 +88,11 @@ export type TestClock = {
 export type TestCluster = {
   /** The bootstrap list: `host:port` of every node, including those that are down. */
   readonly brokers: string[];
+  /** The URL of every node's first HTTP listener. Empty if `listeners` has none. */
+  readonly urls: string[];
   readonly nodeIds: readonly number[];
   readonly clock: TestClock;
-  /** The bootstrap list of a listener; `brokers` is that of the first. Throws NOT_FOUND. */
+  /** The `host:port` of a listener on every node, for any protocol. Throws NOT_FOUND. */
   brokersOf(listener: string): string[];
   /** The leader's id, or null if there is none. Throws NOT_FOUND for an unknown partition. */
   leaderOf(topic: string, partition: number): number | null;

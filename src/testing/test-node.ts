@@ -68,11 +68,6 @@ export class TestNode {
     return this.#clientPorts.map(({ port }) => port);
   }
 
-  /** The first listener's port. */
-  get port(): number {
-    return this.ports[0] as number;
-  }
-
   get isUp(): boolean {
     return this.#incarnation !== null;
   }
@@ -119,6 +114,7 @@ export class TestNode {
     const { wires, random } = this.#o;
     for (const port of this.#clientPorts) port.close();
     this.#incarnation?.clock.stop();
+    this.#incarnation?.broker?.dropMainClients();
     for (const sockets of this.#incarnation?.sockets ?? []) sockets.destroy();
     this.#incarnation = null;
     wires.closeAll(this.nodeId);

@@ -53,6 +53,12 @@ export class MainFrontEnds {
     closeSync(fd);
   }
 
+  /** Closes without finishing the requests in progress. */
+  destroy(): void {
+    for (const socket of this.#sockets) socket.destroy();
+    void this.close();
+  }
+
   async close(): Promise<void> {
     const slots = [...this.#slots.values()];
     for (const slot of slots) slot.close();

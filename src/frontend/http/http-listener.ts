@@ -52,7 +52,8 @@ export class HttpListener implements MainFrontEnd {
   }
 
   async close(): Promise<void> {
-    this.#server?.closeIdleConnections();
+    // Closes the idle connections and stops the server's timer.
+    this.#server?.close();
     const app = await this.#app;
     await app?.close();
   }
