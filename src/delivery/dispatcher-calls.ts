@@ -4,15 +4,23 @@
  */
 import type { PartitionKey } from '../base/partition-key.js';
 import type { NodeId, Offset, WallMs } from '../base/units.js';
+import type { Requester } from './moves/mover-port.js';
 import type { SubscriptionId } from './subscription.js';
 
 export type SubscriptionPartition = PartitionKey & { readonly subscriptionId: SubscriptionId };
+
+export type OwnerProcess = {
+  readonly nodeId: NodeId;
+  readonly incarnation: string;
+  /** The applied offset of an image in which it is unfenced. Older images cannot end its leases. */
+  readonly metadataOffset: Offset;
+};
 
 export type LeaseOwner = {
   /** Random, and unique in the cluster. */
   readonly consumerId: string;
   /** The leases end when this process is fenced or restarts. Null: only their deadline ends them. */
-  readonly process: { readonly nodeId: NodeId; readonly incarnation: string } | null;
+  readonly process: OwnerProcess | null;
 };
 
 /** Leases on consecutive offsets. */
@@ -108,6 +116,8 @@ export type DeliveryStats = {
   readonly oldestAtMs: WallMs | null;
   /** The tracked state is at its cap, so no new messages are taken. */
   readonly isStateFull: boolean;
+  /** Why dead letters cannot be moved at the moment. */
+  readonly moveRefusal: string | null;
   readonly totals: DeliveryTotals;
 };
 
@@ -121,16 +131,19 @@ export type DispatcherCalls = {
   stats: [null, DeliveryStats];
   list: [{ readonly state: MessageState; readonly countMax: number }, readonly MessageStatus[]];
   inspect: [{ readonly offsets: readonly Offset[] }, readonly (MessageStatus | null)[]];
-  /** Settles a message that is not leased. Returns its previous status. */
-  cancel: [{ readonly offset: Offset }, MessageStatus | null];
+  /**
+   * Settles a scheduled, available or retrying message, and returns its previous status.
+   * `isRefused`: too many cancelled messages have not come due yet.
+   */
+  cancel: [{ readonly offset: Offset }, (MessageStatus & { readonly isRefused?: true }) | null];
   /** Settles everything that is not leased. */
   purge: [null, { readonly count: number }];
   /** Ends all leases. Everything below the offset is settled, and the rest is delivered again. */
   seek: [{ readonly offset: Offset }, null];
   /** Moves available messages to `topic`, or else to the topic that each came from. */
   redrive: [
-    { readonly countMax: number; readonly topic: string | null },
-    { readonly count: number },
+    { readonly countMax: number; readonly topic: string | null; readonly requester: Requester },
+    { readonly count: number; readonly refusedCount: number; readonly refusal: string | null },
   ];
 };
 
