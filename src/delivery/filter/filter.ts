@@ -2,11 +2,10 @@
 import { asBuffer } from '../../base/as-buffer.js';
 import { LograftError } from '../../base/errors.js';
 import type { RecordHeader } from '../../records/record-writer.js';
+import { lastHeader, TAG_HEADER } from '../attributes.js';
 import { compileSql } from './sql-parser.js';
 
 export type Filter = (headers: readonly RecordHeader[]) => boolean;
-
-const TAG_HEADER = 'lograft-tag';
 
 /** RocketMQ's name for the tag in an SQL condition. */
 const TAG_PROPERTY = 'TAGS';
@@ -46,8 +45,7 @@ function parseTags(expression: string): Set<string> | null {
   return tags.has('*') ? null : tags;
 }
 
-/** Of repeated headers the last counts, as in Kafka's `lastHeader`. */
 function headerText(headers: readonly RecordHeader[], name: string): string | null {
-  const value = headers.findLast(({ key }) => key === name)?.value ?? null;
+  const value = lastHeader(headers, name);
   return value === null ? null : asBuffer(value).toString();
 }
