@@ -6,7 +6,7 @@ import { ISOLATION_LEVELS, type IsolationLevel } from '../records/batch-filter.j
 import type { Address } from '../client/address.js';
 import type { StartOffset } from '../client/offsets.js';
 import type { Acks } from '../client/producer.js';
-import { parseTime } from './time-option.js';
+import { parseTime } from '../base/parse-time.js';
 
 /** Indexed by the codec's number in a batch's attributes. */
 const CODEC_NAMES = ['none', 'gzip', 'snappy', 'lz4', 'zstd'];

@@ -22,7 +22,7 @@ export const MOVED_HEADER = 'lograft-moved';
 export const PRIORITY_MAX = 255;
 /** The end of the year 9999, so a time in microseconds is invalid. */
 export const TIME_MS_MAX = 253_402_300_799_999;
-const DURATION_MS_MAX = 10 * 365 * 86_400_000;
+export const DURATION_MS_MAX = 10 * 365 * 86_400_000;
 const TEXT_BYTES_MAX = 256;
 const DIGITS_MAX = 20;
 

@@ -85,7 +85,9 @@ export class Cluster {
   get urls(): string[] {
     const http = this.#listeners.find(({ protocol }) => protocol === 'http');
     if (http === undefined) return [];
-    return this.brokersOf(http.name).map((address) => `${http.tls ? 'https' : 'http'}://${address}`);
+    return this.brokersOf(http.name).map(
+      (address) => `${http.tls ? 'https' : 'http'}://${address}`,
+    );
   }
 
   brokersOf(listener: string): string[] {

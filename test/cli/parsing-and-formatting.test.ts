@@ -21,7 +21,7 @@ import {
 } from '#src/cli/options.js';
 import { errorText, exitCodeOf, formatBytes, table } from '#src/cli/output.js';
 import { compileFormat, formatJson, type RecordFormatter } from '#src/cli/record-format.js';
-import { parseTime } from '#src/cli/time-option.js';
+import { parseTime } from '#src/base/parse-time.js';
 import { encodeBatch } from '#src/records/batch.js';
 import { iterateRecords, type LogRecord } from '#src/records/records.js';
 import { test } from 'uvu';

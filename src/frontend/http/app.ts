@@ -8,9 +8,11 @@ import { createServer } from 'node:http';
 import type { Socket } from 'node:net';
 import Fastify, { type FastifyError, type FastifyInstance, type FastifyReply } from 'fastify';
 import type { FastifySchemaValidationError } from 'fastify/types/schema.js';
+import { LograftError } from '../../base/errors.js';
 import { HTTP_BODY_BYTES_MAX } from '../../base/limits.js';
 import type { HttpContext } from './handlers/context.js';
 import { Problem } from './handlers/problem.js';
+import { serviceProblem } from './handlers/queue/service-problem.js';
 import type { Logger } from '../../observability/logger.js';
 import { authorizeRoutes } from './access/authorize-routes.js';
 import { AllowedMethods } from './allowed-methods.js';
@@ -160,7 +162,7 @@ function invalidText(errors: FastifySchemaValidationError[], where: string): Err
   if (error?.keyword === 'additionalProperties') {
     const known = Object.keys(error.parentSchema?.properties ?? {}).join(', ');
     const name = String(error.params['additionalProperty']);
-    return new Error(`unknown parameter ${JSON.stringify(name)}; known: ${known}`);
+    return new Error(`unknown parameter ${JSON.stringify(name)}; known: ${known || 'none'}`);
   }
   const name = error?.instancePath.slice(1) ?? where;
   const value = JSON.stringify(error?.data)?.slice(0, SHOWN_MAX);
@@ -177,7 +179,8 @@ type Verbose = {
 const SHOWN_MAX = 100;
 
 function sendError(reply: FastifyReply, error: FastifyError, logger: Logger): FastifyReply {
-  if (error instanceof Problem) return sendProblem(reply, error);
+  const problem = error instanceof LograftError ? serviceProblem(error) : error;
+  if (problem instanceof Problem) return sendProblem(reply, problem);
   if (error.validation !== undefined) {
     return sendProblem(reply, new Problem(400, 'INVALID_REQUEST', error.message));
   }

@@ -6,33 +6,10 @@ import * as assert from 'uvu/assert';
 import { addRoutes } from '#src/frontend/http/app.js';
 import { createLogger } from '#src/observability/logger.js';
 import { TestCluster } from '../../support/cluster.js';
-import { type Answer, HttpClient } from './http-client.js';
+import { HttpClient } from './http-client.js';
+import { type Document, responseChecker } from './response-schemas.js';
 
-type Json = Readonly<Record<string, unknown>>;
-type Content = Readonly<Record<string, { readonly schema: object }>>;
-type Parameter = {
-  readonly name: string;
-  readonly in: string;
-  readonly required?: boolean;
-  readonly description?: string;
-  readonly schema: Json;
-};
-type Operation = {
-  readonly summary?: string;
-  readonly parameters?: readonly Parameter[];
-  readonly requestBody?: { readonly content: Content };
-  readonly responses: Readonly<
-    Record<string, { readonly description?: string; readonly content?: Content }>
-  >;
-};
-type Document = {
-  readonly openapi: string;
-  readonly info: { readonly title: string; readonly version: string };
-  readonly paths: Readonly<Record<string, Readonly<Record<string, Operation>>>>;
-  readonly components: { readonly schemas: Readonly<Record<string, object>> };
-};
-
-const METHODS = new Set(['get', 'post', 'put', 'delete']);
+const METHODS = new Set(['get', 'post', 'put', 'patch', 'delete']);
 
 /** The routes of the application, which never serves a request here. */
 async function appOf(): Promise<{ routes: string[]; document: Document }> {
@@ -128,34 +105,7 @@ test.before(async () => {
 });
 test.after(() => cluster.down());
 
-/** Does an answer have the shape that the document gives it, with nothing besides? */
-function mustFit(method: string, path: string, { status, type, json }: Answer): void {
-  const responses = document.paths[path]?.[method]?.responses ?? {};
-  const schema = (responses[status] ?? responses['default'])?.content?.[type]?.schema;
-  assert.ok(schema !== undefined, `${method} ${path}: ${status} ${type} is not described`);
-  const ajv = new Ajv2020({ strict: false });
-  const { components } = document;
-  const validate = ajv.compile({ ...closed(schema), components });
-  assert.ok(validate(json), `${method} ${path}: ${ajv.errorsText(validate.errors)}`);
-}
-
-/** Objects of named members take no others, so that a field nobody described is found. */
-function closed(schema: object): object {
-  const { properties, anyOf, items, ...rest } = schema as {
-    properties?: Record<string, object>;
-    anyOf?: object[];
-    items?: object;
-  };
-  const inner = Object.entries(properties ?? {}).map(([name, value]) => [name, closed(value)]);
-  const isClosed = inner.length > 0 && !('additionalProperties' in rest);
-  return {
-    ...rest,
-    ...(properties === undefined ? {} : { properties: Object.fromEntries(inner) }),
-    ...(isClosed ? { additionalProperties: false } : {}),
-    ...(anyOf === undefined ? {} : { anyOf: anyOf.map(closed) }),
-    ...(items === undefined ? {} : { items: closed(items) }),
-  };
-}
+const mustFit = responseChecker(document);
 
 test('responses conform to the document', async () => {
   const made = await http.post(1, '/topics', '{"name":"t","configs":{"retention.ms":"1000000"}}');

@@ -53,13 +53,21 @@ export function decodeRecordBody(contentType: string | null, body: Buffer): Reco
 
 /** Throws Problem 400, which names the first invalid line or record. */
 export function draftsOfMany(utf8: Buffer, format: ManyFormat): RecordDraft[] {
+  return readMany(utf8, format, readRecord);
+}
+
+export function readMany<T>(
+  utf8: Buffer,
+  format: ManyFormat,
+  readOne: (reader: JsonReader, where: string) => T,
+): T[] {
   const reader = new JsonReader(utf8);
-  const drafts: RecordDraft[] = [];
+  const drafts: T[] = [];
   const read = (where: string): void => {
     if (drafts.length === HTTP_RECORDS_MAX) {
       throw badRequest(`more than ${HTTP_RECORDS_MAX} records in one request`);
     }
-    drafts.push(readRecord(reader, where));
+    drafts.push(readOne(reader, where));
   };
   if (format === 'lines' && reader.isAtArray) {
     throw badRequest(`the body starts with an array, not a record: send it as ${JSON_TYPE}`);

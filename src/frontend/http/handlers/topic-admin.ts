@@ -109,7 +109,8 @@ async function awaitController<T>(call: Promise<T>): Promise<T> {
   }
 }
 
-const CONTROL_STATUS: Readonly<Partial<Record<ControlError, number>>> = {
+export const CONTROL_STATUS: Readonly<Partial<Record<ControlError, number>>> = {
+  DUPLICATE_RESOURCE: 409,
   TOPIC_AUTHORIZATION_FAILED: 403,
   TOPIC_ALREADY_EXISTS: 409,
   UNKNOWN_TOPIC_OR_PARTITION: 404,

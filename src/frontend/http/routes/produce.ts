@@ -4,7 +4,7 @@ import Type, { type Static } from 'typebox';
 import { HTTP_BODY_BYTES_MAX, HTTP_WAIT_MS_MAX } from '../../../base/limits.js';
 import type { HttpContext } from '../handlers/context.js';
 import { PRODUCE_MS_DEFAULT, recordOf } from '../handlers/produce/choose-partition.js';
-import { badRequest, Problem } from '../handlers/problem.js';
+import { Problem } from '../handlers/problem.js';
 import {
   anyPartition,
   mainProblem,
@@ -18,7 +18,7 @@ import { topicNamed } from '../handlers/topics.js';
 import { JSON_TYPE, NDJSON_TYPE } from '../body/body.js';
 import { batchesOf, parseBodyNatively } from '../fast-path/native-body.js';
 import { responses } from '../openapi.js';
-import { TopicParams } from '../parameters.js';
+import { checkPercentEncoding, TopicParams } from '../parameters.js';
 import { PROBLEM_TYPE, problemText, RETRY_AFTER_S } from '../problem-json.js';
 import type { ProduceQueue } from '../produce-queue.js';
 import { decodeRecordBody, draftsOfMany, type RecordBody } from '../body/record-bodies.js';
@@ -95,16 +95,6 @@ export function produceRoutes(app: FastifyInstance, queue: ProduceQueue): void {
     });
     return sendResult(reply, result, isMany);
   });
-}
-
-/** The query parser keeps an undecodable value as it is, so `%E9` would become a 3-byte key. */
-function checkPercentEncoding(url: string): void {
-  if (!/%[0-9a-f]{2}/i.test(url)) return;
-  try {
-    decodeURIComponent(url);
-  } catch {
-    throw badRequest('the key is not percent-encoded UTF-8: use keyEncoding for a binary key');
-  }
 }
 
 function produce(

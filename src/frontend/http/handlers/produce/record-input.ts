@@ -27,17 +27,7 @@ type Field = JsonValue | undefined;
 
 /** `where` names the record in error messages. Throws Problem 400. */
 export function readRecord(reader: JsonReader, where: string): RecordDraft {
-  if (!reader.isAtObject) {
-    const { excerpt } = reader.value();
-    throw badRequest(`${where} is ${excerpt}, it must be an object like {"value": "hello"}`);
-  }
-  const fields = new Map<string, Field>();
-  let headers: RecordHeader[] = [];
-  reader.object((name) => {
-    if (name === 'headers') headers = readHeaders(reader, where);
-    else if (FIELDS.includes(name)) fields.set(name, readField(reader));
-    else throw badRequest(unknownFieldText(where, name, FIELDS));
-  });
+  const { fields, headers } = readFields(reader, where, FIELDS);
   const timestamp = wholeNumber(fields.get('timestamp'), `the timestamp of ${where}`);
   const input: RecordInput = {
     key: bytesOf(fields.get('key'), fields.get('keyEncoding'), `the key of ${where}`),
@@ -46,6 +36,22 @@ export function readRecord(reader: JsonReader, where: string): RecordDraft {
     ...(timestamp === null ? {} : { timestamp }),
   };
   return { input, partition: wholeNumber(fields.get('partition'), `the partition of ${where}`) };
+}
+
+/** Reads an object that has headers and the `known` fields. Throws Problem 400. */
+export function readFields(reader: JsonReader, where: string, known: readonly string[]) {
+  if (!reader.isAtObject) {
+    const { excerpt } = reader.value();
+    throw badRequest(`${where} is ${excerpt}, it must be an object like {"value": "hello"}`);
+  }
+  const fields = new Map<string, Field>();
+  let headers: RecordHeader[] = [];
+  reader.object((name) => {
+    if (name === 'headers') headers = readHeaders(reader, where);
+    else if (known.includes(name)) fields.set(name, readField(reader));
+    else throw badRequest(unknownFieldText(where, name, known));
+  });
+  return { fields, headers };
 }
 
 /** Returns undefined for JSON null. */
@@ -119,7 +125,7 @@ function invalidHeader({ excerpt }: JsonValue, where: string) {
   return badRequest(`a header of ${where} is ${excerpt}, not {"key": …, "value": …}`);
 }
 
-function bytesOf(field: Field, encoding: Field, what: string): Buffer | null {
+export function bytesOf(field: Field, encoding: Field, what: string): Buffer | null {
   if (field === undefined) return null;
   if (encoding === undefined || encoding.asString() === 'utf8') return field.asBytes();
   if (encoding.asString() === 'base64') return base64Bytes(field, what);

@@ -1,5 +1,5 @@
-/** Parses a point in time on the command line: an ISO 8601 date, or a duration before now. */
-import { parseQuantity } from '../base/quantities.js';
+/** Parses a point in time as people type it: an ISO 8601 date, or a duration before now. */
+import { parseQuantity } from './quantities.js';
 
 const ISO_TIME =
   /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d(?:[.,]\d+)?)?))? ?(Z|UTC|[+-]\d\d(?::?\d\d)?)?$/;
