@@ -21,8 +21,6 @@ const TEST_DEFAULTS: Partial<BrokerSettings> = {
   'log.retention.check.interval.ms': 1_000,
   'log.wal.file.bytes': 256 << 10,
 };
-/** Settings that a single-threaded cluster cannot change. */
-const FIXED = new Set<string>(['num.shards']);
 
 export type ChosenSettings = {
   readonly settings: BrokerSettings;
@@ -41,7 +39,7 @@ export function settingsFor(
   const given: Record<string, unknown> = {};
   for (const [name, value] of Object.entries(wanted)) {
     const shape = Object.hasOwn(INPUT_SHAPES, name) ? INPUT_SHAPES[name] : undefined;
-    if (shape === undefined || FIXED.has(name)) {
+    if (shape === undefined) {
       throw new LograftError(
         'CONFIG_INVALID',
         `settings: a test cluster has no setting ${name}`,

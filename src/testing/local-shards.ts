@@ -1,41 +1,48 @@
 /**
- * Runs a broker's shard on the calling thread. Messages behave as between real threads: they are
+ * Runs a broker's shards on the calling thread. Messages behave as between real threads: they are
  * cloned and delivered in order, in a later event loop iteration.
  */
 import type { TransferListItem } from 'node:worker_threads';
-import { assert } from '../base/assert.js';
 import type { Machine } from '../broker/runtime/machine.js';
-import type { ShardPool, StartShards } from '../broker/shard/shard-pool.js';
+import { meshPorts, type ShardPool, type StartShards } from '../broker/shard/shard-pool.js';
 import { ShardThread } from '../broker/shard/shard-thread.js';
 import { ShardCounters } from '../observability/shard-counters.js';
 import { ThreadLink, type ThreadPort } from '../partition/routing/thread-link.js';
 
 export function localShards(machine: Machine): StartShards {
   return (count, common, _onDeath, tls): ShardPool => {
-    assert(count === 1, 'an in-process node has exactly one shard', { count });
-    const counters = new ShardCounters(common.config.cluster.settings['metrics.topics.max']);
-    const [here, there] = portPair(machine.clock.soon);
-    const link = new ThreadLink(here);
-    const init = { ...common, index: 0, main: there, shards: [null], counters: counters.memory };
-    new ShardThread(init, machine, tls);
+    const newChannel = () => localChannel(machine.clock.soon);
+    const topicsMax = common.config.cluster.settings['metrics.topics.max'];
+    const counters = Array.from({ length: count }, () => new ShardCounters(topicsMax));
+    const links = meshPorts(count, newChannel).map((shards, index) => {
+      const { port1, port2 } = newChannel();
+      const { memory } = counters[index] as ShardCounters;
+      new ShardThread({ ...common, index, main: port2, shards, counters: memory }, machine, tls);
+      return new ThreadLink(port1);
+    });
     return {
-      links: [link],
-      counters: [counters],
+      links,
+      counters,
       workers: [],
-      notifyAll: (method, payload) => link.notify(method, payload),
-      requestAll: async (method, payload) => [await link.request(method, payload)],
-      close: async () => link.close(),
+      notifyAll: (method, payload) => {
+        for (const link of links) link.notify(method, payload);
+      },
+      requestAll: (method, payload) =>
+        Promise.all(links.map((link) => link.request(method, payload))),
+      close: async () => {
+        for (const link of links) link.close();
+      },
     };
   };
 }
 
 type Soon = (run: () => void) => void;
 
-function portPair(soon: Soon): [ThreadPort, ThreadPort] {
-  const [one, other] = [new LocalPort(soon), new LocalPort(soon)];
-  one.other = other;
-  other.other = one;
-  return [one, other];
+function localChannel(soon: Soon): { port1: ThreadPort; port2: ThreadPort } {
+  const [port1, port2] = [new LocalPort(soon), new LocalPort(soon)];
+  port1.other = port2;
+  port2.other = port1;
+  return { port1, port2 };
 }
 
 /** A same-thread substitute for MessagePort. */

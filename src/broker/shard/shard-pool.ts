@@ -40,7 +40,7 @@ export function startShards(
   common: Common,
   onDeath: (error: Error) => void,
 ): ShardPool {
-  const ports = meshPorts(count);
+  const ports = meshPorts(count, () => new MessageChannel());
   const workers: Worker[] = [];
   const links: ThreadLink[] = [];
   const topicsMax = common.config.cluster.settings['metrics.topics.max'];
@@ -83,15 +83,16 @@ export function startShards(
 }
 
 /** ports[i][j] is shard i's end of its link to shard j. */
-function meshPorts(count: number): (MessagePort | null)[][] {
-  const ports = Array.from({ length: count }, () =>
-    new Array<MessagePort | null>(count).fill(null),
-  );
+export function meshPorts<Port>(
+  count: number,
+  newChannel: () => { port1: Port; port2: Port },
+): (Port | null)[][] {
+  const ports = Array.from({ length: count }, () => new Array<Port | null>(count).fill(null));
   for (let i = 0; i < count; i++) {
     for (let j = i + 1; j < count; j++) {
-      const { port1, port2 } = new MessageChannel();
-      (ports[i] as (MessagePort | null)[])[j] = port1;
-      (ports[j] as (MessagePort | null)[])[i] = port2;
+      const { port1, port2 } = newChannel();
+      (ports[i] as (Port | null)[])[j] = port1;
+      (ports[j] as (Port | null)[])[i] = port2;
     }
   }
   return ports;
