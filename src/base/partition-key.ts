@@ -29,9 +29,20 @@ export const OFFSETS_TOPIC = '__consumer_offsets';
 /** The leaders of its partitions are the transaction coordinators. */
 export const TRANSACTIONS_TOPIC = '__transaction_state';
 
-const INTERNAL_TOPICS = new Set([OFFSETS_TOPIC, TRANSACTIONS_TOPIC]);
+/**
+ * The leaders of its partitions are the dispatchers. Version 0.1.0 reserved only the names above,
+ * so newer internal topics contain a character that is illegal in users' topic names.
+ */
+export const DELIVERY_TOPIC = '__delivery~state';
+
+const INTERNAL_TOPICS = new Set([OFFSETS_TOPIC, TRANSACTIONS_TOPIC, DELIVERY_TOPIC]);
 
 /** Only these names are internal. Other names that start with `__` are user topics, as in Kafka. */
 export function isInternalTopic(name: string): boolean {
   return INTERNAL_TOPICS.has(name);
+}
+
+/** Of the internal topics, only group offsets take part in transactions. */
+export function acceptsTransactions(name: string): boolean {
+  return name === OFFSETS_TOPIC || !isInternalTopic(name);
 }

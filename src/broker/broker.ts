@@ -41,6 +41,7 @@ import { DiskSpaceMonitor, isDiskSpaceMessage } from './node/disk-space.js';
 import { Bootstrap, isBootstrapMessage } from './metadata/bootstrap.js';
 import { Acceptor } from './routing/acceptor.js';
 import { ControlledShutdown, isClosingMessage } from './node/controlled-shutdown.js';
+import { MetadataWaiters } from './shard/metadata-waiters.js';
 import { startMainBackend } from './routing/main-backend.js';
 import { joinCluster, loadIdentity } from './node/identity.js';
 import { peerTuning, replicationTuning, TICK_MS } from './runtime/tuning.js';
@@ -161,6 +162,7 @@ class Broker implements RunningBroker {
   readonly #lost: LostDirectories;
   readonly #bootstrap: Bootstrap;
   readonly #producerIds: ProducerIds;
+  readonly #waiters: MetadataWaiters;
   readonly #steady: StableNodes;
   readonly #balancer: LeaderBalancer;
   readonly #diskSpace: DiskSpaceMonitor;
@@ -219,6 +221,7 @@ class Broker implements RunningBroker {
     this.#acceptor.listenForClients(node.listeners);
     this.#shards = this.#startShards(shards, this.#recoverWals(shards));
     this.#fenceLostDirectories();
+    this.#waiters = new MetadataWaiters(clock);
     const { forwarding, backend } = this.#startBackend();
     this.#forwarding = forwarding;
     this.#frontEnds = new MainFrontEnds(machine.frontEnds, clock, {
@@ -491,6 +494,7 @@ class Broker implements RunningBroker {
 
   #startBackend(): ReturnType<typeof startMainBackend> {
     return startMainBackend({
+      waiters: this.#waiters,
       config: this.#config,
       logger: this.#logger,
       clock: this.#clock,
@@ -664,8 +668,12 @@ class Broker implements RunningBroker {
         if (isCurrent) this.#bootstrap.onRegistered();
         this.#steady.onImage(image);
         this.#notifyShards('image', { delta, isCurrent });
+        this.#waiters.notify();
       },
-      onLeaders: (entries) => this.#notifyShards('leaders', entries),
+      onLeaders: (entries) => {
+        this.#notifyShards('leaders', entries);
+        this.#waiters.notify();
+      },
       onCorruption: (detail) => this.#repairs.record({ what: 'metadata', detail }),
       onState: () => {
         this.#notifyShards('controller', this.#control?.controllerId ?? LEADER_NONE);

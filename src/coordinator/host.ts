@@ -28,7 +28,7 @@ export type CoordinatorDefinition<C> = {
   /** For log messages, such as "group coordinator". */
   readonly name: string;
   readonly topic: string;
-  readonly create: (log: CoordinatorLog) => C;
+  readonly create: (log: CoordinatorLog, key: PartitionKey) => C;
 };
 
 type Hosted<C> = {
@@ -59,7 +59,8 @@ export class CoordinatorHost<C extends Coordinator> {
       return;
     }
     if (hosted === undefined) {
-      const coordinator = this.#definition.create(coordinatorLogOf(partition, this.#options));
+      const log = coordinatorLogOf(partition, this.#options);
+      const coordinator = this.#definition.create(log, partition.group);
       routeMarkers(partition, (marker, done) => coordinator.runtime.writeMarker(marker, done));
       hosted = { coordinator, partition, isLoadScheduled: false, retryAtMs: 0 };
       this.#hosted.set(key, hosted);
@@ -85,6 +86,11 @@ export class CoordinatorHost<C extends Coordinator> {
       runtime.tick(nowMs);
       if (runtime.state === 'loading' && nowMs >= hosted.retryAtMs) this.#scheduleLoad(hosted);
     }
+  }
+
+  /** Stops the coordinators, and with them their timers and retries. */
+  close(): void {
+    for (const { runtime } of this.coordinators()) runtime.onNotLeader();
   }
 
   #scheduleLoad(hosted: Hosted<C>): void {

@@ -39,19 +39,20 @@ export function readVerifiedBytes(
   crc: Checksum,
 ): Uint8Array {
   const bytes = readBytes(range, readRange);
-  for (let at = 0; at < bytes.length; ) {
-    const rest = bytes.length - at;
-    const header = rest < BATCH_HEADER_BYTES ? null : readBatchHeader(bytes, at);
-    const isWhole = header !== null && isPlausible(header) && header.sizeBytes <= rest;
-    if (!isWhole || !hasValidCrc(bytes, at, header.sizeBytes, crc)) {
-      const hint = 'a peer repairs the replica';
-      throw new LograftError(
-        'CORRUPT',
-        `corrupt batch ${at} bytes after offset ${range.baseOffset}`,
-        hint,
-      );
-    }
+  const at = validBatchBytes(bytes, crc);
+  if (at === bytes.length) return bytes;
+  const message = `corrupt batch ${at} bytes after offset ${range.baseOffset}`;
+  throw new LograftError('CORRUPT', message, 'a peer repairs the replica');
+}
+
+/** The length of the leading batches that are whole and have a valid CRC. */
+export function validBatchBytes(bytes: Uint8Array, crc: Checksum): number {
+  let at = 0;
+  while (at + BATCH_HEADER_BYTES <= bytes.length) {
+    const header = readBatchHeader(bytes, at);
+    const isWhole = isPlausible(header) && at + header.sizeBytes <= bytes.length;
+    if (!isWhole || !hasValidCrc(bytes, at, header.sizeBytes, crc)) break;
     at += header.sizeBytes;
   }
-  return bytes;
+  return at;
 }

@@ -38,11 +38,14 @@ import type {
   DescribedConsumerGroup,
 } from '../groups/consumer/consumer-types.js';
 import type {
+  FetchOutcome,
+  FetchRequest,
   LocalPartition,
   PartitionAccess,
   PartitionError,
   TransactionMarker,
 } from '../partition/access.js';
+import type { LeaderRpc } from '../partition/routing/leader-rpc.js';
 import type { RecordAtQuery, BatchSearch } from './record-at.js';
 import type { TurnBatches } from '../partition/turn-batches.js';
 import type { ShardCounters } from '../observability/shard-counters.js';
@@ -130,6 +133,10 @@ export type Backend = {
   /** On a shard, this node's replica. On the main thread, the leader on any node. */
   partition(key: PartitionKey): PartitionAccess;
   leader(key: PartitionKey): PartitionAccess;
+  /** Reads this node's replica into memory. */
+  fetchLocal(key: PartitionKey, request: FetchRequest, done: (outcome: FetchOutcome) => void): void;
+  readonly rpc: LeaderRpc;
+  afterMetadataChange(msMax: number, then: () => void): void;
   control(operation: ControlOp, timeoutMs: number): Promise<unknown>;
   status(listener: string): Promise<string>;
 };
@@ -140,7 +147,6 @@ export type ShardBackend = Omit<Backend, 'partition'> & {
   isOnThisShard(key: PartitionKey): boolean;
   wasTopicDeleted(name: string): boolean;
   isLost(nodeId: NodeId): boolean;
-  afterMetadataChange(msMax: number, then: () => void): void;
   transferLeadership(key: PartitionKey, to: NodeId, done: (isTransferring: boolean) => void): void;
   recordAt(query: RecordAtQuery, done: (found: BatchSearch | null) => void): void;
   readonly callGroup: CallGroup;

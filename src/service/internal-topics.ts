@@ -2,7 +2,12 @@
  * Brokers create internal topics on first use. Unlike in Kafka, clients may not: groups hash to the
  * partitions of `__consumer_offsets`, so a badly chosen layout would be permanent.
  */
-import { isInternalTopic, OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../base/partition-key.js';
+import {
+  DELIVERY_TOPIC,
+  isInternalTopic,
+  OFFSETS_TOPIC,
+  TRANSACTIONS_TOPIC,
+} from '../base/partition-key.js';
 import type { ClusterImage } from '../control/image/image.js';
 import type { Refusal } from '../control/operations.js';
 import { LograftError } from '../base/errors.js';
@@ -20,8 +25,13 @@ export function refuseInternalTopic(image: ClusterImage, name: string): Refusal 
 
 const CREATE_MS_MAX = 5_000;
 
-/** Kafka's size for both topics. The log before a snapshot is deleted in whole segments. */
+/** Kafka's size for internal topics. The log before a snapshot is deleted in whole segments. */
 const SEGMENT_BYTES = '104857600';
+
+const DELIVERY_PARTITIONS_MIN = 6;
+const DELIVERY_PARTITIONS_MAX = 48;
+/** A change to a subscription is one batch, however many messages it touches. */
+const DELIVERY_BATCH_BYTES_MAX = 64 << 20;
 
 type Layout = { partitions: number; replicationFactor: number; batchBytesMax: number };
 
@@ -43,7 +53,17 @@ export async function ensureTransactionsTopic(context: Backend): Promise<void> {
   });
 }
 
-async function ensureTopic(context: Backend, name: string, layout: Layout): Promise<void> {
+/** One partition per shard of the cluster. A subscription must exist, which gates the topic. */
+export function ensureDeliveryTopic(context: Backend): Promise<void> {
+  const shards = [...context.image().brokers.values()].reduce((sum, node) => sum + node.shards, 0);
+  return ensureTopic(context, DELIVERY_TOPIC, {
+    partitions: Math.min(Math.max(shards, DELIVERY_PARTITIONS_MIN), DELIVERY_PARTITIONS_MAX),
+    replicationFactor: context.settings.offsetsReplicationFactor,
+    batchBytesMax: DELIVERY_BATCH_BYTES_MAX,
+  });
+}
+
+export async function ensureTopic(context: Backend, name: string, layout: Layout): Promise<void> {
   if (context.image().topics.has(name)) return;
   const { partitions, replicationFactor, batchBytesMax } = layout;
   // Coordinators need these settings, regardless of the broker's topic defaults.

@@ -87,11 +87,6 @@ export class TransactionHost extends CoordinatorHost<Coordinator> {
     return stats;
   }
 
-  /** Stops the coordinators, and with them the retries of their markers. */
-  close(): void {
-    for (const { runtime } of this.coordinators()) runtime.onNotLeader();
-  }
-
   *#transactions(): Generator<[string, Transaction]> {
     for (const { runtime } of this.coordinators()) {
       if (runtime.state === 'active') yield* runtime.machine?.byId ?? [];

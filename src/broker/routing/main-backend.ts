@@ -19,6 +19,7 @@ import { type MainForwarding, startMainForwarding } from './main-forwarding.js';
 import { requestFromController } from '../metadata/controller-requests.js';
 import { serviceSettings } from '../shard/shard-backend.js';
 import { Metrics } from '../metrics/metrics.js';
+import type { MetadataWaiters } from '../shard/metadata-waiters.js';
 import type { ShardPool } from '../shard/shard-pool.js';
 import type { MainBackend } from '../../service/backend.js';
 import { Authorizer } from '../../service/access/authorizer.js';
@@ -40,6 +41,7 @@ export type MainBackendOptions = {
   readonly counters: ShardCounters;
   readonly quotaUsage: SharedArrayBuffer;
   readonly loop: LoopMeter;
+  readonly waiters: MetadataWaiters;
   readonly users: NodeUsers;
   /** Null while the node does not know its cluster. */
   readonly control: () => ControlPlane | null;
@@ -88,7 +90,7 @@ function serveRecordSearch(link: ThreadLink, backend: MainBackend): void {
 function createBackend(
   options: MainBackendOptions,
   { image, leaders }: ClusterView,
-  { leader, forwarding, groups }: MainForwarding,
+  { leader, router, rpc, forwarding, groups }: MainForwarding,
 ): MainBackend {
   const { config, clock, control, status, unready, counters, loop, connections, shards } = options;
   const { nodeId } = config;
@@ -129,6 +131,9 @@ function createBackend(
     control: (operation, timeoutMs) =>
       requestFromController(control(), clock, { operation, timeoutMs }),
     status,
+    rpc,
+    fetchLocal: (key, request, done) => router.access(key).fetch(request, done),
+    afterMetadataChange: (msMax, then) => options.waiters.next(msMax, then),
     partition: leader,
     leader,
     unready,

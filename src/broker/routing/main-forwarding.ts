@@ -35,6 +35,8 @@ export type MainForwardingOptions = Pick<MainLinkForwardingOptions, 'incarnation
 export type MainForwarding = {
   /** The partition at its leader. */
   readonly leader: (key: PartitionKey) => PartitionAccess;
+  readonly router: PartitionRouter;
+  readonly rpc: LeaderRpc;
   readonly groups: ClusterGroups;
   readonly forwarding: MainLinkForwarding;
 };
@@ -75,5 +77,5 @@ export function startMainForwarding(options: MainForwardingOptions): MainForward
     leaderOf(key) === nodeId
       ? router.access(key)
       : new ForwardedPartition(key, (call, done) => rpc.call(PARTITION_METHOD, call, done));
-  return { leader, groups, forwarding };
+  return { leader, router, rpc, groups, forwarding };
 }

@@ -1,6 +1,6 @@
 /**
  * Lets requests wait, with a timeout, for a change of cluster metadata. All changes of one event
- * loop iteration cause a single wake-up. Shard thread.
+ * loop iteration cause a single wake-up. Any thread.
  */
 import type { TimerClock } from '../../base/clock.js';
 

@@ -59,6 +59,8 @@ export function shardBackend(options: ShardBackendOptions): ShardBackend {
     afterMetadataChange: (msMax, then) => waiters.next(msMax, then),
     controllerId: () => view.controllerId,
     leader: (key) => options.forwarding.leader(key),
+    fetchLocal: (key, request, done) => options.forwarding.fetchLocal(key, request, done),
+    rpc: options.forwarding.rpc,
     partition: (group) => router.access(group),
     transferLeadership: (group, to, done) => options.forwarding.leader(group).handOver(to, done),
     recordAt: (query, done) => {

@@ -3,7 +3,7 @@ import type { TimerClock } from '../../base/clock.js';
 import type { PartitionKey } from '../../base/partition-key.js';
 import type { NodeId } from '../../base/units.js';
 import { recordChecksum } from '../../native/checksum.js';
-import type { PartitionAccess } from '../../partition/access.js';
+import type { FetchOutcome, FetchRequest, PartitionAccess } from '../../partition/access.js';
 import type { ReadRange } from '../../partition/range-bytes.js';
 import {
   ForwardedPartition,
@@ -45,14 +45,14 @@ export class ShardForwarding {
 
   constructor(options: ShardForwardingOptions) {
     this.#options = options;
-    const { main, shards, router, readRange } = options;
+    const { main, shards, router } = options;
     this.#producer = this.#makeProducer();
     this.rpc = new LeaderRpc({ shards, owner: { main, routeTo: (key) => this.#routeTo(key) } });
     this.rpc.register(PARTITION_METHOD, {
       serve: (key, request, respond) => {
         const partition = router.access(key);
         if (request.kind !== 'fetch') return servePartition(partition, request, respond);
-        partition.fetch(request.request, (outcome) => respond(loadFetchData(outcome, readRange)));
+        this.fetchLocal(key, request.request, respond);
         return NOTHING_TO_CANCEL;
       },
       send: (call, done) => {
@@ -68,6 +68,12 @@ export class ShardForwarding {
   /** The partition at its leader. Reads make one attempt, and writes retry until they time out. */
   leader(key: PartitionKey): PartitionAccess {
     return new ForwardedPartition(key, (call, done) => this.rpc.call(PARTITION_METHOD, call, done));
+  }
+
+  /** Reads this node's replica into memory. */
+  fetchLocal(key: PartitionKey, request: FetchRequest, done: (read: FetchOutcome) => void): void {
+    const { router, readRange } = this.#options;
+    router.access(key).fetch(request, (outcome) => done(loadFetchData(outcome, readRange)));
   }
 
   onTopicsDeleted(): void {

@@ -1,4 +1,5 @@
 /** Kafka's rules for topic names. Pure. */
+import { isInternalTopic } from '../../base/partition-key.js';
 import type { Refusal } from '../operations.js';
 
 const NAME_LENGTH_MAX = 249;
@@ -38,7 +39,7 @@ function problemOf(name: string): string | null {
       `${NAME_LENGTH_MAX}`
     );
   }
-  if (!LEGAL.test(name)) {
+  if (!LEGAL.test(name) && !isInternalTopic(name)) {
     return (
       `Topic name is invalid: '${name}' contains one or more characters other than ASCII ` +
       "alphanumerics, '.', '_' and '-'"

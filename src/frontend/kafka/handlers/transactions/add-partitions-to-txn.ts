@@ -1,5 +1,5 @@
 /** AddPartitionsToTxn: adds all of the partitions, or none if any is invalid. */
-import { TRANSACTIONS_TOPIC } from '../../../../base/partition-key.js';
+import { acceptsTransactions } from '../../../../base/partition-key.js';
 import type { TopicImage } from '../../../../control/image/image.js';
 import type { ErrorName } from '../../../../protocol/kafka/errors.js';
 import { distinctPartitions } from '../../../../service/gather.js';
@@ -38,7 +38,7 @@ export const addPartitionsToTxn: Handler<typeof addPartitionsToTxnApi> = (
   );
   const refusal = (name: string, index: number): ErrorName | null => {
     if (denied.has(name)) return 'TOPIC_AUTHORIZATION_FAILED';
-    if (name === TRANSACTIONS_TOPIC) return 'INVALID_TOPIC_EXCEPTION';
+    if (!acceptsTransactions(name)) return 'INVALID_TOPIC_EXCEPTION';
     return topics.get(name)?.partitions[index] === undefined ? 'UNKNOWN_TOPIC_OR_PARTITION' : null;
   };
   if (requested.some(({ name, partitions }) => partitions.some((i) => refusal(name, i) !== null))) {

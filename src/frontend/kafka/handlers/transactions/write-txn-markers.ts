@@ -2,7 +2,7 @@
  * WriteTxnMarkers: an administrator aborts a hanging transaction (KIP-664). Coordinators do not use
  * this API, so a commit marker could only break atomicity, and is refused.
  */
-import { TRANSACTIONS_TOPIC } from '../../../../base/partition-key.js';
+import { acceptsTransactions } from '../../../../base/partition-key.js';
 import type { Decoded, Encodable } from '../../../../protocol/kafka/schema.js';
 import { gather, gatherPartitions } from '../../../../service/gather.js';
 import type { ShardService } from '../../../../service/service.js';
@@ -50,7 +50,7 @@ function abort(
   const topic = context.image().topics.get(name);
   if (topic?.partitions[partition] === undefined) return done(codeOf(unknownPartition(context)));
   if (!hasTransactions(context.image())) return done(kafkaCode('UNSUPPORTED_VERSION'));
-  if (name === TRANSACTIONS_TOPIC) return done(kafkaCode('INVALID_TOPIC_EXCEPTION'));
+  if (!acceptsTransactions(name)) return done(kafkaCode('INVALID_TOPIC_EXCEPTION'));
   if (marker.transactionResult || producerId < 0 || producerEpoch < 0) {
     return done(kafkaCode('INVALID_REQUEST'));
   }
