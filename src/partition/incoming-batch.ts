@@ -216,6 +216,15 @@ export function appendRulesOf(configs: Readonly<Record<string, string>>): Append
   };
 }
 
+export function withoutBounds(rules: AppendRules): AppendRules {
+  return {
+    ...rules,
+    batchBytesMax: BATCH_BYTES_MAX,
+    timestampBeforeMsMax: Infinity,
+    timestampAfterMsMax: Infinity,
+  };
+}
+
 export function minInSyncOf(configs: Readonly<Record<string, string>>): number {
   return numberOf(configs, 'min.insync.replicas');
 }

@@ -46,6 +46,7 @@ import {
   type IncomingBatch,
   isRejection,
   type Rejection,
+  withoutBounds,
 } from './incoming-batch.js';
 import { LogStart } from './log-start.js';
 import type { PartitionMeter } from './partition-meter.js';
@@ -185,10 +186,10 @@ export class Partition implements LocalPartition {
     options: ProduceOptions,
     done: Done,
   ): void {
-    const refusal = this.#refusal(options);
+    const refusal = this.refusalOf(options);
     if (refusal !== null) return done(refusal);
     // max.message.bytes applies to the batch as it will be stored.
-    const bytesMax = targetCodec === null ? this.#rules.batchBytesMax : batch.length;
+    const bytesMax = targetCodec === null ? this.#rulesFor(options).batchBytesMax : batch.length;
     const malformed = checkFormat(batch, 0, batch.length, bytesMax);
     if (malformed !== null) return done(produceFailure(malformed.error, malformed.message));
     this.#codecQueue.add(
@@ -210,7 +211,7 @@ export class Partition implements LocalPartition {
     options: ProduceOptions,
     done: Done,
   ): void {
-    const refusal = this.#refusal(options);
+    const refusal = this.refusalOf(options);
     if (refusal !== null) {
       done(refusal);
       return;
@@ -218,7 +219,7 @@ export class Partition implements LocalPartition {
     const nowMs = this.#clock.wallMs();
     const batch =
       checkReplicable(length, this.#hasLargeBatches) ??
-      checkIncoming(bytes, start, length, this.#rules, nowMs, summary);
+      checkIncoming(bytes, start, length, this.#rulesFor(options), nowMs, summary);
     if (isRejection(batch)) {
       done(produceFailure(batch.error, batch.message));
       return;
@@ -233,6 +234,11 @@ export class Partition implements LocalPartition {
     } else if (this.#mayAppend(this.producers.check(batch), batch, options, done)) {
       this.#append(bytes, start, length, batch, options, done);
     }
+  }
+
+  /** The broker writes to a user's topic only to move messages, which it has checked beforehand. */
+  #rulesFor({ isInternal }: ProduceOptions): AppendRules {
+    return isInternal === true && !this.isInternal ? withoutBounds(this.#rules) : this.#rules;
   }
 
   /** Responds to a duplicate or a refused batch, and then returns false. */
@@ -264,7 +270,7 @@ export class Partition implements LocalPartition {
   }
 
   /** Why an append is impossible now, or null. These errors are definite. */
-  #refusal(options: ProduceOptions): ProduceOutcome | null {
+  refusalOf(options: ProduceOptions): ProduceOutcome | null {
     const { replica } = this;
     if (this.#failure !== null) return produceFailure('STORAGE_FAILED', this.#failure);
     if (replica.role !== 'leader') return produceFailure('NOT_LEADER', null);
@@ -391,7 +397,7 @@ export class Partition implements LocalPartition {
 
   get #transactionalWrites(): TransactionalWrites {
     this.#writes ??= new TransactionalWrites(this, this.#verification, {
-      refusal: this.#refusal.bind(this),
+      refusal: this.refusalOf.bind(this),
       mayAppend: this.#mayAppend.bind(this),
       append: (bytes, batch, options, done) =>
         this.#append(bytes, 0, bytes.length, batch, options, done),

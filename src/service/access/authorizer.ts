@@ -65,12 +65,16 @@ export class Authorizer {
     return this.#options.image().topicsById.get(topicId)?.name;
   }
 
-  /** Tests whether a principal that has no session on this thread may describe a topic. */
-  topicFilter(principal: string, host: string): (topic: string) => boolean {
+  /** Tests whether a principal that has no session on this thread has a permission on a topic. */
+  topicFilter(
+    principal: string,
+    host: string,
+    operation: AclOperation = 'DESCRIBE',
+  ): (topic: string) => boolean {
     if (this.isUnrestricted(principal)) return () => true;
     const subject = { principal, host: canonicalHost(host) };
-    const describe = operationBit('DESCRIBE');
-    return (topic) => ((this.index()?.operations(subject, 'TOPIC', topic) ?? 0) & describe) !== 0;
+    const bit = operationBit(operation);
+    return (topic) => ((this.index()?.operations(subject, 'TOPIC', topic) ?? 0) & bit) !== 0;
   }
 
   /** Calls `onChange` within {@link WATCH_INTERVAL_MS} of every ACL change, until canceled. */

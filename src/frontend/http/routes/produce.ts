@@ -13,7 +13,7 @@ import {
   type ProduceResult,
 } from '../handlers/produce/produce.js';
 import type { RecordDraft } from '../handlers/produce/record-input.js';
-import { topicRules } from '../handlers/produce/topic-rules.js';
+import { topicRules } from '../../../service/topic-rules.js';
 import { topicNamed } from '../handlers/topics.js';
 import { JSON_TYPE, NDJSON_TYPE } from '../body/body.js';
 import { batchesOf, parseBodyNatively } from '../fast-path/native-body.js';

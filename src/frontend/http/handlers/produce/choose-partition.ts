@@ -4,7 +4,7 @@ import type { TopicId } from '../../../../base/units.js';
 import type { TopicImage } from '../../../../control/image/image.js';
 import type { Acks } from '../../../../partition/access.js';
 import { partitionOfKey } from '../../../../records/partitioner.js';
-import { type TopicRules, topicRules } from './topic-rules.js';
+import { type TopicRules, topicRules } from '../../../../service/topic-rules.js';
 import type { RecordDone } from '../../../../partition/turn-batches.js';
 import type { ShardService } from '../../../../service/service.js';
 

@@ -14,7 +14,7 @@ import { retryOnLeaderChange } from '../../../../service/leader-retry.js';
 import { badRequest, partitionProblem, Problem } from '../problem.js';
 import type { RecordDraft } from './record-input.js';
 import { splitBatches } from './split-batches.js';
-import { topicRules } from './topic-rules.js';
+import { topicRules } from '../../../../service/topic-rules.js';
 import { partitionOf, writable } from '../topics.js';
 import { recordChecksum } from '../../../../native/checksum.js';
 

@@ -1,8 +1,8 @@
-/** The effective topic configs that decide how HTTP writes are batched, cached per topic. */
-import { assert } from '../../../../base/assert.js';
-import { hasCleanupPolicy } from '../../../../base/cleanup-policy.js';
-import type { ClusterImage, TopicImage } from '../../../../control/image/image.js';
-import type { Service } from '../../../../service/service.js';
+/** The effective topic configs that decide how writes are batched, cached per topic. */
+import { assert } from '../base/assert.js';
+import { hasCleanupPolicy } from '../base/cleanup-policy.js';
+import type { ClusterImage, TopicImage } from '../control/image/image.js';
+import type { Backend } from './backend.js';
 
 export type TopicRules = {
   /** max.message.bytes */
@@ -17,7 +17,10 @@ export type TopicRules = {
 /** An entry holds while the broker configs that it was derived from are current. */
 const cache = new WeakMap<TopicImage, TopicRules & Pick<ClusterImage, 'brokerConfigs'>>();
 
-export function topicRules(service: Service, topic: TopicImage): TopicRules {
+export function topicRules(
+  service: Pick<Backend, 'image' | 'configs'>,
+  topic: TopicImage,
+): TopicRules {
   const { brokerConfigs } = service.image();
   const cached = cache.get(topic);
   if (cached?.brokerConfigs === brokerConfigs) return cached;

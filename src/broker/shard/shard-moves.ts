@@ -1,0 +1,83 @@
+/** Wires a shard's Movers to the metadata and to partition leaders on any node. Shard thread. */
+import { concurrencyLimit } from '../../base/concurrency-limit.js';
+import type { PartitionKey } from '../../base/partition-key.js';
+import { LogMover } from '../../delivery/moves/log-mover.js';
+import type {
+  MoveEnvironment,
+  MoveTopic,
+  ReadMessages,
+} from '../../delivery/moves/move-environment.js';
+import {
+  APPEND_TIMEOUT_MS,
+  MOVE_METHOD,
+  NO_LEADER,
+  serveMove,
+} from '../../delivery/moves/move-target.js';
+import type { Mover, Requester } from '../../delivery/moves/mover-port.js';
+import { TOPIC_ROUTING } from '../../delivery/moves/routing.js';
+import { isTopicDeleted } from '../../groups/offsets/topic-identity.js';
+import { recordChecksum } from '../../native/checksum.js';
+import type { Logger } from '../../observability/logger.js';
+import { rateLimitedWarning } from '../../observability/rate-limited-warning.js';
+import type { Partition } from '../../partition/partition.js';
+import type { LeaderRpc } from '../../partition/routing/leader-rpc.js';
+import type { ShardBackend } from '../../service/backend.js';
+import { topicRules } from '../../service/topic-rules.js';
+
+/** Each step holds about a mebibyte of messages. */
+const STEPS_MAX = 32;
+const CALL_TIMEOUT_MS = APPEND_TIMEOUT_MS + 1_000;
+
+export type ShardMovesOptions = {
+  readonly backend: ShardBackend;
+  readonly rpc: LeaderRpc;
+  readonly logger: Logger;
+  readonly find: (key: PartitionKey) => Partition | undefined;
+};
+
+export class ShardMoves {
+  readonly #backend: ShardBackend;
+  readonly #environment: Omit<MoveEnvironment, 'read'>;
+
+  constructor({ backend, rpc, logger, find }: ShardMovesOptions) {
+    this.#backend = backend;
+    rpc.register(MOVE_METHOD, {
+      serve: (key, { batch }, respond): undefined => {
+        serveMove(find(key), batch, respond);
+      },
+    });
+    this.#environment = {
+      clock: backend.clock,
+      crc: recordChecksum,
+      routing: TOPIC_ROUTING,
+      warn: rateLimitedWarning(logger, backend.clock, 'messages cannot be moved'),
+      limit: concurrencyLimit(STEPS_MAX),
+      topicName: (topicId) => backend.image().topicsById.get(topicId)?.name,
+      topic: (name) => this.#topic(name),
+      isDeleted: (target) => isTopicDeleted(backend.image(), target.topic, target),
+      mayWrite: this.mayWrite,
+      allocateProducerId: () => backend.nextProducerId().catch(() => null),
+      send: ({ topicId, partition }, batch) =>
+        new Promise((resolve) => {
+          const key = { topicId, partition };
+          rpc.call(MOVE_METHOD, { key, request: { batch }, timeoutMs: CALL_TIMEOUT_MS }, (result) =>
+            resolve(result.error === null ? result.response : NO_LEADER),
+          );
+        }),
+    };
+  }
+
+  readonly createMover = (read: ReadMessages): Mover =>
+    new LogMover({ ...this.#environment, read });
+
+  readonly mayWrite = ({ principal, host }: Requester, topic: string): boolean =>
+    this.#backend.authorizer.topicFilter(principal, host, 'WRITE')(topic);
+
+  #topic(name: string): MoveTopic | undefined {
+    const topic = this.#backend.image().topics.get(name);
+    if (topic === undefined || topic.isInternal) return undefined;
+    const { topicId, createdAt, partitions } = topic;
+    const rules = topicRules(this.#backend, topic);
+    return { ...rules, topicId, createdAt, partitionCount: partitions.length };
+  }
+}

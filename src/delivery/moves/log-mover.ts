@@ -1,0 +1,140 @@
+/**
+ * Plans and executes the moves of one state machine instance. A producer id belongs to one plan at a
+ * time, and passes to the next with a higher epoch, which fences a deposed leader. Shard thread.
+ */
+import type { CancelTimer } from '../../base/clock.js';
+import type { PartitionKey } from '../../base/partition-key.js';
+import type { Offset } from '../../base/units.js';
+import { describeReadError, Execution } from './execution.js';
+import type { MoveEnvironment } from './move-environment.js';
+import {
+  MOVE_MESSAGES_MAX,
+  type MoveItem,
+  type MovePlan,
+  type MoveResult,
+  type Mover,
+  type PlannedMove,
+} from './mover-port.js';
+import { decodePlan, encodePlan, type NamedPartition, type PlanProducer } from './plan.js';
+import { PlanBuilder, refusalFor } from './plan-builder.js';
+
+const PLAN_BYTES_MAX = 1024 * 1024;
+const PRODUCER_EPOCH_MAX = 0x7fff;
+const RETRY_MS_MIN = 50;
+const RETRY_MS_MAX = 2_000;
+
+export class LogMover implements Mover {
+  readonly #environment: MoveEnvironment;
+  readonly #idleProducers: PlanProducer[] = [];
+  #planCount = 0;
+
+  constructor(environment: MoveEnvironment) {
+    this.#environment = environment;
+  }
+
+  plan(
+    source: PartitionKey,
+    items: readonly MoveItem[],
+    done: (planned: PlannedMove) => void,
+  ): () => void {
+    const taken = items.slice(0, MOVE_MESSAGES_MAX);
+    return this.#run(() => this.#plan(source, taken), done);
+  }
+
+  execute(bytes: MovePlan, done: (result: MoveResult) => void): () => void {
+    const { clock, warn } = this.#environment;
+    const plan = decodePlan(bytes);
+    const { producerId, producerEpoch } = plan;
+    const execution = new Execution(this.#environment, plan);
+    let retryMs = RETRY_MS_MIN;
+    let cancel: CancelTimer;
+    const attempt = (): void => {
+      cancel = this.#run(() => execution.attempt(), finish);
+    };
+    const finish = (result: MoveResult | string): void => {
+      if (typeof result === 'string') {
+        if (retryMs === RETRY_MS_MAX) warn({ topic: plan.source.topic, reason: result });
+        cancel = clock.wake(retryMs, attempt);
+        retryMs = Math.min(2 * retryMs, RETRY_MS_MAX);
+        return;
+      }
+      if (!execution.isFenced && producerEpoch < PRODUCER_EPOCH_MAX) {
+        this.#idleProducers.push({ producerId, producerEpoch: producerEpoch + 1 });
+      }
+      done(result);
+    };
+    attempt();
+    return () => cancel();
+  }
+
+  #run<T>(step: () => Promise<T>, done: (result: T) => void): () => void {
+    let isCancelled = false;
+    void this.#environment.limit(async () => {
+      if (isCancelled) return;
+      const result = await step();
+      if (!isCancelled) done(result);
+    });
+    return () => {
+      isCancelled = true;
+    };
+  }
+
+  async #plan({ topicId, partition }: PartitionKey, items: MoveItem[]): Promise<PlannedMove> {
+    const environment = this.#environment;
+    const topic = environment.topicName(topicId) ?? topicId;
+    const source = { topic, topicId, partition };
+    const builder = new PlanBuilder(environment, partition + this.#planCount++);
+    const gone = await this.#addMessages(builder, source, items);
+    await Promise.all(
+      builder.batches.map(async (batch) => {
+        const response = await environment.send(batch, null);
+        if (response.kind !== 'failed') return;
+        builder.refuse(batch.offsets, refusalFor(batch.topic, response.reason));
+      }),
+    );
+    const producer = builder.items.length === 0 ? null : await this.#takeProducer();
+    if (producer === null)
+      builder.refuse(offsetsOf(builder.items), 'the controller is unavailable');
+    const refused = Array.from(builder.refusals, ([offset, reason]) => ({ offset, reason }));
+    if (refused.length > 0) environment.warn({ topic, partition, ...refused[0] });
+    const { items: planned, batches } = builder;
+    const plan = producer && encodePlan({ ...producer, source, items: planned, batches });
+    return { plan, offsets: offsetsOf(planned), gone, refused };
+  }
+
+  /** Returns the offsets that the source no longer has. */
+  async #addMessages(
+    builder: PlanBuilder,
+    source: NamedPartition,
+    items: readonly MoveItem[],
+  ): Promise<Offset[]> {
+    const { topic, topicId, partition } = source;
+    const records = await this.#environment
+      .read({ topicId, partition }, offsetsOf(items), PLAN_BYTES_MAX)
+      .catch(describeReadError);
+    if (typeof records === 'string') {
+      // One unreadable message must not hold up the others.
+      if (items.length > 1) return this.#addMessages(builder, source, items.slice(0, 1));
+      builder.refuse(offsetsOf(items), records);
+      return [];
+    }
+    const gone: Offset[] = [];
+    for (const [i, record] of records.entries()) {
+      const { offset, cause } = items[i] as MoveItem;
+      if (record === null) gone.push(offset);
+      else if (!builder.add({ topic, partition, record, cause })) break;
+    }
+    return gone;
+  }
+
+  async #takeProducer(): Promise<PlanProducer | null> {
+    const idle = this.#idleProducers.pop();
+    if (idle !== undefined) return idle;
+    const producerId = await this.#environment.allocateProducerId();
+    return producerId === null ? null : { producerId, producerEpoch: 0 };
+  }
+}
+
+function offsetsOf(items: readonly MoveItem[]): Offset[] {
+  return items.map(({ offset }) => offset);
+}

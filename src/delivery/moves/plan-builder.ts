@@ -1,0 +1,119 @@
+/** Assigns messages to the batches of one plan. A message goes to all its targets or to none. */
+import { BATCH_BYTES_MAX } from '../../base/limits.js';
+import { formatPartitionKey } from '../../base/partition-key.js';
+import { printable } from '../../base/printable.js';
+import type { Offset } from '../../base/units.js';
+import { BATCH_HEADER_BYTES } from '../../records/batch.js';
+import { partitionOfKey } from '../../records/partitioner.js';
+import { measureRecord, recordBytes } from '../../records/record-writer.js';
+import type { MoveEnvironment } from './move-environment.js';
+import { MOVE_MESSAGES_MAX, type MoveItem } from './mover-port.js';
+import type { PlannedBatch } from './plan.js';
+import type { Destination, MovedMessage } from './routing.js';
+
+/** How far the headers of a move may take a message beyond max.message.bytes. */
+const HEADER_ALLOWANCE_BYTES = 16 * 1024;
+const SHOWN_NAME_LENGTH_MAX = 256;
+
+type Target = { readonly batch: PlannedBatch; bytesLeft: number };
+
+export class PlanBuilder {
+  readonly refusals = new Map<Offset, string>();
+  readonly #environment: MoveEnvironment;
+  readonly #rotation: number;
+  readonly #items: MoveItem[] = [];
+  readonly #targets = new Map<string, Target>();
+
+  /** `rotation` chooses the partition for messages without a key. */
+  constructor(environment: MoveEnvironment, rotation: number) {
+    this.#environment = environment;
+    this.#rotation = rotation;
+  }
+
+  get items(): MoveItem[] {
+    return this.#items.filter(({ offset }) => !this.refusals.has(offset));
+  }
+
+  get batches(): PlannedBatch[] {
+    return Array.from(this.#targets.values(), ({ batch }) => ({
+      ...batch,
+      offsets: batch.offsets.filter((offset) => !this.refusals.has(offset)),
+    })).filter(({ offsets }) => offsets.length > 0);
+  }
+
+  refuse(offsets: readonly Offset[], reason: string): void {
+    for (const offset of offsets) this.refusals.set(offset, reason);
+  }
+
+  /** Adds or refuses the message. Returns false if it has to wait for the next plan. */
+  add(message: MovedMessage): boolean {
+    const { key, value, offset } = message.record;
+    const headers = this.#environment.routing.rewrite(message);
+    const bytes = recordBytes(measureRecord({ key, value, headers }, MOVE_MESSAGES_MAX, -1));
+    const targets = this.#targetsOf(message, bytes);
+    if (typeof targets === 'string') {
+      this.refuse([offset], targets);
+      return true;
+    }
+    if (targets.some(({ batch, bytesLeft }) => batch.offsets.length > 0 && bytes > bytesLeft)) {
+      return false;
+    }
+    for (const target of targets) {
+      target.batch.offsets.push(offset);
+      target.bytesLeft -= bytes;
+    }
+    this.#items.push({ offset, cause: message.cause });
+    return true;
+  }
+
+  #targetsOf(message: MovedMessage, bytes: number): Target[] | string {
+    const destinations = this.#environment.routing.route(message);
+    if (typeof destinations === 'string') return destinations;
+    const targets = new Set<Target>();
+    for (const destination of destinations) {
+      const target = this.#resolve(destination, message, bytes);
+      if (typeof target === 'string') return refusalFor(destination.topic, target);
+      targets.add(target);
+    }
+    return [...targets];
+  }
+
+  #resolve(destination: Destination, message: MovedMessage, bytes: number): Target | string {
+    const { cause, record } = message;
+    const { topic } = destination;
+    // This comes first, so that a forged origin does not reveal which topics exist.
+    if (cause.kind === 'redrive' && !this.#environment.mayWrite(cause.requester, topic)) {
+      return 'this needs WRITE permission on it';
+    }
+    const found = this.#environment.topic(topic);
+    if (found === undefined) return 'it does not exist';
+    const { topicId, createdAt, partitionCount, batchBytesMax } = found;
+    if (found.isKeyRequired && record.key === null) return 'it is compacted and needs a key';
+    if (bytes > this.#messageBytesMax(message.topic, batchBytesMax)) {
+      return `the message has ${bytes} bytes, and max.message.bytes is ${batchBytesMax}`;
+    }
+    let { partition } = destination;
+    if (partition === null || partition >= partitionCount) {
+      partition = this.#rotation % partitionCount;
+      if (record.key !== null) partition = partitionOfKey(record.key, partitionCount);
+    }
+    const name = formatPartitionKey({ topicId, partition });
+    const target = this.#targets.get(name) ?? {
+      batch: { topic, topicId, partition, createdAt, offsets: [] },
+      bytesLeft: batchBytesMax - BATCH_HEADER_BYTES,
+    };
+    this.#targets.set(name, target);
+    return target;
+  }
+
+  /** A target takes whatever a source with no higher limit took, which may have been compressed. */
+  #messageBytesMax(source: string, targetBytesMax: number): number {
+    const sourceBytesMax = this.#environment.topic(source)?.batchBytesMax ?? Infinity;
+    const limit = targetBytesMax < sourceBytesMax ? targetBytesMax : Infinity;
+    return Math.min(limit + HEADER_ALLOWANCE_BYTES, BATCH_BYTES_MAX - BATCH_HEADER_BYTES);
+  }
+}
+
+export function refusalFor(topic: string, reason: string): string {
+  return `cannot move to topic ${printable(topic.slice(0, SHOWN_NAME_LENGTH_MAX))}: ${reason}`;
+}

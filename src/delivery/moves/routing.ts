@@ -1,0 +1,88 @@
+/** Where a moved message goes, and which headers it has there. Pure. */
+import type { RecordHeader } from '../../records/batch.js';
+import type { LogRecord } from '../../records/records.js';
+import { DELAY_HEADER, DELIVER_AT_HEADER, MOVED_HEADER, TTL_HEADER } from '../attributes.js';
+import {
+  DEAD_LETTER_PREFIX,
+  headersOf,
+  ORIGIN_PREFIX,
+  REDRIVES_HEADER,
+  readCount,
+  readOrigin,
+  readPath,
+} from './move-headers.js';
+import type { MoveCause } from './mover-port.js';
+
+/** A cycle is allowed this many moves, because a queue with a TTL is a common way to retry. */
+const CYCLE_MOVES_MAX = 16;
+/** Bounds the path header, and cycles of many topics. */
+const MOVES_MAX = 32;
+const REMOVED_HEADERS = new Set([DELIVER_AT_HEADER, DELAY_HEADER, TTL_HEADER, MOVED_HEADER]);
+
+export type MovedMessage = {
+  readonly topic: string;
+  readonly partition: number;
+  readonly record: LogRecord;
+  readonly cause: MoveCause;
+};
+
+/** If the partition is null or does not exist, the key decides. */
+export type Destination = { readonly topic: string; readonly partition: number | null };
+
+export type Routing = {
+  /** At least one destination, or why there is none. The plan stores the result. */
+  route(message: MovedMessage): readonly Destination[] | string;
+  /** Runs again whenever the plan is executed. */
+  rewrite(message: MovedMessage): readonly RecordHeader[];
+};
+
+export const TOPIC_ROUTING: Routing = { route, rewrite };
+
+function route({ record, cause }: MovedMessage): readonly Destination[] | string {
+  switch (cause.kind) {
+    case 'commit':
+      return [cause];
+    case 'redrive': {
+      const origin = readOrigin(record.headers);
+      const topic = cause.topic ?? origin?.topic;
+      if (topic === undefined) return 'the message has no origin, so the redrive must name a topic';
+      return [{ topic, partition: topic === origin?.topic ? origin.partition : null }];
+    }
+    case 'dead-letter': {
+      const path = readPath(record.headers);
+      const limit = path.includes(cause.topic) ? CYCLE_MOVES_MAX : MOVES_MAX;
+      if (path.length < limit) return [{ topic: cause.topic, partition: null }];
+      return `dead-letter cycle: the message has already been moved ${path.length} times`;
+    }
+  }
+}
+
+function rewrite({ topic, partition, record, cause }: MovedMessage): readonly RecordHeader[] {
+  const { headers, offset } = record;
+  if (cause.kind === 'commit') return headers;
+  const kept = headers.filter(({ key }) => !isReplaced(key));
+  kept.push({ key: MOVED_HEADER, value: Buffer.from(cause.kind) });
+  if (cause.kind === 'redrive') {
+    const redrives = (readCount(headers, REDRIVES_HEADER) ?? 0) + 1;
+    return [
+      ...kept.filter(({ key }) => key !== REDRIVES_HEADER),
+      ...headersOf(ORIGIN_PREFIX, readOrigin(headers) ?? { topic, partition, offset }),
+      ...headersOf('', { [REDRIVES_HEADER]: redrives }),
+    ];
+  }
+  const { reason, detail, attempts, subscription } = cause;
+  const path = [...readPath(headers), topic].join(',');
+  return [
+    ...kept,
+    ...headersOf(ORIGIN_PREFIX, { topic, partition, offset, subscription }),
+    ...headersOf(DEAD_LETTER_PREFIX, { reason, detail, attempts, path }),
+  ];
+}
+
+function isReplaced(name: string): boolean {
+  return (
+    REMOVED_HEADERS.has(name) ||
+    name.startsWith(DEAD_LETTER_PREFIX) ||
+    name.startsWith(ORIGIN_PREFIX)
+  );
+}
