@@ -1,5 +1,6 @@
 /** The broker and group configs that can be changed at run time. */
 import { SETTING_SHAPES } from './settings.js';
+import { INHERITED_CONFIGS, SHARE_SYNONYMS } from './subscription-configs.js';
 import { config, TOPIC_CONFIGS, type TopicConfigInfo } from './topic-config-registry.js';
 
 const PRODUCER_EXPIRATION = config(
@@ -24,4 +25,6 @@ export const GROUP_CONFIGS: readonly TopicConfigInfo[] = [
   config('consumer.session.timeout.ms', 'int', 'Time without a heartbeat that removes a member.', {
     brokerSetting: 'group.consumer.session.timeout.ms',
   }),
+  ...Object.values(SHARE_SYNONYMS),
+  ...INHERITED_CONFIGS,
 ];

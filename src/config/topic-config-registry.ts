@@ -21,6 +21,10 @@ export type TopicConfigInfo = {
   readonly choices: readonly string[] | null;
   /** Error message for a value outside `choices`. */
   readonly refusal: string | null;
+  /** The value may be written with a unit, such as `30s`, and is stored as a number. */
+  readonly unit?: 'ms' | 'bytes';
+  /** A further check, which returns the problem or null. */
+  readonly check?: (value: string) => string | null;
   readonly doc: string;
 };
 
@@ -201,6 +205,29 @@ export const TOPIC_CONFIGS: readonly TopicConfigInfo[] = [
     choices: ['false'],
     refusal: 'segments are never preallocated, only preallocate=false is supported',
   }),
+  config('queue.enable', 'boolean', 'Deletes messages once every subscription has settled them.', {
+    fixedDefault: 'false',
+    choices: ['true', 'false'],
+  }),
+  config(
+    'queue.max.bytes',
+    'long',
+    'A queue partition of this size refuses publishes; -1 is no limit.',
+    {
+      fixedDefault: '-1',
+      min: -1,
+    },
+  ),
+  config(
+    'queue.retention.ms',
+    'long',
+    'A queue keeps settled messages up to this age, for rewinding.',
+    {
+      // After a crash, a producer's retry is recognized only while its batch is in the log.
+      fixedDefault: '30000',
+      min: 0,
+    },
+  ),
   tiered('remote.log.copy.disable', 'boolean'),
   tiered('remote.log.delete.on.disable', 'boolean'),
   config('remote.storage.enable', 'boolean', "All segments stay on the brokers' disks.", {

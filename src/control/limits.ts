@@ -22,6 +22,11 @@ export const CONFIG_VALUE_LENGTH_MAX = 1_000;
 export const CONFIGURED_GROUPS_MAX = 10_000;
 export const CONFIGURED_GROUP_ID_LENGTH_MAX = 1_000;
 
+/** Subscriptions of the cluster, and the subscriptions of a topic times its partitions. */
+export const SUBSCRIPTIONS_MAX = 20_000;
+export const TOPIC_SUBSCRIPTION_PARTITIONS_MAX = 20_000;
+export const SUBSCRIPTION_NAME_LENGTH_MAX = 255;
+
 /** Users, ACL bindings, entities with quotas, and each name in them. They bound the image. */
 export const USERS_MAX = 10_000;
 export const ACLS_MAX = 20_000;

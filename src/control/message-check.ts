@@ -58,6 +58,24 @@ const op = oneOf({
     isValidateOnly: isFlag,
   }),
   alterDynamicConfigs: shape({ resources: listOf(configResource), isValidateOnly: isFlag }),
+  createSubscription: shape({
+    topic: isText,
+    name: isText,
+    newTopic: orNull(
+      shape({ partitions: isInteger, replicationFactor: isInteger, configs: mapOf(isText) }),
+    ),
+    topicId: orNull(isText),
+    startOffsets: listOf(isCount),
+    configs: mapOf(isText),
+    isShareGroup: isFlag,
+  }),
+  alterSubscription: shape({
+    topic: isText,
+    name: isText,
+    changes: listOf(configChange),
+    topicChanges: listOf(configChange),
+  }),
+  deleteSubscription: shape({ topic: isText, name: isText }),
   registerBroker: shape({
     nodeId: isCount,
     directoryId: isText,

@@ -3,6 +3,7 @@
  * Error names are Kafka's. An absent `message` is null, since clients compare it.
  */
 import type { VoterId } from '../base/partition-key.js';
+import { printable } from '../base/printable.js';
 import type { DirectoryId, LeaderEpoch, NodeId, Offset, TopicId, WallMs } from '../base/units.js';
 import type { AclBinding } from '../security/acl/acl-binding.js';
 import { type AdvertisedListener, type Endpoint } from './image/records.js';
@@ -40,6 +41,15 @@ export const SUCCESS: Outcome = { error: null, message: null };
 
 export function invalidRequest(message: string | null): Refusal {
   return { error: 'INVALID_REQUEST', message };
+}
+
+export function invalidConfig(message: string | null): Refusal {
+  return { error: 'INVALID_CONFIG', message };
+}
+
+export function unknownSubscription({ topic, name }: SubscriptionName): Refusal {
+  const message = `Topic '${topic}' has no subscription '${printable(name)}'.`;
+  return { error: 'RESOURCE_NOT_FOUND', message };
 }
 
 export type NewTopic = {
@@ -85,6 +95,19 @@ export type ConfigChange = {
   readonly value: string | null;
 };
 
+/** Null deletes a config. */
+export function changesOf(configs: Readonly<Record<string, string | null>>): ConfigChange[] {
+  return Object.entries(configs).map(([name, value]) => {
+    return { name, operation: value === null ? 'delete' : 'set', value };
+  });
+}
+
+/** The dead-letter topic that the changes set, if any. */
+export function deadLetterTopicIn(changes: readonly ConfigChange[]): string | null {
+  const change = changes.find(({ name }) => name === 'dead.letter.topic');
+  return (change?.operation === 'set' && change.value?.trim()) || null;
+}
+
 export type AlterConfigsOp = {
   readonly kind: 'alterConfigs';
   readonly topics: readonly {
@@ -106,6 +129,34 @@ export type AlterDynamicConfigsOp = {
   }[];
   readonly isValidateOnly: boolean;
 };
+
+type SubscriptionName = { readonly topic: string; readonly name: string };
+
+export type CreateSubscriptionOp = SubscriptionName & {
+  readonly kind: 'createSubscription';
+  /** Creates the topic too, as a queue. */
+  readonly newTopic: Omit<NewTopic, 'name' | 'assignments'> | null;
+  /** The topic that `startOffsets` were read from, in case its name has been reused since. */
+  readonly topicId: TopicId | null;
+  readonly startOffsets: readonly Offset[];
+  readonly configs: Readonly<Record<string, string>>;
+  readonly isShareGroup: boolean;
+};
+
+export type AlterSubscriptionOp = SubscriptionName & {
+  readonly kind: 'alterSubscription';
+  readonly changes: readonly ConfigChange[];
+  readonly topicChanges: readonly ConfigChange[];
+};
+
+export type SubscriptionOp =
+  | CreateSubscriptionOp
+  | AlterSubscriptionOp
+  | (SubscriptionName & { readonly kind: 'deleteSubscription' });
+
+export function isSubscriptionOp(op: ControlOp): op is SubscriptionOp {
+  return ['createSubscription', 'alterSubscription', 'deleteSubscription'].includes(op.kind);
+}
 
 export type RegisterBrokerOp = {
   readonly kind: 'registerBroker';
@@ -165,6 +216,7 @@ export type DecidedOp =
   | MovePartitionsOp
   | ReplaceNodeOp
   | UnregisterBrokerOp
+  | SubscriptionOp
   | SecurityOp;
 
 export type CreatedTopic = Outcome & {
@@ -212,6 +264,9 @@ export type ControlResults = {
   createPartitions: readonly NamedOutcome[];
   alterConfigs: readonly NamedOutcome[];
   alterDynamicConfigs: readonly Outcome[];
+  createSubscription: Outcome;
+  alterSubscription: Outcome;
+  deleteSubscription: Outcome;
   /** `isStranger` (a wire key): not admitted, because the node id belongs to another directory. */
   registerBroker: Outcome & { readonly isStranger: boolean };
   allocateProducerIds: Outcome & { readonly firstProducerId: number; readonly count: number };

@@ -38,6 +38,8 @@ export type PartitionError =
   | 'CLUSTER_AUTHORIZATION_FAILED'
   | 'NOT_ENOUGH_REPLICAS'
   | 'TIMED_OUT'
+  /** Definite: a queue is at its size limit, or a subscription at its length limit. */
+  | 'QUEUE_FULL'
   | 'STORAGE_FULL'
   | 'STORAGE_FAILED';
 

@@ -49,6 +49,7 @@ import { transactionSamples } from './partition-transaction-samples.js';
 import * as stored from './disk-samples.js';
 import * as peer from './peer-samples.js';
 import * as security from './security-samples.js';
+import * as subscriptions from './subscription-samples.js';
 import { transaction, transactionCalls } from './transaction-samples.js';
 
 const GOLDEN_FILE = new URL('../../../test/formats/golden.json', import.meta.url);
@@ -166,6 +167,12 @@ pin('users, ACLs and quotas', () => [
   ...security.records.map(encodeRecord).map(hex),
   hex(encodeImage(security.records.reduce(applyRecord, EMPTY_IMAGE))),
   ...security.operations.map((op) => JSON.stringify(op)),
+]);
+
+pin('subscriptions in the metadata', () => [
+  ...subscriptions.records.map(encodeRecord).map(hex),
+  hex(encodeImage(subscriptions.records.reduce(applyRecord, EMPTY_IMAGE))),
+  ...subscriptions.operations.map((op) => JSON.stringify(op)),
 ]);
 
 pin('meta.properties', () =>

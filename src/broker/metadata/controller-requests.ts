@@ -6,8 +6,9 @@ import type { Clock } from '../../base/clock.js';
 import { LograftError } from '../../base/errors.js';
 import type { TopicId } from '../../base/units.js';
 import type { ControlPlane } from '../../control/control-plane.js';
+import { refuseQueues } from '../../control/controller/queue-rules.js';
 import { refuseBeforeUpgrade } from '../../control/controller/security/decide-security.js';
-import type { ControlOp, ControlResult } from '../../control/operations.js';
+import { type ControlOp, type ControlResult, isSubscriptionOp } from '../../control/operations.js';
 import { isSecurityOp } from '../../control/security-check.js';
 import type { ControlCall } from '../runtime/thread-messages.js';
 
@@ -18,9 +19,12 @@ export async function requestFromController(
   { operation, timeoutMs }: ControlCall,
 ): Promise<ControlResult<ControlOp['kind']>> {
   if (control === null) throw new LograftError('TIMED_OUT', 'this node is starting');
-  if (isSecurityOp(operation) && control.registration === 'registered') {
+  const isGated = isSecurityOp(operation) || isSubscriptionOp(operation);
+  if (isGated && control.registration === 'registered') {
     // A controller of an older version would drop the request without a response.
-    const value = refuseBeforeUpgrade(control.image, operation);
+    const value = isSubscriptionOp(operation)
+      ? refuseQueues(control.image)
+      : refuseBeforeUpgrade(control.image, operation);
     if (value !== null) return { offset: control.image.appliedOffset, value };
   }
   const deadlineMs = clock.monotonicMs() + timeoutMs;
@@ -29,7 +33,14 @@ export async function requestFromController(
   if (isDryRun || operation.kind === 'describeQuorum') return result;
   // The client may use the topic on any broker next, and kafkajs does not retry an unknown topic.
   const leftMs = Math.max(0, deadlineMs - clock.monotonicMs());
-  await control.awaitPropagation(result.offset, topicsToLead(control, operation), leftMs);
+  const topicIds = topicsToLead(control, operation);
+  const isEverywhere = await control.awaitPropagation(result.offset, topicIds, leftMs);
+  if (isSubscriptionOp(operation) && !isEverywhere) {
+    throw new LograftError(
+      'TIMED_OUT',
+      'the request is decided, but not applied on every node yet',
+    );
+  }
   if (isSecurityOp(operation) && control.image.appliedOffset < result.offset)
     throw new LograftError(
       'TIMED_OUT',
@@ -40,6 +51,10 @@ export async function requestFromController(
 
 /** Topics whose leaders the client will ask for next. */
 function topicsToLead({ image }: ControlPlane, operation: ControlOp): TopicId[] {
+  if (operation.kind === 'createSubscription' && operation.newTopic !== null) {
+    const topic = image.topics.get(operation.topic);
+    return topic === undefined ? [] : [topic.topicId];
+  }
   if (operation.kind !== 'createTopics' && operation.kind !== 'createPartitions') return [];
   const topics = operation.topics.map(({ name }) => image.topics.get(name));
   return topics.flatMap((topic) => (topic === undefined ? [] : [topic.topicId]));

@@ -12,6 +12,8 @@ import {
   type Refusal,
   SUCCESS,
 } from '../operations.js';
+import { decideInheritedConfigs } from './decide-subscriptions.js';
+import type { TopicDecisionContext } from './decide-topics.js';
 import type { Draft } from './draft.js';
 
 type Resource = AlterDynamicConfigsOp['resources'][number];
@@ -20,24 +22,27 @@ type Changed = { readonly configs: Configs } | Refusal;
 export function decideDynamicConfigs(
   draft: Draft,
   { resources }: AlterDynamicConfigsOp,
-  settings: TopicDefaults,
+  context: TopicDecisionContext,
 ): Outcome[] {
-  return resources.map((resource) => alter(draft, resource, settings) ?? SUCCESS);
+  return resources.map(
+    (resource) => draft.atomically(() => alter(draft, resource, context)) ?? SUCCESS,
+  );
 }
 
-function alter(draft: Draft, resource: Resource, settings: TopicDefaults): Refusal | null {
+function alter(draft: Draft, resource: Resource, context: TopicDecisionContext): Refusal | null {
   const { image } = draft;
   const { type, name, isReplacement } = resource;
   const stored = (type === 'broker' ? image.brokerConfigs : image.groupConfigs).get(name);
   const change = type === 'broker' ? changeBroker : changeGroup;
-  const changed = change(isReplacement ? {} : (stored ?? {}), resource, settings);
+  const changed = change(isReplacement ? {} : (stored ?? {}), resource, context.topicDefaults);
   if ('error' in changed) return changed;
   const { configs } = changed;
   if (stored === undefined && Object.keys(configs).length === 0) return null;
   return (
     refuseDynamicConfigs(image) ??
     (stored === undefined ? refuseNewResource(image, resource) : null) ??
-    draft.add({ kind: 'dynamic-configs', type, name, configs })
+    draft.add({ kind: 'dynamic-configs', type, name, configs }) ??
+    (type === 'group' ? decideInheritedConfigs(draft, resource, context) : null)
   );
 }
 
@@ -76,11 +81,15 @@ function changeBroker(before: Configs, { changes }: Resource, settings: TopicDef
 
 function changeGroup(before: Configs, { changes }: Resource, settings: TopicDefaults): Changed {
   const setting = (name: string) => Number(settings.explicit[name] ?? settings.defaults[name]);
-  const bounded = GROUP_CONFIGS.map((info) => ({
-    ...info,
-    min: setting(info.name.replace('consumer.', 'group.consumer.min.')),
-    max: setting(info.name.replace('consumer.', 'group.consumer.max.')),
-  }));
+  const bounded = GROUP_CONFIGS.map((info) =>
+    !info.name.startsWith('consumer.')
+      ? info
+      : {
+          ...info,
+          min: setting(info.name.replace('consumer.', 'group.consumer.min.')),
+          max: setting(info.name.replace('consumer.', 'group.consumer.max.')),
+        },
+  );
   const changed = changeConfigs(before, changes, settings, {
     type: 'group',
     find: (name) => bounded.find((info) => info.name === name),

@@ -12,6 +12,7 @@ import { VoterTable } from '../image/image-codec.js';
 import { CLUSTER_PARTITIONS_MAX, TOPIC_PARTITIONS_MAX } from '../limits.js';
 import type {
   AlterConfigsOp,
+  ConfigChange,
   CreatedTopic,
   CreatePartitionsOp,
   CreateTopicsOp,
@@ -23,7 +24,13 @@ import type {
   TopicRef,
 } from '../operations.js';
 import { isRefusal, type Placement, placePartitions } from './placement.js';
-import { changeConfigs, refuseConfigs, type TopicDefaults } from '../image/topic-config.js';
+import { refuseQueueConfigs } from './queue-rules.js';
+import {
+  changeConfigs,
+  isQueue,
+  refuseConfigs,
+  type TopicDefaults,
+} from '../image/topic-config.js';
 import { refuseCollision, refuseTopicName } from '../image/topic-name.js';
 
 export type TopicDecisionContext = {
@@ -51,7 +58,7 @@ export function decideCreateTopics(
   const distinct = new Map(op.topics.map((topic) => [topic.name, topic]));
   return [...distinct.values()].map((topic) => {
     if (counts.get(topic.name) !== 1) return refusedTopic(topic.name, duplicateName());
-    const outcome = createOne(draft, topic, context);
+    const outcome = createTopic(draft, topic, context);
     if ('error' in outcome) return refusedTopic(topic.name, outcome);
     const { topicId, placement } = outcome;
     return {
@@ -94,19 +101,33 @@ export function decideAlterConfigs(
   return op.topics.map(({ name, changes }) => {
     const topic = draft.image.topics.get(name);
     if (topic === undefined) return named(name, refuseTopicName(name) ?? noSuchTopic(name));
-    const defaults = withDynamicConfigs(context.topicDefaults, draft.image);
-    const changed = changeConfigs(topic.configs, changes, defaults);
-    if ('error' in changed) return named(name, changed);
-    const refusal = refuseCompaction(draft.image, changed.configs, defaults);
-    if (refusal !== null) return named(name, refusal);
-    const { topicId } = topic;
-    return named(name, draft.add({ kind: 'topic-configs', topicId, configs: changed.configs }));
+    return named(name, alterTopic(draft, topic, changes, context));
   });
+}
+
+export function alterTopic(
+  draft: Draft,
+  topic: TopicImage,
+  changes: readonly ConfigChange[],
+  context: TopicDecisionContext,
+): Refusal | null {
+  const defaults = withDynamicConfigs(context.topicDefaults, draft.image);
+  const changed = changeConfigs(topic.configs, changes, defaults);
+  if ('error' in changed) return changed;
+  // Kafka's AlterConfigs deletes every config that it does not name. That must not expose a queue's
+  // messages to retention, so only queue.enable=false makes it an ordinary topic.
+  const configs = { ...(isQueue(topic.configs) && { 'queue.enable': 'true' }), ...changed.configs };
+  return (
+    (isQueue(configs) ? refuseInternal(topic) : null) ??
+    refuseQueueConfigs(draft.image, configs) ??
+    refuseCompaction(draft.image, configs, defaults) ??
+    draft.add({ kind: 'topic-configs', topicId: topic.topicId, configs })
+  );
 }
 
 type Created = { readonly topicId: TopicId; readonly placement: Placement };
 
-function createOne(
+export function createTopic(
   draft: Draft,
   topic: NewTopic,
   context: TopicDecisionContext,
@@ -118,6 +139,7 @@ function createOne(
     refuseExisting(image, name) ??
     refuseCollision(image.foldedNames, name) ??
     refuseConfigs(configs) ??
+    refuseQueueConfigs(image, configs) ??
     refuseCompaction(image, configs, context.topicDefaults);
   if (refusal !== null) return refusal;
   const placement = placeNew(image, topic, context);
@@ -299,7 +321,7 @@ function findTopic(image: ClusterImage, ref: TopicRef): TopicImage | undefined {
   return 'name' in ref ? image.topics.get(ref.name) : image.topicsById.get(ref.topicId);
 }
 
-function noSuchTopic(name: string): Refusal {
+export function noSuchTopic(name: string): Refusal {
   return { error: 'UNKNOWN_TOPIC_OR_PARTITION', message: `The topic '${name}' does not exist.` };
 }
 

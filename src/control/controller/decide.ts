@@ -18,6 +18,7 @@ import {
   type MoveContext,
 } from './decide-moves.js';
 import { decideDynamicConfigs } from './decide-configs.js';
+import { decideSubscription } from './decide-subscriptions.js';
 import { Draft } from './draft.js';
 import { type ClusterImage, storedOutcome } from '../image/image.js';
 import { PRODUCER_IDS_PER_BLOCK } from '../limits.js';
@@ -76,7 +77,11 @@ function decideInto(
     case 'alterConfigs':
       return decideAlterConfigs(draft, op, context);
     case 'alterDynamicConfigs':
-      return decideDynamicConfigs(draft, op, context.topicDefaults);
+      return decideDynamicConfigs(draft, op, context);
+    case 'createSubscription':
+    case 'alterSubscription':
+    case 'deleteSubscription':
+      return decideSubscription(draft, op, context);
     case 'registerBroker':
       return decideRegisterBroker(draft, op);
     case 'allocateProducerIds':

@@ -39,6 +39,14 @@ export class Draft {
     return null;
   }
 
+  /** Discards the records that `change` has added if it returns an error. */
+  atomically(change: () => Refusal | null): Refusal | null {
+    const [image, count, bytes] = [this.#image, this.#values.length, this.#bytes];
+    const refusal = change();
+    if (refusal !== null) [this.#image, this.#values.length, this.#bytes] = [image, count, bytes];
+    return refusal;
+  }
+
   /** The result is exempt from the batch limit. The request size bounds it. */
   addOutcome(requestId: string, result: Uint8Array): void {
     const record = { kind: 'outcome', requestId, result } as const;

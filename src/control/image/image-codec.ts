@@ -28,6 +28,7 @@ import {
   type SecurityRecord,
   securityRecords,
 } from './security-image.js';
+import { indexSubscriptions, type StoredSubscription } from './subscription-image.js';
 import type { Configs } from './topic-config.js';
 import { foldTopicName } from './topic-name.js';
 
@@ -76,6 +77,7 @@ type PackedImage = {
   readonly brokerConfigs?: PackedConfigs;
   readonly groupConfigs?: PackedConfigs;
   readonly security?: readonly SecurityRecord[];
+  readonly subscriptions?: readonly StoredSubscription[];
   readonly currentBytes: number;
   readonly current: readonly (readonly [string, Uint8Array])[];
   readonly previous: readonly (readonly [string, Uint8Array])[];
@@ -88,6 +90,7 @@ export function encodeImage(image: ClusterImage): Buffer {
   const topics = sortedEntries(image.topics).map(([, topic]) => topic);
   const voters = new VoterTable();
   const security = securityRecords(image);
+  const subscriptions = [...image.subscriptions.values()].sort((a, b) => a.id - b.id);
   const packed: PackedImage = {
     version: image.featureLevel < FEATURE_LEVEL_VOTERS ? 0 : IMAGE_VERSION_MAX,
     clusterId: image.clusterId,
@@ -105,6 +108,7 @@ export function encodeImage(image: ClusterImage): Buffer {
     ...(image.brokerConfigs.size === 0 ? {} : { brokerConfigs: packConfigs(image.brokerConfigs) }),
     ...(image.groupConfigs.size === 0 ? {} : { groupConfigs: packConfigs(image.groupConfigs) }),
     ...(security.length === 0 ? {} : { security }),
+    ...(subscriptions.length === 0 ? {} : { subscriptions }),
     currentBytes: image.outcomes.currentBytes,
     current: sortedEntries(image.outcomes.current),
     previous: sortedEntries(image.outcomes.previous),
@@ -129,6 +133,7 @@ export function decodeImage(bytes: Uint8Array): ClusterImage {
   );
   return {
     ...(packed.security ?? []).reduce(applySecurityRecord<SecurityImage>, EMPTY_SECURITY),
+    ...indexSubscriptions(packed.subscriptions ?? []),
     clusterId: packed.clusterId,
     featureLevel: packed.featureLevel,
     appliedOffset: packed.appliedOffset,

@@ -41,6 +41,12 @@ import {
   type UnregisterBrokerRecord,
 } from './records.js';
 import { applySecurityRecord, EMPTY_SECURITY, type SecurityImage } from './security-image.js';
+import {
+  applySubscriptionRecord,
+  NO_SUBSCRIPTIONS,
+  type SubscriptionImage,
+  withoutTopic,
+} from './subscription-image.js';
 import type { Configs } from './topic-config.js';
 import { foldTopicName } from './topic-name.js';
 
@@ -93,7 +99,9 @@ export type RecentOutcomes = {
   readonly previous: PersistentMap<Uint8Array>;
 };
 
-export type ClusterImage = SecurityImage & {
+export type ClusterImage = CoreImage & SecurityImage & SubscriptionImage;
+
+type CoreImage = {
   readonly clusterId: string | null;
   readonly featureLevel: number;
   /** Everything below is applied; also the next offset to apply. */
@@ -124,6 +132,7 @@ export type ClusterImage = SecurityImage & {
 
 export const EMPTY_IMAGE: ClusterImage = Object.freeze({
   ...EMPTY_SECURITY,
+  ...NO_SUBSCRIPTIONS,
   clusterId: null,
   featureLevel: 0,
   appliedOffset: 0,
@@ -223,6 +232,10 @@ function change(image: ClusterImage, record: MetadataRecord): ClusterImage {
     case 'producer-id-block':
       assert(record.firstProducerId === image.nextProducerId, 'producer id blocks are consecutive');
       return { ...image, nextProducerId: record.firstProducerId + record.count };
+    case 'create-subscription':
+    case 'subscription-configs':
+    case 'delete-subscription':
+      return { ...image, ...applySubscriptionRecord(image, record, image.appliedOffset) };
     case 'outcome':
       return rememberOutcome(image, record);
     default:
@@ -387,6 +400,7 @@ function deleteTopic(image: ClusterImage, topicId: TopicId): ClusterImage {
   const folded = foldTopicName(topic.name);
   return {
     ...image,
+    ...withoutTopic(image, topicId),
     topics: image.topics.without(topic.name),
     topicsById: image.topicsById.without(topicId),
     deletedTopics: boundDeleted(image.deletedTopics.with(topicId, deleted)),

@@ -14,6 +14,7 @@ import { isPlainMsgpack } from '../../base/plain-msgpack.js';
 import type { DirectoryId, NodeId, Offset, TopicId } from '../../base/units.js';
 import type { Listener } from '../../config/listeners.js';
 import type { SecurityRecord } from './security-image.js';
+import type { SubscriptionRecord } from './subscription-image.js';
 
 export type Endpoint = { readonly host: string; readonly port: number };
 
@@ -171,6 +172,7 @@ export type MetadataRecord =
   | DynamicConfigsRecord
   | ProducerIdBlockRecord
   | SecurityRecord
+  | SubscriptionRecord
   | OutcomeRecord;
 
 /** From this feature level on, the voters of a partition may change. */
@@ -197,6 +199,9 @@ export const FEATURE_LEVEL_SECURITY = 3;
 /** From this feature level on, brokers register their listeners. */
 export const FEATURE_LEVEL_LISTENERS = 3;
 
+/** Queues, subscriptions and half messages. */
+export const FEATURE_LEVEL_QUEUES = 3;
+
 /** What each feature level allows that the one before it does not. */
 export const FEATURES: Readonly<Record<number, string>> = {
   1: 'everything of the first release',
@@ -204,7 +209,7 @@ export const FEATURES: Readonly<Record<number, string>> = {
   [FEATURE_LEVEL_LARGE_BATCHES]:
     'record batches may exceed 28 MiB; follower fetching; dynamic broker and group configs; ' +
     'KIP-848 consumer groups; transactions; log compaction; named listeners; ' +
-    'users, ACLs and quotas',
+    'users, ACLs and quotas; queues and subscriptions',
 };
 
 /** Highest feature level this program understands, and the one a new cluster starts with. */
@@ -236,6 +241,9 @@ const VERSIONS: Readonly<Record<MetadataRecord['kind'], number>> = {
   'create-acl': 0,
   'delete-acls': 0,
   'client-quota': 0,
+  'create-subscription': 0,
+  'subscription-configs': 0,
+  'delete-subscription': 0,
   outcome: 0,
 };
 

@@ -2,6 +2,7 @@
  * Validates, alters, resolves and describes topic configs, and the dynamic broker and group
  * configs that follow the same rules. Pure.
  */
+import { parseQuantity, unitAdvice } from '../../base/quantities.js';
 import { CONFIG_VALUE_LENGTH_MAX } from '../limits.js';
 import type { ConfigChange, Refusal } from '../operations.js';
 import {
@@ -29,7 +30,7 @@ export type TopicDefaults = {
 
 /** The configs that one type of resource accepts. */
 type ConfigRegistry = {
-  readonly type: 'topic' | 'broker' | 'group';
+  readonly type: 'topic' | 'broker' | 'group' | 'subscription';
   readonly find: (name: string) => TopicConfigInfo | undefined;
 };
 
@@ -62,6 +63,20 @@ export type ConfigEntry = {
   readonly synonyms: readonly ConfigSynonym[];
   readonly documentation: string;
 };
+
+/** A queue has these whatever the broker's defaults, so that only settling deletes a message. */
+export const QUEUE_FIXED_CONFIGS: Configs = {
+  'cleanup.policy': 'delete',
+  'retention.bytes': '-1',
+  'retention.ms': '-1',
+};
+
+/** Disk space is freed in whole segments, so a queue has small ones. */
+const QUEUE_DEFAULTS: Configs = { ...QUEUE_FIXED_CONFIGS, 'segment.bytes': String(64 * 2 ** 20) };
+
+export function isQueue(configs: Configs): boolean {
+  return configs['queue.enable']?.trim().toLowerCase() === 'true';
+}
 
 /** Returns the first validation error, or null. */
 export function refuseConfigs(configs: Configs, registry = TOPIC_REGISTRY): Refusal | null {
@@ -162,6 +177,7 @@ function synonymsOf(
       synonyms.push({ name, value: String(value), source });
   };
   add(info.name, configs[info.name], ownSource);
+  if (isQueue(configs)) add(info.name, QUEUE_DEFAULTS[info.name], 'DEFAULT_CONFIG');
   const setting = info.brokerSetting ?? info.dynamicDefault ?? info.name;
   add(setting, broker?.[setting], 'DYNAMIC_BROKER_CONFIG');
   add(setting, cluster?.[setting], 'DYNAMIC_DEFAULT_BROKER_CONFIG');
@@ -193,7 +209,7 @@ function applyChange(
   const info = registry.find(name);
   if (info === undefined) return `Unknown ${registry.type} config name: ${name}`;
   if (operation === 'set') {
-    next.set(name, value);
+    next.set(name, String((info.unit && parseQuantity(value, info.unit)) ?? value));
     return null;
   }
   if (info.type !== 'list')
@@ -214,8 +230,10 @@ function problemOf(info: TopicConfigInfo, value: string): string | null {
   }
   if (type === 'int' || type === 'long' || type === 'double') {
     const problem = numberProblem(info, value.trim());
-    if (problem !== null) return invalid(problem);
+    if (problem !== null) return invalid(problem + unitAdvice(info.unit ?? 'none'));
   }
+  const problem = info.check?.(value) ?? null;
+  if (problem !== null) return invalid(problem);
   if (choices === null) return null;
   const elements = type === 'list' ? elementsOf(value) : [canonical(info, value)];
   const isKnown = elements.length > 0 && elements.every((element) => choices.includes(element));

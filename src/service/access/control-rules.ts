@@ -8,12 +8,18 @@ import type {
   ControlResult,
   DeletedTopicResult,
   Refusal,
+  SubscriptionOp,
   TopicRef,
 } from '../../control/operations.js';
 import { LograftError } from '../../base/errors.js';
 import type { ClusterImage } from '../../control/image/image.js';
 import { type AclOperation, CLUSTER_RESOURCE } from '../../security/acl/acl-binding.js';
 import { type Access, denialMessage } from './access.js';
+import {
+  groupConfigPermissions,
+  operationPermissions,
+  type Permission,
+} from './subscription-rules.js';
 
 type Kind = ControlOp['kind'];
 type Operation<K extends Kind> = Extract<ControlOp, { kind: K }>;
@@ -51,12 +57,15 @@ const RULES: { readonly [K in Kind]: Rule<K> } = {
       ({ name }) => denial(access, 'ALTER_CONFIGS', 'TOPIC', name),
       (topics) => send({ ...operation, topics }),
     ),
-  alterDynamicConfigs: ({ access, operation, send }) =>
+  alterDynamicConfigs: ({ access, image, operation, send }) =>
     perItem(
       operation.resources,
-      (resource) => dynamicConfigDenial(access, resource),
+      (resource) => dynamicConfigDenial(access, image, resource),
       (resources) => send({ ...operation, resources }),
     ),
+  createSubscription: onSubscription,
+  alterSubscription: onSubscription,
+  deleteSubscription: onSubscription,
   describeQuorum: onCluster('DESCRIBE'),
   movePartitions: onCluster('ALTER'),
   replaceNode: onCluster('ALTER'),
@@ -86,6 +95,23 @@ function onCluster<K extends Kind>(needed: AclOperation): Rule<K> {
     access.require(needed, 'CLUSTER');
     return send(operation);
   };
+}
+
+function onSubscription<K extends SubscriptionOp['kind']>({
+  access,
+  image,
+  operation,
+  send,
+}: Call<K>) {
+  const missing = firstMissing(access, operationPermissions(image, operation));
+  if (missing !== undefined) access.require(...missing);
+  return send(operation);
+}
+
+function firstMissing(access: Access, needed: readonly Permission[]): Permission | undefined {
+  return needed.find(([operation, type, name]) =>
+    operation === 'CREATE' ? !mayCreateTopic(access, name) : !access.allows(operation, type, name),
+  );
 }
 
 function internal(): never {
@@ -143,8 +169,11 @@ function deletionDenial(
 
 function dynamicConfigDenial(
   access: Access,
-  { type, name }: AlterDynamicConfigsOp['resources'][number],
+  image: ClusterImage,
+  resource: AlterDynamicConfigsOp['resources'][number],
 ) {
-  if (type === 'group') return denial(access, 'ALTER_CONFIGS', 'GROUP', name);
-  return denial(access, 'ALTER_CONFIGS', 'CLUSTER', CLUSTER_RESOURCE);
+  if (resource.type === 'broker')
+    return denial(access, 'ALTER_CONFIGS', 'CLUSTER', CLUSTER_RESOURCE);
+  const missing = firstMissing(access, groupConfigPermissions(image, resource));
+  return missing === undefined ? null : denial(access, ...missing);
 }

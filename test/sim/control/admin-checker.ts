@@ -5,12 +5,14 @@
  */
 import { METADATA_TOPIC } from '#src/base/partition-key.js';
 import type { ClusterImage } from '#src/control/image/image.js';
-import type {
-  AlterDynamicConfigsOp,
-  ControlOp,
-  ControlResult,
-  ControlResults,
-  Outcome,
+import {
+  type AlterDynamicConfigsOp,
+  type ControlOp,
+  type ControlResult,
+  type ControlResults,
+  isSubscriptionOp,
+  type Outcome,
+  type SubscriptionOp,
 } from '#src/control/operations.js';
 import { FEATURE_LEVEL_DYNAMIC_CONFIGS, type MetadataRecord } from '#src/control/image/records.js';
 import { isSecurityOp } from '#src/control/security-check.js';
@@ -19,6 +21,7 @@ import { Violation } from '../world.js';
 import type { Asked } from './admin-clients.js';
 import type { ControlHistory } from './control-history.js';
 import { isSecurityResultTrue } from './security-changes.js';
+import { isSubscriptionResultTrue } from './subscription-changes.js';
 
 type Result = ControlResult<ControlOp['kind']>;
 
@@ -42,9 +45,9 @@ export function judgeAnswer(
     return 'done';
   }
   if (op.kind === 'replaceNode') return (value as Outcome).error ?? 'done';
-  const [outcome] = value as readonly Outcome[];
+  const [outcome] = [value].flat() as readonly Outcome[];
   const { error } = outcome as Outcome;
-  if (op.kind === 'alterDynamicConfigs' || isSecurityOp(op))
+  if (op.kind === 'alterDynamicConfigs' || isSecurityOp(op) || isSubscriptionOp(op))
     judgeConfigChange(history, op, moment.length, offset, error);
   else if (error === null) judgeDone(history, asked, { offset, value });
   else judgeRefused(history, asked, offset, error);
@@ -70,21 +73,22 @@ function judgeBlock(
 /** The result must be true of some image between the request and its response. */
 function judgeConfigChange(
   history: ControlHistory,
-  op: AlterDynamicConfigsOp | SecurityOp,
+  op: AlterDynamicConfigsOp | SecurityOp | SubscriptionOp,
   from: number,
   to: number,
   error: Outcome['error'],
 ): void {
-  const holdsIn = (image: ClusterImage): boolean =>
-    isSecurityOp(op)
-      ? isSecurityResultTrue(image, op, error)
-      : op.resources.every(({ type, name, changes }) => {
-          if (error === 'UNSUPPORTED_VERSION')
-            return image.featureLevel < FEATURE_LEVEL_DYNAMIC_CONFIGS;
-          if (error !== null) return Number(name) > 0 && !image.brokers.has(Number(name));
-          const stored = image[`${type}Configs`].get(name);
-          return changes.every((change) => (stored?.[change.name] ?? null) === change.value);
-        });
+  const holdsIn = (image: ClusterImage): boolean => {
+    if (isSecurityOp(op)) return isSecurityResultTrue(image, op, error);
+    if (isSubscriptionOp(op)) return isSubscriptionResultTrue(image, op, error);
+    return op.resources.every(({ type, name, changes }) => {
+      if (error === 'UNSUPPORTED_VERSION')
+        return image.featureLevel < FEATURE_LEVEL_DYNAMIC_CONFIGS;
+      if (error !== null) return Number(name) > 0 && !image.brokers.has(Number(name));
+      const stored = image[`${type}Configs`].get(name);
+      return changes.every((change) => (stored?.[change.name] ?? null) === change.value);
+    });
+  };
   for (let at = from; at <= to; at++) if (holdsIn(history.imageAt(at))) return;
   throw new Violation('M1', `${JSON.stringify(op)} got ${error}, which is false in ${from}..${to}`);
 }

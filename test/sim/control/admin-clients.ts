@@ -14,6 +14,7 @@ import type { AdminOperation } from './admin-load.js';
 import type { ControlHistory, Moment } from './control-history.js';
 import type { ControlNode } from './control-node.js';
 import { securityOpOf } from './security-changes.js';
+import { subscriptionOpOf } from './subscription-changes.js';
 import { SettleWatch } from './settle-watch.js';
 
 export type Fate = ControlResult<ControlOp['kind']> | LograftError;
@@ -112,6 +113,8 @@ export class AdminClients {
         const topic = { name, partitions, replicationFactor, assignments: null, configs: {} };
         return { kind: 'createTopics', topics: [topic], isValidateOnly: false };
       }
+      case 'subscription':
+        return subscriptionOpOf(operation, name);
       case 'delete':
         return { kind: 'deleteTopics', topics: [{ name }] };
       case 'grow': {

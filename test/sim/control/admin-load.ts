@@ -4,6 +4,7 @@
  */
 import type { Prng } from '#src/base/prng.js';
 import type { SecurityChange } from './security-changes.js';
+import type { SubscriptionChange } from './subscription-changes.js';
 
 /** `node`: whom the client asks first; `name`: a number that stands for a topic's name. */
 export type AdminOperation =
@@ -31,6 +32,7 @@ export type AdminOperation =
       readonly value: number | null;
     }
   | SecurityChange
+  | SubscriptionChange
   | { readonly kind: 'block'; readonly node: number }
   | {
       readonly kind: 'move';

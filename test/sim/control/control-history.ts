@@ -14,6 +14,7 @@ import { encodeRecord, type MetadataRecord } from '#src/control/image/records.js
 import type { PartitionLog } from '#src/log/partition-log.js';
 import { Violation, type World } from '../world.js';
 import { causeOf } from './security-changes.js';
+import { subscriptionCauseOf } from './subscription-changes.js';
 
 /** What was committed and acknowledged when a client asked. */
 export type Moment = { readonly length: number; readonly ackedOffset: number };
@@ -179,9 +180,9 @@ export class ControlHistory {
   }
 
   #judge(record: MetadataRecord, offset: number): void {
-    const cause = causeOf(this.image, record);
+    const cause = causeOf(this.image, record) ?? subscriptionCauseOf(this.image, record);
     if (cause !== null) {
-      this.#mustBeAskedFor(...cause, offset);
+      this.#mustBeAskedFor(cause[0], cause[1], offset);
       if (this.image.featureLevel < 3) throw new Violation('M1', `${record.kind} before level 3`);
     }
     switch (record.kind) {
@@ -190,7 +191,11 @@ export class ControlHistory {
           throw new Violation('M2', `topic id ${record.topicId} is given again at ${offset}`);
         }
         this.#topicIds.add(record.topicId);
-        this.#mustBeAskedFor('createTopics', record.name, offset);
+        this.#mustBeAskedFor(
+          'queue.enable' in record.configs ? 'createSubscription' : 'createTopics',
+          record.name,
+          offset,
+        );
         if (this.#names.has(record.name)) {
           this.#world.branch(this.#o.isAnyDown() ? 'made-again-while-down' : 'made-again');
         }

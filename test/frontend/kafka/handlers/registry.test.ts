@@ -73,6 +73,7 @@ const PROVES: Readonly<Record<PartitionError, ErrorOutcome>> = {
   INVALID_RECORD: 'definite',
   INVALID_TIMESTAMP: 'definite',
   INTERNAL_TOPIC: 'definite',
+  QUEUE_FULL: 'definite',
   NOT_DELETABLE: 'definite',
   INVALID_ACKS: 'definite',
   MESSAGE_TOO_LARGE: 'definite',

@@ -1,0 +1,106 @@
+/**
+ * Reads the subscriptions of an image with their effective policies. A setting comes from the
+ * subscription, else from the group configs of its name, else from the defaults. A result keeps its
+ * identity until one of those changes.
+ */
+import type { TopicId } from '../../base/units.js';
+import {
+  parseRetryDelays,
+  SHARE_SYNONYMS,
+  SUBSCRIPTION_CONFIGS,
+} from '../../config/subscription-configs.js';
+import type { DeliveryPolicy, Subscription, SubscriptionId } from '../../delivery/subscription.js';
+import type { ClusterImage, TopicImage } from './image.js';
+import type { StoredSubscription } from './subscription-image.js';
+import { type Configs, isQueue } from './topic-config.js';
+
+/** Without a limit, a message that always fails would never reach the dead-letter topic. */
+const DEAD_LETTER_DEFAULTS: Configs = { 'delivery.limit': '5' };
+
+const cache = new WeakMap<
+  StoredSubscription,
+  { readonly group: Configs | undefined; readonly subscription: Subscription }
+>();
+
+export function isQueueTopic(topic: TopicImage): boolean {
+  return isQueue(topic.configs);
+}
+
+export function findSubscription(
+  image: ClusterImage,
+  topicId: TopicId,
+  name: string,
+): Subscription | undefined {
+  const stored = image.subscriptionsByTopic.get(topicId)?.get(name);
+  return stored && withPolicy(image, stored);
+}
+
+/** An unknown id below the image's applied offset has been deleted. */
+export function subscriptionById(
+  image: ClusterImage,
+  id: SubscriptionId,
+): Subscription | undefined {
+  const stored = image.subscriptions.get(String(id));
+  return stored && withPolicy(image, stored);
+}
+
+/** In the order of their creation. */
+export function subscriptionsOf(image: ClusterImage, topicId: TopicId): Subscription[] {
+  const all = image.subscriptionsByTopic.get(topicId)?.values() ?? [];
+  return Array.from(all, (stored) => withPolicy(image, stored));
+}
+
+export function subscriptionsNamed(image: ClusterImage, name: string): Subscription[] {
+  const named = [...image.subscriptions.values()].filter((stored) => stored.name === name);
+  return named.map((stored) => withPolicy(image, stored));
+}
+
+export function allSubscriptions(image: ClusterImage): Subscription[] {
+  return Array.from(image.subscriptions.values(), (stored) => withPolicy(image, stored));
+}
+
+/** The effective value of every setting. */
+export function subscriptionConfigs(image: ClusterImage, stored: StoredSubscription): Configs {
+  const explicit = { ...image.groupConfigs.get(stored.name), ...stored.configs };
+  const implied = explicit['dead.letter.topic']?.trim() ? DEAD_LETTER_DEFAULTS : {};
+  return Object.fromEntries(
+    SUBSCRIPTION_CONFIGS.map(({ name, fixedDefault }) => {
+      const synonym = SHARE_SYNONYMS[name];
+      const fallback =
+        (stored.isShareGroup ? synonym?.fixedDefault : implied[name]) ?? fixedDefault;
+      return [name, (explicit[name] ?? explicit[synonym?.name ?? name] ?? fallback ?? '').trim()];
+    }),
+  );
+}
+
+function withPolicy(image: ClusterImage, stored: StoredSubscription): Subscription {
+  const { id, topicId, name, startOffsets } = stored;
+  const group = image.groupConfigs.get(name);
+  const cached = cache.get(stored);
+  if (cached !== undefined && cached.group === group) return cached.subscription;
+  const policy = policyOf(subscriptionConfigs(image, stored));
+  const subscription = { id, topicId, name, startOffsets, policy };
+  cache.set(stored, { group, subscription });
+  return subscription;
+}
+
+function policyOf(configs: Configs): DeliveryPolicy {
+  const limit = (name: string) => (Number(configs[name]) < 0 ? null : Number(configs[name]));
+  return {
+    leaseMs: Number(configs['lease.ms']),
+    retryDelaysMs: parseRetryDelays(configs['retry.delays'] ?? ''),
+    attemptsMax: limit('delivery.limit'),
+    deadLetterTopic: configs['dead.letter.topic'] || null,
+    priorityMax: Number(configs['priority.max']),
+    ttlMs: limit('message.ttl.ms'),
+    lengthMax: limit('max.length'),
+    lengthBytesMax: limit('max.length.bytes'),
+    overflow: configs['overflow'] === 'drop-oldest' ? 'drop-oldest' : 'reject',
+    isKeyOrdered: configs['ordering'] === 'key',
+    tagFilter: configs['filter.tag'] || null,
+    sqlFilter: configs['filter.sql'] || null,
+    deduplicationWindowMs: Number(configs['deduplication.window.ms']),
+    isReadCommitted: configs['isolation.level'] === 'read_committed',
+    isPaused: configs['paused']?.toLowerCase() === 'true',
+  };
+}

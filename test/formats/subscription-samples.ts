@@ -1,0 +1,25 @@
+/** Samples of the metadata records and controller operations of subscriptions. */
+import type { SubscriptionRecord } from '#src/control/image/subscription-image.js';
+import type { SubscriptionOp } from '#src/control/operations.js';
+
+const settings = { startOffsets: [3, 2 ** 40], configs: { s4: 's5' }, isShareGroup: true };
+
+export const records: readonly SubscriptionRecord[] = [
+  { kind: 'create-subscription', topicId: 's1', name: 's2', ...settings },
+  { kind: 'create-subscription', topicId: 's1', name: 's6', ...settings },
+  { kind: 'subscription-configs', topicId: 's1', name: 's2', configs: { s8: '', s7: '' } },
+  { kind: 'delete-subscription', topicId: 's1', name: 's6' },
+];
+
+export const operations: readonly SubscriptionOp[] = [
+  {
+    kind: 'createSubscription',
+    topic: 's1',
+    name: 's2',
+    newTopic: { partitions: 1, replicationFactor: 2, configs: {} },
+    topicId: null,
+    ...settings,
+  },
+  { kind: 'alterSubscription', topic: 's1', name: 's2', changes: [], topicChanges: [] },
+  { kind: 'deleteSubscription', topic: 's1', name: 's2' },
+];
