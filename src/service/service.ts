@@ -55,6 +55,7 @@ import {
   transactionalWriteDenial,
 } from './access/partition-rules.js';
 import { transactionDenial, withVisibleTopics } from './access/transaction-rules.js';
+import { DeliveryService } from './delivery/delivery-service.js';
 import { ensureOffsetsTopic, ensureTransactionsTopic } from './internal-topics.js';
 import type { Authenticator } from '../security/sasl/authenticator.js';
 import { SessionQuota } from './quota/session-quota.js';
@@ -91,6 +92,11 @@ export class Service<B extends Backend = Backend> {
   /** Checks credentials. Pass the principal of a login to {@link withPrincipal}. */
   get authenticator(): Authenticator {
     return this.backend.authenticator;
+  }
+
+  /** Consumes from subscriptions. */
+  get delivery(): DeliveryService {
+    return new DeliveryService(this.backend, this);
   }
 
   /** A service of the same kind for this connection, acting as another principal. */

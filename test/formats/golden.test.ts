@@ -47,6 +47,7 @@ import * as compaction from './compaction-samples.js';
 import { consumerGroupLog, restrictedMemberLog } from './consumer-group-samples.js';
 import { transactionSamples } from './partition-transaction-samples.js';
 import * as stored from './disk-samples.js';
+import { dispatcherCalls } from './dispatcher-call-samples.js';
 import * as peer from './peer-samples.js';
 import * as security from './security-samples.js';
 import * as subscriptions from './subscription-samples.js';
@@ -135,6 +136,7 @@ pin('transaction records', () =>
   [encodeTransactionKey('id'), encodeTransaction(transaction)].map(hex),
 );
 pin('transaction calls', () => transactionCalls);
+pin('dispatcher calls', () => dispatcherCalls);
 
 pin('the producer snapshot', () => {
   const producers = new Map(stored.producers.map((entry) => [1000, entry]));

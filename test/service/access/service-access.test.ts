@@ -3,6 +3,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { systemClock } from '#src/base/clock.js';
 import { LograftError } from '#src/base/errors.js';
+import { DELIVERY_TOPIC } from '#src/base/partition-key.js';
 import { type ClusterImage, EMPTY_IMAGE, type TopicImage } from '#src/control/image/image.js';
 import { PersistentMap } from '#src/control/image/persistent-map.js';
 import { silentLogger } from '#src/observability/logger.js';
@@ -15,6 +16,13 @@ import { acl, type Permission } from '../../support/acl.js';
 const KEY = { topicId: 'id', partition: 0 };
 /** For arguments that authorization does not read. */
 const ANY = {} as never;
+const QUEUE = { topicId: 'id', name: 'x', policy: {} } as never;
+const TOPIC = {
+  name: 'x',
+  topicId: 'id',
+  configs: { 'queue.enable': 'true' },
+  partitions: [{}],
+} as unknown as TopicImage;
 const BLOCKS = { blocks: Buffer.alloc(9), records: 1 };
 const REACHED = new Error('reached the backend');
 const ignore = (): void => {};
@@ -31,7 +39,8 @@ class Bench {
   readonly main: MainService;
   #image: ClusterImage = {
     ...EMPTY_IMAGE,
-    topicsById: PersistentMap.from([['id', { name: 'x' } as TopicImage]]),
+    topicsById: PersistentMap.from([['id', TOPIC]]),
+    topics: PersistentMap.from([[DELIVERY_TOPIC, TOPIC]]),
   };
 
   constructor(principal: string | null, enabled = true) {
@@ -104,6 +113,7 @@ const GUARDED: readonly (readonly [string, Permission, (bench: Bench) => unknown
     'DESCRIBE TRANSACTIONAL_ID',
     (b) => b.shard.callTransaction('describe', { transactionalId: 'x' }, ignore),
   ],
+  ['delivery', 'READ TOPIC', (b) => b.main.delivery.receive(QUEUE, { countMax: 1, waitMs: 0 })],
   ['abortTransaction', 'ALTER CLUSTER', (b) => b.shard.abortTransaction(KEY, ANY, ignore)],
   ['nextProducerId', 'WRITE TOPIC', (b) => b.shard.nextProducerId()],
   ['transferLeadership', 'ALTER CLUSTER', (b) => b.shard.transferLeadership(KEY, 1, ignore)],

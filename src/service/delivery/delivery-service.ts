@@ -1,0 +1,111 @@
+/** The consuming operations of one session: `service.delivery`. Any thread of any node. */
+import { groupBy } from '../../base/group-by.js';
+import type { Disposition } from '../../delivery/dispatcher-calls.js';
+import type { Subscription } from '../../delivery/subscription.js';
+import { AccessDenied } from '../access/access.js';
+import type { Backend } from '../backend.js';
+import type { SettleResult } from './delivery-types.js';
+import { PartitionLeases } from './partition-leases.js';
+import { PushConsumer, type PushOptions } from './push-consumer.js';
+import { parseReceipt, type Receipt } from './receipt.js';
+import { Receive, type Received, type ReceiveOptions } from './receive.js';
+import { settleMerged } from './settle-merged.js';
+import { type SessionService, Subscriber } from './subscriber.js';
+import { dispatcherError } from './thread-delivery.js';
+
+type Parsed = {
+  readonly index: number;
+  readonly receipt: Receipt;
+  readonly disposition: Disposition;
+};
+
+export class DeliveryService {
+  readonly #backend: Backend;
+  readonly #service: SessionService;
+
+  constructor(backend: Backend, service: SessionService) {
+    this.#backend = backend;
+    this.#service = service;
+  }
+
+  /** Why the session may not consume from the subscription, or null. */
+  denial(subscription: Subscription): AccessDenied | null {
+    const error = this.#subscriber(subscription).accessError();
+    return error instanceof AccessDenied ? error : null;
+  }
+
+  /** @throws AccessDenied, or LograftError TIMED_OUT while the ACLs load */
+  consume(subscription: Subscription, options: PushOptions): PushConsumer {
+    return new PushConsumer(this.#authorized(subscription), options);
+  }
+
+  /** For a front end that reads the records itself. Each operation is authorized. */
+  leases(subscription: Subscription, partition: number): PartitionLeases {
+    return new PartitionLeases(this.#subscriber(subscription), partition);
+  }
+
+  /** @throws AccessDenied, or LograftError NOT_FOUND, TIMED_OUT, CORRUPT */
+  async receive(subscription: Subscription, options: ReceiveOptions): Promise<Received[]> {
+    return new Receive(this.#authorized(subscription), options).run();
+  }
+
+  /**
+   * Settles received messages, with one result per item. With `isRetry`, acknowledging a settled
+   * message succeeds.
+   * @throws AccessDenied, or LograftError NOT_FOUND, TIMED_OUT
+   */
+  async settle(
+    subscription: Subscription,
+    items: readonly { readonly receipt: string; readonly disposition: Disposition }[],
+    isRetry = false,
+  ): Promise<(SettleResult | 'malformed')[]> {
+    const subscriber = this.#authorized(subscription);
+    if (subscriber.isDeleted()) throw dispatcherError('UNKNOWN_SUBSCRIPTION');
+    const results = new Array<SettleResult | 'malformed'>(items.length);
+    const partitions = subscriber.partitionCount();
+    const parsed: Parsed[] = [];
+    items.forEach(({ receipt: text, disposition }, index) => {
+      const receipt = parseReceipt(text);
+      if (receipt === null) results[index] = 'malformed';
+      else if (receipt.subscriptionId !== subscription.id) results[index] = 'foreign';
+      else if (receipt.partition >= partitions) results[index] = 'malformed';
+      else parsed.push({ index, receipt, disposition });
+    });
+    const groups = groupBy(parsed, ({ receipt }) => `${receipt.partition}:${receipt.consumerId}`);
+    const settling = Array.from(groups.values(), async (group) => {
+      const outcomes = await settleGroup(subscriber, group, isRetry);
+      for (const [i, { index }] of group.entries()) results[index] = outcomes[i] as SettleResult;
+    });
+    await Promise.all(settling);
+    return results;
+  }
+
+  #subscriber(subscription: Subscription): Subscriber {
+    return new Subscriber(this.#backend, this.#service, subscription);
+  }
+
+  #authorized(subscription: Subscription): Subscriber {
+    const subscriber = this.#subscriber(subscription);
+    subscriber.requireAccess();
+    return subscriber;
+  }
+}
+
+/** The receipts have the same partition and consumer id. */
+function settleGroup(
+  subscriber: Subscriber,
+  group: readonly Parsed[],
+  isRetry: boolean,
+): Promise<readonly SettleResult[]> {
+  const { partition, consumerId } = (group[0] as Parsed).receipt;
+  const items = group.map(({ receipt: { offset, attempt, generation }, disposition }) => {
+    return { run: { baseOffset: offset, count: 1, attempt, generation }, disposition };
+  });
+  const target = subscriber.target(partition);
+  return new Promise((resolve) => {
+    settleMerged(subscriber.thread.call, target, { consumerId, items, isRetry }, (outcomes) => {
+      if (typeof outcomes !== 'string') resolve(outcomes);
+      else resolve(items.map(() => (outcomes === 'INDEFINITE' ? 'UNAVAILABLE' : outcomes)));
+    });
+  });
+}

@@ -1,0 +1,266 @@
+/**
+ * Pushes the messages of all partitions of a subscription to one consumer, within its prefetch.
+ * Callbacks never run inside a call to this class. Each partition is in one state:
+ *
+ *     waiting ──available──▶ ready ──credit──▶ leasing ──▶ delivering ──▶ ready or waiting
+ *
+ * Only a partition that has messages reserves credit, so a prefetch of 1 serves many partitions. A
+ * topic's only partition waits in its lease request instead, which saves a round trip.
+ */
+import { LEADER_NONE, type MonotonicMs } from '../../base/units.js';
+import type { ClusterImage } from '../../control/image/image.js';
+import type { Disposition, Leased, LeaseRun } from '../../delivery/dispatcher-calls.js';
+import { gather } from '../gather.js';
+import type { CloseReason, Delivery, LeaseId, SettleResult } from './delivery-types.js';
+import { mergeRuns, splitRuns } from './lease-runs.js';
+import {
+  LEASE_BYTES_MAX,
+  LEASE_BYTES_MIN,
+  LEASE_COUNT_MAX,
+  POLL_MS_MAX,
+  PREFETCH_MAX,
+} from './limits.js';
+import { PartitionLeases } from './partition-leases.js';
+import type { Subscriber } from './subscriber.js';
+import { DELETED, RETURNED, unreadable } from './undelivered.js';
+
+/** A node that is cut off cannot learn that it was fenced, so it assumes that after this time. */
+const ISOLATED_MS_MAX = 10_000;
+
+export type PushOptions = {
+  /** The most unsettled messages. May be 0 or Infinity. */
+  readonly prefetch: number;
+  /** Null: leases last until the consumer closes. */
+  readonly leaseMs: number | null;
+  onMessages(deliveries: readonly Delivery[]): void;
+  /** These leases timed out or were lost, and no longer count against the prefetch. */
+  onExpired(leases: readonly LeaseId[]): void;
+  /** Not called after {@link PushConsumer.close}. */
+  onClosed(reason: CloseReason): void;
+};
+
+type Feed = { readonly leases: PartitionLeases; stopWaiting: () => void };
+
+export class PushConsumer {
+  readonly #subscriber: Subscriber;
+  readonly #options: PushOptions;
+  /** By partition. */
+  readonly #feeds: Feed[] = [];
+  /** In the order in which they get credit. */
+  readonly #ready: Feed[] = [];
+  readonly #afterResume: (() => void)[] = [];
+  #prefetch: number;
+  /** The credit of the lease requests in flight. */
+  #reserved = 0;
+  #checkedImage: ClusterImage | null = null;
+  #wasUnfenced = false;
+  #isolatedSinceMs: MonotonicMs | null = null;
+  #isThrottled = false;
+  #isPaused = false;
+  #isScheduled = false;
+  #isClosed = false;
+
+  constructor(subscriber: Subscriber, options: PushOptions) {
+    this.#subscriber = subscriber;
+    this.#options = options;
+    this.#prefetch = Math.min(options.prefetch, PREFETCH_MAX);
+    subscriber.thread.ticker.add(this.#tick);
+    this.#schedule();
+  }
+
+  /** Includes messages that are about to be delivered. */
+  get unsettledCount(): number {
+    return this.#feeds.reduce((sum, { leases }) => sum + leases.size, 0);
+  }
+
+  setPrefetch(prefetch: number): void {
+    this.#prefetch = Math.min(prefetch, PREFETCH_MAX);
+    if (this.#credit() < 0) this.#interrupt();
+    this.#schedule();
+  }
+
+  /** Stops deliveries, for example while the socket is full. */
+  pause(): void {
+    this.#isPaused = true;
+  }
+
+  resume(): void {
+    this.#isPaused = false;
+    this.#schedule();
+  }
+
+  /** Returns false, without calling `done`, if this consumer does not hold the lease. */
+  settle(
+    lease: Pick<LeaseId, 'partition' | 'offset'> & Partial<LeaseId>,
+    disposition: Disposition,
+    done?: (result: SettleResult) => void,
+  ): boolean {
+    const leases = this.#feeds[lease.partition]?.leases;
+    if (!leases?.holds(lease.offset, lease.attempt, lease.generation)) return false;
+    // Scheduled first, so that the next lease request shares a commit with this settlement.
+    this.#schedule();
+    return leases.settle(lease.offset, 1, disposition, done);
+  }
+
+  /** Commits the earlier settlements and then releases the other messages. */
+  close(done?: () => void): void {
+    const { thread, backend } = this.#subscriber;
+    this.#isClosed = true;
+    thread.ticker.delete(this.#tick);
+    for (const feed of this.#feeds) feed.stopWaiting();
+    gather<Feed, void>(
+      this.#feeds,
+      ({ leases }, closed) => leases.close(closed),
+      () => backend.clock.soon(() => done?.()),
+    );
+  }
+
+  #credit(): number {
+    return this.#prefetch - this.unsettledCount - this.#reserved;
+  }
+
+  #interrupt(): void {
+    for (const { leases } of this.#feeds) leases.interrupt();
+  }
+
+  #schedule(): void {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    this.#subscriber.backend.clock.soon(() => {
+      this.#isScheduled = false;
+      this.#leaseReady();
+    });
+  }
+
+  #leaseReady(): void {
+    this.#checkImage();
+    if (this.#isClosed || this.#isPaused) return;
+    for (const resume of this.#afterResume.splice(0)) resume();
+    this.#isThrottled = this.#subscriber.quota.throttleMs('fetch') > 0;
+    if (this.#isThrottled) return;
+    for (let credit = this.#credit(); credit > 0 && this.#ready.length > 0; ) {
+      const countMax = Math.min(Math.ceil(credit / this.#ready.length), LEASE_COUNT_MAX);
+      credit -= countMax;
+      this.#lease(this.#ready.shift() as Feed, countMax);
+    }
+  }
+
+  #lease(feed: Feed, countMax: number): void {
+    const { leaseMs } = this.#options;
+    const waitMs = this.#feeds.length === 1 ? POLL_MS_MAX : 0;
+    this.#reserved += countMax;
+    feed.leases.lease({ countMax, bytesMax: this.#bytesMax(), leaseMs, waitMs }, (result) => {
+      this.#reserved -= countMax;
+      this.#schedule();
+      if (result === 'UNKNOWN_SUBSCRIPTION') this.#fail('deleted');
+      else if (result === 'NOT_AUTHORIZED') this.#fail('not-authorized');
+      else if (result === 'UNAVAILABLE') this.#awaitMessages(feed, false);
+      else void this.#deliver(feed, result);
+    });
+  }
+
+  /** Per partition. */
+  #bytesMax(): number {
+    const partitions = this.#feeds.length;
+    const total = Math.max(LEASE_BYTES_MAX, partitions * LEASE_BYTES_MIN);
+    return Math.ceil(this.#subscriber.quota.fetchBytesMax(total) / partitions);
+  }
+
+  async #deliver(feed: Feed, { runs, deadlineMs, hasMore }: Leased): Promise<void> {
+    const { leases } = feed;
+    const { target } = leases;
+    const { bodies } = this.#subscriber.thread;
+    const isHeld = (run: LeaseRun) => leases.holds(run.baseOffset);
+    for (let left = splitRuns(runs); left.length > 0; left = left.filter(isHeld)) {
+      if (this.#isPaused) await new Promise<void>((resume) => this.#afterResume.push(resume));
+      const read = await bodies.readUntilError(target, mergeRuns(left), LEASE_BYTES_MAX);
+      this.#checkImage();
+      this.#returnExcess(leases, left);
+      if (this.#isPaused) continue;
+      const deliveries: Delivery[] = [];
+      left.splice(0, read.records.length).forEach((run, i) => {
+        const { partition } = target;
+        const { attempt, generation } = run;
+        const record = read.records[i] ?? null;
+        if (record === null) leases.settle(run.baseOffset, 1, DELETED);
+        else if (isHeld(run))
+          deliveries.push({ partition, record, attempt, generation, deadlineMs });
+      });
+      // An outage is waited out, because it must not use up delivery attempts.
+      if (read.error !== null && read.error.code !== 'TIMED_OUT') {
+        leases.settle((left[0] as LeaseRun).baseOffset, 1, unreadable(read.error));
+      }
+      if (deliveries.length === 0) continue;
+      this.#subscriber.sent(read.bytes, deliveries.length);
+      this.#options.onMessages(deliveries);
+    }
+    this.#awaitMessages(feed, hasMore);
+  }
+
+  /** The prefetch may have been lowered since the request. */
+  #returnExcess(leases: PartitionLeases, undelivered: readonly LeaseRun[]): void {
+    const excess = this.unsettledCount - this.#prefetch;
+    if (excess <= 0) return;
+    const held = undelivered.filter(({ baseOffset }) => leases.holds(baseOffset));
+    for (const { baseOffset } of held.slice(-excess)) leases.settle(baseOffset, 1, RETURNED);
+  }
+
+  #awaitMessages(feed: Feed, hasMore: boolean): void {
+    if (this.#isClosed) return;
+    this.#schedule();
+    if (hasMore || this.#subscriber.partitionCount() === 1) return void this.#ready.push(feed);
+    feed.stopWaiting = this.#subscriber.thread.availability.wait(feed.leases.target, () => {
+      this.#ready.push(feed);
+      // At once, so that the lease request precedes the poll for the next consumer.
+      this.#leaseReady();
+    });
+  }
+
+  readonly #tick = (): void => {
+    const { backend } = this.#subscriber;
+    this.#checkImage();
+    if (this.#isThrottled) this.#schedule();
+    if (this.#wasUnfenced && backend.controllerId() !== LEADER_NONE) {
+      this.#isolatedSinceMs = null;
+      return;
+    }
+    const nowMs = backend.clock.monotonicMs();
+    this.#isolatedSinceMs ??= nowMs;
+    if (nowMs - this.#isolatedSinceMs >= ISOLATED_MS_MAX) this.#fail('fenced');
+  };
+
+  #checkImage(): void {
+    const subscriber = this.#subscriber;
+    const image = subscriber.backend.image();
+    if (image === this.#checkedImage || this.#isClosed) return;
+    this.#checkedImage = image;
+    if (subscriber.isDeleted()) return this.#fail('deleted');
+    if (subscriber.failure() === 'NOT_AUTHORIZED') return this.#fail('not-authorized');
+    // A node starts fenced, which is no reason to turn its first consumers away.
+    if (subscriber.process() !== null) this.#wasUnfenced = true;
+    else if (this.#wasUnfenced) return this.#fail('fenced');
+    const partitions = subscriber.partitionCount();
+    if (this.#feeds.length < partitions) this.#interrupt();
+    while (this.#feeds.length < partitions) this.#addFeed(this.#feeds.length);
+  }
+
+  #addFeed(partition: number): void {
+    const leases = new PartitionLeases(this.#subscriber, partition, (lost) => {
+      this.#schedule();
+      this.#options.onExpired(
+        lost.map(({ baseOffset: offset, attempt, generation }) => {
+          return { partition, offset, attempt, generation };
+        }),
+      );
+    });
+    const feed = { leases, stopWaiting: () => {} };
+    this.#feeds.push(feed);
+    this.#awaitMessages(feed, false);
+  }
+
+  #fail(reason: CloseReason): void {
+    if (this.#isClosed) return;
+    this.close();
+    this.#options.onClosed(reason);
+  }
+}

@@ -1,0 +1,59 @@
+/** A request and a response of each dispatcher call. */
+import type { DispatcherCalls } from '#src/delivery/dispatcher-calls.js';
+import { DISPATCHER_METHODS } from '#src/delivery/dispatcher-rpc.js';
+
+const target = { topicId: 'topic', partition: 1, subscriptionId: 2 };
+const run = { baseOffset: 3, count: 4, attempt: 5, generation: 6 };
+const owner = { consumerId: 'c', process: { nodeId: 1, incarnation: 'i', metadataOffset: 7 } };
+const status = { offset: 3, state: 'leased', attempts: 5, untilMs: 8 } as const;
+const dispositions = [
+  { kind: 'ack' },
+  { kind: 'release', delayMs: 1, detail: 'busy' },
+  { kind: 'reject', detail: null },
+  { kind: 'extend', leaseMs: 2 },
+] as const;
+const totals = {
+  delivered: 1,
+  redelivered: 2,
+  acked: 3,
+  deadLettered: 4,
+  discarded: 5,
+  expired: 6,
+  dropped: 7,
+  filtered: 8,
+  duplicates: 9,
+};
+const counts = { floor: 1, available: 2, scheduled: 3, leased: 4, retrying: 5, deadLettering: 6 };
+
+const calls: DispatcherCalls = {
+  open: [null, null],
+  lease: [
+    { owner, countMax: 1, bytesMax: 2, leaseMs: 3, waitMs: 4 },
+    { runs: [run], deadlineMs: 8, hasMore: true },
+  ],
+  settle: [
+    {
+      consumerId: 'c',
+      items: dispositions.map((disposition) => ({ run, disposition })),
+      isRetry: true,
+    },
+    ['ok', 'ok', 'stale', 'foreign'],
+  ],
+  sync: [{ consumerId: 'c', held: [run] }, { lost: [run] }],
+  stats: [null, { ...counts, oldestAtMs: 7, isStateFull: false, moveRefusal: null, totals }],
+  list: [{ state: 'leased', countMax: 1 }, [status]],
+  inspect: [{ offsets: [3, 4] }, [status, null]],
+  cancel: [{ offset: 3 }, status],
+  purge: [null, { count: 1 }],
+  seek: [{ offset: 3 }, null],
+  redrive: [
+    { countMax: 3, topic: 't', requester: { principal: 'User:a', host: '::1' } },
+    { count: 1, refusedCount: 2, refusal: 'full' },
+  ],
+};
+
+export const dispatcherCalls = Object.entries(calls).map(([key, [request, response]]) => {
+  const { name, isRequest, isResponse } = DISPATCHER_METHODS[key as keyof DispatcherCalls];
+  const isValid = isRequest({ target, request }) && isResponse(response);
+  return `${name} ${isValid ? JSON.stringify([{ target, request }, response]) : 'is refused'}`;
+});
