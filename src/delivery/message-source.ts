@@ -7,8 +7,8 @@ import type { LeaderEpoch, Offset, WallMs } from '../base/units.js';
 import type { DeliveryPolicy } from './subscription.js';
 
 /**
- * The cursors of one priority. A message has been taken if its offset is below `offset` and its
- * (due time, offset) is at most (`dueAtMs`, `dueOffset`). One without a delay needs only the first.
+ * The cursors of one priority, before the policy's cap. A message has been taken if its offset is
+ * below `offset` and, if it has a delay, its (due time, offset) is at most (`dueAtMs`, `dueOffset`).
  */
 export type Lane = {
   readonly priority: number;
@@ -32,7 +32,7 @@ export type MessageRun = {
   readonly count: number;
   readonly bytes: number;
   readonly priority: number;
-  /** 0 without a delay. */
+  /** 0 without a delay. After the clock has gone back, `next` can return a future time. */
   readonly dueAtMs: WallMs;
   /** 0 without a TTL. */
   readonly expiresAtMs: WallMs;

@@ -40,3 +40,14 @@ export class CorruptLogError extends LograftError {
     this.offset = offset;
   }
 }
+
+/** False after an I/O error. For derived files, whose failure must not fail the caller. */
+export function attemptIo(change: () => void): boolean {
+  try {
+    change();
+    return true;
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === undefined) throw error;
+    return false;
+  }
+}

@@ -7,7 +7,7 @@ import { encodeTable, TableReader } from '../../base/int64-table.js';
 import { readWhole, writeWhole } from '../../base/small-file.js';
 import type { Offset } from '../../base/units.js';
 import type { Disk } from '../../log/disk/disk.js';
-import { asStorageError } from '../../log/disk/storage-error.js';
+import { asStorageError, attemptIo } from '../../log/disk/storage-error.js';
 import { crc32c } from '../../native/crc32c.js';
 import type { AbortedTransaction } from '../../records/transaction-marker.js';
 import { ABORTED_COLUMNS, type AbortedPage, type PageStore } from './aborted-index.js';
@@ -29,7 +29,7 @@ export class AbortedFiles implements PageStore {
     const bytes = encodeTable(ABORTED_COLUMNS, entries);
     const path = this.#pathOf(lastOffset);
     this.#unlink(path);
-    if (attempt(() => writeWhole(this.#disk, path, bytes))) return crc32c(bytes, 0, bytes.length);
+    if (attemptIo(() => writeWhole(this.#disk, path, bytes))) return crc32c(bytes, 0, bytes.length);
     this.#unlink(path);
     return null;
   }
@@ -61,21 +61,10 @@ export class AbortedFiles implements PageStore {
   }
 
   #unlink(path: string): void {
-    attempt(() => this.#disk.unlink(path));
+    attemptIo(() => this.#disk.unlink(path));
   }
 
   #pathOf(lastOffset: Offset): string {
     return `${this.#directory}/${String(lastOffset).padStart(20, '0')}${SUFFIX}`;
-  }
-}
-
-/** False after an I/O error, which must not fail the append or commit that touched a page. */
-function attempt(change: () => void): boolean {
-  try {
-    change();
-    return true;
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === undefined) throw error;
-    return false;
   }
 }

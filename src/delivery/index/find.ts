@@ -1,0 +1,82 @@
+/** Finds messages by key or id: through the index where there is one, and else in the log. */
+import type { Offset, WallMs } from '../../base/units.js';
+import type { LogRecord } from '../../records/records.js';
+import { ID_HEADER, lastHeader } from '../attributes.js';
+import { type Chunk, chunkIndexOf } from './chunks/chunk.js';
+import { hashId, hashKey, ID_HASH, KEY_HASH } from './chunks/row.js';
+import type { ReplicaRecords } from './replica/replica-records.js';
+
+export type FindRequest = {
+  readonly by: 'key' | 'id';
+  readonly value: Uint8Array;
+  readonly fromOffset: Offset;
+  readonly countMax: number;
+};
+
+type Match = { readonly offset: Offset; readonly timestamp: WallMs };
+
+export type Found = {
+  readonly matches: readonly Match[];
+  /** Where to continue, or null at the end of the log. */
+  readonly nextOffset: Offset | null;
+};
+
+/** The rows are rarely in the cache, so they have to be decoded. */
+const ROW_WORK = 8;
+const CHUNK_WORK = 2_000;
+
+/** Searches for as long as the budget lasts. `fromOffset` must not be below the log start. */
+export function find(
+  records: ReplicaRecords,
+  chunks: readonly Chunk[],
+  request: FindRequest,
+  endOffset: Offset,
+): Found {
+  const { by, value, countMax } = request;
+  const matches: Match[] = [];
+  const visit = (record: LogRecord | null): boolean => {
+    const field = record && (by === 'key' ? record.key : lastHeader(record.headers, ID_HEADER));
+    if (record !== null && field !== null && Buffer.compare(field, value) === 0) {
+      matches.push({ offset: record.offset, timestamp: record.timestamp });
+    }
+    return matches.length < countMax && records.budget.left > 0;
+  };
+  let offset = request.fromOffset;
+  while (offset < endOffset && matches.length < countMax && records.budget.left > 0) {
+    const chunk = chunks[chunkIndexOf(chunks, offset)];
+    const isIndexed = chunk !== undefined && chunk.span.baseOffset <= offset;
+    offset = isIndexed
+      ? searchChunk(records, chunk, { ...request, fromOffset: offset }, visit)
+      : searchLog(records, offset, visit);
+  }
+  return { matches, nextOffset: offset < endOffset ? offset : null };
+}
+
+/** Returns false to end the search. */
+type Visit = (record: LogRecord | null) => boolean;
+
+function searchChunk(
+  records: ReplicaRecords,
+  chunk: Chunk,
+  { by, value, fromOffset }: FindRequest,
+  visit: Visit,
+): Offset {
+  const { rows, span } = chunk;
+  const [column, hash] = by === 'key' ? [KEY_HASH, hashKey(value)] : [ID_HASH, hashId(value)];
+  records.budget.left -= CHUNK_WORK;
+  if (by === 'id' && !chunk.mayHaveId(hash)) return span.endOffset;
+  for (let row = rows.countBelow(fromOffset); row < rows.length; row++) {
+    records.budget.left -= ROW_WORK;
+    if (rows.get(row, column) !== hash) continue;
+    if (!visit(records.at(rows.keyAt(row)))) return rows.keyAt(row) + 1;
+  }
+  return span.endOffset;
+}
+
+function searchLog(records: ReplicaRecords, offset: Offset, visit: Visit): Offset {
+  const cursor = records.open(offset);
+  let isWanted = true;
+  while (isWanted && cursor.offset < cursor.endOffset)
+    isWanted = visit(cursor.next(records.budget));
+  return cursor.offset;
+}

@@ -1,0 +1,82 @@
+/** What message selection needs of a log, which may be a partition or live in memory. Pure. */
+import type { LeaderEpoch, Offset, WallMs } from '../../../base/units.js';
+import type { LogRecord } from '../../../records/records.js';
+import { type Chunk, chunkIndexOf } from '../chunks/chunk.js';
+import {
+  BYTES,
+  DUE_AT,
+  ID_HASH,
+  KEY_HASH,
+  OFFSET,
+  PRIORITY,
+  PRODUCER,
+  TIMESTAMP,
+  TTL,
+} from '../chunks/row.js';
+import type { Table } from '../chunks/table.js';
+
+/** A view for one request. */
+export type IndexedLog = {
+  /** Contiguous, from at most the request's floor to at least `endOffset`. */
+  readonly chunks: readonly Chunk[];
+  readonly startOffset: Offset;
+  /** The end of what the request's isolation level may see. */
+  readonly endOffset: Offset;
+  /** Below this, compaction may have removed records after they were indexed. */
+  readonly compactedOffset: Offset;
+  readonly budget: WorkBudget;
+  leaderEpochBelow(offset: Offset): LeaderEpoch;
+  isAborted(producerId: number, offset: Offset): boolean;
+  recordAt(offset: Offset): LogRecord | null;
+};
+
+/** The work that a step may still do, in units of one scanned row. */
+export type WorkBudget = { left: number };
+
+/** The work of handling one message. */
+export const MESSAGE_WORK = 32;
+
+/** A decoded row. */
+export type Entry = {
+  readonly offset: Offset;
+  readonly idHash: number;
+  readonly timestamp: WallMs;
+  readonly dueAtMs: WallMs;
+  readonly ttlMs: number;
+  readonly bytes: number;
+  readonly priority: number;
+  readonly keyHash: number;
+  /** -1 outside a transaction. */
+  readonly producerId: number;
+};
+
+export function entryOf(table: Table, row: number): Entry {
+  return {
+    offset: table.get(row, OFFSET),
+    idHash: table.get(row, ID_HASH),
+    timestamp: table.get(row, TIMESTAMP),
+    dueAtMs: table.get(row, DUE_AT),
+    ttlMs: table.get(row, TTL),
+    bytes: table.get(row, BYTES),
+    priority: table.get(row, PRIORITY),
+    keyHash: table.get(row, KEY_HASH),
+    producerId: table.get(row, PRODUCER) - 1,
+  };
+}
+
+export function entryAt(
+  { chunks, startOffset, endOffset }: IndexedLog,
+  offset: Offset,
+): Entry | null {
+  const rows = chunks[chunkIndexOf(chunks, offset)]?.rows;
+  if (rows === undefined || offset < startOffset || offset >= endOffset) return null;
+  const row = rows.countBelow(offset);
+  return row < rows.length && rows.keyAt(row) === offset ? entryOf(rows, row) : null;
+}
+
+/** The chunks that overlap `[from, to)`. */
+export function chunksBetween({ chunks }: IndexedLog, from: Offset, to: Offset): Chunk[] {
+  return from < to
+    ? chunks.slice(chunkIndexOf(chunks, from), chunkIndexOf(chunks, to - 1) + 1)
+    : [];
+}

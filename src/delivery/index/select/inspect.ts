@@ -1,0 +1,63 @@
+/** Shows messages without taking them. Pure. */
+import type {
+  BrowseRequest,
+  LocatedMessage,
+  LocateRequest,
+  MessageRun,
+} from '../../message-source.js';
+import type { Offset } from '../../../base/units.js';
+import { OpenChunk } from '../chunks/chunk.js';
+import { Cursors } from './cursors.js';
+import { chunksBetween, type Entry, entryAt, entryOf, type IndexedLog } from './indexed-log.js';
+import { appendRun, type OpenRun, runOf } from './message-run.js';
+import { ScheduleMerge } from './schedule-merge.js';
+import { skipReasons } from './skip-reason.js';
+import { take } from './take.js';
+
+/** Lists fewer messages than there are if skipped ones use up the budget. */
+export function browse(log: IndexedLog, request: BrowseRequest): readonly MessageRun[] {
+  if (request.state === 'due') return take(log, { ...request, mode: 'next' }).taken.runs;
+  const { position, policy, nowMs, countMax } = request;
+  const cursors = new Cursors(log, position);
+  const merge = new ScheduleMerge(Infinity);
+  for (const { lanes } of chunksBetween(log, cursors.floor, log.endOffset)) {
+    for (const { schedule } of lanes) {
+      merge.add(schedule, schedule.countBelow(Math.floor(nowMs) + 1), cursors.floor, log.endOffset);
+    }
+  }
+  const skipReason = skipReasons(log, policy);
+  const runs: OpenRun[] = [];
+  for (let count = 0; count < countMax && log.budget.left > 0; merge.pop()) {
+    const entry = merge.peek();
+    if (entry === null) break;
+    if (skipReason(entry) !== null) continue;
+    if (cursors.isTaken(entry.priority, entry.dueAtMs, entry.offset)) continue;
+    appendRun(runs, runOf(entry, policy));
+    count++;
+  }
+  return runs;
+}
+
+export function locate(log: IndexedLog, request: LocateRequest): (LocatedMessage | null)[] {
+  const { position, policy, offsets } = request;
+  const cursors = new Cursors(log, position);
+  const skipReasonOf = skipReasons(log, policy);
+  return offsets.map((offset) => {
+    const entry = entryAt(log, offset) ?? entryBeforeIndex(log, offset);
+    if (entry === null) return null;
+    const skipReason = skipReasonOf(entry);
+    if (skipReason === 'compacted') return null;
+    const isTaken = cursors.isTaken(entry.priority, entry.dueAtMs, offset);
+    return { ...runOf(entry, policy), timestamp: entry.timestamp, isTaken, skipReason };
+  });
+}
+
+/** The index starts where the first subscription does, which may be after the log start. */
+function entryBeforeIndex(log: IndexedLog, offset: Offset): Entry | null {
+  const isBefore = offset >= log.startOffset && offset < (log.chunks[0]?.span.baseOffset ?? 0);
+  const record = isBefore ? log.recordAt(offset) : null;
+  if (record === null) return null;
+  const chunk = new OpenChunk(offset);
+  chunk.add(record, -1);
+  return { ...entryOf(chunk.rows, 0), idHash: 0 };
+}

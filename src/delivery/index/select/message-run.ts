@@ -1,0 +1,53 @@
+/** Turns index entries into the runs that a subscription's policy makes of them. Pure. */
+import type { WallMs } from '../../../base/units.js';
+import type { MessageRun } from '../../message-source.js';
+import type { DeliveryPolicy } from '../../subscription.js';
+import type { Entry } from './indexed-log.js';
+
+export type OpenRun = MessageRun & { count: number; bytes: number };
+
+/** 0 for a message with neither a timestamp nor a due time. */
+export function availableSince({ dueAtMs, timestamp }: Entry): WallMs {
+  return Math.max(dueAtMs, timestamp);
+}
+
+/** Infinity if the message never expires. */
+export function expiryOf(entry: Entry, policy: DeliveryPolicy): WallMs {
+  const ttlMs = Math.min(entry.ttlMs || Infinity, policy.ttlMs ?? Infinity);
+  const expiryMs = (availableSince(entry) || Infinity) + ttlMs;
+  return expiryMs > Number.MAX_SAFE_INTEGER ? Infinity : expiryMs;
+}
+
+export function runOf(entry: Entry, policy: DeliveryPolicy): OpenRun {
+  const expiryMs = expiryOf(entry, policy);
+  return {
+    baseOffset: entry.offset,
+    count: 1,
+    bytes: entry.bytes,
+    priority: Math.min(entry.priority, policy.priorityMax),
+    dueAtMs: entry.dueAtMs,
+    expiresAtMs: expiryMs === Infinity ? 0 : expiryMs,
+    keyHash: policy.isKeyOrdered ? entry.keyHash : 0,
+  };
+}
+
+/** A dispatcher estimates sizes by a run's average, so that may hide only this many bytes. */
+const RUN_BYTES_MAX = 1 << 20;
+
+/** Extends the last run if it can. */
+export function appendRun(runs: OpenRun[], run: OpenRun): void {
+  const last = runs.at(-1);
+  const isAlike =
+    last !== undefined &&
+    last.baseOffset + last.count === run.baseOffset &&
+    last.priority === run.priority &&
+    last.dueAtMs === run.dueAtMs &&
+    last.expiresAtMs === run.expiresAtMs &&
+    last.keyHash === run.keyHash;
+  if (isAlike && last.bytes + run.bytes <= RUN_BYTES_MAX) {
+    last.count += run.count;
+    last.bytes += run.bytes;
+  } else {
+    runs.push(run);
+  }
+}

@@ -1,0 +1,81 @@
+/** Decides whether a subscription skips a message. Pure. */
+import type { LogRecord } from '../../../records/records.js';
+import { ID_HEADER, lastHeader, MOVED_HEADER } from '../../attributes.js';
+import { compileFilter, type Filter } from '../../filter/filter.js';
+import type { LocatedMessage } from '../../message-source.js';
+import type { DeliveryPolicy } from '../../subscription.js';
+import { type Chunk, chunkIndexOf } from '../chunks/chunk.js';
+import { OFFSET } from '../chunks/row.js';
+import { countThrough } from '../chunks/table.js';
+import { type Entry, entryAt, type IndexedLog, MESSAGE_WORK } from './indexed-log.js';
+
+export type SkipReason = LocatedMessage['skipReason'] | 'compacted';
+
+const FILTERS_CACHED_MAX = 1_024;
+const filters = new Map<string, Filter | null>();
+
+export function skipReasons(log: IndexedLog, policy: DeliveryPolicy): (entry: Entry) => SkipReason {
+  const filter = filterOf(policy);
+  return (entry) => {
+    log.budget.left -= MESSAGE_WORK;
+    if (isAborted(log, policy, entry)) return 'aborted';
+    if (filter !== null || entry.offset < log.compactedOffset) {
+      const record = log.recordAt(entry.offset);
+      if (record === null) return 'compacted';
+      if (filter?.(record.headers) === false) return 'filtered';
+    }
+    return isDuplicate(log, policy, entry) ? 'duplicate' : null;
+  };
+}
+
+function filterOf({ tagFilter, sqlFilter }: DeliveryPolicy): Filter | null {
+  if (tagFilter === null && sqlFilter === null) return null;
+  const key = JSON.stringify([tagFilter, sqlFilter]);
+  if (!filters.has(key)) {
+    if (filters.size === FILTERS_CACHED_MAX) filters.clear();
+    filters.set(key, compileFilter(tagFilter, sqlFilter));
+  }
+  return filters.get(key) ?? null;
+}
+
+function isAborted(log: IndexedLog, policy: DeliveryPolicy, entry: Entry): boolean {
+  const { producerId, offset } = entry;
+  return policy.isReadCommitted && producerId >= 0 && log.isAborted(producerId, offset);
+}
+
+/**
+ * Whether the previous message with the same id is less than the window away. That one may be a
+ * duplicate itself: to tell, the log would have to keep the id's whole history.
+ */
+function isDuplicate(log: IndexedLog, policy: DeliveryPolicy, entry: Entry): boolean {
+  const { idHash, timestamp, offset } = entry;
+  const windowMs = policy.deduplicationWindowMs;
+  if (windowMs === 0 || idHash === 0 || timestamp === 0) return false;
+  for (let at = chunkIndexOf(log.chunks, offset); at >= 0; at--) {
+    const chunk = log.chunks[at] as Chunk;
+    log.budget.left--;
+    if (chunk.span.idTimestampMax <= timestamp - windowMs || !chunk.mayHaveId(idHash)) continue;
+    const { ids } = chunk;
+    for (
+      let row = countThrough(ids, idHash, offset - 1) - 1;
+      row >= 0 && ids.keyAt(row) === idHash;
+      row--
+    ) {
+      log.budget.left -= MESSAGE_WORK;
+      const earlier = entryAt(log, ids.get(row, OFFSET));
+      if (earlier === null) return false;
+      if (isAborted(log, policy, earlier)) continue;
+      const id = comparableId(log.recordAt(offset));
+      if (id === null) return false;
+      const earlierId = comparableId(log.recordAt(earlier.offset));
+      if (earlierId === null || Buffer.compare(id, earlierId) !== 0) continue;
+      return Math.abs(timestamp - earlier.timestamp) < windowMs;
+    }
+  }
+  return false;
+}
+
+function comparableId(record: LogRecord | null): Uint8Array | null {
+  if (record === null || lastHeader(record.headers, MOVED_HEADER) !== null) return null;
+  return lastHeader(record.headers, ID_HEADER);
+}
