@@ -38,6 +38,7 @@ import { reportWalRepairs, readFromLeader } from './repair-calls.js';
 import { ReplicaReconciler } from './replica-reconciler.js';
 import { compactionOptions, servePrefixes } from './shard-compaction.js';
 import { ShardForwarding } from './shard-forwarding.js';
+import { ShardIndexes } from './shard-indexes.js';
 import { ShardTransactions } from './shard-transactions.js';
 import { ShardView } from './shard-view.js';
 import { collectShardMetrics } from '../metrics/shard-metrics.js';
@@ -87,6 +88,7 @@ export class ShardThread {
   readonly #router: PartitionRouter;
   readonly #forwarding: ShardForwarding;
   readonly #transactions: ShardTransactions;
+  readonly #indexes: ShardIndexes;
   readonly #authorizer: Authorizer;
   readonly #reporter: LeadershipReporter;
   readonly #turn: TurnLoop;
@@ -145,6 +147,7 @@ export class ShardThread {
     this.#waiters = new MetadataWaiters(clock);
     this.#router = this.#makeRouter(this.#others);
     this.#forwarding = this.#makeForwarding();
+    this.#indexes = this.#makeIndexes();
     this.#transactions = this.#makeTransactions();
     servePrefixes(this.#forwarding.rpc, this.#shard);
     this.#batches = this.#makeBatches();
@@ -219,7 +222,11 @@ export class ShardThread {
     this.#groups.tick(nowMs);
     this.#transactions.host.tick(nowMs);
     this.#reconciler.tick(nowMs);
-    this.#shard.visit((partition) => this.#reporter.update(partition));
+    this.#indexes.tick();
+    this.#shard.visit((partition) => {
+      this.#reporter.update(partition);
+      this.#indexes.follow(partition);
+    });
     this.#frontEnds.tick();
   }
 
@@ -284,6 +291,7 @@ export class ShardThread {
       onLeadership: (partition) => {
         this.#reporter.update(partition);
         this.#groups.leadershipChanged(partition);
+        this.#indexes.follow(partition);
         this.#transactions.host.leadershipChanged(partition);
       },
       onCorruption: (group, from) => this.#reconciler.reopen(group, from),
@@ -383,6 +391,17 @@ export class ShardThread {
       view: this.#view,
       router: this.#router,
       readRange: this.#machine.readRange,
+    });
+  }
+
+  #makeIndexes(): ShardIndexes {
+    return new ShardIndexes({
+      machine: this.#machine,
+      disk: this.#disk,
+      logger: this.#logger,
+      shard: this.#shard,
+      view: this.#view,
+      rpc: this.#forwarding.rpc,
     });
   }
 
@@ -520,6 +539,7 @@ export class ShardThread {
     this.#stopTicks();
     this.#frontEnds.stop();
     this.#transactions.host.close();
+    this.#indexes.close();
     this.#forwarding.close();
     this.#links.close();
     // Sockets close at the end of the iteration, so yield before the slow work of closing logs.

@@ -6,7 +6,7 @@
 import { assert } from '../../base/assert.js';
 import type { PartitionKey } from '../../base/partition-key.js';
 import { PartitionMap } from '../../base/partition-map.js';
-import type { MonotonicMs, NodeId } from '../../base/units.js';
+import type { MonotonicMs, NodeId, Offset } from '../../base/units.js';
 import { FileCache } from '../../log/disk/file-cache.js';
 import { logConfigOf } from '../../log/log-config.js';
 import { Repairs } from '../../observability/repairs.js';
@@ -138,6 +138,11 @@ export class Shard {
 
   find(group: PartitionKey): Partition | undefined {
     return this.#partitions.get(group);
+  }
+
+  /** A reader has found a corrupt batch at `offset`. */
+  reportCorruption(partition: Partition, offset: Offset): void {
+    this.#listener.damaged(partition, offset);
   }
 
   folderOf(topic: string, partition: number): string {

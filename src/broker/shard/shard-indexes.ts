@@ -1,0 +1,94 @@
+/** Wires a shard's attribute indexes to its replicas, the subscriptions and the RPC. */
+import type { PartitionKey } from '../../base/partition-key.js';
+import type { Offset } from '../../base/units.js';
+import type { ClusterImage } from '../../control/image/image.js';
+import { subscriptionsOf } from '../../control/image/subscriptions.js';
+import { IndexHost } from '../../delivery/index/index-host.js';
+import { FIND_METHOD, SOURCE_METHOD } from '../../delivery/index/source-rpc.js';
+import type { Disk } from '../../log/disk/disk.js';
+import type { Logger } from '../../observability/logger.js';
+import { rateLimitedWarning } from '../../observability/rate-limited-warning.js';
+import type { Partition } from '../../partition/partition.js';
+import type { LeaderRpc } from '../../partition/routing/leader-rpc.js';
+import type { Shard } from '../../partition/shard/shard.js';
+import type { Machine } from '../runtime/machine.js';
+import type { ShardView } from './shard-view.js';
+
+export type ShardIndexesOptions = {
+  readonly machine: Machine;
+  readonly disk: Disk;
+  readonly logger: Logger;
+  readonly shard: Shard;
+  readonly view: ShardView;
+  readonly rpc: LeaderRpc;
+};
+
+export class ShardIndexes {
+  readonly #options: ShardIndexesOptions;
+  readonly #host: IndexHost;
+  #subscriptions: ClusterImage['subscriptionsByTopic'];
+
+  constructor(options: ShardIndexesOptions) {
+    const { machine, disk, logger, shard, view, rpc } = options;
+    const { clock, readRange } = machine;
+    this.#options = options;
+    this.#subscriptions = view.image.subscriptionsByTopic;
+    this.#host = new IndexHost({
+      disk,
+      clock,
+      readRange,
+      warn: rateLimitedWarning(logger, clock, 'attribute index: read failed'),
+      onCorruption: (partition, offset) => shard.reportCorruption(partition, offset),
+      startOffsetOf: (key) => startOffsetOf(view.image, key),
+    });
+    rpc.register(SOURCE_METHOD, {
+      serve: (key, call, respond) => {
+        const partition = shard.find(key);
+        return partition === undefined
+          ? void respond(null)
+          : this.#host.serve(partition, call, respond);
+      },
+    });
+    rpc.register(FIND_METHOD, {
+      serve: (key, request, respond) => {
+        const partition = shard.find(key);
+        if (partition === undefined) return void respond(null);
+        return void this.#host.find(partition, request, respond);
+      },
+    });
+  }
+
+  /** Call periodically for an awake replica, and when one closes. */
+  follow(partition: Partition): void {
+    if (this.#options.view.image.subscriptions.size > 0) this.#host.follow(partition);
+  }
+
+  tick(): void {
+    const { view, shard } = this.#options;
+    const { subscriptionsByTopic, subscriptions, topicsById } = view.image;
+    const before = this.#subscriptions;
+    this.#host.tick();
+    if (subscriptionsByTopic === before || !view.isCurrent) return;
+    this.#subscriptions = subscriptionsByTopic;
+    this.#host.prune();
+    // A quiescent replica is not visited, and would otherwise build its index in a failover.
+    for (const topicId of new Set(Array.from(subscriptions.values(), (it) => it.topicId))) {
+      if (subscriptionsByTopic.get(topicId) === before.get(topicId)) continue;
+      for (const partition of topicsById.get(topicId)?.partitions.keys() ?? []) {
+        const replica = shard.find({ topicId, partition });
+        if (replica !== undefined) this.#host.subscriptionsChanged(replica);
+      }
+    }
+  }
+
+  close(): void {
+    this.#host.close();
+  }
+}
+
+function startOffsetOf(image: ClusterImage, { topicId, partition }: PartitionKey): Offset | null {
+  const starts = subscriptionsOf(image, topicId).map(
+    ({ startOffsets }) => startOffsets[partition] ?? 0,
+  );
+  return starts.length === 0 ? null : starts.reduce((a, b) => Math.min(a, b));
+}
