@@ -58,6 +58,27 @@ export async function bundle(dist) {
   // binding.gyp at its root, despite `"gypfile": false`. native/build.mjs takes it from here.
   copyFileSync(join(root, 'binding.gyp'), join(outdir, 'binding.gyp'));
   writeFileSync(join(outdir, 'licenses.txt'), licensesOf(root, Object.keys(metafile.inputs)));
+  await bundleClient(dist, outdir);
+}
+
+/** `lograft/client` is one file per module system, and shares no chunk with the broker. */
+async function bundleClient(dist, outdir) {
+  const declarations = [
+    readFileSync(join(dist, '../src/queue-client/public-types.ts'), 'utf8'),
+    'export declare function createClient(options: ClientOptions): Client;\n',
+  ].join('\n');
+  for (const [format, prefix] of Object.entries({ esm: 'm', cjs: 'c' })) {
+    await build({
+      entryPoints: [join(dist, 'queue-client/create-client.js')],
+      outfile: join(outdir, `client.${prefix}js`),
+      bundle: true,
+      format,
+      platform: 'node',
+      target: 'node20',
+      logLevel: 'warning',
+    });
+    writeFileSync(join(outdir, `client.d.${prefix}ts`), declarations);
+  }
 }
 
 /** The declarations of `lograft/testing` as one file without imports. */

@@ -7,6 +7,7 @@ const ENGINE = ['log', 'native', 'records', 'base', 'observability'];
 /** What each top-level module of `src/` may import. `*` is every module but `testing`. */
 export const IMPORT_RULES: Readonly<Record<string, readonly string[]>> = {
   base: [],
+  'queue-client': [],
   observability: ['base'],
   protocol: ['base'],
   raft: ['base'],
@@ -112,7 +113,7 @@ export const BANS: readonly Ban[] = [
   {
     pattern: /\bDate\.now\b|\bnew Date\(\)|\bperformance\.now\b|\bprocess\.hrtime\b/g,
     within: /^src\//,
-    except: /^src\/(cli|client|loadgen|observability)\/|^src\/base\/clock\.ts$/,
+    except: /^src\/(cli|client|queue-client|loadgen|observability)\/|^src\/base\/clock\.ts$/,
     instead: 'a Clock given from outside (base/clock.ts)',
   },
   {
@@ -163,7 +164,8 @@ export const MAY_IMPORT_FS =
 export const COLUMNS_MAX = 100;
 
 /** Where users begin: whatever ships has to be reached from here. */
-export const PRODUCT_ENTRIES = /^src\/(cli\/main|testing\/start-cluster)\.ts$/;
+export const PRODUCT_ENTRIES =
+  /^src\/(cli\/main|testing\/start-cluster|queue-client\/create-client)\.ts$/;
 
 /** Files that something other than an import starts. */
 export const ENTRY_POINTS =
