@@ -17,6 +17,8 @@ export type SubscriptionReport = {
   readonly subscriptionId: SubscriptionId;
   /** Everything below is settled, and that is committed. Only a seek or a divergence lowers it. */
   readonly floor: Offset;
+  /** Of the data that the floor refers to, or -1. */
+  readonly seenLeaderEpoch: LeaderEpoch;
   /** Null unless the subscription rejects publishes at a length limit. */
   readonly capacity: Capacity | null;
 };

@@ -1,0 +1,248 @@
+/**
+ * The delta state machine of one state partition. Its subscriptions change their state in memory,
+ * and the changes of one loop iteration are written as one record. Responses wait for its commit.
+ */
+import type { Offset, WallMs } from '../../base/units.js';
+import type { CoordinatorRecord } from '../../coordinator/coordinator-log.js';
+import type { DeltaStateMachine, StateMachineContext } from '../../coordinator/state-machine.js';
+import type { DispatcherError, SubscriptionPartition } from '../dispatcher-calls.js';
+import type { Mover } from '../moves/mover-port.js';
+import type { Subscription } from '../subscription.js';
+import { RECORD_BYTES_TARGET } from './limits.js';
+import { formatTarget, LoadedStates } from './loaded-states.js';
+import type { DispatcherPorts } from './ports.js';
+import type { Reporter, ReportUpdate } from './reporter.js';
+import {
+  decodeRecord,
+  ENCODED_RUN_BYTES,
+  encodeEntry,
+  encodeValue,
+  STATE_KEY,
+} from './state-records.js';
+import { SubscriptionDispatcher } from './subscription-dispatcher.js';
+import { initialState, type StoredState, SubscriptionState } from './subscription-state.js';
+
+export type MachineOptions = {
+  readonly context: StateMachineContext<Buffer>;
+  readonly ports: DispatcherPorts;
+  readonly reporter: Reporter;
+  readonly wallMs: () => WallMs;
+  readonly stateBytesMax: number;
+};
+
+type Served = {
+  readonly target: SubscriptionPartition;
+  readonly dispatcher: SubscriptionDispatcher;
+  /** Its share of `liveBytes`. */
+  bytes: number;
+};
+
+export class DispatcherMachine implements DeltaStateMachine<Buffer> {
+  readonly kind = 'delta';
+  liveBytes = 0;
+
+  readonly #options: MachineOptions;
+  readonly #mover: Mover;
+  readonly #served = new Map<string, Served>();
+  #loaded = new LoadedStates();
+  /**
+   * The newest image that the state reflects. With an older one nothing is served: it could revive
+   * a deleted subscription, or drop messages by a limit that has been lifted.
+   */
+  #metadataOffset: Offset = -1;
+  readonly #awake = new Set<Served>();
+  readonly #deleted: SubscriptionPartition[] = [];
+  readonly #afterCommit: (() => void)[] = [];
+  #isScheduled = false;
+  #isClosed = false;
+
+  constructor(options: MachineOptions) {
+    this.#options = options;
+    this.#mover = options.ports.createMover();
+  }
+
+  get liveRecords(): number {
+    return this.liveBytes / ENCODED_RUN_BYTES;
+  }
+
+  find(target: SubscriptionPartition): SubscriptionDispatcher | DispatcherError {
+    return this.#served.get(formatTarget(target))?.dispatcher ?? this.#reconcile(target);
+  }
+
+  metadataChanged(): void {
+    for (const { target } of this.#served.values()) this.#reconcile(target);
+    for (const target of this.#loaded.targets()) this.#reconcile(target);
+    for (const target of this.#options.ports.targets()) this.find(target);
+  }
+
+  activate(): void {
+    this.metadataChanged();
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    const served = [...this.#served.values()];
+    this.#served.clear();
+    this.#awake.clear();
+    for (const { dispatcher } of served) dispatcher.close('UNAVAILABLE');
+  }
+
+  replay(key: Uint8Array | null, value: Uint8Array | null): void {
+    const { metadataOffset, entries } = decodeRecord(key, value);
+    this.#metadataOffset = metadataOffset;
+    for (const entry of entries) this.#loaded.apply(entry);
+  }
+
+  encode(value: Buffer): CoordinatorRecord {
+    return { key: STATE_KEY, value };
+  }
+
+  /** A change is applied before it is encoded. */
+  apply(): null {
+    return null;
+  }
+
+  /** Includes the changes that are not written yet. Their record then repeats them. */
+  snapshot(): Buffer {
+    const encode = (target: SubscriptionPartition, state: StoredState | null): Buffer =>
+      encodeEntry({ target, delta: state && { ...state, removed: [] } });
+    const entries = this.#loaded
+      .targets()
+      .map((target) => encode(target, this.#loaded.get(target)));
+    for (const { target, dispatcher } of this.#served.values()) {
+      entries.push(encode(target, dispatcher.state.snapshot()));
+    }
+    return Buffer.concat([STATE_KEY, encodeValue(this.#metadataOffset, entries)]);
+  }
+
+  restore(snapshot: Buffer): void {
+    this.#loaded = new LoadedStates();
+    this.replay(snapshot.subarray(0, STATE_KEY.length), snapshot.subarray(STATE_KEY.length));
+  }
+
+  /** Opens, updates or deletes a subscription partition as the image says. */
+  #reconcile(target: SubscriptionPartition): SubscriptionDispatcher | DispatcherError {
+    const { ports } = this.#options;
+    if (this.#isClosed || ports.metadataOffset() < this.#metadataOffset) return 'UNAVAILABLE';
+    this.#metadataOffset = ports.metadataOffset();
+    const subscription = ports.subscription(target);
+    if (subscription === 'unknown') return 'UNAVAILABLE';
+    if (subscription === 'deleted') {
+      this.#delete(target);
+      return 'UNKNOWN_SUBSCRIPTION';
+    }
+    const { dispatcher } =
+      this.#served.get(formatTarget(target)) ?? this.#open(target, subscription);
+    dispatcher.metadataChanged(subscription);
+    return dispatcher;
+  }
+
+  #open(target: SubscriptionPartition, subscription: Subscription): Served {
+    const { context, ports, wallMs, stateBytesMax } = this.#options;
+    const loaded = this.#loaded.get(target);
+    this.#loaded.delete(target);
+    const stored = loaded ?? initialState(subscription.startOffsets[target.partition] ?? 0);
+    const state = new SubscriptionState(subscription, stored, stateBytesMax);
+    if (loaded === null) state.version += 1;
+    const key = { topicId: target.topicId, partition: target.partition };
+    const wake = (): void => {
+      this.#awake.add(served);
+      this.#schedule();
+    };
+    const dispatcher = new SubscriptionDispatcher(state, {
+      key,
+      source: ports.source(key),
+      mover: this.#mover,
+      deadlines: context.deadlines,
+      now: context.now,
+      wallMs,
+      isProcessGone: (process) => ports.isProcessGone(process),
+      wake,
+      afterCommit: (then) => this.#afterCommit.push(then),
+      writeNow: () => this.#write(this.#awake),
+    });
+    const served: Served = { target, dispatcher, bytes: 0 };
+    this.#served.set(formatTarget(target), served);
+    wake();
+    return served;
+  }
+
+  #delete(target: SubscriptionPartition): void {
+    const served = this.#served.get(formatTarget(target));
+    if (served === undefined && this.#loaded.get(target) === null) return;
+    this.#loaded.delete(target);
+    this.#deleted.push(target);
+    this.#schedule();
+    if (served === undefined) return;
+    this.#served.delete(formatTarget(target));
+    this.#awake.delete(served);
+    this.liveBytes -= served.bytes;
+    served.dispatcher.close('UNKNOWN_SUBSCRIPTION');
+  }
+
+  #schedule(): void {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    this.#options.ports.defer(() => {
+      this.#isScheduled = false;
+      if (this.#isClosed) return;
+      const stepped = [...this.#awake];
+      this.#awake.clear();
+      for (const { dispatcher } of stepped) dispatcher.step();
+      // A response that was sent during a step may have led to calls for other subscriptions.
+      this.#write(new Set([...stepped, ...this.#awake]));
+    });
+  }
+
+  #write(changed: Iterable<Served>): void {
+    const { context, ports, reporter } = this.#options;
+    const deleted = this.#deleted.splice(0);
+    const entries = deleted.map((target) => encodeEntry({ target, delta: null }));
+    const updates = deleted.map((target): ReportUpdate => [target, null]);
+    for (const served of changed) {
+      const { target, dispatcher } = served;
+      const delta = dispatcher.state.takeDelta();
+      if (delta !== null) entries.push(encodeEntry({ target, delta }));
+      updates.push([target, dispatcher.report]);
+      const bytes = (1 + dispatcher.state.table.runCount) * ENCODED_RUN_BYTES;
+      this.liveBytes += bytes - served.bytes;
+      served.bytes = bytes;
+    }
+    const callbacks = this.#afterCommit.splice(0);
+    for (const group of groupIntoRecords(entries)) {
+      context.write([encodeValue(this.#metadataOffset, group)], null);
+    }
+    // An empty write completes with the last one before it.
+    context.write([], (error) => {
+      if (error !== null) return this.close();
+      for (const report of reporter.update(updates)) ports.report(report);
+      if (entries.length > 0) for (const then of callbacks) then();
+      else if (callbacks.length > 0) this.#confirm(callbacks);
+    });
+  }
+
+  /** Without a write, a deposed leader could respond from outdated state. */
+  #confirm(callbacks: readonly (() => void)[]): void {
+    const { context } = this.#options;
+    context.confirm((isConfirmed) => {
+      // A write settles the question: it commits, or it fails and the state is loaded again.
+      const changes = isConfirmed ? [] : [encodeValue(this.#metadataOffset, [])];
+      context.write(changes, (error) => {
+        if (error !== null) return this.close();
+        for (const then of callbacks) then();
+      });
+    });
+  }
+}
+
+function* groupIntoRecords(entries: readonly Buffer[]): Iterable<Buffer[]> {
+  let start = 0;
+  let bytes = 0;
+  for (const [index, entry] of entries.entries()) {
+    bytes += entry.length;
+    if (bytes < RECORD_BYTES_TARGET && index < entries.length - 1) continue;
+    yield entries.slice(start, index + 1);
+    start = index + 1;
+    bytes = 0;
+  }
+}

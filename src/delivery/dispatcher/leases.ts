@@ -1,0 +1,192 @@
+/** The transitions that start and end leases. A lease is its owner, attempt and generation. */
+import type { WallMs } from '../../base/units.js';
+import type {
+  Disposition,
+  LeaseRequest,
+  LeaseRun,
+  OwnerProcess,
+  SettleOutcome,
+  SettleRequest,
+  SyncRequest,
+} from '../dispatcher-calls.js';
+import { leasableCount } from './run-table.js';
+import type { SubscriptionState } from './subscription-state.js';
+import {
+  available,
+  countOf,
+  endOf,
+  type Leasing,
+  type Range,
+  type Status,
+  slice,
+  type TrackedRun,
+} from './tracked-run.js';
+
+/** Leases up to `countMax` ready messages. */
+export function grant(
+  state: SubscriptionState,
+  { owner, bytesMax }: LeaseRequest,
+  countMax: number,
+  untilMs: WallMs | null,
+): LeaseRun[] {
+  const { table, totals, generation } = state;
+  const leased: LeaseRun[] = [];
+  let status: Leasing = { state: 'leased', attempts: 1, untilMs, owner, generation };
+  let countLeft = countMax;
+  let bytesLeft = bytesMax;
+  for (let run = table.ready.first; run && countLeft > 0; run = table.ready.first) {
+    const fitCount = Math.floor((bytesLeft * run.count) / Math.max(1, run.bytes));
+    if (fitCount < 1 && leased.length > 0) break;
+    const count = Math.min(leasableCount(run), countLeft, Math.max(1, fitCount));
+    const part = slice(run, run.baseOffset, run.baseOffset + count);
+    const attempt = run.status.attempts + 1;
+    if (status.attempts !== attempt) status = { ...status, attempts: attempt };
+    table.update(part, status);
+    totals.delivered += count;
+    if (attempt > 1) totals.redelivered += count;
+    countLeft -= count;
+    bytesLeft -= part.bytes;
+
+    let { baseOffset } = part;
+    const last = leased.at(-1);
+    if (last?.attempt === attempt && endOf(last) === baseOffset) {
+      baseOffset = last.baseOffset;
+      leased.pop();
+    }
+    leased.push({ baseOffset, count: endOf(part) - baseOffset, attempt, generation });
+  }
+  return leased;
+}
+
+export function settle(
+  state: SubscriptionState,
+  { consumerId, items, isRetry }: SettleRequest,
+  nowMs: WallMs,
+): SettleOutcome[] {
+  return items.map(({ run, disposition }) => {
+    const parts = state.table.within(run);
+    for (const { status } of parts) {
+      if (!isLease(status, run)) return 'stale';
+      if (status.owner.consumerId !== consumerId) return 'foreign';
+    }
+    if (countOf(parts) < run.count) {
+      if (!isRetry || disposition.kind !== 'ack' || !canBeSettled(state, run)) return 'stale';
+    }
+    for (const part of parts) dispose(state, part, disposition, nowMs);
+    return 'ok';
+  });
+}
+
+/** Releases the consumer's other leases, and returns the parts of `held` that have ended. */
+export function sync(
+  state: SubscriptionState,
+  { consumerId, held }: SyncRequest,
+  nowMs: WallMs,
+): LeaseRun[] {
+  const { table } = state;
+  const kept = new Map<TrackedRun | undefined, Range[]>();
+  const lost = held.flatMap((run) => {
+    const valid = table
+      .within(run)
+      .filter(({ status }) => isLease(status, run) && status.owner.consumerId === consumerId);
+    for (const part of valid) {
+      const whole = table.from(part.baseOffset);
+      const parts = kept.get(whole) ?? [];
+      parts.push(part);
+      kept.set(whole, parts);
+    }
+    return subtract(run, valid).map((range) => ({ ...run, ...range }));
+  });
+  for (const run of [...(table.leasesByConsumer.get(consumerId) ?? [])]) {
+    for (const range of subtract(run, kept.get(run) ?? [])) {
+      const part = slice(run, range.baseOffset, endOf(range));
+      release(state, part, 0, 'the consumer disconnected', nowMs);
+    }
+  }
+  return lost;
+}
+
+export function expireLeases(state: SubscriptionState, nowMs: WallMs): void {
+  const { leaseDeadlines } = state.table;
+  for (let run = leaseDeadlines.first; run !== undefined; run = leaseDeadlines.first) {
+    const deadlineMs = run.status.untilMs ?? Infinity;
+    if (deadlineMs > nowMs) return;
+    release(state, run, null, 'the lease timed out', deadlineMs);
+  }
+}
+
+export function releaseOrphans(
+  state: SubscriptionState,
+  isGone: (process: OwnerProcess) => boolean,
+  nowMs: WallMs,
+): void {
+  for (const leases of state.table.leasesByConsumer.values()) {
+    for (const run of leases) {
+      const { process } = (run.status as Leasing).owner;
+      if (process === null || !isGone(process)) continue;
+      release(state, run, 0, "the consumer's node stopped", nowMs);
+    }
+  }
+}
+
+function isLease(status: Status, { attempt, generation }: LeaseRun): status is Leasing {
+  return (
+    status.state === 'leased' && status.attempts === attempt && status.generation === generation
+  );
+}
+
+/** Whether the messages of a former lease that are missing from the table are settled. */
+function canBeSettled({ generation, position, move }: SubscriptionState, run: LeaseRun): boolean {
+  if (run.generation !== generation || endOf(run) > position.seenOffset) return false;
+  return !move?.runs.some(
+    (moved) => moved.baseOffset < endOf(run) && run.baseOffset < endOf(moved),
+  );
+}
+
+function dispose(
+  state: SubscriptionState,
+  part: TrackedRun,
+  disposition: Disposition,
+  nowMs: WallMs,
+): void {
+  switch (disposition.kind) {
+    case 'ack':
+      return state.settle(part, 'acked');
+    case 'release':
+      return release(state, part, disposition.delayMs, disposition.detail, nowMs);
+    case 'reject':
+      return state.deadLetter(part, 'rejected', disposition.detail);
+    case 'extend': {
+      const untilMs = nowMs + disposition.leaseMs;
+      return state.table.update(part, { ...(part.status as Leasing), untilMs });
+    }
+  }
+}
+
+/** Every ended lease counts as an attempt: a poison message may be what stopped the consumer. */
+function release(
+  state: SubscriptionState,
+  part: TrackedRun,
+  chosenDelayMs: number | null,
+  detail: string | null,
+  atMs: WallMs,
+): void {
+  const { attempts } = part.status;
+  const { attemptsMax, retryDelaysMs } = state.policy;
+  if (attempts >= (attemptsMax ?? Infinity)) return state.deadLetter(part, 'exhausted', detail);
+  const delayMs = chosenDelayMs ?? retryDelaysMs[attempts - 1] ?? retryDelaysMs.at(-1) ?? 0;
+  if (delayMs === 0) state.table.update(part, available(attempts));
+  else state.table.update(part, { state: 'retrying', attempts, untilMs: atMs + delayMs });
+}
+
+/** What `parts`, which lie inside `whole` and may overlap, leave of it. */
+function subtract(whole: Range, parts: readonly Range[]): Range[] {
+  const rest: Range[] = [];
+  let at = whole.baseOffset;
+  for (const part of parts.toSorted((a, b) => a.baseOffset - b.baseOffset)) {
+    if (at < part.baseOffset) rest.push({ baseOffset: at, count: part.baseOffset - at });
+    at = Math.max(at, endOf(part));
+  }
+  if (at < endOf(whole)) rest.push({ baseOffset: at, count: endOf(whole) - at });
+  return rest;
+}
