@@ -37,6 +37,7 @@ import { shardBackend } from './shard-backend.js';
 import { reportWalRepairs, readFromLeader } from './repair-calls.js';
 import { ReplicaReconciler } from './replica-reconciler.js';
 import { compactionOptions, servePrefixes } from './shard-compaction.js';
+import { ShardDelivery } from './shard-delivery.js';
 import { ShardForwarding } from './shard-forwarding.js';
 import { ShardIndexes } from './shard-indexes.js';
 import { ShardTransactions } from './shard-transactions.js';
@@ -89,6 +90,7 @@ export class ShardThread {
   readonly #forwarding: ShardForwarding;
   readonly #transactions: ShardTransactions;
   readonly #indexes: ShardIndexes;
+  readonly #delivery: ShardDelivery;
   readonly #authorizer: Authorizer;
   readonly #reporter: LeadershipReporter;
   readonly #turn: TurnLoop;
@@ -135,15 +137,7 @@ export class ShardThread {
     this.#local = new LocalReplicas(this.#disk, nodeDir, this.#logger);
     this.#local.scan(index, shards);
     this.#reconciler = this.#makeReconciler(self, shards);
-    this.#view = new ShardView({
-      reconciler: this.#reconciler,
-      onChange: () => this.#waiters.notify(),
-      onTopicsDeleted: (names) => {
-        this.#groups.topicsDeleted(names);
-        this.#forwarding.onTopicsDeleted();
-        this.#counters.retain((topicId) => this.#view.image.topicsById.has(topicId));
-      },
-    });
+    this.#view = this.#makeView();
     this.#waiters = new MetadataWaiters(clock);
     this.#router = this.#makeRouter(this.#others);
     this.#forwarding = this.#makeForwarding();
@@ -151,7 +145,9 @@ export class ShardThread {
     this.#transactions = this.#makeTransactions();
     servePrefixes(this.#forwarding.rpc, this.#shard);
     this.#batches = this.#makeBatches();
-    this.#frontEnds = this.#makeFrontEnds();
+    const backend = this.#makeBackend(this.#others);
+    this.#delivery = this.#makeDelivery(backend);
+    this.#frontEnds = this.#makeFrontEnds(backend);
     this.#listenToMain();
     this.#stopTicks = startTicks({
       clock,
@@ -164,6 +160,18 @@ export class ShardThread {
 
   get #clock(): TimerClock {
     return this.#machine.clock;
+  }
+
+  #makeView(): ShardView {
+    return new ShardView({
+      reconciler: this.#reconciler,
+      onChange: () => this.#waiters.notify(),
+      onTopicsDeleted: (names) => {
+        this.#groups.topicsDeleted(names);
+        this.#forwarding.onTopicsDeleted();
+        this.#counters.retain((topicId) => this.#view.image.topicsById.has(topicId));
+      },
+    });
   }
 
   #makeSockets(): Sockets {
@@ -221,6 +229,7 @@ export class ShardThread {
     const nowMs = this.#clock.monotonicMs();
     this.#groups.tick(nowMs);
     this.#transactions.host.tick(nowMs);
+    this.#delivery.host.tick(nowMs);
     this.#reconciler.tick(nowMs);
     this.#indexes.tick();
     this.#shard.visit((partition) => {
@@ -293,6 +302,7 @@ export class ShardThread {
         this.#groups.leadershipChanged(partition);
         this.#indexes.follow(partition);
         this.#transactions.host.leadershipChanged(partition);
+        this.#delivery.host.leadershipChanged(partition);
       },
       onCorruption: (group, from) => this.#reconciler.reopen(group, from),
       wantTurn: (afterMs) => this.#turn.schedule(afterMs),
@@ -356,14 +366,14 @@ export class ShardThread {
     });
   }
 
-  #makeFrontEnds(): ShardFrontEnds {
+  #makeFrontEnds(backend: ShardBackend): ShardFrontEnds {
     return new ShardFrontEnds(this.#machine.frontEnds, {
       config: this.#init.config,
       clock: this.#clock,
       logger: this.#logger,
       counters: this.#counters,
       sockets: this.#sockets,
-      backend: this.#makeBackend(this.#others),
+      backend,
       tls: this.#tls,
       sendToMain: (client, transfer) => this.#main.notify('client', client, transfer),
     });
@@ -402,6 +412,16 @@ export class ShardThread {
       shard: this.#shard,
       view: this.#view,
       rpc: this.#forwarding.rpc,
+    });
+  }
+
+  #makeDelivery(backend: ShardBackend): ShardDelivery {
+    return new ShardDelivery({
+      machine: this.#machine,
+      logger: this.#logger,
+      view: this.#view,
+      backend,
+      find: (key) => this.#shard.find(key),
     });
   }
 
@@ -463,7 +483,10 @@ export class ShardThread {
   }
 
   #listenToMain(): void {
-    this.#on('image', (notice) => this.#view.applyImage(notice));
+    this.#on('image', (notice) => {
+      this.#view.applyImage(notice);
+      this.#delivery.imageChanged();
+    });
     this.#on('leaders', (entries) => this.#view.applyLeaders(entries));
     this.#on('controller', (nodeId) => {
       this.#view.controllerId = nodeId;
@@ -539,6 +562,7 @@ export class ShardThread {
     this.#stopTicks();
     this.#frontEnds.stop();
     this.#transactions.host.close();
+    this.#delivery.host.close();
     this.#indexes.close();
     this.#forwarding.close();
     this.#links.close();

@@ -1,5 +1,4 @@
 /** Finds the partitions that have messages for one `receive`. A slow one delays no other. */
-import { randomInt } from 'node:crypto';
 import { PROBE } from './availability.js';
 import type { Subscriber } from './subscriber.js';
 
@@ -29,7 +28,8 @@ export class ReadyPartitions {
 
   /** Removes a random partition, so that none starves. */
   take(): number {
-    return this.#ready.splice(randomInt(this.#ready.length), 1)[0] as number;
+    const index = this.#subscriber.thread.random.int(0, this.#ready.length);
+    return this.#ready.splice(index, 1)[0] as number;
   }
 
   /** Looks at the partition once, and then waits for it. */

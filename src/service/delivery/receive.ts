@@ -70,6 +70,7 @@ export class Receive {
     while (subscriber.quota.pauseMs('fetch') > 0 && !this.#isCancelled) {
       await this.#sleep(subscriber.quota.pauseMs('fetch'));
     }
+    this.#endMs = Math.max(this.#endMs, this.#nowMs);
     await (subscriber.partitionCount() > 1 ? this.#pollMany() : this.#pollOne());
     signal?.removeEventListener('abort', this.#interrupt);
     stopWatching();

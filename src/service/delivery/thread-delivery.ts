@@ -1,5 +1,6 @@
 /** What the sessions of one thread share in order to consume. It checks no ACLs. */
 import { LograftError } from '../../base/errors.js';
+import { Prng } from '../../base/prng.js';
 import type {
   CallDispatcher,
   DispatcherCalls,
@@ -26,8 +27,10 @@ export class ThreadDelivery {
   readonly bodies: BodyReader;
   readonly availability: Availability;
   readonly ticker: SharedTicker;
+  readonly random: Prng;
 
   constructor(backend: Backend) {
+    this.random = new Prng(backend.nodeId);
     this.ticker = new SharedTicker(backend.clock);
     this.call = new DispatcherClient(backend, this.ticker).call;
     this.bodies = new BodyReader(backend);

@@ -1,0 +1,113 @@
+/** Hosts a shard's dispatchers, serves their RPC methods and wires their ports. Shard thread. */
+import { DELIVERY_TOPIC, type PartitionKey } from '../../base/partition-key.js';
+import type { ClusterImage } from '../../control/image/image.js';
+import { subscriptionById } from '../../control/image/subscriptions.js';
+import type { CoordinatorLog } from '../../coordinator/coordinator-log.js';
+import { CoordinatorHost } from '../../coordinator/host.js';
+import { Dispatcher } from '../../delivery/dispatcher/dispatcher.js';
+import type { DispatcherPorts } from '../../delivery/dispatcher/ports.js';
+import type {
+  DispatcherCalls,
+  OwnerProcess,
+  SubscriptionPartition,
+} from '../../delivery/dispatcher-calls.js';
+import { DISPATCHER_METHODS } from '../../delivery/dispatcher-rpc.js';
+import { messageSource } from '../../delivery/index/source-rpc.js';
+import { withPollBudget } from '../../delivery/poll-budget.js';
+import { recordChecksum } from '../../native/checksum.js';
+import type { Logger } from '../../observability/logger.js';
+import type { Partition } from '../../partition/partition.js';
+import type { ShardBackend } from '../../service/backend.js';
+import { dispatcherOf } from '../../service/delivery/dispatcher-client.js';
+import { deliveryOf } from '../../service/delivery/thread-delivery.js';
+import type { Machine } from '../runtime/machine.js';
+import { ShardMoves } from './shard-moves.js';
+import type { ShardView } from './shard-view.js';
+
+export type ShardDeliveryOptions = {
+  readonly machine: Machine;
+  readonly logger: Logger;
+  readonly view: ShardView;
+  readonly backend: ShardBackend;
+  readonly find: (key: PartitionKey) => Partition | undefined;
+};
+
+export class ShardDelivery {
+  readonly host: CoordinatorHost<Dispatcher>;
+  readonly moves: ShardMoves;
+  readonly #options: ShardDeliveryOptions;
+
+  constructor(options: ShardDeliveryOptions) {
+    const { logger, backend, find } = options;
+    const { clock, readRange } = options.machine;
+    const create = (log: CoordinatorLog, key: PartitionKey) =>
+      new Dispatcher({ log, clock, ports: this.#portsOf(key) });
+    this.#options = options;
+    this.moves = new ShardMoves({ backend, rpc: backend.rpc, logger, find });
+    this.host = new CoordinatorHost(
+      { name: 'dispatcher', topic: DELIVERY_TOPIC, create },
+      { clock, logger, readRange, crc: recordChecksum, later: clock.soon },
+    );
+    for (const name of Object.keys(DISPATCHER_METHODS)) this.#serve(name as keyof DispatcherCalls);
+  }
+
+  imageChanged(): void {
+    for (const dispatcher of this.host.coordinators()) dispatcher.metadataChanged();
+  }
+
+  #serve(name: keyof DispatcherCalls): void {
+    const { rpc, clock } = this.#options.backend;
+    const method = DISPATCHER_METHODS[name];
+    rpc.register(method, {
+      serve: (key, { target, request }, respond) => {
+        const dispatcher = this.host.find(key);
+        if (dispatcher === undefined) return void respond('UNAVAILABLE');
+        return dispatcher.call(name, target, request, respond);
+      },
+      send: withPollBudget(clock, (call, done) => rpc.send(method, call, done)),
+    });
+  }
+
+  #portsOf(state: PartitionKey): DispatcherPorts {
+    const { view, backend } = this.#options;
+    return {
+      metadataOffset: () => view.image.appliedOffset,
+      targets: () => targetsOf(view.image, state),
+      subscription: (target) => subscriptionOf(view.image, target),
+      isProcessGone: (owner) => isProcessGone(view.image, owner),
+      source: (key) => messageSource(backend.rpc, key),
+      createMover: () =>
+        this.moves.createMover((key, offsets, bytesMax) => {
+          const runs = offsets.map((baseOffset) => ({ baseOffset, count: 1 }));
+          return deliveryOf(backend).bodies.read(key, runs, bytesMax);
+        }),
+      report: () => {},
+      defer: (run) => backend.clock.soon(run),
+    };
+  }
+}
+
+function* targetsOf(image: ClusterImage, state: PartitionKey): Generator<SubscriptionPartition> {
+  for (const { id, topicId } of image.subscriptions.values()) {
+    for (const { partition } of image.topicsById.get(topicId)?.partitions ?? []) {
+      const target = { topicId, partition, subscriptionId: id };
+      if (dispatcherOf(image, target)?.partition === state.partition) yield target;
+    }
+  }
+}
+
+function subscriptionOf(image: ClusterImage, target: SubscriptionPartition) {
+  const { subscriptionId, topicId, partition } = target;
+  const subscription = subscriptionById(image, subscriptionId);
+  if (subscription === undefined) {
+    return subscriptionId < image.appliedOffset ? 'deleted' : 'unknown';
+  }
+  const isKnown = image.topicsById.get(topicId)?.partitions[partition] !== undefined;
+  return isKnown ? subscription : 'unknown';
+}
+
+function isProcessGone(image: ClusterImage, owner: OwnerProcess): boolean {
+  if (image.appliedOffset < owner.metadataOffset) return false;
+  const broker = image.brokers.get(owner.nodeId);
+  return broker === undefined || broker.isFenced || broker.incarnation !== owner.incarnation;
+}
