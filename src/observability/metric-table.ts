@@ -33,6 +33,59 @@ const TRAFFIC = {
   },
 } as const satisfies Record<string, MetricShape>;
 
+const SUBSCRIPTION_LABELS = ['topic', 'subscription', 'partition'] as const;
+
+const SUBSCRIPTIONS = {
+  lograft_subscription_depth: {
+    type: 'gauge',
+    labels: [...SUBSCRIPTION_LABELS, 'state'],
+    unit: 'records',
+    help: 'Messages that are available, scheduled, retrying or dead-lettering.',
+  },
+  lograft_subscription_oldest_age_seconds: {
+    type: 'gauge',
+    labels: SUBSCRIPTION_LABELS,
+    unit: 'seconds',
+    help: 'How long the oldest due message has waited.',
+  },
+  lograft_subscription_in_flight: {
+    type: 'gauge',
+    labels: SUBSCRIPTION_LABELS,
+    unit: 'records',
+    help: 'Leased messages.',
+  },
+  lograft_subscription_deliveries_total: {
+    type: 'counter',
+    labels: SUBSCRIPTION_LABELS,
+    unit: 'records',
+    help: 'Deliveries to consumers.',
+  },
+  lograft_subscription_retries_total: {
+    type: 'counter',
+    labels: SUBSCRIPTION_LABELS,
+    unit: 'records',
+    help: 'Deliveries after the first of a message.',
+  },
+  lograft_subscription_dead_letters_total: {
+    type: 'counter',
+    labels: SUBSCRIPTION_LABELS,
+    unit: 'records',
+    help: 'Messages moved to the dead-letter topic.',
+  },
+  lograft_subscription_settled_total: {
+    type: 'counter',
+    labels: [...SUBSCRIPTION_LABELS, 'outcome'],
+    unit: 'records',
+    help: 'Other settled messages: acked, discarded, expired, dropped, filtered or duplicates.',
+  },
+  lograft_subscription_state_full: {
+    type: 'gauge',
+    labels: SUBSCRIPTION_LABELS,
+    unit: '0 or 1',
+    help: '1 while too many messages are leased or retrying for new ones to be delivered.',
+  },
+} as const satisfies Record<string, MetricShape>;
+
 const REQUESTS = {
   lograft_kafka_request_duration_seconds: {
     type: 'histogram',
@@ -280,7 +333,9 @@ const PROCESS = {
     type: 'gauge',
     labels: ['what'],
     unit: 'count',
-    help: 'Topics and groups beyond metrics.topics.max and metrics.groups.max.',
+    help:
+      'Topics and groups beyond metrics.topics.max and metrics.groups.max, and subscription ' +
+      'partitions that are unavailable or beyond the first 1,000.',
   },
   process_cpu_seconds_total: {
     type: 'counter',
@@ -380,13 +435,21 @@ const EXPORTER = {
 /** The metrics by section of docs/metrics.md. */
 export const METRIC_SECTIONS = {
   Traffic: TRAFFIC,
+  'Subscriptions that this node dispatches': SUBSCRIPTIONS,
   'Requests, connections and queues': REQUESTS,
   'Disks and replication': REPLICATION,
   'Threads and the process': PROCESS,
   'Compatible with kafka_exporter': EXPORTER,
 } as const;
 
-export const METRICS = { ...TRAFFIC, ...REQUESTS, ...REPLICATION, ...PROCESS, ...EXPORTER };
+export const METRICS = {
+  ...TRAFFIC,
+  ...SUBSCRIPTIONS,
+  ...REQUESTS,
+  ...REPLICATION,
+  ...PROCESS,
+  ...EXPORTER,
+};
 export type MetricName = keyof typeof METRICS;
 export type MetricNameOf<Type extends MetricShape['type']> = {
   [Name in MetricName]: (typeof METRICS)[Name]['type'] extends Type ? Name : never;

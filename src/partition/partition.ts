@@ -63,6 +63,13 @@ import { TransactionalWrites } from './transactions/transactional-writes.js';
 import type { VerificationContext } from './transactions/verification-queue.js';
 import { Waiters } from './waiters.js';
 
+/** Null if a queue's limits allow the batch. Throws storage errors. */
+export type PublishLimits = (
+  partition: Partition,
+  count: number,
+  bytes: number,
+) => ProduceOutcome | null;
+
 export type PartitionOptions = {
   readonly group: PartitionKey;
   readonly topic: string;
@@ -77,6 +84,7 @@ export type PartitionOptions = {
   readonly minInSync: number;
   /** While true, produce requests are refused. */
   readonly isDiskFull: () => boolean;
+  readonly limits?: PublishLimits | undefined;
   readonly codecContext: CodecQueueContext;
   readonly verification: VerificationContext;
   /** Whether every node can receive batches above LEGACY_BATCH_BYTES_MAX. */
@@ -106,6 +114,7 @@ export class Partition implements LocalPartition {
   readonly #clock: Clock;
   readonly #meter: PartitionMeter;
   readonly #isDiskFull: () => boolean;
+  readonly #limits: PublishLimits | undefined;
   readonly #acks: AckWaiters;
   readonly #codecQueue: CodecQueue;
   readonly #hasLargeBatches: () => boolean;
@@ -135,6 +144,7 @@ export class Partition implements LocalPartition {
     this.#minInSync = options.minInSync;
     this.replica.needsAllVoters = options.minInSync > 2;
     this.#isDiskFull = options.isDiskFull;
+    this.#limits = options.limits;
     const { log, replica } = options;
     this.#acks = new AckWaiters(replica);
     this.#codecQueue = new CodecQueue(options.codecContext);
@@ -297,6 +307,16 @@ export class Partition implements LocalPartition {
     return null;
   }
 
+  /** Why a queue's limits refuse this many records and bytes, or null. */
+  checkLimits(count: number, bytes: number): ProduceOutcome | null {
+    try {
+      return this.#limits?.(this, count, bytes) ?? null;
+    } catch (error) {
+      if (!(error instanceof LograftError)) throw error;
+      return produceFailure('STORAGE_FAILED', error.message);
+    }
+  }
+
   #append(
     bytes: Uint8Array,
     start: number,
@@ -305,6 +325,9 @@ export class Partition implements LocalPartition {
     options: ProduceOptions,
     done: Done,
   ): void {
+    // Checked last, so that the retry of the batch that filled a queue is still a duplicate.
+    const full = options.isInternal ? null : this.checkLimits(batch.lastOffsetDelta + 1, length);
+    if (full !== null) return done(full);
     let baseOffset: Offset;
     try {
       baseOffset = this.replica.append(bytes, start, length);

@@ -62,6 +62,13 @@ type Gathered = {
 /** Estimated overhead of a record. */
 const RECORD_BYTES = 32;
 
+/** A part may fit on its own, or the topic has just become compacted and one part lacks a key. */
+const RETRIED_BY_PART: readonly PartitionError[] = [
+  'MESSAGE_TOO_LARGE',
+  'QUEUE_FULL',
+  'INVALID_RECORD',
+];
+
 export class TurnBatches {
   readonly #options: TurnBatchesOptions;
   readonly #gathered = new Map<string, Gathered>();
@@ -123,8 +130,7 @@ export class TurnBatches {
   #send({ group, acks, parts, timeoutMs }: Gathered): void {
     const bytes = this.#batchOf(parts);
     const respond = ({ error, message, baseOffset }: ProduceOutcome, kept = parts): void => {
-      // Each part may fit on its own, or the topic has just become compacted and one lacks a key.
-      if ((error === 'MESSAGE_TOO_LARGE' || error === 'INVALID_RECORD') && kept.length > 1) {
+      if (error !== null && RETRIED_BY_PART.includes(error) && kept.length > 1) {
         for (const part of kept) this.#send({ group, acks, timeoutMs, bytes: 0, parts: [part] });
         return;
       }

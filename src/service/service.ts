@@ -58,6 +58,9 @@ import { transactionDenial, withVisibleTopics } from './access/transaction-rules
 import { DeliveryService } from './delivery/delivery-service.js';
 import { ensureOffsetsTopic, ensureTransactionsTopic } from './internal-topics.js';
 import type { Authenticator } from '../security/sasl/authenticator.js';
+import type { OutgoingMessage, SendOutcome } from './queues/queue-types.js';
+import { Queues } from './queues/queues.js';
+import { sendMessage } from './queues/send.js';
 import { SessionQuota } from './quota/session-quota.js';
 
 /** Lacks the partition's `isInternal` option: clients never write to internal topics. */
@@ -97,6 +100,11 @@ export class Service<B extends Backend = Backend> {
   /** Consumes from subscriptions. */
   get delivery(): DeliveryService {
     return new DeliveryService(this.backend, this);
+  }
+
+  /** Administers queues and subscriptions, and sends to them. */
+  get queues(): Queues {
+    return new Queues(this, this.backend, this instanceof MainService ? this : null);
   }
 
   /** A service of the same kind for this connection, acting as another principal. */
@@ -215,6 +223,14 @@ export class ShardService extends Service<ShardBackend> {
     if (denial !== null) return done(denial, null, -1);
     this.quota.charge('produce', blocks.blocks.length);
     this.backend.batches.addBlocks(key, blocks, options, done);
+  }
+
+  /**
+   * Like {@link publishRecord} for a queue message: validates its attributes and chooses its
+   * partition. The bytes must not change until `done`.
+   */
+  sendMessage(topic: string, message: OutgoingMessage, done: (outcome: SendOutcome) => void): void {
+    sendMessage(this, topic, message, done);
   }
 
   /** Read access to this node's replica, on whichever shard it is. */

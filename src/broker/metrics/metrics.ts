@@ -2,10 +2,12 @@
  * Serves the node's metrics. Threads only update counters in shared memory; the formatting code
  * loads on the first scrape. Concurrent scrapes share one result. Runs on the main thread.
  */
+import type { Clock } from '../../base/clock.js';
 import type { PartitionKey } from '../../base/partition-key.js';
 import type { NodeId, Offset } from '../../base/units.js';
 import type { ClusterImage } from '../../control/image/image.js';
 import type { LeaderTable } from '../../control/image/leader-table.js';
+import type { CallDispatcher } from '../../delivery/dispatcher-calls.js';
 import type { LoopMeter } from '../../observability/loop-meter.js';
 import type { ShardCounters } from '../../observability/shard-counters.js';
 import type { PartitionAccess } from '../../partition/access.js';
@@ -26,6 +28,8 @@ export type MetricsOptions = {
   readonly certificates: () => CertificateStatus | undefined;
   readonly connections: () => Readonly<Record<string, number>>;
   readonly forwarding: MainLinkForwarding;
+  readonly clock: Clock;
+  readonly callDispatcher: CallDispatcher;
   readonly image: () => ClusterImage;
   readonly leaders: () => LeaderTable;
   readonly leader: (group: PartitionKey) => PartitionAccess;
@@ -75,6 +79,8 @@ export class Metrics {
       },
       image,
       leaders: this.#options.leaders(),
+      clock: this.#options.clock,
+      callDispatcher: this.#options.callDispatcher,
       names: this.#names,
       endOffset: (group) => this.#endOffset(group),
     });

@@ -1,9 +1,11 @@
 /** The data that one scrape collects before it formats any sample. */
 import type { Worker } from 'node:worker_threads';
+import type { Clock } from '../../base/clock.js';
 import type { PartitionKey } from '../../base/partition-key.js';
 import type { NodeId, Offset } from '../../base/units.js';
 import type { ClusterImage } from '../../control/image/image.js';
 import type { LeaderTable } from '../../control/image/leader-table.js';
+import type { CallDispatcher } from '../../delivery/dispatcher-calls.js';
 import type { ShardCounters } from '../../observability/shard-counters.js';
 import type { ShardStatus } from '../runtime/thread-messages.js';
 import type { TopicNames } from './topic-names.js';
@@ -18,6 +20,8 @@ export type ScrapeInput = {
   readonly main: MainThreadStatus;
   readonly image: ClusterImage;
   readonly leaders: LeaderTable;
+  readonly clock: Clock;
+  readonly callDispatcher: CallDispatcher;
   readonly names: TopicNames;
   /** The leader's high watermark, or null if it does not respond in time. */
   readonly endOffset: (group: PartitionKey) => Promise<Offset | null>;

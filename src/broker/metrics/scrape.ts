@@ -13,6 +13,7 @@ import {
 } from './node-samples.js';
 import { partitionSamples } from './partition-samples.js';
 import type { ScrapeInput } from './scrape-input.js';
+import { subscriptionSamples } from './subscription-samples.js';
 import { topicSamples } from './topic-samples.js';
 import { transactionSamples } from './transaction-samples.js';
 
@@ -27,6 +28,6 @@ export async function scrape(input: ScrapeInput): Promise<string> {
   processSamples(page);
   partitionSamples(page, input);
   transactionSamples(page, input);
-  await groupSamples(page, input);
+  await Promise.all([groupSamples(page, input), subscriptionSamples(page, input)]);
   return page.text();
 }

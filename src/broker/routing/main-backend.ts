@@ -7,6 +7,7 @@ import { LEADER_NONE, type NodeId } from '../../base/units.js';
 import type { ControlPlane } from '../../control/control-plane.js';
 import { EMPTY_IMAGE } from '../../control/image/image.js';
 import { LeaderTable } from '../../control/image/leader-table.js';
+import { deliveryOf } from '../../service/delivery/thread-delivery.js';
 import { recordAt, type RecordAtQuery } from '../../service/record-at.js';
 import type { LoopMeter } from '../../observability/loop-meter.js';
 import type { ShardCounters } from '../../observability/shard-counters.js';
@@ -98,13 +99,15 @@ function createBackend(
   const parts = { nodeId, settings, pool: shards, counters, loop, connections, forwarding };
   const metrics = new Metrics({
     ...parts,
+    clock,
+    callDispatcher: (...call) => deliveryOf(backend).call(...call),
     certificates: options.certificates,
     image,
     leaders,
     leader,
   });
   const isCurrent = (): boolean => control()?.registration === 'registered';
-  return {
+  const backend: MainBackend = {
     nodeId,
     authorizer: new Authorizer({
       config: config.cluster.security.authorization,
@@ -144,4 +147,5 @@ function createBackend(
       groups.call(method, groupId, request, timeoutMs),
     listGroups: () => groups.list(),
   };
+  return backend;
 }

@@ -13,7 +13,7 @@ import type { PeerLiveness, PeerTransport, ReplicationTuning } from '../../repli
 import type { ReadFromLeader } from './batch-repairer.js';
 import type { TransactionVerifier } from '../access.js';
 import type { CompactionOptions } from '../compaction/compaction-options.js';
-import type { Partition } from '../partition.js';
+import type { Partition, PublishLimits } from '../partition.js';
 import type { BatchCodecs } from '../../records/batch-codecs.js';
 import type { SegmentAge } from './expiry-check.js';
 
@@ -46,6 +46,7 @@ export type ShardOptions = {
   /** Validates and recompresses batches. */
   readonly codecs: BatchCodecs;
   readonly segmentAge?: SegmentAge | undefined;
+  readonly limits?: PublishLimits;
   /** Whether every node can receive batches above LEGACY_BATCH_BYTES_MAX; by default not. */
   readonly hasLargeBatches?: () => boolean;
   /** Without it, batches that would open a transaction are refused. */

@@ -192,6 +192,7 @@ export class Shard {
       rules: appendRulesOf(spec.configs),
       minInSync: minInSyncOf(spec.configs),
       isDiskFull: this.#hasFullDisk,
+      limits: this.#options.limits,
       codecContext: this.#codecContext,
       verification: this.#verification,
       hasLargeBatches: this.#options.hasLargeBatches ?? (() => false),

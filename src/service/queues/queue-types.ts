@@ -68,6 +68,8 @@ export type StoredMessage = MessageRef & MessageContent & { readonly timestamp: 
 
 export type PeekedMessage = StoredMessage & { readonly status: MessageStatus };
 
+export type MessageQuery = { readonly key: Uint8Array } | { readonly id: string };
+
 export type FoundMessage = StoredMessage & {
   /** The status is null if the dispatcher did not respond. */
   readonly subscriptions: readonly {

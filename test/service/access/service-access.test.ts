@@ -6,6 +6,7 @@ import { LograftError } from '#src/base/errors.js';
 import { DELIVERY_TOPIC } from '#src/base/partition-key.js';
 import { type ClusterImage, EMPTY_IMAGE, type TopicImage } from '#src/control/image/image.js';
 import { PersistentMap } from '#src/control/image/persistent-map.js';
+import { changesOf } from '#src/control/operations.js';
 import { silentLogger } from '#src/observability/logger.js';
 import { type AclBinding, aclKey } from '#src/security/acl/acl-binding.js';
 import { Authorizer } from '#src/service/access/authorizer.js';
@@ -14,6 +15,7 @@ import type { Session } from '#src/service/session.js';
 import { acl, type Permission } from '../../support/acl.js';
 
 const KEY = { topicId: 'id', partition: 0 };
+const REF = { topic: 'x', name: 'x' };
 /** For arguments that authorization does not read. */
 const ANY = {} as never;
 const QUEUE = { topicId: 'id', name: 'x', policy: {} } as never;
@@ -90,6 +92,18 @@ const GUARDED: readonly (readonly [string, Permission, (bench: Bench) => unknown
   ['publish', 'WRITE TOPIC', (b) => b.main.publish(KEY, Buffer.alloc(99), 0, 99, ANY, ignore)],
   ['publishRecord', 'WRITE TOPIC', (b) => b.shard.publishRecord(KEY, ANY, ANY, ignore)],
   ['publishBlocks', 'WRITE TOPIC', (b) => b.shard.publishBlocks(KEY, BLOCKS, ANY, ignore)],
+  ['sendMessage', 'WRITE TOPIC', (b) => b.shard.sendMessage('x', ANY, ignore)],
+  ['queues', 'WRITE TOPIC', (b) => b.main.queues.send('x', [])],
+  ['queues', 'CREATE TOPIC', (b) => b.main.queues.create({ name: 'x' })],
+  ['queues', 'DELETE TOPIC', (b) => b.main.queues.delete('x')],
+  ['queues', 'DELETE TOPIC', (b) => b.main.queues.unsubscribe(REF)],
+  ['queues', 'DELETE GROUP', (b) => b.main.queues.unsubscribe({ topic: 't', name: 'x' })],
+  ['queues', 'ALTER_CONFIGS TOPIC', (b) => b.main.queues.pause(REF)],
+  ['queues', 'DESCRIBE TOPIC', (b) => b.main.queues.describe(REF)],
+  ['queues', 'READ TOPIC', (b) => b.main.queues.find('x', ANY, 1)],
+  ...(['subscribe', 'purge', 'seek', 'peek', 'cancel', 'redrive'] as const).map(
+    (name) => ['queues', 'READ TOPIC', (b: Bench) => b.main.queues[name](REF, ANY)] as const,
+  ),
   ['leader', 'READ TOPIC', (b) => b.main.leader(KEY).fetch(ANY, ignore)],
   ['partition', 'READ TOPIC', (b) => b.shard.partition(KEY).extent(ANY, ignore)],
   ['partition', 'READ TOPIC', (b) => b.shard.partition(KEY).onAdvance(0, ignore)],
@@ -154,6 +168,28 @@ for (const [name, permission, call] of GUARDED) {
     assert.not(await new Bench(null, false).isReachedBy(call), 'not authenticated');
   });
 }
+
+test('a dead-letter topic is authorized when it is configured', async () => {
+  const configs = { 'dead.letter.topic': 'dead' };
+  const group = {
+    type: 'group',
+    name: 'x',
+    changes: changesOf(configs),
+    isReplacement: false,
+  } as const;
+  const op = { kind: 'alterDynamicConfigs', resources: [group], isValidateOnly: false } as const;
+  const own = [acl('ALL TOPIC', 'x'), acl('ALL GROUP', 'x')];
+  const target = [acl('WRITE TOPIC', 'dead'), acl('CREATE TOPIC', 'dead')];
+  const bench = new Bench('User:alice');
+  for (const call of [
+    () => bench.main.queues.create({ name: 'x', configs }),
+    () => bench.main.queues.alter(REF, configs),
+    () => bench.main.control(op, 0),
+  ]) {
+    for (const one of target) assert.not(await bench.setAcls(...own, one).isReachedBy(call));
+    assert.ok(await bench.setAcls(...own, ...target).isReachedBy(call));
+  }
+});
 
 test('errors are retriable while ACLs load', async () => {
   const bench = new Bench('User:alice');

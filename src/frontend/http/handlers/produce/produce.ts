@@ -13,7 +13,7 @@ import type { HttpContext } from '../context.js';
 import { retryOnLeaderChange } from '../../../../service/leader-retry.js';
 import { badRequest, partitionProblem, Problem } from '../problem.js';
 import type { RecordDraft } from './record-input.js';
-import { splitBatches } from './split-batches.js';
+import { splitBatches } from '../../../../records/split-batches.js';
 import { topicRules } from '../../../../service/topic-rules.js';
 import { partitionOf, writable } from '../topics.js';
 import { recordChecksum } from '../../../../native/checksum.js';

@@ -2,6 +2,7 @@
  * Consumer groups and their lag as REST Proxy v3 resources, collected from the group coordinators
  * and partition leaders on all nodes.
  */
+import { mapInChunks } from '../../../../base/map-in-chunks.js';
 import { LEADER_NONE, type NodeId } from '../../../../base/units.js';
 import type { DescribedGroup } from '../../../../groups/group-types.js';
 import { coordinatorOf } from '../../../../groups/coordinator-of.js';
@@ -13,9 +14,6 @@ import type { HttpContext } from '../context.js';
 import { Problem } from '../problem.js';
 import { queryLeaderOffset } from '../read/leader-reads.js';
 import { related, resource } from './resources.js';
-
-/** Concurrent calls to other nodes per request. */
-const CONCURRENT_CALLS = 32;
 
 export type Group = Awaited<ReturnType<typeof describeGroupV3>>;
 
@@ -107,12 +105,4 @@ async function describe(context: HttpContext, groupId: string): Promise<Describe
   const group = await callCoordinator(context, 'describe', { groupId });
   if (group === null) throw noCoordinator(groupId);
   return group;
-}
-
-async function mapInChunks<T, R>(items: readonly T[], call: (item: T) => Promise<R>): Promise<R[]> {
-  const results: R[] = [];
-  for (let at = 0; at < items.length; at += CONCURRENT_CALLS) {
-    results.push(...(await Promise.all(items.slice(at, at + CONCURRENT_CALLS).map(call))));
-  }
-  return results;
 }

@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { splitBatches } from '#src/frontend/http/handlers/produce/split-batches.js';
+import { splitBatches } from '#src/records/split-batches.js';
 import { encodeBatch, type RecordInput } from '#src/records/batch.js';
 
 function sizeOf(records: readonly RecordInput[]): number {

@@ -1,6 +1,6 @@
 /** Splits the records of one partition into batches that its topic accepts. Pure. */
-import { BATCH_HEADER_BYTES, type RecordInput } from '../../../../records/batch.js';
-import { measureRecord, recordBytes } from '../../../../records/record-writer.js';
+import { BATCH_HEADER_BYTES, type RecordInput } from './batch.js';
+import { measureRecord, recordBytes } from './record-writer.js';
 
 /** A record that exceeds the limit even in a batch of its own. */
 export type OversizedRecord = { readonly index: number; readonly batchBytes: number };
