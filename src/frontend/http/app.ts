@@ -26,6 +26,7 @@ import { consumerRoutes } from './routes/consumers.js';
 import { eventRoutes } from './routes/events.js';
 import { nodeRoutes } from './routes/node.js';
 import { produceRoutes } from './routes/produce.js';
+import { queueRoutes } from './routes/queues/queues.js';
 import { recordRoutes } from './routes/records.js';
 import { streamRoutes } from './routes/stream.js';
 import { restProduceRoutes } from './routes/rest-produce.js';
@@ -141,6 +142,7 @@ export async function addRoutes(
   restProduceRoutes(app, produceQueue);
   consumerRoutes(app);
   v3Routes(app);
+  queueRoutes(app, produceQueue);
 }
 
 /**

@@ -9,7 +9,7 @@ import { needs, type Permission } from '#src/frontend/http/access/route-rule.js'
 import { CLUSTER_RESOURCE } from '#src/security/acl/acl-binding.js';
 import { Exposition } from '../../../support/exposition.js';
 import { sleep, waitFor } from '../../../support/wait-for.js';
-import { bodyFor, expectedRule, registeredRoutes } from './route-cases.js';
+import { bodyFor, expectedRule, NEEDS_MORE, registeredRoutes } from './route-cases.js';
 import { type Acl, type CallOptions, SecuredHttp, VIA_FASTIFY } from './secured-http.js';
 
 const EVERY = { TOPIC: '*', GROUP: '*', CLUSTER: CLUSTER_RESOURCE };
@@ -61,6 +61,7 @@ test.before(async () => {
   http = await SecuredHttp.start(['nobody', ...new Set(acls.map(([user]) => user))]);
   await http.addAcls(...acls);
   await http.createTopic('orders');
+  await post('admin', '/queues', 'jobs');
   clusterId = (await http.json('admin', 'GET /cluster')).clusterId;
   const instance = await http.createConsumer('only READ GROUP', 'billing', 'first');
   await post('only READ GROUP', `${instance}/offsets`, 'orders');
@@ -79,6 +80,7 @@ async function prepare(route: string, user: string) {
   const name = route.includes('/lags') ? 'orders-0' : 'retention.ms';
   const fixed = { cluster: clusterId, broker: '1', partition: '0', instance: 'i', name };
   const params = { ...fixed, topic: 'orders', group: 'billing' };
+  if (route.includes('/queues')) return { ...params, ...(await prepareQueue(route, fresh)) };
   if (/^POST .*\/topics$/.test(route)) return { ...params, topic: fresh };
   if (/^DELETE .*:topic$/.test(route)) {
     await post('admin', '/topics', fresh);
@@ -90,12 +92,24 @@ async function prepare(route: string, user: string) {
   return { ...params, group: fresh };
 }
 
+async function prepareQueue(route: string, fresh: string) {
+  if (route.endsWith(':offset')) {
+    const { offset } = await post('admin', '/queues/jobs/messages', 'jobs');
+    return { topic: 'jobs', offset: String(offset) };
+  }
+  if (route.startsWith('DELETE')) await post('admin', '/queues', fresh);
+  const topic = /^DELETE|queues$/.test(route) ? fresh : 'jobs';
+  return { topic, name: topic };
+}
+
 async function tryRoute(route: string, permission: Permission | null, via: CallOptions) {
   let user = permission === null ? 'nobody' : `only ${nameOf(permission)}`;
   if (route.includes(':instance')) user = 'only READ GROUP';
   const params = await prepare(route, user);
   const call = (as: string | null, options: CallOptions = {}, names = params) => {
-    const line = route.replaceAll(/:(\w+)/g, (_, key: keyof typeof names) => names[key]);
+    const line = route
+      .replace('/find', '$&?id=a')
+      .replaceAll(/:(\w+)/g, (_, key: keyof typeof names) => names[key]);
     const { body, headers } = bodyFor(route, names.topic);
     return http.call(as, line, {
       ...via,
@@ -116,7 +130,8 @@ async function tryRoute(route: string, permission: Permission | null, via: CallO
     const code = isRest ? '"error_code":40301' : `"${permission.resource}_AUTHORIZATION_FAILED"`;
     if (!route.startsWith('HEAD')) assert.match(denied.text, code);
   }
-  const allowed = await call(user);
+  if (NEEDS_MORE.test(route)) assert.is((await call(user)).status, 403, 'partly authorized');
+  const allowed = await call(NEEDS_MORE.test(route) ? 'admin' : user);
   assert.ok(allowed.status < 300, `authorized: ${allowed.text}`);
 }
 
@@ -134,6 +149,15 @@ for (const [route, rule] of routes) {
 test('the fast path served each of its routes', async () => {
   for (const kind of ['produce', 'records', 'stream'])
     assert.ok((await fastPathRequests(kind)) > 0, kind);
+});
+
+test('a named subscription also needs its group', async () => {
+  for (const line of ['POST receive', 'POST ack', 'POST purge', 'POST redrive', 'GET messages']) {
+    const request = `${line.replace(' ', ' /queues/jobs/')}?subscription=audit`;
+    assert.match((await http.call('only READ TOPIC', request)).text, 'GROUP_AUTHORIZATION_FAILED');
+  }
+  assert.equal(await http.json('nobody', 'GET /queues'), []);
+  assert.is((await http.json('only READ TOPIC', 'GET /queues/jobs')).subscriptions.length, 1);
 });
 
 test('a denial is counted once', async () => {

@@ -24,7 +24,16 @@ const EXPECTED: readonly (readonly [RegExp, string])[] = [
   [/^GET \/(consumer-groups\/|consumers\/.*\/offsets$)/, 'DESCRIBE GROUP'],
   // JoinGroup, OffsetCommit, LeaveGroup
   [/ \/consumers\//, 'READ GROUP'],
+  [/ \/queues$/, 'per-item'],
+  [/^DELETE \/queues\/:topic$/, 'DELETE TOPIC'],
+  [/^POST \/queues\/:topic\/messages$/, 'WRITE TOPIC'],
+  [/ \/queues\/:topic(\/subscriptions\/:name|\/pause|\/resume)?$/, 'DESCRIBE TOPIC'],
+  [/ \/queues\//, 'READ TOPIC'],
 ];
+
+/** Routes for which the service demands a second permission. */
+export const NEEDS_MORE =
+  /^PATCH \/queues|\/(pause|resume|subscriptions)$|^DELETE \/queues.*:name$/;
 
 /** Keyed by method and path. */
 export async function registeredRoutes(): Promise<Map<string, RouteRule | undefined>> {
@@ -46,11 +55,15 @@ export function expectedRule(route: string): string {
 
 /** A valid body for `line`, a method and a path. If it names a topic, that is `topic`. */
 export function bodyFor(line: string, topic: string): CallOptions {
+  if (line.startsWith('PATCH')) return { body: { configs: { 'lease.ms': '1m' } } };
   if (!line.startsWith('POST')) return {};
   const partitions = [{ topic, partition: 0 }];
   const bodies: [RegExp, CallOptions][] = [
     [/v3.*\/topics$/, { body: { topic_name: topic } }],
-    [/\/topics$/, { body: { name: topic } }],
+    [/\/(topics|queues)$/, { body: { name: topic } }],
+    [/\/subscriptions$/, { body: { name: 'audit', ifNotExists: true } }],
+    [/\/(ack|release|reject|extend)$/, { body: { receipts: [] } }],
+    [/\/seek$/, { body: { to: 'latest' } }],
     [/\/records$/, { body: [{ value: 'a' }] }],
     [
       /\/topics\//,

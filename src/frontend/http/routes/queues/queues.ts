@@ -1,0 +1,18 @@
+/** The `/queues` routes: a mapping onto `service.queues` and `service.delivery`. Main thread. */
+import type { FastifyInstance } from 'fastify';
+import type { ProduceQueue } from '../../produce-queue.js';
+import { browseRoutes } from './browse.js';
+import { consumeRoutes } from './consume.js';
+import { describeQueueRoutes } from './describe.js';
+import { manageRoutes } from './manage.js';
+import { operateRoutes } from './operate.js';
+import { sendRoutes } from './send.js';
+
+export function queueRoutes(app: FastifyInstance, produceQueue: ProduceQueue): void {
+  manageRoutes(app);
+  describeQueueRoutes(app);
+  sendRoutes(app, produceQueue);
+  consumeRoutes(app);
+  browseRoutes(app);
+  operateRoutes(app);
+}
