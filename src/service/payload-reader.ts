@@ -1,6 +1,6 @@
 /**
  * A forward-only cursor over the decompressed payload of a batch. It holds only the bytes around
- * its position, and lets the event loop run between chunks. Main thread.
+ * its position, and lets the event loop run between chunks. Any thread.
  */
 import { Buffer } from 'node:buffer';
 import { setImmediate } from 'node:timers/promises';

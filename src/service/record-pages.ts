@@ -1,7 +1,7 @@
 /**
  * Splits fetched batches into pages of records, bounded by count and by decompressed size. Fields
  * stay encoded until they are sent, and a compressed record larger than a page is not held at all:
- * it is decompressed again while it is sent. Main thread.
+ * it is decompressed again while it is sent. Any thread.
  */
 import { setImmediate } from 'node:timers/promises';
 import { LograftError } from '../base/errors.js';

@@ -115,7 +115,7 @@ export class PartitionLeases {
     return true;
   }
 
-  /** Commits the earlier settlements and then releases the rest, however long that takes. */
+  /** Commits the earlier settlements and releases the rest, however long that takes. */
   close(done?: () => void): void {
     if (done !== undefined) this.#afterClose.push(done);
     this.#isClosed = true;

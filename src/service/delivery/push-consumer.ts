@@ -102,7 +102,7 @@ export class PushConsumer {
     return leases.settle(lease.offset, 1, disposition, done);
   }
 
-  /** Commits the earlier settlements and then releases the other messages. */
+  /** Commits the earlier settlements and releases the other messages. */
   close(done?: () => void): void {
     const { thread, backend } = this.#subscriber;
     this.#isClosed = true;

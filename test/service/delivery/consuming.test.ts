@@ -2,6 +2,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Subscription } from '#src/delivery/subscription.js';
+import { leaseIdOf } from '#src/service/delivery/delivery-types.js';
 import { acl } from '../../support/acl.js';
 import { sleep } from '../../support/wait-for.js';
 import { ACK, Recorder, ServiceCluster, TIMEOUT_MS, until, valuesOf } from './service-cluster.js';
@@ -190,6 +191,39 @@ test("a kill of the dispatcher redelivers only its own node's messages", async (
   assert.equal(await survivor.seen(3), ['acked@1', 'held@1', 'doomed@2']);
   assert.equal([await survivor.settle(1), survivor.expired], ['ok', []]);
   await survivor.close();
+});
+
+test('competing consumers get each message once while a node is killed', async () => {
+  const queue = await nodes.createQueue('busy', 4);
+  const victim = await nodes.dispatcher(queue);
+  const values = Array.from({ length: 1_000 }, (_, i) => `${i}`);
+  for (const partition of [0, 1, 2, 3]) await nodes.send(queue, values, partition);
+  const seen: string[] = [];
+  let acked = 0;
+  const consumers = [1, 7, 50, 200].map((prefetch, i) => {
+    const nodeId = i % 2 === 0 ? after(victim) : after(after(victim));
+    const consumer = nodes.node(nodeId).delivery.consume(queue, {
+      prefetch,
+      leaseMs: null,
+      onMessages: (deliveries) => {
+        assert.ok(consumer.unsettledCount <= prefetch);
+        for (const lease of deliveries.map(leaseIdOf)) {
+          seen.push(`${lease.partition}:${lease.offset}`);
+          if (seen.length === 1_000) setImmediate(() => nodes.cluster.kill(victim));
+          consumer.settle(lease, ACK, (result) => {
+            if (result === 'ok') acked++;
+          });
+        }
+      },
+      onExpired: () => assert.unreachable('a lease was lost'),
+      onClosed: assert.unreachable,
+    });
+    return consumer;
+  });
+  await until('all acks', () => acked >= 4_000);
+  assert.equal([seen.length, new Set(seen).size], [4_000, 4_000]);
+  for (const consumer of consumers) consumer.close();
+  await nodes.restart(victim);
 });
 
 test('a node that is cut off closes its consumers, and others get their messages', async () => {
