@@ -35,7 +35,15 @@ export const TRANSACTIONS_TOPIC = '__transaction_state';
  */
 export const DELIVERY_TOPIC = '__delivery~state';
 
-const INTERNAL_TOPICS = new Set([OFFSETS_TOPIC, TRANSACTIONS_TOPIC, DELIVERY_TOPIC]);
+/** The leaders of its partitions coordinate the half messages of producer groups. */
+export const HALF_MESSAGES_TOPIC = '__half~messages';
+
+const INTERNAL_TOPICS = new Set([
+  OFFSETS_TOPIC,
+  TRANSACTIONS_TOPIC,
+  DELIVERY_TOPIC,
+  HALF_MESSAGES_TOPIC,
+]);
 
 /** Only these names are internal. Other names that start with `__` are user topics, as in Kafka. */
 export function isInternalTopic(name: string): boolean {

@@ -323,6 +323,24 @@ const PROCESS = {
     unit: 'count',
     help: 'Markers of decided transactions that their partitions have not committed yet.',
   },
+  lograft_half_messages_total: {
+    type: 'counter',
+    labels: ['state'],
+    unit: 'count',
+    help: 'Half messages that became prepared, committed, rolled-back or expired on this node.',
+  },
+  lograft_half_messages_open: {
+    type: 'gauge',
+    labels: ['state'],
+    unit: 'count',
+    help: 'Half messages of this node that are undecided, or committed but unpublished.',
+  },
+  lograft_half_message_checks_total: {
+    type: 'counter',
+    labels: [],
+    unit: 'count',
+    help: 'Checks of undecided half messages that this node handed to producers.',
+  },
   lograft_info: {
     type: 'gauge',
     labels: ['version', 'node_version'],

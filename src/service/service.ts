@@ -56,6 +56,7 @@ import {
 } from './access/partition-rules.js';
 import { transactionDenial, withVisibleTopics } from './access/transaction-rules.js';
 import { DeliveryService } from './delivery/delivery-service.js';
+import { HalfMessages } from './half/half-messages.js';
 import { ensureOffsetsTopic, ensureTransactionsTopic } from './internal-topics.js';
 import type { Authenticator } from '../security/sasl/authenticator.js';
 import type { OutgoingMessage, SendOutcome } from './queues/queue-types.js';
@@ -100,6 +101,10 @@ export class Service<B extends Backend = Backend> {
   /** Consumes from subscriptions. */
   get delivery(): DeliveryService {
     return new DeliveryService(this.backend, this);
+  }
+
+  get halfMessages(): HalfMessages {
+    return new HalfMessages(this.backend, this);
   }
 
   /** Administers queues and subscriptions, and sends to them. */

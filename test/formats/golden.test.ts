@@ -48,6 +48,7 @@ import { consumerGroupLog, restrictedMemberLog } from './consumer-group-samples.
 import { transactionSamples } from './partition-transaction-samples.js';
 import * as stored from './disk-samples.js';
 import { dispatcherCalls } from './dispatcher-call-samples.js';
+import { halfMessageSamples, moveSamples } from './move-samples.js';
 import * as peer from './peer-samples.js';
 import * as security from './security-samples.js';
 import * as subscriptions from './subscription-samples.js';
@@ -244,5 +245,8 @@ pin('replicated compaction', () => {
 
 // These have no encoder: their property names are the msgpack or JSON keys.
 for (const [name, samples] of Object.entries({ ...peerObjects, ...cli })) pin(name, () => samples);
+
+pin('moves', moveSamples);
+pin('half messages', halfMessageSamples);
 
 test.run();

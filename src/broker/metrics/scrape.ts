@@ -15,6 +15,7 @@ import { partitionSamples } from './partition-samples.js';
 import type { ScrapeInput } from './scrape-input.js';
 import { subscriptionSamples } from './subscription-samples.js';
 import { topicSamples } from './topic-samples.js';
+import { halfMessageSamples } from './half-message-samples.js';
 import { transactionSamples } from './transaction-samples.js';
 
 export async function scrape(input: ScrapeInput): Promise<string> {
@@ -28,6 +29,7 @@ export async function scrape(input: ScrapeInput): Promise<string> {
   processSamples(page);
   partitionSamples(page, input);
   transactionSamples(page, input);
+  halfMessageSamples(page, input);
   await Promise.all([groupSamples(page, input), subscriptionSamples(page, input)]);
   return page.text();
 }

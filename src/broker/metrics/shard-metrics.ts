@@ -3,6 +3,7 @@
  * Runs on the shard thread.
  */
 import type { TopicId } from '../../base/units.js';
+import type { HalfStats } from '../../delivery/half/half-calls.js';
 import type { GroupStatsList } from '../../groups/group-stats.js';
 import type { GroupHost } from '../../groups/group-host.js';
 import type { LoopMeter } from '../../observability/loop-meter.js';
@@ -15,6 +16,7 @@ export type ShardMetrics = {
   readonly owners: readonly (TopicId | null)[];
   readonly groups: GroupStatsList;
   readonly transactions: TransactionStats;
+  readonly halfMessages: HalfStats;
   readonly connections: Readonly<Record<string, number>>;
   /** Pending calls on the busiest link to another thread. */
   readonly threadCalls: number;
@@ -28,6 +30,7 @@ export type ShardMetricParts = {
   readonly loop: LoopMeter;
   readonly groups: GroupHost;
   readonly transactions: TransactionStats;
+  readonly halfMessages: HalfStats;
   readonly connections: Readonly<Record<string, number>>;
   readonly links: readonly (ThreadLink | null)[];
   readonly forwardedCalls: number;
@@ -42,6 +45,7 @@ export function collectShardMetrics(parts: ShardMetricParts): ShardMetrics {
     owners: counters.owners,
     groups: groups.stats(groupsMax),
     transactions: parts.transactions,
+    halfMessages: parts.halfMessages,
     connections,
     threadCalls: Math.max(0, ...links.map((link) => link?.openCalls ?? 0)),
     forwardedCalls: parts.forwardedCalls,

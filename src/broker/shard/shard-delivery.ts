@@ -21,6 +21,7 @@ import type { ShardBackend } from '../../service/backend.js';
 import { dispatcherOf } from '../../service/delivery/dispatcher-client.js';
 import { deliveryOf } from '../../service/delivery/thread-delivery.js';
 import type { Machine } from '../runtime/machine.js';
+import { ShardHalfMessages } from './shard-half-messages.js';
 import { ShardMoves } from './shard-moves.js';
 import type { ShardView } from './shard-view.js';
 
@@ -35,6 +36,7 @@ export type ShardDeliveryOptions = {
 export class ShardDelivery {
   readonly host: CoordinatorHost<Dispatcher>;
   readonly moves: ShardMoves;
+  readonly halfMessages: ShardHalfMessages;
   readonly #options: ShardDeliveryOptions;
 
   constructor(options: ShardDeliveryOptions) {
@@ -44,6 +46,7 @@ export class ShardDelivery {
       new Dispatcher({ log, clock, ports: this.#portsOf(key) });
     this.#options = options;
     this.moves = new ShardMoves({ backend, rpc: backend.rpc, logger, find });
+    this.halfMessages = new ShardHalfMessages({ ...options, moves: this.moves });
     this.host = new CoordinatorHost(
       { name: 'dispatcher', topic: DELIVERY_TOPIC, create },
       { clock, logger, readRange, crc: recordChecksum, later: clock.soon },

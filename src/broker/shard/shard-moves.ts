@@ -42,8 +42,8 @@ export class ShardMoves {
   constructor({ backend, rpc, logger, find }: ShardMovesOptions) {
     this.#backend = backend;
     rpc.register(MOVE_METHOD, {
-      serve: (key, { batch }, respond): undefined => {
-        serveMove(find(key), batch, respond);
+      serve: (key, request, respond): undefined => {
+        serveMove(find(key), request, respond);
       },
     });
     this.#environment = {
@@ -57,10 +57,10 @@ export class ShardMoves {
       isDeleted: (target) => isTopicDeleted(backend.image(), target.topic, target),
       mayWrite: this.mayWrite,
       allocateProducerId: () => backend.nextProducerId().catch(() => null),
-      send: ({ topicId, partition }, batch) =>
+      send: ({ topicId, partition }, request) =>
         new Promise((resolve) => {
           const key = { topicId, partition };
-          rpc.call(MOVE_METHOD, { key, request: { batch }, timeoutMs: CALL_TIMEOUT_MS }, (result) =>
+          rpc.call(MOVE_METHOD, { key, request, timeoutMs: CALL_TIMEOUT_MS }, (result) =>
             resolve(result.error === null ? result.response : NO_LEADER),
           );
         }),

@@ -230,6 +230,7 @@ export class ShardThread {
     this.#groups.tick(nowMs);
     this.#transactions.host.tick(nowMs);
     this.#delivery.host.tick(nowMs);
+    this.#delivery.halfMessages.tick(nowMs);
     this.#reconciler.tick(nowMs);
     this.#indexes.tick();
     this.#shard.visit((partition) => {
@@ -303,6 +304,7 @@ export class ShardThread {
         this.#indexes.follow(partition);
         this.#transactions.host.leadershipChanged(partition);
         this.#delivery.host.leadershipChanged(partition);
+        this.#delivery.halfMessages.leadershipChanged(partition);
       },
       onCorruption: (group, from) => this.#reconciler.reopen(group, from),
       wantTurn: (afterMs) => this.#turn.schedule(afterMs),
@@ -545,6 +547,7 @@ export class ShardThread {
             loop: this.#loop,
             groups: this.#groups,
             transactions: this.#transactions.host.stats(),
+            halfMessages: this.#delivery.halfMessages.stats(),
             connections,
             links: this.#others,
             forwardedCalls: this.#links.openRpcCalls,
@@ -563,6 +566,7 @@ export class ShardThread {
     this.#frontEnds.stop();
     this.#transactions.host.close();
     this.#delivery.host.close();
+    this.#delivery.halfMessages.close();
     this.#indexes.close();
     this.#forwarding.close();
     this.#links.close();

@@ -66,7 +66,8 @@ export class Execution {
       const { producerId, producerEpoch } = this.#plan;
       const records = offsets.map((offset) => found.get(offset) as RecordInput);
       const input = { records, producerId, producerEpoch, baseSequence: 0 };
-      const response = await environment.send(batch, encodeBatch(input, environment.crc));
+      const request = { kind: 'append', batch: encodeBatch(input, environment.crc) } as const;
+      const response = await environment.send(batch, request);
       if (response.kind === 'failed') return refusalFor(batch.topic, response.reason);
       // Either this leader is deposed and can commit nothing, or a client has used the producer id.
       if (response.kind === 'fenced') this.isFenced = true;

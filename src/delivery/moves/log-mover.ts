@@ -1,6 +1,6 @@
 /**
- * Plans and executes the moves of one state machine instance. A producer id belongs to one plan at a
- * time, and passes to the next with a higher epoch, which fences a deposed leader. Shard thread.
+ * Plans and executes the moves of one state machine instance. A producer id belongs to one plan at
+ * a time, and passes to the next with a higher epoch, which fences a deposed leader. Shard thread.
  */
 import type { CancelTimer } from '../../base/clock.js';
 import type { PartitionKey } from '../../base/partition-key.js';
@@ -87,9 +87,11 @@ export class LogMover implements Mover {
     const gone = await this.#addMessages(builder, source, items);
     await Promise.all(
       builder.batches.map(async (batch) => {
-        const response = await environment.send(batch, null);
+        const sizes = builder.sizesOf(batch);
+        const response = await environment.send(batch, { kind: 'check', sizes });
         if (response.kind !== 'failed') return;
-        builder.refuse(batch.offsets, refusalFor(batch.topic, response.reason));
+        const excess = batch.offsets.slice(response.fittingCount);
+        builder.refuse(excess, refusalFor(batch.topic, response.reason));
       }),
     );
     const producer = builder.items.length === 0 ? null : await this.#takeProducer();

@@ -5,7 +5,7 @@ import type { Offset, TopicId } from '../../base/units.js';
 import type { Warn } from '../../observability/rate-limited-warning.js';
 import type { Checksum } from '../../records/batch.js';
 import type { LogRecord } from '../../records/records.js';
-import type { TargetResponse } from './move-target.js';
+import type { TargetRequest, TargetResponse } from './move-target.js';
 import type { Requester } from './mover-port.js';
 import type { PlannedBatch } from './plan.js';
 import type { Routing } from './routing.js';
@@ -44,6 +44,6 @@ export type MoveEnvironment = {
   mayWrite(requester: Requester, topic: string): boolean;
   /** Null if the controller is unavailable. */
   allocateProducerId(): Promise<number | null>;
-  /** One attempt at the partition's leader. Without a batch, asks whether it would take one. */
-  send(target: PartitionKey, batch: Uint8Array | null): Promise<TargetResponse>;
+  /** One attempt at the partition's leader. */
+  send(target: PartitionKey, request: TargetRequest): Promise<TargetResponse>;
 };

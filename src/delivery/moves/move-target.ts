@@ -1,19 +1,41 @@
 /** The target leader's side of a move. Shard thread. */
-import { isAnything, isBytes, isText, oneOf, orNull, shape } from '../../base/checks.js';
+import {
+  isAnything,
+  isBytes,
+  isCount,
+  isText,
+  listOf,
+  oneOf,
+  optional,
+  shape,
+} from '../../base/checks.js';
 import type { Partition } from '../../partition/partition.js';
 import type { RpcMethod } from '../../partition/routing/leader-rpc.js';
-import { readBatchHeader } from '../../records/batch.js';
+import { BATCH_HEADER_BYTES, readBatchHeader } from '../../records/batch.js';
 
 export const APPEND_TIMEOUT_MS = 5_000;
+const APPEND_OPTIONS = { acks: -1, timeoutMs: APPEND_TIMEOUT_MS, isInternal: true } as const;
+
+export type TargetRequest =
+  /** Asks whether the partition would take records of these sizes. */
+  | { readonly kind: 'check'; readonly sizes: readonly number[] }
+  | { readonly kind: 'append'; readonly batch: Uint8Array };
 
 export type TargetResponse =
-  /** `fenced`: the partition has seen a later epoch of the producer id. */
-  { readonly kind: 'ok' | 'fenced' } | { readonly kind: 'failed'; readonly reason: string };
+  | { readonly kind: 'ok' }
+  /** The partition has seen a later epoch of the producer id. */
+  | { readonly kind: 'fenced' }
+  /** After a check, the first `fittingCount` records are acceptable. */
+  | { readonly kind: 'failed'; readonly reason: string; readonly fittingCount?: number };
 
-export const MOVE_METHOD: RpcMethod<{ readonly batch: Uint8Array | null }, TargetResponse> = {
+export const MOVE_METHOD: RpcMethod<TargetRequest, TargetResponse> = {
   name: 'move',
-  isRequest: shape({ batch: orNull(isBytes) }),
-  isResponse: oneOf({ ok: isAnything, fenced: isAnything, failed: shape({ reason: isText }) }),
+  isRequest: oneOf({ check: shape({ sizes: listOf(isCount) }), append: shape({ batch: isBytes }) }),
+  isResponse: oneOf({
+    ok: isAnything,
+    fenced: isAnything,
+    failed: shape({ reason: isText, fittingCount: optional(isCount) }),
+  }),
 };
 
 export const NO_LEADER: TargetResponse = { kind: 'failed', reason: 'it has no leader' };
@@ -25,18 +47,14 @@ const OK: TargetResponse = { kind: 'ok' };
  */
 export function serveMove(
   partition: Partition | undefined,
-  batch: Uint8Array | null,
+  request: TargetRequest,
   respond: (response: TargetResponse) => void,
 ): void {
   if (partition?.replica.isServing !== true || partition.isInternal) return respond(NO_LEADER);
-  const options = { acks: -1, timeoutMs: APPEND_TIMEOUT_MS, isInternal: true } as const;
-  if (batch === null) {
-    const refusal = partition.refusalOf(options);
-    if (refusal === null) return respond(OK);
-    return respond({ kind: 'failed', reason: refusal.message ?? String(refusal.error) });
-  }
+  if (request.kind === 'check') return respond(check(partition, request.sizes));
+  const { batch } = request;
   const { producerId, producerEpoch } = readBatchHeader(batch, 0);
-  partition.produce(batch, 0, batch.length, options, ({ error, message }) => {
+  partition.produce(batch, 0, batch.length, APPEND_OPTIONS, ({ error, message }) => {
     if (error === null) return respond(OK);
     if (error === 'INVALID_PRODUCER_EPOCH') return respond({ kind: 'fenced' });
     // A repeat is shorter, and so no duplicate, if retention has since deleted some of its source.
@@ -46,4 +64,16 @@ export function serveMove(
       known?.producerEpoch === producerEpoch && lastOffset < partition.replica.highWatermark;
     respond(isCommitted ? OK : { kind: 'failed', reason: message ?? error });
   });
+}
+
+function check(partition: Partition, sizes: readonly number[]): TargetResponse {
+  const unavailable = partition.refusalOf(APPEND_OPTIONS);
+  let bytes = BATCH_HEADER_BYTES;
+  for (const [fittingCount, size] of sizes.entries()) {
+    bytes += size;
+    const refusal = unavailable ?? partition.checkLimits(fittingCount + 1, bytes);
+    if (refusal === null) continue;
+    return { kind: 'failed', reason: refusal.message ?? String(refusal.error), fittingCount };
+  }
+  return OK;
 }

@@ -22,6 +22,7 @@ export class PlanBuilder {
   readonly #environment: MoveEnvironment;
   readonly #rotation: number;
   readonly #items: MoveItem[] = [];
+  readonly #sizes = new Map<Offset, number>();
   readonly #targets = new Map<string, Target>();
 
   /** `rotation` chooses the partition for messages without a key. */
@@ -39,6 +40,10 @@ export class PlanBuilder {
       ...batch,
       offsets: batch.offsets.filter((offset) => !this.refusals.has(offset)),
     })).filter(({ offsets }) => offsets.length > 0);
+  }
+
+  sizesOf({ offsets }: PlannedBatch): number[] {
+    return offsets.map((offset) => this.#sizes.get(offset) as number);
   }
 
   refuse(offsets: readonly Offset[], reason: string): void {
@@ -62,6 +67,7 @@ export class PlanBuilder {
       target.batch.offsets.push(offset);
       target.bytesLeft -= bytes;
     }
+    this.#sizes.set(offset, bytes);
     this.#items.push({ offset, cause: message.cause });
     return true;
   }

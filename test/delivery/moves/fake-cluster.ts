@@ -3,7 +3,12 @@ import { setImmediate } from 'node:timers/promises';
 import { concurrencyLimit } from '#src/base/concurrency-limit.js';
 import { LogMover } from '#src/delivery/moves/log-mover.js';
 import type { MoveEnvironment, MoveTopic } from '#src/delivery/moves/move-environment.js';
-import { NO_LEADER, serveMove, type TargetResponse } from '#src/delivery/moves/move-target.js';
+import {
+  NO_LEADER,
+  serveMove,
+  type TargetRequest,
+  type TargetResponse,
+} from '#src/delivery/moves/move-target.js';
 import { TOPIC_ROUTING } from '#src/delivery/moves/routing.js';
 import type { Partition } from '#src/partition/partition.js';
 import { ProducerState } from '#src/partition/producers/producer-state.js';
@@ -22,6 +27,10 @@ class FakeLog {
   isFull = false;
 
   refusalOf() {
+    return null;
+  }
+
+  checkLimits() {
     return this.isFull ? { message: 'the queue is full' } : null;
   }
 
@@ -105,19 +114,19 @@ export class FakeCluster {
       isDeleted: ({ topic, topicId }) => this.topics.get(topic)?.topicId !== topicId,
       mayWrite: () => true,
       allocateProducerId: async () => this.producerIds++,
-      send: async ({ topicId, partition }, batch) =>
-        this.#send(this.log(nameOf(topicId), partition), batch),
+      send: async ({ topicId, partition }, request) =>
+        this.#send(this.log(nameOf(topicId), partition), request),
       ...overrides,
     });
   }
 
-  #send(log: FakeLog, batch: Uint8Array | null): TargetResponse {
+  #send(log: FakeLog, request: TargetRequest): TargetResponse {
     let response = NO_LEADER;
     const deliver = () =>
-      serveMove(log as unknown as Partition, batch, (given) => {
+      serveMove(log as unknown as Partition, request, (given) => {
         response = given;
       });
-    const fault = batch === null ? null : this.fault();
+    const fault = request.kind === 'check' ? null : this.fault();
     if (fault === 'late') this.#late.push(deliver);
     else if (fault !== 'lost-request') deliver();
     return fault === null ? response : NO_LEADER;

@@ -128,6 +128,11 @@ const GUARDED: readonly (readonly [string, Permission, (bench: Bench) => unknown
     (b) => b.shard.callTransaction('describe', { transactionalId: 'x' }, ignore),
   ],
   ['delivery', 'READ TOPIC', (b) => b.main.delivery.receive(QUEUE, { countMax: 1, waitMs: 0 })],
+  [
+    'halfMessages',
+    'WRITE TRANSACTIONAL_ID',
+    (b) => b.shard.halfMessages.describe({ group: 'x', id: 'i' }),
+  ],
   ['abortTransaction', 'ALTER CLUSTER', (b) => b.shard.abortTransaction(KEY, ANY, ignore)],
   ['nextProducerId', 'WRITE TOPIC', (b) => b.shard.nextProducerId()],
   ['transferLeadership', 'ALTER CLUSTER', (b) => b.shard.transferLeadership(KEY, 1, ignore)],

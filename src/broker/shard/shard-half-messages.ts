@@ -1,0 +1,54 @@
+/** Hosts a shard's half-message coordinators, and serves their calls. Shard thread. */
+import { HALF_MESSAGES_TOPIC } from '../../base/partition-key.js';
+import type { CoordinatorLog } from '../../coordinator/coordinator-log.js';
+import { CoordinatorHost } from '../../coordinator/host.js';
+import { HALF_METHOD, type HalfStats, UNAVAILABLE } from '../../delivery/half/half-calls.js';
+import { HalfCoordinator } from '../../delivery/half/half-coordinator.js';
+import type { HalfEnvironment } from '../../delivery/half/half-environment.js';
+import { DEFAULT_HALF_LIMITS } from '../../delivery/half/limits.js';
+import { recordChecksum } from '../../native/checksum.js';
+import type { Machine } from '../runtime/machine.js';
+import type { ShardMoves, ShardMovesOptions } from './shard-moves.js';
+
+type Options = Omit<ShardMovesOptions, 'find' | 'rpc'> & {
+  readonly machine: Machine;
+  readonly moves: ShardMoves;
+};
+
+export class ShardHalfMessages extends CoordinatorHost<HalfCoordinator> {
+  readonly #counts: HalfEnvironment['counts'];
+
+  constructor({ machine, backend, logger, moves }: Options) {
+    const { clock, readRange } = machine;
+    const { createMover, mayWrite } = moves;
+    const counts = { prepared: 0, committed: 0, 'rolled-back': 0, expired: 0, checks: 0 };
+    const environment = { clock, counts, createMover, mayWrite, limits: DEFAULT_HALF_LIMITS };
+    const create = (log: CoordinatorLog) => new HalfCoordinator(log, environment);
+    super(
+      { name: 'half-message coordinator', topic: HALF_MESSAGES_TOPIC, create },
+      { clock, logger, readRange, crc: recordChecksum, later: clock.soon },
+    );
+    this.#counts = counts;
+    const { authorizer, rpc } = backend;
+    rpc.register(HALF_METHOD, {
+      serve: (key, request, respond) => {
+        const active = this.find(key)?.active ?? null;
+        // Until the ACLs are loaded, every message would look unknown.
+        const canAuthorize =
+          authorizer.isUnrestricted(request.requester.principal) || authorizer.index() !== null;
+        if (active !== null && canAuthorize) return active.serve(request, respond);
+        respond(UNAVAILABLE);
+        return undefined;
+      },
+    });
+  }
+
+  stats(): HalfStats {
+    const stats = { ...this.#counts, undecided: 0, unpublished: 0 };
+    for (const { active } of this.coordinators()) {
+      stats.undecided += active?.undecidedCount ?? 0;
+      stats.unpublished += active?.unpublishedCount ?? 0;
+    }
+    return stats;
+  }
+}
