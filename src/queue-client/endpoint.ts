@@ -7,6 +7,8 @@ import { RequestError } from './request-error.js';
 
 /** Below the server's limit, so that no request is sent on a connection that it is closing. */
 const IDLE_MS_MAX = 30_000;
+/** How long a node gets to end an aborted long poll. */
+const ABORT_MS_MAX = 1_000;
 
 export type Attempt = {
   readonly method: string;
@@ -65,18 +67,23 @@ export class Endpoint {
     const target = pathname.replace(/\/$/, '') + path;
     const options = { method, path: target, headers, agent: this.#agent };
     const request = this.#protocol.request(origin, options);
-    const abort = () => request.destroy();
     let timer: NodeJS.Timeout;
+    // A half-close ends the wait, but a response that is under way still arrives with its leases.
+    const abort = (): void => {
+      clearTimeout(timer);
+      timer = setTimeout(() => request.destroy(), ABORT_MS_MAX);
+      if (request.socket?.connecting === false) request.socket.end();
+      else request.destroy();
+    };
     return new Promise<{ response: http.IncomingMessage; body: string }>((resolve, reject) => {
       const fail = ({ code = 'ECONNRESET', message }: { code?: string; message: string }) => {
         reject(new RequestError(code, `${origin}: ${message || code}`));
-        abort();
+        request.destroy();
       };
       const late = { code: 'TIMED_OUT', message: `no response in ${Math.round(timeoutMs)} ms` };
       timer = setTimeout(fail, timeoutMs, late);
       signal?.addEventListener('abort', abort);
       request.on('error', fail).on('response', (response) => {
-        // A response that has begun may carry leases, so it is read despite an abort.
         signal?.removeEventListener('abort', abort);
         text(response).then((received) => resolve({ response, body: received }), fail);
       });

@@ -4,7 +4,7 @@
  * fits, the error says what is missing and how to build it. On a busy machine this takes a while,
  * time limit: 240 s.
  */
-import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
@@ -14,6 +14,7 @@ import { findNode } from '../support/clients.js';
 import { TestCluster } from '../support/cluster.js';
 import { compileC, missingCompiler } from '../support/compile-c.js';
 import { testWith } from '../support/requires.js';
+import { tempDir } from '../support/temp-dir.js';
 import { CHECKOUT, InstalledCopy, PLATFORM } from './installed-copy.js';
 
 const isSupported = /^linux-(x64|arm64)-gnu$/.test(PLATFORM);
@@ -88,25 +89,38 @@ testWith(unsupported, 'tool')('a node outlives its program, which npm replaces',
   await cluster.down();
 });
 
-testWith(unsupported, 'tool')('a test of another project starts a cluster in it', async () => {
-  const program = `
+testWith(unsupported, 'tool')(
+  'lograft/testing and lograft/client work in ESM and CJS',
+  async () => {
+    const program = `
+    import { createClient } from 'lograft/client';
     import { startCluster, type TestCluster } from 'lograft/testing';
-    const cluster: TestCluster = await startCluster({ nodes: 1 });
-    console.log(cluster.brokers.length);
-    await cluster.close();`;
-  writeFileSync(join(copy.folder, 'cluster.mts'), program);
-  const compiler = join(CHECKOUT, 'node_modules/typescript/bin/tsc');
-  const options = ['--strict', '--module', 'nodenext', '--target', 'es2023', '--types', ''];
-  await copy.mustRunNode([compiler, ...options, '--lib', 'es2023,dom', 'cluster.mts']);
-  assert.is(await copy.mustRunNode(['cluster.mjs']), '1\n');
-});
+    startCluster({ nodes: 1 }).then(async (cluster: TestCluster) => {
+      const client = createClient({ urls: cluster.urls });
+      await client.createQueue('jobs');
+      await client.send('jobs', { count: cluster.brokers.length });
+      console.log(await new Promise<number>((resolve) => {
+        client.work<{ count: number }>('jobs', ({ value }) => resolve(value.count));
+      }));
+      await client.close();
+      await cluster.close();
+    });`;
+    const sources = ['cluster.mts', 'cluster.cts'];
+    for (const name of sources) writeFileSync(join(copy.folder, name), program);
+    const compiler = join(CHECKOUT, 'node_modules/typescript/bin/tsc');
+    const options = ['--strict', '--module', 'nodenext', '--target', 'es2023', '--types', ''];
+    await copy.mustRunNode([compiler, ...options, '--lib', 'es2023,dom', ...sources]);
+    assert.is(await copy.mustRunNode(['cluster.mjs']), '1\n');
+    assert.is(await copy.mustRunNode(['cluster.cjs']), '1\n');
+  },
+);
 
-testWith(unsupported, 'tool')('lograft/testing loads with require', async () => {
-  const program = `require('lograft/testing').startCluster({ nodes: 1 }).then((cluster) => {
-    console.log(cluster.brokers.length);
-    return cluster.close();
-  });`;
-  assert.is(await copy.mustRunNode(['--eval', program]), '1\n');
+testWith(unsupported, 'tool')('lograft/client is one file that needs only Node', async () => {
+  for (const extension of ['mjs', 'cjs']) {
+    const alone = join(tempDir('client'), `client.${extension}`);
+    copyFileSync(join(copy.folder, `node_modules/lograft/dist/bundle/client.${extension}`), alone);
+    assert.type((await import(alone)).createClient, 'function');
+  }
 });
 
 testWith(unsupported, 'tool')('npm ci finds no binding.gyp to rebuild the addon from', () => {

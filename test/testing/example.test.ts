@@ -1,5 +1,5 @@
 /**
- * The sample project in examples/kafkajs-tests, run unchanged against this checkout.
+ * The sample projects in examples/, run unchanged against this checkout.
  * Slow on a busy machine, time limit: 240 s.
  */
 import { cpSync, mkdirSync, symlinkSync } from 'node:fs';
@@ -12,16 +12,24 @@ import { tempDir } from '../support/temp-dir.js';
 
 const CHECKOUT = fileURLToPath(new URL('../../../', import.meta.url));
 
-test('the tests of the sample project pass', async () => {
+async function runTests(project: string): Promise<string> {
   const folder = tempDir('example');
-  cpSync(join(CHECKOUT, 'examples/kafkajs-tests'), folder, { recursive: true });
+  cpSync(join(CHECKOUT, 'examples', project), folder, { recursive: true });
   mkdirSync(join(folder, 'node_modules'));
   symlinkSync(CHECKOUT, join(folder, 'node_modules/lograft'));
   symlinkSync(join(CHECKOUT, 'node_modules/kafkajs'), join(folder, 'node_modules/kafkajs'));
   const options = { cwd: folder, timeoutMs: 200_000 };
   const { status, stdout, stderr } = await runCommand(process.execPath, ['--test'], options);
   assert.is(status, 0, `${stdout}${stderr}`);
-  assert.match(stdout, /pass 3\b/);
+  return stdout;
+}
+
+test('the tests of the kafkajs project pass', async () => {
+  assert.match(await runTests('kafkajs-tests'), /pass 3\b/);
+});
+
+test('the tests of the job queue pass', async () => {
+  assert.match(await runTests('job-queue'), /pass 2\b/);
 });
 
 test.run();

@@ -15,6 +15,8 @@ import { messageList, optionalDuration, optionalText } from './message-schemas.j
 import { MESSAGES_MAX, READ_OPTIONS, STORED_FIELDS, storedMessage } from './stored-message.js';
 
 const RECEIVE_BYTES_MAX = 4 << 20;
+/** For the messages of a response that could not be written. */
+const UNDELIVERED = { kind: 'release', delayMs: 0, detail: 'the client disconnected' } as const;
 
 const lease = optionalDuration('the lease from now on, by default lease.ms');
 const reason = optionalText('is recorded if the message becomes a dead letter');
@@ -69,11 +71,11 @@ export function consumeRoutes(app: FastifyInstance): void {
     const poll = new AbortController();
     const abort = () => poll.abort();
     const { socket } = call.reply.request;
-    if (socket.destroyed) abort();
-    socket.once('close', abort);
+    if (!socket.readable) abort();
+    socket.once('end', abort).once('close', abort);
     polls.add(poll);
     const messages = await receiveMessages(call, poll.signal).finally(() => {
-      socket.off('close', abort);
+      socket.off('end', abort).off('close', abort);
       polls.delete(poll);
     });
     return sendMessages(call.reply, messages, call.options.raw);
@@ -102,7 +104,7 @@ export function consumeRoutes(app: FastifyInstance): void {
 }
 
 async function receiveMessages(
-  { service, ref, options }: ActionCall<Static<TObject<typeof receive.options>>>,
+  { service, ref, options, reply }: ActionCall<Static<TObject<typeof receive.options>>>,
   signal: AbortSignal,
 ) {
   const { subscription } = service.queues.resolve(ref, 'READ');
@@ -111,6 +113,12 @@ async function receiveMessages(
   await throttle(service.quota, 'fetch');
   const limits = { countMax: options.max ?? 1, bytesMax: RECEIVE_BYTES_MAX, leaseMs, waitMs };
   const deliveries = await service.delivery.receive(subscription, { ...limits, signal });
+  const releases = deliveries.map(({ receipt }) => ({ receipt, disposition: UNDELIVERED }));
+  // If the release fails too, the leases expire.
+  const release = () => service.delivery.settle(subscription, releases).catch(() => null);
+  reply.raw
+    .once('close', release)
+    .prependOnceListener('finish', () => reply.raw.off('close', release));
   return deliveries.map(({ partition, record, receipt, attempt, deadlineMs }) =>
     storedMessage(partition, record, { receipt, attempt, leaseMs, untilMs: deadlineMs }),
   );

@@ -91,6 +91,8 @@ export function manageRoutes(app: FastifyInstance): void {
   app.post<TopicRoute>(subscriptions, { schema: subscribe }, async (request, reply) => {
     const { topic } = request.params;
     const body = checkedBody(request, NewSubscription, badRequest);
+    // It would be stored under another name, with U+FFFD.
+    if (/\p{Surrogate}/u.test(body.name)) throw badRequest('the name has an unpaired surrogate');
     const { isCreated } = await request.service.queues.subscribe({
       topic,
       name: body.name,
