@@ -228,12 +228,20 @@ const ORDERED: readonly (readonly [SettingName, SettingName])[] = [
   ['broker.heartbeat.interval.ms', 'broker.session.timeout.ms'],
   ['group.min.session.timeout.ms', 'group.max.session.timeout.ms'],
   ['group.consumer.heartbeat.interval.ms', 'group.consumer.session.timeout.ms'],
+  ['group.share.heartbeat.interval.ms', 'group.share.session.timeout.ms'],
 ];
 
+const BOUNDED = [
+  ['group.consumer', 'session.timeout.ms'],
+  ['group.consumer', 'heartbeat.interval.ms'],
+  ['group.share', 'session.timeout.ms'],
+  ['group.share', 'heartbeat.interval.ms'],
+] as const;
+
 function checkSettings(settings: BrokerSettings, parsed: ParsedClusterFile): void {
-  for (const suffix of ['session.timeout.ms', 'heartbeat.interval.ms'] as const) {
-    const name = `group.consumer.${suffix}` as const;
-    const [min, max] = [`group.consumer.min.${suffix}`, `group.consumer.max.${suffix}`] as const;
+  for (const [prefix, suffix] of BOUNDED) {
+    const name = `${prefix}.${suffix}` as const;
+    const [min, max] = [`${prefix}.min.${suffix}`, `${prefix}.max.${suffix}`] as const;
     if (settings[min] <= settings[name] && settings[name] <= settings[max]) continue;
     throw invalid(
       `${parsed.where(['settings', name])}: ${name} (${settings[name]}) must be between ` +

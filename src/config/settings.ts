@@ -525,6 +525,51 @@ const GROUP_SETTINGS = {
   ),
 };
 
+const SHARE_SETTINGS = {
+  'group.share.session.timeout.ms': integer(
+    'ms',
+    45_000,
+    { min: 1, max: INT32_MAX },
+    'Session timeout of share group members.',
+  ),
+  'group.share.min.session.timeout.ms': integer(
+    'ms',
+    45_000,
+    { min: 1, max: INT32_MAX },
+    'Minimum for the group config share.session.timeout.ms.',
+  ),
+  'group.share.max.session.timeout.ms': integer(
+    'ms',
+    60_000,
+    { min: 1, max: INT32_MAX },
+    'Maximum for the group config share.session.timeout.ms.',
+  ),
+  'group.share.heartbeat.interval.ms': integer(
+    'ms',
+    5_000,
+    { min: 1, max: INT32_MAX },
+    'Heartbeat interval of share group members.',
+  ),
+  'group.share.min.heartbeat.interval.ms': integer(
+    'ms',
+    5_000,
+    { min: 1, max: INT32_MAX },
+    'Minimum for the group config share.heartbeat.interval.ms.',
+  ),
+  'group.share.max.heartbeat.interval.ms': integer(
+    'ms',
+    15_000,
+    { min: 1, max: INT32_MAX },
+    'Maximum for the group config share.heartbeat.interval.ms.',
+  ),
+  'group.share.max.size': integer(
+    'count',
+    1_000,
+    { min: 1, max: INT32_MAX },
+    'Maximum number of members in a share group.',
+  ),
+};
+
 /** Every setting by name, in the order of this file. */
 export const SETTING_SHAPES = {
   ...TOPIC_SETTINGS,
@@ -532,6 +577,7 @@ export const SETTING_SHAPES = {
   ...NODE_SETTINGS,
   ...CLIENT_SETTINGS,
   ...GROUP_SETTINGS,
+  ...SHARE_SETTINGS,
   ...TRANSACTION_SETTINGS,
 };
 
@@ -542,6 +588,7 @@ export const SETTING_SECTIONS = {
   'Storage, replication and monitoring': NODE_SETTINGS,
   'Client connections': CLIENT_SETTINGS,
   'Consumer groups': GROUP_SETTINGS,
+  'Share groups': SHARE_SETTINGS,
   Transactions: TRANSACTION_SETTINGS,
 };
 

@@ -47,6 +47,8 @@ import {
   fetchOffsets,
   planCommit,
 } from './offsets/offset-requests.js';
+import type { ShareHeartbeatRequest } from './share/share-heartbeat.js';
+import { ShareRequests } from './share/share-requests.js';
 
 export type CoordinatorOptions = GroupDependencies & {
   readonly log: CoordinatorLog;
@@ -59,9 +61,14 @@ type Done<T> = (response: T) => void;
 export class GroupCoordinator {
   readonly runtime: CoordinatorRuntime<Change, GroupStateMachine>;
   readonly #options: CoordinatorOptions;
+  readonly #share: ShareRequests;
 
   constructor(options: CoordinatorOptions) {
     this.#options = options;
+    this.#share = new ShareRequests(
+      (groupId) => this.#refusal(groupId, true) ?? this.#mustLead(),
+      options.consumer,
+    );
     const tuning = { ...DEFAULT_GROUP_TUNING, ...options.tuning };
     const { loadStepGroups } = tuning;
     const machineOptions = { ...options, loadStepGroups, expiryTimes: new ExpiryTimes() };
@@ -145,6 +152,8 @@ export class GroupCoordinator {
     if (refusal !== null || image === null)
       return done(heartbeatFailure(refusal ?? 'COORDINATOR_LOAD_IN_PROGRESS'));
     const old = this.#group(groupId);
+    if (old?.type === 'share')
+      return done(heartbeatFailure('GROUP_ID_NOT_FOUND', 'The group is a share group.'));
     if (old?.type !== 'consumer' && image.featureLevel < FEATURE_LEVEL_CONSUMER_GROUPS) {
       const message = `Consumer groups require feature level ${FEATURE_LEVEL_CONSUMER_GROUPS}.`;
       return done(heartbeatFailure('UNSUPPORTED_VERSION', message));
@@ -165,6 +174,24 @@ export class GroupCoordinator {
     }
     consumerHeartbeat(group.membership, request, image, done);
     this.active?.dropIfUnused(groupId);
+  }
+
+  // --- share groups ------------------------------------------------------------------------
+
+  shareHeartbeat(request: ShareHeartbeatRequest, done: Done<ConsumerHeartbeatResponse>): void {
+    this.#share.heartbeat(request, done);
+  }
+
+  describeShareGroup({ groupId }: api.GroupNamed, done: Done<DescribedConsumerGroup>): void {
+    done(this.#share.describe(groupId));
+  }
+
+  prepareShareSeek({ groupId }: api.GroupNamed, done: Done<api.DeleteGroupResponse>): void {
+    this.#share.requireEmpty(groupId, true, (error) => done({ error }));
+  }
+
+  prepareShareDeletion({ groupId }: api.GroupNamed, done: Done<api.DeleteGroupResponse>): void {
+    this.#share.requireEmpty(groupId, false, (error) => done({ error }));
   }
 
   // --- offsets -----------------------------------------------------------------------------
@@ -307,6 +334,7 @@ export class GroupCoordinator {
     const { groups, ledger } = this.#mustLead();
     if (isTransactional && ledger.pending.size >= OFFSETS_MAX) return 'COORDINATOR_NOT_AVAILABLE';
     const group = groups.get(request.groupId);
+    if (group?.type === 'share') return 'GROUP_ID_NOT_FOUND';
     if (group !== undefined) {
       return isTransactional ? acceptTxnCommit(group, request) : group.acceptCommit(request);
     }

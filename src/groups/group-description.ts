@@ -54,7 +54,7 @@ export function listGroups(
       groupId,
       protocolType,
       groupState: state,
-      ...(type === 'consumer' && { groupType: type }),
+      ...((type === 'consumer' || type === 'share') && { groupType: type }),
     });
   }
   return listed;

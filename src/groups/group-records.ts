@@ -48,6 +48,10 @@ const STRING_BYTES_MAX = 32_767;
 /** Key types of consumer groups. See consumer/consumer-records.ts. */
 export const CONSUMER_KEYS = { group: 3, member: 5, targets: 6, target: 7, current: 8 } as const;
 
+/** Key types of share groups. See share/share-records.ts. */
+export const SHARE_KEYS = { member: 10, group: 11 } as const;
+
+/** A key of a consumer group or a share group. */
 export type ConsumerKey = {
   readonly kind: 'consumer';
   readonly type: number;
@@ -219,9 +223,11 @@ export function decodeKey(bytes: Buffer): RecordKey {
       };
     case GROUP_KEY:
       return { kind: 'group', groupId: input.text() };
+    case SHARE_KEYS.group:
     case CONSUMER_KEYS.group:
     case CONSUMER_KEYS.targets:
       return { kind: 'consumer', type: version, groupId: input.text(), memberId: null };
+    case SHARE_KEYS.member:
     case CONSUMER_KEYS.member:
     case CONSUMER_KEYS.target:
     case CONSUMER_KEYS.current:

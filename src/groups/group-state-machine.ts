@@ -13,19 +13,25 @@ import type {
   StateMachineContext,
 } from '../coordinator/state-machine.js';
 import { ClassicGroup } from './classic/classic-group.js';
-import type { ConsumerDependencies, ConsumerTopics } from './consumer/consumer-environment.js';
+import type {
+  ConsumerDependencies,
+  ConsumerEnvironment,
+  ConsumerTopics,
+} from './consumer/consumer-environment.js';
 import { ConsumerGroup } from './consumer/consumer-group.js';
 import { Membership } from './consumer/membership.js';
 import { downgrade, emptyClassicRecord, upgrade } from './consumer/migration.js';
 import type { Group } from './group.js';
 import type { GroupEnvironment } from './group-environment.js';
-import { decodeGroupValue, encodeGroupValue } from './group-records.js';
+import { decodeGroupValue, encodeGroupValue, SHARE_KEYS } from './group-records.js';
 import { type GroupSettings, groupErrorOf } from './group-types.js';
 import { type Change, encodeChange, Ledger } from './ledger.js';
 import { type ExpiryTimes, OffsetExpiry } from './offsets/offset-expiry.js';
 import { OffsetSweep } from './offsets/offset-sweep.js';
 import { OffsetTransactions } from './offsets/offset-transactions.js';
 import type { TopicCatalog } from './offsets/topic-identity.js';
+import { ShareGroup } from './share/share-group.js';
+import { ShareMembers } from './share/share-members.js';
 
 export type GroupDependencies = {
   readonly clock: Clock;
@@ -143,11 +149,20 @@ export class GroupStateMachine implements KeyedStateMachine<Change> {
     return group;
   }
 
+  /** Builds a share group from its records, if it has any. */
+  createShareGroup(groupId: string): ShareGroup {
+    const records = this.ledger.consumers.of(groupId).values();
+    const group = new ShareGroup(groupId, new ShareMembers(groupId, this.#consumerEnv(), records));
+    this.groups.set(groupId, group);
+    return group;
+  }
+
   /** Finds or creates a consumer group, or upgrades a classic one. A string says why it cannot. */
   openConsumerGroup(groupId: string, image: ConsumerTopics): ConsumerGroup | string {
     const old = this.groups.get(groupId);
     if (old?.type === 'consumer') return old;
-    const membership = this.#newMembership(groupId);
+    assert(old?.type !== 'share', 'a share group cannot be converted');
+    const membership = new Membership(groupId, this.#consumerEnv());
     if (old !== undefined) {
       // An interrupted conversion may have left records behind.
       for (const stale of this.ledger.consumers.tombstones(groupId)) membership.enqueue(stale);
@@ -190,12 +205,12 @@ export class GroupStateMachine implements KeyedStateMachine<Change> {
     if (ledger.pending.liveKeysOf(groupId).length === 0) groups.delete(groupId);
   }
 
-  #newMembership(groupId: string): Membership {
+  #consumerEnv(): ConsumerEnvironment {
     const { consumer, newId } = this.#options;
     assert(consumer !== undefined, 'the consumer protocol is not configured');
     const { groupWriter } = this.ledger;
     const write = groupWriter.write.bind(groupWriter);
-    return new Membership(groupId, { ...this.env, ...consumer, newId, write });
+    return { ...this.env, ...consumer, newId, write };
   }
 
   #sweepSome(): void {
@@ -206,8 +221,13 @@ export class GroupStateMachine implements KeyedStateMachine<Change> {
   #restore(groupId: string): void {
     const value = this.ledger.groupValue(groupId);
     const records = this.ledger.consumers.of(groupId);
+    const [first] = records.values();
+    if (first?.type === SHARE_KEYS.group || first?.type === SHARE_KEYS.member) {
+      this.createShareGroup(groupId);
+      return;
+    }
     if (value === null && records.size > 0) {
-      const membership = this.#newMembership(groupId);
+      const membership = new Membership(groupId, this.#consumerEnv());
       membership.restore(records);
       this.groups.set(groupId, new ConsumerGroup(membership));
       return;

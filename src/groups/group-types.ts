@@ -232,7 +232,7 @@ export type ListGroupsResponse = {
     readonly protocolType: string;
     readonly groupState: GroupState;
     /** Absent for a classic group. */
-    readonly groupType?: 'consumer';
+    readonly groupType?: 'consumer' | 'share';
   }[];
 };
 

@@ -1,5 +1,9 @@
-/** A group of either protocol. The coordinator holds both kinds in one map, by group id. */
+/** A group of any protocol. The coordinator holds all kinds in one map, by group id. */
 import type { ClassicGroup } from './classic/classic-group.js';
 import type { ConsumerGroup } from './consumer/consumer-group.js';
+import type { ShareGroup } from './share/share-group.js';
 
-export type Group = ClassicGroup | ConsumerGroup;
+/** A group that stores offsets. */
+export type OffsetGroup = ClassicGroup | ConsumerGroup;
+
+export type Group = OffsetGroup | ShareGroup;

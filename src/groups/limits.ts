@@ -53,6 +53,9 @@ export const TEXT_BYTES_MAX = 32_000;
 /** The longest string of the Kafka protocol. Unlike a client id, a group id gets no suffix. */
 export const GROUP_ID_BYTES_MAX = 32_767;
 
+/** The id of a share group is also the name of its subscriptions. */
+export const SHARE_ID_LENGTH_MAX = 255;
+
 /** Groups checked for expired offsets per tick. */
 export const EXPIRY_STEP_GROUPS = 500;
 

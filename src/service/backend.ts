@@ -37,6 +37,7 @@ import type {
   ConsumerHeartbeatResponse,
   DescribedConsumerGroup,
 } from '../groups/consumer/consumer-types.js';
+import type { ShareHeartbeatRequest } from '../groups/share/share-heartbeat.js';
 import type {
   FetchOutcome,
   FetchRequest,
@@ -96,6 +97,11 @@ export type GroupCalls = {
   describe: [GroupNamed, DescribedGroup];
   consumerHeartbeat: [ConsumerHeartbeatRequest & ClientContext, ConsumerHeartbeatResponse];
   describeConsumerGroup: [GroupNamed, DescribedConsumerGroup];
+  shareHeartbeat: [ShareHeartbeatRequest, ConsumerHeartbeatResponse];
+  describeShareGroup: [GroupNamed, DescribedConsumerGroup];
+  /** Both succeed if the share group is empty. The first creates it if it is missing. */
+  prepareShareSeek: [GroupNamed, DeleteGroupResponse];
+  prepareShareDeletion: [GroupNamed, DeleteGroupResponse];
   deleteGroup: [GroupNamed, DeleteGroupResponse];
 };
 

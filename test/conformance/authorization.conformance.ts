@@ -37,6 +37,9 @@ const KAFKA_SETTINGS = {
   'offsets.topic.replication.factor': '1',
   'transaction.state.log.replication.factor': '1',
   'transaction.state.log.min.isr': '1',
+  'share.coordinator.state.topic.num.partitions': '1',
+  'share.coordinator.state.topic.replication.factor': '1',
+  'share.coordinator.state.topic.min.isr': '1',
   'controller.quorum.append.linger.ms': '0',
   // Periodic no-op records would look like the effect of a denied request.
   'metadata.max.idle.interval.ms': '0',

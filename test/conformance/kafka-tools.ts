@@ -18,6 +18,8 @@ const TOOLS = {
   features: 'org.apache.kafka.tools.FeatureCommand',
   offsets: 'org.apache.kafka.tools.GetOffsetShell',
   producerPerformance: 'org.apache.kafka.tools.ProducerPerformance',
+  shareConsumer: 'org.apache.kafka.tools.consumer.ConsoleShareConsumer',
+  shareGroups: 'org.apache.kafka.tools.consumer.group.ShareGroupCommand',
   transactions: 'org.apache.kafka.tools.TransactionsCommand',
 } as const;
 

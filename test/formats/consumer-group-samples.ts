@@ -21,3 +21,13 @@ export function restrictedMemberLog(): FakePartition {
   bench.call('a', 0, { subscribedTopicRegex: 't.*', principal: 'User:alice' });
   return bench.partition;
 }
+
+export function shareGroupLog(): FakePartition {
+  const bench = new ConsumerBench();
+  const member = { memberId: 'a', memberEpoch: 0, rackId: 'r', clientId: 'c', clientHost: '/h' };
+  bench.coordinator.shareHeartbeat(
+    { ...member, groupId: 's', subscribedTopicNames: ['t'] },
+    () => {},
+  );
+  return bench.partition;
+}

@@ -376,7 +376,11 @@ export const deleteResults: readonly DeleteOutcome[] = [
 
 export const groupCalls: readonly Omit<
   GroupCalls,
-  'consumerHeartbeat' | 'describeConsumerGroup' | 'commitTxnOffsets'
+  | 'consumerHeartbeat'
+  | 'describeConsumerGroup'
+  | `${string}Share${string}`
+  | 'shareHeartbeat'
+  | 'commitTxnOffsets'
 >[] = [
   {
     join: [

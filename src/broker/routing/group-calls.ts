@@ -45,7 +45,7 @@ export function groupHostOf(
     consumer: {
       topics: currentImage,
       topicFilter: (principal, host) => authorizer.topicFilter(principal, host),
-      settings: (groupId) => consumerSettings(settings, view().image, groupId),
+      settings: (groupId, type) => consumerSettings(settings, view().image, groupId, type),
     },
     newId: randomUuid,
     readRange,

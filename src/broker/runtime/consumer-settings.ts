@@ -1,4 +1,4 @@
-/** Derives the settings of a consumer group (KIP-848) from its configs and the broker settings. */
+/** Derives the settings of a consumer or share group from its configs and the broker settings. */
 import type { BrokerSettings } from '../../config/settings.js';
 import { groupConfig } from '../../control/image/dynamic-configs.js';
 import type { ClusterImage } from '../../control/image/image.js';
@@ -8,20 +8,21 @@ export function consumerSettings(
   settings: BrokerSettings,
   image: ClusterImage,
   groupId: string,
+  type: 'consumer' | 'share' = 'consumer',
 ): ConsumerSettings {
   const effective = (name: 'session.timeout.ms' | 'heartbeat.interval.ms'): number => {
     const value =
-      groupConfig(image, groupId, `consumer.${name}`) ?? settings[`group.consumer.${name}`];
+      groupConfig(image, groupId, `${type}.${name}`) ?? settings[`group.${type}.${name}`];
     // The bounds may have changed since the group config was set.
     return Math.min(
-      Math.max(value, settings[`group.consumer.min.${name}`]),
-      settings[`group.consumer.max.${name}`],
+      Math.max(value, settings[`group.${type}.min.${name}`]),
+      settings[`group.${type}.max.${name}`],
     );
   };
   return {
     sessionTimeoutMs: effective('session.timeout.ms'),
     heartbeatIntervalMs: effective('heartbeat.interval.ms'),
-    maxSize: settings['group.consumer.max.size'],
+    maxSize: settings[`group.${type}.max.size`],
     assignors: settings['group.consumer.assignors'].split(','),
     migrationPolicy: settings['group.consumer.migration.policy'],
   };

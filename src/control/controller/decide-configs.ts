@@ -82,12 +82,12 @@ function changeBroker(before: Configs, { changes }: Resource, settings: TopicDef
 function changeGroup(before: Configs, { changes }: Resource, settings: TopicDefaults): Changed {
   const setting = (name: string) => Number(settings.explicit[name] ?? settings.defaults[name]);
   const bounded = GROUP_CONFIGS.map((info) =>
-    !info.name.startsWith('consumer.')
+    info.brokerSetting === null
       ? info
       : {
           ...info,
-          min: setting(info.name.replace('consumer.', 'group.consumer.min.')),
-          max: setting(info.name.replace('consumer.', 'group.consumer.max.')),
+          min: setting(`group.${info.name.replace('.', '.min.')}`),
+          max: setting(`group.${info.name.replace('.', '.max.')}`),
         },
   );
   const changed = changeConfigs(before, changes, settings, {
@@ -96,7 +96,10 @@ function changeGroup(before: Configs, { changes }: Resource, settings: TopicDefa
   });
   if ('error' in changed) return changed;
   const effective = (name: string) => Number(changed.configs[name] ?? setting(`group.${name}`));
-  const [session, heartbeat] = ['consumer.session.timeout.ms', 'consumer.heartbeat.interval.ms'];
-  if (effective(session) > effective(heartbeat)) return changed;
-  return { error: 'INVALID_CONFIG', message: `${session} must be greater than ${heartbeat}.` };
+  for (const type of ['consumer', 'share']) {
+    const [session, heartbeat] = [`${type}.session.timeout.ms`, `${type}.heartbeat.interval.ms`];
+    if (effective(session) > effective(heartbeat)) continue;
+    return { error: 'INVALID_CONFIG', message: `${session} must be greater than ${heartbeat}.` };
+  }
+  return changed;
 }

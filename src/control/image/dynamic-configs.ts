@@ -25,7 +25,7 @@ export function withDynamicConfigs(
 export function groupConfig(
   image: ClusterImage,
   groupId: string,
-  name: 'consumer.session.timeout.ms' | 'consumer.heartbeat.interval.ms',
+  name: `${'consumer' | 'share'}.${'session.timeout.ms' | 'heartbeat.interval.ms'}`,
 ): number | undefined {
   const value = image.groupConfigs.get(groupId)?.[name];
   return value === undefined ? undefined : Number(value);

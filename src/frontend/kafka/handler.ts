@@ -2,6 +2,7 @@
 import type { Api, Decoded, Encodable } from '../../protocol/kafka/schema.js';
 import type { ShardService } from '../../service/service.js';
 import type { FetchSessions } from './handlers/data/fetch-sessions.js';
+import type { ShareSessions } from './handlers/share/share-sessions.js';
 
 /** Calls `respond` exactly once, now or later; null means that nothing is sent (acks=0). */
 export type Handler<A extends Api> = (
@@ -16,6 +17,7 @@ export type RequestInfo = {
   readonly clientId: string | null;
   /** Shared by all connections of the shard. */
   readonly fetchSessions: FetchSessions;
+  readonly shareSessions: ShareSessions;
   /** Called when the client disconnects. A waiting handler adds and removes its own callback. */
   readonly onDisconnect: Set<() => void>;
   /** Called when an urgent request arrives. A long poll then responds with what it has. */

@@ -26,6 +26,7 @@ import { fetchApi } from '../../protocol/kafka/messages/fetch.js';
 import { findCoordinatorApi } from '../../protocol/kafka/messages/find-coordinator.js';
 import { metadataApi } from '../../protocol/kafka/messages/metadata.js';
 import { type ProduceRequest, produceApi } from '../../protocol/kafka/messages/produce.js';
+import { shareFetchApi } from '../../protocol/kafka/messages/share-fetch.js';
 import { CodecError } from '../../protocol/kafka/reader.js';
 import { type RepeatedBatch, RepeatedProduce } from '../../protocol/kafka/repeated-produce.js';
 import type { Api } from '../../protocol/kafka/schema.js';
@@ -36,6 +37,7 @@ import { type FileRange, CloseConnection, type RequestInfo } from './handler.js'
 import type { ShardService } from '../../service/service.js';
 import type { ShardFrontEnd, ShardHost } from '../front-end.js';
 import { FetchSessions } from './handlers/data/fetch-sessions.js';
+import { ShareSessions } from './handlers/share/share-sessions.js';
 import { PendingLogins } from '../pending-logins.js';
 import { LOGIN_BYTES_MAX, SaslConnection } from './sasl-connection.js';
 import { ConnectionPermit } from '../../service/quota/connection-quota.js';
@@ -89,6 +91,7 @@ export class KafkaFrontEnd implements ShardFrontEnd {
   readonly #host: ShardHost;
   readonly #warnOfTls: Warn;
   readonly #fetchSessions: FetchSessions;
+  readonly #shareSessions = new ShareSessions();
   readonly #pendingLogins: PendingLogins<Connection>;
   readonly #connections = new Map<ConnectionId, Connection>();
   /** Connections whose clients read responses too slowly, or are throttled. */
@@ -229,7 +232,7 @@ export class KafkaFrontEnd implements ShardFrontEnd {
       return false;
     if (length < 2) return true;
     const apiKey = bytes.readInt16BE(start);
-    return apiKey !== fetchApi.key && order.mayBegin(apiKey);
+    return apiKey !== fetchApi.key && apiKey !== shareFetchApi.key && order.mayBegin(apiKey);
   }
 
   #begin(connection: Connection, bytes: Buffer, start: number, end: number): void {
@@ -321,6 +324,7 @@ export class KafkaFrontEnd implements ShardFrontEnd {
       apiVersion,
       clientId,
       fetchSessions,
+      shareSessions: this.#shareSessions,
       onDisconnect,
       onUrgentRequest,
     };

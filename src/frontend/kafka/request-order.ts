@@ -9,11 +9,14 @@ import { fetchApi } from '../../protocol/kafka/messages/fetch.js';
 import { heartbeatApi } from '../../protocol/kafka/messages/heartbeat.js';
 import { joinGroupApi } from '../../protocol/kafka/messages/join-group.js';
 import { leaveGroupApi } from '../../protocol/kafka/messages/leave-group.js';
+import { shareFetchApi } from '../../protocol/kafka/messages/share-fetch.js';
 import { syncGroupApi } from '../../protocol/kafka/messages/sync-group.js';
 
 /** These may wait for other requests, even of the same client, so they never block one. */
 const UNORDERED_APIS: ReadonlySet<number> = new Set(
-  [fetchApi, joinGroupApi, syncGroupApi, heartbeatApi, leaveGroupApi].map(({ key }) => key),
+  [fetchApi, shareFetchApi, joinGroupApi, syncGroupApi, heartbeatApi, leaveGroupApi].map(
+    ({ key }) => key,
+  ),
 );
 
 export class RequestOrder {

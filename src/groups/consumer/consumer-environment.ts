@@ -1,4 +1,4 @@
-/** What consumer groups (KIP-848) read from the broker and use of their coordinator. */
+/** What consumer (KIP-848) and share groups read from the broker and use of their coordinator. */
 import type { TopicId } from '../../base/units.js';
 import type { GroupEnvironment, StoreDone } from '../group-environment.js';
 import type { GroupChange } from './record-store.js';
@@ -33,7 +33,7 @@ export type ConsumerSettings = {
 export type ConsumerDependencies = {
   /** Null until this node has caught up with the cluster metadata after its start. */
   readonly topics: () => ConsumerTopics | null;
-  readonly settings: (groupId: string) => ConsumerSettings;
+  readonly settings: (groupId: string, type?: 'consumer' | 'share') => ConsumerSettings;
   /** Tests whether a client may describe a topic. */
   readonly topicFilter?: (principal: string, host: string) => (topic: string) => boolean;
 };

@@ -12,9 +12,17 @@
  *     8 CurrentMemberAssignment   int32 memberEpoch | int32 previousMemberEpoch | int8 state
  *                                 | partitions assigned | partitions revoking
  */
-import { LograftError } from '../../base/errors.js';
-import { CodecError, Reader } from '../../protocol/kafka/reader.js';
-import { Writer } from '../../protocol/kafka/writer.js';
+import { Reader } from '../../protocol/kafka/reader.js';
+import type { Writer } from '../../protocol/kafka/writer.js';
+import {
+  codec,
+  failCorrupt,
+  readList,
+  readText,
+  writeList,
+  writeNoTags,
+  writeText,
+} from '../value-codec.js';
 import type { ClientContext, JoinProtocol } from '../group-types.js';
 import { fromList, type PartitionSet, toList } from './partition-set.js';
 import { type CurrentAssignment, MEMBER_STATES } from './reconciliation.js';
@@ -37,10 +45,6 @@ export type ConsumerMetadata = ClientContext & {
   } | null;
 };
 
-/** `decode` throws LograftError('CORRUPT'). */
-type Codec<T> = { encode(value: T): Buffer; decode(bytes: Buffer): T };
-
-const VALUE_VERSION = 0;
 const PRINCIPAL_TAG = 10_000;
 
 /** Types 3 and 6: an epoch, with the metadata hash or the timestamp. */
@@ -99,31 +103,6 @@ export const CURRENT_VALUE = codec<CurrentAssignment>(
     revoking: readPartitions(input),
   }),
 );
-
-function codec<T>(write: (out: Writer, value: T) => void, read: (input: Reader) => T): Codec<T> {
-  return {
-    encode(value) {
-      const out = new Writer();
-      out.int16(VALUE_VERSION);
-      write(out, value);
-      return Buffer.concat(out.finish().chunks as Uint8Array[]);
-    },
-    decode(bytes) {
-      try {
-        const input = new Reader(bytes, 0, bytes.length);
-        const version = input.int16();
-        return version === VALUE_VERSION ? read(input) : failCorrupt(`version ${version}`);
-      } catch (error) {
-        if (error instanceof CodecError) failCorrupt(error.message);
-        throw error;
-      }
-    },
-  };
-}
-
-function failCorrupt(reason: string): never {
-  throw new LograftError('CORRUPT', `record of __consumer_offsets: consumer group: ${reason}`);
-}
 
 type MemberTags = Pick<ConsumerMetadata, 'classic' | 'principal'>;
 
@@ -184,31 +163,6 @@ function readPartitions(input: Reader): PartitionSet {
     return topic;
   });
   return fromList(topics);
-}
-
-function writeText(out: Writer, text: string | null): void {
-  if (text === null) out.length(-1, true);
-  else out.string(text, true);
-}
-
-function readText(input: Reader): string | null {
-  const length = input.compactLength();
-  return length < 0 ? null : input.string(length);
-}
-
-function writeList<T>(out: Writer, items: readonly T[], write: (item: T) => void): void {
-  out.length(items.length, true);
-  for (const item of items) write(item);
-}
-
-function readList<T>(input: Reader, read: () => T): T[] {
-  const length = input.compactLength();
-  input.checkCount(length, 1);
-  return Array.from({ length }, read);
-}
-
-function writeNoTags(out: Writer): void {
-  out.unsignedVarint(0);
 }
 
 /** Writes a tag section that holds only tag 0. */

@@ -39,7 +39,9 @@ export function heartbeatRefusal(
   return heartbeatFailure('INVALID_REGULAR_EXPRESSION', `SubscribedTopicRegex ${pattern}.`);
 }
 
-function fieldProblem(request: Request): string | null {
+export function fieldProblem(
+  request: Omit<Request, 'subscribedTopicRegex' | 'serverAssignor' | 'topicPartitions'>,
+): string | null {
   const { groupId, memberId, memberEpoch, instanceId, rackId, clientId, principal } = request;
   if (groupId.trim() === '') return 'GroupId is empty.';
   if (instanceId?.trim() === '') return 'InstanceId is empty.';

@@ -1,4 +1,4 @@
-/** The last written record of every consumer group key, for loading and snapshots. Pure. */
+/** The last written record of every consumer and share group key, for loading and snapshots. */
 import { RECORD_FRAME_BYTES } from '../../coordinator/coordinator-log.js';
 import type { ConsumerKey } from '../group-records.js';
 

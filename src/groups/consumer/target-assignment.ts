@@ -28,10 +28,11 @@ export function subscribedPartitionCounts(group: Group, image: ConsumerTopics): 
 }
 
 export function hashTopics({ subscriptions }: Group, counts: PartitionCounts): number {
-  return createHash('sha256')
-    .update([...counts, ...subscriptions.restrictedMatches()].join())
-    .digest()
-    .readUIntBE(0, HASH_BYTES);
+  return hashText([...counts, ...subscriptions.restrictedMatches()].join());
+}
+
+export function hashText(text: string): number {
+  return createHash('sha256').update(text).digest().readUIntBE(0, HASH_BYTES);
 }
 
 export function isTargetComplete({ members }: Group, counts: PartitionCounts): boolean {

@@ -5,7 +5,7 @@
  */
 import type { WallMs } from '../../base/units.js';
 import type { GroupChange } from '../consumer/record-store.js';
-import type { Group } from '../group.js';
+import type { Group, OffsetGroup } from '../group.js';
 import type { CommittedOffset } from '../group-records.js';
 import type { AppendDone } from '../../coordinator/coordinator-log.js';
 import type { Change, Ledger } from '../ledger.js';
@@ -48,7 +48,7 @@ export class OffsetExpiry {
         this.#pass = null;
         break;
       }
-      if (groups.get(group.groupId) !== group) continue;
+      if (groups.get(group.groupId) !== group || group.type === 'share') continue;
       const { offsets, isInUse } = this.#expired(group, wallMs, retentionMs);
       const isOver = !isInUse && group.isUnused;
       for (const change of isOver ? this.#end(group, groups) : offsets) changes.push(change);
@@ -94,7 +94,7 @@ export class OffsetExpiry {
     return [...changes, ...records];
   }
 
-  #expired(group: Group, wallMs: WallMs, retentionMs: number) {
+  #expired(group: OffsetGroup, wallMs: WallMs, retentionMs: number) {
     const { offsets: store, pending } = this.#ledger;
     const offsets: Change[] = [];
     let isInUse = pending.liveKeysOf(group.groupId).length > 0;
@@ -117,7 +117,7 @@ export class OffsetExpiry {
 }
 
 function isExpired(
-  group: Group,
+  group: OffsetGroup,
   topic: string,
   { commitTimestamp, expireTimestamp }: CommittedOffset,
   wallMs: WallMs,

@@ -1,7 +1,7 @@
 /** OffsetCommit, OffsetFetch and OffsetDelete as stateless functions over the ledger. */
 import { CONSUMER_PROTOCOL_TYPE } from '../classic/consumer-subscription.js';
 import type { WallMs } from '../../base/units.js';
-import type { Group } from '../group.js';
+import type { Group, OffsetGroup } from '../group.js';
 import { groupErrorOf } from '../group-types.js';
 import type { CommittedOffset } from '../group-records.js';
 import type {
@@ -33,7 +33,10 @@ export type CommitPlan = {
 };
 
 /** Fences the group member behind a transactional offset commit (KIP-447). */
-export function acceptTxnCommit(group: Group, request: OffsetCommitRequest): GroupError | null {
+export function acceptTxnCommit(
+  group: OffsetGroup,
+  request: OffsetCommitRequest,
+): GroupError | null {
   const { generationId, memberId, groupInstanceId } = request;
   // Before version 3 the request names no member, and only the producer epoch fences it.
   if (generationId < 0 && memberId === '' && groupInstanceId === null) return null;
@@ -228,7 +231,7 @@ export function deleteOffsets(
   ledger: Ledger,
   done: (response: OffsetDeleteResponse) => void,
 ): void {
-  if (group === undefined) {
+  if (group === undefined || group.type === 'share') {
     done({ error: 'GROUP_ID_NOT_FOUND', topics: [] });
     return;
   }

@@ -54,6 +54,13 @@ import { offsetForLeaderEpochApi } from './messages/offset-for-leader-epoch.js';
 import { produceApi } from './messages/produce.js';
 import { saslAuthenticateApi } from './messages/sasl-authenticate.js';
 import { saslHandshakeApi } from './messages/sasl-handshake.js';
+import { alterShareGroupOffsetsApi } from './messages/alter-share-offsets.js';
+import { deleteShareGroupOffsetsApi } from './messages/delete-share-offsets.js';
+import { describeShareGroupOffsetsApi } from './messages/describe-share-offsets.js';
+import { shareAcknowledgeApi } from './messages/share-acknowledge.js';
+import { shareFetchApi } from './messages/share-fetch.js';
+import { shareGroupDescribeApi } from './messages/share-group-describe.js';
+import { shareGroupHeartbeatApi } from './messages/share-group-heartbeat.js';
 import { syncGroupApi } from './messages/sync-group.js';
 import { txnOffsetCommitApi } from './messages/txn-offset-commit.js';
 import { unregisterBrokerApi } from './messages/unregister-broker.js';
@@ -114,6 +121,13 @@ const ALL: readonly Api[] = [
   produceApi,
   saslAuthenticateApi,
   saslHandshakeApi,
+  alterShareGroupOffsetsApi,
+  deleteShareGroupOffsetsApi,
+  describeShareGroupOffsetsApi,
+  shareAcknowledgeApi,
+  shareFetchApi,
+  shareGroupDescribeApi,
+  shareGroupHeartbeatApi,
   syncGroupApi,
   txnOffsetCommitApi,
   unregisterBrokerApi,

@@ -145,8 +145,9 @@ const NO_ELEMENTS: readonly never[] = Object.freeze([]);
 
 export function nullableRecords<V extends VersionText>(
   versions: V,
+  nullable: VersionText = versions,
 ): Field<RecordsView | null, RecordsSource | null, false> {
-  return makeField('records', versions, null, { nullable: versions });
+  return makeField('records', versions, null, { nullable });
 }
 
 export function int8s<V extends VersionText>(

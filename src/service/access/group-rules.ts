@@ -75,6 +75,18 @@ const RULES: { readonly [M in keyof GroupCalls]: Rule<M> } = {
     failure: (error, { groupId }) => describeFailure(groupId, error),
     topics: planDescription,
   },
+  shareHeartbeat: {
+    operation: 'READ',
+    failure: (error) => heartbeatFailure(error),
+    topics: planSubscription,
+  },
+  describeShareGroup: {
+    operation: 'DESCRIBE',
+    failure: (error, { groupId }) => describeFailure(groupId, error),
+    topics: planDescription,
+  },
+  prepareShareSeek: { operation: 'READ', failure: (error) => ({ error }) },
+  prepareShareDeletion: { operation: 'DELETE', failure: (error) => ({ error }) },
   deleteGroup: { operation: 'DELETE', failure: (error) => ({ error }) },
 };
 
@@ -153,10 +165,10 @@ function planOffsetFetch(
 }
 
 /** The coordinator resolves regexes, so it needs the principal. */
-function planSubscription(
+function planSubscription<Request extends GroupCalls['shareHeartbeat'][0]>(
   access: Access,
-  request: GroupCalls['consumerHeartbeat'][0],
-): GroupPlan<'consumerHeartbeat'> {
+  request: Request,
+): Plan<Request, GroupCalls['consumerHeartbeat'][1]> {
   const isDenied = (name: string): boolean => !access.authorize('DESCRIBE', 'TOPIC', name);
   if (request.subscribedTopicNames?.some(isDenied))
     return { denial: heartbeatFailure(TOPIC_DENIED) };

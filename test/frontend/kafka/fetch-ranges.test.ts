@@ -6,6 +6,7 @@ import { systemClock } from '#src/base/clock.js';
 import { FETCH_RANGE_BYTES_MIN, FETCH_RANGES_MAX } from '#src/base/limits.js';
 import { fetch } from '#src/frontend/kafka/handlers/data/fetch.js';
 import { FetchSessions } from '#src/frontend/kafka/handlers/data/fetch-sessions.js';
+import { ShareSessions } from '#src/frontend/kafka/handlers/share/share-sessions.js';
 import type { FetchOutcome, FetchRequest as Asked } from '#src/partition/access.js';
 import type { FetchRequest, FetchResponse } from '#src/protocol/kafka/messages/fetch.js';
 import { test } from 'uvu';
@@ -58,6 +59,7 @@ class Client {
     const info: RequestInfo = {
       ...{ apiVersion: 11, clientId: null, fetchSessions: this.#fetchSessions },
       ...{ onDisconnect: new Set<() => void>(), onUrgentRequest: new Set<() => void>() },
+      shareSessions: new ShareSessions(),
     };
     const responses: FetchResponse[] = [];
     fetch(this.#context, request, info, (response) => responses.push(response as FetchResponse));

@@ -59,6 +59,13 @@ import { describeTransactionsApi } from '../../../protocol/kafka/messages/descri
 import { endTxnApi } from '../../../protocol/kafka/messages/end-txn.js';
 import { listTransactionsApi } from '../../../protocol/kafka/messages/list-transactions.js';
 import { writeTxnMarkersApi } from '../../../protocol/kafka/messages/write-txn-markers.js';
+import { alterShareGroupOffsetsApi } from '../../../protocol/kafka/messages/alter-share-offsets.js';
+import { deleteShareGroupOffsetsApi } from '../../../protocol/kafka/messages/delete-share-offsets.js';
+import { describeShareGroupOffsetsApi } from '../../../protocol/kafka/messages/describe-share-offsets.js';
+import { shareAcknowledgeApi } from '../../../protocol/kafka/messages/share-acknowledge.js';
+import { shareFetchApi } from '../../../protocol/kafka/messages/share-fetch.js';
+import { shareGroupDescribeApi } from '../../../protocol/kafka/messages/share-group-describe.js';
+import { shareGroupHeartbeatApi } from '../../../protocol/kafka/messages/share-group-heartbeat.js';
 import type { Api } from '../../../protocol/kafka/schema.js';
 import { alterClientQuotas } from './security/alter-client-quotas.js';
 import { alterConfigs } from './configs/alter-configs.js';
@@ -66,8 +73,8 @@ import { alterCredentials } from './security/alter-credentials.js';
 import { alterReassignments } from './cluster/alter-reassignments.js';
 import { alterReplicaDirs } from './cluster/alter-replica-dirs.js';
 import { apiVersions } from './cluster/api-versions.js';
-import { consumerGroupDescribe } from './groups/consumer-group-describe.js';
-import { consumerGroupHeartbeat } from './groups/consumer-group-heartbeat.js';
+import { consumerGroupDescribe, shareGroupDescribe } from './groups/consumer-group-describe.js';
+import { consumerGroupHeartbeat, shareGroupHeartbeat } from './groups/consumer-group-heartbeat.js';
 import { createPartitions } from './topics/create-partitions.js';
 import { createTopics } from './topics/create-topics.js';
 import { deleteGroups } from './groups/delete-groups.js';
@@ -116,6 +123,11 @@ import { describeTransactions } from './transactions/describe-transactions.js';
 import { endTxn } from './transactions/end-txn.js';
 import { listTransactions } from './transactions/list-transactions.js';
 import { writeTxnMarkers } from './transactions/write-txn-markers.js';
+import { alterShareOffsets } from './share/alter-share-offsets.js';
+import { deleteShareOffsets } from './share/delete-share-offsets.js';
+import { describeShareOffsets } from './share/describe-share-offsets.js';
+import { shareAcknowledge } from './share/share-acknowledge.js';
+import { shareFetch } from './share/share-fetch.js';
 import type { Handler } from '../handler.js';
 
 /** A handler with its message types erased. */
@@ -179,6 +191,13 @@ export const HANDLERS: ReadonlyMap<number, AnyHandler> = new Map([
   entry(endTxnApi, endTxn),
   entry(listTransactionsApi, listTransactions),
   entry(writeTxnMarkersApi, writeTxnMarkers),
+  entry(alterShareGroupOffsetsApi, alterShareOffsets),
+  entry(deleteShareGroupOffsetsApi, deleteShareOffsets),
+  entry(describeShareGroupOffsetsApi, describeShareOffsets),
+  entry(shareAcknowledgeApi, shareAcknowledge),
+  entry(shareFetchApi, shareFetch),
+  entry(shareGroupDescribeApi, shareGroupDescribe),
+  entry(shareGroupHeartbeatApi, shareGroupHeartbeat),
 ]);
 
 /** Checks at compile time that the handler matches the API, then erases their types. */

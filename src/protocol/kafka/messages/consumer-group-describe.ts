@@ -16,7 +16,7 @@ import {
 } from '../schema.js';
 import { OPERATIONS_UNKNOWN } from './metadata.js';
 
-const ASSIGNMENT = struct('0+', {
+export const ASSIGNMENT = struct('0+', {
   topicPartitions: array('0+', {
     topicId: uuid('0+'),
     topicName: string('0+'),

@@ -42,6 +42,7 @@ export function rulesFor(fixture: Fixture): Rule[] {
     configRules,
     memberRules,
     groupRules,
+    shareRules,
     transactionRules,
     clusterRules,
     securityRules,
@@ -179,6 +180,39 @@ function groupRules({ name }: Fixture): Rule[] {
     rule('DeleteGroups', ['DELETE GROUP'], { groupsNames: [name] }),
     rule('ListGroups', ['DESCRIBE GROUP'], {}, { isListing: true }),
     rule('ListGroups', ['DESCRIBE CLUSTER'], {}, { isListing: true }),
+  ];
+}
+
+/** The fixture's group is classic, so the coordinator finds no share group. */
+function shareRules({ name, topicId }: Fixture): Rule[] {
+  const member = { groupId: name, memberId: 'Q'.repeat(22) };
+  const notFound = { errors: ['GROUP_ID_NOT_FOUND'] } as const;
+  const partitions = [{ partitionIndex: 0, startOffset: 0, acknowledgementBatches: [] }];
+  const body = { ...member, topics: [{ topicId, topicName: name, partitions }] };
+  const join = { ...member, memberEpoch: 0, subscribedTopicNames: [name] };
+  const fetch = {
+    ...body,
+    shareSessionEpoch: 0,
+    maxWaitMs: 0,
+    minBytes: 1,
+    maxRecords: 1,
+    batchSize: 1,
+    forgottenTopicsData: [],
+  };
+  const groups = [{ groupId: name, topics: [{ topicName: name, partitions: [0] }] }];
+  return [
+    rule('ShareGroupHeartbeat', ['READ GROUP', 'DESCRIBE TOPIC'], join, notFound),
+    rule('ShareGroupDescribe', ['DESCRIBE GROUP'], { groupIds: [name] }, notFound),
+    rule('ShareFetch', ['READ GROUP', 'READ TOPIC'], fetch),
+    rule(
+      'ShareAcknowledge',
+      ['READ GROUP'],
+      { ...body, shareSessionEpoch: 1 },
+      { errors: ['SHARE_SESSION_NOT_FOUND'] },
+    ),
+    rule('DescribeShareGroupOffsets', ['DESCRIBE GROUP', 'DESCRIBE TOPIC'], { groups }),
+    rule('AlterShareGroupOffsets', ['READ GROUP'], body, notFound),
+    rule('DeleteShareGroupOffsets', ['DELETE GROUP'], body, notFound),
   ];
 }
 

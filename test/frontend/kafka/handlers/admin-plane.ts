@@ -151,10 +151,12 @@ export function testFeatures({ client: { connection } }: Plane): void {
     const told = await connection.request(apiVersionsApi, 4, client);
     const { name, maxVersionLevel: level } = only(told.finalizedFeatures.slice(0, 1));
     assert.equal(told.finalizedFeatures.slice(1), [
+      { name: 'share.version', maxVersionLevel: 1, minVersionLevel: 1 },
       { name: 'transaction.version', maxVersionLevel: 2, minVersionLevel: 2 },
     ]);
     assert.equal(told.supportedFeatures, [
       { name, minVersion: 1, maxVersion: level },
+      { name: 'share.version', minVersion: 0, maxVersion: 1 },
       { name: 'transaction.version', minVersion: 0, maxVersion: 2 },
     ]);
     assert.ok(told.finalizedFeaturesEpoch >= 0);

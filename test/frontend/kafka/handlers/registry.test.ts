@@ -38,7 +38,7 @@ test('the advertised versions suit librdkafka and old clients', () => {
       assert.ok(isIn, `key ${key} version ${version}`);
     }
   }
-  const unserved = [71, 72, 76, 77, 78, 79, 10_000, 10_001];
+  const unserved = [71, 72, 83, 87, 10_000, 10_001];
   for (const key of unserved) assert.not(ranges.has(key), `key ${key}`);
 });
 

@@ -1,5 +1,8 @@
 /** ApiVersions: the supported API versions and the cluster's finalized feature level. */
-import { FEATURE_LEVEL_TRANSACTIONS } from '../../../../control/image/records.js';
+import {
+  FEATURE_LEVEL_QUEUES,
+  FEATURE_LEVEL_TRANSACTIONS,
+} from '../../../../control/image/records.js';
 import { FEATURE_LEVEL_CONSUMER_GROUPS } from '../../../../groups/consumer/consumer-environment.js';
 import { advertisedApis } from '../../../../protocol/kafka/api-keys.js';
 import type { apiVersionsApi } from '../../../../protocol/kafka/messages/api-versions.js';
@@ -24,6 +27,7 @@ const FEATURE_LEVEL_MIN = 1;
 
 /** Version 2 tells clients to use KIP-890's implicit adds and epoch bumps. */
 const TRANSACTION_FEATURE = { name: 'transaction.version', minVersion: 0, maxVersion: 2 };
+const SHARE_FEATURE = { name: 'share.version', minVersion: 0, maxVersion: 1 };
 /** Older clients cannot parse a supported feature whose minimum is 0. */
 const ZERO_MINIMUM_SINCE = 4;
 
@@ -51,6 +55,10 @@ const TRANSACTION_VERSIONS: ReadonlyMap<number, number> = new Map([
   [produceApi.key, 12],
 ]);
 
+const SHARE_VERSIONS: ReadonlyMap<number, number> = new Map(
+  advertisedApis().flatMap(({ name, key }) => (name.includes('Share') ? [[key, 0]] : [])),
+);
+
 export const apiVersions: Handler<typeof apiVersionsApi> = (context, request, info, respond) => {
   const software = [request.clientSoftwareName, request.clientSoftwareVersion];
   if (info.apiVersion >= SOFTWARE_SINCE && !software.every((text) => SOFTWARE.test(text))) {
@@ -66,7 +74,7 @@ export const apiVersions: Handler<typeof apiVersionsApi> = (context, request, in
     apiKeys: advertisedVersions(context.isCurrent() ? level : maxVersion),
     supportedFeatures: [
       { name: FEATURE, minVersion: FEATURE_LEVEL_MIN, maxVersion },
-      ...(info.apiVersion >= ZERO_MINIMUM_SINCE ? [TRANSACTION_FEATURE] : []),
+      ...(info.apiVersion >= ZERO_MINIMUM_SINCE ? [SHARE_FEATURE, TRANSACTION_FEATURE] : []),
     ],
     // The epoch must grow with every change. All features follow the level, so it serves as one.
     finalizedFeaturesEpoch: hasLevel ? level : -1,
@@ -79,9 +87,11 @@ export function finalizedFeatures(
 ): { name: string; minVersionLevel: number; maxVersionLevel: number }[] {
   if (level < FEATURE_LEVEL_MIN) return [];
   const own = { name: FEATURE, minVersionLevel: FEATURE_LEVEL_MIN, maxVersionLevel: level };
-  if (level < FEATURE_LEVEL_TRANSACTIONS) return [own];
-  const { name, maxVersion } = TRANSACTION_FEATURE;
-  return [own, { name, minVersionLevel: maxVersion, maxVersionLevel: maxVersion }];
+  const enabled = [
+    ...(level < FEATURE_LEVEL_QUEUES ? [] : [SHARE_FEATURE]),
+    ...(level < FEATURE_LEVEL_TRANSACTIONS ? [] : [TRANSACTION_FEATURE]),
+  ].map(({ name, maxVersion: max }) => ({ name, minVersionLevel: max, maxVersionLevel: max }));
+  return [own, ...enabled];
 }
 
 /** Also used in the version 0 response to an unsupported ApiVersions version. */
@@ -91,6 +101,7 @@ export function advertisedVersions(
   const hidden = new Map([
     ...(featureLevel < FEATURE_LEVEL_CONSUMER_GROUPS ? CONSUMER_GROUP_VERSIONS : []),
     ...(featureLevel < FEATURE_LEVEL_TRANSACTIONS ? TRANSACTION_VERSIONS : []),
+    ...(featureLevel < FEATURE_LEVEL_QUEUES ? SHARE_VERSIONS : []),
   ]);
   return advertisedApis()
     .map(({ key, advertised }) => ({

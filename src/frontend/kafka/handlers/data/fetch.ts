@@ -12,7 +12,6 @@ import {
 } from '../../../../base/limits.js';
 import type {
   ClientRack,
-  FetchData,
   FetchOutcome,
   FetchRequest as PartitionFetch,
 } from '../../../../partition/access.js';
@@ -27,6 +26,7 @@ import {
 import { clientWaitMs } from '../client-wait.js';
 import { currentLeader, isLedElsewhere, nodeEndpoints } from '../current-leader.js';
 import { codeOf, kafkaCode } from '../error-code.js';
+import { nextOffsetOf, recordsOf } from './fetch-data.js';
 import type { FetchPartition, FetchPlan } from './fetch-sessions.js';
 import { clientRack, maybeRedirectToLeader } from './read-replica.js';
 import { type LostLeadership, whenNewLeadersKnown } from '../topic-waits.js';
@@ -367,8 +367,6 @@ class FetchPass {
 
 type PartitionResponse = FetchResponse['responses'][number]['partitions'][number];
 
-const NO_RECORDS = { bytes: Buffer.alloc(0), start: 0, length: 0 };
-
 function describe(
   partitionIndex: number,
   outcome: FetchOutcome,
@@ -382,22 +380,12 @@ function describe(
     logStartOffset: outcome.logStartOffset,
     abortedTransactions: isReadCommitted ? (outcome.aborted ?? []) : null,
     preferredReadReplica: outcome.readReplica ?? -1,
-    records: recordsOf(outcome),
+    records: recordsOf(outcome.data),
   };
 }
 
 function readableEnd(outcome: FetchOutcome, isReadCommitted = false): number {
   return isReadCommitted ? outcome.lastStableOffset : outcome.highWatermark;
-}
-
-function recordsOf({ data }: FetchOutcome): PartitionResponse['records'] {
-  if (data === null) return NO_RECORDS;
-  if (data.kind === 'range') return { external: data.range, length: data.range.length };
-  return { bytes: data.bytes, start: 0, length: data.bytes.length };
-}
-
-function nextOffsetOf(data: FetchData): number {
-  return data.kind === 'range' ? data.range.nextOffset : data.nextOffset;
 }
 
 function dataBytes({ data }: FetchOutcome): number {

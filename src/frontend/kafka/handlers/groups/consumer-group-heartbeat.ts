@@ -1,10 +1,12 @@
-/** ConsumerGroupHeartbeat: membership and assignment in a KIP-848 group. */
+/** ConsumerGroupHeartbeat (KIP-848) and ShareGroupHeartbeat: membership and assignment. */
 import {
   type ConsumerHeartbeatResponse,
   heartbeatFailure,
 } from '../../../../groups/consumer/consumer-types.js';
 import type { consumerGroupHeartbeatApi } from '../../../../protocol/kafka/messages/consumer-group-heartbeat.js';
-import type { Handler } from '../../handler.js';
+import type { shareGroupHeartbeatApi } from '../../../../protocol/kafka/messages/share-group-heartbeat.js';
+import type { ShardService } from '../../../../service/service.js';
+import type { Handler, RequestInfo } from '../../handler.js';
 import { kafkaCode } from '../error-code.js';
 
 export const consumerGroupHeartbeat: Handler<typeof consumerGroupHeartbeatApi> = (
@@ -17,15 +19,27 @@ export const consumerGroupHeartbeat: Handler<typeof consumerGroupHeartbeatApi> =
   if (info.apiVersion >= 1 && request.memberId === '') {
     return respond(encodable(heartbeatFailure('INVALID_REQUEST', 'The member id is empty.')));
   }
-  const heartbeat = {
-    clientId: info.clientId ?? '',
-    clientHost: `/${context.session.peer.host}`,
-    ...request,
-  };
+  const heartbeat = { ...clientOf(context, info), ...request };
   context.callGroup('consumerHeartbeat', request.groupId, heartbeat, (response) =>
     respond(encodable(response ?? heartbeatFailure('NOT_COORDINATOR'))),
   );
 };
+
+export const shareGroupHeartbeat: Handler<typeof shareGroupHeartbeatApi> = (
+  context,
+  request,
+  info,
+  respond,
+) => {
+  const heartbeat = { ...clientOf(context, info), ...request };
+  context.callGroup('shareHeartbeat', request.groupId, heartbeat, (response) =>
+    respond(encodable(response ?? heartbeatFailure('NOT_COORDINATOR'))),
+  );
+};
+
+function clientOf({ session }: ShardService, { clientId }: RequestInfo) {
+  return { clientId: clientId ?? '', clientHost: `/${session.peer.host}` };
+}
 
 function encodable({ error, assignment, ...fields }: ConsumerHeartbeatResponse) {
   return {

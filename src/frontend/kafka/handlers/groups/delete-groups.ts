@@ -8,6 +8,7 @@ import type {
 import { kafkaCode } from '../error-code.js';
 import { gather } from '../../../../service/gather.js';
 import type { Handler } from '../../handler.js';
+import { deleteShareState } from '../share/delete-share-offsets.js';
 
 type Result = DeleteGroupsResponse['results'][number];
 
@@ -20,9 +21,12 @@ export const deleteGroups: Handler<typeof deleteGroupsApi> = (
   gather<string, Result>(
     [...new Set(groupsNames)],
     (groupId, done) =>
-      context.callGroup('deleteGroup', groupId, { groupId }, (response) => {
-        const error = response === null ? 'NOT_COORDINATOR' : response.error;
-        done({ groupId, errorCode: kafkaCode(error ?? 'NONE') });
+      deleteShareState(context, groupId, ({ errorCode }) => {
+        if (errorCode !== kafkaCode('NONE')) return done({ groupId, errorCode });
+        context.callGroup('deleteGroup', groupId, { groupId }, (response) => {
+          const error = response === null ? 'NOT_COORDINATOR' : response.error;
+          done({ groupId, errorCode: kafkaCode(error ?? 'NONE') });
+        });
       }),
     (results) => respond({ results }),
   );

@@ -4,6 +4,7 @@ import * as assert from 'uvu/assert';
 import { systemClock } from '#src/base/clock.js';
 import { fetch } from '#src/frontend/kafka/handlers/data/fetch.js';
 import { FetchSessions } from '#src/frontend/kafka/handlers/data/fetch-sessions.js';
+import { ShareSessions } from '#src/frontend/kafka/handlers/share/share-sessions.js';
 import type {
   FetchOutcome,
   FetchRequest as Asked,
@@ -59,6 +60,7 @@ class Played {
     const info: RequestInfo = {
       ...{ apiVersion: 11, clientId: null, fetchSessions: new FetchSessions(systemClock) },
       ...{ onDisconnect: this.onGone, onUrgentRequest: this.onUrgentRequest },
+      shareSessions: new ShareSessions(),
     };
     const topics = [{ topic: 't', partitions }];
     const full = { ...request, replicaState: {}, topics } as unknown as FetchRequest;
