@@ -10,6 +10,7 @@ import type { FollowingJob, FromGenerator, Job, ToGenerator } from './jobs.js';
 import { describeTopic } from '../peers/kafka-calls.js';
 import { runNats } from './nats-job.js';
 import { runRdkafka } from './rdkafka-job.js';
+import { runShare } from './share-job.js';
 import { runTransactions } from './transactions-job.js';
 import { runProduce } from '#src/loadgen/produce-job.js';
 
@@ -28,6 +29,8 @@ function runJob(job: Job, events: JobEvents): Promise<JobResult> {
       return runRdkafka(job, events);
     case 'transactions':
       return runTransactions(job, events);
+    case 'share':
+      return runShare(job, events);
     case 'nats':
       return runNats(job, events);
     case 'failover':

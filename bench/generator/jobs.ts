@@ -68,7 +68,28 @@ export type TransactionsJob = {
   readonly window: Window;
 };
 
-export type Job = TransactionsJob | FollowingJob | CatchUpJob | FailoverJob | RdkafkaJob | NatsJob;
+/** Each lane consumes its partition from offset 0, once in each group. */
+export type ShareJob = {
+  readonly kind: 'share';
+  readonly topicId: string;
+  readonly groupIds: readonly string[];
+  readonly lanes: readonly {
+    readonly partition: number;
+    readonly endOffset: number;
+    readonly leader: Address;
+  }[];
+  readonly recordBytes: number;
+  readonly window: Window;
+};
+
+export type Job =
+  | ShareJob
+  | TransactionsJob
+  | FollowingJob
+  | CatchUpJob
+  | FailoverJob
+  | RdkafkaJob
+  | NatsJob;
 
 export type ToGenerator =
   | { readonly kind: 'job'; readonly job: Job }

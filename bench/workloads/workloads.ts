@@ -8,6 +8,7 @@ import { NATS_WORKLOADS } from './nats.js';
 import { PRODUCE_WORKLOADS } from './produce.js';
 import { RDKAFKA } from './rdkafka.js';
 import { SECURITY_WORKLOADS } from './security.js';
+import { SHARE_GROUP } from './share-group.js';
 import { START } from './start.js';
 import { TRANSACTION_WORKLOADS } from './transactions.js';
 import type { Workload } from './workload.js';
@@ -26,6 +27,7 @@ export const WORKLOADS: readonly Workload[] = [
   ...TRANSACTION_WORKLOADS,
   RDKAFKA,
   CATCH_UP,
+  SHARE_GROUP,
   COLD_READER,
   ...COMPACTIONS,
   ...SECURITY_WORKLOADS,
