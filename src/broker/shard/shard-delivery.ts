@@ -26,6 +26,7 @@ import { ShardMoves } from './shard-moves.js';
 import type { ShardView } from './shard-view.js';
 
 export type ShardDeliveryOptions = {
+  readonly report: DispatcherPorts['report'];
   readonly machine: Machine;
   readonly logger: Logger;
   readonly view: ShardView;
@@ -84,7 +85,7 @@ export class ShardDelivery {
           const runs = offsets.map((baseOffset) => ({ baseOffset, count: 1 }));
           return deliveryOf(backend).bodies.read(key, runs, bytesMax);
         }),
-      report: () => {},
+      report: this.#options.report,
       defer: (run) => backend.clock.soon(run),
     };
   }

@@ -37,6 +37,7 @@ import { shardBackend } from './shard-backend.js';
 import { reportWalRepairs, readFromLeader } from './repair-calls.js';
 import { ReplicaReconciler } from './replica-reconciler.js';
 import { compactionOptions, servePrefixes } from './shard-compaction.js';
+import { ShardBounds } from './shard-bounds.js';
 import { ShardDelivery } from './shard-delivery.js';
 import { ShardForwarding } from './shard-forwarding.js';
 import { ShardIndexes } from './shard-indexes.js';
@@ -90,6 +91,7 @@ export class ShardThread {
   readonly #forwarding: ShardForwarding;
   readonly #transactions: ShardTransactions;
   readonly #indexes: ShardIndexes;
+  readonly #bounds: ShardBounds;
   readonly #delivery: ShardDelivery;
   readonly #authorizer: Authorizer;
   readonly #reporter: LeadershipReporter;
@@ -146,6 +148,7 @@ export class ShardThread {
     servePrefixes(this.#forwarding.rpc, this.#shard);
     this.#batches = this.#makeBatches();
     const backend = this.#makeBackend(this.#others);
+    this.#bounds = this.#makeBounds();
     this.#delivery = this.#makeDelivery(backend);
     this.#frontEnds = this.#makeFrontEnds(backend);
     this.#listenToMain();
@@ -230,6 +233,7 @@ export class ShardThread {
     this.#groups.tick(nowMs);
     this.#transactions.host.tick(nowMs);
     this.#delivery.host.tick(nowMs);
+    this.#bounds.reports.tick(nowMs);
     this.#delivery.halfMessages.tick(nowMs);
     this.#reconciler.tick(nowMs);
     this.#indexes.tick();
@@ -272,6 +276,7 @@ export class ShardThread {
       areBatchesLost,
       codecs: this.#machine.codecs,
       segmentAge: this.#machine.segmentAge,
+      limits: (partition, count, bytes) => this.#bounds.checkLimits(partition, count, bytes),
       hasLargeBatches: () => this.#view.image.featureLevel >= FEATURE_LEVEL_LARGE_BATCHES,
       transport: this.#links,
       liveness: this.#links,
@@ -417,8 +422,14 @@ export class ShardThread {
     });
   }
 
+  #makeBounds(): ShardBounds {
+    const { rpc } = this.#forwarding;
+    return new ShardBounds({ clock: this.#clock, rpc, shard: this.#shard, view: this.#view });
+  }
+
   #makeDelivery(backend: ShardBackend): ShardDelivery {
     return new ShardDelivery({
+      report: (report) => this.#bounds.reports.add(report),
       machine: this.#machine,
       logger: this.#logger,
       view: this.#view,

@@ -89,10 +89,10 @@ export class PartitionBounds {
 
   #trim(report: PartitionReport, bounds: TopicBounds): number | null {
     const { log, replica, lastStableOffset } = this.#partition;
-    // This node's image and the dispatcher's differ for a moment after a change.
-    const isInStep = report.subscriptions.length === bounds.subscriptions.length;
     const floor = settledEnd(log, bounds, report);
-    if (floor <= log.logStartOffset) return isInStep ? null : TRIM_INTERVAL_MS;
+    // This node's image and the dispatcher's differ for a moment after a change.
+    if (floor === null) return TRIM_INTERVAL_MS;
+    if (floor <= log.logStartOffset) return null;
     const isCrowded = this.#hasMoreBytes(0, bounds.bytesMax / 2);
     const intervalMs = isCrowded ? CROWDED_TRIM_INTERVAL_MS : TRIM_INTERVAL_MS;
     const nowMs = this.#clock.monotonicMs();

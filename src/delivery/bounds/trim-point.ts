@@ -6,15 +6,15 @@ import type { TopicBounds } from './topic-bounds.js';
 
 /**
  * The end of what every subscription has settled. The report and this node's image may each know a
- * subscription that the other lacks, and both count.
+ * subscription that the other lacks, and both count. Null while that end is unknown.
  */
 export function settledEnd(
   log: Pick<PartitionLog, 'epochEnd'>,
   { subscriptions }: Pick<TopicBounds, 'subscriptions'>,
   report: Pick<PartitionReport, 'subscriptions'>,
-): Offset {
+): Offset | null {
   const reported = new Set(report.subscriptions.map(({ subscriptionId }) => subscriptionId));
-  if (subscriptions.length === 0 || subscriptions.some(({ id }) => !reported.has(id))) return 0;
+  if (subscriptions.length === 0 || subscriptions.some(({ id }) => !reported.has(id))) return null;
   return report.subscriptions.reduce((lowest, { floor, seenLeaderEpoch }) => {
     // If a `cached` log has lost its tail, later epochs hold new messages at settled offsets.
     const seenEnd = seenLeaderEpoch < 0 ? floor : log.epochEnd(seenLeaderEpoch).endOffset;
