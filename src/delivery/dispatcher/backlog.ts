@@ -26,6 +26,12 @@ export function* measure(state: SubscriptionState, host: SubscriptionHost): Task
   for (let takes = 0; ; takes++) {
     const nowMs = host.wallMs();
     const backlog = withoutCancelled(state, yield* ask('backlog', { wait: null }), nowMs);
+    if (takes < MEASURE_TAKES_MAX && mayHaveDiverged(state, backlog)) {
+      // Only a take reports a divergence.
+      state.admit(yield* ask('take', { mode: 'expired', countMax: 1, waitMs: 0 }), host.wallMs());
+      state.checkedLeaderEpoch = backlog.end.seenLeaderEpoch;
+      continue;
+    }
     state.untaken = { endOffset: backlog.end.floor, ...sizeOf(backlog) };
     state.dropBelow(backlog.logStartOffset);
     state.advance(nowMs);
@@ -53,6 +59,13 @@ export function sizeOf({ dueCount, scheduledCount, bytes }: Backlog): Size {
   return { count: dueCount + scheduledCount, bytes };
 }
 
+function mayHaveDiverged(state: SubscriptionState, { end }: Backlog): boolean {
+  const { seenOffset, seenLeaderEpoch } = state.position;
+  if (seenOffset > end.seenOffset) return true;
+  if (seenLeaderEpoch === -1 || seenLeaderEpoch === end.seenLeaderEpoch) return false;
+  return state.checkedLeaderEpoch !== end.seenLeaderEpoch;
+}
+
 function withoutCancelled({ table }: SubscriptionState, backlog: Backlog, nowMs: number): Backlog {
   if (table.counts.cancelled === 0) return backlog;
   let dueCount = 0;
@@ -73,9 +86,7 @@ function withoutCancelled({ table }: SubscriptionState, backlog: Backlog, nowMs:
 function cleanUp(state: SubscriptionState, backlog: Backlog, nowMs: number): Take | null {
   const { position, table, takeCountMax } = state;
   if (takeCountMax === 0) return null;
-  const isOutsideLog =
-    position.floor < backlog.logStartOffset || position.seenOffset > backlog.end.seenOffset;
-  if (isOutsideLog || (backlog.nextExpiryAtMs ?? Infinity) <= nowMs) {
+  if (position.floor < backlog.logStartOffset || (backlog.nextExpiryAtMs ?? Infinity) <= nowMs) {
     return { mode: 'expired', countMax: takeCountMax };
   }
   const countMax = Math.min(takeCountMax, FILTER_AHEAD_COUNT);

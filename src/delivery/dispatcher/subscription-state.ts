@@ -2,7 +2,7 @@
  * The replicated state of one subscription partition, and the transitions of unleased messages.
  * A message is untaken (ahead of the position), tracked (in the table or the move), or settled.
  */
-import type { Offset, WallMs } from '../../base/units.js';
+import type { LeaderEpoch, Offset, WallMs } from '../../base/units.js';
 import type { DeliveryTotals } from '../dispatcher-calls.js';
 import type { MessageRun, Position, Taken } from '../message-source.js';
 import type { DeadLetterReason, MovePlan } from '../moves/mover-port.js';
@@ -70,6 +70,8 @@ export class SubscriptionState {
    * messages past `endOffset` are taken. Not replicated.
    */
   untaken: { readonly endOffset: Offset; count: number; bytes: number } | null = null;
+  /** The last leader epoch of the log that is known to continue the position. Not replicated. */
+  checkedLeaderEpoch: LeaderEpoch = -1;
 
   readonly #bytesMax: number;
   readonly #changedRuns = new Map<Offset, TrackedRun | null>();

@@ -1,0 +1,244 @@
+/**
+ * Random clients, delays, failed writes and failovers from any prefix of the log, judged only by
+ * what the clients see:
+ *
+ *     D1  no message is lost                      D5  one message per key at a time, in order
+ *     D2  no delivery after an ack                D6  attempts grow
+ *     D3  one valid lease per message             D8  every due message is delivered
+ *     D4  no delivery before the due time
+ */
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { Prng } from '#src/base/prng.js';
+import type { Disposition, Leased } from '#src/delivery/dispatcher-calls.js';
+import { ACK, Harness, leaseRequest, offsetsOf, REJECT, RELEASE, TARGET } from './harness.js';
+
+const FIRST_SEED = Number(process.env['LOGRAFT_TEST_SEED'] ?? 1);
+const CONSUMERS = ['a', 'b', 'c'];
+const LEASE_MS = 2_000;
+
+type Seen = {
+  readonly offset: number;
+  attempt: number;
+  consumerId: string;
+  /** 0 once its holder has asked to end the lease. */
+  leasedUntilMs: number;
+  isSettled: boolean;
+  /** Acks and cancellations that were not definitely refused. */
+  possibleSettles: number;
+};
+
+class Model {
+  readonly h: Harness;
+  readonly #random: Prng;
+  readonly #seen: Seen[] = [];
+  /** Priorities and delays change the order within a key. */
+  readonly #isFifo: boolean;
+  readonly #syncs = new Map<string, number>();
+  #openLeaseCalls = 0;
+
+  constructor(seed: number) {
+    const random = new Prng(seed);
+    this.#random = random;
+    this.#isFifo = random.chance(0.4);
+    this.h = new Harness(
+      {
+        isKeyOrdered: random.chance(0.6),
+        priorityMax: random.pick([0, 2]),
+        retryDelaysMs: random.pick([[], [50, 400]]),
+        attemptsMax: random.pick([null, 3]),
+        deadLetterTopic: 'dead',
+      },
+      {
+        stateBytesMax: random.pick([4_096, 1e6]),
+        snapshotRecordsMin: 5,
+        snapshotLiveRatio: 0,
+        appendBytesMax: 200,
+      },
+    );
+    this.h.source.workMax = random.pick([3, Infinity]);
+    this.h.returnEvery = 11;
+    this.h.isRefused = () => this.h.nowMs % 5 === 0;
+    this.h.partition.isInstant = false;
+  }
+
+  step(): void {
+    const { h } = this;
+    const random = this.#random;
+    if (random.chance(0.06)) this.#publish();
+    if (random.chance(0.15)) this.#lease(random.pick([0, 0, 700]));
+    if (random.chance(0.01)) this.#cancel();
+    if (random.chance(0.005)) this.#sync();
+    if (random.chance(0.02)) h.start('stats', null);
+    for (const seen of this.#held()) {
+      if (random.chance(0.03))
+        this.#settle(seen, random.pick([ACK, ACK, RELEASE, RELEASE, REJECT]));
+    }
+    h.isSourceDown = random.chance(0.02);
+    if (random.chance(0.3)) h.tick(random.int(1, 200));
+    h.turn(() => random.chance(0.8));
+    h.partition.commit(random.int(0, 3));
+    if (random.chance(0.005)) h.partition.timeOut();
+    if (random.chance(0.01)) this.#failOver();
+  }
+
+  /** Ends the faults, and consumes everything. */
+  finish(): void {
+    const { h } = this;
+    h.isSourceDown = false;
+    h.isRefused = () => false;
+    h.partition.commit();
+    h.partition.isInstant = true;
+    h.advance(2_000);
+    for (let round = 0; h.stats.floor < this.#seen.length; round++) {
+      assert.ok(round < 400, 'D8');
+      this.#lease(0);
+      h.drain();
+      for (const seen of this.#held()) this.#settle(seen, ACK);
+      h.advance(300);
+    }
+    for (const { offset, isSettled, possibleSettles } of this.#seen) {
+      const copies = h.moved.filter((item) => item.offset === offset).length;
+      assert.ok(copies + possibleSettles > 0, `D1: ${offset} is lost`);
+      assert.ok(copies <= (isSettled ? 0 : 1), `${offset} has ${copies} dead letters`);
+    }
+    const { stats } = h;
+    const { acked, dropped, deadLettered } = stats.totals;
+    assert.equal(
+      [acked + dropped + deadLettered, deadLettered],
+      [this.#seen.length, h.moved.length],
+    );
+    assert.is(this.#openLeaseCalls, 0);
+    h.failOver();
+    assert.equal(h.stats, stats);
+  }
+
+  #held(): Seen[] {
+    return this.#seen.filter((seen) => seen.leasedUntilMs > 0);
+  }
+
+  /** The new leader has some of the records that were not confirmed. */
+  #failOver(): void {
+    const { partition, dispatcher } = this.h;
+    dispatcher.runtime.onNotLeader();
+    partition.commit(this.#random.int(0, partition.uncommitted + 1));
+    this.h.failOver();
+  }
+
+  #publish(): void {
+    const random = this.#random;
+    const message = {
+      key: random.int(0, 5),
+      priority: this.#isFifo ? 0 : random.int(0, 4),
+      dueAtMs: this.#isFifo || random.chance(0.7) ? 0 : this.h.nowMs + random.int(1, 3_000),
+      ...(random.chance(0.15) && { ttlMs: random.int(1, 2_000) }),
+    };
+    for (let count = random.int(1, 5); count > 0; count--) {
+      this.h.publish(message);
+      const offset = this.#seen.length;
+      this.#seen.push({
+        offset,
+        attempt: 0,
+        consumerId: '',
+        leasedUntilMs: 0,
+        isSettled: false,
+        possibleSettles: 0,
+      });
+    }
+  }
+
+  #lease(waitMs: number): void {
+    const consumerId = this.#random.pick(CONSUMERS);
+    const syncs = this.#syncs.get(consumerId);
+    const request = leaseRequest({
+      owner: { consumerId, process: null },
+      countMax: this.#random.int(0, 9),
+      bytesMax: this.#random.pick([250, 1e6]),
+      leaseMs: LEASE_MS,
+      waitMs,
+    });
+    this.#openLeaseCalls += 1;
+    this.h.dispatcher.call('lease', TARGET, request, (response) => {
+      this.#openLeaseCalls -= 1;
+      if (typeof response === 'string' || syncs !== this.#syncs.get(consumerId)) return;
+      assert.ok(offsetsOf(response.runs).length <= request.countMax);
+      this.#onLeased(consumerId, response);
+    });
+  }
+
+  #onLeased(consumerId: string, { runs, deadlineMs }: Leased): void {
+    const {
+      source: { messages },
+      policy,
+      moved,
+      report,
+    } = this.h;
+    const grantedAtMs = (deadlineMs as number) - LEASE_MS;
+    for (const run of runs) {
+      for (const offset of offsetsOf([run])) {
+        const seen = this.#seen[offset] as Seen;
+        const { key, dueAtMs = 0 } = messages[offset] ?? {};
+        assert.ok(offset >= (report?.floor ?? 0), `D1: ${offset} may be trimmed`);
+        assert.not(seen.isSettled || moved.some((item) => item.offset === offset), `D2: ${offset}`);
+        assert.ok(seen.leasedUntilMs <= grantedAtMs, `D3: ${offset}`);
+        assert.ok(dueAtMs <= grantedAtMs, `D4: ${offset}`);
+        for (const other of policy.isKeyOrdered && key !== 0 ? this.#seen : []) {
+          if (messages[other.offset]?.key !== key) continue;
+          const hasOvertaken = this.#isFifo && other.offset > offset && other.attempt > 0;
+          assert.not(hasOvertaken || other.leasedUntilMs > grantedAtMs, `D5: ${offset}`);
+        }
+        assert.ok(run.attempt > seen.attempt, `D6: ${offset}`);
+        assert.ok(run.attempt <= (policy.attemptsMax ?? Infinity));
+        Object.assign(seen, { attempt: run.attempt, consumerId, leasedUntilMs: deadlineMs });
+      }
+    }
+  }
+
+  #settle(seen: Seen, disposition: Disposition): void {
+    const isValid = seen.leasedUntilMs > this.h.nowMs;
+    seen.leasedUntilMs = 0;
+    const items = [{ run: leaseOf(seen), disposition }];
+    const request = { consumerId: seen.consumerId, items, isRetry: false };
+    this.h.dispatcher.call('settle', TARGET, request, (response) => {
+      if (isValid && typeof response !== 'string') assert.equal(response, ['ok']);
+      if (disposition === ACK) noteSettle(seen, response[0] === 'ok', response === 'INDEFINITE');
+    });
+  }
+
+  #cancel(): void {
+    const seen = this.#random.pick(this.#seen.slice(-8));
+    if (seen === undefined) return;
+    this.h.dispatcher.call('cancel', TARGET, { offset: seen.offset }, (response) => {
+      const state = typeof response === 'string' ? response : response?.state;
+      const isCancelled = state === 'available' || state === 'scheduled' || state === 'retrying';
+      noteSettle(seen, isCancelled, state === 'INDEFINITE');
+    });
+  }
+
+  #sync(): void {
+    const consumerId = this.#random.pick(CONSUMERS);
+    this.#syncs.set(consumerId, (this.#syncs.get(consumerId) ?? 0) + 1);
+    const held = this.#held().filter((seen) => seen.consumerId === consumerId);
+    this.h.start('sync', { consumerId, held: held.map(leaseOf) });
+  }
+}
+
+function leaseOf({ offset, attempt }: Seen) {
+  return { baseOffset: offset, count: 1, attempt, generation: 0 };
+}
+
+function noteSettle(seen: Seen, isConfirmed: boolean, isIndefinite: boolean): void {
+  seen.isSettled ||= isConfirmed;
+  if (isConfirmed || isIndefinite) seen.possibleSettles += 1;
+}
+
+for (let seed = FIRST_SEED; seed < FIRST_SEED + 20; seed++) {
+  test(`the delivery invariants hold with seed ${seed}`, () => {
+    const model = new Model(seed);
+    for (let step = 0; step < 800; step++) model.step();
+    assert.ok(model.h.partition.logStartOffset > 0, 'a snapshot replaced the log');
+    model.finish();
+  });
+}
+
+test.run();
