@@ -19,7 +19,7 @@ export type OwnerProcess = {
 export type LeaseOwner = {
   /** Random, and unique in the cluster. */
   readonly consumerId: string;
-  /** The leases end when this process is fenced or restarts. Null: only their deadline ends them. */
+  /** The leases end when this process is fenced or restarts. Null: only at their deadline. */
   readonly process: OwnerProcess | null;
 };
 

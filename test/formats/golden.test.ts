@@ -19,6 +19,7 @@ import { PersistentMap } from '#src/control/image/persistent-map.js';
 import { encodeRecord } from '#src/control/image/records.js';
 import { writeMetaProperties } from '#src/control/meta-properties.js';
 import { encodeSnapshot, snapshotName } from '#src/control/snapshot-file.js';
+import * as delivery from '#src/delivery/dispatcher/state-records.js';
 import { encodeCheckpoint } from '#src/log/checkpoint/replica-state.js';
 import { encodeManifest } from '#src/log/compaction/manifest.js';
 import {
@@ -49,6 +50,7 @@ import { transactionSamples } from './partition-transaction-samples.js';
 import * as stored from './disk-samples.js';
 import { dispatcherCalls } from './dispatcher-call-samples.js';
 import { halfMessageSamples, moveSamples } from './move-samples.js';
+import { stateEntries } from './dispatcher-samples.js';
 import * as peer from './peer-samples.js';
 import * as security from './security-samples.js';
 import * as subscriptions from './subscription-samples.js';
@@ -138,6 +140,13 @@ pin('transaction records', () =>
 );
 pin('transaction calls', () => transactionCalls);
 pin('dispatcher calls', () => dispatcherCalls);
+
+pin('the delivery state', () => {
+  const value = delivery.encodeValue(9, stateEntries.map(delivery.encodeEntry));
+  const { metadataOffset, entries } = delivery.decodeRecord(delivery.STATE_KEY, value);
+  assert.equal([metadataOffset, entries], [9, stateEntries]);
+  return [delivery.STATE_KEY, value].map(hex);
+});
 
 pin('the producer snapshot', () => {
   const producers = new Map(stored.producers.map((entry) => [1000, entry]));

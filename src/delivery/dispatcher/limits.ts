@@ -33,7 +33,7 @@ export const MEASURE_INTERVAL_MS = 1_000;
 export const MEASURE_INTERVAL_LIMITED_MS = 10;
 /** Takes per measurement. The rest is left to the next, so that leases get their turn. */
 export const MEASURE_TAKES_MAX = 16;
-/** The source counts unfiltered messages, so this many are read ahead to make small counts exact. */
+/** The source counts unfiltered messages, so this many are read ahead for exact small counts. */
 export const FILTER_AHEAD_COUNT = 1_024;
 
 export const MOVE_BACKOFF_MS_MIN = 1_000;
