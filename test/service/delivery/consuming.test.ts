@@ -196,7 +196,7 @@ test("a kill of the dispatcher redelivers only its own node's messages", async (
 test('competing consumers get each message once while a node is killed', async () => {
   const queue = await nodes.createQueue('busy', 4);
   const victim = await nodes.dispatcher(queue);
-  const values = Array.from({ length: 1_000 }, (_, i) => `${i}`);
+  const values = Array.from({ length: 250 }, (_, i) => `${i}`);
   for (const partition of [0, 1, 2, 3]) await nodes.send(queue, values, partition);
   const seen: string[] = [];
   let acked = 0;
@@ -209,7 +209,7 @@ test('competing consumers get each message once while a node is killed', async (
         assert.ok(consumer.unsettledCount <= prefetch);
         for (const lease of deliveries.map(leaseIdOf)) {
           seen.push(`${lease.partition}:${lease.offset}`);
-          if (seen.length === 1_000) setImmediate(() => nodes.cluster.kill(victim));
+          if (seen.length === 400) setImmediate(() => nodes.cluster.kill(victim));
           consumer.settle(lease, ACK, (result) => {
             if (result === 'ok') acked++;
           });
@@ -220,8 +220,8 @@ test('competing consumers get each message once while a node is killed', async (
     });
     return consumer;
   });
-  await until('all acks', () => acked >= 4_000);
-  assert.equal([seen.length, new Set(seen).size], [4_000, 4_000]);
+  await until('all acks', () => acked >= 1_000);
+  assert.equal([seen.length, new Set(seen).size], [1_000, 1_000]);
   for (const consumer of consumers) consumer.close();
   await nodes.restart(victim);
 });

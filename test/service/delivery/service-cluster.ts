@@ -91,7 +91,10 @@ export class ServiceCluster {
   }
 
   /** The node that runs the dispatcher of partition 0. */
-  dispatcher({ topicId }: Subscription): Promise<number> {
+  async dispatcher(queue: Subscription): Promise<number> {
+    const { topicId } = queue;
+    // The first call creates the state topic.
+    await this.node(1).delivery.receive(queue, { countMax: 0, waitMs: 0 });
     return until('a dispatcher', () => {
       const key = dispatcherOf(this.node(1).image(), { topicId, partition: 0 });
       return key && this.cluster.leaderOf(DELIVERY_TOPIC, key.partition);
