@@ -87,6 +87,7 @@ javaTest(
       WAIT,
     );
     assert.match(await groupTool('work', '--describe --members --verbose'), /work:0/);
+    assert.match((await cluster.mustRun(['group', 'describe', 'work'])).stdout, /Stable/);
     const messages = numbered(2_000, 2);
     await produce('work', messages);
     await waitFor('all acknowledgements', () => events('work', 'acked').length >= 2_000, WAIT);

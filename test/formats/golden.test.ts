@@ -45,7 +45,7 @@ import { bytesOf } from '../replication/transport/wire-values.js';
 import { tempDir } from '../support/temp-dir.js';
 import * as cli from './cli-samples.js';
 import * as compaction from './compaction-samples.js';
-import { consumerGroupLog, restrictedMemberLog } from './consumer-group-samples.js';
+import { consumerGroupLog, restrictedMemberLog, shareGroupLog } from './consumer-group-samples.js';
 import { transactionSamples } from './partition-transaction-samples.js';
 import * as stored from './disk-samples.js';
 import { dispatcherCalls } from './dispatcher-call-samples.js';
@@ -121,11 +121,13 @@ pin('data WAL frames', () =>
   }),
 );
 
-pin('consumer group records', () =>
-  Array.from(consumerGroupLog().content(), (record) =>
-    record.map((text) => hex(Buffer.from(text, 'latin1'))).join(' '),
-  ),
-);
+for (const [type, log] of Object.entries({ consumer: consumerGroupLog, share: shareGroupLog })) {
+  pin(`${type} group records`, () =>
+    Array.from(log().content(), (record) =>
+      record.map((text) => hex(Buffer.from(text, 'latin1'))).join(' '),
+    ),
+  );
+}
 
 pin('the principal of a consumer group member', () =>
   Array.from(restrictedMemberLog().content(), ([, value]) => Buffer.from(value, 'latin1'))

@@ -2,11 +2,9 @@
  * A share group behind the operations that the coordinator applies to any group. Its progress is in
  * the subscriptions of the same name, so it has no offsets and refuses the other protocols.
  */
-import type { ConsumerTopics } from '../consumer/consumer-environment.js';
 import type { DescribedConsumerGroup } from '../consumer/consumer-types.js';
-import { deadGroup } from '../group-description.js';
 import type * as api from '../group-types.js';
-import { joinFailure, syncFailure } from '../group-types.js';
+import { EMPTY_BYTES, joinFailure, syncFailure } from '../group-types.js';
 import { SHARE_ASSIGNOR } from './share-assignor.js';
 import type { ShareMembers } from './share-members.js';
 
@@ -31,8 +29,8 @@ export class ShareGroup {
     return this.members.size;
   }
 
-  describeShareGroup(image: ConsumerTopics): DescribedConsumerGroup {
-    const members = this.members.describe(image);
+  describeShareGroup(): DescribedConsumerGroup {
+    const members = this.members.describe();
     const { groupEpoch } = this.members;
     return {
       error: null,
@@ -46,8 +44,25 @@ export class ShareGroup {
     };
   }
 
+  /** The state and members, for tools that use DescribeGroups. */
   describe(): api.DescribedGroup {
-    return deadGroup(this.groupId, null);
+    return {
+      error: null,
+      groupId: this.groupId,
+      groupState: this.state,
+      protocolType: this.protocolType,
+      protocolData: SHARE_ASSIGNOR,
+      members: this.members
+        .describe()
+        .map(({ memberId, clientId, clientHost }) => ({
+          memberId,
+          clientId,
+          clientHost,
+          groupInstanceId: null,
+          memberMetadata: EMPTY_BYTES,
+          memberAssignment: EMPTY_BYTES,
+        })),
+    };
   }
 
   join(

@@ -68,8 +68,9 @@ export class ShareMembers {
     this.flush((error) => done(error === null ? response : heartbeatFailure(error)));
   }
 
-  describe(image: ConsumerTopics): DescribedConsumerGroup['members'] {
-    this.#maybeAssign(image);
+  describe(): DescribedConsumerGroup['members'] {
+    const image = this.#env.topics();
+    if (image !== null) this.#maybeAssign(image);
     this.flush(null);
     return Array.from(this.#members, ([memberId, { metadata, memberEpoch }]) => {
       const { topicNames, ...client } = metadata;

@@ -47,9 +47,7 @@ export class ShareRequests {
 
   describe(groupId: string): DescribedConsumerGroup {
     const found = this.#find(groupId, false);
-    return 'group' in found
-      ? found.group.describeShareGroup(found.image)
-      : describeFailure(groupId, ...found);
+    return 'group' in found ? found.group.describeShareGroup() : describeFailure(groupId, ...found);
   }
 
   /** The condition for changing the group's subscriptions. */
