@@ -33,7 +33,7 @@ export function moveSamples() {
   const calls: (TargetRequest | TargetResponse)[] = [
     { kind: 'check', sizes: [1] },
     { kind: 'append', batch: body },
-    { kind: 'failed', reason: 'r', fittingCount: 1 },
+    { kind: 'failed', reason: 'r', fitting: [1] },
   ];
   return { plan: plan.toString(), [MOVE_METHOD.name]: calls };
 }

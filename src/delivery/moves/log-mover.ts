@@ -90,7 +90,7 @@ export class LogMover implements Mover {
         const sizes = builder.sizesOf(batch);
         const response = await environment.send(batch, { kind: 'check', sizes });
         if (response.kind !== 'failed') return;
-        const excess = batch.offsets.slice(response.fittingCount);
+        const excess = batch.offsets.filter((_, index) => !response.fitting?.includes(index));
         builder.refuse(excess, refusalFor(batch.topic, response.reason));
       }),
     );

@@ -25,8 +25,8 @@ export type TargetResponse =
   | { readonly kind: 'ok' }
   /** The partition has seen a later epoch of the producer id. */
   | { readonly kind: 'fenced' }
-  /** After a check, the first `fittingCount` records are acceptable. */
-  | { readonly kind: 'failed'; readonly reason: string; readonly fittingCount?: number };
+  /** After a check, `fitting` has the indexes of the acceptable records. */
+  | { readonly kind: 'failed'; readonly reason: string; readonly fitting?: readonly number[] };
 
 export const MOVE_METHOD: RpcMethod<TargetRequest, TargetResponse> = {
   name: 'move',
@@ -34,7 +34,7 @@ export const MOVE_METHOD: RpcMethod<TargetRequest, TargetResponse> = {
   isResponse: oneOf({
     ok: isAnything,
     fenced: isAnything,
-    failed: shape({ reason: isText, fittingCount: optional(isCount) }),
+    failed: shape({ reason: isText, fitting: optional(listOf(isCount)) }),
   }),
 };
 
@@ -68,12 +68,17 @@ export function serveMove(
 
 function check(partition: Partition, sizes: readonly number[]): TargetResponse {
   const unavailable = partition.refusalOf(APPEND_OPTIONS);
+  const fitting: number[] = [];
   let bytes = BATCH_HEADER_BYTES;
-  for (const [fittingCount, size] of sizes.entries()) {
-    bytes += size;
-    const refusal = unavailable ?? partition.checkLimits(fittingCount + 1, bytes);
-    if (refusal === null) continue;
-    return { kind: 'failed', reason: refusal.message ?? String(refusal.error), fittingCount };
+  let reason: string | null = null;
+  for (const [index, size] of sizes.entries()) {
+    const refusal = unavailable ?? partition.checkLimits(fitting.length + 1, bytes + size);
+    if (refusal === null) {
+      fitting.push(index);
+      bytes += size;
+    } else {
+      reason ??= refusal.message ?? refusal.error;
+    }
   }
-  return OK;
+  return reason === null ? OK : { kind: 'failed', reason, fitting };
 }

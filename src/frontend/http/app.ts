@@ -24,6 +24,7 @@ import { ProduceQueue } from './produce-queue.js';
 import { restVersionOf, sendRestError } from './rest-format.js';
 import { consumerRoutes } from './routes/consumers.js';
 import { eventRoutes } from './routes/events.js';
+import { halfMessageRoutes } from './routes/half-messages.js';
 import { nodeRoutes } from './routes/node.js';
 import { produceRoutes } from './routes/produce.js';
 import { queueRoutes } from './routes/queues/queues.js';
@@ -143,6 +144,7 @@ export async function addRoutes(
   consumerRoutes(app);
   v3Routes(app);
   queueRoutes(app, produceQueue);
+  halfMessageRoutes(app, produceQueue);
 }
 
 /**
@@ -165,6 +167,9 @@ function invalidText(errors: FastifySchemaValidationError[], where: string): Err
     const known = Object.keys(error.parentSchema?.properties ?? {}).join(', ');
     const name = String(error.params['additionalProperty']);
     return new Error(`unknown parameter ${JSON.stringify(name)}; known: ${known || 'none'}`);
+  }
+  if (error?.keyword === 'required') {
+    return new Error(`the parameter ${error.params['missingProperty']} is required`);
   }
   const name = error?.instancePath.slice(1) ?? where;
   const value = JSON.stringify(error?.data)?.slice(0, SHOWN_MAX);

@@ -24,14 +24,14 @@ class FakeLog {
   readonly records: (LogRecord | null)[] = [];
   readonly producers = new ProducerState();
   readonly replica = { isServing: true, highWatermark: 0 };
-  isFull = false;
+  freeBytes = Infinity;
 
   refusalOf() {
     return null;
   }
 
-  checkLimits() {
-    return this.isFull ? { message: 'the queue is full' } : null;
+  checkLimits(_count: number, bytes: number) {
+    return bytes > this.freeBytes ? { message: 'the queue is full' } : null;
   }
 
   produce(batch: Buffer, _at: 0, _length: 0, _options: 0, done: (outcome: object) => void): void {

@@ -126,7 +126,7 @@ test('a repeat that retention has shortened waits for the commit of the original
 test('a missing, full or compacted target refuses, and a deleted one returns', async () => {
   const h = new Harness('a');
   const planned = await h.plan([0]);
-  h.log('dead').isFull = true;
+  h.log('dead').freeBytes = 0;
   assert.is(await h.refusal([0]), 'cannot move to topic dead: the queue is full');
   h.topics.delete('dead');
   assert.match(await h.refusal([0]), 'does not exist');
@@ -139,6 +139,9 @@ test('a missing, full or compacted target refuses, and a deleted one returns', a
 test('a message at the size limit moves alone, unless the target has a lower limit', async () => {
   const h = new Harness('x'.repeat(100_000), 'small');
   assert.equal((await h.plan([0, 1])).offsets, [0]);
+  h.create('dead', { batchBytesMax: 1_000_000 });
+  h.log('dead').freeBytes = 1_000;
+  assert.equal((await h.plan([0, 1])).offsets, [1]);
   h.create('dead', { batchBytesMax: 1_000 });
   const { offsets, refused } = await h.plan([0, 1]);
   assert.equal(offsets, [1]);
@@ -178,9 +181,9 @@ test('a message with several targets reaches each once, or none', async () => {
   h.create('audit');
   const route = () => ['dead', 'audit', 'dead'].map((topic) => ({ topic, partition: null }));
   h.current = h.mover({ routing: { ...TOPIC_ROUTING, route } });
-  h.log('audit').isFull = true;
+  h.log('audit').freeBytes = 0;
   assert.match(await h.refusal([0]), 'audit');
-  h.log('audit').isFull = false;
+  h.log('audit').freeBytes = Infinity;
   await h.move([0]);
   assert.equal([h.values('dead'), h.values('audit')], [['a'], ['a']]);
 });

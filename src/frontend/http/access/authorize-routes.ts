@@ -28,7 +28,8 @@ export function authorizeRoutes(app: FastifyInstance): void {
     if (rule === PER_ITEM) return mustHaveAcls(access);
     const { operation, resource } = rule;
     const { topic, group } = request.params as { topic?: string; group?: string };
-    const name = { TOPIC: topic, GROUP: group, CLUSTER: CLUSTER_RESOURCE }[resource];
+    const names = { TOPIC: topic, GROUP: group, TRANSACTIONAL_ID: group };
+    const name = resource === 'CLUSTER' ? CLUSTER_RESOURCE : names[resource];
     assert(name !== undefined, 'the path names the resource', { resource });
     mustBeAllowed(access, operation, resource, name);
     if (operation !== 'READ') return;

@@ -4,7 +4,7 @@ import type { AclOperation } from '../../../security/acl/acl-binding.js';
 /** The path parameter `topic` or `group` names the resource. */
 export type Permission = {
   readonly operation: AclOperation;
-  readonly resource: 'TOPIC' | 'GROUP' | 'CLUSTER';
+  readonly resource: 'TOPIC' | 'GROUP' | 'TRANSACTIONAL_ID' | 'CLUSTER';
 };
 
 /**

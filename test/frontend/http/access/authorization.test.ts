@@ -12,7 +12,7 @@ import { sleep, waitFor } from '../../../support/wait-for.js';
 import { bodyFor, expectedRule, NEEDS_MORE, registeredRoutes } from './route-cases.js';
 import { type Acl, type CallOptions, SecuredHttp, VIA_FASTIFY } from './secured-http.js';
 
-const EVERY = { TOPIC: '*', GROUP: '*', CLUSTER: CLUSTER_RESOURCE };
+const EVERY = { TOPIC: '*', GROUP: '*', TRANSACTIONAL_ID: '*', CLUSTER: CLUSTER_RESOURCE };
 const CREATE = needs('CREATE', 'TOPIC');
 const routes = await registeredRoutes();
 const nameOf = ({ operation, resource }: Permission) => `${operation} ${resource}`;
@@ -56,6 +56,7 @@ test.before(async () => {
     // Group routes also touch the topics that the group reads.
     ['only READ GROUP', 'ALLOW', 'READ', 'TOPIC', 'orders'],
     ['only DESCRIBE GROUP', 'ALLOW', 'DESCRIBE', 'TOPIC', 'orders'],
+    ['only WRITE TRANSACTIONAL_ID', 'ALLOW', 'WRITE', 'TOPIC', 'jobs'],
     ['ada', 'ALLOW', 'READ', 'GROUP', '*'],
   ];
   http = await SecuredHttp.start(['nobody', ...new Set(acls.map(([user]) => user))]);
@@ -80,6 +81,10 @@ async function prepare(route: string, user: string) {
   const name = route.includes('/lags') ? 'orders-0' : 'retention.ms';
   const fixed = { cluster: clusterId, broker: '1', partition: '0', instance: 'i', name };
   const params = { ...fixed, topic: 'orders', group: 'billing' };
+  if (route.includes('/half-messages')) {
+    await http.json(user, `PUT /producer-groups/billing/half-messages/${fresh}?topic=jobs`);
+    return { ...params, id: route.startsWith('PUT') ? `${fresh}?topic=jobs` : fresh };
+  }
   if (route.includes('/queues')) return { ...params, ...(await prepareQueue(route, fresh)) };
   if (/^POST .*\/topics$/.test(route)) return { ...params, topic: fresh };
   if (/^DELETE .*:topic$/.test(route)) {
@@ -158,6 +163,23 @@ test('a named subscription also needs its group', async () => {
   }
   assert.equal(await http.json('nobody', 'GET /queues'), []);
   assert.is((await http.json('only READ TOPIC', 'GET /queues/jobs')).subscriptions.length, 1);
+});
+
+test('a half message also needs its topic', async () => {
+  const path = '/producer-groups/billing/half-messages/guarded';
+  await http.json('admin', `PUT ${path}?topic=orders`);
+  assert.is(await http.status('only WRITE TRANSACTIONAL_ID', `PUT ${path}?topic=orders`), 403);
+  assert.is(await http.status('only WRITE TRANSACTIONAL_ID', `POST ${path}/commit`), 404);
+});
+
+test('a redrive needs WRITE on the origin that a header names', async () => {
+  await post('admin', '/queues', 'letters');
+  const body = [{ value: 'a', headers: { 'lograft-origin-topic': 'jobs' } }];
+  await http.json('admin', 'POST /topics/letters/records', { body });
+  const denied = await http.json('only READ TOPIC', 'POST /queues/letters/redrive');
+  assert.equal([denied.count, denied.refusedCount], [0, 1]);
+  assert.match(denied.refusal, 'WRITE permission');
+  assert.is((await http.json('not DELETE TOPIC', 'POST /queues/letters/redrive')).count, 1);
 });
 
 test('a denial is counted once', async () => {

@@ -24,6 +24,8 @@ const EXPECTED: readonly (readonly [RegExp, string])[] = [
   [/^GET \/(consumer-groups\/|consumers\/.*\/offsets$)/, 'DESCRIBE GROUP'],
   // JoinGroup, OffsetCommit, LeaveGroup
   [/ \/consumers\//, 'READ GROUP'],
+  // EndTxn
+  [/ \/producer-groups\//, 'WRITE TRANSACTIONAL_ID'],
   [/ \/queues$/, 'per-item'],
   [/^DELETE \/queues\/:topic$/, 'DELETE TOPIC'],
   [/^POST \/queues\/:topic\/messages$/, 'WRITE TOPIC'],

@@ -8,6 +8,7 @@ import type { Disposition } from '../../../../delivery/dispatcher-calls.js';
 import { badRequest, Problem } from '../../handlers/problem.js';
 import { sendMessages } from '../../handlers/queue/message-json.js';
 import { durationMs } from '../../handlers/queue/time-input.js';
+import { longPolls } from '../../long-polls.js';
 import { responses } from '../../openapi.js';
 import { throttle } from '../../throttle.js';
 import { type ActionCall, addAction } from './action.js';
@@ -62,22 +63,9 @@ const receive = {
 };
 
 export function consumeRoutes(app: FastifyInstance): void {
-  const polls = new Set<AbortController>();
-  // A poll that outlived its connection would lease messages that nobody receives.
-  app.addHook('preClose', async () => {
-    for (const poll of polls) poll.abort();
-  });
+  const poll = longPolls(app);
   addAction(app, 'receive', receive, async (call) => {
-    const poll = new AbortController();
-    const abort = () => poll.abort();
-    const { socket } = call.reply.request;
-    if (!socket.readable) abort();
-    socket.once('end', abort).once('close', abort);
-    polls.add(poll);
-    const messages = await receiveMessages(call, poll.signal).finally(() => {
-      socket.off('end', abort).off('close', abort);
-      polls.delete(poll);
-    });
+    const messages = await poll(call.reply.request, (signal) => receiveMessages(call, signal));
     return sendMessages(call.reply, messages, call.options.raw);
   });
 
