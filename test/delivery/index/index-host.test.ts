@@ -58,6 +58,27 @@ test('a follower builds in steps, and neither a failover nor a restart reads the
   assert.is(index.take().isCaughtUp, false);
 });
 
+test('a backlog is counted from summaries, and due messages cost one page for each chunk', () => {
+  const index = new IndexFixture(1_000);
+  const records = Array.from({ length: 1_000 }, (_, i) => index.record({ delayMs: 1_000 - i }));
+  for (let i = 0; i < 20; i++) index.append({ records });
+  assert.equal(index.take().offsets, []);
+  let reads = 0;
+  const openFile = index.disk.openFile.bind(index.disk);
+  index.disk.openFile = (path, mode) => {
+    reads++;
+    return openFile(path, mode);
+  };
+  assert.is(index.call('backlog', { wait: null }).scheduledCount, 20_000);
+  assert.is(reads, 1);
+  for (let ms = 1; ms <= 100; ms++) {
+    index.advance(1);
+    assert.is(index.take().offsets.length, 20);
+  }
+  assert.is(index.call('backlog', { wait: null }).scheduledCount, 18_000);
+  assert.is(reads, 20);
+});
+
 test('only the corrupt chunk is rebuilt, and files go with their records or subscriptions', () => {
   const index = new IndexFixture(200);
   for (let i = 0; i < 4; i++) index.append({ records: new Array(200).fill(index.record()) });

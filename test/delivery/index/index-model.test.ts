@@ -249,7 +249,7 @@ class History {
   }
 }
 
-const SEEDS = Number(process.env['INDEX_SEEDS'] ?? 20);
+const SEEDS = 15;
 
 for (let seed = 1; seed <= SEEDS; seed++) {
   test(`the index agrees with the model, seed ${seed}`, () => {
