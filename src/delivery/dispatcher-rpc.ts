@@ -12,6 +12,7 @@ import {
 } from '../base/checks.js';
 import type { RpcMethod } from '../partition/routing/leader-rpc.js';
 import type { DispatcherCalls, LeaseRequest, SubscriptionPartition } from './dispatcher-calls.js';
+import type { PollRules } from './poll-budget.js';
 
 export type TargetedCall = {
   readonly target: SubscriptionPartition;
@@ -113,3 +114,13 @@ export function waitMsOf({ request }: TargetedCall): number {
 export function withoutWait({ target, request }: TargetedCall): TargetedCall {
   return { target, request: { ...(request as LeaseRequest), waitMs: 0 } };
 }
+
+export const LEASE_POLLS: PollRules<TargetedCall, unknown> = {
+  intervalMs: 500,
+  waitMsOf,
+  withoutWait,
+  isIdle: (response) => {
+    const leased = response as DispatcherCalls['lease'][1] | string;
+    return typeof leased !== 'string' && leased.runs.length === 0 && !leased.hasMore;
+  },
+};

@@ -5,21 +5,31 @@
 import type { TimerClock } from '../base/clock.js';
 import { FORWARDED_CALLS_MAX } from '../base/limits.js';
 import type { RpcHandler } from '../partition/routing/leader-rpc.js';
-import type { DispatcherError, Leased } from './dispatcher-calls.js';
-import { type TargetedCall, waitMsOf, withoutWait } from './dispatcher-rpc.js';
 
+/** For each of lease, take and backlog calls. */
 const POLLS_MAX = FORWARDED_CALLS_MAX / 4;
-const INTERVAL_MS = 500;
 
-type Send = NonNullable<RpcHandler<TargetedCall, unknown>['send']>;
+export type PollRules<Request, Response> = {
+  readonly intervalMs: number;
+  waitMsOf(request: Request): number;
+  withoutWait(request: Request): Request;
+  /** Whether the long poll would have waited instead of giving this response. */
+  isIdle(response: Response, request: Request): boolean;
+};
 
-export function withPollBudget(clock: Pick<TimerClock, 'after'>, send: Send): Send {
+type Send<Request, Response> = NonNullable<RpcHandler<Request, Response>['send']>;
+
+export function withPollBudget<Request, Response>(
+  clock: Pick<TimerClock, 'after'>,
+  { intervalMs, waitMsOf, withoutWait, isIdle }: PollRules<Request, Response>,
+  send: Send<Request, Response>,
+): Send<Request, Response> {
   const open = new Set<unknown>();
-  const pollOnce: Send = (call, done) => {
+  const pollOnce: typeof send = (call, done) => {
     let cancelTimer = (): void => {};
     const cancel = send({ ...call, request: withoutWait(call.request) }, (result) => {
-      if (result.error !== null || !isEmpty(result.response)) return done(result);
-      cancelTimer = clock.after(Math.min(INTERVAL_MS, waitMsOf(call.request)), () => done(result));
+      if (result.error !== null || !isIdle(result.response, call.request)) return done(result);
+      cancelTimer = clock.after(Math.min(intervalMs, waitMsOf(call.request)), () => done(result));
     });
     return () => {
       cancel();
@@ -39,9 +49,4 @@ export function withPollBudget(clock: Pick<TimerClock, 'after'>, send: Send): Se
       cancel();
     };
   };
-}
-
-function isEmpty(response: unknown): boolean {
-  const leased = response as Leased | DispatcherError;
-  return typeof leased !== 'string' && leased.runs.length === 0 && !leased.hasMore;
 }

@@ -1,7 +1,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { FORWARDED_CALLS_MAX } from '#src/base/limits.js';
-import { waitMsOf } from '#src/delivery/dispatcher-rpc.js';
+import { LEASE_POLLS, waitMsOf } from '#src/delivery/dispatcher-rpc.js';
 import { withPollBudget } from '#src/delivery/poll-budget.js';
 import { PROBE } from '#src/service/delivery/availability.js';
 
@@ -12,7 +12,7 @@ test('long polls over the budget hold no call, and respond after a pause', () =>
     timers.push(run);
     return () => {};
   };
-  const send = withPollBudget({ after }, ({ request }, done) => {
+  const send = withPollBudget({ after }, LEASE_POLLS, ({ request }, done) => {
     if (waitMsOf(request) > 0) counts.held++;
     else done({ error: null, response: { runs: [], hasMore: false } });
     return () => counts.held--;

@@ -11,7 +11,7 @@ import type {
   OwnerProcess,
   SubscriptionPartition,
 } from '../../delivery/dispatcher-calls.js';
-import { DISPATCHER_METHODS } from '../../delivery/dispatcher-rpc.js';
+import { DISPATCHER_METHODS, LEASE_POLLS } from '../../delivery/dispatcher-rpc.js';
 import { messageSource } from '../../delivery/index/source-rpc.js';
 import { withPollBudget } from '../../delivery/poll-budget.js';
 import { recordChecksum } from '../../native/checksum.js';
@@ -68,7 +68,7 @@ export class ShardDelivery {
         if (dispatcher === undefined) return void respond('UNAVAILABLE');
         return dispatcher.call(name, target, request, respond);
       },
-      send: withPollBudget(clock, (call, done) => rpc.send(method, call, done)),
+      send: withPollBudget(clock, LEASE_POLLS, (call, done) => rpc.send(method, call, done)),
     });
   }
 

@@ -4,7 +4,13 @@ import type { Offset } from '../../base/units.js';
 import type { ClusterImage } from '../../control/image/image.js';
 import { subscriptionsOf } from '../../control/image/subscriptions.js';
 import { IndexHost } from '../../delivery/index/index-host.js';
-import { FIND_METHOD, SOURCE_METHOD } from '../../delivery/index/source-rpc.js';
+import {
+  BACKLOG_POLLS,
+  FIND_METHOD,
+  SOURCE_METHOD,
+  TAKE_POLLS,
+} from '../../delivery/index/source-rpc.js';
+import { withPollBudget } from '../../delivery/poll-budget.js';
 import type { Disk } from '../../log/disk/disk.js';
 import type { Logger } from '../../observability/logger.js';
 import { rateLimitedWarning } from '../../observability/rate-limited-warning.js';
@@ -41,7 +47,16 @@ export class ShardIndexes {
       onCorruption: (partition, offset) => shard.reportCorruption(partition, offset),
       startOffsetOf: (key) => startOffsetOf(view.image, key),
     });
+    const budgeted = (rules: typeof TAKE_POLLS) =>
+      withPollBudget(clock, rules, (call, done) => rpc.send(SOURCE_METHOD, call, done));
+    const sendTake = budgeted(TAKE_POLLS);
+    const sendOther = budgeted(BACKLOG_POLLS);
     rpc.register(SOURCE_METHOD, {
+      send: (call, done) => {
+        // A local call occupies no connection.
+        if (shard.find(call.key)?.replica.isServing) return rpc.send(SOURCE_METHOD, call, done);
+        return (call.request.kind === 'take' ? sendTake : sendOther)(call, done);
+      },
       serve: (key, call, respond) => {
         const partition = shard.find(key);
         return partition === undefined

@@ -14,7 +14,15 @@ import {
 import type { PartitionKey } from '../../base/partition-key.js';
 import type { LeaderRpc, RpcMethod } from '../../partition/routing/leader-rpc.js';
 import { PRIORITY_MAX } from '../attributes.js';
-import type { MessageSource, SourceCalls } from '../message-source.js';
+import type {
+  Backlog,
+  BacklogRequest,
+  MessageSource,
+  SourceCalls,
+  Taken,
+  TakeRequest,
+} from '../message-source.js';
+import type { PollRules } from '../poll-budget.js';
 import type { FindRequest, Found } from './find.js';
 
 type Kind = keyof SourceCalls;
@@ -116,6 +124,27 @@ export function waitMsOf({ kind, request }: SourceCall): number {
   if (kind === 'take') return Math.min(request.waitMs, WAIT_MS_MAX);
   return kind === 'backlog' ? Math.min(request.wait?.ms ?? 0, WAIT_MS_MAX) : 0;
 }
+
+export const TAKE_POLLS: PollRules<SourceCall, SourceResponse | null> = {
+  intervalMs: 500,
+  waitMsOf,
+  withoutWait: ({ request }) => ({
+    kind: 'take',
+    request: { ...(request as TakeRequest), waitMs: 0 },
+  }),
+  isIdle: (taken: Taken | null) => taken?.runs.length === 0 && taken.isCaughtUp,
+};
+
+export const BACKLOG_POLLS: PollRules<SourceCall, SourceResponse | null> = {
+  intervalMs: 5_000,
+  waitMsOf,
+  withoutWait: ({ request }) => ({
+    kind: 'backlog',
+    request: { ...(request as BacklogRequest), wait: null },
+  }),
+  isIdle: (backlog: Backlog | null, { request }) =>
+    backlog?.end.floor === (request as BacklogRequest).wait?.offset,
+};
 
 /** Each call makes one attempt at the partition's leader. Any thread. */
 export function messageSource(rpc: Pick<LeaderRpc, 'call'>, key: PartitionKey): MessageSource {

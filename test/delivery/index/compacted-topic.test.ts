@@ -18,12 +18,17 @@ test('a new leader delivers what compaction has left of the records that it inde
       'segment.ms': '2000',
       'min.cleanable.dirty.ratio': '0',
     };
-    const newTopic = { partitions: 1, replicationFactor: 3, configs };
+    const topics = [
+      { name: TOPIC, partitions: 1, replicationFactor: 3, assignments: null, configs },
+    ];
+    await nodes
+      .node(1)
+      .control({ kind: 'createTopics', topics, isValidateOnly: false }, TIMEOUT_MS);
     const rest = { topicId: null, startOffsets: [], configs: {}, isShareGroup: false };
     await nodes
       .node(1)
       .control(
-        { kind: 'createSubscription', topic: TOPIC, name: 's', newTopic, ...rest },
+        { kind: 'createSubscription', topic: TOPIC, name: 's', newTopic: null, ...rest },
         TIMEOUT_MS,
       );
     await cluster.settle();
