@@ -6,6 +6,7 @@ import { packagedConfigFile } from '#src/config/defaults.js';
 import { DYNAMIC_BROKER_CONFIGS, GROUP_CONFIGS } from '#src/config/dynamic-config-registry.js';
 import { SECURITY_SECTIONS } from '#src/config/security-schema.js';
 import { SETTING_SECTIONS, type SettingShape } from '#src/config/settings.js';
+import { SUBSCRIPTION_CONFIGS } from '#src/config/subscription-configs.js';
 import { TOPIC_CONFIGS, type TopicConfigInfo } from '#src/config/topic-config-registry.js';
 import { code, type Sections, table } from './markdown.js';
 
@@ -30,6 +31,10 @@ export function configurationSections(): Sections {
     'group configs': table(HEADER, GROUP_CONFIGS.map(topicConfigRow)),
     'topic configs': table(HEADER, TOPIC_CONFIGS.map(topicConfigRow)),
   };
+}
+
+export function queueSections(): Sections {
+  return { 'subscription settings': table(HEADER, SUBSCRIPTION_CONFIGS.map(topicConfigRow)) };
 }
 
 function securityKeys(): object {

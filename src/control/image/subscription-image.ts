@@ -3,7 +3,8 @@ import { assert } from '../../base/assert.js';
 import type { Offset, TopicId } from '../../base/units.js';
 import type { Subscription, SubscriptionId } from '../../delivery/subscription.js';
 import { byKey, PersistentMap } from './persistent-map.js';
-import type { Configs } from './topic-config.js';
+
+type Configs = Readonly<Record<string, string>>;
 
 export type StoredSubscription = Omit<Subscription, 'policy'> & {
   /** Its own settings, without inherited ones and defaults. */

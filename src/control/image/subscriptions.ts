@@ -55,10 +55,6 @@ export function subscriptionsNamed(image: ClusterImage, name: string): Subscript
   return named.map((stored) => withPolicy(image, stored));
 }
 
-export function allSubscriptions(image: ClusterImage): Subscription[] {
-  return Array.from(image.subscriptions.values(), (stored) => withPolicy(image, stored));
-}
-
 /** The effective value of every setting. */
 export function subscriptionConfigs(image: ClusterImage, stored: StoredSubscription): Configs {
   const explicit = { ...image.groupConfigs.get(stored.name), ...stored.configs };

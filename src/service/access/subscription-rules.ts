@@ -26,10 +26,7 @@ const INHERITED = new Set(
 );
 
 /** A missing topic counts as a queue, so that the queue's users are told that it is missing. */
-export function isDefaultSubscription(
-  topic: TopicImage | undefined,
-  ref: SubscriptionRef,
-): boolean {
+function isDefaultSubscription(topic: TopicImage | undefined, ref: SubscriptionRef): boolean {
   return ref.name === ref.topic && (topic === undefined || isQueueTopic(topic));
 }
 

@@ -13,7 +13,7 @@ import type { Subscription } from '../../delivery/subscription.js';
 import type { Backend } from '../backend.js';
 import { deliveryOf } from '../delivery/thread-delivery.js';
 import { retryOnLeaderChange } from '../leader-retry.js';
-import type { MainService, Service } from '../service.js';
+import type { MainSession, QueueSession } from './session-ports.js';
 import { committedOffsets } from './committed-offsets.js';
 import { askAll, type Resolved, tryAsk } from './dispatchers.js';
 import { QueueError } from './queue-error.js';
@@ -33,11 +33,11 @@ type SearchScope = {
   readonly topic: TopicImage;
   readonly subscriptions: readonly Subscription[];
   /** Only the main thread reaches the group coordinators of other nodes. */
-  readonly main: MainService | null;
+  readonly main: MainSession | null;
 };
 
 export async function peekMessages(
-  service: Service,
+  service: QueueSession,
   backend: Backend,
   resolved: Resolved,
   request: { readonly state: MessageState; readonly countMax: number },
@@ -60,7 +60,7 @@ export async function peekMessages(
 
 /** Searches every partition, because clients differ in how they partition by key. */
 export async function findMessages(
-  service: Service,
+  service: QueueSession,
   backend: Backend,
   { topic, subscriptions, main }: SearchScope,
   query: MessageQuery,
@@ -138,7 +138,7 @@ async function searchStep(backend: Backend, key: PartitionKey, request: FindRequ
 
 /** Keeps the order. Omits deleted messages, and those beyond the size limit of a response. */
 async function withBodies<T extends MessageRef>(
-  service: Service,
+  service: QueueSession,
   backend: Backend,
   topicId: TopicId,
   refs: readonly T[],

@@ -3,7 +3,7 @@ import { LograftError } from '../../base/errors.js';
 import { mapInChunks } from '../../base/map-in-chunks.js';
 import type { Offset } from '../../base/units.js';
 import type { TopicImage } from '../../control/image/image.js';
-import type { MainService } from '../service.js';
+import type { MainSession } from './session-ports.js';
 
 export type CommittedOffset = {
   readonly groupId: string;
@@ -14,7 +14,7 @@ export type CommittedOffset = {
 const TIMEOUT_MS = 5_000;
 
 export async function committedOffsets(
-  service: MainService,
+  service: MainSession,
   topic: TopicImage,
 ): Promise<CommittedOffset[]> {
   const unavailable = () => new LograftError('TIMED_OUT', 'a group coordinator is unavailable');

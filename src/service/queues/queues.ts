@@ -34,7 +34,7 @@ import type { Subscription } from '../../delivery/subscription.js';
 import { sumStats } from '../../delivery/sum-stats.js';
 import { requireSubscription, subscriptionPermissions } from '../access/subscription-rules.js';
 import type { Backend } from '../backend.js';
-import type { MainService, Service } from '../service.js';
+import type { MainSession, QueueSession } from './session-ports.js';
 import { findMessages, peekMessages } from './browse.js';
 import { ask, askAll, type Resolved, tryAsk } from './dispatchers.js';
 import { QueueError, throwIfRefused } from './queue-error.js';
@@ -60,11 +60,11 @@ const CONTROL_TIMEOUT_MS = 15_000;
 const CANCELLABLE: readonly MessageState[] = ['scheduled', 'available', 'retrying'];
 
 export class Queues {
-  readonly #service: Service;
+  readonly #service: QueueSession;
   readonly #backend: Backend;
-  readonly #main: MainService | null;
+  readonly #main: MainSession | null;
 
-  constructor(service: Service, backend: Backend, main: MainService | null) {
+  constructor(service: QueueSession, backend: Backend, main: MainSession | null) {
     this.#main = main;
     this.#service = service;
     this.#backend = backend;

@@ -15,7 +15,7 @@ import { partitionOfKey } from '../../records/partitioner.js';
 import { splitBatches } from '../../records/split-batches.js';
 import type { Backend } from '../backend.js';
 import { retryOnLeaderChange } from '../leader-retry.js';
-import type { Service, ShardService } from '../service.js';
+import type { QueueSession, ShardSession } from './session-ports.js';
 import { topicRules } from '../topic-rules.js';
 import type { OutgoingMessage, SendOutcome } from './queue-types.js';
 import { checkPartition, userTopic } from './topic-lookup.js';
@@ -27,7 +27,7 @@ const rotations = new WeakMap<TopicImage, number>();
 
 /** See {@link ShardService.sendMessage}. */
 export function sendMessage(
-  service: ShardService,
+  service: ShardSession,
   name: string,
   outgoing: OutgoingMessage,
   done: (outcome: SendOutcome) => void,
@@ -61,7 +61,7 @@ export function sendMessage(
 
 /** See {@link Queues.send}. */
 export async function sendMessages(
-  service: Service,
+  service: QueueSession,
   backend: Backend,
   name: string,
   messages: readonly OutgoingMessage[],
@@ -112,7 +112,7 @@ function produce(backend: Backend, key: PartitionKey, bytes: Uint8Array, deadlin
 }
 
 /** Null if the message may go to any partition. */
-export function fixedPartition(topic: TopicImage, message: OutgoingMessage): number | null {
+function fixedPartition(topic: TopicImage, message: OutgoingMessage): number | null {
   const { length } = topic.partitions;
   if (message.partition !== undefined || length === 1) return message.partition ?? 0;
   const bytes = message.key ?? lastHeader(message.headers, ID_HEADER);
@@ -120,7 +120,7 @@ export function fixedPartition(topic: TopicImage, message: OutgoingMessage): num
 }
 
 /** Skips partitions without a leader. */
-export function nextPartition(service: Service, topic: TopicImage): number {
+function nextPartition(service: QueueSession, topic: TopicImage): number {
   const { length } = topic.partitions;
   let partition = rotations.get(topic) ?? service.nodeId;
   for (let tries = 0; tries < length; tries++) {
