@@ -193,7 +193,6 @@ class Broker implements RunningBroker {
     this.#directory = directory;
     const { nodeId, cluster, node } = config;
     const { 'num.shards': shards } = cluster.settings;
-    const tuning = replicationTuning(cluster.settings);
     this.#logger = machine.logger({ node: nodeId }, cluster.settings['log.level']);
     this.#counters = new ShardCounters(cluster.settings['metrics.topics.max']);
     this.#peerSecurity = loadPeerSecurity(config, clock, this.#logger, this.#counters);
@@ -205,7 +204,7 @@ class Broker implements RunningBroker {
     this.#lost = this.#openLostDirectories();
     this.#turn = new TurnLoop({
       clock,
-      pauseMs: tuning.raft.electionTicksMin * TICK_MS,
+      pauseMs: replicationTuning(cluster.settings).raft.electionTicksMin * TICK_MS,
       onPause: (elapsedMs) => this.#onPause(elapsedMs),
       onEnd: () => this.#drain(),
     });

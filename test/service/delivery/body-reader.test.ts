@@ -1,3 +1,4 @@
+/** Reads by offset from scripted replicas. */
 import { gzipSync } from 'node:zlib';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';

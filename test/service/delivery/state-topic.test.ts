@@ -1,3 +1,4 @@
+/** The name and partitioning of the delivery state topic. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { DELIVERY_TOPIC } from '#src/base/partition-key.js';
