@@ -1,6 +1,8 @@
-/** Samples of the metadata records and controller operations of subscriptions. */
+/** Samples of the metadata records, controller operations and reports of subscriptions. */
 import type { SubscriptionRecord } from '#src/control/image/subscription-image.js';
 import type { SubscriptionOp } from '#src/control/operations.js';
+import type { ReportReceipt } from '#src/delivery/bounds/report-rpc.js';
+import type { PartitionReport } from '#src/delivery/dispatcher/ports.js';
 
 const settings = { startOffsets: [3, 2 ** 40], configs: { s4: 's5' }, isShareGroup: true };
 
@@ -9,6 +11,14 @@ export const records: readonly SubscriptionRecord[] = [
   { kind: 'create-subscription', topicId: 's1', name: 's6', ...settings },
   { kind: 'subscription-configs', topicId: 's1', name: 's2', configs: { s8: '', s7: '' } },
   { kind: 'delete-subscription', topicId: 's1', name: 's6' },
+];
+
+const capacity = { endOffset: 8, count: -9, bytes: null };
+const subscriptions = [{ subscriptionId: 5, floor: 6, seenLeaderEpoch: 7, capacity }];
+
+export const reportCall: readonly [PartitionReport, ReportReceipt] = [
+  { topicId: 's1', partition: 2, leaderEpoch: 3, sequence: 4, subscriptions },
+  { leaderEpoch: 1, repeatInMs: 2 },
 ];
 
 export const operations: readonly SubscriptionOp[] = [

@@ -125,7 +125,7 @@ function refuseNew(image: ClusterImage, topic: TopicImage, name: string): Refusa
   }
   const countMax = Math.floor(TOPIC_SUBSCRIPTION_PARTITIONS_MAX / topic.partitions.length);
   if (image.subscriptions.size < SUBSCRIPTIONS_MAX && (siblings?.size ?? 0) < countMax) return null;
-  const message = `At most ${SUBSCRIPTIONS_MAX} subscriptions may exist, and ${countMax} on this topic.`;
+  const message = `The limit is ${SUBSCRIPTIONS_MAX} subscriptions, ${countMax} on this topic.`;
   return { error: 'POLICY_VIOLATION', message };
 }
 

@@ -154,7 +154,7 @@ test("neither the broker's retention nor a reset of its configs deletes a queue'
   );
 });
 
-test("deleting a topic deletes its subscriptions, and a new topic takes none of the old one's", () => {
+test('deleting a topic deletes its subscriptions, even if its name is reused', () => {
   createQueue('q');
   subscribe('q', 'g');
   assert.match(subscribe('q', 'g'), 'DUPLICATE_RESOURCE');
