@@ -2,7 +2,7 @@
  * The calls to a partition leader that all HTTP reads share: offset lookup, fetch, and waiting for
  * new records. They retry during an election and throw Problem on failure.
  */
-import type { Clock } from '../../../../base/clock.js';
+import type { TimerClock } from '../../../../base/clock.js';
 import type { PartitionKey } from '../../../../base/partition-key.js';
 import type { MonotonicMs, Offset } from '../../../../base/units.js';
 import type {
@@ -86,7 +86,7 @@ export function visibleEnd(outcome: FetchOutcome, isReadCommitted: boolean): Off
 
 export type Wait = ReadPosition & {
   readonly partition: PartitionReader;
-  readonly clock: Clock;
+  readonly clock: TimerClock;
   readonly deadlineMs: MonotonicMs;
 };
 
@@ -99,7 +99,7 @@ export function onNewRecords(wait: Wait, wake: () => void) {
   let isOver = false;
   const end = (): void => {
     isOver = true;
-    clearTimeout(timer);
+    cancelTimer();
     cancel();
   };
   const pass = (): void => {
@@ -108,7 +108,7 @@ export function onNewRecords(wait: Wait, wake: () => void) {
     wake();
   };
   const leftMs = Math.min(deadlineMs - clock.monotonicMs(), POLL_MS_MAX);
-  const timer = setTimeout(pass, Math.max(0, leftMs));
+  const cancelTimer = clock.after(Math.max(0, leftMs), pass);
   // Deferred, so that `wake` runs neither inside the commit path nor before this function returns.
   const cancel = partition.onAdvance(offset, () => setImmediate(pass), false, isReadCommitted);
   return end;
