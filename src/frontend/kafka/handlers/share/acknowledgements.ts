@@ -51,7 +51,8 @@ export function acknowledge(
     })),
   );
   if (results.length === 0) return done(results);
-  const mayRenew = context.image().groupConfigs.get(session.groupId)?.[RENEW_CONFIG] !== 'false';
+  const configs = context.image().groupConfigs.get(session.groupId);
+  const mayRenew = configs?.[RENEW_CONFIG]?.trim().toLowerCase() !== 'false';
   const apply = (key: PartitionKey, batches: Batches, then: (result: Status) => void): void => {
     if (batches.length === 0) return then(OK);
     const topic = session.topicOf(key);

@@ -9,7 +9,7 @@ export async function ensureSubscription(
   topic: string,
 ): Promise<void> {
   const text = context.image().groupConfigs.get(name)?.['share.auto.offset.reset'];
-  const reset = parseOffsetReset(text ?? '') ?? 'latest';
+  const reset = parseOffsetReset(text?.trim() ?? '') ?? 'latest';
   const start =
     typeof reset === 'string'
       ? reset

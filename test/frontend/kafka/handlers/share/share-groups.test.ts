@@ -130,7 +130,7 @@ test('a lock expires unless it is renewed, and the delivery limit ends the retri
   const second = await other.fetch();
   assert.is(seen(second), 'b2');
   assert.is(await slow.acknowledge('accept', records.slice(1)), NOT_HELD);
-  await kit.configure('share.renew.acknowledge.enable', 'false');
+  await kit.configure('share.renew.acknowledge.enable', 'FALSE');
   await waitFor('the config', async () => (await slow.acknowledge('renew', renewed)) === NOT_HELD);
   assert.is(await slow.acknowledge('accept', renewed), 'NONE');
   assert.is(await other.acknowledge('release', second.records), 'NONE');
