@@ -39,7 +39,7 @@ export function deleteShareState(
   context.callGroup('prepareShareDeletion', groupId, { groupId }, (response) => {
     const error = response === null ? 'NOT_COORDINATOR' : response.error;
     if (error !== null) return done(error === 'GROUP_ID_NOT_FOUND' ? OK : status(error));
-    Promise.all(topics.map((topic) => context.queues.unsubscribe({ topic, name: groupId })))
+    void Promise.all(topics.map((topic) => context.queues.unsubscribe({ topic, name: groupId })))
       .then(() => OK, statusOf)
       .then(done);
   });

@@ -126,7 +126,7 @@ export class ShareSession {
     const known = this.#creations.get(topicId);
     if (known !== undefined) return known !== null && isTransient(known) ? null : known;
     this.#creations.set(topicId, null);
-    ensureSubscription(this.#context, this.groupId, name)
+    void ensureSubscription(this.#context, this.groupId, name)
       .then(
         () => this.#creations.delete(topicId),
         (error) => this.#creations.set(topicId, statusOf(error)),

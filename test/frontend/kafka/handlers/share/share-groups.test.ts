@@ -17,6 +17,7 @@ const NOT_HELD = 'INVALID_RECORD_STATE';
 const settings = {
   'num.shards': 2,
   'group.share.max.size': 3,
+  'group.share.min.session.timeout.ms': 10_000,
   'transaction.state.log.num.partitions': 1,
 };
 const cluster = await startCluster({ settings });
@@ -55,10 +56,10 @@ for (const version of [1, 2]) {
 }
 
 test('a group starts at the end or at an age, and a new record ends the long poll', async () => {
-  for (const reset of ['latest', 'by_duration:PT1M']) {
+  for (const reset of ['latest', 'by_duration:PT2S']) {
     const kit = await shareKit(cluster, { 'share.auto.offset.reset': reset });
     await kit.produce(['old']);
-    if (reset !== 'latest') await cluster.clock.advance(61_000);
+    if (reset !== 'latest') await cluster.clock.advance(2_500);
     const pending = (await kit.member()).fetch();
     assert.equal(await waitFor('the subscription', async () => (await kit.offsets()) ?? null), [
       [1, 0],
@@ -68,7 +69,7 @@ test('a group starts at the end or at an age, and a new record ends the long pol
   }
 });
 
-test('partitions on both shards take turns within the limits, and each record comes once', async () => {
+test('partitions on both shards take turns within the limits', async () => {
   const partitions = [0, 1, 2, 3, 4];
   const kit = await shareKit(cluster, {}, partitions);
   const padding = '.'.repeat(1_000);
@@ -328,7 +329,7 @@ test('a group id has one type', async () => {
 });
 
 test('members share partitions, follow a growing topic, and expire', async () => {
-  const kit = await shareKit(cluster, {}, [0, 1]);
+  const kit = await shareKit(cluster, { 'share.session.timeout.ms': '13000' }, [0, 1]);
   const assignments = async () => {
     const { groups } = await (await kit.coordinator()).request(shareGroupDescribeApi, 1, {
       groupIds: [kit.name],
@@ -348,12 +349,12 @@ test('members share partitions, follow a growing topic, and expire', async () =>
     timeoutMs: 5_000,
     validateOnly: false,
   });
-  await cluster.clock.advance(25_000);
+  await cluster.clock.advance(7_000);
   assert.equal(
     (await kit.heartbeat('a', memberEpoch)).assignment?.topicPartitions[0]?.partitions,
     [0, 3],
   );
-  await cluster.clock.advance(25_000);
+  await cluster.clock.advance(7_000);
   assert.is(await assignments(), '0,1,2,3');
   assert.equal(errorsOf(await kit.heartbeat('b', memberEpoch)), ['UNKNOWN_MEMBER_ID']);
 });
