@@ -22,6 +22,9 @@ const cache = new WeakMap<
   { readonly group: Configs | undefined; readonly subscription: Subscription }
 >();
 
+/** Built on first use, because one request may name thousands of groups. */
+const nameIndexes = new WeakMap<ClusterImage['subscriptions'], Map<string, StoredSubscription[]>>();
+
 export function isQueueTopic(topic: TopicImage): boolean {
   return isQueue(topic.configs);
 }
@@ -51,8 +54,16 @@ export function subscriptionsOf(image: ClusterImage, topicId: TopicId): Subscrip
 }
 
 export function subscriptionsNamed(image: ClusterImage, name: string): Subscription[] {
-  const named = [...image.subscriptions.values()].filter((stored) => stored.name === name);
-  return named.map((stored) => withPolicy(image, stored));
+  let index = nameIndexes.get(image.subscriptions);
+  if (index === undefined) {
+    index = new Map();
+    for (const stored of image.subscriptions.values()) {
+      if (!index.has(stored.name)) index.set(stored.name, []);
+      index.get(stored.name)?.push(stored);
+    }
+    nameIndexes.set(image.subscriptions, index);
+  }
+  return (index.get(name) ?? []).map((stored) => withPolicy(image, stored));
 }
 
 /** The effective value of every setting. */

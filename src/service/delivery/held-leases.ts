@@ -24,13 +24,16 @@ export class HeldLeases {
 
   /** Null unless every offset is held. */
   runsAt(baseOffset: Offset, count: number): LeaseRun[] | null {
-    const singles: LeaseRun[] = [];
-    for (let offset = baseOffset; offset < baseOffset + count; offset++) {
+    const runs: LeaseRun[] = [];
+    const endOffset = baseOffset + count;
+    for (let offset = baseOffset; offset < endOffset; ) {
       const lease = this.#leases.get(offset);
       if (lease === undefined) return null;
-      singles.push(runOf(offset, lease));
+      const start = offset++;
+      while (offset < endOffset && this.#leases.get(offset) === lease) offset++;
+      runs.push(runOf(start, lease, offset - start));
     }
-    return count === 1 ? singles : mergeRuns(singles);
+    return runs.length === 1 ? runs : mergeRuns(runs);
   }
 
   runs(): LeaseRun[] {
@@ -72,6 +75,6 @@ export class HeldLeases {
   }
 }
 
-function runOf(baseOffset: Offset, { attempt, generation }: Lease): LeaseRun {
-  return { baseOffset, count: 1, attempt, generation };
+function runOf(baseOffset: Offset, { attempt, generation }: Lease, count = 1): LeaseRun {
+  return { baseOffset, count, attempt, generation };
 }
