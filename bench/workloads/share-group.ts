@@ -27,6 +27,8 @@ import { faultsOf, preparedLoad, type RunOutcome, type Workload } from './worklo
 const PARTITIONS = 6;
 /** Passes over the backlog that one run can make. */
 const GROUPS = 12;
+/** A record counts only after two round trips, which a cold cluster makes slowly. */
+const MEASURE_MS_MIN = 1_500;
 
 export const SHARE_GROUP: Workload = {
   name: 'share-group',
@@ -42,7 +44,8 @@ export const SHARE_GROUP: Workload = {
       fillTopic(cluster, name, size.backlogBytes),
     );
     // Without a lead-in, which could use up the groups.
-    return preparedLoad((window) => runOnce(topic, window), { ...size, warmupMs: 0 }, topic.close);
+    const sized = { ...size, warmupMs: 0, measureMs: Math.max(size.measureMs, MEASURE_MS_MIN) };
+    return preparedLoad((window) => runOnce(topic, window), sized, topic.close);
   },
 };
 

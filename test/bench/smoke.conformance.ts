@@ -40,6 +40,7 @@ const WORKLOADS = [
     'TXN-1',
     'W1c',
     'W6',
+    'SHARE',
     'W6-cold',
     'W14-1m',
     'W14-10m',

@@ -106,8 +106,12 @@ kafkaTest('kafka-reassign-partitions: back to the plan that it told, directories
 });
 
 kafkaTest('kafka-features: the level is shown, and rises by itself', async () => {
-  const [line = '', transactions = '', ...others] = await tools.linesOf('features', 'describe');
+  const [line = '', share = '', transactions = '', ...others] = await tools.linesOf(
+    'features',
+    'describe',
+  );
   assert.match(line, /^Feature: lograft\.feature\.level\s.*FinalizedVersionLevel: [1-9]/);
+  assert.match(share, /^Feature: share\.version\s.*FinalizedVersionLevel: 1/);
   assert.match(transactions, /^Feature: transaction\.version\s.*FinalizedVersionLevel: 2/);
   assert.equal(others, []);
   const { status, lines } = await tools.run('features', 'upgrade', '--feature', 'kraft.version=1');

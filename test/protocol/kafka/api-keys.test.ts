@@ -35,7 +35,9 @@ const ADVERTISED = `
   57 UpdateFeatures 0-2, 60 DescribeCluster 0-2, 61 DescribeProducers 0-0,
   64 UnregisterBroker 0-0, 65 DescribeTransactions 0-0, 66 ListTransactions 0-2,
   68 ConsumerGroupHeartbeat 0-1, 69 ConsumerGroupDescribe 0-1,
-  74 ListConfigResources 0-1, 75 DescribeTopicPartitions 0-0`;
+  74 ListConfigResources 0-1, 75 DescribeTopicPartitions 0-0, 76 ShareGroupHeartbeat 1-1,
+  77 ShareGroupDescribe 1-1, 78 ShareFetch 1-2, 79 ShareAcknowledge 1-2,
+  90 DescribeShareGroupOffsets 0-1, 91 AlterShareGroupOffsets 0-0, 92 DeleteShareGroupOffsets 0-0`;
 
 test('exactly what has a handler is advertised', () => {
   const lines = advertisedApis().map(

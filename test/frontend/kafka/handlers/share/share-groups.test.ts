@@ -2,6 +2,7 @@
 import { Kafka, logLevel, CompressionTypes } from 'kafkajs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { RESOURCE_TOPIC } from '#src/frontend/kafka/handlers/configs/config-codes.js';
 import { listGroupsApi } from '#src/protocol/kafka/messages/list-groups.js';
 import { shareGroupDescribeApi } from '#src/protocol/kafka/messages/share-group-describe.js';
 import { startCluster } from '#src/testing/start-cluster.js';
@@ -114,6 +115,25 @@ test('leases whose batches exceed the response follow in the next one, or as gap
     (await member.fetch()).records.map(({ value }) => value),
     [undefined, 'd'],
   );
+});
+
+test('a compacted topic delivers what is left, and a deleted one gives an error', async () => {
+  const kit = await shareKit(cluster);
+  const configs = Object.entries({
+    'cleanup.policy': 'compact',
+    'max.compaction.lag.ms': '100',
+  }).map(([name, value]) => ({ name, value }));
+  const resources = [{ resourceType: RESOURCE_TOPIC, resourceName: kit.name, configs }];
+  await send(kit.admin, 'AlterConfigs', { resources, validateOnly: false });
+  for (const keys of ['abc', 'b', 'dbe'])
+    await kit.produce([...keys].map((key) => ({ key, value: key })));
+  await cluster.clock.advance(5_000);
+  const member = await kit.member();
+  const { records } = await member.fetch();
+  assert.is(records.map(({ value }) => value).join(''), 'acdbe');
+  await send(kit.admin, 'DeleteTopics', { topics: [{ name: kit.name }], timeoutMs: 5_000 });
+  assert.is(await member.acknowledge('accept', records), 'UNKNOWN_TOPIC_ID');
+  assert.is((await member.fetch()).error, 'UNKNOWN_TOPIC_ID');
 });
 
 test('a lock expires unless it is renewed, and the delivery limit ends the retries', async () => {
