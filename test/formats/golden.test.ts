@@ -183,6 +183,7 @@ pin('users, ACLs and quotas', () => [
   ...security.operations.map((op) => JSON.stringify(op)),
 ]);
 
+pin('dispatcher reports', () => JSON.stringify(subscriptions.reportCall));
 pin('subscriptions in the metadata', () => [
   ...subscriptions.records.map(encodeRecord).map(hex),
   hex(encodeImage(subscriptions.records.reduce(applyRecord, EMPTY_IMAGE))),
