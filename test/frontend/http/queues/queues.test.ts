@@ -114,14 +114,14 @@ test('attributes schedule, order and identify messages', async () => {
 });
 
 test('a rejected message is dead-lettered and redriven', async () => {
-  await queueWith('work', [{ value: 'bad' }], { 'dead.letter.topic': 'dead' });
-  const receipts = await column('POST /work/receive', 'receipt');
-  await ok('POST /work/reject', { receipts, reason: 'no such user' });
+  await queueWith('tasks', [{ value: 'bad' }], { 'dead.letter.topic': 'dead' });
+  const receipts = await column('POST /tasks/receive', 'receipt');
+  await ok('POST /tasks/reject', { receipts, reason: 'no such user' });
   const [{ deadLetter, receipt }] = (await ok('POST /dead/receive?wait=30s')).messages;
-  assert.equal([deadLetter.detail, deadLetter.origin.topic], ['no such user', 'work']);
+  assert.equal([deadLetter.detail, deadLetter.origin.topic], ['no such user', 'tasks']);
   await ok('POST /dead/release', { receipt });
   assert.is((await ok('POST /dead/redrive')).count, 1);
-  assert.equal(await column('POST /work/receive?wait=30s'), ['bad']);
+  assert.equal(await column('POST /tasks/receive?wait=30s'), ['bad']);
 });
 
 test('a subscription on an ordinary topic is paused, purged and rewound', async () => {
