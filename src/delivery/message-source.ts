@@ -1,5 +1,5 @@
 /**
- * How a dispatcher sees the committed messages of one partition: as offsets and attributes. A source
+ * How a dispatcher sees the committed messages of a partition: as offsets and attributes. A source
  * keeps no state per subscription. The dispatcher stores a position, and tracks each message
  * individually only once the position has passed it.
  */
@@ -8,7 +8,7 @@ import type { DeliveryPolicy } from './subscription.js';
 
 /**
  * The cursors of one priority, before the policy's cap. A message has been taken if its offset is
- * below `offset` and, if it has a delay, its (due time, offset) is at most (`dueAtMs`, `dueOffset`).
+ * below `offset` and, if delayed, its (due time, offset) is at most (`dueAtMs`, `dueOffset`).
  */
 export type Lane = {
   readonly priority: number;

@@ -1,4 +1,4 @@
-/** A subscription tracks the state of each message of a topic for one set of competing consumers. */
+/** A subscription tracks the state of each message of a topic for a set of competing consumers. */
 import type { Offset, TopicId } from '../base/units.js';
 
 /** The metadata offset of the subscription's creation, so an id is never reused. */

@@ -1,3 +1,4 @@
+/** Strict and lenient reading of the attribute headers. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import {

@@ -1,3 +1,4 @@
+/** The limit on a shard's open long polls. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { FORWARDED_CALLS_MAX } from '#src/base/limits.js';

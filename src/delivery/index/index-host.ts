@@ -94,7 +94,7 @@ export class IndexHost {
     for (const { calls } of this.#hosted.values()) for (const call of calls) call.stopWaiting();
   }
 
-  /** Responds in a later step, which serves all calls for the partition with one read of the log. */
+  /** Responds in a later step, which serves all of the partition's calls with one log read. */
   serve(
     partition: Partition,
     call: SourceCall,

@@ -1,3 +1,4 @@
+/** The index on three nodes, across a cleaning and a leader change. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { findSubscription } from '#src/control/image/subscriptions.js';

@@ -1,3 +1,4 @@
+/** Long polls, costs and faults of the index on one partition. */
 import { setImmediate } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';

@@ -5,8 +5,9 @@
  *     section   crc32c:4 bytes
  *
  * The summary is a section of JSON that locates the others: the Bloom filter of the ids, and the
- * pages of each table. A page holds 128 rows, column by column, as varint differences. A schedule
- * repeats its rows, so that delivery by due time reads sequentially too.
+ * pages of each table. A page holds 128 rows, column by column. A column is a varint count and that
+ * many varint differences, of which the last repeats. A schedule has its own copy of its rows, so
+ * that delivery by due time reads sequentially too.
  */
 import { asBuffer } from '../../../base/as-buffer.js';
 import { crc32c } from '../../../native/crc32c.js';
@@ -16,7 +17,8 @@ import type { Chunk, ChunkLane, ChunkSpan } from './chunk.js';
 import { BYTES, BYTES_TO_END, ID_HASH, ROW_WIDTH } from './row.js';
 import type { Table } from './table.js';
 
-export const PAGE_ROWS = 128;
+export const PAGE_SHIFT = 7;
+export const PAGE_ROWS = 1 << PAGE_SHIFT;
 const MAGIC = 'LGA1';
 const HEADER_BYTES = 8;
 const CRC_BYTES = 4;
@@ -43,7 +45,8 @@ export type ChunkSummary = {
 /** Returns fewer bytes if the chunk is truncated or missing. */
 export type ReadChunk = (start: number, end: number) => Uint8Array;
 
-const pageBuffer = new Uint8Array(PAGE_ROWS * (BYTES_TO_END + 1) * VARINT_BYTES_MAX);
+const differences = new Float64Array(PAGE_ROWS);
+const pageBuffer = new Uint8Array((1 + PAGE_ROWS) * (BYTES_TO_END + 1) * VARINT_BYTES_MAX);
 
 export function encodeChunk({ span, rows, lanes, ids }: Chunk): Buffer {
   const file = new SectionWriter();
@@ -87,8 +90,10 @@ export function decodePage(bytes: Uint8Array, rowCount: number, width: number): 
   const cells = new Float64Array(rowCount * width);
   const reader = new VarintReader(bytes, 0, bytes.length);
   for (let column = 0; column < width; column++) {
-    for (let at = column, value = 0; at < cells.length; at += width) {
-      value += reader.next();
+    let stored = reader.next();
+    for (let at = column, value = 0, difference = 0; at < cells.length; at += width) {
+      if (stored-- > 0) difference = reader.next();
+      value += difference;
       cells[at] = value;
     }
   }
@@ -107,15 +112,24 @@ function writeTable(file: SectionWriter, table: Table, width: number, bytes = 0)
       for (let row = first, previous = 0; row < end; row++) {
         const value = column === BYTES_TO_END ? bytesToEnd : table.get(row, column);
         if (column === BYTES_TO_END) bytesToEnd -= table.get(row, BYTES);
-        at = writeVarint(pageBuffer, at, value - previous);
+        differences[row - first] = value - previous;
         previous = value;
       }
+      at = writeDifferences(at, end - first);
     }
     firstKeys.push(table.keyAt(first));
     filePositions.push(file.add(pageBuffer.subarray(0, at)));
   }
   const lastKey = length === 0 ? -1 : table.keyAt(length - 1);
   return { length, width, firstKeys, lastKey, filePositions };
+}
+
+function writeDifferences(start: number, rowCount: number): number {
+  let stored = rowCount;
+  while (stored > 1 && differences[stored - 1] === differences[stored - 2]) stored--;
+  let at = writeVarint(pageBuffer, start, stored);
+  for (let i = 0; i < stored; i++) at = writeVarint(pageBuffer, at, differences[i] as number);
+  return at;
 }
 
 class SectionWriter {

@@ -4,6 +4,7 @@ import { mayContain } from './bloom-filter.js';
 import {
   decodePage,
   PAGE_ROWS,
+  PAGE_SHIFT,
   type ReadChunk,
   readSection,
   readSummary,
@@ -72,9 +73,9 @@ class PagedTable implements Table {
   }
 
   get(row: number, column: number): number {
-    const page = Math.floor(row / PAGE_ROWS);
+    const page = row >> PAGE_SHIFT;
     const cells = this.#pages[page] ?? this.#load(page);
-    return cells[(row % PAGE_ROWS) * this.#summary.width + column] as number;
+    return cells[(row & (PAGE_ROWS - 1)) * this.#summary.width + column] as number;
   }
 
   keyAt(row: number): number {

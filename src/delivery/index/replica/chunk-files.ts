@@ -45,7 +45,7 @@ export class ChunkFiles {
     return chunk?.span.baseOffset === baseOffset ? chunk : null;
   }
 
-  /** If the disk is full, the encoded chunk stays in memory, so that consumers can still drain it. */
+  /** On a full disk the encoded chunk stays in memory, so that consumers can still drain it. */
   seal(open: Chunk): Chunk {
     const { baseOffset } = open.span;
     const bytes = encodeChunk(open);
