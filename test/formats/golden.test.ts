@@ -46,6 +46,7 @@ import { tempDir } from '../support/temp-dir.js';
 import * as cli from './cli-samples.js';
 import * as compaction from './compaction-samples.js';
 import { consumerGroupLog, restrictedMemberLog, shareGroupLog } from './consumer-group-samples.js';
+import { indexChunk } from './index-samples.js';
 import { transactionSamples } from './partition-transaction-samples.js';
 import * as stored from './disk-samples.js';
 import { dispatcherCalls } from './dispatcher-call-samples.js';
@@ -136,6 +137,8 @@ pin('the principal of a consumer group member', () =>
 );
 
 pin('transactions in a partition', () => transactionSamples().map(hex));
+
+pin('attribute index chunk', () => [hex(indexChunk())]);
 
 pin('transaction records', () =>
   [encodeTransactionKey('id'), encodeTransaction(transaction)].map(hex),
