@@ -109,7 +109,7 @@ test('every numeric topic config works at its minimum and its maximum', async ()
   const topics = TOPIC_CONFIGS.filter(({ min }) => min !== null).flatMap(({ name, min, max }) =>
     [String(min), String(max ?? INT64_MAX)].map((value) => ({
       name: `${name}-${value}`,
-      configs: { [name]: value },
+      configs: { [name]: value, ...(name.startsWith('queue.') && { 'queue.enable': 'true' }) },
       partitions: 1,
       replicationFactor: 3,
     })),
