@@ -50,7 +50,7 @@ export type ProduceOptions = {
   readonly acks: Acks;
   /** After this the result is TIMED_OUT, which is indefinite. */
   readonly timeoutMs: number;
-  /** Set by coordinators, which may write to internal topics. */
+  /** The broker's own write: allowed in internal topics, and exempt from other topics' limits. */
   readonly isInternal?: boolean;
   /** Required for a client's transactional batch. */
   readonly transaction?: ProduceTransaction | undefined;

@@ -1,3 +1,4 @@
+/** Half messages: decisions, checks, bounds, and a crash at each step. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { Prng } from '#src/base/prng.js';

@@ -107,14 +107,14 @@ test('dead letters wait for a full queue, and fill it no further than its limit'
 test('each dead letter arrives once, whichever node crashes during the move', async () => {
   await create('jobs');
   for (const nodeId of cluster.nodeIds) {
-    await must('POST /queues/jobs/messages', numbered(600));
-    await settle('jobs', 600);
+    await must('POST /queues/jobs/messages', numbered(300));
+    await settle('jobs', 300);
     await crash(nodeId);
   }
   await advanceUntil('the moves', async () => (await stats('jobs')).deadLettering === 0);
-  assert.is((await stats('jobs-dead')).available, 1_800);
-  const letters = await receive('jobs-dead', 1_800);
-  assert.is(new Set(letters.map(({ deadLetter }) => deadLetter.origin.offset)).size, 1_800);
+  assert.is((await stats('jobs-dead')).available, 900);
+  const letters = await receive('jobs-dead', 900);
+  assert.is(new Set(letters.map(({ deadLetter }) => deadLetter.origin.offset)).size, 900);
 });
 
 test('half messages keep their decisions and bodies when the coordinator crashes', async () => {

@@ -1,3 +1,4 @@
+/** The Mover: headers, repeated plans, and targets that cannot take a message. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { LograftError } from '#src/base/errors.js';
