@@ -23,7 +23,7 @@ import { MainLogins } from './authentication/main-logins.js';
 import { isEventSource, sendReconnect } from './event-stream.js';
 import { PipelineGuard } from './pipeline-guard.js';
 import { PROBLEM_TYPE, problemText, RETRY_AFTER_S } from './problem-json.js';
-import type { HttpApp } from './app.js';
+import type { HttpApi, HttpApp } from './fastify-app.js';
 import type { MainFrontEnd, MainHost } from '../front-end.js';
 import type { Session } from '../../service/session.js';
 
@@ -58,6 +58,11 @@ export class HttpListener implements MainFrontEnd {
     await app?.close();
   }
 
+  /** A subclass serves another API. */
+  protected async loadApi(): Promise<HttpApi> {
+    return (await import('./app.js')).LOGRAFT_API;
+  }
+
   #makeServer(): Server {
     const pipeline = new PipelineGuard();
     const server = createServer(
@@ -90,6 +95,7 @@ export class HttpListener implements MainFrontEnd {
 
   async #onRequest(request: IncomingMessage, response: ServerResponse): Promise<void> {
     this.#app ??= loadApp(
+      () => this.loadApi(),
       this.#host,
       this.#logins,
       (socket) => this.#sessions.get(socket) as Session,
@@ -105,13 +111,14 @@ export class HttpListener implements MainFrontEnd {
  * then keeps serving Kafka clients.
  */
 async function loadApp(
+  loadApi: () => Promise<HttpApi>,
   host: MainHost,
   logins: MainLogins,
   sessionOf: (socket: Socket) => Session,
 ): Promise<HttpApp | null> {
   try {
-    const { makeApp } = await import('./app.js');
-    return await makeApp(host, logins, sessionOf);
+    const { makeApp } = await import('./fastify-app.js');
+    return await makeApp(await loadApi(), host, logins, sessionOf);
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
     if (code !== 'ERR_MODULE_NOT_FOUND') throw error;
