@@ -9,6 +9,7 @@ import { PartitionBounds } from '../../delivery/bounds/partition-bounds.js';
 import { REPORT_METHOD, type ReportReceipt } from '../../delivery/bounds/report-rpc.js';
 import { ReportSender } from '../../delivery/bounds/report-sender.js';
 import { isRejecting, type TopicBounds } from '../../delivery/bounds/topic-bounds.js';
+import { TRIM_METHOD, TRIM_TIMEOUT_MS } from '../../delivery/bounds/trim-rpc.js';
 import type { PartitionReport } from '../../delivery/dispatcher/ports.js';
 import type { ProduceOutcome } from '../../partition/access.js';
 import type { Partition } from '../../partition/partition.js';
@@ -53,6 +54,16 @@ export class ShardBounds {
         rpc.call(REPORT_METHOD, { key, request, timeoutMs: REPORT_TIMEOUT_MS }, (result) =>
           done(result.error === null ? result.response : null),
         );
+      },
+    });
+    rpc.register(TRIM_METHOD, {
+      serve: (key, before, respond) => {
+        const partition = shard.find(key);
+        // The caller's image may be too old to have the first subscription.
+        if (!partition || view.image.subscriptionsByTopic.has(key.topicId)) respond(false);
+        else
+          partition.deleteRecords(before, TRIM_TIMEOUT_MS, ({ error }) => respond(error === null));
+        return undefined;
       },
     });
     rpc.register(REPORT_METHOD, {

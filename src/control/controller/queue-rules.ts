@@ -26,11 +26,13 @@ export function refuseQueueConfigs(image: ClusterImage, configs: Configs): Refus
   const unsupported = refuseQueues(image);
   if (unsupported !== null) return invalidConfig(unsupported.message);
   if (!isQueue(configs)) {
-    const isUsed = ['queue.retention.ms', 'queue.max.bytes'].some(
+    const isUsed = ['queue.paused', 'queue.retention.ms', 'queue.max.bytes'].some(
       (name) => name in configs && configs[name] !== topicConfigByName(name)?.fixedDefault,
     );
     return isUsed
-      ? invalidConfig('queue.retention.ms and queue.max.bytes need queue.enable=true.')
+      ? invalidConfig(
+          'queue.paused, queue.retention.ms and queue.max.bytes need queue.enable=true.',
+        )
       : null;
   }
   for (const [name, value] of Object.entries(QUEUE_FIXED_CONFIGS)) {

@@ -78,6 +78,10 @@ export function isQueue(configs: Configs): boolean {
   return configs['queue.enable']?.trim().toLowerCase() === 'true';
 }
 
+export function isQueuePaused(configs: Configs): boolean {
+  return configs['queue.paused']?.trim().toLowerCase() === 'true';
+}
+
 /** Returns the first validation error, or null. */
 export function refuseConfigs(configs: Configs, registry = TOPIC_REGISTRY): Refusal | null {
   for (const [name, value] of Object.entries(configs)) {

@@ -35,6 +35,7 @@ import { sumStats } from '../../delivery/sum-stats.js';
 import { requireSubscription, subscriptionPermissions } from '../access/subscription-rules.js';
 import type { Backend } from '../backend.js';
 import type { MainSession, QueueSession } from './session-ports.js';
+import { countMessages, dropBacklog, type MessageCounts } from './backlog.js';
 import { findMessages, peekMessages } from './browse.js';
 import { ask, askAll, type Resolved, tryAsk } from './dispatchers.js';
 import { QueueError, throwIfRefused } from './queue-error.js';
@@ -54,7 +55,7 @@ import type {
 } from './queue-types.js';
 import { SEND_TIMEOUT_MS, sendMessages } from './send.js';
 import { resolvePosition } from './start-offsets.js';
-import { checkPartition, missing, userTopic } from './topic-lookup.js';
+import { checkPartition, missing, queueTopic, userTopic } from './topic-lookup.js';
 
 const CONTROL_TIMEOUT_MS = 15_000;
 const CANCELLABLE: readonly MessageState[] = ['scheduled', 'available', 'retrying'];
@@ -152,12 +153,29 @@ export class Queues {
   async delete(name: string): Promise<void> {
     const { access } = this.#service;
     if (!access.allows('DELETE', 'CLUSTER')) access.require('DELETE', 'TOPIC', name);
-    const topic = userTopic(this.#backend, name);
-    if (!isQueueTopic(topic))
-      throw new QueueError(invalidRequest(`Topic '${name}' is not a queue.`));
+    const topic = queueTopic(this.#backend, name);
     const op = { kind: 'deleteTopics', topics: [{ topicId: topic.topicId }] } as const;
     const { value } = await this.#service.control<'deleteTopics'>(op, CONTROL_TIMEOUT_MS);
     value.forEach(throwIfRefused);
+  }
+
+  /** Pauses or resumes a whole queue. Each subscription keeps its own `paused` setting. */
+  async setPaused(name: string, isPaused: boolean): Promise<void> {
+    const topics = [{ name, changes: changesOf({ 'queue.paused': isPaused ? 'true' : null }) }];
+    const op = { kind: 'alterConfigs', topics, isValidateOnly: false } as const;
+    const { value } = await this.#service.control<'alterConfigs'>(op, CONTROL_TIMEOUT_MS);
+    value.forEach(throwIfRefused);
+  }
+
+  async countMessages(name: string): Promise<MessageCounts> {
+    this.#service.access.require('DESCRIBE', 'TOPIC', name);
+    return countMessages(this.#backend, userTopic(this.#backend, name));
+  }
+
+  /** Deletes a queue's messages, unless it has a subscription. */
+  async dropBacklog(name: string): Promise<void> {
+    this.#service.access.require('DELETE', 'TOPIC', name);
+    await dropBacklog(this.#backend, queueTopic(this.#backend, name));
   }
 
   /** The queues and the other topics with subscriptions, by name. */
@@ -165,7 +183,7 @@ export class Queues {
     const { access } = this.#service;
     access.requireLoaded();
     return sortedEntries(this.#backend.image().topics).flatMap(([name, topic]) => {
-      const subscriptions = this.#visibleSubscriptions(topic);
+      const subscriptions = this.visibleSubscriptions(topic);
       const isQueue = isQueueTopic(topic);
       const isListed =
         subscriptions.length > 0 || (isQueue && access.allows('DESCRIBE', 'TOPIC', name));
@@ -173,6 +191,16 @@ export class Queues {
         ? { topic: name, isQueue, partitions: topic.partitions.length, subscriptions }
         : [];
     });
+  }
+
+  visibleSubscriptions(topic: TopicImage): Subscription[] {
+    const isVisible = ({ name }: Subscription): boolean =>
+      subscriptionPermissions('DESCRIBE', topic, { topic: topic.name, name }).every((needed) =>
+        this.#service.access.allows(...needed),
+      );
+    return subscriptionsOf(this.#backend.image(), topic.topicId)
+      .filter(isVisible)
+      .sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 
   async describe(ref: SubscriptionRef): Promise<DescribedSubscription> {
@@ -272,7 +300,7 @@ export class Queues {
   async find(name: string, query: MessageQuery, countMax: number): Promise<FoundMessage[]> {
     this.#service.access.require('READ', 'TOPIC', name);
     const topic = userTopic(this.#backend, name);
-    const scope = { topic, subscriptions: this.#visibleSubscriptions(topic), main: this.#main };
+    const scope = { topic, subscriptions: this.visibleSubscriptions(topic), main: this.#main };
     return findMessages(this.#service, this.#backend, scope, query, countMax);
   }
 
@@ -318,16 +346,6 @@ export class Queues {
     const subscription = findSubscription(this.#backend.image(), topic.topicId, ref.name);
     if (subscription === undefined) throw missing(this.#backend, unknownSubscription(ref));
     return { topic, subscription };
-  }
-
-  #visibleSubscriptions(topic: TopicImage): Subscription[] {
-    const isVisible = ({ name }: Subscription): boolean =>
-      subscriptionPermissions('DESCRIBE', topic, { topic: topic.name, name }).every((needed) =>
-        this.#service.access.allows(...needed),
-      );
-    return subscriptionsOf(this.#backend.image(), topic.topicId)
-      .filter(isVisible)
-      .sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 }
 

@@ -2,6 +2,7 @@
 import { LograftError } from '../../base/errors.js';
 import { printable } from '../../base/printable.js';
 import type { TopicImage } from '../../control/image/image.js';
+import { isQueueTopic } from '../../control/image/subscriptions.js';
 import { invalidRequest, type Refusal } from '../../control/operations.js';
 import type { Backend } from '../backend.js';
 import { QueueError } from './queue-error.js';
@@ -14,6 +15,12 @@ export function userTopic(view: View, name: string): TopicImage {
   if (topic !== undefined) return topic;
   const message = `There is no queue or topic '${printable(name)}'.`;
   throw missing(view, { error: 'UNKNOWN_TOPIC_OR_PARTITION', message });
+}
+
+export function queueTopic(view: View, name: string): TopicImage {
+  const topic = userTopic(view, name);
+  if (!isQueueTopic(topic)) throw new QueueError(invalidRequest(`Topic '${name}' is not a queue.`));
+  return topic;
 }
 
 /** What a starting node does not know may still exist. */
