@@ -217,14 +217,15 @@ class Broker implements RunningBroker {
     this.#links = this.#makeLinks();
     this.#acceptor = this.#makeAcceptor(shards);
     this.#acceptor.listenForPeers(node);
-    this.#acceptor.listenForClients(node.listeners);
+    const listeners = this.#acceptor.listenForClients(node.listeners);
+    this.#config = { ...config, node: { ...node, listeners } };
     this.#shards = this.#startShards(shards, this.#recoverWals(shards));
     this.#fenceLostDirectories();
     this.#waiters = new MetadataWaiters(clock);
     const { forwarding, backend } = this.#startBackend();
     this.#forwarding = forwarding;
     this.#frontEnds = new MainFrontEnds(machine.frontEnds, clock, {
-      config,
+      config: this.#config,
       logger: this.#logger,
       version: packageVersion(),
       service: (session) => new MainService(backend, session),

@@ -8,7 +8,7 @@ import {
   type ParsedClusterFile,
   type Path,
 } from './config-source.js';
-import type { Address, Listener } from './listeners.js';
+import { type Address, hasFixedPort, type Listener } from './listeners.js';
 
 const PORT_HINT = 'choose other ports with --base-port or in cluster.yml';
 
@@ -43,11 +43,13 @@ function bindingsOf(parsed: ParsedClusterFile, node: NodeConfig): Binding[] {
     owner: `${key} of node ${node.id}`,
     path: path ?? [...nodePath(parsed, node.id), key],
   });
-  const clients = node.listeners.map((listener) =>
-    parsed.value.listeners === undefined
-      ? binding(listener.address, `${listener.name}Port`)
-      : binding(listener.address, `listener ${listener.name}`, pathOf(parsed, node, listener)),
-  );
+  const clients = node.listeners
+    .filter(hasFixedPort)
+    .map((listener) =>
+      parsed.value.listeners === undefined
+        ? binding(listener.address, `${listener.name}Port`)
+        : binding(listener.address, `listener ${listener.name}`, pathOf(parsed, node, listener)),
+    );
   return [binding({ host: node.host, port: node.peerPort }, 'peerPort'), ...clients];
 }
 

@@ -1,6 +1,11 @@
 /** A node's client listeners, as plain data. Importing this does not load the schema. */
+import { QUEUE_PROTOCOLS } from './protocols.js';
 
-export const LISTENER_PROTOCOLS = ['kafka', 'http'] as const;
+export const LISTENER_PROTOCOLS = [
+  'kafka',
+  'http',
+  ...QUEUE_PROTOCOLS.map(({ name }) => name),
+] as const;
 export const CLIENT_AUTH_MODES = ['none', 'requested', 'required'] as const;
 export const SASL_MECHANISMS = ['SCRAM-SHA-256', 'SCRAM-SHA-512', 'PLAIN', 'OAUTHBEARER'] as const;
 
@@ -21,6 +26,8 @@ export type Listener = {
   readonly clientAuth: (typeof CLIENT_AUTH_MODES)[number];
   /** The accepted mechanisms; empty if SASL is off. */
   readonly sasl: readonly SaslMechanism[];
+  /** Only on an implicit listener: the ports to try if its own is taken. */
+  readonly fallbackPorts?: readonly number[];
 };
 
 type NodePorts = Readonly<
@@ -30,7 +37,19 @@ type NodePorts = Readonly<
 
 /** The listeners of a node whose cluster.yml lists none. */
 export function defaultListeners(node: NodePorts): Listener[] {
-  const plaintext = (protocol: string, port: number, advertisedPort: number): Listener => ({
+  return [
+    plaintextListener(node, 'kafka', node.kafkaPort, node.advertisedPort),
+    plaintextListener(node, 'http', node.httpPort),
+  ];
+}
+
+export function plaintextListener(
+  node: NodePorts,
+  protocol: string,
+  port: number,
+  advertisedPort = port,
+): Listener {
+  return {
     name: protocol,
     protocol,
     address: { host: node.host, port },
@@ -38,11 +57,12 @@ export function defaultListeners(node: NodePorts): Listener[] {
     tls: false,
     clientAuth: 'none',
     sasl: [],
-  });
-  return [
-    plaintext('kafka', node.kafkaPort, node.advertisedPort),
-    plaintext('http', node.httpPort, node.httpPort),
-  ];
+  };
+}
+
+/** False for an implicit listener, which moves to another port instead of failing. */
+export function hasFixedPort({ fallbackPorts }: Listener): boolean {
+  return fallbackPorts === undefined;
 }
 
 /** The listener that stands for a protocol: the one named after it, or else its first. */

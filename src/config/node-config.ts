@@ -10,7 +10,7 @@ import { LograftError } from '../base/errors.js';
 import type { NodeId } from '../base/units.js';
 import { peerHost } from './addresses.js';
 import type { BrokerConfig, ClusterConfig } from './config.js';
-import { defaultListeners } from './listeners.js';
+import { defaultListeners, hasFixedPort } from './listeners.js';
 import { NO_SECURITY } from './security-config.js';
 import { defaultSettings, type SettingName } from './settings.js';
 
@@ -53,7 +53,9 @@ type Resolved = Omit<ClusterConfig, 'setNames'> & {
 export function writeResolvedConfig(cluster: ClusterConfig): void {
   const isPlain =
     isDeepStrictEqual(cluster.security, NO_SECURITY) &&
-    cluster.nodes.every((node) => isDeepStrictEqual(node.listeners, defaultListeners(node)));
+    cluster.nodes.every((node) =>
+      isDeepStrictEqual(node.listeners.filter(hasFixedPort), defaultListeners(node)),
+    );
   const resolved: Resolved = {
     formatVersion: isPlain ? FORMAT_VERSION : SECURED_FORMAT_VERSION,
     ...cluster,

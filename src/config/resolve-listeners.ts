@@ -8,22 +8,21 @@ import type { NodeConfig } from './node.js';
 import { invalidAt, nodePath, type ParsedClusterFile } from './config-source.js';
 import { LISTENER_PORT_SHIFTS } from './defaults.js';
 import { LISTENER_PROTOCOLS, type Listener, primaryListener } from './listeners.js';
+import { defaultPortOf, type PortLayout, withImplicitListeners } from './implicit-listeners.js';
+import { QUEUE_PROTOCOLS } from './protocols.js';
 import { withNodeId } from './security-config.js';
 import type { ListenerEntry } from './security-schema.js';
 
 /** What is the same on all nodes. */
 export type ListenerSpec = Omit<Listener, 'address' | 'advertised'>;
 
-type Layout = {
+type Layout = PortLayout & {
   readonly parsed: ParsedClusterFile;
   /** With their default listeners. */
   readonly nodes: readonly NodeConfig[];
-  readonly firstId: number;
-  /** All ports derive from --base-port, and those in the file are ignored. */
-  readonly isDerived: boolean;
 };
 
-const DEFAULT_ENTRIES: readonly ListenerEntry[] = LISTENER_PROTOCOLS.map((name) => ({ name }));
+const DEFAULT_ENTRIES: readonly ListenerEntry[] = [{ name: 'kafka' }, { name: 'http' }];
 
 /** Node keys that are defaults for one listener: the listener's name and its own key. */
 const NODE_PORT_KEYS = [
@@ -44,7 +43,7 @@ export function listenerSpecs(parsed: ParsedClusterFile): ListenerSpec[] {
 export function resolveListeners(layout: Layout): NodeConfig[] {
   const specs = listenerSpecs(layout.parsed);
   checkNodeEntries(layout.parsed);
-  return layout.nodes.map((node) => {
+  const nodes = layout.nodes.map((node) => {
     const listeners = specs.map((spec, index) => ({
       ...spec,
       ...addressesOf(layout, node, index),
@@ -58,6 +57,14 @@ export function resolveListeners(layout: Layout): NodeConfig[] {
       listeners,
     };
   });
+  return isUnconfigured(layout.parsed) ? withImplicitListeners(nodes, layout) : nodes;
+}
+
+/** Whether the file has neither listeners nor any security. */
+function isUnconfigured({ value }: ParsedClusterFile): boolean {
+  const { listeners, tls, oauth, initialUsers, authorization, peers } = value;
+  const hasSection = listeners || tls || oauth || initialUsers?.length || authorization?.enabled;
+  return !hasSection && (peers?.security ?? 'none') === 'none';
 }
 
 function entriesOf({ value }: ParsedClusterFile): readonly ListenerEntry[] {
@@ -87,8 +94,9 @@ function specOf(parsed: ParsedClusterFile, entry: ListenerEntry, index: number):
   if (clientAuth !== 'none' && !tls) {
     throw invalid('clientAuth', 'has clientAuth without TLS', 'add "tls: true"');
   }
-  if (protocol === 'http' && sasl.some((mechanism) => mechanism.startsWith('SCRAM'))) {
-    throw invalid('sasl', 'cannot use SCRAM over HTTP', 'use PLAIN, which has the same users');
+  if (protocol !== 'kafka' && sasl.some((mechanism) => mechanism.startsWith('SCRAM'))) {
+    const label = QUEUE_PROTOCOLS.find((each) => each.name === protocol)?.label ?? 'HTTP';
+    throw invalid('sasl', `cannot use SCRAM over ${label}`, 'use PLAIN, which has the same users');
   }
   return { name, protocol, tls, clientAuth, sasl };
 }
@@ -122,11 +130,15 @@ function addressesOf(layout: Layout, node: NodeConfig, index: number) {
   return { address: { host, port }, advertised: { host: advertisedHost, port: advertisedPort } };
 }
 
-function sourcesOf({ parsed }: Layout, node: NodeConfig, index: number) {
+function sourcesOf(layout: Layout, node: NodeConfig, index: number) {
+  const { parsed } = layout;
   const shared = entriesOf(parsed)[index] as ListenerEntry;
   const nodeEntry = parsed.value.nodes?.find(({ id }) => id === node.id);
   const own = nodeEntry?.listeners?.[shared.name] ?? {};
-  const defaultPort = node.listeners.find(({ name }) => name === shared.name)?.address.port;
+  const protocol = QUEUE_PROTOCOLS.find(({ name }) => name === shared.name);
+  const defaultPort = protocol
+    ? defaultPortOf(protocol, node, layout)
+    : node.listeners.find(({ name }) => name === shared.name)?.address.port;
   return { shared, nodeEntry, own, defaultPort };
 }
 

@@ -18,7 +18,7 @@ const file = (description: string) =>
 
 export const ListenerAddressSchema = mapping({
   host: host("Listen address. Default: the node's `host`."),
-  port: port('Required, except that `kafka` and `http` default to `kafkaPort` and `httpPort`.'),
+  port: port('Required, unless the listener is named after its protocol.'),
   advertisedHost: host("Default: the listener's `host` if specific, else the node's."),
   advertisedPort: port('Default: `port`.'),
 });
@@ -30,7 +30,10 @@ const ListenerSchema = mapping({
     description: 'The same on every node. Required.',
   }),
   protocol: Type.Optional(
-    choice(LISTENER_PROTOCOLS, '`kafka` or `http`. Required, unless it is also the name.'),
+    choice(
+      LISTENER_PROTOCOLS,
+      `One of ${LISTENER_PROTOCOLS.join(', ')}. Required, unless it is also the name.`,
+    ),
   ),
   ...ListenerAddressSchema.properties,
   tls: flag('Encrypt with the certificate under `tls`. Default: false.'),

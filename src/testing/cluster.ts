@@ -5,7 +5,7 @@ import { Prng } from '../base/prng.js';
 import { LOG_LEVELS } from '../base/log-levels.js';
 import type { NodeId } from '../base/units.js';
 import type { BrokerConfig, ClusterConfig, NodeConfig } from '../config/config.js';
-import { defaultListeners } from '../config/listeners.js';
+import { defaultListeners, LISTENER_PROTOCOLS } from '../config/listeners.js';
 import type { ListenerSpec } from '../config/resolve-listeners.js';
 import { NO_SECURITY, type SecurityConfig } from '../config/security-config.js';
 import { type Logger, silentLogger } from '../observability/logger.js';
@@ -22,7 +22,7 @@ const HOST = '127.0.0.1';
 const POLL_MS = 50;
 const SETTLE_MS_MAX = 60_000;
 const UNLIMITED_BYTES = Number.MAX_SAFE_INTEGER / 2;
-const DEFAULT_LISTENERS = ['kafka', 'http'].map(
+const DEFAULT_LISTENERS = LISTENER_PROTOCOLS.map(
   (name): ListenerSpec => ({ name, protocol: name, tls: false, clientAuth: 'none', sasl: [] }),
 );
 

@@ -16,7 +16,7 @@ export type ClusterOptions = {
   readonly onLog?: (line: LogLine) => void;
   /**
    * Client listeners. This and the following options are the keys of cluster.yml, with files
-   * relative to the working directory. Default: plaintext listeners named `kafka` and `http`.
+   * relative to the working directory. Default: a plaintext listener named after each protocol.
    */
   readonly listeners?: readonly {
     readonly name: string;

@@ -63,15 +63,12 @@ export class Acceptor {
 
   /** @throws LograftError ADDRESS_IN_USE naming the port and the flag that moves it */
   listenForPeers({ host, peerPort }: NodeConfig): void {
-    this.#peerListener = this.#listen(host, peerPort, 'frames', 'peer port');
+    this.#peerListener = this.#listen(host, peerPort, 'frames', 'peer port').listenerId;
   }
 
-  listenForClients(listeners: readonly Listener[]): void {
-    for (const listener of listeners) {
-      const { host, port } = listener.address;
-      const id = this.#listen(host, port, 'handoff', `listener ${listener.name}`);
-      this.#clients.set(id, { listener, accepted: 0 });
-    }
+  /** Returns the listeners with the ports that they are bound to. */
+  listenForClients(listeners: readonly Listener[]): Listener[] {
+    return listeners.map((listener) => this.#listenOrMove(listener));
   }
 
   onAccepted(fd: number, listenerId: number): void {
@@ -107,9 +104,40 @@ export class Acceptor {
     this.#peerListener = -1;
   }
 
-  #listen(host: string, port: number, mode: 'frames' | 'handoff', what: string): number {
+  #listenOrMove(wanted: Listener): Listener {
+    const { name, address, advertised, fallbackPorts } = wanted;
+    // As a last resort, the system chooses.
+    const ports = [address.port, ...(fallbackPorts ? [...fallbackPorts, 0] : [])];
+    for (;;) {
+      try {
+        const next = ports.shift() as number;
+        const { listenerId, port } = this.#listen(
+          address.host,
+          next,
+          'handoff',
+          `listener ${name}`,
+        );
+        let listener = wanted;
+        if (next !== address.port) {
+          listener = {
+            ...wanted,
+            address: { ...address, port },
+            advertised: { ...advertised, port },
+          };
+          const fields = { listener: name, taken: address.port, port };
+          this.#options.logger.warn(fields, 'the default port is in use: listening on another');
+        }
+        this.#clients.set(listenerId, { listener, accepted: 0 });
+        return listener;
+      } catch (error) {
+        if (ports.length === 0) throw error;
+      }
+    }
+  }
+
+  #listen(host: string, port: number, mode: 'frames' | 'handoff', what: string) {
     try {
-      return this.#options.sockets.listen(host, port, mode).listenerId;
+      return this.#options.sockets.listen(host, port, mode);
     } catch (error) {
       if (!(error instanceof LograftError)) throw error;
       throw new LograftError(

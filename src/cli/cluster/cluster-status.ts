@@ -5,6 +5,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeId } from '../../base/units.js';
 import { formatAddress } from '../../config/addresses.js';
+import { primaryListener } from '../../config/listeners.js';
+import { QUEUE_PROTOCOLS, type QueueProtocol } from '../../config/protocols.js';
 import type { Address } from '../../client/address.js';
 import { isAccessError, type KafkaError, type SecurityError } from '../../client/errors.js';
 import type { ClusterNode, ClusterMembers } from './cluster-file.js';
@@ -33,7 +35,7 @@ export type NodeState =
 
 type ListenerSummary = Readonly<{ name: string; protocol: string; tls: boolean; address: string }>;
 
-export type NodeSummary = {
+export type NodeSummary = { readonly [name in QueueProtocol['name']]?: string } & {
   readonly id: NodeId;
   readonly pid: number | null;
   readonly state: NodeState;
@@ -138,7 +140,12 @@ function withListeners(summary: NodeSummary, responses: readonly NodeStatus[]): 
       ...rest,
       address: formatAddress(host, port),
     }));
-  return listeners === undefined ? summary : { ...summary, listeners };
+  if (listeners === undefined) return summary;
+  const addresses = QUEUE_PROTOCOLS.flatMap(({ name }) => {
+    const listener = primaryListener(listeners, name);
+    return listener === undefined ? [] : [[name, listener.address]];
+  });
+  return { ...summary, ...Object.fromEntries(addresses), listeners };
 }
 
 /** A node that reports no feature level supports level 1. */

@@ -2,6 +2,7 @@
 import { createServer } from 'node:net';
 import { LograftError } from '../../base/errors.js';
 import type { NodeConfig } from '../../config/config.js';
+import { hasFixedPort } from '../../config/listeners.js';
 
 type NodePorts = Pick<NodeConfig, 'id' | 'host' | 'peerPort' | 'listeners'>;
 
@@ -11,7 +12,7 @@ type NodePorts = Pick<NodeConfig, 'id' | 'host' | 'peerPort' | 'listeners'>;
  */
 export async function checkPorts(nodes: readonly NodePorts[]): Promise<void> {
   const wanted = nodes.flatMap((node) => [
-    ...node.listeners.map(({ name, address }) => ({
+    ...node.listeners.filter(hasFixedPort).map(({ name, address }) => ({
       ...address,
       purpose: `listener ${name} of node ${node.id}`,
     })),

@@ -6,6 +6,7 @@ import { existsSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import { LograftError } from '../../base/errors.js';
 import { type ClusterConfig, loadClusterConfig, type NodeConfig } from '../../config/config.js';
+import { hasFixedPort } from '../../config/listeners.js';
 import {
   readResolvedConfig,
   resolvedConfigFile,
@@ -80,7 +81,9 @@ function nextNode(dataDir: string, before: ClusterState | null, id: number): Nod
 function checkSecurity(running: ClusterConfig, current: ClusterConfig, id: number): void {
   const securityOf = ({ security, nodes }: ClusterConfig) => [
     security,
-    nodes[0]?.listeners.map(({ address: _address, advertised: _advertised, ...rest }) => rest),
+    nodes[0]?.listeners
+      .filter(hasFixedPort)
+      .map(({ address: _address, advertised: _advertised, ...rest }) => rest),
   ];
   if (!isDeepStrictEqual(securityOf(running), securityOf(current))) {
     const message = `the listeners or security in ${current.configFile} changed since \`up\``;

@@ -3,6 +3,7 @@ import { LograftError } from '../../base/errors.js';
 import { formatAddress, httpUrlOf } from '../../config/addresses.js';
 import { primaryListener } from '../../config/listeners.js';
 import { type LaunchOptions, planLaunch } from '../cluster/launch.js';
+import { protocolAddresses } from '../cluster/protocol-addresses.js';
 import { Supervisor } from '../cluster/supervisor.js';
 import { EXIT, type Output } from '../output.js';
 
@@ -29,7 +30,7 @@ export async function up(output: Output, options: UpOptions): Promise<number> {
     if (isDetached) throw new LograftError('CLOSED', 'the cluster was stopped during startup');
     return EXIT.done;
   }
-  announce(output, plan);
+  await announce(output, plan);
   if (isDetached) {
     supervisor.release();
     return EXIT.done;
@@ -44,22 +45,35 @@ function startingLine(ids: string, openedReplicas: number): string {
   return `starting nodes ${ids}${sofar}`;
 }
 
-function announce(output: Output, plan: ReturnType<typeof planLaunch>): void {
+async function announce(output: Output, plan: ReturnType<typeof planLaunch>): Promise<void> {
   const primaries = (protocol: string) =>
     plan.config.nodes.flatMap(({ listeners }) => primaryListener(listeners, protocol) ?? []);
   const bootstrap = primaries('kafka')
     .map(({ advertised }) => formatAddress(advertised.host, advertised.port))
     .join(',');
   const http = primaries('http').map(httpUrlOf);
-  const { dataDir, warnings } = plan;
+  const { protocols, portWarnings } = await protocolAddresses(plan);
+  for (const warning of portWarnings) output.warn(warning);
+  const others = Object.fromEntries(protocols.map(({ name, addresses }) => [name, addresses]));
+  const warnings = [...plan.warnings, ...portWarnings];
+  const { dataDir } = plan;
   const nodes = plan.config.nodes.length;
   // From the start of this process, which is what the user waited for.
   const ms = Math.round(performance.now());
   output.result(
-    { nodes, bootstrap, http, ms, dataDir, ...(warnings.length > 0 ? { warnings } : {}) },
+    {
+      nodes,
+      bootstrap,
+      http,
+      ...others,
+      ms,
+      dataDir,
+      ...(warnings.length > 0 ? { warnings } : {}),
+    },
     `lograft started: ${nodes} nodes, bootstrap ${bootstrap}, ${ms} ms`,
   );
   if (http.length > 0) output.note(`HTTP on ${http.join(' ')}`);
+  for (const { label, addresses } of protocols) output.note(`${label} on ${addresses.join(' ')}`);
   const { clusterName } = plan.config;
   output.note(`data${clusterName === null ? '' : ` of ${clusterName}`} in ${dataDir}`);
 }

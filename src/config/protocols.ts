@@ -1,0 +1,10 @@
+/** The protocols other than Kafka and HTTP, and their default ports. */
+
+export const QUEUE_PROTOCOLS = [
+  // `stride` separates the usual ports of consecutive nodes. `shift` is added to the Kafka port.
+  { name: 'nsq', label: 'NSQ', usualPort: 4150, stride: 2, shift: 220 },
+  { name: 'nsqHttp', label: 'nsqd HTTP', usualPort: 4151, stride: 2, shift: 230 },
+  { name: 'nsqLookup', label: 'nsqlookupd HTTP', usualPort: 4161, stride: 1, shift: 240 },
+] as const;
+
+export type QueueProtocol = (typeof QUEUE_PROTOCOLS)[number];
