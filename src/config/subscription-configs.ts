@@ -83,6 +83,10 @@ export const SUBSCRIPTION_CONFIGS: readonly TopicConfigInfo[] = [
     fixedDefault: 'reject',
     choices: ['reject', 'drop-oldest'],
   }),
+  config('auto.delete', 'boolean', 'Deletes the subscription when its last NSQ consumer leaves.', {
+    fixedDefault: 'false',
+    choices: ['true', 'false'],
+  }),
   config('paused', 'boolean', 'Stops deliveries. Publishing and settling continue.', {
     fixedDefault: 'false',
     choices: ['true', 'false'],

@@ -205,6 +205,10 @@ export const TOPIC_CONFIGS: readonly TopicConfigInfo[] = [
     choices: ['false'],
     refusal: 'segments are never preallocated, only preallocate=false is supported',
   }),
+  config('queue.auto.delete', 'boolean', 'Deletes the topic with its last subscription.', {
+    fixedDefault: 'false',
+    choices: ['true', 'false'],
+  }),
   config('queue.enable', 'boolean', 'Deletes messages once every subscription has settled them.', {
     fixedDefault: 'false',
     choices: ['true', 'false'],

@@ -75,6 +75,15 @@ const op = oneOf({
     changes: listOf(configChange),
     topicChanges: listOf(configChange),
   }),
+  countConsumers: shape({
+    topic: isText,
+    name: isText,
+    subscriptionId: isCount,
+    nodeId: isCount,
+    incarnation: isText,
+    reporterId: isText,
+    count: isCount,
+  }),
   deleteSubscription: shape({ topic: isText, name: isText }),
   registerBroker: shape({
     nodeId: isCount,

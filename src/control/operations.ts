@@ -2,6 +2,7 @@
  * Controller operations and their results: plain objects that are sent between threads and nodes.
  * Error names are Kafka's. An absent `message` is null, since clients compare it.
  */
+import type { AttachedConsumers } from './image/subscription-image.js';
 import type { VoterId } from '../base/partition-key.js';
 import { printable } from '../base/printable.js';
 import type { DirectoryId, LeaderEpoch, NodeId, Offset, TopicId, WallMs } from '../base/units.js';
@@ -149,13 +150,22 @@ export type AlterSubscriptionOp = SubscriptionName & {
   readonly topicChanges: readonly ConfigChange[];
 };
 
+export type CountConsumersOp = SubscriptionName &
+  AttachedConsumers & { readonly kind: 'countConsumers'; readonly subscriptionId: number };
+
 export type SubscriptionOp =
+  | CountConsumersOp
   | CreateSubscriptionOp
   | AlterSubscriptionOp
   | (SubscriptionName & { readonly kind: 'deleteSubscription' });
 
 export function isSubscriptionOp(op: ControlOp): op is SubscriptionOp {
-  return ['createSubscription', 'alterSubscription', 'deleteSubscription'].includes(op.kind);
+  return [
+    'createSubscription',
+    'alterSubscription',
+    'deleteSubscription',
+    'countConsumers',
+  ].includes(op.kind);
 }
 
 export type RegisterBrokerOp = {
@@ -267,6 +277,7 @@ export type ControlResults = {
   createSubscription: Outcome;
   alterSubscription: Outcome;
   deleteSubscription: Outcome;
+  countConsumers: Outcome;
   /** `isStranger` (a wire key): not admitted, because the node id belongs to another directory. */
   registerBroker: Outcome & { readonly isStranger: boolean };
   allocateProducerIds: Outcome & { readonly firstProducerId: number; readonly count: number };

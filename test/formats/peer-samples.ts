@@ -261,6 +261,7 @@ export const controlResults: readonly ControlResults[] = [
     alterDynamicConfigs: [{ error: 'INVALID_CONFIG', message: 's1' }],
     createSubscription: { error: null, message: null },
     alterSubscription: { error: null, message: null },
+    countConsumers: { error: null, message: null },
     deleteSubscription: { error: null, message: null },
     alterUsers: [{ error: null, message: null, name: 's1' }],
     storeInitialUsers: [],

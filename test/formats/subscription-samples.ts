@@ -10,6 +10,12 @@ export const records: readonly SubscriptionRecord[] = [
   { kind: 'create-subscription', topicId: 's1', name: 's2', ...settings },
   { kind: 'create-subscription', topicId: 's1', name: 's6', ...settings },
   { kind: 'subscription-configs', topicId: 's1', name: 's2', configs: { s8: '', s7: '' } },
+  {
+    kind: 'subscription-consumers',
+    topicId: 's1',
+    name: 's6',
+    consumers: [{ nodeId: 1, incarnation: 's7', reporterId: 's8', count: 2 }],
+  },
   { kind: 'delete-subscription', topicId: 's1', name: 's6' },
 ];
 
@@ -31,5 +37,15 @@ export const operations: readonly SubscriptionOp[] = [
     ...settings,
   },
   { kind: 'alterSubscription', topic: 's1', name: 's2', changes: [], topicChanges: [] },
+  {
+    kind: 'countConsumers',
+    topic: 's1',
+    name: 's2',
+    subscriptionId: 3,
+    nodeId: 1,
+    incarnation: 's7',
+    reporterId: 's8',
+    count: 2,
+  },
   { kind: 'deleteSubscription', topic: 's1', name: 's2' },
 ];

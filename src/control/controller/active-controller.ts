@@ -13,6 +13,7 @@ import type { VoterId } from '../../base/partition-key.js';
 import type { MonotonicMs, NodeId, Offset } from '../../base/units.js';
 import type { Logger } from '../../observability/logger.js';
 import { type Decision, type DecisionContext, decide } from './decide.js';
+import { removeLostConsumers } from './decide-consumers.js';
 import { Draft } from './draft.js';
 import { FeatureLevels } from './feature-levels.js';
 import type { ClusterImage } from '../image/image.js';
@@ -76,6 +77,8 @@ export class ActiveController {
   /** The controller writes no records of its own before this time, after a rejected append. */
   #backoffUntilMs: MonotonicMs = 0;
   #isClosed = false;
+  /** The brokers against which the attached consumers were last checked. */
+  #checkedBrokers: ClusterImage['brokers'] | null = null;
 
   constructor(options: ActiveControllerOptions) {
     const nowMs = options.clock.monotonicMs();
@@ -153,6 +156,7 @@ export class ActiveController {
       this.#liveness.restartTimeouts(nowMs);
     this.#tickedAtMs = nowMs;
     this.#updateFencing();
+    this.#removeLostConsumers(nowMs);
     this.#maybeRaiseLevel(nowMs);
     if (nowMs >= this.#refreshAtMs) {
       this.#refreshAtMs = nowMs + REFRESH_INTERVAL_MS;
@@ -229,6 +233,15 @@ export class ActiveController {
       const text = kind === 'fence-broker' ? 'broker is fenced' : 'broker is live';
       this.#options.logger.info({ nodeId, incarnation }, text);
     }
+  }
+
+  #removeLostConsumers(nowMs: MonotonicMs): void {
+    const { brokers } = this.#image;
+    if (brokers === this.#checkedBrokers || nowMs < this.#backoffUntilMs) return;
+    const draft = new Draft(this.#image);
+    const isComplete = removeLostConsumers(draft);
+    if (draft.values.length > 0 && !this.#append(draft.values, draft.image)) return;
+    if (isComplete) this.#checkedBrokers = brokers;
   }
 
   /** The level rises automatically and never falls: its features may be in use once it commits. */

@@ -36,6 +36,7 @@ import {
   noSuchTopic,
   type TopicDecisionContext,
 } from './decide-topics.js';
+import { countConsumers, deleteSubscription } from './decide-consumers.js';
 import type { Draft } from './draft.js';
 import { refuseDeadLetterCycle, refuseFilters, refuseQueues } from './queue-rules.js';
 
@@ -52,12 +53,13 @@ export function decideSubscription(
 ): Outcome {
   const apply = (): Refusal | null => {
     if (op.kind === 'createSubscription') return create(draft, op, context);
+    if (op.kind === 'countConsumers') return countConsumers(draft, op);
     const { name } = op;
     const topic = draft.image.topics.get(op.topic);
     if (topic === undefined) return noSuchTopic(op.topic);
     if (op.kind === 'alterSubscription') return alter(draft, topic, op, context);
     if (!findSubscription(draft.image, topic.topicId, name)) return unknownSubscription(op);
-    return draft.add({ kind: 'delete-subscription', topicId: topic.topicId, name });
+    return deleteSubscription(draft, { topicId: topic.topicId, name });
   };
   return refuseQueues(draft.image) ?? draft.atomically(apply) ?? SUCCESS;
 }

@@ -80,6 +80,7 @@ function decideInto(
       return decideDynamicConfigs(draft, op, context);
     case 'createSubscription':
     case 'alterSubscription':
+    case 'countConsumers':
     case 'deleteSubscription':
       return decideSubscription(draft, op, context);
     case 'registerBroker':
@@ -97,9 +98,9 @@ function decideInto(
   }
 }
 
-/** Registering again is idempotent, and a second block of producer ids only wastes the first. */
+/** Registering and counting are idempotent. A second block of producer ids wastes the first. */
 function needsStoredResult({ kind }: DecidedOp): boolean {
-  return kind !== 'registerBroker' && kind !== 'allocateProducerIds';
+  return kind !== 'registerBroker' && kind !== 'allocateProducerIds' && kind !== 'countConsumers';
 }
 
 /**

@@ -234,6 +234,7 @@ function change(image: ClusterImage, record: MetadataRecord): ClusterImage {
       return { ...image, nextProducerId: record.firstProducerId + record.count };
     case 'create-subscription':
     case 'subscription-configs':
+    case 'subscription-consumers':
     case 'delete-subscription':
       return { ...image, ...applySubscriptionRecord(image, record, image.appliedOffset) };
     case 'outcome':

@@ -243,6 +243,7 @@ const VERSIONS: Readonly<Record<MetadataRecord['kind'], number>> = {
   'client-quota': 0,
   'create-subscription': 0,
   'subscription-configs': 0,
+  'subscription-consumers': 0,
   'delete-subscription': 0,
   outcome: 0,
 };

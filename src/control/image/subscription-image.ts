@@ -1,24 +1,39 @@
 /** The subscription records of the metadata log, and the part of the image they build. Pure. */
 import { assert } from '../../base/assert.js';
-import type { Offset, TopicId } from '../../base/units.js';
+import type { NodeId, Offset, TopicId } from '../../base/units.js';
 import type { Subscription, SubscriptionId } from '../../delivery/subscription.js';
 import { byKey, PersistentMap } from './persistent-map.js';
 
 type Configs = Readonly<Record<string, string>>;
+
+/** The consumers that one thread of one process has attached to a subscription. */
+export type AttachedConsumers = {
+  readonly nodeId: NodeId;
+  readonly incarnation: string;
+  /** Identifies the thread. */
+  readonly reporterId: string;
+  readonly count: number;
+};
 
 export type StoredSubscription = Omit<Subscription, 'policy'> & {
   /** Its own settings, without inherited ones and defaults. */
   readonly configs: Configs;
   /** Selects Kafka's defaults. */
   readonly isShareGroup: boolean;
+  /** Oldest first. Missing if there are none. */
+  readonly consumers?: readonly AttachedConsumers[];
 };
 
 type Named = { readonly topicId: TopicId; readonly name: string };
 
 export type SubscriptionRecord =
-  | ({ readonly kind: 'create-subscription' } & Omit<StoredSubscription, 'id'>)
+  | ({ readonly kind: 'create-subscription' } & Omit<StoredSubscription, 'id' | 'consumers'>)
   /** All of its own settings after the change. */
   | ({ readonly kind: 'subscription-configs'; readonly configs: Configs } & Named)
+  | ({
+      readonly kind: 'subscription-consumers';
+      readonly consumers: readonly AttachedConsumers[];
+    } & Named)
   | ({ readonly kind: 'delete-subscription' } & Named);
 
 export type SubscriptionImage = {
@@ -50,6 +65,11 @@ export function applySubscriptionRecord(
   if (kind === 'subscription-configs') {
     return put(canonical(old.id, { ...old, configs: record.configs }));
   }
+  if (kind === 'subscription-consumers') {
+    // The policy is cached by the identity of the configs.
+    const changed = canonical(old.id, { ...old, consumers: record.consumers });
+    return put({ ...changed, configs: old.configs });
+  }
   if (byName.size === 1) return withoutTopic(image, topicId);
   byName.delete(name);
   return {
@@ -80,7 +100,8 @@ export function indexSubscriptions(all: readonly StoredSubscription[]): Subscrip
 
 /** Snapshots store these objects as they are, so the order of their keys is fixed. */
 function canonical(id: SubscriptionId, fields: Omit<StoredSubscription, 'id'>): StoredSubscription {
-  const { topicId, name, startOffsets, isShareGroup } = fields;
+  const { topicId, name, startOffsets, isShareGroup, consumers = [] } = fields;
   const configs = Object.fromEntries(Object.entries(fields.configs).sort(byKey));
-  return { id, topicId, name, startOffsets, configs, isShareGroup };
+  const stored = { id, topicId, name, startOffsets, configs, isShareGroup };
+  return consumers.length === 0 ? stored : { ...stored, consumers };
 }

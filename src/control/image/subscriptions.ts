@@ -18,7 +18,7 @@ import { type Configs, isQueue } from './topic-config.js';
 const DEAD_LETTER_DEFAULTS: Configs = { 'delivery.limit': '5' };
 
 const cache = new WeakMap<
-  StoredSubscription,
+  StoredSubscription['configs'],
   { readonly group: Configs | undefined; readonly subscription: Subscription }
 >();
 
@@ -83,11 +83,11 @@ export function subscriptionConfigs(image: ClusterImage, stored: StoredSubscript
 function withPolicy(image: ClusterImage, stored: StoredSubscription): Subscription {
   const { id, topicId, name, startOffsets } = stored;
   const group = image.groupConfigs.get(name);
-  const cached = cache.get(stored);
+  const cached = cache.get(stored.configs);
   if (cached !== undefined && cached.group === group) return cached.subscription;
   const policy = policyOf(subscriptionConfigs(image, stored));
   const subscription = { id, topicId, name, startOffsets, policy };
-  cache.set(stored, { group, subscription });
+  cache.set(stored.configs, { group, subscription });
   return subscription;
 }
 

@@ -65,6 +65,7 @@ const RULES: { readonly [K in Kind]: Rule<K> } = {
     ),
   createSubscription: onSubscription,
   alterSubscription: onSubscription,
+  countConsumers: onSubscription,
   deleteSubscription: onSubscription,
   describeQuorum: onCluster('DESCRIBE'),
   movePartitions: onCluster('ALTER'),

@@ -57,6 +57,7 @@ export function requireSubscription(
 export function operationPermissions(image: ClusterImage, op: SubscriptionOp): Permission[] {
   const topic = image.topics.get(op.topic);
   if (op.kind === 'deleteSubscription') return subscriptionPermissions('DELETE', topic, op);
+  if (op.kind === 'countConsumers') return subscriptionPermissions('READ', topic, op);
   const isAlter = op.kind === 'alterSubscription';
   const changes = isAlter ? op.changes : changesOf(op.configs);
   const needed = deadLetterPermissions(image, changes, [op.topic]);

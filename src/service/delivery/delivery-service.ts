@@ -39,6 +39,14 @@ export class DeliveryService {
     return new PushConsumer(this.#authorized(subscription), options);
   }
 
+  /**
+   * Counts a consumer in the cluster's metadata until the returned function is called, or this node
+   * is fenced. Throws like {@link consume}.
+   */
+  attach(subscription: Subscription): () => void {
+    return this.#authorized(subscription).thread.consumers.attach(subscription);
+  }
+
   /** For a front end that reads the records itself. Each operation is authorized. */
   leases(subscription: Subscription, partition: number): PartitionLeases {
     return new PartitionLeases(this.#subscriber(subscription), partition);

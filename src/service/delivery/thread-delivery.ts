@@ -10,6 +10,7 @@ import type {
 import type { Backend } from '../backend.js';
 import { Availability } from './availability.js';
 import { BodyReader } from './body-reader.js';
+import { ConsumerRegistry } from './consumer-registry.js';
 import { DispatcherClient } from './dispatcher-client.js';
 import { SharedTicker } from './shared-ticker.js';
 
@@ -27,12 +28,14 @@ export class ThreadDelivery {
   readonly bodies: BodyReader;
   readonly availability: Availability;
   readonly ticker: SharedTicker;
+  readonly consumers: ConsumerRegistry;
   readonly random: Prng;
 
   constructor(backend: Backend) {
     this.random = new Prng(backend.nodeId);
     this.ticker = new SharedTicker(backend.clock);
     this.call = new DispatcherClient(backend, this.ticker).call;
+    this.consumers = new ConsumerRegistry(backend, this.ticker);
     this.bodies = new BodyReader(backend);
     this.availability = new Availability(this.call, (run) => backend.clock.soon(run));
   }
