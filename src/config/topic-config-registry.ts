@@ -222,6 +222,10 @@ export const TOPIC_CONFIGS: readonly TopicConfigInfo[] = [
       min: -1,
     },
   ),
+  config('queue.paused', 'boolean', 'Pauses every subscription of the queue.', {
+    fixedDefault: 'false',
+    choices: ['true', 'false'],
+  }),
   config(
     'queue.retention.ms',
     'long',

@@ -12,14 +12,18 @@ import {
 import type { DeliveryPolicy, Subscription, SubscriptionId } from '../../delivery/subscription.js';
 import type { ClusterImage, TopicImage } from './image.js';
 import type { StoredSubscription } from './subscription-image.js';
-import { type Configs, isQueue } from './topic-config.js';
+import { type Configs, isQueue, isQueuePaused } from './topic-config.js';
 
 /** Without a limit, a message that always fails would never reach the dead-letter topic. */
 const DEAD_LETTER_DEFAULTS: Configs = { 'delivery.limit': '5' };
 
 const cache = new WeakMap<
   StoredSubscription['configs'],
-  { readonly group: Configs | undefined; readonly subscription: Subscription }
+  {
+    readonly group: Configs | undefined;
+    readonly isPaused: boolean;
+    readonly subscription: Subscription;
+  }
 >();
 
 /** Built on first use, because one request may name thousands of groups. */
@@ -84,10 +88,14 @@ function withPolicy(image: ClusterImage, stored: StoredSubscription): Subscripti
   const { id, topicId, name, startOffsets } = stored;
   const group = image.groupConfigs.get(name);
   const cached = cache.get(stored.configs);
-  if (cached !== undefined && cached.group === group) return cached.subscription;
-  const policy = policyOf(subscriptionConfigs(image, stored));
+  const isPaused = isQueuePaused(image.topicsById.get(topicId)?.configs ?? {});
+  if (cached?.isPaused === isPaused && cached.group === group) return cached.subscription;
+  const policy = policyOf({
+    ...subscriptionConfigs(image, stored),
+    ...(isPaused && { paused: 'true' }),
+  });
   const subscription = { id, topicId, name, startOffsets, policy };
-  cache.set(stored.configs, { group, subscription });
+  cache.set(stored.configs, { group, isPaused, subscription });
   return subscription;
 }
 
