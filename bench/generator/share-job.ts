@@ -17,7 +17,7 @@ import { shareFetchApi } from '#src/protocol/kafka/messages/share-fetch.js';
 import type { ShareJob } from './jobs.js';
 
 /** The defaults of Java's client. */
-const FETCH = {
+export const SHARE_FETCH_DEFAULTS = {
   maxWaitMs: 500,
   minBytes: 1,
   maxBytes: 50 << 20,
@@ -67,7 +67,7 @@ async function drain(
     const topics = [
       { topicId, partitions: [{ partitionIndex: partition, acknowledgementBatches }] },
     ];
-    return { ...FETCH, ...member, shareSessionEpoch, topics };
+    return { ...SHARE_FETCH_DEFAULTS, ...member, shareSessionEpoch, topics };
   };
   const acknowledged = (sentMs: number, ...errorCodes: (number | undefined)[]): void => {
     for (const code of errorCodes) throwIfError(code ?? 0, `share group ${groupId}`);

@@ -4,6 +4,8 @@ import { availableParallelism, cpus, freemem, release, totalmem } from 'node:os'
 
 const GIB = 2 ** 30;
 const MS_PER_SECOND = 1e3;
+/** A host that takes free pages back makes pre-faulting both slow and useless. */
+const TOUCH_MS_MAX = 5_000;
 
 export function describeMachine(): Record<string, string | number> {
   return {
@@ -35,5 +37,5 @@ export function touchMemory(bytes: number): void {
   const gibibytes = Math.floor(Math.min(bytes, freemem() / 2) / GIB);
   if (gibibytes === 0) return;
   const script = `Array.from({ length: ${gibibytes} }, () => Buffer.alloc(${GIB}, 1))`;
-  spawnSync(process.execPath, ['-e', script], { stdio: 'ignore' });
+  spawnSync(process.execPath, ['-e', script], { stdio: 'ignore', timeout: TOUCH_MS_MAX });
 }

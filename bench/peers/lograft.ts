@@ -128,6 +128,11 @@ async function configure(
   return { file, security: client };
 }
 
+/** In the order of the node ids. */
+export function httpUrlsOf({ bootstrap }: Cluster): string[] {
+  return bootstrap.map(({ host, port }) => `http://${host}:${port + 1 + HTTP_PORT_OFFSET}`);
+}
+
 /** Includes leadership transfers, which also pause acknowledgements. */
 async function countElections(basePort: number): Promise<number> {
   const counts = NODE_IDS.map(async (id) => {

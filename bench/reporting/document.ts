@@ -15,6 +15,13 @@ const SHOWN_METRICS: Readonly<Record<string, readonly string[]>> = {
   'idle-partitions-10000': ['share of the baseline rate', 'RSS of the largest node'],
   'unauthenticated-1000': ['longest time to close', 'extra RSS at the peak'],
   'failover-repeated': ['median pause', 'p99 pause'],
+  'share-group': ['records', 'broker CPU per GB'],
+  'queue-deep': ['messages', 'largest RSS', 'failover'].flatMap((name) => [
+    `${name} when empty`,
+    `${name} when deep`,
+  ]),
+  'queue-lateness': ['least lateness', 'p50 lateness', 'p99 lateness'],
+  'queue-dispatcher-kill': ['redeliveries', 'messages held', 'failover'],
 };
 const SHOWN_HTTP = ['produce-100x1', 'synced-100', 'ndjson', 'records', 'stream'];
 const HEAD = ['Workload', 'Metric', 'lograft', 'Peer', 'Ratio'];

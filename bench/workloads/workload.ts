@@ -25,6 +25,8 @@ export type Size = IdlePolicy & {
   readonly sustainedMs: number;
   /** Backlog of the fetch workloads. */
   readonly backlogBytes: number;
+  /** Messages that wait in `queue-deep`. */
+  readonly queueDepth: number;
   /** Caps the partition count of every topic. */
   readonly partitionsMax: number;
   /** How long a new cluster is left alone before its memory is read. */
@@ -47,6 +49,7 @@ export const SMOKE: Size = {
   measureMs: 300,
   sustainedMs: 600,
   backlogBytes: 8 * MIB,
+  queueDepth: 50_000,
   partitionsMax: 12,
   idleMs: 200,
   afterKillMs: 500,
@@ -69,6 +72,7 @@ export const FULL: Size = {
   measureMs: 8_000,
   sustainedMs: 60_000,
   backlogBytes: 1_200 * MIB,
+  queueDepth: 10_000_000,
   partitionsMax: 10_000,
   idleMs: 10_000,
   afterKillMs: 3_000,

@@ -6,6 +6,9 @@ import { FAILOVERS } from './failover.js';
 import { IDLE_PARTITIONS } from './idle-partitions.js';
 import { NATS_WORKLOADS } from './nats.js';
 import { PRODUCE_WORKLOADS } from './produce.js';
+import { DEEP_QUEUE } from './queues/deep-queue.js';
+import { DISPATCHER_KILL } from './queues/dispatcher-kill.js';
+import { LATENESS } from './queues/lateness.js';
 import { RDKAFKA } from './rdkafka.js';
 import { SECURITY_WORKLOADS } from './security.js';
 import { SHARE_GROUP } from './share-group.js';
@@ -28,6 +31,9 @@ export const WORKLOADS: readonly Workload[] = [
   RDKAFKA,
   CATCH_UP,
   SHARE_GROUP,
+  DEEP_QUEUE,
+  LATENESS,
+  DISPATCHER_KILL,
   COLD_READER,
   ...COMPACTIONS,
   ...SECURITY_WORKLOADS,
