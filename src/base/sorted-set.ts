@@ -1,4 +1,7 @@
-/** An ordered set as a list of sorted chunks, so that an insertion or deletion moves few items. */
+/**
+ * An ordered set as a list of sorted chunks, so that an insertion or deletion moves few items. Use
+ * as a queue needs no search.
+ */
 
 const CHUNK_ITEMS_MAX = 256;
 
@@ -17,21 +20,19 @@ export class SortedSet<T> {
   }
 
   add(item: T): void {
-    const isAfter = (other: T): boolean => this.#compare(other, item) > 0;
-    const index = this.#chunkIndex(isAfter);
-    const chunk = this.#chunks[index];
-    if (chunk === undefined) {
-      this.#chunks.push([item]);
-      return;
-    }
-    chunk.splice(bisect(chunk, isAfter), 0, item);
-    if (chunk.length > CHUNK_ITEMS_MAX) {
-      this.#chunks.splice(index + 1, 0, chunk.splice(CHUNK_ITEMS_MAX / 2));
-    }
+    const last = this.#chunks.at(-1);
+    if (last !== undefined && this.#compare(last.at(-1) as T, item) > 0) this.#insert(item);
+    else if (last !== undefined && last.length < CHUNK_ITEMS_MAX) last.push(item);
+    else this.#chunks.push([item]);
   }
 
   /** Returns whether the item was in the set. */
   delete(item: T): boolean {
+    const head = this.#chunks[0];
+    if (head !== undefined && head[0] === item && head.length > 1) {
+      head.shift();
+      return true;
+    }
     const isReached = (other: T): boolean => this.#compare(other, item) >= 0;
     const index = this.#chunkIndex(isReached);
     const chunk = this.#chunks[index] ?? [];
@@ -51,6 +52,16 @@ export class SortedSet<T> {
   /** The set must not change during the iteration. */
   *[Symbol.iterator](): IterableIterator<T> {
     for (const chunk of this.#chunks) yield* chunk;
+  }
+
+  #insert(item: T): void {
+    const isAfter = (other: T): boolean => this.#compare(other, item) > 0;
+    const index = this.#chunkIndex(isAfter);
+    const chunk = this.#chunks[index] as T[];
+    chunk.splice(bisect(chunk, isAfter), 0, item);
+    if (chunk.length > CHUNK_ITEMS_MAX) {
+      this.#chunks.splice(index + 1, 0, chunk.splice(CHUNK_ITEMS_MAX / 2));
+    }
   }
 
   /** The first chunk with such an item, or else the last. */

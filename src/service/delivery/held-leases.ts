@@ -1,25 +1,36 @@
 /** The leases that one consumer holds in one partition, as far as its own node knows. Pure. */
+import { SortedSet } from '../../base/sorted-set.js';
 import type { Offset, WallMs } from '../../base/units.js';
 import type { LeaseRun } from '../../delivery/dispatcher-calls.js';
-import { mergeRuns } from './lease-runs.js';
+import { mergeRuns, splitRuns } from './lease-runs.js';
 
-/** Shared by the messages of a run. */
-type Lease = { readonly attempt: number; readonly generation: number; readonly untilMs: WallMs };
+/** Spans never overlap, so shrinking one in place keeps their order. A removed one is empty. */
+type Span = {
+  from: Offset;
+  to: Offset;
+  readonly attempt: number;
+  readonly generation: number;
+  readonly untilMs: WallMs;
+};
 
 export class HeldLeases {
-  readonly #leases = new Map<Offset, Lease>();
+  readonly #spans = new SortedSet<Span>((a, b) => a.from - b.from);
+  /** The result of the last search, because consumers mostly settle in order. */
+  #recent: Span | undefined;
+  #size = 0;
   /** No lease expires before this. */
   #earliestMs = Infinity;
 
   get size(): number {
-    return this.#leases.size;
+    return this.#size;
   }
 
   /** An attempt or generation that is omitted matches any. */
   has(offset: Offset, attempt?: number, generation?: number): boolean {
-    const lease = this.#leases.get(offset);
-    if (lease === undefined || (attempt !== undefined && attempt !== lease.attempt)) return false;
-    return generation === undefined || generation === lease.generation;
+    const span = this.#from(offset);
+    if (span === undefined || span.from > offset) return false;
+    if (attempt !== undefined && attempt !== span.attempt) return false;
+    return generation === undefined || generation === span.generation;
   }
 
   /** Null unless every offset is held. */
@@ -27,54 +38,83 @@ export class HeldLeases {
     const runs: LeaseRun[] = [];
     const endOffset = baseOffset + count;
     for (let offset = baseOffset; offset < endOffset; ) {
-      const lease = this.#leases.get(offset);
-      if (lease === undefined) return null;
-      const start = offset++;
-      while (offset < endOffset && this.#leases.get(offset) === lease) offset++;
-      runs.push(runOf(start, lease, offset - start));
+      const span = this.#from(offset);
+      if (span === undefined || span.from > offset) return null;
+      runs.push(runOf(span, offset, Math.min(span.to, endOffset)));
+      offset = span.to;
     }
     return runs.length === 1 ? runs : mergeRuns(runs);
   }
 
   runs(): LeaseRun[] {
-    return mergeRuns(Array.from(this.#leases, ([offset, lease]) => runOf(offset, lease)));
+    return mergeRuns(Array.from(this.#spans, (span) => runOf(span)));
   }
 
-  /** Returns the leases that it replaces. */
-  set({ baseOffset, count, attempt, generation }: LeaseRun, untilMs: WallMs): LeaseRun[] {
-    const lease = { attempt, generation, untilMs };
-    const replaced: LeaseRun[] = [];
-    for (let offset = baseOffset; offset < baseOffset + count; offset++) {
-      const old = this.#leases.get(offset);
-      if (old !== undefined) replaced.push(runOf(offset, old));
-      this.#leases.set(offset, lease);
-    }
+  /** Returns the leases that it replaces, one run per message. */
+  set(run: LeaseRun, untilMs: WallMs): LeaseRun[] {
+    const { baseOffset: from, count, attempt, generation } = run;
+    const replaced = this.delete(run);
+    this.#spans.add({ from, to: from + count, attempt, generation, untilMs });
+    this.#size += count;
     this.#earliestMs = Math.min(this.#earliestMs, untilMs);
-    return replaced;
+    return splitRuns(replaced);
   }
 
-  delete({ baseOffset, count }: LeaseRun): void {
-    for (let i = 0; i < count; i++) this.#leases.delete(baseOffset + i);
+  /** Returns the parts that were held. */
+  delete({ baseOffset, count }: LeaseRun): LeaseRun[] {
+    const parts: LeaseRun[] = [];
+    const endOffset = baseOffset + count;
+    for (let offset = baseOffset; offset < endOffset; ) {
+      const span = this.#from(offset);
+      if (span === undefined || span.from >= endOffset) break;
+      const from = Math.max(offset, span.from);
+      offset = Math.min(span.to, endOffset);
+      parts.push(this.#cut(span, from, offset));
+    }
+    return parts;
   }
 
-  /** Removes and returns the expired leases. */
+  /** Removes and returns the expired leases, one run per message. */
   expire(nowMs: WallMs): LeaseRun[] {
     const expired: LeaseRun[] = [];
     if (nowMs < this.#earliestMs) return expired;
     this.#earliestMs = Infinity;
-    for (const [offset, lease] of this.#leases) {
-      if (lease.untilMs <= nowMs) expired.push(runOf(offset, lease));
-      else this.#earliestMs = Math.min(this.#earliestMs, lease.untilMs);
+    for (const span of [...this.#spans]) {
+      if (span.untilMs <= nowMs) expired.push(this.#cut(span));
+      else this.#earliestMs = Math.min(this.#earliestMs, span.untilMs);
     }
-    for (const run of expired) this.delete(run);
-    return expired;
+    return splitRuns(expired);
   }
 
   clear(): void {
-    this.#leases.clear();
+    for (const span of [...this.#spans]) this.#cut(span);
+  }
+
+  /** The span that holds the offset, or else the next one. */
+  #from(offset: Offset): Span | undefined {
+    const recent = this.#recent;
+    if (recent !== undefined && recent.from <= offset && offset < recent.to) return recent;
+    this.#recent = this.#search(offset);
+    return this.#recent;
+  }
+
+  #search(offset: Offset): Span | undefined {
+    return this.#spans.search((span) => span.to > offset);
+  }
+
+  #cut(span: Span, from = span.from, to = span.to): LeaseRun {
+    this.#size -= to - from;
+    if (from === span.from) {
+      if (to === span.to) this.#spans.delete(span);
+      span.from = to;
+    } else {
+      if (to < span.to) this.#spans.add({ ...span, from: to });
+      span.to = from;
+    }
+    return runOf(span, from, to);
   }
 }
 
-function runOf(baseOffset: Offset, { attempt, generation }: Lease, count = 1): LeaseRun {
-  return { baseOffset, count, attempt, generation };
+function runOf(span: Span, from = span.from, to = span.to): LeaseRun {
+  return { baseOffset: from, count: to - from, attempt: span.attempt, generation: span.generation };
 }
