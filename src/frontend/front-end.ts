@@ -17,6 +17,8 @@ export type FrontEnd = {
   readonly protocol: string;
   /** Loads the code at startup instead of on the first connection. */
   readonly isPreloaded?: boolean;
+  /** Connections of a TLS listener start in plaintext. The front end must insist on `startTls`. */
+  readonly negotiatesTls?: boolean;
   /** Imports the class that each shard instantiates. */
   loadShard(): Promise<new (host: ShardHost) => ShardFrontEnd>;
   /** Imports the class that receives the connections of {@link ShardHost.moveToMain}. */
@@ -35,6 +37,11 @@ export type ShardHost = {
    * closed; only then does `onClosed` follow.
    */
   moveToMain(id: ConnectionId, session: Session, unread: Uint8Array): boolean;
+  /**
+   * Takes a raw connection away for a TLS handshake. It returns through `accept` under a new id, or
+   * closes without `onClosed`.
+   */
+  startTls(id: ConnectionId, accept: ShardFrontEnd['accept']): void;
   /** Call when a client of a SASL listener has logged in. Until then it may be evicted. */
   readonly onLogin: (id: ConnectionId) => void;
 };

@@ -1,6 +1,6 @@
 /**
  * The protocols that a broker serves. To add one, create its folder, register it here, and name it
- * in config/listeners.ts.
+ * in config/protocols.ts.
  */
 import type { FrontEnd } from './front-end.js';
 
@@ -18,5 +18,10 @@ export const FRONT_ENDS: readonly FrontEnd[] = [
     loadShard: async () =>
       (await import('./http/fast-path/fast-path-listener.js')).FastPathListener,
     loadMain: async () => (await import('./http/http-listener.js')).HttpListener,
+  },
+  {
+    protocol: 'nsq',
+    negotiatesTls: true,
+    loadShard: async () => (await import('./nsq/nsq-front-end.js')).NsqFrontEnd,
   },
 ];

@@ -31,7 +31,7 @@ export function* decodeSnappy(payload: Uint8Array, bytesMax: number): Generator<
 }
 
 /** The library allocates whatever length the block declares, so that is checked first. */
-function decodeBlock(block: Buffer, bytesMax: number): Buffer {
+export function decodeBlock(block: Buffer, bytesMax: number): Buffer {
   const length = declaredLength(block);
   if (length > block.length * RATIO_MAX) {
     throw new Error(`a block of ${block.length} bytes declares ${length} bytes`);

@@ -66,6 +66,9 @@ test('status has the shape of the contract', async () => {
     'peer',
     'http',
     'rssBytes',
+    'nsq',
+    'nsqHttp',
+    'nsqLookup',
     'listeners',
   ]);
   assert.is(node?.kafka, `127.0.0.1:${cluster.basePort}`);

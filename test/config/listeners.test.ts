@@ -170,7 +170,21 @@ test('config.json stays compatible with version 0.1.0 unless it has security', (
   const old = written('');
   assert.is(old.formatVersion, 1);
   writeFileSync(file, JSON.stringify(old));
-  assert.equal(readResolvedConfig(file), load('', { dataDir }));
+  const released = load('listeners: [{ name: kafka }, { name: http }]', { dataDir });
+  assert.equal(readResolvedConfig(file), released);
+});
+
+test('only a local, unsecured cluster serves NSQ without configuration', () => {
+  const ports = (...input: Parameters<typeof load>) =>
+    load(...input)
+      .nodes[1]?.listeners.filter(({ name }) => name.startsWith('nsq'))
+      .map(({ address }) => address.port);
+  assert.equal(ports(''), [4152, 4153, 4162]);
+  assert.equal(ports('', { basePort: 20_000 }), [20_221, 20_231, 20_241]);
+  assert.equal(ports('nodes: [{ id: 1, httpPort: 4152 }, { id: 2 }]'), [9313, 4153, 4162]);
+  assert.equal(ports('host: 192.0.2.1', { isInsecure: true }), []);
+  assert.equal(ports(kafka('sasl: PLAIN')), []);
+  assert.equal(ports('listeners: [{ name: kafka }, { name: nsq }]'), [4152]);
 });
 
 test.run();

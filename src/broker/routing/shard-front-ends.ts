@@ -11,11 +11,11 @@ import { openSession, type Session } from '../../service/session.js';
 import type { MainNotices } from '../runtime/thread-messages.js';
 import { connectionsByProtocol, FrontEndSlot } from './front-end-slot.js';
 import { rateLimitedWarning, type Warn } from '../../observability/rate-limited-warning.js';
-import type { ClientHandshakes } from '../../security/tls/client-handshakes.js';
+import type { ClientHandshakes, HandshakeRequest } from '../../security/tls/client-handshakes.js';
 import type { ThreadTls } from '../../security/tls/thread-tls.js';
 import { admitAddress } from '../../service/quota/connection-quota.js';
 
-type Options = Omit<ShardHost, 'moveToMain' | 'onLogin'> & {
+type Options = Omit<ShardHost, 'moveToMain' | 'onLogin' | 'startTls'> & {
   readonly backend: ShardBackend;
   readonly tls: ThreadTls | undefined;
   readonly sendToMain: (client: MainNotices['client'], transfer: ArrayBuffer[]) => void;
@@ -35,6 +35,7 @@ export class ShardFrontEnds {
   readonly #options: Options;
   readonly #slots = new Map<string, FrontEndSlot<ShardFrontEnd>>();
   readonly #clients = new Map<ConnectionId, Client>();
+  readonly #negotiatingTls = new Set<string>();
   readonly #handshakes: ClientHandshakes | undefined;
   readonly #warnOfHandshake: Warn;
 
@@ -49,8 +50,19 @@ export class ShardFrontEnds {
     this.#warnOfHandshake = rateLimitedWarning(logger, clock, 'client connection refused');
     const moveToMain = this.#moveToMain.bind(this);
     const onLogin = (id: ConnectionId) => this.#handshakes?.endLogin(id);
-    const host: ShardHost = { config, clock, logger, counters, sockets, moveToMain, onLogin };
-    for (const { protocol, loadShard, isPreloaded } of frontEnds) {
+    const startTls = this.#startTls.bind(this);
+    const host: ShardHost = {
+      config,
+      clock,
+      logger,
+      counters,
+      sockets,
+      moveToMain,
+      onLogin,
+      startTls,
+    };
+    for (const { protocol, loadShard, isPreloaded, negotiatesTls } of frontEnds) {
+      if (negotiatesTls) this.#negotiatingTls.add(protocol);
       const create = async () => new (await loadShard())(host);
       const slot = new FrontEndSlot({ protocol, connectionsMax, clock, logger, create });
       this.#slots.set(protocol, slot);
@@ -82,7 +94,8 @@ export class ShardFrontEnds {
         sockets.close(id);
         return;
       }
-      if (listener.tls) this.#startHandshake(id, { slot, frontEnd, session });
+      if (listener.tls && !this.#negotiatingTls.has(protocol))
+        this.#startHandshake(id, { slot, frontEnd, session });
       else this.#accept(id, { slot, frontEnd, session });
     });
     if (!isAdmitted) this.#refuse(fd, protocol, slot.connections);
@@ -115,31 +128,41 @@ export class ShardFrontEnds {
     }
   }
 
-  #accept(id: ConnectionId, client: Client): void {
+  #accept(id: ConnectionId, client: Client, resume?: ShardFrontEnd['accept']): void {
     this.#clients.set(id, client);
-    client.frontEnd.accept(id, new ShardService(this.#options.backend, client.session));
+    const service = new ShardService(this.#options.backend, client.session);
+    if (resume === undefined) client.frontEnd.accept(id, service);
+    else resume(id, service);
   }
 
-  #startHandshake(plainId: ConnectionId, client: Client): void {
+  #startTls(id: ConnectionId, resume: ShardFrontEnd['accept']): void {
+    const client = this.#clients.get(id);
+    assert(client !== undefined, 'the connection belongs to a front end', { id });
+    this.#clients.delete(id);
+    this.#startHandshake(id, client, resume);
+  }
+
+  #startHandshake(plainId: ConnectionId, client: Client, resume?: ShardFrontEnd['accept']): void {
     const { session, slot } = client;
     const { listener, peer } = session;
     assert(this.#handshakes !== undefined, 'a TLS listener has a certificate');
     const { authenticator } = this.#options.backend;
     const onEvicted = () => authenticator.record(session, EVICTED);
-    this.#handshakes.add(plainId, {
+    const request: HandshakeRequest = {
       listener,
       onSecure: (id, principal) => {
         if (listener.sasl.length > 0) this.#handshakes?.awaitLogin(id, onEvicted);
         // As in Kafka, a certificate does not replace SASL on a listener that has both.
-        if (principal === null || listener.sasl.length > 0) this.#accept(id, client);
-        else this.#accept(id, { ...client, session: { ...session, principal } });
+        if (principal === null || listener.sasl.length > 0) this.#accept(id, client, resume);
+        else this.#accept(id, { ...client, session: { ...session, principal } }, resume);
       },
       onFailed: (reason) => {
         slot.release();
         if (reason !== null)
           this.#warnOfHandshake({ listener: listener.name, client: peer.host, reason });
       },
-    });
+    };
+    this.#handshakes.add(plainId, request, resume !== undefined);
   }
 
   #handshakeOf(id: ConnectionId): ClientHandshakes | undefined {

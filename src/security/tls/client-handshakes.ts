@@ -67,9 +67,9 @@ export class ClientHandshakes {
     return this.#pending.has(id);
   }
 
-  add(id: ConnectionId, request: HandshakeRequest): void {
+  add(id: ConnectionId, request: HandshakeRequest, isRaw = false): void {
     const { sockets, clock } = this.#options;
-    sockets.setRaw(id);
+    if (!isRaw) sockets.setRaw(id);
     this.#pending.set(id, { ...request, acceptedMs: clock.monotonicMs() });
   }
 
@@ -166,8 +166,10 @@ export class ClientHandshakes {
       this.#pending.set(secureId, pending);
       this.#running.set(secureId, this.#options.clock.monotonicMs());
     } catch (error) {
-      // The connection has ended, and `onClosed` follows.
-      if ((error as NodeJS.ErrnoException).code !== 'ENOTCONN') throw error;
+      const { code } = error as NodeJS.ErrnoException;
+      if (code === 'EBUSY') this.#fail(id, 'TLS started before the plaintext output was read');
+      // After ENOTCONN, `onClosed` follows.
+      else if (code !== 'ENOTCONN') throw error;
     }
   }
 
