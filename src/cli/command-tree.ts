@@ -5,11 +5,13 @@
 import { type Command, Option } from 'commander';
 import { packageVersion } from '../config/package-version.js';
 import { defineBench } from './commands/bench-commands.js';
+import { defineQueues } from './commands/queue-commands.js';
 import { defineSecurity } from './commands/security-commands.js';
 import { newCommand } from './command-line.js';
 import {
   collect,
   collectHeader,
+  ENCODING_OPTION,
   ISOLATION_OPTION,
   parseAcks,
   parseCodec,
@@ -47,6 +49,7 @@ defineRestarts();
 defineLogs();
 defineTopics();
 defineGroups();
+defineQueues(program, { kafka: withBootstrap, action });
 defineTransactions();
 defineSecurity(program, { kafka: withBootstrap, action });
 defineMembers();
@@ -412,10 +415,7 @@ function defineClients(): void {
     .option('-H, --header <name=value>', 'add a header to every record; repeatable', collectHeader)
     .option('-Z, --tombstones', 'send empty values as null')
     .option('-z, --compression <codec>', 'none, gzip, snappy, lz4 or zstd', parseCodec)
-    .option(
-      '--encoding <name>',
-      'input encoding, such as utf-16le or latin1; binary disables conversion',
-    )
+    .option(...ENCODING_OPTION)
     .addOption(
       new Option('--acks <acks>', 'required acknowledgements: all, 1 or 0')
         .argParser(parseAcks)
@@ -518,7 +518,7 @@ function action(run: Run) {
     const output = new Output(parseFormat(String(options['format'])));
     if (hasSecurityOptions(self)) {
       const { prepareSecurity } = await import('./security/prepare-security.js');
-      const protocol = self.name() === 'http' ? 'http' : 'kafka';
+      const protocol = self.options.some(({ long }) => long === '--url') ? 'http' : 'kafka';
       options = await prepareSecurity(options, protocol, (text) => output.warn(text));
     }
     process.exitCode = await run(output, options as never, self.args);

@@ -2,6 +2,7 @@
  * Splits a byte stream into lines, without decoding. A last line without a newline counts. The
  * newline does not belong to a line. Memory is bounded by the longest line allowed.
  */
+import { unescape, usage } from './options.js';
 
 const NEWLINE = 0x0a;
 
@@ -36,4 +37,18 @@ export async function* readLines(
     if (lines.length > 0) yield lines;
   }
   if (pieces !== null && lineBytes > 0) yield [Buffer.concat(pieces)];
+}
+
+/** A line without the delimiter is a value without a key. */
+export function keySplitter(
+  delimiterText: string | undefined,
+): (line: Buffer) => { key?: Buffer; value: Buffer } {
+  if (delimiterText === undefined) return (value) => ({ value });
+  const delimiter = Buffer.from(unescape(delimiterText));
+  if (delimiter.length === 0) throw usage('-K: the delimiter is empty');
+  return (line) => {
+    const at = line.indexOf(delimiter);
+    if (at === -1) return { value: line };
+    return { key: line.subarray(0, at), value: line.subarray(at + delimiter.length) };
+  };
 }

@@ -31,6 +31,15 @@ export function quantity(
   };
 }
 
+/** In milliseconds. It needs a unit: a bare number is seconds in --timeout, but not over HTTP. */
+export function duration(name: string) {
+  return (text: string): number => {
+    const ms = parseQuantity(text, 'ms') ?? -1;
+    if (ms === 0 || (ms > 0 && /[a-z]\s*$/i.test(text))) return ms;
+    throw usage(`${name} ${text}: expected a duration with a unit, such as 500ms, 30s or 1h30m`);
+  };
+}
+
 /** `1,2,3` */
 export function nodeIds(name: string, text: string): number[] {
   const ids = text.split(',').map((id) => (/^\d+$/.test(id.trim()) ? Number(id) : Number.NaN));
@@ -53,6 +62,12 @@ export function keyValues(option: string, texts: readonly string[]): Record<stri
     pairs[text.slice(0, equals).trim()] = text.slice(equals + 1);
   }
   return pairs;
+}
+
+/** The pairs of `-c`. Kafka's tools take them with --config, which here names cluster.yml. */
+export function configPairs(texts: readonly string[] = [], config = ''): Record<string, string> {
+  if (!/^[a-z.]+=/.test(config)) return keyValues('-c', texts);
+  throw usage(`--config ${config}: expected a cluster.yml`, `for a topic config use -c ${config}`);
 }
 
 /** `host:port,host:port`; the port may be left out. IPv6 addresses stand in brackets. */
@@ -78,6 +93,11 @@ export function parseAcks(text: string): Acks {
   if (text === '0') return 0;
   throw usage(`--acks ${text}: expected all, 1 or 0`);
 }
+
+export const ENCODING_OPTION = [
+  '--encoding <name>',
+  'input encoding, such as utf-16le or latin1; binary disables conversion',
+] as const;
 
 export const ISOLATION_OPTION = [
   '--isolation <level>',

@@ -11,8 +11,10 @@ import type { LogRecord } from '../records/records.js';
 import { unescape, usage } from './options.js';
 import { printable, printableLines } from '../base/printable.js';
 
+export const DEFAULT_FORMAT = '%v\\n';
 const SLICE_BYTES = 8 * 1024;
 
+/** JSON output includes any further fields. */
 export type RecordContext = { readonly topic: string; readonly partition: number };
 /** Produced lazily, so that the text of a large record is never in memory whole. */
 export type Pieces = Iterable<string | Uint8Array>;
@@ -77,9 +79,9 @@ export function compileFormat(
 }
 
 /** One JSON document per record. Bytes that are not UTF-8 appear under `…Base64`. */
-export function* formatJson(record: LogRecord, { topic, partition }: RecordContext): Pieces {
+export function* formatJson(record: LogRecord, context: RecordContext): Pieces {
   const { offset, timestamp } = record;
-  yield JSON.stringify({ topic, partition, offset, timestamp }).slice(0, -1);
+  yield printable(JSON.stringify({ ...context, offset, timestamp }).slice(0, -1));
   yield* jsonField(',', 'key', record.key);
   yield* jsonField(',', 'value', record.value);
   yield ',"headers":[';

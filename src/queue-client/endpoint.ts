@@ -49,6 +49,7 @@ export class Endpoint {
     const problem: { code?: string; detail?: string } = json ?? {};
     const detail = problem.detail ?? `${this.#url.origin} sent an unexpected ${status} response`;
     const error = new RequestError(problem.code ?? 'BAD_RESPONSE', detail, status, problem);
+    error.origin = this.#url.origin;
     if (status === 429) error.retryAfterMs = 1_000 * (Number(response.headers['retry-after']) || 1);
     throw error;
   }
@@ -76,8 +77,10 @@ export class Endpoint {
       else request.destroy();
     };
     return new Promise<{ response: http.IncomingMessage; body: string }>((resolve, reject) => {
-      const fail = ({ code = 'ECONNRESET', message }: { code?: string; message: string }) => {
-        reject(new RequestError(code, `${origin}: ${message || code}`));
+      const fail = (cause: { code?: string; message: string }) => {
+        const { code = 'ECONNRESET', message } = cause;
+        const error = new RequestError(code, `${origin}: ${message || code}`);
+        reject(Object.assign(error, { origin, cause }));
         request.destroy();
       };
       const late = { code: 'TIMED_OUT', message: `no response in ${Math.round(timeoutMs)} ms` };

@@ -9,6 +9,8 @@ export class RequestError extends Error implements ClientError {
   /** The problem document of the response, or an empty object. */
   readonly problem: Readonly<Record<string, unknown>>;
   retryAfterMs = 0;
+  /** The node that was asked, if any. */
+  origin: string | null = null;
 
   constructor(code: string, message: string, status: number | null = null, problem = {}) {
     super(message);

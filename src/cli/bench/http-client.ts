@@ -4,8 +4,7 @@ import { request as httpsRequest } from 'node:https';
 import { text as readText } from 'node:stream/consumers';
 import type { TLSSocket } from 'node:tls';
 import { LograftError } from '../../base/errors.js';
-import { DENIAL_HINT, SecurityError } from '../../client/errors.js';
-import { explainTlsError } from '../../client/tls.js';
+import { accessError, connectionError } from '../http-errors.js';
 import { commandSecurity } from '../security/command-security.js';
 
 const CALL_TIMEOUT_MS = 10_000;
@@ -26,12 +25,7 @@ export async function call(
   body?: object,
 ): Promise<unknown> {
   const response = await send(url, method, path, body).catch((cause: NodeJS.ErrnoException) => {
-    const message = `${url} does not answer: ${cause.message || cause.code}`;
-    const isMismatch = /^(ECONNRESET|HPE_)/.test(cause.code ?? '');
-    const hint = isMismatch
-      ? 'check whether the listener uses http or https, and if it needs a client certificate'
-      : undefined;
-    throw explainTlsError(addressOf(url), cause) ?? new LograftError('NOT_RUNNING', message, hint);
+    throw connectionError(url, cause);
   });
   const text = await readText(response);
   const { statusCode = 0, headers } = response;
@@ -42,15 +36,6 @@ export async function call(
     accessError(url, statusCode, `${method} ${path}: ${detail}`) ??
     new LograftError('INVALID_REQUEST', `${method} ${url}${path}: ${detail}`)
   );
-}
-
-/** Null unless the status is 401 or 403. */
-export function accessError(url: string, status: number, cause: string): SecurityError | null {
-  if (status === 403)
-    return new SecurityError('NOT_AUTHORIZED', addressOf(url), cause, DENIAL_HINT);
-  if (status !== 401) return null;
-  const hint = 'pass valid credentials with --sasl-user, --sasl-token-file or --command-config';
-  return new SecurityError('AUTHENTICATION_FAILED', addressOf(url), cause, hint);
 }
 
 /**
@@ -87,9 +72,4 @@ function send(url: string, method: string, path: string, body?: object): Promise
       .on('error', reject)
       .end(JSON.stringify(body));
   });
-}
-
-function addressOf(url: string) {
-  const { hostname, port, protocol } = new URL(url);
-  return { host: hostname, port: Number(port || (protocol === 'https:' ? 443 : 80)) };
 }

@@ -5,25 +5,13 @@
 import { createRequire } from 'node:module';
 import { randomBytes } from 'node:crypto';
 import type { EventEmitter } from 'node:events';
-import { formatAddress } from '../../config/addresses.js';
-import {
-  accessError,
-  authorizationHeader,
-  call,
-  requireVerifiedServer,
-} from '../bench/http-client.js';
-import {
-  availableNodes,
-  findCluster,
-  runningNodes,
-  type LocateOptions,
-} from '../cluster/locate.js';
-import { usage } from '../options.js';
+import { authorizationHeader, call, requireVerifiedServer } from '../bench/http-client.js';
+import { type HttpOptions, httpUrlsOf } from '../cluster/http-urls.js';
+import { accessError } from '../http-errors.js';
 import { EXIT, type Output, table } from '../output.js';
 import { commandSecurity } from '../security/command-security.js';
 
-export type BenchHttpOptions = LocateOptions & {
-  readonly url?: string;
+export type BenchHttpOptions = HttpOptions & {
   readonly connections: number;
   readonly pipelining: number;
   readonly seconds: number;
@@ -70,28 +58,6 @@ export async function benchHttp(
   } finally {
     if (topic === undefined) await call(first, 'DELETE', `/topics/${name}`);
   }
-}
-
-async function httpUrlsOf(options: BenchHttpOptions): Promise<string[]> {
-  if (options.url !== undefined) return options.url.split(',').map(originOf);
-  const hint = 'start it with `lograft up`, or give its HTTP addresses with --url';
-  const cluster = await findCluster(options);
-  const nodes =
-    cluster.dataDir === null ? await availableNodes(cluster) : runningNodes(cluster, hint);
-  if (nodes.some(({ http }) => http.port === 0))
-    throw usage('no HTTP listener is known: pass --url');
-  const scheme = commandSecurity().tls === undefined ? 'http' : 'https';
-  return nodes.map(({ http: { host, port } }) => `${scheme}://${formatAddress(host, port)}`);
-}
-
-function originOf(text: string): string {
-  if (text.includes('@')) throw usage('--url: must not hold credentials', 'pass --sasl-user');
-  const url = URL.canParse(text) ? new URL(text) : null;
-  if (url?.protocol === 'http:' && commandSecurity().tls !== undefined) {
-    throw usage(`--url ${text}: the TLS settings need an https URL`);
-  }
-  if (url !== null && /^https?:$/.test(url.protocol) && url.pathname === '/') return url.origin;
-  throw usage(`--url ${text}: expected http://HOST:PORT,… or https://HOST:PORT,…`);
 }
 
 async function load(

@@ -13,14 +13,18 @@ import { listOffsets, resolveOffsets } from '../../client/offsets.js';
 import type { StartOffset } from '../../client/offsets.js';
 import { usage } from '../options.js';
 import { EXIT, type Output } from '../output.js';
-import { compileFormat, formatJson, type Pieces, type RecordFormatter } from '../record-format.js';
+import {
+  compileFormat,
+  DEFAULT_FORMAT,
+  formatJson,
+  type Pieces,
+  type RecordFormatter,
+} from '../record-format.js';
+import { RecordWriter } from '../record-writer.js';
 import { withClient } from '../with-client.js';
 
 const COMMIT_EVERY_MS = 1_000;
 const OFFSETS_TIMEOUT_MS = 15_000;
-const WRITE_BYTES = 256 * 1024;
-const UTF8_BYTES_PER_UNIT_MAX = 3;
-const DEFAULT_FORMAT = '%v\\n';
 
 export type ConsumeOptions = LocateOptions & {
   readonly offset: StartOffset;
@@ -70,7 +74,7 @@ class ConsumeRun {
   #isInterrupted = false;
   #fetcher: Fetcher | null = null;
   readonly #waiting: Pieces[] = [];
-  readonly #buffer = Buffer.allocUnsafe(WRITE_BYTES);
+  readonly #writer = new RecordWriter();
 
   constructor(client: KafkaClient, topic: string, options: ConsumeOptions, output: Output) {
     this.#client = client;
@@ -155,7 +159,7 @@ class ConsumeRun {
     const events: FetcherEvents = {
       deliver: (partition, record) => this.#deliver(partition, record),
       flush: async () => {
-        await this.#flush();
+        await this.#writer.write(this.#waiting.splice(0));
         await onWritten(fetcher.positions);
       },
       onSkip: (partition, from, to) =>
@@ -177,28 +181,6 @@ class ConsumeRun {
     this.#waiting.push(this.#format(record, { topic: this.#topic, partition }));
     this.#left -= 1;
     return this.#left > 0;
-  }
-
-  /** Formats while it writes: as JSON a record can be six times its own size. */
-  async #flush(): Promise<void> {
-    const buffer = this.#buffer;
-    let length = 0;
-    for (const pieces of this.#waiting.splice(0)) {
-      for (const piece of pieces) {
-        const bytesMax = piece.length * (typeof piece === 'string' ? UTF8_BYTES_PER_UNIT_MAX : 1);
-        if (length + bytesMax > buffer.length) {
-          await writeOut(buffer.subarray(0, length));
-          length = 0;
-        }
-        if (bytesMax > buffer.length) await writeOut(piece);
-        else if (typeof piece === 'string') length += buffer.write(piece, length);
-        else {
-          buffer.set(piece, length);
-          length += piece.length;
-        }
-      }
-    }
-    await writeOut(buffer.subarray(0, length));
   }
 
   #isDone(): boolean {
@@ -226,13 +208,4 @@ class ConsumeRun {
     const deadline = performance.now() + OFFSETS_TIMEOUT_MS;
     return listOffsets(this.#client, this.#topic, partitions, at, deadline, this.#isReadCommitted);
   }
-}
-
-/** Never resolves after a failure, so nothing is committed: main.ts ends the process then. */
-function writeOut(piece: string | Uint8Array): Promise<void> {
-  return new Promise((resolve) => {
-    process.stdout.write(piece, (error) => {
-      if (error == null) resolve();
-    });
-  });
 }

@@ -14,10 +14,10 @@ import { type KafkaClient, retrying } from '../../client/client.js';
 import { isAccessError, KafkaError } from '../../client/errors.js';
 import { partitionOfKey, StickyPartitioner } from '../../records/partitioner.js';
 import { type Acks, Producer, recordBytes } from '../../client/producer.js';
-import { readLines } from '../lines.js';
-import { unescape, usage } from '../options.js';
+import { keySplitter, readLines } from '../lines.js';
+import { usage } from '../options.js';
 import { EXIT, type Output } from '../output.js';
-import { STDIN_PATH } from '../../config/secret-file.js';
+import { checkStdinIsFree } from '../security/secret-input.js';
 import type { SecurityOptions } from '../security/security-options.js';
 import { withClient } from '../with-client.js';
 
@@ -52,9 +52,7 @@ export async function produce(
   options: ProduceOptions,
   input: AsyncIterable<Buffer> = process.stdin,
 ): Promise<number> {
-  if ([options.saslPasswordFile, options.saslTokenFile].includes(STDIN_PATH)) {
-    throw usage('standard input carries the records', 'pass the secret in a file or variable');
-  }
+  checkStdinIsFree(options);
   return withClient(options, (client) => new ProduceRun(client, topic, options, output).run(input));
 }
 
@@ -113,7 +111,7 @@ class ProduceRun {
 
   async #send(input: AsyncIterable<Buffer>): Promise<void> {
     const { keyDelimiter, partition, encoding, header: headers = [], tombstones } = this.#options;
-    const split = splitter(keyDelimiter);
+    const split: (line: Buffer) => RecordInput = keySplitter(keyDelimiter);
     const choose = chooser(await partitionsOf(this.#client, this.#topic), this.#topic, partition);
     const { lineBytesMax, isKeyRequired } = await this.#topicRules();
     if (isKeyRequired && keyDelimiter === undefined) {
@@ -223,17 +221,5 @@ function chooser(partitions: number, topic: string, fixed: number | undefined): 
         ? sticky.next(recordBytes(record))
         : partitionOfKey(record.key as Uint8Array, partitions),
     turn: () => sticky.rotate(),
-  };
-}
-
-/** A line without the delimiter is a value without a key. */
-function splitter(delimiterText: string | undefined): (line: Buffer) => RecordInput {
-  if (delimiterText === undefined) return (value) => ({ value });
-  const delimiter = Buffer.from(unescape(delimiterText));
-  if (delimiter.length === 0) throw usage('-K: the delimiter is empty');
-  return (line) => {
-    const at = line.indexOf(delimiter);
-    if (at === -1) return { value: line };
-    return { key: line.subarray(0, at), value: line.subarray(at + delimiter.length) };
   };
 }

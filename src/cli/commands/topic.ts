@@ -12,7 +12,7 @@ import { permittedTopics } from '../cluster/permitted-topics.js';
 import { KafkaError } from '../../client/errors.js';
 import { alterConfigs, createPartitions, createTopic, deleteTopic } from '../../client/admin.js';
 import type { KafkaClient } from '../../client/client.js';
-import { keyValues, usage } from '../options.js';
+import { configPairs, usage } from '../options.js';
 import { EXIT, type Output, table } from '../output.js';
 import { printable } from '../../base/printable.js';
 import { partitionTable, visibleTopics } from './status.js';
@@ -135,14 +135,8 @@ export async function deleteCommand(
  * Kafka's tools take topic configs with `--config`, which here names a cluster.yml. That mistake is
  * rejected so that the config is not silently ignored.
  */
-function topicConfigs({ config = '', topicConfig = [] }: CreateOptions): Record<string, string> {
-  if (/^[a-z.]+=/.test(config)) {
-    throw usage(
-      `--config ${config}: expected a cluster.yml`,
-      `for a topic config use -c ${config}`,
-    );
-  }
-  return canonicalTopicConfigs(keyValues('-c', topicConfig));
+function topicConfigs({ config, topicConfig }: CreateOptions): Record<string, string> {
+  return canonicalTopicConfigs(configPairs(topicConfig, config));
 }
 
 async function gather(client: KafkaClient, wanted?: string): Promise<readonly TopicStatus[]> {

@@ -6,6 +6,7 @@ import { printable } from '../../base/printable.js';
 import { readSecretFile, STDIN_PATH } from '../../config/secret-file.js';
 import { resolveUserPath } from '../../config/user-path.js';
 import { usage } from '../options.js';
+import type { SecurityOptions } from './security-options.js';
 
 /** The only line of the file that `option` names. Throws LograftError. */
 export function readSecret(file: string, option: string, warn?: (text: string) => void): string {
@@ -48,5 +49,12 @@ function openTerminal(): ReadStream | null {
   } catch {
     // The process has no controlling terminal.
     return null;
+  }
+}
+
+/** For commands that read their data from standard input. */
+export function checkStdinIsFree(options: SecurityOptions): void {
+  if ([options.saslPasswordFile, options.saslTokenFile].includes(STDIN_PATH)) {
+    throw usage('standard input carries the records', 'pass the secret in a file or variable');
   }
 }
