@@ -38,7 +38,7 @@ export type Routing = {
 
 export const TOPIC_ROUTING: Routing = { route, rewrite };
 
-function route({ record, cause }: MovedMessage): readonly Destination[] | string {
+function route({ topic: source, record, cause }: MovedMessage): readonly Destination[] | string {
   switch (cause.kind) {
     case 'commit':
       return [cause];
@@ -46,6 +46,10 @@ function route({ record, cause }: MovedMessage): readonly Destination[] | string
       const origin = readOrigin(record.headers);
       const topic = cause.topic ?? origin?.topic;
       if (topic === undefined) return 'the message has no origin, so the redrive must name a topic';
+      // A redriven message keeps its origin. A second move would repeat it to other consumers.
+      if (topic === source && cause.topic !== source) {
+        return 'the message is already at its origin: redrive the dead-letter queue instead';
+      }
       return [{ topic, partition: topic === origin?.topic ? origin.partition : null }];
     }
     case 'dead-letter': {
