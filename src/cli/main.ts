@@ -2,14 +2,16 @@
 /** Entry point of the CLI: runs one command and turns its errors into exit codes. */
 import { exitWithError } from './command-line.js';
 import { program } from './command-tree.js';
-import { EXIT, type Format } from './output.js';
+import { EXIT, type Format, Output } from './output.js';
 
 await main(process.argv.slice(2));
 
 async function main(args: readonly string[]): Promise<void> {
   // Exit silently when the reader closes the pipe, as `| head` does.
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-    process.exit(error.code === 'EPIPE' ? EXIT.done : EXIT.failed);
+    if (error.code === 'EPIPE') process.exit(EXIT.done);
+    new Output(format).error(error);
+    process.exit(EXIT.failed);
   });
   // Errors from option parsing must honour the format too.
   const format: Format = /(^| )--format[ =]json( |$)/i.test(args.join(' ')) ? 'json' : 'text';

@@ -12,10 +12,11 @@ import { findCoordinatorApi } from '#src/protocol/kafka/messages/find-coordinato
 import { readCommitted } from '../chaos/workloads/committed-reader.js';
 import { RetryingClient } from '../chaos/workloads/retrying-client.js';
 import { KafkajsDriver } from '../conformance/drivers/kafkajs.js';
+import { HttpClient } from '../frontend/http/http-client.js';
 import { errorsOf, send as sendNamed } from '../frontend/kafka/authorization/clients.js';
 import { acl } from '../support/acl.js';
 import { alterConfig } from '../support/alter-config.js';
-import type { TestCluster } from '../support/cluster.js';
+import { lograft, type TestCluster } from '../support/cluster.js';
 import { parseAddress } from '../support/kafka-client.js';
 import { KafkaConnection } from '../support/kafka-connection.js';
 import { setAcl, setQuota, setUser, withConnection } from '../support/security-admin.js';
@@ -55,6 +56,10 @@ export async function writeTable(cluster: TestCluster): Promise<void> {
 export async function checkFeaturesRefused(cluster: TestCluster, nodeId: number): Promise<void> {
   assert.is(await enableCompaction(cluster, nodeId), 'INVALID_CONFIG');
   await checkSecurityChanges(cluster, nodeId, 'UNSUPPORTED_VERSION');
+  for (const path of ['/queues', `/queues/${TOPIC}/subscriptions`]) {
+    const { json } = await new HttpClient(cluster).post(nodeId, path, '{"name":"early"}');
+    assert.match(String(json['detail']), /feature level 3/, path);
+  }
   await transferLeader(cluster, TOPIC, nodeId);
   const address = parseAddress(cluster.bootstrap[nodeId - 1] as string);
   const connection = await KafkaConnection.open(address, 'upgrade');
@@ -75,6 +80,7 @@ export async function checkFeaturesRefused(cluster: TestCluster, nodeId: number)
 
 /** A committed record replaces one of the previous release, and an aborted one does not. */
 export async function checkFeaturesWork(cluster: TestCluster): Promise<void> {
+  await checkOldRecordsDelivered(cluster);
   await checkSecurityChanges(cluster, 1, 'NONE');
   for (const address of cluster.bootstrap) {
     await waitFor(`a denial by ${address}`, () => withConnection(address, isDenied));
@@ -104,6 +110,14 @@ export async function checkFeaturesWork(cluster: TestCluster): Promise<void> {
   } finally {
     await client.close();
   }
+}
+
+async function checkOldRecordsDelivered(cluster: TestCluster): Promise<void> {
+  const target = [TOPIC, '-s', 'late', '--data', cluster.dataDir];
+  const created = await lograft(['queue', 'create', ...target]);
+  assert.is(created.status, 0, created.stderr);
+  const { stdout, stderr } = await lograft(['queue', 'receive', ...target, '-e', '-f', '%k=%v ']);
+  assert.is(stdout, 'a=stale a=old b=old ', stderr);
 }
 
 function checkSecurityChanges(cluster: TestCluster, nodeId: number, error: string): Promise<void> {

@@ -68,6 +68,7 @@ export const IMPORT_RULES: Readonly<Record<string, readonly string[]>> = {
   client: ['security', 'protocol', 'pool', 'native', 'records', 'base'],
   loadgen: ['client', 'protocol', 'native', 'records', 'base'],
   cli: [
+    'queue-client',
     'loadgen',
     'client',
     'broker',

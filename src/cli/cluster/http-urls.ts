@@ -1,5 +1,6 @@
 /** Resolves `--url`, or else the selected cluster, to the URLs of HTTP listeners. */
 import { stateOf } from '../../broker/node/processes.js';
+import { isDenial, KafkaError } from '../../client/errors.js';
 import { formatAddress } from '../../config/addresses.js';
 import { usage } from '../options.js';
 import { commandSecurity } from '../security/command-security.js';
@@ -14,7 +15,12 @@ export async function httpUrlsOf(options: HttpOptions): Promise<string[]> {
     throw usage('--url: http and https cannot be mixed');
   }
   const hint = 'start it with `lograft up`, or give its HTTP addresses with --url';
-  const cluster = await findCluster(options);
+  const cluster = await findCluster(options).catch((error: unknown) => {
+    if (!(error instanceof KafkaError) || !isDenial(error.code)) throw error;
+    throw Object.assign(error, {
+      hint: 'pass --url: finding the HTTP listeners needs DESCRIBE on the cluster',
+    });
+  });
   const nodes =
     cluster.dataDir === null ? await availableNodes(cluster) : runningNodes(cluster, hint);
   if (nodes.some(({ http }) => http.port === 0))

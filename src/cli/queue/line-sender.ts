@@ -11,7 +11,12 @@ import type { QueueApi } from './queue-api.js';
 
 const BATCH_MESSAGES_MAX = 1_000;
 
-type Line = { readonly number: number; readonly message: NewMessage; isAcked: boolean };
+type Line = {
+  readonly number: number;
+  readonly message: NewMessage;
+  isAcked: boolean;
+  isSkipped?: boolean;
+};
 type SendError = RequestError & { readonly unsent: readonly NewMessage[]; hint?: string };
 
 export class LineSender {
@@ -66,8 +71,11 @@ export class LineSender {
       // A batch is refused whole, although a part of it may fit.
       await this.#sendBatch(left.slice(0, left.length >> 1));
       await this.#sendBatch(left.slice(left.length >> 1));
-    } else if (isTooLarge) this.#skip((left[0] as Line).number, error.message);
-    else throw error;
+    } else if (isTooLarge) {
+      const line = left[0] as Line;
+      line.isSkipped = true;
+      this.#skip(line.number, error.message);
+    } else throw error;
   }
 
   #skip(lineNumber: number, reason: string): void {
@@ -78,7 +86,7 @@ export class LineSender {
 
 /** Other partitions may have taken lines after the first that failed. */
 function progressText(lines: readonly Line[]): string {
-  const rest = lines.slice(lines.findIndex(({ isAcked }) => !isAcked));
+  const rest = lines.slice(lines.findIndex(({ isAcked, isSkipped }) => !isAcked && !isSkipped));
   const later = rest.filter(({ isAcked }) => isAcked).map(({ number }) => number);
   const exceptions = later.length === 0 ? '' : `, except lines ${later.join()}`;
   return `nothing from line ${rest[0]?.number} on was acknowledged${exceptions}`;

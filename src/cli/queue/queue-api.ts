@@ -23,11 +23,12 @@ export class QueueApi extends Transport {
   static async open(options: QueueOptions): Promise<QueueApi> {
     const urls = await httpUrlsOf(options);
     const { tls, sasl } = commandSecurity();
+    // Explicit, so that NODE_TLS_REJECT_UNAUTHORIZED cannot turn verification off.
+    const verified = { ...tls, rejectUnauthorized: true };
     const api = new QueueApi({
       urls,
       timeoutMs: options.timeout * 1_000,
-      // Explicit, so that NODE_TLS_REJECT_UNAUTHORIZED cannot turn verification off.
-      ...(urls[0]?.startsWith('https:') && { tls: { ...tls, ...{ rejectUnauthorized: true } } }),
+      ...(urls[0]?.startsWith('https:') && { tls: verified }),
       ...(sasl?.mechanism === 'OAUTHBEARER'
         ? { token: sasl.token }
         : sasl && { username: sasl.username, password: sasl.password }),
@@ -97,5 +98,9 @@ function commandError(error: RequestError): Error {
   if (origin === null) return error;
   if (status === null) return connectionError(origin, error.cause as Error);
   if (status === 400 && code !== 'UNSUPPORTED_VERSION') return usage(message);
+  if (code === 'UNKNOWN_TOPIC' || message.includes('has no subscription')) {
+    const hint = 'see `lograft queue list`, or add it with `lograft queue create NAME [-s NAME]`';
+    return Object.assign(error, { hint });
+  }
   return accessError(origin, status, message) ?? error;
 }

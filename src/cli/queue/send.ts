@@ -22,7 +22,8 @@ const MESSAGE_BYTES_MAX = HTTP_BODY_BYTES_MAX / 2;
 
 type SendOptions = QueueOptions &
   SecurityOptions &
-  Pick<NewMessage, 'key' | 'id' | 'tag' | 'priority' | 'delay' | 'ttl' | 'partition'> & {
+  Pick<NewMessage, 'key' | 'id' | 'tag' | 'priority' | 'delay' | 'ttl'> & {
+    readonly partition?: number;
     readonly file?: string;
     readonly keyDelimiter?: string;
     readonly header?: readonly RecordHeader[];

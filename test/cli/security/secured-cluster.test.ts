@@ -172,9 +172,14 @@ test('a user can do what its ACLs allow, and a denial says so', async () => {
   assert.match(await run(`topic create ada-1 -p 1 ${AS_ADA}`), 'created ada-1: 1 partitions');
   await run(`produce ada-1 ${AS_ADA}`, 0, 'one\n');
   assert.is(await run(`consume ada-1 -e ${AS_ADA}`), 'one\n');
+  await run(`queue create ada-1 -s ada-s ${AS_ADA}`);
+  assert.is(await run(`queue receive ada-1 -s ada-s -e ${AS_ADA}`), 'one\n');
+  const remote = `-b ${formatAddress(secured)} --tls-ca ${pki.caFile}`;
+  assert.match(await run(`queue list ${remote} ${AS_ADA}`, 1), 'pass --url');
   await run('acl delete --user ada --operation write --topic ada- --prefixed');
   for (const line of [
     'produce ada-1',
+    'queue send ada-1',
     'bench latency ada-1',
     'bench http ada-1 --connections 1',
     'restart 1',

@@ -5,7 +5,11 @@ import type { HttpContext } from './context.js';
 import { badRequest, Problem } from './problem.js';
 
 /** Throws Problem 404, or 503 until this node has current metadata. */
-export function topicNamed(context: HttpContext, name: string): TopicImage {
+export function topicNamed(
+  context: HttpContext,
+  name: string,
+  kind: 'topic' | 'queue' = 'topic',
+): TopicImage {
   const topic = context.image().topics.get(name);
   if (topic !== undefined) return topic;
   if (!context.isCurrent()) {
@@ -15,7 +19,7 @@ export function topicNamed(context: HttpContext, name: string): TopicImage {
   throw new Problem(
     404,
     'UNKNOWN_TOPIC',
-    `there is no topic ${shown}: create it with POST /topics, or list them with GET /topics`,
+    `there is no ${kind} ${shown}: create it with POST /${kind}s, or list them with GET /${kind}s`,
   );
 }
 

@@ -82,7 +82,7 @@ export function describeQueueRoutes(app: FastifyInstance): void {
 
   app.get<TopicRoute>('/queues/:topic', { schema: queue }, async ({ service, params }) => {
     const { topic } = params;
-    const partitions = topicNamed(service, topic).partitions.length;
+    const partitions = topicNamed(service, topic, 'queue').partitions.length;
     const listed = service.queues.list().find((each) => each.topic === topic);
     const refs = listed?.subscriptions.map(({ name }) => ({ topic, name })) ?? [];
     const subscriptions = await mapInChunks(refs, (ref) => describe(service, ref));
