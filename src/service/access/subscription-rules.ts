@@ -12,11 +12,11 @@ import {
   deadLetterTopicIn,
   type SubscriptionOp,
 } from '../../control/operations.js';
-import type { AclOperation } from '../../security/acl/acl-binding.js';
+import { type AclOperation, CLUSTER_RESOURCE } from '../../security/acl/acl-binding.js';
 import type { SubscriptionRef } from '../queues/queue-types.js';
 import type { Access } from './access.js';
 
-export type Permission = readonly [AclOperation, 'TOPIC' | 'GROUP', string];
+export type Permission = readonly [AclOperation, 'TOPIC' | 'GROUP' | 'CLUSTER', string];
 
 /** These can make the topic refuse its publishers. */
 const LENGTH_LIMITS = ['max.length', 'max.length.bytes', 'overflow'];
@@ -69,6 +69,10 @@ export function operationPermissions(image: ClusterImage, op: SubscriptionOp): P
   return [...subscriptionPermissions(isAlter ? 'ALTER_CONFIGS' : 'READ', topic, op), ...needed];
 }
 
+/**
+ * Group configs also reach subscriptions that do not exist yet: the default one of a queue with the
+ * group's name, and those on any other topic. Kafka's own configs keep Kafka's rule until then.
+ */
 export function groupConfigPermissions(
   image: ClusterImage,
   { name, changes, isReplacement }: AlterDynamicConfigsOp['resources'][number],
@@ -78,11 +82,20 @@ export function groupConfigPermissions(
   const topics = subscriptionsNamed(image, name).flatMap(
     ({ topicId }) => image.topicsById.get(topicId) ?? [],
   );
-  if (topics.some((topic) => isDefaultSubscription(topic, { topic: topic.name, name }))) {
+  const isExtension = changes.some((change) =>
+    INHERITED_CONFIGS.some((info) => info.name === change.name),
+  );
+  if (
+    isExtension ||
+    topics.some((topic) => isDefaultSubscription(topic, { topic: topic.name, name }))
+  ) {
     needed.push(['ALTER_CONFIGS', 'TOPIC', name]);
   }
   const sources = topics.map((topic) => topic.name);
-  return [...needed, ...deadLetterPermissions(image, changes, sources)];
+  if (isExtension) for (const source of sources) needed.push(['READ', 'TOPIC', source]);
+  // The future sources are unknown. A principal that manages ACLs could read any of them.
+  if (deadLetterTopicIn(changes) !== null) needed.push(['ALTER', 'CLUSTER', CLUSTER_RESOURCE]);
+  return [...needed, ...deadLetterPermissions(image, changes, [])];
 }
 
 /** The broker will copy messages on the requester's behalf. */

@@ -183,7 +183,7 @@ test('a dead-letter topic is authorized when it is configured', async () => {
     isReplacement: false,
   } as const;
   const op = { kind: 'alterDynamicConfigs', resources: [group], isValidateOnly: false } as const;
-  const own = [acl('ALL TOPIC', 'x'), acl('ALL GROUP', 'x')];
+  const own = [acl('ALL TOPIC', 'x'), acl('ALL GROUP', 'x'), acl('ALTER CLUSTER', 'kafka-cluster')];
   const target = [acl('WRITE TOPIC', 'dead'), acl('CREATE TOPIC', 'dead')];
   const bench = new Bench('User:alice');
   for (const call of [
@@ -194,6 +194,24 @@ test('a dead-letter topic is authorized when it is configured', async () => {
     for (const one of target) assert.not(await bench.setAcls(...own, one).isReachedBy(call));
     assert.ok(await bench.setAcls(...own, ...target).isReachedBy(call));
   }
+});
+
+test('group configs are authorized for subscriptions that do not exist yet', async () => {
+  const bench = new Bench('User:alice');
+  const set = (configs: Record<string, string>) => {
+    const resources = [
+      { type: 'group', name: 'new', changes: changesOf(configs), isReplacement: false },
+    ] as const;
+    return bench.isReachedBy(() =>
+      bench.main.control({ kind: 'alterDynamicConfigs', resources, isValidateOnly: false }, 0),
+    );
+  };
+  bench.setAcls(acl('ALL GROUP', 'new'));
+  assert.ok(await set({ 'share.record.lock.duration.ms': '1000' }));
+  assert.not(await set({ 'message.ttl.ms': '1' }));
+  bench.setAcls(acl('ALL GROUP', 'new'), acl('ALL TOPIC', 'new'), acl('ALL TOPIC', 'dead'));
+  assert.ok(await set({ 'message.ttl.ms': '1' }));
+  assert.not(await set({ 'dead.letter.topic': 'dead' }));
 });
 
 test('errors are retriable while ACLs load', async () => {
