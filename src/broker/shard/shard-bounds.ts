@@ -5,6 +5,7 @@ import type { ClusterImage, TopicImage } from '../../control/image/image.js';
 import type { LeaderTable } from '../../control/image/leader-table.js';
 import { isQueueTopic, subscriptionsOf } from '../../control/image/subscriptions.js';
 import { topicConfigByName } from '../../config/topic-config-registry.js';
+import { HOLD_METHOD } from '../../delivery/bounds/hold-rpc.js';
 import { PartitionBounds } from '../../delivery/bounds/partition-bounds.js';
 import { REPORT_METHOD, type ReportReceipt } from '../../delivery/bounds/report-rpc.js';
 import { ReportSender } from '../../delivery/bounds/report-sender.js';
@@ -54,6 +55,13 @@ export class ShardBounds {
         rpc.call(REPORT_METHOD, { key, request, timeoutMs: REPORT_TIMEOUT_MS }, (result) =>
           done(result.error === null ? result.response : null),
         );
+      },
+    });
+    rpc.register(HOLD_METHOD, {
+      serve: (key, hold, respond) => {
+        const partition = shard.find(key);
+        const isServing = partition?.replica.isServing && partition.failure === null;
+        return void respond(isServing ? this.#stateOf(partition).hold(hold) : null);
       },
     });
     rpc.register(TRIM_METHOD, {

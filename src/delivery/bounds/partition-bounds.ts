@@ -10,7 +10,8 @@ import type { LeaderEpoch, MonotonicMs, Offset } from '../../base/units.js';
 import { type ProduceOutcome, produceFailure } from '../../partition/access.js';
 import type { Partition } from '../../partition/partition.js';
 import type { PartitionReport } from '../dispatcher/ports.js';
-import type { Subscription } from '../subscription.js';
+import type { Subscription, SubscriptionId } from '../subscription.js';
+import type { TrimHold } from './hold-rpc.js';
 import type { TopicBounds } from './topic-bounds.js';
 import { firstKept, settledEnd } from './trim-point.js';
 
@@ -19,6 +20,8 @@ const TRIM_INTERVAL_MS = 5_000;
 /** While a partition is over half of queue.max.bytes. */
 const CROWDED_TRIM_INTERVAL_MS = 100;
 const REPEAT_MS_MAX = 60_000;
+/** Longer than a report can be on its way. */
+const HOLD_MS = 5_000;
 
 export class PartitionBounds {
   readonly leaderEpoch: LeaderEpoch;
@@ -26,6 +29,8 @@ export class PartitionBounds {
   readonly #clock: Clock;
   #report: PartitionReport | null = null;
   #trimmedAtMs: MonotonicMs = -Infinity;
+  #proposedStart: Offset = 0;
+  readonly #holds = new Map<SubscriptionId, { offset: Offset; untilMs: MonotonicMs }>();
 
   constructor(partition: Partition, clock: Clock) {
     this.leaderEpoch = partition.replica.leaderEpoch;
@@ -45,6 +50,13 @@ export class PartitionBounds {
       if (error instanceof LograftError) return REPEAT_MS_MAX;
       throw error;
     }
+  }
+
+  /** Keeps the log from an offset on for a while. Returns a later one if a trim has passed it. */
+  hold({ subscriptionId, offset }: TrimHold): Offset {
+    this.#expireHolds();
+    this.#holds.set(subscriptionId, { offset, untilMs: this.#clock.monotonicMs() + HOLD_MS });
+    return Math.max(offset, this.#proposedStart, this.#partition.log.logStartOffset);
   }
 
   /** Null if the whole batch fits. Throws storage errors. */
@@ -100,15 +112,24 @@ export class PartitionBounds {
       this.#trimmedAtMs = nowMs;
       // Messages that are kept only for rewinding make way for new ones.
       const rules = isCrowded ? { ...bounds, retentionMs: 0 } : bounds;
+      this.#expireHolds();
+      const held = Array.from(this.#holds.values(), (hold) => hold.offset);
       const range = {
-        settled: Math.min(floor, lastStableOffset),
+        settled: Math.min(floor, lastStableOffset, ...held),
         highWatermark: replica.highWatermark,
       };
       const offset = firstKept(log, rules, range, this.#clock.wallMs());
-      if (offset > log.logStartOffset) replica.proposeLogStart(offset);
+      if (offset > log.logStartOffset && replica.proposeLogStart(offset)) {
+        this.#proposedStart = Math.max(this.#proposedStart, offset);
+      }
     }
     if (bounds.bytesMax !== Infinity) return CROWDED_TRIM_INTERVAL_MS;
     return Math.min(Math.max(intervalMs, Math.floor(bounds.retentionMs / 10)), REPEAT_MS_MAX);
+  }
+
+  #expireHolds(): void {
+    const nowMs = this.#clock.monotonicMs();
+    for (const [id, { untilMs }] of this.#holds) if (untilMs <= nowMs) this.#holds.delete(id);
   }
 
   /** Whether the log holds more than `bytes` from `offset` on. */

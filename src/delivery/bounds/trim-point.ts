@@ -17,8 +17,10 @@ export function settledEnd(
   if (subscriptions.length === 0 || subscriptions.some(({ id }) => !reported.has(id))) return null;
   return report.subscriptions.reduce((lowest, { floor, seenLeaderEpoch }) => {
     // If a `cached` log has lost its tail, later epochs hold new messages at settled offsets.
-    const seenEnd = seenLeaderEpoch < 0 ? floor : log.epochEnd(seenLeaderEpoch).endOffset;
-    return Math.min(lowest, floor, Math.max(0, seenEnd));
+    if (seenLeaderEpoch < 0) return Math.min(lowest, floor);
+    const { epoch, endOffset } = log.epochEnd(seenLeaderEpoch);
+    // Without that epoch, only the dispatcher can tell where the logs diverge.
+    return Math.min(lowest, floor, epoch === seenLeaderEpoch ? endOffset : 0);
   }, Infinity);
 }
 

@@ -53,6 +53,7 @@ import type {
   StartPosition,
   SubscriptionRef,
 } from './queue-types.js';
+import { seekSubscription } from './seek.js';
 import { SEND_TIMEOUT_MS, sendMessages } from './send.js';
 import { resolvePosition } from './start-offsets.js';
 import { checkPartition, missing, queueTopic, userTopic } from './topic-lookup.js';
@@ -234,12 +235,7 @@ export class Queues {
 
   /** Ends all leases, and delivers everything from the position on. Returns its offsets. */
   async seek(ref: SubscriptionRef, to: StartPosition): Promise<MessageRef[]> {
-    const { topic, subscription } = this.resolve(ref, 'READ');
-    const offsets = await resolvePosition(this.#backend, topic, to);
-    await mapInChunks(offsets, ({ partition, offset }) =>
-      ask(this.#backend, subscription, partition, 'seek', { offset }),
-    );
-    return offsets;
+    return seekSubscription(this.#backend, this.resolve(ref, 'READ'), to);
   }
 
   /** Lists scheduled messages by due time, and others in each partition's delivery order. */
