@@ -79,10 +79,15 @@ export const SUBSCRIPTION_CONFIGS: readonly TopicConfigInfo[] = [
     ...LIMIT,
     unit: 'bytes',
   }),
-  config('overflow', 'string', 'At a length limit, refuse publishes or drop the oldest message.', {
-    fixedDefault: 'reject',
-    choices: ['reject', 'drop-oldest'],
-  }),
+  config(
+    'overflow',
+    'string',
+    'At a length limit, refuse publishes, or remove the oldest message.',
+    {
+      fixedDefault: 'reject',
+      choices: ['reject', 'drop-oldest', 'dead-letter'],
+    },
+  ),
   config('auto.delete', 'boolean', 'Deletes the subscription when its last NSQ consumer leaves.', {
     fixedDefault: 'false',
     choices: ['true', 'false'],

@@ -38,6 +38,10 @@ export type Disposition =
   /** Without `delayMs`, the policy's retry delay applies. */
   | { readonly kind: 'release'; readonly delayMs: number | null; readonly detail: string | null }
   | { readonly kind: 'reject'; readonly detail: string | null }
+  /** The message never reached its consumer, so the lease does not count as an attempt. */
+  | { readonly kind: 'return' }
+  /** Retention or compaction has removed the record. */
+  | { readonly kind: 'drop' }
   | { readonly kind: 'extend'; readonly leaseMs: number };
 
 /** `stale`: the lease has ended. `foreign`: another consumer holds it. */
@@ -69,8 +73,13 @@ export type SettleRequest = {
   readonly isRetry: boolean;
 };
 
-/** Ends the owner's waiting requests, and releases its leases other than `held` without a delay. */
-export type SyncRequest = { readonly consumerId: string; readonly held: readonly LeaseRun[] };
+/** Ends the owner's waiting requests, and returns the leases that it does not list. */
+export type SyncRequest = {
+  readonly consumerId: string;
+  readonly held: readonly LeaseRun[];
+  /** Delivered, but no longer held. These count as attempts, and are released without a delay. */
+  readonly abandoned: readonly LeaseRun[];
+};
 
 export type MessageState =
   | 'scheduled'

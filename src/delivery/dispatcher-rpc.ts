@@ -45,6 +45,8 @@ const isSettleItem = shape({
   run: isRun,
   disposition: oneOf({
     ack: shape({}),
+    return: shape({}),
+    drop: shape({}),
     release: shape({ delayMs: orNull(isCount), detail: orNull(isText) }),
     reject: shape({ detail: orNull(isText) }),
     extend: shape({ leaseMs: isCount }),
@@ -86,7 +88,7 @@ export const DISPATCHER_METHODS = {
   ),
   sync: method(
     'sync',
-    shape({ consumerId: isText, held: listOf(isRun) }),
+    shape({ consumerId: isText, held: listOf(isRun), abandoned: listOf(isRun) }),
     shape({ lost: listOf(isRun) }),
   ),
   stats: method('stats', isNull, isStats),

@@ -17,6 +17,8 @@ export type Lane = {
   readonly dueOffset: Offset;
 };
 
+export type EpochEnd = readonly [leaderEpoch: LeaderEpoch, endOffset: Offset];
+
 export type Position = {
   /** Everything below has been taken. Priorities without a lane start here. */
   readonly floor: Offset;
@@ -24,6 +26,8 @@ export type Position = {
   /** The end of the data that this position has seen, and the leader epoch just below it, or -1. */
   readonly seenOffset: Offset;
   readonly seenLeaderEpoch: LeaderEpoch;
+  /** The last few epochs before that one, if any, newest first. A new leader may lack some. */
+  readonly priorEpochs?: readonly EpochEnd[];
 };
 
 /** Consecutive messages that are alike in everything that the policy makes relevant. */
@@ -79,6 +83,8 @@ export type Backlog = {
   /** The first expiry at the head of any priority. */
   readonly nextExpiryAtMs: WallMs | null;
   readonly logStartOffset: Offset;
+  /** Changes when compaction has removed records. */
+  readonly cleanedOffset: Offset;
   /** A position that has taken everything. */
   readonly end: Position;
 };

@@ -20,7 +20,7 @@ export type DeliveryPolicy = {
   /** Limits on the messages of one partition that are neither leased nor settled. */
   readonly lengthMax: number | null;
   readonly lengthBytesMax: number | null;
-  readonly overflow: 'drop-oldest' | 'reject';
+  readonly overflow: 'drop-oldest' | 'dead-letter' | 'reject';
   readonly isKeyOrdered: boolean;
   /** A tag expression such as `a || b`. */
   readonly tagFilter: string | null;

@@ -8,6 +8,8 @@ const owner = { consumerId: 'c', process: { nodeId: 1, incarnation: 'i', metadat
 const status = { offset: 3, state: 'leased', attempts: 5, untilMs: 8 } as const;
 const dispositions = [
   { kind: 'ack' },
+  { kind: 'return' },
+  { kind: 'drop' },
   { kind: 'release', delayMs: 1, detail: 'busy' },
   { kind: 'reject', detail: null },
   { kind: 'extend', leaseMs: 2 },
@@ -37,9 +39,9 @@ const calls: DispatcherCalls = {
       items: dispositions.map((disposition) => ({ run, disposition })),
       isRetry: true,
     },
-    ['ok', 'ok', 'stale', 'foreign'],
+    ['ok', 'ok', 'ok', 'ok', 'stale', 'foreign'],
   ],
-  sync: [{ consumerId: 'c', held: [run] }, { lost: [run] }],
+  sync: [{ consumerId: 'c', held: [run], abandoned: [run] }, { lost: [run] }],
   stats: [null, { ...counts, oldestAtMs: 7, isStateFull: false, moveRefusal: null, totals }],
   list: [{ state: 'leased', countMax: 1 }, [status]],
   inspect: [{ offsets: [3, 4] }, [status, null]],

@@ -19,7 +19,7 @@ const run = { count: 1, bytes: 2, priority: 3, dueAtMs: 4, expiresAtMs: 5, keyHa
 const runs = statuses.map((status, i) => ({ ...run, baseOffset: 20 + i, sequence: 7, status }));
 const lanes = [{ priority: 4, offset: 5, dueAtMs: 6, dueOffset: 7 }];
 const delta: StateDelta = {
-  position: { floor: 1, seenOffset: 2, seenLeaderEpoch: 3, lanes },
+  position: { floor: 1, seenOffset: 2, seenLeaderEpoch: 3, lanes, priorEpochs: [[2, 1] as const] },
   generation: 8,
   totals: {
     delivered: 1,

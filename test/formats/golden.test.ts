@@ -186,6 +186,7 @@ pin('users, ACLs and quotas', () => [
   ...security.operations.map((op) => JSON.stringify(op)),
 ]);
 
+pin('trim holds', () => JSON.stringify(subscriptions.holdCall));
 pin('dispatcher reports', () => JSON.stringify(subscriptions.reportCall));
 pin('subscriptions in the metadata', () => [
   ...subscriptions.records.map(encodeRecord).map(hex),

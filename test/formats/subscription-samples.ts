@@ -1,6 +1,7 @@
 /** Samples of the metadata records, controller operations and reports of subscriptions. */
 import type { SubscriptionRecord } from '#src/control/image/subscription-image.js';
 import type { SubscriptionOp } from '#src/control/operations.js';
+import { HOLD_METHOD, type TrimHold } from '#src/delivery/bounds/hold-rpc.js';
 import type { ReportReceipt } from '#src/delivery/bounds/report-rpc.js';
 import type { PartitionReport } from '#src/delivery/dispatcher/ports.js';
 
@@ -26,6 +27,8 @@ export const reportCall: readonly [PartitionReport, ReportReceipt] = [
   { topicId: 's1', partition: 2, leaderEpoch: 3, sequence: 4, subscriptions },
   { leaderEpoch: 1, repeatInMs: 2 },
 ];
+
+export const holdCall = [HOLD_METHOD.name, { subscriptionId: 1, offset: 2 } satisfies TrimHold];
 
 export const operations: readonly SubscriptionOp[] = [
   {

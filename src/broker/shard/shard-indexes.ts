@@ -1,5 +1,5 @@
 /** Wires a shard's attribute indexes to its replicas, the subscriptions and the RPC. */
-import type { PartitionKey } from '../../base/partition-key.js';
+import { DELIVERY_TOPIC, type PartitionKey } from '../../base/partition-key.js';
 import type { Offset } from '../../base/units.js';
 import type { ClusterImage } from '../../control/image/image.js';
 import { subscriptionsOf } from '../../control/image/subscriptions.js';
@@ -32,6 +32,8 @@ export type ShardIndexesOptions = {
 export class ShardIndexes {
   readonly #options: ShardIndexesOptions;
   readonly #host: IndexHost;
+  readonly #checked = new WeakSet<Partition>();
+  #wasCurrent = false;
   #subscriptions: ClusterImage['subscriptionsByTopic'];
 
   constructor(options: ShardIndexesOptions) {
@@ -75,6 +77,7 @@ export class ShardIndexes {
 
   /** Call periodically for an awake replica, and when one closes. */
   follow(partition: Partition): void {
+    this.#maybeRemoveOrphans(partition);
     if (this.#options.view.image.subscriptions.size > 0) this.#host.follow(partition);
   }
 
@@ -83,6 +86,10 @@ export class ShardIndexes {
     const { subscriptionsByTopic, subscriptions, topicsById } = view.image;
     const before = this.#subscriptions;
     this.#host.tick();
+    if (view.isCurrent && !this.#wasCurrent) {
+      for (const partition of shard.partitions) this.#maybeRemoveOrphans(partition);
+    }
+    this.#wasCurrent = view.isCurrent;
     if (subscriptionsByTopic === before || !view.isCurrent) return;
     this.#subscriptions = subscriptionsByTopic;
     this.#host.prune();
@@ -98,6 +105,14 @@ export class ShardIndexes {
 
   close(): void {
     this.#host.close();
+  }
+
+  /** Once for each replica, and only in a cluster that has had subscriptions. */
+  #maybeRemoveOrphans(partition: Partition): void {
+    const { view } = this.#options;
+    if (this.#checked.has(partition) || !view.isCurrent) return;
+    this.#checked.add(partition);
+    if (view.image.topics.has(DELIVERY_TOPIC)) this.#host.removeOrphans(partition);
   }
 }
 

@@ -100,6 +100,7 @@ function withPolicy(image: ClusterImage, stored: StoredSubscription): Subscripti
 }
 
 function policyOf(configs: Configs): DeliveryPolicy {
+  const { overflow } = configs;
   const limit = (name: string) => (Number(configs[name]) < 0 ? null : Number(configs[name]));
   return {
     leaseMs: Number(configs['lease.ms']),
@@ -110,7 +111,7 @@ function policyOf(configs: Configs): DeliveryPolicy {
     ttlMs: limit('message.ttl.ms'),
     lengthMax: limit('max.length'),
     lengthBytesMax: limit('max.length.bytes'),
-    overflow: configs['overflow'] === 'drop-oldest' ? 'drop-oldest' : 'reject',
+    overflow: overflow === 'drop-oldest' || overflow === 'dead-letter' ? overflow : 'reject',
     isKeyOrdered: configs['ordering'] === 'key',
     tagFilter: configs['filter.tag'] || null,
     sqlFilter: configs['filter.sql'] || null,

@@ -2,6 +2,7 @@
 import type { Backlog, TakeRequest } from '../message-source.js';
 import type { DeliveryPolicy } from '../subscription.js';
 import { FILTER_AHEAD_COUNT, MEASURE_TAKES_MAX, TAKE_COUNT_MAX } from './limits.js';
+import { Lookahead } from './lookahead.js';
 import type { Capacity } from './ports.js';
 import { ask, type Task } from './source-tasks.js';
 import type { SubscriptionHost } from './subscription-host.js';
@@ -18,7 +19,7 @@ export function hasLengthLimit(policy: DeliveryPolicy): boolean {
 }
 
 export function dropsOldest(policy: DeliveryPolicy): boolean {
-  return policy.overflow === 'drop-oldest' && hasLengthLimit(policy);
+  return policy.overflow !== 'reject' && hasLengthLimit(policy);
 }
 
 /** The result describes the current position, without cancelled messages. */
@@ -35,7 +36,7 @@ export function* measure(state: SubscriptionState, host: SubscriptionHost): Task
     state.untaken = { endOffset: backlog.end.floor, ...sizeOf(backlog) };
     state.dropBelow(backlog.logStartOffset);
     state.advance(nowMs);
-    const take = cleanUp(state, backlog, nowMs) ?? limitLength(state, backlog);
+    const take = cleanUp(state, backlog, nowMs) ?? (yield* limitLength(state, backlog));
     if (take === null || takes === MEASURE_TAKES_MAX) return backlog;
     const taken = yield* ask('take', { ...take, waitMs: 0 });
     const { version } = state;
@@ -102,24 +103,55 @@ function cleanUp(state: SubscriptionState, backlog: Backlog, nowMs: number): Tak
 }
 
 /** Drops tracked messages over the limit. Returns the take that brings more to drop. */
-function limitLength(state: SubscriptionState, backlog: Backlog): Take | null {
-  const { table, policy, takeCountMax } = state;
-  if (!dropsOldest(policy)) return null;
-  const untaken = sizeOf(backlog);
-  // Messages that a filter may skip must not push others out, as long as they can be tracked.
-  const isUncertain = isFiltered(policy) && takeCountMax > 0;
-  const counted = isUncertain ? NO_MESSAGES : untaken;
+function* limitLength(state: SubscriptionState, backlog: Backlog): Task<Take | null> {
+  const { table, policy } = state;
+  if (!dropsOldest(policy) || !isOver(freeSpace(state, sizeOf(backlog)))) return null;
+  const untaken = yield* countAhead(state, backlog);
+  if (policy !== state.policy) return null;
+  const isMoved = policy.overflow === 'dead-letter';
   for (let run = table.all.first; run !== undefined; ) {
-    const count = Math.min(run.count, countToFree(freeSpace(state, counted), run));
+    const count = Math.min(run.count, countToFree(freeSpace(state, untaken), run));
     if (count === 0) break;
     const part = slice(run, run.baseOffset, run.baseOffset + count);
-    if (isQueued(run)) state.settle(part, 'dropped');
+    if (isQueued(run) && isMoved) state.deadLetter(part, 'overflow', null);
+    else if (isQueued(run)) state.settle(part, 'dropped');
     run = table.from(endOf(isQueued(run) ? part : run));
   }
   if (untaken.count === 0) return null;
   const count = countToFree(freeSpace(state, untaken), untaken);
-  const countMax = Math.min(count, isUncertain ? takeCountMax : TAKE_COUNT_MAX);
-  return count === 0 ? null : { mode: 'oldest', countMax };
+  // Dead letters stay tracked until they have moved.
+  const countMax = Math.min(count, isMoved ? state.takeCountMax : TAKE_COUNT_MAX);
+  return countMax === 0 ? null : { mode: 'oldest', countMax };
+}
+
+/** The untaken messages that are certain to be deliverable. */
+function* countAhead(state: SubscriptionState, backlog: Backlog): Task<Size> {
+  if (state.position.floor < backlog.logStartOffset) return NO_MESSAGES;
+  if (!state.lookahead?.isValid(state, backlog)) state.lookahead = new Lookahead(state, backlog);
+  const { lookahead, table, policy } = state;
+  for (let takes = 0; lookahead.position.floor < backlog.end.floor; takes++) {
+    if (takes === MEASURE_TAKES_MAX) {
+      // A change makes the monitor measure again.
+      state.version += 1;
+      break;
+    }
+    const { position } = lookahead;
+    const taken = yield* ask('take', {
+      position,
+      mode: 'oldest',
+      countMax: TAKE_COUNT_MAX,
+      waitMs: 0,
+    });
+    if (taken.divergedAt !== null || policy !== state.policy) {
+      state.lookahead = null;
+      return NO_MESSAGES;
+    }
+    lookahead.advance(taken);
+  }
+  return {
+    count: Math.max(0, lookahead.count - table.counts.cancelled),
+    bytes: Math.max(0, lookahead.bytes - table.cancelledBytes),
+  };
 }
 
 function isFiltered({ tagFilter, sqlFilter, deduplicationWindowMs }: DeliveryPolicy): boolean {

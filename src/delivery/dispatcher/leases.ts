@@ -70,25 +70,32 @@ export function settle(
       if (status.owner.consumerId !== consumerId) return 'foreign';
     }
     if (countOf(parts) < run.count) {
-      if (!isRetry || disposition.kind !== 'ack' || !canBeSettled(state, run)) return 'stale';
+      const isFinal = disposition.kind === 'ack' || disposition.kind === 'drop';
+      if (!isRetry || !isFinal || !canBeSettled(state, run)) return 'stale';
     }
     for (const part of parts) dispose(state, part, disposition, nowMs);
     return 'ok';
   });
 }
 
-/** Releases the consumer's other leases, and returns the parts of `held` that have ended. */
+/** Ends the consumer's other leases, and returns the parts of `held` that have ended. */
 export function sync(
   state: SubscriptionState,
-  { consumerId, held }: SyncRequest,
+  { consumerId, held, abandoned }: SyncRequest,
   nowMs: WallMs,
 ): LeaseRun[] {
   const { table } = state;
-  const kept = new Map<TrackedRun | undefined, Range[]>();
-  const lost = held.flatMap((run) => {
-    const valid = table
+  const leasedParts = (run: LeaseRun) =>
+    table
       .within(run)
       .filter(({ status }) => isLease(status, run) && status.owner.consumerId === consumerId);
+  for (const run of abandoned) {
+    for (const part of leasedParts(run))
+      release(state, part, 0, 'the consumer disconnected', nowMs);
+  }
+  const kept = new Map<TrackedRun | undefined, Range[]>();
+  const lost = held.flatMap((run) => {
+    const valid = leasedParts(run);
     for (const part of valid) {
       const whole = table.from(part.baseOffset);
       const parts = kept.get(whole) ?? [];
@@ -100,7 +107,7 @@ export function sync(
   for (const run of [...(table.leasesByConsumer.get(consumerId) ?? [])]) {
     for (const range of subtract(run, kept.get(run) ?? [])) {
       const part = slice(run, range.baseOffset, endOf(range));
-      release(state, part, 0, 'the consumer disconnected', nowMs);
+      dispose(state, part, { kind: 'return' }, nowMs);
     }
   }
   return lost;
@@ -152,6 +159,10 @@ function dispose(
   switch (disposition.kind) {
     case 'ack':
       return state.settle(part, 'acked');
+    case 'drop':
+      return state.settle(part, 'dropped');
+    case 'return':
+      return state.table.update(part, available(part.status.attempts - 1));
     case 'release':
       return release(state, part, disposition.delayMs, disposition.detail, nowMs);
     case 'reject':
@@ -163,7 +174,7 @@ function dispose(
   }
 }
 
-/** Every ended lease counts as an attempt: a poison message may be what stopped the consumer. */
+/** Even a disconnect counts as an attempt: a poison message may be what stopped the consumer. */
 function release(
   state: SubscriptionState,
   part: TrackedRun,

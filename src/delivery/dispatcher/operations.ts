@@ -110,6 +110,7 @@ export function* purge(state: SubscriptionState, host: SubscriptionHost): Task<{
     if (run.status.state !== 'cancelled') count += run.count;
   }
   state.position = backlog.end;
+  state.lookahead = null;
   state.untaken = { endOffset: backlog.end.floor, count: 0, bytes: 0 };
   state.totals.dropped += count;
   state.version += 1;

@@ -3,7 +3,7 @@
  * between a request and its response. A task is a generator that yields its requests. Unlike
  * promises, that is deterministic and can be abandoned at any request.
  */
-import type { SourceCalls, Taken } from '../message-source.js';
+import type { Position, SourceCalls, Taken } from '../message-source.js';
 import type { SubscriptionHost } from './subscription-host.js';
 import type { SubscriptionState } from './subscription-state.js';
 import { countOf } from './tracked-run.js';
@@ -11,7 +11,9 @@ import { countOf } from './tracked-run.js';
 type Method = keyof SourceCalls;
 
 /** The rest of a request comes from the state when it is sent. */
-type Fields<M extends Method> = Omit<SourceCalls[M][0], 'position' | 'policy' | 'nowMs'>;
+type Fields<M extends Method> = Omit<SourceCalls[M][0], 'position' | 'policy' | 'nowMs'> & {
+  readonly position?: Position;
+};
 
 export type Task<Result = void> = Generator<readonly [Method, object], Result, unknown>;
 

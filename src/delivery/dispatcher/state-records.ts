@@ -11,6 +11,7 @@ import { Packr } from 'msgpackr/pack';
 import { LograftError } from '../../base/errors.js';
 import type { Offset } from '../../base/units.js';
 import type { DeliveryTotals, SubscriptionPartition } from '../dispatcher-calls.js';
+import type { EpochEnd } from '../message-source.js';
 import type { DeadLetterReason } from '../moves/mover-port.js';
 import type { StateDelta } from './subscription-state.js';
 import type { Status, TrackedRun } from './tracked-run.js';
@@ -59,7 +60,13 @@ type RunTuple = [
 type RunsTuple = [statuses: StatusTuple[], runs: RunTuple[]];
 type LaneTuple = [priority: number, offset: number, dueAtMs: number, dueOffset: number];
 type DeltaTuple = [
-  position: [floor: number, seenOffset: number, seenLeaderEpoch: number, lanes: LaneTuple[]],
+  position: [
+    floor: number,
+    seenOffset: number,
+    seenLeaderEpoch: number,
+    lanes: LaneTuple[],
+    ...priorEpochs: EpochEnd[],
+  ],
   generation: number,
   totals: number[],
   runs: RunsTuple,
@@ -112,7 +119,13 @@ function packDelta({ position, generation, totals, runs, removed, move }: StateD
     (lane): LaneTuple => [lane.priority, lane.offset, lane.dueAtMs, lane.dueOffset],
   );
   return [
-    [position.floor, position.seenOffset, position.seenLeaderEpoch, lanes],
+    [
+      position.floor,
+      position.seenOffset,
+      position.seenLeaderEpoch,
+      lanes,
+      ...(position.priorEpochs ?? []),
+    ],
     generation,
     TOTALS.map((name) => totals[name]),
     packRuns(runs),
@@ -122,7 +135,7 @@ function packDelta({ position, generation, totals, runs, removed, move }: StateD
 }
 
 function unpackDelta([position, generation, totals, runs, removed, move]: DeltaTuple): StateDelta {
-  const [floor, seenOffset, seenLeaderEpoch, laneTuples] = position;
+  const [floor, seenOffset, seenLeaderEpoch, laneTuples, ...priorEpochs] = position;
   const lanes = laneTuples.map(([priority, offset, dueAtMs, dueOffset]) => ({
     priority,
     offset,
@@ -130,7 +143,13 @@ function unpackDelta([position, generation, totals, runs, removed, move]: DeltaT
     dueOffset,
   }));
   return {
-    position: { floor, lanes, seenOffset, seenLeaderEpoch },
+    position: {
+      floor,
+      lanes,
+      seenOffset,
+      seenLeaderEpoch,
+      ...(priorEpochs.length > 0 && { priorEpochs }),
+    },
     generation,
     totals: Object.fromEntries(TOTALS.map((name, i) => [name, totals[i]])) as DeliveryTotals,
     runs: unpackRuns(runs),

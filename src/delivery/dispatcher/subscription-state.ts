@@ -8,6 +8,7 @@ import type { MessageRun, Position, Taken } from '../message-source.js';
 import type { DeadLetterReason, MovePlan } from '../moves/mover-port.js';
 import type { DeliveryPolicy, Subscription } from '../subscription.js';
 import { DETAIL_CHARS_MAX, MESSAGE_BYTES, RUN_BYTES, TAKE_COUNT_MAX } from './limits.js';
+import type { Lookahead } from './lookahead.js';
 import { RunTable, wakeAtMs } from './run-table.js';
 import { available, endOf, type Status, type TrackedRun, track } from './tracked-run.js';
 
@@ -70,6 +71,8 @@ export class SubscriptionState {
    * messages past `endOffset` are taken. Not replicated.
    */
   untaken: { readonly endOffset: Offset; count: number; bytes: number } | null = null;
+  /** Only for a subscription that has reached a limit at which it drops. Not replicated. */
+  lookahead: Lookahead | null = null;
   /** The last leader epoch of the log that is known to continue the position. Not replicated. */
   checkedLeaderEpoch: LeaderEpoch = -1;
 
@@ -152,6 +155,7 @@ export class SubscriptionState {
 
   deadLetter(part: TrackedRun, reason: DeadLetterReason, fullDetail: string | null): void {
     if (this.policy.deadLetterTopic === null) {
+      if (reason === 'overflow') return this.settle(part, 'dropped');
       return this.settle(part, reason === 'expired' ? 'expired' : 'discarded');
     }
     const { attempts } = part.status;
@@ -178,6 +182,8 @@ export class SubscriptionState {
   admit(taken: Taken, nowMs: WallMs): void {
     const before = this.position;
     this.position = taken.position;
+    if (before.floor < taken.logStartOffset) this.lookahead = null;
+    this.lookahead?.subtract(taken.runs);
     if (taken.divergedAt !== null) this.reset(taken.divergedAt);
     for (const run of taken.runs) this.#admitRun(run, nowMs);
     this.totals.filtered += taken.filteredCount;
@@ -202,6 +208,7 @@ export class SubscriptionState {
     const { table, move } = this;
     for (const part of table.within({ baseOffset: from, count: Infinity })) table.remove(part);
     if (move !== null) this.move = { ...move, resetFrom: Math.min(from, move.resetFrom ?? from) };
+    this.lookahead = null;
     this.generation += 1;
     this.version += 1;
   }

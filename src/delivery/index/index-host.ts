@@ -85,6 +85,13 @@ export class IndexHost {
     }
   }
 
+  /** Deletes the files of a replica whose last subscription was deleted while it was closed. */
+  removeOrphans(partition: Partition): void {
+    if (partition.failure !== null || this.#maybeHost(partition) !== undefined) return;
+    const files = new ChunkFiles(this.#options.disk, partition.log.directory, this.#caches);
+    for (const baseOffset of files.list()) files.removeLater(baseOffset);
+  }
+
   /** Timers do not follow a jump of the wall clock, so that ends the long polls. */
   tick(): void {
     const { clock } = this.#options;

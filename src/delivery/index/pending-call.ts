@@ -7,6 +7,7 @@ import type { CancelTimer, TimerClock } from '../../base/clock.js';
 import type { MonotonicMs, Offset } from '../../base/units.js';
 import type { Partition } from '../../partition/partition.js';
 import type { Position, Taken, TakeRequest } from '../message-source.js';
+import { commonEnd } from './divergence.js';
 import type { ReplicaIndex } from './replica/replica-index.js';
 import type { ReplicaRecords } from './replica/replica-records.js';
 import { backlog } from './select/backlog.js';
@@ -117,7 +118,10 @@ export class PendingCall {
       case 'backlog':
         if (this.#mayWait && log.endOffset <= (request.wait?.offset ?? -1))
           this.#wait(log, Infinity);
-        else this.end(backlog(log, { ...request, position }));
+        else {
+          const { cleanedOffset } = this.#options.partition.replica;
+          this.end({ ...backlog(log, { ...request, position }), cleanedOffset });
+        }
     }
   }
 
@@ -157,9 +161,8 @@ export class PendingCall {
 
 /** Where the log ceases to be the one that the position has seen (as in KIP-320), or null. */
 function divergenceOf({ log, replica }: Partition, position: Position): Offset | null {
-  const { endOffset } = log.epochEnd(position.seenLeaderEpoch);
-  const commonEnd = Math.min(endOffset === -1 ? Infinity : endOffset, replica.highWatermark);
-  return commonEnd < position.seenOffset ? commonEnd : null;
+  const end = Math.min(commonEnd(log, position), replica.highWatermark);
+  return end < position.seenOffset ? end : null;
 }
 
 function hasAdvanced(before: Position, { position, isCaughtUp }: Taken): boolean {

@@ -36,6 +36,7 @@ const WAIT_MS_MAX = 3_600_000;
 
 const isNumber: Check = Number.isFinite;
 const isPriority: Check = (value) => isCount(value) && (value as number) <= PRIORITY_MAX;
+const isEpochEnds = listOf(listOf(isCount));
 const isPosition = shape({
   floor: isCount,
   lanes: listOf(
@@ -43,6 +44,7 @@ const isPosition = shape({
   ),
   seenOffset: isCount,
   seenLeaderEpoch: isInteger,
+  priorEpochs: (value) => value === undefined || isEpochEnds(value),
 });
 const isPolicy = shape({
   priorityMax: isCount,
@@ -85,6 +87,7 @@ const RESPONSES: Record<Kind, Check> = {
     oldestAtMs: orNull(isCount),
     nextExpiryAtMs: orNull(isCount),
     logStartOffset: isCount,
+    cleanedOffset: isInteger,
     end: isPosition,
   }),
   browse: isRuns,

@@ -14,7 +14,7 @@ import type { Offset } from '../../base/units.js';
 /** The most messages that one plan looks at. */
 export const MOVE_MESSAGES_MAX = 256;
 
-export type DeadLetterReason = 'rejected' | 'exhausted' | 'expired';
+export type DeadLetterReason = 'rejected' | 'exhausted' | 'expired' | 'overflow';
 
 /** The client on whose behalf a target is authorized. */
 export type Requester = { readonly principal: string; readonly host: string };

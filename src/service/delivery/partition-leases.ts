@@ -3,7 +3,7 @@
  * and survive a change of dispatcher. Callbacks never run inside a call to this class.
  *
  * Requests leave at the end of the event loop iteration, in this order:
- *  1. `sync`, alone, if a lease request had an indefinite result. It releases what never arrived.
+ *  1. `sync`, alone, after a return or an indefinite lease request. It undoes undelivered leases.
  *  2. Settlements, one request at a time, repeated until they have an outcome.
  *  3. The lease request, so that it sees what was released before it.
  */
@@ -40,6 +40,8 @@ type PendingLease = {
   isInterrupted: boolean;
 };
 
+/** More abandoned runs than this are reported at once. */
+const ABANDONED_RUNS_MAX = 1_024;
 const NOTHING: Leased = { runs: [], deadlineMs: null, hasMore: false };
 
 export class PartitionLeases {
@@ -48,6 +50,8 @@ export class PartitionLeases {
   readonly #onLost: ((leases: readonly LeaseRun[]) => void) | undefined;
   readonly #consumerId = randomUuid();
   readonly #held = new HeldLeases();
+  /** Delivered leases that ended here, and may not have at the dispatcher. For the next sync. */
+  #abandoned: LeaseRun[] = [];
   #lease: PendingLease | null = null;
   #unsent: Settlement[] = [];
   /** Unsent extensions by offset. A repeated one replaces the last, which bounds `#unsent`. */
@@ -101,7 +105,12 @@ export class PartitionLeases {
     const runs = count > 0 ? this.#held.runsAt(baseOffset, count) : null;
     if (runs === null) return false;
     const failure = this.#subscriber.failure();
-    if (failure !== null) {
+    if (disposition.kind === 'return') {
+      // The next lease reuses the attempt number, so a resent settlement could undo that one.
+      for (const run of runs) this.#held.delete(run);
+      this.#requestSync();
+      if (done !== undefined) this.#subscriber.backend.clock.soon(() => done('ok'));
+    } else if (failure !== null) {
       this.#subscriber.backend.clock.soon(() => done?.(failure));
     } else if (done === undefined || runs.length === 1) {
       for (const run of runs) this.#enqueue({ run, disposition, done });
@@ -120,6 +129,7 @@ export class PartitionLeases {
     if (done !== undefined) this.#afterClose.push(done);
     this.#isClosed = true;
     this.#needsSync ||= this.#held.size > 0;
+    this.#abandon(this.#held.runs());
     this.#held.clear();
     this.interrupt();
     this.#schedule();
@@ -154,7 +164,7 @@ export class PartitionLeases {
   #flush(): void {
     if (this.#lease?.isInterrupted) {
       if (this.#lease.cancel === null) this.#respond(NOTHING);
-      // Cancelling a request that does not wait would only waste a delivery attempt.
+      // Cancelling a request that does not wait would only cost a sync.
       else if (this.#lease.request.waitMs > 0 || this.#isClosed) this.#lease.cancel();
     }
     // A sync would release the leases of a response that is still on its way.
@@ -174,14 +184,19 @@ export class PartitionLeases {
   #sync(): void {
     const unsent = this.#unsent.filter(({ disposition }) => disposition.kind !== 'extend');
     const held = [...this.#held.runs(), ...mergeRuns(unsent.map(({ run }) => run))];
-    const request = { consumerId: this.#consumerId, held };
+    const abandoned = this.#abandoned;
+    const request = { consumerId: this.#consumerId, held, abandoned };
+    this.#abandoned = [];
     this.#needsSync = false;
     this.#inFlight = 'sync';
     this.#subscriber.thread.call('sync', this.target, request, (result) => {
       this.#inFlight = null;
       this.#schedule();
       if (typeof result !== 'string') this.#lose(result.lost);
-      else if (result !== 'UNKNOWN_SUBSCRIPTION') this.#needsSync = true;
+      else if (result !== 'UNKNOWN_SUBSCRIPTION') {
+        this.#needsSync = true;
+        this.#abandon(abandoned);
+      }
     });
   }
 
@@ -198,10 +213,18 @@ export class PartitionLeases {
         const result = typeof outcomes === 'string' ? outcomes : (outcomes[i] as SettleResult);
         if (result !== 'ok' && disposition.kind === 'extend') this.#lose([run]);
         // Part of a refused run may still be leased.
-        if (result !== 'ok' && run.count > 1) this.#requestSync();
+        if (result !== 'ok' && run.count > 1) {
+          this.#abandon([run]);
+          this.#requestSync();
+        }
         done?.(result);
       });
     });
+  }
+
+  #abandon(runs: readonly LeaseRun[]): void {
+    for (const run of runs) this.#abandoned.push(run);
+    if (this.#abandoned.length > ABANDONED_RUNS_MAX) this.#requestSync();
   }
 
   #requestSync(): void {
@@ -253,7 +276,9 @@ export class PartitionLeases {
   readonly #expire = (): void => {
     const { backend, thread } = this.#subscriber;
     if (this.#held.size === 0) thread.ticker.delete(this.#expire);
-    else this.#reportLost(this.#held.expire(backend.clock.wallMs()));
+    const expired = this.#held.expire(backend.clock.wallMs());
+    this.#abandon(mergeRuns(expired));
+    this.#reportLost(expired);
   };
 
   #lose(runs: readonly LeaseRun[]): void {

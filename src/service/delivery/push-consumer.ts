@@ -39,7 +39,12 @@ export type PushOptions = {
   onClosed(reason: CloseReason): void;
 };
 
-type Feed = { readonly leases: PartitionLeases; stopWaiting: () => void };
+type Feed = {
+  readonly leases: PartitionLeases;
+  /** Leased, and not yet passed to the consumer. */
+  undelivered: readonly LeaseRun[];
+  stopWaiting: () => void;
+};
 
 export class PushConsumer {
   readonly #subscriber: Subscriber;
@@ -108,6 +113,7 @@ export class PushConsumer {
     this.#isClosed = true;
     thread.ticker.delete(this.#tick);
     for (const feed of this.#feeds) feed.stopWaiting();
+    this.#returnUndelivered();
     gather<Feed, void>(
       this.#feeds,
       ({ leases }, closed) => leases.close(closed),
@@ -172,6 +178,7 @@ export class PushConsumer {
     const { bodies } = this.#subscriber.thread;
     const isHeld = (run: LeaseRun) => leases.holds(run.baseOffset);
     for (let left = splitRuns(runs); left.length > 0; left = left.filter(isHeld)) {
+      feed.undelivered = left;
       if (this.#isPaused) await new Promise<void>((resume) => this.#afterResume.push(resume));
       const read = await bodies.readUntilError(target, mergeRuns(left), LEASE_BYTES_MAX);
       this.#checkImage();
@@ -194,7 +201,15 @@ export class PushConsumer {
       this.#subscriber.sent(read.bytes, deliveries.length);
       this.#options.onMessages(deliveries);
     }
+    feed.undelivered = [];
     this.#awaitMessages(feed, hasMore);
+  }
+
+  #returnUndelivered(): void {
+    for (const feed of this.#feeds) {
+      for (const run of feed.undelivered) feed.leases.settle(run.baseOffset, run.count, RETURNED);
+      feed.undelivered = [];
+    }
   }
 
   /** The prefetch may have been lowered since the request. */
@@ -220,6 +235,8 @@ export class PushConsumer {
     const { backend } = this.#subscriber;
     this.#checkImage();
     if (this.#isThrottled) this.#schedule();
+    // They could time out during the pause, which counts as an attempt.
+    if (this.#isPaused && this.#options.leaseMs !== null) this.#returnUndelivered();
     if (this.#wasUnfenced && backend.controllerId() !== LEADER_NONE) {
       this.#isolatedSinceMs = null;
       return;
@@ -253,7 +270,7 @@ export class PushConsumer {
         }),
       );
     });
-    const feed = { leases, stopWaiting: () => {} };
+    const feed = { leases, undelivered: [], stopWaiting: () => {} };
     this.#feeds.push(feed);
     this.#awaitMessages(feed, false);
   }

@@ -12,7 +12,7 @@ import type {
 } from '../../delivery/dispatcher-calls.js';
 import { type Delivery, leaseIdOf } from './delivery-types.js';
 import { splitRuns } from './lease-runs.js';
-import { FAILOVER_MS_MAX, LEASE_COUNT_MAX, POLL_MS_MAX } from './limits.js';
+import { LEASE_COUNT_MAX, POLL_MS_MAX } from './limits.js';
 import { ReadyPartitions } from './ready-partitions.js';
 import { formatReceipt } from './receipt.js';
 import { type SettleItem, settleMerged } from './settle-merged.js';
@@ -25,6 +25,8 @@ const BYTES_MAX = 4 << 20;
 const GATHER_MS = 250;
 /** How long to wait for all probes. Otherwise the nearest dispatcher would always be chosen. */
 const PROBE_MS = 50;
+/** How long after the end of the wait a dispatcher may still respond. Enough for an election. */
+const OVERRUN_MS_MAX = 3_000;
 
 export type ReceiveOptions = {
   readonly countMax: number;
@@ -52,6 +54,8 @@ export class Receive {
   #endMs: MonotonicMs;
   /** Reported only if nothing was received. */
   #error: LograftError | null = null;
+  #isOverdue = false;
+  #cancelDeadline = (): void => {};
   #cancelLease = (): void => {};
   #wake = (): void => {};
 
@@ -70,10 +74,11 @@ export class Receive {
     while (subscriber.quota.pauseMs('fetch') > 0 && !this.#isCancelled) {
       await this.#sleep(subscriber.quota.pauseMs('fetch'));
     }
-    this.#endMs = Math.max(this.#endMs, this.#nowMs);
+    this.#endIn(this.#leftMs);
     await (subscriber.partitionCount() > 1 ? this.#pollMany() : this.#pollOne());
     signal?.removeEventListener('abort', this.#interrupt);
     stopWatching();
+    this.#cancelDeadline();
     if (this.#isCancelled) {
       for (const owner of this.#owners) void this.#release(owner);
       subscriber.requireAccess();
@@ -98,8 +103,7 @@ export class Receive {
 
   /** Retries end here, even if the partitions have not been looked at. */
   get #mustStop(): boolean {
-    const isOverdue = this.#nowMs > this.#endMs + 2 * FAILOVER_MS_MAX;
-    return isOverdue || this.#error !== null || this.#isCancelled;
+    return this.#isOverdue || this.#error !== null || this.#isCancelled;
   }
 
   readonly #interrupt = (): void => {
@@ -107,11 +111,21 @@ export class Receive {
     this.#wake();
   };
 
+  #endIn(ms: number): void {
+    this.#endMs = this.#nowMs + ms;
+    this.#cancelDeadline();
+    this.#cancelDeadline = this.#subscriber.backend.clock.after(ms + OVERRUN_MS_MAX, () => {
+      this.#isOverdue = true;
+      this.#interrupt();
+    });
+  }
+
   async #pollOne(): Promise<void> {
     while (this.#received.length === 0 && !this.#mustStop) {
       const isEmpty = await this.#lease(0, Math.min(this.#leftMs, POLL_MS_MAX));
       if (isEmpty && this.#leftMs === 0) return;
     }
+    if (this.#isOverdue) this.#error ??= dispatcherError('UNAVAILABLE');
   }
 
   async #pollMany(): Promise<void> {
@@ -126,9 +140,9 @@ export class Receive {
         const isEmpty = await this.#lease(partition, 0);
         if (this.#received.length === 0) {
           if (!isEmpty || this.#leftMs > 0) partitions.probe(partition);
-        } else if (count === 0) this.#endMs = this.#nowMs + GATHER_MS;
+        } else if (count === 0) this.#endIn(GATHER_MS);
       } else if (partitions.isProbing || (count === 0 && this.#leftMs > 0)) {
-        await this.#sleep(Math.min(this.#leftMs, POLL_MS_MAX) || FAILOVER_MS_MAX);
+        await this.#sleep(Math.min(this.#leftMs, POLL_MS_MAX) || OVERRUN_MS_MAX);
       } else break;
     }
     partitions.close();
@@ -155,7 +169,7 @@ export class Receive {
     const result = await new Promise<Leased | DispatcherError>((resolve) => {
       this.#cancelLease = thread.call('lease', owner.target, request, resolve);
     });
-    if (result === 'INDEFINITE') await this.#release(owner);
+    if (result === 'INDEFINITE') await this.#undo(owner);
     else if (typeof result === 'string') this.#error = dispatcherError(result);
     else if (result.runs.length === 0) return true;
     else await this.#read(owner, result);
@@ -167,7 +181,7 @@ export class Receive {
     const { target, consumerId } = owner;
     const { partition, subscriptionId } = target;
     this.#owners.push(owner);
-    // The dispatcher only estimates sizes. A returned message loses an attempt, hence the slack.
+    // The dispatcher only estimates sizes. Returning a message costs a commit, hence the slack.
     const { records, bytes, error } = await thread.bodies.readUntilError(
       target,
       runs,
@@ -178,7 +192,7 @@ export class Receive {
       const record = records[i];
       if (record === null) items.push({ run, disposition: DELETED });
       else if (record === undefined) {
-        const isUnreadable = i === records.length && error !== null;
+        const isUnreadable = i === records.length && error !== null && error.code !== 'TIMED_OUT';
         items.push({ run, disposition: isUnreadable ? unreadable(error) : RETURNED });
       } else {
         const { attempt, generation } = run;
@@ -194,10 +208,21 @@ export class Receive {
     settleMerged(thread.call, target, { consumerId, items, isRetry: false }, () => {});
   }
 
+  /** Waits, unless interrupted, so that the next lease request finds the messages in order. */
+  #undo(owner: Owner): Promise<unknown> {
+    return new Promise((resolve) => {
+      this.#cancelLease = () => resolve(null);
+      void this.#release(owner).then(resolve);
+      if (this.#mustStop) resolve(null);
+    });
+  }
+
   /** If this fails, the leases end at their deadline. */
   #release({ target, consumerId }: Owner): Promise<unknown> {
     const { thread } = this.#subscriber;
-    return new Promise((resolve) => thread.call('sync', target, { consumerId, held: [] }, resolve));
+    return new Promise((resolve) =>
+      thread.call('sync', target, { consumerId, held: [], abandoned: [] }, resolve),
+    );
   }
 
   #sleep(msMax: number): Promise<void> {

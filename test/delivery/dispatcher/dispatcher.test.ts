@@ -94,7 +94,7 @@ test('sync releases what is not held, and names what was lost', () => {
   h.lease();
   h.settle(2, RELEASE);
   const run = { baseOffset: 1, count: 3, attempt: 1, generation: 0 };
-  const { lost } = h.call('sync', { consumerId: 'a', held: [run] });
+  const { lost } = h.call('sync', { consumerId: 'a', held: [run], abandoned: [] });
   assert.equal([offsetsOf(lost), h.lease()], [[2], [0, 4]]);
 });
 
@@ -310,6 +310,60 @@ test('an unknown or damaged record is reported as corrupt', () => {
   for (const value of [[], [1, 0x94, 1], [1, 0x94, 1, 1, 1, 1]]) {
     assert.throws(() => decodeRecord(STATE_KEY, Buffer.from(value)), /malformed/);
   }
+});
+
+test('only a lease that reached its consumer counts as an attempt', () => {
+  const h = new Harness({ attemptsMax: 1 });
+  h.publishPlain(4);
+  h.lease();
+  h.settle(0, { kind: 'return' });
+  h.settle(3, { kind: 'drop' });
+  const run = { baseOffset: 2, count: 1, attempt: 1, generation: 0 };
+  h.call('sync', { consumerId: 'a', held: [], abandoned: [run, run] });
+  h.failOver();
+  assert.equal(h.call('lease', leaseRequest()).runs, [{ ...run, baseOffset: 0, count: 2 }]);
+  const { acked, discarded, dropped, redelivered } = h.stats.totals;
+  assert.equal([acked, discarded, dropped, redelivered], [0, 1, 1, 0]);
+});
+
+test('aborted and compacted records push nothing out', () => {
+  const h = new Harness({ lengthMax: 3, overflow: 'drop-oldest' });
+  h.source.skipped.add(2).add(3);
+  h.publishPlain(6);
+  assert.is(h.stats.totals.dropped, 1);
+  h.source.skipped.add(4);
+  h.source.cleanedOffset = 5;
+  h.publishPlain(1);
+  assert.equal(h.lease(), [1, 5, 6]);
+});
+
+test('filtered messages push nothing out when the state is full', () => {
+  const h = new Harness(
+    { lengthMax: 5, overflow: 'drop-oldest', tagFilter: 'x' },
+    { stateBytesMax: 512 },
+  );
+  h.publish(...[...'xxxxxyyyyx'].map((tag) => ({ tag })));
+  assert.is(h.stats.totals.dropped, 1);
+});
+
+test('overflow can be dead-lettered, within the cap on the state', () => {
+  const h = new Harness(
+    { lengthMax: 2, overflow: 'dead-letter', deadLetterTopic: 'dead' },
+    { stateBytesMax: 512 },
+  );
+  h.isRefused = () => true;
+  h.publishPlain(7);
+  assert.is(h.stats.deadLettering, 2);
+  h.isRefused = () => false;
+  h.advance(5_000);
+  assert.equal(
+    [movedOffsets(h), h.lease()],
+    [
+      [0, 1, 2, 3, 4],
+      [5, 6],
+    ],
+  );
+  assert.match(JSON.stringify(h.moved[0]), '"reason":"overflow"');
 });
 
 test.run();

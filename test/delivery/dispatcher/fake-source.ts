@@ -26,6 +26,9 @@ export const BODY_BYTES = 100;
 export class FakeSource {
   readonly messages: Message[] = [];
   logStartOffset = 0;
+  /** Aborted or compacted: in the backlog, but never taken. */
+  readonly skipped = new Set<number>();
+  cleanedOffset = 0;
   /** Messages that one take looks at. */
   workMax = Infinity;
   /** Where each earlier leader epoch ended. */
@@ -79,6 +82,7 @@ export class FakeSource {
     for (const run of found.slice(0, this.workMax)) {
       if (runs.length === request.countMax) break;
       offsets.push(run.baseOffset);
+      if (this.skipped.has(run.baseOffset)) continue;
       if (this.#matches(run.baseOffset, policy)) runs.push(run);
       else filteredCount += 1;
     }
@@ -113,6 +117,7 @@ export class FakeSource {
       oldestAtMs: earliest(due.map((run) => run.dueAtMs || this.#at(run.baseOffset).timestamp)),
       nextExpiryAtMs: earliest(untaken.map((run) => run.expiresAtMs).filter(Boolean)),
       logStartOffset: this.logStartOffset,
+      cleanedOffset: this.cleanedOffset,
       end: this.#position(this.messages.length, []),
     };
   }

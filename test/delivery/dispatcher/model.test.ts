@@ -219,7 +219,10 @@ class Model {
     const consumerId = this.#random.pick(CONSUMERS);
     this.#syncs.set(consumerId, (this.#syncs.get(consumerId) ?? 0) + 1);
     const held = this.#held().filter((seen) => seen.consumerId === consumerId);
-    this.h.start('sync', { consumerId, held: held.map(leaseOf) });
+    const abandoned = this.#seen
+      .filter((seen) => seen.consumerId === consumerId && !held.includes(seen))
+      .map(leaseOf);
+    this.h.start('sync', { consumerId, held: held.map(leaseOf), abandoned });
   }
 }
 

@@ -200,6 +200,7 @@ test('selection runs without a partition, and passes gaps and records compacted 
     compactedOffset: 8,
     budget: { left: Infinity },
     leaderEpochBelow: () => 0,
+    priorEpochs: () => [],
     isAborted: () => false,
     recordAt: (offset: number) => (offset === 3 ? null : recordAt(offset)),
   };
@@ -207,6 +208,54 @@ test('selection runs without a partition, and passes gaps and records compacted 
   const { taken } = take(log, { ...POLL, position: START, policy, nowMs: 1 });
   assert.equal(offsetsOf(taken.runs), [2, 7, 8]);
   assert.is(taken.position.floor, 9);
+});
+
+test('a position from an epoch that the leader never had is cut where that epoch began', () => {
+  const [lost, index] = [2, 4].map((count) => {
+    const fixture = new IndexFixture(2);
+    for (let i = 0; i < count; i++) fixture.send({});
+    const { log } = fixture.partition;
+    fixture.replica.leaderEpoch += count;
+    log.appendControlEntry({
+      kind: 'epoch-start',
+      epoch: fixture.replica.leaderEpoch,
+      at: log.logEnd,
+    });
+    fixture.send({});
+    return fixture;
+  }) as [IndexFixture, IndexFixture];
+  index.replica.confirmLeadership = (done) => done(true);
+  index.position = lost.take().position;
+  assert.equal([index.take().divergedAt, index.take().offsets], [2, [2, 3, 4]]);
+  index.position = { ...lost.position, priorEpochs: [] };
+  assert.is(index.take().divergedAt, 0);
+});
+
+test('runs have exact sizes if messages are dropped by size', () => {
+  const index = new IndexFixture(9);
+  index.policy = { ...index.policy, lengthBytesMax: 100, overflow: 'drop-oldest' };
+  index.append({
+    records: ['a long value', 'b', 'c'].map((value) => ({ ...index.record(), value })),
+  });
+  assert.equal(
+    index.take().runs.map(({ count }) => count),
+    [1, 2],
+  );
+});
+
+test('after a restart, files are deleted only if no subscription is left', () => {
+  const index = new IndexFixture(2);
+  index.send({}, {}, {});
+  index.take();
+  for (const [startOffset, fileCount] of [
+    [0, 1],
+    [null, 0],
+  ] as const) {
+    index.restartHost();
+    index.startOffset = startOffset;
+    index.host.removeOrphans(index.partition);
+    assert.is(index.chunkPaths.length, fileCount);
+  }
 });
 
 test.run();

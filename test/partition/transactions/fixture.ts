@@ -57,6 +57,7 @@ export class Fixture {
     isReadableFollower: true,
     leaderEpoch: 1,
     highWatermark: 0,
+    cleanedOffset: 0,
     voters: [1],
     inSync: () => [1],
     confirmLeadership: (done: (isConfirmed: boolean) => void) => done(true),

@@ -101,6 +101,22 @@ test('closing keeps the last acks and releases the rest, also without a replica'
   assert.equal(valuesOf(await receive(after(elsewhere), queue)), ['a', 'c']);
 });
 
+test('a message that was leased but not delivered before a close keeps its attempt', async () => {
+  const queue = await nodes.createQueue('unseen');
+  const worker = new Recorder(nodes.node(1), queue, 10);
+  await nodes.send(queue, ['a']);
+  await worker.seen(1);
+  await sleep(QUIET_MS);
+  worker.consumer.pause();
+  await nodes.send(queue, ['b']);
+  await until('the lease', () => worker.consumer.unsettledCount === 2);
+  await worker.close();
+  assert.equal(
+    (await receive(2, queue)).map(({ attempt }) => attempt),
+    [2, 1],
+  );
+});
+
 test('an expired lease is reported and frees its credit, and an extended one lasts', async () => {
   const queue = await nodes.createQueue('expiry');
   await nodes.send(queue, ['a', 'b']);
@@ -235,7 +251,11 @@ test('a node that is cut off closes its consumers, and others get their messages
   const other = new Recorder(nodes.node(after(victim)), queue, 1);
   await sleep(QUIET_MS);
   nodes.cluster.cut(victim);
-  await nodes.cluster.clock.advance(12_000);
+  const failures: unknown[] = [];
+  void codeOf(receive(victim, queue, 500)).then((code) => failures.push(code));
+  await nodes.cluster.clock.advance(4_000);
+  assert.equal(failures, ['TIMED_OUT'], 'a receive without a quorum ends soon after its wait');
+  await nodes.cluster.clock.advance(8_000);
   assert.equal(await other.seen(1), ['a@2']);
   assert.is(await until('the close', () => isolated.reason), 'fenced');
 });

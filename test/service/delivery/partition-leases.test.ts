@@ -82,4 +82,13 @@ test('repeated extensions do not queue up, and a refused one ends the lease', as
   assert.equal(lost, [run(0)]);
 });
 
+test('a close reports delivered leases until it succeeds, and omits returned ones', async () => {
+  const { leases, serve } = await setUp();
+  leases.settle(2, 2, { kind: 'return' });
+  leases.close();
+  await serve('sync', 'UNAVAILABLE');
+  const { held, abandoned } = await serve('sync', { lost: [] });
+  assert.equal([held, abandoned], [[], [run(0, 2)]]);
+});
+
 test.run();

@@ -8,6 +8,7 @@ import type { LeaderEpoch, Offset } from '../../../base/units.js';
 import { epochOfOffset } from '../../../log/epoch-history.js';
 import type { Partition } from '../../../partition/partition.js';
 import { type Chunk, chunkIndexOf, OpenChunk } from '../chunks/chunk.js';
+import { priorEpochsOf } from '../divergence.js';
 import type { IndexedLog } from '../select/indexed-log.js';
 import type { ChunkFiles } from './chunk-files.js';
 import type { RecordCursor } from './record-cursor.js';
@@ -103,6 +104,7 @@ export class ReplicaIndex {
       compactedOffset: log.prefix.endOffset,
       budget: records.budget,
       leaderEpochBelow: (offset) => this.#epochBelow(offset),
+      priorEpochs: (offset) => priorEpochsOf(log.epochs, offset),
       isAborted: (producerId, offset) => records.isAborted(producerId, offset),
       recordAt: (offset) => records.at(offset),
     };

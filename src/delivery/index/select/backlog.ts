@@ -12,7 +12,7 @@ import { availableSince, expiryOf } from './message-run.js';
 type Request = Omit<BacklogRequest, 'wait'>;
 type Counts = { dueCount: number; scheduledCount: number; bytes: number };
 
-export function backlog(log: IndexedLog, request: Request): Backlog {
+export function backlog(log: IndexedLog, request: Request): Omit<Backlog, 'cleanedOffset'> {
   const { position, nowMs } = request;
   const cursors = new Cursors(log, position);
   const counts: Counts = { dueCount: 0, scheduledCount: 0, bytes: 0 };

@@ -67,7 +67,15 @@ export class Cursors {
     const { floor } = this;
     const lanes = this.#lanes.filter(({ offset }) => offset > floor);
     const seenOffset = Math.max(this.#seenOffset, floor, ...lanes.map(({ offset }) => offset));
-    return { floor, lanes, seenOffset, seenLeaderEpoch: this.#log.leaderEpochBelow(seenOffset) };
+    const seenLeaderEpoch = this.#log.leaderEpochBelow(seenOffset);
+    const priorEpochs = this.#log.priorEpochs(seenOffset);
+    return {
+      floor,
+      lanes,
+      seenOffset,
+      seenLeaderEpoch,
+      ...(priorEpochs.length > 0 && { priorEpochs }),
+    };
   }
 
   #firstUntaken({ span, rows, lanes }: Chunk): Offset {

@@ -1,6 +1,7 @@
 /** What message selection needs of a log, which may be a partition or live in memory. Pure. */
 import type { LeaderEpoch, Offset, WallMs } from '../../../base/units.js';
 import type { LogRecord } from '../../../records/records.js';
+import type { EpochEnd } from '../../message-source.js';
 import { type Chunk, chunkIndexOf } from '../chunks/chunk.js';
 import {
   BYTES,
@@ -26,6 +27,7 @@ export type IndexedLog = {
   readonly compactedOffset: Offset;
   readonly budget: WorkBudget;
   leaderEpochBelow(offset: Offset): LeaderEpoch;
+  priorEpochs(offset: Offset): EpochEnd[];
   isAborted(producerId: number, offset: Offset): boolean;
   recordAt(offset: Offset): LogRecord | null;
 };

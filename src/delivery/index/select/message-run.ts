@@ -34,8 +34,8 @@ export function runOf(entry: Entry, policy: DeliveryPolicy): OpenRun {
 /** A dispatcher estimates sizes by a run's average, so that may hide only this many bytes. */
 const RUN_BYTES_MAX = 1 << 20;
 
-/** Extends the last run if it can. */
-export function appendRun(runs: OpenRun[], run: OpenRun): void {
+/** Extends the last run if it can. With `isSizeExact`, a run's messages have one size. */
+export function appendRun(runs: OpenRun[], run: OpenRun, isSizeExact = false): void {
   const last = runs.at(-1);
   const isAlike =
     last !== undefined &&
@@ -43,7 +43,8 @@ export function appendRun(runs: OpenRun[], run: OpenRun): void {
     last.priority === run.priority &&
     last.dueAtMs === run.dueAtMs &&
     last.expiresAtMs === run.expiresAtMs &&
-    last.keyHash === run.keyHash;
+    last.keyHash === run.keyHash &&
+    (!isSizeExact || last.bytes * run.count === run.bytes * last.count);
   if (isAlike && last.bytes + run.bytes <= RUN_BYTES_MAX) {
     last.count += run.count;
     last.bytes += run.bytes;

@@ -90,7 +90,9 @@ class Take {
     if (reason === 'filtered') this.#filteredCount++;
     if (reason === 'duplicate') this.#duplicateCount++;
     if (reason !== null) return;
-    appendRun(this.#runs, runOf(entry, this.#request.policy));
+    const { policy } = this.#request;
+    const dropsByBytes = policy.lengthBytesMax !== null && policy.overflow !== 'reject';
+    appendRun(this.#runs, runOf(entry, policy), dropsByBytes);
     this.#count++;
   }
 

@@ -17,7 +17,7 @@ import { MESSAGES_MAX, READ_OPTIONS, STORED_FIELDS, storedMessage } from './stor
 
 const RECEIVE_BYTES_MAX = 4 << 20;
 /** For the messages of a response that could not be written. */
-const UNDELIVERED = { kind: 'release', delayMs: 0, detail: 'the client disconnected' } as const;
+const UNDELIVERED = { kind: 'return' } as const;
 
 const lease = optionalDuration('the lease from now on, by default lease.ms');
 const reason = optionalText('is recorded if the message becomes a dead letter');

@@ -129,6 +129,7 @@ function settle(
 
 function dispositionOf(type: number, leaseMs: number): Disposition {
   if (type === TYPE.release) return { kind: 'release', delayMs: null, detail: null };
+  if (type === TYPE.gap) return { kind: 'drop' };
   if (type === TYPE.reject) return { kind: 'reject', detail: null };
   return type === TYPE.renew ? { kind: 'extend', leaseMs } : { kind: 'ack' };
 }

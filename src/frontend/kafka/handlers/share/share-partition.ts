@@ -7,10 +7,10 @@ import type { PartitionKey } from '../../../../base/partition-key.js';
 import type { LeaseRun } from '../../../../delivery/dispatcher-calls.js';
 import type { Subscription } from '../../../../delivery/subscription.js';
 import type { PartitionLeases } from '../../../../service/delivery/partition-leases.js';
+import { RETURNED } from '../../../../service/delivery/undelivered.js';
 import type { ShardService } from '../../../../service/service.js';
 
 const WATCH = { countMax: 0, bytesMax: 0, leaseMs: null, waitMs: 20_000 };
-const RELEASE = { kind: 'release', delayMs: 0, detail: null } as const;
 
 export class SharePartition {
   readonly key: PartitionKey;
@@ -44,9 +44,11 @@ export class SharePartition {
   lease(countMax: number, bytesMax: number, done: () => void): void {
     const leases = this.leases as PartitionLeases;
     leases.lease({ countMax, bytesMax, leaseMs: this.leaseMs, waitMs: 0 }, (result) => {
+      if (leases !== this.leases) return done();
       this.supply = typeof result !== 'string' && result.hasMore ? 'backlog' : 'drained';
       if (typeof result !== 'string')
         this.unsent = [...result.runs].sort((a, b) => a.baseOffset - b.baseOffset);
+      if (this.isForgotten) this.releaseUnsent();
       done();
     });
   }
@@ -68,6 +70,6 @@ export class SharePartition {
 
   releaseUnsent(): void {
     for (const run of this.unsent.splice(0))
-      this.leases?.settle(run.baseOffset, run.count, RELEASE);
+      this.leases?.settle(run.baseOffset, run.count, RETURNED);
   }
 }

@@ -1,6 +1,6 @@
 /**
  * The wait of one ShareFetch. It ends once a partition has leases or an error, when `maxWaitMs`
- * expires, or when the session closes. It never leases more than `maxRecords`.
+ * expires, or when the session closes. It asks for at most `maxRecords` at a time.
  */
 import type { CancelTimer } from '../../../../base/clock.js';
 import { gather } from '../../../../service/gather.js';
@@ -9,6 +9,9 @@ import type { Budget } from './leased-batches.js';
 import type { PartitionResults } from './partition-results.js';
 import type { SharePartition } from './share-partition.js';
 import type { ShareSession } from './share-session.js';
+
+/** After this the poll goes on without a slow dispatcher. Its leases go into a later response. */
+const LEASE_WAIT_MS = 500;
 
 type Options = {
   readonly context: ShardService;
@@ -65,29 +68,37 @@ export class SharePoll {
     const allowed = pauseMs > 0 ? [] : usable;
     const leased = allowed.filter(({ unsent }) => unsent.length > 0);
     if (leased.length > 0 || (this.#isExpired && this.#hasLeased)) return this.#end(leased);
-    const ready = allowed.filter(({ supply }) => supply !== 'drained');
+    const ready = allowed.filter(
+      ({ supply, leases }) => supply !== 'drained' && !leases?.isLeasing,
+    );
     if (ready.length > 0) this.#lease(ready);
     else if (this.#isExpired) this.#end([]);
   };
 
   /** Partitions with a backlog take turns, because long runs cost the least. Others share. */
   #lease(ready: readonly SharePartition[]): void {
-    const { session, budget } = this.#options;
+    const { context, session, budget } = this.#options;
     const chosen = ready.slice(0, ready[0]?.supply === 'backlog' ? 1 : budget.records);
     const countMax = Math.floor(budget.records / chosen.length);
     const bytesMax = Math.ceil(budget.bytes / chosen.length);
     this.#isLeasing = true;
     this.#hasLeased = true;
+    let isWaiting = true;
+    const resume = (): void => {
+      if (!isWaiting) return;
+      isWaiting = false;
+      cancelTimer();
+      this.#isLeasing = false;
+      this.#step();
+    };
+    const cancelTimer = context.clock.after(LEASE_WAIT_MS, resume);
     gather<SharePartition, void>(
       chosen,
       (partition, done) => {
         session.moveToEnd(partition);
-        partition.lease(countMax, bytesMax, done);
+        partition.lease(countMax, bytesMax, () => (isWaiting ? done() : session.wake()));
       },
-      () => {
-        this.#isLeasing = false;
-        this.#step();
-      },
+      resume,
     );
   }
 

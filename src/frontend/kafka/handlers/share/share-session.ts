@@ -103,7 +103,10 @@ export class ShareSession {
   /** Commits the pending acknowledgements, and releases all other records. */
   close(): void {
     this.isClosed = true;
-    for (const { leases } of this.#partitions.values()) leases?.close();
+    for (const partition of this.#partitions.values()) {
+      partition.releaseUnsent();
+      partition.leases?.close();
+    }
     this.#partitions.clear();
     this.wake();
   }
