@@ -24,4 +24,14 @@ export const FRONT_ENDS: readonly FrontEnd[] = [
     negotiatesTls: true,
     loadShard: async () => (await import('./nsq/nsq-front-end.js')).NsqFrontEnd,
   },
+  {
+    protocol: 'nsqHttp',
+    loadShard: async () => (await import('./nsq/http/handoff.js')).Handoff,
+    loadMain: async () => (await import('./nsq/http/listeners.js')).NsqdListener,
+  },
+  {
+    protocol: 'nsqLookup',
+    loadShard: async () => (await import('./nsq/http/handoff.js')).Handoff,
+    loadMain: async () => (await import('./nsq/http/listeners.js')).LookupListener,
+  },
 ];

@@ -1,0 +1,22 @@
+/** The shard side of NSQ's HTTP ports: moves every connection to the main thread at once. */
+import type { ConnectionId } from '../../../native/sockets.js';
+import type { ShardService } from '../../../service/service.js';
+import type { ShardFrontEnd, ShardHost } from '../../front-end.js';
+
+export class Handoff implements ShardFrontEnd {
+  readonly #host: ShardHost;
+
+  constructor(host: ShardHost) {
+    this.#host = host;
+  }
+
+  accept(id: ConnectionId, { session }: ShardService): void {
+    this.#host.sockets.setRaw(id);
+    this.#host.moveToMain(id, session, new Uint8Array());
+  }
+
+  // No connection stays on this thread.
+  onData(): void {}
+  onClosed(): void {}
+  stop(): void {}
+}
