@@ -12,6 +12,9 @@ const CACHE =
   process.env['LOGRAFT_CACHE'] ??
   join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'lograft');
 
+/** What .ci/fetch-nsq builds. */
+export const NSQ_TOOLS = join(CACHE, 'nsq');
+
 /** The tools that check examples/deploy. */
 export const LINTERS = join(CACHE, 'linters/bin');
 
