@@ -10,6 +10,7 @@ import { formatHttpReport } from './workloads/http/http-report.js';
 import { describeMachine, settingsOf, touchMemory } from './machine/machine.js';
 import { type Options, readOptions } from './options.js';
 import { isNatsBuilt, natsPeer } from './peers/nats.js';
+import { nsqdPeer } from './peers/nsqd.js';
 import { kafkaPeer } from './peers/kafka.js';
 import { baselinePeer, lograftPeer } from './peers/lograft.js';
 import { requireIdle } from './machine/idle.js';
@@ -89,6 +90,7 @@ async function availablePeers({ isAlone, isSmoke, workloads, against }: Options)
     ...(besides.has('kafka') && !isAlone ? [kafkaPeer] : []),
     // NATS starts quickly, so smoke runs include it if it is already built.
     ...(besides.has('nats') && (isSmoke ? isNatsBuilt() : !isAlone) ? [natsPeer] : []),
+    ...(besides.has('nsqd') && !isAlone ? [nsqdPeer] : []),
   ];
   const found: Peer[] = [lograftPeer];
   for (const peer of wanted) {

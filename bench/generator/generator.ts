@@ -9,6 +9,7 @@ import { producerLanes } from '#src/loadgen/lanes.js';
 import type { FollowingJob, FromGenerator, Job, ToGenerator } from './jobs.js';
 import { describeTopic } from '../peers/kafka-calls.js';
 import { runNats } from './nats-job.js';
+import { runNsq } from './nsq-job.js';
 import { runRdkafka } from './rdkafka-job.js';
 import { runShare } from './share-job.js';
 import { runTransactions } from './transactions-job.js';
@@ -33,6 +34,8 @@ function runJob(job: Job, events: JobEvents): Promise<JobResult> {
       return runShare(job, events);
     case 'nats':
       return runNats(job, events);
+    case 'nsq':
+      return runNsq(job, events);
     case 'failover':
       return runFailover(job, events, killed);
   }

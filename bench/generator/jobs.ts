@@ -82,7 +82,20 @@ export type ShareJob = {
   readonly window: Window;
 };
 
+/** One publisher and one consumer for each address. */
+export type NsqJob = {
+  readonly kind: 'nsq';
+  readonly addresses: readonly Address[];
+  readonly topic: string;
+  readonly channel: string;
+  readonly batchSize: number;
+  readonly unfinishedMax: number;
+  readonly recordBytes: number;
+  readonly window: Window;
+};
+
 export type Job =
+  | NsqJob
   | ShareJob
   | TransactionsJob
   | FollowingJob

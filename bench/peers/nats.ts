@@ -2,19 +2,16 @@
  * NATS JetStream as a peer: three servers on loopback, their file storage in one folder. The server
  * is a Go module, built once by `.ci/fetch-nats` (which needs Go) into the cache of the tests.
  */
-import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, existsSync, mkdirSync, openSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { CACHE } from './cache.js';
+import { CACHE, fetchPeer } from './cache.js';
 import { freeBasePort } from './free-ports.js';
 import { retry } from './kafka-calls.js';
 import { type Cluster, type Peer, killQuietly, pauseProcess, track } from './system.js';
 import { ask } from './nats-calls.js';
 
-const HOME = join(CACHE, 'nats');
-const SERVER = join(HOME, 'nats-server');
-const FETCH = fileURLToPath(new URL('../../../.ci/fetch-nats', import.meta.url));
+const SERVER = join(CACHE, 'nats/nats-server');
 
 const NODE_IDS = [1, 2, 3];
 /** Offset of the route ports from the client ports. */
@@ -27,7 +24,7 @@ const UNHEARD_MS = 500;
 export const natsPeer: Peer = {
   name: 'nats',
   label: 'NATS JetStream 2.11.4',
-  install,
+  install: () => fetchPeer('nats'),
   topicConfigs: () => ({}),
   describe: () => 'in the page cache of a majority (sync_interval is two minutes)',
   launch,
@@ -40,12 +37,6 @@ export function nodeNamed(name: string): number {
 
 export function isNatsBuilt(): boolean {
   return existsSync(SERVER);
-}
-
-function install(): Promise<void> {
-  const fetched = spawnSync(FETCH, [HOME], { stdio: ['ignore', 2, 2] });
-  if (fetched.status === 0 && existsSync(SERVER)) return Promise.resolve();
-  return Promise.reject(new Error('It could not be built (see above).'));
 }
 
 async function launch(directory: string): Promise<Cluster> {

@@ -5,6 +5,7 @@ import { COMPACTIONS } from './compaction.js';
 import { FAILOVERS } from './failover.js';
 import { IDLE_PARTITIONS } from './idle-partitions.js';
 import { NATS_WORKLOADS } from './nats.js';
+import { NSQ } from './nsq.js';
 import { PRODUCE_WORKLOADS } from './produce.js';
 import { DEEP_QUEUE } from './queues/deep-queue.js';
 import { DISPATCHER_KILL } from './queues/dispatcher-kill.js';
@@ -34,6 +35,7 @@ export const WORKLOADS: readonly Workload[] = [
   DEEP_QUEUE,
   LATENESS,
   DISPATCHER_KILL,
+  NSQ,
   COLD_READER,
   ...COMPACTIONS,
   ...SECURITY_WORKLOADS,

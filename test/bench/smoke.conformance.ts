@@ -44,6 +44,7 @@ const WORKLOADS = [
     'QUEUE-10m',
     'QUEUE-due',
     'QUEUE-k9',
+    'NSQ',
     'W6-cold',
     'W14-1m',
     'W14-10m',
