@@ -8,6 +8,7 @@ import type { DispatcherCalls, DispatcherError, LeaseOwner } from '../dispatcher
 import type { Subscription } from '../subscription.js';
 import { capacityOf } from './backlog.js';
 import { BacklogMonitor } from './backlog-monitor.js';
+import { followClockStep } from './clock-steps.js';
 import { DeadLetters } from './dead-letters.js';
 import { LeaseQueue } from './lease-queue.js';
 import { expireLeases, releaseOrphans, settle, sync } from './leases.js';
@@ -43,6 +44,7 @@ export class SubscriptionDispatcher {
   readonly #timer: Deadline;
   readonly #pending = new Set<PendingCall>();
   readonly #graceEndsAt: number;
+  #advancedToMs: WallMs = 0;
 
   constructor(state: SubscriptionState, host: SubscriptionHost) {
     this.state = state;
@@ -172,6 +174,8 @@ export class SubscriptionDispatcher {
   /** Brings the state up to the current time, and returns that. */
   #advance(): WallMs {
     const nowMs = this.#host.wallMs();
+    followClockStep(this.state.table, this.#advancedToMs, nowMs);
+    this.#advancedToMs = nowMs;
     if (this.#host.now() >= this.#graceEndsAt) expireLeases(this.state, nowMs);
     this.state.advance(nowMs);
     return nowMs;

@@ -26,6 +26,7 @@ export class CheckBack {
   readonly #due = new Map<string, Set<OpenMessage>>();
   /** The waiting polls, oldest first, with the functions that cancel their timers. */
   readonly #polls = new Map<Poll, () => void>();
+  #tickedAtMs = 0;
 
   constructor(parts: HalfParts) {
     this.#parts = parts;
@@ -41,7 +42,11 @@ export class CheckBack {
     if (due?.delete(message) && due.size === 0) this.#due.delete(message.group);
     const timer = this.#timerOf(message);
     if (message.state === 'prepared') {
-      this.#deadlines.set(timer, Math.min(message.checkAtMs, expiryOf(message)));
+      const { checks, policy, checkAtMs } = message;
+      // The stored time may come from a clock that was ahead.
+      const waitMs = checks === 0 ? policy.checkAfterMs : policy.checkIntervalMs;
+      const latestMs = checks < policy.checksMax ? this.#parts.clock.wallMs() + waitMs : Infinity;
+      this.#deadlines.set(timer, Math.min(checkAtMs, latestMs, expiryOf(message)));
     } else {
       this.#deadlines.cancel(timer);
       this.#timers.delete(message);
@@ -66,6 +71,8 @@ export class CheckBack {
 
   tick(): void {
     const nowMs = this.#parts.clock.wallMs();
+    if (nowMs < this.#tickedAtMs) for (const message of this.#timers.keys()) this.update(message);
+    this.#tickedAtMs = nowMs;
     this.#deadlines.expire(nowMs);
     if (this.#fired.length === 0) return;
     const fired = this.#fired.splice(0);

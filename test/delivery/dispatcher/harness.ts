@@ -55,6 +55,7 @@ export class Harness {
   readonly source = new FakeSource();
   dispatcher: Dispatcher;
   nowMs = 1_000_000;
+  wallAheadMs = 0;
   policy: DeliveryPolicy;
   image: { offset: number; subscription?: 'deleted' | 'unknown'; goneNodeId?: number } = {
     offset: 10,
@@ -183,7 +184,7 @@ export class Harness {
     };
     const dispatcher = new Dispatcher({
       log: this.partition.elect(),
-      clock: { monotonicMs: now, wallMs: now, after },
+      clock: { monotonicMs: now, wallMs: () => now() + this.wallAheadMs, after },
       ports: this.#ports(),
       tuning: this.#tuning,
     });

@@ -153,4 +153,17 @@ async function runFaults(h: HalfHarness, random: Prng): Promise<string[][][]> {
   return responses;
 }
 
+test('a clock that is set back does not postpone a check', async () => {
+  const h = new HalfHarness();
+  await h.tick(3_600_000);
+  h.ask(prepare('a'));
+  h.clock.wallMs = () => h.nowMs - 3_600_000;
+  await h.tick();
+  await h.tick(5_999);
+  const checks = h.send(poll(20_000));
+  assert.equal(checks, []);
+  await h.tick(1);
+  assert.equal(checks, ['a #1']);
+});
+
 test.run();
