@@ -139,9 +139,10 @@ class ChaosRun {
   constructor(cluster: TestCluster, options: ChaosOptions) {
     this.#cluster = cluster;
     this.#options = options;
-    const { faults, topics, partitions, workloads = [], seed } = options;
+    const { faults, topics, partitions, workloads = [], seed, log } = options;
     this.#history = new History(faults.some(({ mayServeDamage }) => mayServeDamage === true));
-    this.#workloads = new Workloads(cluster, workloads, seed, this.#history.toleratesDamage);
+    const { toleratesDamage } = this.#history;
+    this.#workloads = new Workloads(workloads, seed, { cluster, toleratesDamage, log });
     this.#topics = Array.from({ length: topics }, (_, i) => `chaos-${i + 1}`);
     this.#names = this.#topics.flatMap((topic) =>
       Array.from({ length: partitions }, (_, partition) => ({ topic, partition })),
@@ -215,6 +216,7 @@ class ChaosRun {
   async #round(round: number, fault: Fault): Promise<void> {
     const { log, rounds } = this.#options;
     const { detail = '', holdMs, kind, nodes } = fault;
+    for (const workload of this.#workloads.workers) await workload.beforeFault?.(fault);
     const acked = this.#history.ackedRecords;
     const epochs = this.#epochs();
     const led = this.#names.filter(({ topic, partition }) => {
@@ -225,6 +227,7 @@ class ChaosRun {
     await this.#applyProven(round, fault, () => {
       if (!fault.isMajorityLost) this.#gaps.broke(led.map(keyOf), kind, performance.now());
     });
+    for (const workload of this.#workloads.workers) workload.afterFault?.();
     const silent = await this.#settle();
     if (silent.length > 0) {
       this.#fail(`round ${round}: no ack in the last ${LIVE_MS} ms in ${silent.join(', ')}`);

@@ -1,4 +1,4 @@
-/** A short chaos run with transactions and compaction. time limit: 400 s */
+/** A short chaos run with every workload. time limit: 400 s */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { EAGER_CLEANER } from '../support/eager-compaction.js';
@@ -8,7 +8,7 @@ import { wipe } from './faults/wipe.js';
 import { runChaos, startChaosCluster } from './harness.js';
 import { WORKLOAD_NAMES } from './workloads/workloads.js';
 
-test('transactions and compaction survive kills, a pause and a lost disk', async () => {
+test('all workloads survive kills, a pause and a lost disk', async () => {
   const faults = [kill, pause, killAll, wipe];
   const result = await runChaos(await startChaosCluster(faults, [EAGER_CLEANER]), {
     seed: 1,

@@ -129,7 +129,7 @@ export class ClusterLaunch {
     });
     for (const id of this.nodeIds) {
       writeResolvedConfig(this.#configOf(config, id));
-      renameSync(resolvedConfigFile(this.dataDir), this.#configFile(id));
+      renameSync(resolvedConfigFile(this.dataDir), this.configFile(id));
     }
     const { dataDir, configFile } = config;
     const nodes = plannedNodes(this.#configOf(config, null));
@@ -149,7 +149,7 @@ export class ClusterLaunch {
     const logStart = fstatSync(log).size;
     const { env, prefix, main } = this.node(nodeId);
     const file = main ?? ownMain;
-    const args = [file, 'broker', '--id', String(nodeId), '--resolved', this.#configFile(nodeId)];
+    const args = [file, 'broker', '--id', String(nodeId), '--resolved', this.configFile(nodeId)];
     const [command, ...rest] = [...prefix, process.execPath, ...args];
     const child = spawn(command as string, rest, {
       detached: true,
@@ -222,7 +222,7 @@ export class ClusterLaunch {
     };
   }
 
-  #configFile(nodeId: number): string {
+  configFile(nodeId: number): string {
     return join(this.dataDir, `config-${nodeId}.json`);
   }
 }

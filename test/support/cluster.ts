@@ -146,7 +146,8 @@ export class TestCluster {
 
   /** Where a node's listener is bound. */
   address(listener: string, nodeId = 1): Address {
-    const { node } = brokerConfig(readResolvedConfig(resolvedConfigFile(this.dataDir)), nodeId);
+    const file = this.launch?.configFile(nodeId) ?? resolvedConfigFile(this.dataDir);
+    const { node } = brokerConfig(readResolvedConfig(file), nodeId);
     const found = node.listeners.find(({ name }) => name === listener);
     if (found === undefined) throw new Error(`node ${nodeId} has no listener ${listener}`);
     return found.address;

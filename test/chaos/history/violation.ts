@@ -29,6 +29,14 @@ export const INVARIANTS = {
   M6: 'an acknowledged change of a user, ACL or quota is lost',
   C1: 'the newest value of a key is lost',
   C2: 'a deleted key has returned',
+  D1: 'a confirmed message is lost, or dead-lettered without cause',
+  D2: 'a settled message is delivered or dead-lettered again',
+  D3: 'a message is delivered while another lease on it is valid',
+  D4: 'a message is delivered before it is due',
+  D5: 'a message is delivered before the previous one of its key is settled',
+  D6: 'an attempt number repeats or decreases',
+  D7: 'a half message is delivered without a commit',
+  D8: 'a due message is not delivered in time',
 } as const;
 
 export type ViolationId = keyof typeof INVARIANTS;

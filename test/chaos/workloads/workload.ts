@@ -2,6 +2,7 @@
 import type { Prng } from '#src/base/prng.js';
 import type { TestCluster } from '../../support/cluster.js';
 import { EAGER_COMPACTION } from '../../support/eager-compaction.js';
+import type { Fault } from '../faults/fault.js';
 import type { Report } from '../history/violation.js';
 import type { Worker } from '../watchers/worker.js';
 
@@ -9,6 +10,7 @@ export type WorkloadOptions = {
   readonly cluster: TestCluster;
   readonly random: Prng;
   readonly report: Report;
+  readonly log: (line: string) => void;
   /** Whether the faults corrupt data that a node may serve before it notices. */
   readonly toleratesDamage: boolean;
 };
@@ -16,6 +18,11 @@ export type WorkloadOptions = {
 export type Workload = Worker & {
   /** Configs by topic name. Each topic has one partition. */
   readonly topics: Readonly<Record<string, readonly string[]>>;
+  /** Creates what it needs besides `topics`, before `run`. */
+  prepare?(): Promise<void>;
+  /** The fault begins when this resolves. */
+  beforeFault?(fault: Fault): Promise<void>;
+  afterFault?(): void;
   /** Reads everything back after `run`. Returns counts of events that must have occurred. */
   judge(): Promise<Record<string, number>>;
   /** Checks the files of the stopped nodes. */

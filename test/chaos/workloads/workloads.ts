@@ -6,14 +6,16 @@ import type { Readable } from '../history/copies.js';
 import type { Report, Violation } from '../history/violation.js';
 import { keyOf, latestOffset } from '../reader.js';
 import { CompactionWorkload } from './compaction.js';
+import { QueueWorkload } from './queues/queues.js';
 import { SecurityWorkload } from './security.js';
 import { TransactionWorkload } from './transactions.js';
-import type { Workload } from './workload.js';
+import type { Workload, WorkloadOptions } from './workload.js';
 
 const WORKLOADS = {
   transactions: TransactionWorkload,
   compaction: CompactionWorkload,
   security: SecurityWorkload,
+  queues: QueueWorkload,
 };
 
 export type WorkloadName = keyof typeof WORKLOADS;
@@ -27,16 +29,15 @@ export class Workloads {
   readonly #violations: Violation[] = [];
 
   constructor(
-    cluster: TestCluster,
     names: readonly WorkloadName[],
     seed: number,
-    toleratesDamage: boolean,
+    options: Omit<WorkloadOptions, 'random' | 'report'>,
   ) {
     const random = new Prng(seed);
     const report: Report = (id, text) => void this.#violations.push({ id, text });
-    this.#cluster = cluster;
+    this.#cluster = options.cluster;
     this.workers = names.map(
-      (name) => new WORKLOADS[name]({ cluster, random: random.fork(), report, toleratesDamage }),
+      (name) => new WORKLOADS[name]({ ...options, random: random.fork(), report }),
     );
     this.topics = this.workers.flatMap(({ topics }) => Object.keys(topics));
   }
@@ -45,6 +46,7 @@ export class Workloads {
     for (const [topic, configs] of this.workers.flatMap(({ topics }) => Object.entries(topics))) {
       await this.#cluster.createTopic(topic, 1, [...sharedConfigs, ...configs]);
     }
+    for (const workload of this.workers) await workload.prepare?.();
   }
 
   async judge(): Promise<[event: string, count: number][]> {
