@@ -5,6 +5,7 @@
  * through Kafka, the cluster is stopped, and the files of all nodes are compared.
  */
 import { Prng } from '#src/base/prng.js';
+import { QUEUE_PROTOCOLS } from '#src/config/protocols.js';
 import { TestCluster } from '../support/cluster.js';
 import { ClusterLaunch } from '../support/cluster-launch.js';
 import { waitInSync } from '../support/in-sync.js';
@@ -93,9 +94,10 @@ export async function startChaosCluster(
   const launch = await ClusterLaunch.make();
   try {
     for (const kind of kinds) await kind.prepareCluster?.(launch);
-    // For the ACL APIs, which the previous release lacks. Only super users work without a quorum.
+    // The previous release lacks ACLs and NSQ. Only super users work without a quorum.
     if (launch.nodeIds.every((id) => launch.node(id).main === null)) {
       launch.authorization = { enabled: true, superUsers: ['User:ANONYMOUS'], allowIfNoAcl: false };
+      launch.protocols = QUEUE_PROTOCOLS.filter(({ name }) => name === 'nsq');
     }
     const wanted = kinds.flatMap((kind) => kind.settings ?? []);
     const all = [...CHAOS_SETTINGS, ...wanted, ...settings];

@@ -9,7 +9,8 @@ import { spawn } from 'node:child_process';
 import { closeSync, fstatSync, mkdirSync, openSync, readFileSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { type ClusterConfig, loadClusterConfig } from '#src/config/config.js';
-import { defaultListeners } from '#src/config/listeners.js';
+import { defaultListeners, plaintextListener } from '#src/config/listeners.js';
+import type { QueueProtocol } from '#src/config/protocols.js';
 import { packagedConfigFile } from '#src/config/defaults.js';
 import { nodeDirectory, resolvedConfigFile, writeResolvedConfig } from '#src/config/node-config.js';
 import { NO_SECURITY } from '#src/config/security-config.js';
@@ -49,6 +50,8 @@ export class ClusterLaunch {
   readonly basePort: number;
   readonly nodeIds: readonly number[];
   authorization = NO_SECURITY.authorization;
+  /** Served besides Kafka and HTTP. */
+  protocols: readonly QueueProtocol[] = [];
   readonly #nodes: ReadonlyMap<number, NodeLaunch>;
   readonly #releases: (() => void)[] = [];
   readonly #listeners: ((pid: number) => void)[] = [];
@@ -218,7 +221,12 @@ export class ClusterLaunch {
     return {
       ...config,
       security: { ...config.security, authorization: this.authorization },
-      nodes: nodes.map((node) => ({ ...node, listeners: defaultListeners(node) })),
+      nodes: nodes.map((node) => {
+        const added = this.protocols.map(({ name, shift }) =>
+          plaintextListener(node, name, node.kafkaPort + shift),
+        );
+        return { ...node, listeners: [...defaultListeners(node), ...added] };
+      }),
     };
   }
 

@@ -19,7 +19,7 @@ export type Workload = Worker & {
   /** Configs by topic name. Each topic has one partition. */
   readonly topics: Readonly<Record<string, readonly string[]>>;
   /** Creates what it needs besides `topics`, before `run`. */
-  prepare?(): Promise<void>;
+  prepare?(topicConfigs: readonly string[]): Promise<void>;
   /** The fault begins when this resolves. */
   beforeFault?(fault: Fault): Promise<void>;
   afterFault?(): void;

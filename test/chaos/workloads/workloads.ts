@@ -46,7 +46,7 @@ export class Workloads {
     for (const [topic, configs] of this.workers.flatMap(({ topics }) => Object.entries(topics))) {
       await this.#cluster.createTopic(topic, 1, [...sharedConfigs, ...configs]);
     }
-    for (const workload of this.workers) await workload.prepare?.();
+    for (const workload of this.workers) await workload.prepare?.(sharedConfigs);
   }
 
   async judge(): Promise<[event: string, count: number][]> {

@@ -1,6 +1,6 @@
 /**
  * Consumers of every driver compete for two queues: one ordered by key, and one with delays,
- * priorities, TTLs, poison messages and half messages. They hold, ack, release and reject at random.
+ * priorities, TTLs, poison messages and half messages. They hold and settle at random.
  */
 import { createClient } from '#src/queue-client/create-client.js';
 import type { Client } from '#src/queue-client/public-types.js';
@@ -18,12 +18,13 @@ import type { Decision, Driver, Received } from './drivers/driver.js';
 import { httpDriver } from './drivers/http.js';
 import { javaShareDriver } from './drivers/java-share.js';
 import { nodeClientDriver } from './drivers/node-client.js';
+import { nsqjsDriver } from './drivers/nsqjs.js';
 import { httpUrls } from './http-calls.js';
 import { placementsOf } from './placement.js';
 import { Producer } from './producer.js';
 import { LEASE_MS, type TestMessage, TestQueue } from './test-queue.js';
 
-const DRIVERS = [httpDriver, nodeClientDriver, javaShareDriver];
+const DRIVERS = [httpDriver, nodeClientDriver, javaShareDriver, nsqjsDriver];
 const SENDERS_PER_QUEUE = 3;
 const SEND_PAUSE_MS_MAX = 700;
 const HOLD_MS_MAX = 2_000;
@@ -52,8 +53,8 @@ export class QueueWorkload implements Workload {
     );
   }
 
-  async prepare(): Promise<void> {
-    for (const queue of this.#queues) await queue.create(this.#client);
+  async prepare(topicConfigs: readonly string[]): Promise<void> {
+    for (const queue of this.#queues) await queue.create(this.#client, topicConfigs);
   }
 
   async run(): Promise<void> {

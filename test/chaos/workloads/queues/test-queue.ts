@@ -40,10 +40,13 @@ export class TestQueue {
     this.#random = random;
   }
 
-  async create(client: Client): Promise<void> {
+  async create(client: Client, topicConfigs: readonly string[]): Promise<void> {
+    const configs = Object.fromEntries(topicConfigs.map((pair) => pair.split('=')));
+    await client.createQueue(`${this.name}-dead`, { configs });
     await client.createQueue(this.name, {
       partitions: this.#random.int(2, 5),
       configs: {
+        ...configs,
         'lease.ms': LEASE_MS,
         'retry.delays': '50ms,500ms',
         'dead.letter.topic': `${this.name}-dead`,
