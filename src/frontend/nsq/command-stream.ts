@@ -40,6 +40,7 @@ export class CommandStream {
   #isBusy = false;
   #isPaused = false;
   #isScheduled = false;
+  #hasInputEnded = false;
   #isStopped = false;
   #isClosed = false;
 
@@ -72,6 +73,12 @@ export class CommandStream {
     this.#run();
   }
 
+  /** The commands that have arrived still run, such as a consumer's last FIN. */
+  onReadEnded(): void {
+    this.#hasInputEnded = true;
+    this.#run();
+  }
+
   /** Applies to all later output, and to the input after the current command. */
   compress(compression: Compression): void {
     const { input } = this.#options.parser;
@@ -100,7 +107,7 @@ export class CommandStream {
       this.#unconfirmedBytes -= bytes;
       if (response instanceof NsqError) this.stop();
       this.#flush();
-      if (this.#isPaused) this.schedule();
+      if (this.#isPaused || this.#hasInputEnded) this.schedule();
     };
   }
 
@@ -167,6 +174,8 @@ export class CommandStream {
       if (!(error instanceof NsqError)) throw error;
       this.respond(error);
     }
+    const isIdle = needsInput && !this.hasPendingResponses && !this.#compression?.isWorking;
+    if (isIdle && this.#hasInputEnded) this.close();
     const isPaused = !needsInput || (this.#compression?.pendingBytes ?? 0) > UNREAD_BYTES_MAX;
     if (isPaused === this.#isPaused || this.#isStopped) return;
     this.#isPaused = isPaused;

@@ -9,6 +9,8 @@ import { invalid } from './nsq-error.js';
 export type Compression = {
   /** Input that has not been decompressed yet. */
   readonly pendingBytes: number;
+  /** Whether `read` may yet return more without further input. */
+  readonly isWorking?: boolean;
   /** Copies the bytes. */
   push(bytes: Buffer): void;
   /** The next piece of input, if there is one. Throws NsqError. */
@@ -30,6 +32,10 @@ export class DeflateStream implements Compression {
 
   get pendingBytes(): number {
     return this.#inflater.writableLength;
+  }
+
+  get isWorking(): boolean {
+    return this.pendingBytes > 0;
   }
 
   push(bytes: Buffer): void {

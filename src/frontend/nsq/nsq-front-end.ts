@@ -41,12 +41,17 @@ export class NsqFrontEnd implements ShardFrontEnd {
       },
     };
     sockets.setRaw(id);
+    if (negotiated !== undefined || !service.session.listener.tls) sockets.setHalfOpen(id);
     this.#connections.set(id, new NsqConnection(id, service, host, negotiated));
     if (service.session.principal === null) this.#logins.add(id, service, this.#connections.size);
   }
 
   onData(id: ConnectionId, bytes: Buffer, start: number, length: number): void {
     this.#connections.get(id)?.stream.onData(bytes.subarray(start, start + length));
+  }
+
+  onReadEnded(id: ConnectionId): void {
+    this.#connections.get(id)?.stream.onReadEnded();
   }
 
   onClosed(id: ConnectionId): void {

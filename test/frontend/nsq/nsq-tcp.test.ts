@@ -113,6 +113,14 @@ test('a consumer that does not read leaves the rest to others', async () => {
   stalled.socket.destroy();
 });
 
+test('commands are served after the client has ended its side', async () => {
+  const client = open();
+  client.send('PUB ended', 'last');
+  client.socket.end();
+  assert.is(await client.frame(), 'OK');
+  await until('the close', () => client.socket.closed);
+});
+
 test('a bad command gets its error, and the connection closes', async () => {
   const cases: [string, string | undefined, string][] = [
     ['WHAT', undefined, 'E_INVALID invalid command WHAT'],
