@@ -19,7 +19,9 @@ const CONTROL_PART = 0.05;
 
 export function planOf(seed: number, wanted?: AnyProfile): AnyPlan {
   if (wanted === 'control') return makeControlPlan(seed);
-  if (wanted === 'transactions' || wanted === 'compaction') return makeBrokerPlan(seed, wanted);
+  if (wanted === 'transactions' || wanted === 'compaction' || wanted === 'delivery') {
+    return makeBrokerPlan(seed, wanted);
+  }
   if (wanted === 'groups') return makePlan(seed, 'harsh', { hasMixedGroup: true });
   const isControl = wanted === undefined && new Prng(seed ^ 0x1060).chance(CONTROL_PART);
   return isControl ? makeControlPlan(seed) : makePlan(seed, wanted);

@@ -7,6 +7,7 @@ import type { BrokerConfig, NodeConfig } from '#src/config/config.js';
 import { NO_SECURITY } from '#src/config/security-config.js';
 import type { Partition } from '#src/partition/partition.js';
 import type { Shard } from '#src/partition/shard/shard.js';
+import type { ShardService } from '#src/service/service.js';
 import { settingsFor } from '#src/testing/cluster-settings.js';
 import { nodeConfig } from '#src/testing/cluster.js';
 import { localShards } from '#src/testing/local-shards.js';
@@ -72,6 +73,11 @@ export class BrokerNode implements Victim {
 
   get isUp(): boolean {
     return this.#process !== null;
+  }
+
+  /** Null once a shutdown has begun. */
+  get service(): ShardService | null {
+    return this.broker && (this.#process?.service ?? null);
   }
 
   get isPaused(): boolean {

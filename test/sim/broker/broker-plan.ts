@@ -1,6 +1,8 @@
 /** The plan of a whole-broker simulation: settings, load, faults and operations, as data. */
+import { DELIVERY_TOPIC, HALF_MESSAGES_TOPIC } from '#src/base/partition-key.js';
 import { Prng } from '#src/base/prng.js';
 import type { RuntimeTuning } from '#src/coordinator/limits.js';
+import { TOPIC } from '../node-config.js';
 import {
   type Fault,
   makeFaults,
@@ -8,15 +10,21 @@ import {
   mergeFaults,
   type TimedFault,
 } from '../plan-faults.js';
+import { type DeliveryPlan, makeDeliveryPlan } from './delivery/delivery-plan.js';
 
-export const BROKER_PROFILES = ['transactions', 'compaction'] as const;
+export const BROKER_PROFILES = ['transactions', 'compaction', 'delivery'] as const;
 export type BrokerProfile = (typeof BROKER_PROFILES)[number];
 
 export const PARTITIONS = 2;
 export const REPLICAS = 3;
 
 /** Moments that a fault can be aimed at, because a random time rarely hits them. */
-export type Step = 'transaction-state' | 'marker' | 'cleaning' | 'prefix-sync';
+const STEPS = {
+  transactions: ['transaction-state', 'marker'],
+  compaction: ['cleaning', 'prefix-sync'],
+  delivery: ['delivery-state', 'half-state', 'dead-letter'],
+} as const;
+export type Step = (typeof STEPS)[BrokerProfile][number];
 
 type NodeFault = Extract<Fault, { node: number }>;
 
@@ -58,6 +66,8 @@ export type BrokerPlan = {
   readonly topicConfigs: Settings;
   readonly coordinatorTuning: Partial<RuntimeTuning>;
   readonly load: Load;
+  /** Replaces the Kafka clients and their topic. */
+  readonly delivery?: DeliveryPlan;
   readonly delayMsMax: number;
   readonly syncMsMax: number;
   readonly prefixChunkBytes: number;
@@ -77,7 +87,7 @@ export function makeBrokerPlan(seed: number, profile: BrokerProfile): BrokerPlan
     profile,
     nodes,
     settings: makeSettings(random.fork()),
-    topicConfigs: makeTopicConfigs(random.fork(), isCompacted),
+    topicConfigs: makeTopicConfigs(random.fork(), profile),
     coordinatorTuning: {
       appendRecordsMax: random.pick([1, 2_000]),
       loadStepBytes: random.pick([200, 65_536]),
@@ -91,9 +101,16 @@ export function makeBrokerPlan(seed: number, profile: BrokerProfile): BrokerPlan
     faults: makeTimedFaults(random.fork(), nodes, faultsUntilMs),
     operations: Array.from({ length: random.int(2, 14) }, () => ({
       atMs: random.int(0, faultsUntilMs),
-      operation: makeOperation(random, isCompacted),
+      operation: makeOperation(random, profile),
     })).sort((a, b) => a.atMs - b.atMs),
+    ...(profile === 'delivery' && { delivery: makeDeliveryPlan(random.fork()) }),
   };
+}
+
+/** The topics whose replicas are moved and corrupted. */
+export function topicsOf({ delivery }: BrokerPlan): string[] {
+  if (delivery === undefined) return [TOPIC];
+  return [delivery.queue.name, delivery.deadLetters.name, DELIVERY_TOPIC, HALF_MESSAGES_TOPIC];
 }
 
 function makeTimedFaults(random: Prng, nodes: number, faultsUntilMs: number): TimedFault[] {
@@ -136,12 +153,13 @@ function makeSettings(random: Prng): Settings {
   };
 }
 
-function makeTopicConfigs(random: Prng, isCompacted: boolean): Settings {
+function makeTopicConfigs(random: Prng, profile: BrokerProfile): Settings {
   const segments = {
     'segment.bytes': random.pick([1_024, 4_096, 65_536]),
     'index.interval.bytes': random.pick([1, 256, 4_096]),
   };
-  if (!isCompacted) return segments;
+  if (profile === 'transactions') return segments;
+  if (profile === 'delivery') return { ...segments, 'queue.retention.ms': random.pick([0, 2_000]) };
   const delayMs = random.pick([700, 700, 3_000]);
   return {
     ...segments,
@@ -168,19 +186,20 @@ function makeLoad(random: Prng, hasTransactions: boolean): Load {
   };
 }
 
-function makeOperation(random: Prng, isCompacted: boolean): BrokerOperation {
+function makeOperation(random: Prng, profile: BrokerProfile): BrokerOperation {
   const draw = random.float();
   const partition = random.int(0, PARTITIONS);
-  if (draw < 0.2) return { kind: 'zombie', producer: random.int(0, 3) };
-  if (draw < 0.45) return { kind: 'reassign', partition };
-  if (draw < 0.55) return { kind: 'delete-records', partition, share: random.float() };
-  const steps: Step[] = isCompacted ? ['cleaning', 'prefix-sync'] : ['transaction-state', 'marker'];
+  if (draw >= 0.2 && draw < 0.45) return { kind: 'reassign', partition };
+  if (profile !== 'delivery') {
+    if (draw < 0.2) return { kind: 'zombie', producer: random.int(0, 3) };
+    if (draw < 0.55) return { kind: 'delete-records', partition, share: random.float() };
+  }
   const node = 0;
   const downMs = random.pick([20, 1_500]);
   const forMs = random.pick([50, 1_500]);
   return {
     kind: 'aim',
-    step: random.pick(steps),
+    step: random.pick<Step>(STEPS[profile]),
     skips: random.int(0, 12),
     delayMs: random.pick([0, 1, 10, 40]) * random.float(),
     fault: random.pick<NodeFault>([

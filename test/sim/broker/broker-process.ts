@@ -3,6 +3,7 @@ import type { CancelTimer, TimerClock } from '#src/base/clock.js';
 import { threadCleaner } from '#src/broker/cleaner/thread-cleaner.js';
 import { type Machine, thisMachine } from '#src/broker/runtime/machine.js';
 import { KafkaFrontEnd } from '#src/frontend/kafka/kafka-front-end.js';
+import type { ShardService } from '#src/service/service.js';
 import type { MemoryDisk } from '#src/testing/memory-disk.js';
 import type { PeerWires, WireEnd } from '#src/testing/peer-wires.js';
 import type { NodeClock } from '../node-clock.js';
@@ -24,14 +25,11 @@ type ProcessOptions = {
 
 const TURN_MS = 0.01;
 
-/** Imported statically, because a dynamic import completes in real time. */
-const FRONT_ENDS = thisMachine.frontEnds
-  .filter(({ protocol }) => protocol === 'kafka')
-  .map((frontEnd) => ({ ...frontEnd, loadShard: async () => KafkaFrontEnd }));
-
 export class BrokerProcess {
   readonly machine: Machine;
   isPaused = false;
+  /** The service of its first client connection. */
+  service: ShardService | null = null;
   readonly #o: ProcessOptions;
   readonly #backlog: (() => void)[] = [];
   readonly #inTransit = new Map<number, WireEnd>();
@@ -55,7 +53,7 @@ export class BrokerProcess {
       },
       sockets: (socketOptions) => new SimSockets({ ...socketOptions, ...socketParts }, this),
       readRange,
-      frontEnds: FRONT_ENDS,
+      frontEnds: this.#frontEnds(),
       codecs: thisMachine.codecs,
       cleaner: (files) => threadCleaner(files, { ...clock, soon: options.scheduleCleaning }),
       prefixChunkBytes: options.prefixChunkBytes,
@@ -88,6 +86,22 @@ export class BrokerProcess {
     this.#isKilled = true;
     wires.closeAll(nodeId);
     wires.closeAll(kafkaPortOf(nodeId));
+  }
+
+  /** Imported statically, because a dynamic import completes in real time. */
+  #frontEnds(): Machine['frontEnds'] {
+    const keep = (service: ShardService) => {
+      this.service ??= service;
+    };
+    class FrontEnd extends KafkaFrontEnd {
+      override accept(...[id, service]: Parameters<KafkaFrontEnd['accept']>): void {
+        keep(service);
+        super.accept(id, service);
+      }
+    }
+    return thisMachine.frontEnds
+      .filter(({ protocol }) => protocol === 'kafka')
+      .map((frontEnd) => ({ ...frontEnd, loadShard: async () => FrontEnd }));
   }
 
   #timerClock(): TimerClock {

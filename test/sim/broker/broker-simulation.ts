@@ -1,6 +1,6 @@
 /**
- * Simulates whole brokers, from the Kafka port to the disk, for transactions and compaction. After
- * the faults, transactions must commit and end, replicas must converge, and cleaning must finish.
+ * Simulates whole brokers, from the Kafka port to the disk. After the faults, transactions must
+ * commit and end, replicas must converge, cleaning must finish, and queues must drain.
  */
 import { Prng } from '#src/base/prng.js';
 import { Injector } from '../injector.js';
@@ -10,6 +10,8 @@ import { World } from '../world.js';
 import { type BrokerOperation, type BrokerPlan, PARTITIONS } from './broker-plan.js';
 import { CommittedLog } from './committed-log.js';
 import { Consumer } from './consumer.js';
+import { DeliveryWorkload } from './delivery/delivery-workload.js';
+import { QueueModel } from './delivery/queue-model.js';
 import type { ClientContext } from './kafka-client.js';
 import { runPlainProducer } from './keyed-producer.js';
 import { Ledger } from './ledger.js';
@@ -35,6 +37,7 @@ class BrokerSimulation {
   readonly #cluster: SimCluster;
   readonly #operator: Operator;
   readonly #injector: Injector;
+  readonly #delivery: DeliveryWorkload | null;
   readonly #producers: TransactionalProducer[] = [];
   /** Client tasks that have not ended, with their names. */
   readonly #tasks = new Map<Promise<void>, string>();
@@ -43,10 +46,14 @@ class BrokerSimulation {
     const random = new Prng(plan.seed ^ 0x5eed);
     const network = new StreamNetwork(world, random.fork(), plan.delayMsMax);
     const ledger = new Ledger();
-    const logs = Array.from({ length: PARTITIONS }, (_, i) => new CommittedLog(i, world, ledger));
-    this.#context = { world, plan, random, wires: network.wires, ledger, logs, phase: 'faults' };
+    const queues = plan.delivery ? new QueueModel(world, plan.delivery) : null;
+    const length = queues === null ? PARTITIONS : 0;
+    const { wires } = network;
+    const logs = Array.from({ length }, (_, i) => new CommittedLog(i, world, ledger));
+    this.#context = { world, plan, random, wires, ledger, logs, queues, phase: 'faults' };
     this.#cluster = new SimCluster(this.#context, (fault) => this.#injector.inject(fault));
     const { nodes } = this.#cluster;
+    this.#delivery = queues && new DeliveryWorkload(this.#context, nodes, queues);
     this.#operator = new Operator(this.#context, nodes);
     this.#injector = new Injector({
       ...{ world, random: random.fork(), network, nodes },
@@ -65,7 +72,7 @@ class BrokerSimulation {
       await this.#start();
       await this.#injectFaults();
       await this.#demandProgress();
-      await this.#readBack();
+      await (this.#delivery?.finish() ?? this.#readBack());
     }).then(
       () => null,
       (error: Error) => error,
@@ -79,9 +86,10 @@ class BrokerSimulation {
     const { nodes } = this.#cluster;
     for (const node of nodes) node.start();
     await eventually(context.world, 'L1', () => this.#cluster.whyUnready());
-    await this.#operator.createTopic();
+    await (this.#delivery?.start() ?? this.#operator.createTopic());
     void this.#operator.admitWipedNodes();
     void this.#supervise();
+    if (this.#delivery !== null) return;
     this.#spawn('the plain producer', runPlainProducer(context));
     for (const index of context.plan.load.transactionVersions.keys()) this.#startProducer(index);
     const mayBeCorrupt = (nodeId: number) => nodes[nodeId - 1]?.isDamaged === true;

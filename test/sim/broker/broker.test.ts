@@ -57,6 +57,10 @@ test('compaction keeps its invariants under faults', async () => {
   ]);
 });
 
+test('delivery keeps its invariants under faults', async () => {
+  await cover('delivery', 1, ['pushed', 'pulled', 'redriven', 'half-committed', 'queue-trimmed']);
+});
+
 test('two runs of a plan are the same', async () => {
   const plan = { ...planOf(603, 'compaction'), faultsUntilMs: 500, operations: [] };
   const first = await run(plan);

@@ -11,6 +11,7 @@ import {
 } from '#src/records/batch.js';
 import { iterateRecords, type LogRecord } from '#src/records/records.js';
 import { Violation, type World } from '../world.js';
+import { CommitTracker } from './commit-tracker.js';
 import type { Ledger, Outcome, Transaction } from './ledger.js';
 
 export type CommittedBatch = {
@@ -31,6 +32,7 @@ export type Entry = {
 
 export class CommittedLog {
   readonly partition: number;
+  readonly commits: CommitTracker;
   /** By offset. */
   readonly entries: Entry[] = [];
   /** The highest offset that DeleteRecords has asked for. */
@@ -39,8 +41,6 @@ export class CommittedLog {
   compactionPoint = 0;
   readonly #world: World;
   readonly #ledger: Ledger;
-  /** What leaders appended, by leader epoch and base offset. */
-  readonly #appended = new Map<string, Buffer>();
   /** By producer id. */
   readonly #open = new Map<number, CommittedBatch[]>();
   /** The offset of each key's newest record that is neither open nor aborted. */
@@ -48,6 +48,7 @@ export class CommittedLog {
 
   constructor(partition: number, world: World, ledger: Ledger) {
     this.partition = partition;
+    this.commits = new CommitTracker(`partition ${partition}`, (bytes) => this.#commit(bytes));
     this.#world = world;
     this.#ledger = ledger;
   }
@@ -64,20 +65,6 @@ export class CommittedLog {
 
   isSuperseded({ key, record }: Entry): boolean {
     return (this.#newest.get(key) ?? -1) > record.offset;
-  }
-
-  onLeaderAppend(bytes: Buffer): void {
-    const { leaderEpoch, baseOffset } = readBatchHeader(bytes, 0);
-    this.#appended.set(`${leaderEpoch}@${baseOffset}`, bytes);
-  }
-
-  /** Follows the high watermark of a replica, whose log has the epochs `epochAt`. */
-  advance(highWatermark: number, epochAt: (offset: number) => number): void {
-    while (this.endOffset < highWatermark) {
-      const bytes = this.#appended.get(`${epochAt(this.endOffset)}@${this.endOffset}`);
-      if (bytes === undefined) throw this.violation('K2', `no leader wrote ${this.endOffset}`);
-      this.#commit(bytes);
-    }
   }
 
   violation(invariant: string, message: string): Violation {

@@ -13,6 +13,7 @@ import { TOPIC } from '../node-config.js';
 import { Violation, type World } from '../world.js';
 import type { BrokerPlan } from './broker-plan.js';
 import type { CommittedLog } from './committed-log.js';
+import type { QueueModel } from './delivery/queue-model.js';
 import type { Ledger } from './ledger.js';
 import { kafkaPortOf } from './stream-network.js';
 import { sleep } from './tasks.js';
@@ -25,6 +26,7 @@ export type ClientContext = {
   readonly wires: PeerWires;
   readonly ledger: Ledger;
   readonly logs: readonly CommittedLog[];
+  readonly queues: QueueModel | null;
   phase: 'faults' | 'healed' | 'stopped';
 };
 

@@ -7,7 +7,7 @@ import { lograftAdminApi } from '#src/protocol/kafka/messages/lograft-admin.js';
 import { TOPIC } from '../node-config.js';
 import { Violation } from '../world.js';
 import type { BrokerNode } from './broker-node.js';
-import { PARTITIONS, REPLICAS } from './broker-plan.js';
+import { PARTITIONS, REPLICAS, topicsOf } from './broker-plan.js';
 import type { CommittedLog } from './committed-log.js';
 import { type ClientContext, KafkaClient } from './kafka-client.js';
 import { sleep } from './tasks.js';
@@ -40,10 +40,11 @@ export class Operator {
   }
 
   async reassign(partitionIndex: number): Promise<void> {
-    const { plan, world } = this.#context;
+    const { plan, world, random } = this.#context;
+    const name = plan.delivery ? random.pick(topicsOf(plan)) : TOPIC;
     const first = this.#client.anyNode();
     const replicas = Array.from({ length: REPLICAS }, (_, i) => ((first + i) % plan.nodes) + 1);
-    const body = { topics: [{ name: TOPIC, partitions: [{ partitionIndex, replicas }] }] };
+    const body = { topics: [{ name, partitions: [{ partitionIndex, replicas }] }] };
     const call = { api: alterReassignmentsApi, version: 0, body };
     const result = (await this.#client.send(first, call))?.responses[0]?.partitions[0];
     if (result?.errorCode === ERROR.NONE && plan.nodes > REPLICAS) world.fault('reassign');

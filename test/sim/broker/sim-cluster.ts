@@ -1,5 +1,9 @@
 /** The simulated brokers. Feeds their commits to the reference model, and aims faults at steps. */
-import { TRANSACTIONS_TOPIC } from '#src/base/partition-key.js';
+import {
+  DELIVERY_TOPIC,
+  HALF_MESSAGES_TOPIC,
+  TRANSACTIONS_TOPIC,
+} from '#src/base/partition-key.js';
 import { epochOfOffset } from '#src/log/epoch-history.js';
 import type { Partition } from '#src/partition/partition.js';
 import type { Shard } from '#src/partition/shard/shard.js';
@@ -8,7 +12,8 @@ import type { MemoryDisk } from '#src/testing/memory-disk.js';
 import { TOPIC } from '../node-config.js';
 import type { CorruptibleFile, Fault } from '../plan-faults.js';
 import { BrokerNode } from './broker-node.js';
-import { type AimedFault, REPLICAS, type Step } from './broker-plan.js';
+import { type AimedFault, REPLICAS, type Step, topicsOf } from './broker-plan.js';
+import type { CommitTracker } from './commit-tracker.js';
 import type { CommittedLog } from './committed-log.js';
 import type { ClientContext } from './kafka-client.js';
 
@@ -57,8 +62,12 @@ export class SimCluster {
     log.appendBatch = (bytes, start, length, header) => {
       if (replica.role === 'leader') {
         const batch = Buffer.from(bytes.subarray(start, start + length));
-        this.#modelOf(partition)?.onLeaderAppend(batch);
+        this.#commitsOf(partition)?.onLeaderAppend(batch);
         if (topic === TRANSACTIONS_TOPIC) this.#onStep(node, 'transaction-state');
+        if (topic === DELIVERY_TOPIC) this.#onStep(node, 'delivery-state');
+        if (topic === HALF_MESSAGES_TOPIC) this.#onStep(node, 'half-state');
+        if (topic === this.#context.plan.delivery?.deadLetters.name)
+          this.#onStep(node, 'dead-letter');
         if (readBatchHeader(batch, 0).attributes & CONTROL_BIT) this.#onStep(node, 'marker');
       }
       appendBatch(bytes, start, length, header);
@@ -71,7 +80,8 @@ export class SimCluster {
     const below = (path: string): string[] =>
       disk.list(path).flatMap((name) => [`${path}/${name}`, ...below(`${path}/${name}`)]);
     const paths = below(directory)
-      .filter((path) => path.includes(`/${TOPIC}-`) && disk.fileSize(path) > 0)
+      .filter((path) => topicsOf(this.#context.plan).some((topic) => path.includes(`/${topic}-`)))
+      .filter((path) => disk.fileSize(path) > 0)
       .filter((path) => path.endsWith('.log') === (kind === 'log'));
     return paths.length === 0 ? null : this.#context.random.pick(paths);
   }
@@ -99,11 +109,19 @@ export class SimCluster {
     return topic === TOPIC ? this.#context.logs[group.partition] : undefined;
   }
 
+  #commitsOf(partition: Partition): CommitTracker | undefined {
+    const queueLog = this.#context.queues?.logOf(partition.topic, partition.group.partition);
+    return (queueLog ?? this.#modelOf(partition))?.commits;
+  }
+
   #observe(partition: Partition): void {
-    const { replica, log } = partition;
+    const { replica, log, topic, group } = partition;
+    const commits = this.#commitsOf(partition);
+    if (commits === undefined) return;
+    commits.advance(replica.highWatermark, (offset) => epochOfOffset(log.epochs, offset));
+    this.#context.queues?.onLogStart(topic, group.partition, log.logStartOffset);
     const model = this.#modelOf(partition);
     if (model === undefined) return;
-    model.advance(replica.highWatermark, (offset) => epochOfOffset(log.epochs, offset));
     model.compactionPoint = Math.max(model.compactionPoint, replica.compaction.pointOffset);
   }
 

@@ -47,3 +47,17 @@ export async function eventually(
     await sleep(world, POLL_MS);
   }
 }
+
+/** Waits for a task, with the time limit of {@link eventually}. */
+export function within(
+  world: World,
+  invariant: string,
+  name: string,
+  task: Promise<unknown>,
+): Promise<void> {
+  let isDone = false;
+  void task.then(() => {
+    isDone = true;
+  });
+  return eventually(world, invariant, () => (isDone ? undefined : `${name} does not finish`));
+}

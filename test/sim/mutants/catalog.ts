@@ -2,6 +2,7 @@
  * Deliberate bugs that the tests must detect, as patches on the sources. When a change breaks a
  * patch, update the patch so that it introduces the same bug.
  */
+import { DELIVERY_MUTANTS } from './delivery.js';
 import type { Mutant } from './mutant.js';
 
 export const MUTANTS: readonly Mutant[] = [
@@ -657,4 +658,6 @@ export const MUTANTS: readonly Mutant[] = [
       },
     ],
   },
+
+  ...DELIVERY_MUTANTS,
 ];
