@@ -81,11 +81,14 @@ function importViolations(file: SourceFile): string[] {
 test('only the registry imports a front end', () => {
   const folderOf = (path: string | null) => /^src\/frontend\/([^/]+)\//.exec(path ?? '')?.[1];
   const files = shipped.filter(({ path }) => path !== 'src/frontend/registry.ts');
+  // A protocol's own HTTP API runs on the HTTP front end's server, logins and error handling.
+  const isHttpApi = (path: string) => /^src\/frontend\/[^/]+\/http\//.test(path);
   none(
     files.flatMap(({ path, imports }) =>
       imports
         .map((specifier) => resolveImport(path, specifier))
         .filter((target) => ![undefined, folderOf(path)].includes(folderOf(target)))
+        .filter((target) => !(isHttpApi(path) && folderOf(target) === 'http'))
         .map((target) => `${path}: imports ${target}; move shared code to src/service`),
     ),
   );
