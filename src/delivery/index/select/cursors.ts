@@ -8,6 +8,7 @@ import type { Chunk } from '../chunks/chunk.js';
 import { DUE_AT, OFFSET, PRIORITY } from '../chunks/row.js';
 import { countThrough } from '../chunks/table.js';
 import { chunksBetween, type IndexedLog } from './indexed-log.js';
+import { prioritiesFrom } from './priorities.js';
 
 export type Cursor = { -readonly [Field in keyof Lane]: Lane[Field] };
 
@@ -40,8 +41,8 @@ export class Cursors {
 
   /** The lanes that may have messages, grouped by their capped priority, highest first. */
   levels(priorityMax: number): Cursor[][] {
-    for (const { lanes } of chunksBetween(this.#log, this.floor, this.#log.endOffset)) {
-      for (const { priority } of lanes) this.lane(priority);
+    if (this.floor < this.#log.endOffset) {
+      for (const priority of prioritiesFrom(this.#log.chunks, this.floor)) this.lane(priority);
     }
     const capped = this.#lanes.filter(({ priority }) => priority >= priorityMax);
     const lower = this.#lanes.filter(({ priority }) => priority < priorityMax).reverse();
@@ -79,14 +80,14 @@ export class Cursors {
   }
 
   #firstUntaken({ span, rows, lanes }: Chunk): Offset {
-    const isAllTaken = lanes.every(({ priority, schedule }) => {
+    // Rows below every offset cursor need no scan, unless a delayed one is left among them.
+    let takenEnd = span.endOffset;
+    for (const { priority, schedule } of lanes) {
       const { offset, dueAtMs, dueOffset } = this.lane(priority);
-      return (
-        offset >= span.endOffset && countThrough(schedule, dueAtMs, dueOffset) === schedule.length
-      );
-    });
-    if (isAllTaken) return span.endOffset;
-    for (let row = rows.countBelow(this.floor); row < rows.length; row++) {
+      const hasDelayed = countThrough(schedule, dueAtMs, dueOffset) < schedule.length;
+      takenEnd = Math.min(takenEnd, hasDelayed ? this.floor : offset);
+    }
+    for (let row = rows.countBelow(Math.max(this.floor, takenEnd)); row < rows.length; row++) {
       const offset = rows.get(row, OFFSET);
       this.#log.budget.left--;
       if (!this.isTaken(rows.get(row, PRIORITY), rows.get(row, DUE_AT), offset)) return offset;

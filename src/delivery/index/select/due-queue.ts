@@ -115,10 +115,12 @@ export class DueQueue {
       if (offset >= endOffset) break;
       const lane = this.#lanes[rows.get(this.#row, PRIORITY)];
       if (lane === undefined || offset < lane.offset) continue;
-      if (isBehindDueCursor(lane, rows.get(this.#row, DUE_AT), offset)) {
+      const dueAtMs = rows.get(this.#row, DUE_AT);
+      if (isBehindDueCursor(lane, dueAtMs, offset)) {
         stop = entryOf(rows, this.#row);
         break;
       }
+      if (this.delayed.maybeDefer(rows, this.#row, dueAtMs)) continue;
       passed ??= new SortedView(rows, DUE_AT);
       passed.add(this.#row);
     }

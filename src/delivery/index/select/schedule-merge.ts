@@ -22,14 +22,20 @@ export class ScheduleMerge {
   add(table: Table, firstRow: number, from: Offset, to: Offset): void {
     for (let row = firstRow; row < table.length; row++) {
       const dueAtMs = table.keyAt(row);
-      if (dueAtMs > this.#untilMs) {
-        if (dueAtMs < (this.upcoming?.dueAtMs ?? Infinity)) this.upcoming = { table, row, dueAtMs };
-        return;
-      }
+      if (this.maybeDefer(table, row, dueAtMs)) return;
       const offset = table.get(row, OFFSET);
       if (offset >= from && offset < to)
         return this.#insert({ table, row, dueAtMs, offset, from, to });
     }
+  }
+
+  /** Returns true for a row after the time limit, which only counts for `upcoming`. */
+  maybeDefer(table: Table, row: number, dueAtMs: WallMs): boolean {
+    if (dueAtMs > this.#untilMs) {
+      if (dueAtMs < (this.upcoming?.dueAtMs ?? Infinity)) this.upcoming = { table, row, dueAtMs };
+      return true;
+    }
+    return false;
   }
 
   peek(): Entry | null {
