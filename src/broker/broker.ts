@@ -216,9 +216,7 @@ class Broker implements RunningBroker {
     this.#sockets = this.#makeSockets();
     this.#links = this.#makeLinks();
     this.#acceptor = this.#makeAcceptor(shards);
-    this.#acceptor.listenForPeers(node);
-    const listeners = this.#acceptor.listenForClients(node.listeners);
-    this.#config = { ...config, node: { ...node, listeners } };
+    this.#config = { ...config, node: this.#listen(node) };
     this.#shards = this.#startShards(shards, this.#recoverWals(shards));
     this.#fenceLostDirectories();
     this.#waiters = new MetadataWaiters(clock);
@@ -470,6 +468,12 @@ class Broker implements RunningBroker {
         onRefused: (peer, reason) => this.#onRefused(peer, reason),
       },
     });
+  }
+
+  /** Returns the node with the ports that it is bound to. */
+  #listen(node: BrokerConfig['node']): BrokerConfig['node'] {
+    this.#acceptor.listenForPeers(node);
+    return { ...node, listeners: this.#acceptor.listenForClients(node.listeners) };
   }
 
   #makeAcceptor(shards: number): Acceptor {
