@@ -32,8 +32,9 @@ export const IMPORT_RULES: Readonly<Record<string, readonly string[]>> = {
   coordinator: ['partition', 'records', 'base', 'observability'],
   groups: ['coordinator', 'protocol', 'records', 'base', 'observability'],
   transactions: ['coordinator', 'partition', 'protocol', 'base', 'observability'],
-  delivery: ['coordinator', 'partition', 'pool', ...ENGINE],
+  delivery: ['coordinator', 'partition', 'pool', 'protocol', ...ENGINE],
   service: [
+    'protocol',
     'delivery',
     'transactions',
     'groups',

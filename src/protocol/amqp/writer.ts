@@ -1,0 +1,78 @@
+/** Writes AMQP's big-endian primitives into a growing buffer. */
+import { isBinary, SHORT_STRING_BYTES_MAX } from './short-string.js';
+
+export class Writer {
+  /** Replaced when it grows, so read it after {@link reserve}. */
+  bytes: Buffer;
+  length = 0;
+
+  constructor(capacity = 128) {
+    this.bytes = Buffer.allocUnsafe(capacity);
+  }
+
+  /** Returns the position of `count` new bytes, which the caller must fill. */
+  reserve(count: number): number {
+    const start = this.length;
+    this.length += count;
+    if (this.length > this.bytes.length) {
+      const grown = Buffer.allocUnsafe(2 * this.length);
+      this.bytes.copy(grown, 0, 0, start);
+      this.bytes = grown;
+    }
+    return start;
+  }
+
+  octet(value: number): void {
+    const at = this.reserve(1);
+    this.bytes[at] = value;
+  }
+
+  short(value: number): void {
+    const at = this.reserve(2);
+    this.bytes.writeUInt16BE(value, at);
+  }
+
+  long(value: number): void {
+    const at = this.reserve(4);
+    this.bytes.writeUInt32BE(value, at);
+  }
+
+  longlong(value: number): void {
+    this.long(Math.floor(value / 2 ** 32));
+    this.long(value >>> 0);
+  }
+
+  timestamp(value: bigint): void {
+    const at = this.reserve(8);
+    this.bytes.writeBigUInt64BE(value, at);
+  }
+
+  /** Longer text is cut after the last whole character that fits. */
+  shortstr(text: string): void {
+    const bytesMax = Math.min(3 * text.length, SHORT_STRING_BYTES_MAX);
+    const at = this.reserve(1 + bytesMax);
+    const count =
+      text === '' ? 0 : this.bytes.write(text, at + 1, bytesMax, isBinary(text) ? 'latin1' : 'utf8');
+    this.bytes[at] = count;
+    this.length = at + 1 + count;
+  }
+
+  longstr(bytes: Uint8Array): void {
+    this.long(bytes.length);
+    this.raw(bytes);
+  }
+
+  raw(bytes: Uint8Array): void {
+    const at = this.reserve(bytes.length);
+    this.bytes.set(bytes, at);
+  }
+
+  /** Fills four reserved bytes with the number of bytes written after them. */
+  fillSize(at: number): void {
+    this.bytes.writeUInt32BE(this.length - at - 4, at);
+  }
+
+  written(): Buffer {
+    return this.bytes.subarray(0, this.length);
+  }
+}
