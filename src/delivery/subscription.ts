@@ -4,6 +4,15 @@ import type { Offset, TopicId } from '../base/units.js';
 /** The metadata offset of the subscription's creation, so an id is never reused. */
 export type SubscriptionId = number;
 
+/** The AMQP exchange that routes a queue's dead letters. Stored in move plans. */
+export type DeadLetterExchange = {
+  readonly vhost: string;
+  readonly queue: string;
+  readonly exchange: string;
+  /** Replaces the message's routing keys. */
+  readonly routingKey: string | null;
+};
+
 /** The effective settings. All of them may change while the subscription is in use. */
 export type DeliveryPolicy = {
   /** The lease duration for consumers that name none. */
@@ -13,6 +22,8 @@ export type DeliveryPolicy = {
   readonly attemptsMax: number | null;
   /** Without one, rejected, exhausted and expired messages are counted and settled. */
   readonly deadLetterTopic: string | null;
+  /** Takes the place of the dead-letter topic. */
+  readonly deadLetterExchange?: DeadLetterExchange;
   /** Higher priorities count as this one, so 0 turns priorities off. */
   readonly priorityMax: number;
   /** Runs from the due time. A message's own TTL applies if it is shorter. */

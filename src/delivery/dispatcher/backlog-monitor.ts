@@ -5,7 +5,7 @@
 import type { Deadline } from '../../base/deadlines.js';
 import type { Offset, WallMs } from '../../base/units.js';
 import { hasLengthLimit, measure } from './backlog.js';
-import { MEASURE_INTERVAL_LIMITED_MS, MEASURE_INTERVAL_MS, SOURCE_POLL_MS } from './limits.js';
+import { MEASURE_INTERVAL_EXPIRING_MS, MEASURE_INTERVAL_LIMITED_MS, MEASURE_INTERVAL_MS, SOURCE_POLL_MS, SOURCE_RETRY_MS } from './limits.js';
 import type { SourceTasks, Task } from './source-tasks.js';
 import type { SubscriptionHost } from './subscription-host.js';
 import type { SubscriptionState } from './subscription-state.js';
@@ -21,6 +21,12 @@ export class BacklogMonitor {
   /** The version of the state when the last measurement began. Null if that is outdated. */
   #measuredVersion: number | null = null;
   #notBefore = 0;
+  /**
+   * Applications use a TTL with a dead-letter exchange as a timer, so such a queue is measured from
+   * this earlier time on. Deliveries postpone it, because their takes apply TTLs too.
+   */
+  #earlyAt = 0;
+  #deliveredCount = 0;
   #isMeasuring = false;
   #isWatching = false;
   #cancelWatch: (() => void) | null = null;
@@ -44,7 +50,9 @@ export class BacklogMonitor {
     }
     if (this.#isMeasuring || this.#measuredVersion === this.#state.version) return;
     const { now, deadlines } = this.#host;
-    if (now() < this.#notBefore) return deadlines.set(this.#timer, this.#notBefore);
+    const nextAt = this.#nextMeasurementAt();
+    if (now() < nextAt) return deadlines.set(this.#timer, nextAt);
+    this.#earlyAt = now() + MEASURE_INTERVAL_EXPIRING_MS;
     const isLimited = hasLengthLimit(this.#state.policy);
     this.#notBefore = now() + (isLimited ? MEASURE_INTERVAL_LIMITED_MS : MEASURE_INTERVAL_MS);
     this.#isMeasuring = true;
@@ -57,6 +65,16 @@ export class BacklogMonitor {
   close(): void {
     if (this.#isWatching) this.#cancelWatch?.();
     this.#host.deadlines.cancel(this.#timer);
+  }
+
+  #nextMeasurementAt(): number {
+    const { policy, totals } = this.#state;
+    if (policy.deadLetterExchange === undefined) return this.#notBefore;
+    if (totals.delivered !== this.#deliveredCount) {
+      this.#deliveredCount = totals.delivered;
+      this.#earlyAt = this.#host.now() + MEASURE_INTERVAL_EXPIRING_MS;
+    }
+    return Math.min(this.#notBefore, this.#earlyAt);
   }
 
   *#measure(): Task {
@@ -85,5 +103,6 @@ export class BacklogMonitor {
   #onUnavailable(): void {
     this.#measuredVersion = null;
     this.#notBefore = this.#host.now() + MEASURE_INTERVAL_MS;
+    this.#earlyAt = this.#host.now() + SOURCE_RETRY_MS;
   }
 }

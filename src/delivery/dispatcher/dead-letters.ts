@@ -41,11 +41,12 @@ export class DeadLetters {
   nextBatch(): MoveBatch | null {
     const {
       table,
+      movesDeadLetters,
       subscription: { name: subscription, policy },
     } = this.#state;
-    const topic = policy.deadLetterTopic;
-    if (topic === null) this.#discard();
-    if (topic === null || table.deadLetters.first === undefined) {
+    const { deadLetterTopic, deadLetterExchange: target } = policy;
+    if (!movesDeadLetters) this.#discard();
+    if (!movesDeadLetters || table.deadLetters.first === undefined) {
       this.#resetBackoff();
       return null;
     }
@@ -55,14 +56,11 @@ export class DeadLetters {
       if (run.status.state !== 'dead-lettering' || items.length === MOVE_MESSAGES_MAX) break;
       const { reason, detail, attempts, untilMs } = run.status;
       if (untilMs !== null && untilMs > nowMs) break;
-      const cause: MoveCause = {
-        kind: 'dead-letter',
-        topic,
-        subscription,
-        reason,
-        detail,
-        attempts,
-      };
+      const failure = { subscription, reason, detail, attempts };
+      const cause: MoveCause =
+        target === undefined
+          ? { kind: 'dead-letter', topic: deadLetterTopic as string, ...failure }
+          : { kind: 'exchange', target, atMs: nowMs, ...failure };
       const end = Math.min(endOf(run), run.baseOffset + MOVE_MESSAGES_MAX - items.length);
       for (let offset = run.baseOffset; offset < end; offset++) items.push({ offset, cause });
     }

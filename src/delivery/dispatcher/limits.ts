@@ -31,6 +31,8 @@ export const WALL_CHECK_MS = 5_000;
 /** The least time between measurements of a changing backlog, without and with a length limit. */
 export const MEASURE_INTERVAL_MS = 1_000;
 export const MEASURE_INTERVAL_LIMITED_MS = 10;
+/** The same with a dead-letter exchange, once nothing has been delivered for this long. */
+export const MEASURE_INTERVAL_EXPIRING_MS = 20;
 /** Takes per measurement. The rest is left to the next, so that leases get their turn. */
 export const MEASURE_TAKES_MAX = 16;
 /** The source counts unfiltered messages, so this many are read ahead for exact small counts. */

@@ -101,6 +101,10 @@ export class SubscriptionState {
     return this.subscription.policy;
   }
 
+  get movesDeadLetters(): boolean {
+    return this.policy.deadLetterTopic !== null || this.policy.deadLetterExchange !== undefined;
+  }
+
   get floor(): Offset {
     const tracked = this.table.all.first?.baseOffset ?? Infinity;
     return Math.min(this.position.floor, tracked, this.move?.runs[0]?.baseOffset ?? Infinity);
@@ -154,7 +158,7 @@ export class SubscriptionState {
   }
 
   deadLetter(part: TrackedRun, reason: DeadLetterReason, fullDetail: string | null): void {
-    if (this.policy.deadLetterTopic === null) {
+    if (!this.movesDeadLetters) {
       if (reason === 'overflow') return this.settle(part, 'dropped');
       return this.settle(part, reason === 'expired' ? 'expired' : 'discarded');
     }

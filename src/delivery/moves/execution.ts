@@ -7,6 +7,8 @@ import type { MoveResult } from './mover-port.js';
 import type { Plan, PlannedBatch } from './plan.js';
 import { refusalFor } from './plan-builder.js';
 
+type Copies = Map<Offset, (isDelayed: boolean) => RecordInput>;
+
 export class Execution {
   /** The producer id must not be used again. */
   isFenced = false;
@@ -36,7 +38,7 @@ export class Execution {
     );
   }
 
-  async #read(): Promise<Map<Offset, RecordInput> | string> {
+  async #read(): Promise<Copies | string> {
     const { read, routing, clock } = this.#environment;
     const { source, items } = this.#plan;
     const { topic, topicId, partition } = source;
@@ -45,7 +47,7 @@ export class Execution {
     if (typeof found === 'string') return found;
     // Retention and TTL start again in the target.
     const timestamp = clock.wallMs();
-    const records = new Map<Offset, RecordInput>();
+    const records: Copies = new Map();
     for (const [i, { offset, cause }] of items.entries()) {
       const record = found[i];
       if (record === undefined) return 'the source returned too few messages';
@@ -53,18 +55,22 @@ export class Execution {
         this.#gone.add(offset);
         continue;
       }
-      const headers = routing.rewrite({ topic, partition, record, cause });
-      records.set(offset, { key: record.key, value: record.value, headers, timestamp });
+      const message = { topic, partition, record, cause };
+      const headers = routing.rewrite(message, false);
+      const copy = { key: record.key, value: record.value, headers, timestamp };
+      records.set(offset, (isDelayed) =>
+        isDelayed ? { ...copy, headers: routing.rewrite(message, true) } : copy,
+      );
     }
     return records;
   }
 
-  async #append(batch: PlannedBatch, found: Map<Offset, RecordInput>): Promise<string | null> {
+  async #append(batch: PlannedBatch, found: Copies): Promise<string | null> {
     const environment = this.#environment;
     const offsets = batch.offsets.filter((offset) => found.has(offset));
     if (offsets.length > 0 && !environment.isDeleted(batch)) {
       const { producerId, producerEpoch } = this.#plan;
-      const records = offsets.map((offset) => found.get(offset) as RecordInput);
+      const records = offsets.map((offset) => found.get(offset)?.(batch.isDelayed === true) as RecordInput);
       const input = { records, producerId, producerEpoch, baseSequence: 0 };
       const request = { kind: 'append', batch: encodeBatch(input, environment.crc) } as const;
       const response = await environment.send(batch, request);

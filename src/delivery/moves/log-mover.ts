@@ -104,7 +104,7 @@ export class LogMover implements Mover {
     return { plan, offsets: offsetsOf(planned), gone, refused };
   }
 
-  /** Returns the offsets that the source no longer has. */
+  /** Returns the offsets that the source no longer has, or that are routed nowhere. */
   async #addMessages(
     builder: PlanBuilder,
     source: NamedPartition,
@@ -126,7 +126,7 @@ export class LogMover implements Mover {
       if (record === null) gone.push(offset);
       else if (!builder.add({ topic, partition, record, cause })) break;
     }
-    return gone;
+    return [...gone, ...builder.unroutable];
   }
 
   async #takeProducer(): Promise<PlanProducer | null> {

@@ -9,7 +9,8 @@
  * after cancelling.
  */
 import type { PartitionKey } from '../../base/partition-key.js';
-import type { Offset } from '../../base/units.js';
+import type { Offset, WallMs } from '../../base/units.js';
+import type { DeadLetterExchange } from '../subscription.js';
 
 /** The most messages that one plan looks at. */
 export const MOVE_MESSAGES_MAX = 256;
@@ -19,15 +20,25 @@ export type DeadLetterReason = 'rejected' | 'exhausted' | 'expired' | 'overflow'
 /** The client on whose behalf a target is authorized. */
 export type Requester = { readonly principal: string; readonly host: string };
 
-export type MoveCause =
-  | {
-      readonly kind: 'dead-letter';
-      readonly topic: string;
-      readonly subscription: string;
-      readonly reason: DeadLetterReason;
-      readonly detail: string | null;
-      readonly attempts: number;
-    }
+/** Why a subscription made a message a dead letter. */
+export type Failure = {
+  readonly subscription: string;
+  readonly reason: DeadLetterReason;
+  readonly detail: string | null;
+  readonly attempts: number;
+};
+
+/** Holds all that the new headers depend on, so a repeated plan writes the same ones. */
+export type ExchangeCause = Failure & {
+  readonly kind: 'exchange';
+  readonly target: DeadLetterExchange;
+  readonly atMs: WallMs;
+};
+
+export type MoveCause = TopicCause | ExchangeCause;
+
+export type TopicCause =
+  | (Failure & { readonly kind: 'dead-letter'; readonly topic: string })
   /** Without `topic`, the message returns to its origin. */
   | { readonly kind: 'redrive'; readonly topic: string | null; readonly requester: Requester }
   /** A half message was committed. */
@@ -43,7 +54,7 @@ export type PlannedMove = {
   /** Null if `offsets` is empty. */
   readonly plan: MovePlan | null;
   readonly offsets: readonly Offset[];
-  /** No longer in the source log. */
+  /** No longer in the source log, or routed nowhere. */
   readonly gone: readonly Offset[];
   /** Cannot move now. They stay in the source, and must not hold up other messages. */
   readonly refused: readonly { readonly offset: Offset; readonly reason: string }[];

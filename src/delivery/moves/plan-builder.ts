@@ -14,16 +14,21 @@ import type { Destination, MovedMessage } from './routing.js';
 /** How far the headers of a move may take a message beyond max.message.bytes. */
 const HEADER_ALLOWANCE_BYTES = 16 * 1024;
 const SHOWN_NAME_LENGTH_MAX = 256;
+/** Each target gets a batch of its own, so a wide fanout shortens the plan. */
+const COPY_BYTES_MAX = 8 * 1024 * 1024;
+const IN_MEMORY = { createdAt: 0, partitionCount: 1, batchBytesMax: BATCH_BYTES_MAX, isKeyRequired: false };
 
 type Target = { readonly batch: PlannedBatch; bytesLeft: number };
 
 export class PlanBuilder {
   readonly refusals = new Map<Offset, string>();
+  readonly unroutable: Offset[] = [];
   readonly #environment: MoveEnvironment;
   readonly #rotation: number;
   readonly #items: MoveItem[] = [];
   readonly #sizes = new Map<Offset, number>();
   readonly #targets = new Map<string, Target>();
+  #copyBytes = 0;
 
   /** `rotation` chooses the partition for messages without a key. */
   constructor(environment: MoveEnvironment, rotation: number) {
@@ -50,12 +55,23 @@ export class PlanBuilder {
     for (const offset of offsets) this.refusals.set(offset, reason);
   }
 
-  /** Adds or refuses the message. Returns false if it has to wait for the next plan. */
+  /** Adds, drops or refuses the message. Returns false if it has to wait for the next plan. */
   add(message: MovedMessage): boolean {
     const { key, value, offset } = message.record;
-    const headers = this.#environment.routing.rewrite(message);
+    const { routing } = this.#environment;
+    const destinations = routing.route(message);
+    if (typeof destinations === 'string') {
+      this.refuse([offset], destinations);
+      return true;
+    }
+    if (destinations.length === 0) {
+      this.unroutable.push(offset);
+      return true;
+    }
+    const hasDelay = destinations.some(({ isDelayed }) => isDelayed);
+    const headers = routing.rewrite(message, hasDelay);
     const bytes = recordBytes(measureRecord({ key, value, headers }, MOVE_MESSAGES_MAX, -1));
-    const targets = this.#targetsOf(message, bytes);
+    const targets = this.#targetsOf(destinations, message, bytes);
     if (typeof targets === 'string') {
       this.refuse([offset], targets);
       return true;
@@ -63,6 +79,8 @@ export class PlanBuilder {
     if (targets.some(({ batch, bytesLeft }) => batch.offsets.length > 0 && bytes > bytesLeft)) {
       return false;
     }
+    this.#copyBytes += bytes * targets.length;
+    if (this.#items.length > 0 && this.#copyBytes > COPY_BYTES_MAX) return false;
     for (const target of targets) {
       target.batch.offsets.push(offset);
       target.bytesLeft -= bytes;
@@ -72,9 +90,7 @@ export class PlanBuilder {
     return true;
   }
 
-  #targetsOf(message: MovedMessage, bytes: number): Target[] | string {
-    const destinations = this.#environment.routing.route(message);
-    if (typeof destinations === 'string') return destinations;
+  #targetsOf(destinations: readonly Destination[], message: MovedMessage, bytes: number): Target[] | string {
     const targets = new Set<Target>();
     for (const destination of destinations) {
       const target = this.#resolve(destination, message, bytes);
@@ -86,12 +102,12 @@ export class PlanBuilder {
 
   #resolve(destination: Destination, message: MovedMessage, bytes: number): Target | string {
     const { cause, record } = message;
-    const { topic } = destination;
+    const { topic, pinnedId, isDelayed } = destination;
     // This comes first, so that a forged origin does not reveal which topics exist.
     if (cause.kind === 'redrive' && !this.#environment.mayWrite(cause.requester, topic)) {
       return 'this needs WRITE permission on it';
     }
-    const found = this.#environment.topic(topic);
+    const found = pinnedId === undefined ? this.#environment.topic(topic) : { ...IN_MEMORY, topicId: pinnedId };
     if (found === undefined) return 'it does not exist';
     const { topicId, createdAt, partitionCount, batchBytesMax } = found;
     if (found.isKeyRequired && record.key === null) return 'it is compacted and needs a key';
@@ -105,7 +121,7 @@ export class PlanBuilder {
     }
     const name = formatPartitionKey({ topicId, partition });
     const target = this.#targets.get(name) ?? {
-      batch: { topic, topicId, partition, createdAt, offsets: [] },
+      batch: { topic, topicId, partition, createdAt, offsets: [], ...(isDelayed && { isDelayed }) },
       bytesLeft: batchBytesMax - BATCH_HEADER_BYTES,
     };
     this.#targets.set(name, target);

@@ -15,6 +15,7 @@ export type NamedPartition = PartitionKey & { readonly topic: string };
 export type PlannedBatch = NamedPartition & {
   /** The metadata offset of the topic's creation, which tells a deleted topic from a new one. */
   readonly createdAt: Offset;
+  readonly isDelayed?: boolean;
   readonly offsets: Offset[];
 };
 

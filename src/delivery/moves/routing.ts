@@ -1,4 +1,5 @@
 /** Where a moved message goes, and which headers it has there. Pure. */
+import type { TopicId } from '../../base/units.js';
 import type { RecordHeader } from '../../records/batch.js';
 import type { LogRecord } from '../../records/records.js';
 import { DELAY_HEADER, DELIVER_AT_HEADER, MOVED_HEADER, TTL_HEADER } from '../attributes.js';
@@ -11,7 +12,7 @@ import {
   readOrigin,
   readPath,
 } from './move-headers.js';
-import type { MoveCause } from './mover-port.js';
+import type { ExchangeCause, Failure, MoveCause, TopicCause } from './mover-port.js';
 
 /** A cycle is allowed this many moves, because a queue with a TTL is a common way to retry. */
 const CYCLE_MOVES_MAX = 16;
@@ -19,26 +20,52 @@ const CYCLE_MOVES_MAX = 16;
 const MOVES_MAX = 32;
 const REMOVED_HEADERS = new Set([DELIVER_AT_HEADER, DELAY_HEADER, TTL_HEADER, MOVED_HEADER]);
 
-export type MovedMessage = {
+export type MovedMessage<Cause = MoveCause> = {
   readonly topic: string;
   readonly partition: number;
   readonly record: LogRecord;
-  readonly cause: MoveCause;
+  readonly cause: Cause;
 };
 
-/** If the partition is null or does not exist, the key decides. */
-export type Destination = { readonly topic: string; readonly partition: number | null };
-
-export type Routing = {
-  /** At least one destination, or why there is none. The plan stores the result. */
-  route(message: MovedMessage): readonly Destination[] | string;
-  /** Runs again whenever the plan is executed. */
-  rewrite(message: MovedMessage): readonly RecordHeader[];
+export type Destination = {
+  readonly topic: string;
+  /** If it is null or does not exist, the key decides. */
+  readonly partition: number | null;
+  /** Set for an exclusive queue, which has no topic. */
+  readonly pinnedId?: TopicId;
+  /** The topic holds the messages of a delayed exchange. */
+  readonly isDelayed?: boolean;
 };
 
-export const TOPIC_ROUTING: Routing = { route, rewrite };
+export type Routing<Cause = MoveCause> = {
+  /** The plan stores the result. An empty list drops the message, and a reason keeps it. */
+  route(message: MovedMessage<Cause>): readonly Destination[] | string;
+  /** Runs again whenever the plan is executed, so it must depend on its arguments alone. */
+  rewrite(message: MovedMessage<Cause>, isDelayed: boolean): readonly RecordHeader[];
+};
 
-function route({ topic: source, record, cause }: MovedMessage): readonly Destination[] | string {
+export const TOPIC_ROUTING: Routing<TopicCause> = { route, rewrite };
+
+/** Chooses between topics and exchanges by the cause of the move. */
+export function withExchanges(exchanges: Routing<ExchangeCause>): Routing {
+  const choose = ({ cause }: MovedMessage): Routing =>
+    cause.kind === 'exchange' ? exchanges : TOPIC_ROUTING;
+  return {
+    route: (message) => choose(message).route(message),
+    rewrite: (message, isDelayed) => choose(message).rewrite(message, isDelayed),
+  };
+}
+
+export function deadLetterHeaders(message: MovedMessage<Failure>): RecordHeader[] {
+  const { topic, partition, record, cause } = message;
+  const { reason, detail, attempts, subscription } = cause;
+  return [
+    ...headersOf(ORIGIN_PREFIX, { topic, partition, offset: record.offset, subscription }),
+    ...headersOf(DEAD_LETTER_PREFIX, { reason, detail, attempts }),
+  ];
+}
+
+function route({ topic: source, record, cause }: MovedMessage<TopicCause>): readonly Destination[] | string {
   switch (cause.kind) {
     case 'commit':
       return [cause];
@@ -61,7 +88,7 @@ function route({ topic: source, record, cause }: MovedMessage): readonly Destina
   }
 }
 
-function rewrite({ topic, partition, record, cause }: MovedMessage): readonly RecordHeader[] {
+function rewrite({ topic, partition, record, cause }: MovedMessage<TopicCause>): readonly RecordHeader[] {
   const { headers, offset } = record;
   if (cause.kind === 'commit') return headers;
   const kept = headers.filter(({ key }) => !isReplaced(key));
@@ -74,12 +101,11 @@ function rewrite({ topic, partition, record, cause }: MovedMessage): readonly Re
       ...headersOf('', { [REDRIVES_HEADER]: redrives }),
     ];
   }
-  const { reason, detail, attempts, subscription } = cause;
   const path = [...readPath(headers), topic].join(',');
   return [
     ...kept,
-    ...headersOf(ORIGIN_PREFIX, { topic, partition, offset, subscription }),
-    ...headersOf(DEAD_LETTER_PREFIX, { reason, detail, attempts, path }),
+    ...deadLetterHeaders({ topic, partition, record, cause }),
+    ...headersOf(DEAD_LETTER_PREFIX, { path }),
   ];
 }
 
