@@ -323,6 +323,18 @@ const PROCESS = {
     unit: 'count',
     help: 'Markers of decided transactions that their partitions have not committed yet.',
   },
+  lograft_exclusive_queue_bytes: {
+    type: 'gauge',
+    labels: [],
+    unit: 'bytes',
+    help: "Memory that the messages of this node's exclusive queues use.",
+  },
+  lograft_exclusive_queue_refusals_total: {
+    type: 'counter',
+    labels: [],
+    unit: 'count',
+    help: 'Writes that an exclusive queue refused at a memory limit.',
+  },
   lograft_half_messages_total: {
     type: 'counter',
     labels: ['state'],

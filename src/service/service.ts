@@ -9,6 +9,7 @@
  */
 import type { TimerClock } from '../base/clock.js';
 import type { PartitionKey } from '../base/partition-key.js';
+import { isPinned } from '../base/pinned-id.js';
 import type { NodeId, Offset, TopicId } from '../base/units.js';
 import type { ClusterImage } from '../control/image/image.js';
 import type { LeaderTable } from '../control/image/leader-table.js';
@@ -42,7 +43,9 @@ import type {
   MainBackend,
   ShardBackend,
 } from './backend.js';
+import { Connections } from './connections.js';
 import type { BatchSearch, RecordAtQuery } from './record-at.js';
+import { type Replies, repliesOf } from './replies.js';
 import type { Session } from './session.js';
 import { Access } from './access/access.js';
 import { authorizeControl } from './access/control-rules.js';
@@ -101,6 +104,14 @@ export class Service<B extends Backend = Backend> {
   /** Consumes from subscriptions. */
   get delivery(): DeliveryService {
     return new DeliveryService(this.backend, this);
+  }
+
+  get connections(): Connections {
+    return new Connections(this.backend, this.access);
+  }
+
+  get replies(): Replies {
+    return repliesOf(this.backend);
   }
 
   get halfMessages(): HalfMessages {
@@ -167,7 +178,7 @@ export class Service<B extends Backend = Backend> {
   /** Accounts for sent records. `bytes` were read, of which a page may deliver only some. */
   sent(topicId: TopicId, bytes: number, records: number, deliveredBytes = bytes): void {
     this.quota.charge('fetch', deliveredBytes);
-    this.backend.counters.topic(topicId).out(bytes, records);
+    if (!isPinned(topicId)) this.backend.counters.topic(topicId).out(bytes, records);
   }
 
   /** Runs an operation on the controller. */

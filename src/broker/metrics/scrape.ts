@@ -4,6 +4,7 @@
  */
 import { MetricPage } from '../../observability/metric-page.js';
 import { groupSamples } from './group-samples.js';
+import { memoryQueueSamples } from './memory-queue-samples.js';
 import {
   queueSamples,
   processSamples,
@@ -30,6 +31,7 @@ export async function scrape(input: ScrapeInput): Promise<string> {
   partitionSamples(page, input);
   transactionSamples(page, input);
   halfMessageSamples(page, input);
+  memoryQueueSamples(page, input);
   await Promise.all([groupSamples(page, input), subscriptionSamples(page, input)]);
   return page.text();
 }

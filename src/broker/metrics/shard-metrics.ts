@@ -4,6 +4,7 @@
  */
 import type { TopicId } from '../../base/units.js';
 import type { HalfStats } from '../../delivery/half/half-calls.js';
+import type { MemoryStats } from '../../delivery/memory/memory-queues.js';
 import type { GroupStatsList } from '../../groups/group-stats.js';
 import type { GroupHost } from '../../groups/group-host.js';
 import type { LoopMeter } from '../../observability/loop-meter.js';
@@ -17,6 +18,7 @@ export type ShardMetrics = {
   readonly groups: GroupStatsList;
   readonly transactions: TransactionStats;
   readonly halfMessages: HalfStats;
+  readonly memoryQueues: MemoryStats;
   readonly connections: Readonly<Record<string, number>>;
   /** Pending calls on the busiest link to another thread. */
   readonly threadCalls: number;
@@ -31,6 +33,7 @@ export type ShardMetricParts = {
   readonly groups: GroupHost;
   readonly transactions: TransactionStats;
   readonly halfMessages: HalfStats;
+  readonly memoryQueues: MemoryStats;
   readonly connections: Readonly<Record<string, number>>;
   readonly links: readonly (ThreadLink | null)[];
   readonly forwardedCalls: number;
@@ -46,6 +49,7 @@ export function collectShardMetrics(parts: ShardMetricParts): ShardMetrics {
     groups: groups.stats(groupsMax),
     transactions: parts.transactions,
     halfMessages: parts.halfMessages,
+    memoryQueues: parts.memoryQueues,
     connections,
     threadCalls: Math.max(0, ...links.map((link) => link?.openCalls ?? 0)),
     forwardedCalls: parts.forwardedCalls,

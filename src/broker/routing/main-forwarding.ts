@@ -5,6 +5,7 @@
  */
 import type { Clock } from '../../base/clock.js';
 import type { PartitionKey } from '../../base/partition-key.js';
+import { isPinned } from '../../base/pinned-id.js';
 import type { NodeId } from '../../base/units.js';
 import type { ClusterImage } from '../../control/image/image.js';
 import type { LeaderTable } from '../../control/image/leader-table.js';
@@ -74,7 +75,7 @@ export function startMainForwarding(options: MainForwardingOptions): MainForward
     });
   }
   const leader = (key: PartitionKey): PartitionAccess =>
-    leaderOf(key) === nodeId
+    leaderOf(key) === nodeId && !isPinned(key.topicId)
       ? router.access(key)
       : new ForwardedPartition(key, (call, done) => rpc.call(PARTITION_METHOD, call, done));
   return { leader, router, rpc, groups, forwarding };

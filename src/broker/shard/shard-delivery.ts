@@ -13,6 +13,8 @@ import type {
 } from '../../delivery/dispatcher-calls.js';
 import { DISPATCHER_METHODS, LEASE_POLLS } from '../../delivery/dispatcher-rpc.js';
 import { messageSource } from '../../delivery/index/source-rpc.js';
+import type { MemoryQueues } from '../../delivery/memory/memory-queues.js';
+import type { Mover } from '../../delivery/moves/mover-port.js';
 import { withPollBudget } from '../../delivery/poll-budget.js';
 import { recordChecksum } from '../../native/checksum.js';
 import type { Logger } from '../../observability/logger.js';
@@ -22,6 +24,7 @@ import { dispatcherOf } from '../../service/delivery/dispatcher-client.js';
 import { deliveryOf } from '../../service/delivery/thread-delivery.js';
 import type { Machine } from '../runtime/machine.js';
 import { ShardHalfMessages } from './shard-half-messages.js';
+import { startMemoryQueues } from './shard-memory-queues.js';
 import { ShardMoves } from './shard-moves.js';
 import type { ShardView } from './shard-view.js';
 
@@ -38,6 +41,7 @@ export class ShardDelivery {
   readonly host: CoordinatorHost<Dispatcher>;
   readonly moves: ShardMoves;
   readonly halfMessages: ShardHalfMessages;
+  readonly memoryQueues: MemoryQueues;
   readonly #options: ShardDeliveryOptions;
 
   constructor(options: ShardDeliveryOptions) {
@@ -48,6 +52,7 @@ export class ShardDelivery {
     this.#options = options;
     this.moves = new ShardMoves({ backend, rpc: backend.rpc, logger, find });
     this.halfMessages = new ShardHalfMessages({ ...options, moves: this.moves });
+    this.memoryQueues = startMemoryQueues(backend, logger, this.#createMover());
     this.host = new CoordinatorHost(
       { name: 'dispatcher', topic: DELIVERY_TOPIC, create },
       { clock, logger, readRange, crc: recordChecksum, later: clock.soon },
@@ -57,6 +62,7 @@ export class ShardDelivery {
 
   imageChanged(): void {
     for (const dispatcher of this.host.coordinators()) dispatcher.metadataChanged();
+    this.memoryQueues.metadataChanged();
   }
 
   #serve(name: keyof DispatcherCalls): void {
@@ -72,6 +78,13 @@ export class ShardDelivery {
     });
   }
 
+  #createMover(): Mover {
+    return this.moves.createMover((key, offsets, bytesMax) => {
+      const runs = offsets.map((baseOffset) => ({ baseOffset, count: 1 }));
+      return deliveryOf(this.#options.backend).bodies.read(key, runs, bytesMax);
+    });
+  }
+
   #portsOf(state: PartitionKey): DispatcherPorts {
     const { view, backend } = this.#options;
     return {
@@ -80,11 +93,7 @@ export class ShardDelivery {
       subscription: (target) => subscriptionOf(view.image, target),
       isProcessGone: (owner) => isProcessGone(view.image, owner),
       source: (key) => messageSource(backend.rpc, key),
-      createMover: () =>
-        this.moves.createMover((key, offsets, bytesMax) => {
-          const runs = offsets.map((baseOffset) => ({ baseOffset, count: 1 }));
-          return deliveryOf(backend).bodies.read(key, runs, bytesMax);
-        }),
+      createMover: () => this.#createMover(),
       report: this.#options.report,
       defer: (run) => backend.clock.soon(run),
     };

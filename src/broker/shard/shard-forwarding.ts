@@ -1,9 +1,15 @@
 /** Wires a shard to partition leaders on any node: the RPC and its partition method. */
 import type { TimerClock } from '../../base/clock.js';
 import type { PartitionKey } from '../../base/partition-key.js';
+import { isPinned } from '../../base/pinned-id.js';
 import type { NodeId } from '../../base/units.js';
 import { recordChecksum } from '../../native/checksum.js';
-import type { FetchOutcome, FetchRequest, PartitionAccess } from '../../partition/access.js';
+import type {
+  FetchOutcome,
+  FetchRequest,
+  PartitionAccess,
+  ProduceOutcome,
+} from '../../partition/access.js';
 import type { ReadRange } from '../../partition/range-bytes.js';
 import {
   ForwardedPartition,
@@ -35,6 +41,7 @@ export type ShardForwardingOptions = {
   readonly view: ShardView;
   readonly router: PartitionRouter;
   readonly readRange: ReadRange;
+  readonly appendToMemory: (key: PartitionKey, batch: Uint8Array) => ProduceOutcome;
 };
 
 export class ShardForwarding {
@@ -42,6 +49,7 @@ export class ShardForwarding {
   readonly rpc: LeaderRpc;
   readonly #options: ShardForwardingOptions;
   readonly #producer: ForwardingProducer;
+  #checkedOffset = -1;
 
   constructor(options: ShardForwardingOptions) {
     this.#options = options;
@@ -50,6 +58,9 @@ export class ShardForwarding {
     this.rpc = new LeaderRpc({ shards, owner: { main, routeTo: (key) => this.#routeTo(key) } });
     this.rpc.register(PARTITION_METHOD, {
       serve: (key, request, respond) => {
+        if (request.kind === 'produce' && isPinned(key.topicId)) {
+          return void respond(options.appendToMemory(key, request.bytes));
+        }
         const partition = router.access(key);
         if (request.kind !== 'fetch') return servePartition(partition, request, respond);
         this.fetchLocal(key, request.request, respond);
@@ -76,8 +87,14 @@ export class ShardForwarding {
     router.access(key).fetch(request, (outcome) => done(loadFetchData(outcome, readRange)));
   }
 
-  onTopicsDeleted(): void {
-    this.#producer.retain(({ topicId }) => this.#options.view.image.topicsById.has(topicId));
+  /** Drops the producer state of deleted topics and queues. */
+  tick(): void {
+    const { topicsById, subscriptionsByTopic, appliedOffset } = this.#options.view.image;
+    if (appliedOffset === this.#checkedOffset) return;
+    this.#checkedOffset = appliedOffset;
+    this.#producer.retain(
+      ({ topicId }) => topicsById.has(topicId) || subscriptionsByTopic.has(topicId),
+    );
   }
 
   close(): void {
@@ -90,10 +107,12 @@ export class ShardForwarding {
       clock,
       checksum: recordChecksum,
       locateLeader: (key) => {
+        if (this.#isDeletedMemoryQueue(key)) return 'local';
         const route = this.#routeTo(key);
         return route === 'local' || route === 'unavailable' ? route : 'remote';
       },
       send: (key, batch, options, done) => {
+        if (this.#isDeletedMemoryQueue(key)) return done(this.#options.appendToMemory(key, batch));
         this.#sendOnce(produceCall(key, batch, options), (result) =>
           done(toProduceOutcome(result)),
         );
@@ -104,6 +123,11 @@ export class ShardForwarding {
         );
       },
     });
+  }
+
+  /** Its node may be dead, so this shard discards the writes. */
+  #isDeletedMemoryQueue({ topicId }: PartitionKey): boolean {
+    return isPinned(topicId) && !this.#options.view.image.subscriptionsByTopic.has(topicId);
   }
 
   #sendOnce(call: PartitionCall, done: RpcCallback): CancelCall {

@@ -5,6 +5,7 @@
 import type { TimerClock, CancelTimer } from '../../base/clock.js';
 import type { VoterId } from '../../base/partition-key.js';
 import { PEER_OUTBOUND_BYTES_MAX } from '../../base/limits.js';
+import { isPinned } from '../../base/pinned-id.js';
 import { FEATURE_LEVEL_LARGE_BATCHES } from '../../control/image/records.js';
 import { Prng } from '../../base/prng.js';
 import type { GroupHost } from '../../groups/group-host.js';
@@ -18,6 +19,7 @@ import type { SocketHandler, Sockets } from '../../native/sockets.js';
 import type { ThreadLogger } from '../../observability/logger.js';
 import { LoopMeter } from '../../observability/loop-meter.js';
 import { ShardCounters } from '../../observability/shard-counters.js';
+import { absentPartition } from '../../partition/access.js';
 import { TurnBatches } from '../../partition/turn-batches.js';
 import { PartitionRouter } from '../../partition/routing/router.js';
 import { type TransferTargets, Shard } from '../../partition/shard/shard.js';
@@ -26,6 +28,8 @@ import { HostResolver } from '../../replication/transport/host-resolver.js';
 import { PeerLinks } from '../../replication/transport/peer-links.js';
 import { PEER_VERSIONS } from '../../replication/transport/peer-version.js';
 import { recordChecksum } from '../../native/checksum.js';
+import { serveConnections } from '../../service/connections.js';
+import { serveReplies } from '../../service/replies.js';
 import { configReader, topicDefaults } from '../config-reader.js';
 import { MetadataWaiters } from './metadata-waiters.js';
 import { GroupRouter, groupHostOf } from '../routing/group-calls.js';
@@ -171,7 +175,6 @@ export class ShardThread {
       onChange: () => this.#waiters.notify(),
       onTopicsDeleted: (names) => {
         this.#groups.topicsDeleted(names);
-        this.#forwarding.onTopicsDeleted();
         this.#counters.retain((topicId) => this.#view.image.topicsById.has(topicId));
       },
     });
@@ -233,6 +236,8 @@ export class ShardThread {
     this.#groups.tick(nowMs);
     this.#transactions.host.tick(nowMs);
     this.#delivery.host.tick(nowMs);
+    this.#delivery.memoryQueues.tick();
+    this.#forwarding.tick();
     this.#bounds.reports.tick(nowMs);
     this.#delivery.halfMessages.tick(nowMs);
     this.#reconciler.tick(nowMs);
@@ -374,6 +379,8 @@ export class ShardThread {
   }
 
   #makeFrontEnds(backend: ShardBackend): ShardFrontEnds {
+    serveConnections(backend);
+    serveReplies(backend);
     return new ShardFrontEnds(this.#machine.frontEnds, {
       config: this.#init.config,
       clock: this.#clock,
@@ -389,7 +396,7 @@ export class ShardThread {
   #makeBatches(): TurnBatches {
     const sealer = new BatchSealer();
     return new TurnBatches({
-      partition: (group) => this.#router.access(group),
+      partition: (key) => (isPinned(key.topicId) ? absentPartition : this.#router.access(key)),
       checksum: recordChecksum,
       seal: (blocks, records) => sealer.seal(blocks, records),
       elsewhere: (group, bytes, options, done) => {
@@ -408,6 +415,8 @@ export class ShardThread {
       view: this.#view,
       router: this.#router,
       readRange: this.#machine.readRange,
+      appendToMemory: ({ topicId }, batch) =>
+        this.#delivery.memoryQueues.append(topicId, batch, 'publish'),
     });
   }
 
@@ -559,6 +568,7 @@ export class ShardThread {
             groups: this.#groups,
             transactions: this.#transactions.host.stats(),
             halfMessages: this.#delivery.halfMessages.stats(),
+            memoryQueues: this.#delivery.memoryQueues.stats(),
             connections,
             links: this.#others,
             forwardedCalls: this.#links.openRpcCalls,
@@ -577,6 +587,7 @@ export class ShardThread {
     this.#frontEnds.stop();
     this.#transactions.host.close();
     this.#delivery.host.close();
+    this.#delivery.memoryQueues.close();
     this.#delivery.halfMessages.close();
     this.#indexes.close();
     this.#forwarding.close();

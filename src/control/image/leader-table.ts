@@ -3,6 +3,7 @@
  * Merging is independent of arrival order: the higher leader epoch wins, then the higher version
  * (an epoch has one leader, R1). The main thread and each shard hold a copy.
  */
+import { isPinned, pinnedNode } from '../../base/pinned-id.js';
 import type { NodeId, TopicId } from '../../base/units.js';
 import { LEADER_NONE } from '../../base/units.js';
 import type { ClusterImage } from './image.js';
@@ -16,9 +17,10 @@ export class LeaderTable {
     return this.#topics.get(topicId)?.get(partition);
   }
 
-  /** The last announced leader, or -1. */
+  /** The last announced leader, or -1. A pinned id names its node. */
   leaderOf(topicId: TopicId, partition: number): NodeId {
-    return this.get(topicId, partition)?.leaderId ?? LEADER_NONE;
+    const leaderId = this.get(topicId, partition)?.leaderId;
+    return leaderId ?? (isPinned(topicId) ? pinnedNode(topicId) : LEADER_NONE);
   }
 
   /** Whether a wait for the topic's leaders timed out and no update has arrived since. */

@@ -56,7 +56,7 @@ export function capacityOf(state: SubscriptionState): Capacity | null {
   };
 }
 
-export function sizeOf({ dueCount, scheduledCount, bytes }: Backlog): Size {
+export function sizeOf({ dueCount, scheduledCount, bytes }: Omit<Backlog, 'cleanedOffset'>): Size {
   return { count: dueCount + scheduledCount, bytes };
 }
 
@@ -158,7 +158,7 @@ function isFiltered({ tagFilter, sqlFilter, deduplicationWindowMs }: DeliveryPol
   return tagFilter !== null || sqlFilter !== null || deduplicationWindowMs > 0;
 }
 
-function freeSpace({ policy, table }: SubscriptionState, untaken: Size): Size {
+export function freeSpace({ policy, table }: SubscriptionState, untaken: Size): Size {
   return {
     count: (policy.lengthMax ?? Infinity) - table.queuedCount - untaken.count,
     bytes: (policy.lengthBytesMax ?? Infinity) - table.queuedBytes - untaken.bytes,

@@ -68,16 +68,27 @@ export function serveMove(
 
 function check(partition: Partition, sizes: readonly number[]): TargetResponse {
   const unavailable = partition.refusalOf(APPEND_OPTIONS);
+  return checkSizes(sizes, (count, bytes) => {
+    const refusal = unavailable ?? partition.checkLimits(count, bytes);
+    return refusal && (refusal.message ?? refusal.error);
+  });
+}
+
+/** `refuse` says why a batch of that size does not fit, or returns null. */
+export function checkSizes(
+  sizes: readonly number[],
+  refuse: (count: number, bytes: number) => string | null,
+): TargetResponse {
   const fitting: number[] = [];
   let bytes = BATCH_HEADER_BYTES;
   let reason: string | null = null;
   for (const [index, size] of sizes.entries()) {
-    const refusal = unavailable ?? partition.checkLimits(fitting.length + 1, bytes + size);
+    const refusal = refuse(fitting.length + 1, bytes + size);
     if (refusal === null) {
       fitting.push(index);
       bytes += size;
     } else {
-      reason ??= refusal.message ?? refusal.error;
+      reason ??= refusal;
     }
   }
   return reason === null ? OK : { kind: 'failed', reason, fitting };

@@ -5,12 +5,15 @@
  *
  * Each hop is skipped when its ends are the same. The owner shards of a partition are linked
  * whatever the shard counts of their nodes. To add a method, declare an {@link RpcMethod} and pass
- * its handler to {@link LeaderRpc.register} on every shard.
+ * its handler to {@link LeaderRpc.register} on every shard. A key with a pinned id addresses a
+ * given shard of a given node instead of a leader.
  */
 import { assert } from '../../base/assert.js';
 import { type Check, isCount, isText, shape } from '../../base/checks.js';
 import type { PartitionKey } from '../../base/partition-key.js';
 import { shardOf } from '../../base/hash.js';
+import { isPinned, pinnedId } from '../../base/pinned-id.js';
+import type { NodeId, TopicId } from '../../base/units.js';
 import {
   type CancelCall,
   INDEFINITE,
@@ -75,6 +78,7 @@ const isEnvelope = shape({ name: isText, topicId: isText, partition: isCount });
 export class LeaderRpc {
   readonly #options: LeaderRpcOptions;
   readonly #methods = new Map<string, Registration>();
+  readonly #pinnedMethods = new Map<string, Registration>();
 
   constructor(options: LeaderRpcOptions) {
     this.#options = options;
@@ -92,6 +96,23 @@ export class LeaderRpc {
   ): void {
     assert(!this.#methods.has(method.name), 'duplicate RPC method', { name: method.name });
     this.#methods.set(method.name, { method, handler });
+  }
+
+  /** For pinned keys, this handler takes the place of the one from {@link register}, if any. */
+  registerPinned<Request, Response>(
+    method: RpcMethod<Request, Response>,
+    handler: RpcHandler<Request, Response>,
+  ): void {
+    assert(!this.#pinnedMethods.has(method.name), 'duplicate RPC method', { name: method.name });
+    this.#pinnedMethods.set(method.name, { method, handler });
+  }
+
+  /** A pinned id for each shard of this node. */
+  localShardIds(self: NodeId): TopicId[] {
+    const { shards } = this.#options;
+    return shards.map((_, index) =>
+      pinnedId(self, (key) => shardOf(key.topicId, key.partition, shards.length) === index),
+    );
   }
 
   /** `done` runs once, possibly before this returns. Cancelling ends a long poll, not a write. */
@@ -119,7 +140,8 @@ export class LeaderRpc {
     const route = this.#options.owner?.routeTo(key) ?? 'unavailable';
     if (route === 'local') {
       const respond = (response: unknown) => done({ error: null, response: response as Response });
-      return this.#mustFind(method.name).handler.serve(key, request, respond) ?? NOTHING_TO_CANCEL;
+      const { handler } = this.#mustFind(method.name, key.topicId);
+      return handler.serve(key, request, respond) ?? NOTHING_TO_CANCEL;
     }
     return callPeer(route, method, call, done);
   }
@@ -128,18 +150,23 @@ export class LeaderRpc {
   servePeer(envelope: unknown, respond: (response: unknown) => void): CancelCall | null {
     if (!isEnvelope(envelope)) return null;
     const { name, topicId, partition, request } = envelope as Envelope;
-    const found = this.#methods.get(name);
+    const found = this.#find(name, topicId);
     if (found === undefined || !found.method.isRequest(request)) return null;
     return found.handler.serve({ topicId, partition }, request, respond) ?? NOTHING_TO_CANCEL;
   }
 
   #start({ name, call }: NamedCall, done: RpcCallback): CancelCall {
-    const { method, handler } = this.#mustFind(name);
+    const { method, handler } = this.#mustFind(name, call.key.topicId);
     return handler.send?.(call, done) ?? this.send(method, call, done);
   }
 
-  #mustFind(name: string): Registration {
-    const found = this.#methods.get(name);
+  #find(name: string, topicId: TopicId): Registration | undefined {
+    const pinned = isPinned(topicId) ? this.#pinnedMethods.get(name) : undefined;
+    return pinned ?? this.#methods.get(name);
+  }
+
+  #mustFind(name: string, topicId: TopicId): Registration {
+    const found = this.#find(name, topicId);
     assert(found !== undefined, 'RPC method is not registered', { name });
     return found;
   }

@@ -62,7 +62,9 @@ export class Authorizer {
   }
 
   topicName(topicId: TopicId): string | undefined {
-    return this.#options.image().topicsById.get(topicId)?.name;
+    const { topicsById, subscriptionsByTopic } = this.#options.image();
+    // A queue in memory has no topic, and goes by the name of its only subscription.
+    return topicsById.get(topicId)?.name ?? subscriptionsByTopic.get(topicId)?.keys().next().value;
   }
 
   /** Tests whether a principal that has no session on this thread has a permission on a topic. */

@@ -5,7 +5,13 @@
  */
 import { LograftError } from '../../base/errors.js';
 import { formatPartitionKey, type PartitionKey } from '../../base/partition-key.js';
+import { isPinned } from '../../base/pinned-id.js';
 import type { Offset } from '../../base/units.js';
+import {
+  MEMORY_READ_METHOD,
+  type MemoryRead,
+  type MemoryRecords,
+} from '../../delivery/memory/read-rpc.js';
 import { recordChecksum } from '../../native/checksum.js';
 import type { FetchOutcome } from '../../partition/access.js';
 import { validBatchBytes } from '../../partition/range-bytes.js';
@@ -29,7 +35,7 @@ const LOCAL_RACK = { isLocal: true, nodeIds: [] };
 type OffsetRun = { readonly baseOffset: Offset; readonly count: number };
 type BodyBackend = Pick<
   Backend,
-  'clock' | 'leaders' | 'leader' | 'fetchLocal' | 'afterMetadataChange'
+  'clock' | 'leaders' | 'leader' | 'fetchLocal' | 'afterMetadataChange' | 'rpc'
 >;
 
 export class BodyReader {
@@ -60,6 +66,7 @@ export class BodyReader {
 
   /** Like {@link read}. An error concerns the offset after the last entry. */
   async readUntilError(key: PartitionKey, runs: readonly OffsetRun[], bytesMax = Infinity) {
+    if (isPinned(key.topicId)) return this.#readMemory(key, { runs, bytesMax });
     const records: (LogRecord | null)[] = [];
     let bytes = 0;
     let page: CachedPage | undefined;
@@ -83,6 +90,17 @@ export class BodyReader {
       if (!(error instanceof UnreadableBatch)) throw error;
       return { records, bytes, error: new LograftError('CORRUPT', error.message) };
     }
+  }
+
+  #readMemory(key: PartitionKey, request: MemoryRead) {
+    return new Promise<MemoryRecords & { error: LograftError | null }>((resolve) => {
+      const call = { key, request, timeoutMs: FAILOVER_MS_MAX };
+      this.#backend.rpc.call(MEMORY_READ_METHOD, call, (result) => {
+        if (result.error === null) return resolve({ ...result.response, error: null });
+        const error = new LograftError('TIMED_OUT', "the queue's node does not respond");
+        resolve({ records: [], bytes: 0, error });
+      });
+    });
   }
 
   async #pageAt(key: PartitionKey, offset: Offset, count: number): Promise<CachedPage> {

@@ -1,5 +1,6 @@
 /** Calls dispatchers from any thread, and retries across failovers where that is safe. */
 import { DELIVERY_TOPIC, type PartitionKey } from '../../base/partition-key.js';
+import { isPinned } from '../../base/pinned-id.js';
 import { LEADER_NONE } from '../../base/units.js';
 import type { ClusterImage } from '../../control/image/image.js';
 import { COMMIT_TIMEOUT_MS } from '../../coordinator/limits.js';
@@ -32,9 +33,10 @@ const REDRIVE_TIMEOUT_MS = 120_000;
 
 /**
  * The state partition of all subscriptions of a data partition; null before the first use. Stored
- * state depends on this mapping, so it must never change.
+ * state depends on this mapping, so it must never change. A queue in memory has its own dispatcher.
  */
 export function dispatcherOf(image: ClusterImage, data: PartitionKey): PartitionKey | null {
+  if (isPinned(data.topicId)) return { topicId: data.topicId, partition: 0 };
   const topic = image.topics.get(DELIVERY_TOPIC);
   if (topic === undefined) return null;
   const count = topic.partitions.length;
@@ -67,6 +69,10 @@ export class DispatcherClient {
     };
     const attempt = (call: TargetedCall, backoffMs: number): void => {
       if (isDone) return;
+      const { topicId } = target;
+      if (isPinned(topicId) && !this.#backend.image().subscriptionsByTopic.has(topicId)) {
+        return finish('UNKNOWN_SUBSCRIPTION');
+      }
       abandon = this.#send(method, call, (response) => {
         if (response === 'INDEFINITE' && IDEMPOTENT.has(method)) failure = response;
         else if (response !== 'UNAVAILABLE') return finish(response);

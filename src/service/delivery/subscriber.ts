@@ -1,5 +1,6 @@
 /** One session's view of one subscription: its permissions, quota and current metadata. */
 import { LograftError } from '../../base/errors.js';
+import { isPinned } from '../../base/pinned-id.js';
 import type { TopicId } from '../../base/units.js';
 import type { TopicImage } from '../../control/image/image.js';
 import { subscriptionById } from '../../control/image/subscriptions.js';
@@ -39,6 +40,7 @@ export class Subscriber {
   }
 
   partitionCount(): number {
+    if (isPinned(this.subscription.topicId)) return 1;
     return this.#topic()?.partitions.length ?? 0;
   }
 
@@ -59,8 +61,9 @@ export class Subscriber {
   requireAccess(): void {
     if (this.#service.access.isUnrestricted) return;
     const topic = this.#topic();
-    if (topic === undefined) throw dispatcherError('UNKNOWN_SUBSCRIPTION');
-    const ref = { topic: topic.name, name: this.subscription.name };
+    const { topicId, name } = this.subscription;
+    if (topic === undefined && !isPinned(topicId)) throw dispatcherError('UNKNOWN_SUBSCRIPTION');
+    const ref = { topic: topic?.name ?? name, name };
     requireSubscription(this.#service.access, 'READ', topic, ref);
   }
 

@@ -23,21 +23,26 @@ const digest = new Int32Array(4);
 
 /** `producerId` is -1 outside a transaction. */
 export function fillRow(row: Float64Array, record: LogRecord, producerId: number): void {
-  const { key, value, headers } = record;
+  const { key, headers } = record;
   const attributes = readAttributes(headers);
   const id = attributes.id === undefined ? null : lastHeader(headers, ID_HEADER);
   const timestamp = record.timestamp > TIME_MS_MAX ? 0 : Math.max(record.timestamp, 0);
-  let bytes = (key?.length ?? 0) + (value?.length ?? 0);
-  for (const header of headers) bytes += header.key.length + (header.value?.length ?? 0);
   row[OFFSET] = record.offset;
   row[ID_HASH] = id === null ? 0 : hashId(id);
   row[TIMESTAMP] = timestamp;
   row[DUE_AT] = dueTimeOf(attributes, timestamp);
   row[TTL] = attributes.ttlMs ?? 0;
-  row[BYTES] = bytes;
+  row[BYTES] = messageBytes(record);
   row[PRIORITY] = attributes.priority ?? 0;
   row[KEY_HASH] = key === null ? 0 : hashKey(key);
   row[PRODUCER] = producerId + 1;
+}
+
+/** The size that counts against a length limit. */
+export function messageBytes({ key, value, headers }: LogRecord): number {
+  let bytes = (key?.length ?? 0) + (value?.length ?? 0);
+  for (const header of headers) bytes += header.key.length + (header.value?.length ?? 0);
+  return bytes;
 }
 
 /** 40 bits. */

@@ -1,0 +1,81 @@
+/** Serves a dispatcher's source calls from a log in memory. Only long polls respond later. */
+import { NOT_CANCELLABLE } from '../dispatcher/subscription-dispatcher.js';
+import type { SubscriptionHost } from '../dispatcher/subscription-host.js';
+import { backlog } from '../index/select/backlog.js';
+import { browse, locate } from '../index/select/inspect.js';
+import { take } from '../index/select/take.js';
+import { type SourceCall, type SourceResponse, waitMsOf } from '../index/source-rpc.js';
+import type { MessageSource } from '../message-source.js';
+import type { MemoryLog } from './memory-log.js';
+
+type Timing = Pick<SubscriptionHost, 'deadlines' | 'now'>;
+
+export class MemorySource {
+  readonly #log: MemoryLog;
+  readonly #timing: Timing;
+  readonly #polls = new Set<() => void>();
+
+  constructor(log: MemoryLog, timing: Timing) {
+    this.#log = log;
+    this.#timing = timing;
+  }
+
+  readonly call: MessageSource = (kind, request, done) =>
+    this.#start({ kind, request } as SourceCall, done as (response: SourceResponse) => void);
+
+  /** Call after the log has grown. */
+  endPolls(): void {
+    for (const end of [...this.#polls]) if (this.#polls.has(end)) end();
+  }
+
+  #start(call: SourceCall, done: (response: SourceResponse) => void): () => void {
+    const { kind, request } = call;
+    const waitMs = waitMsOf(call);
+    const respond = () => done(this.#serve(call));
+    if (kind === 'backlog' && this.#log.endOffset <= (request.wait?.offset ?? -1)) {
+      return this.#poll(waitMs, respond);
+    }
+    if (kind === 'take' && waitMs > 0) {
+      const { taken, wakeAtMs } = take(this.#log.view(), request);
+      const isIdle = taken.runs.length + taken.filteredCount + taken.duplicateCount === 0;
+      if (isIdle) return this.#poll(Math.min(waitMs, wakeAtMs - request.nowMs), respond);
+      done(taken);
+    } else {
+      respond();
+    }
+    return NOT_CANCELLABLE;
+  }
+
+  #poll(waitMs: number, respond: () => void): () => void {
+    const { deadlines, now } = this.#timing;
+    const cancel = (): void => {
+      this.#polls.delete(end);
+      deadlines.cancel(timer);
+    };
+    const end = (): void => {
+      cancel();
+      respond();
+    };
+    const timer = deadlines.create(end);
+    deadlines.set(timer, now() + waitMs);
+    this.#polls.add(end);
+    return cancel;
+  }
+
+  #serve({ kind, request }: SourceCall): SourceResponse {
+    const log = this.#log.view();
+    // The index may have been trimmed during a long poll.
+    const floor = Math.max(request.position.floor, this.#log.indexStartOffset);
+    const position = { ...request.position, floor };
+    switch (kind) {
+      case 'take':
+        return take(log, { ...request, position }).taken;
+      case 'backlog':
+        return { ...backlog(log, { ...request, position }), cleanedOffset: 0 };
+      case 'browse':
+        return browse(log, { ...request, position });
+      case 'locate':
+        return locate(log, { ...request, position });
+    }
+  }
+}

@@ -1,0 +1,105 @@
+/**
+ * Replies that go straight to a consumer on any shard of any node, with no queue and no metadata.
+ * They arrive in order and at most once. An address cannot be guessed, so knowing it is the
+ * permission to reply. One instance per thread.
+ */
+import { isBytes, isFlag, listOf, shape } from '../base/checks.js';
+import { copyBytes } from '../base/copy-bytes.js';
+import { isPinned, pinnedNode } from '../base/pinned-id.js';
+import type { RpcMethod } from '../partition/routing/leader-rpc.js';
+import type { Backend } from './backend.js';
+
+const CALL_TIMEOUT_MS = 5_000;
+const CALL_BYTES_TARGET = 1 << 20;
+/** A call is refused while the link is congested or reconnects. */
+const RETRY_MS = 50;
+const RETRIES_MAX = 40;
+
+export type DirectReply = { readonly properties: Uint8Array; readonly body: Uint8Array };
+
+type Outgoing = { readonly reply: DirectReply; readonly done: () => void };
+
+/** Responds whether the address has a consumer. */
+const REPLY_METHOD: RpcMethod<readonly DirectReply[], boolean> = {
+  name: 'reply',
+  isRequest: listOf(shape({ properties: isBytes, body: isBytes })),
+  isResponse: isFlag,
+};
+
+const threads = new WeakMap<Backend, Replies>();
+
+export function repliesOf(backend: Backend): Replies {
+  const replies = threads.get(backend) ?? new Replies(backend);
+  threads.set(backend, replies);
+  return replies;
+}
+
+/** Call once on every shard. */
+export function serveReplies(backend: Backend): void {
+  backend.rpc.registerPinned(REPLY_METHOD, {
+    serve: ({ topicId }, replies, respond): undefined => {
+      const { consumers } = repliesOf(backend);
+      for (const reply of replies) consumers.get(topicId)?.(reply);
+      respond(consumers.has(topicId));
+    },
+  });
+}
+
+export class Replies {
+  /** By address, which is an id that is pinned to this shard. */
+  readonly consumers = new Map<string, (reply: DirectReply) => void>();
+  readonly #backend: Backend;
+  /** The addresses with a call in progress, and the replies that wait for the next call. */
+  readonly #waiting = new Map<string, Outgoing[]>();
+
+  constructor(backend: Backend) {
+    this.#backend = backend;
+  }
+
+  hasConsumer(address: string): Promise<boolean> {
+    return new Promise((resolve) => this.#call(address, [], RETRIES_MAX, resolve));
+  }
+
+  /** `done` runs once it is delivered or dropped. The caller bounds the replies in progress. */
+  send(address: string, { properties, body }: DirectReply, done: () => void): void {
+    // A view would take its whole buffer to another thread.
+    const outgoing = { reply: { properties: copyBytes(properties), body: copyBytes(body) }, done };
+    const waiting = this.#waiting.get(address) ?? [];
+    waiting.push(outgoing);
+    if (this.#waiting.has(address)) return;
+    this.#waiting.set(address, waiting);
+    this.#sendNext(address, waiting);
+  }
+
+  #sendNext(address: string, waiting: Outgoing[]): void {
+    const replies: DirectReply[] = [];
+    let bytes = 0;
+    for (const { reply } of waiting) {
+      replies.push(reply);
+      bytes += reply.properties.length + reply.body.length;
+      if (bytes >= CALL_BYTES_TARGET) break;
+    }
+    this.#call(address, replies, RETRIES_MAX, () => {
+      for (const { done } of waiting.splice(0, replies.length)) done();
+      if (waiting.length > 0) this.#sendNext(address, waiting);
+      else this.#waiting.delete(address);
+    });
+  }
+
+  #call(
+    address: string,
+    request: readonly DirectReply[],
+    retries: number,
+    done: (hasConsumer: boolean) => void,
+  ): void {
+    if (!isPinned(address)) return done(false);
+    const backend = this.#backend;
+    const key = { topicId: address, partition: 0 };
+    backend.rpc.call(REPLY_METHOD, { key, request, timeoutMs: CALL_TIMEOUT_MS }, (result) => {
+      if (result.error === null) return done(result.response);
+      const isLive = backend.image().brokers.get(pinnedNode(address))?.isFenced === false;
+      if (result.error === 'indefinite' || retries === 0 || !isLive) return done(false);
+      backend.clock.after(RETRY_MS, () => this.#call(address, request, retries - 1, done));
+    });
+  }
+}
