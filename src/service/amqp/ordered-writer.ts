@@ -1,0 +1,152 @@
+/**
+ * Appends a thread's records to each partition in order and at most once, across leader changes.
+ *
+ * A partition has one batch in flight, and what arrives meanwhile forms the next one. So nothing
+ * overtakes a batch that is retried, or that is halved to find the records that a limit refuses.
+ */
+import { formatPartitionKey, type PartitionKey } from '../../base/partition-key.js';
+import type { MonotonicMs, TopicId } from '../../base/units.js';
+import { recordChecksum } from '../../native/checksum.js';
+import type { PartitionError, ProduceOutcome } from '../../partition/access.js';
+import { encodeBatch, type RecordInput } from '../../records/batch.js';
+import type { Backend } from '../backend.js';
+
+const BATCH_BYTES_MAX = 512 * 1024;
+/** A fan-out shares one record until it is encoded for each queue. This bounds the copies. */
+const IN_FLIGHT_BYTES_MAX = 64 * 1024 * 1024;
+const RETRY_MS = 50;
+const DELETION_CHECK_MS = 1_000;
+
+/** Nothing was appended, and part of the batch may be accepted. */
+const REFUSALS: readonly PartitionError[] = ['QUEUE_FULL', 'MESSAGE_TOO_LARGE', 'INVALID_RECORD'];
+/** Nothing was appended, and the cause may pass. */
+const TRANSIENT: readonly PartitionError[] = [
+  'NOT_LEADER',
+  'UNKNOWN_PARTITION',
+  'NOT_ENOUGH_REPLICAS',
+  'STORAGE_FULL',
+];
+
+export type WriteResult = Pick<ProduceOutcome, 'error' | 'message'>;
+
+export type OrderedWrite = {
+  /** Must not change until `done`. */
+  readonly record: RecordInput;
+  readonly bytes: number;
+  readonly deadlineMs: MonotonicMs;
+  /** Runs once per partition. A write to a queue that is deleted meanwhile succeeds. */
+  done(result: WriteResult, key: PartitionKey): void;
+};
+
+export type WriterBackend = Pick<Backend, 'clock' | 'leader' | 'afterMetadataChange'>;
+
+type Backlog = {
+  readonly key: PartitionKey;
+  /** Starts with the batch in flight. Empty once the backlog is removed. */
+  readonly writes: OrderedWrite[];
+  countMax: number;
+};
+
+export class OrderedWriter {
+  readonly #backend: WriterBackend;
+  readonly #exists: (topicId: TopicId) => boolean;
+  readonly #backlogs = new Map<string, Backlog>();
+  /** The backlogs that have no batch in flight and are not backing off. */
+  readonly #ready = new Set<Backlog>();
+  /** Can be reused, because `produce` copies. */
+  readonly #scratch = Buffer.allocUnsafeSlow(2 * BATCH_BYTES_MAX);
+  #inFlightBytes = 0;
+  #isScheduled = false;
+  #isWatching = false;
+
+  constructor(backend: WriterBackend, exists: (topicId: TopicId) => boolean) {
+    this.#backend = backend;
+    this.#exists = exists;
+  }
+
+  /** Never completes the write before it returns. */
+  add(key: PartitionKey, write: OrderedWrite): void {
+    const name = formatPartitionKey(key);
+    const existing = this.#backlogs.get(name);
+    if (existing !== undefined) return void existing.writes.push(write);
+    const backlog = { key, writes: [write], countMax: Infinity };
+    this.#backlogs.set(name, backlog);
+    this.#resume(backlog);
+    this.#watchDeletions();
+  }
+
+  #resume(backlog: Backlog): void {
+    if (backlog.writes.length > 0) this.#ready.add(backlog);
+    if (this.#isScheduled || this.#ready.size === 0) return;
+    this.#isScheduled = true;
+    this.#backend.clock.soon(() => {
+      this.#isScheduled = false;
+      for (const next of [...this.#ready]) {
+        if (this.#inFlightBytes >= IN_FLIGHT_BYTES_MAX) return;
+        if (this.#ready.delete(next)) this.#send(next);
+      }
+    });
+  }
+
+  #send(backlog: Backlog): void {
+    const { clock } = this.#backend;
+    const records = nextRecords(backlog);
+    const count = records.length;
+    const { deadlineMs } = backlog.writes[count - 1] as OrderedWrite;
+    const batch = encodeBatch({ records }, recordChecksum, (size) =>
+      size > this.#scratch.length ? Buffer.allocUnsafe(size) : this.#scratch.subarray(0, size),
+    );
+    const { length } = batch;
+    const timeoutMs = Math.max(RETRY_MS, Math.ceil(deadlineMs - clock.monotonicMs()));
+    const options = { acks: -1, timeoutMs, isIdempotent: true } as const;
+    this.#inFlightBytes += length;
+    this.#backend.leader(backlog.key).produce(batch, 0, length, options, (outcome) => {
+      const { error } = outcome;
+      this.#inFlightBytes -= length;
+      if (error !== null && TRANSIENT.includes(error) && clock.monotonicMs() < deadlineMs) {
+        clock.after(RETRY_MS, () => this.#resume(backlog));
+        return;
+      }
+      if (error === null) backlog.countMax *= 2;
+      if (error !== null && REFUSALS.includes(error) && count > 1) backlog.countMax = count >> 1;
+      else this.#complete(backlog, count, outcome);
+      this.#resume(backlog);
+    });
+  }
+
+  #complete(backlog: Backlog, count: number, result: WriteResult): void {
+    const { key, writes } = backlog;
+    if (writes.length === 0) return;
+    const completed = writes.splice(0, count);
+    if (writes.length === 0) {
+      this.#backlogs.delete(formatPartitionKey(key));
+      this.#ready.delete(backlog);
+    }
+    for (const write of completed) write.done(result, key);
+  }
+
+  /** A deleted partition has no leader, so its batch would wait until the deadline. */
+  #watchDeletions(): void {
+    if (this.#isWatching || this.#backlogs.size === 0) return;
+    this.#isWatching = true;
+    this.#backend.afterMetadataChange(DELETION_CHECK_MS, () => {
+      this.#isWatching = false;
+      for (const backlog of [...this.#backlogs.values()]) {
+        if (this.#exists(backlog.key.topicId)) continue;
+        this.#complete(backlog, Infinity, { error: null, message: null });
+      }
+      this.#watchDeletions();
+    });
+  }
+}
+
+function nextRecords({ writes, countMax }: Backlog): RecordInput[] {
+  const records: RecordInput[] = [];
+  let total = 0;
+  for (const { record, bytes } of writes) {
+    total += bytes;
+    if (records.length >= countMax || (total > BATCH_BYTES_MAX && records.length > 0)) break;
+    records.push(record);
+  }
+  return records;
+}

@@ -1,0 +1,129 @@
+/**
+ * Publishes through exchanges: authorizes and routes a message, and writes it to each target queue.
+ * The messages of one publisher reach each queue in order. Any thread.
+ */
+import type { PartitionKey } from '../../base/partition-key.js';
+import type { TopicId } from '../../base/units.js';
+import { findQueue, queueByTopicId } from '../../control/image/topology/lookup.js';
+import { route } from '../../control/image/topology/route.js';
+import type { RecordHeader } from '../../records/record-writer.js';
+import type { Access } from '../access/access.js';
+import type { Backend } from '../backend.js';
+import { fixedPartition } from '../queues/send.js';
+import type { SessionQuota } from '../quota/session-quota.js';
+import type { Topology } from '../topology/topology.js';
+import { type AmqpMessage, routableOf, routingKeysOf } from './message.js';
+import { MetadataLease } from './metadata-lease.js';
+import { type OrderedWrite, OrderedWriter, type WriteResult } from './ordered-writer.js';
+import { recordHeadersOf, requestedAttributes } from './record-mapping.js';
+
+/** Far longer than a failover. */
+const WRITE_TIMEOUT_MS = 30_000;
+
+export type RoutedMessage = {
+  readonly message: AmqpMessage;
+  readonly headers: readonly RecordHeader[];
+  /** Empty if the message is unroutable. */
+  readonly targets: readonly PartitionKey[];
+  readonly bytes: number;
+};
+
+type PublisherSession = {
+  readonly access: Access;
+  readonly quota: SessionQuota;
+  readonly topology: Topology;
+};
+
+type ThreadState = { readonly lease: MetadataLease; readonly writer: OrderedWriter; count: number };
+
+const threads = new WeakMap<Backend, ThreadState>();
+
+export class RoutedPublisher {
+  readonly #backend: Backend;
+  readonly #session: PublisherSession;
+  readonly #vhost: string;
+  readonly #thread: ThreadState;
+  /** Selects this publisher's partition of a topic that has several, which keeps its order. */
+  readonly #ordinal: number;
+
+  constructor(backend: Backend, { access, quota, topology }: PublisherSession, vhost: string) {
+    this.#backend = backend;
+    this.#session = { access, quota, topology };
+    this.#vhost = vhost;
+    this.#thread = threadStateOf(backend);
+    this.#ordinal = backend.nodeId + this.#thread.count++;
+  }
+
+  /** If false, this node may have missed a queue or binding: {@link catchUp} before routing. */
+  canRoute(message: AmqpMessage): boolean {
+    if (message.exchange === '') {
+      // No binding can add a target, so this works without a controller.
+      const image = this.#backend.image();
+      if (routingKeysOf(message).every((key) => findQueue(image, this.#vhost, key))) return true;
+    }
+    return this.#thread.lease.isHeld();
+  }
+
+  /** False if no controller responds. */
+  catchUp(): Promise<boolean> {
+    return this.#thread.lease.catchUp();
+  }
+
+  /** Charges the quota. Throws AccessDenied, TopologyError or INVALID_REQUEST. */
+  route(message: AmqpMessage): RoutedMessage {
+    const { access, quota, topology } = this.#session;
+    const exchange = topology.exchange({ vhost: this.#vhost, name: message.exchange }, 'WRITE');
+    const { queues } = route(this.#backend.image(), exchange, routableOf(message));
+    // Other exchanges' queues were authorized when they were bound.
+    if (message.exchange === '') {
+      for (const { topic } of queues) access.require('WRITE', 'TOPIC', topic);
+    }
+    const headers = requestedAttributes(message.properties).concat(recordHeadersOf(message));
+    let bytes = message.body.length;
+    for (const { key, value } of headers) bytes += key.length + (value?.length ?? 0);
+    quota.charge('produce', bytes * Math.max(1, queues.length));
+    const targets = queues.map(({ topicId }) => this.#partitionOf(topicId, headers));
+    return { message, headers, targets, bytes };
+  }
+
+  /** Completes when every target has committed or failed. The body must not change until then. */
+  write(routed: RoutedMessage, done: (failure: WriteResult | null) => void): void {
+    const { message, headers, targets, bytes } = routed;
+    const { clock } = this.#backend;
+    let left = targets.length;
+    let failure: WriteResult | null = null;
+    if (left === 0) return done(null);
+    const write: OrderedWrite = {
+      record: { value: message.body, headers, timestamp: clock.wallMs() },
+      bytes,
+      deadlineMs: clock.monotonicMs() + WRITE_TIMEOUT_MS,
+      done(result) {
+        // A full queue is expected, and must not hide another queue's failure.
+        const isWorse = failure === null || failure.error === 'QUEUE_FULL';
+        if (result.error !== null && isWorse) failure = result;
+        if (--left === 0) done(failure);
+      },
+    };
+    for (const key of targets) this.#thread.writer.add(key, write);
+  }
+
+  #partitionOf(topicId: TopicId, headers: readonly RecordHeader[]): PartitionKey {
+    const topic = this.#backend.image().topicsById.get(topicId);
+    if (topic === undefined) return { topicId, partition: 0 };
+    const fixed = fixedPartition(topic, { key: null, value: null, headers });
+    return { topicId, partition: fixed ?? this.#ordinal % topic.partitions.length };
+  }
+}
+
+function threadStateOf(backend: Backend): ThreadState {
+  let state = threads.get(backend);
+  if (state === undefined) {
+    const writer = new OrderedWriter(backend, (topicId) => {
+      const image = backend.image();
+      return image.topicsById.has(topicId) || queueByTopicId(image, topicId) !== undefined;
+    });
+    state = { lease: new MetadataLease(backend), writer, count: 0 };
+    threads.set(backend, state);
+  }
+  return state;
+}
