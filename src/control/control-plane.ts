@@ -233,6 +233,16 @@ export class ControlPlane {
     return new Promise((resolve) => this.whenPropagated(offset, topicIds, timeoutMs, resolve));
   }
 
+  /**
+   * Like {@link awaitPropagation} for a change of routing: a broker that does not confirm it has
+   * lost its metadata lease when this resolves true.
+   */
+  awaitRouting(offset: Offset, topicIds: readonly TopicId[], timeoutMs: number): Promise<boolean> {
+    return new Promise((resolve) => {
+      this.#propagation.waitForAll(offset, topicIds, timeoutMs, resolve, { isRouting: true });
+    });
+  }
+
   /** As {@link awaitPropagation}; `done` is called once. */
   whenPropagated(
     offset: Offset,

@@ -51,6 +51,9 @@ export const REQUEST_RETRY_MS = 250;
 /** How long an operation waits until all live brokers have applied it and know the new leaders. */
 export const PROPAGATION_WAIT_MS_MAX = 5_000;
 
+/** How long a node routes publishes by its image after checking it with the controller. */
+export const METADATA_LEASE_MS = 1_000;
+
 /** Committed bytes applied in one read from the metadata log. */
 export const APPLY_READ_BYTES_MAX = 1024 * 1024;
 

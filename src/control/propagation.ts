@@ -5,16 +5,26 @@
  *
  *     requester ── settle { id, offset, topicIds } ──▶ every live broker
  *               ◀─ settled { id } ──────────────────── once its image and leaders are current
+ *
+ * A broker that is skipped as fenced or unreachable may still be serving clients. So a change of
+ * routing also waits until its metadata lease has ended (see service/amqp/metadata-lease.ts).
  */
 import type { Clock } from '../base/clock.js';
 import type { MonotonicMs, NodeId, Offset, TopicId } from '../base/units.js';
 import { type ClusterImage, liveBrokers } from './image/image.js';
 import { hasLeaders, type LeaderTable } from './image/leader-table.js';
-import { REQUEST_RETRY_MS, REQUESTS_PENDING_MAX, PROPAGATION_WAIT_MS_MAX } from './limits.js';
+import {
+  METADATA_LEASE_MS,
+  PROPAGATION_WAIT_MS_MAX,
+  REQUEST_RETRY_MS,
+  REQUESTS_PENDING_MAX,
+} from './limits.js';
 import type { ControlMessage, SettleMessage } from './messages.js';
 
 /** Consecutive failed sends, REQUEST_RETRY_MS apart, after which a broker is skipped. */
 const FAILED_SENDS_MAX = 2;
+/** Allows for clocks that run at different rates. */
+const LEASE_WAIT_MS = METADATA_LEASE_MS * 1.1;
 
 export type PropagationOptions = {
   readonly self: NodeId;
@@ -30,6 +40,8 @@ type Wait = {
   readonly message: SettleMessage;
   readonly deadlineMs: MonotonicMs;
   readonly done: (isSettled: boolean) => void;
+  /** A lease that starts after this includes the change. Null if leases do not matter. */
+  readonly committedMs: MonotonicMs | null;
   readonly confirmed: Set<NodeId>;
   /** Consecutive failed sends per broker. */
   readonly unreachable: Map<NodeId, number>;
@@ -51,6 +63,8 @@ export class Propagation {
   #inbound: InboundRequest[] = [];
   /** Disconnects per node. A request from before a disconnect may be from an earlier process. */
   readonly #linksLost = new Map<NodeId, number>();
+  /** When each fenced broker was first seen so. It has not renewed its lease since. */
+  readonly #fencedAtMs = new Map<NodeId, MonotonicMs>();
   #nextId = 1;
 
   constructor(options: PropagationOptions) {
@@ -66,16 +80,18 @@ export class Propagation {
     topicIds: readonly TopicId[],
     timeoutMs: number,
     done: (isSettled: boolean) => void,
+    { isRouting = false } = {},
   ): void {
     if (this.#waits.size >= REQUESTS_PENDING_MAX) return done(false);
     const id = this.#nextId++;
-    const deadlineMs =
-      this.#options.clock.monotonicMs() + Math.min(timeoutMs, PROPAGATION_WAIT_MS_MAX);
+    const nowMs = this.#options.clock.monotonicMs();
+    const deadlineMs = nowMs + Math.min(timeoutMs, PROPAGATION_WAIT_MS_MAX);
     const message = { kind: 'settle', id, offset, topicIds } as const;
     this.#waits.set(id, {
       message,
       deadlineMs,
       done,
+      committedMs: isRouting ? nowMs : null,
       confirmed: new Set(),
       unreachable: new Map(),
       sentAtMs: -Infinity,
@@ -107,6 +123,11 @@ export class Propagation {
 
   /** The image or the leader table has changed. */
   onProgress(): void {
+    const { clock, image } = this.#options;
+    for (const { nodeId, isFenced } of image().brokers.values()) {
+      if (!isFenced) this.#fencedAtMs.delete(nodeId);
+      else if (!this.#fencedAtMs.has(nodeId)) this.#fencedAtMs.set(nodeId, clock.monotonicMs());
+    }
     if (this.#inbound.length > 0)
       this.#inbound = this.#inbound.filter((request) => !this.#maybeRespond(request));
     for (const id of this.#waits.keys()) this.#poll(id);
@@ -116,13 +137,14 @@ export class Propagation {
     const nowMs = this.#options.clock.monotonicMs();
     if (this.#inbound.length > 0)
       this.#inbound = this.#inbound.filter((request) => nowMs < request.deadlineMs);
-    for (const [id, { deadlineMs, done }] of this.#waits) {
-      if (nowMs < deadlineMs) {
+    for (const [id, wait] of this.#waits) {
+      if (nowMs < wait.deadlineMs) {
         this.#poll(id);
         continue;
       }
       this.#waits.delete(id);
-      done(false);
+      const isApplied = wait.committedMs !== null && wait.confirmed.has(this.#options.self);
+      wait.done(isApplied && !this.#hasStaleLease(wait));
     }
   }
 
@@ -143,7 +165,7 @@ export class Propagation {
     const missing = [...wanted].filter(
       (nodeId) => !wait.confirmed.has(nodeId) && !isUnreachable(wait, nodeId),
     );
-    if (missing.length === 0) {
+    if (missing.length === 0 && !this.#hasStaleLease(wait)) {
       this.#waits.delete(id);
       wait.done(true);
       return;
@@ -156,6 +178,16 @@ export class Propagation {
       const isSent = send(nodeId, wait.message);
       wait.unreachable.set(nodeId, isSent ? 0 : (wait.unreachable.get(nodeId) ?? 0) + 1);
     }
+  }
+
+  /** Whether a broker may still route by an image that lacks the change. */
+  #hasStaleLease({ committedMs, confirmed }: Wait): boolean {
+    if (committedMs === null) return false;
+    const { clock, image } = this.#options;
+    return [...image().brokers.keys()].some((nodeId) => {
+      const renewedMs = Math.min(committedMs, this.#fencedAtMs.get(nodeId) ?? Infinity);
+      return !confirmed.has(nodeId) && clock.monotonicMs() < renewedMs + LEASE_WAIT_MS;
+    });
   }
 
   #maybeRespond(request: InboundRequest): boolean {

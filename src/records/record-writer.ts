@@ -66,7 +66,9 @@ export function writeTail(into: Buffer, start: number, record: Measured): number
 
 function headerFields(headers: readonly RecordHeader[] | undefined) {
   if (headers === undefined || headers.length === 0) return NO_HEADERS;
-  return headers.flatMap(({ key, value }) => [Buffer.from(key), value]);
+  const fields: (Uint8Array | null)[] = [];
+  for (const { key, value } of headers) fields.push(Buffer.from(key), value);
+  return fields;
 }
 
 function fieldBytes(field: Uint8Array | null): number {

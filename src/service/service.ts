@@ -58,6 +58,7 @@ import {
   transactionalWriteDenial,
 } from './access/partition-rules.js';
 import { transactionDenial, withVisibleTopics } from './access/transaction-rules.js';
+import { RoutedPublisher } from './amqp/routed-publisher.js';
 import { DeliveryService } from './delivery/delivery-service.js';
 import { HalfMessages } from './half/half-messages.js';
 import { ensureOffsetsTopic, ensureTransactionsTopic } from './internal-topics.js';
@@ -121,6 +122,11 @@ export class Service<B extends Backend = Backend> {
   /** Administers queues and subscriptions, and sends to them. */
   get queues(): Queues {
     return new Queues(this, this.backend, this instanceof MainService ? this : null);
+  }
+
+  /** Publishes through the exchanges of a virtual host. */
+  routedPublisher(vhost: string): RoutedPublisher {
+    return new RoutedPublisher(this.backend, this, vhost);
   }
 
   /** A service of the same kind for this connection, acting as another principal. */

@@ -56,6 +56,7 @@ type Write = {
   readonly acks: Acks;
   readonly deadlineMs: MonotonicMs;
   readonly done: Done;
+  readonly isIdempotent: boolean;
   isMergeable: boolean;
 };
 
@@ -93,10 +94,12 @@ export class WriteQueue {
     this.#nextProducerId = nextProducerId;
   }
 
-  add(bytes: Uint8Array, { acks, timeoutMs }: ProduceOptions, done: Done): void {
+  add(bytes: Uint8Array, options: ProduceOptions, done: Done): void {
+    const { acks, timeoutMs, isIdempotent = false } = options;
     const { recordCount: records, attributes } = readBatchHeader(bytes, 0);
     const deadlineMs = this.#nowMs + timeoutMs;
-    this.#waiting.push({ bytes, records, acks, deadlineMs, done, isMergeable: attributes === 0 });
+    const isMergeable = attributes === 0;
+    this.#waiting.push({ bytes, records, acks, deadlineMs, done, isIdempotent, isMergeable });
     this.#sendAll();
   }
 
@@ -136,10 +139,11 @@ export class WriteQueue {
       this.#attempt(window[0]);
       return true;
     }
-    if (window.length > 0 && (leader === 'local' || !this.#canPipeline())) return false;
+    const isDirect = leader === 'local' && !(this.#unwritten[0] ?? this.#waiting[0])?.isIdempotent;
+    if (window.length > 0 && (isDirect || !this.#canPipeline())) return false;
     if (this.#unwritten.length > 0) this.#waiting = this.#unwritten.splice(0).concat(this.#waiting);
     if (this.#waiting.length === 0) return false;
-    if (leader === 'local') {
+    if (isDirect) {
       this.#writeLocally(this.#waiting.shift() as Write);
       return true;
     }

@@ -6,6 +6,7 @@ import { argumentOf } from '../../protocol/amqp/arguments.js';
 import type { FieldValue } from '../../protocol/amqp/field-table.js';
 import { textOf, typeNameOf } from '../../protocol/amqp/field-values.js';
 import { encodeProperties, type Properties } from '../../protocol/amqp/properties.js';
+import { SHORT_STRING_BYTES_MAX } from '../../protocol/amqp/short-string.js';
 
 export type AmqpMessage = {
   readonly exchange: string;
@@ -19,7 +20,6 @@ export type AmqpMessage = {
 };
 
 const NO_KEYS: readonly string[] = [];
-const ROUTING_KEY_BYTES_MAX = 255;
 
 /** Throws AmqpError PRECONDITION_FAILED. */
 export function publishedMessage(
@@ -105,5 +105,5 @@ function keysOf(keys: FieldValue | undefined): string[] {
   if (keys?.type !== 'A') return [];
   return keys.value
     .flatMap((key) => textOf(key) ?? [])
-    .filter((key) => Buffer.byteLength(key) <= ROUTING_KEY_BYTES_MAX);
+    .filter((key) => Buffer.byteLength(key) <= SHORT_STRING_BYTES_MAX);
 }

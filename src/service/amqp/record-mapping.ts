@@ -20,6 +20,7 @@ import {
 import { encodeField, type FieldValue } from '../../protocol/amqp/field-table.js';
 import { fieldToJson, longField } from '../../protocol/amqp/field-values.js';
 import { encodeProperties, type Properties } from '../../protocol/amqp/properties.js';
+import { SHORT_STRING_BYTES_MAX } from '../../protocol/amqp/short-string.js';
 import type { RecordHeader } from '../../records/record-writer.js';
 import type { LogRecord } from '../../records/records.js';
 import { decodeEnvelope, encodeEnvelope } from './envelope.js';
@@ -46,7 +47,6 @@ const HIDDEN_HEADERS = new Set([...SPENT_ATTRIBUTES, ENVELOPE_HEADER, MOVED_HEAD
 /** Clients cast these to arrays, and fail on text. */
 const ARRAY_HEADERS = new Set(['CC', 'BCC', 'x-death']);
 
-const SHORT_STRING_BYTES_MAX = 255;
 /** The frame's header and end, the class, the weight and the body size. */
 const HEADER_FRAME_OVERHEAD_BYTES = 20;
 const PERSISTENT = 2;

@@ -112,7 +112,7 @@ function produce(backend: Backend, key: PartitionKey, bytes: Uint8Array, deadlin
 }
 
 /** Null if the message may go to any partition. */
-function fixedPartition(topic: TopicImage, message: OutgoingMessage): number | null {
+export function fixedPartition(topic: TopicImage, message: OutgoingMessage): number | null {
   const { length } = topic.partitions;
   if (message.partition !== undefined || length === 1) return message.partition ?? 0;
   const bytes = message.key ?? lastHeader(message.headers, ID_HEADER);
