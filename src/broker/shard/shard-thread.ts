@@ -5,7 +5,6 @@
 import type { TimerClock, CancelTimer } from '../../base/clock.js';
 import type { VoterId } from '../../base/partition-key.js';
 import { PEER_OUTBOUND_BYTES_MAX } from '../../base/limits.js';
-import { isPinned } from '../../base/pinned-id.js';
 import { FEATURE_LEVEL_LARGE_BATCHES } from '../../control/image/records.js';
 import { Prng } from '../../base/prng.js';
 import type { GroupHost } from '../../groups/group-host.js';
@@ -19,7 +18,6 @@ import type { SocketHandler, Sockets } from '../../native/sockets.js';
 import type { ThreadLogger } from '../../observability/logger.js';
 import { LoopMeter } from '../../observability/loop-meter.js';
 import { ShardCounters } from '../../observability/shard-counters.js';
-import { absentPartition } from '../../partition/access.js';
 import { TurnBatches } from '../../partition/turn-batches.js';
 import { PartitionRouter } from '../../partition/routing/router.js';
 import { type TransferTargets, Shard } from '../../partition/shard/shard.js';
@@ -396,7 +394,7 @@ export class ShardThread {
   #makeBatches(): TurnBatches {
     const sealer = new BatchSealer();
     return new TurnBatches({
-      partition: (key) => (isPinned(key.topicId) ? absentPartition : this.#router.access(key)),
+      partition: (group) => this.#router.access(group),
       checksum: recordChecksum,
       seal: (blocks, records) => sealer.seal(blocks, records),
       elsewhere: (group, bytes, options, done) => {

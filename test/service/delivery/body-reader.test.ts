@@ -6,6 +6,7 @@ import { systemClock } from '#src/base/clock.js';
 import { LeaderTable } from '#src/control/image/leader-table.js';
 import { recordChecksum } from '#src/native/checksum.js';
 import { absentPartition, fetchFailure, type PartitionAccess } from '#src/partition/access.js';
+import { LeaderRpc } from '#src/partition/routing/leader-rpc.js';
 import {
   BATCH_CRC_START,
   BATCH_HEADER_BYTES,
@@ -44,6 +45,7 @@ function setUp(local: Buffer[], leader: Buffer[], logStartOffset = 0) {
   });
   const reader = new BodyReader({
     clock: { ...systemClock, monotonicMs: () => nowMs, wake: () => () => {} },
+    rpc: new LeaderRpc({ shards: [] }),
     leaders: () => new LeaderTable(),
     leader: () => replica('leader', leader),
     fetchLocal: (_key, request, done) => replica('local', local).fetch(request, done),
