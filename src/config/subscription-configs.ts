@@ -52,7 +52,8 @@ export const INHERITED_CONFIGS: readonly TopicConfigInfo[] = [
   }),
   config('lease.ms', 'int', 'Time that a consumer has to settle or extend a message.', LEASE),
   config('message.ttl.ms', 'long', 'A message expires this long after it is due; -1 is never.', {
-    ...LIMIT,
+    fixedDefault: '-1',
+    min: -1,
     unit: 'ms',
     max: 3_650 * DAY_MS,
   }),
@@ -88,7 +89,7 @@ export const SUBSCRIPTION_CONFIGS: readonly TopicConfigInfo[] = [
       choices: ['reject', 'drop-oldest', 'dead-letter'],
     },
   ),
-  config('auto.delete', 'boolean', 'Deletes the subscription when its last NSQ consumer leaves.', {
+  config('auto.delete', 'boolean', 'Deletes the subscription with its last NSQ or AMQP consumer.', {
     fixedDefault: 'false',
     choices: ['true', 'false'],
   }),

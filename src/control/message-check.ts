@@ -82,6 +82,8 @@ const op = oneOf({
     nodeId: isCount,
     incarnation: isText,
     reporterId: isText,
+    isExclusive: optional(isFlag),
+    rank: optional(Number.isFinite),
     count: isCount,
   }),
   deleteSubscription: shape({ topic: isText, name: isText }),

@@ -43,7 +43,7 @@ const RULES: ReadonlyMap<string, Rule> = new Map([
   [DELIVER_AT_HEADER, { field: 'deliverAtMs', isText: false, min: 0, max: TIME_MS_MAX }],
   [DELAY_HEADER, { field: 'delayMs', isText: false, min: 0, max: DURATION_MS_MAX }],
   [PRIORITY_HEADER, { field: 'priority', isText: false, min: 0, max: PRIORITY_MAX }],
-  [TTL_HEADER, { field: 'ttlMs', isText: false, min: 1, max: DURATION_MS_MAX }],
+  [TTL_HEADER, { field: 'ttlMs', isText: false, min: 0, max: DURATION_MS_MAX }],
   [TAG_HEADER, { field: 'tag', isText: true, min: 1, max: TEXT_BYTES_MAX }],
   [ID_HEADER, { field: 'id', isText: true, min: 1, max: TEXT_BYTES_MAX }],
 ]);

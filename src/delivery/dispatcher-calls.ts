@@ -47,6 +47,14 @@ export type Disposition =
 /** `stale`: the lease has ended. `foreign`: another consumer holds it. */
 export type SettleOutcome = 'ok' | 'stale' | 'foreign';
 
+/** Marks the long poll of a consumer that asks again at once if it has credit left. */
+export type Turn = {
+  /** Lower priorities get only what the higher ones have no credit for. */
+  readonly priority: number;
+  /** It has had credit since this time, so it may get messages that have just expired. */
+  readonly readySinceMs: WallMs;
+};
+
 export type LeaseRequest = {
   readonly owner: LeaseOwner;
   /** 0 leases nothing, and responds once something is available. */
@@ -57,6 +65,7 @@ export type LeaseRequest = {
   readonly leaseMs: number | null;
   /** With 0, the dispatcher still looks at the log once. */
   readonly waitMs: number;
+  readonly turn?: Turn;
 };
 
 export type Leased = {

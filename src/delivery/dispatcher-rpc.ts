@@ -7,6 +7,7 @@ import {
   listOf,
   mapOf,
   oneOf,
+  optional,
   orNull,
   shape,
 } from '../base/checks.js';
@@ -39,6 +40,7 @@ const isLeaseRequest = shape({
   bytesMax: isLimit,
   leaseMs: orNull(isCount),
   waitMs: isCount,
+  turn: optional(shape({ priority: Number.isFinite, readySinceMs: Number.isFinite })),
 });
 
 const isSettleItem = shape({

@@ -30,6 +30,7 @@ import type { HeartbeatMessage, LeaderEntry, ResponseMessage } from '../messages
 import { isNewVoterChange } from '../image/moves.js';
 import type { ControlOp } from '../operations.js';
 import type { MetadataLog, MetadataReplica } from '../ports.js';
+import { QueueExpiry } from './queue-expiry.js';
 import { metadataQuorumStatus } from './quorum-status.js';
 import { FEATURES, type MetadataRecord, type PartitionVotersRecord } from '../image/records.js';
 import { ResponseCache } from './response-cache.js';
@@ -70,6 +71,7 @@ export class ActiveController {
   /** Requests awaiting a commit or leadership confirmation. Their retries are ignored. */
   readonly #inFlight = new Set<string>();
   readonly #responses = new ResponseCache();
+  readonly #queueExpiry = new QueueExpiry();
   #tickedAtMs: MonotonicMs;
   #prunedAtMs: MonotonicMs;
   #refreshAtMs: MonotonicMs = 0;
@@ -157,6 +159,7 @@ export class ActiveController {
     this.#tickedAtMs = nowMs;
     this.#updateFencing();
     this.#removeLostConsumers(nowMs);
+    this.#expireQueues(nowMs);
     this.#maybeRaiseLevel(nowMs);
     if (nowMs >= this.#refreshAtMs) {
       this.#refreshAtMs = nowMs + REFRESH_INTERVAL_MS;
@@ -196,6 +199,9 @@ export class ActiveController {
         image: this.#image,
         value: metadataQuorumStatus(replica, self, clock.wallMs()),
       };
+    }
+    if (op.kind === 'countConsumers') {
+      this.#queueExpiry.onUse(op.subscriptionId, clock.monotonicMs());
     }
     const moveContext = { ...context, quorum: replica.voters };
     return decide(this.#image, requestId, op, moveContext);
@@ -242,6 +248,13 @@ export class ActiveController {
     const isComplete = removeLostConsumers(draft);
     if (draft.values.length > 0 && !this.#append(draft.values, draft.image)) return;
     if (isComplete) this.#checkedBrokers = brokers;
+  }
+
+  #expireQueues(nowMs: MonotonicMs): void {
+    if (nowMs < this.#backoffUntilMs) return;
+    const draft = new Draft(this.#image);
+    this.#queueExpiry.deleteUnused(draft, nowMs);
+    if (draft.values.length > 0) this.#append(draft.values, draft.image);
   }
 
   /** The level rises automatically and never falls: its features may be in use once it commits. */

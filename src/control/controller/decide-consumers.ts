@@ -12,13 +12,26 @@ import type { Draft } from './draft.js';
 export function countConsumers(draft: Draft, op: CountConsumersOp): Refusal | null {
   const stored = draft.image.subscriptions.get(String(op.subscriptionId));
   if (stored === undefined) return unknownSubscription(op);
-  const { nodeId, incarnation, reporterId, count } = op;
+  const { nodeId, incarnation, reporterId, count, isExclusive, rank } = op;
   if (!isLive(draft.image, op)) return invalidRequest(`Node ${nodeId} is fenced.`);
-  const byReporter = new Map(stored.consumers?.map((entry) => [entry.reporterId, entry]));
-  if ((byReporter.get(reporterId)?.count ?? 0) === count) return null;
-  if (count === 0) byReporter.delete(reporterId);
-  else byReporter.set(reporterId, { nodeId, incarnation, reporterId, count });
-  return setConsumers(draft, stored, [...byReporter.values()]);
+  const { consumers = [] } = stored;
+  const at = consumers.findIndex((each) => each.reporterId === reporterId);
+  if ((consumers[at]?.count ?? 0) === count) return null;
+  if (count === 0) return setConsumers(draft, stored, consumers.toSpliced(at, 1));
+  const role = { ...(isExclusive && { isExclusive }), ...(rank !== undefined && { rank }) };
+  const entry = { nodeId, incarnation, reporterId, count, ...role };
+  if (at !== -1) return setConsumers(draft, stored, consumers.with(at, entry));
+  if (consumers.some((other) => isExclusive || other.isExclusive)) {
+    return { error: 'DUPLICATE_RESOURCE', message: 'The subscription is in exclusive use.' };
+  }
+  return setConsumers(draft, stored, consumers.toSpliced(placeOf(consumers, rank), 0, entry));
+}
+
+/** The active consumer keeps its place, because it may hold messages. */
+function placeOf(consumers: readonly AttachedConsumers[], rank = -Infinity): number {
+  const active = consumers.findIndex((other) => other.rank !== undefined);
+  const lower = consumers.findIndex((other, i) => i > active && (other.rank ?? rank) < rank);
+  return lower === -1 ? consumers.length : lower;
 }
 
 /** Removes the consumers of fenced and restarted nodes. Returns false if the batch filled up. */

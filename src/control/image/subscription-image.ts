@@ -6,11 +6,19 @@ import { byKey, PersistentMap } from './persistent-map.js';
 
 type Configs = Readonly<Record<string, string>>;
 
+/** A consumer with a role has an entry of its own. */
+export type ConsumerRole = {
+  /** No other consumer may be attached. */
+  readonly isExclusive?: boolean;
+  /** Of the consumers with a rank only the first is active. The others queue by descending rank. */
+  readonly rank?: number;
+};
+
 /** The consumers that one thread of one process has attached to a subscription. */
-export type AttachedConsumers = {
+export type AttachedConsumers = ConsumerRole & {
   readonly nodeId: NodeId;
   readonly incarnation: string;
-  /** Identifies the thread. */
+  /** Identifies the thread, or the consumer with a role. */
   readonly reporterId: string;
   readonly count: number;
 };
@@ -20,7 +28,7 @@ export type StoredSubscription = Omit<Subscription, 'policy'> & {
   readonly configs: Configs;
   /** Selects Kafka's defaults. */
   readonly isShareGroup: boolean;
-  /** Oldest first. Missing if there are none. */
+  /** Oldest first, within a rank. Missing if there are none. */
   readonly consumers?: readonly AttachedConsumers[];
 };
 

@@ -1,19 +1,22 @@
 /**
- * The waiting lease requests of one subscription partition, served in order of arrival.
+ * The waiting lease requests of one subscription partition, served by priority and then by arrival.
  *
  * Each request draws a ticket, and a take covers the tickets that were drawn before it was sent.
  * A request is served without a take only if the log cannot improve the response. So it sees every
  * message that was confirmed before it, and a new high priority overtakes the tracked messages.
  */
 import type { Deadline } from '../../base/deadlines.js';
+import { groupBy } from '../../base/group-by.js';
 import type { Leased, LeaseOwner, LeaseRequest } from '../dispatcher-calls.js';
 import { dropsOldest, measure } from './backlog.js';
 import { grant } from './leases.js';
 import { SOURCE_PATIENCE_MS, SOURCE_POLL_MS, SOURCE_RETRY_MS, TAKE_COUNT_MAX } from './limits.js';
+import { type ReadyConsumer, ReturningConsumers } from './returning-consumers.js';
 import { leasableCount } from './run-table.js';
 import { ask, isDrained, type SourceTasks, type Task } from './source-tasks.js';
 import type { Reply, SubscriptionHost } from './subscription-host.js';
 import type { SubscriptionState } from './subscription-state.js';
+import { countOf } from './tracked-run.js';
 
 const NOTHING_LEASED: Leased = { runs: [], deadlineMs: null, hasMore: false };
 
@@ -26,6 +29,9 @@ type Waiter = {
   readonly timer: Deadline;
 };
 
+/** The waiters of one priority. */
+type Level = { priority: number; waiters: Iterable<Waiter>; count: number; demand: number };
+
 export class LeaseQueue {
   readonly #state: SubscriptionState;
   readonly #host: SubscriptionHost;
@@ -34,7 +40,10 @@ export class LeaseQueue {
   /** The waiters whose wait time is over. */
   readonly #overdue = new Set<Waiter>();
   readonly #backoff: Deadline;
+  readonly #returning: ReturningConsumers;
   #demand = 0;
+  /** The waiters with a priority other than 0. */
+  #prioritizedCount = 0;
   #lastTicket = 0;
   /** For tickets up to this one, the best messages are tracked. Valid for one step. */
   #rankedTicket = 0;
@@ -48,6 +57,8 @@ export class LeaseQueue {
     this.#host = host;
     this.#tasks = tasks;
     this.#backoff = host.deadlines.create(host.wake);
+    this.#returning = new ReturningConsumers(host);
+    state.readyConsumers = () => this.#readyConsumers();
   }
 
   /** Returns a function that ends the wait. */
@@ -63,6 +74,8 @@ export class LeaseQueue {
     const waiter: Waiter = { ticket: ++this.#lastTicket, request, demand, reply, timer };
     this.#waiters.add(waiter);
     this.#demand += demand;
+    this.#returning.delete(request.owner.consumerId);
+    if (request.turn?.priority) this.#prioritizedCount++;
     if (request.waitMs === 0) timer.fire();
     else deadlines.set(timer, now() + request.waitMs);
     return () => this.#end(waiter, NOTHING_LEASED);
@@ -81,15 +94,17 @@ export class LeaseQueue {
 
   step(): void {
     const { policy, table } = this.#state;
-    if (!policy.isPaused) this.#serve();
+    const heldCount = policy.isPaused ? 0 : this.#serve();
     this.#rankedTicket = 0;
     const isStopped = policy.isPaused || this.#state.takeCountMax === 0;
     const isSourceDown = this.#isSourceDown;
     for (const waiter of [...this.#overdue]) {
-      if (isStopped || waiter.ticket <= this.#drainedTicket) this.#end(waiter, NOTHING_LEASED);
-      else if (isSourceDown) this.#end(waiter, 'UNAVAILABLE');
+      if (isStopped || waiter.ticket <= this.#drainedTicket) {
+        this.#returning.add(waiter.request, 0);
+        this.#end(waiter, NOTHING_LEASED);
+      } else if (isSourceDown) this.#end(waiter, 'UNAVAILABLE');
     }
-    if (isStopped || this.#waiters.size === 0) return this.#tasks.endPoll();
+    if (isStopped || this.#waiters.size === heldCount) return this.#tasks.endPoll();
     if (this.#isTaking || isSourceDown) return;
     // What overflowed before a request arrived has to be dropped first.
     const mayOverflow = dropsOldest(policy) && this.#drainedTicket < this.#lastTicket;
@@ -103,6 +118,7 @@ export class LeaseQueue {
   close(): void {
     for (const waiter of this.#waiters) this.#remove(waiter);
     this.#host.deadlines.cancel(this.#backoff);
+    this.#returning.close();
   }
 
   get #isSourceDown(): boolean {
@@ -114,19 +130,61 @@ export class LeaseQueue {
     this.#host.deadlines.set(this.#backoff, this.#host.now() + SOURCE_RETRY_MS);
   };
 
-  #serve(): void {
+  /** Returns how many waiters are held back for a consumer that is about to ask again. */
+  #serve(): number {
     const { table } = this.#state;
-    for (const waiter of this.#waiters) {
-      if (table.readyCount === 0 || !this.#canServe(waiter)) return;
-      // Too few messages are shared out, so that one large prefetch leaves no consumer idle.
-      const evenShare = Math.ceil(table.readyCount / this.#waiters.size);
-      this.#remove(waiter);
-      const share = Math.max(evenShare, table.readyCount - this.#demand);
-      const { request } = waiter;
-      const deadlineMs = request.leaseMs === null ? null : this.#host.wallMs() + request.leaseMs;
-      const countMax = Math.min(request.countMax, waiter.demand, share);
-      const runs = grant(this.#state, request, countMax, deadlineMs);
-      waiter.reply.commit({ runs, deadlineMs, hasMore: table.readyCount > 0 || this.#hasUntaken });
+    if (table.readyCount === 0) return 0;
+    let heldCount = 0;
+    for (const level of this.#levels()) {
+      const isShareUneven = level.count < table.readyCount && table.readyCount < level.demand;
+      const isHeld = heldCount > 0 || this.#returning.holdsBack(level.priority, isShareUneven);
+      // Consumers that take turns get their shares in one step.
+      let isRoundOpen = false;
+      for (const waiter of level.waiters) {
+        if (table.readyCount === 0) return 0;
+        const hasTurn = waiter.request.turn !== undefined && !this.#overdue.has(waiter);
+        if (hasTurn && isHeld) heldCount++;
+        else if ((hasTurn && isRoundOpen) || this.#canServe(waiter)) {
+          this.#grant(waiter, level);
+          isRoundOpen = true;
+        } else return 0;
+      }
+    }
+    return table.readyCount === 0 ? 0 : heldCount;
+  }
+
+  #levels(): Level[] {
+    const all = this.#waiters;
+    if (this.#prioritizedCount === 0) {
+      return [{ priority: 0, waiters: all, count: all.size, demand: this.#demand }];
+    }
+    const groups = groupBy([...all], ({ request }) => request.turn?.priority ?? 0);
+    return Array.from(groups, ([priority, waiters]) => {
+      const demand = waiters.reduce((sum, waiter) => sum + waiter.demand, 0);
+      return { priority, waiters, count: waiters.length, demand };
+    }).sort((a, b) => b.priority - a.priority);
+  }
+
+  #grant(waiter: Waiter, level: Level): void {
+    const { table } = this.#state;
+    // Too few messages are shared out, so that one large prefetch leaves no consumer idle.
+    const evenShare = Math.ceil(table.readyCount / level.count);
+    this.#remove(waiter);
+    level.count -= 1;
+    level.demand -= waiter.demand;
+    const share = Math.max(evenShare, table.readyCount - level.demand);
+    const { request } = waiter;
+    const deadlineMs = request.leaseMs === null ? null : this.#host.wallMs() + request.leaseMs;
+    const countMax = Math.min(request.countMax, waiter.demand, share);
+    const runs = grant(this.#state, request, countMax, deadlineMs);
+    this.#returning.add(request, countOf(runs));
+    waiter.reply.commit({ runs, deadlineMs, hasMore: table.readyCount > 0 || this.#hasUntaken });
+  }
+
+  *#readyConsumers(): Iterable<ReadyConsumer> {
+    yield* this.#returning.values();
+    for (const { request, demand } of this.#waiters) {
+      if (request.turn !== undefined) yield { ...request.turn, credit: demand };
     }
   }
 
@@ -181,6 +239,7 @@ export class LeaseQueue {
     this.#waiters.delete(waiter);
     this.#overdue.delete(waiter);
     this.#demand -= waiter.demand;
+    if (waiter.request.turn?.priority) this.#prioritizedCount--;
     this.#host.deadlines.cancel(waiter.timer);
   }
 }

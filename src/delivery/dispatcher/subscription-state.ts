@@ -9,8 +9,10 @@ import type { DeadLetterReason, MovePlan } from '../moves/mover-port.js';
 import type { DeliveryPolicy, Subscription } from '../subscription.js';
 import { DETAIL_CHARS_MAX, MESSAGE_BYTES, RUN_BYTES, TAKE_COUNT_MAX } from './limits.js';
 import type { Lookahead } from './lookahead.js';
+import type { ReadyConsumer } from './returning-consumers.js';
 import { RunTable, wakeAtMs } from './run-table.js';
 import { available, endOf, type Status, type TrackedRun, track } from './tracked-run.js';
+import { withTtlGrace } from './ttl-grace.js';
 
 /** Its messages are outside the table, because no call may change them any more. */
 export type Move = {
@@ -75,6 +77,8 @@ export class SubscriptionState {
   lookahead: Lookahead | null = null;
   /** The last leader epoch of the log that is known to continue the position. Not replicated. */
   checkedLeaderEpoch: LeaderEpoch = -1;
+  /** The push consumers that have credit. Not replicated. */
+  readyConsumers: () => Iterable<ReadyConsumer> = () => [];
 
   readonly #bytesMax: number;
   readonly #changedRuns = new Map<Offset, TrackedRun | null>();
@@ -189,7 +193,8 @@ export class SubscriptionState {
     if (before.floor < taken.logStartOffset) this.lookahead = null;
     this.lookahead?.subtract(taken.runs);
     if (taken.divergedAt !== null) this.reset(taken.divergedAt);
-    for (const run of taken.runs) this.#admitRun(run, nowMs);
+    const runs = withTtlGrace(taken.runs, this.readyConsumers, this.table.readyCount, nowMs);
+    for (const run of runs) this.#admitRun(run, nowMs);
     this.totals.filtered += taken.filteredCount;
     this.totals.duplicates += taken.duplicateCount;
     // Cursors that only followed the clock are not worth a write.

@@ -4,7 +4,7 @@ import type { MonotonicMs } from '../../base/units.js';
 import type { Disposition } from '../../delivery/dispatcher-calls.js';
 import type { Subscription } from '../../delivery/subscription.js';
 import type { Delivery } from '../../service/delivery/delivery-types.js';
-import type { PushConsumer } from '../../service/delivery/push-consumer.js';
+import type { RegisteredConsumer } from '../../service/delivery/registered-consumer.js';
 import type { Service } from '../../service/service.js';
 import { formatId, ID_LENGTH, messageFrames, parseId, textFrame } from './codec.js';
 import { type Command, parseCount } from './command-parser.js';
@@ -26,8 +26,7 @@ type Client = {
 
 export class ChannelConsumer {
   readonly #client: Client;
-  readonly #consumer: PushConsumer;
-  readonly #detach: () => void;
+  readonly #consumer: RegisteredConsumer;
   /** When each message in flight was sent, by id. */
   readonly #sentAtMs = new Map<string, MonotonicMs>();
   #isClosing = false;
@@ -35,8 +34,7 @@ export class ChannelConsumer {
   constructor(client: Client, subscription: Subscription) {
     const { delivery } = client.service;
     this.#client = client;
-    this.#consumer = delivery.consume(subscription, {
-      prefetch: 0,
+    this.#consumer = delivery.attach(subscription, {
       leaseMs: client.options.messageTimeoutMs,
       onMessages: (deliveries) => this.#send(deliveries),
       onExpired: (leases) => {
@@ -44,7 +42,9 @@ export class ChannelConsumer {
       },
       onClosed: client.close,
     });
-    this.#detach = delivery.attach(subscription);
+    void this.#consumer.registered.then((result) => {
+      if (result === 'in-use') client.close();
+    });
   }
 
   /** Returns the response, if there is one. Throws NsqError. */
@@ -68,8 +68,7 @@ export class ChannelConsumer {
 
   close(): void {
     this.#isClosing = true;
-    this.#consumer.close();
-    this.#detach();
+    void this.#consumer.close();
   }
 
   #settle({ name, params }: Command): Buffer | null {

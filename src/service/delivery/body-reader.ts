@@ -78,9 +78,8 @@ export class BodyReader {
             page = await this.#pageAt(key, offset, baseOffset + count - offset);
           }
           const stored = recordIn(page, offset);
-          if (stored === null) records.push(null);
-          else if (stored.fields instanceof Uint8Array) records.push(decode(stored, stored.fields));
-          else records.push(decode(stored, await loadFields(stored)));
+          const record = stored && decodeStored(stored);
+          records.push(record instanceof Promise ? await record : record);
           bytes += stored?.sizeBytes ?? 0;
         }
       }
@@ -156,9 +155,14 @@ export class BodyReader {
 }
 
 /** Unlike Kafka clients, these consumers never see the checksum. */
-function validBatches({ data }: FetchOutcome): Uint8Array {
+export function validBatches({ data }: FetchOutcome): Uint8Array {
   if (data?.kind !== 'bytes') return new Uint8Array();
   return data.bytes.subarray(0, validBatchBytes(data.bytes, recordChecksum));
+}
+
+export function decodeStored(stored: StoredRecord): LogRecord | Promise<LogRecord> {
+  if (stored.fields instanceof Uint8Array) return decode(stored, stored.fields);
+  return loadFields(stored).then((fields) => decode(stored, fields));
 }
 
 function decode({ offset, timestamp }: StoredRecord, fields: Uint8Array): LogRecord {

@@ -1,17 +1,24 @@
 /** The consuming operations of one session: `service.delivery`. Any thread of any node. */
 import { groupBy } from '../../base/group-by.js';
+import type { TopicImage } from '../../control/image/image.js';
+import type { ConsumerRole } from '../../control/image/subscription-image.js';
+import { queueSubscription } from '../../control/image/topology/lookup.js';
+import type { Queue } from '../../control/image/topology/topology-types.js';
 import type { Disposition } from '../../delivery/dispatcher-calls.js';
 import type { Subscription } from '../../delivery/subscription.js';
 import { AccessDenied } from '../access/access.js';
 import type { Backend } from '../backend.js';
 import type { SettleResult } from './delivery-types.js';
+import { LogConsumer, type LogConsumerOptions } from './log-consumer.js';
 import { PartitionLeases } from './partition-leases.js';
+import { PullConsumer } from './pull-consumer.js';
 import { PushConsumer, type PushOptions } from './push-consumer.js';
 import { parseReceipt, type Receipt } from './receipt.js';
 import { Receive, type Received, type ReceiveOptions } from './receive.js';
+import { RegisteredConsumer } from './registered-consumer.js';
 import { settleMerged } from './settle-merged.js';
 import { type SessionService, Subscriber } from './subscriber.js';
-import { dispatcherError } from './thread-delivery.js';
+import { deliveryOf, dispatcherError } from './thread-delivery.js';
 
 type Parsed = {
   readonly index: number;
@@ -40,11 +47,33 @@ export class DeliveryService {
   }
 
   /**
-   * Counts a consumer in the cluster's metadata until the returned function is called, or this node
-   * is fenced. Throws like {@link consume}.
+   * Like {@link consume}, for a consumer that is counted in the cluster's metadata until it is
+   * cancelled or closed, or this node is fenced.
    */
-  attach(subscription: Subscription): () => void {
-    return this.#authorized(subscription).thread.consumers.attach(subscription);
+  attach(
+    subscription: Subscription,
+    options: Omit<PushOptions, 'prefetch'>,
+    role?: ConsumerRole,
+  ): RegisteredConsumer {
+    return new RegisteredConsumer(this.#authorized(subscription), options, role);
+  }
+
+  /** Throws like {@link consume}. */
+  pull(subscription: Subscription): PullConsumer {
+    return new PullConsumer(this.#authorized(subscription));
+  }
+
+  /** Reads a topic of one partition without a subscription. Throws like {@link consume}. */
+  readLog(topic: TopicImage, options: LogConsumerOptions): LogConsumer {
+    this.#service.access.require('READ', 'TOPIC', topic.name);
+    return new LogConsumer(this.#backend, this.#service, topic, options);
+  }
+
+  /** Postpones the expiry of a queue that the session has just used. */
+  touch(queue: Queue): void {
+    if (queue.settings.expiresMs === undefined) return;
+    const subscription = queueSubscription(this.#backend.image(), queue);
+    if (subscription !== undefined) deliveryOf(this.#backend).consumers.touch(subscription);
   }
 
   /** For a front end that reads the records itself. Each operation is authorized. */

@@ -14,6 +14,9 @@ export const POLL_MS_MAX = 30_000;
 /** How long a call is retried while its dispatcher or partition has no leader. */
 export const FAILOVER_MS_MAX = 10_000;
 
+/** How long a command waits for the cluster if failing would close the client's connection. */
+export const OUTAGE_MS_MAX = 30_000;
+
 /** The longest pause between retries. A metadata change ends it early. */
 export const BACKOFF_MS_MAX = 200;
 

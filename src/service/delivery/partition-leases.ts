@@ -42,7 +42,8 @@ type PendingLease = {
 
 /** More abandoned runs than this are reported at once. */
 const ABANDONED_RUNS_MAX = 1_024;
-const NOTHING: Leased = { runs: [], deadlineMs: null, hasMore: false };
+/** The response to a request that was interrupted or lost. */
+export const NOTHING: Leased = { runs: [], deadlineMs: null, hasMore: false };
 
 export class PartitionLeases {
   readonly target: SubscriptionPartition;
@@ -60,7 +61,7 @@ export class PartitionLeases {
   #needsSync = false;
   #isScheduled = false;
   #isClosed = false;
-  readonly #afterClose: (() => void)[] = [];
+  readonly #afterIdle: (() => void)[] = [];
 
   /** `onLost` gets the leases that ended without being settled, one run per message. */
   constructor(
@@ -80,6 +81,11 @@ export class PartitionLeases {
 
   get isLeasing(): boolean {
     return this.#lease !== null;
+  }
+
+  /** No request is pending. */
+  get isIdle(): boolean {
+    return !this.isLeasing && !this.#needsSync && !this.#inFlight && this.#unsent.length === 0;
   }
 
   holds(offset: Offset, attempt?: number, generation?: number): boolean {
@@ -124,9 +130,16 @@ export class PartitionLeases {
     return true;
   }
 
+  /** Ends the lease request, and calls back once the earlier settlements and returns commit. */
+  flush(done: () => void): void {
+    this.#afterIdle.push(done);
+    this.interrupt();
+    this.#schedule();
+  }
+
   /** Commits the earlier settlements and releases the rest, however long that takes. */
   close(done?: () => void): void {
-    if (done !== undefined) this.#afterClose.push(done);
+    if (done !== undefined) this.#afterIdle.push(done);
     this.#isClosed = true;
     this.#needsSync ||= this.#held.size > 0;
     this.#abandon(this.#held.runs());
@@ -178,7 +191,7 @@ export class PartitionLeases {
     }
     if (this.#needsSync || this.#inFlight === 'sync' || this.#unsent.length > 0) return;
     if (this.#lease?.cancel === null && !this.#lease.isInterrupted) this.#sendLease(this.#lease);
-    if (this.#inFlight === null) for (const done of this.#afterClose.splice(0)) done();
+    if (this.#inFlight === null) for (const done of this.#afterIdle.splice(0)) done();
   }
 
   #sync(): void {
@@ -235,7 +248,7 @@ export class PartitionLeases {
 
   #sendLease(pending: PendingLease): void {
     const { backend, thread } = this.#subscriber;
-    const { countMax, bytesMax, leaseMs } = pending.request;
+    const { countMax, leaseMs } = pending.request;
     const waitMs = Math.ceil(Math.min(pending.request.waitMs, POLL_MS_MAX));
     const failure = this.#subscriber.failure();
     const process = this.#subscriber.process();
@@ -245,7 +258,7 @@ export class PartitionLeases {
       return backend.afterMetadataChange(BACKOFF_MS_MAX, () => this.#respond('UNAVAILABLE'));
     }
     const owner = { consumerId: this.#consumerId, process };
-    const request = { owner, countMax, bytesMax, leaseMs, waitMs };
+    const request = { owner, ...pending.request, waitMs };
     pending.cancel = thread.call('lease', this.target, request, (result) => {
       if (typeof result !== 'string' && !this.#isClosed) {
         this.#reportLost(result.runs.flatMap((run) => this.#hold(run, leaseMs)));

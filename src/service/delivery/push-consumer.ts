@@ -7,9 +7,9 @@
  * Only a partition that has messages reserves credit, so a prefetch of 1 serves many partitions. A
  * topic's only partition waits in its lease request instead, which saves a round trip.
  */
-import { LEADER_NONE, type MonotonicMs } from '../../base/units.js';
+import { LEADER_NONE, type MonotonicMs, type WallMs } from '../../base/units.js';
 import type { ClusterImage } from '../../control/image/image.js';
-import type { Disposition, Leased, LeaseRun } from '../../delivery/dispatcher-calls.js';
+import type { Disposition, Leased, LeaseRun, Turn } from '../../delivery/dispatcher-calls.js';
 import { gather } from '../gather.js';
 import type { CloseReason, Delivery, LeaseId, SettleResult } from './delivery-types.js';
 import { mergeRuns, splitRuns } from './lease-runs.js';
@@ -21,6 +21,7 @@ import {
   PREFETCH_MAX,
 } from './limits.js';
 import { PartitionLeases } from './partition-leases.js';
+import type { PrefetchMember, SharedPrefetch } from './shared-prefetch.js';
 import type { Subscriber } from './subscriber.js';
 import { DELETED, RETURNED, unreadable } from './undelivered.js';
 
@@ -32,6 +33,10 @@ export type PushOptions = {
   readonly prefetch: number;
   /** Null: leases last until the consumer closes. */
   readonly leaseMs: number | null;
+  /** A further limit, together with other consumers. */
+  readonly shared?: SharedPrefetch | undefined;
+  /** With one, the consumer takes part in the dispatcher's round robin. See {@link Turn}. */
+  readonly priority?: number;
   onMessages(deliveries: readonly Delivery[]): void;
   /** These leases timed out or were lost, and no longer count against the prefetch. */
   onExpired(leases: readonly LeaseId[]): void;
@@ -54,7 +59,15 @@ export class PushConsumer {
   /** In the order in which they get credit. */
   readonly #ready: Feed[] = [];
   readonly #afterResume: (() => void)[] = [];
+  readonly #member: PrefetchMember = {
+    unsettledCount: () => this.unsettledCount,
+    reservedCount: () => this.#reserved,
+    interrupt: () => this.#interrupt(),
+    wake: () => this.#wake(),
+  };
   #prefetch: number;
+  /** Since when it has had credit without a break. */
+  #readySinceMs: WallMs | null = null;
   /** The credit of the lease requests in flight. */
   #reserved = 0;
   #checkedImage: ClusterImage | null = null;
@@ -70,6 +83,7 @@ export class PushConsumer {
     this.#options = options;
     this.#prefetch = Math.min(options.prefetch, PREFETCH_MAX);
     subscriber.thread.ticker.add(this.#tick);
+    options.shared?.add(this.#member);
     this.#schedule();
   }
 
@@ -78,8 +92,14 @@ export class PushConsumer {
     return this.#feeds.reduce((sum, { leases }) => sum + leases.size, 0);
   }
 
+  /** It holds no message, and no request is pending. */
+  get isIdle(): boolean {
+    return this.#feeds.every(({ leases }) => leases.size === 0 && leases.isIdle);
+  }
+
   setPrefetch(prefetch: number): void {
     this.#prefetch = Math.min(prefetch, PREFETCH_MAX);
+    if (prefetch === 0) this.#readySinceMs = null;
     if (this.#credit() < 0) this.#interrupt();
     this.#schedule();
   }
@@ -87,6 +107,7 @@ export class PushConsumer {
   /** Stops deliveries, for example while the socket is full. */
   pause(): void {
     this.#isPaused = true;
+    this.#readySinceMs = null;
   }
 
   resume(): void {
@@ -107,11 +128,24 @@ export class PushConsumer {
     return leases.settle(lease.offset, 1, disposition, done);
   }
 
+  /** Ends deliveries. Calls back once it holds only the messages that it has delivered. */
+  stop(done: () => void): void {
+    this.setPrefetch(0);
+    this.resume();
+    this.#returnUndelivered();
+    gather<Feed, void>(
+      this.#feeds,
+      ({ leases }, flushed) => leases.flush(flushed),
+      () => this.#subscriber.backend.clock.soon(done),
+    );
+  }
+
   /** Commits the earlier settlements and releases the other messages. */
   close(done?: () => void): void {
     const { thread, backend } = this.#subscriber;
     this.#isClosed = true;
     thread.ticker.delete(this.#tick);
+    this.#options.shared?.delete(this.#member);
     for (const feed of this.#feeds) feed.stopWaiting();
     this.#returnUndelivered();
     gather<Feed, void>(
@@ -122,7 +156,12 @@ export class PushConsumer {
   }
 
   #credit(): number {
-    return this.#prefetch - this.unsettledCount - this.#reserved;
+    const own = this.#prefetch - this.unsettledCount - this.#reserved;
+    return Math.min(own, this.#options.shared?.credit ?? own);
+  }
+
+  get #waitsInRequest(): boolean {
+    return this.#subscriber.partitionCount() === 1 && !this.#options.shared?.isContended;
   }
 
   #interrupt(): void {
@@ -130,6 +169,12 @@ export class PushConsumer {
   }
 
   #schedule(): void {
+    const { shared } = this.#options;
+    if (shared?.isContended) shared.wake();
+    else this.#wake();
+  }
+
+  #wake(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;
     this.#subscriber.backend.clock.soon(() => {
@@ -152,17 +197,26 @@ export class PushConsumer {
   }
 
   #lease(feed: Feed, countMax: number): void {
-    const { leaseMs } = this.#options;
-    const waitMs = this.#feeds.length === 1 ? POLL_MS_MAX : 0;
+    const { leaseMs, shared } = this.#options;
+    const wait = this.#waitsInRequest ? { waitMs: POLL_MS_MAX, ...this.#turn() } : { waitMs: 0 };
+    shared?.moveToEnd(this.#member);
     this.#reserved += countMax;
-    feed.leases.lease({ countMax, bytesMax: this.#bytesMax(), leaseMs, waitMs }, (result) => {
+    feed.leases.lease({ countMax, bytesMax: this.#bytesMax(), leaseMs, ...wait }, (result) => {
       this.#reserved -= countMax;
+      if (this.#credit() <= 0) this.#readySinceMs = null;
       this.#schedule();
       if (result === 'UNKNOWN_SUBSCRIPTION') this.#fail('deleted');
       else if (result === 'NOT_AUTHORIZED') this.#fail('not-authorized');
       else if (result === 'UNAVAILABLE') this.#awaitMessages(feed, false);
       else void this.#deliver(feed, result);
     });
+  }
+
+  #turn(): { turn?: Turn } {
+    const { priority } = this.#options;
+    if (priority === undefined) return {};
+    this.#readySinceMs ??= this.#subscriber.backend.clock.wallMs();
+    return { turn: { priority, readySinceMs: this.#readySinceMs } };
   }
 
   /** Per partition. */
@@ -214,7 +268,7 @@ export class PushConsumer {
 
   /** The prefetch may have been lowered since the request. */
   #returnExcess(leases: PartitionLeases, undelivered: readonly LeaseRun[]): void {
-    const excess = this.unsettledCount - this.#prefetch;
+    const excess = Math.max(this.unsettledCount - this.#prefetch, this.#options.shared?.excess ?? 0);
     if (excess <= 0) return;
     const held = undelivered.filter(({ baseOffset }) => leases.holds(baseOffset));
     for (const { baseOffset } of held.slice(-excess)) leases.settle(baseOffset, 1, RETURNED);
@@ -223,7 +277,7 @@ export class PushConsumer {
   #awaitMessages(feed: Feed, hasMore: boolean): void {
     if (this.#isClosed) return;
     this.#schedule();
-    if (hasMore || this.#subscriber.partitionCount() === 1) return void this.#ready.push(feed);
+    if (hasMore || this.#waitsInRequest) return void this.#ready.push(feed);
     feed.stopWaiting = this.#subscriber.thread.availability.wait(feed.leases.target, () => {
       this.#ready.push(feed);
       // At once, so that the lease request precedes the poll for the next consumer.

@@ -19,15 +19,12 @@ export function subscriptionConfigsOf(queue: Queue): Configs {
   const removal = settings.deadLetterExchange === undefined ? 'drop-oldest' : 'dead-letter';
   return asConfigs({
     'auto.delete': queue.isAutoDelete,
-    'consumer.timeout.ms': settings.consumerTimeoutMs,
     'delivery.limit': deliveryLimit >= 0 && deliveryLimit < ATTEMPTS_MAX && deliveryLimit + 1,
-    'expires.ms': settings.expiresMs,
     'max.length': lengthMax,
     'max.length.bytes': lengthBytesMax,
     'message.ttl.ms': settings.messageTtlMs,
     overflow: (lengthMax ?? lengthBytesMax) !== undefined && overflow === 'drop-head' && removal,
     'priority.max': settings.priorityMax,
-    'single.active.consumer': settings.isSingleActiveConsumer,
   });
 }
 

@@ -7,6 +7,7 @@ export const OFFSET = 0;
 export const ID_HASH = 1;
 export const TIMESTAMP = 2;
 export const DUE_AT = 3;
+/** The TTL plus one. */
 export const TTL = 4;
 export const BYTES = 5;
 export const PRIORITY = 6;
@@ -31,7 +32,7 @@ export function fillRow(row: Float64Array, record: LogRecord, producerId: number
   row[ID_HASH] = id === null ? 0 : hashId(id);
   row[TIMESTAMP] = timestamp;
   row[DUE_AT] = dueTimeOf(attributes, timestamp);
-  row[TTL] = attributes.ttlMs ?? 0;
+  row[TTL] = (attributes.ttlMs ?? -1) + 1;
   row[BYTES] = messageBytes(record);
   row[PRIORITY] = attributes.priority ?? 0;
   row[KEY_HASH] = key === null ? 0 : hashKey(key);

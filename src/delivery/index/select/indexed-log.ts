@@ -44,6 +44,7 @@ export type Entry = {
   readonly idHash: number;
   readonly timestamp: WallMs;
   readonly dueAtMs: WallMs;
+  /** Infinity without one. */
   readonly ttlMs: number;
   readonly bytes: number;
   readonly priority: number;
@@ -58,7 +59,7 @@ export function entryOf(table: Table, row: number): Entry {
     idHash: table.get(row, ID_HASH),
     timestamp: table.get(row, TIMESTAMP),
     dueAtMs: table.get(row, DUE_AT),
-    ttlMs: table.get(row, TTL),
+    ttlMs: (table.get(row, TTL) || Infinity) - 1,
     bytes: table.get(row, BYTES),
     priority: table.get(row, PRIORITY),
     keyHash: table.get(row, KEY_HASH),

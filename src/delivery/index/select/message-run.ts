@@ -13,7 +13,7 @@ export function availableSince({ dueAtMs, timestamp }: Entry): WallMs {
 
 /** Infinity if the message never expires. */
 export function expiryOf(entry: Entry, policy: DeliveryPolicy): WallMs {
-  const ttlMs = Math.min(entry.ttlMs || Infinity, policy.ttlMs ?? Infinity);
+  const ttlMs = Math.min(entry.ttlMs, policy.ttlMs ?? Infinity);
   const expiryMs = (availableSince(entry) || Infinity) + ttlMs;
   return expiryMs > Number.MAX_SAFE_INTEGER ? Infinity : expiryMs;
 }

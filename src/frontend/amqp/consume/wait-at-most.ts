@@ -1,0 +1,11 @@
+/** Bounds the wait for work that continues in the background through an outage. */
+import type { TimerClock } from '../../../base/clock.js';
+import { OUTAGE_MS_MAX } from '../../../service/delivery/limits.js';
+
+/** False if the work has not finished in time. */
+export function waitAtMost(clock: TimerClock, work: Promise<unknown>): Promise<boolean> {
+  return new Promise((resolve, reject) => {
+    const cancel = clock.after(OUTAGE_MS_MAX, () => resolve(false));
+    work.finally(cancel).then(() => resolve(true), reject);
+  });
+}
