@@ -5,6 +5,7 @@
 import type { PartitionKey } from '../../base/partition-key.js';
 import type { TopicId } from '../../base/units.js';
 import { findQueue, queueByTopicId } from '../../control/image/topology/lookup.js';
+import { queueResource } from '../../control/image/topology/resources.js';
 import { route } from '../../control/image/topology/route.js';
 import type { RecordHeader } from '../../records/record-writer.js';
 import type { Access } from '../access/access.js';
@@ -75,9 +76,7 @@ export class RoutedPublisher {
     const exchange = topology.exchange({ vhost: this.#vhost, name: message.exchange }, 'WRITE');
     const { queues } = route(this.#backend.image(), exchange, routableOf(message));
     // Other exchanges' queues were authorized when they were bound.
-    if (message.exchange === '') {
-      for (const { topic } of queues) access.require('WRITE', 'TOPIC', topic);
-    }
+    if (message.exchange === '' && !access.isUnrestricted) this.#authorizeQueues(message);
     const headers = requestedAttributes(message.properties).concat(recordHeadersOf(message));
     let bytes = message.body.length;
     for (const { key, value } of headers) bytes += key.length + (value?.length ?? 0);
@@ -105,6 +104,14 @@ export class RoutedPublisher {
       },
     };
     for (const key of targets) this.#thread.writer.add(key, write);
+  }
+
+  /** Missing queues count too, or a return would reveal which ones exist. */
+  #authorizeQueues(message: AmqpMessage): void {
+    for (const name of routingKeysOf(message)) {
+      const resource = queueResource(this.#backend.image(), { vhost: this.#vhost, name });
+      this.#session.access.require('WRITE', 'TOPIC', resource);
+    }
   }
 
   #partitionOf(topicId: TopicId, headers: readonly RecordHeader[]): PartitionKey {

@@ -2,7 +2,7 @@
 import { AmqpError } from '../../../protocol/amqp/amqp-error.js';
 import { decodeProperties } from '../../../protocol/amqp/properties.js';
 import { publishedMessage } from '../../../service/amqp/message.js';
-import { ChannelConsumers } from '../consume/channel-consumers.js';
+import { Unacked } from '../consume/unacked.js';
 import type { Content, Handlers } from '../handler.js';
 import { Publisher } from './publisher.js';
 
@@ -27,20 +27,20 @@ export const PUBLISH_HANDLERS: Handlers = {
 
   'tx.select'(channel) {
     channel.part(Publisher).selectTx();
-    channel.part(ChannelConsumers).selectTx();
+    channel.part(Unacked).selectTx();
     channel.send('tx.select-ok', {});
   },
 
   async 'tx.commit'(channel) {
     // Publishes go first, so that a failure in between repeats a message instead of losing it.
     await channel.part(Publisher).commitTx();
-    await channel.part(ChannelConsumers).commitTx();
+    await channel.part(Unacked).commitTx();
     channel.send('tx.commit-ok', {});
   },
 
   'tx.rollback'(channel) {
     channel.part(Publisher).rollbackTx();
-    channel.part(ChannelConsumers).rollbackTx();
+    channel.part(Unacked).rollbackTx();
     channel.send('tx.rollback-ok', {});
   },
 };
