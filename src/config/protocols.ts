@@ -5,6 +5,7 @@ export const QUEUE_PROTOCOLS = [
   { name: 'nsq', label: 'NSQ', usualPort: 4150, stride: 2, shift: 220 },
   { name: 'nsqHttp', label: 'nsqd HTTP', usualPort: 4151, stride: 2, shift: 230 },
   { name: 'nsqLookup', label: 'nsqlookupd HTTP', usualPort: 4161, stride: 1, shift: 240 },
+  { name: 'amqp', label: 'AMQP', usualPort: 5672, stride: 1, shift: 250 },
 ] as const;
 
 export type QueueProtocol = (typeof QUEUE_PROTOCOLS)[number];

@@ -58,6 +58,8 @@ export type ShardFrontEnd = {
   onDrained?(id: ConnectionId): void;
   /** Called periodically, for timeouts. */
   tick?(): void;
+  /** The broker is about to shut down, and still reaches its peers. Called any number of times. */
+  retire?(): void;
   /** The broker is shutting down: start no more requests. */
   stop(): void;
 };

@@ -34,4 +34,8 @@ export const FRONT_ENDS: readonly FrontEnd[] = [
     loadShard: async () => (await import('./nsq/http/handoff.js')).Handoff,
     loadMain: async () => (await import('./nsq/http/listeners.js')).LookupListener,
   },
+  {
+    protocol: 'amqp',
+    loadShard: async () => (await import('./amqp/amqp-front-end.js')).AmqpFrontEnd,
+  },
 ];

@@ -152,6 +152,7 @@ export type ShardBackend = Omit<Backend, 'partition'> & {
   partition(key: PartitionKey): LocalPartition;
   isOnThisShard(key: PartitionKey): boolean;
   wasTopicDeleted(name: string): boolean;
+  lowDisks(): readonly NodeId[];
   isLost(nodeId: NodeId): boolean;
   transferLeadership(key: PartitionKey, to: NodeId, done: (isTransferring: boolean) => void): void;
   recordAt(query: RecordAtQuery, done: (found: BatchSearch | null) => void): void;

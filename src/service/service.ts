@@ -11,7 +11,7 @@ import type { TimerClock } from '../base/clock.js';
 import type { PartitionKey } from '../base/partition-key.js';
 import { isPinned } from '../base/pinned-id.js';
 import type { NodeId, Offset, TopicId } from '../base/units.js';
-import type { ClusterImage } from '../control/image/image.js';
+import { type ClusterImage, liveBrokers } from '../control/image/image.js';
 import type { LeaderTable } from '../control/image/leader-table.js';
 import type { ControlOp, ControlResult } from '../control/operations.js';
 import type { ListGroupsRequest, ListGroupsResponse } from '../groups/group-types.js';
@@ -279,6 +279,12 @@ export class ShardService extends Service<ShardBackend> {
   /** Whether this process has seen a topic of this name deleted. */
   wasTopicDeleted(name: string): boolean {
     return this.backend.wasTopicDeleted(name);
+  }
+
+  /** Whether the nodes that have free space are no longer a majority of the live ones. */
+  isLowOnDisk(): boolean {
+    const { length } = this.backend.lowDisks();
+    return length > 0 && 2 * length >= liveBrokers(this.image()).length;
   }
 
   /** Whether the link to a node has closed, so that its partitions are about to change leader. */

@@ -69,6 +69,7 @@ test('status has the shape of the contract', async () => {
     'nsq',
     'nsqHttp',
     'nsqLookup',
+    'amqp',
     'listeners',
   ]);
   assert.is(node?.kafka, `127.0.0.1:${cluster.basePort}`);

@@ -120,6 +120,10 @@ export class ShardFrontEnds {
     for (const { frontEnd } of this.#slots.values()) frontEnd?.tick?.();
   }
 
+  retire(): void {
+    for (const { frontEnd } of this.#slots.values()) frontEnd?.retire?.();
+  }
+
   stop(): void {
     this.#handshakes?.stop();
     for (const slot of this.#slots.values()) {

@@ -55,6 +55,7 @@ export function shardBackend(options: ShardBackendOptions): ShardBackend {
     wasTopicDeleted: (name) => view.wasTopicDeleted(name),
     isCurrent: () => view.isCurrent,
     leaders: () => view.leaders,
+    lowDisks: () => view.lowDisks,
     isLost: (nodeId) => view.isLost(nodeId),
     afterMetadataChange: (msMax, then) => waiters.next(msMax, then),
     controllerId: () => view.controllerId,

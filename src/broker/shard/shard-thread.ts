@@ -511,7 +511,10 @@ export class ShardThread {
     this.#on('controller', (nodeId) => {
       this.#view.controllerId = nodeId;
     });
-    this.#on('low-disks', (nodeIds) => this.#shard.setLowDisks(nodeIds));
+    this.#on('low-disks', (nodeIds) => {
+      this.#view.lowDisks = nodeIds;
+      this.#shard.setLowDisks(nodeIds);
+    });
     this.#on('cluster-id', (clusterId) => this.#links.setClusterId(clusterId));
     this.#on('peers', (peers) => this.#links.setPeers(peers));
     this.#on('load-front-end', (protocol) => this.#frontEnds.load(protocol));
@@ -529,6 +532,7 @@ export class ShardThread {
     this.#main.onCall('barrier', (_payload, respond) => respond(null));
     this.#main.onCall('shard-status', (use, respond) => respond(this.#status(use as StatusCall)));
     this.#main.onCall('retire', (targets, respond) => {
+      this.#frontEnds.retire();
       respond(this.#shard.retire(targets as TransferTargets));
     });
     this.#main.onCall('close', (_payload, respond) => void this.#close().then(respond));

@@ -23,6 +23,7 @@ export type ShardViewOptions = {
 export class ShardView {
   readonly leaders = new LeaderTable();
   controllerId: NodeId = LEADER_NONE;
+  lowDisks: readonly NodeId[] = [];
   readonly #options: ShardViewOptions;
   readonly #lost = new Set<NodeId>();
   readonly #deletedNames = new Set<string>();

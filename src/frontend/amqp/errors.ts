@@ -1,8 +1,9 @@
 /** Translates the errors of the service layer to reply codes. */
+import { InvariantError } from '../../base/assert.js';
 import { type ErrorCode, LograftError } from '../../base/errors.js';
 import { AmqpError, type ReplyName } from '../../protocol/amqp/amqp-error.js';
 import { type Args, type MethodName, METHODS } from '../../protocol/amqp/methods.js';
-import { QueueError } from '../../service/queues/queue-error.js';
+import { TopologyError } from '../../service/topology/topology-error.js';
 
 const REPLIES: Partial<Record<ErrorCode, ReplyName>> = {
   NOT_AUTHORIZED: 'ACCESS_REFUSED',
@@ -12,14 +13,14 @@ const REPLIES: Partial<Record<ErrorCode, ReplyName>> = {
   STORAGE_FULL: 'RESOURCE_ERROR',
 };
 
-/** Rethrows an error of any other class, which is a bug. */
-export function toAmqpError(error: unknown): AmqpError {
+/** Null for a bug in a handler. A failed assertion is rethrown, because it must stop the node. */
+export function toAmqpError(error: unknown): AmqpError | null {
+  if (error instanceof InvariantError) throw error;
   if (error instanceof AmqpError) return error;
-  if (!(error instanceof LograftError)) throw error;
-  // Clients recover from a closed connection, but take a 406 for a mistake of the application.
-  const isTransient = error instanceof QueueError && isRetriable(error.error);
-  const reply = isTransient ? undefined : REPLIES[error.code];
-  return new AmqpError(reply ?? 'INTERNAL_ERROR', error.message);
+  if (error instanceof TopologyError) return new AmqpError(error.reason, error.message);
+  if (!(error instanceof LograftError)) return null;
+  // The others are transient, and clients recover only from a closed connection.
+  return new AmqpError(REPLIES[error.code] ?? 'INTERNAL_ERROR', error.message);
 }
 
 export function closeArguments(error: AmqpError, cause?: MethodName): Args<'channel.close'> {

@@ -70,6 +70,8 @@ export type Connection = {
   hasCapability(name: string): boolean;
   /** Creates the part on first use. */
   part<P extends Part>(kind: new (connection: Connection) => P): P;
+  /** Closes the connection, even for a soft error. */
+  fail(error: unknown): void;
   /** Counts a message that is being stored. Too many of them hold back further publishes. */
   hold(bytes: number): void;
   release(bytes: number): void;

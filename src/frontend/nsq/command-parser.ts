@@ -1,6 +1,6 @@
 /** Splits a client's input into commands. See codec.ts for the format. */
 import { MAGIC } from './codec.js';
-import { InputBuffer } from './input-buffer.js';
+import { InputBuffer } from '../input-buffer.js';
 import { BODY_BYTES_MAX, MESSAGE_BYTES_MAX } from './limits.js';
 import { invalid, NsqError } from './nsq-error.js';
 

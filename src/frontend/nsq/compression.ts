@@ -3,7 +3,7 @@ import { constants, createInflateRaw, deflateRawSync } from 'node:zlib';
 import { compressSync } from 'snappy';
 import { crc32c } from '../../native/crc32c.js';
 import { decodeBlock } from '../../pool/snappy.js';
-import { InputBuffer } from './input-buffer.js';
+import { InputBuffer } from '../input-buffer.js';
 import { invalid } from './nsq-error.js';
 
 export type Compression = {

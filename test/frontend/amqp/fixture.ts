@@ -26,8 +26,7 @@ export function amqpFixture(
   const connections = new Set<ChannelModel>();
   test.before(async () => {
     const given = typeof options === 'function' ? await options() : options;
-    const listeners = [{ name: 'kafka' }, { name: 'http' }, { name: 'amqp' }];
-    cluster = await startCluster({ nodes: 3, listeners, ...given });
+    cluster = await startCluster({ nodes: 3, ...given });
   });
   test.after.each(async () => {
     await Promise.all(Array.from(connections, disconnect));

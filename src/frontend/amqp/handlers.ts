@@ -1,0 +1,13 @@
+/** The handler of every method that a client may send on an open channel. */
+import { CHANNEL_HANDLERS } from './connection/channel-handlers.js';
+import { CONSUME_HANDLERS } from './consume/handlers.js';
+import type { Handlers } from './handler.js';
+import { PUBLISH_HANDLERS } from './publish/handlers.js';
+import { TOPOLOGY_HANDLERS } from './topology/handlers.js';
+
+export const HANDLERS: Handlers = {
+  ...CHANNEL_HANDLERS,
+  ...TOPOLOGY_HANDLERS,
+  ...PUBLISH_HANDLERS,
+  ...CONSUME_HANDLERS,
+};
