@@ -14,7 +14,10 @@ import { SHARD_PARTIAL_BYTES_MAX } from './connection/limits.js';
 import type { ConnectionInfo } from './connection-info.js';
 
 const CHECK_INTERVAL_MS = 50;
-const SHUTDOWN = new AmqpError('CONNECTION_FORCED', "broker forced connection closure with reason 'shutdown'");
+const SHUTDOWN = new AmqpError(
+  'CONNECTION_FORCED',
+  "broker forced connection closure with reason 'shutdown'",
+);
 
 export class AmqpFrontEnd implements ShardFrontEnd {
   readonly #host: ConnectionHost;

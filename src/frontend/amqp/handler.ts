@@ -62,6 +62,9 @@ export type Connection = {
   /** `CLIENT -> SERVER`, both as `host:port`. */
   readonly name: string;
   readonly user: string;
+  /** The name of the client library. */
+  readonly clientProduct: string | undefined;
+  readonly frameMax: number;
   readonly vhost: string;
   readonly service: ShardService;
   readonly isOpen: boolean;

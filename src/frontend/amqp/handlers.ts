@@ -1,6 +1,6 @@
 /** The handler of every method that a client may send on an open channel. */
 import { CHANNEL_HANDLERS } from './connection/channel-handlers.js';
-import { CONSUME_HANDLERS } from './consume/handlers.js';
+import { CONSUME_HANDLERS } from './consume/consume-handlers.js';
 import type { Handlers } from './handler.js';
 import { PUBLISH_HANDLERS } from './publish/handlers.js';
 import { TOPOLOGY_HANDLERS } from './topology/handlers.js';

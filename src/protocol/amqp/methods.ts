@@ -10,11 +10,32 @@ const CLOSE = { ...REPLY, classId: 'short', methodId: 'short' } as const;
 const QUEUE = { _ticket: 'short', queue: 'shortstr' } as const;
 const ROUTE = { exchange: 'shortstr', routingKey: 'shortstr' } as const;
 const DELIVERY = { deliveryTag: 'longlong', redelivered: 'bit', ...ROUTE } as const;
-const EXCHANGE_BINDING = { _ticket: 'short', destination: 'shortstr', source: 'shortstr', routingKey: 'shortstr', noWait: 'bit', arguments: 'table' } as const;
+const EXCHANGE_BINDING = {
+  _ticket: 'short',
+  destination: 'shortstr',
+  source: 'shortstr',
+  routingKey: 'shortstr',
+  noWait: 'bit',
+  arguments: 'table',
+} as const;
 
 export const METHODS = {
-  'connection.start': [10, 10, { versionMajor: 'octet', versionMinor: 'octet', serverProperties: 'table', mechanisms: 'longstr', locales: 'longstr' }],
-  'connection.start-ok': [10, 11, { clientProperties: 'table', mechanism: 'shortstr', response: 'longstr', locale: 'shortstr' }],
+  'connection.start': [
+    10,
+    10,
+    {
+      versionMajor: 'octet',
+      versionMinor: 'octet',
+      serverProperties: 'table',
+      mechanisms: 'longstr',
+      locales: 'longstr',
+    },
+  ],
+  'connection.start-ok': [
+    10,
+    11,
+    { clientProperties: 'table', mechanism: 'shortstr', response: 'longstr', locale: 'shortstr' },
+  ],
   'connection.secure': [10, 20, { challenge: 'longstr' }],
   'connection.secure-ok': [10, 21, { response: 'longstr' }],
   'connection.tune': [10, 30, TUNE],
@@ -38,16 +59,46 @@ export const METHODS = {
   'access.request': [30, 10, { _realm: 'shortstr', _flags: 'octet' }],
   'access.request-ok': [30, 11, { ticket: 'short' }],
 
-  'exchange.declare': [40, 10, { _ticket: 'short', exchange: 'shortstr', type: 'shortstr', passive: 'bit', durable: 'bit', autoDelete: 'bit', internal: 'bit', noWait: 'bit', arguments: 'table' }],
+  'exchange.declare': [
+    40,
+    10,
+    {
+      _ticket: 'short',
+      exchange: 'shortstr',
+      type: 'shortstr',
+      passive: 'bit',
+      durable: 'bit',
+      autoDelete: 'bit',
+      internal: 'bit',
+      noWait: 'bit',
+      arguments: 'table',
+    },
+  ],
   'exchange.declare-ok': [40, 11, {}],
-  'exchange.delete': [40, 20, { _ticket: 'short', exchange: 'shortstr', ifUnused: 'bit', noWait: 'bit' }],
+  'exchange.delete': [
+    40,
+    20,
+    { _ticket: 'short', exchange: 'shortstr', ifUnused: 'bit', noWait: 'bit' },
+  ],
   'exchange.delete-ok': [40, 21, {}],
   'exchange.bind': [40, 30, EXCHANGE_BINDING],
   'exchange.bind-ok': [40, 31, {}],
   'exchange.unbind': [40, 40, EXCHANGE_BINDING],
   'exchange.unbind-ok': [40, 51, {}],
 
-  'queue.declare': [50, 10, { ...QUEUE, passive: 'bit', durable: 'bit', exclusive: 'bit', autoDelete: 'bit', noWait: 'bit', arguments: 'table' }],
+  'queue.declare': [
+    50,
+    10,
+    {
+      ...QUEUE,
+      passive: 'bit',
+      durable: 'bit',
+      exclusive: 'bit',
+      autoDelete: 'bit',
+      noWait: 'bit',
+      arguments: 'table',
+    },
+  ],
   'queue.declare-ok': [50, 11, { queue: 'shortstr', messageCount: 'long', consumerCount: 'long' }],
   'queue.bind': [50, 20, { ...QUEUE, ...ROUTE, noWait: 'bit', arguments: 'table' }],
   'queue.bind-ok': [50, 21, {}],
@@ -60,7 +111,19 @@ export const METHODS = {
 
   'basic.qos': [60, 10, { prefetchSize: 'long', prefetchCount: 'short', global: 'bit' }],
   'basic.qos-ok': [60, 11, {}],
-  'basic.consume': [60, 20, { ...QUEUE, consumerTag: 'shortstr', noLocal: 'bit', noAck: 'bit', exclusive: 'bit', noWait: 'bit', arguments: 'table' }],
+  'basic.consume': [
+    60,
+    20,
+    {
+      ...QUEUE,
+      consumerTag: 'shortstr',
+      noLocal: 'bit',
+      noAck: 'bit',
+      exclusive: 'bit',
+      noWait: 'bit',
+      arguments: 'table',
+    },
+  ],
   'basic.consume-ok': [60, 21, { consumerTag: 'shortstr' }],
   'basic.cancel': [60, 30, { consumerTag: 'shortstr', noWait: 'bit' }],
   'basic.cancel-ok': [60, 31, { consumerTag: 'shortstr' }],
@@ -98,4 +161,6 @@ type Values<Fields> = {
 
 export type Args<N extends MethodName> = Values<(typeof METHODS)[N][2]>;
 
-export type Method = { [N in MethodName]: { readonly name: N; readonly args: Args<N> } }[MethodName];
+export type Method = {
+  [N in MethodName]: { readonly name: N; readonly args: Args<N> };
+}[MethodName];

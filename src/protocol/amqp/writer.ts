@@ -52,7 +52,9 @@ export class Writer {
     const bytesMax = Math.min(3 * text.length, SHORT_STRING_BYTES_MAX);
     const at = this.reserve(1 + bytesMax);
     const count =
-      text === '' ? 0 : this.bytes.write(text, at + 1, bytesMax, isBinary(text) ? 'latin1' : 'utf8');
+      text === ''
+        ? 0
+        : this.bytes.write(text, at + 1, bytesMax, isBinary(text) ? 'latin1' : 'utf8');
     this.bytes[at] = count;
     this.length = at + 1 + count;
   }

@@ -110,7 +110,10 @@ export class AmqpChannel implements Channel {
         this.connection.onPublish();
       }
     } else if (!this.#isSkippingContent) {
-      throw new AmqpError('UNEXPECTED_FRAME', 'expected method frame, got non method frame instead');
+      throw new AmqpError(
+        'UNEXPECTED_FRAME',
+        'expected method frame, got non method frame instead',
+      );
     }
   }
 
@@ -150,7 +153,9 @@ export class AmqpChannel implements Channel {
     if (!this.isOpen) return;
     try {
       const running =
-        name === 'channel.close' ? this.#close(method) : handlerOf(name)(this, args, contentOf(raw));
+        name === 'channel.close'
+          ? this.#close(method)
+          : handlerOf(name)(this, args, contentOf(raw));
       if (running === undefined) return;
       this.#lastHandler = running.catch((error) => this.fail(error, name));
       this.#waitFor(this.#lastHandler);

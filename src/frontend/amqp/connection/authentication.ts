@@ -77,7 +77,11 @@ async function verify(service: Service, given: Password | null): Promise<LoginRe
   }
   const { sasl } = listener;
   if (sasl.length === 0 && principal !== null && given.user === GUEST && given.password === GUEST) {
-    return success(principal === ANONYMOUS ? GUEST : principal.slice('User:'.length), Infinity, null);
+    return success(
+      principal === ANONYMOUS ? GUEST : principal.slice('User:'.length),
+      Infinity,
+      null,
+    );
   }
   const isToken =
     sasl.includes('OAUTHBEARER') && (!sasl.includes('PLAIN') || JWT.test(given.password));

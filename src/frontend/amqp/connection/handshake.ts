@@ -111,7 +111,8 @@ export class Handshake {
 function negotiate(name: string, value: number, min: number, max: number): number {
   if (value === 0) return max;
   if (value >= min && value <= max) return value;
-  const [relation, limit] = value < min ? ['lower than the minimum', min] : ['higher than the maximum', max];
+  const [relation, limit] =
+    value < min ? ['lower than the minimum', min] : ['higher than the maximum', max];
   const detail = `negotiated ${name} = ${value} is ${relation} allowed value (${limit})`;
   throw new AmqpError('NOT_ALLOWED', detail);
 }

@@ -67,6 +67,14 @@ export class OpenConnection implements ChannelHost {
     this.check();
   }
 
+  get clientProduct(): string | undefined {
+    return textOf(this.#negotiated.clientProperties.get('product'));
+  }
+
+  get frameMax(): number {
+    return this.#negotiated.frameMax;
+  }
+
   get isOpen(): boolean {
     return this.#state !== 'closed';
   }
