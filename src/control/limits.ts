@@ -27,6 +27,17 @@ export const SUBSCRIPTIONS_MAX = 20_000;
 export const TOPIC_SUBSCRIPTION_PARTITIONS_MAX = 20_000;
 export const SUBSCRIPTION_NAME_LENGTH_MAX = 255;
 
+/** All virtual hosts, exchanges, queues, bindings and policies as JSON. It bounds the image. */
+export const TOPOLOGY_SIZE_MAX = 32 * 1024 * 1024;
+/** The arguments of one exchange, queue or binding, as JSON. */
+export const ARGUMENTS_LENGTH_MAX = 16 * 1024;
+export const ARGUMENTS_DEPTH_MAX = 8;
+
+/** Policies are matched on the controller's event loop. */
+export const POLICIES_MAX = 2_000;
+export const POLICY_PATTERN_LENGTH_MAX = 1_000;
+export const POLICY_MATCH_MS_MAX = 1_000;
+
 /** Users, ACL bindings, entities with quotas, and each name in them. They bound the image. */
 export const USERS_MAX = 10_000;
 export const ACLS_MAX = 20_000;

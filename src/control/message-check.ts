@@ -19,6 +19,7 @@ import {
   oneOf,
 } from '../base/checks.js';
 import { isUuidText } from '../base/uuid.js';
+import { isTopologyChange } from './image/topology/changes.js';
 import type { ControlMessage } from './messages.js';
 import type { ControlOp } from './operations.js';
 import { SECURITY_OP_CHECKS } from './security-check.js';
@@ -87,6 +88,7 @@ const op = oneOf({
     count: isCount,
   }),
   deleteSubscription: shape({ topic: isText, name: isText }),
+  changeTopology: shape({ change: isTopologyChange }),
   registerBroker: shape({
     nodeId: isCount,
     directoryId: isText,

@@ -8,6 +8,7 @@ import { printable } from '../base/printable.js';
 import type { DirectoryId, LeaderEpoch, NodeId, Offset, TopicId, WallMs } from '../base/units.js';
 import type { AclBinding } from '../security/acl/acl-binding.js';
 import { type AdvertisedListener, type Endpoint } from './image/records.js';
+import type { TopologyChange } from './image/topology/changes.js';
 import type { SecurityOp } from './security-operations.js';
 
 /** The errors of controller operations. The service layer adds the authorization errors. */
@@ -168,6 +169,21 @@ export function isSubscriptionOp(op: ControlOp): op is SubscriptionOp {
   ].includes(op.kind);
 }
 
+export type TopologyOp = { readonly kind: 'changeTopology'; readonly change: TopologyChange };
+
+/** The names of AMQP's reply codes. */
+export type TopologyReason =
+  | 'NOT_FOUND'
+  | 'ACCESS_REFUSED'
+  | 'RESOURCE_LOCKED'
+  | 'PRECONDITION_FAILED';
+
+export type TopologyOutcome = Outcome & {
+  readonly reason?: TopologyReason;
+  /** Records were written. With an error, the batch was full, and a repetition continues. */
+  readonly isChanged?: boolean;
+};
+
 export type RegisterBrokerOp = {
   readonly kind: 'registerBroker';
   readonly nodeId: NodeId;
@@ -227,6 +243,7 @@ export type DecidedOp =
   | ReplaceNodeOp
   | UnregisterBrokerOp
   | SubscriptionOp
+  | TopologyOp
   | SecurityOp;
 
 export type CreatedTopic = Outcome & {
@@ -278,6 +295,7 @@ export type ControlResults = {
   alterSubscription: Outcome;
   deleteSubscription: Outcome;
   countConsumers: Outcome;
+  changeTopology: TopologyOutcome;
   /** `isStranger` (a wire key): not admitted, because the node id belongs to another directory. */
   registerBroker: Outcome & { readonly isStranger: boolean };
   allocateProducerIds: Outcome & { readonly firstProducerId: number; readonly count: number };

@@ -67,6 +67,7 @@ import type { OutgoingMessage, SendOutcome } from './queues/queue-types.js';
 import { Queues } from './queues/queues.js';
 import { sendMessage } from './queues/send.js';
 import { SessionQuota } from './quota/session-quota.js';
+import { Topology } from './topology/topology.js';
 
 /** Lacks the partition's `isInternal` option: clients never write to internal topics. */
 type PublishOptions = { readonly acks: Acks; readonly timeoutMs: number };
@@ -127,6 +128,11 @@ export class Service<B extends Backend = Backend> {
   /** Publishes through the exchanges of a virtual host. */
   routedPublisher(vhost: string): RoutedPublisher {
     return new RoutedPublisher(this.backend, this, vhost);
+  }
+
+  /** AMQP's virtual hosts, exchanges, queues, bindings and policies. */
+  get topology(): Topology {
+    return new Topology(this.backend, this.access);
   }
 
   /** A service of the same kind for this connection, acting as another principal. */

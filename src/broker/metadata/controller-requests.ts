@@ -19,12 +19,13 @@ export async function requestFromController(
   { operation, timeoutMs }: ControlCall,
 ): Promise<ControlResult<ControlOp['kind']>> {
   if (control === null) throw new LograftError('TIMED_OUT', 'this node is starting');
-  const isGated = isSecurityOp(operation) || isSubscriptionOp(operation);
+  const isQueueOp = isSubscriptionOp(operation) || operation.kind === 'changeTopology';
+  const isGated = isSecurityOp(operation) || isQueueOp;
   if (isGated && control.registration === 'registered') {
     // A controller of an older version would drop the request without a response.
-    const value = isSubscriptionOp(operation)
-      ? refuseQueues(control.image)
-      : refuseBeforeUpgrade(control.image, operation);
+    const value = isSecurityOp(operation)
+      ? refuseBeforeUpgrade(control.image, operation)
+      : refuseQueues(control.image);
     if (value !== null) return { offset: control.image.appliedOffset, value };
   }
   const deadlineMs = clock.monotonicMs() + timeoutMs;
@@ -35,7 +36,7 @@ export async function requestFromController(
   const leftMs = Math.max(0, deadlineMs - clock.monotonicMs());
   const topicIds = topicsToLead(control, operation);
   const isEverywhere = await control.awaitPropagation(result.offset, topicIds, leftMs);
-  if (isSubscriptionOp(operation) && !isEverywhere) {
+  if (isQueueOp && !isEverywhere) {
     throw new LograftError(
       'TIMED_OUT',
       'the request is decided, but not applied on every node yet',

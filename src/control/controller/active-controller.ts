@@ -34,6 +34,7 @@ import { QueueExpiry } from './queue-expiry.js';
 import { metadataQuorumStatus } from './quorum-status.js';
 import { FEATURES, type MetadataRecord, type PartitionVotersRecord } from '../image/records.js';
 import { ResponseCache } from './response-cache.js';
+import { removeLostQueues } from './topology/decide-queues.js';
 
 export type ControllerResponse = ResponseMessage['answer'];
 
@@ -79,7 +80,7 @@ export class ActiveController {
   /** The controller writes no records of its own before this time, after a rejected append. */
   #backoffUntilMs: MonotonicMs = 0;
   #isClosed = false;
-  /** The brokers against which the attached consumers were last checked. */
+  /** The brokers against which the attached consumers and exclusive queues were last checked. */
   #checkedBrokers: ClusterImage['brokers'] | null = null;
 
   constructor(options: ActiveControllerOptions) {
@@ -245,7 +246,7 @@ export class ActiveController {
     const { brokers } = this.#image;
     if (brokers === this.#checkedBrokers || nowMs < this.#backoffUntilMs) return;
     const draft = new Draft(this.#image);
-    const isComplete = removeLostConsumers(draft);
+    const isComplete = removeLostQueues(draft) && removeLostConsumers(draft);
     if (draft.values.length > 0 && !this.#append(draft.values, draft.image)) return;
     if (isComplete) this.#checkedBrokers = brokers;
   }

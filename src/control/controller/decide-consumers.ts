@@ -67,7 +67,10 @@ function setConsumers(
     : draft.add({ kind: 'subscription-consumers', topicId, name, consumers });
 }
 
-function isLive({ brokers }: ClusterImage, { nodeId, incarnation }: AttachedConsumers): boolean {
+export function isLive(
+  { brokers }: ClusterImage,
+  { nodeId, incarnation }: Pick<AttachedConsumers, 'nodeId' | 'incarnation'>,
+): boolean {
   const broker = brokers.get(nodeId);
   return broker?.incarnation === incarnation && !broker.isFenced;
 }

@@ -31,6 +31,7 @@ import type {
 } from '../operations.js';
 import { decideSecurity } from './security/decide-security.js';
 import type { UserContext } from './security/decide-users.js';
+import { decideTopology } from './topology/decide-topology.js';
 import { needsListeners } from '../image/endpoints.js';
 
 export type DecisionContext = MoveContext & UserContext;
@@ -83,6 +84,8 @@ function decideInto(
     case 'countConsumers':
     case 'deleteSubscription':
       return decideSubscription(draft, op, context);
+    case 'changeTopology':
+      return decideTopology(draft, op.change, context);
     case 'registerBroker':
       return decideRegisterBroker(draft, op);
     case 'allocateProducerIds':

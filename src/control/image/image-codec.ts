@@ -31,6 +31,12 @@ import {
 import { indexSubscriptions, type StoredSubscription } from './subscription-image.js';
 import type { Configs } from './topic-config.js';
 import { foldTopicName } from './topic-name.js';
+import {
+  INITIAL_TOPOLOGY,
+  type PackedTopology,
+  packTopology,
+  unpackTopology,
+} from './topology/topology-image.js';
 
 /**
  * Version 1 has the layout of version 0. The first release does not check the feature level of a
@@ -78,6 +84,7 @@ type PackedImage = {
   readonly groupConfigs?: PackedConfigs;
   readonly security?: readonly SecurityRecord[];
   readonly subscriptions?: readonly StoredSubscription[];
+  readonly topology?: PackedTopology;
   readonly currentBytes: number;
   readonly current: readonly (readonly [string, Uint8Array])[];
   readonly previous: readonly (readonly [string, Uint8Array])[];
@@ -109,6 +116,7 @@ export function encodeImage(image: ClusterImage): Buffer {
     ...(image.groupConfigs.size === 0 ? {} : { groupConfigs: packConfigs(image.groupConfigs) }),
     ...(security.length === 0 ? {} : { security }),
     ...(subscriptions.length === 0 ? {} : { subscriptions }),
+    ...(image.topology === INITIAL_TOPOLOGY ? {} : { topology: packTopology(image.topology) }),
     currentBytes: image.outcomes.currentBytes,
     current: sortedEntries(image.outcomes.current),
     previous: sortedEntries(image.outcomes.previous),
@@ -134,6 +142,7 @@ export function decodeImage(bytes: Uint8Array): ClusterImage {
   return {
     ...(packed.security ?? []).reduce(applySecurityRecord<SecurityImage>, EMPTY_SECURITY),
     ...indexSubscriptions(packed.subscriptions ?? []),
+    topology: packed.topology ? unpackTopology(packed.topology) : INITIAL_TOPOLOGY,
     clusterId: packed.clusterId,
     featureLevel: packed.featureLevel,
     appliedOffset: packed.appliedOffset,

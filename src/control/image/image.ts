@@ -45,10 +45,17 @@ import {
   applySubscriptionRecord,
   NO_SUBSCRIPTIONS,
   type SubscriptionImage,
+  type SubscriptionRecord,
   withoutTopic,
 } from './subscription-image.js';
 import type { Configs } from './topic-config.js';
 import { foldTopicName } from './topic-name.js';
+import {
+  applyTopologyRecord,
+  INITIAL_TOPOLOGY,
+  type TopologyImage,
+  withoutQueue,
+} from './topology/topology-image.js';
 
 export type BrokerImage = {
   readonly nodeId: NodeId;
@@ -128,6 +135,7 @@ type CoreImage = {
   /** Invariant M4: never decreases. Lower ids are already allocated. */
   readonly nextProducerId: number;
   readonly outcomes: RecentOutcomes;
+  readonly topology: TopologyImage;
 };
 
 export const EMPTY_IMAGE: ClusterImage = Object.freeze({
@@ -147,6 +155,7 @@ export const EMPTY_IMAGE: ClusterImage = Object.freeze({
   foldedNames: PersistentMap.empty<string>(),
   quorum: null,
   nextProducerId: 0,
+  topology: INITIAL_TOPOLOGY,
   outcomes: {
     current: PersistentMap.empty<Uint8Array>(),
     currentBytes: 0,
@@ -190,11 +199,7 @@ export function applyRecord(image: ClusterImage, record: MetadataRecord): Cluste
 function change(image: ClusterImage, record: MetadataRecord): ClusterImage {
   switch (record.kind) {
     case 'cluster-id':
-      assert(image.clusterId === null, 'the cluster id is committed once', {
-        has: image.clusterId,
-        gets: record.clusterId,
-      });
-      return { ...image, clusterId: record.clusterId };
+      return setClusterId(image, record.clusterId);
     case 'feature-level':
       checkFeatureLevel(record.level);
       return { ...image, featureLevel: record.level };
@@ -236,7 +241,18 @@ function change(image: ClusterImage, record: MetadataRecord): ClusterImage {
     case 'subscription-configs':
     case 'subscription-consumers':
     case 'delete-subscription':
-      return { ...image, ...applySubscriptionRecord(image, record, image.appliedOffset) };
+      return changeSubscription(image, record);
+    case 'put-vhost':
+    case 'delete-vhost':
+    case 'put-exchange':
+    case 'delete-exchange':
+    case 'put-queue':
+    case 'delete-queue':
+    case 'put-policy':
+    case 'delete-policy':
+    case 'bind':
+    case 'unbind':
+      return { ...image, topology: applyTopologyRecord(image.topology, record) };
     case 'outcome':
       return rememberOutcome(image, record);
     default:
@@ -252,6 +268,14 @@ export function checkFeatureLevel(level: number): void {
     `the cluster is at feature level ${level}, known are levels up to ${FEATURE_LEVEL_MAX}`,
     'start this node with the version of the other nodes',
   );
+}
+
+function setClusterId(image: ClusterImage, clusterId: string): ClusterImage {
+  assert(image.clusterId === null, 'the cluster id is committed once', {
+    has: image.clusterId,
+    gets: clusterId,
+  });
+  return { ...image, clusterId };
 }
 
 function registerBroker(image: ClusterImage, record: RegisterBrokerRecord): ClusterImage {
@@ -394,6 +418,15 @@ function withTopic(image: ClusterImage, topic: TopicImage): ClusterImage {
   };
 }
 
+/** An AMQP queue is deleted with its subscription. */
+function changeSubscription(image: ClusterImage, record: SubscriptionRecord): ClusterImage {
+  const next = { ...image, ...applySubscriptionRecord(image, record, image.appliedOffset) };
+  if (record.kind !== 'delete-subscription') return next;
+  const queue = image.topology.queuesByTopicId.get(record.topicId);
+  if (queue?.topic !== record.name || queue.type === 'stream') return next;
+  return { ...next, topology: withoutQueue(image.topology, record.topicId) };
+}
+
 function deleteTopic(image: ClusterImage, topicId: TopicId): ClusterImage {
   const topic = mustTopic(image, topicId);
   const deleted = { topicId, deletedAt: image.appliedOffset };
@@ -402,6 +435,7 @@ function deleteTopic(image: ClusterImage, topicId: TopicId): ClusterImage {
   return {
     ...image,
     ...withoutTopic(image, topicId),
+    topology: withoutQueue(image.topology, topicId),
     topics: image.topics.without(topic.name),
     topicsById: image.topicsById.without(topicId),
     deletedTopics: boundDeleted(image.deletedTopics.with(topicId, deleted)),

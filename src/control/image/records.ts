@@ -15,6 +15,7 @@ import type { DirectoryId, NodeId, Offset, TopicId } from '../../base/units.js';
 import type { Listener } from '../../config/listeners.js';
 import type { SecurityRecord } from './security-image.js';
 import type { SubscriptionRecord } from './subscription-image.js';
+import type { TopologyRecord } from './topology/topology-image.js';
 
 export type Endpoint = { readonly host: string; readonly port: number };
 
@@ -173,6 +174,7 @@ export type MetadataRecord =
   | ProducerIdBlockRecord
   | SecurityRecord
   | SubscriptionRecord
+  | TopologyRecord
   | OutcomeRecord;
 
 /** From this feature level on, the voters of a partition may change. */
@@ -199,7 +201,7 @@ export const FEATURE_LEVEL_SECURITY = 3;
 /** From this feature level on, brokers register their listeners. */
 export const FEATURE_LEVEL_LISTENERS = 3;
 
-/** Queues, subscriptions and half messages. */
+/** Queues, subscriptions, half messages and the AMQP topology. */
 export const FEATURE_LEVEL_QUEUES = 3;
 
 /** What each feature level allows that the one before it does not. */
@@ -209,7 +211,7 @@ export const FEATURES: Readonly<Record<number, string>> = {
   [FEATURE_LEVEL_LARGE_BATCHES]:
     'record batches may exceed 28 MiB; follower fetching; dynamic broker and group configs; ' +
     'KIP-848 consumer groups; transactions; log compaction; named listeners; ' +
-    'users, ACLs and quotas; queues and subscriptions',
+    'users, ACLs and quotas; queues and subscriptions; AMQP exchanges and bindings',
 };
 
 /** Highest feature level this program understands, and the one a new cluster starts with. */
@@ -245,6 +247,16 @@ const VERSIONS: Readonly<Record<MetadataRecord['kind'], number>> = {
   'subscription-configs': 0,
   'subscription-consumers': 0,
   'delete-subscription': 0,
+  'put-vhost': 0,
+  'delete-vhost': 0,
+  'put-exchange': 0,
+  'delete-exchange': 0,
+  'put-queue': 0,
+  'delete-queue': 0,
+  'put-policy': 0,
+  'delete-policy': 0,
+  bind: 0,
+  unbind: 0,
   outcome: 0,
 };
 

@@ -20,6 +20,7 @@ import {
   operationPermissions,
   type Permission,
 } from './subscription-rules.js';
+import { changePermissions } from './topology-rules.js';
 
 type Kind = ControlOp['kind'];
 type Operation<K extends Kind> = Extract<ControlOp, { kind: K }>;
@@ -67,6 +68,10 @@ const RULES: { readonly [K in Kind]: Rule<K> } = {
   alterSubscription: onSubscription,
   countConsumers: onSubscription,
   deleteSubscription: onSubscription,
+  changeTopology: ({ access, image, operation, send }) => {
+    requireAll(access, changePermissions(image, operation.change));
+    return send(operation);
+  },
   describeQuorum: onCluster('DESCRIBE'),
   movePartitions: onCluster('ALTER'),
   replaceNode: onCluster('ALTER'),
@@ -104,9 +109,14 @@ function onSubscription<K extends SubscriptionOp['kind']>({
   operation,
   send,
 }: Call<K>) {
-  const missing = firstMissing(access, operationPermissions(image, operation));
-  if (missing !== undefined) access.require(...missing);
+  requireAll(access, operationPermissions(image, operation));
   return send(operation);
+}
+
+/** Throws like {@link Access.require}. */
+export function requireAll(access: Access, needed: readonly Permission[]): void {
+  const missing = firstMissing(access, needed);
+  if (missing !== undefined) access.require(...missing);
 }
 
 function firstMissing(access: Access, needed: readonly Permission[]): Permission | undefined {

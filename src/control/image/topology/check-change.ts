@@ -11,6 +11,7 @@ import {
 } from './check-exchanges.js';
 import { checkQueueDeclaration, checkQueueDeletion } from './check-queues.js';
 import { findQueue, hasVhost } from './lookup.js';
+import { refusePolicy } from './policies.js';
 import { failed, notFound, noVhost, type Verdict } from './refusals.js';
 import { DEFAULT_VHOST, QUEUE_TYPES, type Vhost } from './topology-types.js';
 
@@ -22,7 +23,8 @@ export function checkChange(image: ClusterImage, change: TopologyChange): Verdic
       if (change.name === DEFAULT_VHOST) return failed('the default vhost cannot be deleted');
       return hasVhost(image, change.name) ? null : noVhost(change.name);
     case 'putPolicy':
-      return hasVhost(image, change.policy.vhost) ? null : noVhost(change.policy.vhost);
+      if (!hasVhost(image, change.policy.vhost)) return noVhost(change.policy.vhost);
+      return refusePolicy(change.policy);
     case 'declareExchange':
       return checkExchangeDeclaration(image, change.exchange);
     case 'deleteExchange':

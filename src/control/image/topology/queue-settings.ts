@@ -1,6 +1,6 @@
 /** Translates a queue's settings into the configs of its subscription and topic. Pure. */
 import type { Configs } from '../topic-config.js';
-import type { Queue } from './topology-types.js';
+import type { Queue, QueueSettings } from './topology-types.js';
 
 /** A body of 16 MiB, with its properties and the headers that dead-lettering adds. */
 const MESSAGE_BYTES_MAX = 17 * 1024 * 1024;
@@ -14,16 +14,16 @@ const CLASSIC_DEFAULTS = { priorityMax: 0 };
 
 export function subscriptionConfigsOf(queue: Queue): Configs {
   const defaults = queue.type === 'quorum' ? QUORUM_DEFAULTS : CLASSIC_DEFAULTS;
-  const settings = queue.isAdopted ? queue.settings : { ...defaults, ...queue.settings };
+  const settings: QueueSettings = { ...(!queue.isAdopted && defaults), ...queue.settings };
   const { lengthMax, lengthBytesMax, overflow = 'drop-head', deliveryLimit = -1 } = settings;
-  const removal = settings.deadLetterExchange === undefined ? 'drop-oldest' : 'dead-letter';
+  const isLimited = (lengthMax ?? lengthBytesMax) !== undefined;
   return asConfigs({
     'auto.delete': queue.isAutoDelete,
     'delivery.limit': deliveryLimit >= 0 && deliveryLimit < ATTEMPTS_MAX && deliveryLimit + 1,
     'max.length': lengthMax,
     'max.length.bytes': lengthBytesMax,
     'message.ttl.ms': settings.messageTtlMs,
-    overflow: (lengthMax ?? lengthBytesMax) !== undefined && overflow === 'drop-head' && removal,
+    overflow: isLimited && (overflow === 'drop-head' ? 'drop-oldest' : 'reject'),
     'priority.max': settings.priorityMax,
   });
 }
