@@ -4,7 +4,6 @@
  * permission to reply. One instance per thread.
  */
 import { isBytes, isFlag, listOf, shape } from '../base/checks.js';
-import { copyBytes } from '../base/copy-bytes.js';
 import { isPinned, pinnedNode } from '../base/pinned-id.js';
 import type { RpcMethod } from '../partition/routing/leader-rpc.js';
 import type { Backend } from './backend.js';
@@ -60,15 +59,13 @@ export class Replies {
     return new Promise((resolve) => this.#call(address, [], RETRIES_MAX, resolve));
   }
 
-  /** `done` runs once it is delivered or dropped. The caller bounds the replies in progress. */
-  send(address: string, { properties, body }: DirectReply, done: () => void): void {
-    // A view would take its whole buffer to another thread.
-    const outgoing = { reply: { properties: copyBytes(properties), body: copyBytes(body) }, done };
+  /** The bytes are kept until it is delivered or dropped, so the caller bounds those in progress. */
+  send(address: string, reply: DirectReply, done: () => void): void {
     const waiting = this.#waiting.get(address) ?? [];
-    waiting.push(outgoing);
+    waiting.push({ reply, done });
     if (this.#waiting.has(address)) return;
     this.#waiting.set(address, waiting);
-    this.#sendNext(address, waiting);
+    this.#backend.clock.soon(() => this.#sendNext(address, waiting));
   }
 
   #sendNext(address: string, waiting: Outgoing[]): void {

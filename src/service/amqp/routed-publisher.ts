@@ -12,20 +12,25 @@ import type { Access } from '../access/access.js';
 import type { Backend } from '../backend.js';
 import { fixedPartition } from '../queues/send.js';
 import type { SessionQuota } from '../quota/session-quota.js';
+import { repliesOf } from '../replies.js';
 import type { Topology } from '../topology/topology.js';
 import { type AmqpMessage, routableOf, routingKeysOf } from './message.js';
 import { MetadataLease } from './metadata-lease.js';
 import { type OrderedWrite, OrderedWriter, type WriteResult } from './ordered-writer.js';
 import { recordHeadersOf, requestedAttributes } from './record-mapping.js';
+import { isReplyQueue, replyAddressOf } from './reply-names.js';
 
 /** Far longer than a failover. */
 const WRITE_TIMEOUT_MS = 30_000;
+
+/** A queue's partition, or the address of a direct reply. */
+type Target = PartitionKey | string;
 
 export type RoutedMessage = {
   readonly message: AmqpMessage;
   readonly headers: readonly RecordHeader[];
   /** Empty if the message is unroutable. */
-  readonly targets: readonly PartitionKey[];
+  readonly targets: readonly Target[];
   readonly bytes: number;
 };
 
@@ -60,7 +65,8 @@ export class RoutedPublisher {
     if (message.exchange === '') {
       // No binding can add a target, so this works without a controller.
       const image = this.#backend.image();
-      if (routingKeysOf(message).every((key) => findQueue(image, this.#vhost, key))) return true;
+      const exists = (key: string) => isReplyQueue(key) || findQueue(image, this.#vhost, key);
+      if (routingKeysOf(message).every(exists)) return true;
     }
     return this.#thread.lease.isHeld();
   }
@@ -81,7 +87,12 @@ export class RoutedPublisher {
     let bytes = message.body.length;
     for (const { key, value } of headers) bytes += key.length + (value?.length ?? 0);
     quota.charge('produce', bytes * Math.max(1, queues.length));
-    const targets = queues.map(({ topicId }) => this.#partitionOf(topicId, headers));
+    const targets: Target[] = queues.map(({ topicId }) => this.#partitionOf(topicId, headers));
+    if (message.exchange === '') {
+      for (const key of new Set(routingKeysOf(message))) {
+        if (isReplyQueue(key)) targets.push(replyAddressOf(key));
+      }
+    }
     return { message, headers, targets, bytes };
   }
 
@@ -103,12 +114,22 @@ export class RoutedPublisher {
         if (--left === 0) done(failure);
       },
     };
-    for (const key of targets) this.#thread.writer.add(key, write);
+    for (const target of targets) {
+      if (typeof target !== 'string') {
+        this.#thread.writer.add(target, write);
+        continue;
+      }
+      const reply = { properties: message.rawProperties, body: message.body };
+      repliesOf(this.#backend).send(target, reply, () => {
+        if (--left === 0) done(failure);
+      });
+    }
   }
 
   /** Missing queues count too, or a return would reveal which ones exist. */
   #authorizeQueues(message: AmqpMessage): void {
     for (const name of routingKeysOf(message)) {
+      if (isReplyQueue(name)) continue;
       const resource = queueResource(this.#backend.image(), { vhost: this.#vhost, name });
       this.#session.access.require('WRITE', 'TOPIC', resource);
     }

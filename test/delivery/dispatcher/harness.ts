@@ -20,7 +20,7 @@ export const ACK: Disposition = { kind: 'ack' };
 export const RELEASE: Disposition = { kind: 'release', delayMs: null, detail: null };
 export const REJECT: Disposition = { kind: 'reject', detail: 'bad' };
 
-const POLICY: DeliveryPolicy = {
+export const POLICY: DeliveryPolicy = {
   leaseMs: 30_000,
   retryDelaysMs: [],
   attemptsMax: null,
