@@ -106,7 +106,8 @@ export class ConsumerRegistry {
       if (isReconciled && entry.count === 0 && nowMs >= entry.watchUntilMs) {
         this.#entries.delete(key);
       }
-      for (const { untilMs, resolve } of entry.waiters) if (nowMs >= untilMs) resolve('unavailable');
+      for (const { untilMs, resolve } of entry.waiters)
+        if (nowMs >= untilMs) resolve('unavailable');
     }
     if (this.#entries.size === 0) this.#ticker.delete(this.#tick);
   };

@@ -268,7 +268,10 @@ export class PushConsumer {
 
   /** The prefetch may have been lowered since the request. */
   #returnExcess(leases: PartitionLeases, undelivered: readonly LeaseRun[]): void {
-    const excess = Math.max(this.unsettledCount - this.#prefetch, this.#options.shared?.excess ?? 0);
+    const excess = Math.max(
+      this.unsettledCount - this.#prefetch,
+      this.#options.shared?.excess ?? 0,
+    );
     if (excess <= 0) return;
     const held = undelivered.filter(({ baseOffset }) => leases.holds(baseOffset));
     for (const { baseOffset } of held.slice(-excess)) leases.settle(baseOffset, 1, RETURNED);

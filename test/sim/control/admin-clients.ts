@@ -114,7 +114,7 @@ export class AdminClients {
         return { kind: 'createTopics', topics: [topic], isValidateOnly: false };
       }
       case 'subscription':
-        return subscriptionOpOf(operation, name);
+        return subscriptionOpOf(operation, name, this.#o.history.image);
       case 'delete':
         return { kind: 'deleteTopics', topics: [{ name }] };
       case 'grow': {

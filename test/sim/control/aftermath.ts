@@ -12,6 +12,7 @@ import { DEFAULT_LOG_CONFIG } from '#src/log/log-config.js';
 import { folderOwner } from '#src/log/recovery/recovery-state.js';
 import { Violation, type World } from '../world.js';
 import type { AdminClients, Fate } from './admin-clients.js';
+import { orphanedConsumer } from './consumer-changes.js';
 import type { ControlHistory } from './control-history.js';
 import type { ControlNode } from './control-node.js';
 import type { TopicClients } from './topic-clients.js';
@@ -53,7 +54,7 @@ export class Aftermath {
     }
     heal(nodes);
     if (!this.#demandDecision(this.#members)) return;
-    this.#until(SETTLE_MS, () => this.#unsettled());
+    this.#until(SETTLE_MS, () => this.#unsettled() ?? orphanedConsumer(history.image));
     this.#demandRecords();
     this.#until(FORGET_MS, () => this.#unforgotten());
     this.#until(SETTLE_MS, () => this.#unsettled());

@@ -72,6 +72,7 @@ export const CONTROL_BRANCHES: readonly string[] = [
   'createSubscription done',
   'alterSubscription done',
   'deleteSubscription done',
+  'countConsumers done',
   'allocateProducerIds done',
   'settled true',
   'settled false',

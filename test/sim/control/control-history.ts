@@ -14,6 +14,7 @@ import { encodeRecord, type MetadataRecord } from '#src/control/image/records.js
 import type { PartitionLog } from '#src/log/partition-log.js';
 import { Violation, type World } from '../world.js';
 import { causeOf } from './security-changes.js';
+import { checkConsumerRecord } from './consumer-changes.js';
 import { subscriptionCauseOf } from './subscription-changes.js';
 
 /** What was committed and acknowledged when a client asked. */
@@ -157,6 +158,7 @@ export class ControlHistory {
       throw new Violation('M1', `node ${nodeId} applies ${offset}, known are ${this.length}`);
     }
     this.#judge(record, offset);
+    checkConsumerRecord(this.image, record);
     const before = this.image;
     const after = applyRecord(before, record);
     if ('topicId' in record) this.#noteReleased(before, after, record.topicId);

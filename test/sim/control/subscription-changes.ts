@@ -3,13 +3,14 @@ import type { Prng } from '#src/base/prng.js';
 import type { ClusterImage } from '#src/control/image/image.js';
 import { FEATURE_LEVEL_QUEUES, type MetadataRecord } from '#src/control/image/records.js';
 import { changesOf, type Outcome, type SubscriptionOp } from '#src/control/operations.js';
+import { consumerOpOf, isConsumerResultTrue } from './consumer-changes.js';
 
 export type SubscriptionChange = {
   readonly kind: 'subscription';
   readonly node: number;
   /** Stands for the topic's name. */
   readonly name: number;
-  readonly what: 'queue' | 'create' | 'alter' | 'delete';
+  readonly what: 'queue' | 'create' | 'alter' | 'delete' | 'attach';
   readonly subscription: string;
   readonly leaseMs: number;
 };
@@ -27,7 +28,7 @@ export function makeSubscriptionChanges(
       kind: 'subscription',
       node: random.int(1, shape.nodes + 1),
       name: random.int(0, Math.min(3, shape.names)),
-      what: random.pick(['queue', 'create', 'alter', 'delete'] as const),
+      what: random.pick(['queue', 'create', 'alter', 'delete', 'attach', 'attach'] as const),
       subscription: random.pick(['a', 'b']),
       leaseMs: random.int(1_000, 60_000),
     };
@@ -35,9 +36,14 @@ export function makeSubscriptionChanges(
   });
 }
 
-export function subscriptionOpOf(change: SubscriptionChange, topic: string): SubscriptionOp {
+export function subscriptionOpOf(
+  change: SubscriptionChange,
+  topic: string,
+  image: ClusterImage,
+): SubscriptionOp {
   const { what, subscription: name } = change;
   const configs = { 'lease.ms': String(change.leaseMs) };
+  if (what === 'attach') return consumerOpOf(image, { topic, name }, change.node, change.leaseMs);
   if (what === 'delete') return { kind: 'deleteSubscription', topic, name };
   if (what === 'alter') {
     return {
@@ -58,6 +64,9 @@ export function isSubscriptionResultTrue(
   op: SubscriptionOp,
   error: Outcome['error'],
 ): boolean {
+  if (op.kind === 'countConsumers' && error !== 'UNSUPPORTED_VERSION') {
+    return isConsumerResultTrue(image, op, error);
+  }
   const topic = image.topics.get(op.topic);
   const stored = topic && image.subscriptionsByTopic.get(topic.topicId)?.get(op.name);
   const leaseMs = stored?.configs['lease.ms'];

@@ -111,15 +111,19 @@ export function mergeSettings(type: QueueType, args: Arguments, policy: Argument
     if (setting === undefined || !types.includes(type)) continue;
     const values = [args[`x-${key}`], policy[key]]
       .filter((value) => value !== undefined)
-      .map((value) => (key === 'max-age' ? ageMs(String(value)) : value));
-    const limits = values.filter((value): value is number => typeof value === 'number' && value >= 0);
+      .map((value) => (key === 'max-age' ? parseAge(String(value)) : value));
+    const limits = values.filter(
+      (value): value is number => typeof value === 'number' && value >= 0,
+    );
     const value = limits.length > 0 ? Math.min(...limits, Number.MAX_SAFE_INTEGER) : values[0];
     if (value !== undefined) settings[setting] = value;
   }
   return settings;
 }
 
-function ageMs(text: string): number {
+/** Milliseconds of an interval such as `7D`. */
+export function parseAge(text: string): number | undefined {
+  if (!AGE.test(text)) return undefined;
   return Number.parseInt(text, 10) * AGE_UNIT_MS[text.at(-1) as keyof typeof AGE_UNIT_MS];
 }
 

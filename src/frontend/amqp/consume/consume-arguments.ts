@@ -1,6 +1,6 @@
 /** Validates the arguments of basic.consume. Pure. */
 import { subject } from '../../../control/image/topology/refusals.js';
-import { parseAge } from '../../../control/image/topology/queue-settings.js';
+import { parseAge } from '../../../control/image/topology/queue-arguments.js';
 import type { Queue } from '../../../control/image/topology/topology-types.js';
 import { AmqpError } from '../../../protocol/amqp/amqp-error.js';
 import type { FieldTable, FieldValue } from '../../../protocol/amqp/field-table.js';

@@ -65,7 +65,8 @@ export class Consumers {
   async close(): Promise<void> {
     const closing = Array.from(this.#open, (consumer) => consumer.close());
     // A reply consumer has only a tag.
-    for (const each of this.#byTag.values()) if (!(each instanceof QueueConsumer)) void each.cancel();
+    for (const each of this.#byTag.values())
+      if (!(each instanceof QueueConsumer)) void each.cancel();
     await waitAtMost(this.#channel.service.clock, Promise.all(closing));
   }
 

@@ -78,7 +78,8 @@ function checkGet(queue: Queue): void {
     throw new AmqpError('NOT_IMPLEMENTED', `basic.get not supported by stream queues ${name}`);
   }
   if (queue.type === 'quorum' && queue.settings.isSingleActiveConsumer) {
-    const why = 'basic.get operations are not supported by quorum queues with single active consumer';
+    const why =
+      'basic.get operations are not supported by quorum queues with single active consumer';
     throw new AmqpError('RESOURCE_LOCKED', `cannot obtain access to locked ${name}. ${why}`);
   }
 }

@@ -138,7 +138,9 @@ export class QueueConsumer implements Holder {
       if (noAck || !isWanted) source.settle(leaseIdOf(delivery), ACK);
       if (!isWanted) continue;
       const { exchange, routingKey, rawProperties, body } = message;
-      const deliveryTag = noAck ? this.#unacked.nextTag() : this.#unacked.add(this, delivery, nowMs);
+      const deliveryTag = noAck
+        ? this.#unacked.nextTag()
+        : this.#unacked.add(this, delivery, nowMs);
       const redelivered = delivery.attempt > 1;
       const args = { consumerTag, deliveryTag, redelivered, exchange, routingKey };
       channel.sendContent('basic.deliver', args, rawProperties, body);
@@ -154,7 +156,9 @@ export class QueueConsumer implements Holder {
       if (this.#state === 'consuming') this.#options.onCancelled();
       void this.close();
     } else if (reason === 'fenced') {
-      channel.fail(new AmqpError('CONNECTION_FORCED', 'this node has lost contact with the cluster'));
+      channel.fail(
+        new AmqpError('CONNECTION_FORCED', 'this node has lost contact with the cluster'),
+      );
     } else {
       const { user } = channel.connection;
       const detail = `read access to ${this.#queueName} refused for user '${user}'`;

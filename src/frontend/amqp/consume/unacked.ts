@@ -2,7 +2,11 @@
 import type { MonotonicMs } from '../../../base/units.js';
 import type { Disposition } from '../../../delivery/dispatcher-calls.js';
 import { AmqpError } from '../../../protocol/amqp/amqp-error.js';
-import { type Delivery, type LeaseId, leaseIdOf } from '../../../service/delivery/delivery-types.js';
+import {
+  type Delivery,
+  type LeaseId,
+  leaseIdOf,
+} from '../../../service/delivery/delivery-types.js';
 import type { PullConsumer } from '../../../service/delivery/pull-consumer.js';
 import { dispatcherError } from '../../../service/delivery/thread-delivery.js';
 import type { Channel } from '../handler.js';
