@@ -58,7 +58,7 @@ export class LeaseQueue {
     this.#tasks = tasks;
     this.#backoff = host.deadlines.create(host.wake);
     this.#returning = new ReturningConsumers(host);
-    state.readyConsumers = () => this.#readyConsumers();
+    state.ttlGrace.readyConsumers = () => this.#readyConsumers();
   }
 
   /** Returns a function that ends the wait. */

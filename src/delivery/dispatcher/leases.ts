@@ -41,7 +41,7 @@ export function grant(
     const part = slice(run, run.baseOffset, run.baseOffset + count);
     const attempt = run.status.attempts + 1;
     if (status.attempts !== attempt) status = { ...status, attempts: attempt };
-    table.update(part, status);
+    table.update(state.ttlGrace.restore(part), status);
     totals.delivered += count;
     if (attempt > 1) totals.redelivered += count;
     countLeft -= count;

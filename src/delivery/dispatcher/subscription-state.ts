@@ -9,10 +9,9 @@ import type { DeadLetterReason, MovePlan } from '../moves/mover-port.js';
 import type { DeliveryPolicy, Subscription } from '../subscription.js';
 import { DETAIL_CHARS_MAX, MESSAGE_BYTES, RUN_BYTES, TAKE_COUNT_MAX } from './limits.js';
 import type { Lookahead } from './lookahead.js';
-import type { ReadyConsumer } from './returning-consumers.js';
 import { RunTable, wakeAtMs } from './run-table.js';
 import { available, endOf, type Status, type TrackedRun, track } from './tracked-run.js';
-import { withTtlGrace } from './ttl-grace.js';
+import { TtlGrace } from './ttl-grace.js';
 
 /** Its messages are outside the table, because no call may change them any more. */
 export type Move = {
@@ -77,8 +76,8 @@ export class SubscriptionState {
   lookahead: Lookahead | null = null;
   /** The last leader epoch of the log that is known to continue the position. Not replicated. */
   checkedLeaderEpoch: LeaderEpoch = -1;
-  /** The push consumers that have credit. Not replicated. */
-  readyConsumers: () => Iterable<ReadyConsumer> = () => [];
+  /** Not replicated. */
+  readonly ttlGrace = new TtlGrace();
 
   readonly #bytesMax: number;
   readonly #changedRuns = new Map<Offset, TrackedRun | null>();
@@ -193,7 +192,7 @@ export class SubscriptionState {
     if (before.floor < taken.logStartOffset) this.lookahead = null;
     this.lookahead?.subtract(taken.runs);
     if (taken.divergedAt !== null) this.reset(taken.divergedAt);
-    const runs = withTtlGrace(taken.runs, this.readyConsumers, this.table.readyCount, nowMs);
+    const runs = this.ttlGrace.extend(taken.runs, this.table.readyCount, nowMs);
     for (const run of runs) this.#admitRun(run, nowMs);
     this.totals.filtered += taken.filteredCount;
     this.totals.duplicates += taken.duplicateCount;

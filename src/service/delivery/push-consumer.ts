@@ -70,6 +70,7 @@ export class PushConsumer {
   #readySinceMs: WallMs | null = null;
   /** The credit of the lease requests in flight. */
   #reserved = 0;
+  #onCaughtUp: (() => void) | null = null;
   #checkedImage: ClusterImage | null = null;
   #wasUnfenced = false;
   #isolatedSinceMs: MonotonicMs | null = null;
@@ -101,6 +102,12 @@ export class PushConsumer {
     this.#prefetch = Math.min(prefetch, PREFETCH_MAX);
     if (prefetch === 0) this.#readySinceMs = null;
     if (this.#credit() < 0) this.#interrupt();
+    this.#schedule();
+  }
+
+  /** For a consumer that has just got credit: calls back after its first look at the backlog. */
+  catchUp(done: () => void): void {
+    this.#onCaughtUp = done;
     this.#schedule();
   }
 
@@ -180,6 +187,8 @@ export class PushConsumer {
     this.#subscriber.backend.clock.soon(() => {
       this.#isScheduled = false;
       this.#leaseReady();
+      this.#onCaughtUp?.();
+      this.#onCaughtUp = null;
     });
   }
 
@@ -198,17 +207,21 @@ export class PushConsumer {
 
   #lease(feed: Feed, countMax: number): void {
     const { leaseMs, shared } = this.#options;
-    const wait = this.#waitsInRequest ? { waitMs: POLL_MS_MAX, ...this.#turn() } : { waitMs: 0 };
+    const onCaughtUp = this.#onCaughtUp;
+    this.#onCaughtUp = null;
+    const waitMs = onCaughtUp === null ? POLL_MS_MAX : 0;
+    const wait = this.#waitsInRequest ? { waitMs, ...this.#turn() } : { waitMs: 0 };
     shared?.moveToEnd(this.#member);
     this.#reserved += countMax;
     feed.leases.lease({ countMax, bytesMax: this.#bytesMax(), leaseMs, ...wait }, (result) => {
       this.#reserved -= countMax;
       if (this.#credit() <= 0) this.#readySinceMs = null;
       this.#schedule();
+      if (typeof result !== 'string') return void this.#deliver(feed, result).then(onCaughtUp);
       if (result === 'UNKNOWN_SUBSCRIPTION') this.#fail('deleted');
       else if (result === 'NOT_AUTHORIZED') this.#fail('not-authorized');
-      else if (result === 'UNAVAILABLE') this.#awaitMessages(feed, false);
-      else void this.#deliver(feed, result);
+      else this.#awaitMessages(feed, false);
+      onCaughtUp?.();
     });
   }
 

@@ -37,6 +37,11 @@ export class RegisteredConsumer {
     this.#update();
   }
 
+  /** See {@link PushConsumer.catchUp}. */
+  catchUp(): Promise<void> {
+    return new Promise((done) => this.#push.catchUp(done));
+  }
+
   pause(): void {
     this.#push.pause();
   }

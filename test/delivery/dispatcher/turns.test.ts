@@ -2,7 +2,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Leased } from '#src/delivery/dispatcher-calls.js';
-import { Harness, leaseRequest, offsetsOf } from './harness.js';
+import { Harness, leaseRequest, offsetsOf, RELEASE } from './harness.js';
 
 /** Starts a long poll, and returns a function that reads its offsets. */
 function poll(h: Harness, consumerId: string, countMax: number, priority = 0) {
@@ -59,8 +59,9 @@ test('a TTL of 0 delivers only what a consumer was ready for', () => {
   h.publishPlain(3);
   h.tick(20);
   assert.equal(waiting(), [1, 2]);
+  h.settle(1, RELEASE);
   assert.equal(h.lease(), []);
-  assert.is(h.stats.totals.expired, 2);
+  assert.is(h.stats.totals.expired, 3);
 });
 
 test.run();

@@ -48,7 +48,7 @@ export class Consumers {
     const consumer = args.queue === REPLY_QUEUE ? null : await this.#openConsumer(tag, args);
     this.#byTag.set(tag, consumer ?? { cancel: this.#consumeReplies(tag, args.noAck) });
     if (!args.noWait) this.#channel.send('basic.consume-ok', { consumerTag: tag });
-    consumer?.start(this.#prefetch);
+    await consumer?.start(this.#prefetch);
   }
 
   /** An unknown tag is no error. */

@@ -18,6 +18,9 @@ import type { Channel } from '../handler.js';
 import type { ConsumeArguments } from './consume-arguments.js';
 import { outgoingMessage } from './outgoing.js';
 import { ACK, type Holder, Unacked } from './unacked.js';
+import { waitAtMost } from './wait-at-most.js';
+
+const CATCH_UP_MS_MAX = 2_000;
 
 type ConsumerOptions = ConsumeArguments & {
   readonly tag: string;
@@ -67,12 +70,14 @@ export class QueueConsumer implements Holder {
     }
   }
 
-  /** Call it after consume-ok. */
-  start(prefetch: number): void {
+  /** Follows consume-ok. As in RabbitMQ, the first deliveries precede the next command. */
+  async start(prefetch: number): Promise<void> {
     this.#state = 'consuming';
     if (this.#endedWhileOpening !== null) return this.#end(this.#endedWhileOpening);
     if (this.#channel.connection.isCongested) this.source.pause();
     this.setPrefetch(prefetch);
+    if (!('catchUp' in this.source)) return;
+    await waitAtMost(this.#channel.service.clock, this.source.catchUp(), CATCH_UP_MS_MAX);
   }
 
   setPrefetch(prefetch: number): void {
