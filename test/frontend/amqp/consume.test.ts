@@ -1,12 +1,13 @@
 /** Consuming over AMQP, with amqplib on three nodes. */
 import type { ConfirmChannel, ConsumeMessage, GetMessage, Message, Options } from 'amqplib';
+import { Kafka } from 'kafkajs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { until } from '../../service/delivery/service-cluster.js';
 import { amqpFixture, closeOf, refusal, take } from './fixture.js';
 
 const test = suite('AMQP consumers');
-const amqp = amqpFixture(test, { topics: [{ name: 'wide', partitions: 3 }] });
+const amqp = amqpFixture(test);
 const QUORUM = { 'x-queue-type': 'quorum' };
 
 /** A redelivered message is in upper case. */
@@ -213,6 +214,9 @@ test('a stream is read from any position, and keeps its messages', async () => {
 });
 
 test('a topic of several partitions is consumed as a queue', async () => {
+  const admin = new Kafka({ brokers: [...amqp.cluster.brokers], logLevel: 0 }).admin();
+  await admin.createTopics({ topics: [{ topic: 'wide', numPartitions: 3 }] });
+  await admin.disconnect();
   const channel = await filled('wide', '');
   for (const letter of 'abcdef') await send(channel, 'wide', letter);
   const got = (await channel.get('wide')) as GetMessage;

@@ -6,6 +6,7 @@ import { argumentsOf } from '../../../protocol/amqp/arguments.js';
 import type { Args } from '../../../protocol/amqp/methods.js';
 import { NO_COUNTS } from '../../../service/topology/queue-counts.js';
 import { TopologyError } from '../../../service/topology/topology-error.js';
+import { Unacked } from '../consume/unacked.js';
 import type { Channel, Handlers } from '../handler.js';
 import { ExclusiveQueues } from './exclusive-queues.js';
 import { cleanName, queueRef } from './queue-ref.js';
@@ -45,7 +46,9 @@ export const TOPOLOGY_HANDLERS: Handlers = {
   async 'queue.declare'(channel, args) {
     const { queue, isCreated } = await declareQueue(channel, args);
     channel.lastQueue = queue.name;
+    channel.service.delivery.touch(queue);
     if (args.noWait) return;
+    await channel.findPart(Unacked)?.afterSettled();
     const isEmpty = isCreated && !queue.isAdopted;
     const counts = isEmpty ? NO_COUNTS : await channel.service.topology.counts(queue);
     channel.send('queue.declare-ok', {
@@ -72,12 +75,14 @@ export const TOPOLOGY_HANDLERS: Handlers = {
       const detail = `queue.purge not supported by stream queues ${subject('queue', ref)}`;
       throw new AmqpError('NOT_IMPLEMENTED', detail);
     }
+    await channel.findPart(Unacked)?.afterSettled();
     const count = await topology.purge(ref);
     if (!noWait) channel.send('queue.purge-ok', { messageCount: Math.min(count, COUNT_MAX) });
   },
 
   async 'queue.delete'(channel, { queue, noWait, ...conditions }) {
     const ref = queueRef(channel, cleanName(queue));
+    await channel.findPart(Unacked)?.afterSettled();
     const count = await channel.service.topology.deleteQueue(ref, conditions);
     if (!noWait) channel.send('queue.delete-ok', { messageCount: Math.min(count, COUNT_MAX) });
   },
