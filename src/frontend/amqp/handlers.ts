@@ -4,7 +4,7 @@ import { CONSUME_HANDLERS } from './consume/consume-handlers.js';
 import { withDirectReply } from './direct-reply.js';
 import type { Handlers } from './handler.js';
 import { PUBLISH_HANDLERS } from './publish/handlers.js';
-import { TOPOLOGY_HANDLERS } from './topology/handlers.js';
+import { TOPOLOGY_HANDLERS } from './topology/topology-handlers.js';
 
 export const HANDLERS: Handlers = withDirectReply({
   ...CHANNEL_HANDLERS,
