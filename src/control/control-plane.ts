@@ -223,24 +223,18 @@ export class ControlPlane {
 
   /**
    * Resolves true once every live broker (and each of its shards) has applied `offset` and knows a
-   * serving leader of every partition of `topicIds`; false at the timeout.
+   * serving leader of every partition of `topicIds`; false at the timeout. For a change of
+   * routing, a broker that does not confirm has lost its metadata lease by then.
    */
   awaitPropagation(
     offset: Offset,
     topicIds: readonly TopicId[],
     timeoutMs: number,
+    change?: { readonly isRouting: boolean },
   ): Promise<boolean> {
-    return new Promise((resolve) => this.whenPropagated(offset, topicIds, timeoutMs, resolve));
-  }
-
-  /**
-   * Like {@link awaitPropagation} for a change of routing: a broker that does not confirm it has
-   * lost its metadata lease when this resolves true.
-   */
-  awaitRouting(offset: Offset, topicIds: readonly TopicId[], timeoutMs: number): Promise<boolean> {
-    return new Promise((resolve) => {
-      this.#propagation.waitForAll(offset, topicIds, timeoutMs, resolve, { isRouting: true });
-    });
+    return new Promise((resolve) =>
+      this.whenPropagated(offset, topicIds, timeoutMs, resolve, change),
+    );
   }
 
   /** As {@link awaitPropagation}; `done` is called once. */
@@ -249,8 +243,9 @@ export class ControlPlane {
     topicIds: readonly TopicId[],
     timeoutMs: number,
     done: (isEverywhere: boolean) => void,
+    change?: { readonly isRouting: boolean },
   ): void {
-    this.#propagation.waitForAll(offset, topicIds, timeoutMs, done);
+    this.#propagation.waitForAll(offset, topicIds, timeoutMs, done, change);
   }
 
   /** The metadata group's high watermark may have moved. */

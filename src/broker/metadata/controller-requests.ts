@@ -35,7 +35,9 @@ export async function requestFromController(
   // The client may use the topic on any broker next, and kafkajs does not retry an unknown topic.
   const leftMs = Math.max(0, deadlineMs - clock.monotonicMs());
   const topicIds = topicsToLead(control, operation);
-  const isEverywhere = await control.awaitPropagation(result.offset, topicIds, leftMs);
+  const isEverywhere = await control.awaitPropagation(result.offset, topicIds, leftMs, {
+    isRouting: operation.kind === 'changeTopology',
+  });
   if (isQueueOp && !isEverywhere) {
     throw new LograftError(
       'TIMED_OUT',
