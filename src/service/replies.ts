@@ -10,6 +10,9 @@ import type { Backend } from './backend.js';
 
 const CALL_TIMEOUT_MS = 5_000;
 const CALL_BYTES_TARGET = 1 << 20;
+/** One message may be copied to many addresses. The minimum also bounds the number of calls. */
+const IN_FLIGHT_BYTES_MAX = 64 << 20;
+const CALL_BYTES_MIN = 32 << 10;
 /** A call is refused while the link is congested or reconnects. */
 const RETRY_MS = 50;
 const RETRIES_MAX = 40;
@@ -48,8 +51,12 @@ export class Replies {
   /** By address, which is an id that is pinned to this shard. */
   readonly consumers = new Map<string, (reply: DirectReply) => void>();
   readonly #backend: Backend;
-  /** The addresses with a call in progress, and the replies that wait for the next call. */
+  /** An address has one call at a time, which keeps the order and forms batches. */
   readonly #waiting = new Map<string, Outgoing[]>();
+  /** The addresses in `#waiting` that have no call in progress. */
+  readonly #ready = new Set<string>();
+  #inFlightBytes = 0;
+  #isScheduled = false;
 
   constructor(backend: Backend) {
     this.#backend = backend;
@@ -59,13 +66,26 @@ export class Replies {
     return new Promise((resolve) => this.#call(address, [], RETRIES_MAX, resolve));
   }
 
-  /** The bytes are kept until it is delivered or dropped, so the caller bounds those in progress. */
+  /** The bytes are kept until it is delivered or dropped, so the caller must bound them. */
   send(address: string, reply: DirectReply, done: () => void): void {
-    const waiting = this.#waiting.get(address) ?? [];
-    waiting.push({ reply, done });
-    if (this.#waiting.has(address)) return;
-    this.#waiting.set(address, waiting);
-    this.#backend.clock.soon(() => this.#sendNext(address, waiting));
+    const waiting = this.#waiting.get(address);
+    if (waiting !== undefined) return void waiting.push({ reply, done });
+    this.#waiting.set(address, [{ reply, done }]);
+    this.#ready.add(address);
+    this.#schedule();
+  }
+
+  #schedule(): void {
+    if (this.#isScheduled || this.#ready.size === 0) return;
+    this.#isScheduled = true;
+    this.#backend.clock.soon(() => {
+      this.#isScheduled = false;
+      for (const address of this.#ready) {
+        if (this.#inFlightBytes >= IN_FLIGHT_BYTES_MAX) return;
+        this.#ready.delete(address);
+        this.#sendNext(address, this.#waiting.get(address) ?? []);
+      }
+    });
   }
 
   #sendNext(address: string, waiting: Outgoing[]): void {
@@ -76,10 +96,14 @@ export class Replies {
       bytes += reply.properties.length + reply.body.length;
       if (bytes >= CALL_BYTES_TARGET) break;
     }
+    const chargedBytes = Math.max(bytes, CALL_BYTES_MIN);
+    this.#inFlightBytes += chargedBytes;
     this.#call(address, replies, RETRIES_MAX, () => {
+      this.#inFlightBytes -= chargedBytes;
       for (const { done } of waiting.splice(0, replies.length)) done();
-      if (waiting.length > 0) this.#sendNext(address, waiting);
+      if (waiting.length > 0) this.#ready.add(address);
       else this.#waiting.delete(address);
+      this.#schedule();
     });
   }
 

@@ -1,5 +1,7 @@
 /** Hosts a shard's dispatchers, serves their RPC methods and wires their ports. Shard thread. */
 import { DELIVERY_TOPIC, type PartitionKey } from '../../base/partition-key.js';
+import type { MonotonicMs } from '../../base/units.js';
+import type { ImageDelta } from '../../control/image/delta.js';
 import type { ClusterImage } from '../../control/image/image.js';
 import { subscriptionById } from '../../control/image/subscriptions.js';
 import type { CoordinatorLog } from '../../coordinator/coordinator-log.js';
@@ -24,7 +26,7 @@ import { dispatcherOf } from '../../service/delivery/dispatcher-client.js';
 import { deliveryOf } from '../../service/delivery/thread-delivery.js';
 import type { Machine } from '../runtime/machine.js';
 import { ShardHalfMessages } from './shard-half-messages.js';
-import { startMemoryQueues } from './shard-memory-queues.js';
+import { startMemoryQueues, touchedMemoryQueues } from './shard-memory-queues.js';
 import { ShardMoves } from './shard-moves.js';
 import type { ShardView } from './shard-view.js';
 
@@ -43,6 +45,7 @@ export class ShardDelivery {
   readonly halfMessages: ShardHalfMessages;
   readonly memoryQueues: MemoryQueues;
   readonly #options: ShardDeliveryOptions;
+  #areDispatchersBehind = false;
 
   constructor(options: ShardDeliveryOptions) {
     const { logger, backend, find } = options;
@@ -60,9 +63,24 @@ export class ShardDelivery {
     for (const name of Object.keys(DISPATCHER_METHODS)) this.#serve(name as keyof DispatcherCalls);
   }
 
-  imageChanged(): void {
+  /** Dispatchers check all subscriptions, so a change of an exclusive queue waits for a tick. */
+  imageChanged(delta: ImageDelta): void {
+    const touched = touchedMemoryQueues(delta);
+    this.memoryQueues.metadataChanged(touched);
+    if (touched === null) this.#updateDispatchers();
+    else this.#areDispatchersBehind = true;
+  }
+
+  tick(nowMs: MonotonicMs): void {
+    // A new leader may be waiting for the image to reach the offset of its state.
+    if (this.#areDispatchersBehind) this.#updateDispatchers();
+    this.host.tick(nowMs);
+    this.memoryQueues.tick();
+  }
+
+  #updateDispatchers(): void {
+    this.#areDispatchersBehind = false;
     for (const dispatcher of this.host.coordinators()) dispatcher.metadataChanged();
-    this.memoryQueues.metadataChanged();
   }
 
   #serve(name: keyof DispatcherCalls): void {

@@ -233,8 +233,7 @@ export class ShardThread {
     const nowMs = this.#clock.monotonicMs();
     this.#groups.tick(nowMs);
     this.#transactions.host.tick(nowMs);
-    this.#delivery.host.tick(nowMs);
-    this.#delivery.memoryQueues.tick();
+    this.#delivery.tick(nowMs);
     this.#forwarding.tick();
     this.#bounds.reports.tick(nowMs);
     this.#delivery.halfMessages.tick(nowMs);
@@ -505,7 +504,7 @@ export class ShardThread {
   #listenToMain(): void {
     this.#on('image', (notice) => {
       this.#view.applyImage(notice);
-      this.#delivery.imageChanged();
+      this.#delivery.imageChanged(notice.delta);
     });
     this.#on('leaders', (entries) => this.#view.applyLeaders(entries));
     this.#on('controller', (nodeId) => {

@@ -104,8 +104,11 @@ export class MemoryQueues {
     return { records, bytes };
   }
 
-  metadataChanged(): void {
-    for (const [topicId, queue] of this.#queues) {
+  /** Null stands for all queues. */
+  metadataChanged(topicIds: readonly TopicId[] | null = null): void {
+    for (const topicId of topicIds ?? this.#queues.keys()) {
+      const queue = this.#queues.get(topicId);
+      if (queue === undefined) continue;
       const subscription = this.#options.subscriptionOf(topicId);
       if (subscription === undefined) {
         this.#queues.delete(topicId);

@@ -2,15 +2,19 @@
  * Direct reply-to: a channel consumes from a pseudo-queue, and the `reply_to` of its requests is
  * replaced with a name that routes to that consumer from any node.
  */
+import { asBuffer } from '../../base/as-buffer.js';
 import { pinnedId } from '../../base/pinned-id.js';
 import { AmqpError } from '../../protocol/amqp/amqp-error.js';
 import type { Args } from '../../protocol/amqp/methods.js';
-import { encodeProperties } from '../../protocol/amqp/properties.js';
+import { decodeProperties, encodeProperties } from '../../protocol/amqp/properties.js';
+import { fitToFrame } from '../../service/amqp/record-mapping.js';
 import { isReplyQueue, replyAddressOf, replyQueueOf } from '../../service/amqp/reply-names.js';
 import type { DirectReply } from '../../service/replies.js';
 import type { Channel, Content, Handlers } from './handler.js';
 
 export const REPLY_QUEUE = 'amq.rabbitmq.reply-to';
+/** Replies cannot wait, so they are dropped once a congested connection has taken this much. */
+const CONGESTED_BYTES_MAX = 64 << 20;
 
 /** The generated name of each channel that has a reply consumer. */
 const replyQueues = new WeakMap<Channel, string>();
@@ -23,11 +27,22 @@ export function consumeReplies(
   if (replyQueues.has(channel)) {
     throw new AmqpError('PRECONDITION_FAILED', 'reply consumer already set');
   }
-  const { service } = channel;
+  const { service, connection } = channel;
   const address = pinnedId(service.nodeId, (key) => service.isOnThisShard(key));
   const routingKey = replyQueueOf(address);
+  let congestedBytes = 0;
   replyQueues.set(channel, routingKey);
-  service.replies.consumers.set(address, (reply) => onMessage({ ...reply, routingKey }));
+  service.replies.consumers.set(address, (reply) => {
+    const bytes = reply.properties.length + reply.body.length;
+    congestedBytes = connection.isCongested ? congestedBytes + bytes : 0;
+    if (congestedBytes > CONGESTED_BYTES_MAX) return;
+    service.sent(address, bytes, 1);
+    const [rawProperties, body] = [asBuffer(reply.properties), asBuffer(reply.body)];
+    const properties = decodeProperties(rawProperties);
+    const message = { exchange: '', routingKey, bcc: [], properties, rawProperties, body };
+    const fitted = fitToFrame(message, connection.frameMax);
+    onMessage({ routingKey, properties: fitted.rawProperties, body });
+  });
   return () => {
     if (service.replies.consumers.delete(address)) replyQueues.delete(channel);
   };

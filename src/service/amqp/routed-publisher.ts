@@ -86,13 +86,13 @@ export class RoutedPublisher {
     const headers = requestedAttributes(message.properties).concat(recordHeadersOf(message));
     let bytes = message.body.length;
     for (const { key, value } of headers) bytes += key.length + (value?.length ?? 0);
-    quota.charge('produce', bytes * Math.max(1, queues.length));
     const targets: Target[] = queues.map(({ topicId }) => this.#partitionOf(topicId, headers));
     if (message.exchange === '') {
       for (const key of new Set(routingKeysOf(message))) {
         if (isReplyQueue(key)) targets.push(replyAddressOf(key));
       }
     }
+    quota.charge('produce', bytes * Math.max(1, targets.length));
     return { message, headers, targets, bytes };
   }
 
