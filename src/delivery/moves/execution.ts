@@ -3,11 +3,10 @@ import { LograftError } from '../../base/errors.js';
 import type { Offset } from '../../base/units.js';
 import { encodeBatch, type RecordInput } from '../../records/batch.js';
 import type { MoveEnvironment } from './move-environment.js';
+import { headersOf } from './move-headers.js';
 import type { MoveResult } from './mover-port.js';
 import type { Plan, PlannedBatch } from './plan.js';
 import { refusalFor } from './plan-builder.js';
-
-type Copies = Map<Offset, (isDelayed: boolean) => RecordInput>;
 
 export class Execution {
   /** The producer id must not be used again. */
@@ -38,7 +37,7 @@ export class Execution {
     );
   }
 
-  async #read(): Promise<Copies | string> {
+  async #read(): Promise<Map<Offset, RecordInput> | string> {
     const { read, routing, clock } = this.#environment;
     const { source, items } = this.#plan;
     const { topic, topicId, partition } = source;
@@ -47,7 +46,7 @@ export class Execution {
     if (typeof found === 'string') return found;
     // Retention and TTL start again in the target.
     const timestamp = clock.wallMs();
-    const records: Copies = new Map();
+    const records = new Map<Offset, RecordInput>();
     for (const [i, { offset, cause }] of items.entries()) {
       const record = found[i];
       if (record === undefined) return 'the source returned too few messages';
@@ -55,22 +54,22 @@ export class Execution {
         this.#gone.add(offset);
         continue;
       }
-      const message = { topic, partition, record, cause };
-      const headers = routing.rewrite(message, false);
-      const copy = { key: record.key, value: record.value, headers, timestamp };
-      records.set(offset, (isDelayed) =>
-        isDelayed ? { ...copy, headers: routing.rewrite(message, true) } : copy,
-      );
+      const headers = routing.rewrite({ topic, partition, record, cause });
+      records.set(offset, { key: record.key, value: record.value, headers, timestamp });
     }
     return records;
   }
 
-  async #append(batch: PlannedBatch, found: Copies): Promise<string | null> {
+  async #append(batch: PlannedBatch, found: Map<Offset, RecordInput>): Promise<string | null> {
     const environment = this.#environment;
     const offsets = batch.offsets.filter((offset) => found.has(offset));
     if (offsets.length > 0 && !environment.isDeleted(batch)) {
       const { producerId, producerEpoch } = this.#plan;
-      const records = offsets.map((offset) => found.get(offset)?.(batch.isDelayed === true) as RecordInput);
+      const records = offsets.map((offset) => {
+        const record = found.get(offset) as RecordInput;
+        const added = headersOf('', batch.headers?.[offset] ?? {});
+        return { ...record, headers: [...(record.headers ?? []), ...added] };
+      });
       const input = { records, producerId, producerEpoch, baseSequence: 0 };
       const request = { kind: 'append', batch: encodeBatch(input, environment.crc) } as const;
       const response = await environment.send(batch, request);

@@ -22,6 +22,7 @@ const PLAN_BYTES_MAX = 1024 * 1024;
 const PRODUCER_EPOCH_MAX = 0x7fff;
 const RETRY_MS_MIN = 50;
 const RETRY_MS_MAX = 2_000;
+const NO_CONTROLLER = 'the controller is unavailable';
 
 export class LogMover implements Mover {
   readonly #environment: MoveEnvironment;
@@ -95,8 +96,7 @@ export class LogMover implements Mover {
       }),
     );
     const producer = builder.items.length === 0 ? null : await this.#takeProducer();
-    if (producer === null)
-      builder.refuse(offsetsOf(builder.items), 'the controller is unavailable');
+    if (producer === null) builder.refuse(offsetsOf(builder.items), NO_CONTROLLER);
     const refused = Array.from(builder.refusals, ([offset, reason]) => ({ offset, reason }));
     if (refused.length > 0) environment.warn({ topic, partition, ...refused[0] });
     const { items: planned, batches } = builder;
@@ -111,6 +111,11 @@ export class LogMover implements Mover {
     items: readonly MoveItem[],
   ): Promise<Offset[]> {
     const { topic, topicId, partition } = source;
+    // With outdated bindings, a dead letter could be dropped as unroutable.
+    if (items[0]?.cause.kind === 'exchange' && !(await this.#environment.awaitBindings())) {
+      builder.refuse(offsetsOf(items), NO_CONTROLLER);
+      return [];
+    }
     const records = await this.#environment
       .read({ topicId, partition }, offsetsOf(items), PLAN_BYTES_MAX)
       .catch(describeReadError);

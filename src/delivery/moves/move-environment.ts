@@ -42,6 +42,8 @@ export type MoveEnvironment = {
   topic(name: string): MoveTopic | undefined;
   isDeleted(target: PlannedBatch): boolean;
   mayWrite(requester: Requester, topic: string): boolean;
+  /** Waits until this node knows every confirmed binding. False without a controller. */
+  awaitBindings(): Promise<boolean>;
   /** Null if the controller is unavailable. */
   allocateProducerId(): Promise<number | null>;
   /** One attempt at the partition's leader. */

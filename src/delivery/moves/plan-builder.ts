@@ -7,6 +7,7 @@ import { BATCH_HEADER_BYTES } from '../../records/batch.js';
 import { partitionOfKey } from '../../records/partitioner.js';
 import { measureRecord, recordBytes } from '../../records/record-writer.js';
 import type { MoveEnvironment } from './move-environment.js';
+import { headersOf } from './move-headers.js';
 import { MOVE_MESSAGES_MAX, type MoveItem } from './mover-port.js';
 import type { PlannedBatch } from './plan.js';
 import type { Destination, MovedMessage } from './routing.js';
@@ -16,7 +17,12 @@ const HEADER_ALLOWANCE_BYTES = 16 * 1024;
 const SHOWN_NAME_LENGTH_MAX = 256;
 /** Each target gets a batch of its own, so a wide fanout shortens the plan. */
 const COPY_BYTES_MAX = 8 * 1024 * 1024;
-const IN_MEMORY = { createdAt: 0, partitionCount: 1, batchBytesMax: BATCH_BYTES_MAX, isKeyRequired: false };
+const IN_MEMORY = {
+  createdAt: 0,
+  partitionCount: 1,
+  batchBytesMax: BATCH_BYTES_MAX,
+  isKeyRequired: false,
+};
 
 type Target = { readonly batch: PlannedBatch; bytesLeft: number };
 
@@ -68,8 +74,8 @@ export class PlanBuilder {
       this.unroutable.push(offset);
       return true;
     }
-    const hasDelay = destinations.some(({ isDelayed }) => isDelayed);
-    const headers = routing.rewrite(message, hasDelay);
+    const added = destinations.flatMap((destination) => headersOf('', destination.headers ?? {}));
+    const headers = [...routing.rewrite(message), ...added];
     const bytes = recordBytes(measureRecord({ key, value, headers }, MOVE_MESSAGES_MAX, -1));
     const targets = this.#targetsOf(destinations, message, bytes);
     if (typeof targets === 'string') {
@@ -90,24 +96,32 @@ export class PlanBuilder {
     return true;
   }
 
-  #targetsOf(destinations: readonly Destination[], message: MovedMessage, bytes: number): Target[] | string {
+  #targetsOf(
+    destinations: readonly Destination[],
+    message: MovedMessage,
+    bytes: number,
+  ): Target[] | string {
     const targets = new Set<Target>();
     for (const destination of destinations) {
       const target = this.#resolve(destination, message, bytes);
       if (typeof target === 'string') return refusalFor(destination.topic, target);
       targets.add(target);
+      if (destination.headers === undefined) continue;
+      target.batch.headers ??= {};
+      target.batch.headers[message.record.offset] = destination.headers;
     }
     return [...targets];
   }
 
   #resolve(destination: Destination, message: MovedMessage, bytes: number): Target | string {
     const { cause, record } = message;
-    const { topic, pinnedId, isDelayed } = destination;
+    const { topic, pinnedId } = destination;
     // This comes first, so that a forged origin does not reveal which topics exist.
     if (cause.kind === 'redrive' && !this.#environment.mayWrite(cause.requester, topic)) {
       return 'this needs WRITE permission on it';
     }
-    const found = pinnedId === undefined ? this.#environment.topic(topic) : { ...IN_MEMORY, topicId: pinnedId };
+    const found =
+      pinnedId === undefined ? this.#environment.topic(topic) : { ...IN_MEMORY, topicId: pinnedId };
     if (found === undefined) return 'it does not exist';
     const { topicId, createdAt, partitionCount, batchBytesMax } = found;
     if (found.isKeyRequired && record.key === null) return 'it is compacted and needs a key';
@@ -121,7 +135,7 @@ export class PlanBuilder {
     }
     const name = formatPartitionKey({ topicId, partition });
     const target = this.#targets.get(name) ?? {
-      batch: { topic, topicId, partition, createdAt, offsets: [], ...(isDelayed && { isDelayed }) },
+      batch: { topic, topicId, partition, createdAt, offsets: [] },
       bytesLeft: batchBytesMax - BATCH_HEADER_BYTES,
     };
     this.#targets.set(name, target);

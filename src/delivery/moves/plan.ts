@@ -15,7 +15,8 @@ export type NamedPartition = PartitionKey & { readonly topic: string };
 export type PlannedBatch = NamedPartition & {
   /** The metadata offset of the topic's creation, which tells a deleted topic from a new one. */
   readonly createdAt: Offset;
-  readonly isDelayed?: boolean;
+  /** The headers that messages have in this batch only. */
+  headers?: Record<Offset, Readonly<Record<string, string>>>;
   readonly offsets: Offset[];
 };
 

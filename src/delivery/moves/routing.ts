@@ -33,15 +33,15 @@ export type Destination = {
   readonly partition: number | null;
   /** Set for an exclusive queue, which has no topic. */
   readonly pinnedId?: TopicId;
-  /** The topic holds the messages of a delayed exchange. */
-  readonly isDelayed?: boolean;
+  /** Added to this copy only. */
+  readonly headers?: Readonly<Record<string, string>>;
 };
 
 export type Routing<Cause = MoveCause> = {
   /** The plan stores the result. An empty list drops the message, and a reason keeps it. */
   route(message: MovedMessage<Cause>): readonly Destination[] | string;
-  /** Runs again whenever the plan is executed, so it must depend on its arguments alone. */
-  rewrite(message: MovedMessage<Cause>, isDelayed: boolean): readonly RecordHeader[];
+  /** Runs again whenever the plan is executed, so it must depend on the message alone. */
+  rewrite(message: MovedMessage<Cause>): readonly RecordHeader[];
 };
 
 export const TOPIC_ROUTING: Routing<TopicCause> = { route, rewrite };
@@ -52,7 +52,7 @@ export function withExchanges(exchanges: Routing<ExchangeCause>): Routing {
     cause.kind === 'exchange' ? exchanges : TOPIC_ROUTING;
   return {
     route: (message) => choose(message).route(message),
-    rewrite: (message, isDelayed) => choose(message).rewrite(message, isDelayed),
+    rewrite: (message) => choose(message).rewrite(message),
   };
 }
 
@@ -65,7 +65,11 @@ export function deadLetterHeaders(message: MovedMessage<Failure>): RecordHeader[
   ];
 }
 
-function route({ topic: source, record, cause }: MovedMessage<TopicCause>): readonly Destination[] | string {
+function route({
+  topic: source,
+  record,
+  cause,
+}: MovedMessage<TopicCause>): readonly Destination[] | string {
   switch (cause.kind) {
     case 'commit':
       return [cause];
@@ -88,7 +92,12 @@ function route({ topic: source, record, cause }: MovedMessage<TopicCause>): read
   }
 }
 
-function rewrite({ topic, partition, record, cause }: MovedMessage<TopicCause>): readonly RecordHeader[] {
+function rewrite({
+  topic,
+  partition,
+  record,
+  cause,
+}: MovedMessage<TopicCause>): readonly RecordHeader[] {
   const { headers, offset } = record;
   if (cause.kind === 'commit') return headers;
   const kept = headers.filter(({ key }) => !isReplaced(key));

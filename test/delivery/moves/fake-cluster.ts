@@ -112,6 +112,7 @@ export class FakeCluster {
       topicName: nameOf,
       topic: (name) => this.topics.get(name),
       isDeleted: ({ topic, topicId }) => this.topics.get(topic)?.topicId !== topicId,
+      awaitBindings: async () => true,
       mayWrite: () => true,
       allocateProducerId: async () => this.producerIds++,
       send: async ({ topicId, partition }, request) =>
