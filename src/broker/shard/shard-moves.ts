@@ -1,6 +1,8 @@
 /** Wires a shard's Movers to the metadata and to partition leaders on any node. Shard thread. */
 import { concurrencyLimit } from '../../base/concurrency-limit.js';
 import type { PartitionKey } from '../../base/partition-key.js';
+import { isPinned } from '../../base/pinned-id.js';
+import { queueByTopicId } from '../../control/image/topology/lookup.js';
 import { LogMover } from '../../delivery/moves/log-mover.js';
 import type {
   MoveEnvironment,
@@ -14,13 +16,16 @@ import {
   serveMove,
 } from '../../delivery/moves/move-target.js';
 import type { Mover, Requester } from '../../delivery/moves/mover-port.js';
-import { TOPIC_ROUTING } from '../../delivery/moves/routing.js';
+import type { PlannedBatch } from '../../delivery/moves/plan.js';
+import { withExchanges } from '../../delivery/moves/routing.js';
 import { isTopicDeleted } from '../../groups/offsets/topic-identity.js';
 import { recordChecksum } from '../../native/checksum.js';
 import type { Logger } from '../../observability/logger.js';
 import { rateLimitedWarning } from '../../observability/rate-limited-warning.js';
 import type { Partition } from '../../partition/partition.js';
 import type { LeaderRpc } from '../../partition/routing/leader-rpc.js';
+import { exchangeRouting } from '../../service/amqp/exchange-routing.js';
+import { MetadataLease } from '../../service/amqp/metadata-lease.js';
 import type { ShardBackend } from '../../service/backend.js';
 import { topicRules } from '../../service/topic-rules.js';
 
@@ -46,15 +51,17 @@ export class ShardMoves {
         serveMove(find(key), request, respond);
       },
     });
+    const lease = new MetadataLease(backend);
     this.#environment = {
       clock: backend.clock,
       crc: recordChecksum,
-      routing: TOPIC_ROUTING,
+      routing: withExchanges(exchangeRouting(() => backend.image())),
+      awaitBindings: async () => lease.isHeld() || lease.catchUp(),
       warn: rateLimitedWarning(logger, backend.clock, 'messages cannot be moved'),
       limit: concurrencyLimit(STEPS_MAX),
       topicName: (topicId) => backend.image().topicsById.get(topicId)?.name,
       topic: (name) => this.#topic(name),
-      isDeleted: (target) => isTopicDeleted(backend.image(), target.topic, target),
+      isDeleted: (target) => this.#isDeleted(target),
       mayWrite: this.mayWrite,
       allocateProducerId: () => backend.nextProducerId().catch(() => null),
       send: ({ topicId, partition }, request) =>
@@ -72,6 +79,13 @@ export class ShardMoves {
 
   readonly mayWrite = ({ principal, host }: Requester, topic: string): boolean =>
     this.#backend.authorizer.topicFilter(principal, host, 'WRITE')(topic);
+
+  /** The owner of an exclusive queue may never return, so its response cannot be awaited. */
+  #isDeleted(target: PlannedBatch): boolean {
+    const image = this.#backend.image();
+    if (isPinned(target.topicId)) return queueByTopicId(image, target.topicId) === undefined;
+    return isTopicDeleted(image, target.topic, target);
+  }
 
   #topic(name: string): MoveTopic | undefined {
     const topic = this.#backend.image().topics.get(name);

@@ -94,9 +94,27 @@ function withPolicy(image: ClusterImage, stored: StoredSubscription): Subscripti
     ...subscriptionConfigs(image, stored),
     ...(isPaused && { paused: 'true' }),
   });
-  const subscription = { id, topicId, name, startOffsets, policy };
+  const subscription = {
+    id,
+    topicId,
+    name,
+    startOffsets,
+    policy: { ...policy, ...exchangePolicy(image, stored) },
+  };
   cache.set(stored.configs, { group, isPaused, subscription });
   return subscription;
+}
+
+/** Not a config, because only a queue's declaration authorizes the use of an exchange. */
+function exchangePolicy(
+  image: ClusterImage,
+  { topicId, name }: StoredSubscription,
+): Pick<DeliveryPolicy, 'deadLetterExchange'> {
+  const queue = image.topology.queuesByTopicId.get(topicId);
+  if (queue?.topic !== name) return {};
+  const { deadLetterExchange: exchange, deadLetterRoutingKey: routingKey = null } = queue.settings;
+  if (exchange === undefined) return {};
+  return { deadLetterExchange: { vhost: queue.vhost, queue: queue.name, exchange, routingKey } };
 }
 
 function policyOf(configs: Configs): DeliveryPolicy {

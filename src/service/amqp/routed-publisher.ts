@@ -2,11 +2,13 @@
  * Publishes through exchanges: authorizes and routes a message, and writes it to each target queue.
  * The messages of one publisher reach each queue in order. Any thread.
  */
+import { LograftError } from '../../base/errors.js';
 import type { PartitionKey } from '../../base/partition-key.js';
 import type { TopicId } from '../../base/units.js';
 import { findQueue, queueByTopicId } from '../../control/image/topology/lookup.js';
 import { queueResource } from '../../control/image/topology/resources.js';
 import { route } from '../../control/image/topology/route.js';
+import { headersOf } from '../../delivery/moves/move-headers.js';
 import type { RecordHeader } from '../../records/record-writer.js';
 import type { Access } from '../access/access.js';
 import type { Backend } from '../backend.js';
@@ -14,6 +16,8 @@ import { fixedPartition } from '../queues/send.js';
 import type { SessionQuota } from '../quota/session-quota.js';
 import { repliesOf } from '../replies.js';
 import type { Topology } from '../topology/topology.js';
+import { type Copy, heldCopy } from './delays.js';
+import { overflowLetter } from './exchange-routing.js';
 import { type AmqpMessage, routableOf, routingKeysOf } from './message.js';
 import { MetadataLease } from './metadata-lease.js';
 import { type OrderedWrite, OrderedWriter, type WriteResult } from './ordered-writer.js';
@@ -23,8 +27,10 @@ import { isReplyQueue, replyAddressOf } from './reply-names.js';
 /** Far longer than a failover. */
 const WRITE_TIMEOUT_MS = 30_000;
 
+/** `added` has the headers that only this copy gets. */
+type QueueTarget = PartitionKey & { readonly added?: readonly RecordHeader[] };
 /** A queue's partition, or the address of a direct reply. */
-type Target = PartitionKey | string;
+type Target = QueueTarget | string;
 
 export type RoutedMessage = {
   readonly message: AmqpMessage;
@@ -80,7 +86,7 @@ export class RoutedPublisher {
   route(message: AmqpMessage): RoutedMessage {
     const { access, quota, topology } = this.#session;
     const exchange = topology.exchange({ vhost: this.#vhost, name: message.exchange }, 'WRITE');
-    const { queues } = route(this.#backend.image(), exchange, routableOf(message));
+    const { queues, delayed } = route(this.#backend.image(), exchange, routableOf(message));
     // Other exchanges' queues were authorized when they were bound.
     if (message.exchange === '' && !access.isUnrestricted) this.#authorizeQueues(message);
     const headers = requestedAttributes(message.properties).concat(recordHeadersOf(message));
@@ -91,6 +97,11 @@ export class RoutedPublisher {
       for (const key of new Set(routingKeysOf(message))) {
         if (isReplyQueue(key)) targets.push(replyAddressOf(key));
       }
+    }
+    if (delayed.length > 0) {
+      const held = heldCopy(this.#backend.image(), delayed, message);
+      if (typeof held === 'string') throw new LograftError('INVALID_REQUEST', held);
+      targets.push(this.#targetOf(held));
     }
     quota.charge('produce', bytes * Math.max(1, targets.length));
     return { message, headers, targets, bytes };
@@ -103,27 +114,56 @@ export class RoutedPublisher {
     let left = targets.length;
     let failure: WriteResult | null = null;
     if (left === 0) return done(null);
+    const finish = (): void => {
+      if (--left === 0) done(failure);
+    };
     const write: OrderedWrite = {
       record: { value: message.body, headers, timestamp: clock.wallMs() },
       bytes,
       deadlineMs: clock.monotonicMs() + WRITE_TIMEOUT_MS,
-      done(result) {
+      done: (result, { topicId }) => {
         // A full queue is expected, and must not hide another queue's failure.
         const isWorse = failure === null || failure.error === 'QUEUE_FULL';
         if (result.error !== null && isWorse) failure = result;
-        if (--left === 0) done(failure);
+        if (result.error === 'QUEUE_FULL') {
+          left += this.#deadLetter(topicId, message, { ...write, done: finish });
+        }
+        finish();
       },
     };
     for (const target of targets) {
       if (typeof target !== 'string') {
-        this.#thread.writer.add(target, write);
+        this.#add(target, write);
         continue;
       }
       const reply = { properties: message.rawProperties, body: message.body };
-      repliesOf(this.#backend).send(target, reply, () => {
-        if (--left === 0) done(failure);
-      });
+      repliesOf(this.#backend).send(target, reply, finish);
     }
+  }
+
+  #add(target: QueueTarget, write: OrderedWrite): void {
+    const { topicId, partition, added } = target;
+    if (added === undefined) return this.#thread.writer.add(target, write);
+    const record = { ...write.record, headers: [...(write.record.headers ?? []), ...added] };
+    this.#thread.writer.add({ topicId, partition }, { ...write, record });
+  }
+
+  /** Returns how many writes it has started for a message that a full queue refused. */
+  #deadLetter(topicId: TopicId, message: AmqpMessage, write: OrderedWrite): number {
+    const letter = overflowLetter(
+      this.#backend.image(),
+      topicId,
+      message,
+      this.#backend.clock.wallMs(),
+    );
+    if (letter === null) return 0;
+    const record = { ...write.record, headers: letter.headers };
+    for (const copy of letter.copies) this.#add(this.#targetOf(copy), { ...write, record });
+    return letter.copies.length;
+  }
+
+  #targetOf({ queue, headers = {} }: Copy): QueueTarget {
+    return { ...this.#partitionOf(queue.topicId, []), added: headersOf('', headers) };
   }
 
   /** Missing queues count too, or a return would reveal which ones exist. */

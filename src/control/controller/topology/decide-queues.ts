@@ -2,8 +2,13 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isQueueTopic } from '../../image/subscriptions.js';
 import type { Configs } from '../../image/topic-config.js';
-import type { Changes } from '../../image/topology/changes.js';
+import type { Changes, NewExchange } from '../../image/topology/changes.js';
 import { declaredType } from '../../image/topology/check-queues.js';
+import {
+  DELAY_QUEUE,
+  DELAY_QUEUE_ARGUMENTS,
+  lacksDelayQueue,
+} from '../../image/topology/delay-queue.js';
 import { findQueue, queueByTopicId, queueSubscription } from '../../image/topology/lookup.js';
 import { matchPolicies } from '../../image/topology/policies.js';
 import { subscriptionConfigsOf, topicConfigsOf } from '../../image/topology/queue-settings.js';
@@ -54,6 +59,21 @@ export function declareQueue(
   return (needsTopic ? createTopicOf(draft, queue, context) : null) ?? writeQueue(draft, queue);
 }
 
+export function maybeDeclareDelayQueue(
+  draft: Draft,
+  exchange: NewExchange,
+  context: TopicDecisionContext,
+): Refusal | null {
+  const { vhost } = exchange;
+  if (!lacksDelayQueue(draft.image, exchange)) return null;
+  if (findQueue(draft.image, vhost, DELAY_QUEUE) !== undefined) {
+    return failed(`delayed exchanges need the name '${DELAY_QUEUE}', which a topic has taken`);
+  }
+  const flags = { isDurable: true, isAutoDelete: false, isServerNamed: true, owner: null };
+  const wanted = { vhost, name: DELAY_QUEUE, arguments: DELAY_QUEUE_ARGUMENTS, ...flags };
+  return declareQueue(draft, wanted, context);
+}
+
 export function adoptTopic(draft: Draft, { vhost, name }: Named): Refusal | null {
   const queue = findQueue(draft.image, vhost, name);
   return queue && !queueByTopicId(draft.image, queue.topicId) ? writeQueue(draft, queue) : null;
@@ -84,7 +104,12 @@ export function writeQueue(draft: Draft, queue: Queue): Refusal | null {
   if (image.subscriptions.size >= SUBSCRIPTIONS_MAX) {
     return failed(`cannot declare queue '${queue.name}': the limit is ${SUBSCRIPTIONS_MAX} queues`);
   }
-  return draft.add({ kind: 'create-subscription', ...fields, startOffsets: [], isShareGroup: false });
+  return draft.add({
+    kind: 'create-subscription',
+    ...fields,
+    startOffsets: [],
+    isShareGroup: false,
+  });
 }
 
 export function deleteQueue(draft: Draft, { vhost, name }: Named): Refusal | null {

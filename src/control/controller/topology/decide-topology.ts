@@ -4,6 +4,7 @@
  */
 import type { NewExchange, TopologyChange } from '../../image/topology/changes.js';
 import { checkChange } from '../../image/topology/check-change.js';
+import { findExchange } from '../../image/topology/lookup.js';
 import { matchPolicies } from '../../image/topology/policies.js';
 import { failed } from '../../image/topology/refusals.js';
 import type { Binding, Exchange } from '../../image/topology/topology-types.js';
@@ -13,7 +14,13 @@ import type { TopicDecisionContext } from '../decide-topics.js';
 import type { Draft } from '../draft.js';
 import { refuseQueues } from '../queue-rules.js';
 import { deletePolicy, putPolicy } from './decide-policies.js';
-import { adoptTopic, declareQueue, deleteQueue, removeQueues } from './decide-queues.js';
+import {
+  adoptTopic,
+  declareQueue,
+  deleteQueue,
+  maybeDeclareDelayQueue,
+  removeQueues,
+} from './decide-queues.js';
 import { exchangeWithPolicy } from './with-policy.js';
 
 const GROWING: readonly TopologyChange['type'][] = [
@@ -33,13 +40,19 @@ export function decideTopology(
   const verdict = refuseQueues(draft.image) ?? checkChange(draft.image, change);
   if (verdict !== null) return verdict === 'unchanged' ? SUCCESS : verdict;
   if (draft.image.topology.size >= TOPOLOGY_SIZE_MAX && GROWING.includes(change.type)) {
-    return failed(`exchanges, queues and bindings are at their limit of ${TOPOLOGY_SIZE_MAX} bytes`);
+    return failed(
+      `exchanges, queues and bindings are at their limit of ${TOPOLOGY_SIZE_MAX} bytes`,
+    );
   }
   return { ...(write(draft, change, context) ?? SUCCESS), isChanged: draft.values.length > 0 };
 }
 
 /** Changes that affect many queues keep their progress when the batch fills up. */
-function write(draft: Draft, change: TopologyChange, context: TopicDecisionContext): Refusal | null {
+function write(
+  draft: Draft,
+  change: TopologyChange,
+  context: TopicDecisionContext,
+): Refusal | null {
   switch (change.type) {
     case 'putVhost': {
       const { name, defaultQueueType } = change;
@@ -55,7 +68,11 @@ function write(draft: Draft, change: TopologyChange, context: TopicDecisionConte
     case 'deletePolicy':
       return deletePolicy(draft, change);
     case 'declareExchange':
-      return declareExchange(draft, change.exchange);
+      return draft.atomically(
+        () =>
+          maybeDeclareDelayQueue(draft, change.exchange, context) ??
+          declareExchange(draft, change.exchange),
+      );
     case 'deleteExchange':
       return draft.add({ kind: 'delete-exchange', vhost: change.vhost, name: change.name });
     case 'declareQueue':
@@ -74,6 +91,7 @@ function write(draft: Draft, change: TopologyChange, context: TopicDecisionConte
 
 function declareExchange(draft: Draft, wanted: NewExchange): Refusal | null {
   const { vhost, name, isDurable, isAutoDelete, isInternal } = wanted;
+  if (findExchange(draft.image, vhost, name) !== undefined) return null;
   const exchange = {
     vhost,
     name,

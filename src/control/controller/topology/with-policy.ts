@@ -1,4 +1,5 @@
 /** Derives the effective settings of an exchange or queue from its arguments and policy. Pure. */
+import { isDelayQueue } from '../../image/topology/delay-queue.js';
 import { mergeSettings } from '../../image/topology/queue-arguments.js';
 import type { Exchange, Policy, Queue } from '../../image/topology/topology-types.js';
 
@@ -11,9 +12,9 @@ export function exchangeWithPolicy(exchange: Exchange, policy: Policy | undefine
   };
 }
 
-/** A policy for all queues must not expire or shorten one that another protocol has created. */
+/** A policy for all queues must not expire or shorten one that no AMQP client has created. */
 export function queueWithPolicy(queue: Queue, match: Policy | undefined): Queue {
-  const policy = queue.isAdopted ? undefined : match;
+  const policy = queue.isAdopted || isDelayQueue(queue) ? undefined : match;
   const settings = mergeSettings(queue.type, queue.arguments, policy?.definition ?? {});
   return { ...queue, policy: policy?.name ?? null, settings };
 }

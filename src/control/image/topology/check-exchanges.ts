@@ -1,6 +1,7 @@
 /** RabbitMQ's rules for exchanges and bindings. Pure. */
 import type { ClusterImage } from '../image.js';
 import type { Changes, NewExchange, TopologyChange } from './changes.js';
+import { lacksDelayQueue } from './delay-queue.js';
 import { findExchange, findQueue, hasVhost } from './lookup.js';
 import { HASH_PROPERTIES, MATCH_MODES, routingTypeOf } from './matchers.js';
 import { nameProblem } from './queue-arguments.js';
@@ -36,7 +37,7 @@ export function checkExchangeDeclaration(image: ClusterImage, wanted: NewExchang
   return (
     refuseInequivalent(what, flags(wanted), flags(current)) ??
     refuseInequivalent(what, wanted.arguments, current.arguments, ['alternate-exchange']) ??
-    'unchanged'
+    (lacksDelayQueue(image, wanted) ? null : 'unchanged')
   );
 }
 

@@ -2,10 +2,12 @@
 import { consumerCount } from '../consumers.js';
 import type { ClusterImage } from '../image.js';
 import type { Changes, QueueDeclaration } from './changes.js';
+import { hasDelayedExchange, isDelayQueue } from './delay-queue.js';
 import { findQueue, hasVhost, queueByTopicId, queueSubscription } from './lookup.js';
 import { COMPARED_ARGUMENTS, mergeSettings, refuseQueueArguments } from './queue-arguments.js';
 import {
   failed,
+  forbidden,
   locked,
   noVhost,
   refuseInequivalent,
@@ -48,7 +50,9 @@ export function checkQueueDeclaration(image: ClusterImage, wanted: Declaration):
 export function declaredType(image: ClusterImage, wanted: Declaration): QueueType {
   const isClassicOnly = wanted.isServerNamed || classicProperty(wanted) !== null;
   const inherited = isClassicOnly ? undefined : image.topology.vhosts.get(wanted.vhost);
-  return (wanted.arguments['x-queue-type'] ?? inherited?.defaultQueueType ?? 'classic') as QueueType;
+  return (wanted.arguments['x-queue-type'] ??
+    inherited?.defaultQueueType ??
+    'classic') as QueueType;
 }
 
 export function refuseNewQueue(wanted: Declaration, type: QueueType): TopologyRefusal | null {
@@ -69,6 +73,9 @@ export function refuseNewQueue(wanted: Declaration, type: QueueType): TopologyRe
 export function checkQueueDeletion(image: ClusterImage, change: Changes['deleteQueue']): Verdict {
   const queue = findQueue(image, change.vhost, change.name);
   if (!queue || (change.topicId ?? queue.topicId) !== queue.topicId) return 'unchanged';
+  if (isDelayQueue(queue) && hasDelayedExchange(image, queue.vhost)) {
+    return forbidden(`${subject('queue', queue)} holds the messages of delayed exchanges`);
+  }
   const subscription = change.ifUnused ? queueSubscription(image, queue) : undefined;
   const isUsed = subscription !== undefined && consumerCount(image, subscription.id) > 0;
   return (

@@ -42,7 +42,7 @@ const POLICY_RULES: Readonly<Record<string, Rule>> = {
   'message-ttl': [QUEUES, integer(0, DURATION_MS_MAX), 'messageTtlMs'],
   'dead-letter-exchange': [QUEUES, nameProblem, 'deadLetterExchange'],
   'dead-letter-routing-key': [QUEUES, nameProblem, 'deadLetterRoutingKey'],
-  'dead-letter-strategy': [['quorum'], strategy],
+  'dead-letter-strategy': [['quorum'], strategy, 'deadLetterStrategy'],
   'max-length': [QUEUES, integer(0), 'lengthMax'],
   'max-length-bytes': [QUEUE_TYPES, integer(0), 'lengthBytesMax'],
   'max-in-memory-length': [['quorum'], integer(0)],

@@ -48,6 +48,7 @@ export type QueueSettings = {
   /** Redeliveries of one message. Negative means no limit. */
   readonly deliveryLimit?: number;
   readonly deadLetterExchange?: string;
+  readonly deadLetterStrategy?: 'at-most-once' | 'at-least-once';
   readonly deadLetterRoutingKey?: string;
   readonly isSingleActiveConsumer?: boolean;
   readonly consumerTimeoutMs?: number;

@@ -1,0 +1,107 @@
+/** Routes the moves that pass an exchange: dead letters, and delayed messages that are due. */
+import type { TopicId, WallMs } from '../../base/units.js';
+import type { ClusterImage } from '../../control/image/image.js';
+import { DELAY_QUEUE } from '../../control/image/topology/delay-queue.js';
+import {
+  findExchange,
+  findQueue,
+  queueByTopicId,
+  queueSubscription,
+} from '../../control/image/topology/lookup.js';
+import { route } from '../../control/image/topology/route.js';
+import { ID_HEADER, MOVED_HEADER, TAG_HEADER } from '../../delivery/attributes.js';
+import { DEAD_LETTER_PREFIX, ORIGIN_PREFIX } from '../../delivery/moves/move-headers.js';
+import type { ExchangeCause } from '../../delivery/moves/mover-port.js';
+import {
+  type Destination,
+  deadLetterHeaders,
+  type MovedMessage,
+  type Routing,
+} from '../../delivery/moves/routing.js';
+import type { RecordHeader } from '../../records/record-writer.js';
+import { deadLetterOf, isCycle } from './deaths.js';
+import { asDue, type Copy, dueCopies, heldCopy } from './delays.js';
+import { type AmqpMessage, routableOf } from './message.js';
+import { messageOf, recordHeadersOf } from './record-mapping.js';
+
+const MOVED: RecordHeader = { key: MOVED_HEADER, value: Buffer.from('dead-letter') };
+
+type Moved = MovedMessage<ExchangeCause>;
+
+export function exchangeRouting(image: () => ClusterImage): Routing<ExchangeCause> {
+  return { route: (moved) => destinationsOf(image(), moved), rewrite };
+}
+
+/** What `reject-publish-dlx` writes in place of a message that a full queue has refused. */
+export function overflowLetter(
+  image: ClusterImage,
+  topicId: TopicId,
+  message: AmqpMessage,
+  atMs: WallMs,
+): { headers: RecordHeader[]; copies: Copy[] } | null {
+  const queue = queueByTopicId(image, topicId);
+  if (queue?.settings.overflow !== 'reject-publish-dlx') return null;
+  const target = queueSubscription(image, queue)?.policy.deadLetterExchange;
+  if (target === undefined) return null;
+  const letter = deadLetterOf(message, { target, reason: 'overflow', atMs }, false);
+  const copies = deadLetterCopies(image, queue.vhost, letter);
+  return typeof copies === 'string'
+    ? null
+    : { headers: [...recordHeadersOf(letter), MOVED], copies };
+}
+
+/** Where a dead letter goes, or why it cannot go there now. */
+function deadLetterCopies(
+  image: ClusterImage,
+  vhost: string,
+  letter: AmqpMessage,
+): Copy[] | string {
+  const exchange = findExchange(image, vhost, letter.exchange);
+  if (exchange === undefined) return [];
+  const { queues, delayed } = route(image, exchange, routableOf(letter));
+  const copies = queues.filter(({ name }) => !isCycle(letter, name)).map((queue) => ({ queue }));
+  if (delayed.length === 0) return copies;
+  const held = heldCopy(image, delayed, letter);
+  return typeof held === 'string' ? held : [...copies, held];
+}
+
+function destinationsOf(image: ClusterImage, moved: Moved): Destination[] | string {
+  const { record, cause } = moved;
+  const { vhost, queue: source } = cause.target;
+  const copies =
+    source === DELAY_QUEUE
+      ? dueCopies(image, vhost, messageOf(record, source), record.headers)
+      : deadLetterCopies(image, vhost, letterOf(moved));
+  if (typeof copies === 'string') return copies;
+  const strategy = findQueue(image, vhost, source)?.settings.deadLetterStrategy;
+  if (copies.length === 0 && strategy === 'at-least-once') {
+    return 'the dead-letter exchange routes the message to no queue';
+  }
+  return copies.map(({ queue, headers }) => ({
+    topic: queue.topic,
+    partition: null,
+    ...(queue.owner !== null && { pinnedId: queue.topicId }),
+    ...(headers && { headers }),
+  }));
+}
+
+function rewrite(moved: Moved): RecordHeader[] {
+  const { record, cause } = moved;
+  const attributes = record.headers.filter(({ key }) => key === ID_HEADER || key === TAG_HEADER);
+  if (cause.target.queue === DELAY_QUEUE) {
+    const due = asDue(messageOf(record, DELAY_QUEUE));
+    return [...attributes, ...recordHeadersOf(due), ...record.headers.filter(marksDeadLetter)];
+  }
+  return [...attributes, ...recordHeadersOf(letterOf(moved)), MOVED, ...deadLetterHeaders(moved)];
+}
+
+function letterOf({ record, cause }: Moved): AmqpMessage {
+  const hasDied = record.headers.some(({ key }) => key === MOVED_HEADER);
+  return deadLetterOf(messageOf(record, cause.target.queue), cause, hasDied);
+}
+
+function marksDeadLetter({ key }: RecordHeader): boolean {
+  return (
+    key === MOVED_HEADER || key.startsWith(DEAD_LETTER_PREFIX) || key.startsWith(ORIGIN_PREFIX)
+  );
+}
