@@ -40,6 +40,7 @@ export type ChaosOptions = {
   /** Who writes and reads besides the writers of this project. */
   readonly clients?: readonly ClientName[];
   readonly workloads?: readonly WorkloadName[];
+  readonly queueClients?: readonly string[];
   readonly log: (line: string) => void;
 };
 
@@ -94,10 +95,10 @@ export async function startChaosCluster(
   const launch = await ClusterLaunch.make();
   try {
     for (const kind of kinds) await kind.prepareCluster?.(launch);
-    // The previous release lacks ACLs and NSQ. Only super users work without a quorum.
+    // The previous release lacks ACLs, NSQ and AMQP. Only super users work without a quorum.
     if (launch.nodeIds.every((id) => launch.node(id).main === null)) {
       launch.authorization = { enabled: true, superUsers: ['User:ANONYMOUS'], allowIfNoAcl: false };
-      launch.protocols = QUEUE_PROTOCOLS.filter(({ name }) => name === 'nsq');
+      launch.protocols = QUEUE_PROTOCOLS.filter(({ name }) => name === 'nsq' || name === 'amqp');
     }
     const wanted = kinds.flatMap((kind) => kind.settings ?? []);
     const all = [...CHAOS_SETTINGS, ...wanted, ...settings];
@@ -141,10 +142,15 @@ class ChaosRun {
   constructor(cluster: TestCluster, options: ChaosOptions) {
     this.#cluster = cluster;
     this.#options = options;
-    const { faults, topics, partitions, workloads = [], seed, log } = options;
+    const { faults, topics, partitions, workloads = [], queueClients, seed, log } = options;
     this.#history = new History(faults.some(({ mayServeDamage }) => mayServeDamage === true));
     const { toleratesDamage } = this.#history;
-    this.#workloads = new Workloads(workloads, seed, { cluster, toleratesDamage, log });
+    this.#workloads = new Workloads(workloads, seed, {
+      cluster,
+      toleratesDamage,
+      queueClients,
+      log,
+    });
     this.#topics = Array.from({ length: topics }, (_, i) => `chaos-${i + 1}`);
     this.#names = this.#topics.flatMap((topic) =>
       Array.from({ length: partitions }, (_, partition) => ({ topic, partition })),

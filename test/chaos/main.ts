@@ -6,6 +6,7 @@ import { collect, usage, wholeNumber } from '#src/cli/options.js';
 import { CLIENT_NAMES, type ClientName, isClientName, missingClient } from './clients/clients.js';
 import { KIND_NAMES, allKinds, choose, kindsNamed } from './faults/registry.js';
 import { runChaos, startChaosCluster } from './harness.js';
+import { QUEUE_CLIENT_NAMES } from './workloads/queues/queues.js';
 import { WORKLOAD_NAMES, type WorkloadName } from './workloads/workloads.js';
 import { EAGER_CLEANER } from '../support/eager-compaction.js';
 import { longCommand, namesOf, optionsOf } from '../support/long-command.js';
@@ -16,6 +17,7 @@ type Options = {
   readonly faults: readonly string[];
   readonly clients: readonly ClientName[];
   readonly workloads: readonly WorkloadName[];
+  readonly queueClients: readonly string[];
   readonly writers: number;
   readonly topics: number;
   readonly partitions: number;
@@ -41,6 +43,12 @@ const values: Options = optionsOf(
       `of ${WORKLOAD_NAMES.join(',')}; they run beside the plain writers`,
       namesOf('--workloads', WORKLOAD_NAMES),
       [],
+    )
+    .option(
+      '--queue-clients <list>',
+      `of ${QUEUE_CLIENT_NAMES.join(',')}; for the queues workload`,
+      namesOf('--queue-clients', QUEUE_CLIENT_NAMES),
+      QUEUE_CLIENT_NAMES,
     )
     .option('--writers <n>', 'half of them idempotent', wholeNumber('--writers', 1), 8)
     .option('--topics <n>', 'written to', wholeNumber('--topics', 1), 3)
@@ -93,6 +101,7 @@ const result = await runChaos(cluster, {
   settleMs: 5_000,
   clients: clients.filter((name) => missingClient(name) === null),
   workloads,
+  queueClients: values.queueClients,
   topicConfigs: ['retention.ms=-1', 'retention.bytes=-1', ...values.config],
   log: (line) => process.stderr.write(`${line}\n`),
 });

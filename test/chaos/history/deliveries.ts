@@ -24,7 +24,7 @@ export type Delivery = {
 export type MessageHistory = {
   readonly id: string;
   readonly sentMs: number;
-  readonly dueMs: number;
+  dueMs: number;
   /** Null unless the subscription orders by key. */
   readonly orderKey: string | null;
   readonly hasTtl: boolean;

@@ -13,6 +13,8 @@ export type WorkloadOptions = {
   readonly log: (line: string) => void;
   /** Whether the faults corrupt data that a node may serve before it notices. */
   readonly toleratesDamage: boolean;
+  /** The drivers of the queue workload. Default: all. */
+  readonly queueClients?: readonly string[] | undefined;
 };
 
 export type Workload = Worker & {

@@ -32,9 +32,9 @@ export class TestQueue {
   readonly #deadOffsets = new Set<number>();
   readonly #random: Prng;
 
-  constructor(random: Prng, isOrdered: boolean) {
+  constructor(random: Prng, prefix: string, isOrdered = false) {
     const suffix = random.pick(['.v2', '_EU', '-0']).repeat(random.int(1, 15));
-    this.name = `${isOrdered ? 'ordered' : 'jobs'}${suffix}`;
+    this.name = prefix + suffix;
     this.isOrdered = isOrdered;
     this.deliveryLimit = isOrdered ? Infinity : random.int(3, 6);
     this.#random = random;
