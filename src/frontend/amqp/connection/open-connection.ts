@@ -10,6 +10,7 @@ import { ConnectionPermit } from '../../../service/quota/connection-quota.js';
 import type { ShardService } from '../../../service/service.js';
 import type { ConnectionInfo } from '../connection-info.js';
 import type { Connection, Part } from '../handler.js';
+import { ExclusiveQueues } from '../topology/exclusive-queues.js';
 import { AmqpChannel, type ChannelHost } from './amqp-channel.js';
 import { renewLogin } from './authentication.js';
 import type { ContentBudget } from './content-assembler.js';
@@ -164,6 +165,9 @@ export class OpenConnection implements ChannelHost {
     if (service.clock.wallMs() >= this.#login.expiresAtMs) throw forced('credential expired');
     if (service.authenticator.isRevoked(this.#login)) throw forced(`user '${user}' is deleted`);
     if (!hasVhost(service.image(), vhost)) throw forced(`vhost '${vhost}' is deleted`);
+    if (this.#parts.find(ExclusiveQueues)?.hasLostQueues()) {
+      throw forced('exclusive queues were deleted while this node was cut off from the cluster');
+    }
     if (!this.#permit.renew(service.quota)) {
       const detail = `connection refused for user '${user}': user connection limit is reached`;
       throw new AmqpError('NOT_ALLOWED', detail);

@@ -1,7 +1,9 @@
 /** A connection's ownership of exclusive queues, which are deleted when it closes. Shard thread. */
 import { LograftError } from '../../../base/errors.js';
 import { pinnedId } from '../../../base/pinned-id.js';
+import type { TopicId } from '../../../base/units.js';
 import { randomUuid } from '../../../base/uuid.js';
+import type { BrokerImage } from '../../../control/image/image.js';
 import type { QueueDeclaration } from '../../../control/image/topology/changes.js';
 import type { Connection } from '../handler.js';
 
@@ -12,6 +14,9 @@ export class ExclusiveQueues {
   readonly #connection: Connection;
   /** Set before a declaration is sent, because one that times out may still take effect. */
   #mayOwnQueues = false;
+  readonly #owned = new Set<TopicId>();
+  /** This node's entry at the last check. Fencing and unfencing each replace it. */
+  #broker: BrokerImage | undefined;
 
   constructor(connection: Connection) {
     this.#connection = connection;
@@ -27,6 +32,28 @@ export class ExclusiveQueues {
       connectionId: this.connectionId,
       topicId: pinnedId(nodeId, (key) => service.isOnThisShard(key)),
     };
+  }
+
+  add(topicId: TopicId): void {
+    const { service } = this.#connection;
+    this.#broker ??= service.image().brokers.get(service.nodeId);
+    this.#owned.add(topicId);
+  }
+
+  /**
+   * Call periodically. True if the controller has deleted a queue because it fenced this node.
+   * Clients declare their exclusive queues again only after they reconnect.
+   */
+  hasLostQueues(): boolean {
+    if (this.#broker === undefined) return false;
+    const { service } = this.#connection;
+    const { brokers, topology } = service.image();
+    const broker = brokers.get(service.nodeId);
+    const wasFenced = broker !== this.#broker || broker.isFenced;
+    this.#broker = broker;
+    const { size } = this.#owned;
+    for (const id of this.#owned) if (!topology.queuesByTopicId.has(id)) this.#owned.delete(id);
+    return wasFenced && this.#owned.size < size;
   }
 
   /** Keeps trying in the background while the controller is unavailable. */

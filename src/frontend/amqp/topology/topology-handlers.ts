@@ -46,6 +46,7 @@ export const TOPOLOGY_HANDLERS: Handlers = {
   async 'queue.declare'(channel, args) {
     const { queue, isCreated } = await declareQueue(channel, args);
     channel.lastQueue = queue.name;
+    if (queue.owner !== null) channel.connection.part(ExclusiveQueues).add(queue.topicId);
     channel.service.delivery.touch(queue);
     if (args.noWait) return;
     await channel.findPart(Unacked)?.afterSettled();
