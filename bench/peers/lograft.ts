@@ -7,8 +7,10 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { stringify } from 'yaml';
+import type { Address } from '#src/client/address.js';
 import type { ClientSecurity } from '#src/client/security.js';
 import { usage } from '#src/cli/options.js';
+import { readResolvedConfig, resolvedConfigFile } from '#src/config/node-config.js';
 import { freeBasePort } from './free-ports.js';
 import { writeSecrets } from './secrets.js';
 import {
@@ -126,6 +128,14 @@ async function configure(
     initialUsers: [{ name: client.sasl.username, passwordFile }],
   });
   return { file, security: client };
+}
+
+/** The address of a listener on every node. */
+export function listenerAddresses({ directory }: Cluster, listener: string): Address[] {
+  return readResolvedConfig(resolvedConfigFile(directory))
+    .nodes.flatMap((node) => node.listeners)
+    .filter(({ name }) => name === listener)
+    .map(({ address }) => address);
 }
 
 /** In the order of the node ids. */

@@ -16,6 +16,9 @@ const SHOWN_METRICS: Readonly<Record<string, readonly string[]>> = {
   'unauthenticated-1000': ['longest time to close', 'extra RSS at the peak'],
   'failover-repeated': ['median pause', 'p99 pause'],
   'share-group': ['records', 'broker CPU per GB'],
+  'amqp-1': ['confirmed and consumed', 'broker CPU per message', 'RSS of the largest node'],
+  'amqp-100': ['confirmed and consumed', 'broker CPU per message', 'RSS of the largest node'],
+  'amqp-latency': ['confirm p50', 'confirm p99', 'delivery p50', 'delivery p99'],
   'queue-deep': ['messages', 'largest RSS', 'failover'].flatMap((name) => [
     `${name} when empty`,
     `${name} when deep`,

@@ -3,9 +3,9 @@
  * three consumers are spread over lograft's nodes, or all connect to the one nsqd.
  */
 import type { Address } from '#src/client/address.js';
-import { readResolvedConfig, resolvedConfigFile } from '#src/config/node-config.js';
 import type { Window } from '#src/loadgen/jobs.js';
 import { retry } from '../peers/kafka-calls.js';
+import { listenerAddresses } from '../peers/lograft.js';
 import type { Cluster } from '../peers/system.js';
 import {
   CPU_PER_GB,
@@ -75,10 +75,7 @@ function ofNsqd({ bootstrap }: Cluster): Endpoints {
   return { addresses: [tcp, tcp, tcp], http: { ...tcp, port: tcp.port + 1 } };
 }
 
-function ofLograft({ directory }: Cluster): Endpoints {
-  const { nodes } = readResolvedConfig(resolvedConfigFile(directory));
-  const listeners = nodes.flatMap((node) => node.listeners);
-  const of = (wanted: string) =>
-    listeners.filter(({ name }) => name === wanted).map(({ address }) => address);
-  return { addresses: of('nsq'), http: of('nsqHttp')[0] as Address };
+function ofLograft(cluster: Cluster): Endpoints {
+  const http = listenerAddresses(cluster, 'nsqHttp')[0] as Address;
+  return { addresses: listenerAddresses(cluster, 'nsq'), http };
 }

@@ -1,4 +1,6 @@
 /** All workloads except `http` and the `--against` set, in run order. */
+import { AMQP_MESSAGE_WORKLOADS } from './amqp/messages.js';
+import { AMQP_EXCLUSIVE, AMQP_IDLE } from './amqp/queues.js';
 import { CATCH_UP } from './catch-up.js';
 import { COLD_READER } from './cold-reader.js';
 import { COMPACTIONS } from './compaction.js';
@@ -36,6 +38,9 @@ export const WORKLOADS: readonly Workload[] = [
   LATENESS,
   DISPATCHER_KILL,
   NSQ,
+  ...AMQP_MESSAGE_WORKLOADS,
+  AMQP_EXCLUSIVE,
+  AMQP_IDLE,
   COLD_READER,
   ...COMPACTIONS,
   ...SECURITY_WORKLOADS,

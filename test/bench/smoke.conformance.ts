@@ -24,6 +24,9 @@ const { missingRdkafka } = (await import(
 const { isNatsBuilt } = (await import(
   new URL('../../bench/peers/nats.js', import.meta.url).href
 )) as { isNatsBuilt(): boolean };
+const { missingPerfTest } = (await import(
+  new URL('../../bench/generator/perf-test.js', import.meta.url).href
+)) as { missingPerfTest(): string | null };
 const NATS = 'NATS JetStream 2.11.4';
 const WORKLOADS = [
   ...['W9', 'W1-64k', 'W1-1m', 'W2-64k', 'W2-1m', 'W2-60s', 'W3-16x1', 'W3-100x5'],
@@ -45,6 +48,9 @@ const WORKLOADS = [
     'QUEUE-due',
     'QUEUE-k9',
     'NSQ',
+    ...(missingPerfTest() === null ? ['AMQP-1', 'AMQP-100', 'AMQP-lat'] : []),
+    'AMQP-excl',
+    'AMQP-idle',
     'W6-cold',
     'W14-1m',
     'W14-10m',
