@@ -1,0 +1,79 @@
+/** The writer's reaction to each outcome of a batch. */
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { TimerClock } from '#src/base/clock.js';
+import { absentPartition, type PartitionError, produceFailure } from '#src/partition/access.js';
+import { iterateRecords } from '#src/records/records.js';
+import { OrderedWriter, type WriterBackend } from '#src/service/amqp/ordered-writer.js';
+
+function harness() {
+  const due: (() => void)[] = [];
+  const later = (_ms: number, run: () => void) => void due.push(run);
+  const state = { exists: true, batches: [] as string[], results: [] as string[] };
+  let respond = (_error: PartitionError | null): void => assert.unreachable('no batch');
+  const clock = { monotonicMs: () => 0, after: later, soon: (run: () => void) => later(0, run) };
+  const backend: WriterBackend = {
+    clock: clock as unknown as TimerClock,
+    afterMetadataChange: later,
+    leader: () => ({
+      ...absentPartition,
+      produce(bytes, _start, _length, _options, done) {
+        state.batches.push(Array.from(iterateRecords(bytes, 0), ({ value }) => value).join(''));
+        respond = (error) => done({ ...produceFailure('TIMED_OUT', null), error });
+      },
+    }),
+  };
+  const writer = new OrderedWriter(backend, () => state.exists);
+  const run = (): void => {
+    for (let turn = 0; turn < 2; turn++) for (const task of due.splice(0)) task();
+  };
+  const add = (values: string): void => {
+    for (const value of values) {
+      writer.add(
+        { topicId: 't', partition: 0 },
+        {
+          record: { value },
+          bytes: 1,
+          deadlineMs: 1_000,
+          done: ({ error }) => state.results.push(`${value} ${error}`),
+        },
+      );
+    }
+    run();
+  };
+  const complete = (...errors: (PartitionError | null)[]): void => {
+    for (const error of errors) {
+      respond(error);
+      run();
+    }
+  };
+  return { state, add, complete, run };
+}
+
+test('nothing overtakes a batch that is retried or halved', () => {
+  const { state, add, complete } = harness();
+  add('ab');
+  add('c');
+  complete('NOT_ENOUGH_REPLICAS', 'QUEUE_FULL', null, 'QUEUE_FULL', 'QUEUE_FULL', null);
+  assert.equal(state.batches, ['ab', 'abc', 'a', 'bc', 'b', 'c']);
+  assert.equal(state.results, ['a null', 'b QUEUE_FULL', 'c null']);
+});
+
+test('a batch that may have been written is not written again', () => {
+  const { state, add, complete } = harness();
+  add('a');
+  complete('TIMED_OUT');
+  assert.equal([state.batches, state.results], [['a'], ['a TIMED_OUT']]);
+});
+
+test('the writes to a deleted queue succeed once, without waiting for its leader', () => {
+  const { state, add, complete, run } = harness();
+  add('a');
+  add('b');
+  state.exists = false;
+  run();
+  complete('NOT_LEADER');
+  assert.equal([state.batches, state.results], [['a'], ['a null', 'b null']]);
+});
+
+test.run();
