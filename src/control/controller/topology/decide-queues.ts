@@ -71,7 +71,7 @@ export function maybeDeclareDelayQueue(
   }
   const flags = { isDurable: true, isAutoDelete: false, isServerNamed: true, owner: null };
   const wanted = { vhost, name: DELAY_QUEUE, arguments: DELAY_QUEUE_ARGUMENTS, ...flags };
-  return declareQueue(draft, wanted, context);
+  return declareQueue(draft, { ...wanted, connectionId: null }, context);
 }
 
 export function adoptTopic(draft: Draft, { vhost, name }: Named): Refusal | null {

@@ -1,6 +1,6 @@
 /**
- * Controller operations on the AMQP topology. Each is checked against the latest image, so the first
- * of several concurrent declarations wins and the others count as redeclarations.
+ * Controller operations on the AMQP topology. Each is checked against the latest image, so the
+ * first of several concurrent declarations wins and the others count as redeclarations.
  */
 import type { NewExchange, TopologyChange } from '../../image/topology/changes.js';
 import { checkChange } from '../../image/topology/check-change.js';

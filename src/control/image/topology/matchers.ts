@@ -89,7 +89,7 @@ function headersFilter({ 'x-match': mode = 'all', ...wanted }: Arguments): Filte
 
 /**
  * Weighted rendezvous hashing, with the binding key as the weight. A change of bindings moves only
- * the keys of the added or removed destination. Every node and release must compute the same scores.
+ * the keys of the added or removed destination. All releases must compute the same scores.
  */
 function hashMatcher({ 'hash-header': header, 'hash-property': property }: Arguments): Matcher {
   const targets = new Map<Binding, { seed: number; weight: number }>();

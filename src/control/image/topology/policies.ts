@@ -1,7 +1,7 @@
 /**
  * Validates policies and finds the one that applies to each queue or exchange. Only the controller
- * runs their patterns, and it stores the result. Patterns such as `^(?!amq\.)` need lookahead, which
- * RE2 lacks, so a time limit bounds backtracking instead.
+ * runs their patterns, and it stores the result. Patterns such as `^(?!amq\.)` need lookahead,
+ * which RE2 lacks, so a time limit bounds backtracking instead.
  */
 import { type Context, createContext, runInContext } from 'node:vm';
 import { POLICY_MATCH_MS_MAX, POLICY_PATTERN_LENGTH_MAX } from '../../limits.js';

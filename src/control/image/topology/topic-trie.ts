@@ -1,6 +1,6 @@
 /**
- * The bindings of a topic exchange, by the words of their patterns. `*` matches one word and `#` any
- * number. Matching advances a set of nodes word by word, so no pattern causes backtracking.
+ * The bindings of a topic exchange, by the words of their patterns. `*` matches one word and `#`
+ * any number. Matching advances a set of nodes word by word, so no pattern causes backtracking.
  */
 import type { Binding } from './topology-types.js';
 

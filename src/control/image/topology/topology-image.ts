@@ -39,13 +39,16 @@ export type TopologyImage = Tables & {
   readonly bindingsFrom: BindingLists;
   /** Invariant: the same bindings by destination, in any order. */
   readonly bindingsTo: BindingLists;
-  /** Derived: the length of all entries as JSON. */
+  /** Derived: the length of all entries as JSON, plus WORD_SIZE per word of a binding key. */
   readonly size: number;
 };
 
 export type PackedTopology = { readonly [T in keyof Entries]: readonly Entries[T][] } & {
   readonly bindings: readonly Binding[];
 };
+
+/** Each word of a binding key may become a node of a topic exchange's index. */
+const WORD_SIZE = 64;
 
 const PREDECLARED = [
   ['', 'direct'],
@@ -236,7 +239,11 @@ function set<T extends keyof Entries>(
 
 function sizeOf(entries: Iterable<object | null | undefined>): number {
   let size = 0;
-  for (const entry of entries) if (entry) size += JSON.stringify(entry).length;
+  for (const entry of entries) {
+    if (!entry) continue;
+    size += JSON.stringify(entry).length;
+    if ('routingKey' in entry) size += WORD_SIZE * String(entry.routingKey).split('.').length;
+  }
   return size;
 }
 

@@ -1,4 +1,5 @@
 /** The exchange.* and queue.* methods. Shard thread. */
+import { LograftError } from '../../../base/errors.js';
 import { DEFAULT_EXCHANGE, subject } from '../../../control/image/topology/refusals.js';
 import type { Binding } from '../../../control/image/topology/topology-types.js';
 import { AmqpError } from '../../../protocol/amqp/amqp-error.js';
@@ -44,19 +45,14 @@ export const TOPOLOGY_HANDLERS: Handlers = {
   },
 
   async 'queue.declare'(channel, args) {
-    const { queue, isCreated } = await declareQueue(channel, args);
-    channel.lastQueue = queue.name;
-    if (queue.owner !== null) channel.connection.part(ExclusiveQueues).add(queue.topicId);
-    channel.service.delivery.touch(queue);
-    if (args.noWait) return;
-    await channel.findPart(Unacked)?.afterSettled();
-    const isEmpty = isCreated && !queue.isAdopted;
-    const counts = isEmpty ? NO_COUNTS : await channel.service.topology.counts(queue);
-    channel.send('queue.declare-ok', {
-      queue: queue.name,
-      messageCount: Math.min(counts.messageCount, COUNT_MAX),
-      consumerCount: counts.consumerCount,
-    });
+    try {
+      await declareAndReply(channel, args);
+    } catch (error) {
+      // The queue was deleted meanwhile, as when its last consumer has just left.
+      const isDeleted = error instanceof LograftError && error.code === 'NOT_FOUND';
+      if (args.passive || !isDeleted) throw error;
+      await declareAndReply(channel, args);
+    }
   },
 
   async 'queue.bind'(channel, args) {
@@ -88,6 +84,22 @@ export const TOPOLOGY_HANDLERS: Handlers = {
     if (!noWait) channel.send('queue.delete-ok', { messageCount: Math.min(count, COUNT_MAX) });
   },
 };
+
+async function declareAndReply(channel: Channel, args: Args<'queue.declare'>): Promise<void> {
+  const { queue, isCreated } = await declareQueue(channel, args);
+  channel.lastQueue = queue.name;
+  if (queue.owner !== null) channel.connection.part(ExclusiveQueues).add(queue.topicId);
+  channel.service.delivery.touch(queue);
+  if (args.noWait) return;
+  await channel.findPart(Unacked)?.afterSettled();
+  const isEmpty = isCreated && !queue.isAdopted;
+  const counts = isEmpty ? NO_COUNTS : await channel.service.topology.counts(queue);
+  channel.send('queue.declare-ok', {
+    queue: queue.name,
+    messageCount: Math.min(counts.messageCount, COUNT_MAX),
+    consumerCount: counts.consumerCount,
+  });
+}
 
 async function declareQueue({ service, vhost, connection }: Channel, args: Args<'queue.declare'>) {
   const exclusive = connection.part(ExclusiveQueues);
