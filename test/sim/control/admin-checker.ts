@@ -13,6 +13,7 @@ import {
   isSubscriptionOp,
   type Outcome,
   type SubscriptionOp,
+  type TopologyOp,
 } from '#src/control/operations.js';
 import { FEATURE_LEVEL_DYNAMIC_CONFIGS, type MetadataRecord } from '#src/control/image/records.js';
 import { isSecurityOp } from '#src/control/security-check.js';
@@ -22,6 +23,7 @@ import type { Asked } from './admin-clients.js';
 import type { ControlHistory } from './control-history.js';
 import { isSecurityResultTrue } from './security-changes.js';
 import { isSubscriptionResultTrue } from './subscription-changes.js';
+import { isTopologyResultTrue } from './topology-changes.js';
 
 type Result = ControlResult<ControlOp['kind']>;
 
@@ -47,7 +49,7 @@ export function judgeAnswer(
   if (op.kind === 'replaceNode') return (value as Outcome).error ?? 'done';
   const [outcome] = [value].flat() as readonly Outcome[];
   const { error } = outcome as Outcome;
-  if (op.kind === 'alterDynamicConfigs' || isSecurityOp(op) || isSubscriptionOp(op))
+  if (op.kind === 'alterDynamicConfigs' || op.kind === 'changeTopology' || isSecurityOp(op) || isSubscriptionOp(op))
     judgeConfigChange(history, op, moment.length, offset, error);
   else if (error === null) judgeDone(history, asked, { offset, value });
   else judgeRefused(history, asked, offset, error);
@@ -73,7 +75,7 @@ function judgeBlock(
 /** The result must be true of some image between the request and its response. */
 function judgeConfigChange(
   history: ControlHistory,
-  op: AlterDynamicConfigsOp | SecurityOp | SubscriptionOp,
+  op: AlterDynamicConfigsOp | SecurityOp | SubscriptionOp | TopologyOp,
   from: number,
   to: number,
   error: Outcome['error'],
@@ -81,6 +83,7 @@ function judgeConfigChange(
   const holdsIn = (image: ClusterImage): boolean => {
     if (isSecurityOp(op)) return isSecurityResultTrue(image, op, error);
     if (isSubscriptionOp(op)) return isSubscriptionResultTrue(image, op, error);
+    if (op.kind === 'changeTopology') return isTopologyResultTrue(image, op.change, error);
     return op.resources.every(({ type, name, changes }) => {
       if (error === 'UNSUPPORTED_VERSION')
         return image.featureLevel < FEATURE_LEVEL_DYNAMIC_CONFIGS;

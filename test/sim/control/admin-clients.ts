@@ -5,13 +5,14 @@
  */
 import { LograftError } from '#src/base/errors.js';
 import { METADATA_TOPIC } from '#src/base/partition-key.js';
-import type { Prng } from '#src/base/prng.js';
+import { Prng } from '#src/base/prng.js';
 import type { ControlOp, ControlResult } from '#src/control/operations.js';
 import { BOUNDARY_TOPICS } from '../../support/topic-names.js';
 import type { World } from '../world.js';
 import { judgeAnswer } from './admin-checker.js';
 import type { AdminOperation } from './admin-load.js';
 import type { ControlHistory, Moment } from './control-history.js';
+import { randomChange } from '../../control/topology/topology-model.js';
 import type { ControlNode } from './control-node.js';
 import { securityOpOf } from './security-changes.js';
 import { subscriptionOpOf } from './subscription-changes.js';
@@ -87,6 +88,11 @@ export class AdminClients {
       this.ask(node, securityOpOf(operation), operation.name);
       return;
     }
+    if (operation.kind === 'topology') {
+      const change = randomChange(new Prng(operation.seed), this.#o.history.image);
+      this.ask(node, { kind: 'changeTopology', change }, null);
+      return;
+    }
     const name = nameOf(operation.name);
     this.ask(node, this.#opOf(operation, name), name);
   }
@@ -103,7 +109,7 @@ export class AdminClients {
   #opOf(
     operation: Exclude<
       AdminOperation,
-      { kind: 'produce' | 'block' | 'quorum' | 'dynamic-config' | 'security' }
+      { kind: 'produce' | 'block' | 'quorum' | 'dynamic-config' | 'security' | 'topology' }
     >,
     name: string,
   ): ControlOp {

@@ -5,6 +5,7 @@
 import type { Prng } from '#src/base/prng.js';
 import type { SecurityChange } from './security-changes.js';
 import type { SubscriptionChange } from './subscription-changes.js';
+import type { TopologyStep } from './topology-changes.js';
 
 /** `node`: whom the client asks first; `name`: a number that stands for a topic's name. */
 export type AdminOperation =
@@ -33,6 +34,7 @@ export type AdminOperation =
     }
   | SecurityChange
   | SubscriptionChange
+  | TopologyStep
   | { readonly kind: 'block'; readonly node: number }
   | {
       readonly kind: 'move';

@@ -16,6 +16,7 @@ import { orphanedConsumer } from './consumer-changes.js';
 import type { ControlHistory } from './control-history.js';
 import type { ControlNode } from './control-node.js';
 import type { TopicClients } from './topic-clients.js';
+import { orphanedQueue } from './topology-changes.js';
 
 export type AftermathOptions = {
   readonly world: World;
@@ -55,6 +56,7 @@ export class Aftermath {
     heal(nodes);
     if (!this.#demandDecision(this.#members)) return;
     this.#until(SETTLE_MS, () => this.#unsettled() ?? orphanedConsumer(history.image));
+    this.#until(SETTLE_MS, () => orphanedQueue(history.image));
     this.#demandRecords();
     this.#until(FORGET_MS, () => this.#unforgotten());
     this.#until(SETTLE_MS, () => this.#unsettled());

@@ -73,6 +73,8 @@ export const CONTROL_BRANCHES: readonly string[] = [
   'alterSubscription done',
   'deleteSubscription done',
   'countConsumers done',
+  'changeTopology done',
+  'changeTopology INVALID_REQUEST',
   'allocateProducerIds done',
   'settled true',
   'settled false',

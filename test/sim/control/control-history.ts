@@ -16,6 +16,7 @@ import { Violation, type World } from '../world.js';
 import { causeOf } from './security-changes.js';
 import { checkConsumerRecord } from './consumer-changes.js';
 import { subscriptionCauseOf } from './subscription-changes.js';
+import { checkTopology, isQueueRecord } from './topology-changes.js';
 
 /** What was committed and acknowledged when a client asked. */
 export type Moment = { readonly length: number; readonly ackedOffset: number };
@@ -131,6 +132,7 @@ export class ControlHistory {
     if (image.appliedOffset !== delta.to) {
       throw new Violation('M1', `node ${nodeId} is at ${image.appliedOffset}, not at ${delta.to}`);
     }
+    checkTopology(image);
     if (delta.to % COMPARED_EVERY === 0) this.checkImage(nodeId, image);
   }
 
@@ -157,7 +159,8 @@ export class ControlHistory {
     if (offset !== this.length) {
       throw new Violation('M1', `node ${nodeId} applies ${offset}, known are ${this.length}`);
     }
-    this.#judge(record, offset);
+    if (record.kind === 'delete-topic') this.#deletedIds.add(record.topicId);
+    if (!isQueueRecord(this.image, record)) this.#judge(record, offset);
     checkConsumerRecord(this.image, record);
     const before = this.image;
     const after = applyRecord(before, record);
@@ -210,7 +213,6 @@ export class ControlHistory {
         throw new Violation('M2', `partitions from ${record.firstPartition}, there are ${count}`);
       }
       case 'delete-topic':
-        this.#deletedIds.add(record.topicId);
         this.#mustBeAskedFor('deleteTopics', this.#nameOf(record.topicId), offset);
         return;
       case 'topic-configs':

@@ -15,6 +15,7 @@ import {
 } from './admin-load.js';
 import { makeSecurityChanges } from './security-changes.js';
 import { makeSubscriptionChanges } from './subscription-changes.js';
+import { makeTopologyChanges } from './topology-changes.js';
 
 export type ControlKnobs = {
   readonly sessionTimeoutMs: number;
@@ -101,6 +102,7 @@ export function makeControlPlan(seed: number): ControlPlan {
       ...makeMoves(new Prng(seed ^ 0x30fe), { names, nodes, faultsUntilMs }),
       ...makeConfigChanges(new Prng(seed ^ 0x7a53), { names, nodes, faultsUntilMs }),
       ...makeSecurityChanges(new Prng(seed ^ 0x6133), nodes, faultsUntilMs),
+      ...makeTopologyChanges(new Prng(seed ^ 0x31ac), nodes, faultsUntilMs),
       ...makeSubscriptionChanges(new Prng(seed ^ 0x149c), { names, nodes, faultsUntilMs }),
     ].sort((a, b) => a.atMs - b.atMs),
   };
