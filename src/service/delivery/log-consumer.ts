@@ -13,7 +13,7 @@ import { resolvePosition } from '../queues/start-offsets.js';
 import { recordPages, type StoredRecord } from '../record-pages.js';
 import { decodeStored, validBatches } from './body-reader.js';
 import type { Delivery } from './delivery-types.js';
-import { BACKOFF_MS_MAX, LEASE_BYTES_MAX, LEASE_COUNT_MAX } from './limits.js';
+import { BACKOFF_MS_MAX, LEASE_BYTES_MAX, LEASE_COUNT_MAX, PREFETCH_MAX } from './limits.js';
 import type { PushOptions } from './push-consumer.js';
 import type { SessionService } from './subscriber.js';
 
@@ -28,7 +28,7 @@ export type LogStart =
   | { readonly offset: Offset }
   | { readonly timestampMs: WallMs };
 
-export type LogConsumerOptions = Pick<PushOptions, 'onMessages' | 'onClosed'> & {
+export type LogConsumerOptions = Pick<PushOptions, 'isCongested' | 'onMessages' | 'onClosed'> & {
   /** A batch cannot be read. Nothing more is delivered. */
   onError(error: unknown): void;
 };
@@ -67,7 +67,7 @@ export class LogConsumer {
   }
 
   setPrefetch(prefetch: number): void {
-    this.#prefetch = prefetch;
+    this.#prefetch = Math.min(prefetch, PREFETCH_MAX);
     this.#onCredit();
   }
 
@@ -169,6 +169,7 @@ export class LogConsumer {
         this.#options.onClosed(isDeleted ? 'deleted' : 'not-authorized');
         break;
       }
+      if (this.#options.isCongested?.()) this.pause();
       const throttleMs = quota.throttleMs('fetch');
       if (throttleMs === 0 && !this.#isPaused && this.#unsettledCount < this.#prefetch) return true;
       await this.#wait(Math.min(throttleMs || CHECK_MS, CHECK_MS), (wake) => {

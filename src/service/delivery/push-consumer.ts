@@ -37,6 +37,8 @@ export type PushOptions = {
   readonly shared?: SharedPrefetch | undefined;
   /** With one, the consumer takes part in the dispatcher's round robin. See {@link Turn}. */
   readonly priority?: number;
+  /** Asked before each delivery, for a socket that consumers share. True pauses this one. */
+  readonly isCongested?: () => boolean;
   onMessages(deliveries: readonly Delivery[]): void;
   /** These leases timed out or were lost, and no longer count against the prefetch. */
   onExpired(leases: readonly LeaseId[]): void;
@@ -250,6 +252,7 @@ export class PushConsumer {
       const read = await bodies.readUntilError(target, mergeRuns(left), LEASE_BYTES_MAX);
       this.#checkImage();
       this.#returnExcess(leases, left);
+      if (this.#options.isCongested?.()) this.pause();
       if (this.#isPaused) continue;
       const deliveries: Delivery[] = [];
       left.splice(0, read.records.length).forEach((run, i) => {

@@ -50,7 +50,11 @@ export class QueueConsumer implements Holder {
   constructor(channel: Channel, from: Subscription | TopicImage, options: ConsumerOptions) {
     const { queue, priority, start, noAck } = options;
     const { delivery } = channel.service;
-    const callbacks = { onMessages: this.#send.bind(this), onClosed: this.#end.bind(this) };
+    const callbacks = {
+      isCongested: () => channel.connection.isCongested,
+      onMessages: this.#send.bind(this),
+      onClosed: this.#end.bind(this),
+    };
     this.#channel = channel;
     this.#options = options;
     this.#unacked = channel.part(Unacked);
@@ -74,7 +78,6 @@ export class QueueConsumer implements Holder {
   async start(prefetch: number): Promise<void> {
     this.#state = 'consuming';
     if (this.#endedWhileOpening !== null) return this.#end(this.#endedWhileOpening);
-    if (this.#channel.connection.isCongested) this.source.pause();
     this.setPrefetch(prefetch);
     if (!('catchUp' in this.source)) return;
     await waitAtMost(this.#channel.service.clock, this.source.catchUp(), CATCH_UP_MS_MAX);

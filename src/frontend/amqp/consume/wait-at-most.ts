@@ -3,7 +3,11 @@ import type { TimerClock } from '../../../base/clock.js';
 import { OUTAGE_MS_MAX } from '../../../service/delivery/limits.js';
 
 /** False if the work has not finished in time. */
-export function waitAtMost(clock: TimerClock, work: Promise<unknown>, ms = OUTAGE_MS_MAX): Promise<boolean> {
+export function waitAtMost(
+  clock: TimerClock,
+  work: Promise<unknown>,
+  ms = OUTAGE_MS_MAX,
+): Promise<boolean> {
   return new Promise((resolve, reject) => {
     const cancel = clock.after(ms, () => resolve(false));
     work.finally(cancel).then(() => resolve(true), reject);
