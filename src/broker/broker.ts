@@ -512,6 +512,7 @@ class Broker implements RunningBroker {
       users: this.#users,
       control: () => this.#control,
       status: (listener) => this.status(listener),
+      isDiskLow: (nodeId) => this.#diskSpace.isLow(nodeId),
       unready: () => (this.#readiness.isReady ? [] : unreadyReasons(this.#state())),
       send: (to, message, bytes) => this.#links.sendControl(to, message, bytes),
     });

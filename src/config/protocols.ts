@@ -6,6 +6,7 @@ export const QUEUE_PROTOCOLS = [
   { name: 'nsqHttp', label: 'nsqd HTTP', usualPort: 4151, stride: 2, shift: 230 },
   { name: 'nsqLookup', label: 'nsqlookupd HTTP', usualPort: 4161, stride: 1, shift: 240 },
   { name: 'amqp', label: 'AMQP', usualPort: 5672, stride: 1, shift: 250 },
+  { name: 'amqpHttp', label: 'AMQP management', usualPort: 15672, stride: 1, shift: 260 },
 ] as const;
 
 export type QueueProtocol = (typeof QUEUE_PROTOCOLS)[number];

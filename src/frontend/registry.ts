@@ -26,16 +26,21 @@ export const FRONT_ENDS: readonly FrontEnd[] = [
   },
   {
     protocol: 'nsqHttp',
-    loadShard: async () => (await import('./nsq/http/handoff.js')).Handoff,
+    loadShard: async () => (await import('./http/handoff.js')).Handoff,
     loadMain: async () => (await import('./nsq/http/listeners.js')).NsqdListener,
   },
   {
     protocol: 'nsqLookup',
-    loadShard: async () => (await import('./nsq/http/handoff.js')).Handoff,
+    loadShard: async () => (await import('./http/handoff.js')).Handoff,
     loadMain: async () => (await import('./nsq/http/listeners.js')).LookupListener,
   },
   {
     protocol: 'amqp',
     loadShard: async () => (await import('./amqp/amqp-front-end.js')).AmqpFrontEnd,
+  },
+  {
+    protocol: 'amqpHttp',
+    loadShard: async () => (await import('./http/handoff.js')).Handoff,
+    loadMain: async () => (await import('./amqp/http/listener.js')).ManagementListener,
   },
 ];

@@ -173,6 +173,7 @@ export type MainBackend = Backend & {
     timeoutMs: number,
   ): Promise<GroupCalls[M][1] | null>;
   listGroups(): Promise<ListGroupsResponse['groups'] | null>;
+  isDiskLow(nodeId: NodeId): boolean;
   unready(): readonly string[];
   metrics(): Promise<string>;
 };

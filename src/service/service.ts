@@ -427,6 +427,11 @@ export class MainService extends Service<MainBackend> {
     return this.backend.unready();
   }
 
+  /** Whether a node is known to have less than log.free.bytes.min free. */
+  isDiskLow(nodeId: NodeId): boolean {
+    return this.backend.isDiskLow(nodeId);
+  }
+
   /** This node's metrics in the Prometheus text format. */
   async metrics(): Promise<string> {
     this.access.require('DESCRIBE', 'CLUSTER');

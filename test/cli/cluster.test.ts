@@ -70,6 +70,7 @@ test('status has the shape of the contract', async () => {
     'nsqHttp',
     'nsqLookup',
     'amqp',
+    'amqpHttp',
     'listeners',
   ]);
   assert.is(node?.kafka, `127.0.0.1:${cluster.basePort}`);

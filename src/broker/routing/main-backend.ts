@@ -47,6 +47,7 @@ export type MainBackendOptions = {
   /** Null while the node does not know its cluster. */
   readonly control: () => ControlPlane | null;
   readonly status: (listener: string) => Promise<string>;
+  readonly isDiskLow: MainBackend['isDiskLow'];
   readonly unready: () => readonly string[];
   /** Returns false if the message was not sent. */
   readonly send: (to: NodeId, message: ForwardMessage, bytes: number) => boolean;
@@ -140,6 +141,7 @@ function createBackend(
     partition: leader,
     leader,
     unready,
+    isDiskLow: options.isDiskLow,
     metrics: () => metrics.page(),
     counters,
     authenticator: threadAuthenticator(options, options.users),

@@ -1,4 +1,4 @@
-/** Options and help of `lograft queue` and `message`. Implementations are loaded on demand. */
+/** Options and help of `lograft queue`, `message` and `import`. Implementations load on demand. */
 import { type Command, Option } from 'commander';
 import {
   collect,
@@ -32,6 +32,7 @@ const LIMIT = [
   wholeNumber('-n', 1, 1_000),
   10,
 ] as const;
+const IMPORT_TIMEOUT_S = 600;
 const POSITIONS = 'beginning, end, a date, -2h (ago) or @ms';
 
 const manage = () => import('../queue/manage.js');
@@ -53,9 +54,18 @@ export function defineQueues(program: Command, shared: Shared): void {
     .option('-k, --key <key>', 'the messages with this key')
     .option('--id <id>', 'the messages with this id')
     .option(...LIMIT);
+  const imports = program.command('import').description("import another broker's definitions");
+  const source = group(imports, shared, IMPORT_TIMEOUT_S);
+  source(
+    'rabbitmq <file>',
+    'merge a definitions.json (- for stdin) into the cluster, and name what it cannot carry over',
+    async () => (await import('../queue/import-rabbitmq.js')).importRabbitmq,
+  )
+    .option('--dry-run', 'report what would change, and change nothing')
+    .option('--vhost <name>', 'target for the export of a single vhost (default: its own, or /)');
 }
 
-function group(parent: Command, { kafka, action }: Shared): Define {
+function group(parent: Command, { kafka, action }: Shared, timeoutS = 30): Define {
   return (syntax, description, load) =>
     kafka(parent.command(syntax))
       .description(description)
@@ -64,7 +74,7 @@ function group(parent: Command, { kafka, action }: Shared): Define {
         '--timeout <seconds>',
         'time limit of a request',
         quantity('--timeout', 'seconds', 1, 86_400),
-        30,
+        timeoutS,
       )
       .action(action(async (output, options, args) => (await load())(output, options, ...args)));
 }

@@ -11,6 +11,7 @@ import { restVersionOf, sendRestError } from './rest-format.js';
 import { consumerRoutes } from './routes/consumers.js';
 import { eventRoutes } from './routes/events.js';
 import { halfMessageRoutes } from './routes/half-messages.js';
+import { importRoutes } from './routes/import.js';
 import { nodeRoutes } from './routes/node.js';
 import { produceRoutes } from './routes/produce.js';
 import { queueRoutes } from './routes/queues/queues.js';
@@ -42,6 +43,7 @@ export async function addRoutes(
   restProduceRoutes(app, produceQueue);
   consumerRoutes(app);
   v3Routes(app);
+  importRoutes(app);
   queueRoutes(app, produceQueue);
   halfMessageRoutes(app, produceQueue);
 }

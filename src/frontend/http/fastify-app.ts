@@ -29,8 +29,8 @@ import { RETRY_AFTER_S } from './problem-json.js';
 import { limitConnections, QuotaExceeded } from './throttle.js';
 import { lazyValidator } from './validation.js';
 
-/** Fits a topic name of 249 percent-encoded characters. */
-const PARAM_CHARS_MAX = 3 * 249;
+/** Fits a name of 255 percent-encoded bytes. */
+const PARAM_CHARS_MAX = 3 * 255;
 /** Time limit for draining the body of a rejected request. */
 const DRAIN_MS_MAX = 2_000;
 
@@ -47,6 +47,7 @@ export type HttpApp = {
 };
 
 export type HttpApi = {
+  readonly ignoresTrailingSlash?: boolean;
   addRoutes(app: FastifyInstance, host: MainHost): Promise<void> | void;
   /** Runs before any check of the request. */
   prepare?(request: FastifyRequest, reply: FastifyReply): void;
@@ -65,7 +66,10 @@ export async function makeApp(
   const app = Fastify({
     logger: false,
     bodyLimit: HTTP_BODY_BYTES_MAX,
-    routerOptions: { maxParamLength: PARAM_CHARS_MAX },
+    routerOptions: {
+      maxParamLength: PARAM_CHARS_MAX,
+      ignoreTrailingSlash: api.ignoresTrailingSlash ?? false,
+    },
     schemaErrorFormatter: invalidText,
     frameworkErrors: (error, _request, reply) =>
       void sendProblem(api, reply, problemOf(error, logger)),

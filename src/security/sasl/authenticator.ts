@@ -7,6 +7,7 @@ import { createHmac, randomBytes } from 'node:crypto';
 import type { TimerClock } from '../../base/clock.js';
 import type { SaslMechanism } from '../../config/listeners.js';
 import { HashQueue } from './hash-queue.js';
+import { secretOf } from './imported-hash.js';
 import { failure, type Login, type LoginResult, type SaslStep, unavailable } from './login.js';
 import { parseOAuthBearer, parsePlain } from './messages.js';
 import { ScramServer } from './scram-server.js';
@@ -168,7 +169,8 @@ export class Authenticator {
     const table = this.#options.users();
     for (const mechanism of SCRAM_MECHANISMS) {
       const { iterations, salt } = table.credentialOrDecoy(user, mechanism);
-      const { storedKey } = await createCredential(mechanism, password, iterations, salt);
+      const secret = secretOf(password, salt);
+      const { storedKey } = await createCredential(mechanism, secret, iterations, salt);
       const result = this.#options.users().admit(user, mechanism, storedKey);
       if (result !== null) return result;
     }

@@ -37,7 +37,7 @@ export class ScramServer {
     if (this.#challenge !== null) return this.#verify(message, table, this.#challenge);
     const first = message.length > FIRST_BYTES_MAX ? null : parseScramFirst(message);
     if (first === null) return failure('invalid or unsupported first SCRAM message');
-    const credential = table.credentialOrDecoy(first.user, this.#mechanism);
+    const credential = table.challengeCredential(first.user, this.#mechanism);
     const nonce = first.nonce + this.#serverNonce;
     const salt = asBuffer(credential.salt).toString('base64');
     const text = `r=${nonce},s=${salt},i=${credential.iterations}`;

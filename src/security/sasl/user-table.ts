@@ -4,6 +4,7 @@
  * and the same on all nodes.
  */
 import { createHmac } from 'node:crypto';
+import { isImported } from './imported-hash.js';
 import { type Login, type Rejection, success, type UserSource } from './login.js';
 import {
   isSameSecret,
@@ -32,13 +33,23 @@ export class UserTable {
   }
 
   credentialOrDecoy(user: string, mechanism: ScramMechanism): ScramCredential {
-    const { users, secret } = this.set;
+    return this.#orDecoy(user, mechanism, this.set.users.get(user)?.[mechanism]);
+  }
+
+  /** For a SCRAM exchange, to which a user with an imported hash is unknown. */
+  challengeCredential(user: string, mechanism: ScramMechanism): ScramCredential {
+    const stored = this.set.users.get(user)?.[mechanism];
+    return this.#orDecoy(user, mechanism, isImported(stored) ? undefined : stored);
+  }
+
+  #orDecoy(user: string, mechanism: ScramMechanism, stored?: ScramCredential): ScramCredential {
+    const { secret } = this.set;
     // Computed for real users too, so that both take the same time.
     const salt = newSalt(createHmac('sha256', secret).update(`${mechanism} ${user}`).digest());
     const key = Buffer.alloc(SCRAM[mechanism].keyBytes);
     this.#commonIterations[mechanism] ??= this.#findCommonIterations(mechanism);
     const iterations = this.#commonIterations[mechanism];
-    return users.get(user)?.[mechanism] ?? { iterations, salt, storedKey: key, serverKey: key };
+    return stored ?? { iterations, salt, storedKey: key, serverKey: key };
   }
 
   /** The user's credential, if it has this key. */

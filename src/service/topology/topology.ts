@@ -46,6 +46,7 @@ import type { Access } from '../access/access.js';
 import { requireAll } from '../access/control-rules.js';
 import { changePermissions, queuePermissions } from '../access/topology-rules.js';
 import type { Backend } from '../backend.js';
+import { type QueueActivity, queueActivity } from './queue-activity.js';
 import { askPartitions, countQueue, NO_COUNTS, type QueueCounts } from './queue-counts.js';
 import { submitChange } from './submit-change.js';
 import { TopologyError } from './topology-error.js';
@@ -95,6 +96,11 @@ export class Topology {
   /** `queue` is the result of an authorized call. */
   counts(queue: Queue): Promise<QueueCounts> {
     return countQueue(this.#backend, queue);
+  }
+
+  /** Like {@link counts}, with totals. Null if the queue is unavailable. */
+  activity(queue: Queue): Promise<QueueActivity | null> {
+    return queueActivity(this.#backend, queue);
   }
 
   async declareExchange(exchange: NewExchange): Promise<void> {

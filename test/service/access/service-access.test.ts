@@ -147,7 +147,7 @@ const GUARDED: readonly (readonly [string, Permission, (bench: Bench) => unknown
 
 /** These filter their result, or only give a front end the state that it needs for routing. */
 const UNGUARDED = `constructor withPrincipal listGroups listTransactions image isCurrent leaders
-  controllerId sent isOnThisShard wasTopicDeleted isLost afterMetadataChange unready
+  controllerId sent isOnThisShard wasTopicDeleted isLost afterMetadataChange unready isDiskLow
   authenticator ensureOffsetsTopic ensureTransactionsTopic`.split(/\s+/);
 
 test('every method of the service is classified', () => {

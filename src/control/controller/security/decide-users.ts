@@ -1,5 +1,6 @@
 /** Validates changes of SCRAM credentials (KIP-554). A user's changes apply together. Pure. */
 import { groupBy } from '../../../base/group-by.js';
+import { IMPORTED_MECHANISM, isImported } from '../../../security/sasl/imported-hash.js';
 import {
   SCRAM,
   SCRAM_ITERATIONS_MAX,
@@ -88,6 +89,10 @@ function alter(
     } else {
       delete credentials[mechanism];
     }
+  }
+  // A new password of either mechanism ends an imported one.
+  if (!seen.has(IMPORTED_MECHANISM) && isImported(credentials[IMPORTED_MECHANISM])) {
+    delete credentials[IMPORTED_MECHANISM];
   }
   return (
     refuseGrowth(users, name, USERS_MAX, 'users') ??

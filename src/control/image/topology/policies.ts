@@ -3,7 +3,7 @@
  * runs their patterns, and it stores the result. Patterns such as `^(?!amq\.)` need lookahead,
  * which RE2 lacks, so a time limit bounds backtracking instead.
  */
-import { type Context, createContext, runInContext } from 'node:vm';
+import { withTimeLimit } from '../../../base/time-limit.js';
 import { POLICY_MATCH_MS_MAX, POLICY_PATTERN_LENGTH_MAX } from '../../limits.js';
 import { policyKeyProblem } from './queue-arguments.js';
 import { failed, type TopologyRefusal } from './refusals.js';
@@ -18,8 +18,6 @@ const TARGETS: Readonly<Record<Policy['applyTo'], readonly string[]>> = {
   quorum_queues: ['quorum'],
   streams: ['stream'],
 };
-
-let context: Context | undefined;
 
 export function refusePolicy(policy: Policy): TopologyRefusal | null {
   const problem = problemOf(policy);
@@ -44,14 +42,10 @@ export function matchPolicies(
       const target = 'topicId' in resource ? resource.type : 'exchange';
       return TARGETS[policy.applyTo].includes(target) && pattern.test(resource.name);
     })?.policy;
-  context ??= createContext();
-  context['match'] = () => resources.map(policyOf);
-  try {
-    return runInContext('match()', context, { timeout: POLICY_MATCH_MS_MAX });
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'ERR_SCRIPT_EXECUTION_TIMEOUT') throw error;
-    return failed(`the pattern of policy '${running}' takes too long to match`);
-  }
+  return (
+    withTimeLimit(POLICY_MATCH_MS_MAX, () => resources.map(policyOf)) ??
+    failed(`the pattern of policy '${running}' takes too long to match`)
+  );
 }
 
 function problemOf({ name, applyTo, pattern, definition }: Policy): string | null {
@@ -65,7 +59,7 @@ function problemOf({ name, applyTo, pattern, definition }: Policy): string | nul
   return patternProblem(pattern);
 }
 
-function patternProblem(pattern: string): string | null {
+export function patternProblem(pattern: string): string | null {
   if (pattern.length > POLICY_PATTERN_LENGTH_MAX) {
     return `its pattern is longer than ${POLICY_PATTERN_LENGTH_MAX} characters`;
   }

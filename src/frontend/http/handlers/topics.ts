@@ -1,8 +1,14 @@
 /** Resolves the topic and partition named in a URL. */
 import type { PartitionKey } from '../../../base/partition-key.js';
 import type { TopicImage } from '../../../control/image/image.js';
+import type { Service } from '../../../service/service.js';
 import type { HttpContext } from './context.js';
 import { badRequest, Problem } from './problem.js';
+
+/** Throws Problem 503: to a client, an incomplete listing would look valid. */
+export function mustBeCurrent(service: Service): void {
+  if (!service.isCurrent()) throw new Problem(503, 'STARTING', 'this node is loading the metadata');
+}
 
 /** Throws Problem 404, or 503 until this node has current metadata. */
 export function topicNamed(

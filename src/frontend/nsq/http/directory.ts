@@ -3,7 +3,7 @@ import { primaryListener } from '../../../config/listeners.js';
 import type { BrokerImage, TopicImage } from '../../../control/image/image.js';
 import type { Subscription } from '../../../delivery/subscription.js';
 import type { Service } from '../../../service/service.js';
-import { Problem } from '../../http/handlers/problem.js';
+import { mustBeCurrent } from '../../http/handlers/topics.js';
 import { NSQ_VERSION } from '../limits.js';
 import { isValidName, nsqNameOf } from '../names.js';
 
@@ -12,11 +12,6 @@ export type NsqTopic = {
   readonly topic: TopicImage;
   readonly channels: readonly Subscription[];
 };
-
-/** Throws Problem 503: to a client, an incomplete listing would look valid. */
-export function mustBeCurrent(service: Service): void {
-  if (!service.isCurrent()) throw new Problem(503, 'STARTING', 'this node is loading the metadata');
-}
 
 /** The queues and subscribed topics that the principal may see, and that NSQ can name. */
 export function listTopics(service: Service): NsqTopic[] {

@@ -2,7 +2,8 @@
 import type { FastifyInstance } from 'fastify';
 import type { MainService } from '../../../service/service.js';
 import { NO_ACL } from '../../http/access/route-rule.js';
-import { mustBeCurrent, nsqdOf } from './directory.js';
+import { mustBeCurrent } from '../../http/handlers/topics.js';
+import { nsqdOf } from './directory.js';
 
 export const START_TIME_S = Math.floor(performance.timeOrigin / 1_000);
 

@@ -24,6 +24,8 @@ const EXPECTED: readonly (readonly [RegExp, string])[] = [
   [/^GET \/(consumer-groups\/|consumers\/.*\/offsets$)/, 'DESCRIBE GROUP'],
   // JoinGroup, OffsetCommit, LeaveGroup
   [/ \/consumers\//, 'READ GROUP'],
+  // CreateAcls
+  [/^POST \/import\//, 'ALTER CLUSTER'],
   // EndTxn
   [/ \/producer-groups\//, 'WRITE TRANSACTIONAL_ID'],
   [/ \/queues$/, 'per-item'],
@@ -65,6 +67,7 @@ export function bodyFor(line: string, topic: string): CallOptions {
     [/\/(topics|queues)$/, { body: { name: topic } }],
     [/\/subscriptions$/, { body: { name: 'audit', ifNotExists: true } }],
     [/\/(ack|release|reject|extend)$/, { body: { receipts: [] } }],
+    [/\/rabbitmq$/, { body: { queues: [] } }],
     [/\/seek$/, { body: { to: 'latest' } }],
     [/\/records$/, { body: [{ value: 'a' }] }],
     [

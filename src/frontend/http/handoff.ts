@@ -1,7 +1,7 @@
-/** The shard side of NSQ's HTTP ports: moves every connection to the main thread at once. */
-import type { ConnectionId } from '../../../native/sockets.js';
-import type { ShardService } from '../../../service/service.js';
-import type { ShardFrontEnd, ShardHost } from '../../front-end.js';
+/** The shard side of an HTTP port without a fast path: moves every connection to the main thread. */
+import type { ConnectionId } from '../../native/sockets.js';
+import type { ShardService } from '../../service/service.js';
+import type { ShardFrontEnd, ShardHost } from '../front-end.js';
 
 export class Handoff implements ShardFrontEnd {
   readonly #host: ShardHost;
