@@ -17,13 +17,14 @@ export function subscriptionConfigsOf(queue: Queue): Configs {
   const settings: QueueSettings = { ...(!queue.isAdopted && defaults), ...queue.settings };
   const { lengthMax, lengthBytesMax, overflow = 'drop-head', deliveryLimit = -1 } = settings;
   const isLimited = (lengthMax ?? lengthBytesMax) !== undefined;
+  const removal = settings.deadLetterExchange === undefined ? 'drop-oldest' : 'dead-letter';
   return asConfigs({
     'auto.delete': queue.isAutoDelete,
     'delivery.limit': deliveryLimit >= 0 && deliveryLimit < ATTEMPTS_MAX && deliveryLimit + 1,
     'max.length': lengthMax,
     'max.length.bytes': lengthBytesMax,
     'message.ttl.ms': settings.messageTtlMs,
-    overflow: isLimited && (overflow === 'drop-head' ? 'drop-oldest' : 'reject'),
+    overflow: isLimited && (overflow === 'drop-head' ? removal : 'reject'),
     'priority.max': settings.priorityMax,
   });
 }
