@@ -32,7 +32,7 @@ const amqp = amqpFixture(test, async () => {
       { name: 'amqp', sasl: ['PLAIN', 'OAUTHBEARER'] },
       { name: 'mutual', protocol: 'amqp', tls: true, clientAuth: 'required' },
     ],
-    tls: { ...pki.tls, principal: 'cn' },
+    tls: { ...pki.tls, clientCa: pki.caFile, principal: 'cn' },
     oauth: { jwksUrl: await provider.listen(), ...TOKEN_RULES },
     authorization: { enabled: true, superUsers: ['User:alice', 'User:ANONYMOUS'] },
     initialUsers: ['alice', 'bob', 'carol'].map((name) => ({ name, passwordFile })),

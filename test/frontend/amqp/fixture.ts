@@ -31,7 +31,7 @@ export function amqpFixture(
   test.after.each(async () => {
     await Promise.all(Array.from(connections, disconnect));
   });
-  test.after(() => cluster.close());
+  test.after(() => cluster?.close());
 
   const fixture = {
     get cluster(): TestCluster {

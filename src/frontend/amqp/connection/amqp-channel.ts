@@ -100,7 +100,10 @@ export class AmqpChannel implements Channel {
   }
 
   /** Throws a hard AmqpError. */
-  onFrame(frame: Frame): void {
+  onFrame(received: Frame): void {
+    // A queued view would keep more input in memory than the backlog counts.
+    const frame =
+      this.#pending.size === 0 ? received : { ...received, payload: Buffer.from(received.payload) };
     if (this.#publish !== null) this.#onContentFrame(this.#publish, frame);
     else if (frame.type === FRAME_TYPES.method) {
       const method = decodeMethod(frame.payload);

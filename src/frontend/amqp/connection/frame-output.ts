@@ -19,6 +19,12 @@ const DRAIN_POLL_MS_MAX = 100;
 
 const shared = new Writer();
 
+/** Empties it first: what a failed encoding left behind must not reach another client. */
+function sharedWriter(): Writer {
+  shared.length = 0;
+  return shared;
+}
+
 export class FrameOutput {
   frameMax = FRAME_BYTES_MAX;
   sentBytes = 0;
@@ -53,7 +59,7 @@ export class FrameOutput {
   }
 
   method<N extends MethodName>(channel: number, name: N, args: Args<N>): void {
-    writeMethodFrame(shared, channel, name, args);
+    writeMethodFrame(sharedWriter(), channel, name, args);
     this.#write(shared);
   }
 
@@ -65,19 +71,19 @@ export class FrameOutput {
     body: Uint8Array,
   ): void {
     const bytes = rawProperties.length + body.length;
-    const writer = bytes > FRAME_BYTES_MAX ? new Writer(bytes + FRAME_BYTES_MAX) : shared;
+    const writer = bytes > FRAME_BYTES_MAX ? new Writer(bytes + FRAME_BYTES_MAX) : sharedWriter();
     writeMethodFrame(writer, channel, name, args);
     writeContentFrames(writer, channel, rawProperties, body, this.frameMax);
     this.#write(writer);
   }
 
   heartbeat(): void {
-    writeHeartbeatFrame(shared);
+    writeHeartbeatFrame(sharedWriter());
     this.#write(shared);
   }
 
   protocolHeader(): void {
-    shared.raw(PROTOCOL_HEADER);
+    sharedWriter().raw(PROTOCOL_HEADER);
     this.#write(shared);
   }
 
@@ -92,9 +98,7 @@ export class FrameOutput {
     this.#sockets.close(this.#id);
   }
 
-  #write(writer: Writer): void {
-    const { bytes, length } = writer;
-    writer.length = 0;
+  #write({ bytes, length }: Writer): void {
     if (this.#isEnded) return;
     this.#sockets.write(this.#id, bytes, 0, length);
     this.sentBytes += length;
