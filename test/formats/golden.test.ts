@@ -55,6 +55,7 @@ import { stateEntries } from './dispatcher-samples.js';
 import * as peer from './peer-samples.js';
 import * as security from './security-samples.js';
 import * as subscriptions from './subscription-samples.js';
+import * as topology from './topology-samples.js';
 import { transaction, transactionCalls } from './transaction-samples.js';
 
 const GOLDEN_FILE = new URL('../../../test/formats/golden.json', import.meta.url);
@@ -192,6 +193,12 @@ pin('subscriptions in the metadata', () => [
   ...subscriptions.records.map(encodeRecord).map(hex),
   hex(encodeImage(subscriptions.records.reduce(applyRecord, EMPTY_IMAGE))),
   ...subscriptions.operations.map((op) => JSON.stringify(op)),
+]);
+
+pin('the AMQP topology', () => [
+  ...[...topology.additions, ...topology.removals].map(encodeRecord).map(hex),
+  hex(encodeImage(topology.additions.reduce(applyRecord, EMPTY_IMAGE))),
+  ...topology.changes.map((change) => JSON.stringify(change)),
 ]);
 
 pin('meta.properties', () =>

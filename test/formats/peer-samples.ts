@@ -262,6 +262,7 @@ export const controlResults: readonly ControlResults[] = [
     createSubscription: { error: null, message: null },
     alterSubscription: { error: null, message: null },
     countConsumers: { error: null, message: null },
+    changeTopology: { error: null, message: null, reason: 'NOT_FOUND', isChanged: true },
     deleteSubscription: { error: null, message: null },
     alterUsers: [{ error: null, message: null, name: 's1' }],
     storeInitialUsers: [],
