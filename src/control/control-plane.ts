@@ -342,6 +342,7 @@ export class ControlPlane {
   /** Records that topic deletions below `offset` have been carried out on the local disk. */
   setReconciled(offset: Offset): void {
     this.#membership.setReconciled(offset);
+    this.#propagation.onShardsApplied(offset);
   }
 
   /** Publishes leadership updates from the local shards. */

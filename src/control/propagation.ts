@@ -66,6 +66,7 @@ export class Propagation {
   /** When each fenced broker was first seen so. It has not renewed its lease since. */
   readonly #fencedAtMs = new Map<NodeId, MonotonicMs>();
   #nextId = 1;
+  #shardsOffset: Offset = -1;
 
   constructor(options: PropagationOptions) {
     this.#options = options;
@@ -113,6 +114,11 @@ export class Propagation {
   onSettled(from: NodeId, id: number): void {
     this.#waits.get(id)?.confirmed.add(from);
     this.#poll(id);
+  }
+
+  /** Every local shard has applied the metadata below `offset`. */
+  onShardsApplied(offset: Offset): void {
+    this.#shardsOffset = offset;
   }
 
   /** Drops the peer's requests: it may restart and reuse their ids. */
@@ -194,6 +200,10 @@ export class Propagation {
     const { image, table, barrier } = this.#options;
     const { offset, topicIds } = request.message;
     if (image().appliedOffset < offset) return false;
+    if (topicIds.length === 0 && offset <= this.#shardsOffset) {
+      this.#respond(request);
+      return true;
+    }
     while (request.topicIndex < topicIds.length) {
       if (!hasLeaders(image(), table, topicIds[request.topicIndex] as TopicId)) return false;
       request.topicIndex++;

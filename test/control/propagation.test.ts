@@ -33,6 +33,13 @@ test('a broker is answered when the shards of this node know, too', () => {
   assert.equal(sent, [{ kind: 'settled', id: 1 }]);
 });
 
+test('no barrier is needed once every shard has reported the offset', () => {
+  const { settle, sent, ask } = answerer();
+  settle.onShardsApplied(0);
+  ask();
+  assert.equal(sent, [{ kind: 'settled', id: 1 }]);
+});
+
 test('what a process asked is not answered to the next one, which counts from 1 again', () => {
   const { settle, sent, ask, pass } = answerer();
   ask();
