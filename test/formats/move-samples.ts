@@ -26,9 +26,18 @@ export function moveSamples() {
     { kind: 'dead-letter', topic, subscription: 's', reason: 'rejected', detail: 'd', attempts: 2 },
     { kind: 'redrive', topic, requester },
     { kind: 'commit', topic, partition: 3 },
+    {
+      kind: 'exchange',
+      target: { vhost: '/', queue: 'q', exchange: 'x', routingKey: 'k' },
+      atMs: 7,
+      subscription: 's',
+      reason: 'expired',
+      detail: null,
+      attempts: 0,
+    },
   ];
   const items = causes.map((cause, offset) => ({ offset, cause }));
-  const batches = [{ ...source, createdAt: 4, offsets: [0, 1, 2] }];
+  const batches = [{ ...source, createdAt: 4, offsets: [0, 1, 2, 3], headers: { 3: { h: 'v' } } }];
   const plan = encodePlan({ producerId: 5, producerEpoch: 6, source, items, batches });
   const calls: (TargetRequest | TargetResponse)[] = [
     { kind: 'check', sizes: [1] },

@@ -5,7 +5,13 @@
 import type { Deadline } from '../../base/deadlines.js';
 import type { Offset, WallMs } from '../../base/units.js';
 import { hasLengthLimit, measure } from './backlog.js';
-import { MEASURE_INTERVAL_EXPIRING_MS, MEASURE_INTERVAL_LIMITED_MS, MEASURE_INTERVAL_MS, SOURCE_POLL_MS, SOURCE_RETRY_MS } from './limits.js';
+import {
+  MEASURE_INTERVAL_EXPIRING_MS,
+  MEASURE_INTERVAL_LIMITED_MS,
+  MEASURE_INTERVAL_MS,
+  SOURCE_POLL_MS,
+  SOURCE_RETRY_MS,
+} from './limits.js';
 import type { SourceTasks, Task } from './source-tasks.js';
 import type { SubscriptionHost } from './subscription-host.js';
 import type { SubscriptionState } from './subscription-state.js';

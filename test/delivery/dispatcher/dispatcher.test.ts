@@ -171,6 +171,18 @@ test('messages expire without any call, unless they are leased', () => {
   assert.equal(movedOffsets(h), [1, 0]);
 });
 
+test('with a dead-letter exchange, short TTLs end on time, also after a delivery', () => {
+  const deadLetterExchange = { vhost: '/', queue: 'q', exchange: 'x', routingKey: null };
+  const h = new Harness({ deadLetterExchange });
+  h.publishPlain(1);
+  h.lease();
+  for (const offset of [1, 2, 3]) {
+    h.publish({ ttlMs: 5 });
+    h.advance(20);
+    assert.is(movedOffsets(h).at(-1), offset);
+  }
+});
+
 for (const limit of [{ lengthMax: 2 }, { lengthBytesMax: 2.5 * BODY_BYTES }]) {
   test(`${Object.keys(limit)} drops the oldest without consumers, and before a lease`, () => {
     const h = new Harness({ ...limit, overflow: 'drop-oldest' });

@@ -5,7 +5,7 @@ import * as assert from 'uvu/assert';
 import { waitFor } from '../../support/wait-for.js';
 import { amqpFixture, refusal } from './fixture.js';
 
-const amqp = amqpFixture(test);
+const amqp = amqpFixture(test, { nodes: 1 });
 const BODY = Buffer.from('m');
 const to = (queue: string) => ({ deadLetterExchange: '', deadLetterRoutingKey: queue });
 
@@ -116,19 +116,16 @@ test('a message passes a chain of 28 queues, of which most are exclusive', async
 test('a delayed exchange routes in due order, by the bindings at that time', async () => {
   const channel = await declare({ due: {} });
   await declareDelayed(channel, 'later');
-  for (const minutes of [30, 10, 90, 20]) {
-    channel.publish('later', 'k', BODY, { headers: { 'x-delay': minutes * 60_000 } });
+  for (const seconds of [40, 20, 900, 30]) {
+    channel.publish('later', 'k', BODY, { headers: { 'x-delay': seconds * 1_000 } });
   }
   await channel.waitForConfirms();
   await channel.bindQueue('due', 'later', 'k');
   assert.is(await channel.get('due'), false);
-  await amqp.cluster.clock.advance(3_600_000);
-  for (const minutes of [10, 20, 30]) {
+  await amqp.cluster.clock.advance(40_000);
+  for (const seconds of [20, 30, 40]) {
     const { fields, properties } = await next(channel, 'due');
-    assert.equal(
-      [fields.exchange, properties.headers],
-      ['later', { 'x-delay': minutes * -60_000 }],
-    );
+    assert.equal([fields.exchange, properties.headers], ['later', { 'x-delay': seconds * -1_000 }]);
   }
   assert.is(await channel.get('due'), false);
   assert.is((await refusal(channel.deleteQueue('amq.delayed'))).code, 403);
