@@ -30,7 +30,14 @@ const counts = { floor: 1, available: 2, scheduled: 3, leased: 4, retrying: 5, d
 const calls: DispatcherCalls = {
   open: [null, null],
   lease: [
-    { owner, countMax: 1, bytesMax: 2, leaseMs: 3, waitMs: 4 },
+    {
+      owner,
+      countMax: 1,
+      bytesMax: 2,
+      leaseMs: 3,
+      waitMs: 4,
+      turn: { priority: -5, readySinceMs: 6 },
+    },
     { runs: [run], deadlineMs: 8, hasMore: true },
   ],
   settle: [

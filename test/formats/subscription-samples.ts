@@ -15,7 +15,7 @@ export const records: readonly SubscriptionRecord[] = [
     kind: 'subscription-consumers',
     topicId: 's1',
     name: 's6',
-    consumers: [{ nodeId: 1, incarnation: 's7', reporterId: 's8', count: 2 }],
+    consumers: [{ nodeId: 1, incarnation: 's7', reporterId: 's8', count: 2, rank: 3 }],
   },
   { kind: 'delete-subscription', topicId: 's1', name: 's6' },
 ];
@@ -49,6 +49,7 @@ export const operations: readonly SubscriptionOp[] = [
     incarnation: 's7',
     reporterId: 's8',
     count: 2,
+    isExclusive: true,
   },
   { kind: 'deleteSubscription', topic: 's1', name: 's2' },
 ];
