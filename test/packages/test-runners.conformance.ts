@@ -18,6 +18,7 @@ const TOOLS = [
   'typescript@5.9.3',
   '@types/node@20.19.43',
   'kafkajs@2.2.4',
+  'amqplib@2.4.4',
 ];
 const IMPORTS = `
   import assert from 'node:assert';
