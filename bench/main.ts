@@ -11,6 +11,7 @@ import { describeMachine, settingsOf, touchMemory } from './machine/machine.js';
 import { type Options, readOptions } from './options.js';
 import { isNatsBuilt, natsPeer } from './peers/nats.js';
 import { nsqdPeer } from './peers/nsqd.js';
+import { rabbitmqPeer } from './peers/rabbitmq.js';
 import { kafkaPeer } from './peers/kafka.js';
 import { baselinePeer, lograftPeer } from './peers/lograft.js';
 import { requireIdle } from './machine/idle.js';
@@ -91,6 +92,7 @@ async function availablePeers({ isAlone, isSmoke, workloads, against }: Options)
     // NATS starts quickly, so smoke runs include it if it is already built.
     ...(besides.has('nats') && (isSmoke ? isNatsBuilt() : !isAlone) ? [natsPeer] : []),
     ...(besides.has('nsqd') && !isAlone ? [nsqdPeer] : []),
+    ...(besides.has('rabbitmq') && !isAlone ? [rabbitmqPeer] : []),
   ];
   const found: Peer[] = [lograftPeer];
   for (const peer of wanted) {

@@ -10,7 +10,7 @@ import { newTopicName } from '../topic.js';
 import type { Metric, Prepared, RunOutcome, Size, Workload } from '../workload.js';
 import { amqpUrls, BESIDE_RABBITMQ, declareQuorumQueues } from './amqp-calls.js';
 
-const WARM_UP_SECONDS = 20;
+const WARM_UP_SECONDS = 15;
 
 /** The lower of the two rates, so neither building nor draining a backlog counts. */
 const MESSAGES: Metric = { name: 'confirmed and consumed', unit: 'k/s', better: 'higher' };
