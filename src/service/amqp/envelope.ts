@@ -9,6 +9,7 @@
 import { AmqpError } from '../../protocol/amqp/amqp-error.js';
 import { decodeProperties } from '../../protocol/amqp/properties.js';
 import { Reader } from '../../protocol/amqp/reader.js';
+import { isBinary } from '../../protocol/amqp/short-string.js';
 import { Writer } from '../../protocol/amqp/writer.js';
 import type { AmqpMessage } from './message.js';
 
@@ -37,6 +38,7 @@ export function decodeEnvelope(envelope: Buffer, body: Buffer): AmqpMessage | nu
     reader.skip(1);
     const exchange = reader.shortstr();
     const routingKey = reader.shortstr();
+    if (isBinary(exchange) || isBinary(routingKey)) return null;
     const bcc: string[] = [];
     for (let left = reader.long(); left > 0; left--) bcc.push(reader.shortstr());
     const rawProperties = envelope.subarray(reader.skip(0));
