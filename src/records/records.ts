@@ -4,6 +4,7 @@
  *   length (varint) | attributes (1) | timestampDelta | offsetDelta | keyLength | key |
  *   valueLength | value | headerCount | (keyLength | key | valueLength | value) …
  */
+import { decodeName } from '../base/decode-name.js';
 import { LograftError } from '../base/errors.js';
 import type { Offset, WallMs } from '../base/units.js';
 import {
@@ -92,7 +93,8 @@ export function readFields(
     throw new LograftError('INVALID_REQUEST', message);
   }
   for (let left = headerCount; left > 0; left--) {
-    const name = Buffer.from(reader.take(reader.next()) ?? []).toString();
+    const start = reader.skip(Math.max(0, reader.next()));
+    const name = decodeName(reader.bytes, start, reader.at);
     headers.push({ key: name, value: reader.take(reader.next()) });
   }
   if (reader.at !== end) throw new LograftError('CORRUPT', 'a record is longer than its fields');

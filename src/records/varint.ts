@@ -36,7 +36,11 @@ export class VarintReader {
 
   /** The next `length` bytes as a view; null for a negative length. */
   take(length: number): Uint8Array | null {
-    if (length < 0) return null;
+    return length < 0 ? null : this.bytes.subarray(this.skip(length), this.at);
+  }
+
+  /** Returns the position of the skipped bytes. */
+  skip(length: number): number {
     if (length > this.end - this.at) {
       throw new LograftError(
         'CORRUPT',
@@ -44,7 +48,7 @@ export class VarintReader {
       );
     }
     this.at += length;
-    return this.bytes.subarray(this.at - length, this.at);
+    return this.at - length;
   }
 }
 

@@ -51,10 +51,15 @@ export class Writer {
   shortstr(text: string): void {
     const bytesMax = Math.min(3 * text.length, SHORT_STRING_BYTES_MAX);
     const at = this.reserve(1 + bytesMax);
-    const count =
-      text === ''
-        ? 0
-        : this.bytes.write(text, at + 1, bytesMax, isBinary(text) ? 'latin1' : 'utf8');
+    // Copying ASCII here is cheaper than a call into the native encoder.
+    const asciiMax = Math.min(text.length, bytesMax);
+    let count = 0;
+    for (; count < asciiMax && text.charCodeAt(count) < 0x80; count++) {
+      this.bytes[at + 1 + count] = text.charCodeAt(count);
+    }
+    if (count < asciiMax) {
+      count = this.bytes.write(text, at + 1, bytesMax, isBinary(text) ? 'latin1' : 'utf8');
+    }
     this.bytes[at] = count;
     this.length = at + 1 + count;
   }
