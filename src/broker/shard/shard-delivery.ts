@@ -1,8 +1,8 @@
 /** Hosts a shard's dispatchers, serves their RPC methods and wires their ports. Shard thread. */
 import { DELIVERY_TOPIC, type PartitionKey } from '../../base/partition-key.js';
-import type { MonotonicMs } from '../../base/units.js';
-import type { ImageDelta } from '../../control/image/delta.js';
-import type { ClusterImage } from '../../control/image/image.js';
+import type { MonotonicMs, TopicId } from '../../base/units.js';
+import { type ImageDelta, topicsOfTouchedSubscriptions } from '../../control/image/delta.js';
+import { type ClusterImage, EMPTY_IMAGE } from '../../control/image/image.js';
 import { subscriptionById } from '../../control/image/subscriptions.js';
 import type { CoordinatorLog } from '../../coordinator/coordinator-log.js';
 import { CoordinatorHost } from '../../coordinator/host.js';
@@ -26,9 +26,12 @@ import { dispatcherOf } from '../../service/delivery/dispatcher-client.js';
 import { deliveryOf } from '../../service/delivery/thread-delivery.js';
 import type { Machine } from '../runtime/machine.js';
 import { ShardHalfMessages } from './shard-half-messages.js';
-import { startMemoryQueues, touchedMemoryQueues } from './shard-memory-queues.js';
+import { startMemoryQueues } from './shard-memory-queues.js';
 import { ShardMoves } from './shard-moves.js';
 import type { ShardView } from './shard-view.js';
+
+/** All subscriptions are checked this long after a change of some. */
+const RECHECK_MS = 1_000;
 
 export type ShardDeliveryOptions = {
   readonly report: DispatcherPorts['report'];
@@ -45,7 +48,8 @@ export class ShardDelivery {
   readonly halfMessages: ShardHalfMessages;
   readonly memoryQueues: MemoryQueues;
   readonly #options: ShardDeliveryOptions;
-  #areDispatchersBehind = false;
+  #image = EMPTY_IMAGE;
+  #recheckAtMs: MonotonicMs = Infinity;
 
   constructor(options: ShardDeliveryOptions) {
     const { logger, backend, find } = options;
@@ -63,24 +67,41 @@ export class ShardDelivery {
     for (const name of Object.keys(DISPATCHER_METHODS)) this.#serve(name as keyof DispatcherCalls);
   }
 
-  /** Dispatchers check all subscriptions, so a change of an exclusive queue waits for a tick. */
+  /** Visits only what has changed, so that a declaration does not cost more with more queues. */
   imageChanged(delta: ImageDelta): void {
-    const touched = touchedMemoryQueues(delta);
+    const { view, machine } = this.#options;
+    const before = this.#image;
+    this.#image = view.image;
+    const touched = topicsOfTouchedSubscriptions(delta);
     this.memoryQueues.metadataChanged(touched);
-    if (touched === null) this.#updateDispatchers();
-    else this.#areDispatchersBehind = true;
+    if (touched === null) return this.#updateDispatchers();
+    // The earlier image has the subscriptions that were deleted.
+    for (const image of [before, view.image]) {
+      for (const topicId of touched) this.#updateTopic(image, topicId);
+    }
+    this.#recheckAtMs = Math.min(this.#recheckAtMs, machine.clock.monotonicMs() + RECHECK_MS);
   }
 
   tick(nowMs: MonotonicMs): void {
-    // A new leader may be waiting for the image to reach the offset of its state.
-    if (this.#areDispatchersBehind) this.#updateDispatchers();
+    // A new leader, or the end of a lease, may be waiting for the image to reach some offset.
+    if (nowMs >= this.#recheckAtMs) this.#updateDispatchers();
     this.host.tick(nowMs);
     this.memoryQueues.tick();
   }
 
   #updateDispatchers(): void {
-    this.#areDispatchersBehind = false;
+    this.#recheckAtMs = Infinity;
     for (const dispatcher of this.host.coordinators()) dispatcher.metadataChanged();
+  }
+
+  #updateTopic(image: ClusterImage, topicId: TopicId): void {
+    for (const { id } of image.subscriptionsByTopic.get(topicId)?.values() ?? []) {
+      for (const { partition } of image.topicsById.get(topicId)?.partitions ?? []) {
+        const target = { topicId, partition, subscriptionId: id };
+        const state = dispatcherOf(image, target);
+        if (state !== null) this.host.find(state)?.targetChanged(target);
+      }
+    }
   }
 
   #serve(name: keyof DispatcherCalls): void {

@@ -1,7 +1,4 @@
 /** Wires a shard's exclusive queues to the metadata and the RPC. Shard thread. */
-import { isPinned } from '../../base/pinned-id.js';
-import type { TopicId } from '../../base/units.js';
-import type { ImageDelta } from '../../control/image/delta.js';
 import { subscriptionsOf } from '../../control/image/subscriptions.js';
 import type { DispatcherCalls } from '../../delivery/dispatcher-calls.js';
 import { DISPATCHER_METHODS } from '../../delivery/dispatcher-rpc.js';
@@ -36,17 +33,4 @@ export function startMemoryQueues(backend: Backend, logger: Logger, mover: Mover
     serve: ({ topicId }, request, respond) => void respond(queues.read(topicId, request)),
   });
   return queues;
-}
-
-/** The exclusive queues that a delta changes. Null if it may concern any other subscription. */
-export function touchedMemoryQueues(delta: ImageDelta): TopicId[] | null {
-  if (delta.kind === 'full') return null;
-  const touched: TopicId[] = [];
-  for (const record of delta.records) {
-    if (record.kind === 'outcome' || record.kind === 'bind' || record.kind === 'unbind') continue;
-    const subject = record.kind === 'put-queue' ? record.queue : record;
-    if (!('topicId' in subject) || !isPinned(subject.topicId)) return null;
-    touched.push(subject.topicId);
-  }
-  return touched;
 }

@@ -25,6 +25,15 @@ export type ImageDelta = RecordsDelta | FullDelta;
 /** What a delta touched. `everything`: compare whole images. */
 export type TouchedTopics = 'everything' | ReadonlySet<TopicId>;
 
+/** Only the frequent ones are listed. */
+const UNRELATED_TO_SUBSCRIPTIONS: readonly MetadataRecord['kind'][] = [
+  'outcome',
+  'bind',
+  'unbind',
+  'put-exchange',
+  'delete-exchange',
+];
+
 export function applyDelta(image: ClusterImage, delta: ImageDelta): ClusterImage {
   if (delta.kind === 'full') return decodeImage(delta.bytes);
   assert(delta.from === image.appliedOffset, 'a delta starts where the image ends', {
@@ -41,6 +50,18 @@ export function touchedTopics(delta: ImageDelta): TouchedTopics {
   const touched = new Set<TopicId>();
   for (const record of delta.records) if ('topicId' in record) touched.add(record.topicId);
   return touched;
+}
+
+/** The topics whose subscriptions a delta may affect. Null stands for all. */
+export function topicsOfTouchedSubscriptions(delta: ImageDelta): TopicId[] | null {
+  if (delta.kind === 'full') return null;
+  const touched = new Set<TopicId>();
+  for (const record of delta.records) {
+    const subject = record.kind === 'put-queue' ? record.queue : record;
+    if ('topicId' in subject) touched.add(subject.topicId);
+    else if (!UNRELATED_TO_SUBSCRIPTIONS.includes(record.kind)) return null;
+  }
+  return [...touched];
 }
 
 function canAffectAnyTopic(record: MetadataRecord): boolean {

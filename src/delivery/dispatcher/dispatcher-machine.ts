@@ -75,6 +75,10 @@ export class DispatcherMachine implements DeltaStateMachine<Buffer> {
     for (const target of this.#options.ports.targets()) this.find(target);
   }
 
+  targetChanged(target: SubscriptionPartition): void {
+    this.#reconcile(target);
+  }
+
   activate(): void {
     this.metadataChanged();
   }

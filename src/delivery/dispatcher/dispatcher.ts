@@ -51,6 +51,11 @@ export class Dispatcher {
     this.#active?.metadataChanged();
   }
 
+  /** Like {@link metadataChanged}, for one subscription partition. */
+  targetChanged(target: SubscriptionPartition): void {
+    this.#active?.targetChanged(target);
+  }
+
   get #active(): DispatcherMachine | null {
     return this.runtime.state === 'active' ? this.runtime.machine : null;
   }
