@@ -155,10 +155,8 @@ export class ActiveController {
 
   tick(): void {
     const nowMs = this.#options.clock.monotonicMs();
-    if (nowMs - this.#tickedAtMs > this.#options.sessionTimeoutMs / 2)
-      this.#liveness.restartTimeouts(nowMs);
-    this.#tickedAtMs = nowMs;
     this.#updateFencing();
+    this.#tickedAtMs = nowMs;
     this.#removeLostConsumers(nowMs);
     this.#expireQueues(nowMs);
     this.#maybeRaiseLevel(nowMs);
@@ -233,6 +231,10 @@ export class ActiveController {
 
   #updateFencing(): void {
     const nowMs = this.#options.clock.monotonicMs();
+    // After a stall, one node's heartbeat may be handled before the others' and before any tick.
+    if (nowMs - this.#tickedAtMs > this.#options.sessionTimeoutMs / 2) {
+      this.#liveness.restartTimeouts(nowMs);
+    }
     if (nowMs < this.#backoffUntilMs) return;
     const records = this.#liveness.fencingChanges(this.#image, nowMs);
     if (records.length === 0 || !this.#appendRecords(records)) return;

@@ -2,6 +2,10 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { applyRecord, type ClusterImage } from '#src/control/image/image.js';
+import {
+  ActiveController,
+  type ActiveControllerOptions,
+} from '#src/control/controller/active-controller.js';
 import { Liveness } from '#src/control/controller/liveness.js';
 import { directoryOf, idOf, imageWithBrokers, registerRecord } from '../fixtures.js';
 
@@ -80,6 +84,23 @@ test('a controller that was paused forgives the silence it could not hear', () =
   liveness.restartTimeouts(60_000);
   assert.equal(verdict(liveness, image, 60_000), []);
   assert.equal(verdict(liveness, image, 63_001), ['fence-broker 1', 'fence-broker 2']);
+});
+
+test('the first heartbeat after a stall of the controller fences no other node', () => {
+  const image = imageWithBrokers(3);
+  const logged: string[] = [];
+  let nowMs = 0;
+  const controller = new ActiveController({
+    image,
+    sessionTimeoutMs: TIMEOUT_MS,
+    clock: { monotonicMs: () => nowMs, wallMs: () => nowMs },
+    log: { encodeBatch: () => Buffer.alloc(0) },
+    replica: { append: () => image.appliedOffset },
+    logger: { info: (_: object, text: string) => logged.push(text) },
+  } as unknown as ActiveControllerOptions);
+  nowMs += 2 * TIMEOUT_MS;
+  controller.onHeartbeat(beat(3));
+  assert.equal(logged, []);
 });
 
 test('deletions are done everywhere only when every registered broker has said so', () => {
