@@ -51,7 +51,10 @@ export const additions: readonly TopologyRecord[] = [
   { kind: 'put-vhost', vhost },
   { kind: 'put-policy', policy },
   { kind: 'put-exchange', exchange: { ...exchange, policy: 's1', alternate: 's13' } },
-  { kind: 'put-queue', queue: { ...declared, type: 'classic', policy: null, settings, ...storage } },
+  {
+    kind: 'put-queue',
+    queue: { ...declared, type: 'classic', policy: null, settings, ...storage },
+  },
   { kind: 'bind', binding },
 ];
 

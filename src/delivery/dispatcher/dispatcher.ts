@@ -3,7 +3,7 @@ import type { CoordinatorLog } from '../../coordinator/coordinator-log.js';
 import { DEFAULT_RUNTIME_TUNING, type RuntimeTuning } from '../../coordinator/limits.js';
 import { CoordinatorRuntime } from '../../coordinator/runtime.js';
 import type { CoordinatorClock } from '../../coordinator/timers.js';
-import type { CallDispatcher } from '../dispatcher-calls.js';
+import type { CallDispatcher, SubscriptionPartition } from '../dispatcher-calls.js';
 import { DispatcherMachine } from './dispatcher-machine.js';
 import { STATE_BYTES_MAX } from './limits.js';
 import type { DispatcherPorts } from './ports.js';

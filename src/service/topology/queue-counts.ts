@@ -22,7 +22,10 @@ export async function countQueue(backend: Backend, queue: Queue): Promise<QueueC
   const subscription = queueSubscription(backend.image(), queue);
   if (subscription === undefined) {
     const topic = backend.image().topicsById.get(queue.topicId);
-    return { ...NO_COUNTS, messageCount: topic ? (await countMessages(backend, topic)).backlog : 0 };
+    return {
+      ...NO_COUNTS,
+      messageCount: topic ? (await countMessages(backend, topic)).backlog : 0,
+    };
   }
   const { available, leased } = sumStats(await askPartitions(backend, subscription, 'stats'));
   return {

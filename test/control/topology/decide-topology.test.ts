@@ -55,7 +55,11 @@ test('random changes keep the invariants, also on a replica restored from snapsh
 
 test('deleting a topic removes its queue and a chain of auto-delete exchanges', () => {
   const names = ['x1', 'x2', 'x3', 'x4'];
-  c.apply(queue('a'), queue('b'), ...names.map((x) => exchange(x, 'topic', { isAutoDelete: true })));
+  c.apply(
+    queue('a'),
+    queue('b'),
+    ...names.map((x) => exchange(x, 'topic', { isAutoDelete: true })),
+  );
   c.apply(bind('x1', 'a'), bind('x2', 'x1'), bind('x3', 'x2'), bind('x3', 'b'));
   commit({ kind: 'delete-topic', topicId: found('a').topicId });
   assert.is(names.filter((name) => findExchange(c.image, VHOST, name)).join(), 'x3,x4');

@@ -85,7 +85,11 @@ test('consistent hashing follows the weights, and a deletion moves only its own 
   const before = spread();
   const shareOf = (name: string) => Math.round(before.filter((to) => to === name).length / 250);
   assert.equal(['a', 'b', 'c'].map(shareOf), [2, 2, 4]);
-  assert.is(before.slice(0, 16).join(''), 'ccaccbccbcccccca', 'releases must agree on the queue of a key');
+  assert.is(
+    before.slice(0, 16).join(''),
+    'ccaccbccbcccccca',
+    'releases must agree on the queue of a key',
+  );
   c.apply(deleteQueue('a'));
   assert.ok(spread().every((to, i) => (before[i] === 'a' ? to > 'a' : to === before[i])));
   c.apply(exchange('xh', 'x-consistent-hash', { arguments: { 'hash-header': 'h' } }));

@@ -49,7 +49,12 @@ export function judgeAnswer(
   if (op.kind === 'replaceNode') return (value as Outcome).error ?? 'done';
   const [outcome] = [value].flat() as readonly Outcome[];
   const { error } = outcome as Outcome;
-  if (op.kind === 'alterDynamicConfigs' || op.kind === 'changeTopology' || isSecurityOp(op) || isSubscriptionOp(op))
+  if (
+    op.kind === 'alterDynamicConfigs' ||
+    op.kind === 'changeTopology' ||
+    isSecurityOp(op) ||
+    isSubscriptionOp(op)
+  )
     judgeConfigChange(history, op, moment.length, offset, error);
   else if (error === null) judgeDone(history, asked, { offset, value });
   else judgeRefused(history, asked, offset, error);

@@ -41,7 +41,11 @@ test('declare, purge and delete count the ready messages, on any node', async ()
   await send(second, 'amq.direct', 'a:b', 4);
   await first.prefetch(1);
   await take(first, 'a:b', 1);
-  assert.equal(await second.assertQueue('a:b'), { queue: 'a:b', messageCount: 3, consumerCount: 1 });
+  assert.equal(await second.assertQueue('a:b'), {
+    queue: 'a:b',
+    messageCount: 3,
+    consumerCount: 1,
+  });
   for (const [flag, text] of Object.entries({ ifEmpty: 'not empty', ifUnused: 'in use' })) {
     const reply = await refusal((await amqp.channel(2)).deleteQueue('a:b', { [flag]: true }));
     assert.is(reply.text, `PRECONDITION_FAILED - queue 'a:b' in vhost '/' ${text}`);
