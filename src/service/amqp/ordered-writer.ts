@@ -29,12 +29,15 @@ const TRANSIENT: readonly PartitionError[] = [
 
 export type WriteResult = Pick<ProduceOutcome, 'error' | 'message'>;
 
+/** No error: the queue would have dropped the record a moment later. */
+export const QUEUE_DELETED: WriteResult = { error: null, message: 'the queue was deleted' };
+
 export type OrderedWrite = {
   /** Must not change until `done`. */
   readonly record: RecordInput;
   readonly bytes: number;
   readonly deadlineMs: MonotonicMs;
-  /** Runs once per partition. A write to a queue that is deleted meanwhile succeeds. */
+  /** Runs once per partition. */
   done(result: WriteResult, key: PartitionKey): void;
 };
 
@@ -133,7 +136,7 @@ export class OrderedWriter {
       this.#isWatching = false;
       for (const backlog of [...this.#backlogs.values()]) {
         if (this.#exists(backlog.key.topicId)) continue;
-        this.#complete(backlog, Infinity, { error: null, message: null });
+        this.#complete(backlog, Infinity, QUEUE_DELETED);
       }
       this.#watchDeletions();
     });

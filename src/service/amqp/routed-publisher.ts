@@ -20,7 +20,12 @@ import { type Copy, heldCopy } from './delays.js';
 import { overflowLetter } from './exchange-routing.js';
 import { type AmqpMessage, routableOf, routingKeysOf } from './message.js';
 import { MetadataLease } from './metadata-lease.js';
-import { type OrderedWrite, OrderedWriter, type WriteResult } from './ordered-writer.js';
+import {
+  type OrderedWrite,
+  OrderedWriter,
+  QUEUE_DELETED,
+  type WriteResult,
+} from './ordered-writer.js';
 import { recordHeadersOf, requestedAttributes } from './record-mapping.js';
 import { isReplyQueue, replyAddressOf } from './reply-names.js';
 
@@ -113,15 +118,19 @@ export class RoutedPublisher {
     const { clock } = this.#backend;
     let left = targets.length;
     let failure: WriteResult | null = null;
+    let mayBeStale = false;
     if (left === 0) return done(null);
     const finish = (): void => {
-      if (--left === 0) done(failure);
+      if (--left > 0) return;
+      if (failure === null && mayBeStale) void this.#checkReplaced(routed).then(done);
+      else done(failure);
     };
     const write: OrderedWrite = {
       record: { value: message.body, headers, timestamp: clock.wallMs() },
       bytes,
       deadlineMs: clock.monotonicMs() + WRITE_TIMEOUT_MS,
       done: (result, { topicId }) => {
+        mayBeStale ||= result === QUEUE_DELETED && message.exchange === '';
         // A full queue is expected, and must not hide another queue's failure.
         const isWorse = failure === null || failure.error === 'QUEUE_FULL';
         if (result.error !== null && isWorse) failure = result;
@@ -139,6 +148,17 @@ export class RoutedPublisher {
       const reply = { properties: message.rawProperties, body: message.body };
       repliesOf(this.#backend).send(target, reply, finish);
     }
+  }
+
+  /** Routed without the lease, a message may have missed a newer queue of the same name. */
+  async #checkReplaced({ message, targets }: RoutedMessage): Promise<WriteResult | null> {
+    const written = new Set(targets.map((each) => typeof each !== 'string' && each.topicId));
+    const isReplaced = (name: string): boolean => {
+      const queue = findQueue(this.#backend.image(), this.#vhost, name);
+      return queue !== undefined && !written.has(queue.topicId);
+    };
+    if ((await this.catchUp()) && !routingKeysOf(message).some(isReplaced)) return null;
+    return { ...QUEUE_DELETED, error: 'UNKNOWN_PARTITION' };
   }
 
   #add(target: QueueTarget, write: OrderedWrite): void {

@@ -154,7 +154,7 @@ test('publishes at a deposed leader are confirmed once and in order', async () =
   assert.equal(await bodiesOf(channel, queue), numbers(20));
 });
 
-test('a node that has missed a binding confirms nothing until it has caught up', async () => {
+test('a node that has missed a change confirms nothing until it has caught up', async () => {
   const { cluster } = amqp;
   const status = await fetch(`${cluster.urls[0]}/cluster`);
   const { controllerId } = (await status.json()) as { controllerId: number };
@@ -162,15 +162,19 @@ test('a node that has missed a binding confirms nothing until it has caught up',
   const index = (cluster.nodeIds.indexOf(controllerId) + 1) % 3;
   const [isolated, other] = [await amqp.channel(index), await amqp.channel((index + 1) % 3)];
   const { queue } = await other.assertQueue('late');
+  await other.assertQueue('replaced');
   assert.ok(await publish(isolated, 'amq.direct', queue, 'unbound'));
   cluster.cut(cluster.nodeIds[index] as number);
   await other.bindQueue(queue, 'amq.direct', queue);
   const ack = publish(isolated, 'amq.direct', queue, 'bound');
+  await other.deleteQueue('replaced');
+  await other.assertQueue('replaced');
+  const staleAck = publish(await amqp.channel(index), '', 'replaced');
   await other.prefetch(0);
   assert.is(await Promise.race([ack, cluster.clock.advance(1_000)]), undefined);
   cluster.heal();
   await cluster.clock.advance(3_000);
-  assert.ok(await ack);
+  assert.equal([await ack, await staleAck], [true, false]);
   assert.equal(await bodiesOf(other, queue), ['bound']);
 });
 

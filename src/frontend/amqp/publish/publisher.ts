@@ -1,6 +1,7 @@
 /**
  * The publishing side of a channel. A failed publish is reported by a nack in confirm mode, by
- * tx.commit in a transaction, and otherwise by closing the connection.
+ * tx.commit in a transaction, and otherwise by closing the connection, unless the queue was full
+ * or deleted.
  */
 import { AmqpError, REPLY_CODES } from '../../../protocol/amqp/amqp-error.js';
 import type { AmqpMessage } from '../../../service/amqp/message.js';
@@ -120,7 +121,7 @@ export class Publisher {
       this.#channel.fail(refusal(detail), 'basic.publish');
     } else if (tag !== undefined) this.#confirms?.nack(tag);
     else if (this.#transaction !== null) this.#hasTransactionFailed = true;
-    else if (error !== 'QUEUE_FULL') {
+    else if (error !== 'QUEUE_FULL' && error !== 'UNKNOWN_PARTITION') {
       this.#channel.fail(new AmqpError('INTERNAL_ERROR', detail), 'basic.publish');
     }
   }
