@@ -33,8 +33,8 @@ export function deadLetterOf(message: AmqpMessage, death: Death, hasDied: boolea
     headers.set(`${prefix}-death-queue`, textField(queue));
     headers.set(`${prefix}-death-reason`, textField(reason));
   }
-  if (routingKey !== null) headers.delete('CC');
-  const addressed = { ...message, exchange, ...(routingKey !== null && { routingKey, bcc: [] }) };
+  const keys = routingKey !== null && { routingKey, bcc: [], isCcIgnored: headers.has('CC') };
+  const addressed = { ...message, exchange, ...keys };
   return withProperties(addressed, { ...message.properties, headers, expiration: undefined });
 }
 

@@ -25,6 +25,7 @@ import { type AmqpMessage, routableOf } from './message.js';
 import { messageOf, recordHeadersOf } from './record-mapping.js';
 
 const MOVED: RecordHeader = { key: MOVED_HEADER, value: Buffer.from('dead-letter') };
+const CC_IGNORED: RecordHeader = { key: 'lograft-amqp-cc-ignored', value: Buffer.from('true') };
 
 type Moved = MovedMessage<ExchangeCause>;
 
@@ -45,9 +46,7 @@ export function overflowLetter(
   if (target === undefined) return null;
   const letter = deadLetterOf(message, { target, reason: 'overflow', atMs }, false);
   const copies = deadLetterCopies(image, queue.vhost, letter);
-  return typeof copies === 'string'
-    ? null
-    : { headers: [...recordHeadersOf(letter), MOVED], copies };
+  return typeof copies === 'string' ? null : { headers: [...writeHeaders(letter), MOVED], copies };
 }
 
 /** Where a dead letter goes, or why it cannot go there now. */
@@ -70,7 +69,7 @@ function destinationsOf(image: ClusterImage, moved: Moved): Destination[] | stri
   const { vhost, queue: source } = cause.target;
   const copies =
     source === DELAY_QUEUE
-      ? dueCopies(image, vhost, messageOf(record, source), record.headers)
+      ? dueCopies(image, vhost, readMessage(record, source), record.headers)
       : deadLetterCopies(image, vhost, letterOf(moved));
   if (typeof copies === 'string') return copies;
   const strategy = findQueue(image, vhost, source)?.settings.deadLetterStrategy;
@@ -89,15 +88,24 @@ function rewrite(moved: Moved): RecordHeader[] {
   const { record, cause } = moved;
   const attributes = record.headers.filter(({ key }) => key === ID_HEADER || key === TAG_HEADER);
   if (cause.target.queue === DELAY_QUEUE) {
-    const due = asDue(messageOf(record, DELAY_QUEUE));
-    return [...attributes, ...recordHeadersOf(due), ...record.headers.filter(marksDeadLetter)];
+    const due = asDue(readMessage(record, DELAY_QUEUE));
+    return [...attributes, ...writeHeaders(due), ...record.headers.filter(marksDeadLetter)];
   }
-  return [...attributes, ...recordHeadersOf(letterOf(moved)), MOVED, ...deadLetterHeaders(moved)];
+  return [...attributes, ...writeHeaders(letterOf(moved)), MOVED, ...deadLetterHeaders(moved)];
 }
 
 function letterOf({ record, cause }: Moved): AmqpMessage {
   const hasDied = record.headers.some(({ key }) => key === MOVED_HEADER);
-  return deadLetterOf(messageOf(record, cause.target.queue), cause, hasDied);
+  return deadLetterOf(readMessage(record, cause.target.queue), cause, hasDied);
+}
+
+function readMessage(record: Moved['record'], queue: string): AmqpMessage {
+  const isCcIgnored = record.headers.some(({ key }) => key === CC_IGNORED.key);
+  return { ...messageOf(record, queue), isCcIgnored };
+}
+
+function writeHeaders(message: AmqpMessage): RecordHeader[] {
+  return recordHeadersOf(message).concat(message.isCcIgnored ? CC_IGNORED : []);
 }
 
 function marksDeadLetter({ key }: RecordHeader): boolean {

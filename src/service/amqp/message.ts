@@ -13,6 +13,8 @@ export type AmqpMessage = {
   readonly routingKey: string;
   /** Removed from the headers, so that consumers do not see it. */
   readonly bcc: readonly string[];
+  /** A dead-letter routing key has replaced all keys. The CC header stays, but no longer routes. */
+  readonly isCcIgnored?: boolean;
   readonly properties: Properties;
   /** Invariant: the encoding of `properties`. */
   readonly rawProperties: Buffer;
@@ -58,8 +60,8 @@ export function withHeaders(
 }
 
 /** The routing key, then those of CC and BCC. */
-export function routingKeysOf({ routingKey, properties, bcc }: AmqpMessage): string[] {
-  const copies = properties.headers?.get('CC');
+export function routingKeysOf({ routingKey, properties, bcc, isCcIgnored }: AmqpMessage): string[] {
+  const copies = isCcIgnored ? undefined : properties.headers?.get('CC');
   if (copies === undefined && bcc.length === 0) return [routingKey];
   return [routingKey, ...keysOf(copies), ...bcc];
 }

@@ -67,14 +67,23 @@ test('length limits and the delivery limit name their reasons', async () => {
     'b.dead': {},
   });
   for (const [queue, lost] of Object.entries({ head: 'old', tail: 'new' })) {
-    for (const body of ['old', 'new']) channel.sendToQueue(queue, Buffer.from(body), { CC: 'cc' });
+    for (const body of ['old', 'new']) channel.sendToQueue(queue, Buffer.from(body));
     const letter = await next(channel, 'b.dead');
     assert.equal([String(letter.content), ...historyOf(letter)], [lost, `${queue} maxlen 1`]);
-    assert.is(letter.properties.headers?.['CC'], undefined);
   }
   channel.sendToQueue('poison', BODY);
   for (let i = 0; i < 2; i++) channel.reject(await next(channel, 'poison'), true);
   assert.equal(historyOf(await next(channel, 'b.dead')), ['poison delivery_limit 1']);
+});
+
+test('after a dead-letter routing key, the CC header stays but is no routing key', async () => {
+  const channel = await declare({ first: to('second'), second: to('third'), third: {} });
+  channel.sendToQueue('first', BODY, { CC: 'cc' });
+  for (const queue of ['first', 'second']) channel.reject(await next(channel, queue), false);
+  const { headers = {} } = (await next(channel, 'third')).properties;
+  const keys = headers['x-death']?.map((death) => death['routing-keys']);
+  assert.equal(keys, [['second'], ['first', 'cc']]);
+  assert.equal(headers['CC'], ['cc']);
 });
 
 test('a retry loop with rejections has no limit', async () => {
