@@ -61,7 +61,7 @@ export function tableFromJson(object: object, depth = 0): FieldTable {
   return new Map(Object.entries(object).map(([name, json]) => [name, fieldFromJson(json, depth)]));
 }
 
-export function fieldFromJson(value: unknown, depth = 0): FieldValue {
+function fieldFromJson(value: unknown, depth: number): FieldValue {
   checkNesting(depth);
   if (typeof value === 'string') return textField(value);
   if (typeof value === 'boolean') return { type: 't', value };

@@ -51,7 +51,7 @@ const NEEDS_NO_PERMISSION = [
   ...['basic.ack', 'basic.nack', 'basic.reject', 'basic.recover', 'basic.recover-async'],
 ];
 
-test('every other method is refused without permission, whether or not its target exists', async () => {
+test('every other method needs a permission, whether or not its target exists', async () => {
   const owner = await amqp.channel(0, ALICE);
   await owner.assertQueue('private');
   await owner.assertExchange('private', 'direct');
