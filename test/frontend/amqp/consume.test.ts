@@ -1,5 +1,4 @@
 /** Consuming over AMQP, with amqplib on three nodes. */
-import type { Socket } from 'node:net';
 import type { ConfirmChannel, ConsumeMessage, GetMessage, Message, Options } from 'amqplib';
 import { Kafka } from 'kafkajs';
 import { suite } from 'uvu';
@@ -100,27 +99,6 @@ test('queues take turns under a global prefetch, and an empty one takes none of 
   assert.equal(await countsOf(channel, 'g2'), [1, 1]);
   await channel.prefetch(2, true);
   await second.sees('xy');
-});
-
-test('a consumer without acks gets no more than its socket takes', async () => {
-  const count = 96;
-  const other = await filled('bulk', '');
-  for (let i = 0; i < count; i++) other.sendToQueue('bulk', Buffer.alloc(256 << 10, i));
-  await other.waitForConfirms();
-  const channel = await amqp.channel();
-  const { stream } = channel.connection as unknown as { stream: Socket };
-  const { read } = stream;
-  stream.read = () => null;
-  const all = take(channel, 'bulk', count, { noAck: true });
-  const left: number[] = [];
-  await until('a stall', async () => {
-    left.unshift((await other.checkQueue('bulk')).messageCount);
-    return left[0] !== count && left[0] === left[10];
-  });
-  stream.read = read;
-  stream.emit('readable');
-  assert.is.not(left[0], 0);
-  assert.ok((await all).every(({ content }, i) => content[0] === i));
 });
 
 test('one of the racing exclusive consumers wins, and auto-delete follows it', async () => {

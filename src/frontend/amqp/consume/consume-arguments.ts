@@ -33,13 +33,17 @@ export function consumeArguments(
       'PRECONDITION_FAILED',
       `invalid arg '${name}' for ${subject('queue', queue)}: ${why}`,
     );
-  const read = <T>(name: string, parse: (field: FieldValue) => T | undefined): T | undefined => {
+  const read = <T>(
+    name: string,
+    expected: string,
+    parse: (field: FieldValue) => T | undefined,
+  ): T | undefined => {
     const field = table.get(name);
     const value = field && parse(field);
     if (field === undefined || value !== undefined) return value;
-    throw invalid(name, `{unacceptable_type,${typeNameOf(field)}}`);
+    throw invalid(name, `"expected ${expected}, got ${typeNameOf(field)}"`);
   };
-  const priority = read('x-priority', integerOf) ?? 0;
+  const priority = read('x-priority', 'integer', integerOf) ?? 0;
   const offset = table.get('x-stream-offset');
   const isStream = queue.type === 'stream' || (queue.isAdopted && offset !== undefined);
   if (partitionCount > 1 && (isStream || priority !== 0)) {
@@ -54,8 +58,8 @@ export function consumeArguments(
     const expected = 'first, last, next, an offset, a timestamp or an interval such as 1h';
     throw invalid('x-stream-offset', `expected ${expected}`);
   }
-  const values = read('x-stream-filter', filterValues);
-  if (read('x-stream-match-unfiltered', (flag) => (flag.type === 't' ? flag.value : undefined))) {
+  const values = read('x-stream-filter', 'strings', filterValues);
+  if (read('x-stream-match-unfiltered', 'boolean', flagOf)) {
     values?.add(undefined);
   }
   return { priority, start, filter: values ?? null };
@@ -66,10 +70,14 @@ function startOf(field: FieldValue, nowMs: number): LogStart | undefined {
     return { timestampMs: Math.min(Number(field.value) * 1_000, Number.MAX_SAFE_INTEGER) };
   }
   const offset = integerOf(field);
-  if (offset !== undefined) return offset < 0 ? undefined : { offset };
+  if (offset !== undefined) return { offset: Math.max(0, offset) };
   const text = textOf(field) ?? '';
   const ageMs = parseAge(text);
   return typeof ageMs === 'number' ? { timestampMs: nowMs - ageMs } : NAMED_STARTS.get(text);
+}
+
+function flagOf(field: FieldValue): boolean | undefined {
+  return field.type === 't' ? field.value : undefined;
 }
 
 function filterValues(field: FieldValue): Set<string | undefined> | undefined {

@@ -117,13 +117,13 @@ export class Consumers {
 
   #checkStreamConsumer(queue: Queue, { noAck }: Args<'basic.consume'>): void {
     const name = subject('queue', queue);
-    if (noAck) {
-      const detail = `automatic acknowledgement not supported by stream ${name}`;
-      throw new AmqpError('NOT_IMPLEMENTED', detail);
-    }
     if (this.#prefetch === Infinity) {
       const detail = `consumer prefetch count is not set for stream ${name}`;
       throw new AmqpError('PRECONDITION_FAILED', detail);
+    }
+    if (noAck) {
+      const detail = `automatic acknowledgement not supported by stream ${name}`;
+      throw new AmqpError('NOT_IMPLEMENTED', detail);
     }
     if (this.#shared.isLimited) {
       throw new AmqpError('NOT_IMPLEMENTED', `${name} does not support global qos`);
