@@ -16,7 +16,7 @@ export function exchangeRoutes(app: FastifyInstance): void {
   route(app, 'PUT', PATH, async (call) => {
     const { service, vhost, name, reply } = call;
     const isNew = findExchange(service.image(), vhost, name) === undefined;
-    await service.topology.declareExchange(parseExchange(entryOf(call)));
+    await service.topology.declareExchange(parseExchange({ durable: false, ...entryOf(call) }));
     if (isNew) reply.code(201);
   });
   route(app, 'DELETE', PATH, (call) => {

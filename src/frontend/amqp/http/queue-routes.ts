@@ -29,7 +29,8 @@ export function queueRoutes(app: FastifyInstance, meter: QueueMeter): void {
     throw new Problem(503, 'NOT_LEADER', `queue '${queueOf(call).name}' is unavailable`);
   });
   route(app, 'PUT', PATH, async (call) => {
-    const { isCreated } = await call.service.topology.declareQueue(parseQueue(entryOf(call)));
+    const queue = parseQueue({ durable: false, ...entryOf(call) });
+    const { isCreated } = await call.service.topology.declareQueue(queue);
     if (isCreated) call.reply.code(201);
   });
   route(app, 'DELETE', PATH, async (call) => {
@@ -62,7 +63,7 @@ async function describeAll({ service, query }: Call, meter: QueueMeter, queues: 
     ...(queue.type === 'quorum' && { delivery_limit: deliveryLimitOf(queue) }),
     ...policyOf(service, queue),
     ...placementOf(service, queue),
-    ...(hasStats && statsOf(readings.get(queue))),
+    ...(hasStats ? statsOf(readings.get(queue)) : { state: undefined }),
   }));
 }
 
