@@ -50,9 +50,8 @@ export function checkQueueDeclaration(image: ClusterImage, wanted: Declaration):
 export function declaredType(image: ClusterImage, wanted: Declaration): QueueType {
   const isClassicOnly = wanted.isServerNamed || classicProperty(wanted) !== null;
   const inherited = isClassicOnly ? undefined : image.topology.vhosts.get(wanted.vhost);
-  return (wanted.arguments['x-queue-type'] ??
-    inherited?.defaultQueueType ??
-    'classic') as QueueType;
+  const { 'x-queue-type': type = inherited?.defaultQueueType ?? 'classic' } = wanted.arguments;
+  return type as QueueType;
 }
 
 export function refuseNewQueue(wanted: Declaration, type: QueueType): TopologyRefusal | null {
@@ -65,7 +64,9 @@ export function refuseNewQueue(wanted: Declaration, type: QueueType): TopologyRe
   }
   const invalid = refuseQueueArguments(wanted, type, wanted.arguments);
   if (invalid !== null || type === 'classic') return invalid;
-  if (wanted.isServerNamed) return failed(`a ${type} queue cannot be server-named`);
+  if (wanted.isServerNamed) {
+    return failed(`Cannot declare a server-named queue for type rabbit_${type}_queue`);
+  }
   const property = classicProperty(wanted);
   return property === null ? null : failed(`invalid property '${property}' for ${what}`);
 }

@@ -67,12 +67,7 @@ const RULES = Object.entries<Rule>({
   'initial-cluster-size': [['stream'], integer(1), 'replicaCount'],
 });
 
-const UNCOMPARED = [
-  'delivery-limit',
-  'consumer-timeout',
-  'queue-master-locator',
-  'stream-filter-size-bytes',
-];
+const UNCOMPARED = ['consumer-timeout', 'stream-filter-size-bytes'];
 
 /** A redeclaration must repeat these. */
 export const COMPARED_ARGUMENTS = RULES.flatMap(([key]) =>
@@ -129,7 +124,9 @@ export function parseAge(text: string): number | undefined {
 
 function integer(min: number, max = Infinity): Problem {
   return (value) => {
-    if (typeof value !== 'number' || !Number.isInteger(value)) return wrongType(value);
+    if (typeof value !== 'number' || !Number.isInteger(value)) {
+      return `"expected integer, got ${typeName(value)}"`;
+    }
     if (value >= min) return value > max ? `{value_too_large,${value}}` : null;
     if (value > 0) return `{value_too_small,${value}}`;
     return `{${value === 0 ? 'value_zero' : 'value_negative'},${value}}`;

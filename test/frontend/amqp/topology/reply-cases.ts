@@ -66,7 +66,7 @@ export const REPLY_CASES: Record<string, readonly [code: number, ...steps: Step[
   'other TTL': [406, queue({ 'x-message-ttl': 1 }), queue({ 'x-message-ttl': 2 })],
   'omitted argument': [406, queue({ 'x-dead-letter-exchange': 'a' }), queue()],
   'other queue type': [406, queue(QUORUM), queue()],
-  'other delivery limit': [200, queue(QUORUM), queue({ ...QUORUM, 'x-delivery-limit': 1 })],
+  'other delivery limit': [406, queue(QUORUM), queue({ ...QUORUM, 'x-delivery-limit': 1 })],
   'other integer type': [
     200,
     queue({ 'x-max-length': 1 }),
@@ -84,6 +84,7 @@ export const REPLY_CASES: Record<string, readonly [code: number, ...steps: Step[
   'unknown overflow': [406, queue({ 'x-overflow': 'spill' })],
   'key without exchange': [406, queue({ 'x-dead-letter-routing-key': 'k' })],
   'unknown queue type': [406, queue({ 'x-queue-type': 'round' })],
+  'void queue type': [406, queue({ 'x-queue-type': null })],
   'classic delivery limit': [406, queue({ 'x-delivery-limit': 1 })],
   'quorum priority': [406, queue({ ...QUORUM, 'x-max-priority': 1 })],
   'transient quorum': [406, queue(QUORUM, { durable: false })],
