@@ -78,6 +78,8 @@ export type ServiceSettings = {
   readonly isRackAware: boolean;
   /** http.v2.commit.plus.one */
   readonly isV2CommitPlusOne: boolean;
+  /** Some listener asks for a SASL login. */
+  readonly hasSasl: boolean;
   /** authorization.enabled */
   readonly hasAuthorization: boolean;
   /** The highest feature level that this version supports. Not configurable. */

@@ -100,6 +100,7 @@ export function serviceSettings({ cluster }: BrokerConfig): ServiceSettings {
     fetchBytesMax: settings['fetch.max.bytes'],
     isRackAware: settings['replica.selector.class'] === RACK_AWARE_SELECTOR,
     isV2CommitPlusOne: settings['http.v2.commit.plus.one'],
+    hasSasl: cluster.nodes.some(({ listeners }) => listeners.some(({ sasl }) => sasl.length > 0)),
     hasAuthorization: cluster.security.authorization.enabled,
     featureLevelMax: FEATURE_LEVEL_MAX,
   };

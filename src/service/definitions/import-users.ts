@@ -84,9 +84,9 @@ async function importUser(context: Context, user: User): Promise<ImportOutcome> 
 
 function refuseUser(service: Service, { name, tags }: User): string | null {
   if (name === 'guest') return 'RabbitMQ confines guest to loopback, and lograft cannot';
-  // Without ACLs every user may do everything, as only an administrator could in RabbitMQ.
+  // Without ACLs a login grants everything, unless the cluster is open to anyone already.
   if (!service.settings.hasAuthorization) {
-    return tags.includes('administrator') ? null : NO_AUTHORIZATION;
+    return !service.settings.hasSasl || tags.includes('administrator') ? null : NO_AUTHORIZATION;
   }
   const { access } = service.withPrincipal(`User:${name}`);
   return access.isUnrestricted ? 'this name is a super user in lograft' : null;

@@ -110,6 +110,12 @@ test("another node's connection is listed and closed", async () => {
   assert.is(await status('DELETE /connections/none'), 404);
 });
 
+test('an application keeps its login on an unsecured cluster', async () => {
+  assert.is(await status('POST /definitions', { users: [{ name: 'app', password: 'a' }] }), 204);
+  await amqp.connect(0, { username: 'app', password: 'a' });
+  assert.equal(await get('/connections?columns=user'), [{ user: 'app' }]);
+});
+
 test('health checks follow disks and nodes', async () => {
   const check = (name: string) => status(`GET /health/checks/${name}`);
   const reaches = (name: string, expected: number) =>
