@@ -1,4 +1,4 @@
-/** The shard side of an HTTP port without a fast path: moves every connection to the main thread. */
+/** The shard side of an HTTP port without a fast path: moves connections to the main thread. */
 import type { ConnectionId } from '../../native/sockets.js';
 import type { ShardService } from '../../service/service.js';
 import type { ShardFrontEnd, ShardHost } from '../front-end.js';
