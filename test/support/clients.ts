@@ -15,6 +15,9 @@ const CACHE =
 /** What .ci/fetch-nsq builds. */
 export const NSQ_TOOLS = join(CACHE, 'nsq');
 
+/** What .ci/fetch-amqp-client installs. */
+export const AMQP_CLIENTS = join(CACHE, 'amqp-clients');
+
 /** The tools that check examples/deploy. */
 export const LINTERS = join(CACHE, 'linters/bin');
 
