@@ -1,6 +1,6 @@
 /** Connections and channels: handshakes, ordering, bad input and backpressure. */
 import { once } from 'node:events';
-import { setImmediate as nextTurn } from 'node:timers/promises';
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -107,6 +107,15 @@ test('a protocol violation closes the connection with its code', async () => {
     client.socket.end(method('connection.close-ok'));
     assert.is(await client.next(), 'end');
   }
+});
+
+test('after close-ok, the client is the first to close the socket', async () => {
+  const client = (await open()).send(method('connection.close'));
+  assert.is(await client.next(), 'connection.close-ok');
+  const next = client.next();
+  assert.is(await Promise.race([next, sleep(100, 'open')]), 'open');
+  client.socket.end();
+  assert.is(await next, 'end');
 });
 
 test('a failed channel drops its input until close-ok, and its number can be reused', async () => {

@@ -74,6 +74,7 @@ export class AmqpConnection {
       onEnd: () => {
         if (this.#isServing) this.#run(this.#drain());
         else if (this.#state === 'failed') this.#end();
+        else if (this.#state === 'ended') this.output.end();
       },
     });
     this.#handshake = new Handshake(service, this.output, () => host.onLogin(id));
@@ -108,6 +109,7 @@ export class AmqpConnection {
 
   tick(nowMs: MonotonicMs): void {
     if (nowMs >= this.#deadlineMs) return this.destroy();
+    if (this.#state === 'ended') return;
     // Some clients stop their heartbeats once they have sent connection.close.
     if (!this.#heartbeats.check(nowMs) && this.#state === 'open') {
       this.#host.warn({ client: this.#client, reason: 'missed heartbeats from client' });
@@ -124,6 +126,7 @@ export class AmqpConnection {
   /** Like `closeWith`, but first confirms the publishes in flight and requeues the deliveries. */
   drainAndClose(error: AmqpError): void {
     if (this.#isServing) this.#run(this.#drain(error));
+    else if (this.#state === 'ended') this.output.end();
   }
 
   destroy(): void {
@@ -207,7 +210,8 @@ export class AmqpConnection {
   #end(): void {
     if (this.#isCloseRequested) this.output.method(0, 'connection.close-ok', {});
     this.#leave('ended');
-    this.output.end();
+    // After close-ok the client closes the socket. Some report an error if the server is first.
+    if (!this.#isCloseRequested || this.input.hasEnded) this.output.end();
   }
 
   #leave(state: 'failed' | 'ended'): void {
