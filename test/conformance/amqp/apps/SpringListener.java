@@ -68,6 +68,8 @@ public class SpringListener {
       template.destroy();
       sender.destroy();
     }
+    // The sender's idle thread pool would keep the JVM alive for a minute.
+    System.exit(0);
   }
 
   private static String observe(RabbitTemplate template, String anonymousQueue) throws Exception {
