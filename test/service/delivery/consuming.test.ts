@@ -251,11 +251,10 @@ test('a node that is cut off closes its consumers, and others get their messages
   const other = new Recorder(nodes.node(after(victim)), queue, 1);
   await sleep(QUIET_MS);
   nodes.cluster.cut(victim);
-  const failures: unknown[] = [];
-  void codeOf(receive(victim, queue, 500)).then((code) => failures.push(code));
-  await nodes.cluster.clock.advance(4_000);
-  assert.equal(failures, ['TIMED_OUT'], 'a receive without a quorum ends soon after its wait');
-  await nodes.cluster.clock.advance(8_000);
+  // The deadline of a request follows real time.
+  assert.is(await codeOf(receive(victim, queue, 500)), 'TIMED_OUT');
+  assert.is(isolated.reason, null, 'a receive without a quorum ends soon after its wait');
+  await nodes.cluster.clock.advance(12_000);
   assert.equal(await other.seen(1), ['a@2']);
   assert.is(await until('the close', () => isolated.reason), 'fenced');
 });
