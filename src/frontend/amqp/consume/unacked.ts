@@ -147,7 +147,7 @@ export class Unacked {
     const delayMs = Math.min(Math.max(atMs - clock.monotonicMs(), CHECK_MS_MIN), TIMEOUT_MS);
     this.#cancelCheck();
     this.#checkAtMs = atMs;
-    this.#cancelCheck = clock.after(delayMs, () => this.#checkTimeouts());
+    this.#cancelCheck = clock.wake(delayMs, () => this.#checkTimeouts());
   }
 
   #checkTimeouts(): void {
