@@ -148,10 +148,13 @@ const GUARDED: readonly (readonly [string, Permission, (bench: Bench) => unknown
 /** These filter their result, or only give a front end the state that it needs for routing. */
 const UNGUARDED = `constructor withPrincipal listGroups listTransactions image isCurrent leaders
   controllerId sent isOnThisShard wasTopicDeleted isLost afterMetadataChange unready isDiskLow
-  authenticator ensureOffsetsTopic ensureTransactionsTopic`.split(/\s+/);
+  isLowOnDisk authenticator ensureOffsetsTopic ensureTransactionsTopic`.split(/\s+/);
+
+/** Only AMQP uses these, so their rules are tested under test/frontend/amqp. */
+const AMQP_ONLY = ['connections', 'replies', 'routedPublisher', 'topology'];
 
 test('every method of the service is classified', () => {
-  const known = new Set([...UNGUARDED, ...GUARDED.map(([name]) => name)]);
+  const known = new Set([...UNGUARDED, ...AMQP_ONLY, ...GUARDED.map(([name]) => name)]);
   const methods = [Service, ShardService, MainService].flatMap(({ prototype }) =>
     Object.getOwnPropertyNames(prototype),
   );
