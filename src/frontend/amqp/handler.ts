@@ -45,6 +45,8 @@ export type Channel = {
   part<P extends Part>(kind: new (channel: Channel) => P): P;
   findPart<P extends Part>(kind: new (channel: Channel) => P): P | undefined;
   send<N extends MethodName>(name: N, args: Args<N>): void;
+  /** Like `send`, but after the reply to the command that is running. */
+  notify<N extends MethodName>(name: N, args: Args<N>): void;
   /** The bytes are read only during the call. */
   sendContent<N extends MethodName>(
     name: N,

@@ -3,8 +3,10 @@ import type { ConfirmChannel, ConsumeMessage, GetMessage, Message, Options } fro
 import { Kafka } from 'kafkajs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
+import { tableFromJson } from '#src/protocol/amqp/field-values.js';
 import { until } from '../../service/delivery/service-cluster.js';
 import { amqpFixture, closeOf, refusal, take } from './fixture.js';
+import { handshake, method, RawClient } from './raw-client.js';
 
 const test = suite('AMQP consumers');
 const amqp = amqpFixture(test);
@@ -48,6 +50,18 @@ async function countsOf(channel: ConfirmChannel, queue: string) {
   const { messageCount, consumerCount } = await channel.checkQueue(queue);
   return [messageCount, consumerCount];
 }
+
+test('a channel that deletes its own queue gets delete-ok before the cancel', async () => {
+  const clientProperties = tableFromJson({ capabilities: { consumer_cancel_notify: true } });
+  const login = method('connection.start-ok', { clientProperties, mechanism: 'ANONYMOUS' });
+  const client = new RawClient(amqp.url()).send(...handshake().with(1, login));
+  await client.until(/channel.open-ok/);
+  for (const name of ['queue.declare', 'basic.consume', 'queue.delete'] as const) {
+    assert.is(await client.send(method(name, { queue: 'own' })).next(), `${name}-ok`);
+  }
+  assert.is(await client.next(), 'basic.cancel');
+  client.socket.destroy();
+});
 
 test('get counts what is left, and requeued messages keep their order', async () => {
   const channel = await filled('get', 'abcd', { arguments: QUORUM });

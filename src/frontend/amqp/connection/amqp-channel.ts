@@ -78,6 +78,10 @@ export class AmqpChannel implements Channel {
     if (this.isOpen) this.connection.output.method(this.id, name, args);
   }
 
+  notify<N extends MethodName>(name: N, args: Args<N>): void {
+    void Promise.resolve(this.#lastHandler).then(() => this.send(name, args));
+  }
+
   sendContent<N extends MethodName>(
     name: N,
     args: Args<N>,

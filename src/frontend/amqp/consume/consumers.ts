@@ -94,7 +94,7 @@ export class Consumers {
       onCancelled: () => {
         this.#byTag.delete(tag);
         if (!connection.hasCapability('consumer_cancel_notify')) return;
-        channel.send('basic.cancel', { consumerTag: tag, noWait: true });
+        channel.notify('basic.cancel', { consumerTag: tag, noWait: true });
       },
       onClosed: () => {
         this.#open.delete(consumer);
