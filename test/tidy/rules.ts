@@ -74,6 +74,7 @@ export const IMPORT_RULES: Readonly<Record<string, readonly string[]>> = {
     'client',
     'broker',
     'frontend',
+    'service',
     'security',
     'config',
     'protocol',

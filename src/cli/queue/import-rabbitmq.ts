@@ -4,12 +4,11 @@ import { groupBy } from '../../base/group-by.js';
 import { HTTP_BODY_BYTES_MAX } from '../../base/limits.js';
 import { printable } from '../../base/printable.js';
 import { detectEncoding } from '../../base/text-encoding.js';
-import type { ImportResponse } from '../../frontend/http/routes/import.js';
+import { IMPORT_STATUSES, type ImportReport } from '../../service/definitions/report.js';
 import { usage } from '../options.js';
 import { EXIT, type Output, table } from '../output.js';
 import { QueueApi, type QueueOptions, withQuery } from './queue-api.js';
 
-const COLUMNS = ['created', 'updated', 'unchanged', 'skipped', 'failed'] as const;
 const EXPORT_HINT = 'create the file with `rabbitmqctl export_definitions definitions.json`';
 
 type Options = QueueOptions & { readonly dryRun?: boolean; readonly vhost?: string };
@@ -19,7 +18,7 @@ export async function importRabbitmq(output: Output, options: Options, file: str
   const document = parse(file, await read(file));
   const api = await QueueApi.open(options);
   const path = withQuery('/import/rabbitmq', { dryRun, vhost });
-  const work = api.change<ImportResponse>('POST', path, document);
+  const work = api.change<ImportReport>('POST', path, document);
   const report = await output.progress(() => `importing ${file}`, work);
   output.result(report, reportText(report));
   return report.items.some(({ status }) => status === 'failed') ? EXIT.failed : EXIT.done;
@@ -55,10 +54,12 @@ function parse(file: string, bytes: Buffer): object {
   }
 }
 
-function reportText({ isDryRun, items }: ImportResponse): string {
+function reportText({ isDryRun, items }: ImportReport): string {
   const rows = [...groupBy(items, ({ section }) => section)].map(([section, own]) => [
     section,
-    ...COLUMNS.map((column) => String(own.filter(({ status }) => status === column).length)),
+    ...IMPORT_STATUSES.map((column) =>
+      String(own.filter(({ status }) => status === column).length),
+    ),
   ]);
   const losses = items.flatMap(({ section, vhost, name, status, notes }) => {
     const subject = `${section} '${name}'${vhost === null ? '' : ` in vhost '${vhost}'`}`;
@@ -66,7 +67,7 @@ function reportText({ isDryRun, items }: ImportResponse): string {
     return notes.map((note) => printable(`  ${subject} (${label}): ${note}`));
   });
   return [
-    table(['SECTION', ...COLUMNS.map((column) => column.toUpperCase())], rows),
+    table(['SECTION', ...IMPORT_STATUSES.map((column) => column.toUpperCase())], rows),
     ...(losses.length > 0 ? ['\nNot carried over:', ...losses] : []),
     ...(isDryRun ? ['\ndry run: nothing was changed'] : []),
   ].join('\n');

@@ -1,4 +1,4 @@
-/** /api/exchanges. */
+/** The management API's routes under /api/exchanges. */
 import type { FastifyInstance } from 'fastify';
 import { findExchange } from '../../../control/image/topology/lookup.js';
 import type { Exchange } from '../../../control/image/topology/topology-types.js';

@@ -1,4 +1,4 @@
-/** /api/vhosts. */
+/** The management API's routes under /api/vhosts. */
 import type { FastifyInstance } from 'fastify';
 import { hasVhost } from '../../../control/image/topology/lookup.js';
 import { formatVhost, parseVhost } from '../../../service/definitions/topology-json.js';

@@ -39,8 +39,6 @@ const schema = {
   response: responses(200, 'The outcome of each entry. Notes name what was left out.', Report),
 };
 
-export type ImportResponse = Static<typeof Report>;
-
 export function importRoutes(app: FastifyInstance): void {
   app.post<{ Querystring: Static<typeof Query> }>('/import/rabbitmq', { schema }, (request) => {
     const { service, query } = request;

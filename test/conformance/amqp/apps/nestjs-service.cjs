@@ -2,6 +2,7 @@
  * A NestJS microservice on one node and its client on another. Arguments: their URLs.
  * NestJS is found through NODE_PATH. Decorators are applied by hand, so this needs no compiler.
  */
+// biome-ignore-all lint/correctness/noUndeclaredDependencies: the test installs these at run time
 const { Controller, Module } = require('@nestjs/common');
 const { NestFactory } = require('@nestjs/core');
 const nest = require('@nestjs/microservices');
