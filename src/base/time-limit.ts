@@ -3,7 +3,7 @@ import { type Context, createContext, runInContext } from 'node:vm';
 
 let context: Context | undefined;
 
-/** Returns null if `work` was interrupted, so it must not change shared state. */
+/** Returns null if `work` ran out of time or stack, so it must not change shared state. */
 export function withTimeLimit<T>(timeoutMs: number, work: () => T): T | null {
   context ??= createContext();
   context['work'] = work;
@@ -11,6 +11,8 @@ export function withTimeLimit<T>(timeoutMs: number, work: () => T): T | null {
     return runInContext('work()', context, { timeout: timeoutMs });
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ERR_SCRIPT_EXECUTION_TIMEOUT') return null;
+    // V8 compiles a pattern on first use, and reports one that is too large as a SyntaxError.
+    if (error instanceof RangeError || error instanceof SyntaxError) return null;
     throw error;
   } finally {
     context['work'] = null;

@@ -134,7 +134,12 @@ test('a policy that does not fit in one batch is completed by repeating it', () 
 
 test('invalid and runaway policies are refused', () => {
   c.apply(queue(`${'a'.repeat(200)}b`));
-  const problems = { '(': 'Invalid regular', '\\Aa': 'not supported', '^(a+)+$': 'too long' };
+  const problems = {
+    '(': 'Invalid regular',
+    '\\Aa': 'not supported',
+    '^(a+)+$': 'too long',
+    '(a?){999999999}': 'too long',
+  };
   for (const [pattern, text] of Object.entries(problems)) {
     assert.match(c.decide(policy('p', { expires: 1 }, { pattern })).message ?? '', text);
   }
