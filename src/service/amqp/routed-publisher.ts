@@ -73,12 +73,8 @@ export class RoutedPublisher {
 
   /** If false, this node may have missed a queue or binding: {@link catchUp} before routing. */
   canRoute(message: AmqpMessage): boolean {
-    if (message.exchange === '') {
-      // No binding can add a target, so this works without a controller.
-      const image = this.#backend.image();
-      const exists = (key: string) => isReplyQueue(key) || findQueue(image, this.#vhost, key);
-      if (routingKeysOf(message).every(exists)) return true;
-    }
+    // No binding can add a target to the default exchange, so it may work without a controller.
+    if (message.exchange === '' && routingKeysOf(message).every(this.#needsNoLease)) return true;
     return this.#thread.lease.isHeld();
   }
 
@@ -149,6 +145,14 @@ export class RoutedPublisher {
       repliesOf(this.#backend).send(target, reply, finish);
     }
   }
+
+  readonly #needsNoLease = (name: string): boolean => {
+    const queue = findQueue(this.#backend.image(), this.#vhost, name);
+    if (queue === undefined) return isReplyQueue(name);
+    // An exclusive queue confirms without a quorum, even once another has taken its name. Reserved
+    // names are never taken again.
+    return queue.owner === null || name.startsWith('amq.');
+  };
 
   /** Routed without the lease, a message may have missed a newer queue of the same name. */
   async #checkReplaced({ message, targets }: RoutedMessage): Promise<WriteResult | null> {

@@ -164,6 +164,22 @@ test('a delayed exchange delivers to an exclusive queue by due time', async () =
   assert.equal(textsOf(await take(owner, queue, 2)), ['1', '3000']);
 });
 
+test('a node that is cut off does not write to a queue that has been replaced', async () => {
+  const [other, owner] = [await amqp.channel(0), await amqp.channel(1)];
+  const isolated = await amqp.channel(1);
+  await owner.assertQueue('moved', { exclusive: true });
+  assert.ok(await send(isolated, 'moved', 'before'));
+  amqp.cluster.cut(2);
+  await amqp.cluster.clock.advance(10_000);
+  await other.assertQueue('moved', { exclusive: true });
+  const confirmed = send(isolated, 'moved', 'after');
+  await other.checkQueue('moved');
+  amqp.cluster.heal();
+  await amqp.cluster.clock.advance(3_000);
+  assert.ok(await confirmed);
+  assert.equal(await drain(other, 'moved'), ['after']);
+});
+
 test("the death of the owner's node frees the name and fails no publisher", async () => {
   const [survivor, owner] = [await amqp.channel(0), await amqp.channel(2)];
   const other = await declare(survivor);
