@@ -106,7 +106,11 @@ export class OrderedWriter {
     this.#backend.leader(backlog.key).produce(batch, 0, length, options, (outcome) => {
       const { error } = outcome;
       this.#inFlightBytes -= length;
-      if (error !== null && TRANSIENT.includes(error) && clock.monotonicMs() < deadlineMs) {
+      const nowMs = clock.monotonicMs();
+      if (error !== null && TRANSIENT.includes(error) && nowMs < deadlineMs) {
+        // Otherwise each new write would extend the wait of those before it.
+        const expiredCount = backlog.writes.findIndex((write) => nowMs < write.deadlineMs);
+        if (expiredCount > 0) this.#complete(backlog, expiredCount, outcome);
         clock.after(RETRY_MS, () => this.#resume(backlog));
         return;
       }

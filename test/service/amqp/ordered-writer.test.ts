@@ -9,9 +9,13 @@ import { OrderedWriter, type WriterBackend } from '#src/service/amqp/ordered-wri
 function harness() {
   const due: (() => void)[] = [];
   const later = (_ms: number, run: () => void) => void due.push(run);
-  const state = { exists: true, batches: [] as string[], results: [] as string[] };
+  const state = { exists: true, nowMs: 0, batches: [] as string[], results: [] as string[] };
   let respond = (_error: PartitionError | null): void => assert.unreachable('no batch');
-  const clock = { monotonicMs: () => 0, after: later, soon: (run: () => void) => later(0, run) };
+  const clock = {
+    monotonicMs: () => state.nowMs,
+    after: later,
+    soon: (run: () => void) => later(0, run),
+  };
   const backend: WriterBackend = {
     clock: clock as unknown as TimerClock,
     afterMetadataChange: later,
@@ -34,7 +38,7 @@ function harness() {
         {
           record: { value },
           bytes: 1,
-          deadlineMs: 1_000,
+          deadlineMs: state.nowMs + 1_000,
           done: ({ error }) => state.results.push(`${value} ${error}`),
         },
       );
@@ -57,6 +61,18 @@ test('nothing overtakes a batch that is retried or halved', () => {
   complete('NOT_ENOUGH_REPLICAS', 'QUEUE_FULL', null, 'QUEUE_FULL', 'QUEUE_FULL', null);
   assert.equal(state.batches, ['ab', 'abc', 'a', 'bc', 'b', 'c']);
   assert.equal(state.results, ['a null', 'b QUEUE_FULL', 'c null']);
+});
+
+test('a write fails at its deadline although later ones have joined its batch', () => {
+  const { state, add, complete } = harness();
+  add('a');
+  state.nowMs = 900;
+  add('b');
+  complete('STORAGE_FULL');
+  state.nowMs = 1_000;
+  complete('STORAGE_FULL', null);
+  assert.equal(state.batches, ['a', 'ab', 'b']);
+  assert.equal(state.results, ['a STORAGE_FULL', 'b null']);
 });
 
 test('a batch that may have been written is not written again', () => {
