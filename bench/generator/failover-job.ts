@@ -41,7 +41,8 @@ export async function runFailover(
   await killed;
   const killedMs = performance.now();
   for (const writer of writers) writer.onKilled(killedMs);
-  while (!writers.every((writer) => writer.isFresh()) || elapsed(killedMs) < job.settleMs) {
+  const hasRecovered = (writer: PartitionWriter): boolean => writer.gapMs > 0 && writer.isFresh();
+  while (!writers.every(hasRecovered) || elapsed(killedMs) < job.settleMs) {
     if (elapsed(killedMs) > RECOVERY_TIMEOUT_MS) {
       meter.fault('no acknowledgements within a minute of the kill');
       break;
