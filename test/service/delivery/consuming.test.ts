@@ -249,10 +249,13 @@ test('a node that is cut off closes its consumers, and others get their messages
   const isolated = new Recorder(nodes.node(victim), queue, 1);
   await isolated.seen(1);
   const other = new Recorder(nodes.node(after(victim)), queue, 1);
+  // A lease needs a quorum. An empty response does not, until the cut-off leader steps down.
+  const waiting = await nodes.createQueue('cut-waiting');
+  await nodes.send(waiting, ['b']);
   await sleep(QUIET_MS);
   nodes.cluster.cut(victim);
   // The deadline of a request follows real time.
-  assert.is(await codeOf(receive(victim, queue, 500)), 'TIMED_OUT');
+  assert.is(await codeOf(receive(victim, waiting, 500)), 'TIMED_OUT');
   assert.is(isolated.reason, null, 'a receive without a quorum ends soon after its wait');
   await nodes.cluster.clock.advance(12_000);
   assert.equal(await other.seen(1), ['a@2']);
