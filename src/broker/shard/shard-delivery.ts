@@ -87,6 +87,18 @@ export class ShardDelivery {
     if (nowMs >= this.#recheckAtMs) this.#updateDispatchers();
     this.host.tick(nowMs);
     this.memoryQueues.tick();
+    this.halfMessages.tick(nowMs);
+  }
+
+  leadershipChanged(partition: Partition): void {
+    this.host.leadershipChanged(partition);
+    this.halfMessages.leadershipChanged(partition);
+  }
+
+  close(): void {
+    this.host.close();
+    this.memoryQueues.close();
+    this.halfMessages.close();
   }
 
   #updateDispatchers(): void {

@@ -236,7 +236,6 @@ export class ShardThread {
     this.#delivery.tick(nowMs);
     this.#forwarding.tick();
     this.#bounds.reports.tick(nowMs);
-    this.#delivery.halfMessages.tick(nowMs);
     this.#reconciler.tick(nowMs);
     this.#indexes.tick();
     this.#shard.visit((partition) => {
@@ -310,8 +309,7 @@ export class ShardThread {
         this.#groups.leadershipChanged(partition);
         this.#indexes.follow(partition);
         this.#transactions.host.leadershipChanged(partition);
-        this.#delivery.host.leadershipChanged(partition);
-        this.#delivery.halfMessages.leadershipChanged(partition);
+        this.#delivery.leadershipChanged(partition);
       },
       onCorruption: (group, from) => this.#reconciler.reopen(group, from),
       wantTurn: (afterMs) => this.#turn.schedule(afterMs),
@@ -587,9 +585,7 @@ export class ShardThread {
     this.#stopTicks();
     this.#frontEnds.stop();
     this.#transactions.host.close();
-    this.#delivery.host.close();
-    this.#delivery.memoryQueues.close();
-    this.#delivery.halfMessages.close();
+    this.#delivery.close();
     this.#indexes.close();
     this.#forwarding.close();
     this.#links.close();
