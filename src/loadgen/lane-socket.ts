@@ -10,6 +10,8 @@ import { CLIENT_ID } from './requests.js';
 
 const LOGIN_TIMEOUT_MS = 15_000;
 const TIMER_MS_MAX = 2 ** 31 - 1;
+/** How late a renewal may be before frames wait for it, as a share of the renewal interval. */
+const RENEWAL_GRACE_SHARE = 0.1;
 
 /** Every frame that is sent must get a response. */
 export type LaneSocket = {
@@ -45,6 +47,8 @@ class RenewingSocket implements LaneSocket {
   #successor: Connection | null = null;
   /** Frames for the successor, bounded by the lane's in-flight limit. */
   readonly #held: Uint8Array[] = [];
+  /** From then on the session may expire before a frame arrives, so frames wait for the next. */
+  #holdAtMs = Infinity;
   #timer: NodeJS.Timeout | undefined;
   #isClosed = false;
 
@@ -55,12 +59,8 @@ class RenewingSocket implements LaneSocket {
   }
 
   send(frame: Uint8Array): void {
-    if (this.#successor !== null) {
-      this.#held.push(frame);
-      return;
-    }
-    this.#inFlight += 1;
-    this.#socket.send(frame);
+    if (this.#successor !== null || performance.now() >= this.#holdAtMs) this.#held.push(frame);
+    else this.#write(frame);
   }
 
   corked(act: () => void): void {
@@ -74,8 +74,14 @@ class RenewingSocket implements LaneSocket {
     this.#successor?.close();
   }
 
+  #write(frame: Uint8Array): void {
+    this.#inFlight += 1;
+    this.#socket.send(frame);
+  }
+
   #adopt(connection: Connection): FrameSocket {
     const delayMs = Math.min(connection.renewAtMs - performance.now(), TIMER_MS_MAX);
+    this.#holdAtMs = connection.renewAtMs + delayMs * RENEWAL_GRACE_SHARE;
     this.#timer = setTimeout(() => void this.#renew(), Math.max(0, delayMs));
     return connection.detach({
       onFrame: (bytes, start, end) => {
@@ -103,7 +109,7 @@ class RenewingSocket implements LaneSocket {
     this.#socket.close();
     this.#socket = this.#adopt(this.#successor);
     this.#successor = null;
-    for (const frame of this.#held.splice(0)) this.send(frame);
+    for (const frame of this.#held.splice(0)) this.#write(frame);
   }
 
   #fail(reason: string): void {

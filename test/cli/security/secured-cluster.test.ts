@@ -132,7 +132,7 @@ test('a server that accepts any SCRAM proof gets no request', async () => {
   );
 });
 
-test('connections and load lanes outlive their SASL session', async () => {
+test('connections and load lanes outlive their SASL session, also after a stall', async () => {
   const client = new KafkaClient({ bootstrap: [secured], security: { tls, sasl } });
   const connection = await client.toAddress(secured);
   const sent: number[] = [];
@@ -146,7 +146,9 @@ test('connections and load lanes outlive their SASL session', async () => {
     },
   );
   const request = () => connection.request(metadataApi, { topics: [] });
-  for (const endMs = performance.now() + 1.2 * SESSION_MS; performance.now() < endMs; ) {
+  // The first session expires while no timer can fire. The second is renewed under load.
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, SESSION_MS + 50);
+  for (const endMs = performance.now() + 0.6 * SESSION_MS; performance.now() < endMs; ) {
     lane.send(fetchFrame('absent', 0, 0, 1, sent.length));
     sent.push(sent.length);
     await Promise.all([request(), request(), sleep(50)]);
