@@ -34,7 +34,8 @@ test('after a leader is killed, both survivors accept writes', async () => {
   await waitFor('a cleaning', async () => (await table.read(1)) === 'b=1 a=2', PATIENT);
   await transferLeader(cluster, 'orders', 3);
   await killNode(cluster, 3);
-  await waitFor('a new leader', async () => [1, 2].includes(await cluster.leaderOf('orders', 0)));
+  const hasLeader = async () => [1, 2].includes(await cluster.leaderOf('orders', 0));
+  await waitFor('a new leader', hasLeader, PATIENT);
   for (const via of [1, 2]) {
     const { status, json } = await http.post(via, '/topics/orders/records', LARGE);
     assert.ok(status < 300, JSON.stringify(json));
@@ -47,11 +48,12 @@ test('a certificate for another host shows in doctor, the logs and a metric', as
   assert.is.not((await cluster.run(['start', '3', '--timeout', '1'])).status, 0);
   const isLogged = (id: number) => /"identity".*peer authentication failed/.test(logOf(id));
   await waitFor('log lines', () => cluster.nodeIds.every(isLogged), PATIENT);
-  await waitFor('the diagnosis', async () => {
+  const isDiagnosed = async () => {
     const { stdout } = await cluster.run(['doctor', '--format', 'json']);
     const { problems } = JSON.parse(stdout) as Diagnosis;
     return problems.some(({ what }) => /with node 3 fails: .*DNS:other.test/.test(what));
-  });
+  };
+  await waitFor('the diagnosis', isDiagnosed, PATIENT);
   const { text } = (await http.ask(1, '/metrics')).json;
   assert.match(String(text), /peer_authentication_failures_total\{cause="identity"\} [1-9]/);
 });

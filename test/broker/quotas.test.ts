@@ -146,8 +146,9 @@ test('kafkajs is slowed down, also with acks=0', async () => {
 
 test('HTTP streams are paced, on the fast path and in Fastify', async () => {
   await limit(ANONYMOUS, 'consumer_byte_rate', 150_000);
-  for (const minimumMs of [0, 1_000, 1_000]) {
-    const startMs = performance.now();
+  // One start for all, because the usage also drains between the requests.
+  const startMs = performance.now();
+  for (const minimumMs of [0, 1_000, 2_000]) {
     const { body } = await http('/topics/t/partitions/0/stream?offset=0&end=20');
     assert.is(Math.round(body.length / VALUE.length), 20);
     assert.ok(performance.now() - startMs >= minimumMs);

@@ -10,6 +10,7 @@ import type { MethodName } from '#src/protocol/amqp/methods.js';
 import { methods } from '../../protocol/amqp/arbitraries.js';
 import { until } from '../../service/delivery/service-cluster.js';
 import { amqpFixture, closeOf, refusal, take } from './fixture.js';
+import { managementApi } from './http/api.js';
 import { frame, handshake, method, publish, RawClient } from './raw-client.js';
 
 const MiB = 1024 * 1024;
@@ -191,7 +192,10 @@ test('full disks block a publisher until there is space', async () => {
   const channel = await connection.createConfirmChannel();
   await channel.assertQueue('blocked');
   for (const nodeId of cluster.nodeIds) cluster.fillDisk(nodeId);
-  await cluster.clock.advance(1_000);
+  await amqp.advanceUntil('an alarm for every disk', async () => {
+    const nodes: { disk_free_alarm: boolean }[] = await managementApi(amqp).get('/nodes');
+    return nodes.every((node) => node.disk_free_alarm);
+  });
   channel.sendToQueue('blocked', Buffer.from('kept'));
   assert.equal(await once(connection, 'blocked'), ['low on disk']);
   assert.is((await refusal((await amqp.channel()).checkExchange('missing'))).code, 404);

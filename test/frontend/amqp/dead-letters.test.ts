@@ -20,14 +20,8 @@ async function declareDelayed(channel: ConfirmChannel, name: string): Promise<vo
   await channel.assertExchange(name, 'x-delayed-message', options);
 }
 
-async function next(channel: ConfirmChannel, queue: string): Promise<Message> {
-  let message: Message | false = false;
-  await waitFor(`a message in ${queue}`, async () => {
-    message = await channel.get(queue);
-    return message !== false;
-  });
-  assert.ok(message);
-  return message;
+function next(channel: ConfirmChannel, queue: string): Promise<Message> {
+  return waitFor(`a message in ${queue}`, () => channel.get(queue), { timeoutMs: 60_000 });
 }
 
 function historyOf({ properties }: Message): string[] {

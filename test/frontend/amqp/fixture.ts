@@ -10,6 +10,7 @@ import {
 } from 'amqplib';
 import type { Test } from 'uvu';
 import { startCluster, type TestCluster } from '#src/testing/start-cluster.js';
+import { waitFor } from '../../support/wait-for.js';
 
 type ClusterOptions = Parameters<typeof startCluster>[0];
 type Reply = { code: number; text: string };
@@ -50,6 +51,11 @@ export function amqpFixture(
       const channel = await (await fixture.connect(nodeIndex, given)).createConfirmChannel();
       channel.on('error', ignore);
       return channel;
+    },
+    /** Advances the cluster's clock in steps until the condition holds. */
+    async advanceUntil(what: string, isMet: () => boolean | Promise<boolean>): Promise<void> {
+      const step = () => cluster.clock.advance(500).then(isMet);
+      await waitFor(what, step, { everyMs: 0, timeoutMs: 60_000 });
     },
   };
   return fixture;

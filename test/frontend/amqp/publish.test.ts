@@ -147,7 +147,10 @@ test('publishes at a deposed leader are confirmed once and in order', async () =
     await channel.prefetch(0);
     await cluster.clock.advance(250);
   }
-  assert.is.not(cluster.leaderOf(queue, 0), leader);
+  await amqp.advanceUntil(
+    'another leader',
+    () => (cluster.leaderOf(queue, 0) ?? leader) !== leader,
+  );
   cluster.heal();
   await cluster.clock.advance(3_000);
   assert.ok((await Promise.all(acks)).every(Boolean));

@@ -14,6 +14,8 @@ const provider = new IdentityProvider();
 const clients: RawClient[] = [];
 let cluster: TestCluster;
 let admin: KafkaConnection;
+/** Tokens that were refused because a stall outlasted them. */
+let lateTokens = 0;
 
 const basic = (user: string, password = PASSWORD) =>
   `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`;
@@ -22,6 +24,8 @@ const head = (line: string, value: string) =>
 const get = (path: string, authorization = '') => `${head(`GET ${path}`, authorization)}\r\n`;
 const post = (authorization: string, body = 'x', length = body.length) =>
   `${head('POST /topics/events/records', authorization)}Content-Length: ${length}\r\n\r\n${body}`;
+const stream = (authorization: string) =>
+  get('/topics/events/partitions/0/stream?follow=true', authorization);
 
 async function statusOf(client: RawClient, request: string): Promise<number | undefined> {
   client.write(request);
@@ -34,6 +38,17 @@ async function open(path = 'fast path'): Promise<RawClient> {
   clients.push(client);
   if (path === 'Fastify') assert.is(await statusOf(client, get('/livez')), 200);
   return client;
+}
+
+async function followWithShortToken(path: string, lifetimeMs = 2_000): Promise<RawClient> {
+  const client = await open(path);
+  const expiryMs = Date.now() + lifetimeMs;
+  const token = await provider.sign({ exp: expiryMs / 1_000 });
+  const status = await statusOf(client, stream(`Bearer ${token}`));
+  if (status === 200) return client;
+  assert.ok(Date.now() >= expiryMs, `status ${status} for a valid token`);
+  if (status === 401) lateTokens++;
+  return followWithShortToken(path, 2 * lifetimeMs);
 }
 
 test.before(async () => {
@@ -94,12 +109,11 @@ for (const path of ['fast path', 'Fastify']) {
   test(`${path}: a stream ends with its token or its user`, async () => {
     const follow = async (authorization: string) => {
       const client = await open(path);
-      const request = get('/topics/events/partitions/0/stream?follow=true', authorization);
-      assert.is(await statusOf(client, request), 200);
+      assert.is(await statusOf(client, stream(authorization)), 200);
       return client;
     };
     const [alice, bob] = [await follow(basic('alice')), await follow(basic('bob'))];
-    const token = await follow(`Bearer ${await provider.sign({ exp: Date.now() / 1000 + 2 })}`);
+    const token = await followWithShortToken(path);
     await setPassword(admin, 'bob', null);
     await waitFor('both streams to end', () => bob.isEnded && token.isEnded);
     assert.not.ok(alice.isEnded);
@@ -121,7 +135,8 @@ test('only the probes are open, also after a login on the fast path', async () =
   assert.is(await statusOf(client, get('/readyz')), 200);
   client.write(get('/openapi.json', basic('alice')) + get('/metrics', basic('alice')));
   assert.equal((await client.json())['security'], [{ basic: [] }, { bearer: [] }]);
-  assert.match(String((await client.answer())?.body), /authentications_total\{.*"failure".*\} 8\n/);
+  const failures = RegExp(`authentications_total.*"failure".* ${8 + lateTokens}\n`);
+  assert.match(String((await client.answer())?.body), failures);
 });
 
 test('unauthenticated connections make way for users, and close at their deadline', async () => {

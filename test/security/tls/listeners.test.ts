@@ -139,7 +139,7 @@ test('a renewal reaches every shard and keeps connections open', async () => {
 
 test('idle connections and incomplete handshakes are closed', async () => {
   await waitFor('the deadline', () => stalled.every(({ isEnded }) => isEnded));
-  assert.is(logged('no TLS handshake within'), 2);
+  await waitFor('the log lines', () => logged('no TLS handshake within') === 2);
 });
 
 test('TLS on a plaintext port is closed and logged', async () => {

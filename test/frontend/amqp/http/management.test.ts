@@ -1,7 +1,6 @@
 /** The management API, with the requests that autoscalers, probes and frameworks send. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { waitFor } from '../../../support/wait-for.js';
 import { amqpFixture, closeOf } from '../fixture.js';
 import { managementApi } from './api.js';
 
@@ -119,10 +118,7 @@ test('an application keeps its login on an unsecured cluster', async () => {
 test('health checks follow disks and nodes', async () => {
   const check = (name: string) => status(`GET /health/checks/${name}`);
   const reaches = (name: string, expected: number) =>
-    waitFor(`${name} to respond ${expected}`, async () => {
-      await amqp.cluster.clock.advance(1_000);
-      return (await check(name)) === expected;
-    });
+    amqp.advanceUntil(`${expected} from ${name}`, async () => (await check(name)) === expected);
   assert.equal(await get('/health/checks/alarms'), { status: 'ok' });
   assert.is(await check('protocol-listener/amqp091'), 200);
   assert.is(await check('port-listener/1'), 503);

@@ -2,7 +2,6 @@
 import type { ConfirmChannel } from 'amqplib';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { waitFor } from '../../../support/wait-for.js';
 import { amqpFixture, closeOf, refusal, take } from '../fixture.js';
 import { REPLY_CASES } from './reply-cases.js';
 
@@ -83,8 +82,7 @@ test('a fenced node loses its exclusive queues, and disconnects their owners', a
   await (await owner.createChannel()).assertQueue('mine', { exclusive: true });
   const closed = closeOf(owner);
   amqp.cluster.cut(3);
-  await waitFor('the queue is deleted', async () => {
-    await amqp.cluster.clock.advance(3_000);
+  await amqp.advanceUntil('the queue is deleted', async () => {
     return (await refusal((await amqp.channel(0)).checkQueue('mine'))).code === 404;
   });
   amqp.cluster.heal();

@@ -49,6 +49,16 @@ async function fastPathRequests(kind: string): Promise<number> {
   return metrics.sum('lograft_http_request_duration_seconds_count', { kind });
 }
 
+/** The open connections of each thread of both nodes. Each node counts this request too. */
+async function connectionCounts(): Promise<number[]> {
+  const pages = await Promise.all(
+    [1, 2].map((node) => http.call('admin', 'GET /metrics', { node })),
+  );
+  return pages
+    .flatMap((page) => new Exposition(page.text).of('lograft_connections', { door: 'http' }))
+    .map(({ value }) => value);
+}
+
 test.before(async () => {
   const acls: Acl[] = [
     ...[...permissions].flatMap(aclsOf),
@@ -262,7 +272,7 @@ test('a revocation ends idle long polls, streams and event streams', async () =>
     readers.push(Promise.all([poll, problem, ended]));
   }
   await http.addAcls(['ada', 'DENY', 'READ', 'TOPIC', 'idle']);
-  const late = sleep(10_000, 'still open', { ref: false });
+  const late = sleep(25_000, 'still open', { ref: false });
   assert.equal(
     await Promise.race([Promise.all(readers), late]),
     Array(3).fill([403, '403', 'ended']),
@@ -276,8 +286,13 @@ test('a revocation discards the output that is queued for a slow reader', async 
     await http.json('admin', 'POST /topics/large/records?partition=0', { body });
   const line = 'GET /topics/large/partitions/0/stream';
   const streams = [await http.open('ada', line), await http.open('ada', line, { node: 2 })];
+  const threads = (await connectionCounts()).length;
   await http.addAcls(['ada', 'DENY', 'READ', 'TOPIC', 'large']);
-  await sleep(2_000);
+  // A client that does not read cannot see the close. A stalled shard has no sample.
+  await waitFor('the nodes to close both streams', async () => {
+    const counts = await connectionCounts();
+    return counts.length >= threads && counts.reduce((sum, count) => sum + count) === 2;
+  });
   const outcomes = await Promise.allSettled(streams.map((stream) => text(stream)));
   assert.equal(
     outcomes.map(({ status }) => status),
