@@ -79,6 +79,9 @@ async function makePackages(into) {
 function copyMain(files) {
   const names = new Set(['README.md', 'LICENSE', ...files.map((path) => path.split('/')[0])]);
   names.delete('build');
+  // The rest of dist is thousands of files that are not shipped.
+  names.delete('dist');
+  names.add('dist/bundle');
   for (const name of names) cpSync(join(ROOT, name), join(stage, name), { recursive: true });
 }
 

@@ -7,7 +7,7 @@
  * behind. The last line is `N passed, N failed` (and `, N skipped` when there are any).
  *
  *     npm test [-- WORD …]              only files whose path contains one of the words
- *     npm run conformance [-- WORD …]   the same for *.conformance.js: slow tests, outside programs
+ *     npm run conformance [-- WORD …]   the same for *.conformance.js, and files with slow cases
  *
  * Files that start a whole cluster (they import support/cluster.js) mostly wait, the others mostly
  * compute. So two lanes take those first, never more than two clusters run at once, and a third
@@ -26,7 +26,7 @@ const SLOWEST_SHOWN = 8;
 async function main(args: readonly string[]): Promise<number> {
   const isConformance = args[0] === '--conformance';
   const words = isConformance ? args.slice(1) : args;
-  const paths = listTests(TEST_ROOT, isConformance ? '.conformance.js' : '.test.js').filter(
+  const paths = listTests(isConformance).filter(
     (path) => words.length === 0 || words.some((word) => path.includes(word)),
   );
   if (paths.length === 0) {
@@ -37,6 +37,9 @@ async function main(args: readonly string[]): Promise<number> {
     console.log('the program is older than its modules: npm run build\n0 passed, 1 failed');
     return 1;
   }
+  process.env['TEST_SLOW_CASES'] = String(isConformance);
+  // Source maps add a third to the time that a file takes to load, so the full run omits them.
+  const nodeFlags = args.length === 0 ? [] : ['--enable-source-maps'];
   const scratch = mkdtempSync(join(tmpdir(), 'lograft-test-'));
   const files = paths
     .map((path) => new TestFile(TEST_ROOT, path, scratch))
@@ -48,10 +51,10 @@ async function main(args: readonly string[]): Promise<number> {
       process.exit(130);
     });
   }
-  const heavy = files.filter((file) => startsCluster(join(TEST_ROOT, file.path)));
+  const heavy = files.filter((file) => importsSupport(file.path, 'cluster'));
   const light = files.filter((file) => !heavy.includes(file));
   const startMs = performance.now();
-  const results = await runAll(heavy, light);
+  const results = await runAll(heavy, light, nodeFlags);
   return summarise(results, leftOver(scratch), performance.now() - startMs);
 }
 
@@ -76,19 +79,25 @@ function leftOver(scratch: string): string | null {
   }
 }
 
-function listTests(root: string, suffix: string): string[] {
-  return readdirSync(root, { recursive: true, encoding: 'utf8' })
-    .filter((path) => path.endsWith(suffix))
-    .sort();
+function listTests(isConformance: boolean): string[] {
+  const paths = readdirSync(TEST_ROOT, { recursive: true, encoding: 'utf8' }).sort();
+  const tests = paths.filter((path) => path.endsWith('.test.js'));
+  if (!isConformance) return tests;
+  return [
+    ...paths.filter((path) => path.endsWith('.conformance.js')),
+    ...tests.filter((path) => importsSupport(path, 'slow-cases')),
+  ];
 }
 
-function startsCluster(file: string): boolean {
-  return /from '[./]+support\/cluster\.js'/.test(readFileSync(file, 'utf8'));
+function importsSupport(path: string, module: string): boolean {
+  const source = readFileSync(join(TEST_ROOT, path), 'utf8');
+  return new RegExp(`from ['"][./]+support/${module}\\.js`).test(source);
 }
 
 async function runAll(
   heavy: readonly TestFile[],
   light: readonly TestFile[],
+  nodeFlags: readonly string[],
 ): Promise<FileResult[]> {
   const [clusters, others] = [[...heavy], [...light]];
   const results: FileResult[] = [];
@@ -96,7 +105,7 @@ async function runAll(
     for (;;) {
       const file = queues.find((queue) => queue.length > 0)?.shift();
       if (file === undefined) return;
-      const result = await file.run();
+      const result = await file.run(nodeFlags);
       report(result);
       results.push(result);
     }

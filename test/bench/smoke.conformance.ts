@@ -92,7 +92,7 @@ test('every workload on three nodes', async () => {
     console.log(`# skip: W1c: ${missing}`);
   }
   const hasNats = isNatsBuilt();
-  if (!hasNats) console.log('# skip: W2n, W5n: there is no nats-server (.ci/run builds it)');
+  if (!hasNats) console.log('# skip: W2n, W5n: there is no nats-server (see .ci/fetch-nats)');
   const directory = mkdtempSync(join(tmpdir(), 'lograft-smoke-'));
   const { status, stdout, stderr } = await bench(
     ...['--smoke', '--format', 'json', '--dir', directory],

@@ -204,7 +204,7 @@ test('all nodes agree and nothing is lost', () => recorder.judge());
 
 test.after(async () => {
   await recorder.client.close();
-  await cluster.down();
+  await cluster.kill();
 });
 
 test.run();

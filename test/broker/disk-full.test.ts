@@ -11,6 +11,7 @@ import * as assert from 'uvu/assert';
 import { TestCluster } from '../support/cluster.js';
 import { waitInSync } from '../support/in-sync.js';
 import { testWith } from '../support/requires.js';
+import { slowTest } from '../support/slow-cases.js';
 import { tempDir } from '../support/temp-dir.js';
 import { waitFor } from '../support/wait-for.js';
 import { changeSetting, createTopics, killNode } from './admin.js';
@@ -42,26 +43,6 @@ async function mustElect(cluster: TestCluster, recorder: Recorder): Promise<void
   });
   await cluster.startNode(leader);
 }
-
-test('below the low-water mark only produce is refused', async () => {
-  const cluster = await TestCluster.start({ settings: SETTINGS });
-  await cluster.createTopic(TOPIC, 1);
-  const recorder = new Recorder(cluster, [TOPIC]);
-  await recorder.writeMany(TOPIC, 0, 3);
-  await cluster.down();
-  changeSetting(cluster, 'log.free.bytes.min', Number.MAX_SAFE_INTEGER);
-  await Promise.all(cluster.nodeIds.map((id) => cluster.startNode(id)));
-  await waitForRefusal(recorder);
-  await mustElect(cluster, recorder);
-  await waitForRefusal(recorder);
-  await cluster.createTopic('meanwhile', 2);
-  await cluster.mustRun(['topic', 'delete', 'meanwhile']);
-  await cluster.down();
-  changeSetting(cluster, 'log.free.bytes.min', 0);
-  await Promise.all(cluster.nodeIds.map((id) => cluster.startNode(id)));
-  await recorder.writeMany(TOPIC, 0, 3);
-  await recorder.judge();
-});
 
 /** Small disks of memory, gone with the process. */
 class Mounts {
@@ -109,7 +90,31 @@ function fill(directory: string, leave: number): void {
   }
 }
 
-testWith(Mounts.missing(), 'tool')('full disks on all nodes, and space again', async () => {
+const missingMounts = Mounts.missing();
+/** Where mounting is allowed, the test with real disks crosses the low-water mark too. */
+const lowWaterTest = missingMounts === null ? slowTest : test;
+
+lowWaterTest('below the low-water mark only produce is refused', async () => {
+  const cluster = await TestCluster.start({ settings: SETTINGS });
+  await cluster.createTopic(TOPIC, 1);
+  const recorder = new Recorder(cluster, [TOPIC]);
+  await recorder.writeMany(TOPIC, 0, 3);
+  await cluster.down();
+  changeSetting(cluster, 'log.free.bytes.min', Number.MAX_SAFE_INTEGER);
+  await Promise.all(cluster.nodeIds.map((id) => cluster.startNode(id)));
+  await waitForRefusal(recorder);
+  await mustElect(cluster, recorder);
+  await waitForRefusal(recorder);
+  await cluster.createTopic('meanwhile', 2);
+  await cluster.mustRun(['topic', 'delete', 'meanwhile']);
+  await cluster.down();
+  changeSetting(cluster, 'log.free.bytes.min', 0);
+  await Promise.all(cluster.nodeIds.map((id) => cluster.startNode(id)));
+  await recorder.writeMany(TOPIC, 0, 3);
+  await recorder.judge();
+});
+
+testWith(missingMounts, 'tool')('full disks on all nodes, and space again', async () => {
   const settings = [...SETTINGS, `log.free.bytes.min=${FREE_BYTES_MIN}`];
   const cluster = await TestCluster.start({ settings });
   await cluster.createTopic(TOPIC, 1, ['segment.bytes=65536']);

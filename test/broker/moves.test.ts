@@ -111,7 +111,7 @@ test('nothing acknowledged was lost', () => recorder.judge());
 
 test.after(async () => {
   await recorder.client.close();
-  await cluster.down();
+  await cluster.kill();
 });
 
 test.run();

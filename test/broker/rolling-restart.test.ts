@@ -5,6 +5,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { TestCluster } from '../support/cluster.js';
+import { slowTest } from '../support/slow-cases.js';
 import { SteadyLoad } from '../support/steady-load.js';
 
 const TOPIC = 'orders';
@@ -13,7 +14,7 @@ const PARTITIONS = 6;
 const cluster = await TestCluster.start();
 await cluster.createTopic(TOPIC, PARTITIONS);
 
-test('all nodes are restarted, the controller last, and no send fails', async () => {
+slowTest('all nodes are restarted, the controller last, and no send fails', async () => {
   const load = new SteadyLoad(cluster.bootstrap, TOPIC);
   await load.start(PARTITIONS);
   const { controllerId, nodes } = await cluster.status();
@@ -44,6 +45,6 @@ test('while a node is away no other one is restarted', async () => {
   await cluster.mustRun(['restart', '1']);
 });
 
-test.after(() => cluster.down());
+test.after(() => cluster.kill());
 
 test.run();

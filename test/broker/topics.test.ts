@@ -118,7 +118,7 @@ test('nothing was lost or mixed up', () => recorder.judge());
 test.after(async () => {
   await former.client.close();
   await recorder.client.close();
-  await cluster.down();
+  await cluster.kill();
 });
 
 test.run();

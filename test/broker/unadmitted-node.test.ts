@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { TestCluster } from '../support/cluster.js';
+import { slowTest } from '../support/slow-cases.js';
 import { killNode } from './admin.js';
 import { askNode } from './node-inspection.js';
 import { Recorder } from './recorder.js';
@@ -47,7 +48,7 @@ test('a wiped disk makes a stranger; the other two serve on without it', async (
 
 test('nothing acknowledged was lost', () => recorder.judge());
 
-test('all three wiped: a new cluster', async () => {
+slowTest('all three wiped: a new cluster', async () => {
   const readId = () =>
     /cluster\.id=(.*)/.exec(
       readFileSync(join(cluster.dataDir, 'node-1/meta.properties'), 'utf8'),
@@ -67,7 +68,7 @@ test('all three wiped: a new cluster', async () => {
 
 test.after(async () => {
   await recorder.client.close();
-  await cluster.down();
+  await cluster.kill();
 });
 
 test.run();

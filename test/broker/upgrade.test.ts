@@ -20,6 +20,7 @@ import {
   PREVIOUS_FEATURE_LEVEL,
 } from '../support/previous-build.js';
 import { testWith } from '../support/requires.js';
+import { hasSlowCases } from '../support/slow-cases.js';
 import { SteadyLoad } from '../support/steady-load.js';
 import { transferLeader } from '../support/transfer-leader.js';
 import { waitFor } from '../support/wait-for.js';
@@ -170,7 +171,7 @@ testWith(missing, 'tool')('three nodes are replaced one by one under load', asyn
   await cluster.down();
 });
 
-for (const stop of ['a clean stop', 'kill -9']) {
+for (const stop of hasSlowCases ? ['a clean stop', 'kill -9'] : ['kill -9']) {
   testWith(missing, 'tool')(`data of the previous release opens after ${stop}`, async () => {
     let build = previous;
     const cluster = await TestCluster.start({ command: (...args) => build(...args), settings });

@@ -2,6 +2,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { TestCluster } from '../support/cluster.js';
+import { slowTest } from '../support/slow-cases.js';
 
 const TOPIC = 'kept';
 const VALUES = Array.from({ length: 30 }, (_, i) => `value-${i}`);
@@ -47,7 +48,7 @@ test('a removed node can be added again', async () => {
   assert.equal((await cluster.consumed(TOPIC)).sort(), [...VALUES].sort());
 });
 
-test('a cluster starts again without one of its initial voters', async () => {
+slowTest('a cluster starts again without one of its initial voters', async () => {
   await cluster.down();
   const large = await TestCluster.start({ nodes: 4 });
   await large.createTopic(TOPIC, 1);
@@ -61,5 +62,5 @@ test('a cluster starts again without one of its initial voters', async () => {
   await large.down();
 });
 
-test.after(() => cluster.down());
+test.after(() => cluster.kill());
 test.run();

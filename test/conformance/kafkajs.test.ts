@@ -253,7 +253,7 @@ test('a group goes on from its commits after its coordinator was killed', () =>
 test.after(async () => {
   await producer.disconnect();
   await admin.disconnect();
-  await cluster.down();
+  await cluster.kill();
 });
 
 test.run();

@@ -9,6 +9,7 @@ import { Child } from '../support/child.js';
 import { TestCluster } from '../support/cluster.js';
 import { mustRun } from '../support/command.js';
 import { missingCommand, testWith } from '../support/requires.js';
+import { hasSlowCases } from '../support/slow-cases.js';
 import { waitFor } from '../support/wait-for.js';
 import { resumeAfterCoordinatorDeath, twoMembersAndADeath } from './group-scenarios.js';
 
@@ -127,16 +128,18 @@ const kit = {
   },
 };
 
-kcatTest('two members share a group, and one takes over when the other is killed', () =>
-  twoMembersAndADeath(kit),
-);
+if (hasSlowCases) {
+  kcatTest('two members share a group, and one takes over when the other is killed', () =>
+    twoMembersAndADeath(kit),
+  );
 
-kcatTest('a group goes on from its commits after its coordinator was killed', () =>
-  resumeAfterCoordinatorDeath(kit),
-);
+  kcatTest('a group goes on from its commits after its coordinator was killed', () =>
+    resumeAfterCoordinatorDeath(kit),
+  );
+}
 
 test.after(async () => {
-  await cluster?.down();
+  await cluster?.kill();
 });
 
 test.run();

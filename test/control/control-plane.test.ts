@@ -9,6 +9,7 @@ import { liveBrokers } from '#src/control/image/image.js';
 import { hasLeaders } from '#src/control/image/leader-table.js';
 import type { ControlResult, NewTopic } from '#src/control/operations.js';
 import { FEATURE_LEVEL_MAX } from '#src/control/image/records.js';
+import { hasSlowCases } from '../support/slow-cases.js';
 import { ControlCluster, type NodeOptions } from './control-cluster.js';
 import { directoryOf, imageHash } from './fixtures.js';
 
@@ -257,15 +258,16 @@ test('deleted and created again while a node is down; tombstones go when all kno
   assertSameImages(cluster);
 });
 
-test('10,000 topic operations while a node is down: it gets a snapshot and agrees', async () => {
-  const cluster = await started({ snapshotBytesMax: 200_000 });
+test('many topic operations while a node is down: it gets a snapshot and agrees', async () => {
+  const rounds = hasSlowCases ? 10 : 2;
+  const cluster = await started({ snapshotBytesMax: 20_000 * rounds });
   const { plane } = cluster.node(1);
   await cluster.until(create(plane, [topic('before', 1)]));
   await cluster.advance(100);
   const down = cluster.node(3);
   down.kill();
   // In flight together, as many clients would ask.
-  for (let round = 0; round < 10; round++) {
+  for (let round = 0; round < rounds; round++) {
     const asked: Promise<unknown>[] = [];
     for (let n = 0; n < 500; n++) asked.push(create(plane, [topic(`t-${round}-${n}`, 1)]));
     await cluster.until(Promise.all(asked));
@@ -279,15 +281,15 @@ test('10,000 topic operations while a node is down: it gets a snapshot and agree
     }
     await cluster.until(Promise.all(removed));
   }
-  assert.is(plane.image.topics.size, 1 + 2_500);
+  assert.is(plane.image.topics.size, 1 + 250 * rounds);
   assert.ok(cluster.node(1).log.logStartOffset > down.log.logEndOffset, 'the log was trimmed');
 
   down.start();
   await cluster.advance(1_000);
   assert.is(cluster.snapshotsSent, 1);
   assert.is(down.plane.registration, 'registered');
-  assert.is(down.plane.image.deletedTopics.size, 2_500);
-  assert.is(down.folders.size, 2_501);
+  assert.is(down.plane.image.deletedTopics.size, 250 * rounds);
+  assert.is(down.folders.size, 1 + 250 * rounds);
   assertSameImages(cluster);
 
   // And once more from its own disk.

@@ -14,12 +14,13 @@ import { findNode } from '../support/clients.js';
 import { TestCluster } from '../support/cluster.js';
 import { compileC, missingCompiler } from '../support/compile-c.js';
 import { testWith } from '../support/requires.js';
+import { hasSlowCases } from '../support/slow-cases.js';
 import { tempDir } from '../support/temp-dir.js';
 import { CHECKOUT, InstalledCopy, PLATFORM } from './installed-copy.js';
 
 const isSupported = /^linux-(x64|arm64)-gnu$/.test(PLATFORM);
 const unsupported = isSupported ? null : `there is no package for ${PLATFORM}`;
-const NODES = [22, 24];
+const NODES = hasSlowCases ? [22, 24] : [24];
 
 /** From the first Kafka port to the first one for HTTP. */
 const HTTP_PORT_SHIFT = 201;
@@ -61,7 +62,7 @@ testWith(unsupported, 'tool')('a cluster starts from the packages and takes a re
 
 for (const major of NODES) {
   const node = findNode(major);
-  const missing = node === null ? `there is no Node ${major} here (.ci/run installs it)` : null;
+  const missing = node === null ? `there is no Node ${major} here (.ci/fetch-node ${major})` : null;
   testWith(unsupported ?? missing, unsupported === null ? 'client' : 'tool')(
     `the same addon serves Node ${major}`,
     () => writeAndRead(1, node as string),

@@ -6,7 +6,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { ProcessId } from '#src/broker/node/processes.js';
-import { stateOf } from '#src/broker/node/processes.js';
+import { signal as signalProcess, stateOf } from '#src/broker/node/processes.js';
 import { readCluster } from '#src/cli/cluster/cluster-file.js';
 import { clusterStatus, topicDocument } from '#src/cli/cluster/cluster-status.js';
 import { createTopic } from '#src/client/admin.js';
@@ -139,6 +139,13 @@ export class TestCluster {
     await this.mustRun(['down']);
   }
 
+  /** Kills the nodes. As the last step of a file, it saves the second that `down` takes. */
+  async kill(nodeIds: readonly number[] = [...this.#processes().keys()]): Promise<void> {
+    const processes = nodeIds.map((id) => this.process(id));
+    for (const id of processes) signalProcess(id, 'SIGKILL');
+    await waitFor('the nodes to exit', () => processes.every((id) => stateOf(id) === 'gone'));
+  }
+
   run(args: readonly string[], options?: CommandOptions): Promise<CommandResult> {
     const env = this.#env && { env: { ...process.env, ...this.#env } };
     return this.#command([...args, '--data', this.dataDir], { ...env, ...options });
@@ -233,9 +240,7 @@ export class TestCluster {
 
   /** Kills the nodes with SIGKILL, all at once, and starts them again. */
   async crashAndRestart(nodeIds: readonly number[]): Promise<void> {
-    const processes = nodeIds.map((id) => this.process(id));
-    for (const id of nodeIds) this.signal(id, 'SIGKILL');
-    await waitFor('the nodes to exit', () => processes.every((id) => stateOf(id) === 'gone'));
+    await this.kill(nodeIds);
     await Promise.all(nodeIds.map((id) => this.startNode(id)));
   }
 
@@ -255,7 +260,7 @@ export class TestCluster {
   #killAll(): void {
     try {
       const nodes = [...this.#processes().values()];
-      for (const { pid } of nodes) signalQuietly(pid, 'SIGKILL');
+      for (const id of nodes) signalProcess(id, 'SIGKILL');
       const endMs = performance.now() + KILLED_MS;
       const ticks = new Int32Array(new SharedArrayBuffer(4));
       while (nodes.some((id) => stateOf(id) !== 'gone') && performance.now() < endMs) {

@@ -59,10 +59,10 @@ export class TestFile {
     this.#mark = `${process.pid}.${count}`;
   }
 
-  async run(): Promise<FileResult> {
+  async run(nodeFlags: readonly string[] = []): Promise<FileResult> {
     mkdirSync(this.#scratch, { recursive: true });
     const startMs = performance.now();
-    const child = this.#start();
+    const child = this.#start(nodeFlags);
     let isTimedOut = false;
     const timer = setTimeout(() => {
       isTimedOut = true;
@@ -88,8 +88,8 @@ export class TestFile {
     for (const { pid } of findMarked(this.#mark)) signalQuietly(pid, 'SIGKILL');
   }
 
-  #start(): ChildProcess {
-    const child = spawn(process.execPath, ['--enable-source-maps', this.#file], {
+  #start(nodeFlags: readonly string[]): ChildProcess {
+    const child = spawn(process.execPath, [...nodeFlags, this.#file], {
       detached: true,
       stdio: ['ignore', 'pipe', 'pipe'],
       env: this.#environment(),

@@ -24,7 +24,7 @@ test.before(async () => {
   cluster = await TestCluster.start();
   await cluster.createTopic('orders', 3);
 });
-test.after(() => cluster.down());
+test.after(() => cluster.kill());
 
 function lines(node: number): Line[] {
   const text = readFileSync(join(cluster.dataDir, `node-${node}`, 'lograft.log'), 'utf8');

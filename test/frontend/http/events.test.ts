@@ -38,7 +38,7 @@ test.before(async () => {
   await cluster.createTopic('orders', 1);
   await cluster.createTopic('large', 1);
 });
-test.after(() => cluster.down());
+test.after(() => cluster.kill());
 
 test('from the beginning, from an offset, after the last event, and from now on', async () => {
   const lines = ['a', 'b', 'c'].map((value) => JSON.stringify({ value })).join('\n');

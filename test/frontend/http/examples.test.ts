@@ -55,7 +55,7 @@ test.before(async () => {
     assert.is(response.status, 200, await response.text());
   }
 });
-test.after(() => cluster.down());
+test.after(() => cluster.kill());
 
 /** One answer with these bytes, as a node would send it. */
 async function withBytes(

@@ -9,6 +9,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { Prng } from '#src/base/prng.js';
 import { TestCluster } from '../../support/cluster.js';
+import { slowTest } from '../../support/slow-cases.js';
 
 const SEED = 20261121;
 const CLIENTS = 400;
@@ -17,8 +18,6 @@ const HEAD = ' HTTP/1.1\r\nHost: localhost\r\n';
 const LINE = 'Content-Length: 13\r\n\r\n{"value":"a"}';
 
 let cluster: TestCluster;
-/** Begins a request and never ends it: that takes its time, so it begins before the tests. */
-let stalled: ReturnType<typeof talk>;
 
 function url(path: string): string {
   return `http://127.0.0.1:${cluster.basePort + 201}${path}`;
@@ -63,7 +62,6 @@ async function post(path: string, body: string | Buffer, type: string): Promise<
 test.before(async () => {
   cluster = await TestCluster.start({ nodes: 1 });
   await cluster.createTopic('t', 2);
-  stalled = talk(Buffer.from(`POST /topics/t/records${HEAD}Cont`), 40_000);
 });
 test.after(() => cluster.down());
 
@@ -112,13 +110,16 @@ test('offsets of every kind', async () => {
   }
 });
 
-test('heads that are too large, and requests that never end', async () => {
+test('heads that are too large', async () => {
   const large = `GET /livez HTTP/1.1\r\nHost: localhost\r\nX: ${'y'.repeat(20_000)}\r\n\r\n`;
   assert.match(
     (await talk(Buffer.from(large), 2_000)).text,
     /^HTTP\/1\.1 431 [^]*HEADERS_TOO_LARGE/,
   );
-  const { isEnded, text } = await stalled;
+});
+
+slowTest('requests that never end', async () => {
+  const { isEnded, text } = await talk(Buffer.from(`POST /topics/t/records${HEAD}Cont`), 40_000);
   assert.ok(isEnded, 'who does not end his head is cut off');
   assert.match(text, /^(HTTP\/1\.1 408 Request Timeout[^]*)?$/);
 });

@@ -81,7 +81,7 @@ test.before(async () => {
 });
 test.after(async () => {
   await producer.disconnect();
-  await cluster.down();
+  await cluster.kill();
 });
 
 test('a read skips markers and aborted records, and stops at the last stable offset', async () => {

@@ -26,7 +26,7 @@ test.before(async () => {
   await cluster.createTopic('orders', 3);
   kafka = new Kafka({ brokers: [...cluster.bootstrap], logLevel: logLevel.NOTHING });
 });
-test.after(() => cluster.down());
+test.after(() => cluster.kill());
 
 function url(node: number, path: string): string {
   return `http://127.0.0.1:${cluster.basePort + 200 + node}${path}`;

@@ -33,7 +33,7 @@ test.before(async () => {
   cluster = await TestCluster.start();
   await cluster.createTopic('orders', 3);
 });
-test.after(() => cluster.down());
+test.after(() => cluster.kill());
 
 test('one record of any bytes, through every node, to one partition', async () => {
   for (const node of [1, 2, 3]) {

@@ -17,7 +17,7 @@ test.before(async () => {
   http = new HttpClient(cluster);
   await cluster.createTopic('orders', 3);
 });
-test.after(() => cluster.down());
+test.after(() => cluster.kill());
 
 async function stored(partition: number): Promise<[unknown, unknown][]> {
   const { json } = await http.ask(3, `/topics/orders/partitions/${partition}/records`);

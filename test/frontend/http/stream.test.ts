@@ -67,7 +67,7 @@ test.before(async () => {
   await cluster.createTopic('logs', 1, [`segment.bytes=${SEGMENT_BYTES}`]);
   for (let i = 0; i < BATCHES; i++) await write(`b${i}`);
 });
-test.after(() => cluster.down());
+test.after(() => cluster.kill());
 
 test('every node streams the same bytes across segments, with Content-Length', async () => {
   for (const node of [1, 2, 3]) {

@@ -32,7 +32,7 @@ test.before(async () => {
   assert.is(only?.['kind'], 'KafkaCluster');
   assert.is((only?.['metadata'] as Item)['self'], http.url(1, base));
 });
-test.after(() => cluster.down());
+test.after(() => cluster.kill());
 
 test('topics are created, described with their configs, and deleted', async () => {
   const configs = [{ name: 'retention.ms', value: '1000000' }];

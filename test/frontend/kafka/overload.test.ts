@@ -21,6 +21,7 @@ import { TestCluster } from '../../support/cluster.js';
 import { ClusterLaunch } from '../../support/cluster-launch.js';
 import { openFiles, residentBytes } from '../../support/process-stats.js';
 import { testWith } from '../../support/requires.js';
+import { hasSlowCases } from '../../support/slow-cases.js';
 import { sleep, waitFor } from '../../support/wait-for.js';
 import { RawSocket, framed, request } from './raw-socket.js';
 
@@ -31,8 +32,8 @@ const CONNECTIONS = 10_000;
 const OTHER_FILES = 2_000;
 /** Connections that begin at the same time: the kernel's queue of them is short. */
 const OPENED_AT_ONCE = 200;
-/** So many topics of so many partitions make a thousand. */
-const ROUNDS = 10;
+/** Two topics reveal a descriptor leak; a memory leak needs more. */
+const ROUNDS = hasSlowCases ? 10 : 2;
 const PARTITIONS = 100;
 const ALL = Array.from({ length: PARTITIONS }, (_, partition) => partition);
 const FOR_EVER_MS = 600_000;
@@ -166,7 +167,7 @@ test('a thousand connections one after the other leave nothing behind', async ()
   await waitFor('their descriptors', () => openFiles(pid) <= filesBefore);
 });
 
-test('a thousand partitions that come and go leave nothing behind', async () => {
+test('partitions that come and go leave nothing behind', async () => {
   // The node's own logs open files when they first need them.
   await passBy('before');
   const filesBefore = openFiles(pid);
@@ -174,7 +175,7 @@ test('a thousand partitions that come and go leave nothing behind', async () => 
   const before = residentBytes(pid);
   for (let i = 0; i < ROUNDS / 2; i++) await passBy(`second-${i}`);
   const grown = residentBytes(pid) - before;
-  assert.ok(grown < 32 * MIB, `${Math.round(grown / MIB)} MiB more`);
+  if (hasSlowCases) assert.ok(grown < 32 * MIB, `${Math.round(grown / MIB)} MiB more`);
   await waitFor('their descriptors', () => openFiles(pid) <= filesBefore);
 });
 

@@ -35,7 +35,7 @@ test.before(async () => {
   const { topics } = await cluster.status();
   leader = topics.find(({ name }) => name === 'hot')?.partitions[0]?.leader as number;
 });
-test.after(() => cluster.down());
+test.after(() => cluster.kill());
 
 test('many requests in one packet are answered in order, and share batches', async () => {
   const client = rawClient(leader);

@@ -92,7 +92,7 @@ test.before(async () => {
   // that a call to another node may be given up meanwhile.
   for (const node of [1, 2, 3]) await ask(node, 'none', { type: LINES, body: '' }, COLD);
 });
-test.after(() => cluster.down());
+test.after(() => cluster.kill());
 
 test('records for partitions of all nodes are written by the shard, through any node', async () => {
   const keys = Array.from({ length: 40 }, (_, i) => `key-${i}`);

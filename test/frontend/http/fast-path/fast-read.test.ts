@@ -61,7 +61,7 @@ test.before(async () => {
   }));
   await produce(JSON.stringify(records), 'application/json');
 });
-test.after(() => cluster.down());
+test.after(() => cluster.kill());
 
 test('a read returns the same response as Fastify', async () => {
   const [hot, cold] = [client(), client()];

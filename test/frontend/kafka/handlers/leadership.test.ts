@@ -36,7 +36,7 @@ const [client] = clients as [BrokerClient];
 
 test.after(async () => {
   for (const open of clients) open.close();
-  await cluster.down();
+  await cluster.kill();
 });
 
 async function leaderOf(topic: string): Promise<number> {

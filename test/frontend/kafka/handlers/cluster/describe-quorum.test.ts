@@ -11,7 +11,7 @@ const clients = await Promise.all(cluster.bootstrap.map((address) => BrokerClien
 
 test.after(async () => {
   for (const client of clients) client.close();
-  await cluster.down();
+  await cluster.kill();
 });
 
 const asked = (topicName: string, ...indexes: number[]) => ({

@@ -9,7 +9,7 @@ test.before(async () => {
   cluster = await TestCluster.start();
   await cluster.createTopic('orders', 2);
 });
-test.after(() => cluster.down());
+test.after(() => cluster.kill());
 
 async function bench(...args: string[]): Promise<Record<string, unknown>> {
   const all = ['--format', 'json', 'bench', 'http', '--seconds', '1', ...args];

@@ -18,7 +18,7 @@ const SIZES = [30 << 20, 90 << 20];
 
 const cluster = await TestCluster.start({ nodes: 3 });
 
-test.after(() => cluster.down());
+test.after(() => cluster.kill());
 
 /** Retries, because leadership may move on a busy machine. */
 function atLeader<T extends { errorCode: number }>(
