@@ -72,7 +72,8 @@ export class Endpoint {
     // A half-close ends the wait, but a response that is under way still arrives with its leases.
     const abort = (): void => {
       clearTimeout(timer);
-      timer = setTimeout(() => request.destroy(), ABORT_MS_MAX);
+      // Timers run before I/O, so after a stall the response may be here but still unread.
+      timer = setTimeout(() => setImmediate(() => request.destroy()), ABORT_MS_MAX);
       if (request.socket?.connecting === false) request.socket.end();
       else request.destroy();
     };

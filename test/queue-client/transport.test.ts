@@ -6,6 +6,7 @@ import { text } from 'node:stream/consumers';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { type ClientOptions, createClient } from '#src/queue-client/create-client.js';
+import { Endpoint } from '#src/queue-client/endpoint.js';
 
 type Step = (response: ServerResponse) => void;
 
@@ -31,7 +32,7 @@ async function scripted(steps: readonly Step[], options: Partial<ClientOptions> 
     await once(server.listen(0, '127.0.0.1'), 'listening');
     urls.push(`http://127.0.0.1:${(server.address() as AddressInfo).port}`);
   }
-  return { client: createClient({ urls, ...options }), requests };
+  return { client: createClient({ urls, ...options }), requests, urls };
 }
 
 test.after(() => {
@@ -63,6 +64,19 @@ test('a hung node is left within the time limit', async () => {
   const steps = [() => {}, respond(200, { messages: [at(0)] })];
   const { client } = await scripted(steps, { timeoutMs: 6_000 });
   assert.is((await client.send('q', 'a')).offset, 0);
+});
+
+test('an aborted poll gets a response that arrived while the process was stalled', async () => {
+  const stopping = new AbortController();
+  const respondAndStall: Step = (response) => {
+    respond(200, { messages: [at(0)] })(response);
+    stopping.abort();
+    setImmediate(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1_050));
+  };
+  const { urls } = await scripted([respondAndStall]);
+  const poll = { method: 'POST', path: '/', body: '', authorization: null, timeoutMs: 30_000 };
+  const endpoint = new Endpoint(urls[0] as string, undefined);
+  assert.equal(await endpoint.request({ ...poll, signal: stopping.signal }), { messages: [at(0)] });
 });
 
 test('a permanent error is not retried, and lists what is unsent', async () => {
