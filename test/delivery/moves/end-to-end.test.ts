@@ -13,7 +13,8 @@ let cluster: TestCluster;
 let via = 1;
 
 test.before(async () => {
-  cluster = await startCluster();
+  // The requests are not retried, so leadership must move only when a test says so.
+  cluster = await startCluster({ settings: { 'auto.leader.rebalance.enable': false } });
 });
 test.after(() => cluster.close());
 
@@ -59,8 +60,8 @@ function create(name: string, configs: object = {}) {
   return must('POST /queues', { name, partitions: 1, configs: all });
 }
 
-function advanceUntil(what: string, isDone: () => Promise<boolean>) {
-  return waitFor(what, () => cluster.clock.advance(500).then(isDone));
+function advanceUntil<T>(what: string, condition: () => Promise<T>) {
+  return waitFor(what, () => cluster.clock.advance(500).then(condition));
 }
 
 async function crash(nodeId: number): Promise<void> {
@@ -97,8 +98,8 @@ test('dead letters wait for a full queue, and fill it no further than its limit'
   await create('tight');
   await must('POST /queues/tight/messages', numbered(3));
   await settle('tight', 3);
-  await advanceUntil('the refusal', async () => (await stats('tight')).moveRefusal !== null);
-  assert.match((await stats('tight')).moveRefusal, 'tight-dead');
+  const refusal = await advanceUntil('the refusal', async () => (await stats('tight')).moveRefusal);
+  assert.match(refusal, 'tight-dead');
   await settle('tight-dead', 2, 'ack');
   await advanceUntil('the rest', async () => (await stats('tight')).deadLettering === 0);
   assert.is((await receive('tight-dead', 1))[0].value, '2');

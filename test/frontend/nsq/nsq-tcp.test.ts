@@ -84,7 +84,10 @@ test('a message returns after REQ and after its timeout, until FIN', async () =>
   const { id } = await client.message();
   client.send(`TOUCH ${id}\nREQ ${id} 0`);
   assert.equal(await client.message(), { attempts: 2, id, body: 'job' });
+  // Real time passes during the advance too, so the third attempt could time out within it.
+  client.send('RDY 0');
   await cluster.clock.advance(5_500);
+  client.send('RDY 1');
   assert.is((await client.message()).attempts, 3);
   assert.is(
     await client.call(`FIN ${id}\nFIN ${id}`),

@@ -12,10 +12,12 @@ export const TOPIC = 'table';
 export class KeyedTopic {
   readonly #brokers: readonly string[];
   readonly #nowMs: () => number;
+  readonly #name: string;
 
-  constructor(brokers: readonly string[], nowMs: () => number) {
+  constructor(brokers: readonly string[], nowMs: () => number, name = TOPIC) {
     this.#brokers = brokers;
     this.#nowMs = nowMs;
+    this.#name = name;
   }
 
   /** Writes a batch such as `a=1 b`, in which `b` is a tombstone. Returns its offset. */
@@ -25,7 +27,7 @@ export class KeyedTopic {
       return { key, value, timestamp: this.#nowMs() };
     });
     const bytes = encodeBatch({ ...batch, records }, crc32c);
-    const call = { topic: TOPIC, partition: 0, bytes, acks: -1, timeoutMs: 20_000 } as const;
+    const call = { topic: this.#name, partition: 0, bytes, acks: -1, timeoutMs: 20_000 } as const;
     const { errorCode, baseOffset } = await this.#at(nodeId, (it) => produceBytes(it, call));
     if (errorCode !== 0) throw new Error(`produce failed with error ${errorCode}`);
     return baseOffset;
@@ -36,7 +38,7 @@ export class KeyedTopic {
     const found: string[] = [];
     const topics = (fetchOffset: number) => {
       const partitions = [{ partition: 0, fetchOffset, partitionMaxBytes: 1 }];
-      return [{ topic: TOPIC, topicId: '', partitions }];
+      return [{ topic: this.#name, topicId: '', partitions }];
     };
     return this.#at(nodeId, async (connection) => {
       for (let next = offset; ; ) {

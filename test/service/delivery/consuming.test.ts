@@ -32,6 +32,7 @@ test.after(() => nodes.cluster.close());
 
 test('any node settles a receipt, and bad ones get distinct results', async () => {
   const queue = await nodes.createQueue('receipts');
+  await nodes.dispatcher(queue);
   await nodes.send(queue, ['a', 'b', 'c']);
   const received = await receive(1, queue);
   assert.equal(valuesOf(received), ['a', 'b', 'c']);
@@ -106,7 +107,8 @@ test('a message that was leased but not delivered before a close keeps its attem
   const worker = new Recorder(nodes.node(1), queue, 10);
   await nodes.send(queue, ['a']);
   await worker.seen(1);
-  await sleep(QUIET_MS);
+  // Lets the consumer send its next lease request.
+  await nodes.cluster.clock.advance(1);
   worker.consumer.pause();
   await nodes.send(queue, ['b']);
   await until('the lease', () => worker.consumer.unsettledCount === 2);
@@ -123,7 +125,10 @@ test('an expired lease is reported and frees its credit, and an extended one las
   const worker = new Recorder(nodes.node(3), queue, 2, 5_000);
   await worker.seen(2);
   assert.is(await worker.settle(1, { kind: 'extend', leaseMs: 60_000 }), 'ok');
+  // Real time passes during the advance too, so a second lease could expire within it.
+  worker.consumer.pause();
   await nodes.cluster.clock.advance(5_000);
+  worker.consumer.resume();
   assert.equal(await worker.seen(3), ['a@1', 'b@1', 'a@2']);
   assert.equal(
     worker.expired.map(({ offset }) => offset),

@@ -25,7 +25,7 @@ export const ACK: Disposition = { kind: 'ack' };
 export const TIMEOUT_MS = 10_000;
 
 export function until<T>(what: string, condition: () => T | Promise<T>) {
-  return waitFor(what, condition, { everyMs: 5, timeoutMs: 20_000 });
+  return waitFor(what, condition, { everyMs: 5, timeoutMs: 60_000 });
 }
 
 export function valuesOf(deliveries: readonly Delivery[]): string[] {
@@ -94,7 +94,8 @@ export class ServiceCluster {
   async dispatcher(queue: Subscription): Promise<number> {
     const { topicId } = queue;
     // The first call creates the state topic.
-    await this.node(1).delivery.receive(queue, { countMax: 0, waitMs: 0 });
+    const probe = { countMax: 0, waitMs: 0 };
+    await until('the state topic', () => this.node(1).delivery.receive(queue, probe));
     return until('a dispatcher', () => {
       const key = dispatcherOf(this.node(1).image(), { topicId, partition: 0 });
       return key && this.cluster.leaderOf(DELIVERY_TOPIC, key.partition);

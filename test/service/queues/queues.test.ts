@@ -49,6 +49,11 @@ async function logStart(topic: string): Promise<number> {
   return extent.logStartOffset;
 }
 
+/** When a trim happens depends on the phases of the report and trim intervals. */
+function untilTrimmed(isTrimmed: () => Promise<boolean>) {
+  return until('a trim', () => nodes.cluster.clock.advance(1_000).then(isTrimmed));
+}
+
 test.before(async () => {
   nodes = await ServiceCluster.start();
 });
@@ -95,10 +100,14 @@ test('scheduled messages of all partitions are listed, found and cancelled', asy
   const [found] = await queues().find('timers', { id: 'x' }, 10);
   assert.equal([found?.offset, found?.subscriptions[0]?.status?.state], [named.offset, 'settled']);
   assert.is((await queues().describe(ref)).total.scheduled, 2);
-  const pages = await Promise.all(
-    nodes.cluster.urls.map(async (url) => (await fetch(`${url}/metrics`)).text()),
-  );
-  const depths = pages.join('').match(/(?<=^lograft_subscription_depth.*"scheduled"} )\d+/gm);
+  // A scrape omits a dispatcher that is slow to respond.
+  const depths = await until('both partitions in the metrics', async () => {
+    const pages = await Promise.all(
+      nodes.cluster.urls.map(async (url) => (await fetch(`${url}/metrics`)).text()),
+    );
+    const values = pages.join('').match(/(?<=^lograft_subscription_depth.*"scheduled"} )\d+/gm);
+    return values !== null && values.length >= 2 && values;
+  });
   assert.equal(depths, ['1', '1']);
 });
 
@@ -109,13 +118,14 @@ test('a queue is trimmed at its lowest floor, and frees the disk of every replic
   await consume('trim');
   await consume('trim', 'slow', 1);
   await nodes.cluster.clock.advance(TRIM_MS);
+  await untilTrimmed(async () => (await logStart('trim')) > 0);
   assert.is(await logStart('trim'), 1);
   await queues().unsubscribe(refOf('trim', 'slow'));
-  await nodes.cluster.clock.advance(TRIM_MS);
-  for (const nodeId of nodes.cluster.nodeIds) {
+  const isEmptyOn = async (nodeId: number) => {
     const { replicas } = await nodes.node(nodeId).logDir();
-    assert.is(replicas.find(({ topic }) => topic === 'trim')?.bytes, 0);
-  }
+    return replicas.find(({ topic }) => topic === 'trim')?.bytes === 0;
+  };
+  for (const nodeId of nodes.cluster.nodeIds) await untilTrimmed(() => isEmptyOn(nodeId));
 });
 
 test('the original of a waiting duplicate is kept beyond the window', async () => {
@@ -126,8 +136,7 @@ test('the original of a waiting duplicate is kept beyond the window', async () =
   await send('once', 'duplicate', { id: 'x' });
   await nodes.cluster.clock.advance(10_000 + TRIM_MS);
   assert.equal(await consume('once'), []);
-  await nodes.cluster.clock.advance(TRIM_MS);
-  assert.is(await logStart('once'), 2);
+  await untilTrimmed(async () => (await logStart('once')) === 2);
 });
 
 for (const limit of ['queue.max.bytes', 'max.length.bytes']) {
@@ -163,7 +172,12 @@ test('a length limit is exact, spares retries, and survives a failover', async (
       nodes.node(leaderId).publish(keyOf('short'), batch, 0, batch.length, options, done);
     });
   await consume('short', 'short', 1);
-  assert.equal([(await produce(0)).baseOffset, (await produce(0)).baseOffset], [2, 2]);
+  // The leader learns of the free space from the dispatcher's next report.
+  const first = await until('free space', async () => {
+    const outcome = await produce(0);
+    return outcome.error !== 'QUEUE_FULL' && outcome;
+  });
+  assert.equal([first.baseOffset, (await produce(0)).baseOffset], [2, 2]);
   assert.is((await produce(1)).error, 'QUEUE_FULL');
   nodes.cluster.kill(leaderId);
   await nodes.cluster.settle();

@@ -6,6 +6,7 @@ import { RESOURCE_TOPIC } from '#src/frontend/kafka/handlers/configs/config-code
 import { listGroupsApi } from '#src/protocol/kafka/messages/list-groups.js';
 import { shareGroupDescribeApi } from '#src/protocol/kafka/messages/share-group-describe.js';
 import { startCluster } from '#src/testing/start-cluster.js';
+import { KeyedTopic } from '../../../../partition/compaction/keyed-topic.js';
 import { setQuota } from '../../../../support/security-admin.js';
 import type { Acquired } from '../../../../support/share-session.js';
 import { waitFor } from '../../../../support/wait-for.js';
@@ -28,6 +29,11 @@ test.after(() => cluster.close());
 /** Each value with its delivery count. */
 function seen({ records }: { records: readonly Acquired[] }): string {
   return records.map(({ value, deliveryCount }) => `${value}${deliveryCount}`).join(' ');
+}
+
+/** Counts the real time that an advance takes, so that a slow machine does not overshoot. */
+async function advanceTo(atMs: number): Promise<void> {
+  while (cluster.clock.now() < atMs) await cluster.clock.advance(50);
 }
 
 for (const version of [1, 2]) {
@@ -127,7 +133,11 @@ test('a compacted topic delivers what is left, and a deleted one gives an error'
   await send(kit.admin, 'AlterConfigs', { resources, validateOnly: false });
   for (const keys of ['abc', 'b', 'dbe'])
     await kit.produce([...keys].map((key) => ({ key, value: key })));
-  await cluster.clock.advance(5_000);
+  const topic = new KeyedTopic(cluster.brokers, cluster.clock.now, kit.name);
+  await waitFor('compaction', async () => {
+    await cluster.clock.advance(2_000);
+    return (await topic.read(1)) === 'a=a c=c d=d b=b e=e';
+  });
   const member = await kit.member();
   const { records } = await member.fetch();
   assert.is(records.map(({ value }) => value).join(''), 'acdbe');
@@ -145,9 +155,10 @@ test('a lock expires unless it is renewed, and the delivery limit ends the retri
   const [slow, other] = [await kit.member(), await kit.member()];
   const { records } = await slow.fetch();
   const renewed = records.slice(0, 1);
-  await cluster.clock.advance(9_000);
+  const lockedAtMs = cluster.clock.now();
+  await advanceTo(lockedAtMs + 8_000);
   assert.is(await slow.acknowledge('renew', renewed), 'NONE');
-  await cluster.clock.advance(7_000);
+  await advanceTo(lockedAtMs + 15_100);
   const second = await other.fetch();
   assert.is(seen(second), 'b2');
   assert.is(await slow.acknowledge('accept', records.slice(1)), NOT_HELD);
@@ -194,6 +205,7 @@ test('headers and group configs give priority, delay, key order and retry delays
     { value: 'b', key: 'k' },
     { value: 'urgent', headers: { 'lograft-priority': '9' } },
   ]);
+  const dueAtMs = cluster.clock.now() + 25_000;
   const member = await kit.member();
   const next = async (expected: string, type: 'accept' | 'release', fields = {}) => {
     const fetched = await member.fetch(fields);
@@ -203,10 +215,10 @@ test('headers and group configs give priority, delay, key order and retry delays
   await next('urgent1', 'accept', { maxRecords: 1 });
   await next('a1', 'release');
   await next('', 'accept', BRIEFLY);
-  await cluster.clock.advance(10_000);
+  await advanceTo(cluster.clock.now() + 10_000);
   await next('a2', 'accept');
   await next('b1', 'accept');
-  await cluster.clock.advance(15_000);
+  await cluster.clock.advance(Math.max(0, Math.ceil(dueAtMs - cluster.clock.now())));
   await next('late1', 'accept');
 });
 
@@ -369,18 +381,21 @@ test('members share partitions, follow a growing topic, and expire', async () =>
     timeoutMs: 5_000,
     validateOnly: false,
   });
-  await cluster.clock.advance(7_000);
+  await advanceTo(cluster.clock.now() + 7_000);
   assert.equal(
     (await kit.heartbeat('a', memberEpoch)).assignment?.topicPartitions[0]?.partitions,
     [0, 3],
   );
-  await cluster.clock.advance(7_000);
-  assert.is(await assignments(), '0,1,2,3');
+  await advanceTo(cluster.clock.now() + 6_000);
+  await waitFor('b and c to expire', async () => {
+    await cluster.clock.advance(250);
+    return (await assignments()) === '0,1,2,3';
+  });
   assert.equal(errorsOf(await kit.heartbeat('b', memberEpoch)), ['UNKNOWN_MEMBER_ID']);
 });
 
 test('locks survive the other nodes, and members and acknowledgements survive all', async () => {
-  const kit = await shareKit(cluster);
+  const kit = await shareKit(cluster, { 'share.record.lock.duration.ms': '60000' });
   await kit.produce([...'ab']);
   const { memberEpoch } = await kit.heartbeat('a', 0);
   const member = await kit.member();
