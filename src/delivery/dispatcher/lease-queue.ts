@@ -9,7 +9,7 @@ import type { Deadline } from '../../base/deadlines.js';
 import { groupBy } from '../../base/group-by.js';
 import type { Leased, LeaseOwner, LeaseRequest } from '../dispatcher-calls.js';
 import { dropsOldest, measure } from './backlog.js';
-import { grant } from './leases.js';
+import { type Grant, grant, grantInTurns } from './leases.js';
 import { SOURCE_PATIENCE_MS, SOURCE_POLL_MS, SOURCE_RETRY_MS, TAKE_COUNT_MAX } from './limits.js';
 import { type ReadyConsumer, ReturningConsumers } from './returning-consumers.js';
 import { leasableCount } from './run-table.js';
@@ -18,6 +18,8 @@ import type { Reply, SubscriptionHost } from './subscription-host.js';
 import type { SubscriptionState } from './subscription-state.js';
 import { countOf } from './tracked-run.js';
 
+/** Up to this many ready messages are dealt singly. Blocks cost less to track, read and settle. */
+const ROUND_ROBIN_COUNT_MAX = 32;
 const NOTHING_LEASED: Leased = { runs: [], deadlineMs: null, hasMore: false };
 
 type Waiter = {
@@ -28,6 +30,8 @@ type Waiter = {
   readonly reply: Reply<Leased>;
   readonly timer: Deadline;
 };
+
+type WaiterGrant = Grant & { readonly waiter: Waiter };
 
 /** The waiters of one priority. */
 type Level = { priority: number; waiters: Iterable<Waiter>; count: number; demand: number };
@@ -142,10 +146,11 @@ export class LeaseQueue {
       let isRoundOpen = false;
       for (const waiter of level.waiters) {
         if (table.readyCount === 0) return 0;
-        const hasTurn = waiter.request.turn !== undefined && !this.#overdue.has(waiter);
+        const hasTurn = this.#hasTurn(waiter);
         if (hasTurn && isHeld) heldCount++;
         else if ((hasTurn && isRoundOpen) || this.#canServe(waiter)) {
-          this.#grant(waiter, level);
+          if (!isRoundOpen && this.#maybeDealSingly(level)) break;
+          this.#grantBlock(waiter, level);
           isRoundOpen = true;
         } else return 0;
       }
@@ -165,19 +170,44 @@ export class LeaseQueue {
     }).sort((a, b) => b.priority - a.priority);
   }
 
-  #grant(waiter: Waiter, level: Level): void {
+  #hasTurn(waiter: Waiter): boolean {
+    return waiter.request.turn !== undefined && !this.#overdue.has(waiter);
+  }
+
+  /** Serves the whole level, if all of it takes turns and each share is a few messages. */
+  #maybeDealSingly({ waiters, count }: Level): boolean {
+    const { readyCount } = this.#state.table;
+    if (count < 2 || readyCount <= count || readyCount > ROUND_ROBIN_COUNT_MAX) return false;
+    const all = [...waiters];
+    if (!all.every((waiter) => this.#hasTurn(waiter))) return false;
+    const grants = all.map((waiter) => this.#startGrant(waiter));
+    for (const each of grantInTurns(this.#state, grants)) this.#respond(each);
+    return true;
+  }
+
+  #grantBlock(waiter: Waiter, level: Level): void {
     const { table } = this.#state;
     // Too few messages are shared out, so that one large prefetch leaves no consumer idle.
     const evenShare = Math.ceil(table.readyCount / level.count);
-    this.#remove(waiter);
     level.count -= 1;
     level.demand -= waiter.demand;
     const share = Math.max(evenShare, table.readyCount - level.demand);
-    const { request } = waiter;
-    const deadlineMs = request.leaseMs === null ? null : this.#host.wallMs() + request.leaseMs;
-    const countMax = Math.min(request.countMax, waiter.demand, share);
-    const runs = grant(this.#state, request, countMax, deadlineMs);
-    this.#returning.add(request, countOf(runs));
+    const block = this.#startGrant(waiter);
+    grant(this.#state, block, share);
+    this.#respond(block);
+  }
+
+  #startGrant(waiter: Waiter): WaiterGrant {
+    const { owner, leaseMs, countMax, bytesMax } = waiter.request;
+    this.#remove(waiter);
+    const untilMs = leaseMs === null ? null : this.#host.wallMs() + leaseMs;
+    const countLeft = Math.min(countMax, waiter.demand);
+    return { waiter, owner, untilMs, runs: [], countLeft, bytesLeft: bytesMax };
+  }
+
+  #respond({ waiter, runs, untilMs: deadlineMs }: WaiterGrant): void {
+    const { table } = this.#state;
+    this.#returning.add(waiter.request, countOf(runs));
     waiter.reply.commit({ runs, deadlineMs, hasMore: table.readyCount > 0 || this.#hasUntaken });
   }
 

@@ -2,7 +2,7 @@
 import type { WallMs } from '../../base/units.js';
 import type {
   Disposition,
-  LeaseRequest,
+  LeaseOwner,
   LeaseRun,
   OwnerProcess,
   SettleOutcome,
@@ -22,20 +22,24 @@ import {
   type TrackedRun,
 } from './tracked-run.js';
 
-/** Leases up to `countMax` ready messages. */
-export function grant(
-  state: SubscriptionState,
-  { owner, bytesMax }: LeaseRequest,
-  countMax: number,
-  untilMs: WallMs | null,
-): LeaseRun[] {
+/** The leases for one response, and what its request still allows. */
+export type Grant = {
+  readonly owner: LeaseOwner;
+  readonly untilMs: WallMs | null;
+  readonly runs: LeaseRun[];
+  countLeft: number;
+  bytesLeft: number;
+};
+
+/** Adds up to `countMax` ready messages to a grant, and returns how many. */
+export function grant(state: SubscriptionState, to: Grant, countMax: number): number {
   const { table, totals, generation } = state;
-  const leased: LeaseRun[] = [];
+  const { owner, untilMs, runs: leased } = to;
   let status: Leasing = { state: 'leased', attempts: 1, untilMs, owner, generation };
-  let countLeft = countMax;
-  let bytesLeft = bytesMax;
+  const wanted = Math.min(countMax, to.countLeft);
+  let countLeft = wanted;
   for (let run = table.ready.first; run && countLeft > 0; run = table.ready.first) {
-    const fitCount = Math.floor((bytesLeft * run.count) / Math.max(1, run.bytes));
+    const fitCount = Math.floor((to.bytesLeft * run.count) / Math.max(1, run.bytes));
     if (fitCount < 1 && leased.length > 0) break;
     const count = Math.min(leasableCount(run), countLeft, Math.max(1, fitCount));
     const part = slice(run, run.baseOffset, run.baseOffset + count);
@@ -45,7 +49,8 @@ export function grant(
     totals.delivered += count;
     if (attempt > 1) totals.redelivered += count;
     countLeft -= count;
-    bytesLeft -= part.bytes;
+    to.countLeft -= count;
+    to.bytesLeft -= part.bytes;
 
     let { baseOffset } = part;
     const last = leased.at(-1);
@@ -55,7 +60,20 @@ export function grant(
     }
     leased.push({ baseOffset, count: endOf(part) - baseOffset, attempt, generation });
   }
-  return leased;
+  return wanted - countLeft;
+}
+
+/** Leases one message to each grant in turn. Returns the grants, least recently served first. */
+export function grantInTurns<G extends Grant>(state: SubscriptionState, grants: G[]): G[] {
+  const open = new Set(grants);
+  const full: G[] = [];
+  for (const next of open) {
+    if (state.table.readyCount === 0) break;
+    open.delete(next);
+    if (grant(state, next, 1) > 0) open.add(next);
+    else full.push(next);
+  }
+  return [...full, ...open];
 }
 
 export function settle(

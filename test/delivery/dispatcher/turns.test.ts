@@ -47,8 +47,25 @@ test('a burst is shared with a consumer that is between two requests', () => {
   assert.equal(a(), [0]);
   h.publishPlain(9);
   assert.equal(b(), []);
-  assert.equal(poll(h, 'a', 99)(), [6, 7, 8, 9]);
-  assert.equal(b(), [1, 2, 3, 4, 5]);
+  assert.equal(poll(h, 'a', 99)(), [2, 4, 6, 8]);
+  assert.equal(b(), [1, 3, 5, 7, 9]);
+});
+
+test('a few messages are dealt singly, within the credit of each consumer', () => {
+  const h = new Harness();
+  const [a, b, c] = [poll(h, 'a', 100), poll(h, 'b', 2), poll(h, 'c', 100)];
+  h.publishPlain(10);
+  assert.equal(a(), [0, 3, 6, 8]);
+  assert.equal(b(), [1, 4]);
+  assert.equal(c(), [2, 5, 7, 9]);
+});
+
+test('many messages are dealt in blocks', () => {
+  const h = new Harness();
+  const [a, b] = [poll(h, 'a', 100), poll(h, 'b', 100)];
+  h.publishPlain(80);
+  const offsets = Array.from({ length: 80 }, (_, i) => i);
+  assert.equal([a(), b()], [offsets.slice(0, 40), offsets.slice(40)]);
 });
 
 test('a TTL of 0 delivers only what a consumer was ready for', () => {
