@@ -7,6 +7,7 @@ import type { PartitionKey } from '../../base/partition-key.js';
 import type { Offset } from '../../base/units.js';
 import { describeReadError, Execution } from './execution.js';
 import type { MoveEnvironment } from './move-environment.js';
+import { NO_LEADER_REASON } from './move-target.js';
 import {
   MOVE_MESSAGES_MAX,
   type MoveItem,
@@ -22,6 +23,10 @@ const PLAN_BYTES_MAX = 1024 * 1024;
 const PRODUCER_EPOCH_MAX = 0x7fff;
 const RETRY_MS_MIN = 50;
 const RETRY_MS_MAX = 2_000;
+/** A new target elects its leader long before a refusal would be retried. */
+const ELECTION_WAITS_MS = [20, 40, 80, 160, 320, 400];
+/** An unreachable leader gives the same refusal, but only after a timeout. */
+const ELECTION_MS_MAX = 1_000;
 const NO_CONTROLLER = 'the controller is unavailable';
 
 export class LogMover implements Mover {
@@ -39,7 +44,20 @@ export class LogMover implements Mover {
     done: (planned: PlannedMove) => void,
   ): () => void {
     const taken = items.slice(0, MOVE_MESSAGES_MAX);
-    return this.#run(() => this.#plan(source, taken), done);
+    const { clock } = this.#environment;
+    const endMs = clock.wallMs() + ELECTION_MS_MAX;
+    const waitsMs = [...ELECTION_WAITS_MS];
+    let cancel: CancelTimer;
+    const attempt = (): void => {
+      cancel = this.#run(() => this.#plan(source, taken), finish);
+    };
+    const finish = (planned: PlannedMove): void => {
+      const waitMs = lacksOnlyLeaders(planned) ? waitsMs.shift() : undefined;
+      if (waitMs === undefined || clock.wallMs() >= endMs) done(planned);
+      else cancel = clock.wake(waitMs, attempt);
+    };
+    attempt();
+    return () => cancel();
   }
 
   execute(bytes: MovePlan, done: (result: MoveResult) => void): () => void {
@@ -140,6 +158,11 @@ export class LogMover implements Mover {
     const producerId = await this.#environment.allocateProducerId();
     return producerId === null ? null : { producerId, producerEpoch: 0 };
   }
+}
+
+function lacksOnlyLeaders({ plan, refused }: PlannedMove): boolean {
+  if (plan !== null || refused.length === 0) return false;
+  return refused.every(({ reason }) => reason.endsWith(NO_LEADER_REASON));
 }
 
 function offsetsOf(items: readonly MoveItem[]): Offset[] {

@@ -38,7 +38,8 @@ export const MOVE_METHOD: RpcMethod<TargetRequest, TargetResponse> = {
   }),
 };
 
-export const NO_LEADER: TargetResponse = { kind: 'failed', reason: 'it has no leader' };
+export const NO_LEADER_REASON = 'it has no leader';
+export const NO_LEADER: TargetResponse = { kind: 'failed', reason: NO_LEADER_REASON };
 const OK: TargetResponse = { kind: 'ok' };
 
 /**
