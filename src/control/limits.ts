@@ -36,7 +36,12 @@ export const ARGUMENTS_DEPTH_MAX = 8;
 /** Policies are matched on the controller's event loop. */
 export const POLICIES_MAX = 2_000;
 export const POLICY_PATTERN_LENGTH_MAX = 1_000;
-export const POLICY_MATCH_MS_MAX = 1_000;
+/** Patterns are matched in time slices. Each gets a few, and one more per so many names. */
+export const POLICY_SLICE_MS = 10;
+export const POLICY_PATTERN_SLICES = 5;
+export const POLICY_NAMES_PER_SLICE = 2_000;
+/** For all patterns of a vhost together. */
+export const POLICY_SLICES_MAX = 100;
 
 /** Users, ACL bindings, entities with quotas, and each name in them. They bound the image. */
 export const USERS_MAX = 10_000;

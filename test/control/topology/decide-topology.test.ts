@@ -2,6 +2,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { Prng } from '#src/base/prng.js';
+import { withTimeLimit } from '#src/base/time-limit.js';
 import { Draft } from '#src/control/controller/draft.js';
 import { removeLostQueues } from '#src/control/controller/topology/decide-queues.js';
 import { applyRecord } from '#src/control/image/image.js';
@@ -9,6 +10,7 @@ import { decodeImage, encodeImage } from '#src/control/image/image-codec.js';
 import { decodeRecord, type MetadataRecord } from '#src/control/image/records.js';
 import { isTopologyChange } from '#src/control/image/topology/changes.js';
 import { findExchange, findQueue, queueSubscription } from '#src/control/image/topology/lookup.js';
+import { matchPolicies } from '#src/control/image/topology/policies.js';
 import type { Queue } from '#src/control/image/topology/topology-types.js';
 import { TOPOLOGY_SIZE_MAX } from '#src/control/limits.js';
 import { createRecord, idOf, imageHash, registerRecord } from '../fixtures.js';
@@ -130,6 +132,24 @@ test('a policy that does not fit in one batch is completed by repeating it', () 
   assert.equal([error, isChanged, c.image.topology.policies.size], ['POLICY_VIOLATION', true, 0]);
   c.apply(policy('p', { 'message-ttl': 1 }));
   for (let i = 0; i < 80; i++) assert.is(deliveryOf(`q${i}`)?.ttlMs, 1);
+});
+
+test('a pattern gets 50 ms for a name, and survives slices that a pause takes', () => {
+  c.apply(queue('aaa'));
+  c.apply(policy('p', { expires: 1 }, { pattern: '^(?!amq\\.)(a+)+$' }));
+  const { topology } = c.image;
+  const match = (name: string, lostMs: number) => {
+    const queues = [{ ...found('aaa'), name }];
+    let usedMs = 0;
+    const result = matchPolicies(topology, VHOST, queues, (ms, work) => {
+      usedMs += ms;
+      if (lostMs === 0) withTimeLimit(ms, work);
+      else if (usedMs > lostMs) work();
+    });
+    return ['error' in result ? 'refused' : result[0]?.name, usedMs];
+  };
+  assert.equal(match(`${'a'.repeat(200)}b`, 0), ['refused', 50]);
+  assert.equal(match('aaa', 30), ['p', 40]);
 });
 
 test('invalid and runaway policies are refused', () => {

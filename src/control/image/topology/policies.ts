@@ -1,10 +1,17 @@
 /**
  * Validates policies and finds the one that applies to each queue or exchange. Only the controller
  * runs their patterns, and it stores the result. Patterns such as `^(?!amq\.)` need lookahead,
- * which RE2 lacks, so a time limit bounds backtracking instead.
+ * which RE2 lacks, so a time limit bounds backtracking instead. It counts slices, so that a pause
+ * of the thread costs a harmless pattern only one, however long it lasts.
  */
 import { withTimeLimit } from '../../../base/time-limit.js';
-import { POLICY_MATCH_MS_MAX, POLICY_PATTERN_LENGTH_MAX } from '../../limits.js';
+import {
+  POLICY_NAMES_PER_SLICE,
+  POLICY_PATTERN_LENGTH_MAX,
+  POLICY_PATTERN_SLICES,
+  POLICY_SLICE_MS,
+  POLICY_SLICES_MAX,
+} from '../../limits.js';
 import { policyKeyProblem } from './queue-arguments.js';
 import { failed, type TopologyRefusal } from './refusals.js';
 import type { TopologyImage } from './topology-image.js';
@@ -29,23 +36,39 @@ export function matchPolicies(
   { policies }: TopologyImage,
   vhost: string,
   resources: readonly (Queue | Exchange)[],
+  runSlice: (ms: number, work: () => void) => void = withTimeLimit,
 ): (Policy | undefined)[] | TopologyRefusal {
   const candidates = [...policies.values()]
     .filter((policy) => policy.vhost === vhost)
     .sort((a, b) => b.priority - a.priority || (a.name < b.name ? -1 : 1))
-    .map((policy) => ({ policy, pattern: new RegExp(policy.pattern) }));
-  if (candidates.length === 0) return [];
-  let running = '';
-  const policyOf = (resource: Queue | Exchange) =>
-    candidates.find(({ policy, pattern }) => {
-      running = policy.name;
+    .map((policy) => ({ policy, pattern: new RegExp(policy.pattern), slices: 0 }));
+  if (candidates.length === 0 || resources.length === 0) return [];
+  const matched = resources.map((): Policy | undefined => undefined);
+  // A slice can end anywhere, so the progress is one number, and a step can be repeated.
+  let step = 0;
+  const current = () => candidates[Math.floor(step / resources.length)];
+  const resume = (): void => {
+    for (let each = current(); each !== undefined; step++, each = current()) {
+      const index = step % resources.length;
+      if (matched[index] !== undefined) continue;
+      const { policy, pattern } = each;
+      const resource = resources[index] as Queue | Exchange;
       const target = 'topicId' in resource ? resource.type : 'exchange';
-      return TARGETS[policy.applyTo].includes(target) && pattern.test(resource.name);
-    })?.policy;
-  return (
-    withTimeLimit(POLICY_MATCH_MS_MAX, () => resources.map(policyOf)) ??
-    failed(`the pattern of policy '${running}' takes too long to match`)
-  );
+      if (TARGETS[policy.applyTo].includes(target) && pattern.test(resource.name)) {
+        matched[index] = policy;
+      }
+    }
+  };
+  const slicesMax = POLICY_PATTERN_SLICES + Math.floor(resources.length / POLICY_NAMES_PER_SLICE);
+  for (let slice = 0; slice < POLICY_SLICES_MAX; slice++) {
+    runSlice(POLICY_SLICE_MS, resume);
+    const running = current();
+    if (running === undefined) return matched;
+    if (++running.slices === slicesMax) {
+      return failed(`the pattern of policy '${running.policy.name}' takes too long to match`);
+    }
+  }
+  return failed(`the policies of vhost '${vhost}' take too long to match`);
 }
 
 function problemOf({ name, applyTo, pattern, definition }: Policy): string | null {
