@@ -8,6 +8,7 @@ import type { Disposition } from '../../delivery/dispatcher-calls.js';
 import type { Subscription } from '../../delivery/subscription.js';
 import { AccessDenied } from '../access/access.js';
 import type { Backend } from '../backend.js';
+import { awaitDeadLetters } from './await-dead-letters.js';
 import type { SettleResult } from './delivery-types.js';
 import { LogConsumer, type LogConsumerOptions } from './log-consumer.js';
 import { PartitionLeases } from './partition-leases.js';
@@ -67,6 +68,12 @@ export class DeliveryService {
   readLog(topic: TopicImage, options: LogConsumerOptions): LogConsumer {
     this.#service.access.require('READ', 'TOPIC', topic.name);
     return new LogConsumer(this.#backend, this.#service, topic, options);
+  }
+
+  /** For a subscription that the session has consumed from. See {@link awaitDeadLetters}. */
+  awaitDeadLetters(subscription: Subscription, waitMs: number): Promise<void> {
+    const backend = this.#backend;
+    return awaitDeadLetters(backend, subscription, backend.clock.monotonicMs() + waitMs);
   }
 
   /** Postpones the expiry of a queue that the session has just used. */

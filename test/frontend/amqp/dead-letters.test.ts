@@ -29,6 +29,18 @@ function historyOf({ properties }: Message): string[] {
   return deaths.map(({ queue, reason, count }) => `${queue} ${reason} ${count}`);
 }
 
+test('a get sees the dead letter of an earlier reject on its channel', async () => {
+  for (const exclusive of [false, true]) {
+    const [source, target] = [`source-${exclusive}`, `target-${exclusive}`];
+    const channel = await declare({ [source]: { ...to(target), exclusive }, [target]: {} });
+    channel.sendToQueue(source, BODY);
+    channel.reject(await next(channel, source), false);
+    const startMs = amqp.cluster.clock.now();
+    const message = await channel.get(target);
+    assert.ok(message || amqp.cluster.clock.now() - startMs >= 900, 'empty before the time limit');
+  }
+});
+
 test('a rejected message keeps its keys, loses its expiration and gets a new history', async () => {
   const channel = await declare({ a: { deadLetterExchange: 'amq.direct' }, 'a.dead': {} });
   await channel.bindQueue('a.dead', 'amq.direct', 'hidden');

@@ -9,6 +9,7 @@ import type { PullConsumer } from '../../../service/delivery/pull-consumer.js';
 import { RETURNED } from '../../../service/delivery/undelivered.js';
 import type { Channel } from '../handler.js';
 import { queueRef } from '../topology/queue-ref.js';
+import { DeadLetterSources } from './dead-letter-sources.js';
 import { outgoingMessage } from './outgoing.js';
 import { type Holder, Unacked } from './unacked.js';
 import { waitAtMost } from './wait-at-most.js';
@@ -46,6 +47,7 @@ export class Gets {
   #pullerOf(queue: Queue, subscription: Subscription): Puller {
     const puller = this.#pullers.get(subscription.id) ?? {
       source: this.#channel.service.delivery.pull(subscription),
+      topicId: queue.topicId,
       timeoutMs: queue.settings.consumerTimeoutMs,
       unackedCount: 0,
       onEmpty: () => void this.#pullers.delete(subscription.id),
@@ -57,7 +59,11 @@ export class Gets {
   async #respond(queue: Queue, puller: Puller, noAck: boolean): Promise<void> {
     const channel = this.#channel;
     const { topology, clock } = channel.service;
-    const delivery = await puller.source.next();
+    let delivery = await puller.source.next();
+    if (delivery === null && (await channel.findPart(DeadLetterSources)?.awaitMoves())) {
+      if (!channel.isOpen) return;
+      delivery = await puller.source.next();
+    }
     if (delivery === null) return channel.send('basic.get-empty', {});
     const messageCount = Math.min((await topology.counts(queue)).messageCount, UINT32_MAX);
     if (!channel.isOpen) return void puller.source.settle(leaseIdOf(delivery), RETURNED);

@@ -1,4 +1,5 @@
 /** One consumer of a queue or stream. After a cancellation it lives on until its last ack. */
+import type { TopicId } from '../../../base/units.js';
 import type { TopicImage } from '../../../control/image/image.js';
 import { subject } from '../../../control/image/topology/refusals.js';
 import type { Queue } from '../../../control/image/topology/topology-types.js';
@@ -35,6 +36,7 @@ type ConsumerOptions = ConsumeArguments & {
 
 export class QueueConsumer implements Holder {
   readonly source: RegisteredConsumer | LogConsumer;
+  readonly topicId: TopicId;
   readonly timeoutMs: number | undefined;
   /** Rejects if the consumer is refused. */
   readonly opened: Promise<void>;
@@ -58,6 +60,7 @@ export class QueueConsumer implements Holder {
     this.#channel = channel;
     this.#options = options;
     this.#unacked = channel.part(Unacked);
+    this.topicId = queue.topicId;
     this.timeoutMs = queue.settings.consumerTimeoutMs;
     if ('partitions' in from) {
       const onError = (error: unknown) => channel.fail(error);

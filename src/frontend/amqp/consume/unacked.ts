@@ -1,5 +1,5 @@
 /** A channel's delivery tags, and the messages that wait for an ack, a nack or a reject. */
-import type { MonotonicMs } from '../../../base/units.js';
+import type { MonotonicMs, TopicId } from '../../../base/units.js';
 import type { Disposition } from '../../../delivery/dispatcher-calls.js';
 import { AmqpError } from '../../../protocol/amqp/amqp-error.js';
 import {
@@ -10,6 +10,7 @@ import {
 import type { PullConsumer } from '../../../service/delivery/pull-consumer.js';
 import { dispatcherError } from '../../../service/delivery/thread-delivery.js';
 import type { Channel } from '../handler.js';
+import { DeadLetterSources } from './dead-letter-sources.js';
 import { waitAtMost } from './wait-at-most.js';
 
 export const ACK: Disposition = { kind: 'ack' };
@@ -24,6 +25,7 @@ const CHECK_MS_MIN = 100;
 /** A consumer, or the gets from one queue. */
 export type Holder = {
   readonly source: Pick<PullConsumer, 'settle' | 'close'>;
+  readonly topicId: TopicId;
   readonly timeoutMs: number | undefined;
   unackedCount: number;
   /** The count has fallen to zero. */
@@ -131,6 +133,8 @@ export class Unacked {
   /** A lease that has ended is no error of the client: its queue is gone, or it is redelivered. */
   #apply({ holder, lease }: Entry, disposition: Disposition): void {
     if (holder.source.settle(lease, disposition, this.#onCommitted)) this.#uncommittedCount++;
+    // A requeue may reach the delivery limit.
+    if (disposition !== ACK) this.#channel.part(DeadLetterSources).add(holder.topicId);
     if (--holder.unackedCount === 0) holder.onEmpty();
   }
 
