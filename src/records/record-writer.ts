@@ -26,6 +26,11 @@ export type Measured = {
 
 const NO_HEADERS: readonly (Uint8Array | null)[] = [];
 const ATTRIBUTES_BYTES = 1;
+const CACHED_NAMES_MAX = 32;
+const CACHED_NAME_BYTES_MAX = 64;
+
+/** By position. Consecutive records mostly have the same header names. */
+const lastNames: { readonly name: string; readonly bytes: Uint8Array }[] = [];
 
 export function measureRecord(
   record: RecordInput,
@@ -66,9 +71,24 @@ export function writeTail(into: Buffer, start: number, record: Measured): number
 
 function headerFields(headers: readonly RecordHeader[] | undefined) {
   if (headers === undefined || headers.length === 0) return NO_HEADERS;
-  const fields: (Uint8Array | null)[] = [];
-  for (const { key, value } of headers) fields.push(Buffer.from(key), value);
+  const fields = new Array<Uint8Array | null>(2 * headers.length);
+  let at = 0;
+  for (const { key, value } of headers) {
+    fields[at] = encodeName(key, at >> 1);
+    fields[at + 1] = value;
+    at += 2;
+  }
   return fields;
+}
+
+function encodeName(name: string, position: number): Uint8Array {
+  const last = lastNames[position];
+  if (last?.name === name) return last.bytes;
+  const bytes = Buffer.from(name);
+  if (position < CACHED_NAMES_MAX && bytes.length <= CACHED_NAME_BYTES_MAX) {
+    lastNames[position] = { name, bytes };
+  }
+  return bytes;
 }
 
 function fieldBytes(field: Uint8Array | null): number {

@@ -24,7 +24,8 @@ export class VarintReader {
       magnitude += (byte & 0x7f) * scale;
       scale *= 128;
     }
-    if (byte < 0x80) return isNegative ? -magnitude - 1 : magnitude;
+    // Negating 0 would give -0, after which V8 treats every length as a float.
+    if (byte < 0x80) return isNegative ? -1 - magnitude : magnitude;
     throw new LograftError('CORRUPT', 'a varint has more than ten bytes');
   }
 
@@ -54,6 +55,7 @@ export class VarintReader {
 
 /** How many bytes {@link writeVarint} takes. */
 export function varintBytes(value: number): number {
+  if (isOneByte(value)) return 1;
   let rest = Math.floor(magnitudeOf(value) / 64);
   let count = 1;
   while (rest > 0) {
@@ -65,6 +67,10 @@ export function varintBytes(value: number): number {
 
 /** Writes a zigzag varint and returns where it ends. */
 export function writeVarint(into: Uint8Array, start: number, value: number): number {
+  if (isOneByte(value)) {
+    into[start] = (value << 1) ^ (value >> 31);
+    return start + 1;
+  }
   const magnitude = magnitudeOf(value);
   let rest = Math.floor(magnitude / 64);
   let byte = (magnitude % 64) * 2 + (value < 0 ? 1 : 0);
@@ -76,6 +82,11 @@ export function writeVarint(into: Uint8Array, start: number, value: number): num
   }
   into[at++] = byte;
   return at;
+}
+
+/** Most values are, and need no floating-point division. */
+function isOneByte(value: number): boolean {
+  return value >= -64 && value < 64;
 }
 
 /** The zigzag value without its sign bit. Doubling it would lose precision from 2^52 on. */

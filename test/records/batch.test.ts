@@ -129,4 +129,16 @@ test('64-bit integers at the edges', () => {
   }
 });
 
+test('each record keeps its header names, whatever the record before it had', () => {
+  const many = Array.from({ length: 40 }, (_, i) => `h${i}`);
+  const names = [['a', 'é'], ['a', 'é'], ['é', 'a'], ['x'.repeat(65), ''], ['é'], many, many];
+  const records = names.map((keys) => ({
+    value: null,
+    headers: keys.map((key) => ({ key, value: null })),
+  }));
+  const read = iterateRecords(encodeBatch({ records }, crc32c), 0);
+  const readNames = Array.from(read, ({ headers }) => headers.map(({ key }) => key));
+  assert.equal(readNames, names);
+});
+
 test.run();

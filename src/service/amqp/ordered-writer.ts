@@ -58,6 +58,8 @@ export class OrderedWriter {
   readonly #ready = new Set<Backlog>();
   /** Can be reused, because `produce` copies. */
   readonly #scratch = Buffer.allocUnsafeSlow(2 * BATCH_BYTES_MAX);
+  /** Saves building and hashing a name for each message of a burst. May have been removed. */
+  #recent: Backlog | undefined;
   #inFlightBytes = 0;
   #isScheduled = false;
   #isWatching = false;
@@ -69,8 +71,12 @@ export class OrderedWriter {
 
   /** Never completes the write before it returns. */
   add(key: PartitionKey, write: OrderedWrite): void {
+    const recent = this.#recent;
+    const isSame = recent?.key.topicId === key.topicId && recent.key.partition === key.partition;
+    if (isSame && recent.writes.length > 0) return void recent.writes.push(write);
     const name = formatPartitionKey(key);
     const existing = this.#backlogs.get(name);
+    this.#recent = existing;
     if (existing !== undefined) return void existing.writes.push(write);
     const backlog = { key, writes: [write], countMax: Infinity };
     this.#backlogs.set(name, backlog);

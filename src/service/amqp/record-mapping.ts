@@ -40,6 +40,8 @@ const TEXT_PROPERTIES = new Map<string, keyof Properties>([
   ['amqp-type', 'type'],
   ['amqp-app-id', 'appId'],
 ]);
+/** Iterating the map would allocate a pair per property and message. */
+const TEXT_PROPERTY_LIST = Array.from(TEXT_PROPERTIES, ([key, property]) => ({ key, property }));
 /** A consumer that publishes a message again must not have it delayed or deduplicated by these. */
 const SPENT_ATTRIBUTES = [DELAY_HEADER, DELIVER_AT_HEADER, ID_HEADER, PRIORITY_HEADER, TTL_HEADER];
 const ATTRIBUTES = [...SPENT_ATTRIBUTES, TAG_HEADER];
@@ -62,7 +64,7 @@ export function recordHeadersOf(message: AmqpMessage): RecordHeader[] {
     const isReserved = key.startsWith('lograft-') || key === 'amqp-user-id';
     if (!isReserved) headers.push({ key, value: bytesOf(value) });
   }
-  for (const [key, property] of TEXT_PROPERTIES) add(key, properties[property]);
+  for (const { key, property } of TEXT_PROPERTY_LIST) add(key, properties[property]);
   add('amqp-timestamp', properties.timestamp);
   add('amqp-user-id', properties.userId);
   if (exchange !== '') {

@@ -87,15 +87,16 @@ export class RoutedPublisher {
   route(message: AmqpMessage): RoutedMessage {
     const { access, quota, topology } = this.#session;
     const exchange = topology.exchange({ vhost: this.#vhost, name: message.exchange }, 'WRITE');
-    const { queues, delayed } = route(this.#backend.image(), exchange, routableOf(message));
+    const routable = routableOf(message);
+    const { queues, delayed } = route(this.#backend.image(), exchange, routable);
     // Other exchanges' queues were authorized when they were bound.
     if (message.exchange === '' && !access.isUnrestricted) this.#authorizeQueues(message);
     const headers = requestedAttributes(message.properties).concat(recordHeadersOf(message));
     let bytes = message.body.length;
     for (const { key, value } of headers) bytes += key.length + (value?.length ?? 0);
     const targets: Target[] = queues.map(({ topicId }) => this.#partitionOf(topicId, headers));
-    if (message.exchange === '') {
-      for (const key of new Set(routingKeysOf(message))) {
+    if (message.exchange === '' && routable.routingKeys.some(isReplyQueue)) {
+      for (const key of new Set(routable.routingKeys)) {
         if (isReplyQueue(key)) targets.push(replyAddressOf(key));
       }
     }

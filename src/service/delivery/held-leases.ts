@@ -40,10 +40,13 @@ export class HeldLeases {
     for (let offset = baseOffset; offset < endOffset; ) {
       const span = this.#from(offset);
       if (span === undefined || span.from > offset) return null;
-      runs.push(runOf(span, offset, Math.min(span.to, endOffset)));
+      const run = runOf(span, offset, Math.min(span.to, endOffset));
+      // A literal has the exact size, while the first push allocates 17 slots.
+      if (run.count === count) return [run];
+      runs.push(run);
       offset = span.to;
     }
-    return runs.length === 1 ? runs : mergeRuns(runs);
+    return mergeRuns(runs);
   }
 
   runs(): LeaseRun[] {
@@ -69,7 +72,9 @@ export class HeldLeases {
       if (span === undefined || span.from >= endOffset) break;
       const from = Math.max(offset, span.from);
       offset = Math.min(span.to, endOffset);
-      parts.push(this.#cut(span, from, offset));
+      const part = this.#cut(span, from, offset);
+      if (part.count === count) return [part];
+      parts.push(part);
     }
     return parts;
   }

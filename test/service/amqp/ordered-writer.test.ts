@@ -92,4 +92,12 @@ test('the writes to a deleted queue succeed once, without waiting for its leader
   assert.equal([state.batches, state.results], [['a'], ['a null', 'b null']]);
 });
 
+test('a write that follows a completed burst starts a new batch', () => {
+  const { state, add, complete } = harness();
+  add('abc');
+  complete(null);
+  add('d');
+  assert.equal(state.batches, ['abc', 'd']);
+});
+
 test.run();

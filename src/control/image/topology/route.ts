@@ -33,6 +33,11 @@ export function route(
   isDue = false,
 ): Routes {
   const { vhost } = first;
+  // The most common case cannot have duplicates, so it needs no sets.
+  if (first.name === '' && message.routingKeys.length === 1) {
+    const queue = findQueue(image, vhost, message.routingKeys[0] as string);
+    return { queues: queue === undefined ? [] : [queue], delayed: [] };
+  }
   const queues = new Set<Queue>();
   const delayed: Exchange[] = [];
   // Iteration also visits the exchanges that it adds.
