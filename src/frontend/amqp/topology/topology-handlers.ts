@@ -92,7 +92,9 @@ async function declareAndReply(channel: Channel, args: Args<'queue.declare'>): P
   channel.service.delivery.touch(queue);
   if (args.noWait) return;
   await channel.findPart(Unacked)?.afterSettled();
-  const isEmpty = isCreated && !queue.isAdopted;
+  // Counting waits for a new queue's leader, so its first consumers do not start in a backoff.
+  const isEmpty =
+    isCreated && !queue.isAdopted && (queue.owner !== null || queue.type === 'stream');
   const counts = isEmpty ? NO_COUNTS : await channel.service.topology.counts(queue);
   channel.send('queue.declare-ok', {
     queue: queue.name,
