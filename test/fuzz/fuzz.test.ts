@@ -16,7 +16,8 @@ test('every TypeScript target, a few inputs each', () => {
   for (const { name, property, runsPerSeed } of TARGETS) {
     const numRuns = Math.min(RUNS, runsPerSeed);
     const details = fc.check(property(), { seed: 7, numRuns }) as fc.RunDetails<unknown>;
-    assert.not.ok(details.failed, `${name}: ${fc.defaultReportMessage(details)}`);
+    const report = `${name}: ${details.errorInstance}\n${fc.defaultReportMessage(details)}`;
+    assert.not.ok(details.failed, report);
     assert.is(details.numRuns, numRuns, name);
   }
 });

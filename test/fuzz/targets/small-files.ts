@@ -107,7 +107,8 @@ const yamlText = fc
 
 function parseConfig(text: string): void {
   const isOwn = hasCode('CONFIG_INVALID');
-  guarded(4 * text.length, isOwn, () => parseClusterFile('cluster.yml', text, []));
+  // The YAML parser creates an Error, with its stack, for each invalid token.
+  guarded(32 * text.length, isOwn, () => parseClusterFile('cluster.yml', text, []));
   const pristine: unknown = Object.getOwnPropertyNames({});
   assert.equal(pristine, []);
 }

@@ -38,8 +38,8 @@ export const DELIVERY_MUTANTS: readonly Mutant[] = [
   mutant(
     'lease-expires-early',
     7,
-    'request, countMax, deadlineMs)',
-    'request, countMax, deadlineMs && deadlineMs - 0.9 * request.leaseMs)',
+    'untilMs, runs: leased } = to',
+    'runs: leased } = to, untilMs = to.untilMs && to.untilMs - 0.9 * to.waiter.request.leaseMs',
   ),
   // D4
   mutant('delay-is-halved', 6, 'timestamp + delayMs', 'timestamp + (delayMs >> 1)'),
