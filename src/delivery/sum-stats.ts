@@ -28,3 +28,7 @@ export function sumStats(partitions: readonly DeliveryStats[]): Omit<DeliverySta
     },
   };
 }
+
+export function unsettledCount(stats: Omit<DeliveryStats, 'floor'>): number {
+  return stats.available + stats.scheduled + stats.leased + stats.retrying + stats.deadLettering;
+}

@@ -75,6 +75,7 @@ const REQUESTS: Readonly<Record<string, Check>> = {
     topics: listOf(shape({ name: isText, partitions: listOf(shape({ partitionIndex: isCount })) })),
   }),
   describe: shape({ groupId: isText }),
+  describeShareGroup: shape({ groupId: isText }),
   deleteGroup: shape({ groupId: isText }),
   list: shape({ statesFilter: listOf(isText), typesFilter: optional(listOf(isText)) }),
 };
@@ -131,6 +132,16 @@ const RESPONSES: Readonly<Record<string, Check>> = {
         clientHost: isText,
         memberMetadata: isBytes,
         memberAssignment: isBytes,
+      }),
+    ),
+  }),
+  describeShareGroup: shape({
+    error,
+    members: listOf(
+      shape({
+        memberId: isText,
+        assignment: listOf(shape({ topicName: isText, partitions: listOf(isCount) })),
+        targetAssignment: listOf(shape({ topicName: isText })),
       }),
     ),
   }),

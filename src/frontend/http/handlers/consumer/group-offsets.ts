@@ -1,15 +1,10 @@
 /** Commits and fetches the offsets of a consumer group. */
 import type { Offset } from '../../../../base/units.js';
 import { isTopicDeleted } from '../../../../groups/offsets/topic-identity.js';
+import { callCoordinator, errorsOf } from '../../../../service/groups/call-coordinator.js';
 import type { HttpContext } from '../context.js';
 import { Problem } from '../problem.js';
-import {
-  callCoordinator,
-  errorsOf,
-  groupProblem,
-  REJOIN_ERRORS,
-  noCoordinator,
-} from './call-coordinator.js';
+import { groupProblem, noCoordinator, REJOIN_ERRORS } from './group-problems.js';
 import type { Identity } from './membership.js';
 import {
   byTopic,

@@ -1,6 +1,7 @@
 /** Translates the errors that service calls throw. */
 import type { ErrorCode, LograftError } from '../../../../base/errors.js';
 import type { ControlError } from '../../../../control/operations.js';
+import { GroupRefusal } from '../../../../service/groups/group-refusal.js';
 import { Problem } from '../problem.js';
 import { CONTROL_STATUS } from '../topic-admin.js';
 
@@ -24,6 +25,11 @@ const CODES: Readonly<Record<string, string>> = {
 /** Null for an error that no request should cause. `error` is Kafka's name, where there is one. */
 export function serviceProblem(thrown: LograftError & { error?: ControlError }): Problem | null {
   const { code, error, message, hint } = thrown;
+  if (thrown instanceof GroupRefusal) {
+    // What is invalid about such a request is the state of the group.
+    const status = code === 'INVALID_REQUEST' ? 409 : (STATUS[code] as number);
+    return new Problem(status, thrown.reason, message);
+  }
   const status = (error && CONTROL_STATUS[error]) ?? STATUS[code];
   if (status === undefined) return null;
   const name = error ?? code;

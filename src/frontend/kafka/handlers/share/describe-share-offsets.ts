@@ -5,6 +5,7 @@
 import { ZERO_UUID } from '../../../../base/uuid.js';
 import { findSubscription, subscriptionsNamed } from '../../../../control/image/subscriptions.js';
 import type { DeliveryStats } from '../../../../delivery/dispatcher-calls.js';
+import { unsettledCount } from '../../../../delivery/sum-stats.js';
 import type { describeShareGroupOffsetsApi } from '../../../../protocol/kafka/messages/describe-share-offsets.js';
 import type { Decoded } from '../../../../protocol/kafka/schema.js';
 import { distinctPartitions } from '../../../../service/gather.js';
@@ -65,7 +66,7 @@ async function describeTopic(context: ShardService, groupId: string, { name, par
   const describe = (partitionIndex: number) => {
     const one = stats[partitionIndex];
     if (!one) return { partitionIndex, ...NO_OFFSET, ...(one === null ? UNAVAILABLE : result) };
-    const lag = one.available + one.scheduled + one.leased + one.retrying + one.deadLettering;
+    const lag = unsettledCount(one);
     const leaderEpoch = context.leaders().get(topicId, partitionIndex)?.leaderEpoch ?? -1;
     return { partitionIndex, startOffset: one.floor, leaderEpoch, lag, ...OK };
   };

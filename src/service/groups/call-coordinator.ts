@@ -2,23 +2,16 @@
  * Calls a group's coordinator, retrying while it moves or loads. Retries are safe because the
  * coordinator checks member ids and generations.
  */
-import type { MonotonicMs } from '../../../../base/units.js';
-import type { GroupError } from '../../../../groups/group-types.js';
-import type { GroupCalls } from '../../../../service/backend.js';
-import type { HttpContext } from '../context.js';
-import { Problem } from '../problem.js';
+import type { MonotonicMs } from '../../base/units.js';
+import type { GroupError } from '../../groups/group-types.js';
+import type { GroupCalls } from '../backend.js';
+import type { MainService } from '../service.js';
 
 /** The request was not executed: the coordinator is elsewhere or not ready. */
 const MOVED: ReadonlySet<GroupError> = new Set([
   'NOT_COORDINATOR',
   'COORDINATOR_NOT_AVAILABLE',
   'COORDINATOR_LOAD_IN_PROGRESS',
-]);
-/** The member's generation has ended, and it must rejoin. */
-export const REJOIN_ERRORS: ReadonlySet<GroupError> = new Set([
-  'REBALANCE_IN_PROGRESS',
-  'ILLEGAL_GENERATION',
-  'UNKNOWN_MEMBER_ID',
 ]);
 const TIMEOUT_MS = 5_000;
 const RETRY_MS = 100;
@@ -31,17 +24,17 @@ export type Timeouts = {
 
 /** Returns null at the deadline. The default `times` suit calls that do not await a rebalance. */
 export async function callCoordinator<M extends keyof GroupCalls>(
-  context: HttpContext,
+  service: MainService,
   method: M,
   request: GroupCalls[M][0],
-  times: Timeouts = defaultTimeouts(context.clock.monotonicMs()),
+  times: Timeouts = defaultTimeouts(service.clock.monotonicMs()),
 ): Promise<GroupCalls[M][1] | null> {
   const { timeoutMs, deadlineMs } = times;
-  await context.ensureOffsetsTopic();
+  await service.ensureOffsetsTopic();
   for (;;) {
-    const response = await context.callGroup(method, request.groupId, request, timeoutMs);
+    const response = await service.callGroup(method, request.groupId, request, timeoutMs);
     if (response !== null && !errorsOf(response).some((error) => MOVED.has(error))) return response;
-    if (context.clock.monotonicMs() + RETRY_MS >= deadlineMs) return null;
+    if (service.clock.monotonicMs() + RETRY_MS >= deadlineMs) return null;
     await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
   }
 }
@@ -61,12 +54,4 @@ export function errorsOf(response: GroupCalls[keyof GroupCalls][1]): GroupError[
   const { error = null, topics = [] } = response as Response;
   if (error !== null) return [error];
   return topics.flatMap(({ partitions }) => partitions.flatMap((p) => p.error ?? []));
-}
-
-export function noCoordinator(groupId: string): Problem {
-  return new Problem(503, 'NO_COORDINATOR', `the coordinator of group ${groupId} is unavailable`);
-}
-
-export function groupProblem(error: GroupError, text: string): Problem {
-  return new Problem(error.endsWith('_AUTHORIZATION_FAILED') ? 403 : 409, error, text);
 }
