@@ -4,6 +4,7 @@
  */
 import type { PartitionKey } from '../base/partition-key.js';
 import type { NodeId, Offset, WallMs } from '../base/units.js';
+import type { LatencyCounts } from './ack-latency.js';
 import type { Requester } from './moves/mover-port.js';
 import type { SubscriptionId } from './subscription.js';
 
@@ -139,6 +140,34 @@ export type DeliveryStats = {
   readonly totals: DeliveryTotals;
 };
 
+/** A consumer's leases, and the one that it has held longest. */
+export type Holder = {
+  readonly consumerId: string;
+  /** Null for a pull consumer. */
+  readonly nodeId: NodeId | null;
+  readonly count: number;
+  readonly offset: Offset;
+  /** 0 for a lease that an earlier dispatcher granted. */
+  readonly heldMs: number;
+};
+
+/** `dispatcher/ledger.ts` explains the counts. */
+export type PartitionAudit = DeliveryStats & {
+  readonly logStartOffset: Offset;
+  readonly endOffset: Offset;
+  readonly stored: number;
+  readonly replayed: number;
+  readonly skipped: number;
+  readonly bypassed: number;
+  readonly truncated: number;
+  readonly deletedUnread: number;
+  readonly latency: LatencyCounts;
+  /** Longest held first, and at most 16. */
+  readonly holders: readonly Holder[];
+  /** The unsettled message with the most deliveries, if it has had several. */
+  readonly mostAttempted: { readonly offset: Offset; readonly attempts: number } | null;
+};
+
 export type DispatcherCalls = {
   /** Commits the initial state if there is none. Any other call does that too. */
   open: [null, null];
@@ -147,6 +176,7 @@ export type DispatcherCalls = {
   settle: [SettleRequest, readonly SettleOutcome[]];
   sync: [SyncRequest, { readonly lost: readonly LeaseRun[] }];
   stats: [null, DeliveryStats];
+  audit: [null, PartitionAudit];
   list: [{ readonly state: MessageState; readonly countMax: number }, readonly MessageStatus[]];
   inspect: [{ readonly offsets: readonly Offset[] }, readonly (MessageStatus | null)[]];
   /**

@@ -3,6 +3,7 @@ import {
   type Check,
   isCount,
   isFlag,
+  isInteger,
   isText,
   listOf,
   mapOf,
@@ -68,6 +69,28 @@ const isStats = shape({
   totals: mapOf(isCount),
 });
 
+const isHolder = shape({
+  consumerId: isText,
+  nodeId: orNull(isCount),
+  count: isCount,
+  offset: isCount,
+  heldMs: Number.isFinite,
+});
+
+const hasAuditFields = shape({
+  logStartOffset: isCount,
+  endOffset: isCount,
+  stored: isInteger,
+  replayed: isCount,
+  skipped: isInteger,
+  bypassed: isCount,
+  truncated: isCount,
+  deletedUnread: isCount,
+  latency: shape({ buckets: listOf(listOf(isCount)), maxMs: Number.isFinite }),
+  holders: listOf(isHolder),
+  mostAttempted: orNull(shape({ offset: isCount, attempts: isCount })),
+});
+
 function method(name: string, request: Check, response: Check): RpcMethod<TargetedCall, unknown> {
   return {
     name: `dispatcher-${name}`,
@@ -94,6 +117,7 @@ export const DISPATCHER_METHODS = {
     shape({ lost: listOf(isRun) }),
   ),
   stats: method('stats', isNull, isStats),
+  audit: method('audit', isNull, (value) => isStats(value) && hasAuditFields(value)),
   list: method('list', shape({ state: isText, countMax: isLimit }), listOf(isStatus)),
   inspect: method('inspect', shape({ offsets: listOf(isCount) }), listOf(orNull(isStatus))),
   cancel: method('cancel', shape({ offset: isCount }), orNull(isStatus)),

@@ -42,6 +42,8 @@ export type MessageRun = {
   readonly expiresAtMs: WallMs;
   /** 0 without a key, or if the policy does not order by key. */
   readonly keyHash: number;
+  /** The first message's due time or timestamp, or 0. Those of the others are close to it. */
+  readonly sinceMs: WallMs;
 };
 
 export type TakeRequest = {
@@ -59,12 +61,21 @@ export type TakeRequest = {
   readonly waitMs: number;
 };
 
+/**
+ * The floor of the request's position, plus the messages that it has taken above the floor. Null
+ * unless retention, compaction or a lost tail may have changed that number.
+ */
+export type PassedCount = number | null;
+
 export type Taken = {
   readonly runs: readonly MessageRun[];
   /** Has passed the runs, and whatever was skipped. */
   readonly position: Position;
   readonly filteredCount: number;
   readonly duplicateCount: number;
+  /** Aborted and compacted records that it passed, and offsets without one that the floor passed. */
+  readonly skippedCount: number;
+  readonly passedCount: PassedCount;
   /** False if the step's work limit ended the search early. */
   readonly isCaughtUp: boolean;
   /** Retention has deleted everything below. */
@@ -77,6 +88,9 @@ export type Taken = {
 export type Backlog = {
   readonly dueCount: number;
   readonly scheduledCount: number;
+  /** Offsets from the floor on that hold no message. */
+  readonly gapCount: number;
+  readonly passedCount: PassedCount;
   readonly bytes: number;
   /** When the longest-waiting due message became due. */
   readonly oldestAtMs: WallMs | null;

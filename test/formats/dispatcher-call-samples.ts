@@ -26,6 +26,7 @@ const totals = {
   duplicates: 9,
 };
 const counts = { floor: 1, available: 2, scheduled: 3, leased: 4, retrying: 5, deadLettering: 6 };
+const stats = { ...counts, oldestAtMs: 7, isStateFull: false, moveRefusal: null, totals };
 
 const calls: DispatcherCalls = {
   open: [null, null],
@@ -49,7 +50,24 @@ const calls: DispatcherCalls = {
     ['ok', 'ok', 'ok', 'ok', 'stale', 'foreign'],
   ],
   sync: [{ consumerId: 'c', held: [run], abandoned: [run] }, { lost: [run] }],
-  stats: [null, { ...counts, oldestAtMs: 7, isStateFull: false, moveRefusal: null, totals }],
+  stats: [null, stats],
+  audit: [
+    null,
+    {
+      ...stats,
+      logStartOffset: 1,
+      endOffset: 2,
+      stored: 3,
+      replayed: 4,
+      skipped: 5,
+      bypassed: 6,
+      truncated: 7,
+      deletedUnread: 8,
+      latency: { buckets: [[1, 2]], maxMs: 3 },
+      holders: [{ consumerId: 'c', nodeId: 1, count: 2, offset: 3, heldMs: 4 }],
+      mostAttempted: { offset: 3, attempts: 5 },
+    },
+  ],
   list: [{ state: 'leased', countMax: 1 }, [status]],
   inspect: [{ offsets: [3, 4] }, [status, null]],
   cancel: [{ offset: 3 }, status],

@@ -15,7 +15,7 @@ const statuses: Status[] = [
   { ...lease, untilMs: null, owner: { consumerId: 's4', process } },
   ...(['rejected', 'exhausted', 'expired'] as const).map((reason) => ({ ...deadLetter, reason })),
 ];
-const run = { count: 1, bytes: 2, priority: 3, dueAtMs: 4, expiresAtMs: 5, keyHash: 6 };
+const run = { count: 1, bytes: 2, priority: 3, dueAtMs: 4, expiresAtMs: 5, keyHash: 6, sinceMs: 8 };
 const runs = statuses.map((status, i) => ({ ...run, baseOffset: 20 + i, sequence: 7, status }));
 const lanes = [{ priority: 4, offset: 5, dueAtMs: 6, dueOffset: 7 }];
 const delta: StateDelta = {
@@ -31,6 +31,16 @@ const delta: StateDelta = {
     dropped: 7,
     filtered: 8,
     duplicates: 9,
+  },
+  ledger: {
+    startOffset: 11,
+    passedCount: 12,
+    lostTail: 13,
+    truncated: 14,
+    replayed: 15,
+    bypassed: 16,
+    skipped: 17,
+    deletedUnread: 18,
   },
   runs: [],
   removed: [10],

@@ -26,13 +26,15 @@ export function dropsOldest(policy: DeliveryPolicy): boolean {
 export function* measure(state: SubscriptionState, host: SubscriptionHost): Task<Backlog> {
   for (let takes = 0; ; takes++) {
     const nowMs = host.wallMs();
-    const backlog = withoutCancelled(state, yield* ask('backlog', { wait: null }), nowMs);
-    if (takes < MEASURE_TAKES_MAX && mayHaveDiverged(state, backlog)) {
+    const measured = yield* ask('backlog', { wait: null });
+    if (takes < MEASURE_TAKES_MAX && mayHaveDiverged(state, measured)) {
       // Only a take reports a divergence.
       state.admit(yield* ask('take', { mode: 'expired', countMax: 1, waitMs: 0 }), host.wallMs());
-      state.checkedLeaderEpoch = backlog.end.seenLeaderEpoch;
+      state.checkedLeaderEpoch = measured.end.seenLeaderEpoch;
       continue;
     }
+    state.recount(measured.passedCount, measured.logStartOffset);
+    const backlog = withoutCancelled(state, measured, nowMs);
     state.untaken = { endOffset: backlog.end.floor, ...sizeOf(backlog) };
     state.dropBelow(backlog.logStartOffset);
     state.advance(nowMs);

@@ -25,6 +25,7 @@ import {
 /** The leases for one response, and what its request still allows. */
 export type Grant = {
   readonly owner: LeaseOwner;
+  readonly atMs: WallMs;
   readonly untilMs: WallMs | null;
   readonly runs: LeaseRun[];
   countLeft: number;
@@ -34,8 +35,8 @@ export type Grant = {
 /** Adds up to `countMax` ready messages to a grant, and returns how many. */
 export function grant(state: SubscriptionState, to: Grant, countMax: number): number {
   const { table, totals, generation } = state;
-  const { owner, untilMs, runs: leased } = to;
-  let status: Leasing = { state: 'leased', attempts: 1, untilMs, owner, generation };
+  const { owner, atMs: leasedAtMs, untilMs, runs: leased } = to;
+  let status: Leasing = { state: 'leased', attempts: 1, untilMs, owner, generation, leasedAtMs };
   const wanted = Math.min(countMax, to.countLeft);
   let countLeft = wanted;
   for (let run = table.ready.first; run && countLeft > 0; run = table.ready.first) {
@@ -176,6 +177,7 @@ function dispose(
 ): void {
   switch (disposition.kind) {
     case 'ack':
+      if (part.sinceMs > 0) state.latency.record(nowMs - part.sinceMs, part.count, nowMs);
       return state.settle(part, 'acked');
     case 'drop':
       return state.settle(part, 'dropped');

@@ -14,6 +14,8 @@ export const DETAIL_CHARS_MAX = 1_024;
 
 /** Messages per request to the source, and per lease response. */
 export const TAKE_COUNT_MAX = 8_192;
+/** The consumers that an audit lists. */
+export const HOLDERS_MAX = 16;
 /** Calls that have not been responded to. */
 export const CALLS_PENDING_MAX = 65_536;
 /** A state record ends with the subscription that takes it past this size. */

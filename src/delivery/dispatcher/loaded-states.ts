@@ -41,8 +41,15 @@ export class LoadedStates {
   get(target: SubscriptionPartition): StoredState | null {
     const loaded = this.#states.get(formatTarget(target));
     if (loaded === undefined) return null;
-    const { position, generation, totals } = loaded.last;
-    return { position, generation, totals, move: loaded.move, runs: [...loaded.runs.values()] };
+    const { position, generation, totals, ledger } = loaded.last;
+    return {
+      position,
+      generation,
+      totals,
+      ledger,
+      move: loaded.move,
+      runs: [...loaded.runs.values()],
+    };
   }
 
   delete(target: SubscriptionPartition): void {

@@ -89,6 +89,8 @@ export class MoveRunner {
   #complete({ gone, returned }: MoveResult): number {
     const state = this.#state;
     const { runs, resetFrom } = state.move as Move;
+    // A seek has made them pending again, or the log has lost them.
+    state.ledger.bypassed += returned.filter((at) => at >= (resetFrom ?? Infinity)).length;
     for (const run of runs) {
       const end = Math.min(endOf(run), resetFrom ?? Infinity);
       for (const range of rangesOf(returned.filter((at) => run.baseOffset <= at && at < end))) {

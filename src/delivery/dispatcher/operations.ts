@@ -1,7 +1,7 @@
 /** The administrative calls, each as a task that combines the tracked state with the source. */
 import type { Offset } from '../../base/units.js';
 import type { DeliveryStats, MessageStatus } from '../dispatcher-calls.js';
-import type { LocatedMessage, MessageRun } from '../message-source.js';
+import type { Backlog, LocatedMessage, MessageRun } from '../message-source.js';
 import { measure, sizeOf } from './backlog.js';
 import { CANCELLED_COUNT_MAX, TAKE_COUNT_MAX } from './limits.js';
 import { ask, type Task } from './source-tasks.js';
@@ -14,8 +14,15 @@ export function* stats(
   host: SubscriptionHost,
   moveRefusal: string | null,
 ): Task<DeliveryStats> {
-  const backlog = yield* measure(state, host);
-  const oldestAtMs = Math.min(backlog.oldestAtMs ?? Infinity, yield* oldestTrackedAtMs(state));
+  return statsOf(state, yield* measure(state, host), moveRefusal);
+}
+
+export function statsOf(
+  state: SubscriptionState,
+  backlog: Backlog,
+  moveRefusal: string | null,
+): DeliveryStats {
+  const oldestAtMs = Math.min(backlog.oldestAtMs ?? Infinity, oldestTrackedAtMs(state));
   const { counts } = state.table;
   const deadLettering = counts['dead-lettering'] + countOf(state.move?.runs ?? []);
   return {
@@ -113,25 +120,36 @@ export function* purge(state: SubscriptionState, host: SubscriptionHost): Task<{
   state.lookahead = null;
   state.untaken = { endOffset: backlog.end.floor, count: 0, bytes: 0 };
   state.totals.dropped += count;
+  state.ledger.skipped += backlog.gapCount;
+  state.ledger.passedCount = backlog.end.floor;
   state.version += 1;
   return { count };
 }
 
 /** An offset outside the log means its nearer end. */
-export function* seek(state: SubscriptionState, { offset }: RequestOf<'seek'>): Task<null> {
-  const { end, logStartOffset } = yield* ask('backlog', { wait: null });
+export function* seek(
+  state: SubscriptionState,
+  host: SubscriptionHost,
+  { offset }: RequestOf<'seek'>,
+): Task<null> {
+  const backlog = yield* measure(state, host);
+  const { end, logStartOffset, gapCount } = backlog;
   const floor = Math.max(logStartOffset, Math.min(offset, end.floor));
+  const { ledger, table } = state;
+  const trackedCount = countOf([...table.all]) - table.counts.cancelled;
+  const addedCount = end.floor - floor - (trackedCount + sizeOf(backlog).count + gapCount);
+  if (addedCount > 0) ledger.replayed += addedCount;
+  else ledger.bypassed -= addedCount;
+  ledger.passedCount = floor;
   state.reset(0);
   state.position = { ...end, floor, lanes: [] };
   return null;
 }
 
-function* oldestTrackedAtMs({ table }: SubscriptionState): Task<number> {
+function oldestTrackedAtMs({ table }: SubscriptionState): number {
   if (table.counts.available === 0) return Infinity;
   for (const run of table.all) {
-    if (run.status.state !== 'available') continue;
-    const [message] = yield* ask('locate', { offsets: [run.baseOffset] });
-    return message ? Math.max(message.timestamp, message.dueAtMs) : Infinity;
+    if (run.status.state === 'available') return run.sinceMs || Infinity;
   }
   return Infinity;
 }

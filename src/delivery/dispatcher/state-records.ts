@@ -13,6 +13,7 @@ import type { Offset } from '../../base/units.js';
 import type { DeliveryTotals, SubscriptionPartition } from '../dispatcher-calls.js';
 import type { EpochEnd } from '../message-source.js';
 import type { DeadLetterReason } from '../moves/mover-port.js';
+import { LEDGER_FIELDS, type Ledger } from './ledger.js';
 import type { StateDelta } from './subscription-state.js';
 import type { Status, TrackedRun } from './tracked-run.js';
 
@@ -56,6 +57,7 @@ type RunTuple = [
   keyHash: number,
   sequence: number,
   statusIndex: number,
+  sinceMs: number,
 ];
 type RunsTuple = [statuses: StatusTuple[], runs: RunTuple[]];
 type LaneTuple = [priority: number, offset: number, dueAtMs: number, dueOffset: number];
@@ -68,7 +70,8 @@ type DeltaTuple = [
     ...priorEpochs: EpochEnd[],
   ],
   generation: number,
-  totals: number[],
+  /** The totals, and then the ledger. */
+  counts: number[],
   runs: RunsTuple,
   removed: readonly number[],
   /** False if it is unchanged. */
@@ -114,7 +117,8 @@ export function decodeRecord(
   }
 }
 
-function packDelta({ position, generation, totals, runs, removed, move }: StateDelta): DeltaTuple {
+function packDelta(delta: StateDelta): DeltaTuple {
+  const { position, generation, totals, ledger, runs, removed, move } = delta;
   const lanes = position.lanes.map(
     (lane): LaneTuple => [lane.priority, lane.offset, lane.dueAtMs, lane.dueOffset],
   );
@@ -127,14 +131,14 @@ function packDelta({ position, generation, totals, runs, removed, move }: StateD
       ...(position.priorEpochs ?? []),
     ],
     generation,
-    TOTALS.map((name) => totals[name]),
+    [...TOTALS.map((name) => totals[name]), ...LEDGER_FIELDS.map((name) => ledger[name])],
     packRuns(runs),
     removed,
     move === 'unchanged' ? false : move && [move.plan, packRuns(move.runs), move.resetFrom],
   ];
 }
 
-function unpackDelta([position, generation, totals, runs, removed, move]: DeltaTuple): StateDelta {
+function unpackDelta([position, generation, counts, runs, removed, move]: DeltaTuple): StateDelta {
   const [floor, seenOffset, seenLeaderEpoch, laneTuples, ...priorEpochs] = position;
   const lanes = laneTuples.map(([priority, offset, dueAtMs, dueOffset]) => ({
     priority,
@@ -151,7 +155,10 @@ function unpackDelta([position, generation, totals, runs, removed, move]: DeltaT
       ...(priorEpochs.length > 0 && { priorEpochs }),
     },
     generation,
-    totals: Object.fromEntries(TOTALS.map((name, i) => [name, totals[i]])) as DeliveryTotals,
+    totals: Object.fromEntries(TOTALS.map((name, i) => [name, counts[i]])) as DeliveryTotals,
+    ledger: Object.fromEntries(
+      LEDGER_FIELDS.map((name, i) => [name, counts[TOTALS.length + i]]),
+    ) as Ledger,
     runs: unpackRuns(runs),
     removed: [...removed],
     move:
@@ -167,7 +174,18 @@ function packRuns(runs: readonly TrackedRun[]): RunsTuple {
     const { baseOffset, count, bytes, priority, dueAtMs, expiresAtMs, keyHash, sequence } = run;
     const index = indexes.get(run.status) ?? indexes.size;
     indexes.set(run.status, index);
-    return [baseOffset, count, bytes, priority, dueAtMs, expiresAtMs, keyHash, sequence, index];
+    return [
+      baseOffset,
+      count,
+      bytes,
+      priority,
+      dueAtMs,
+      expiresAtMs,
+      keyHash,
+      sequence,
+      index,
+      run.sinceMs,
+    ];
   });
   return [Array.from(indexes.keys(), packStatus), tuples];
 }
@@ -178,7 +196,18 @@ function unpackRuns([statusTuples, runs]: RunsTuple): TrackedRun[] {
     const [baseOffset, count, bytes, priority, dueAtMs, expiresAtMs, keyHash, sequence] = run;
     const status = statuses[run[8]];
     if (status === undefined) throw new TypeError('a run has no known status');
-    return { baseOffset, count, bytes, priority, dueAtMs, expiresAtMs, keyHash, sequence, status };
+    return {
+      baseOffset,
+      count,
+      bytes,
+      priority,
+      dueAtMs,
+      expiresAtMs,
+      keyHash,
+      sinceMs: run[9],
+      sequence,
+      status,
+    };
   });
 }
 

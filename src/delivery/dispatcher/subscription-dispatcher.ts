@@ -6,6 +6,7 @@ import type { Deadline } from '../../base/deadlines.js';
 import type { WallMs } from '../../base/units.js';
 import type { DispatcherCalls, DispatcherError, LeaseOwner } from '../dispatcher-calls.js';
 import type { Subscription } from '../subscription.js';
+import { audit } from './audit.js';
 import { capacityOf } from './backlog.js';
 import { BacklogMonitor } from './backlog-monitor.js';
 import { followClockStep } from './clock-steps.js';
@@ -150,6 +151,8 @@ export class SubscriptionDispatcher {
         return reply.commit({ lost: sync(state, request, this.#advance()) });
       case 'stats':
         return this.#run(stats(state, host, this.#deadLetters.refusal), reply);
+      case 'audit':
+        return this.#run(audit(state, host, this.#deadLetters.refusal), reply);
       case 'list':
         return this.#run(list(state, host, request), reply);
       case 'inspect':
@@ -159,7 +162,7 @@ export class SubscriptionDispatcher {
       case 'purge':
         return this.#run(purge(state, host), reply);
       case 'seek':
-        return this.#run(seek(state, request), reply);
+        return this.#run(seek(state, host, request), reply);
     }
   }
 

@@ -3,14 +3,16 @@
  * A message is untaken (ahead of the position), tracked (in the table or the move), or settled.
  */
 import type { LeaderEpoch, Offset, WallMs } from '../../base/units.js';
+import { AckLatency } from '../ack-latency.js';
 import type { DeliveryTotals } from '../dispatcher-calls.js';
-import type { MessageRun, Position, Taken } from '../message-source.js';
+import type { MessageRun, PassedCount, Position, Taken } from '../message-source.js';
 import type { DeadLetterReason, MovePlan } from '../moves/mover-port.js';
 import type { DeliveryPolicy, Subscription } from '../subscription.js';
+import { initialLedger, type Ledger } from './ledger.js';
 import { DETAIL_CHARS_MAX, MESSAGE_BYTES, RUN_BYTES, TAKE_COUNT_MAX } from './limits.js';
 import type { Lookahead } from './lookahead.js';
 import { RunTable, wakeAtMs } from './run-table.js';
-import { available, endOf, type Status, type TrackedRun, track } from './tracked-run.js';
+import { available, countOf, endOf, type Status, type TrackedRun, track } from './tracked-run.js';
 import { TtlGrace } from './ttl-grace.js';
 
 /** Its messages are outside the table, because no call may change them any more. */
@@ -26,6 +28,7 @@ export type StoredState = {
   readonly position: Position;
   readonly generation: number;
   readonly totals: DeliveryTotals;
+  readonly ledger: Readonly<Ledger>;
   readonly move: Move | null;
   readonly runs: readonly TrackedRun[];
 };
@@ -52,6 +55,7 @@ export function initialState(floor: Offset): StoredState {
       filtered: 0,
       duplicates: 0,
     },
+    ledger: initialLedger(floor),
     move: null,
     runs: [],
   };
@@ -61,6 +65,7 @@ export class SubscriptionState {
   subscription: Subscription;
   readonly table: RunTable;
   readonly totals: Record<keyof DeliveryTotals, number>;
+  readonly ledger: Ledger;
   position: Position;
   generation: number;
   /** Only changes together with `version`. */
@@ -78,6 +83,8 @@ export class SubscriptionState {
   checkedLeaderEpoch: LeaderEpoch = -1;
   /** Not replicated. */
   readonly ttlGrace = new TtlGrace();
+  /** Not replicated. */
+  readonly latency = new AckLatency();
 
   readonly #bytesMax: number;
   readonly #changedRuns = new Map<Offset, TrackedRun | null>();
@@ -88,6 +95,7 @@ export class SubscriptionState {
   constructor(subscription: Subscription, stored: StoredState, bytesMax: number) {
     this.subscription = subscription;
     this.totals = { ...stored.totals };
+    this.ledger = { ...stored.ledger };
     this.position = stored.position;
     this.generation = stored.generation;
     this.move = stored.move;
@@ -120,8 +128,8 @@ export class SubscriptionState {
   }
 
   snapshot(): StoredState {
-    const { position, generation, totals, move } = this;
-    return { position, generation, totals, move, runs: [...this.table.all] };
+    const { position, generation, totals, ledger, move } = this;
+    return { position, generation, totals, ledger, move, runs: [...this.table.all] };
   }
 
   /** The changes since the last call, valid until the next change. */
@@ -137,8 +145,8 @@ export class SubscriptionState {
     this.#changedRuns.clear();
     this.#writtenMove = this.move;
     this.#writtenVersion = this.version;
-    const { position, generation, totals } = this;
-    return { position, generation, totals, move, runs, removed };
+    const { position, generation, totals, ledger } = this;
+    return { position, generation, totals, ledger, move, runs, removed };
   }
 
   /** Tracks messages at the end of the queue. */
@@ -188,26 +196,56 @@ export class SubscriptionState {
   /** Applies the response to a take from the current position. */
   admit(taken: Taken, nowMs: WallMs): void {
     const before = this.position;
+    if (taken.divergedAt === null) this.recount(taken.passedCount, taken.logStartOffset);
+    else this.#cutTail(taken.divergedAt, taken.passedCount);
     this.position = taken.position;
     if (before.floor < taken.logStartOffset) this.lookahead = null;
     this.lookahead?.subtract(taken.runs);
-    if (taken.divergedAt !== null) this.reset(taken.divergedAt);
     const runs = this.ttlGrace.extend(taken.runs, this.table.readyCount, nowMs);
     for (const run of runs) this.#admitRun(run, nowMs);
     this.totals.filtered += taken.filteredCount;
     this.totals.duplicates += taken.duplicateCount;
+    const unwantedCount = taken.filteredCount + taken.duplicateCount + taken.skippedCount;
+    this.ledger.skipped += taken.skippedCount;
+    this.ledger.passedCount += countOf(taken.runs) + unwantedCount;
     // Cursors that only followed the clock are not worth a write.
-    if (taken.filteredCount + taken.duplicateCount > 0) this.version += 1;
-    if (taken.position.floor !== before.floor) this.#floorMoved(before, taken.logStartOffset);
+    if (unwantedCount > 0) this.version += 1;
+    if (taken.position.floor !== before.floor) {
+      this.version += 1;
+      // They were counted when they were cancelled, and again when the take skipped them.
+      this.ledger.replayed += this.#removeCancelled(before.floor, taken.position.floor);
+    }
     this.dropBelow(taken.logStartOffset);
     this.advance(nowMs);
+  }
+
+  /** Accounts for what retention or compaction has removed ahead of the position. */
+  recount(passedCount: PassedCount, logStartOffset: Offset): void {
+    const { ledger, position } = this;
+    if (passedCount === null || passedCount === ledger.passedCount) return;
+    const count = passedCount - ledger.passedCount;
+    ledger.passedCount = passedCount;
+    this.version += 1;
+    if (count < 0 || position.floor >= logStartOffset) {
+      // Compaction has turned taken messages into gaps, which must not count a second time.
+      ledger.skipped += count;
+    } else if (position.seenOffset === 0 && this.subscription.startOffsets.length === 0) {
+      // A new position has lost nothing.
+      ledger.startOffset += count;
+    } else {
+      const lostCount = Math.max(0, count - this.#removeCancelled(position.floor, logStartOffset));
+      this.totals.dropped += lostCount;
+      ledger.deletedUnread += lostCount;
+    }
   }
 
   /** Drops what retention has deleted. A leased message can still be acknowledged. */
   dropBelow(logStartOffset: Offset): void {
     for (const part of this.table.within({ baseOffset: 0, count: logStartOffset })) {
       const { state } = part.status;
-      if (state !== 'leased' && state !== 'cancelled') this.settle(part, 'dropped');
+      if (state === 'leased' || state === 'cancelled') continue;
+      this.settle(part, 'dropped');
+      this.ledger.deletedUnread += part.count;
     }
   }
 
@@ -235,19 +273,29 @@ export class SubscriptionState {
     if (from < endOf(run)) this.enqueueUntaken(run, status, from, endOf(run));
   }
 
-  /** Accounts for the messages that the position passed without taking them. */
-  #floorMoved(before: Position, logStartOffset: Offset): void {
+  #cutTail(divergedAt: Offset, passedCount: PassedCount): void {
+    const { ledger } = this;
+    for (const { status, count } of this.table.within({
+      baseOffset: divergedAt,
+      count: Infinity,
+    })) {
+      if (status.state === 'cancelled') ledger.lostTail += count;
+      else ledger.truncated += count;
+    }
+    const lostCount = ledger.passedCount - (passedCount ?? divergedAt);
+    // Negative if retention has overtaken the position too.
+    if (lostCount < 0) ledger.skipped -= lostCount;
+    else ledger.lostTail += lostCount;
+    ledger.passedCount -= lostCount;
+    this.reset(divergedAt);
+  }
+
+  #removeCancelled(from: Offset, to: Offset): number {
     const { table } = this;
-    const { floor } = this.position;
-    // An estimate, because the deleted offsets cannot be examined. A new position has lost nothing.
-    const untakenFrom = Math.max(before.floor, ...before.lanes.map((lane) => lane.offset));
-    if (before.seenOffset > 0 || this.subscription.startOffsets.length > 0) {
-      this.totals.dropped += Math.max(0, Math.min(floor, logStartOffset) - untakenFrom);
-    }
-    this.version += 1;
-    if (table.counts.cancelled === 0) return;
-    for (const part of table.within({ baseOffset: before.floor, count: floor - before.floor })) {
-      if (part.status.state === 'cancelled') table.remove(part);
-    }
+    if (table.counts.cancelled === 0) return 0;
+    const parts = table.within({ baseOffset: from, count: to - from });
+    const cancelled = parts.filter(({ status }) => status.state === 'cancelled');
+    for (const part of cancelled) table.remove(part);
+    return countOf(cancelled);
   }
 }

@@ -10,6 +10,8 @@ export type Leasing = {
   readonly untilMs: WallMs | null;
   readonly owner: LeaseOwner;
   readonly generation: number;
+  /** Not replicated. */
+  readonly leasedAtMs?: WallMs;
 };
 
 export type Status =
@@ -84,6 +86,7 @@ export function track(
     dueAtMs: run.dueAtMs,
     expiresAtMs: run.expiresAtMs,
     keyHash: run.keyHash,
+    sinceMs: run.sinceMs,
     sequence,
     status,
   };

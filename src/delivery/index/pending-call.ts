@@ -10,7 +10,7 @@ import type { Position, Taken, TakeRequest } from '../message-source.js';
 import { commonEnd } from './divergence.js';
 import type { ReplicaIndex } from './replica/replica-index.js';
 import type { ReplicaRecords } from './replica/replica-records.js';
-import { backlog } from './select/backlog.js';
+import { backlog, countPassed } from './select/backlog.js';
 import { cutPosition } from './select/cursors.js';
 import type { IndexedLog } from './select/indexed-log.js';
 import { browse, locate } from './select/inspect.js';
@@ -76,7 +76,8 @@ export class PendingCall {
     const cut = cutPosition(log, position, divergedAt);
     if (this.call.kind === 'take') {
       const { taken } = take(log, { ...this.call.request, position: cut, countMax: 0 });
-      return this.end({ ...taken, position: cut, isCaughtUp: false, divergedAt });
+      const counts = { skippedCount: 0, passedCount: countPassed(log, cut) };
+      return this.end({ ...taken, ...counts, position: cut, isCaughtUp: false, divergedAt });
     }
     this.#mayWait = false;
     this.#serve(log, cut);

@@ -63,6 +63,7 @@ const RUN = {
   dueAtMs: isCount,
   expiresAtMs: isCount,
   keyHash: isCount,
+  sinceMs: isCount,
 };
 const isRuns = listOf(shape(RUN));
 
@@ -76,6 +77,8 @@ const RESPONSES: Record<Kind, Check> = {
     position: isPosition,
     filteredCount: isCount,
     duplicateCount: isCount,
+    skippedCount: isCount,
+    passedCount: orNull(isCount),
     isCaughtUp: isFlag,
     logStartOffset: isCount,
     divergedAt: orNull(isCount),
@@ -83,6 +86,8 @@ const RESPONSES: Record<Kind, Check> = {
   backlog: shape({
     dueCount: isCount,
     scheduledCount: isCount,
+    gapCount: isCount,
+    passedCount: orNull(isCount),
     bytes: isCount,
     oldestAtMs: orNull(isCount),
     nextExpiryAtMs: orNull(isCount),

@@ -25,7 +25,7 @@ import type { SharedTicker } from './shared-ticker.js';
 type Method = keyof DispatcherCalls;
 
 /** These are repeated after an indefinite result. */
-const IDEMPOTENT = new Set<Method>(['open', 'settle', 'sync', 'stats', 'list', 'inspect']);
+const IDEMPOTENT = new Set<Method>(['open', 'settle', 'sync', 'stats', 'audit', 'list', 'inspect']);
 const BACKOFF_MS_MIN = 5;
 const CALL_TIMEOUT_MS = 2 * COMMIT_TIMEOUT_MS;
 /** A redrive responds after its last move. */

@@ -79,26 +79,36 @@ export class FakeSource {
     const runs: MessageRun[] = [];
     const offsets = position.lanes.map(({ offset }) => offset);
     let filteredCount = 0;
+    let skippedCount = 0;
     for (const run of found.slice(0, this.workMax)) {
       if (runs.length === request.countMax) break;
       offsets.push(run.baseOffset);
-      if (this.skipped.has(run.baseOffset)) continue;
-      if (this.#matches(run.baseOffset, policy)) runs.push(run);
+      if (this.skipped.has(run.baseOffset)) skippedCount += 1;
+      else if (this.#matches(run.baseOffset, policy)) runs.push(run);
       else filteredCount += 1;
     }
     const end = divergedAt ?? Infinity;
+    const next = this.#position(
+      Math.min(position.floor, end),
+      offsets.filter((at) => at < end),
+    );
     return {
       runs: coalesce(runs),
-      position: this.#position(
-        Math.min(position.floor, end),
-        offsets.filter((at) => at < end),
-      ),
+      position: next,
+      skippedCount,
+      passedCount:
+        divergedAt === null ? this.#passedCount(position) : next.floor + next.lanes.length,
       filteredCount,
       duplicateCount: 0,
       isCaughtUp: runs.length === request.countMax || found.length <= this.workMax,
       logStartOffset: this.logStartOffset,
       divergedAt,
     };
+  }
+
+  #passedCount({ floor, lanes }: Position): number | null {
+    const start = this.logStartOffset;
+    return floor < start ? start + lanes.filter(({ offset }) => offset >= start).length : null;
   }
 
   #divergedAt({ seenLeaderEpoch, seenOffset }: Position): number | null {
@@ -113,6 +123,8 @@ export class FakeSource {
     return {
       dueCount: due.length,
       scheduledCount: untaken.length - due.length,
+      gapCount: 0,
+      passedCount: this.#passedCount(view.position),
       bytes: untaken.length * BODY_BYTES,
       oldestAtMs: earliest(due.map((run) => run.dueAtMs || this.#at(run.baseOffset).timestamp)),
       nextExpiryAtMs: earliest(untaken.map((run) => run.expiresAtMs).filter(Boolean)),
@@ -172,6 +184,7 @@ export class FakeSource {
       dueAtMs,
       expiresAtMs: ttlMs === null ? 0 : (dueAtMs || timestamp) + ttlMs,
       keyHash: policy.isKeyOrdered ? key : 0,
+      sinceMs: Math.max(dueAtMs, timestamp),
     };
   }
 

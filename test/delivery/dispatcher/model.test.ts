@@ -5,12 +5,13 @@
  *     D1  no message is lost                      D5  one message per key at a time, in order
  *     D2  no delivery after an ack                D6  attempts grow
  *     D3  one valid lease per message             D8  every due message is delivered
- *     D4  no delivery before the due time
+ *     D4  no delivery before the due time         D9  the audit balances
  */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { Prng } from '#src/base/prng.js';
 import type { Disposition, Leased } from '#src/delivery/dispatcher-calls.js';
+import { sumAudits } from '#src/delivery/sum-audits.js';
 import { ACK, Harness, leaseRequest, offsetsOf, REJECT, RELEASE, TARGET } from './harness.js';
 
 const FIRST_SEED = Number(process.env['LOGRAFT_TEST_SEED'] ?? 1);
@@ -69,7 +70,7 @@ class Model {
     if (random.chance(0.15)) this.#lease(random.pick([0, 0, 700]));
     if (random.chance(0.01)) this.#cancel();
     if (random.chance(0.005)) this.#sync();
-    if (random.chance(0.02)) h.start('stats', null);
+    if (random.chance(0.02)) this.#audit();
     for (const seen of this.#held()) {
       if (random.chance(0.03))
         this.#settle(seen, random.pick([ACK, ACK, RELEASE, RELEASE, REJECT]));
@@ -111,6 +112,12 @@ class Model {
     assert.is(this.#openLeaseCalls, 0);
     h.failOver();
     assert.equal(h.stats, stats);
+  }
+
+  #audit(): void {
+    this.h.dispatcher.call('audit', TARGET, null, (response) => {
+      if (typeof response !== 'string') assert.is(sumAudits([response]).unaccounted, 0, 'D9');
+    });
   }
 
   #held(): Seen[] {

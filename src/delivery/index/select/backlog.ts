@@ -1,12 +1,12 @@
 /** Counts untaken messages from summaries. Only chunks that a cursor divides are scanned. Pure. */
 import type { WallMs } from '../../../base/units.js';
-import type { Backlog, BacklogRequest } from '../../message-source.js';
+import type { Backlog, BacklogRequest, PassedCount, Position } from '../../message-source.js';
 import type { Chunk } from '../chunks/chunk.js';
 import { BYTES, BYTES_TO_END, DUE_AT, OFFSET, PRIORITY } from '../chunks/row.js';
 import { countThrough } from '../chunks/table.js';
 import { Cursors } from './cursors.js';
 import { DueQueue } from './due-queue.js';
-import { chunksBetween, entryOf, type IndexedLog } from './indexed-log.js';
+import { chunksBetween, countGaps, entryOf, type IndexedLog } from './indexed-log.js';
 import { availableSince, expiryOf } from './message-run.js';
 
 type Request = Omit<BacklogRequest, 'wait'>;
@@ -15,14 +15,37 @@ type Counts = { dueCount: number; scheduledCount: number; bytes: number };
 export function backlog(log: IndexedLog, request: Request): Omit<Backlog, 'cleanedOffset'> {
   const { position, nowMs } = request;
   const cursors = new Cursors(log, position);
+  const counts = {
+    ...countUntaken(log, cursors, nowMs),
+    gapCount: countGaps(log, cursors.floor, log.endOffset),
+    passedCount: maybeCountPassed(log, position),
+  };
+  const times = headTimes(log, cursors, request);
+  cursors.floor = Math.max(cursors.floor, log.endOffset);
+  return { ...counts, ...times, logStartOffset: log.startOffset, end: cursors.toPosition() };
+}
+
+export function maybeCountPassed(log: IndexedLog, position: Position): PassedCount {
+  const { floor, lanes } = position;
+  const mayHaveChanged =
+    floor < log.startOffset || (lanes.length > 0 && floor < log.compactedOffset);
+  return mayHaveChanged ? countPassed(log, position) : null;
+}
+
+export function countPassed(log: IndexedLog, position: Position): number {
+  const cursors = new Cursors(log, position);
+  const endOffset = Math.max(cursors.floor, ...position.lanes.map(({ offset }) => offset));
+  const { dueCount, scheduledCount } = countUntaken({ ...log, endOffset }, cursors, 0);
+  return endOffset - countGaps(log, cursors.floor, endOffset) - dueCount - scheduledCount;
+}
+
+function countUntaken(log: IndexedLog, cursors: Cursors, nowMs: WallMs): Counts {
   const counts: Counts = { dueCount: 0, scheduledCount: 0, bytes: 0 };
   for (const chunk of chunksBetween(log, cursors.floor, log.endOffset)) {
     if (needsScan(log, chunk, cursors)) countRows(log, chunk, cursors, nowMs, counts);
     else countSummary(chunk, cursors, nowMs, counts);
   }
-  const times = headTimes(log, cursors, request);
-  cursors.floor = Math.max(cursors.floor, log.endOffset);
-  return { ...counts, ...times, logStartOffset: log.startOffset, end: cursors.toPosition() };
+  return counts;
 }
 
 function needsScan(log: IndexedLog, { span, lanes, isSealed }: Chunk, cursors: Cursors): boolean {

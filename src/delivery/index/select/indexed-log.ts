@@ -83,3 +83,15 @@ export function chunksBetween({ chunks }: IndexedLog, from: Offset, to: Offset):
     ? chunks.slice(chunkIndexOf(chunks, from), chunkIndexOf(chunks, to - 1) + 1)
     : [];
 }
+
+/** The offsets in `[from, to)` without a row: transaction markers and compacted records. */
+export function countGaps(log: IndexedLog, from: Offset, to: Offset): number {
+  let count = 0;
+  for (const { span, rows } of chunksBetween(log, from, to)) {
+    if (rows.length === span.endOffset - span.baseOffset) continue;
+    const first = from <= span.baseOffset ? 0 : rows.countBelow(from);
+    const end = to >= span.endOffset ? rows.length : rows.countBelow(to);
+    count += Math.min(to, span.endOffset) - Math.max(from, span.baseOffset) - (end - first);
+  }
+  return count;
+}

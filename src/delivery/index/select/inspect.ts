@@ -32,7 +32,7 @@ export function browse(log: IndexedLog, request: BrowseRequest): readonly Messag
     if (entry === null) break;
     if (skipReason(entry) !== null) continue;
     if (cursors.isTaken(entry.priority, entry.dueAtMs, entry.offset)) continue;
-    appendRun(runs, runOf(entry, policy));
+    appendRun(runs, runOf(entry, policy), nowMs);
     count++;
   }
   return runs;

@@ -28,14 +28,17 @@ export function runOf(entry: Entry, policy: DeliveryPolicy): OpenRun {
     dueAtMs: entry.dueAtMs,
     expiresAtMs: expiryMs === Infinity ? 0 : expiryMs,
     keyHash: policy.isKeyOrdered ? entry.keyHash : 0,
+    sinceMs: availableSince(entry),
   };
 }
 
 /** A dispatcher estimates sizes by a run's average, so that may hide only this many bytes. */
 const RUN_BYTES_MAX = 1 << 20;
+/** The times of a run's messages differ by at most this part of their age, or by 1 ms. */
+const RUN_SPREAD_MAX = 1 / 16;
 
 /** Extends the last run if it can. With `isSizeExact`, a run's messages have one size. */
-export function appendRun(runs: OpenRun[], run: OpenRun, isSizeExact = false): void {
+export function appendRun(runs: OpenRun[], run: OpenRun, nowMs: WallMs, isSizeExact = false): void {
   const last = runs.at(-1);
   const isAlike =
     last !== undefined &&
@@ -44,6 +47,8 @@ export function appendRun(runs: OpenRun[], run: OpenRun, isSizeExact = false): v
     last.dueAtMs === run.dueAtMs &&
     last.expiresAtMs === run.expiresAtMs &&
     last.keyHash === run.keyHash &&
+    Math.abs(run.sinceMs - last.sinceMs) <=
+      Math.max(1, Math.abs(nowMs - run.sinceMs) * RUN_SPREAD_MAX) &&
     (!isSizeExact || last.bytes * run.count === run.bytes * last.count);
   if (isAlike && last.bytes + run.bytes <= RUN_BYTES_MAX) {
     last.count += run.count;

@@ -1,9 +1,10 @@
 /** Selects a subscription's next messages, and advances its position past them. Pure. */
 import type { WallMs } from '../../../base/units.js';
 import type { Taken, TakeRequest } from '../../message-source.js';
+import { maybeCountPassed } from './backlog.js';
 import { type Cursor, Cursors } from './cursors.js';
 import { DueQueue } from './due-queue.js';
-import { type Entry, entryAt, type IndexedLog } from './indexed-log.js';
+import { countGaps, type Entry, entryAt, type IndexedLog } from './indexed-log.js';
 import { appendRun, expiryOf, type OpenRun, runOf } from './message-run.js';
 import { type SkipReason, skipReasons } from './skip-reason.js';
 
@@ -28,6 +29,7 @@ class Take {
   #count = 0;
   #filteredCount = 0;
   #duplicateCount = 0;
+  #skippedCount = 0;
   #isCaughtUp = true;
   #wakeAtMs = Infinity;
 
@@ -39,7 +41,8 @@ class Take {
   }
 
   run(): TakeResult {
-    const { mode, policy } = this.#request;
+    const { mode, policy, position } = this.#request;
+    const { floor } = this.#cursors;
     for (const level of this.#cursors.levels(mode === 'oldest' ? 0 : policy.priorityMax)) {
       if (this.#mayContinue()) this.#takeDue(level);
     }
@@ -50,6 +53,8 @@ class Take {
       position: this.#cursors.toPosition(),
       filteredCount: this.#filteredCount,
       duplicateCount: this.#duplicateCount,
+      skippedCount: this.#skippedCount + countGaps(this.#log, floor, this.#cursors.floor),
+      passedCount: maybeCountPassed(this.#log, position),
       isCaughtUp: this.#isCaughtUp,
       logStartOffset: this.#log.startOffset,
       divergedAt: null,
@@ -89,10 +94,11 @@ class Take {
     const reason = this.#skipReason(entry);
     if (reason === 'filtered') this.#filteredCount++;
     if (reason === 'duplicate') this.#duplicateCount++;
+    if (reason === 'aborted' || reason === 'compacted') this.#skippedCount++;
     if (reason !== null) return;
-    const { policy } = this.#request;
+    const { policy, nowMs } = this.#request;
     const dropsByBytes = policy.lengthBytesMax !== null && policy.overflow !== 'reject';
-    appendRun(this.#runs, runOf(entry, policy), dropsByBytes);
+    appendRun(this.#runs, runOf(entry, policy), nowMs, dropsByBytes);
     this.#count++;
   }
 
