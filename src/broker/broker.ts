@@ -74,6 +74,7 @@ import type {
 import { loadPeerSecurity, type ThreadPeerSecurity } from './runtime/peer-security.js';
 import { startTicks } from './runtime/ticker.js';
 import { TurnLoop } from './runtime/turn-loop.js';
+import { serveMainDirectory } from './routing/connection-directory.js';
 import { MainFrontEnds } from './routing/main-front-ends.js';
 import { MainService } from '../service/service.js';
 import { packageVersion } from '../config/package-version.js';
@@ -228,6 +229,7 @@ class Broker implements RunningBroker {
       version: packageVersion(),
       service: (session) => new MainService(backend, session),
     });
+    serveMainDirectory(backend, this.#shards.links, this.#frontEnds);
     this.#diskSpace = this.#makeDiskSpace();
     this.#steady = new StableNodes(clock);
     this.#balancer = new LeaderBalancer({

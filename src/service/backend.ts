@@ -80,6 +80,8 @@ export type ServiceSettings = {
   readonly isV2CommitPlusOne: boolean;
   /** Some listener asks for a SASL login. */
   readonly hasSasl: boolean;
+  /** The names of this node's listeners that admit anonymous clients. */
+  readonly openListeners: readonly string[];
   /** authorization.enabled */
   readonly hasAuthorization: boolean;
   /** The highest feature level that this version supports. Not configurable. */

@@ -1,13 +1,24 @@
 /**
- * Lists and closes the client connections that front ends register: `service.connections`. A call
- * goes to one shard of each live node, which asks its other shards. Any thread.
+ * Lists and closes client connections: `service.connections`. The broker's directory has those of
+ * all protocols, and a front end may register a source for the details of its own. A call goes to
+ * one shard of each live node, which asks the other threads. Any thread.
  */
 import { isFlag, isText, listOf, orNull, shape } from '../base/checks.js';
+import { LograftError } from '../base/errors.js';
 import { pinnedId } from '../base/pinned-id.js';
-import type { TopicId } from '../base/units.js';
+import type { NodeId, TopicId } from '../base/units.js';
 import { liveBrokers } from '../control/image/image.js';
-import type { RpcMethod } from '../partition/routing/leader-rpc.js';
+import type { LeaderRpc, RpcMethod } from '../partition/routing/leader-rpc.js';
 import type { Access } from './access/access.js';
+import type { ConnectionPage } from './admin/admin-types.js';
+import {
+  type ConnectionQuery,
+  isConnectionQuery,
+  isPartialPage,
+  mergePages,
+  missingPage,
+  type PartialPage,
+} from './admin/connection-page.js';
 import type { Backend } from './backend.js';
 
 const CALL_TIMEOUT_MS = 3_000;
@@ -33,6 +44,21 @@ const CONNECTIONS_METHOD: RpcMethod<Request, ConnectionInfo[]> = {
   isResponse: listOf(shape({ name: isText })),
 };
 
+export type DirectoryRequest = {
+  readonly isWholeNode: boolean;
+  readonly query: ConnectionQuery;
+  /** Closes this connection, and lists only that. */
+  readonly closeId: string | null;
+};
+
+export const DIRECTORY_METHOD: RpcMethod<DirectoryRequest, PartialPage> = {
+  name: 'connection-directory',
+  isRequest: shape({ isWholeNode: isFlag, query: isConnectionQuery, closeId: orNull(isText) }),
+  isResponse: isPartialPage,
+};
+
+const ANY_CONNECTION: ConnectionQuery = { after: '', limit: 1, protocol: null, search: '' };
+
 const sources = new WeakMap<Backend, Set<ConnectionSource>>();
 
 export class Connections {
@@ -44,12 +70,31 @@ export class Connections {
     this.#access = access;
   }
 
+  /** The connections of all protocols, on one node or on all. */
+  async page(query: ConnectionQuery, nodeId?: NodeId): Promise<ConnectionPage> {
+    this.#access.require('DESCRIBE', 'CLUSTER');
+    const { hasMore, ...page } = await this.#askDirectories(query, null, nodeId);
+    const counted = Object.entries(page.counts).filter(([it]) => it === (query.protocol ?? it));
+    const total = counted.reduce((sum, [, count]) => sum + count, 0);
+    return { total, ...page, next: hasMore ? (page.items.at(-1)?.id ?? null) : null };
+  }
+
+  /** Takes an id from {@link page}. Throws LograftError NOT_FOUND or TIMED_OUT. */
+  async disconnect(id: string): Promise<void> {
+    this.#access.require('ALTER', 'CLUSTER');
+    const { items, missingNodes } = await this.#askDirectories(ANY_CONNECTION, id);
+    if (items.length > 0) return;
+    if (missingNodes.length === 0)
+      throw new LograftError('NOT_FOUND', 'no such connection is open');
+    throw new LograftError('TIMED_OUT', `node ${missingNodes.join(', ')} did not respond`);
+  }
+
   /** Shard thread. Registering a source again has no effect. */
   register(source: ConnectionSource): void {
     sources.get(this.#backend)?.add(source);
   }
 
-  /** Omits the nodes that do not respond. */
+  /** The connections of the registered sources. Omits the nodes that do not respond. */
   async list(): Promise<ConnectionInfo[]> {
     this.#access.require('DESCRIBE', 'CLUSTER');
     return this.#askNodes(null);
@@ -59,6 +104,18 @@ export class Connections {
   async close(name: string, reason: string): Promise<boolean> {
     this.#access.require('ALTER', 'CLUSTER');
     return (await this.#askNodes({ name, reason })).length > 0;
+  }
+
+  async #askDirectories(query: ConnectionQuery, closeId: string | null, only?: NodeId) {
+    const { rpc, nodeId: self } = this.#backend;
+    const live = liveBrokers(this.#backend.image()).map(({ nodeId }) => nodeId);
+    const nodeIds = [...new Set([...live, self])].filter((id) => id === (only ?? id));
+    const request = { isWholeNode: true, query, closeId };
+    const pages = nodeIds.map(async (nodeId) => {
+      const id = pinnedId(nodeId, () => true);
+      return (await callPinned(rpc, DIRECTORY_METHOD, id, request)) ?? missingPage(nodeId);
+    });
+    return mergePages(await Promise.all(pages), query.limit);
   }
 
   #askNodes(close: Request['close']): Promise<ConnectionInfo[]> {
@@ -87,12 +144,21 @@ export function serveConnections(backend: Backend): void {
 }
 
 async function ask({ rpc }: Backend, ids: readonly TopicId[], request: Request) {
-  const askOne = (topicId: TopicId) =>
-    new Promise<ConnectionInfo[]>((resolve) => {
-      const call = { key: { topicId, partition: 0 }, request, timeoutMs: CALL_TIMEOUT_MS };
-      rpc.call(CONNECTIONS_METHOD, call, (result) => {
-        resolve(result.error === null ? result.response : []);
-      });
-    });
-  return (await Promise.all(ids.map(askOne))).flat();
+  const lists = await Promise.all(
+    ids.map((id) => callPinned(rpc, CONNECTIONS_METHOD, id, request)),
+  );
+  return lists.flatMap((list) => list ?? []);
+}
+
+/** Resolves to null if the shard does not respond. */
+export function callPinned<Request, Response>(
+  rpc: LeaderRpc,
+  method: RpcMethod<Request, Response>,
+  topicId: TopicId,
+  request: Request,
+): Promise<Response | null> {
+  return new Promise((resolve) => {
+    const call = { key: { topicId, partition: 0 }, request, timeoutMs: CALL_TIMEOUT_MS };
+    rpc.call(method, call, (result) => resolve(result.error === null ? result.response : null));
+  });
 }

@@ -58,6 +58,7 @@ import {
   transactionalWriteDenial,
 } from './access/partition-rules.js';
 import { transactionDenial, withVisibleTopics } from './access/transaction-rules.js';
+import { SecurityAdmin } from './admin/security-admin.js';
 import { RoutedPublisher } from './amqp/routed-publisher.js';
 import { DeliveryService } from './delivery/delivery-service.js';
 import { HalfMessages } from './half/half-messages.js';
@@ -91,7 +92,7 @@ export class Service<B extends Backend = Backend> {
     this.session = session;
     this.access = new Access(backend.authorizer, session);
     const isSuperUser = backend.settings.hasAuthorization && this.access.isUnrestricted;
-    this.quota = new SessionQuota(backend, session.principal, isSuperUser);
+    this.quota = new SessionQuota(backend, session.principal, isSuperUser, session.connection);
     this.nodeId = backend.nodeId;
     this.clock = backend.clock;
     this.settings = backend.settings;
@@ -110,6 +111,11 @@ export class Service<B extends Backend = Backend> {
 
   get connections(): Connections {
     return new Connections(this.backend, this.access);
+  }
+
+  /** Users and ACLs. */
+  get security(): SecurityAdmin {
+    return new SecurityAdmin(this.backend, this);
   }
 
   get replies(): Replies {
@@ -138,6 +144,7 @@ export class Service<B extends Backend = Backend> {
   /** A service of the same kind for this connection, acting as another principal. */
   withPrincipal(principal: string | null): this {
     const Kind = this.constructor as new (backend: B, session: Session) => this;
+    this.session.connection.principal = principal;
     return new Kind(this.backend, { ...this.session, principal });
   }
 

@@ -1,4 +1,5 @@
-/** A session is immutable plain data, so it can move between threads with its socket. */
+/** A session is plain data, so it can move between threads with its socket. */
+import { randomUUID } from 'node:crypto';
 import type { WallMs } from '../base/units.js';
 import { type Address, type Listener, requiresAuthentication } from '../config/listeners.js';
 import { LOGIN_MS_MAX } from '../security/sasl/login.js';
@@ -11,6 +12,18 @@ export type Session = {
   readonly principal: string | null;
   /** For the first login. On the wall clock, which is the same on all threads. */
   readonly loginDeadlineMs?: WallMs | undefined;
+  readonly connection: ConnectionRecord;
+};
+
+/** Shared by the sessions of one connection. It serves listings, never authorization. */
+type ConnectionRecord = {
+  /** Unique in the cluster. Ids sort by `openedAtMs`. */
+  readonly id: string;
+  readonly openedAtMs: WallMs;
+  /** Of the latest login, if any. */
+  principal: string | null;
+  /** Empty if the client has not named itself. */
+  clientName: string;
 };
 
 /** Kafka's principal for a client that need not authenticate. */
@@ -21,5 +34,8 @@ export function openSession(listener: Listener, remoteAddress: string, nowMs: Wa
   const [, host = '', port = 0] = /^(.*):(\d+)$/.exec(remoteAddress) ?? [];
   const principal = requiresAuthentication(listener) ? null : ANONYMOUS;
   const loginDeadlineMs = principal === null ? nowMs + LOGIN_MS_MAX : undefined;
-  return { listener, peer: { host, port: Number(port) }, principal, loginDeadlineMs };
+  const openedAtMs = Math.round(nowMs);
+  const id = `${openedAtMs.toString(36).padStart(9, '0')}-${randomUUID()}`;
+  const connection = { id, openedAtMs, principal: null, clientName: '' };
+  return { listener, peer: { host, port: Number(port) }, principal, loginDeadlineMs, connection };
 }

@@ -80,12 +80,18 @@ test('a front end loads on its first connection, which has a session', async () 
   assert.is(loads, 0);
   const address = { host, port: basePort + 1 };
   client = connect(address);
-  assert.equal(JSON.parse(await request('SESSION')), {
+  const { connection, ...session } = JSON.parse(await request('SESSION'));
+  assert.equal(session, {
     listener: listenerOf(LINE, address.port),
     peer: { host, port: client.localPort },
     principal: 'User:ANONYMOUS',
   });
   assert.is(loads, 1);
+  const { items } = JSON.parse(await get('/connections?protocol=line'));
+  assert.equal(
+    items.map(({ id }: { id: string }) => id),
+    [connection.id],
+  );
 });
 
 test('it publishes and reads the same log as HTTP', async () => {

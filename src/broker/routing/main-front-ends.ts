@@ -5,13 +5,14 @@ import { assert } from '../../base/assert.js';
 import type { TimerClock } from '../../base/clock.js';
 import type { FrontEnd, MainFrontEnd, MainHost } from '../../frontend/front-end.js';
 import type { Logger } from '../../observability/logger.js';
+import type { Session } from '../../service/session.js';
 import type { MainNotices } from '../runtime/thread-messages.js';
 import { connectionsByProtocol, FrontEndSlot } from './front-end-slot.js';
 
 export class MainFrontEnds {
   readonly #logger: Logger;
   readonly #slots = new Map<string, FrontEndSlot<MainFrontEnd>>();
-  readonly #sockets = new Set<Socket>();
+  readonly #sockets = new Map<Session, Socket>();
 
   constructor(frontEnds: readonly FrontEnd[], clock: TimerClock, host: MainHost) {
     const { logger, config } = host;
@@ -30,6 +31,14 @@ export class MainFrontEnds {
     return connectionsByProtocol(this.#slots);
   }
 
+  sessions(): Iterable<Session> {
+    return this.#sockets.keys();
+  }
+
+  disconnect(session: Session): void {
+    this.#sockets.get(session)?.destroy();
+  }
+
   load(protocol: string): void {
     this.#slots.get(protocol)?.load();
   }
@@ -40,9 +49,9 @@ export class MainFrontEnds {
     assert(slot !== undefined, 'the front end has a main-thread part', { protocol });
     const isAdmitted = slot.admit(fd, (frontEnd) => {
       const socket = new Socket({ fd, readable: true, writable: true });
-      this.#sockets.add(socket);
+      this.#sockets.set(session, socket);
       socket.once('close', () => {
-        this.#sockets.delete(socket);
+        this.#sockets.delete(session);
         slot.release();
       });
       if (unread.length > 0) socket.unshift(unread);
@@ -55,7 +64,7 @@ export class MainFrontEnds {
 
   /** Closes without finishing the requests in progress. */
   destroy(): void {
-    for (const socket of this.#sockets) socket.destroy();
+    for (const socket of this.#sockets.values()) socket.destroy();
     void this.close();
   }
 
@@ -63,6 +72,6 @@ export class MainFrontEnds {
     const slots = [...this.#slots.values()];
     for (const slot of slots) slot.close();
     await Promise.all(slots.map((slot) => slot.frontEnd?.close()));
-    for (const socket of this.#sockets) socket.destroy();
+    for (const socket of this.#sockets.values()) socket.destroy();
   }
 }

@@ -74,6 +74,19 @@ export class ShardFrontEnds {
     return connectionsByProtocol(this.#slots);
   }
 
+  /** Omits connections in a TLS handshake. */
+  sessions(): Session[] {
+    return Array.from(this.#clients.values(), ({ session }) => session);
+  }
+
+  disconnect(session: Session): void {
+    for (const [id, client] of this.#clients) {
+      if (client.session !== session) continue;
+      if (client.frontEnd.disconnect === undefined) this.#options.sockets.close(id);
+      else client.frontEnd.disconnect(id);
+    }
+  }
+
   load(protocol: string): void {
     this.#slots.get(protocol)?.load();
   }

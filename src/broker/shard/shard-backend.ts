@@ -7,6 +7,7 @@ import type { ShardCounters } from '../../observability/shard-counters.js';
 import type { PartitionRouter } from '../../partition/routing/router.js';
 import type { ThreadLink } from '../../partition/routing/thread-link.js';
 import type { BrokerConfig } from '../../config/config.js';
+import { requiresAuthentication } from '../../config/listeners.js';
 import { RACK_AWARE_SELECTOR } from '../../config/settings.js';
 import type { MetadataWaiters } from './metadata-waiters.js';
 import type { GroupRouter } from '../routing/group-calls.js';
@@ -89,7 +90,7 @@ export function shardBackend(options: ShardBackendOptions): ShardBackend {
   };
 }
 
-export function serviceSettings({ cluster }: BrokerConfig): ServiceSettings {
+export function serviceSettings({ cluster, node }: BrokerConfig): ServiceSettings {
   const { settings } = cluster;
   return {
     isAutoCreate: settings['auto.create.topics.enable'],
@@ -101,6 +102,7 @@ export function serviceSettings({ cluster }: BrokerConfig): ServiceSettings {
     isRackAware: settings['replica.selector.class'] === RACK_AWARE_SELECTOR,
     isV2CommitPlusOne: settings['http.v2.commit.plus.one'],
     hasSasl: cluster.nodes.some(({ listeners }) => listeners.some(({ sasl }) => sasl.length > 0)),
+    openListeners: node.listeners.filter((it) => !requiresAuthentication(it)).map((it) => it.name),
     hasAuthorization: cluster.security.authorization.enabled,
     featureLevelMax: FEATURE_LEVEL_MAX,
   };

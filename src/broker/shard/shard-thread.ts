@@ -57,6 +57,7 @@ import type {
 import { loadPeerSecurity } from '../runtime/peer-security.js';
 import { startTicks } from '../runtime/ticker.js';
 import { TurnLoop } from '../runtime/turn-loop.js';
+import { serveShardDirectory } from '../routing/connection-directory.js';
 import { ShardFrontEnds } from '../routing/shard-front-ends.js';
 import type { ConfigReader, ShardBackend } from '../../service/backend.js';
 import { Authorizer } from '../../service/access/authorizer.js';
@@ -376,7 +377,7 @@ export class ShardThread {
   #makeFrontEnds(backend: ShardBackend): ShardFrontEnds {
     serveConnections(backend);
     serveReplies(backend);
-    return new ShardFrontEnds(this.#machine.frontEnds, {
+    const frontEnds = new ShardFrontEnds(this.#machine.frontEnds, {
       config: this.#init.config,
       clock: this.#clock,
       logger: this.#logger,
@@ -386,6 +387,8 @@ export class ShardThread {
       tls: this.#tls,
       sendToMain: (client, transfer) => this.#main.notify('client', client, transfer),
     });
+    serveShardDirectory(backend, this.#main, frontEnds);
+    return frontEnds;
   }
 
   #makeBatches(): TurnBatches {

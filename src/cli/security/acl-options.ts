@@ -6,6 +6,12 @@ import {
   type AclOperation,
   CLUSTER_RESOURCE,
 } from '../../security/acl/acl-binding.js';
+import {
+  canMatch,
+  type GrantableResource,
+  operationsOf,
+  ROLE_OPERATIONS,
+} from '../../security/acl/acl-roles.js';
 import { usage } from '../options.js';
 
 type Repeatable =
@@ -21,28 +27,8 @@ export type AclOptions = Readonly<
   Partial<Record<Repeatable, readonly string[]> & Record<Switch, boolean>>
 >;
 
-type Operations = Readonly<Record<'producer' | 'consumer' | 'other', readonly AclOperation[]>>;
-
-const CONFIGS = ['DESCRIBE_CONFIGS', 'ALTER_CONFIGS'] as const;
-
-/** The operations that exist for each resource. The two roles are those of kafka-acls.sh. */
-const OPERATIONS = {
-  TOPIC: {
-    producer: ['WRITE', 'DESCRIBE', 'CREATE'],
-    consumer: ['READ', 'DESCRIBE'],
-    other: ['DELETE', 'ALTER', ...CONFIGS],
-  },
-  GROUP: { producer: [], consumer: ['READ'], other: ['DESCRIBE', 'DELETE', ...CONFIGS] },
-  TRANSACTIONAL_ID: { producer: ['WRITE', 'DESCRIBE'], consumer: [], other: ['TWO_PHASE_COMMIT'] },
-  CLUSTER: {
-    producer: [],
-    consumer: [],
-    other: ['CREATE', 'ALTER', 'DESCRIBE', 'CLUSTER_ACTION', 'IDEMPOTENT_WRITE', ...CONFIGS],
-  },
-} satisfies Record<string, Operations>;
-
 type Resource = Pick<AclBinding, 'resourceName' | 'patternType'> & {
-  readonly resourceType: keyof typeof OPERATIONS;
+  readonly resourceType: GrantableResource;
 };
 
 /** One binding for each combination. `hint` is shown if a part is missing. */
@@ -111,10 +97,9 @@ function resourcesOf(options: AclOptions): Resource[] {
   ];
 }
 
-/** Such a rule would be stored and match nothing, which is dangerous with `--deny`. */
-function checkPattern({ resourceType, resourceName: name, patternType }: Resource): void {
-  if (name === '*' && patternType === 'LITERAL') return;
-  if (!name.endsWith('*') && (resourceType !== 'TOPIC' || /^[\w.-]+$/.test(name))) return;
+function checkPattern(resource: Resource): void {
+  if (canMatch(resource)) return;
+  const { resourceType, resourceName: name } = resource;
   throw usage(
     `--${spelled(resourceType)} ${name}: expected one name, or * alone`,
     'repeat the option for several names; for a prefix, leave out the * and pass --prefixed',
@@ -122,8 +107,8 @@ function checkPattern({ resourceType, resourceName: name, patternType }: Resourc
 }
 
 function operationsOn({ resourceType }: Resource, options: AclOptions): AclOperation[] {
-  const { producer, consumer, other }: Operations = OPERATIONS[resourceType];
-  const valid = [...new Set([...consumer, ...producer, ...other, 'ALL'])];
+  const { producer, consumer } = ROLE_OPERATIONS[resourceType];
+  const valid = operationsOf(resourceType);
   const option = `--${spelled(resourceType)}`;
   const operations = new Set([
     ...namedOperations(options),

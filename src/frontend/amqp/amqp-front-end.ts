@@ -18,6 +18,7 @@ const SHUTDOWN = new AmqpError(
   'CONNECTION_FORCED',
   "broker forced connection closure with reason 'shutdown'",
 );
+const DISCONNECTED = new AmqpError('CONNECTION_FORCED', 'closed by an administrator');
 
 export class AmqpFrontEnd implements ShardFrontEnd {
   readonly #host: ConnectionHost;
@@ -61,6 +62,10 @@ export class AmqpFrontEnd implements ShardFrontEnd {
     this.#connections.get(id)?.destroy();
     this.#connections.delete(id);
     this.#logins.delete(id);
+  }
+
+  disconnect(id: ConnectionId): void {
+    this.#connections.get(id)?.closeWith(DISCONNECTED);
   }
 
   tick(): void {

@@ -8,6 +8,10 @@ import { describeRoutes } from './openapi.js';
 import { PROBLEM_TYPE, problemText } from './problem-json.js';
 import { ProduceQueue } from './produce-queue.js';
 import { restVersionOf, sendRestError } from './rest-format.js';
+import { aclRoutes } from './routes/admin/acls.js';
+import { connectionRoutes } from './routes/admin/connections.js';
+import { exchangeRoutes } from './routes/admin/exchanges.js';
+import { userRoutes } from './routes/admin/users.js';
 import { consumerRoutes } from './routes/consumers.js';
 import { eventRoutes } from './routes/events.js';
 import { halfMessageRoutes } from './routes/half-messages.js';
@@ -44,6 +48,10 @@ export async function addRoutes(
   consumerRoutes(app);
   v3Routes(app);
   importRoutes(app);
+  exchangeRoutes(app);
+  connectionRoutes(app);
+  userRoutes(app);
+  aclRoutes(app);
   queueRoutes(app, produceQueue);
   halfMessageRoutes(app, produceQueue);
 }

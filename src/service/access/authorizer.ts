@@ -41,6 +41,10 @@ export class Authorizer {
     this.#warn = rateLimitedWarning(options.logger, options.clock, 'access denied');
   }
 
+  get config(): AuthorizationConfig {
+    return this.#options.config;
+  }
+
   /** Depends only on the configuration, so super users need no quorum. */
   isUnrestricted(principal: string): boolean {
     const { enabled, superUsers } = this.#options.config;

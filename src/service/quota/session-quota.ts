@@ -36,12 +36,20 @@ export class SessionQuota {
   readonly backend: QuotaBackend;
   readonly #principal: string | null;
   readonly #isSuperUser: boolean;
+  readonly #connection: { clientName: string } | undefined;
   #clientId = '';
   /** What `#meters` was resolved from. */
   #quotas: Quotas | null = null;
   #meters = NO_METERS;
 
-  constructor(backend: QuotaBackend, principal: string | null, isSuperUser: boolean) {
+  /** `connection` is told the client id, for listings. */
+  constructor(
+    backend: QuotaBackend,
+    principal: string | null,
+    isSuperUser: boolean,
+    connection?: { clientName: string },
+  ) {
+    this.#connection = connection;
     this.#isSuperUser = isSuperUser;
     this.backend = backend;
     this.#principal = principal;
@@ -51,6 +59,7 @@ export class SessionQuota {
   setClientId(clientId: string): void {
     if (clientId === this.#clientId) return;
     this.#clientId = clientId;
+    if (this.#connection !== undefined) this.#connection.clientName = clientId;
     this.#quotas = null;
   }
 

@@ -31,7 +31,7 @@ import {
   queueResource,
   vhostResource,
 } from '../../control/image/topology/resources.js';
-import { packTopology } from '../../control/image/topology/topology-image.js';
+import { keyOf, packTopology } from '../../control/image/topology/topology-image.js';
 import {
   type Binding,
   DEFAULT_VHOST,
@@ -41,6 +41,7 @@ import {
   type Queue,
   type QueueType,
 } from '../../control/image/topology/topology-types.js';
+import { sortedEntries } from '../../control/image/persistent-map.js';
 import type { Subscription } from '../../delivery/subscription.js';
 import type { Access } from '../access/access.js';
 import { requireAll } from '../access/control-rules.js';
@@ -192,23 +193,61 @@ export class Topology {
   /** What the session may describe, sorted by virtual host and name. */
   list() {
     this.#access.requireLoaded();
-    const image = this.#backend.image();
-    const all = packTopology(image.topology);
-    const isVisible = (resource: string) => this.#access.allows('DESCRIBE', 'TOPIC', resource);
-    const isBindingVisible = ({ vhost, source, destinationType, destination: name }: Binding) => {
-      const to = { vhost, name };
-      const target = destinationType === 'queue' ? queueResource(image, to) : exchangeResource(to);
-      return isVisible(target) && isVisible(exchangeResource({ vhost, name: source }));
-    };
+    const all = packTopology(this.#backend.image().topology);
     return {
-      vhosts: all.vhosts
-        .map(({ name }) => name)
-        .filter((name) => name === DEFAULT_VHOST || isVisible(vhostResource(name))),
-      exchanges: all.exchanges.filter((exchange) => isVisible(exchangeResource(exchange))),
-      queues: all.queues.filter(({ topic }) => isVisible(topic)),
-      bindings: all.bindings.filter(isBindingVisible),
+      vhosts: this.vhosts(),
+      exchanges: all.exchanges.filter((exchange) => this.#isVisible(exchangeResource(exchange))),
+      queues: all.queues.filter(({ topic }) => this.#isVisible(topic)),
+      bindings: all.bindings.filter((binding) => this.#isBindingVisible(binding)),
       policies: this.#access.allows('DESCRIBE', 'CLUSTER') ? all.policies : [],
     };
+  }
+
+  /** Like {@link list}, for the names of the virtual hosts. */
+  vhosts(): string[] {
+    return sortedEntries(this.#backend.image().topology.vhosts)
+      .map(([name]) => name)
+      .filter((name) => name === DEFAULT_VHOST || this.#isVisible(vhostResource(name)));
+  }
+
+  /** Like {@link list}, for the exchanges of one virtual host. */
+  exchanges(vhost: string): Exchange[] {
+    return [...this.#backend.image().topology.exchanges.values()]
+      .filter((it) => it.vhost === vhost && this.#isVisible(exchangeResource(it)))
+      .sort(byName);
+  }
+
+  /** The visible bindings from or to an exchange. Those of the default exchange are implicit. */
+  bindings({ vhost, name }: Named, direction: 'from' | 'to' = 'from'): Binding[] {
+    const { queues, bindingsFrom, bindingsTo } = this.#backend.image().topology;
+    if (name === '' && direction === 'from') {
+      return [...queues.values()]
+        .filter((queue) => queue.vhost === vhost && this.#isVisible(queue.topic))
+        .sort(byName)
+        .map(implicitBinding);
+    }
+    const key = keyOf(vhost, name);
+    const all = direction === 'from' ? bindingsFrom.get(key) : bindingsTo.get(`exchange${key}`);
+    return (all ?? []).filter((binding) => this.#isBindingVisible(binding));
+  }
+
+  /** Null if the destination is an exchange, or an exclusive queue, which has no topic. */
+  destinationTopic({ vhost, destinationType, destination }: Binding): string | null {
+    if (destinationType !== 'queue') return null;
+    const queue = findQueue(this.#backend.image(), vhost, destination);
+    return queue?.owner === null ? queue.topic : null;
+  }
+
+  #isVisible(resource: string): boolean {
+    return this.#access.allows('DESCRIBE', 'TOPIC', resource);
+  }
+
+  #isBindingVisible({ vhost, source, destinationType, destination }: Binding): boolean {
+    if (this.#access.isUnrestricted) return true;
+    const image = this.#backend.image();
+    const to = { vhost, name: destination };
+    const target = destinationType === 'queue' ? queueResource(image, to) : exchangeResource(to);
+    return this.#isVisible(target) && this.#isVisible(exchangeResource({ vhost, name: source }));
   }
 
   #change(change: TopologyChange): Promise<boolean> {
@@ -229,4 +268,14 @@ export class Topology {
     if (this.#backend.isCurrent()) return new TopologyError(refusal);
     return new LograftError('TIMED_OUT', 'this node is still loading the metadata');
   }
+}
+
+/** Every queue is bound to the default exchange by its name. */
+export function implicitBinding({ vhost, name }: Named): Binding {
+  const destination = { destinationType: 'queue', destination: name } as const;
+  return { vhost, source: '', ...destination, routingKey: name, arguments: {} };
+}
+
+function byName(a: Named, b: Named): number {
+  return a.name < b.name ? -1 : 1;
 }

@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import type { FastifyInstance } from 'fastify';
 import type { Binding } from '../../../control/image/topology/topology-types.js';
 import { formatBinding, parseBinding } from '../../../service/definitions/topology-json.js';
+import { implicitBinding } from '../../../service/topology/topology.js';
 import { exchangeOf } from './exchange-routes.js';
 import { listing } from './listing.js';
 import { queueOf } from './queue-routes.js';
@@ -57,18 +58,8 @@ function list(call: Call, filter: Filter): Promise<object> {
 /** Includes each queue's implicit binding to the default exchange. */
 function select({ service }: Call, filter: Filter): Binding[] {
   const { queues, bindings } = service.topology.list();
-  const implicit = queues.map(
-    ({ vhost, name }): Binding => ({
-      vhost,
-      source: '',
-      destinationType: 'queue',
-      destination: name,
-      routingKey: name,
-      arguments: {},
-    }),
-  );
   const fields = Object.keys(filter) as (keyof Filter)[];
-  return [...implicit, ...bindings].filter((binding) =>
+  return [...queues.map(implicitBinding), ...bindings].filter((binding) =>
     fields.every((field) => binding[field] === filter[field]),
   );
 }

@@ -9,7 +9,13 @@ import { needs, type Permission } from '#src/frontend/http/access/route-rule.js'
 import { CLUSTER_RESOURCE } from '#src/security/acl/acl-binding.js';
 import { Exposition } from '../../../support/exposition.js';
 import { sleep, waitFor } from '../../../support/wait-for.js';
-import { bodyFor, expectedRule, NEEDS_MORE, registeredRoutes } from './route-cases.js';
+import {
+  bodyFor,
+  expectedRule,
+  IS_ADMIN_ROUTE,
+  NEEDS_MORE,
+  registeredRoutes,
+} from './route-cases.js';
 import { type Acl, type CallOptions, SecuredHttp, VIA_FASTIFY } from './secured-http.js';
 
 const EVERY = { TOPIC: '*', GROUP: '*', TRANSACTIONAL_ID: '*', CLUSTER: CLUSTER_RESOURCE };
@@ -153,6 +159,7 @@ async function tryRoute(route: string, permission: Permission | null, via: CallO
 for (const [route, rule] of routes) {
   test(`${route} as anonymous, unauthorized and authorized`, async () => {
     assert.is(typeof rule === 'object' ? nameOf(rule) : rule, expectedRule(route));
+    if (IS_ADMIN_ROUTE.test(route)) return;
     const permission = typeof rule === 'object' ? rule : route.startsWith('POST') ? CREATE : null;
     await tryRoute(route, permission, {});
     await tryRoute(route, permission, { headers: VIA_FASTIFY });

@@ -26,6 +26,10 @@ const EXPECTED: readonly (readonly [RegExp, string])[] = [
   [/ \/consumers\//, 'READ GROUP'],
   // CreateAcls
   [/^POST \/import\//, 'ALTER CLUSTER'],
+  // DescribeUserScramCredentials, DescribeAcls, and the APIs that change them
+  [/^GET \/(security|users|acls|connections)$/, 'DESCRIBE CLUSTER'],
+  [/ \/(users|acls|connections)/, 'ALTER CLUSTER'],
+  [/ \/(vhosts|exchanges|bindings)/, 'per-item'],
   // EndTxn
   [/ \/producer-groups\//, 'WRITE TRANSACTIONAL_ID'],
   [/ \/queues$/, 'per-item'],
@@ -38,6 +42,9 @@ const EXPECTED: readonly (readonly [RegExp, string])[] = [
 /** Routes for which the service demands a second permission. */
 export const NEEDS_MORE =
   /^PATCH \/queues|\/(pause|resume|subscriptions)$|^DELETE \/queues.*:name$/;
+
+/** Routes whose requests build on each other. admin.test.ts tries them as each kind of user. */
+export const IS_ADMIN_ROUTE = /^(POST|DELETE) \/(users|acls|connections)| \/(exchanges|bindings)/;
 
 /** Keyed by method and path. */
 export async function registeredRoutes(): Promise<Map<string, RouteRule | undefined>> {

@@ -16,6 +16,7 @@ const STATUS: Readonly<Partial<Record<ErrorCode, number>>> = {
   TIMED_OUT: 503,
   STORAGE_FULL: 507,
 };
+const CONFLICTS: readonly unknown[] = ['SECURITY_DISABLED', 'WOULD_LOCK_OUT'];
 /** The names that the other HTTP routes use. */
 const CODES: Readonly<Record<string, string>> = {
   UNKNOWN_TOPIC_OR_PARTITION: 'UNKNOWN_TOPIC',
@@ -30,7 +31,8 @@ export function serviceProblem(thrown: LograftError & { error?: ControlError }):
     const status = code === 'INVALID_REQUEST' ? 409 : (STATUS[code] as number);
     return new Problem(status, thrown.reason, message);
   }
-  const status = (error && CONTROL_STATUS[error]) ?? STATUS[code];
+  const refused = CONFLICTS.includes(error) ? 409 : error && CONTROL_STATUS[error];
+  const status = refused ?? STATUS[code];
   if (status === undefined) return null;
   const name = error ?? code;
   return new Problem(status, CODES[name] ?? name, hint ? `${message}: ${hint}` : message);
