@@ -56,7 +56,7 @@ export type ShardFrontEnd = {
   onReadEnded?(id: ConnectionId): void;
   /** The outbound queue went from more than half full to empty. */
   onDrained?(id: ConnectionId): void;
-  /** Closes a connection for an administrator, telling the client why. Default: closes the socket. */
+  /** Closes a connection for an administrator, and says so. Default: closes the socket. */
   disconnect?(id: ConnectionId): void;
   /** Called periodically, for timeouts. */
   tick?(): void;

@@ -1,6 +1,6 @@
 /**
  * Filters and pages client connections, oldest first. Each thread returns at most one page after
- * the cursor, and pages merge into a page, so no message grows with the number of connections. Pure.
+ * the cursor, and pages merge into a page, so messages between nodes stay bounded. Pure.
  */
 import { isCount, isFlag, isText, listOf, mapOf, orNull, shape } from '../../base/checks.js';
 import type { NodeId, WallMs } from '../../base/units.js';

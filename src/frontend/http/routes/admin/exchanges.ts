@@ -1,4 +1,4 @@
-/** /vhosts, /exchanges and /bindings. Names travel in queries and bodies, as they may be any text. */
+/** /vhosts, /exchanges and /bindings. Names may be any text, so no path holds them. */
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import Type, { type Static } from 'typebox';
 import {
