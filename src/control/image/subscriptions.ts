@@ -70,6 +70,13 @@ export function subscriptionsNamed(image: ClusterImage, name: string): Subscript
   return (index.get(name) ?? []).map((stored) => withPolicy(image, stored));
 }
 
+/** The topics on which a share group has created its subscription. Others may have other users. */
+export function shareGroupTopics(image: ClusterImage, groupId: string): string[] {
+  return subscriptionsNamed(image, groupId)
+    .filter(({ id }) => image.subscriptions.get(String(id))?.isShareGroup)
+    .flatMap(({ topicId }) => image.topicsById.get(topicId)?.name ?? []);
+}
+
 /** The effective value of every setting. */
 export function subscriptionConfigs(image: ClusterImage, stored: StoredSubscription): Configs {
   const explicit = { ...image.groupConfigs.get(stored.name), ...stored.configs };

@@ -2,7 +2,7 @@
  * Calls a group's coordinator, retrying while it moves or loads. Retries are safe because the
  * coordinator checks member ids and generations.
  */
-import type { MonotonicMs } from '../../base/units.js';
+import type { MonotonicMs, Offset } from '../../base/units.js';
 import type { GroupError } from '../../groups/group-types.js';
 import type { GroupCalls } from '../backend.js';
 import type { MainService } from '../service.js';
@@ -12,6 +12,12 @@ const MOVED: ReadonlySet<GroupError> = new Set([
   'NOT_COORDINATOR',
   'COORDINATOR_NOT_AVAILABLE',
   'COORDINATOR_LOAD_IN_PROGRESS',
+]);
+/** The member's generation has ended, and it must rejoin. */
+export const REJOIN_ERRORS: ReadonlySet<GroupError> = new Set([
+  'REBALANCE_IN_PROGRESS',
+  'ILLEGAL_GENERATION',
+  'UNKNOWN_MEMBER_ID',
 ]);
 const TIMEOUT_MS = 5_000;
 const RETRY_MS = 100;
@@ -54,4 +60,14 @@ export function errorsOf(response: GroupCalls[keyof GroupCalls][1]): GroupError[
   const { error = null, topics = [] } = response as Response;
   if (error !== null) return [error];
   return topics.flatMap(({ partitions }) => partitions.flatMap((p) => p.error ?? []));
+}
+
+/** A partition of an offset commit that has no leader epoch or metadata. */
+export function committedAt({ partition, offset }: { partition: number; offset: Offset }) {
+  return {
+    partitionIndex: partition,
+    committedOffset: offset,
+    committedLeaderEpoch: -1,
+    committedMetadata: '',
+  };
 }

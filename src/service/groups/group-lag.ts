@@ -69,7 +69,7 @@ export async function positionsOf(
 }
 
 /** The topics of the subscriptions that have the group's name, and that the session may see. */
-export function shareTopics(service: MainService, groupId: string): string[] {
+function shareTopics(service: MainService, groupId: string): string[] {
   const image = service.image();
   return subscriptionsNamed(image, groupId)
     .flatMap(({ topicId }) => image.topicsById.get(topicId)?.name ?? [])

@@ -1,4 +1,5 @@
 /** Groups as the HTTP API and the console show them. Types only. */
+import type { Page } from '../admin/admin-types.js';
 
 /** `consumer` is the protocol of KIP-848. */
 export type GroupType = 'classic' | 'consumer' | 'share';
@@ -59,14 +60,10 @@ export type GroupSummary = ListedGroup &
     readonly topics: readonly string[];
   };
 
-export type GroupList = { readonly total: number; readonly groups: readonly GroupSummary[] };
-
 export type GroupDetails = GroupDescription &
   LagSum & {
     readonly topics: readonly (LagSum & { readonly topic: string })[];
-    /** The number of partitions, of which `partitions` is one page. */
-    readonly total: number;
-    readonly partitions: readonly PartitionLag[];
+    readonly partitions: Page<PartitionLag>;
   };
 
 export type OffsetChange = {

@@ -34,6 +34,7 @@ import type { Subscription } from '../../delivery/subscription.js';
 import { sumStats } from '../../delivery/sum-stats.js';
 import { requireSubscription, subscriptionPermissions } from '../access/subscription-rules.js';
 import type { Backend } from '../backend.js';
+import type { ResetPlan } from '../groups/group-views.js';
 import type { MainSession, QueueSession } from './session-ports.js';
 import { countMessages, dropBacklog, type MessageCounts } from './backlog.js';
 import { findMessages, peekMessages } from './browse.js';
@@ -53,6 +54,7 @@ import type {
   StartPosition,
   SubscriptionRef,
 } from './queue-types.js';
+import { planSeek, type Positions, type SeekRequest } from './seek-plan.js';
 import { seekSubscription } from './seek.js';
 import { SEND_TIMEOUT_MS, sendMessages } from './send.js';
 import { resolvePosition } from './start-offsets.js';
@@ -236,6 +238,19 @@ export class Queues {
   /** Ends all leases, and delivers everything from the position on. Returns its offsets. */
   async seek(ref: SubscriptionRef, to: StartPosition): Promise<MessageRef[]> {
     return seekSubscription(this.#backend, this.resolve(ref, 'READ'), to);
+  }
+
+  /** What a seek would do. The previous offsets are the floors, below which all is settled. */
+  async previewSeek(ref: SubscriptionRef, request: SeekRequest): Promise<ResetPlan> {
+    const stats = await askAll(this.#backend, this.resolve(ref, 'READ'), 'stats', null);
+    const floors = new Map(stats.map(({ floor }, partition) => [partition, floor]));
+    return this.planSeek(ref.topic, request, floors);
+  }
+
+  /** What moving a consumer of any topic from `positions` would do. */
+  async planSeek(name: string, request: SeekRequest, positions: Positions): Promise<ResetPlan> {
+    this.#service.access.require('READ', 'TOPIC', name);
+    return planSeek(this.#backend, userTopic(this.#backend, name), request, positions);
   }
 
   /** Lists scheduled messages by due time, and others in each partition's delivery order. */

@@ -3,15 +3,18 @@
  * denial does not reveal what exists. The service checks every operation again. Main thread.
  */
 import type { ServerResponse } from 'node:http';
-import type { FastifyInstance } from 'fastify';
+import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { assert } from '../../../base/assert.js';
 import { CLUSTER_RESOURCE } from '../../../security/acl/acl-binding.js';
 import { mustBeAllowed, mustHaveAcls } from '../handlers/permissions.js';
+import { badRequest } from '../handlers/problem.js';
 import { refuseCrossOriginWrite } from './cross-origin.js';
 import { NO_ACL, PER_ITEM } from './route-rule.js';
 
 /** Longer than the service takes to wake a revoked reader. Two intervals are below a second. */
 const RECHECK_MS = 400;
+
+type Names = { readonly topic?: string; readonly group?: string };
 
 /** Must be called before the routes are added, and after the hook that sets `request.service`. */
 export function authorizeRoutes(app: FastifyInstance): void {
@@ -27,14 +30,20 @@ export function authorizeRoutes(app: FastifyInstance): void {
     if (access.isUnrestricted) return;
     if (rule === PER_ITEM) return mustHaveAcls(access);
     const { operation, resource } = rule;
-    const { topic, group } = request.params as { topic?: string; group?: string };
+    const { topic, group = groupInQuery(request) } = request.params as Names;
     const names = { TOPIC: topic, GROUP: group, TRANSACTIONAL_ID: group };
     const name = resource === 'CLUSTER' ? CLUSTER_RESOURCE : names[resource];
-    assert(name !== undefined, 'the path names the resource', { resource });
+    if (name === undefined) throw badRequest('the parameter group is required, once');
     mustBeAllowed(access, operation, resource, name);
     if (operation !== 'READ') return;
     closeOnRevocation(reply.raw, () => access.allows(operation, resource, name));
   });
+}
+
+/** The query has not been validated yet. */
+function groupInQuery({ query }: FastifyRequest): string | undefined {
+  const { group } = query as { group?: unknown };
+  return typeof group === 'string' ? group : undefined;
 }
 
 /**

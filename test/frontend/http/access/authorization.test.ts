@@ -29,6 +29,7 @@ const permissions = new Map(
 );
 let http: SecuredHttp;
 let clusterId: string;
+let ordersId: string;
 let serial = 0;
 
 /** The user `only X` has just that permission, and `not X` has all others. */
@@ -42,7 +43,7 @@ function aclsOf([name, { operation, resource }]: [string, Permission]): Acl[] {
 }
 
 function post(user: string, path: string, topic: string) {
-  return http.json(user, `POST ${path}`, bodyFor(`POST ${path}`, topic));
+  return http.json(user, `POST ${path}`, bodyFor(`POST ${path.split('?')[0]}`, topic, ordersId));
 }
 
 async function readableTopic(name: string): Promise<void> {
@@ -80,6 +81,7 @@ test.before(async () => {
   await http.createTopic('orders');
   await post('admin', '/queues', 'jobs');
   clusterId = (await http.json('admin', 'GET /cluster')).clusterId;
+  ordersId = (await post('admin', '/groups/preview-reset?group=billing', 'orders')).topicId;
   const instance = await http.createConsumer('only READ GROUP', 'billing', 'first');
   await post('only READ GROUP', `${instance}/offsets`, 'orders');
 });
@@ -100,6 +102,10 @@ async function prepare(route: string, user: string) {
   if (route.includes('/half-messages')) {
     await http.json(user, `PUT /producer-groups/billing/half-messages/${fresh}?topic=jobs`);
     return { ...params, id: route.startsWith('PUT') ? `${fresh}?topic=jobs` : fresh };
+  }
+  if (/ \/groups/.test(route)) {
+    await post('admin', `/groups/reset?group=${fresh}`, 'orders');
+    return { ...params, group: fresh };
   }
   if (route.includes('/queues')) return { ...params, ...(await prepareQueue(route, fresh)) };
   if (/^POST .*\/topics$/.test(route)) return { ...params, topic: fresh };
@@ -130,8 +136,9 @@ async function tryRoute(route: string, permission: Permission | null, via: CallO
   const call = (as: string | null, options: CallOptions = {}, names = params) => {
     const line = route
       .replace('/find', '$&?id=a')
+      .replace(/ \/groups\/.+|DELETE \/groups/, '$&?group=:group')
       .replaceAll(/:(\w+)/g, (_, key: keyof typeof names) => names[key]);
-    const { body, headers } = bodyFor(route, names.topic);
+    const { body, headers } = bodyFor(route, names.topic, ordersId);
     return http.call(as, line, {
       ...via,
       ...options,
@@ -220,6 +227,10 @@ test('listings, lags and configs have only what the user may describe', async ()
   assert.ok((await listed('ada', 'consumer-groups', 'consumer_group_id')).includes('billing'));
   assert.equal(await listed('not DESCRIBE GROUP', 'consumer-groups', 'consumer_group_id'), []);
   assert.equal(await listed('ada', 'consumer-groups/billing/lags', 'topic_name'), []);
+  assert.is((await http.json('not DESCRIBE GROUP', 'GET /groups')).total, 0);
+  assert.equal((await http.json('ada', 'GET /groups/describe?group=billing')).topics, []);
+  assert.is(await http.status('ada', 'GET /groups/describe?group=a&group=b'), 400);
+  assert.is((await http.json('nobody', 'GET /subscriptions')).total, 0);
   assert.equal((await http.json('ada', 'GET /topics/listed')).configs, {});
   const { configs } = await http.json('not READ TOPIC', 'GET /topics/listed');
   assert.equal(configs, { 'retention.ms': '3600000' });

@@ -22,6 +22,11 @@ const EXPECTED: readonly (readonly [RegExp, string])[] = [
   [/^DELETE \/topics\/:topic$/, 'DELETE TOPIC'],
   // DescribeGroups, OffsetFetch
   [/^GET \/(consumer-groups\/|consumers\/.*\/offsets$)/, 'DESCRIBE GROUP'],
+  [/^GET \/(groups|subscriptions)$/, 'per-item'],
+  [/^GET \/groups\//, 'DESCRIBE GROUP'],
+  // OffsetCommit, DeleteGroups
+  [/^POST \/groups\//, 'READ GROUP'],
+  [/^DELETE \/groups$/, 'DELETE GROUP'],
   // JoinGroup, OffsetCommit, LeaveGroup
   [/ \/consumers\//, 'READ GROUP'],
   // CreateAcls
@@ -35,16 +40,18 @@ const EXPECTED: readonly (readonly [RegExp, string])[] = [
   [/ \/queues$/, 'per-item'],
   [/^DELETE \/queues\/:topic$/, 'DELETE TOPIC'],
   [/^POST \/queues\/:topic\/messages$/, 'WRITE TOPIC'],
-  [/ \/queues\/:topic(\/subscriptions\/:name|\/pause|\/resume)?$/, 'DESCRIBE TOPIC'],
+  [/ \/queues\/:topic(\/subscriptions\/:name|\/pause|\/resume|\/consumers)?$/, 'DESCRIBE TOPIC'],
   [/ \/queues\//, 'READ TOPIC'],
 ];
 
 /** Routes for which the service demands a second permission. */
 export const NEEDS_MORE =
-  /^PATCH \/queues|\/(pause|resume|subscriptions)$|^DELETE \/queues.*:name$/;
+  /^PATCH \/queues|\/(pause|resume|:topic\/subscriptions)$|^DELETE \/queues.*:name$/;
 
 /** Routes whose requests build on each other. admin.test.ts tries them as each kind of user. */
 export const IS_ADMIN_ROUTE = /^(POST|DELETE) \/(users|acls|connections)| \/(exchanges|bindings)/;
+
+const FIRST_OFFSET = { partition: 0, previousOffset: null, offset: 0 };
 
 /** Keyed by method and path. */
 export async function registeredRoutes(): Promise<Map<string, RouteRule | undefined>> {
@@ -65,7 +72,7 @@ export function expectedRule(route: string): string {
 }
 
 /** A valid body for `line`, a method and a path. If it names a topic, that is `topic`. */
-export function bodyFor(line: string, topic: string): CallOptions {
+export function bodyFor(line: string, topic: string, topicId = ''): CallOptions {
   if (line.startsWith('PATCH')) return { body: { configs: { 'lease.ms': '1m' } } };
   if (!line.startsWith('POST')) return {};
   const partitions = [{ topic, partition: 0 }];
@@ -75,7 +82,9 @@ export function bodyFor(line: string, topic: string): CallOptions {
     [/\/subscriptions$/, { body: { name: 'audit', ifNotExists: true } }],
     [/\/(ack|release|reject|extend)$/, { body: { receipts: [] } }],
     [/\/rabbitmq$/, { body: { queues: [] } }],
-    [/\/seek$/, { body: { to: 'latest' } }],
+    [/seek$/, { body: { to: 'latest' } }],
+    [/\/preview-reset$/, { body: { topic, to: 'latest' } }],
+    [/\/reset$/, { body: { topic, topicId, partitions: [FIRST_OFFSET] } }],
     [/\/records$/, { body: [{ value: 'a' }] }],
     [
       /\/topics\//,

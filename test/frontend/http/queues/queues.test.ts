@@ -2,40 +2,21 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { startCluster, type TestCluster } from '#src/testing/start-cluster.js';
-import { responseChecker } from '../response-schemas.js';
+import { checkedCaller } from '../checked-caller.js';
 
 let cluster: TestCluster;
-let checkResponse: ReturnType<typeof responseChecker>;
-let requestCount = 0;
+let http: Awaited<ReturnType<typeof checkedCaller>>;
 
 test.before(async () => {
   cluster = await startCluster();
-  checkResponse = responseChecker(await (await fetch(`${cluster.urls[0]}/openapi.json`)).json());
+  http = await checkedCaller(cluster);
 });
 test.after(() => cluster.close());
 
-/** Each request goes to the next node. Without a `type`, the body is sent as JSON. */
-async function call(line: string, body?: unknown, type?: string) {
-  const [method, rest = ''] = line.split(' ') as [string, string?];
-  const url = new URL(`${cluster.urls[requestCount++ % 3]}/queues${rest}`);
-  const content = {
-    headers: { 'content-type': type ?? 'application/json' },
-    body: type === undefined ? JSON.stringify(body) : (body as string),
-  };
-  const response = await fetch(url, { method, ...(body === undefined ? {} : content) });
-  const { status, headers } = response;
-  const text = await response.text();
-  const json = text === '' ? null : JSON.parse(text);
-  const [responseType = ''] = headers.get('content-type')?.split(';') ?? [];
-  if (status !== 204) checkResponse(method, url.pathname, { status, type: responseType, json });
-  return { status, text, json };
-}
-
-async function ok(...request: Parameters<typeof call>) {
-  const { status, text, json } = await call(...request);
-  assert.ok(status < 300, `${request[0]}: ${text}`);
-  return json;
-}
+/** The path of `line` is below /queues. */
+const below = (line: string) => line.replace(/ |$/, ' /queues');
+const call: typeof http.call = (line, ...content) => http.call(below(line), ...content);
+const ok: typeof http.ok = (line, ...content) => http.ok(below(line), ...content);
 
 async function queueWith(name: string, messages: object[], configs = {}): Promise<void> {
   await ok('POST', { name, configs });
@@ -126,7 +107,7 @@ test('a rejected message is dead-lettered and redriven', async () => {
 
 test('a subscription on an ordinary topic is paused, purged and rewound', async () => {
   const body = '{"name":"log","partitions":1}';
-  await fetch(`${cluster.urls[requestCount % 3]}/topics`, { method: 'POST', body });
+  await fetch(`${http.nextUrl()}/topics`, { method: 'POST', body });
   const name = 'a/b é';
   const encoded = encodeURIComponent(name);
   await ok('POST /log/subscriptions', { name });

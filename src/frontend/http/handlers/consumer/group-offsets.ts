@@ -1,10 +1,15 @@
 /** Commits and fetches the offsets of a consumer group. */
 import type { Offset } from '../../../../base/units.js';
 import { isTopicDeleted } from '../../../../groups/offsets/topic-identity.js';
-import { callCoordinator, errorsOf } from '../../../../service/groups/call-coordinator.js';
+import {
+  callCoordinator,
+  committedAt,
+  errorsOf,
+  REJOIN_ERRORS,
+} from '../../../../service/groups/call-coordinator.js';
 import type { HttpContext } from '../context.js';
 import { Problem } from '../problem.js';
-import { groupProblem, noCoordinator, REJOIN_ERRORS } from './group-problems.js';
+import { groupProblem, noCoordinator } from './group-problems.js';
 import type { Identity } from './membership.js';
 import {
   byTopic,
@@ -39,12 +44,7 @@ export async function commitOffsets(
   }
   const topics = byTopic(offsets).map(({ partitions, ...topic }) => ({
     ...topic,
-    partitions: partitions.map(({ partition, offset }) => ({
-      partitionIndex: partition,
-      committedOffset: offset,
-      committedLeaderEpoch: -1,
-      committedMetadata: '',
-    })),
+    partitions: partitions.map(committedAt),
   }));
   const request = { groupId, ...identity, groupInstanceId: null, retentionTimeMs: -1, topics };
   const response = await callCoordinator(context, 'commitOffsets', request);

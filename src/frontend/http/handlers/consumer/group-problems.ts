@@ -2,13 +2,6 @@
 import type { GroupError } from '../../../../groups/group-types.js';
 import { Problem } from '../problem.js';
 
-/** The member's generation has ended, and it must rejoin. */
-export const REJOIN_ERRORS: ReadonlySet<GroupError> = new Set([
-  'REBALANCE_IN_PROGRESS',
-  'ILLEGAL_GENERATION',
-  'UNKNOWN_MEMBER_ID',
-]);
-
 export function noCoordinator(groupId: string): Problem {
   return new Problem(503, 'NO_COORDINATOR', `the coordinator of group ${groupId} is unavailable`);
 }

@@ -19,8 +19,8 @@ import {
 import type { GroupCalls } from '../../../../service/backend.js';
 import type { HttpContext } from '../context.js';
 import { Problem } from '../problem.js';
-import { callCoordinator } from '../../../../service/groups/call-coordinator.js';
-import { groupProblem, REJOIN_ERRORS } from './group-problems.js';
+import { callCoordinator, REJOIN_ERRORS } from '../../../../service/groups/call-coordinator.js';
+import { groupProblem } from './group-problems.js';
 import type { Subscription } from './subscription.js';
 
 /** If this node fails, the group evicts its instances after this time. */

@@ -1,6 +1,7 @@
 /**
  * Declares `POST /queues/{topic}/NAME`, an action on one subscription. Its options are accepted as
- * query parameters, which suit curl, and as a JSON body, which suits programs.
+ * query parameters, which suit curl, and as a JSON body, which suits programs. Lists are accepted
+ * only in the body.
  */
 import type { FastifyInstance, FastifyReply, FastifySchema } from 'fastify';
 import Type, { type Static, type TObject, type TProperties } from 'typebox';
@@ -45,10 +46,11 @@ export function addAction<P extends TProperties>(
   handle: (call: ActionCall<Static<TObject<P>>>) => Promise<unknown>,
 ): void {
   const all = closedObject<TProperties>({ ...SUBSCRIPTION, ...options });
+  const scalars = Object.entries(all.properties).filter(([, option]) => !Type.IsArray(option));
   const schema = {
     access: needs('READ', 'TOPIC'),
     params: TopicParams,
-    querystring: all,
+    querystring: closedObject(Object.fromEntries(scalars)),
     requestBody: { [JSON_TYPE]: all },
     ...described,
   };

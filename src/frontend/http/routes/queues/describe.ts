@@ -22,9 +22,12 @@ function counts(...names: string[]) {
   return Object.fromEntries(names.map((name) => [name, Type.Integer()]));
 }
 
-const STATS = {
+export const DEPTH = {
   ...counts('available', 'scheduled', 'leased', 'retrying', 'deadLettering'),
   oldestAtMs: nullable(Type.Integer({ description: 'when the oldest message became due' })),
+};
+const STATS = {
+  ...DEPTH,
   isStateFull: Type.Boolean({ description: 'no new message is taken until others are settled' }),
   moveRefusal: nullable(Type.String({ description: 'why dead letters cannot be moved' })),
   totals: Type.Object({

@@ -7,6 +7,7 @@ import { badRequest } from '../../handlers/problem.js';
 import { positionOf } from '../../handlers/queue/time-input.js';
 import { responses } from '../../openapi.js';
 import { COUNT_MAX } from '../../parameters.js';
+import { checkDistinct, NEW_OFFSET, Plan, SEEK_OPTIONS, seekRequestOf } from '../seek-schemas.js';
 import { type ActionCall, addAction } from './action.js';
 import { nullable, optionalInteger, optionalText } from './message-schemas.js';
 import { LOCATION } from './stored-message.js';
@@ -24,15 +25,21 @@ const purge = {
 const seek = {
   summary: 'End all leases, skip the messages before a position, and deliver the rest again.',
   options: {
-    to: optionalText('is earliest, latest or a time in ISO 8601 with a zone'),
-    offset: optionalInteger('an offset', 0, Number.MAX_SAFE_INTEGER),
+    to: SEEK_OPTIONS.to,
+    offset: SEEK_OPTIONS.offset,
     partition: optionalInteger('the partition of the offset', 0, COUNT_MAX),
+    offsets: Type.Optional(Type.Array(Type.Object(NEW_OFFSET), { minItems: 1 })),
   },
   response: responses(
     200,
     'The new positions.',
     Type.Object({ offsets: Type.Array(Type.Object(LOCATION)) }),
   ),
+};
+const previewSeek = {
+  summary: 'Compute the offsets of a seek, without changing anything.',
+  options: SEEK_OPTIONS,
+  response: responses(200, 'Pass its `partitions` to a seek as `offsets`.', Plan),
 };
 const redrive = {
   summary: 'Move the available messages of this dead-letter queue back to their origins.',
@@ -65,13 +72,21 @@ export function operateRoutes(app: FastifyInstance): void {
   addAction(app, 'seek', seek, async (call) => ({
     offsets: await call.service.queues.seek(call.ref, seekTarget(call)),
   }));
+  addAction(app, 'preview-seek', previewSeek, ({ service, ref, options }) =>
+    service.queues.previewSeek(ref, seekRequestOf(options)),
+  );
   addAction(app, 'redrive', redrive, ({ service, ref, options }) =>
     service.queues.redrive(ref, { countMax: options.max, topic: options.to }),
   );
 }
 
 function seekTarget(call: ActionCall<Static<TObject<typeof seek.options>>>): StartPosition {
-  const { to, offset, partition } = call.options;
+  const { to, offset, partition, offsets } = call.options;
+  if (offsets !== undefined) {
+    if ((to ?? offset ?? partition) !== undefined) throw badRequest('give offsets by itself');
+    checkDistinct(offsets);
+    return { offsets };
+  }
   if (to !== undefined && (offset ?? partition) === undefined) return positionOf('to', to);
   if (to !== undefined || offset === undefined) {
     throw badRequest('give either to (earliest, latest or a time), or offset and partition');

@@ -1,6 +1,6 @@
 /** Deletes the subscriptions of an empty group, for DeleteShareGroupOffsets and DeleteGroups. */
 import { ZERO_UUID } from '../../../../base/uuid.js';
-import { findSubscription, subscriptionsNamed } from '../../../../control/image/subscriptions.js';
+import { findSubscription, shareGroupTopics } from '../../../../control/image/subscriptions.js';
 import type { deleteShareGroupOffsetsApi } from '../../../../protocol/kafka/messages/delete-share-offsets.js';
 import type { ShardService } from '../../../../service/service.js';
 import type { Handler } from '../../handler.js';
@@ -31,10 +31,7 @@ export function deleteShareState(
   groupId: string,
   done: (result: Status) => void,
 ): void {
-  const image = context.image();
-  const topics = subscriptionsNamed(image, groupId)
-    .filter(({ id }) => image.subscriptions.get(String(id))?.isShareGroup)
-    .flatMap(({ topicId }) => image.topicsById.get(topicId)?.name ?? []);
+  const topics = shareGroupTopics(context.image(), groupId);
   if (topics.length === 0) return done(OK);
   context.callGroup('prepareShareDeletion', groupId, { groupId }, (response) => {
     const error = response === null ? 'NOT_COORDINATOR' : response.error;
