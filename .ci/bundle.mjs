@@ -10,6 +10,7 @@
 import { chmodSync, copyFileSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { build } from 'esbuild';
+import { bundleConsole } from './bundle-console.mjs';
 
 const ENTRIES = {
   main: 'cli/main.js',
@@ -57,7 +58,8 @@ export async function bundle(dist) {
   // `npm ci` runs `node-gyp rebuild`, which deletes the prebuilt addon, in any package with a
   // binding.gyp at its root, despite `"gypfile": false`. native/build.mjs takes it from here.
   copyFileSync(join(root, 'binding.gyp'), join(outdir, 'binding.gyp'));
-  writeFileSync(join(outdir, 'licenses.txt'), licensesOf(root, Object.keys(metafile.inputs)));
+  const inputs = [...Object.keys(metafile.inputs), ...(await bundleConsole(root, outdir))];
+  writeFileSync(join(outdir, 'licenses.txt'), licensesOf(root, inputs));
   await bundleClient(dist, outdir);
 }
 

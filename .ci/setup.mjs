@@ -135,13 +135,13 @@ async function compile(fingerprint) {
   writeFileSync(FINGERPRINT, fingerprint);
 }
 
-/** Path, size and time of everything tsc reads, and of what a checkout could have thrown away. */
+/** Path, size and time of everything that the build reads. */
 function sourceFingerprint() {
   const hash = createHash('sha256');
   for (const file of ['tsconfig.json', 'package-lock.json']) addToHash(hash, join(root, file));
   for (const folder of SOURCE_FOLDERS) {
     for (const path of walk(join(root, folder))) {
-      if (/\.ts$|tsconfig\.json$/.test(path)) addToHash(hash, path);
+      if (/\.(tsx?|css|html|svg)$|tsconfig\.json$/.test(path)) addToHash(hash, path);
     }
   }
   return hash.digest('hex');

@@ -34,7 +34,7 @@ import {
 const sources = loadSources();
 const shipped = sources.filter((file) => file.path.startsWith('src/'));
 const texts = listFiles()
-  .filter((path) => /\.(ts|mjs|cc|h|hpp|java|sh)$|^\.ci\/run$/.test(path))
+  .filter((path) => /\.(tsx?|mjs|cc|h|hpp|java|sh)$|^\.ci\/run$/.test(path))
   .map((path) => ({ path, text: readText(path) }));
 
 function none(violations: readonly string[]): void {
@@ -68,6 +68,7 @@ function importViolations(file: SourceFile): string[] {
     }
     if (!target.startsWith('src/')) return [`${file.path}: imports ${target} from outside src`];
     const other = layerOf(target);
+    if (layer === 'console' && importsOnlyTypes(file, specifier)) return [];
     const isAnyAllowed = allowed.includes('*') && other !== 'testing';
     const isAllowed = other === layer || isAnyAllowed || allowed.includes(other);
     if (!isAllowed) return [`${file.path}: ${layer} may not import ${target}`];
@@ -78,9 +79,18 @@ function importViolations(file: SourceFile): string[] {
   });
 }
 
+/** The console runs in a browser, and shares the types of the HTTP API with the broker. */
+function importsOnlyTypes({ text }: SourceFile, specifier: string): boolean {
+  return [...text.matchAll(/^import (type )?[^;]*?'([^']+)';/gm)].every(
+    ([, isType, name]) => name !== specifier || isType !== undefined,
+  );
+}
+
 test('only the registry imports a front end', () => {
   const folderOf = (path: string | null) => /^src\/frontend\/([^/]+)\//.exec(path ?? '')?.[1];
-  const files = shipped.filter(({ path }) => path !== 'src/frontend/registry.ts');
+  const files = shipped.filter(
+    ({ path }) => !/^src\/(frontend\/registry\.ts|console\/)/.test(path),
+  );
   // A protocol's own HTTP API runs on the HTTP front end's server, logins and error handling.
   const isHttpApi = (path: string) => /^src\/frontend\/[^/]+\/http\//.test(path);
   none(

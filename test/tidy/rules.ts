@@ -8,6 +8,7 @@ const ENGINE = ['log', 'native', 'records', 'base', 'observability'];
 export const IMPORT_RULES: Readonly<Record<string, readonly string[]>> = {
   base: [],
   'queue-client': [],
+  console: ['base'],
   observability: ['base'],
   protocol: ['base'],
   raft: ['base'],
@@ -116,7 +117,8 @@ export const BANS: readonly Ban[] = [
   {
     pattern: /\bDate\.now\b|\bnew Date\(\)|\bperformance\.now\b|\bprocess\.hrtime\b/g,
     within: /^src\//,
-    except: /^src\/(cli|client|queue-client|loadgen|observability)\/|^src\/base\/clock\.ts$/,
+    except:
+      /^src\/(cli|client|console|queue-client|loadgen|observability)\/|^src\/base\/clock\.ts$/,
     instead: 'a Clock given from outside (base/clock.ts)',
   },
   {
@@ -154,6 +156,11 @@ export const BANS: readonly Ban[] = [
     instead: 'a sentence inside that says why this error does not matter',
   },
   {
+    pattern: /\b(innerHTML|outerHTML|insertAdjacentHTML|dangerouslySetInnerHTML)\b/g,
+    within: /^src\//,
+    instead: 'text nodes, so that names and values never become markup',
+  },
+  {
     pattern: /\btest\.only\b|\.only\(/g,
     within: /^test\//,
     instead: 'npm test -- WORD: an only that is committed hides every other test',
@@ -168,7 +175,7 @@ export const COLUMNS_MAX = 100;
 
 /** Where users begin: whatever ships has to be reached from here. */
 export const PRODUCT_ENTRIES =
-  /^src\/(cli\/main|testing\/start-cluster|queue-client\/create-client)\.ts$/;
+  /^src\/((cli|console)\/main|testing\/start-cluster|queue-client\/create-client)\.tsx?$/;
 
 /** Files that something other than an import starts. */
 export const ENTRY_POINTS =

@@ -3,7 +3,7 @@
  * parser: it knows comments, strings, templates and regular expressions, which is enough to say
  * which words are code, and which modules a file names.
  */
-import { readFileSync, readdirSync } from 'node:fs';
+import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -42,7 +42,7 @@ export function readText(path: string): string {
 
 export function loadSources(): SourceFile[] {
   return listFiles()
-    .filter((path) => path.endsWith('.ts'))
+    .filter((path) => /\.tsx?$/.test(path))
     .map((path) => parseSource(path, readText(path)));
 }
 
@@ -57,8 +57,11 @@ export function parseSource(path: string, text: string): SourceFile {
 export function resolveImport(from: string, specifier: string): string | null {
   const source = specifier.replace(/\.js$/, '.ts');
   if (specifier.startsWith('#src/')) return `src/${source.slice('#src/'.length)}`;
-  if (specifier.startsWith('.')) return normalize(join(dirname(from), source));
-  return null;
+  if (!specifier.startsWith('.')) return null;
+  const path = normalize(join(dirname(from), source));
+  return from.startsWith('src/console/') && existsSync(join(REPOSITORY, `${path}x`))
+    ? `${path}x`
+    : path;
 }
 
 /** 1-based line of a position in a text. */

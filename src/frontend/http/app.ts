@@ -2,6 +2,7 @@
 import type { FastifyInstance, FastifyReply } from 'fastify';
 import type { Logger } from '../../observability/logger.js';
 import { authorizeRoutes } from './access/authorize-routes.js';
+import { allowNodeOrigins } from './access/node-origins.js';
 import type { HttpApi } from './fastify-app.js';
 import type { Problem } from './handlers/problem.js';
 import { describeRoutes } from './openapi.js';
@@ -12,6 +13,7 @@ import { aclRoutes } from './routes/admin/acls.js';
 import { connectionRoutes } from './routes/admin/connections.js';
 import { exchangeRoutes } from './routes/admin/exchanges.js';
 import { userRoutes } from './routes/admin/users.js';
+import { consoleRoutes } from './routes/console.js';
 import { consumerRoutes } from './routes/consumers.js';
 import { eventRoutes } from './routes/events.js';
 import { halfMessageRoutes } from './routes/half-messages.js';
@@ -20,6 +22,7 @@ import { nodeRoutes } from './routes/node.js';
 import { produceRoutes } from './routes/produce.js';
 import { queueRoutes } from './routes/queues/queues.js';
 import { recordRoutes } from './routes/records.js';
+import { sessionRoutes } from './routes/session.js';
 import { streamRoutes } from './routes/stream.js';
 import { restProduceRoutes } from './routes/rest-produce.js';
 import { topicRoutes } from './routes/topics.js';
@@ -27,6 +30,7 @@ import { v3Routes } from './routes/v3.js';
 
 export const LOGRAFT_API: HttpApi = {
   addRoutes: (app, { version, logger }) => addRoutes(app, version, logger),
+  prepare: allowNodeOrigins,
   sendProblem,
 };
 
@@ -38,6 +42,8 @@ export async function addRoutes(
   authorizeRoutes(app);
   await describeRoutes(app, version);
   nodeRoutes(app);
+  consoleRoutes(app);
+  sessionRoutes(app);
   topicRoutes(app);
   const produceQueue = new ProduceQueue();
   produceRoutes(app, produceQueue);

@@ -16,6 +16,7 @@ import { LograftError } from '../../base/errors.js';
 import { HTTP_BODY_BYTES_MAX } from '../../base/limits.js';
 import { httpUrlOf } from '../../config/addresses.js';
 import type { Logger } from '../../observability/logger.js';
+import type { MainService } from '../../service/service.js';
 import type { Session } from '../../service/session.js';
 import type { MainHost } from '../front-end.js';
 import { AllowedMethods } from './allowed-methods.js';
@@ -49,8 +50,8 @@ export type HttpApp = {
 export type HttpApi = {
   readonly ignoresTrailingSlash?: boolean;
   addRoutes(app: FastifyInstance, host: MainHost): Promise<void> | void;
-  /** Runs before any check of the request. */
-  prepare?(request: FastifyRequest, reply: FastifyReply): void;
+  /** Runs before any check of the request, and may respond to it. `service` has no login yet. */
+  prepare?(request: FastifyRequest, reply: FastifyReply, service: MainService): void;
   sendProblem(reply: FastifyReply, problem: Problem): FastifyReply;
 };
 
@@ -90,12 +91,13 @@ export async function makeApp(
   });
   app.decorateRequest('service');
   app.addHook('onRequest', async (request, reply) => {
-    api.prepare?.(request, reply);
     const session = sessionOf(request.socket);
+    let service = host.service(session);
+    api.prepare?.(request, reply, service);
+    if (reply.sent) return;
     const { listener } = session;
     checkHostAndOrigin(originPolicyOf(listener), request.headers.host, request.headers.origin);
     const baseUri = httpUrlOf(listener);
-    let service = host.service(session);
     if (isPublic(request.routeOptions.schema)) logins.announceDeadline(reply.raw);
     else if (session.principal === null) {
       service = service.withPrincipal(await logins.authenticate(reply.raw));

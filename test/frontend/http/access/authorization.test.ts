@@ -98,7 +98,7 @@ async function prepare(route: string, user: string) {
   const fresh = `fresh-${++serial}`;
   const name = route.includes('/lags') ? 'orders-0' : 'retention.ms';
   const fixed = { cluster: clusterId, broker: '1', partition: '0', instance: 'i', name };
-  const params = { ...fixed, topic: 'orders', group: 'billing' };
+  const params = { ...fixed, topic: 'orders', group: 'billing', file: 'console.css' };
   if (route.includes('/half-messages')) {
     await http.json(user, `PUT /producer-groups/billing/half-messages/${fresh}?topic=jobs`);
     return { ...params, id: route.startsWith('PUT') ? `${fresh}?topic=jobs` : fresh };
@@ -146,7 +146,11 @@ async function tryRoute(route: string, permission: Permission | null, via: CallO
       headers: { ...via.headers, ...headers },
     });
   };
-  assert.is((await call(null)).status, /livez|readyz/.test(route) ? 200 : 401, 'anonymous');
+  assert.is(
+    (await call(null)).status,
+    /livez|readyz|console|endpoints/.test(route) ? 200 : 401,
+    'anonymous',
+  );
   if (permission !== null) {
     const denied = await call(`not ${nameOf(permission)}`);
     assert.is(denied.status, 403, 'unauthorized');

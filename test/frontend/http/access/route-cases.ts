@@ -10,6 +10,7 @@ import type { CallOptions } from './secured-http.js';
 const EXPECTED: readonly (readonly [RegExp, string])[] = [
   // ApiVersions, DescribeCluster
   [/^GET \/(livez|readyz|openapi.json|brokers(\/:broker)?|v3\/clusters(\/:cluster)?)$/, 'no-acl'],
+  [/^GET \/(console.*|endpoints|whoami)$/, 'no-acl'],
   // Metadata for all topics, ListGroups, CreateTopics
   [/^(GET \/topics|GET \/consumer-groups|POST \/topics)$/, 'per-item'],
   // DescribeQuorum, DescribeLogDirs

@@ -1,0 +1,20 @@
+/** The pages of the console and its navigation. */
+import type { ComponentType } from 'preact';
+
+/** `params` has the decoded `:name` segments of the page's path. */
+export type PageProps = { readonly params: Readonly<Record<string, string>> };
+
+export const PAGES: Readonly<Record<string, ComponentType<PageProps>>> = {};
+
+/** Pressing `g` and then `key` opens a section. */
+export const SECTIONS = [
+  { path: '/', label: 'Cluster', key: 'c' },
+  { path: '/topics', label: 'Topics', key: 't' },
+  { path: '/groups', label: 'Groups', key: 'g' },
+  { path: '/queues', label: 'Queues', key: 'q' },
+  { path: '/backlogs', label: 'Backlogs', key: 'b' },
+  { path: '/trace', label: 'Trace', key: 'r' },
+  { path: '/exchanges', label: 'Exchanges', key: 'e' },
+  { path: '/connections', label: 'Connections', key: 'n' },
+  { path: '/users', label: 'Users', key: 'u' },
+] as const;

@@ -1,0 +1,36 @@
+/** A value that lives outside the component tree, and renders its readers again when it changes. */
+import { useLayoutEffect, useState } from 'preact/hooks';
+
+export class Store<T> {
+  #value: T;
+  readonly #listeners = new Set<() => void>();
+
+  constructor(value: T) {
+    this.#value = value;
+  }
+
+  get value(): T {
+    return this.#value;
+  }
+
+  set(value: T): void {
+    if (value === this.#value) return;
+    this.#value = value;
+    for (const listener of [...this.#listeners]) listener();
+  }
+
+  /** Returns the function that unsubscribes. */
+  subscribe(listener: () => void): () => void {
+    this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
+  }
+}
+
+export function useStore<T>(store: Store<T>): T {
+  const [, setSeen] = useState(store.value);
+  useLayoutEffect(() => {
+    setSeen(() => store.value);
+    return store.subscribe(() => setSeen(() => store.value));
+  }, [store]);
+  return store.value;
+}
