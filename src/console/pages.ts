@@ -1,10 +1,19 @@
 /** The pages of the console and its navigation. */
 import type { ComponentType } from 'preact';
+import { GroupPage } from './groups/group-page.js';
+import { GroupsPage } from './groups/groups-page.js';
+import { QueuePage } from './queues/queue-page.js';
+import { QueuesPage } from './queues/queues-page.js';
 
 /** `params` has the decoded `:name` segments of the page's path. */
 export type PageProps = { readonly params: Readonly<Record<string, string>> };
 
-export const PAGES: Readonly<Record<string, ComponentType<PageProps>>> = {};
+export const PAGES: Readonly<Record<string, ComponentType<PageProps>>> = {
+  '/groups': GroupsPage,
+  '/groups/:group': GroupPage,
+  '/queues': QueuesPage,
+  '/queues/:topic': QueuePage,
+};
 
 /** Pressing `g` and then `key` opens a section. */
 export const SECTIONS = [
