@@ -104,6 +104,7 @@ export function Pager(props: {
   const { start, setStart } = paging;
   if (start === 0 && total <= PAGE_ROWS) return null;
   const last = lastPageStart(total);
+  const shown = [start + 1, start + PAGE_ROWS].map((row) => formatCount(Math.min(row, total)));
   const button = (label: string, to: number): JSX.Element => {
     const clamped = Math.max(0, Math.min(to, last));
     return (
@@ -115,8 +116,7 @@ export function Pager(props: {
   return (
     <div class="row end">
       <span class="muted">
-        {formatCount(Math.min(start + 1, total))}–{formatCount(Math.min(start + PAGE_ROWS, total))}{' '}
-        of {formatCount(total)}
+        {shown.join('–')} of {formatCount(total)}
       </span>
       {button('First', 0)}
       {button('Previous', start - PAGE_ROWS)}
