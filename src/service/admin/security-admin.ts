@@ -6,7 +6,7 @@ import { LograftError } from '../../base/errors.js';
 import { CLIENT_WAIT_MS_MAX } from '../../base/limits.js';
 import { printable } from '../../base/printable.js';
 import { sortedEntries } from '../../control/image/persistent-map.js';
-import type { ControlError, ControlOp, ControlResult, Outcome } from '../../control/operations.js';
+import type { ControlError, Outcome } from '../../control/operations.js';
 import type { UserChange } from '../../control/security-operations.js';
 import { type AclBinding, aclKey, CLUSTER_RESOURCE } from '../../security/acl/acl-binding.js';
 import { AclIndex, operationBit } from '../../security/acl/acl-index.js';
@@ -18,23 +18,15 @@ import {
   type ScramMechanism,
   type UserCredentials,
 } from '../../security/sasl/scram.js';
-import type { Access } from '../access/access.js';
 import type { Backend } from '../backend.js';
-import { ANONYMOUS, type Session } from '../session.js';
+import type { QueueSession } from '../queues/session-ports.js';
+import { ANONYMOUS } from '../session.js';
 import type { ListedUser, SecuritySummary } from './admin-types.js';
 
 type SecurityReason = ControlError | 'SECURITY_DISABLED' | 'WOULD_LOCK_OUT';
 type CredentialInfo = { readonly mechanism: ScramMechanism; readonly iterations: number };
 
-/** The part of the service that this module uses. */
-type Caller = {
-  readonly session: Session;
-  readonly access: Access;
-  control<K extends ControlOp['kind']>(
-    operation: Extract<ControlOp, { kind: K }>,
-    timeoutMs: number,
-  ): Promise<ControlResult<K>>;
-};
+type Caller = Pick<QueueSession, 'session' | 'access' | 'control'>;
 
 export type NewPassword = {
   readonly name: string;
