@@ -1,5 +1,9 @@
 /** The pages of the console and its navigation. */
 import type { ComponentType } from 'preact';
+import { BindingsPage } from './admin/bindings-page.js';
+import { ConnectionsPage } from './admin/connections-page.js';
+import { ExchangesPage } from './admin/exchanges-page.js';
+import { SecurityPage } from './admin/security-page.js';
 import { GroupPage } from './groups/group-page.js';
 import { GroupsPage } from './groups/groups-page.js';
 import { QueuePage } from './queues/queue-page.js';
@@ -13,6 +17,10 @@ export const PAGES: Readonly<Record<string, ComponentType<PageProps>>> = {
   '/groups/:group': GroupPage,
   '/queues': QueuesPage,
   '/queues/:topic': QueuePage,
+  '/exchanges': ExchangesPage,
+  '/exchanges/bindings': BindingsPage,
+  '/connections': ConnectionsPage,
+  '/users': SecurityPage,
 };
 
 /** Pressing `g` and then `key` opens a section. */

@@ -1,6 +1,7 @@
 /** The JSON of the routes for connections, exchanges, users and ACLs. The console shares it. */
 import type { Binding, Exchange } from '../../control/image/topology/topology-types.js';
 import type { AclBinding } from '../../security/acl/acl-binding.js';
+import type { GrantableResource } from '../../security/acl/acl-roles.js';
 
 /** `total` counts the matches of all pages. */
 export type Page<T> = { readonly total: number; readonly items: readonly T[] };
@@ -33,7 +34,7 @@ export type ConnectionPage = Page<ClientConnection> & {
 export type ListedExchange = Exchange & { readonly bindingCount: number };
 
 /** `topic` is that of a destination queue. It is null for an exchange or an exclusive queue. */
-export type ListedBinding = Binding & { readonly topic: string | null };
+export type ListedBinding = Binding & { readonly topic: string | null; readonly isStream: boolean };
 
 export type SecuritySummary = {
   /** The caller's. */
@@ -47,6 +48,8 @@ export type SecuritySummary = {
   readonly hasAuthorization: boolean;
   readonly allowIfNoAcl: boolean;
   readonly superUsers: readonly string[];
+  /** The operations that a rule may name. */
+  readonly operations: Readonly<Record<GrantableResource, readonly AclBinding['operation'][]>>;
 };
 
 export type ListedUser = {
@@ -58,7 +61,7 @@ export type ListedUser = {
 /** Stands for one ACL for each of its operations and each operation of its roles. */
 export type AclRule = Pick<AclBinding, 'principal' | 'resourceName'> &
   Partial<Pick<AclBinding, 'patternType' | 'host' | 'permissionType'>> & {
-    readonly resourceType: 'TOPIC' | 'GROUP' | 'TRANSACTIONAL_ID' | 'CLUSTER';
+    readonly resourceType: GrantableResource;
     readonly operations?: readonly AclBinding['operation'][];
     readonly roles?: readonly ('producer' | 'consumer')[];
   };

@@ -10,6 +10,7 @@ import type { ControlError, Outcome } from '../../control/operations.js';
 import type { UserChange } from '../../control/security-operations.js';
 import { type AclBinding, aclKey, CLUSTER_RESOURCE } from '../../security/acl/acl-binding.js';
 import { AclIndex, operationBit } from '../../security/acl/acl-index.js';
+import { operationsOf } from '../../security/acl/acl-roles.js';
 import { canonicalHost } from '../../security/acl/canonical-host.js';
 import {
   createCredential,
@@ -32,6 +33,13 @@ export type NewPassword = {
   readonly name: string;
   readonly password: string;
   readonly iterations?: number;
+};
+
+const OPERATIONS = {
+  TOPIC: operationsOf('TOPIC'),
+  GROUP: operationsOf('GROUP'),
+  TRANSACTIONAL_ID: operationsOf('TRANSACTIONAL_ID'),
+  CLUSTER: operationsOf('CLUSTER'),
 };
 
 class SecurityError extends LograftError {
@@ -61,7 +69,8 @@ export class SecurityAdmin {
       principal: session.principal ?? ANONYMOUS,
       mayAlter: access.allows('ALTER', 'CLUSTER'),
     };
-    return { ...caller, hasSasl, openListeners, hasAuthorization, allowIfNoAcl, superUsers };
+    const acls = { hasAuthorization, allowIfNoAcl, superUsers, operations: OPERATIONS };
+    return { ...caller, hasSasl, openListeners, ...acls };
   }
 
   /** Sorted by name. */

@@ -231,11 +231,14 @@ export class Topology {
     return (all ?? []).filter((binding) => this.#isBindingVisible(binding));
   }
 
-  /** Null if the destination is an exchange, or an exclusive queue, which has no topic. */
-  destinationTopic({ vhost, destinationType, destination }: Binding): string | null {
-    if (destinationType !== 'queue') return null;
-    const queue = findQueue(this.#backend.image(), vhost, destination);
-    return queue?.owner === null ? queue.topic : null;
+  /** The topic is null for an exchange, and for an exclusive queue, which has none. */
+  destination({ vhost, destinationType, destination }: Binding) {
+    const image = this.#backend.image();
+    const queue = destinationType === 'queue' ? findQueue(image, vhost, destination) : undefined;
+    return {
+      topic: queue?.owner === null ? queue.topic : null,
+      isStream: queue?.type === 'stream',
+    };
   }
 
   #isVisible(resource: string): boolean {

@@ -44,7 +44,11 @@ const Exchange = Type.Object({
   alternate: TEXT_OR_NULL,
   bindingCount: Type.Integer({ description: 'the bindings of which it is the source' }),
 });
-const ListedBinding = Type.Object({ ...BINDING_FIELDS, topic: TEXT_OR_NULL });
+const ListedBinding = Type.Object({
+  ...BINDING_FIELDS,
+  topic: TEXT_OR_NULL,
+  isStream: Type.Boolean(),
+});
 
 const VhostsQuery = closed(PAGING);
 const ExchangesQuery = closed({ ...PAGING, vhost: VHOST });
@@ -52,7 +56,7 @@ const ExchangeQuery = closed({ vhost: VHOST, name: NAME });
 const BindingsQuery = closed({
   ...PAGING,
   vhost: VHOST,
-  exchange: NAME,
+  exchange: Type.Optional(NAME),
   direction: Type.Optional(
     Type.Enum(['from', 'to'], { description: 'must be from (the default) or to the exchange' }),
   ),
@@ -159,7 +163,7 @@ export function exchangeRoutes(app: FastifyInstance): void {
 }
 
 function listBindings(request: FastifyRequest, query: Static<typeof BindingsQuery>) {
-  const { vhost = DEFAULT_VHOST, exchange: name, direction } = query;
+  const { vhost = DEFAULT_VHOST, exchange: name = '', direction } = query;
   const topology = topologyOf(request, vhost);
   const exchange = topology.exchange({ vhost, name }, 'DESCRIBE');
   const from = topology.bindings(exchange);
@@ -170,7 +174,7 @@ function listBindings(request: FastifyRequest, query: Static<typeof BindingsQuer
   ]);
   return {
     total,
-    items: items.map((binding) => ({ ...binding, topic: topology.destinationTopic(binding) })),
+    items: items.map((binding) => ({ ...binding, ...topology.destination(binding) })),
     exchange: { ...exchange, bindingCount: from.length },
   };
 }

@@ -48,6 +48,7 @@ const Summary = Type.Object({
   hasAuthorization: Type.Boolean(),
   allowIfNoAcl: Type.Boolean(),
   superUsers: Type.Array(Type.String()),
+  operations: Type.Object({}, { description: 'the operations of each resource type' }),
 });
 
 const summary = {
