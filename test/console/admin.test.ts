@@ -42,6 +42,10 @@ async function fill(
   }
 }
 
+function seesRows({ page }: ConsoleTab, count: number): Promise<void> {
+  return page.locator(`tbody tr:nth-child(${count}):last-child`).waitFor();
+}
+
 browserTest('an exchange is created, bound, unbound and deleted', async () => {
   await (await amqp.channel(0, ADMIN)).assertQueue('jobs');
   const tab = await openAs('admin', '/exchanges');
@@ -76,7 +80,7 @@ browserTest('connections are paged, searched and closed', async () => {
   const tab = await openAs('admin', '/connections?protocol=kafka');
   await tab.sees('52 connections');
   await tab.press('Next');
-  await tab.page.waitForFunction('document.querySelectorAll("tbody tr").length === 2');
+  await seesRows(tab, 2);
   for (const socket of sockets) socket.destroy();
   await tab.go('/connections?q=onerror');
   await tab.sees(MARKUP);
@@ -111,7 +115,7 @@ browserTest(
     await tab.sees('Added 3 ACLs');
     await tab.press(`Remove ALLOW CREATE on orders for User:${MARKUP}`);
     await tab.press('Remove');
-    await tab.page.waitForFunction('document.querySelectorAll("tbody tr").length === 2');
+    await seesRows(tab, 2);
     await tab.check();
 
     await tab.go('/users');
