@@ -55,6 +55,8 @@ import {
 import { type Machine, thisMachine } from './runtime/machine.js';
 import { InitialUsers } from './metadata/initial-users.js';
 import { MetadataGroup } from './metadata/metadata-group.js';
+import { ClusterMonitor } from './monitor/cluster-monitor.js';
+import { isElectionsMessage } from './monitor/election-timeline.js';
 import { type NodeDirectory, openNodeDirectory } from './node/node-directory.js';
 import { type NodeState, nodeStatus, unreadyReasons } from './admin/node-status.js';
 import { ProducerIds } from './metadata/producer-ids.js';
@@ -76,6 +78,7 @@ import { startTicks } from './runtime/ticker.js';
 import { TurnLoop } from './runtime/turn-loop.js';
 import { serveMainDirectory } from './routing/connection-directory.js';
 import { MainFrontEnds } from './routing/main-front-ends.js';
+import type { LoadLocalCluster } from '../service/cluster/cluster-service.js';
 import { MainService } from '../service/service.js';
 import { packageVersion } from '../config/package-version.js';
 import { loadNodeTls, type NodeTls } from './runtime/node-tls.js';
@@ -102,6 +105,8 @@ export type BrokerParts = {
   readonly machine: Machine;
   readonly openDirectory: typeof openNodeDirectory;
   readonly startShards: StartShards;
+  /** Only for a node of a loopback cluster of `lograft up`. */
+  readonly localCluster?: LoadLocalCluster | null;
 };
 
 const REAL_PARTS: BrokerParts = {
@@ -116,8 +121,9 @@ const REAL_PARTS: BrokerParts = {
  */
 export async function startBroker(
   config: BrokerConfig,
-  parts: BrokerParts = REAL_PARTS,
+  replaced: Partial<BrokerParts> = {},
 ): Promise<RunningBroker> {
+  const parts = { ...REAL_PARTS, ...replaced };
   const node = await withListenAddresses(config.node);
   const tls = await loadNodeTls(config);
   const initialUsers = await InitialUsers.load(config.cluster.security.initialUsers);
@@ -167,6 +173,7 @@ class Broker implements RunningBroker {
   readonly #steady: StableNodes;
   readonly #balancer: LeaderBalancer;
   readonly #diskSpace: DiskSpaceMonitor;
+  readonly #monitor: ClusterMonitor;
   readonly #turn: TurnLoop;
   readonly #initialUsers: InitialUsers;
   readonly #readiness: Readiness;
@@ -221,6 +228,16 @@ class Broker implements RunningBroker {
     this.#shards = this.#startShards(shards, this.#recoverWals(shards));
     this.#fenceLostDirectories();
     this.#waiters = new MetadataWaiters(clock);
+    this.#monitor = new ClusterMonitor({
+      self: nodeId,
+      clock,
+      shards: this.#shards,
+      counters: this.#counters,
+      links: this.#links,
+      rpc: () => backend.rpc,
+      control: () => this.#control,
+      isDiskLow: (id) => this.#diskSpace.isLow(id),
+    });
     const { forwarding, backend } = this.#startBackend();
     this.#forwarding = forwarding;
     this.#frontEnds = new MainFrontEnds(machine.frontEnds, clock, {
@@ -409,6 +426,7 @@ class Broker implements RunningBroker {
     this.#acceptor.tick();
     this.#wal.tick();
     this.#diskSpace.tick();
+    this.#monitor.tick();
     if (this.#tls?.certificates.poll(this.#logger)) {
       this.#tls.thread.update(this.#tls.certificates.material);
       this.#notifyShards('tls', this.#tls.certificates.material);
@@ -447,6 +465,7 @@ class Broker implements RunningBroker {
           this.#lost.sendTo(peer);
           this.#bootstrap.onLinkUp(peer);
           this.#diskSpace.onLinkUp(peer);
+          this.#monitor.timeline.onLinkUp(peer);
           this.#metadata?.replica.onLinkUp(peer);
           this.#control?.onLinkUp(peer);
         },
@@ -512,6 +531,7 @@ class Broker implements RunningBroker {
       loop: this.#loop,
       quotaUsage: this.#quotaUsage,
       users: this.#users,
+      cluster: { view: this.#monitor, local: this.#parts.localCluster ?? null },
       control: () => this.#control,
       status: (listener) => this.status(listener),
       isDiskLow: (nodeId) => this.#diskSpace.isLow(nodeId),
@@ -647,6 +667,7 @@ class Broker implements RunningBroker {
       logger: this.#logger,
       repairs: this.#repairs,
       events: this.#controlEvents(),
+      onElected: (win) => this.#monitor.timeline.record([win]),
       wantTurn: () => this.#turn.schedule(),
       // Thrown asynchronously, so that the caller cannot catch it as an error of its own.
       onFailed: (error) =>
@@ -704,6 +725,7 @@ class Broker implements RunningBroker {
   #onControl(from: number, message: unknown): void {
     if (isClosingMessage(message)) this.#shutdown.onClosing(from);
     else if (isDiskSpaceMessage(message)) this.#diskSpace.onMessage(from, message);
+    else if (isElectionsMessage(message)) this.#monitor.timeline.onMessage(message);
     else if (isBootstrapMessage(message)) this.#bootstrap.onMessage(from, message);
     else if (isLostDirectoriesMessage(message)) this.#lost.onMessage(message);
     else if (isForwardMessage(message)) this.#forwarding.onMessage(from, message);

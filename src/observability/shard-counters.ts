@@ -238,6 +238,19 @@ export class ShardCounters {
     const [bytesIn = 0, recordsIn = 0, bytesOut = 0, recordsOut = 0] = this.#cells.subarray(at);
     return { bytesIn, recordsIn, bytesOut, recordsOut };
   }
+
+  /** The sum over all topics. */
+  totalTraffic(): Traffic {
+    const cells = this.#cells;
+    const [bytesIn = 0, recordsIn = 0, bytesOut = 0, recordsOut = 0] = TRAFFIC.map((_, column) => {
+      let sum = 0;
+      for (let at = TOPICS_START + column; at < cells.length; at += TRAFFIC.length) {
+        sum += cells[at] as number;
+      }
+      return sum;
+    });
+    return { bytesIn, recordsIn, bytesOut, recordsOut };
+  }
 }
 
 function memoryBytes(topicsMax: number): number {

@@ -57,6 +57,7 @@ import type {
   TransactionFilter,
 } from '../transactions/transaction-types.js';
 import type { Authorizer } from './access/authorizer.js';
+import type { ClusterBackend } from './cluster/cluster-service.js';
 import type { Authenticator } from '../security/sasl/authenticator.js';
 import type { UsageTable } from '../security/quota/usage-table.js';
 
@@ -169,6 +170,7 @@ export type ShardBackend = Omit<Backend, 'partition'> & {
 };
 
 export type MainBackend = Backend & {
+  readonly cluster: ClusterBackend;
   wasTopicDeleted(name: string): Promise<boolean>;
   callGroup<M extends keyof GroupCalls>(
     method: M,

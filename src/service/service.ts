@@ -60,6 +60,7 @@ import {
 import { transactionDenial, withVisibleTopics } from './access/transaction-rules.js';
 import { SecurityAdmin } from './admin/security-admin.js';
 import { RoutedPublisher } from './amqp/routed-publisher.js';
+import { ClusterService } from './cluster/cluster-service.js';
 import { DeliveryService } from './delivery/delivery-service.js';
 import { HalfMessages } from './half/half-messages.js';
 import { ensureOffsetsTopic, ensureTransactionsTopic } from './internal-topics.js';
@@ -405,6 +406,10 @@ export class ShardService extends Service<ShardBackend> {
 
 /** The service on the main thread. It reaches leaders and coordinators on any node. */
 export class MainService extends Service<MainBackend> {
+  get cluster(): ClusterService {
+    return new ClusterService(this.backend.cluster, this.access);
+  }
+
   /** Whether this process has seen a topic of this name deleted; true if it cannot tell. */
   wasTopicDeleted(name: string): Promise<boolean> {
     return this.backend.wasTopicDeleted(name);

@@ -23,6 +23,7 @@ import { metadataTuning } from '../runtime/tuning.js';
 import { metadataLog } from './metadata-log.js';
 import { MetadataReserve } from './metadata-reserve.js';
 import { MetadataScrub } from './metadata-scrub.js';
+import type { Win } from '../monitor/election-timeline.js';
 import type { NodeDirectory } from '../node/node-directory.js';
 import { advertisedAddresses } from '../../config/node.js';
 
@@ -44,6 +45,7 @@ export type MetadataGroupOptions = {
   readonly repairs: Repairs;
   readonly events: ControlEvents;
   readonly wantTurn: () => void;
+  readonly onElected: (win: Win) => void;
   readonly onFailed: (error: Error) => void;
 };
 
@@ -142,7 +144,12 @@ export class MetadataGroup {
         onControlEntryCommitted: () => this.control.onCommitted(),
         onFailed: options.onFailed,
         onDirty: options.wantTurn,
-        onEvent: (event) => options.logger.info({ ...event }, 'metadata raft'),
+        onEvent: (event) => {
+          options.logger.info({ ...event }, 'metadata raft');
+          if (event.kind !== 'leader') return;
+          const { term: leaderEpoch, reason } = event;
+          options.onElected({ topic: METADATA_TOPIC, partition: 0, leaderEpoch, reason });
+        },
       },
     });
   }

@@ -44,6 +44,7 @@ export type MainBackendOptions = {
   readonly loop: LoopMeter;
   readonly waiters: MetadataWaiters;
   readonly users: NodeUsers;
+  readonly cluster: MainBackend['cluster'];
   /** Null while the node does not know its cluster. */
   readonly control: () => ControlPlane | null;
   readonly status: (listener: string) => Promise<string>;
@@ -141,6 +142,7 @@ function createBackend(
     partition: leader,
     leader,
     unready,
+    cluster: options.cluster,
     isDiskLow: options.isDiskLow,
     metrics: () => metrics.page(),
     counters,

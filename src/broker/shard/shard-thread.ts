@@ -46,6 +46,7 @@ import { ShardIndexes } from './shard-indexes.js';
 import { ShardTransactions } from './shard-transactions.js';
 import { ShardView } from './shard-view.js';
 import { collectShardMetrics } from '../metrics/shard-metrics.js';
+import { ShardMonitor } from '../monitor/shard-monitor.js';
 import type { MeteredDisk } from '../runtime/metered-disk.js';
 import type {
   StatusCall,
@@ -98,6 +99,7 @@ export class ShardThread {
   readonly #delivery: ShardDelivery;
   readonly #authorizer: Authorizer;
   readonly #reporter: LeadershipReporter;
+  readonly #monitor: ShardMonitor;
   readonly #turn: TurnLoop;
   readonly #stopTicks: CancelTimer;
   #ticks = 0;
@@ -146,6 +148,7 @@ export class ShardThread {
     this.#waiters = new MetadataWaiters(clock);
     this.#router = this.#makeRouter(this.#others);
     this.#forwarding = this.#makeForwarding();
+    this.#monitor = new ShardMonitor(this.#main, this.#shard, this.#forwarding.rpc);
     this.#indexes = this.#makeIndexes();
     this.#transactions = this.#makeTransactions();
     servePrefixes(this.#forwarding.rpc, this.#shard);
@@ -217,6 +220,7 @@ export class ShardThread {
     this.#shard.turn();
     this.#links.flush();
     this.#reporter.flush();
+    this.#monitor.flush();
   }
 
   #tick(): void {
@@ -312,6 +316,7 @@ export class ShardThread {
         this.#transactions.host.leadershipChanged(partition);
         this.#delivery.leadershipChanged(partition);
       },
+      onElected: (...election) => this.#monitor.onElected(...election),
       onCorruption: (group, from) => this.#reconciler.reopen(group, from),
       wantTurn: (afterMs) => this.#turn.schedule(afterMs),
     });

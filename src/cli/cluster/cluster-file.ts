@@ -9,6 +9,7 @@ import { LograftError } from '../../base/errors.js';
 import type { NodeId } from '../../base/units.js';
 import type { Address } from '../../client/address.js';
 import { identify, type ProcessId, stateOf } from '../../broker/node/processes.js';
+import type { LoadOptions } from '../../service/cluster/cluster-types.js';
 
 const FORMAT_VERSION = 1;
 const LOCK_WAIT_MS = 10_000;
@@ -35,11 +36,15 @@ export type Launch = {
   readonly isInsecure: boolean;
 };
 
+export type TestLoad = LoadOptions & { readonly process: ProcessId; readonly startedAtMs: number };
+
 export type ClusterState = {
   readonly launch: Launch;
   /** The process that its nodes must not outlive; null with `--detach`. */
   readonly supervisor: ProcessId | null;
   readonly nodes: readonly ClusterNode[];
+  /** The most recent test load, which may have ended. */
+  readonly load?: TestLoad | undefined;
 };
 
 export type ClusterMembers = Pick<ClusterState, 'nodes'>;
@@ -71,17 +76,24 @@ export function readCluster(dataDir: string): ClusterState | null {
 }
 
 /** Applies `change` under the lock. If `change` throws, the file is left unchanged. */
-export async function updateCluster(
+export function updateCluster(
   dataDir: string,
   change: (before: ClusterState | null) => ClusterState,
 ): Promise<ClusterState> {
+  return withLock(dataDir, () => {
+    const after = change(readCluster(dataDir));
+    writeAtomically(clusterFilePath(dataDir), `${JSON.stringify(toJson(after), null, 2)}\n`);
+    return after;
+  });
+}
+
+/** Keeps other processes from changing the file during `work`. Not reentrant. */
+export async function withLock<T>(dataDir: string, work: () => T | Promise<T>): Promise<T> {
   mkdirSync(dataDir, { recursive: true });
   const lock = `${clusterFilePath(dataDir)}.lock`;
   await takeLock(lock);
   try {
-    const after = change(readCluster(dataDir));
-    writeAtomically(clusterFilePath(dataDir), `${JSON.stringify(toJson(after), null, 2)}\n`);
-    return after;
+    return await work();
   } finally {
     rmSync(lock, { force: true });
   }
@@ -100,7 +112,7 @@ export function withNode(
 /** The state after shutdown. */
 export function withoutProcesses(state: ClusterState): ClusterState {
   const nodes = state.nodes.map((node) => ({ ...node, process: null }));
-  return { ...state, supervisor: null, nodes };
+  return { ...state, supervisor: null, nodes, load: undefined };
 }
 
 /** Nodes whose process is running or paused. */
@@ -137,6 +149,7 @@ type ClusterJson = {
   insecure: boolean;
   supervisor: ProcessId | null;
   nodes: NodeJson[];
+  load?: TestLoad | undefined;
 };
 
 function toJson(state: ClusterState): ClusterJson {
@@ -148,6 +161,7 @@ function toJson(state: ClusterState): ClusterJson {
     basePort,
     insecure: isInsecure,
     supervisor: state.supervisor,
+    load: state.load,
     nodes: state.nodes.map((node) => ({
       id: node.id,
       pid: node.process?.pid ?? null,
@@ -177,6 +191,7 @@ function fromJson(json: ClusterJson): ClusterState {
       isInsecure: json.insecure,
     },
     supervisor: json.supervisor,
+    ...(json.load !== undefined && { load: json.load }),
     nodes: json.nodes.map((node) => ({
       id: node.id,
       kafka: { host: node.host, port: node.kafkaPort },

@@ -2,7 +2,7 @@
  * Spawns a node as `main.js broker …`, with its output appended to DIR/node-<id>/lograft.log. It
  * gets its own session, so that Ctrl-C reaches only the supervisor.
  */
-import { type ChildProcess, spawn } from 'node:child_process';
+import { type ChildProcess, spawn, type StdioOptions } from 'node:child_process';
 import { closeSync, fstatSync, mkdirSync, openSync, readSync } from 'node:fs';
 import { join } from 'node:path';
 import { LograftError } from '../../base/errors.js';
@@ -32,20 +32,30 @@ export function spawnNode(dataDir: string, id: NodeId, supervisor: ProcessId | n
   const logPath = join(directory, 'lograft.log');
   const log = openSync(logPath, 'a');
   const logStart = fstatSync(log).size;
-  const child = spawn(process.execPath, [PROGRAM, ...brokerArguments(dataDir, id)], {
-    detached: true,
-    stdio: ['ignore', log, log, 'ipc'],
-    env: supervisedEnvironment(supervisor),
-  });
-  closeSync(log);
-  child.channel?.unref();
+  try {
+    const args = brokerArguments(dataDir, id);
+    const spawned = spawnCommand(args, ['ignore', log, log, 'ipc'], supervisor);
+    spawned.child.channel?.unref();
+    return { id, ...spawned, exitReason: () => exitReasonIn(logPath, logStart) };
+  } finally {
+    closeSync(log);
+  }
+}
+
+/** Runs a command of this installation. Throws STORAGE_FAILED if spawning fails. */
+export function spawnCommand(
+  args: readonly string[],
+  stdio: StdioOptions,
+  supervisor: ProcessId | null,
+): Pick<SpawnedNode, 'child' | 'process'> {
+  const env = supervisedEnvironment(supervisor);
+  const child = spawn(process.execPath, [PROGRAM, ...args], { detached: true, stdio, env });
   const found = child.pid === undefined ? null : identify(child.pid);
   // A late 'error' event without a listener would end this process.
   child.on('error', () => undefined);
-  if (found === null) {
-    throw new LograftError('STORAGE_FAILED', `cannot start node ${id}: ${process.execPath}`);
-  }
-  return { id, child, process: found, exitReason: () => exitReasonIn(logPath, logStart) };
+  if (found !== null) return { child, process: found };
+  const command = `lograft ${args.join(' ')}`;
+  throw new LograftError('STORAGE_FAILED', `cannot start ${command}: ${process.execPath}`);
 }
 
 function brokerArguments(dataDir: string, id: NodeId): string[] {
@@ -67,10 +77,15 @@ function supervisedEnvironment(supervisor: ProcessId | null): NodeJS.ProcessEnv 
 }
 
 function exitReasonIn(logPath: string, from: number): string {
+  const lastLines = readTail(logPath, from).trimEnd().split('\n').slice(-LOG_LINES_SHOWN);
+  return fatalErrorIn(logPath, from) ?? [...lastLines, `(see ${logPath})`].join('\n');
+}
+
+/** The error message with which a command ended its output, or null. */
+export function fatalErrorIn(logPath: string, from: number): string | null {
   const lines = readTail(logPath, from).trimEnd().split('\n');
   const own = lines.findIndex((line) => line.startsWith('lograft: '));
-  if (own !== -1) return lines.slice(own).join('\n').replace('lograft: ', '');
-  return [...lines.slice(-LOG_LINES_SHOWN), `(see ${logPath})`].join('\n');
+  return own === -1 ? null : lines.slice(own).join('\n').replace('lograft: ', '');
 }
 
 /** The tail of the log after position `from`; empty if the log is unreadable. */

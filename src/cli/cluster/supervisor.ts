@@ -19,9 +19,9 @@ import {
 } from './cluster-file.js';
 import { type LaunchPlan, plannedNodes } from './launch.js';
 import { checkPorts } from './ports.js';
-import { stopProcesses } from './shutdown.js';
 import { type SpawnedNode, spawnNode } from './spawn.js';
 import { requestStatus } from './status-channel.js';
+import { stopCluster } from './stop-cluster.js';
 
 /** Startup fails after this long without opening another replica. */
 const READY_TIMEOUT_MS = 60_000;
@@ -77,9 +77,8 @@ export class Supervisor {
   /** Stops all nodes of the directory, including those started by `lograft start`. */
   async stop(graceMs?: number): Promise<void> {
     this.#isStopping = true;
-    const state = readCluster(this.dataDir);
-    const known = state === null ? [] : liveNodes(state).map((node) => node.process);
-    await stopProcesses([...known, ...this.#spawned.map((node) => node.process)], graceMs);
+    const spawned = this.#spawned.map((node) => node.process);
+    await stopCluster(this.dataDir, spawned, graceMs);
     await updateCluster(this.dataDir, (before) => withoutProcesses(before as ClusterState));
   }
 
@@ -95,7 +94,7 @@ export class Supervisor {
       if (before !== null) refuseRunning(this.dataDir, before);
       const supervisor = identify(process.pid);
       writeResolvedConfig(config);
-      return { launch, supervisor, nodes: plannedNodes(config) };
+      return { launch, supervisor, nodes: plannedNodes(config), load: before?.load };
     });
   }
 

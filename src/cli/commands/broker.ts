@@ -4,10 +4,12 @@
  */
 import { LograftError } from '../../base/errors.js';
 import type { RunningBroker } from '../../broker/broker.js';
+import { isLoopback } from '../../config/addresses.js';
 import type { ClusterConfig } from '../../config/config.js';
 import { brokerConfig, readResolvedConfig } from '../../config/node-config.js';
 import { SETTINGS } from '../../config/settings.js';
 import { watchSupervisor } from '../../broker/node/supervision.js';
+import type { LoadLocalCluster } from '../../service/cluster/cluster-service.js';
 import type { LaunchOptions } from '../cluster/launch.js';
 import type { OwnAddresses } from '../cluster/own-addresses.js';
 import { serveStatus } from '../cluster/status-channel.js';
@@ -32,7 +34,12 @@ export async function broker(output: Output, options: BrokerOptions): Promise<nu
   const ending = shutdownRequested();
   process.once('uncaughtException', exitOnFatalError);
   const { startBroker } = await import('../../broker/broker.js');
-  const running = await Promise.race([startBroker(config), ending.then(() => null)]);
+  const localCluster =
+    options.resolved === undefined ? null : localClusterOf(config.cluster, output);
+  const running = await Promise.race([
+    startBroker(config, { localCluster }),
+    ending.then(() => null),
+  ]);
   if (running === null) return EXIT.done;
   serveStatus(() => running.status('kafka'));
   await ending;
@@ -51,6 +58,19 @@ async function clusterConfig(
   const { withOwnAddresses } = await import('../cluster/own-addresses.js');
   const load = withOwnAddresses(loadOptionsOf(options), id, options);
   return loadClusterConfig({ ...load, warn: (text) => output.warn(text) });
+}
+
+/** Null if another machine can reach any port of the cluster. */
+function localClusterOf(
+  { nodes, dataDir }: ClusterConfig,
+  output: Output,
+): LoadLocalCluster | null {
+  const hosts = nodes.flatMap((node) => [node, ...node.listeners.map(({ address }) => address)]);
+  if (!hosts.every(({ host }) => isLoopback(host))) return null;
+  return async () => {
+    const { LocalControl } = await import('../cluster/local-control.js');
+    return new LocalControl(dataDir, (text) => output.warn(text));
+  };
 }
 
 /** After a thread crash or a failed assertion, exit so that the other nodes take over. */

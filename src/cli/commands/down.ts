@@ -1,4 +1,4 @@
-/** `lograft down`: stops the supervisor and any remaining nodes. */
+/** `lograft down`: stops the test load, the supervisor and any remaining nodes. */
 import type { ProcessId } from '../../broker/node/processes.js';
 import { signal } from '../../broker/node/processes.js';
 import { waitForState } from '../cluster/wait.js';
@@ -11,7 +11,8 @@ import {
   withoutProcesses,
 } from '../cluster/cluster-file.js';
 import { dataDirectoryOf, type LocateOptions } from '../cluster/locate.js';
-import { stopProcesses } from '../cluster/shutdown.js';
+import { stopCluster } from '../cluster/stop-cluster.js';
+import { stopLoad } from '../cluster/test-load.js';
 import { EXIT, type Output } from '../output.js';
 
 /** Slightly longer than the supervisor's own shutdown timeout. */
@@ -20,6 +21,8 @@ const SUPERVISOR_MS = 11_000;
 export async function down(output: Output, options: LocateOptions): Promise<number> {
   const dataDir = await dataDirectoryOf(options);
   const state = readCluster(dataDir);
+  // It may have outlived the nodes.
+  if (state !== null) await stopLoad(state);
   const living = state === null ? [] : liveNodes(state);
   if (state === null || (living.length === 0 && !isSupervised(state))) {
     output.result({ stopped: [] }, `no cluster is running in ${dataDir}`);
@@ -39,6 +42,6 @@ async function stop(dataDir: string, state: ClusterState): Promise<void> {
     const hasEnded = await waitForState(supervisor, 'gone', SUPERVISOR_MS);
     if (!hasEnded) signal(supervisor, 'SIGKILL');
   }
-  await stopProcesses(liveNodes(state).map((node) => node.process));
+  await stopCluster(dataDir, []);
   await updateCluster(dataDir, (before) => withoutProcesses(before ?? state));
 }

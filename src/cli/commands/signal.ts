@@ -28,7 +28,7 @@ export type TargetOptions = LocateOptions & {
 
 export type Fault = 'kill' | 'pause' | 'resume';
 
-const SIGNALS: Readonly<Record<Fault, { name: NodeJS.Signals; effect: ProcessState }>> = {
+export const SIGNALS: Readonly<Record<Fault, { name: NodeJS.Signals; effect: ProcessState }>> = {
   kill: { name: 'SIGKILL', effect: 'gone' },
   pause: { name: 'SIGSTOP', effect: 'paused' },
   resume: { name: 'SIGCONT', effect: 'running' },
@@ -116,7 +116,7 @@ function roleText(target: string, { topic, partition = 0 }: TargetOptions): stri
   return target === 'leader' ? `leader of ${topic}-${partition}` : target;
 }
 
-function nodeById(state: ClusterMembers, id: number): ClusterNode {
+export function nodeById(state: ClusterMembers, id: number): ClusterNode {
   const node = state.nodes.find((candidate) => candidate.id === id);
   if (node !== undefined) return node;
   const known = state.nodes.map((candidate) => candidate.id).join(', ');

@@ -73,7 +73,7 @@ export async function startNode(
 }
 
 /** Under the lock, so that two commands cannot start the same node. */
-async function spawnRecorded(cluster: LocatedCluster, id: NodeId): Promise<SpawnedNode> {
+export async function spawnRecorded(cluster: LocatedCluster, id: NodeId): Promise<SpawnedNode> {
   const { dataDir, state } = cluster;
   if (!liveNodes(state).some((node) => node.id === id)) {
     const { nodes } = readResolvedConfig(resolvedConfigFile(dataDir));

@@ -52,6 +52,7 @@ async function announce(output: Output, plan: ReturnType<typeof planLaunch>): Pr
     .map(({ advertised }) => formatAddress(advertised.host, advertised.port))
     .join(',');
   const http = primaries('http').map(httpUrlOf);
+  const consoleUrl = http[0] === undefined ? null : `${http[0]}/console`;
   const { protocols, portWarnings } = await protocolAddresses(plan);
   for (const warning of portWarnings) output.warn(warning);
   const others = Object.fromEntries(protocols.map(({ name, addresses }) => [name, addresses]));
@@ -65,6 +66,7 @@ async function announce(output: Output, plan: ReturnType<typeof planLaunch>): Pr
       nodes,
       bootstrap,
       http,
+      console: consoleUrl,
       ...others,
       ms,
       dataDir,
@@ -76,6 +78,7 @@ async function announce(output: Output, plan: ReturnType<typeof planLaunch>): Pr
   for (const { label, addresses } of protocols) output.note(`${label} on ${addresses.join(' ')}`);
   const { clusterName } = plan.config;
   output.note(`data${clusterName === null ? '' : ` of ${clusterName}`} in ${dataDir}`);
+  if (consoleUrl !== null) output.note(`console on ${consoleUrl}`);
 }
 
 /** Stops the cluster on a signal, then resolves. A second signal kills the nodes immediately. */

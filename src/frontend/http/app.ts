@@ -14,6 +14,7 @@ import { connectionRoutes } from './routes/admin/connections.js';
 import { exchangeRoutes } from './routes/admin/exchanges.js';
 import { userRoutes } from './routes/admin/users.js';
 import { consoleRoutes } from './routes/console.js';
+import { clusterRoutes } from './routes/cluster.js';
 import { consumerRoutes } from './routes/consumers.js';
 import { eventRoutes } from './routes/events.js';
 import { halfMessageRoutes } from './routes/half-messages.js';
@@ -42,6 +43,7 @@ export async function addRoutes(
   authorizeRoutes(app);
   await describeRoutes(app, version);
   nodeRoutes(app);
+  clusterRoutes(app);
   consoleRoutes(app);
   sessionRoutes(app);
   topicRoutes(app);

@@ -2,13 +2,14 @@
 import type { Clock } from '../../base/clock.js';
 import type { PartitionKey, VoterId } from '../../base/partition-key.js';
 import type { Prng } from '../../base/prng.js';
-import type { Offset } from '../../base/units.js';
+import type { LeaderEpoch, Offset } from '../../base/units.js';
 import type { DataWal } from '../../log/wal/data/data-wal.js';
 import type { Disk } from '../../log/disk/disk.js';
 import type { Wal } from '../../log/wal/state/wal.js';
 import type { Logger } from '../../observability/logger.js';
 import type { ShardCounters } from '../../observability/shard-counters.js';
 import type { TargetVoters } from '../../raft/membership-plan.js';
+import type { ElectionReason } from '../../raft/ready.js';
 import type { PeerLiveness, PeerTransport, ReplicationTuning } from '../../replication/replica.js';
 import type { ReadFromLeader } from './batch-repairer.js';
 import type { TransactionVerifier } from '../access.js';
@@ -80,6 +81,13 @@ export type ShardOptions = {
   readonly compaction?: CompactionOptions | undefined;
   /** Role, epoch or serving state of a partition changed. */
   readonly onLeadership: (partition: Partition) => void;
+  /** This node has won an election. */
+  readonly onElected?: (
+    topic: string,
+    group: PartitionKey,
+    leaderEpoch: LeaderEpoch,
+    reason: ElectionReason,
+  ) => void;
   /** Close the replica and open it again with `suspectFrom`: its peers will repair it. */
   readonly onCorruption: (group: PartitionKey, from: Offset) => void;
   /** Schedules {@link Shard.turn} for a change that did not come from a socket. */

@@ -404,6 +404,7 @@ export class Shard {
     const { logger } = this.#options;
     if (event.kind === 'leader') {
       this.#counters.add('elections', ELECTION_REASONS.indexOf(event.reason));
+      this.#options.onElected?.(topic, group, event.term, event.reason);
     }
     const fields = { topic, partition: group.partition, ...event };
     logger[levelOf(event)](fields, 'raft');

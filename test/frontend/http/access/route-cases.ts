@@ -15,6 +15,9 @@ const EXPECTED: readonly (readonly [RegExp, string])[] = [
   [/^(GET \/topics|GET \/consumer-groups|POST \/topics)$/, 'per-item'],
   // DescribeQuorum, DescribeLogDirs
   [/^GET \/(cluster|metrics)$/, 'DESCRIBE CLUSTER'],
+  [/^GET \/cluster\/(overview|partitions|elections)$/, 'DESCRIBE CLUSTER'],
+  // UnregisterBroker
+  [/ \/cluster\/(nodes\/|load$)/, 'ALTER CLUSTER'],
   // Metadata, ListOffsets
   [/^GET \/topics\/:topic(\/partitions(\/:partition(\/offsets)?)?)?$/, 'DESCRIBE TOPIC'],
   [/^GET \/topics\/:topic\/configs/, 'DESCRIBE_CONFIGS TOPIC'],
