@@ -59,7 +59,7 @@ export function ConnectionsPage(): JSX.Element {
           Show all nodes
         </button>
       )}
-      <SearchBox label="Search peer, user or name" />
+      <SearchBox label="Search clients" />
     </>
   );
   return (

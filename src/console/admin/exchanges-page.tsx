@@ -1,6 +1,7 @@
 /** `#/exchanges?vhost=`: the exchanges of a virtual host. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
+import { printable } from '../../base/printable.js';
 import type { ListedExchange, Page as Items } from '../../service/admin/admin-types.js';
 import { api } from '../api/client.js';
 import { useResource } from '../api/use-resource.js';
@@ -43,7 +44,7 @@ export function ExchangesPage(): JSX.Element {
   );
   return (
     <Page title="Exchanges" actions={<CreateExchange vhost={vhost} />}>
-      <Panel title="Virtual host" actions={filters}>
+      <Panel title={`Virtual host ${printable(vhost)}`} actions={filters}>
         <Listing
           label="Exchanges"
           url="/exchanges"

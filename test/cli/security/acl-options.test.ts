@@ -30,4 +30,13 @@ test('rules that could never match are refused', () => {
   assert.throws(() => grants({ producer: true, group: ['g'] }), /does not apply/);
 });
 
+test('an AMQP exchange is a topic resource', () => {
+  const topic = ['exchange:logs', 'prod.exchange:a/b'];
+  const bindings = bindingsOf({ user: ['ada'], topic, operation: ['write'] });
+  assert.equal(
+    bindings.map(({ resourceName }) => resourceName),
+    topic,
+  );
+});
+
 test.run();

@@ -256,4 +256,12 @@ test('a change of ACLs that locks the caller out must be forced', async () => {
   await refused('403 ', 'GET /acls', undefined, 'ops:secret');
 });
 
+test('a listing of connections names the node that does not respond', async () => {
+  amqp.cluster.kill(2);
+  const { items, missingNodes }: ConnectionPage = await ok('GET /connections');
+  assert.equal(missingNodes, [2]);
+  assert.equal(new Set(items.map(({ nodeId }) => nodeId)), new Set([1]));
+  await refused('503 TIMED_OUT', 'DELETE /connections/unknown');
+});
+
 test.run();
