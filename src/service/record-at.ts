@@ -29,7 +29,7 @@ export type BatchSearch =
 
 /** Null when the batch cannot be read or decompressed now. */
 export async function recordAt(
-  context: { readonly clock: Clock; leader(key: PartitionKey): PartitionAccess },
+  context: { readonly clock: Clock; leader(key: PartitionKey): Pick<PartitionAccess, 'fetch'> },
   { group, offset, timestampMs }: RecordAtQuery,
 ): Promise<BatchSearch | null> {
   try {

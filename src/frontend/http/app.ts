@@ -22,10 +22,12 @@ import { importRoutes } from './routes/import.js';
 import { nodeRoutes } from './routes/node.js';
 import { produceRoutes } from './routes/produce.js';
 import { queueRoutes } from './routes/queues/queues.js';
+import { recordSearchRoutes } from './routes/record-search.js';
 import { recordRoutes } from './routes/records.js';
 import { sessionRoutes } from './routes/session.js';
 import { streamRoutes } from './routes/stream.js';
 import { restProduceRoutes } from './routes/rest-produce.js';
+import { topicSettingRoutes } from './routes/topic-settings.js';
 import { topicRoutes } from './routes/topics.js';
 import { v3Routes } from './routes/v3.js';
 
@@ -47,9 +49,11 @@ export async function addRoutes(
   consoleRoutes(app);
   sessionRoutes(app);
   topicRoutes(app);
+  topicSettingRoutes(app);
   const produceQueue = new ProduceQueue();
   produceRoutes(app, produceQueue);
   recordRoutes(app);
+  recordSearchRoutes(app);
   streamRoutes(app);
   eventRoutes(app, logger);
   restProduceRoutes(app, produceQueue);

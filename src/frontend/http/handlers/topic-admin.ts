@@ -1,8 +1,12 @@
-/** Describes, creates and deletes topics for HTTP. Errors use Kafka's names. */
+/** Describes, creates, alters and deletes topics for HTTP. Errors use Kafka's names. */
 import { LograftError } from '../../../base/errors.js';
 import { inSyncSeenByClients, leaderSeenByClients } from '../../../control/image/leader-table.js';
 import type { TopicImage } from '../../../control/image/image.js';
-import type { ControlError } from '../../../control/operations.js';
+import type {
+  AlterConfigsOp,
+  ControlError,
+  CreatePartitionsOp,
+} from '../../../control/operations.js';
 import type { HttpContext } from './context.js';
 import { refuseInternalTopic } from '../../../service/internal-topics.js';
 import { Problem } from './problem.js';
@@ -95,6 +99,17 @@ export async function deleteTopic(context: HttpContext, name: string): Promise<v
   topicNamed(context, name);
   const { value } = await awaitController(
     context.control({ kind: 'deleteTopics', topics: [{ name }] }, ADMIN_MS),
+  );
+  throwIfError(value[0]?.error ?? null, value[0]?.message ?? null, name);
+}
+
+export async function alterTopic(
+  context: HttpContext,
+  name: string,
+  operation: AlterConfigsOp | CreatePartitionsOp,
+): Promise<void> {
+  const { value } = await awaitController(
+    context.control<(typeof operation)['kind']>(operation, ADMIN_MS),
   );
   throwIfError(value[0]?.error ?? null, value[0]?.message ?? null, name);
 }

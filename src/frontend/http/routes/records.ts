@@ -35,7 +35,7 @@ const ReadQuery = Type.Object(
 
 const Text = Type.Union([Type.String(), Type.Null()]);
 const Encoding = Type.Optional(Type.Literal('base64', { description: 'set if not valid UTF-8' }));
-const Record = Type.Object({
+export const RecordJson = Type.Object({
   offset: Type.Integer(),
   timestamp: Type.Integer({ description: 'milliseconds since 1970' }),
   key: Text,
@@ -45,7 +45,7 @@ const Record = Type.Object({
   headers: Type.Array(Type.Object({ key: Type.String(), value: Text, encoding: Encoding })),
 });
 const Records = Type.Object({
-  records: Type.Array(Record),
+  records: Type.Array(RecordJson),
   nextOffset: Type.Integer({ description: 'the offset for the next request' }),
   highWatermark: Type.Integer(),
   logStartOffset: Type.Integer(),

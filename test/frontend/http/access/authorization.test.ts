@@ -109,7 +109,11 @@ async function prepare(route: string, user: string) {
   }
   if (route.includes('/queues')) return { ...params, ...(await prepareQueue(route, fresh)) };
   if (/^POST .*\/topics$/.test(route)) return { ...params, topic: fresh };
-  if (/^DELETE .*:topic$/.test(route)) {
+  if (route.includes('/records/:offset')) {
+    const { records } = await post('admin', '/topics/orders/records', 'orders');
+    return { ...params, offset: String(records[0].offset) };
+  }
+  if (/^DELETE .*:topic$|^PATCH .*partitions$/.test(route)) {
     await post('admin', '/topics', fresh);
     return { ...params, topic: fresh };
   }

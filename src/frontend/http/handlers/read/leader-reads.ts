@@ -57,14 +57,14 @@ export async function queryLeaderOffset(
 export async function fetchFrom(
   context: HttpContext,
   group: PartitionKey,
-  { offset, isReadCommitted }: ReadPosition,
+  { offset, isReadCommitted, maxBytes = FETCH_BYTES_MAX }: ReadPosition & { maxBytes?: number },
   leaderMs = LEADER_MS_MAX,
 ): Promise<FetchOutcome> {
   const deadlineMs = context.clock.monotonicMs() + leaderMs;
   const outcome = await retryOnLeaderChange<FetchOutcome>(context, deadlineMs, (done) => {
     const request = {
       offset,
-      maxBytes: context.quota.fetchBytesMax(FETCH_BYTES_MAX),
+      maxBytes: context.quota.fetchBytesMax(maxBytes),
       isFirst: true,
       currentLeaderEpoch: -1,
       isReadCommitted,
