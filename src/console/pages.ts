@@ -8,11 +8,19 @@ import { GroupPage } from './groups/group-page.js';
 import { GroupsPage } from './groups/groups-page.js';
 import { QueuePage } from './queues/queue-page.js';
 import { QueuesPage } from './queues/queues-page.js';
+import { TopicConfigsPage } from './topics/topic-configs.js';
+import { TopicList } from './topics/topic-list.js';
+import { TopicMessages } from './topics/topic-messages.js';
+import { TopicPartitions } from './topics/topic-partitions.js';
 
 /** `params` has the decoded `:name` segments of the page's path. */
 export type PageProps = { readonly params: Readonly<Record<string, string>> };
 
 export const PAGES: Readonly<Record<string, ComponentType<PageProps>>> = {
+  '/topics': TopicList,
+  '/topics/:topic': TopicPartitions,
+  '/topics/:topic/messages': TopicMessages,
+  '/topics/:topic/configs': TopicConfigsPage,
   '/groups': GroupsPage,
   '/groups/:group': GroupPage,
   '/queues': QueuesPage,

@@ -65,17 +65,17 @@ export type RecordPreview = {
 };
 
 export type SearchRequest = {
-  readonly partition?: number;
+  readonly partition?: number | undefined;
   readonly direction?: 'backward' | 'forward';
   readonly offset?: number;
   readonly time?: number | string;
-  readonly cursor?: string;
+  readonly cursor?: string | undefined;
   readonly until?: string;
-  readonly key?: string;
+  readonly key?: string | undefined;
   readonly keyEncoding?: 'utf8' | Encoding;
-  readonly contains?: string;
-  readonly filter?: string;
-  readonly isolation?: 'read_committed' | 'read_uncommitted';
+  readonly contains?: string | undefined;
+  readonly filter?: string | undefined;
+  readonly isolation?: 'read_committed' | 'read_uncommitted' | undefined;
   readonly limit?: number;
 };
 
