@@ -6,7 +6,6 @@ import type {
 } from '../../frontend/http/handlers/browse/browse-types.js';
 import { api } from '../api/client.js';
 import { useResource } from '../api/use-resource.js';
-import type { PageProps } from '../pages.js';
 import { useQuery } from '../router.js';
 import { ActionButton } from '../ui/dialog.js';
 import { Field, SearchBox, textOf } from '../ui/form.js';
@@ -17,7 +16,7 @@ import { type Column, Table } from '../ui/table.js';
 import { Badge, Name } from '../ui/text.js';
 import { path } from '../url.js';
 import { configValue, unitOf } from './inputs.js';
-import { TopicFrame } from './topic-frame.js';
+import { TopicFrame, type TopicProps } from './topic-frame.js';
 
 const SOURCES: Readonly<Record<string, string>> = {
   DYNAMIC_TOPIC_CONFIG: 'topic',
@@ -33,7 +32,7 @@ const CAN_DELETE_MESSAGES = /^(retention\.|cleanup\.policy)/;
 
 const isOwn = ({ source }: TopicConfig): boolean => source === 'DYNAMIC_TOPIC_CONFIG';
 
-export function TopicConfigsPage({ params: { topic = '' } }: PageProps): JSX.Element {
+export function TopicConfigsPage({ params: { topic = '' } }: TopicProps): JSX.Element {
   const url = path`/topics/${topic}/configs`;
   const resource = useResource<TopicConfigs>(url);
   const search = useQuery('q')[0].toLowerCase();

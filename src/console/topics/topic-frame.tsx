@@ -13,6 +13,8 @@ import { SendMessage } from './send-message.js';
 
 export const POLL_MS = 5_000;
 
+export type TopicProps = { readonly params: { readonly topic?: string } };
+
 const TABS = { Partitions: '', Messages: '/messages', Configs: '/configs' } as const;
 
 export function TopicFrame(props: {

@@ -5,7 +5,6 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { SearchRequest } from '../../frontend/http/handlers/browse/browse-types.js';
-import type { PageProps } from '../pages.js';
 import { navigate, type Route, updateQuery, useRoute } from '../router.js';
 import { Field } from '../ui/form.js';
 import { formatTime } from '../ui/format.js';
@@ -13,7 +12,7 @@ import { ErrorNote } from '../ui/states.js';
 import { hexToBase64 } from './inputs.js';
 import { MessageDetail } from './message-detail.js';
 import { MessagePages, MessageTail } from './message-results.js';
-import { TopicFrame } from './topic-frame.js';
+import { TopicFrame, type TopicProps } from './topic-frame.js';
 import './topics.css';
 
 const STARTS = {
@@ -26,7 +25,7 @@ const STARTS = {
 
 type Search = Route['query'];
 
-export function TopicMessages({ params: { topic = '' } }: PageProps): JSX.Element {
+export function TopicMessages({ params: { topic = '' } }: TopicProps): JSX.Element {
   const route = useRoute();
   const { open, ...query } = route.query;
   const { partition, offset, time, isolation } = query;

@@ -7,7 +7,6 @@ import type {
 } from '../../frontend/http/handlers/browse/browse-types.js';
 import { api } from '../api/client.js';
 import { useResource } from '../api/use-resource.js';
-import type { PageProps } from '../pages.js';
 import { href, useQuery } from '../router.js';
 import { ActionButton } from '../ui/dialog.js';
 import { Field, textOf } from '../ui/form.js';
@@ -17,9 +16,9 @@ import { Empty, Loaded } from '../ui/states.js';
 import { type Column, PAGE_ROWS, Pager, Table, usePaging } from '../ui/table.js';
 import { Badge } from '../ui/text.js';
 import { path, withQuery } from '../url.js';
-import { Health, POLL_MS, QueryToggle, TopicFrame } from './topic-frame.js';
+import { Health, POLL_MS, QueryToggle, TopicFrame, type TopicProps } from './topic-frame.js';
 
-export function TopicPartitions({ params: { topic = '' } }: PageProps): JSX.Element {
+export function TopicPartitions({ params: { topic = '' } }: TopicProps): JSX.Element {
   const paging = usePaging();
   const [unhealthy] = useQuery('unhealthy');
   const query = { unhealthy, offset: paging.start, limit: PAGE_ROWS };
