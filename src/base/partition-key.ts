@@ -38,6 +38,15 @@ export const DELIVERY_TOPIC = '__delivery~state';
 /** The leaders of its partitions coordinate the half messages of producer groups. */
 export const HALF_MESSAGES_TOPIC = '__half~messages';
 
+/** Holds the message history of a traced topic. Unlike other internal topics, it has retention. */
+export function historyTopicName(traced: TopicId): string {
+  return `__trace~${traced}`;
+}
+
+export function isHistoryTopic(name: string): boolean {
+  return /^__trace~[\w-]{22}$/.test(name);
+}
+
 const INTERNAL_TOPICS = new Set([
   OFFSETS_TOPIC,
   TRANSACTIONS_TOPIC,
@@ -47,7 +56,7 @@ const INTERNAL_TOPICS = new Set([
 
 /** Only these names are internal. Other names that start with `__` are user topics, as in Kafka. */
 export function isInternalTopic(name: string): boolean {
-  return INTERNAL_TOPICS.has(name);
+  return INTERNAL_TOPICS.has(name) || isHistoryTopic(name);
 }
 
 /** Of the internal topics, only group offsets take part in transactions. */

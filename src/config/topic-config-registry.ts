@@ -288,6 +288,25 @@ export const TOPIC_CONFIGS: readonly TopicConfigInfo[] = [
     },
   ),
   config(
+    'trace.enable',
+    'boolean',
+    'Keeps a history of each message. Turning it off deletes that.',
+    {
+      fixedDefault: 'false',
+      choices: ['true', 'false'],
+    },
+  ),
+  config('trace.retention.bytes', 'long', 'A larger history loses its oldest events.', {
+    fixedDefault: '1073741824',
+    min: 1 << 20,
+    unit: 'bytes',
+  }),
+  config('trace.retention.ms', 'long', 'The history keeps events up to this age.', {
+    fixedDefault: '604800000',
+    min: 1_000,
+    unit: 'ms',
+  }),
+  config(
     'unclean.leader.election.enable',
     'boolean',
     'Only a replica that holds every committed record may lead.',

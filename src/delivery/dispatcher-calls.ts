@@ -7,6 +7,7 @@ import type { NodeId, Offset, WallMs } from '../base/units.js';
 import type { LatencyCounts } from './ack-latency.js';
 import type { Requester } from './moves/mover-port.js';
 import type { SubscriptionId } from './subscription.js';
+import type { TraceConsumer } from '../base/trace-types.js';
 
 export type SubscriptionPartition = PartitionKey & { readonly subscriptionId: SubscriptionId };
 
@@ -58,6 +59,8 @@ export type Turn = {
 
 export type LeaseRequest = {
   readonly owner: LeaseOwner;
+  /** For the history of a traced topic. */
+  readonly consumer?: TraceConsumer;
   /** 0 leases nothing, and responds once something is available. */
   readonly countMax: number;
   /** The first message is leased whatever its size. */

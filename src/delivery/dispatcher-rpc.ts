@@ -37,6 +37,9 @@ const isStatus = shape({ offset: isCount, state: isText, attempts: isCount, unti
 
 const isLeaseRequest = shape({
   owner: shape({ consumerId: isText, process: orNull(isProcess) }),
+  consumer: optional(
+    shape({ protocol: isText, principal: isText, address: isText, name: orNull(isText) }),
+  ),
   countMax: isLimit,
   bytesMax: isLimit,
   leaseMs: orNull(isCount),

@@ -3,7 +3,7 @@
  * topic creation; here unknown names are ignored and missing ones take defaults.
  */
 import { hasCleanupPolicy } from '../base/cleanup-policy.js';
-import { isInternalTopic, METADATA_TOPIC } from '../base/partition-key.js';
+import { isHistoryTopic, isInternalTopic, METADATA_TOPIC } from '../base/partition-key.js';
 
 export type CompactionConfig = {
   /** delete.retention.ms */
@@ -52,7 +52,7 @@ export const DEFAULT_LOG_CONFIG: LogConfig = Object.freeze({
   compaction: null,
 });
 
-/** The configuration of a topic's log. Internal topics are always synced and never cleaned up. */
+/** The configuration of a topic's log. Internal topics are synced, and only histories expire. */
 export function logConfigOf(
   topic: string,
   configs: Readonly<Record<string, string>>,
@@ -60,7 +60,8 @@ export function logConfigOf(
 ): LogConfig {
   const isInternal = topic === METADATA_TOPIC || isInternalTopic(topic);
   const mustSync = isInternal || hasFlushBound(configs);
-  const hasRetention = !isInternal && hasCleanupPolicy(configs, 'delete');
+  const hasRetention =
+    (!isInternal || isHistoryTopic(topic)) && hasCleanupPolicy(configs, 'delete');
   const compaction =
     !isInternal && hasCleanupPolicy(configs, 'compact') ? compactionOf(configs) : null;
   const segmentMs = numberOf(configs['segment.ms'], defaults.segmentMs);

@@ -293,6 +293,12 @@ const PROCESS = {
     unit: 'bytes',
     help: 'JavaScript heap used by the thread, excluding native memory.',
   },
+  lograft_trace_events_total: {
+    type: 'counter',
+    labels: ['result'],
+    unit: 'count',
+    help: 'Message events of traced topics: written to their history, or lost to overload.',
+  },
   lograft_transactions_total: {
     type: 'counter',
     labels: ['outcome'],

@@ -54,6 +54,7 @@ export const REPAIR_KINDS = [
   'prefix',
 ] as const;
 export const COMPACTION_EVENTS = ['cleaned', 'failed', 'installed'] as const;
+export const TRACE_RESULTS = ['written', 'lost'] as const;
 export const PEER_AUTH_FAILURES = ['method', 'secret', 'tls', 'identity', 'incomplete'] as const;
 /** Kafka APIs are indexed by their position in the API list. */
 const KAFKA_APIS_MAX = 64;
@@ -72,6 +73,7 @@ const FIELDS = {
   logins: counters(LOGIN_RESULTS),
   repairs: counters(REPAIR_KINDS),
   compactions: counters(COMPACTION_EVENTS),
+  traceEvents: counters(TRACE_RESULTS),
   syncs: histograms(1),
   commits: histograms(1),
   loopDelays: histograms(1),
@@ -90,6 +92,7 @@ export type CounterField =
   | 'peerAuthFailures'
   | 'logins'
   | 'repairs'
+  | 'traceEvents'
   | 'compactions';
 export type HistogramField = Exclude<Field, CounterField>;
 

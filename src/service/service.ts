@@ -61,6 +61,8 @@ import { transactionDenial, withVisibleTopics } from './access/transaction-rules
 import { SecurityAdmin } from './admin/security-admin.js';
 import { RoutedPublisher } from './amqp/routed-publisher.js';
 import { ClusterService } from './cluster/cluster-service.js';
+import type { Trace } from '../base/trace-types.js';
+import { TraceLookup, type TraceQuery } from './trace/trace-lookup.js';
 import { DeliveryService } from './delivery/delivery-service.js';
 import { HalfMessages } from './half/half-messages.js';
 import { ensureOffsetsTopic, ensureTransactionsTopic } from './internal-topics.js';
@@ -130,6 +132,12 @@ export class Service<B extends Backend = Backend> {
   /** Administers queues and subscriptions, and sends to them. */
   get queues(): Queues {
     return new Queues(this, this.backend, this instanceof MainService ? this : null);
+  }
+
+  /** The history of the newest messages that match. Throws like {@link queues}. */
+  async trace(topic: string, query: TraceQuery, countMax: number): Promise<Trace> {
+    const main = this instanceof MainService ? this : null;
+    return new TraceLookup(this, this.backend, main, topic).run(query, countMax);
   }
 
   /** Publishes through the exchanges of a virtual host. */

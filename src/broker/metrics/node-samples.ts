@@ -22,6 +22,7 @@ import {
   PEER_AUTH_FAILURES,
   REFUSALS,
   REPAIR_KINDS,
+  TRACE_RESULTS,
   type ShardCounters,
 } from '../../observability/shard-counters.js';
 import { API_NAMES } from '../../protocol/kafka/api-keys.js';
@@ -71,6 +72,10 @@ export function requestSamples(page: MetricPage, { counters, main }: ScrapeInput
   COMPACTION_EVENTS.forEach((result, i) => {
     const count = sum((one) => one.count('compactions', i));
     page.set('lograft_compactions_total', { result }, count);
+  });
+  TRACE_RESULTS.forEach((result, i) => {
+    const count = sum((one) => one.count('traceEvents', i));
+    page.set('lograft_trace_events_total', { result }, count);
   });
   ELECTION_REASONS.forEach((reason, i) => {
     const won = sum((one) => one.count('elections', i));

@@ -28,6 +28,7 @@ import type { Machine } from '../runtime/machine.js';
 import { ShardHalfMessages } from './shard-half-messages.js';
 import { startMemoryQueues } from './shard-memory-queues.js';
 import { ShardMoves } from './shard-moves.js';
+import { ShardTraces } from './shard-traces.js';
 import type { ShardView } from './shard-view.js';
 
 /** All subscriptions are checked this long after a change of some. */
@@ -48,6 +49,7 @@ export class ShardDelivery {
   readonly halfMessages: ShardHalfMessages;
   readonly memoryQueues: MemoryQueues;
   readonly #options: ShardDeliveryOptions;
+  readonly #traces: ShardTraces;
   #image = EMPTY_IMAGE;
   #recheckAtMs: MonotonicMs = Infinity;
 
@@ -57,6 +59,7 @@ export class ShardDelivery {
     const create = (log: CoordinatorLog, key: PartitionKey) =>
       new Dispatcher({ log, clock, ports: this.#portsOf(key) });
     this.#options = options;
+    this.#traces = new ShardTraces(backend, find);
     this.moves = new ShardMoves({ backend, rpc: backend.rpc, logger, find });
     this.halfMessages = new ShardHalfMessages({ ...options, moves: this.moves });
     this.memoryQueues = startMemoryQueues(backend, logger, this.#createMover());
@@ -73,6 +76,7 @@ export class ShardDelivery {
     const before = this.#image;
     this.#image = view.image;
     const touched = topicsOfTouchedSubscriptions(delta);
+    this.#traces.imageChanged(touched);
     this.memoryQueues.metadataChanged(touched);
     if (touched === null) return this.#updateDispatchers();
     // The earlier image has the subscriptions that were deleted.
@@ -88,6 +92,7 @@ export class ShardDelivery {
     this.host.tick(nowMs);
     this.memoryQueues.tick();
     this.halfMessages.tick(nowMs);
+    this.#traces.tick();
   }
 
   leadershipChanged(partition: Partition): void {
@@ -99,6 +104,7 @@ export class ShardDelivery {
     this.host.close();
     this.memoryQueues.close();
     this.halfMessages.close();
+    this.#traces.close();
   }
 
   #updateDispatchers(): void {
@@ -146,6 +152,8 @@ export class ShardDelivery {
       source: (key) => messageSource(backend.rpc, key),
       createMover: () => this.#createMover(),
       report: this.#options.report,
+      isTraced: (topicId) => this.#traces.isTraced(topicId),
+      trace: (committed) => this.#traces.events.add(committed),
       defer: (run) => backend.clock.soon(run),
     };
   }

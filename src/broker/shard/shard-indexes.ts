@@ -1,5 +1,5 @@
 /** Wires a shard's attribute indexes to its replicas, the subscriptions and the RPC. */
-import { DELIVERY_TOPIC, type PartitionKey } from '../../base/partition-key.js';
+import { DELIVERY_TOPIC, isHistoryTopic, type PartitionKey } from '../../base/partition-key.js';
 import type { Offset } from '../../base/units.js';
 import type { ClusterImage } from '../../control/image/image.js';
 import { subscriptionsOf } from '../../control/image/subscriptions.js';
@@ -78,7 +78,9 @@ export class ShardIndexes {
   /** Call periodically for an awake replica, and when one closes. */
   follow(partition: Partition): void {
     this.#maybeRemoveOrphans(partition);
-    if (this.#options.view.image.subscriptions.size > 0) this.#host.follow(partition);
+    const hasSubscriptions = this.#options.view.image.subscriptions.size > 0;
+    if (hasSubscriptions || (partition.isInternal && isHistoryTopic(partition.topic)))
+      this.#host.follow(partition);
   }
 
   tick(): void {
@@ -117,6 +119,7 @@ export class ShardIndexes {
 }
 
 function startOffsetOf(image: ClusterImage, { topicId, partition }: PartitionKey): Offset | null {
+  if (isHistoryTopic(image.topicsById.get(topicId)?.name ?? '')) return 0;
   const starts = subscriptionsOf(image, topicId).map(
     ({ startOffsets }) => startOffsets[partition] ?? 0,
   );

@@ -45,7 +45,7 @@ export function defineQueues(program: Command, shared: Shared): void {
   defineManagement(queue);
   defineMessaging(queue);
   defineOperations(queue);
-  const message = group(program.command('message').description('find messages'), shared);
+  const message = group(program.command('message').description('find and trace messages'), shared);
   message(
     'find <topic>',
     'locate messages, with their state in each subscription and group',
@@ -54,6 +54,20 @@ export function defineQueues(program: Command, shared: Shared): void {
     .option('-k, --key <key>', 'the messages with this key')
     .option('--id <id>', 'the messages with this id')
     .option(...LIMIT);
+  message(
+    'trace <topic>',
+    'show each delivery, retry, ack and dead-lettering of the newest matching messages',
+    async () => (await import('../queue/trace.js')).trace,
+  )
+    .option('-k, --key <key>', 'the messages with this key')
+    .option('--id <id>', 'the messages with this id')
+    .option('--offset <offset>', 'the message at this offset', wholeNumber('--offset', 0))
+    .option(
+      '-p, --partition <number>',
+      'partition of the offset (default: 0)',
+      wholeNumber('-p', 0),
+    )
+    .option('-n, --number <count>', 'at most this many', wholeNumber('-n', 1, 100), 10);
   const imports = program.command('import').description("import another broker's definitions");
   const source = group(imports, shared, IMPORT_TIMEOUT_S);
   source(

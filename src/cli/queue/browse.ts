@@ -82,15 +82,16 @@ function foundText(topic: string, message: Found): string {
         state + until + (attempts > 0 ? `, attempts ${attempts}` : ''),
       ];
     }),
-    ...message.groups.map(({ groupId, isConsumed, committedOffset }) => [
-      `group ${groupId}`,
-      `${isConsumed ? 'consumed' : 'not consumed'}, committed offset ${committedOffset}`,
-    ]),
+    ...message.groups.map((group) => [`group ${group.groupId}`, groupText(group)]),
   ];
   return [
     `${topic}-${message.partition} offset ${message.offset}, ${timeText(message.timestamp)}`,
     ...fields.filter(([, text]) => text !== '').map((field) => printable(`  ${field.join(': ')}`)),
   ].join('\n');
+}
+
+export function groupText({ isConsumed, committedOffset }: Found['groups'][number]): string {
+  return `${isConsumed ? 'consumed' : 'not consumed'}, committed offset ${committedOffset}`;
 }
 
 function failureText({ deadLetter }: Stored): string {
@@ -107,6 +108,6 @@ function preview(text: string | null, encoding?: 'base64'): string {
 }
 
 /** A producer can set a timestamp that no Date holds. */
-function timeText(ms: number): string {
+export function timeText(ms: number): string {
   return new Date(ms).toJSON() ?? `@${ms}`;
 }

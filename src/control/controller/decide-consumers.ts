@@ -7,6 +7,7 @@ import {
   type Refusal,
   unknownSubscription,
 } from '../operations.js';
+import { deleteTopic } from './decide-history.js';
 import type { Draft } from './draft.js';
 
 export function countConsumers(draft: Draft, op: CountConsumersOp): Refusal | null {
@@ -52,7 +53,7 @@ export function deleteSubscription(
   const { topicsById, subscriptionsByTopic } = draft.image;
   const isLast = subscriptionsByTopic.get(topicId)?.size === 1;
   return isLast && topicsById.get(topicId)?.configs['queue.auto.delete'] === 'true'
-    ? draft.add({ kind: 'delete-topic', topicId })
+    ? deleteTopic(draft, topicId)
     : draft.add({ kind: 'delete-subscription', topicId, name });
 }
 

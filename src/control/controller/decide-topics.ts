@@ -2,13 +2,15 @@
  * Controller operations on topics. Validates names, placement and limits in Kafka's order and with
  * its error names, adds records to the draft, and returns one result per topic. Pure.
  */
-import type { VoterId } from '../../base/partition-key.js';
+import { isHistoryTopic, type VoterId } from '../../base/partition-key.js';
 import type { NodeId, TopicId } from '../../base/units.js';
 import { refuseCompaction } from './compaction-rules.js';
+import { deleteTopic, updateHistory } from './decide-history.js';
 import { withDynamicConfigs } from '../image/dynamic-configs.js';
 import type { Draft } from './draft.js';
 import type { ClusterImage, TopicImage } from '../image/image.js';
 import { VoterTable } from '../image/image-codec.js';
+import type { MetadataRecord } from '../image/records.js';
 import { CLUSTER_PARTITIONS_MAX, TOPIC_PARTITIONS_MAX } from '../limits.js';
 import type {
   AlterConfigsOp,
@@ -77,8 +79,7 @@ export function decideDeleteTopics(draft: Draft, op: DeleteTopicsOp): DeletedTop
     const topic = findTopic(draft.image, ref);
     const asked = { name: null, topicId: null, ...ref };
     if (topic === undefined) return { ...asked, ...unknownTopic(ref) };
-    const refusal =
-      refuseInternal(topic) ?? draft.add({ kind: 'delete-topic', topicId: topic.topicId });
+    const refusal = refuseInternal(topic) ?? deleteTopic(draft, topic.topicId);
     if (refusal !== null) return { ...asked, ...refusal };
     return { name: topic.name, topicId: topic.topicId, error: null, message: null };
   });
@@ -118,10 +119,10 @@ export function alterTopic(
   // messages to retention, so only queue.enable=false makes it an ordinary topic.
   const configs = { ...(isQueue(topic.configs) && { 'queue.enable': 'true' }), ...changed.configs };
   return (
-    (isQueue(configs) ? refuseInternal(topic) : null) ??
+    (isQueue(configs) || isHistoryTopic(topic.name) ? refuseInternal(topic) : null) ??
     refuseQueueConfigs(draft.image, configs) ??
     refuseCompaction(draft.image, configs, defaults) ??
-    draft.add({ kind: 'topic-configs', topicId: topic.topicId, configs })
+    addWithHistory(draft, { kind: 'topic-configs', topicId: topic.topicId, configs }, context)
   );
 }
 
@@ -146,12 +147,20 @@ export function createTopic(
   if (isRefusal(placement)) return placement;
   const topicId = context.newTopicId();
   const { voters, partitions } = indexed(placement);
-  return (
-    draft.add({ kind: 'create-topic', name, topicId, configs, voters, partitions }) ?? {
-      topicId,
-      placement,
-    }
-  );
+  const record = { kind: 'create-topic', name, topicId, configs, voters, partitions } as const;
+  return addWithHistory(draft, record, context) ?? { topicId, placement };
+}
+
+function addWithHistory(
+  draft: Draft,
+  record: Extract<MetadataRecord, { kind: 'create-topic' | 'topic-configs' }>,
+  context: TopicDecisionContext,
+): Refusal | null {
+  const create = (history: NewTopic): Refusal | null => {
+    const created = createTopic(draft, history, context);
+    return 'error' in created ? created : null;
+  };
+  return draft.atomically(() => draft.add(record) ?? updateHistory(draft, record.topicId, create));
 }
 
 function refuseExisting(image: ClusterImage, name: string): Refusal | null {

@@ -116,7 +116,7 @@ function* limitLength(state: SubscriptionState, backlog: Backlog): Task<Take | n
     if (count === 0) break;
     const part = slice(run, run.baseOffset, run.baseOffset + count);
     if (isQueued(run) && isMoved) state.deadLetter(part, 'overflow', null);
-    else if (isQueued(run)) state.settle(part, 'dropped');
+    else if (isQueued(run)) state.drop(part, 'overflow');
     run = table.from(endOf(isQueued(run) ? part : run));
   }
   if (untaken.count === 0) return null;

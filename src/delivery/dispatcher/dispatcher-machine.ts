@@ -2,12 +2,13 @@
  * The delta state machine of one state partition. Its subscriptions change their state in memory,
  * and the changes of one loop iteration are written as one record. Responses wait for its commit.
  */
-import type { Offset, WallMs } from '../../base/units.js';
+import type { LeaderEpoch, Offset, WallMs } from '../../base/units.js';
 import type { CoordinatorRecord } from '../../coordinator/coordinator-log.js';
 import type { DeltaStateMachine, StateMachineContext } from '../../coordinator/state-machine.js';
 import type { DispatcherError, SubscriptionPartition } from '../dispatcher-calls.js';
 import type { Mover } from '../moves/mover-port.js';
 import type { Subscription } from '../subscription.js';
+import { type CommittedNotes, TraceNotes } from '../trace/trace-notes.js';
 import { RECORD_BYTES_TARGET } from './limits.js';
 import { formatTarget, LoadedStates } from './loaded-states.js';
 import type { DispatcherPorts } from './ports.js';
@@ -25,6 +26,7 @@ import { initialState, type StoredState, SubscriptionState } from './subscriptio
 export type MachineOptions = {
   readonly context: StateMachineContext<Buffer>;
   readonly ports: DispatcherPorts;
+  readonly leaderEpoch: LeaderEpoch;
   readonly reporter: Reporter;
   readonly wallMs: () => WallMs;
   readonly stateBytesMax: number;
@@ -137,6 +139,8 @@ export class DispatcherMachine implements DeltaStateMachine<Buffer> {
     }
     const { dispatcher } =
       this.#served.get(formatTarget(target)) ?? this.#open(target, subscription);
+    const { state } = dispatcher;
+    state.trace = ports.isTraced(target.topicId) ? (state.trace ?? new TraceNotes()) : null;
     dispatcher.metadataChanged(subscription);
     return dispatcher;
   }
@@ -203,11 +207,13 @@ export class DispatcherMachine implements DeltaStateMachine<Buffer> {
     const deleted = this.#deleted.splice(0);
     const entries = deleted.map((target) => encodeEntry({ target, delta: null }));
     const updates = deleted.map((target): ReportUpdate => [target, null]);
+    const traced: CommittedNotes[] = [];
     for (const served of changed) {
       const { target, dispatcher } = served;
       const delta = dispatcher.state.takeDelta();
       if (delta !== null) entries.push(encodeEntry({ target, delta }));
       updates.push([target, dispatcher.report]);
+      this.#takeNotes(served, traced);
       const bytes = (1 + dispatcher.state.table.runCount) * ENCODED_RUN_BYTES;
       this.liveBytes += bytes - served.bytes;
       served.bytes = bytes;
@@ -220,9 +226,18 @@ export class DispatcherMachine implements DeltaStateMachine<Buffer> {
     context.write([], (error) => {
       if (error !== null) return this.close();
       for (const report of reporter.update(updates)) ports.report(report);
+      for (const committed of traced) ports.trace(committed);
       if (entries.length > 0) for (const then of callbacks) then();
       else if (callbacks.length > 0) this.#confirm(callbacks);
     });
+  }
+
+  #takeNotes({ target, dispatcher: { state } }: Served, into: CommittedNotes[]): void {
+    const notes = state.trace?.take();
+    if (notes === undefined || notes.length === 0) return;
+    const { leaderEpoch, wallMs } = this.#options;
+    const subscription = state.subscription.name;
+    into.push({ ...target, subscription, leaderEpoch, timestamp: wallMs(), notes });
   }
 
   /** Without a write, a deposed leader could respond from outdated state. */

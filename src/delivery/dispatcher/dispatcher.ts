@@ -31,6 +31,7 @@ export class Dispatcher {
         new DispatcherMachine({
           context,
           ports,
+          leaderEpoch,
           reporter: new Reporter(leaderEpoch, () => ++this.#reportSequence),
           wallMs: () => clock.wallMs(),
           stateBytesMax: tuning?.stateBytesMax ?? STATE_BYTES_MAX,

@@ -198,12 +198,12 @@ export class LeaseQueue {
   }
 
   #startGrant(waiter: Waiter): WaiterGrant {
-    const { owner, leaseMs, countMax, bytesMax } = waiter.request;
+    const { owner, consumer, leaseMs, countMax, bytesMax } = waiter.request;
     this.#remove(waiter);
     const atMs = this.#host.wallMs();
     const untilMs = leaseMs === null ? null : atMs + leaseMs;
     const countLeft = Math.min(countMax, waiter.demand);
-    return { waiter, owner, atMs, untilMs, runs: [], countLeft, bytesLeft: bytesMax };
+    return { waiter, owner, consumer, atMs, untilMs, runs: [], countLeft, bytesLeft: bytesMax };
   }
 
   #respond({ waiter, runs, untilMs: deadlineMs }: WaiterGrant): void {

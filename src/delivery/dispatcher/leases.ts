@@ -9,6 +9,7 @@ import type {
   SettleRequest,
   SyncRequest,
 } from '../dispatcher-calls.js';
+import type { TraceConsumer } from '../../base/trace-types.js';
 import { leasableCount } from './run-table.js';
 import type { SubscriptionState } from './subscription-state.js';
 import {
@@ -25,6 +26,7 @@ import {
 /** The leases for one response, and what its request still allows. */
 export type Grant = {
   readonly owner: LeaseOwner;
+  readonly consumer?: TraceConsumer | undefined;
   readonly atMs: WallMs;
   readonly untilMs: WallMs | null;
   readonly runs: LeaseRun[];
@@ -47,6 +49,7 @@ export function grant(state: SubscriptionState, to: Grant, countMax: number): nu
     const attempt = run.status.attempts + 1;
     if (status.attempts !== attempt) status = { ...status, attempts: attempt };
     table.update(state.ttlGrace.restore(part), status);
+    state.trace?.add('delivered', { ...part, status }, { consumer: to.consumer, untilMs });
     totals.delivered += count;
     if (attempt > 1) totals.redelivered += count;
     countLeft -= count;
@@ -110,7 +113,7 @@ export function sync(
       .filter(({ status }) => isLease(status, run) && status.owner.consumerId === consumerId);
   for (const run of abandoned) {
     for (const part of leasedParts(run))
-      release(state, part, 0, 'the consumer disconnected', nowMs);
+      release(state, part, 'disconnected', 0, 'the consumer disconnected', nowMs);
   }
   const kept = new Map<TrackedRun | undefined, Range[]>();
   const lost = held.flatMap((run) => {
@@ -137,7 +140,7 @@ export function expireLeases(state: SubscriptionState, nowMs: WallMs): void {
   for (let run = leaseDeadlines.first; run !== undefined; run = leaseDeadlines.first) {
     const deadlineMs = run.status.untilMs ?? Infinity;
     if (deadlineMs > nowMs) return;
-    release(state, run, null, 'the lease timed out', deadlineMs);
+    release(state, run, 'timed-out', null, 'the lease timed out', deadlineMs);
   }
 }
 
@@ -150,7 +153,7 @@ export function releaseOrphans(
     for (const run of leases) {
       const { process } = (run.status as Leasing).owner;
       if (process === null || !isGone(process)) continue;
-      release(state, run, 0, "the consumer's node stopped", nowMs);
+      release(state, run, 'disconnected', 0, "the consumer's node stopped", nowMs);
     }
   }
 }
@@ -178,13 +181,15 @@ function dispose(
   switch (disposition.kind) {
     case 'ack':
       if (part.sinceMs > 0) state.latency.record(nowMs - part.sinceMs, part.count, nowMs);
+      state.trace?.add('acked', part);
       return state.settle(part, 'acked');
     case 'drop':
-      return state.settle(part, 'dropped');
+      return state.drop(part, 'deleted');
     case 'return':
+      state.trace?.add('returned', part);
       return state.table.update(part, available(part.status.attempts - 1));
     case 'release':
-      return release(state, part, disposition.delayMs, disposition.detail, nowMs);
+      return release(state, part, 'released', disposition.delayMs, disposition.detail, nowMs);
     case 'reject':
       return state.deadLetter(part, 'rejected', disposition.detail);
     case 'extend': {
@@ -198,15 +203,21 @@ function dispose(
 function release(
   state: SubscriptionState,
   part: TrackedRun,
+  cause: 'released' | 'timed-out' | 'disconnected',
   chosenDelayMs: number | null,
   detail: string | null,
   atMs: WallMs,
 ): void {
   const { attempts } = part.status;
   const { attemptsMax, retryDelaysMs } = state.policy;
-  if (attempts >= (attemptsMax ?? Infinity)) return state.deadLetter(part, 'exhausted', detail);
+  const isExhausted = attempts >= (attemptsMax ?? Infinity);
   const delayMs = chosenDelayMs ?? retryDelaysMs[attempts - 1] ?? retryDelaysMs.at(-1) ?? 0;
-  if (delayMs === 0) state.table.update(part, available(attempts));
+  state.trace?.add(cause, part, {
+    detail: cause === 'timed-out' ? null : detail,
+    untilMs: isExhausted || delayMs === 0 ? null : atMs + delayMs,
+  });
+  if (isExhausted) state.deadLetter(part, 'exhausted', detail);
+  else if (delayMs === 0) state.table.update(part, available(attempts));
   else state.table.update(part, { state: 'retrying', attempts, untilMs: atMs + delayMs });
 }
 

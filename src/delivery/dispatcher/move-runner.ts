@@ -59,7 +59,7 @@ export class MoveRunner {
     this.#isBusy = true;
     this.#cancel = this.#host.mover.plan(this.#host.key, batch.items, (planned) => {
       this.#becomeIdle();
-      for (const part of unchanged(planned.gone)) state.settle(part, 'dropped');
+      for (const part of unchanged(planned.gone)) state.drop(part, 'unmovable');
       const { plan, offsets, refused } = planned;
       const runs = unchanged(offsets);
       if (plan === null || countOf(runs) < offsets.length) return batch.done(0, refused);
@@ -100,6 +100,7 @@ export class MoveRunner {
     const movedCount = countOf(runs) - gone.length - returned.length;
     state.totals[runs[0]?.status.state === 'available' ? 'acked' : 'deadLettered'] += movedCount;
     state.totals.dropped += gone.length;
+    traceMove(state, gone, returned);
     state.move = null;
     state.version += 1;
     return movedCount;
@@ -110,4 +111,25 @@ export class MoveRunner {
     this.#cancel = null;
     this.#host.wake();
   }
+}
+
+function traceMove(
+  { trace, move }: SubscriptionState,
+  gone: readonly Offset[],
+  returned: readonly Offset[],
+): void {
+  if (trace === null || move === null) return;
+  const unmoved = new Set([...gone, ...returned]);
+  for (const { baseOffset, count, status } of move.runs) {
+    const offsets = Array.from({ length: count }, (_, i) => baseOffset + i);
+    const reason = status.state === 'dead-lettering' ? status.reason : undefined;
+    for (const range of rangesOf(offsets.filter((offset) => !unmoved.has(offset)))) {
+      trace.add(
+        reason ? 'dead-lettered' : 'redriven',
+        { ...range, status },
+        { reason, plan: move.plan },
+      );
+    }
+  }
+  for (const range of rangesOf(gone)) trace.add('dropped', range, { reason: 'unmovable' });
 }

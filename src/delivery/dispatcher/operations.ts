@@ -97,7 +97,7 @@ export function* cancel(
   const tracked = trackedStatus(state, offset);
   if (tracked !== null) {
     const [part] = state.table.within({ baseOffset: offset, count: 1 });
-    if (part !== undefined && isQueued(part)) state.settle(part, 'dropped');
+    if (part !== undefined && isQueued(part)) state.drop(part, 'cancelled');
     return tracked;
   }
   const status = untrackedStatus(host, message);
@@ -105,6 +105,7 @@ export function* cancel(
   if (state.table.counts.cancelled >= CANCELLED_COUNT_MAX) return { ...status, isRefused: true };
   state.enqueueUntaken(message, { state: 'cancelled', attempts: 0, untilMs: null });
   state.totals.dropped += 1;
+  state.trace?.add('dropped', message, { reason: 'cancelled' });
   return status;
 }
 
@@ -114,8 +115,11 @@ export function* purge(state: SubscriptionState, host: SubscriptionHost): Task<{
   for (const run of [...state.table.all]) {
     if (run.status.state === 'leased') continue;
     state.table.remove(run);
-    if (run.status.state !== 'cancelled') count += run.count;
+    if (run.status.state === 'cancelled') continue;
+    count += run.count;
+    state.trace?.add('dropped', run, { reason: 'purged' });
   }
+  state.traceUntaken(backlog.end.floor, 'purged');
   state.position = backlog.end;
   state.lookahead = null;
   state.untaken = { endOffset: backlog.end.floor, count: 0, bytes: 0 };
@@ -141,9 +145,21 @@ export function* seek(
   if (addedCount > 0) ledger.replayed += addedCount;
   else ledger.bypassed -= addedCount;
   ledger.passedCount = floor;
+  traceSeek(state, floor);
   state.reset(0);
   state.position = { ...end, floor, lanes: [] };
   return null;
+}
+
+function traceSeek(state: SubscriptionState, floor: Offset): void {
+  const { trace, table, position } = state;
+  if (trace === null) return;
+  for (const part of table.within({ baseOffset: 0, count: floor })) {
+    if (part.status.state !== 'cancelled') trace.add('dropped', part, { reason: 'seek' });
+  }
+  state.traceUntaken(floor, 'seek');
+  const takenEnd = Math.max(position.floor, ...position.lanes.map(({ offset }) => offset));
+  trace.add('rewound', { baseOffset: floor, count: takenEnd - floor });
 }
 
 function oldestTrackedAtMs({ table }: SubscriptionState): number {

@@ -1,10 +1,11 @@
 /** What a dispatcher needs from its host. Callbacks may run synchronously. */
 import type { PartitionKey } from '../../base/partition-key.js';
-import type { LeaderEpoch, Offset } from '../../base/units.js';
+import type { LeaderEpoch, Offset, TopicId } from '../../base/units.js';
 import type { OwnerProcess, SubscriptionPartition } from '../dispatcher-calls.js';
 import type { MessageSource } from '../message-source.js';
 import type { Mover } from '../moves/mover-port.js';
 import type { Subscription, SubscriptionId } from '../subscription.js';
+import type { CommittedNotes } from '../trace/trace-notes.js';
 
 /** What may still be published after `endOffset`. Negative over a limit, and null without one. */
 export type Capacity = {
@@ -45,6 +46,9 @@ export type DispatcherPorts = {
   createMover(): Mover;
   /** Called after loading, and after each commit that changes the report. */
   report(report: PartitionReport): void;
+  isTraced(topicId: TopicId): boolean;
+  /** Called for a traced topic, after the commit of the changes that the notes describe. */
+  trace(committed: CommittedNotes): void;
   /** Runs at the end of this event loop iteration, never synchronously. */
   defer(run: () => void): void;
 };

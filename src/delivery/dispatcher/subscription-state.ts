@@ -8,6 +8,7 @@ import type { DeliveryTotals } from '../dispatcher-calls.js';
 import type { MessageRun, PassedCount, Position, Taken } from '../message-source.js';
 import type { DeadLetterReason, MovePlan } from '../moves/mover-port.js';
 import type { DeliveryPolicy, Subscription } from '../subscription.js';
+import type { TraceNotes } from '../trace/trace-notes.js';
 import { initialLedger, type Ledger } from './ledger.js';
 import { DETAIL_CHARS_MAX, MESSAGE_BYTES, RUN_BYTES, TAKE_COUNT_MAX } from './limits.js';
 import type { Lookahead } from './lookahead.js';
@@ -85,6 +86,8 @@ export class SubscriptionState {
   readonly ttlGrace = new TtlGrace();
   /** Not replicated. */
   readonly latency = new AckLatency();
+  /** Null unless the topic is traced. */
+  trace: TraceNotes | null = null;
 
   readonly #bytesMax: number;
   readonly #changedRuns = new Map<Offset, TrackedRun | null>();
@@ -168,9 +171,24 @@ export class SubscriptionState {
     this.totals[total] += part.count;
   }
 
+  drop(part: TrackedRun, reason: 'deleted' | 'overflow' | 'cancelled' | 'unmovable'): void {
+    this.trace?.add('dropped', part, { reason });
+    this.settle(part, 'dropped');
+  }
+
+  /** Call before the position skips to `endOffset`. */
+  traceUntaken(endOffset: Offset, reason: 'deleted' | 'purged' | 'seek'): void {
+    const { floor, lanes } = this.position;
+    this.trace?.add('dropped', { baseOffset: floor, count: endOffset - floor }, { reason, lanes });
+  }
+
   deadLetter(part: TrackedRun, reason: DeadLetterReason, fullDetail: string | null): void {
+    if (part.status.state !== 'dead-lettering' && (reason === 'rejected' || reason === 'expired')) {
+      this.trace?.add(reason, part, { detail: fullDetail });
+    }
     if (!this.movesDeadLetters) {
-      if (reason === 'overflow') return this.settle(part, 'dropped');
+      if (reason === 'overflow') return this.drop(part, reason);
+      this.trace?.add('dropped', part, { reason });
       return this.settle(part, reason === 'expired' ? 'expired' : 'discarded');
     }
     const { attempts } = part.status;
@@ -198,6 +216,8 @@ export class SubscriptionState {
     const before = this.position;
     if (taken.divergedAt === null) this.recount(taken.passedCount, taken.logStartOffset);
     else this.#cutTail(taken.divergedAt, taken.passedCount);
+    if (!this.#isNew)
+      this.traceUntaken(Math.min(taken.logStartOffset, taken.position.floor), 'deleted');
     this.position = taken.position;
     if (before.floor < taken.logStartOffset) this.lookahead = null;
     this.lookahead?.subtract(taken.runs);
@@ -229,8 +249,7 @@ export class SubscriptionState {
     if (count < 0 || position.floor >= logStartOffset) {
       // Compaction has turned taken messages into gaps, which must not count a second time.
       ledger.skipped += count;
-    } else if (position.seenOffset === 0 && this.subscription.startOffsets.length === 0) {
-      // A new position has lost nothing.
+    } else if (this.#isNew) {
       ledger.startOffset += count;
     } else {
       const lostCount = Math.max(0, count - this.#removeCancelled(position.floor, logStartOffset));
@@ -244,7 +263,7 @@ export class SubscriptionState {
     for (const part of this.table.within({ baseOffset: 0, count: logStartOffset })) {
       const { state } = part.status;
       if (state === 'leased' || state === 'cancelled') continue;
-      this.settle(part, 'dropped');
+      this.drop(part, 'deleted');
       this.ledger.deletedUnread += part.count;
     }
   }
@@ -257,6 +276,11 @@ export class SubscriptionState {
     this.lookahead = null;
     this.generation += 1;
     this.version += 1;
+  }
+
+  /** A new position starts wherever the log does, so it has lost nothing. */
+  get #isNew(): boolean {
+    return this.position.seenOffset === 0 && this.subscription.startOffsets.length === 0;
   }
 
   #admitRun(run: MessageRun, nowMs: WallMs): void {

@@ -10,6 +10,8 @@ export type FindRequest = {
   readonly by: 'key' | 'id';
   readonly value: Uint8Array;
   readonly fromOffset: Offset;
+  /** Default: the high watermark. */
+  readonly endOffset?: Offset;
   readonly countMax: number;
 };
 
@@ -30,11 +32,13 @@ export function find(
   records: ReplicaRecords,
   chunks: readonly Chunk[],
   request: FindRequest,
-  endOffset: Offset,
+  highWatermark: Offset,
 ): Found {
+  const endOffset = Math.min(highWatermark, request.endOffset ?? Infinity);
   const { by, value, countMax } = request;
   const matches: Match[] = [];
   const visit = (record: LogRecord | null): boolean => {
+    if (record !== null && record.offset >= endOffset) return false;
     const field = record && (by === 'key' ? record.key : lastHeader(record.headers, ID_HEADER));
     if (record !== null && field !== null && Buffer.compare(field, value) === 0) {
       matches.push({ offset: record.offset, timestamp: record.timestamp });

@@ -8,6 +8,7 @@ import {
   isText,
   listOf,
   oneOf,
+  optional,
   orNull,
   shape,
 } from '../../base/checks.js';
@@ -118,7 +119,13 @@ export const SOURCE_METHOD: RpcMethod<SourceCall, SourceResponse | null> = {
 /** Responds null if the partition is unavailable. */
 export const FIND_METHOD: RpcMethod<FindRequest, Found | null> = {
   name: 'find-messages',
-  isRequest: shape({ by: isText, value: isBytes, fromOffset: isCount, countMax: isCount }),
+  isRequest: shape({
+    by: isText,
+    value: isBytes,
+    fromOffset: isCount,
+    endOffset: optional(isCount),
+    countMax: isCount,
+  }),
   isResponse: orNull(
     shape({
       matches: listOf(shape({ offset: isCount, timestamp: isNumber })),

@@ -30,10 +30,17 @@ type Parsed = {
 export class DeliveryService {
   readonly #backend: Backend;
   readonly #service: SessionService;
+  readonly #name: string | undefined;
 
-  constructor(backend: Backend, service: SessionService) {
+  constructor(backend: Backend, service: SessionService, name?: string) {
     this.#backend = backend;
     this.#service = service;
+    this.#name = name;
+  }
+
+  /** For a consumer with its own name in traces. The default is the connection's client name. */
+  named(name: string | undefined): DeliveryService {
+    return new DeliveryService(this.#backend, this.#service, name);
   }
 
   /** Why the session may not consume from the subscription, or null. */
@@ -125,7 +132,7 @@ export class DeliveryService {
   }
 
   #subscriber(subscription: Subscription): Subscriber {
-    return new Subscriber(this.#backend, this.#service, subscription);
+    return new Subscriber(this.#backend, this.#service, subscription, this.#name);
   }
 
   #authorized(subscription: Subscription): Subscriber {

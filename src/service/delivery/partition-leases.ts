@@ -258,7 +258,7 @@ export class PartitionLeases {
       return backend.afterMetadataChange(BACKOFF_MS_MAX, () => this.#respond('UNAVAILABLE'));
     }
     const owner = { consumerId: this.#consumerId, process };
-    const request = { owner, ...pending.request, waitMs };
+    const request = { owner, consumer: this.#subscriber.consumer, ...pending.request, waitMs };
     pending.cancel = thread.call('lease', this.target, request, (result) => {
       if (typeof result !== 'string' && !this.#isClosed) {
         this.#reportLost(result.runs.flatMap((run) => this.#hold(run, leaseMs)));

@@ -161,6 +161,7 @@ export class Receive {
     const owner = { target: this.#subscriber.target(partition), consumerId: randomUuid() };
     const request = {
       owner: { consumerId: owner.consumerId, process: null },
+      consumer: this.#subscriber.consumer,
       countMax: Math.min(this.#options.countMax - this.#received.length, LEASE_COUNT_MAX),
       bytesMax: Math.ceil(Math.min(this.#bytesMax - this.#bytes, BYTES_MAX)),
       leaseMs: this.#options.leaseMs ?? subscription.policy.leaseMs,

@@ -2,18 +2,24 @@
 import { LograftError } from '../../base/errors.js';
 import { isPinned } from '../../base/pinned-id.js';
 import type { TopicId } from '../../base/units.js';
+import { formatAddress } from '../../config/addresses.js';
 import type { TopicImage } from '../../control/image/image.js';
 import { subscriptionById } from '../../control/image/subscriptions.js';
 import type { OwnerProcess, SubscriptionPartition } from '../../delivery/dispatcher-calls.js';
 import type { Subscription } from '../../delivery/subscription.js';
+import type { TraceConsumer } from '../../base/trace-types.js';
 import { type Access, AccessDenied } from '../access/access.js';
 import { requireSubscription } from '../access/subscription-rules.js';
 import type { Backend } from '../backend.js';
 import type { SessionQuota } from '../quota/session-quota.js';
+import type { Session } from '../session.js';
 import type { DeliveryFailure } from './delivery-types.js';
 import { deliveryOf, dispatcherError, type ThreadDelivery } from './thread-delivery.js';
 
+const NAME_CHARS_MAX = 128;
+
 export type SessionService = {
+  readonly session: Session;
   readonly access: Access;
   readonly quota: SessionQuota;
   sent(topicId: TopicId, bytes: number, records: number): void;
@@ -24,9 +30,23 @@ export class Subscriber {
   readonly thread: ThreadDelivery;
   readonly subscription: Subscription;
   readonly quota: SessionQuota;
+  /** Sent with every lease request, because tracing may be enabled while one waits. */
+  readonly consumer: TraceConsumer;
   readonly #service: SessionService;
 
-  constructor(backend: Backend, service: SessionService, subscription: Subscription) {
+  constructor(
+    backend: Backend,
+    service: SessionService,
+    subscription: Subscription,
+    name?: string,
+  ) {
+    const { listener, principal, peer, connection } = service.session;
+    this.consumer = {
+      protocol: listener.protocol,
+      principal: principal?.slice(0, NAME_CHARS_MAX) ?? '',
+      address: formatAddress(peer.host, peer.port),
+      name: (name ?? connection.clientName).slice(0, NAME_CHARS_MAX) || null,
+    };
     this.backend = backend;
     this.thread = deliveryOf(backend);
     this.subscription = subscription;

@@ -1,18 +1,14 @@
 /** Reads messages with their delivery state, without leasing them. */
-import { LograftError } from '../../base/errors.js';
 import { groupBy } from '../../base/group-by.js';
 import { mapInChunks } from '../../base/map-in-chunks.js';
-import type { PartitionKey } from '../../base/partition-key.js';
-import type { Offset, TopicId } from '../../base/units.js';
+import type { TopicId } from '../../base/units.js';
 import type { TopicImage } from '../../control/image/image.js';
 import { invalidRequest } from '../../control/operations.js';
 import type { MessageState } from '../../delivery/dispatcher-calls.js';
-import type { FindRequest, Found } from '../../delivery/index/find.js';
-import { FIND_METHOD } from '../../delivery/index/source-rpc.js';
+import type { FindRequest } from '../../delivery/index/find.js';
 import type { Subscription } from '../../delivery/subscription.js';
 import type { Backend } from '../backend.js';
 import { deliveryOf } from '../delivery/thread-delivery.js';
-import { retryOnLeaderChange } from '../leader-retry.js';
 import type { MainSession, QueueSession } from './session-ports.js';
 import { committedOffsets } from './committed-offsets.js';
 import { askAll, type Resolved, tryAsk } from './dispatchers.js';
@@ -24,10 +20,10 @@ import type {
   PeekedMessage,
   StoredMessage,
 } from './queue-types.js';
+import { searchOldest } from './search.js';
 
 const MESSAGES_MAX = 1_000;
 const RESPONSE_BYTES_MAX = 16 * 1024 * 1024;
-const STEP_TIMEOUT_MS = 10_000;
 
 type SearchScope = {
   readonly topic: TopicImage;
@@ -70,9 +66,14 @@ export async function findMessages(
   const { topicId } = topic;
   const wanted: Pick<FindRequest, 'by' | 'value'> =
     'key' in query ? { by: 'key', value: query.key } : { by: 'id', value: Buffer.from(query.id) };
-  const matches = await mapInChunks(topic.partitions, ({ partition }) =>
-    search(backend, { topicId, partition }, { ...wanted, countMax }),
-  );
+  const matches = await mapInChunks(topic.partitions, async ({ partition }) => {
+    const inPartition = await searchOldest(
+      backend,
+      { topicId, partition },
+      { ...wanted, countMax },
+    );
+    return inPartition.map((match) => ({ ...match, partition }));
+  });
   const oldest = matches
     .flat()
     .sort((a, b) => a.timestamp - b.timestamp)
@@ -105,35 +106,6 @@ export async function findMessages(
 function checkCount(count: number): void {
   if (Number.isInteger(count) && count >= 1 && count <= MESSAGES_MAX) return;
   throw new QueueError(invalidRequest(`The number of messages must be from 1 to ${MESSAGES_MAX}.`));
-}
-
-async function search(
-  backend: Backend,
-  key: PartitionKey,
-  wanted: Omit<FindRequest, 'fromOffset'>,
-) {
-  const matches: Found['matches'][number][] = [];
-  let fromOffset: Offset | null = 0;
-  while (fromOffset !== null && matches.length < wanted.countMax) {
-    const step: Found = await searchStep(backend, key, { ...wanted, fromOffset });
-    matches.push(...step.matches);
-    fromOffset = step.nextOffset;
-  }
-  return matches.map((match) => ({ ...match, partition: key.partition }));
-}
-
-async function searchStep(backend: Backend, key: PartitionKey, request: FindRequest) {
-  type Attempt = { readonly error: 'NOT_LEADER' | null; readonly found: Found | null };
-  const deadlineMs = backend.clock.monotonicMs() + STEP_TIMEOUT_MS;
-  const { found } = await retryOnLeaderChange<Attempt>(backend, deadlineMs, (done) => {
-    backend.rpc.call(FIND_METHOD, { key, request, timeoutMs: STEP_TIMEOUT_MS }, (result) => {
-      const response = result.error === null ? result.response : null;
-      // A local leader responds synchronously, and a long search must not block the event loop.
-      backend.clock.soon(() => done({ error: response ? null : 'NOT_LEADER', found: response }));
-    });
-  });
-  if (found !== null) return found;
-  throw new LograftError('TIMED_OUT', `partition ${key.partition} is unavailable`);
 }
 
 /** Keeps the order. Omits deleted messages, and those beyond the size limit of a response. */

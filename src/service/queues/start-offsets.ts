@@ -28,7 +28,7 @@ export function resolvePosition(
     const key = { topicId, partition };
     const offset =
       typeof position === 'string'
-        ? (await query(backend, key, { kind: position })).offset
+        ? (await queryOffset(backend, key, { kind: position })).offset
         : await offsetAt(backend, key, position.timestampMs);
     return { partition, offset };
   });
@@ -37,8 +37,8 @@ export function resolvePosition(
 async function checkOffset(backend: Backend, topic: TopicImage, { partition, offset }: MessageRef) {
   checkPartition(topic, partition);
   const key = { topicId: topic.topicId, partition };
-  const start = (await query(backend, key, { kind: 'earliest' })).offset;
-  const end = (await query(backend, key, { kind: 'latest' })).offset;
+  const start = (await queryOffset(backend, key, { kind: 'earliest' })).offset;
+  const end = (await queryOffset(backend, key, { kind: 'latest' })).offset;
   if (Number.isInteger(offset) && offset >= start && offset <= end) return { partition, offset };
   throw new QueueError(
     invalidRequest(
@@ -51,9 +51,9 @@ async function checkOffset(backend: Backend, topic: TopicImage, { partition, off
 async function offsetAt(backend: Backend, key: PartitionKey, atMs: number): Promise<Offset> {
   const timestampMs = Math.max(0, atMs);
   // Read first, so that a record that arrives during the search is not skipped.
-  const end = (await query(backend, key, { kind: 'latest' })).offset;
+  const end = (await queryOffset(backend, key, { kind: 'latest' })).offset;
   for (let fromOffset = 0; fromOffset < end; ) {
-    const { offset, isRough } = await query(backend, key, {
+    const { offset, isRough } = await queryOffset(backend, key, {
       kind: 'timestamp',
       timestampMs,
       fromOffset,
@@ -68,7 +68,7 @@ async function offsetAt(backend: Backend, key: PartitionKey, atMs: number): Prom
   return end;
 }
 
-async function query(backend: Backend, key: PartitionKey, wanted: OffsetQuery) {
+export async function queryOffset(backend: Backend, key: PartitionKey, wanted: OffsetQuery) {
   const deadlineMs = backend.clock.monotonicMs() + ELECTION_WAIT_MS;
   const result = await retryOnLeaderChange<OffsetResult>(backend, deadlineMs, (done) =>
     backend.leader(key).offsetFor(wanted, -1, done),

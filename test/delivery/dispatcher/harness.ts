@@ -12,6 +12,7 @@ import type {
 } from '#src/delivery/dispatcher-calls.js';
 import type { MoveItem, Mover } from '#src/delivery/moves/mover-port.js';
 import type { DeliveryPolicy } from '#src/delivery/subscription.js';
+import type { TraceNote } from '#src/delivery/trace/trace-notes.js';
 import { FakePartition } from '../../coordinator/fake-partition.js';
 import { FakeSource, type Message, type SourceCall } from './fake-source.js';
 
@@ -63,6 +64,7 @@ export class Harness {
   report: SubscriptionReport | undefined;
   isSourceDown = false;
   sourceCalls = 0;
+  readonly traced: TraceNote[] = [];
   readonly moved: MoveItem[] = [];
   isRefused = (_offset: number): boolean => false;
   /** One in so many planned messages is returned instead of moved. */
@@ -217,6 +219,8 @@ export class Harness {
       report: ({ subscriptions }) => {
         this.report = subscriptions[0];
       },
+      isTraced: () => true,
+      trace: ({ notes }) => this.traced.push(...notes),
       defer: (run) => this.#later(run),
     };
   }

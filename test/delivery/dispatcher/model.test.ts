@@ -6,6 +6,7 @@
  *     D2  no delivery after an ack                D6  attempts grow
  *     D3  one valid lease per message             D8  every due message is delivered
  *     D4  no delivery before the due time         D9  the audit balances
+ *     D10 a trace has no invented or repeated event
  */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -21,6 +22,7 @@ const LEASE_MS = 2_000;
 type Seen = {
   readonly offset: number;
   attempt: number;
+  readonly attempts: number[];
   consumerId: string;
   /** 0 once its holder has asked to end the lease. */
   leasedUntilMs: number;
@@ -101,6 +103,7 @@ class Model {
     for (const { offset, isSettled, possibleSettles } of this.#seen) {
       const copies = h.moved.filter((item) => item.offset === offset).length;
       assert.ok(copies + possibleSettles > 0, `D1: ${offset} is lost`);
+      this.#checkTrace(offset, copies);
       assert.ok(copies <= (isSettled ? 0 : 1), `${offset} has ${copies} dead letters`);
     }
     const { stats } = h;
@@ -112,6 +115,24 @@ class Model {
     assert.is(this.#openLeaseCalls, 0);
     h.failOver();
     assert.equal(h.stats, stats);
+  }
+
+  /** An event is missing if its write committed only after it was reported as failed. */
+  #checkTrace(offset: number, copies: number): void {
+    const seen = this.#seen[offset] as Seen;
+    const notes = this.h.traced.filter((note) =>
+      offsetsOf([{ ...note, generation: 0 }]).includes(offset),
+    );
+    const kinds = notes.map(({ kind }) => kind);
+    const message = `D10: ${offset} has ${kinds}`;
+    const ends = kinds.filter((kind) => ['acked', 'dropped', 'dead-lettered'].includes(kind));
+    assert.ok(ends.length === 0 || (ends.length === 1 && ends[0] === kinds.at(-1)), message);
+    if (ends[0] === 'dead-lettered') assert.is(copies, 1, message);
+    else if (ends.length > 0) assert.ok(copies === 0 && seen.possibleSettles > 0, message);
+    for (const attempt of seen.attempts) {
+      const isTraced = notes.some((note) => note.kind === 'delivered' && note.attempt === attempt);
+      assert.ok(isTraced, message);
+    }
   }
 
   #audit(): void {
@@ -146,6 +167,7 @@ class Model {
       this.#seen.push({
         offset,
         attempt: 0,
+        attempts: [],
         consumerId: '',
         leasedUntilMs: 0,
         isSettled: false,
@@ -196,6 +218,7 @@ class Model {
         }
         assert.ok(run.attempt > seen.attempt, `D6: ${offset}`);
         assert.ok(run.attempt <= (policy.attemptsMax ?? Infinity));
+        seen.attempts.push(run.attempt);
         Object.assign(seen, { attempt: run.attempt, consumerId, leasedUntilMs: deadlineMs });
       }
     }

@@ -11,7 +11,7 @@ export const DELIVERY_MUTANTS: readonly Mutant[] = [
   mutant(
     'timed-out-lease-is-acked',
     7,
-    "release(state, run, null, 'the lease timed out', deadlineMs)",
+    "release(state, run, 'timed-out', null, 'the lease timed out', deadlineMs)",
     "state.settle(run, 'acked')",
   ),
   mutant(
@@ -32,7 +32,7 @@ export const DELIVERY_MUTANTS: readonly Mutant[] = [
     'acked-message-is-retried',
     7,
     "state.settle(part, 'acked')",
-    'release(state, part, 500, null, nowMs)',
+    "release(state, part, 'released', 500, null, nowMs)",
   ),
   // D3
   mutant(
@@ -66,4 +66,11 @@ export const DELIVERY_MUTANTS: readonly Mutant[] = [
   ),
   // D8
   mutant('orphaned-leases-are-kept', 19, 'process === null || !isGone(process)', 'true'),
+  // D10
+  mutant(
+    'trace-misplaces-events',
+    5,
+    'entry.baseOffset + entry.count)',
+    'entry.baseOffset + entry.count + 1)',
+  ),
 ];

@@ -18,6 +18,7 @@ import type { Named, Queue } from '../../image/topology/topology-types.js';
 import { SUBSCRIPTIONS_MAX } from '../../limits.js';
 import type { Refusal } from '../../operations.js';
 import { isLive } from '../decide-consumers.js';
+import { deleteTopic } from '../decide-history.js';
 import { createTopic, type TopicDecisionContext } from '../decide-topics.js';
 import type { Draft } from '../draft.js';
 import { queueWithPolicy } from './with-policy.js';
@@ -125,7 +126,7 @@ export function removeQueue(draft: Draft, queue: Queue): Refusal | null {
   const isSubscribed = queueSubscription(image, queue) !== undefined;
   const isSoleReader = isSubscribed && image.subscriptionsByTopic.get(topicId)?.size === 1;
   if (topic !== undefined && (!queue.isAdopted || (isQueueTopic(topic) && isSoleReader))) {
-    return draft.add({ kind: 'delete-topic', topicId });
+    return deleteTopic(draft, topicId);
   }
   if (isSubscribed) return draft.add({ kind: 'delete-subscription', topicId, name: queue.topic });
   return queueByTopicId(image, topicId) ? draft.add({ kind: 'delete-queue', topicId }) : null;

@@ -71,7 +71,7 @@ export class QueueConsumer implements Holder {
       const shared = noAck ? undefined : options.shared;
       // AMQP cannot take a delivery back, so the tag of a lost lease stays valid.
       const push = { ...callbacks, leaseMs: null, priority, shared, onExpired: () => {} };
-      const consumer = delivery.attach(from, push, this.#role());
+      const consumer = delivery.named(options.tag).attach(from, push, this.#role());
       this.source = consumer;
       this.opened = this.#register(consumer);
     }

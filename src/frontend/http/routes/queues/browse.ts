@@ -37,21 +37,24 @@ const peek = {
   response: responses(200, 'The messages.', messageList({ ...STORED_FIELDS, ...STATUS })),
 };
 
-const Group = Type.Object({
+export const Group = Type.Object({
   groupId: Type.String(),
   committedOffset: Type.Integer(),
   isConsumed: Type.Boolean(),
 });
+export const LOOKUP = {
+  key: optionalText('is the key to look for'),
+  keyEncoding: Type.Optional(
+    Type.Enum(['utf8', 'base64'], { description: 'must be utf8 or base64' }),
+  ),
+  id: optionalText('is the message id to look for'),
+};
 const find = {
   summary: 'Find messages by key or id, with their state in each subscription and group.',
   access: needs('READ', 'TOPIC'),
   params: TopicParams,
   querystring: closedObject({
-    key: optionalText('is the key to look for'),
-    keyEncoding: Type.Optional(
-      Type.Enum(['utf8', 'base64'], { description: 'must be utf8 or base64' }),
-    ),
-    id: optionalText('is the message id to look for'),
+    ...LOOKUP,
     ...READ_OPTIONS,
   }),
   response: responses(
@@ -122,7 +125,7 @@ function stateOf(status: MessageStatus | null) {
   return { state, attempts, untilMs };
 }
 
-function lookupOf({ key, keyEncoding, id }: Find['Querystring']) {
+export function lookupOf({ key, keyEncoding, id }: Find['Querystring']) {
   if (id !== undefined && key === undefined) return { id };
   if (id !== undefined || key === undefined) throw badRequest('give either key or id');
   if (keyEncoding !== 'base64') return { key: Buffer.from(key) };

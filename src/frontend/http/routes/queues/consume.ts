@@ -100,7 +100,8 @@ async function receiveMessages(
   const waitMs = durationMs('wait', options.wait, { min: 0, max: HTTP_WAIT_MS_MAX }) ?? 0;
   await throttle(service.quota, 'fetch');
   const limits = { countMax: options.max ?? 1, bytesMax: RECEIVE_BYTES_MAX, leaseMs, waitMs };
-  const deliveries = await service.delivery.receive(subscription, { ...limits, signal });
+  const delivery = service.delivery.named(reply.request.headers['user-agent']);
+  const deliveries = await delivery.receive(subscription, { ...limits, signal });
   const releases = deliveries.map(({ receipt }) => ({ receipt, disposition: UNDELIVERED }));
   // If the release fails too, the leases expire.
   const release = () => service.delivery.settle(subscription, releases).catch(() => null);

@@ -9,6 +9,7 @@ import { manageRoutes } from './manage.js';
 import { operateRoutes } from './operate.js';
 import { sendRoutes } from './send.js';
 import { subscriptionRoutes } from './subscriptions.js';
+import { traceRoutes } from './trace.js';
 
 export function queueRoutes(app: FastifyInstance, produceQueue: ProduceQueue): void {
   manageRoutes(app);
@@ -19,4 +20,5 @@ export function queueRoutes(app: FastifyInstance, produceQueue: ProduceQueue): v
   browseRoutes(app);
   operateRoutes(app);
   groupRoutes(app);
+  traceRoutes(app);
 }
