@@ -7,7 +7,14 @@ import type { Cluster, Protection, System } from '../peers/system.js';
 import { IDLE_CONNECTION_METRICS, measureIdleConnections } from './idle-connections.js';
 import { CPU_PER_MILLION, RECORD_RATE } from './measured-run.js';
 import { BULK, KIB_64, SIXTEEN, openLoad } from './produce.js';
-import type { Metric, Prepared, RunOutcome, Size, Workload } from './workload.js';
+import {
+  type Metric,
+  meanOf,
+  type Prepared,
+  type RunOutcome,
+  type Size,
+  type Workload,
+} from './workload.js';
 
 const ID = 'SEC';
 const ACLS = 1_000;
@@ -92,14 +99,12 @@ async function compareCpu(open: Prepared, guarded: Prepared): Promise<RunOutcome
   const without = [await open.run()];
   const withAcls = [await guarded.run(), await guarded.run()];
   without.push(await open.run());
-  const mean = (runs: readonly RunOutcome[], { name }: Metric) =>
-    runs.reduce((sum, { values }) => sum + (values[name] ?? Number.NaN), 0) / runs.length;
-  const [baseline, cpu] = [mean(without, CPU_PER_MILLION), mean(withAcls, CPU_PER_MILLION)];
+  const [baseline, cpu] = [meanOf(without, CPU_PER_MILLION), meanOf(withAcls, CPU_PER_MILLION)];
   const values = {
     [RELATIVE_CPU.name]: (100 * cpu) / baseline,
     [CPU_PER_MILLION.name]: cpu,
     [BASELINE_CPU.name]: baseline,
-    [RECORD_RATE.name]: mean(withAcls, RECORD_RATE),
+    [RECORD_RATE.name]: meanOf(withAcls, RECORD_RATE),
   };
   return { values, faults: [...without, ...withAcls].flatMap(({ faults }) => faults) };
 }

@@ -166,6 +166,10 @@ export function preparedLoad(
   };
 }
 
+export function meanOf(runs: readonly RunOutcome[], { name }: Metric): number {
+  return runs.reduce((sum, { values }) => sum + (values[name] ?? Number.NaN), 0) / runs.length;
+}
+
 /** Faults of the generator as sentences. */
 export function faultsOf(result: JobResult): string[] {
   return Object.entries(result.faults).map(([what, count]) => `${what} (${count})`);

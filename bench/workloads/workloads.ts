@@ -4,6 +4,7 @@ import { AMQP_EXCLUSIVE, AMQP_IDLE } from './amqp/queues.js';
 import { CATCH_UP } from './catch-up.js';
 import { COLD_READER } from './cold-reader.js';
 import { COMPACTIONS } from './compaction.js';
+import { CONSOLE_WORKLOADS } from './console.js';
 import { FAILOVERS } from './failover.js';
 import { IDLE_PARTITIONS } from './idle-partitions.js';
 import { NATS_WORKLOADS } from './nats.js';
@@ -45,6 +46,7 @@ export const WORKLOADS: readonly Workload[] = [
   ...COMPACTIONS,
   ...SECURITY_WORKLOADS,
   ...IDLE_PARTITIONS,
+  ...CONSOLE_WORKLOADS,
   ...FAILOVERS,
   ...NATS_WORKLOADS,
 ];

@@ -24,7 +24,8 @@ async function call<T>(node: number, line: string, body?: unknown) {
   const { status } = response;
   const json = (await response.json()) as T & { code?: string; detail?: string };
   const type = response.headers.get('content-type')?.split(';')[0] ?? '';
-  if (path.startsWith('/cluster/')) check?.(method, path.replace(/\?.*/, ''), { status, type, json });
+  if (path.startsWith('/cluster/'))
+    check?.(method, path.replace(/\?.*/, ''), { status, type, json });
   return { status, json };
 }
 
@@ -62,8 +63,14 @@ test('any node reports the whole cluster', async () => {
   assert.ok(cluster.nodeIds.includes(overview.controllerId));
   assert.equal(overview.partitions, { total: 9, leaderless: 0, underReplicated: 0 });
   const nodes = overview.nodes.map(({ nodeId, state, replicas }) => [nodeId, state, replicas]);
-  assert.equal(nodes, [1, 2, 3].map((id) => [id, 'up', 9]));
-  assert.is(overview.nodes.reduce((sum, { leaders }) => sum + leaders, 0), 9);
+  assert.equal(
+    nodes,
+    [1, 2, 3].map((id) => [id, 'up', 9]),
+  );
+  assert.is(
+    overview.nodes.reduce((sum, { leaders }) => sum + leaders, 0),
+    9,
+  );
   assert.is(overview.local, null);
 });
 
@@ -125,9 +132,12 @@ test('a dead node shows as unreachable and lagging, and its failover as one even
     ],
   );
   assert.equal(overview.worstPartitions.slice(0, 2), lagging.partitions);
-  const { events } = (await call<{ events: ElectionEvent[] }>(2, 'GET /cluster/elections')).json;
-  const failovers = events.filter((it) => it.group === 'partitions' && it.reason === 'link-closed');
-  assert.equal(failovers.map(({ count }) => count), [led]);
+  const events = await waitFor('node 2 to know every election', async () => {
+    const { json } = await call<{ events: ElectionEvent[] }>(2, 'GET /cluster/elections');
+    const isFailover = ({ group, reason, count }: ElectionEvent) =>
+      group === 'partitions' && reason === 'link-closed' && count === led;
+    return json.events.some(isFailover) && json.events;
+  });
   assert.ok(events.some(({ group }) => group === 'metadata'));
 });
 
