@@ -1,6 +1,7 @@
 /** The first messages of a subscription in one state. Reading them leases nothing. */
 import type { JSX } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
+import { printable } from '../../base/printable.js';
 import { type Resource, useResource } from '../api/use-resource.js';
 import { useQuery } from '../router.js';
 import { BytesPreview } from '../ui/bytes-view.js';
@@ -11,6 +12,7 @@ import { Badge, Name, Time } from '../ui/text.js';
 import { CancelMessage } from './message-actions.js';
 import { bytesOf, MessageDialog, originOf, traceLink } from './message-dialog.js';
 import { type Message, routeOf, type SubscriptionRef } from './queue-api.js';
+import './message-table.css';
 
 export type State = 'available' | 'leased' | 'scheduled' | 'retrying' | 'dead-lettering';
 
@@ -52,9 +54,7 @@ const DEAD_LETTER_COLUMNS: readonly Column<Message>[] = [
     cell: ({ deadLetter }) =>
       deadLetter && (
         <>
-          <Badge tone="bad">
-            <Name value={deadLetter.reason.slice(0, DETAIL_CHARS)} />
-          </Badge>{' '}
+          <Badge tone="bad">{printable(shorten(deadLetter.reason))}</Badge>{' '}
           {deadLetter.detail && <Name value={shorten(deadLetter.detail)} />}
         </>
       ),
@@ -78,7 +78,7 @@ export function MessageTable({ of, state, count, version, empty }: Props): JSX.E
   return (
     <Loaded resource={loaded}>
       {({ messages }) => (
-        <>
+        <div class="messages stack">
           <PagedTable
             label="Messages"
             columns={columnsOf(of, state, messages, select)}
@@ -99,7 +99,7 @@ export function MessageTable({ of, state, count, version, empty }: Props): JSX.E
           {selected.current && idOf(selected.current) === selectedId && (
             <MessageDialog topic={of.topic} message={selected.current} onClose={() => select('')} />
           )}
-        </>
+        </div>
       )}
     </Loaded>
   );

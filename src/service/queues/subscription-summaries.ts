@@ -2,6 +2,7 @@
 import { LograftError } from '../../base/errors.js';
 import { mapInChunks } from '../../base/map-in-chunks.js';
 import { attachedConsumers, consumerCount } from '../../control/image/consumers.js';
+import type { Subscription } from '../../delivery/subscription.js';
 import { coordinatorOf } from '../../groups/coordinator-of.js';
 import { maybeDescribeGroup } from '../groups/describe-groups.js';
 import type { MainService } from '../service.js';
@@ -12,17 +13,19 @@ type Listed = Omit<SubscriptionSummary, 'depth'>;
 
 const EMPTY = { leased: 0, scheduled: 0, retrying: 0, deadLettering: 0, oldestAtMs: null };
 
-/** By topic and name. Reads only the metadata, so it is cheap for any number of queues. */
+/** By topic, with its default subscription first. Reads only the metadata. */
 export function listSubscriptions(service: MainService): Listed[] {
   const image = service.image();
   return service.queues.list().flatMap(({ subscriptions, ...queue }) =>
-    (subscriptions.length === 0 ? [null] : subscriptions).map((subscription) => ({
-      ...queue,
-      name: subscription?.name ?? null,
-      isPaused: subscription?.policy.isPaused ?? false,
-      deadLetterTopic: subscription?.policy.deadLetterTopic ?? null,
-      consumerCount: subscription ? consumerCount(image, subscription.id) : 0,
-    })),
+    (subscriptions.length === 0 ? [null] : defaultFirst(queue.topic, subscriptions)).map(
+      (subscription) => ({
+        ...queue,
+        name: subscription?.name ?? null,
+        isPaused: subscription?.policy.isPaused ?? false,
+        deadLetterTopic: subscription?.policy.deadLetterTopic ?? null,
+        consumerCount: subscription ? consumerCount(image, subscription.id) : 0,
+      }),
+    ),
   );
 }
 
@@ -55,6 +58,10 @@ export async function consumersOf(
     assignment.some(({ topic }) => topic === ref.topic),
   );
   return { nodes, shareMembers };
+}
+
+function defaultFirst(topic: string, subscriptions: readonly Subscription[]): Subscription[] {
+  return subscriptions.toSorted((a, b) => Number(b.name === topic) - Number(a.name === topic));
 }
 
 async function maybeDepth(

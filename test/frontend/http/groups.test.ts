@@ -1,4 +1,5 @@
 /** The /groups routes, /subscriptions and seek previews, checked against the OpenAPI document. */
+import amqp from 'amqplib';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { consumerGroupHeartbeatApi } from '#src/protocol/kafka/messages/consumer-group-heartbeat.js';
@@ -35,7 +36,14 @@ async function topicWithRecords(name: string): Promise<void> {
 }
 
 test.before(async () => {
-  cluster = await startCluster({ settings: { 'group.initial.rebalance.delay.ms': 0 } });
+  cluster = await startCluster({
+    listeners: [
+      { name: 'kafka' },
+      { name: 'http', protocol: 'http' },
+      { name: 'amqp', protocol: 'amqp' },
+    ],
+    settings: { 'group.initial.rebalance.delay.ms': 0 },
+  });
   http = await checkedCaller(cluster);
   await topicWithRecords('orders');
 });
@@ -196,6 +204,17 @@ test('subscriptions are listed with their depth', async () => {
   assert.is(columns(depths, 'available', 'scheduled').join(' '), '1,1 1,0 0,0');
   const sources = await http.ok('GET /subscriptions?deadLetterTopic=jobs-dead');
   assert.equal(sources, { total: 1, items: [subscriptions[0]] });
+});
+
+test('AMQP consumers are counted by node', async () => {
+  const connection = await amqp.connect(`amqp://${cluster.brokersOf('amqp')[1]}`);
+  const channel = await connection.createChannel();
+  await channel.assertQueue('pushed');
+  await channel.consume('pushed', () => {});
+  await channel.consume('pushed', () => {});
+  assert.equal((await http.ok('GET /queues/pushed/consumers')).nodes, [{ nodeId: 2, count: 2 }]);
+  assert.is((await http.ok('GET /subscriptions?topic=pushed')).items[0].consumerCount, 2);
+  await connection.close();
 });
 
 test('a subscription seeks to the offsets of a preview', async () => {

@@ -34,7 +34,7 @@ const list = {
     deadLetterTopic: optionalText('selects those that send their dead letters to this topic'),
     ...PAGING,
   }),
-  response: responses(200, 'One page, by topic and name.', pageSchema(Summary)),
+  response: responses(200, 'One page, by topic.', pageSchema(Summary)),
 };
 const consumers = {
   summary: 'The AMQP, NSQ and share group consumers of a subscription.',
