@@ -1,4 +1,4 @@
-/** Moves a group or a subscription: choose a position, preview it, and apply exactly the preview. */
+/** Moves a group or a subscription: previews a position, and applies exactly that preview. */
 import type { ComponentChildren, JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { OffsetChange, PlannedChange, ResetPlan } from '../../service/groups/group-views.js';
@@ -139,15 +139,14 @@ function Preview({ plan: { partitions } }: { readonly plan: ResetPlan }): JSX.El
   const sum = (of: (change: PlannedChange) => number | boolean): number =>
     partitions.reduce((total, change) => total + Number(of(change)), 0);
   const skipped = sum((it) => it.skipped);
+  const repeated = sum((it) => it.repeated);
   const clamped = sum((it) => it.isClamped);
   const unset = sum((it) => it.previousOffset === null);
   return (
     <>
       <Note tone={skipped > 0 ? 'warn' : 'info'}>
-        {plural(skipped, 'record')} will be skipped, and {formatCount(sum((it) => it.repeated))}{' '}
-        read again.
-        {clamped > 0 &&
-          ` In ${plural(clamped, 'partition')} the position is outside the log, so the nearest offset is used.`}
+        {plural(skipped, 'record')} will be skipped, and {formatCount(repeated)} read again.
+        {clamped > 0 && ` The position is limited to the log in ${plural(clamped, 'partition')}.`}
         {unset > 0 && ` The counts leave out ${plural(unset, 'partition')} without an offset.`}
       </Note>
       <PagedTable

@@ -49,7 +49,7 @@ export function routeOf({ topic, name }: SubscriptionRef, route: string, query?:
   return withQuery(`${path`/queues/${topic}`}/${route}`, { subscription: name, ...query });
 }
 
-/** Null for the two names that a browser removes from a path, which would name the queue instead. */
+/** Null for the two names that a browser removes from a path, which would then name the queue. */
 export function subscriptionUrl({ topic, name }: SubscriptionRef): string | null {
   return name === '.' || name === '..' ? null : path`/queues/${topic}/subscriptions/${name}`;
 }

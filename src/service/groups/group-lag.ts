@@ -1,4 +1,4 @@
-/** The offsets and lag of groups, from their coordinators and the partition leaders. Main thread. */
+/** The offsets and lag of groups, from their coordinators and partition leaders. Main thread. */
 import { LograftError } from '../../base/errors.js';
 import { mapInChunks } from '../../base/map-in-chunks.js';
 import type { Offset } from '../../base/units.js';

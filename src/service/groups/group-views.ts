@@ -82,7 +82,7 @@ export type PlannedChange = OffsetChange & {
   readonly repeated: number;
 };
 
-/** What a reset or a seek would do. The counts are in offsets, which compaction may have emptied. */
+/** What a reset or a seek would do. The counts include offsets that compaction has removed. */
 export type ResetPlan = {
   readonly topic: string;
   readonly topicId: string;
