@@ -17,6 +17,7 @@ import { consoleRoutes } from './routes/console.js';
 import { clusterRoutes } from './routes/cluster.js';
 import { consumerRoutes } from './routes/consumers.js';
 import { eventRoutes } from './routes/events.js';
+import { groupRoutes } from './routes/groups.js';
 import { halfMessageRoutes } from './routes/half-messages.js';
 import { importRoutes } from './routes/import.js';
 import { nodeRoutes } from './routes/node.js';
@@ -58,6 +59,7 @@ export async function addRoutes(
   eventRoutes(app, logger);
   restProduceRoutes(app, produceQueue);
   consumerRoutes(app);
+  groupRoutes(app);
   v3Routes(app);
   importRoutes(app);
   exchangeRoutes(app);

@@ -1,7 +1,6 @@
 /** The `/queues` routes: a mapping onto `service.queues` and `service.delivery`. Main thread. */
 import type { FastifyInstance } from 'fastify';
 import type { ProduceQueue } from '../../produce-queue.js';
-import { groupRoutes } from '../groups.js';
 import { browseRoutes } from './browse.js';
 import { consumeRoutes } from './consume.js';
 import { describeQueueRoutes } from './describe.js';
@@ -19,6 +18,5 @@ export function queueRoutes(app: FastifyInstance, produceQueue: ProduceQueue): v
   consumeRoutes(app);
   browseRoutes(app);
   operateRoutes(app);
-  groupRoutes(app);
   traceRoutes(app);
 }
