@@ -12,6 +12,7 @@ import { TopicConfigsPage } from './topics/topic-configs.js';
 import { TopicList } from './topics/topic-list.js';
 import { TopicMessages } from './topics/topic-messages.js';
 import { TopicPartitions } from './topics/topic-partitions.js';
+import { TracePage } from './trace/trace-page.js';
 
 /** `params` has the decoded `:name` segments of the page's path. */
 export type PageProps = { readonly params: Readonly<Record<string, string>> };
@@ -25,6 +26,7 @@ export const PAGES: Readonly<Record<string, ComponentType<PageProps>>> = {
   '/groups/:group': GroupPage,
   '/queues': QueuesPage,
   '/queues/:topic': QueuePage,
+  '/trace': TracePage,
   '/exchanges': ExchangesPage,
   '/exchanges/bindings': BindingsPage,
   '/connections': ConnectionsPage,
