@@ -4,7 +4,7 @@
  */
 import type { MonotonicMs } from '../base/units.js';
 import type { PartitionError } from '../partition/access.js';
-import type { Clock } from '../base/clock.js';
+import type { TimerClock } from '../base/clock.js';
 
 /** Errors after which the call had no effect, and which a new leader resolves. */
 const RETRIABLE: ReadonlySet<PartitionError> = new Set([
@@ -19,7 +19,7 @@ export type Outcome = { readonly error: PartitionError | null };
 
 /** `attempt` calls its argument once. Resolves with the last outcome, which may be an error. */
 export async function retryOnLeaderChange<T extends Outcome>(
-  { clock }: { readonly clock: Clock },
+  { clock }: { readonly clock: TimerClock },
   deadlineMs: MonotonicMs,
   attempt: (done: (outcome: T) => void) => void,
 ): Promise<T> {
@@ -27,6 +27,6 @@ export async function retryOnLeaderChange<T extends Outcome>(
     const outcome = await new Promise<T>(attempt);
     const isFinal = outcome.error === null || !RETRIABLE.has(outcome.error);
     if (isFinal || clock.monotonicMs() + RETRY_MS >= deadlineMs) return outcome;
-    await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
+    await new Promise<void>((resolve) => clock.after(RETRY_MS, resolve));
   }
 }

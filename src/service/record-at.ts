@@ -7,7 +7,7 @@ import { HTTP_RECORDS_MAX } from '../base/limits.js';
 import type { Offset, WallMs } from '../base/units.js';
 import { nextOffsetOf, readBatchHeader } from '../records/batch.js';
 import { recordPages, UnreadableBatch } from './record-pages.js';
-import type { Clock } from '../base/clock.js';
+import type { TimerClock } from '../base/clock.js';
 import type { FetchOutcome, PartitionAccess } from '../partition/access.js';
 import { retryOnLeaderChange } from './leader-retry.js';
 
@@ -29,7 +29,7 @@ export type BatchSearch =
 
 /** Null when the batch cannot be read or decompressed now. */
 export async function recordAt(
-  context: { readonly clock: Clock; leader(key: PartitionKey): Pick<PartitionAccess, 'fetch'> },
+  context: { readonly clock: TimerClock; leader(key: PartitionKey): Pick<PartitionAccess, 'fetch'> },
   { group, offset, timestampMs }: RecordAtQuery,
 ): Promise<BatchSearch | null> {
   try {
