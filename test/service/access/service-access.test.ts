@@ -150,11 +150,11 @@ const UNGUARDED = `constructor withPrincipal listGroups listTransactions image i
   controllerId sent isOnThisShard wasTopicDeleted isLost afterMetadataChange unready isDiskLow
   isLowOnDisk authenticator ensureOffsetsTopic ensureTransactionsTopic`.split(/\s+/);
 
-/** Only AMQP uses these, so their rules are tested under test/frontend/amqp. */
-const AMQP_ONLY = ['connections', 'replies', 'routedPublisher', 'topology'];
+/** Their rules are tested under test/frontend/amqp, and in test/frontend/http/admin.test.ts. */
+const ELSEWHERE = ['connections', 'replies', 'routedPublisher', 'security', 'topology'];
 
 test('every method of the service is classified', () => {
-  const known = new Set([...UNGUARDED, ...AMQP_ONLY, ...GUARDED.map(([name]) => name)]);
+  const known = new Set([...UNGUARDED, ...ELSEWHERE, ...GUARDED.map(([name]) => name)]);
   const methods = [Service, ShardService, MainService].flatMap(({ prototype }) =>
     Object.getOwnPropertyNames(prototype),
   );
