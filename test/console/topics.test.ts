@@ -5,6 +5,8 @@ import * as assert from 'uvu/assert';
 import { startCluster, type TestCluster } from '#src/testing/start-cluster.js';
 import { browserTest, ConsoleTab, closeBrowser, MARKUP } from './browser.js';
 
+const T0 = Date.now();
+
 let cluster: TestCluster;
 let url: string;
 
@@ -27,7 +29,7 @@ test.before(async () => {
       partition: n % 2,
       key: `k${n}`,
       value: `order ${n};`,
-      timestamp: 4e12 + n,
+      timestamp: T0 + n,
       headers: { n },
     };
   });
@@ -84,7 +86,7 @@ browserTest('messages are paged, searched and linked', async () => {
   await tab.press('Search');
   await tab.sees('order 1;');
   assert.equal(await tab.page.locator('tbody a').allTextContents(), ['0:5', '1:0']);
-  await tab.go(`/topics/orders/messages?time=${new Date(4e12 + 118).toISOString()}`);
+  await tab.go(`/topics/orders/messages?time=${new Date(T0 + 118).toISOString()}`);
   await tab.sees('order 118;');
   assert.equal(await tab.page.locator('tbody a').allTextContents(), ['0:59', '1:59']);
   await tab.check();
