@@ -5,6 +5,7 @@
 import type { TimerClock } from '../base/clock.js';
 import type { PartitionKey } from '../base/partition-key.js';
 import type { NodeId } from '../base/units.js';
+import type { Listener } from '../config/listeners.js';
 import type { ClusterImage } from '../control/image/image.js';
 import type { LeaderTable } from '../control/image/leader-table.js';
 import type { ControlOp } from '../control/operations.js';
@@ -83,6 +84,8 @@ export type ServiceSettings = {
   readonly hasSasl: boolean;
   /** The names of this node's listeners that admit anonymous clients. */
   readonly openListeners: readonly string[];
+  /** Of the nodes in this node's cluster.yml. */
+  readonly configuredListeners: ReadonlyMap<NodeId, readonly Listener[]>;
   /** authorization.enabled */
   readonly hasAuthorization: boolean;
   /** The highest feature level that this version supports. Not configurable. */

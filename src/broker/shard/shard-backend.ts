@@ -103,6 +103,7 @@ export function serviceSettings({ cluster, node }: BrokerConfig): ServiceSetting
     isV2CommitPlusOne: settings['http.v2.commit.plus.one'],
     hasSasl: cluster.nodes.some(({ listeners }) => listeners.some(({ sasl }) => sasl.length > 0)),
     openListeners: node.listeners.filter((it) => !requiresAuthentication(it)).map((it) => it.name),
+    configuredListeners: new Map(cluster.nodes.map(({ id, listeners }) => [id, listeners])),
     hasAuthorization: cluster.security.authorization.enabled,
     featureLevelMax: FEATURE_LEVEL_MAX,
   };

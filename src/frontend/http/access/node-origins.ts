@@ -9,12 +9,16 @@ import type { NodeEndpoint } from '../routes/session-types.js';
 
 const PREFLIGHT_CACHE_S = '600';
 
-/** The URL of the session's listener on every registered node, live or not. */
+/**
+ * The URL of the session's listener on every registered node, live or not. A node that restarts may
+ * register before its listeners, so cluster.yml fills in for them.
+ */
 export function nodeEndpoints(service: Service): NodeEndpoint[] {
   const { name } = service.session.listener;
   return [...service.image().brokers.values()]
     .flatMap(({ nodeId, listeners }) => {
-      const listener = listeners?.find((each) => each.name === name);
+      const known = listeners ?? service.settings.configuredListeners.get(nodeId);
+      const listener = known?.find((each) => each.name === name);
       return listener === undefined ? [] : [{ nodeId, url: httpUrlOf(listener) }];
     })
     .sort((a, b) => a.nodeId - b.nodeId);
