@@ -75,7 +75,10 @@ function defineCluster(): void {
       ),
     );
   withBootstrap(
-    command('doctor', 'diagnose problems, suggest fixes and list recent repairs'),
+    command(
+      'doctor',
+      'diagnose problems and backlogs, suggest fixes and list recent repairs',
+    ).option('--no-backlogs', 'do not measure backlogs, which can take 12 s if a consumer is late'),
   ).action(
     action(async (output, options) =>
       (await import('./commands/doctor.js')).doctor(output, options),

@@ -4,6 +4,7 @@ import { BindingsPage } from './admin/bindings-page.js';
 import { ConnectionsPage } from './admin/connections-page.js';
 import { ExchangesPage } from './admin/exchanges-page.js';
 import { SecurityPage } from './admin/security-page.js';
+import { BacklogsPage } from './backlogs/backlogs-page.js';
 import { GroupPage } from './groups/group-page.js';
 import { GroupsPage } from './groups/groups-page.js';
 import { QueuePage } from './queues/queue-page.js';
@@ -27,6 +28,7 @@ export const PAGES: Readonly<Record<string, ComponentType<PageProps>>> = {
   '/queues': QueuesPage,
   '/queues/:topic': QueuePage,
   '/trace': TracePage,
+  '/backlogs': BacklogsPage,
   '/exchanges': ExchangesPage,
   '/exchanges/bindings': BindingsPage,
   '/connections': ConnectionsPage,

@@ -38,3 +38,8 @@ export type Audit = {
   /** Of the last 5 to 10 minutes. Null without acks. */
   readonly latency: LatencySummary | null;
 };
+
+export type SubscriptionAudit = Audit & {
+  /** The partitions that the counts leave out because they did not respond. */
+  readonly unavailableCount: number;
+};

@@ -63,6 +63,8 @@ import { RoutedPublisher } from './amqp/routed-publisher.js';
 import { ClusterService } from './cluster/cluster-service.js';
 import type { Trace } from '../base/trace-types.js';
 import { TraceLookup, type TraceQuery } from './trace/trace-lookup.js';
+import { Backlogs } from './backlogs/backlogs.js';
+import type { BacklogSampler } from './backlogs/sampler.js';
 import { DeliveryService } from './delivery/delivery-service.js';
 import { HalfMessages } from './half/half-messages.js';
 import { ensureOffsetsTopic, ensureTransactionsTopic } from './internal-topics.js';
@@ -440,6 +442,12 @@ export class MainService extends Service<MainBackend> {
   async listGroups(): Promise<ListGroupsResponse['groups'] | null> {
     const groups = this.access.isLoading ? null : await this.backend.listGroups();
     return groups && visibleGroups(this.access, groups);
+  }
+
+  /** The node samples on its own behalf, and the session sees what it may describe. */
+  backlogs(sampler: BacklogSampler): Backlogs {
+    const node = new MainService(this.backend, { ...this.session, isInternal: true });
+    return new Backlogs(sampler, this.access, node, this.backend);
   }
 
   /** The reasons why this node is not ready; empty when it is. */

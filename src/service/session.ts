@@ -12,6 +12,8 @@ export type Session = {
   readonly principal: string | null;
   /** For the first login. On the wall clock, which is the same on all threads. */
   readonly loginDeadlineMs?: WallMs | undefined;
+  /** The node's own work, to which no ACL applies. A front end never holds such a session. */
+  readonly isInternal?: true;
   readonly connection: ConnectionRecord;
 };
 

@@ -1,17 +1,29 @@
 /**
- * `lograft doctor`: reports problems, suggested fixes and recent repairs. It is read-only, and
- * exits with 0 if the cluster is healthy.
+ * `lograft doctor`: reports problems, suggested fixes, recent repairs and backlogs. It is
+ * read-only, and exits with 0 if the cluster is healthy. A backlog is advice, not a problem.
  */
+import { backlogBlocks, readBacklogs } from '../cluster/backlog-report.js';
 import { describeCluster, observeAll } from '../cluster/cluster-status.js';
 import { type Diagnosis, diagnose } from '../cluster/diagnosis.js';
 import { findCluster, type LocateOptions } from '../cluster/locate.js';
 import { EXIT, type Output, table } from '../output.js';
 
-export async function doctor(output: Output, options: LocateOptions): Promise<number> {
+type DoctorOptions = LocateOptions & { readonly backlogs: boolean };
+
+export async function doctor(output: Output, options: DoctorOptions): Promise<number> {
   const { dataDir, state } = await findCluster(options);
   const observed = await output.progress(() => 'querying nodes', observeAll(state));
   const diagnosis = diagnose(dataDir, describeCluster(dataDir, state, observed), observed);
-  output.result(diagnosis, diagnosisText(diagnosis));
+  const hasResponded = observed.some(({ response }) => response !== null);
+  const report =
+    options.backlogs && hasResponded
+      ? await output.progress(() => 'measuring backlogs', readBacklogs(options))
+      : null;
+  const blocks = [diagnosisText(diagnosis), ...(report === null ? [] : backlogBlocks(report))];
+  output.result(
+    { ...diagnosis, backlogs: null, backlogsError: null, ...report },
+    blocks.join('\n\n'),
+  );
   return diagnosis.isWell ? EXIT.done : EXIT.failed;
 }
 

@@ -4,6 +4,7 @@ import { useRef } from 'preact/hooks';
 import type { GroupDetails, PartitionLag } from '../../service/groups/group-views.js';
 import { api } from '../api/client.js';
 import { useResource } from '../api/use-resource.js';
+import { BacklogHistory } from '../backlogs/backlog-history.js';
 import type { PageProps } from '../pages.js';
 import { href, navigate, updateQuery, useQuery } from '../router.js';
 import { ActionButton } from '../ui/dialog.js';
@@ -53,6 +54,7 @@ export function GroupPage({ params }: PageProps): JSX.Element {
                 The lag leaves out {plural(group.unavailableCount, 'unavailable partition')}.
               </Note>
             )}
+            <BacklogHistory of={{ group: groupId, topic }} />
             <Members group={group} />
             <Partitions group={group} />
           </>

@@ -3,6 +3,8 @@ import type { JSX } from 'preact';
 import type { SubscriptionSummary } from '../../service/queues/queue-views.js';
 import { api } from '../api/client.js';
 import { useResource } from '../api/use-resource.js';
+import { BacklogHistory } from '../backlogs/backlog-history.js';
+import { SubscriptionAudit } from '../backlogs/subscription-audit.js';
 import type { PageProps } from '../pages.js';
 import { href, navigate, useQuery } from '../router.js';
 import { ActionButton } from '../ui/dialog.js';
@@ -66,7 +68,13 @@ export function QueuePage({ params }: PageProps): JSX.Element {
           )}
         </Loaded>
       </Panel>
-      {name !== null && <SubscriptionPanel key={name} of={{ topic, name }} />}
+      {name !== null && (
+        <>
+          <SubscriptionPanel key={name} of={{ topic, name }} />
+          <BacklogHistory of={{ topic, subscription: name }} />
+          <SubscriptionAudit of={{ topic, name }} />
+        </>
+      )}
     </Page>
   );
 }

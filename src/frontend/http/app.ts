@@ -15,6 +15,7 @@ import { exchangeRoutes } from './routes/admin/exchanges.js';
 import { userRoutes } from './routes/admin/users.js';
 import { consoleRoutes } from './routes/console.js';
 import { clusterRoutes } from './routes/cluster.js';
+import { backlogRoutes } from './routes/backlogs.js';
 import { consumerRoutes } from './routes/consumers.js';
 import { eventRoutes } from './routes/events.js';
 import { groupRoutes } from './routes/groups.js';
@@ -68,6 +69,7 @@ export async function addRoutes(
   aclRoutes(app);
   queueRoutes(app, produceQueue);
   halfMessageRoutes(app, produceQueue);
+  backlogRoutes(app, logger);
 }
 
 function sendProblem(reply: FastifyReply, problem: Problem): FastifyReply {

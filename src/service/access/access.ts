@@ -56,7 +56,8 @@ export class Access {
     const { principal, peer } = session;
     this.#authorizer = authorizer;
     this.#session = session;
-    this.isUnrestricted = principal !== null && authorizer.isUnrestricted(principal);
+    this.isUnrestricted =
+      session.isInternal ?? (principal !== null && authorizer.isUnrestricted(principal));
     // Without an address, a DENY for the client's host could not be applied.
     const hasAcls = principal !== null && !this.isUnrestricted && peer.host !== '';
     this.#subject = hasAcls ? { principal, host: canonicalHost(peer.host) } : null;

@@ -31,6 +31,8 @@ import type {
   MessageStatus,
 } from '../../delivery/dispatcher-calls.js';
 import type { Subscription } from '../../delivery/subscription.js';
+import type { SubscriptionAudit } from '../../delivery/audit-types.js';
+import { sumAudits } from '../../delivery/sum-audits.js';
 import { sumStats } from '../../delivery/sum-stats.js';
 import { requireSubscription, subscriptionPermissions } from '../access/subscription-rules.js';
 import type { Backend } from '../backend.js';
@@ -206,18 +208,18 @@ export class Queues {
       .sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 
+  async audit(ref: SubscriptionRef): Promise<SubscriptionAudit> {
+    const partitions = await this.#measure(this.resolve(ref, 'DESCRIBE'), 'audit');
+    const known = partitions.filter((audit) => audit !== null);
+    return { ...sumAudits(known), unavailableCount: partitions.length - known.length };
+  }
+
   async describe(ref: SubscriptionRef): Promise<DescribedSubscription> {
     const { topic, subscription } = this.resolve(ref, 'DESCRIBE');
     const image = this.#backend.image();
     const stored = image.subscriptions.get(String(subscription.id)) as StoredSubscription;
-    const partitions = await mapInChunks(topic.partitions, ({ partition }) =>
-      tryAsk(this.#backend, subscription, partition, 'stats', null),
-    );
+    const partitions = await this.#measure({ topic, subscription }, 'stats');
     const known = partitions.filter((stats) => stats !== null);
-    if (known.length === 0) {
-      this.#lookUp(ref);
-      throw new LograftError('TIMED_OUT', `no partition of '${topic.name}' is available`);
-    }
     return {
       topic: topic.name,
       name: ref.name,
@@ -350,6 +352,16 @@ export class Queues {
   #authorize(ref: SubscriptionRef, operation: 'READ' | 'DESCRIBE'): void {
     const topic = this.#backend.image().topics.get(ref.topic);
     requireSubscription(this.#service.access, operation, topic, ref);
+  }
+
+  /** Null for a partition that does not respond. Fails if none does. */
+  async #measure<M extends 'stats' | 'audit'>({ topic, subscription }: Resolved, method: M) {
+    const partitions = await mapInChunks(topic.partitions, ({ partition }) =>
+      tryAsk(this.#backend, subscription, partition, method, null),
+    );
+    if (partitions.some((response) => response !== null)) return partitions;
+    this.#lookUp({ topic: topic.name, name: subscription.name });
+    throw new LograftError('TIMED_OUT', `no partition of '${topic.name}' is available`);
   }
 
   #lookUp(ref: SubscriptionRef): Resolved {

@@ -1,7 +1,9 @@
 /** Each invariant is broken by a small change to a valid history. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { sumAudits } from '#src/delivery/sum-audits.js';
 import {
+  checkAudit,
   checkDeliveries,
   type Delivery,
   type MessageHistory,
@@ -102,6 +104,29 @@ test('D8: a due message waits for a bounded time outside faults', () => {
   assert.is(idsOf([message([got(1, 60_000)])], during('kill-all')), '');
   assert.is(check([got(1, 60_000)]), 'D8');
   assert.is(idsOf([message([])], { unsettledCount: 1 }), 'D8');
+});
+
+test('D9: the audit adds up, and counts what the clients saw', () => {
+  const messages = [
+    message([got(1, 10, { isConfirmed: true })]),
+    message([], dead('exhausted', 3)),
+  ];
+  const audited = (
+    stored: number,
+    acked: number,
+    deadLettered: number,
+    unaccounted = 0,
+  ): string => {
+    const empty = sumAudits([]);
+    const outcomes = { ...empty.outcomes, acked, deadLettered };
+    const ids: string[] = [];
+    checkAudit(messages, { ...empty, stored, outcomes, unaccounted }, (id) => ids.push(id));
+    return ids.join();
+  };
+  assert.is(audited(2, 1, 1), '');
+  for (const ids of [audited(2, 1, 1, 1), audited(3, 1, 1), audited(2, 0, 2), audited(2, 2, 0)]) {
+    assert.is(ids, 'D9');
+  }
 });
 
 test.run();

@@ -1,7 +1,8 @@
 /**
- * Checks the history of one subscription against D1 to D8. Pure; all times are the test's own.
+ * Checks the history of one subscription against D1 to D9. Pure; all times are the test's own.
  * A delivery can arrive long after its lease, so leases are ordered by attempt and not by arrival.
  */
+import type { Audit } from '#src/delivery/audit-types.js';
 import type { Report } from './violation.js';
 
 export type Action = 'ack' | 'release' | 'reject';
@@ -68,6 +69,31 @@ export function checkDeliveries(history: SubscriptionHistory, report: Report): v
     }
     if (message.confirmedMs < Infinity) previousByKey.set(message.orderKey, message);
   }
+}
+
+/** For a drained subscription without seeks. A repeated send may have been stored twice. */
+export function checkAudit(
+  messages: readonly MessageHistory[],
+  audit: Audit,
+  report: Report,
+): void {
+  const { stored, outcomes, unaccounted } = audit;
+  const count = (isCounted: (message: MessageHistory) => boolean) =>
+    messages.filter(isCounted).length;
+  const confirmed = count(({ confirmedMs }) => confirmedMs < Infinity);
+  const acked = count(({ deliveries }) =>
+    deliveries.some((it) => it.action === 'ack' && it.isConfirmed),
+  );
+  const deadLettered = count(({ deadLetters }) => deadLetters.length > 0);
+  const isValid =
+    unaccounted === 0 &&
+    stored >= confirmed &&
+    outcomes.acked >= acked &&
+    outcomes.deadLettered >= deadLettered &&
+    outcomes.acked + outcomes.deadLettered + outcomes.duplicates === stored;
+  if (isValid) return;
+  const seen = `${confirmed} confirmed, ${acked} acked and ${deadLettered} dead-lettered`;
+  report('D9', `${JSON.stringify(audit)} for ${seen}`);
 }
 
 /** Whether the broker still owes a delivery or a dead letter. */

@@ -37,6 +37,7 @@ export const INVARIANTS = {
   D6: 'an attempt number repeats or decreases',
   D7: 'a half message is delivered without a commit',
   D8: 'a due message is not delivered in time',
+  D9: "a subscription's audit does not add up, or contradicts what clients saw",
 } as const;
 
 export type ViolationId = keyof typeof INVARIANTS;

@@ -9,6 +9,7 @@ import { sleep } from '../../../support/wait-for.js';
 import type { Fault } from '../../faults/fault.js';
 import {
   type Action,
+  checkAudit,
   checkDeliveries,
   type Delivery,
   type FaultPeriod,
@@ -227,6 +228,8 @@ export class QueueWorkload implements Workload {
       { ...settings, messages, faults: this.#faults, unsettledCount },
       this.#options.report,
     );
+    if (unsettledCount === 0)
+      checkAudit(messages, await queue.audit(this.#client), this.#options.report);
     for (const { confirmedMs, commitMs, deadLetters } of messages) {
       if (confirmedMs < Infinity) this.#count('queue messages confirmed');
       if (commitMs !== null)

@@ -1,5 +1,6 @@
 /** A queue of the workload: its settings, the messages that it gets, and their history. */
 import type { Prng } from '#src/base/prng.js';
+import type { SubscriptionAudit } from '#src/delivery/audit-types.js';
 import type { Client, SendOptions } from '#src/queue-client/public-types.js';
 import type { MessageHistory } from '../../history/deliveries.js';
 
@@ -91,6 +92,13 @@ export class TestQueue {
     const path = `/queues/${this.name}/subscriptions/${this.name}`;
     const counts = await client.request<Counts>('GET', path);
     return UNSETTLED_STATES.reduce((sum, state) => sum + counts[state], 0);
+  }
+
+  async audit(client: Client): Promise<SubscriptionAudit> {
+    for (;;) {
+      const audit = await client.request<SubscriptionAudit>('GET', `/queues/${this.name}/audit`);
+      if (audit.unavailableCount === 0) return audit;
+    }
   }
 
   /** Adds the new dead letters to the history. A damaged one leaves its message lost. */

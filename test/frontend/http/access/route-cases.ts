@@ -39,6 +39,8 @@ const EXPECTED: readonly (readonly [RegExp, string])[] = [
   [/^GET \/(security|users|acls|connections)$/, 'DESCRIBE CLUSTER'],
   [/ \/(users|acls|connections)/, 'ALTER CLUSTER'],
   [/ \/(vhosts|exchanges|bindings)/, 'per-item'],
+  [/^GET \/backlogs/, 'per-item'],
+  [/^GET \/queues\/:topic\/audit$/, 'DESCRIBE TOPIC'],
   // EndTxn
   [/ \/producer-groups\//, 'WRITE TRANSACTIONAL_ID'],
   [/ \/queues$/, 'per-item'],

@@ -18,7 +18,7 @@ export const SubscriptionParams = Type.Object({
 });
 export type SubscriptionRoute = { Params: Static<typeof SubscriptionParams> };
 
-function counts(...names: string[]) {
+export function counts(...names: string[]) {
   return Object.fromEntries(names.map((name) => [name, Type.Integer()]));
 }
 
