@@ -24,6 +24,12 @@ const EXPECTED: readonly (readonly [RegExp, string])[] = [
   [/^GET \/topics\/.*\/(records|stream|events)$/, 'READ TOPIC'],
   [/^POST \/topics\/:topic(\/records|\/partitions\/:partition)?$/, 'WRITE TOPIC'],
   [/^DELETE \/topics\/:topic$/, 'DELETE TOPIC'],
+  // Metadata, Fetch, IncrementalAlterConfigs, CreatePartitions
+  [/^GET \/topic-summaries$/, 'per-item'],
+  [/^GET \/topics\/:topic\/summary$/, 'DESCRIBE TOPIC'],
+  [/ \/topics\/.*\/(search$|records\/:offset)/, 'READ TOPIC'],
+  [/^PATCH \/topics\/:topic\/configs$/, 'ALTER_CONFIGS TOPIC'],
+  [/^PATCH \/topics\/:topic\/partitions$/, 'ALTER TOPIC'],
   // DescribeGroups, OffsetFetch
   [/^GET \/(consumer-groups\/|consumers\/.*\/offsets$)/, 'DESCRIBE GROUP'],
   [/^GET \/(groups|subscriptions)$/, 'per-item'],
@@ -79,6 +85,8 @@ export function expectedRule(route: string): string {
 
 /** A valid body for `line`, a method and a path. If it names a topic, that is `topic`. */
 export function bodyFor(line: string, topic: string, topicId = ''): CallOptions {
+  if (/^PATCH .*\/partitions$/.test(line)) return { body: { partitions: 2 } };
+  if (line.startsWith('PATCH /topics')) return { body: { configs: { 'retention.ms': null } } };
   if (line.startsWith('PATCH')) return { body: { configs: { 'lease.ms': '1m' } } };
   if (!line.startsWith('POST')) return {};
   const partitions = [{ topic, partition: 0 }];
@@ -91,6 +99,7 @@ export function bodyFor(line: string, topic: string, topicId = ''): CallOptions 
     [/seek$/, { body: { to: 'latest' } }],
     [/\/preview-reset$/, { body: { topic, to: 'latest' } }],
     [/\/reset$/, { body: { topic, topicId, partitions: [FIRST_OFFSET] } }],
+    [/\/search$/, { body: {} }],
     [/\/records$/, { body: [{ value: 'a' }] }],
     [
       /\/topics\//,
