@@ -2,6 +2,7 @@
 import { useCallback, useEffect, useState } from 'preact/hooks';
 import { Store, useStore } from '../store.js';
 import { ApiError, api } from './client.js';
+import { target } from './nodes.js';
 
 const RETRY_MS = 2_000;
 /** A slow response stretches the interval, so that polling uses a small share of a busy node. */
@@ -45,6 +46,7 @@ export function useLoader<T>(
     const poll = async (): Promise<void> => {
       while (!signal.aborted) {
         const startMs = performance.now();
+        const node = target.value;
         let waitMs = everyMs;
         try {
           const data = await load(signal);
@@ -62,7 +64,9 @@ export function useLoader<T>(
           else if (isForbidden(error)) return;
         }
         if (waitMs === undefined) return;
-        const backoffMs = Math.min(IDLE_PER_BUSY * (performance.now() - startMs), BACKOFF_MS_MAX);
+        // Time spent on a node that has failed says nothing about the next one.
+        const busyMs = node === target.value ? performance.now() - startMs : 0;
+        const backoffMs = Math.min(IDLE_PER_BUSY * busyMs, BACKOFF_MS_MAX);
         await pause(Math.max(waitMs, backoffMs), signal);
       }
     };

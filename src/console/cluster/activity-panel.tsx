@@ -5,7 +5,6 @@ import type { Activity, ClusterOverview } from '../../service/cluster/cluster-ty
 import { formatBytes, formatCompact, formatDuration } from '../ui/format.js';
 import { Panel } from '../ui/page.js';
 import { Plot } from '../ui/plot.js';
-import './cluster.css';
 
 const HISTORY_MS = 300_000;
 /** After a longer time without samples, the lines are interrupted. */

@@ -10,6 +10,7 @@ import { ElectionsPanel } from './elections-panel.js';
 import { LoadControl } from './local-controls.js';
 import { NodesPanel } from './nodes-panel.js';
 import { PartitionsPanel } from './partitions-panel.js';
+import './cluster.css';
 
 const POLL_MS = 1_000;
 

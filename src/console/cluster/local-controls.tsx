@@ -39,7 +39,7 @@ export function NodeControls(props: {
     <RequestButton label={label} ariaLabel={`${label} node ${nodeId}`} send={() => send(action)} />
   );
   return (
-    <div class="row">
+    <div class="row node-controls">
       {process === 'stopped' && recovery('start', 'Start')}
       {process === 'paused' && recovery('resume', 'Resume')}
       {process === 'running' &&
