@@ -14,9 +14,7 @@ import { TopicList } from './topics/topic-list.js';
 import { TopicMessages } from './topics/topic-messages.js';
 import { TopicPartitions } from './topics/topic-partitions.js';
 import { TracePage } from './trace/trace-page.js';
-
-/** `params` has the decoded `:name` segments of the page's path. */
-export type PageProps = { readonly params: Readonly<Record<string, string>> };
+import type { PageProps } from './router.js';
 
 export const PAGES: Readonly<Record<string, ComponentType<PageProps>>> = {
   '/topics': TopicList,

@@ -4,6 +4,9 @@ import { type Query, withQuery } from './url.js';
 
 export type Route = { readonly path: string; readonly query: Readonly<Record<string, string>> };
 
+/** `params` has the decoded `:name` segments of the page's path. */
+export type PageProps = { readonly params: Readonly<Record<string, string>> };
+
 const route = new Store(currentRoute());
 addEventListener('hashchange', () => route.set(currentRoute()));
 

@@ -5,8 +5,7 @@ import type { GroupDetails, PartitionLag } from '../../service/groups/group-view
 import { api } from '../api/client.js';
 import { useResource } from '../api/use-resource.js';
 import { BacklogHistory } from '../backlogs/backlog-history.js';
-import type { PageProps } from '../pages.js';
-import { href, navigate, updateQuery, useQuery } from '../router.js';
+import { href, navigate, type PageProps, updateQuery, useQuery } from '../router.js';
 import { ActionButton } from '../ui/dialog.js';
 import { formatCount, plural } from '../ui/format.js';
 import { Page, Panel, Stat, Stats } from '../ui/page.js';
