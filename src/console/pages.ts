@@ -5,6 +5,7 @@ import { ConnectionsPage } from './admin/connections-page.js';
 import { ExchangesPage } from './admin/exchanges-page.js';
 import { SecurityPage } from './admin/security-page.js';
 import { BacklogsPage } from './backlogs/backlogs-page.js';
+import { ClusterPage } from './cluster/cluster-page.js';
 import { GroupPage } from './groups/group-page.js';
 import { GroupsPage } from './groups/groups-page.js';
 import { QueuePage } from './queues/queue-page.js';
@@ -17,6 +18,7 @@ import { TracePage } from './trace/trace-page.js';
 import type { PageProps } from './router.js';
 
 export const PAGES: Readonly<Record<string, ComponentType<PageProps>>> = {
+  '/': ClusterPage,
   '/topics': TopicList,
   '/topics/:topic': TopicPartitions,
   '/topics/:topic/messages': TopicMessages,
