@@ -6,6 +6,7 @@ import { type EventEmitter, once } from 'node:events';
 import { createRequire } from 'node:module';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import type { Trace } from '#src/base/trace-types.js';
 import { metadataApi } from '#src/protocol/kafka/messages/metadata.js';
 import { createClient } from '#src/queue-client/create-client.js';
 import { startCluster } from '#src/testing/start-cluster.js';
@@ -34,7 +35,7 @@ test.after(async () => {
 });
 
 testWithKcat('a share group, HTTP, lograft/client and nsqjs consume a record of kcat', async () => {
-  await client.createQueue('jobs');
+  await client.request('POST', '/queues', { name: 'jobs', configs: { 'trace.enable': 'true' } });
   for (const name of ['share', 'http', 'nsq']) await client.subscribe('jobs', name);
   await mustRun('kcat', ['-P', '-b', cluster.brokers.join(), '-t', 'jobs'], { input: VALUE });
 
@@ -49,6 +50,12 @@ testWithKcat('a share group, HTTP, lograft/client and nsqjs consume a record of 
   await waitFor('an ack in each subscription', async () => {
     const { subscriptions } = await client.request<Queue>('GET', '/queues/jobs');
     return subscriptions.map(({ totals }) => totals.acked).join() === '1,1,1,1';
+  });
+  await waitFor('the consumers in the trace', async () => {
+    const { messages } = await client.request<Trace>('GET', '/queues/jobs/trace?offset=0');
+    const consumers = messages[0]?.subscriptions.map(({ events }) => events.at(-1)?.consumer);
+    const named = consumers?.filter((consumer) => consumer?.protocol === 'http' || consumer?.name);
+    return named?.map((consumer) => consumer?.protocol).join() === 'http,http,nsq,kafka';
   });
 });
 

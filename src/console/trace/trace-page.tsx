@@ -67,9 +67,9 @@ function LookupForm(props: {
         ))}
       </datalist>
       <Field label="Find by">
-        <select name="by" defaultValue={props.by}>
+        <select name="by">
           {Object.entries(LOOKUPS).map(([by, label]) => (
-            <option key={by} value={by}>
+            <option key={by} value={by} selected={by === props.by}>
               {label}
             </option>
           ))}
