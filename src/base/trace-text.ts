@@ -21,7 +21,7 @@ export function eventNotes(event: TraceEvent, spanText: (ms: number) => string):
   else if (kind === 'rewound') notes.push('a seek went back, and attempts start again');
   else if (reason !== undefined) notes.push(REASONS[reason] ?? reason);
   else if (attempt > 0 && kind !== 'expired') notes.push(`attempt ${attempt}`);
-  if (detail) notes.push(`"${detail}"`);
+  if (detail) notes.push(kind === 'disconnected' ? detail : `"${detail}"`);
   if (untilMs !== undefined) {
     notes.push(
       `${kind === 'delivered' ? 'leased for' : 'retry in'} ${spanText(untilMs - timestamp)}`,
