@@ -103,7 +103,7 @@ export function makeBrokerPlan(seed: number, profile: BrokerProfile): BrokerPlan
       atMs: random.int(0, faultsUntilMs),
       operation: makeOperation(random, profile),
     })).sort((a, b) => a.atMs - b.atMs),
-    ...(profile === 'delivery' && { delivery: makeDeliveryPlan(random.fork()) }),
+    ...(profile === 'delivery' && { delivery: makeDeliveryPlan(random.fork(), seed % 5 === 0) }),
   };
 }
 

@@ -4,6 +4,7 @@
  */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { slowTest } from '../../support/slow-cases.js';
 import { runCampaign, type Totals } from '../campaign.js';
 import { planOf, run } from '../scenario.js';
 import { tuneV8 } from '../v8-tuning.js';
@@ -59,6 +60,10 @@ test('compaction keeps its invariants under faults', async () => {
 
 test('delivery keeps its invariants under faults', async () => {
   await cover('delivery', 1, ['pushed', 'pulled', 'redriven', 'half-committed', 'queue-trimmed']);
+});
+
+slowTest('traces match what consumers saw under faults', async () => {
+  await cover('delivery', 5, ['traced']);
 });
 
 test('two runs of a plan are the same', async () => {

@@ -18,6 +18,7 @@ export type DeliveryPlan = {
   readonly queue: QueuePlan;
   /** Redriven during the faults, and consumed after them. */
   readonly deadLetters: QueuePlan;
+  readonly isTraced: boolean;
   readonly producerGroup: string;
   /** The chance that a message has a delay, and likewise a priority and a TTL. */
   readonly attributeShare: number;
@@ -28,7 +29,7 @@ export type DeliveryPlan = {
 const TOPIC_CHARACTERS = [...'abXZ019._-'];
 const NAME_CHARACTERS = [...'aZ0 /%:#,"é队🙂'];
 
-export function makeDeliveryPlan(random: Prng): DeliveryPlan {
+export function makeDeliveryPlan(random: Prng, isTraced: boolean): DeliveryPlan {
   const name = (prefix: string, characters: readonly string[]) =>
     prefix +
     Array.from({ length: random.pick([1, 8, 60]) }, () => random.pick(characters)).join('');
@@ -49,6 +50,7 @@ export function makeDeliveryPlan(random: Prng): DeliveryPlan {
       partitions: random.int(1, 3),
       subscriptions: [{ topic: dead, name: dead, configs: {}, consumers: ['pull'] }],
     },
+    isTraced,
     producerGroup: name('g', NAME_CHARACTERS),
     attributeShare: random.pick([0, 0.1, 0.4]),
     failureShare: random.pick([0.1, 0.3, 0.6]),

@@ -13,6 +13,8 @@ import type { QueueModel } from './queue-model.js';
 import { QueueProducer } from './queue-producer.js';
 import { ServiceClient } from './service-client.js';
 
+const TRACES_MAX = 60;
+
 export class DeliveryWorkload {
   readonly #context: ClientContext;
   readonly #model: QueueModel;
@@ -61,11 +63,16 @@ export class DeliveryWorkload {
       const log = logs.find(({ startOffset, histories }) => startOffset < histories.length);
       return log && `${log.topic}-${log.partition} is only trimmed to ${log.startOffset}`;
     });
+    if (!plan.isTraced) return;
+    for (const subscription of [...plan.queue.subscriptions, ...plan.deadLetters.subscriptions]) {
+      await within(world, 'D10', 'a trace', this.#checkTraces(subscription));
+    }
   }
 
   async #create({ name, partitions, subscriptions }: QueuePlan): Promise<void> {
     const entries = Object.entries(this.#context.plan.topicConfigs);
     const configs = Object.fromEntries(entries.map(([key, value]) => [key, String(value)]));
+    if (this.#model.plan.isTraced) configs['trace.enable'] = 'true';
     const queue = { name, partitions, configs, hasSubscription: false, mayExist: true };
     await this.#client.retry(({ queues }) => queues.create(queue));
     for (const subscription of subscriptions) {
@@ -83,6 +90,21 @@ export class DeliveryWorkload {
         for (;;) await consumer[kind]();
       };
       for (const kind of subscription.consumers) void run(kind);
+    }
+  }
+
+  /** Samples the messages, which have all been trimmed by now. */
+  async #checkTraces(subscription: SubscriptionPlan): Promise<void> {
+    const { world, random } = this.#context;
+    const histories = this.#model.historiesOf(subscription);
+    for (const history of histories.filter(() => random.chance(TRACES_MAX / histories.length))) {
+      const { partition, offset } = history.message;
+      const { messages } = await this.#client.retry((service) =>
+        service.trace(subscription.topic, { partition, offset }, 1),
+      );
+      const traced = messages[0]?.subscriptions.find(({ name }) => name === subscription.name);
+      if (traced !== undefined) world.branch('traced');
+      history.onTrace(traced?.events ?? []);
     }
   }
 

@@ -1,10 +1,11 @@
 /**
- * What clients saw of one message in one subscription, checked against D1 to D6. A delivery can
- * arrive long after its lease was granted, so checks use the earliest possible time of the grant.
- * All times are simulated times, from which each broker's clock differs by up to the skew.
+ * What clients saw of one message in one subscription, checked against D1 to D6 and D10. A delivery
+ * can arrive long after its lease was granted, so checks use the earliest possible time of the
+ * grant. All times are simulated times, from which each broker's clock differs by up to the skew.
  */
 import type { Disposition } from '#src/delivery/dispatcher-calls.js';
 import type { DeadLetter } from '#src/delivery/moves/move-headers.js';
+import type { TraceEvent } from '#src/base/trace-types.js';
 import type { SettleResult } from '#src/service/delivery/delivery-types.js';
 import { Violation, type World } from '../../world.js';
 import { WALL_SKEW_MS_MAX } from '../broker-node.js';
@@ -41,6 +42,8 @@ export class MessageHistory {
   readonly #leases: Lease[] = [];
   /** The acks and rejections that may have been applied. */
   readonly #requested = new Set<Disposition['kind']>();
+  /** The attempts for which a consumer asked to end its lease, as `kind attempt`. */
+  readonly #settles = new Set<string>();
   #settledAtMs = Infinity;
   /** When a later message of its key was delivered. */
   #passedAtMs = Infinity;
@@ -99,6 +102,7 @@ export class MessageHistory {
     const { attempt, heldUntilMs } = lease;
     const fromMs = this.#world.nowMs - 2 * SKEW_MS;
     const isSuperseded = this.#leases.some((other) => other.attempt > attempt);
+    this.#settles.add(`${kind} ${attempt}`);
     if (kind !== 'extend') lease.heldUntilMs = 0;
     if (kind === 'ack' || kind === 'reject') this.#requested.add(kind);
     return (result) => {
@@ -133,6 +137,34 @@ export class MessageHistory {
     this.forbid(this.#settledAtMs < Infinity, 'D2', 'is moved after its ack');
     this.isMoved = true;
     this.#settledAtMs = this.#world.nowMs;
+  }
+
+  /** A crash may lose events, and a delivery may never reach its consumer. */
+  onTrace(events: readonly TraceEvent[]): void {
+    const kinds = events.map(({ kind, attempt }) => `${kind} ${attempt}`);
+    const forbid = (isBroken: boolean, what: string) =>
+      this.forbid(isBroken, 'D10', `has ${what} in its trace (${kinds.join(', ')})`);
+    for (const [i, { kind, attempt }] of events.entries()) {
+      const previous = events[i - 1];
+      // A returned lease is no attempt, so its number is used again.
+      const lowest = previous === undefined ? 0 : previous.attempt - 1;
+      forbid(attempt < lowest, 'attempts that go back');
+      const isFinal = ['acked', 'dropped', 'dead-lettered', 'redriven'].includes(kind);
+      forbid(isFinal && i < events.length - 1, 'an event after the last');
+      const mayRepeat = kind === 'delivered' || kind === 'returned';
+      forbid(!mayRepeat && kinds.indexOf(kinds[i] as string) < i, 'a repeated event');
+      const isRepeat = kinds[i - 1] === kinds[i] && previous?.timestamp === events[i]?.timestamp;
+      forbid(isRepeat, 'a repeated delivery');
+      const isInvented = {
+        acked: !this.#settles.has(`ack ${attempt}`),
+        rejected: !this.#settles.has(`reject ${attempt}`),
+        released: !this.#settles.has(`release ${attempt}`),
+        expired: !this.#mayBeExpired,
+        'dead-lettered': !this.isMoved,
+        redriven: !this.isMoved,
+      }[kind as string];
+      forbid(isInvented === true, `an invented ${kind}`);
+    }
   }
 
   forbid(isBroken: boolean, invariant: string, what: string): void {
