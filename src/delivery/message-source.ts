@@ -73,7 +73,7 @@ export type Taken = {
   readonly position: Position;
   readonly filteredCount: number;
   readonly duplicateCount: number;
-  /** Aborted and compacted records that it passed, and offsets without one that the floor passed. */
+  /** Aborted and compacted records that it passed, and the gaps that the floor passed. */
   readonly skippedCount: number;
   readonly passedCount: PassedCount;
   /** False if the step's work limit ended the search early. */

@@ -11,7 +11,7 @@ import type { LocateOptions } from './locate.js';
 const TIMEOUT_S = 8;
 /** A node samples at most once a second. */
 const POLL_MS = 1_050;
-const LISTED_MAX = 1_000;
+const LISTED_MAX = 500;
 const SHOWN_MAX = 20;
 
 export type BacklogReport = {

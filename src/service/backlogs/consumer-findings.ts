@@ -35,7 +35,8 @@ const paused: Rule = ({ reader, latest, backlog }) => {
 const noConsumers: Rule = (evidence) => {
   const { reader, latest, backlog, waitMs } = evidence;
   if (!isUnattended(evidence)) return null;
-  const waiting = `${items(reader, backlog)}${waitMs < 2_000 ? '' : `, the oldest for ${roughDuration(waitMs)}`}`;
+  const age = waitMs < 2_000 ? '' : `, the oldest for ${roughDuration(waitMs)}`;
+  const waiting = `${items(reader, backlog)}${age}`;
   if (latest.subscription?.isDeadLetterQueue) {
     const help = 'Read their reasons with `lograft queue peek`, fix the cause, and send them back.';
     const what = `This dead-letter queue holds ${waiting}.`;
@@ -46,7 +47,8 @@ const noConsumers: Rule = (evidence) => {
     'no-consumers',
     'warning',
     `No consumer is reading. Waiting: ${waiting}.`,
-    `Start its consumers. If the ${reader.kind} is no longer needed, delete it, after a look at what it holds.`,
+    `Start its consumers. If the ${reader.kind} is no longer needed, delete it, ` +
+      'after a look at what it holds.',
     isGroup ? commandLine('group describe', [reader.name]) : queueCommand(reader, 'peek'),
   );
 };
@@ -86,8 +88,11 @@ const stuckMember: Rule = ({ reader, late }) => {
   return finding(
     'stuck',
     'warning',
-    `Partition ${partition} is stuck at offset ${offset}${others}: ${member?.label ?? 'the group'} has not committed it for at least ${roughDuration(idleMs)}.`,
-    "Read that consumer's log: it may hang, or keep failing on this record. To skip the record, stop the group and move its offset.",
+    `Partition ${partition} is stuck at offset ${offset}${others}: ` +
+      `${member?.label ?? 'the group'} has not committed it for at least ` +
+      `${roughDuration(idleMs)}.`,
+    "Read that consumer's log: it may hang, or keep failing on this record. " +
+      'To skip the record, stop the group and move its offset.',
     commandLine('group seek', [reader.name, reader.topic], `-p ${partition} --to ${offset + 1}`),
   );
 };
@@ -108,7 +113,8 @@ const stuckSubscription: Rule = ({ reader, latest: { subscription }, trend, late
     holder === null
       ? `${idle}: those that were tried wait for a retry.`
       : `${idle}. ${holding(holder)}.`,
-    "Read the consumers' logs: they may hang, fail, or never acknowledge. Disconnecting one returns its messages.",
+    "Read the consumers' logs: they may hang, fail, or never acknowledge. " +
+      'Disconnecting one returns its messages.',
     queueCommand(reader, 'peek', `--state ${holder === null ? 'retrying' : 'leased'}`),
   );
 };
@@ -116,7 +122,9 @@ const stuckSubscription: Rule = ({ reader, latest: { subscription }, trend, late
 const poisonMessage: Rule = ({ reader, latest: { subscription } }) => {
   const message = subscription?.mostAttempted;
   if (!message || message.attempts < POISON_ATTEMPTS) return null;
-  const what = `The message at offset ${message.offset} of partition ${message.partition} has been delivered ${message.attempts} times without an ack.`;
+  const what =
+    `The message at offset ${message.offset} of partition ${message.partition} has been ` +
+    `delivered ${message.attempts} times without an ack.`;
   if (subscription.hasDeliveryLimit) {
     const help = 'It fails for good at delivery.limit. Until then, it can be cancelled.';
     const cancel = queueCommand(reader, 'cancel', `-p ${message.partition}`, `${message.offset}`);
@@ -143,7 +151,8 @@ const slowHolder: Rule = ({ reader, latest: { subscription }, partitions }) => {
     'slow-consumer',
     'warning',
     `${holding(holder)}, while other messages are settled at ${perSecond(rate)}.`,
-    'Check that consumer, and lower its prefetch so that it holds fewer. Disconnecting it returns its messages.',
+    'Check that consumer, and lower its prefetch so that it holds fewer. ' +
+      'Disconnecting it returns its messages.',
     queueCommand(reader, 'peek', '--state leased'),
   );
 };
@@ -152,7 +161,10 @@ function holding(holder: NonNullable<SubscriptionDetails['longestHolder']>): str
   const { nodeId, count, offset, partition, heldMs } = holder;
   const who = nodeId === null ? 'A pull consumer' : `A consumer on node ${nodeId}`;
   const time = heldMs === 0 ? '' : ` for ${roughDuration(heldMs)}`;
-  return `${who} holds ${counted(count, 'message')}, offset ${offset} of partition ${partition}${time}`;
+  return (
+    `${who} holds ${counted(count, 'message')}, ` +
+    `offset ${offset} of partition ${partition}${time}`
+  );
 }
 
 const slowMember: Rule = ({ reader, partitions }) => {
@@ -171,7 +183,8 @@ const slowMember: Rule = ({ reader, partitions }) => {
   return finding(
     'slow-consumer',
     'warning',
-    `The member ${slow.label} is ${items(reader, slow.behind)} behind. It consumes ${perSecond(slow.rate)}, and the fastest member ${perSecond(bestRate)}.`,
+    `The member ${slow.label} is ${items(reader, slow.behind)} behind. ` +
+      `It consumes ${perSecond(slow.rate)}, and the fastest member ${perSecond(bestRate)}.`,
     'Check its host and its log. Stopping it moves its partitions to the other members.',
     commandLine('group describe', [reader.name]),
   );
@@ -188,8 +201,11 @@ const hotPartition: Rule = ({ reader, partitions, late }) => {
   return finding(
     'hot-partition',
     'warning',
-    `Partition ${hot.partition} is hot: it gets ${perSecond(hot.arrivalRate)} and the others ${perSecond(usualRate)} on average, and it is ${items(reader, hot.backlog)} behind.`,
-    'One member reads a partition, so more members do not help. Find the keys that dominate it, and spread them.',
+    `Partition ${hot.partition} is hot: it gets ${perSecond(hot.arrivalRate)} and the ` +
+      `others ${perSecond(usualRate)} on average, ` +
+      `and it is ${items(reader, hot.backlog)} behind.`,
+    'One member reads a partition, so more members do not help. ' +
+      'Find the keys that dominate it, and spread them.',
     commandLine('consume', [reader.topic], `-p ${hot.partition} -o -20 -e -f '%k\\n'`),
   );
 };
@@ -199,7 +215,8 @@ const stateFull: Rule = ({ reader, latest }) => {
   return finding(
     'state-full',
     'warning',
-    'So many messages are leased, retrying or waiting for their key that no new ones are delivered.',
+    'So many messages are leased, retrying or waiting for their key that no new ones are ' +
+      'delivered.',
     'Settle or cancel some, or shorten retry.delays.',
     queueCommand(reader, 'describe'),
   );
@@ -217,10 +234,13 @@ const pace: Rule = ({ reader, latest, partitions, late, trend, drainMs, waitMs }
     return finding('catching-up', 'info', what, 'Wait, or add consumers to drain it sooner.');
   }
   if (trend !== 'growing' && trend !== 'steady') return null;
-  const what = `The backlog ${trend === 'growing' ? 'is growing' : 'is not shrinking'}: ${rates}. The oldest has waited ${roughDuration(waitMs)}.`;
+  const what =
+    `The backlog ${trend === 'growing' ? 'is growing' : 'is not shrinking'}: ${rates}. ` +
+    `The oldest has waited ${roughDuration(waitMs)}.`;
   if (reader.kind === 'group' && (latest.consumerCount ?? 0) >= partitions.length) {
     const help =
-      'Every partition has its own member already. Make the consumers faster, or add partitions and then members, which moves keys to other partitions.';
+      'Every partition has its own member already. Make the consumers faster, ' +
+      'or add partitions and then members, which moves keys to other partitions.';
     const command = commandLine(
       'topic alter',
       [reader.topic],

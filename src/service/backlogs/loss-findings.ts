@@ -18,8 +18,10 @@ const mismatch: Rule = ({ reader, latest }) => {
   return finding(
     'audit-mismatch',
     'critical',
-    `The audit does not add up: ${items(reader, Math.abs(count))} ${count > 0 ? 'without an outcome' : 'counted twice'}.`,
-    "This is a bug in lograft. Keep the nodes' logs and report it. A seek delivers again what the log still holds.",
+    `The audit does not add up: ${items(reader, Math.abs(count))} ` +
+      `${count > 0 ? 'without an outcome' : 'counted twice'}.`,
+    "This is a bug in lograft. Keep the nodes' logs and report it. " +
+      'A seek delivers again what the log still holds.',
   );
 };
 
@@ -35,7 +37,8 @@ const deleted: Rule = ({ reader, first, partitions }) => {
     'retention-loss',
     isRecent ? 'critical' : 'info',
     reader.kind === 'group' ? `${what}.` : `${what} since the subscription began.`,
-    'Only the producer can send them again. To lose no more, keep records longer, or consume faster.',
+    'Only the producer can send them again. To lose no more, keep records longer, ' +
+      'or consume faster.',
     commandLine('topic describe', [reader.topic]),
   );
 };
@@ -48,7 +51,9 @@ const nearTimeLimit: Rule = ({ reader, latest: { retentionMs }, late }) => {
   return finding(
     'retention-risk',
     'critical',
-    `Retention may delete unread records of partition ${oldest.partition} ${when}: the oldest is ${roughDuration(ageMs)} old, and retention.ms is ${roughDuration(retentionMs)}.`,
+    `Retention may delete unread records of partition ${oldest.partition} ${when}: the ` +
+      `oldest is ${roughDuration(ageMs)} old, ` +
+      `and retention.ms is ${roughDuration(retentionMs)}.`,
     'Raise the limit until the backlog is consumed.',
     raise(reader.topic, 'retention.ms', Math.max(retentionMs, ageMs)),
   );
@@ -63,7 +68,8 @@ const nearSizeLimit: Rule = ({ reader, latest: { retentionBytes }, late }) => {
   return finding(
     'retention-risk',
     'critical',
-    `Retention may delete unread records of partition ${largest.partition} as it grows: ${grouped(bytes)} bytes are unread, and retention.bytes is ${grouped(retentionBytes)}.`,
+    `Retention may delete unread records of partition ${largest.partition} as it grows: ` +
+      `${grouped(bytes)} bytes are unread, and retention.bytes is ${grouped(retentionBytes)}.`,
     'Raise the limit until the backlog is consumed, if the disks have space.',
     raise(reader.topic, 'retention.bytes', Math.max(retentionBytes, bytes)),
   );
@@ -76,7 +82,8 @@ const blockedMoves: Rule = ({ reader, latest: { subscription } }) => {
     'dead-lettering-blocked',
     'warning',
     `${count} cannot be moved: ${subscription.moveRefusal}.`,
-    'Remove that cause, or choose another dead-letter topic. The move is retried at least every 30 s.',
+    'Remove that cause, or choose another dead-letter topic. ' +
+      'The move is retried at least every 30 s.',
     queueCommand(reader, 'alter', '-c dead.letter.topic=TOPIC'),
   );
 };

@@ -11,7 +11,7 @@ export type PartitionSample = {
   readonly backlog: number;
   /** The part of the backlog that a consumer could get now. */
   readonly waiting: number;
-  /** The age of the oldest waiting record by its timestamp, which a producer may have set freely. */
+  /** The age of the oldest waiting record by its timestamp, which a producer is free to set. */
   readonly ageMs: number | null;
   /** The first offset that is not done. */
   readonly offset: Offset;

@@ -148,7 +148,7 @@ const GUARDED: readonly (readonly [string, Permission, (bench: Bench) => unknown
 /** These filter their result, or only give a front end the state that it needs for routing. */
 const UNGUARDED = `constructor withPrincipal listGroups listTransactions image isCurrent leaders
   controllerId sent isOnThisShard wasTopicDeleted isLost afterMetadataChange unready isDiskLow
-  isLowOnDisk authenticator ensureOffsetsTopic ensureTransactionsTopic`.split(/\s+/);
+  isLowOnDisk backlogs authenticator ensureOffsetsTopic ensureTransactionsTopic`.split(/\s+/);
 
 /** Their rules are tested under test/frontend/amqp, and in test/frontend/http/admin.test.ts. */
 const ELSEWHERE = ['connections', 'replies', 'routedPublisher', 'security', 'topology'];

@@ -10,6 +10,7 @@ import { World } from '../world.js';
 import { type BrokerOperation, type BrokerPlan, PARTITIONS } from './broker-plan.js';
 import { CommittedLog } from './committed-log.js';
 import { Consumer } from './consumer.js';
+import { checkAudits } from './delivery/check-audits.js';
 import { DeliveryWorkload } from './delivery/delivery-workload.js';
 import { QueueModel } from './delivery/queue-model.js';
 import type { ClientContext } from './kafka-client.js';
@@ -64,7 +65,7 @@ class BrokerSimulation {
   }
 
   async run(): Promise<SimResult> {
-    const { world, plan, random, ledger } = this.#context;
+    const { world, plan, random, ledger, queues } = this.#context;
     const removeHooks = installHooks(random.fork(), plan.coordinatorTuning, (shard, partition) =>
       this.#cluster.onOpened(shard, partition),
     );
@@ -73,6 +74,7 @@ class BrokerSimulation {
       await this.#injectFaults();
       await this.#demandProgress();
       await (this.#delivery?.finish() ?? this.#readBack());
+      if (queues) await checkAudits(this.#context, this.#cluster.nodes, queues);
     }).then(
       () => null,
       (error: Error) => error,

@@ -660,4 +660,15 @@ export const MUTANTS: readonly Mutant[] = [
   },
 
   ...DELIVERY_MUTANTS,
+  {
+    name: 'audit-forgets-trimmed-messages',
+    killedBy: { seed: 1, profile: 'delivery' },
+    patches: [
+      {
+        in: 'src/delivery',
+        find: 'floor - ledger.startOffset',
+        replace: 'floor - backlog.logStartOffset',
+      },
+    ],
+  },
 ];

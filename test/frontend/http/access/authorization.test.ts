@@ -226,6 +226,19 @@ test('a denial is counted once', async () => {
   assert.is(await denials(), before + 1);
 });
 
+test('backlogs and their history need DESCRIBE on both the group and the topic', async () => {
+  await post('admin', '/groups/reset?group=lagging', 'orders');
+  const seen = async (user: string) => {
+    const { total } = await http.json(user, 'GET /backlogs?group=lagging&fresh=true');
+    const { atMs } = await http.json(user, 'GET /backlogs/history?group=lagging');
+    return total + Math.min(1, atMs.length);
+  };
+  await waitFor('a sample', async () => (await seen('only DESCRIBE GROUP')) === 2);
+  for (const user of ['nobody', 'ada', 'not DESCRIBE GROUP']) assert.is(await seen(user), 0, user);
+  assert.equal((await http.json('nobody', 'GET /backlogs')).items, []);
+  assert.equal((await http.json('nobody', 'GET /backlogs/history')).atMs, []);
+});
+
 test('listings, lags and configs have only what the user may describe', async () => {
   await readableTopic('listed');
   const listed = async (user: string, path: string, field: string) => {
