@@ -97,7 +97,14 @@ test('a route without a rule cannot be added', () => {
 async function prepare(route: string, user: string) {
   const fresh = `fresh-${++serial}`;
   const name = route.includes('/lags') ? 'orders-0' : 'retention.ms';
-  const fixed = { cluster: clusterId, broker: '1', node: '1', partition: '0', instance: 'i', name };
+  const fixed = {
+    cluster: clusterId,
+    broker: '1',
+    node: '99',
+    partition: '0',
+    instance: 'i',
+    name,
+  };
   const params = { ...fixed, topic: 'orders', group: 'billing', file: 'console.css' };
   if (route.includes('/half-messages')) {
     await http.json(user, `PUT /producer-groups/billing/half-messages/${fresh}?topic=jobs`);
@@ -168,8 +175,9 @@ async function tryRoute(route: string, permission: Permission | null, via: CallO
   }
   if (NEEDS_MORE.test(route)) assert.is((await call(user)).status, 403, 'partly authorized');
   const allowed = await call(NEEDS_MORE.test(route) ? 'admin' : user);
-  if (/ \/cluster\/(nodes|load)/.test(route))
-    return assert.match(allowed.text, 'NOT_LOCAL_CLUSTER');
+  // These name no node of the cluster and no valid load, so that it stays as it is.
+  if (route.includes('/cluster/nodes/')) return assert.match(allowed.text, 'UNKNOWN_NODE');
+  if (route === 'POST /cluster/load') return assert.match(allowed.text, 'seconds');
   assert.ok(allowed.status < 300, `authorized: ${allowed.text}`);
 }
 

@@ -95,6 +95,7 @@ export function bodyFor(line: string, topic: string, topicId = ''): CallOptions 
     [/\/(topics|queues)$/, { body: { name: topic } }],
     [/\/subscriptions$/, { body: { name: 'audit', ifNotExists: true } }],
     [/\/(ack|release|reject|extend)$/, { body: { receipts: [] } }],
+    [/\/cluster\/load$/, { body: { seconds: 0 } }],
     [/\/rabbitmq$/, { body: { queues: [] } }],
     [/seek$/, { body: { to: 'latest' } }],
     [/\/preview-reset$/, { body: { topic, to: 'latest' } }],
