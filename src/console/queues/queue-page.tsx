@@ -69,8 +69,8 @@ export function QueuePage({ params }: PageProps): JSX.Element {
       </Panel>
       {name !== null && (
         <>
-          <SubscriptionPanel key={name} of={{ topic, name }} />
           <BacklogHistory of={{ topic, subscription: name }} />
+          <SubscriptionPanel key={name} of={{ topic, name }} />
           <SubscriptionAudit of={{ topic, name }} />
         </>
       )}

@@ -38,7 +38,7 @@ const noConsumers: Rule = (evidence) => {
   const age = waitMs < 2_000 ? '' : `, the oldest for ${roughDuration(waitMs)}`;
   const waiting = `${items(reader, backlog)}${age}`;
   if (latest.subscription?.isDeadLetterQueue) {
-    const help = 'Read their reasons with `lograft queue peek`, fix the cause, and send them back.';
+    const help = 'Peek at their reasons, fix the cause, and send them back.';
     const what = `This dead-letter queue holds ${waiting}.`;
     return finding('dead-letters', 'warning', what, help, queueCommand(reader, 'redrive'));
   }
