@@ -37,7 +37,7 @@ export const CONSOLE_WORKLOADS: readonly Workload[] = [0, 10_000].map((idle) => 
   name: idle === 0 ? 'console' : `console-${idle}`,
   id: ID,
   key: `${ID}-${idle}`,
-  title: `one 1 KiB record per request with an open console and ${idle} idle partitions, against none open`,
+  title: `1 KiB requests with and without an open console, beside ${idle} idle partitions`,
   durability: 'cached',
   metrics: [KEPT, RECORD_RATE, BASELINE_RATE, OVERVIEW_TIME, OVERVIEW_SIZE],
   isAlone: true,

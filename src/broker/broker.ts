@@ -55,7 +55,7 @@ import {
 import { type Machine, thisMachine } from './runtime/machine.js';
 import { InitialUsers } from './metadata/initial-users.js';
 import { MetadataGroup } from './metadata/metadata-group.js';
-import { ClusterMonitor } from './monitor/cluster-monitor.js';
+import { ClusterMonitor, type ClusterMonitorOptions } from './monitor/cluster-monitor.js';
 import { isElectionsMessage } from './monitor/election-timeline.js';
 import { type NodeDirectory, openNodeDirectory } from './node/node-directory.js';
 import { type NodeState, nodeStatus, unreadyReasons } from './admin/node-status.js';
@@ -228,16 +228,7 @@ class Broker implements RunningBroker {
     this.#shards = this.#startShards(shards, this.#recoverWals(shards));
     this.#fenceLostDirectories();
     this.#waiters = new MetadataWaiters(clock);
-    this.#monitor = new ClusterMonitor({
-      self: nodeId,
-      clock,
-      shards: this.#shards,
-      counters: this.#counters,
-      links: this.#links,
-      rpc: () => backend.rpc,
-      control: () => this.#control,
-      isDiskLow: (id) => this.#diskSpace.isLow(id),
-    });
+    this.#monitor = this.#makeMonitor(() => backend.rpc);
     const { forwarding, backend } = this.#startBackend();
     this.#forwarding = forwarding;
     this.#frontEnds = new MainFrontEnds(machine.frontEnds, clock, {
@@ -323,6 +314,19 @@ class Broker implements RunningBroker {
     this.#links.setLostDirectories(ids);
     this.#notifyShards('lost-directories', ids);
     for (const nodeId of this.#links.linked()) this.#lost.sendTo(nodeId);
+  }
+
+  #makeMonitor(rpc: ClusterMonitorOptions['rpc']): ClusterMonitor {
+    return new ClusterMonitor({
+      self: this.#config.nodeId,
+      clock: this.#clock,
+      shards: this.#shards,
+      counters: this.#counters,
+      links: this.#links,
+      rpc,
+      control: () => this.#control,
+      isDiskLow: (nodeId) => this.#diskSpace.isLow(nodeId),
+    });
   }
 
   #makeDiskSpace(): DiskSpaceMonitor {

@@ -59,7 +59,11 @@ test('a load outlives the node that started it, and `down` leaves no process', a
   assert.is(await post(2, 'load'), '409 ALREADY_RUNNING');
   await overviewWhen(2, 'the load', ({ activity }) => activity.produceLatency !== null);
   assert.is(await post(1, 'nodes/1/kill'), '204');
-  const { local } = await overviewWhen(2, 'the kill', (it) => it.local?.nodes[0]?.process === 'stopped');
+  const { local } = await overviewWhen(
+    2,
+    'the kill',
+    (it) => it.local?.nodes[0]?.process === 'stopped',
+  );
   assert.is(local?.load?.recordsPerSecond, 200);
   assert.is(await post(2, 'nodes/1/kill'), '409 NOT_RUNNING');
   assert.is(await post(2, 'nodes/1/start'), '204');

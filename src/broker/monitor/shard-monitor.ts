@@ -80,7 +80,7 @@ export class ShardMonitor {
     const { highWatermark } = replica;
     const lag: ReplicaLag[] = [];
     for (const { id, match, state } of replica.followerProgress()) {
-      // A new leader does not know what a silent follower holds, only that it lacks what came since.
+      // A new leader does not know what a silent follower holds, only that it lacks the rest.
       const isUnknown = state === 'probe' && match.offset === 0;
       const held = isUnknown ? (this.#electedAt.get(partition) ?? 0) : match.offset;
       const records = highWatermark - Math.max(held, log.logStartOffset);

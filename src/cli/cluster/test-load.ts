@@ -1,6 +1,6 @@
 /**
  * The test load of a local cluster: at most one `lograft bench produce` process, recorded in
- * cluster.json so that any node and `lograft down` can stop it. It outlives the node that starts it.
+ * cluster.json so that any node and `lograft down` can stop it. It outlives its parent node.
  */
 import { closeSync, openSync } from 'node:fs';
 import { join } from 'node:path';

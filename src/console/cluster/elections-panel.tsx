@@ -85,12 +85,12 @@ function Outcome({ event }: { readonly event: ElectionEvent }): JSX.Element {
     </div>
   ));
   if (count === 1) return <>{lines}</>;
+  const duration = formatDuration(Math.max(1, lastMs - firstMs));
   const shares = winners.map((won) => `node ${won.nodeId} won ${formatCount(won.count)}`);
   return (
     <details>
       <summary>
-        {plural(count, 'partition election')} in {formatDuration(Math.max(1, lastMs - firstMs))}:{' '}
-        {shares.join(', ')}
+        {plural(count, 'partition election')} in {duration}: {shares.join(', ')}
       </summary>
       {lines}
       {count > lines.length && (

@@ -1,4 +1,4 @@
-/** The table of nodes. */
+/** The table of nodes, with their state, leaders, replica lag and buttons. */
 import type { JSX } from 'preact';
 import type { ClusterOverview, NodeOverview } from '../../service/cluster/cluster-types.js';
 import { formatBytes, formatCount, formatDuration, formatRate } from '../ui/format.js';

@@ -1,4 +1,4 @@
-/** Partitions with their leaders and lag: the worst ones, or a filtered list that the node pages. */
+/** Partitions with their leaders and lag: the worst ones, or a page of a filtered list. */
 import type { JSX } from 'preact';
 import type {
   ClusterOverview,
