@@ -256,9 +256,7 @@ class Broker implements RunningBroker {
       steady: this.#steady,
     });
     this.#bootstrap = this.#makeBootstrap();
-    const peers = peersOf(config, shards);
-    this.#links.setPeers(peers);
-    this.#notifyShards('peers', peers);
+    this.#setPeers(peersOf(config, shards));
     this.#bootstrap.start();
     if (this.#metadata === null) this.#publishStartupUsers();
     this.#stopTicks = startTicks({
@@ -269,6 +267,11 @@ class Broker implements RunningBroker {
       isIdle: () => this.isReady && this.#links.isFullyConnected,
     });
     this.#logListening();
+  }
+
+  #setPeers(peers: ShardNotices['peers']): void {
+    this.#links.setPeers(peers);
+    this.#notifyShards('peers', peers);
   }
 
   #logListening(): void {

@@ -58,7 +58,7 @@ const EXPECTED: readonly (readonly [RegExp, string])[] = [
 
 /** Routes for which the service demands a second permission. */
 export const NEEDS_MORE =
-  /^PATCH \/queues|\/(pause|resume|:topic\/subscriptions)$|^DELETE \/queues.*:name$/;
+  /^PATCH \/queues|\/queues.*\/(pause|resume|:topic\/subscriptions)$|^DELETE \/queues.*:name$/;
 
 /** Routes whose requests build on each other. admin.test.ts tries them as each kind of user. */
 export const IS_ADMIN_ROUTE = /^(POST|DELETE) \/(users|acls|connections)| \/(exchanges|bindings)/;
