@@ -29,7 +29,10 @@ export type BatchSearch =
 
 /** Null when the batch cannot be read or decompressed now. */
 export async function recordAt(
-  context: { readonly clock: TimerClock; leader(key: PartitionKey): Pick<PartitionAccess, 'fetch'> },
+  context: {
+    readonly clock: TimerClock;
+    leader(key: PartitionKey): Pick<PartitionAccess, 'fetch'>;
+  },
   { group, offset, timestampMs }: RecordAtQuery,
 ): Promise<BatchSearch | null> {
   try {

@@ -1,4 +1,4 @@
-/** The topic pages: creating, configuring and deleting, and browsing, tailing and sending messages. */
+/** The topic pages: managing topics, and browsing, tailing and sending messages. */
 import { readFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';

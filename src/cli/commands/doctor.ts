@@ -28,7 +28,8 @@ export async function doctor(output: Output, options: DoctorOptions): Promise<nu
 }
 
 function diagnosisText({ isWell, problems, repairs }: Diagnosis): string {
-  const blocks = [isWell ? 'no problems found' : `${problems.length} problems`];
+  const healthy = 'no problems found with nodes or replicas';
+  const blocks = [isWell ? healthy : `${problems.length} problems`];
   if (!isWell) {
     // The suggested command gets its own line, for copying.
     const lines = problems.map(({ node, what, help }) => {

@@ -1,4 +1,4 @@
-/** Tells the user when requests go to another node than the one that served the page, or to none. */
+/** Says when requests go to another node than the one that served the page, or to none. */
 import type { JSX } from 'preact';
 import { HOME_URL, isOnline, target } from '../api/nodes.js';
 import { useRoute } from '../router.js';

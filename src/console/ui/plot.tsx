@@ -4,12 +4,13 @@ import { useEffect, useRef } from 'preact/hooks';
 import UPlot from 'uplot';
 import 'uplot/dist/uPlot.min.css';
 import { useStore } from '../store.js';
-import { formatTime } from './format.js';
+import { formatBytes, formatTime } from './format.js';
 import { isDark } from './theme.js';
 
 const HEIGHT = 150;
 const COLORS = 6;
 const SPAN_MS_MIN = 60_000;
+const POWERS_OF_TWO = Array.from({ length: 50 }, (_, power) => 2 ** power);
 const FONT = '11px system-ui, sans-serif';
 
 export type Series = {
@@ -85,7 +86,12 @@ function optionsOf({ series, format }: PlotProps, element: HTMLElement): UPlot.O
     },
     axes: [
       { ...axis, size: 24, space: 80, values: (_self, ticks) => ticks.map(clock) },
-      { ...axis, size: 72, values: (_self, ticks) => ticks.map((tick) => format(tick)) },
+      {
+        ...axis,
+        ...(format === formatBytes && { incrs: POWERS_OF_TWO }),
+        size: 72,
+        values: (_self, ticks) => ticks.map((tick) => format(tick)),
+      },
     ],
     series: [
       { label: 'Time', value: hoveredOrLatest((ms) => (ms ? clock(ms) : '–')) },

@@ -52,16 +52,14 @@ export class ShareGroup {
       groupState: this.state,
       protocolType: this.protocolType,
       protocolData: SHARE_ASSIGNOR,
-      members: this.members
-        .describe()
-        .map(({ memberId, clientId, clientHost }) => ({
-          memberId,
-          clientId,
-          clientHost,
-          groupInstanceId: null,
-          memberMetadata: EMPTY_BYTES,
-          memberAssignment: EMPTY_BYTES,
-        })),
+      members: this.members.describe().map(({ memberId, clientId, clientHost }) => ({
+        memberId,
+        clientId,
+        clientHost,
+        groupInstanceId: null,
+        memberMetadata: EMPTY_BYTES,
+        memberAssignment: EMPTY_BYTES,
+      })),
     };
   }
 

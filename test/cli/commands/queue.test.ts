@@ -52,6 +52,19 @@ test('a delayed binary message is found by its id and cancelled', async () => {
   assert.match(await run('queue cancel later 0'), 'was scheduled');
 });
 
+test('a trace shows each attempt as text, and says when tracing is off', async () => {
+  await client.createQueue('untraced');
+  assert.match(await run('message trace untraced --id a', 1), 'trace.enable=true');
+  assert.match(await run('message trace untraced --id a --key b', 2), 'one of');
+  await run('queue create traced -c trace.enable=true');
+  await client.send('traced', 'x', { id: 'a' });
+  await run('queue receive traced -n 1 --settle reject --reason \x07');
+  const args = ['message', 'trace', 'traced', '--id', 'a', ...url];
+  await waitFor('the history', async () =>
+    /delivered +attempt 1.*\n.*rejected .*\\u0007/.test((await lograft(args)).stdout),
+  );
+});
+
 test('a long line is skipped, and a full queue says where the input stopped', async () => {
   await client.createQueue('small', { configs: { 'max.length': 3, 'max.message.bytes': 1_000 } });
   const errors = await run('queue send small', 1, `1\n${'x'.repeat(2_000)}\n3\n4\n5\n6\n`);

@@ -110,14 +110,14 @@ test('the audit of a queue adds up, and delayed messages are no backlog', async 
 test('doctor shows findings and audits as advice, and escapes names', async () => {
   const { status, stdout } = await doctor();
   assert.is(status, 0);
-  assert.match(stdout, /^no problems found\n/);
+  assert.match(stdout, /^no problems found with nodes or replicas\n/);
   assert.match(stdout, 'queue jobs: 3 stored = 1 acked + 1 dead-lettered + 1 pending');
   assert.match(stdout, "group <b>\\u001b[2J\\n'x of orders:\n  critical: Retention or");
   assert.match(stdout, "\n    lograft queue resume orders -s '<b>'\\''x'\n");
   assert.not.match(stdout, '\u001b');
   const { isWell, backlogs } = JSON.parse((await doctor('--format', 'json')).stdout);
   assert.equal([isWell, backlogs.total, backlogs.items[0].name], [true, 5, HOSTILE]);
-  assert.is((await doctor('--no-backlogs')).stdout, 'no problems found\n');
+  assert.is((await doctor('--no-backlogs')).stdout, 'no problems found with nodes or replicas\n');
 });
 
 test('bad parameters are named, and an unknown name selects nothing', async () => {

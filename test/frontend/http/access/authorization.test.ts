@@ -146,7 +146,7 @@ async function tryRoute(route: string, permission: Permission | null, via: CallO
   const params = await prepare(route, user);
   const call = (as: string | null, options: CallOptions = {}, names = params) => {
     const line = route
-      .replace('/find', '$&?id=a')
+      .replace(/\/(find|trace)$/, '$&?id=a')
       .replace(/ \/groups\/.+|DELETE \/groups/, '$&?group=:group')
       .replaceAll(/:(\w+)/g, (_, key: keyof typeof names) => names[key]);
     const { body, headers } = bodyFor(route, names.topic, ordersId);

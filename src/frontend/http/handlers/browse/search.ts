@@ -19,7 +19,7 @@ const SEARCH_RECORDS_DEFAULT = 50;
 const STEP_MS_MAX = 250;
 const STEP_BYTES_MAX = 16 << 20;
 const PREVIEW_BYTES_MAX = 1_024;
-/** Partitions that are read at once. Their first windows are small, so those run in larger groups. */
+/** Partitions that are read at once. First windows are small, so more of those run together. */
 const FIRST_READS_MAX = 32;
 const READS_MAX = 4;
 /** With a condition, most records do not match, so a scan starts with this many offsets. */
