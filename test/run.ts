@@ -85,7 +85,7 @@ function listTests(isConformance: boolean): string[] {
   if (!isConformance) return tests;
   return [
     ...paths.filter((path) => path.endsWith('.conformance.js')),
-    ...tests.filter((path) => importsSupport(path, 'slow-cases')),
+    ...tests.filter((path) => importsSupport(path, 'slow-cases') || path.startsWith('console/')),
   ];
 }
 

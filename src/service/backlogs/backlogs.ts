@@ -5,7 +5,7 @@
 import type { Access } from '../access/access.js';
 import { subscriptionPermissions } from '../access/subscription-rules.js';
 import type { Backend } from '../backend.js';
-import type { MainService } from '../service.js';
+import type { GroupSession } from '../groups/group-session.js';
 import type { BacklogList, History, Reader } from './backlog-views.js';
 import { measureGroups } from './measure-groups.js';
 import { measureSubscriptions } from './measure-subscriptions.js';
@@ -23,11 +23,11 @@ export type ReaderFilter = {
 export class Backlogs {
   readonly #sampler: BacklogSampler;
   readonly #access: Access;
-  readonly #node: MainService;
+  readonly #node: GroupSession;
   readonly #source: SampleSource;
 
   /** `node` has the node's own session. */
-  constructor(sampler: BacklogSampler, access: Access, node: MainService, backend: Backend) {
+  constructor(sampler: BacklogSampler, access: Access, node: GroupSession, backend: Backend) {
     this.#sampler = sampler;
     this.#access = access;
     this.#node = node;
@@ -79,7 +79,7 @@ export class Backlogs {
   }
 }
 
-async function measure(node: MainService, backend: Backend) {
+async function measure(node: GroupSession, backend: Backend) {
   const round = new Round(node);
   const groups = await measureGroups(round);
   const subscriptions = await measureSubscriptions(round, backend, groups.shareMembers);

@@ -8,18 +8,18 @@ import { LEADER_NONE, type NodeId } from '../../base/units.js';
 import type { TopicImage } from '../../control/image/image.js';
 import { isQueueTopic } from '../../control/image/subscriptions.js';
 import type { Extent } from '../../partition/access.js';
-import type { MainService } from '../service.js';
+import type { GroupSession } from '../groups/group-session.js';
 import type { Sample } from './sample.js';
 
 const CALL_TIMEOUT_MS = 3_000;
 
 export class Round {
   /** The node's own session, to which no ACL applies. */
-  readonly service: MainService;
+  readonly service: GroupSession;
   callCount = 0;
   readonly #silent = new Set<NodeId>();
 
-  constructor(service: MainService) {
+  constructor(service: GroupSession) {
     this.service = service;
   }
 

@@ -5,7 +5,7 @@
 import type { MonotonicMs, Offset } from '../../base/units.js';
 import type { GroupError } from '../../groups/group-types.js';
 import type { GroupCalls } from '../backend.js';
-import type { MainService } from '../service.js';
+import type { GroupSession } from './group-session.js';
 
 /** The request was not executed: the coordinator is elsewhere or not ready. */
 const MOVED: ReadonlySet<GroupError> = new Set([
@@ -30,7 +30,7 @@ export type Timeouts = {
 
 /** Returns null at the deadline. The default `times` suit calls that do not await a rebalance. */
 export async function callCoordinator<M extends keyof GroupCalls>(
-  service: MainService,
+  service: GroupSession,
   method: M,
   request: GroupCalls[M][0],
   times: Timeouts = defaultTimeouts(service.clock.monotonicMs()),

@@ -3,13 +3,13 @@ import { LEADER_NONE, type NodeId } from '../../base/units.js';
 import { FEATURE_LEVEL_CONSUMER_GROUPS } from '../../groups/consumer/consumer-environment.js';
 import { coordinatorOf } from '../../groups/coordinator-of.js';
 import { decodeAssignment, decodeOrNull } from '../../protocol/kafka/consumer-protocol.js';
-import type { MainService } from '../service.js';
+import type { GroupSession } from './group-session.js';
 import { callCoordinator } from './call-coordinator.js';
 import { GroupRefusal, noCoordinator, refusalOf, unknownGroup } from './group-refusal.js';
 import type { GroupDescription, GroupMember, ListedGroup } from './group-views.js';
 
 /** The groups that the session may describe, by id. */
-export async function listGroups(service: MainService): Promise<ListedGroup[]> {
+export async function listGroups(service: GroupSession): Promise<ListedGroup[]> {
   const listed = await service.listGroups();
   if (listed === null) throw new GroupRefusal('NO_COORDINATOR', 'a coordinator is unavailable');
   return listed
@@ -21,7 +21,7 @@ export async function listGroups(service: MainService): Promise<ListedGroup[]> {
 }
 
 export async function describeGroup(
-  service: MainService,
+  service: GroupSession,
   groupId: string,
 ): Promise<GroupDescription> {
   const group = await maybeDescribeGroup(service, groupId);
@@ -31,7 +31,7 @@ export async function describeGroup(
 
 /** Null if the group does not exist. */
 export async function maybeDescribeGroup(
-  service: MainService,
+  service: GroupSession,
   groupId: string,
 ): Promise<GroupDescription | null> {
   const group = await callCoordinator(service, 'describe', { groupId });
@@ -59,12 +59,12 @@ export async function maybeDescribeGroup(
 }
 
 /** Below this level a coordinator may run a release that does not know `describeShareGroup`. */
-function hasShareGroups(service: MainService): boolean {
+function hasShareGroups(service: GroupSession): boolean {
   return service.image().featureLevel >= FEATURE_LEVEL_CONSUMER_GROUPS;
 }
 
 /** By member id; empty if the session may not see them. Null if it is no share group. */
-async function shareAssignments(service: MainService, groupId: string) {
+async function shareAssignments(service: GroupSession, groupId: string) {
   const group = await callCoordinator(service, 'describeShareGroup', { groupId });
   if (group === null) throw noCoordinator(groupId);
   if (group.error === 'GROUP_ID_NOT_FOUND') return null;
@@ -76,14 +76,14 @@ async function shareAssignments(service: MainService, groupId: string) {
   );
 }
 
-function assignmentOf(service: MainService, bytes: Buffer): GroupMember['assignment'] {
+function assignmentOf(service: GroupSession, bytes: Buffer): GroupMember['assignment'] {
   // Groups of another protocol type use a different assignment format.
   return [...(decodeOrNull(() => decodeAssignment(bytes)) ?? [])]
     .filter(([topic]) => service.access.allows('DESCRIBE', 'TOPIC', topic))
     .map(([topic, partitions]) => ({ topic, partitions: [...partitions] }));
 }
 
-function coordinatorNode(service: MainService, groupId: string): NodeId {
+function coordinatorNode(service: GroupSession, groupId: string): NodeId {
   const key = coordinatorOf(service.image().topics, groupId);
   return key === null ? LEADER_NONE : service.leaders().leaderOf(key.topicId, key.partition);
 }

@@ -4,7 +4,7 @@ import { mapInChunks } from '../../base/map-in-chunks.js';
 import type { Offset } from '../../base/units.js';
 import { subscriptionsNamed } from '../../control/image/subscriptions.js';
 import { unsettledCount } from '../../delivery/sum-stats.js';
-import type { MainService } from '../service.js';
+import type { GroupSession } from './group-session.js';
 import { callCoordinator, errorsOf } from './call-coordinator.js';
 import { listGroups, maybeDescribeGroup } from './describe-groups.js';
 import { noCoordinator, refusalOf } from './group-refusal.js';
@@ -16,7 +16,7 @@ type Position = Omit<PartitionLag, 'endOffset'>;
 
 /** Every group that the session may describe. Omits those that cannot be described now. */
 export async function listGroupsWithLag(
-  service: MainService,
+  service: GroupSession,
   bounds = new LogBounds(service),
 ): Promise<GroupWithLag[]> {
   const groups = await mapInChunks(await listGroups(service), ({ groupId }) =>
@@ -27,7 +27,7 @@ export async function listGroupsWithLag(
 
 /** Null if the group is missing or unavailable, which must not fail a whole listing. */
 export async function maybeGroupWithLag(
-  service: MainService,
+  service: GroupSession,
   groupId: string,
   bounds: LogBounds,
 ): Promise<GroupWithLag | null> {
@@ -42,7 +42,7 @@ export async function maybeGroupWithLag(
 
 /** The partitions that the group has an offset for or is assigned, by topic and partition. */
 export async function partitionLags(
-  service: MainService,
+  service: GroupSession,
   group: GroupDescription,
   bounds = new LogBounds(service),
 ): Promise<PartitionLag[]> {
@@ -57,7 +57,7 @@ export async function partitionLags(
 }
 
 export async function positionsOf(
-  service: MainService,
+  service: GroupSession,
   group: GroupDescription,
 ): Promise<Position[]> {
   const read = group.type === 'share' ? sharePositions : consumerPositions;
@@ -69,14 +69,14 @@ export async function positionsOf(
 }
 
 /** The topics of the subscriptions that have the group's name, and that the session may see. */
-function shareTopics(service: MainService, groupId: string): string[] {
+function shareTopics(service: GroupSession, groupId: string): string[] {
   const image = service.image();
   return subscriptionsNamed(image, groupId)
     .flatMap(({ topicId }) => image.topicsById.get(topicId)?.name ?? [])
     .filter((topic) => service.access.allows('DESCRIBE', 'TOPIC', topic));
 }
 
-async function consumerPositions(service: MainService, { groupId, members }: GroupDescription) {
+async function consumerPositions(service: GroupSession, { groupId, members }: GroupDescription) {
   const response = await callCoordinator(service, 'fetchOffsets', { groupId, topics: null });
   if (response === null) throw noCoordinator(groupId);
   const [error] = errorsOf(response);
@@ -100,7 +100,7 @@ async function consumerPositions(service: MainService, { groupId, members }: Gro
   return [...positions.values()];
 }
 
-async function sharePositions(service: MainService, { groupId }: GroupDescription) {
+async function sharePositions(service: GroupSession, { groupId }: GroupDescription) {
   const byTopic = await mapInChunks(shareTopics(service, groupId), async (topic) => {
     const { partitions } = await service.queues.describe({ topic, name: groupId });
     return partitions.map((stats, partition): Position => {

@@ -6,17 +6,17 @@
 import type { MonotonicMs, Offset } from '../../base/units.js';
 import type { OffsetResult } from '../../partition/access.js';
 import { retryOnLeaderChange } from '../leader-retry.js';
-import type { MainService } from '../service.js';
+import type { GroupSession } from './group-session.js';
 
 const ELECTION_WAIT_MS = 5_000;
 
 /** Offsets are null if the partition is missing, unavailable or hidden from the session. */
 export class LogBounds {
-  readonly #service: MainService;
+  readonly #service: GroupSession;
   readonly #offsets = new Map<string, Promise<Offset | null>>();
   #deadlineMs: MonotonicMs | null = null;
 
-  constructor(service: MainService) {
+  constructor(service: GroupSession) {
     this.#service = service;
   }
 

@@ -67,7 +67,8 @@ class Bench {
       leader: () => trap,
     };
     const backend = new Proxy(parts, { get: (_, name) => Reflect.get(parts, name) ?? reach });
-    const session = { principal, listener: {}, peer: { host: '::1', port: 1 } } as Session;
+    const peer = { host: '::1', port: 1 };
+    const session = { principal, listener: {}, peer, connection: { clientName: '' } } as Session;
     this.shard = new ShardService(backend as never, session);
     this.main = new MainService(backend as never, session);
   }
@@ -150,8 +151,8 @@ const UNGUARDED = `constructor withPrincipal listGroups listTransactions image i
   controllerId sent isOnThisShard wasTopicDeleted isLost afterMetadataChange unready isDiskLow
   isLowOnDisk backlogs authenticator ensureOffsetsTopic ensureTransactionsTopic`.split(/\s+/);
 
-/** Their rules are tested under test/frontend/amqp, and in test/frontend/http/admin.test.ts. */
-const ELSEWHERE = ['connections', 'replies', 'routedPublisher', 'security', 'topology'];
+/** Their rules are tested under test/frontend and test/delivery/trace. */
+const ELSEWHERE = 'cluster connections replies routedPublisher security topology trace'.split(' ');
 
 test('every method of the service is classified', () => {
   const known = new Set([...UNGUARDED, ...ELSEWHERE, ...GUARDED.map(([name]) => name)]);
