@@ -1,19 +1,25 @@
 /**
  * Batches appends to spare followers, those that the quorum does not need. No producer waits for
  * them, and one message every few milliseconds costs both nodes less than one per batch. The
- * delayed appends of all leaders on the shard leave in the first loop iteration after
- * {@link APPEND_DELAY_MS}. Shard thread.
+ * leaders of a shard share rounds of {@link APPEND_DELAY_MS}. One that keeps committing small
+ * batches without its spares may sit out several rounds. Shard thread.
  */
 import type { Clock } from '../base/clock.js';
 import type { MonotonicMs } from '../base/units.js';
 
-/** Also the most that a slow or failed follower adds to the commit latency. */
+/** A slow or failed follower adds one or two rounds to the commit latency. */
 export const APPEND_DELAY_MS = 4;
 /** Timers can fire up to a millisecond early. */
 const TIMER_MS = APPEND_DELAY_MS + 1;
+/** All leaders send in one of this many rounds, so that their appends share a frame. */
+export const ROUNDS_MAX = 8;
 
 /** A leader with delayed appends. */
-export type DelayingLeader = { sendDelayedAppends(): void };
+export type DelayingLeader = {
+  /** Called once per round. */
+  mayDelayLonger(): boolean;
+  sendDelayedAppends(): void;
+};
 
 export type DelayedAppendsOptions = {
   readonly clock: Clock;
@@ -23,8 +29,9 @@ export type DelayedAppendsOptions = {
 
 export class DelayedAppends {
   readonly #options: DelayedAppendsOptions;
-  #held = new Set<DelayingLeader>();
+  readonly #held = new Set<DelayingLeader>();
   #dueMs: MonotonicMs = 0;
+  #round = 0;
 
   constructor(options: DelayedAppendsOptions) {
     this.#options = options;
@@ -32,20 +39,25 @@ export class DelayedAppends {
 
   /** Schedules a call of {@link DelayingLeader.sendDelayedAppends}. */
   hold(leader: DelayingLeader): true {
-    if (this.#held.size === 0) {
-      this.#dueMs = this.#options.clock.monotonicMs() + APPEND_DELAY_MS;
-      this.#options.wantTurn(TIMER_MS);
-    }
+    if (this.#held.size === 0) this.#startRound();
     this.#held.add(leader);
     return true;
   }
 
   /** Called at the end of a loop iteration, before the leaders are drained. */
   sendDue(): void {
-    const { clock } = this.#options;
-    if (this.#held.size === 0 || clock.monotonicMs() < this.#dueMs) return;
-    const held = this.#held;
-    this.#held = new Set();
-    for (const leader of held) leader.sendDelayedAppends();
+    if (this.#held.size === 0 || this.#options.clock.monotonicMs() < this.#dueMs) return;
+    this.#round = (this.#round + 1) % ROUNDS_MAX;
+    for (const leader of this.#held) {
+      if (this.#round !== 0 && leader.mayDelayLonger()) continue;
+      this.#held.delete(leader);
+      leader.sendDelayedAppends();
+    }
+    if (this.#held.size > 0) this.#startRound();
+  }
+
+  #startRound(): void {
+    this.#dueMs = this.#options.clock.monotonicMs() + APPEND_DELAY_MS;
+    this.#options.wantTurn(TIMER_MS);
   }
 }

@@ -50,6 +50,8 @@ export type {
  * After a full disk, the replica does not campaign or repeat a leadership transfer for this long.
  */
 const FULL_MS = 3_000;
+/** From this size on, the cost of an append is in its bytes, so a longer delay saves nothing. */
+const DELAYED_BYTES_MAX = 96 << 10;
 
 export class Replica {
   readonly group: PartitionKey;
@@ -62,6 +64,9 @@ export class Replica {
   /** Producers wait for more than a majority, so appends to no voter may be delayed. */
   needsAllVoters = false;
   readonly #openedMs: MonotonicMs;
+  /** The log end when this round of delayed appends began; -1 if none are delayed. */
+  #roundEndOffset: Offset = -1;
+  #delayedBytes = 0;
   #isDirty = false;
   #isClosed = false;
   #isRetiring = false;
@@ -186,6 +191,7 @@ export class Replica {
     } catch (error) {
       throw this.#onAppendError(error);
     }
+    if (this.#roundEndOffset !== -1) this.#delayedBytes += length;
     this.#markDirty();
     return baseOffset;
   }
@@ -331,8 +337,20 @@ export class Replica {
     this.#reportRole();
   }
 
+  /** Whether small batches keep arriving, and those from before this round are committed. */
+  mayDelayLonger(): boolean {
+    const before = this.#roundEndOffset;
+    this.#roundEndOffset = this.#raft.end.offset;
+    // Consumers may be waiting at a follower.
+    if (this.#options.tuning.raft.isCommitAnnounced) return false;
+    const isFlowing = this.#roundEndOffset > before && this.highWatermark >= before;
+    return isFlowing && this.#delayedBytes < DELAYED_BYTES_MAX;
+  }
+
   /** Releases the delayed appends; see {@link DelayedAppends}. */
   sendDelayedAppends(): void {
+    this.#roundEndOffset = -1;
+    this.#delayedBytes = 0;
     this.#sender.areSparesDue = true;
     this.#markDirty();
   }
@@ -458,7 +476,11 @@ export class Replica {
   }
 
   #holdSpares(): boolean {
-    return !this.needsAllVoters && this.#options.spares?.hold(this) === true;
+    const { spares } = this.#options;
+    if (this.needsAllVoters || spares === undefined) return false;
+    if (this.#roundEndOffset !== -1) return true;
+    this.#roundEndOffset = this.#raft.end.offset;
+    return spares.hold(this);
   }
 
   /** Processes every Ready and starts syncs, which may complete synchronously. */

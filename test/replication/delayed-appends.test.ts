@@ -1,5 +1,5 @@
 /** Delayed appends to followers that the quorum does not need. */
-import { APPEND_DELAY_MS, DelayedAppends } from '#src/replication/delayed-appends.js';
+import { APPEND_DELAY_MS, DelayedAppends, ROUNDS_MAX } from '#src/replication/delayed-appends.js';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { HandClock } from '../log/support.js';
@@ -27,7 +27,40 @@ test('a majority gets a batch at once, and the others after a delay', () => {
   assert.is(leader.replica.highWatermark, 3);
   assert.equal(ends(others), [3, 3, 0, 0]);
   cluster.sendDelayedAppends();
+  cluster.sendDelayedAppends();
   assert.equal(ends(others), [3, 3, 3, 3]);
+});
+
+/** Appends two batches, one after the other, and ends the round. */
+function busyRound(cluster: ReplicaCluster, leader: Member, text = 'a'): void {
+  for (let i = 0; i < 2; i++) {
+    append(leader, text);
+    cluster.run();
+  }
+  cluster.sendDelayedAppends();
+}
+
+test('a steady stream reaches a spare in few appends, and at once if its batches are large', () => {
+  const { cluster, leader, others } = settled(3);
+  const seen = new Set<number | undefined>();
+  for (let round = 1; round <= 2 * ROUNDS_MAX; round++) {
+    busyRound(cluster, leader);
+    const [needed = 0, spare = 0] = ends(others);
+    assert.ok(needed - spare < 2 * ROUNDS_MAX);
+    seen.add(spare);
+  }
+  assert.is(seen.size, 3);
+  busyRound(cluster, leader, 'x'.repeat(100_000));
+  assert.is(new Set(ends(others)).size, 1);
+});
+
+test('a follower that fails during a steady stream delays commits by at most two rounds', () => {
+  const { cluster, leader, others } = settled(3);
+  busyRound(cluster, leader);
+  cluster.lost.add((others[0] as Member).nodeId);
+  busyRound(cluster, leader);
+  busyRound(cluster, leader);
+  assert.is(leader.replica.highWatermark, 6);
 });
 
 test('no append is delayed when an earlier voter is down', () => {
@@ -64,8 +97,8 @@ test('all leaders of a shard share one timer', () => {
   const wanted: number[] = [];
   const told: string[] = [];
   const rounds = new DelayedAppends({ clock, wantTurn: (afterMs) => wanted.push(afterMs) });
-  const a = { sendDelayedAppends: () => told.push('a') };
-  const b = { sendDelayedAppends: () => told.push('b') };
+  const a = { mayDelayLonger: () => false, sendDelayedAppends: () => told.push('a') };
+  const b = { mayDelayLonger: () => false, sendDelayedAppends: () => told.push('b') };
   rounds.hold(a);
   clock.nowMs += APPEND_DELAY_MS - 1;
   rounds.hold(b);

@@ -46,13 +46,17 @@ export class TurnLoop {
 
   /** Schedules a turn for a change made outside one, immediately or after a delay. */
   schedule(afterMs = 0): void {
-    if (afterMs > 0) return void this.#options.clock.after(afterMs, () => this.schedule());
+    if (afterMs > 0) return void this.#options.clock.after(afterMs, this.#run);
     if (this.#isWanted || this.#isInTurn) return;
     this.#isWanted = true;
     this.#options.clock.soon(() => {
       this.#isWanted = false;
-      this.begin();
-      this.end();
+      this.#run();
     });
   }
+
+  readonly #run = (): void => {
+    this.begin();
+    this.end();
+  };
 }
