@@ -14,7 +14,11 @@ export function assert(
   message: string,
   values?: Readonly<Record<string, unknown>>,
 ): asserts condition {
-  if (condition) return;
+  // Small enough for V8 to always inline, which also removes the allocation of `values`.
+  if (!condition) fail(message, values);
+}
+
+function fail(message: string, values?: Readonly<Record<string, unknown>>): never {
   throw new InvariantError(values === undefined ? message : `${message} ${describe(values)}`);
 }
 

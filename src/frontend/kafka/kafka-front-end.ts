@@ -64,6 +64,8 @@ type Connection = {
   produceBytes: number;
   /** Size of the responses that are queued behind an earlier one. */
   responseBytes: number;
+  /** At least the socket's unsent bytes. Only a large value is checked with the socket. */
+  outboundBytesMax: number;
   lastRequestMs: MonotonicMs;
   /** The last fully decoded Produce. The next one usually has the same header and topic. */
   repeated: RepeatedProduce | null;
@@ -124,6 +126,7 @@ export class KafkaFrontEnd implements ShardFrontEnd {
       requestBytes: 0,
       produceBytes: 0,
       responseBytes: 0,
+      outboundBytesMax: 0,
       lastRequestMs: this.#nowMs(),
       repeated: null,
       producerClientId: null,
@@ -190,7 +193,10 @@ export class KafkaFrontEnd implements ShardFrontEnd {
       service,
       reauthMsMax: settings['connections.max.reauth.ms'],
       isOpen: () => this.#isOpen(connection),
-      write: (bytes) => sockets.write(id, bytes),
+      write: (bytes) => {
+        connection.outboundBytesMax += bytes.length;
+        sockets.write(id, bytes);
+      },
       close: () => this.#close(connection),
       onReady: () => this.#advance(connection),
       onLogin: (principal) => {
@@ -217,10 +223,11 @@ export class KafkaFrontEnd implements ShardFrontEnd {
       connection.service.quota.throttleMs('produce') > 0 &&
       length >= 2 &&
       bytes.readInt16BE(start) === produceApi.key;
-    if (
-      isMuted ||
-      this.#host.sockets.outboundBytes(id) + responseBytes > CLIENT_OUTBOUND_BYTES_MAX
-    ) {
+    const allowedBytes = CLIENT_OUTBOUND_BYTES_MAX - responseBytes;
+    if (connection.outboundBytesMax > allowedBytes) {
+      connection.outboundBytesMax = this.#host.sockets.outboundBytes(id);
+    }
+    if (isMuted || connection.outboundBytesMax > allowedBytes) {
       this.#markCongested(connection);
       return false;
     }
@@ -370,8 +377,13 @@ export class KafkaFrontEnd implements ShardFrontEnd {
       connection.order.end(produceApi.key);
       if (outcome.error === null && service.quota.throttleMs('produce') === 0) {
         const ready = repeated.acknowledge(batch, outcome);
-        const encoded = connection.queue.isNext(slot) ? ready : Buffer.from(ready);
-        this.#fill(connection, slot, { chunks: [encoded], totalLength: encoded.length });
+        if (connection.queue.isNext(slot)) {
+          connection.outboundBytesMax += ready.length;
+          this.#host.sockets.write(connection.id, ready);
+          connection.queue.fill(slot, null);
+        } else {
+          this.#fill(connection, slot, { chunks: [Buffer.from(ready)], totalLength: ready.length });
+        }
       } else {
         const response = singleResponse(service, topicName, partition, outcome);
         this.#respond(connection, slot, produceApi, { apiVersion, correlationId }, response);
@@ -460,6 +472,7 @@ export class KafkaFrontEnd implements ShardFrontEnd {
     const { id } = connection;
     const { sockets } = this.#host;
     connection.responseBytes -= totalLength;
+    connection.outboundBytesMax += totalLength;
     for (const chunk of chunks) {
       if (chunk instanceof Uint8Array) {
         sockets.write(id, chunk);

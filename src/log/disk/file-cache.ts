@@ -44,6 +44,8 @@ export class FileCache {
   /** Paths waiting to be unlinked. */
   #pendingUnlinks: string[] = [];
   #removing = 0;
+  /** Changes whenever a pinned file may have left the cache. */
+  generation = 0;
 
   constructor(disk: Disk, clock: Clock = systemClock, filesMax = FILES_MAX) {
     this.#disk = disk;
@@ -74,7 +76,10 @@ export class FileCache {
   /** Keeps a file open, since writeback errors are reported only to open descriptors. */
   setPinned(path: string, isPinned: boolean): void {
     const entry = this.#open.get(path);
-    if (entry !== undefined) entry.isPinned = isPinned;
+    if (entry === undefined) return;
+    entry.isPinned = isPinned;
+    // The owner of a pinned file uses it without calling `open`.
+    entry.usedMs = this.#clock.monotonicMs();
   }
 
   /** Keeps the descriptor of an open path alive until the returned function is called. */
@@ -94,6 +99,7 @@ export class FileCache {
     if (entry === undefined) return;
     this.#open.delete(path);
     entry.isForgotten = true;
+    this.generation += 1;
     this.#closing.push(entry);
   }
 
@@ -171,6 +177,7 @@ export class FileCache {
       if (!path.startsWith(prefix)) continue;
       this.#open.delete(path);
       entry.isForgotten = true;
+      this.generation += 1;
       this.#close(entry);
     }
     this.#closing = this.#closing.filter((entry) => {

@@ -12,6 +12,8 @@ const WRITE_BYTES_MAX = 16 << 10;
 const RUN_BYTES_MAX = 64 << 10;
 /** Buffers kept for reuse. */
 const SPARES_MAX = 16;
+/** Files whose runs are kept for reuse. */
+const RUNS_MAX = 256;
 
 export type CoalescedWrite = {
   readonly file: DiskFile;
@@ -20,7 +22,9 @@ export type CoalescedWrite = {
 };
 
 type Run = {
-  readonly file: DiskFile;
+  file: DiskFile;
+  /** The run has ended unless this is the coalescer's current generation. */
+  generation: number;
   /** The position at which the next write must start. */
   end: number;
   /** Holds `length` bytes; null while empty. */
@@ -32,6 +36,10 @@ export class WriteCoalescer {
   /** By descriptor. */
   readonly #runs = new Map<number, Run>();
   readonly #spares: Buffer[] = [];
+  /** The runs that have been given a buffer in this generation. */
+  #holding: Run[] = [];
+  /** Advancing it ends all runs. Clearing the map would allocate a table in every iteration. */
+  #generation = 0;
   #heldBytes = 0;
 
   get heldBytes(): number {
@@ -41,21 +49,30 @@ export class WriteCoalescer {
   /** Records a direct write that ended at `end`. A write starting there may be coalesced. */
   note(file: DiskFile, end: number): void {
     const run = this.#runs.get(file.fd);
-    if (run === undefined) this.#runs.set(file.fd, { file, end, buffer: null, length: 0 });
-    else run.end = end;
+    const generation = this.#generation;
+    if (run === undefined) {
+      this.#runs.set(file.fd, { file, generation, end, buffer: null, length: 0 });
+      return;
+    }
+    run.file = file;
+    run.generation = generation;
+    run.end = end;
   }
 
   /** Whether {@link hold} may be called for this write. */
   fits(file: DiskFile, position: number, length: number): boolean {
     const run = this.#runs.get(file.fd);
-    if (run === undefined || run.end !== position || length > WRITE_BYTES_MAX) return false;
-    return run.length + length <= RUN_BYTES_MAX;
+    if (run?.generation !== this.#generation || run.end !== position) return false;
+    return length <= WRITE_BYTES_MAX && run.length + length <= RUN_BYTES_MAX;
   }
 
   hold(file: DiskFile, bytes: Uint8Array, start: number, length: number): void {
     const run = this.#runs.get(file.fd) as Run;
-    run.buffer ??= this.#spares.pop() ?? Buffer.allocUnsafeSlow(RUN_BYTES_MAX);
-    run.buffer.set(bytes.subarray(start, start + length), run.length);
+    if (run.buffer === null) {
+      run.buffer = this.#spares.pop() ?? Buffer.allocUnsafeSlow(RUN_BYTES_MAX);
+      this.#holding.push(run);
+    }
+    run.buffer.set(new Uint8Array(bytes.buffer, bytes.byteOffset + start, length), run.length);
     run.length += length;
     run.end += length;
     this.#heldBytes += length;
@@ -63,23 +80,26 @@ export class WriteCoalescer {
 
   /** Passes all buffered writes to `write` and resets. `bytes` is valid only during the call. */
   take(write: (held: CoalescedWrite) => void): void {
-    if (this.#runs.size === 0) return;
-    if (this.#heldBytes === 0) return this.#runs.clear();
-    const runs = [...this.#runs.values()];
-    this.#runs.clear();
+    this.#generation = (this.#generation + 1) | 0;
+    if (this.#runs.size > RUNS_MAX || this.#generation === 0) this.#runs.clear();
+    const runs = this.#holding;
+    if (runs.length === 0) return;
+    this.#holding = [];
     for (const run of runs) this.#emit(run, write);
   }
 
   /** Like {@link take}, for one file. */
   takeOf({ fd }: DiskFile, write: (held: CoalescedWrite) => void): void {
     const run = this.#runs.get(fd);
-    if (run === undefined) return;
-    this.#runs.delete(fd);
-    this.#emit(run, write);
+    if (run !== undefined) this.#emit(run, write);
   }
 
-  #emit({ file, end, buffer, length }: Run, write: (held: CoalescedWrite) => void): void {
+  #emit(run: Run, write: (held: CoalescedWrite) => void): void {
+    const { file, end, buffer, length } = run;
+    run.end = -1;
     if (buffer === null) return;
+    run.buffer = null;
+    run.length = 0;
     this.#heldBytes -= length;
     write({ file, position: end - length, bytes: buffer.subarray(0, length) });
     if (this.#spares.length < SPARES_MAX) this.#spares.push(buffer);

@@ -68,6 +68,9 @@ export class Segment {
   #path: string | null = null;
   #truncationsSynced = 0;
   #isPinned = false;
+  /** Spares each append a lookup. Valid while pinned, in the cache's `#fileGeneration`. */
+  #file: DiskFile | null = null;
+  #fileGeneration = 0;
   /** The end of the data written by {@link writeAhead} but not yet accepted. */
   #aheadTo: FilePosition = 0;
   #bytesSinceIndexEntry = 0;
@@ -107,7 +110,15 @@ export class Segment {
   }
 
   get file(): DiskFile {
-    return this.#context.files.open(this.path);
+    const { files } = this.#context;
+    if (this.#file !== null && this.#fileGeneration === files.generation) return this.#file;
+    const file = files.open(this.path);
+    if (!this.#isPinned) return file;
+    // The entry may be new.
+    files.setPinned(this.path, true);
+    this.#file = file;
+    this.#fileGeneration = files.generation;
+    return file;
   }
 
   /** Keeps the file open for a sync on another thread until the returned function is called. */
@@ -240,6 +251,7 @@ export class Segment {
     this.syncedBytes = Math.max(this.syncedBytes, sizeBytes);
     if (this.#isPinned && !this.isDirty) {
       this.#isPinned = false;
+      this.#file = null;
       this.#context.files.setPinned(this.path, false);
     }
   }

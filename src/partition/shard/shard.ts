@@ -59,7 +59,6 @@ export class Shard {
   readonly #files: FileCache;
   readonly #scrubber: Scrubber;
   #dirty: Partition[] = [];
-  readonly #isDirty = new Set<Partition>();
   /** Partitions that need ticks, or have changed since the last {@link visit}. */
   readonly #awake = new Set<Partition>();
   readonly #quiet: QuiescenceTracker;
@@ -297,7 +296,6 @@ export class Shard {
     while (this.#dirty.length > 0) {
       const dirty = this.#dirty;
       this.#dirty = [];
-      this.#isDirty.clear();
       for (const partition of dirty) partition.drain();
     }
     this.#options.disk.endTurn();
@@ -387,10 +385,9 @@ export class Shard {
 
   // --- internals -----------------------------------------------------------------------------
 
+  /** A replica reports this once until it is drained. */
   #markDirty(partition: Partition): void {
     this.#awake.add(partition);
-    if (this.#isDirty.has(partition)) return;
-    this.#isDirty.add(partition);
     this.#dirty.push(partition);
     this.#options.wantTurn();
   }

@@ -102,9 +102,8 @@ export class RepeatedProduce {
     const partitionAt = start + head.length;
     if (partitionAt + FIELDS_BYTES_MIN > end) return null;
     if (readUint32(bytes, start) !== readUint32(head, 0)) return null;
-    const isSame =
-      bytes.compare(head, AT_CLIENT_ID, head.length, start + AT_CLIENT_ID, partitionAt) === 0;
-    if (!isSame) return null;
+    // For so few bytes, a loop is cheaper than the native call of Buffer.compare.
+    for (let i = AT_CLIENT_ID; i < head.length; i++) if (bytes[start + i] !== head[i]) return null;
     const batch = this.#batchAt(bytes, start, partitionAt);
     const tailStart = batch.start + batch.length;
     if (batch.length < 0 || tailStart + tail.length !== end) return null;

@@ -62,6 +62,8 @@ export class PeerLink {
   readonly #frame = new TurnWriter();
   #ranges: LogRange[] = [];
   #rangeBytes = 0;
+  /** The socket's unsent bytes when the current frame began. */
+  #outboundBytes = 0;
   /** The received size of an incomplete frame at the last tick. */
   #heldBytes = 0;
 
@@ -154,8 +156,8 @@ export class PeerLink {
 
   #hasCapacity(sockets: Sockets, bytesMax: number): boolean {
     if (this.state !== 'up') return false;
-    const waiting = sockets.outboundBytes(this.connId) + this.#queuedBytes;
-    if (waiting < bytesMax) return true;
+    if (this.#frame.isEmpty) this.#outboundBytes = sockets.outboundBytes(this.connId);
+    if (this.#outboundBytes + this.#queuedBytes < bytesMax) return true;
     this.hasRefused = true;
     return false;
   }

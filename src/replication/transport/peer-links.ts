@@ -59,6 +59,8 @@ export class PeerLinks implements PeerTransport {
   #self: PeerHello;
   readonly #peers = new Map<NodeId, PeerAddress>();
   readonly #links = new Map<string, PeerLink>();
+  /** Caches {@link #links} by node and shard, which spares each message a string key. */
+  readonly #routes = new Map<NodeId, (PeerLink | undefined)[]>();
   readonly #byConnection = new Map<ConnectionId, PeerLink>();
   readonly #authenticator: Authenticator;
   readonly #stalls: StallChannels | undefined;
@@ -131,7 +133,7 @@ export class PeerLinks implements PeerTransport {
     for (const link of this.#links.values()) {
       if (this.#peers.has(link.nodeId)) continue;
       this.#drop(link, 'no longer a peer');
-      this.#links.delete(link.key);
+      this.#remove(link);
     }
   }
 
@@ -361,6 +363,7 @@ export class PeerLinks implements PeerTransport {
     this.#isClosed = true;
     for (const link of [...this.#byConnection.values()]) this.#drop(link, 'closed here');
     this.#links.clear();
+    this.#routes.clear();
     this.#options.beacon?.close();
   }
 
@@ -393,7 +396,7 @@ export class PeerLinks implements PeerTransport {
     const isOurs = this.#self.nodeId > link.nodeId && peer !== undefined;
     if (!isOurs || this.#isClosed || --link.waitTicks > 0) return;
     if (link.shard >= peer.shards) {
-      this.#links.delete(link.key);
+      this.#remove(link);
       return;
     }
     link.attempts++;
@@ -515,7 +518,19 @@ export class PeerLinks implements PeerTransport {
     assert(group.topicId !== METADATA_GROUP.topicId, 'the metadata group uses main thread links');
     const shards = this.#peers.get(nodeId)?.shards ?? 0;
     if (shards === 0) return undefined;
-    return this.#links.get(linkKey(nodeId, shardOf(group.topicId, group.partition, shards)));
+    const shard = shardOf(group.topicId, group.partition, shards);
+    let route = this.#routes.get(nodeId);
+    if (route === undefined) {
+      route = [];
+      this.#routes.set(nodeId, route);
+    }
+    route[shard] ??= this.#links.get(linkKey(nodeId, shard));
+    return route[shard];
+  }
+
+  #remove(link: PeerLink): void {
+    this.#links.delete(link.key);
+    this.#routes.delete(link.nodeId);
   }
 
   #link(nodeId: NodeId, shard: number): PeerLink {
