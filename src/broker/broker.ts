@@ -58,7 +58,12 @@ import { MetadataGroup } from './metadata/metadata-group.js';
 import { ClusterMonitor, type ClusterMonitorOptions } from './monitor/cluster-monitor.js';
 import { isElectionsMessage } from './monitor/election-timeline.js';
 import { type NodeDirectory, openNodeDirectory } from './node/node-directory.js';
-import { type NodeState, nodeStatus, unreadyReasons } from './admin/node-status.js';
+import {
+  type NodeState,
+  nodeStatus,
+  type StartupProgress,
+  unreadyReasons,
+} from './admin/node-status.js';
 import { ProducerIds } from './metadata/producer-ids.js';
 import { Readiness } from './node/readiness.js';
 import { reportWalRepairs } from './shard/repair-calls.js';
@@ -94,6 +99,7 @@ export type RunningBroker = {
   readonly known: Pick<ControlPlane, 'image' | 'leaders'> | null;
   /** The status document as JSON, with the addresses of `listener` or else the primary ones. */
   status(listener: string): Promise<string>;
+  progress(): Promise<StartupProgress>;
   /** Transfers leadership, closes every log cleanly and stops the threads. */
   close(): Promise<void>;
   /** For killing an in-process node: these connections are outside its socket layer. */
@@ -762,6 +768,16 @@ class Broker implements RunningBroker {
       peerAuthFailures: this.#peerSecurity.failures.unresolved(this.#links.linked()),
       isDiskLow: this.#diskSpace.isLow(this.#config.nodeId),
     });
+  }
+
+  async progress(): Promise<StartupProgress> {
+    const counts = (await this.#shards.requestAll('open-count', null)) as number[];
+    return {
+      state: this.#state(),
+      isReady: this.isReady,
+      isFenced: this.#control?.image.brokers.get(this.#config.nodeId)?.isFenced ?? true,
+      openReplicas: counts.reduce((sum, count) => sum + count, 0),
+    };
   }
 
   #state(): NodeState {

@@ -23,6 +23,15 @@ import { advertisedAddresses } from '../../config/node.js';
 
 export type NodeState = 'starting' | 'running' | 'stranger' | 'failed';
 
+/** What a command polls while a node starts. Its cost does not grow with the replicas. */
+export type StartupProgress = {
+  readonly state: NodeState;
+  readonly isReady: boolean;
+  /** Also true while the node is not registered. */
+  readonly isFenced: boolean;
+  readonly openReplicas: number;
+};
+
 export type NodeStatusInput = {
   readonly config: BrokerConfig;
   /** The listener that the client connected to. */

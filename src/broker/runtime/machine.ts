@@ -19,6 +19,7 @@ import { type Capacity, fileSystemCapacity } from '../admin/log-dir.js';
 import { PoolCleaner } from '../cleaner/pool-cleaner.js';
 import { mountWarning } from '../node/mount.js';
 import { segmentAgeOnDisk } from '../shard/segment-age.js';
+import { maybeLimitHeapGrowth } from './heap-growth.js';
 import { meteredDisk, type MeteredDisk } from './metered-disk.js';
 import type { FrontEnd } from '../../frontend/front-end.js';
 import { FRONT_ENDS } from '../../frontend/registry.js';
@@ -42,6 +43,8 @@ export type Machine = {
   readonly prefixChunkBytes?: number;
   /** Absent for a disk in memory. */
   capacityOf?(directory: string): Promise<Capacity>;
+  /** Adapts garbage collection to the node's replica count. Absent in a shared process. */
+  tuneHeap?(replicas: number): void;
   /** A warning about the directory's file system, or null. */
   mountWarningFor(directory: string): string | null;
   /** Copies a range of a file that this thread has open. */
@@ -61,6 +64,7 @@ export const thisMachine: Machine = {
   cleaner: () => new PoolCleaner(),
   segmentAge: segmentAgeOnDisk(codecs),
   capacityOf: fileSystemCapacity,
+  tuneHeap: maybeLimitHeapGrowth,
   mountWarningFor: mountWarning,
   readRange: (fd, filePosition, length) => {
     const bytes = new Uint8Array(length);

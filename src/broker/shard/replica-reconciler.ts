@@ -74,6 +74,7 @@ export class ReplicaReconciler {
   #isScheduled = false;
   #retryAtMs: MonotonicMs = 0;
   #isClosed = false;
+  #openCount = 0;
 
   constructor(options: ReplicaReconcilerOptions) {
     this.#options = options;
@@ -89,6 +90,10 @@ export class ReplicaReconciler {
       if (ofTopic === undefined) this.#missingDirectories.set(group.topicId, [group]);
       else ofTopic.push(group);
     }
+  }
+
+  get openCount(): number {
+    return this.#openCount;
   }
 
   /** Queues topics for reconciliation, in the given order. */
@@ -110,7 +115,7 @@ export class ReplicaReconciler {
   /** Closes a replica that has a corrupt batch at `from`, and recovers its log from there. */
   reopen(group: PartitionKey, from: Offset): void {
     this.#suspects.set(formatPartitionKey(group), from);
-    this.#options.shard.close(group);
+    this.#closeReplica(group);
     this.reconcileTopics([group.topicId]);
   }
 
@@ -249,11 +254,18 @@ export class ReplicaReconciler {
     try {
       if (before !== undefined) this.#maybeMoveForeign(before);
       this.#options.shard.open({ ...spec, suspectFrom: this.#suspects.get(key) });
+      this.#openCount++;
       this.#suspects.delete(key);
       this.#failures.delete(key);
     } catch (error) {
       this.#fail({ ...spec.group, topic: spec.topic }, error as Error, 'opened');
     }
+  }
+
+  #closeReplica(group: PartitionKey): void {
+    const { shard } = this.#options;
+    if (shard.find(group) !== undefined) this.#openCount--;
+    shard.close(group);
   }
 
   #fail(replica: LocalReplica, error: Error, step: 'opened' | 'removed'): void {
@@ -280,7 +292,7 @@ export class ReplicaReconciler {
   /** After a file error the replica stays closed, and {@link tick} retries. */
   #remove(action: ReconcileAction): void {
     try {
-      this.#options.shard.close(action);
+      this.#closeReplica(action);
       if (action.kind === 'delete') this.#delete(action);
       else this.#setAside(action);
       this.#failures.delete(formatPartitionKey(action));

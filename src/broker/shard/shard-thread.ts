@@ -242,6 +242,7 @@ export class ShardThread {
     this.#forwarding.tick();
     this.#bounds.reports.tick(nowMs);
     this.#reconciler.tick(nowMs);
+    this.#machine.tuneHeap?.(this.#reconciler.openCount * this.#others.length);
     this.#indexes.tick();
     this.#shard.visit((partition) => {
       this.#reporter.update(partition);
@@ -536,6 +537,7 @@ export class ShardThread {
     });
     this.#main.onCall('barrier', (_payload, respond) => respond(null));
     this.#main.onCall('shard-status', (use, respond) => respond(this.#status(use as StatusCall)));
+    this.#main.onCall('open-count', (_payload, respond) => respond(this.#reconciler.openCount));
     this.#main.onCall('retire', (targets, respond) => {
       this.#frontEnds.retire();
       respond(this.#shard.retire(targets as TransferTargets));

@@ -11,7 +11,7 @@ import type { LoadOptions, LocalState, NodeAction } from '../../service/cluster/
 import { applyFault, type Fault, nodeById, SIGNALS } from '../commands/signal.js';
 import { spawnRecorded } from '../commands/start.js';
 import { type ClusterNode, type ClusterState, readCluster, withLock } from './cluster-file.js';
-import { requestStatus } from './status-channel.js';
+import { requestProgress } from './status-channel.js';
 import { loadStateOf, startLoad, stopLoad } from './test-load.js';
 
 const LISTEN_TIMEOUT_MS = 30_000;
@@ -70,7 +70,7 @@ export class LocalControl implements LocalCluster {
     const { child, exitReason } = await spawnRecorded({ dataDir: this.#dataDir, state }, nodeId);
     child.unref();
     try {
-      await requestStatus(child, LISTEN_TIMEOUT_MS);
+      await requestProgress(child, LISTEN_TIMEOUT_MS);
     } catch (error) {
       const reason = child.connected ? (error as Error).message : exitReason();
       throw new LograftError('STORAGE_FAILED', `node ${nodeId} did not start: ${reason}`);

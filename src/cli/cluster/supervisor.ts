@@ -20,15 +20,12 @@ import {
 import { type LaunchPlan, plannedNodes } from './launch.js';
 import { checkPorts } from './ports.js';
 import { type SpawnedNode, spawnNode } from './spawn.js';
-import { requestStatus } from './status-channel.js';
+import { pollIntervalMs, requestProgress } from './status-channel.js';
 import { stopCluster } from './stop-cluster.js';
 
 /** Startup fails after this long without opening another replica. */
 const READY_TIMEOUT_MS = 60_000;
 const STATUS_TIMEOUT_MS = 10_000;
-const POLL_MS = 20;
-/** Status requests are expensive with thousands of replicas, so polling slows down. */
-const POLL_MS_PER_REPLICA = 0.1;
 
 export class Supervisor {
   readonly dataDir: string;
@@ -126,17 +123,17 @@ export class Supervisor {
         throw new LograftError('STORAGE_FAILED', `node ${node.id} exited: ${node.exitReason()}`);
       }
       try {
-        const status = await requestStatus(node.child, STATUS_TIMEOUT_MS);
+        const progress = await requestProgress(node.child, STATUS_TIMEOUT_MS);
         // An unadmitted node waits for `node replace`; the cluster works without it.
-        if (status.isReady || status.state === 'stranger') return;
-        lastState = `it is ${status.state}`;
-        opened = status.replicas?.length ?? 0;
+        if (progress.isReady || progress.state === 'stranger') return;
+        lastState = `it is ${progress.state}`;
+        opened = progress.openReplicas;
         if (opened > (this.#opened.get(node.id) ?? 0)) deadline = askedMs + READY_TIMEOUT_MS;
         this.#opened.set(node.id, opened);
       } catch (error) {
         lastState = (error as Error).message;
       }
-      await sleep(Math.max(POLL_MS, opened * POLL_MS_PER_REPLICA));
+      await sleep(pollIntervalMs(opened));
     }
     throw new LograftError(
       'TIMED_OUT',

@@ -41,7 +41,7 @@ export async function broker(output: Output, options: BrokerOptions): Promise<nu
     ending.then(() => null),
   ]);
   if (running === null) return EXIT.done;
-  serveStatus(() => running.status('kafka'));
+  serveStatus(running);
   await ending;
   await closeInTime(running);
   return EXIT.done;

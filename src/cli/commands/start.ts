@@ -20,13 +20,12 @@ import { type LocatedCluster, locateCluster } from '../cluster/locate.js';
 import type { NodeStatus } from '../cluster/node-status.js';
 import { checkPorts } from '../cluster/ports.js';
 import { type SpawnedNode, spawnNode } from '../cluster/spawn.js';
-import { requestStatus } from '../cluster/status-channel.js';
+import { pollIntervalMs, requestProgress, requestStatus } from '../cluster/status-channel.js';
 import { isAccessError } from '../../client/errors.js';
 import { EXIT, type Output } from '../output.js';
 import { findTarget, type TargetOptions } from './signal.js';
 
 const STATUS_TIMEOUT_MS = 2_000;
-const POLL_MS = 25;
 
 export type StartOptions = TargetOptions & {
   readonly waitInSync?: boolean;
@@ -103,22 +102,25 @@ async function waitForNode(
   const { id } = spawned;
   const deadline = performance.now() + request.timeoutMs;
   let committed: CommittedOffsets | null = null;
-  for (let lastState = 'it is not listening'; ; await sleep(POLL_MS)) {
+  let opened = 0;
+  for (let lastState = 'it is not listening'; ; await sleep(pollIntervalMs(opened))) {
     if (spawned.child.exitCode !== null || spawned.child.signalCode !== null) {
       throw new LograftError('STORAGE_FAILED', `node ${id} exited: ${spawned.exitReason()}`);
     }
     try {
-      const status = await requestStatus(spawned.child, STATUS_TIMEOUT_MS);
+      const progress = await requestProgress(spawned.child, STATUS_TIMEOUT_MS);
+      opened = progress.openReplicas;
       const state = readCluster(dataDir) ?? before;
       if (!hasMajority(state)) {
         const nodes = state.nodes.length;
         request.note(`node ${id} is up and waiting for a majority of the ${nodes} nodes`);
         return;
       }
-      lastState = `it is ${status.state}`;
-      if (isMember(status)) {
+      lastState = `it is ${progress.state}`;
+      if (progress.state === 'stranger' || (progress.isReady && !progress.isFenced)) {
         if (!request.isWaitingForSync) return;
         lastState = 'it is not in sync';
+        const status = await requestStatus(spawned.child, STATUS_TIMEOUT_MS);
         const now = await clusterStatus(dataDir, state, STATUS_TIMEOUT_MS);
         if (isInSync(now, id) && holdsAll(status, committed)) return;
         committed = committedOffsets(now, id);
@@ -131,12 +133,6 @@ async function waitForNode(
       throw new LograftError('TIMED_OUT', `node ${id} is started, but ${lastState}`);
     }
   }
-}
-
-function isMember(status: NodeStatus): boolean {
-  if (status.state === 'stranger') return true;
-  const own = status.brokers.find((broker) => broker.nodeId === status.nodeId);
-  return status.isReady && own !== undefined && !own.isFenced;
 }
 
 function isInSync(status: ClusterStatus, id: NodeId): boolean {
