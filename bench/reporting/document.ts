@@ -13,6 +13,7 @@ const SHOWN_METRICS: Readonly<Record<string, readonly string[]>> = {
   'latency-nats': ['p50', 'p99'],
   startup: ['start', 'RSS of the largest node'],
   'idle-partitions-10000': ['share of the baseline rate', 'RSS of the largest node'],
+  'idle-restart-10000': ['restart, until in sync', 'RSS of the largest node'],
   'unauthenticated-1000': ['longest time to close', 'extra RSS at the peak'],
   'failover-repeated': ['median pause', 'p99 pause'],
   'share-group': ['records', 'broker CPU per GB'],

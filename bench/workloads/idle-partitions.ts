@@ -1,6 +1,6 @@
 /**
  * Measures the cost of idle partitions. Each round runs the same load without and with them, then
- * measures CPU usage with no load.
+ * measures CPU usage with no load. A separate workload times the restart of a node that holds them.
  */
 import {
   CPU_PER_MILLION,
@@ -12,23 +12,28 @@ import {
   SWITCHES_PER_REQUEST,
   keptOf,
 } from './measured-run.js';
-import { coresTaken } from '../machine/proc.js';
+import { coresTaken, largestResidentBytes } from '../machine/proc.js';
+import { awaitInSync, awaitSettled } from '../peers/kafka-calls.js';
 import { SIXTEEN, openLoad } from './produce.js';
 import { IDLE_CPU } from './start.js';
 import type { System } from '../peers/system.js';
-import { openTopic } from './topic.js';
+import { openTopic, type Topic } from './topic.js';
 import type { Metric, Prepared, RunOutcome, Size, Workload } from './workload.js';
 
 const ID = 'W7';
 const PERCENT = 100;
+const MB = 1e6;
+const RESTARTED_NODE = 3;
 
 export const KEPT: Metric = { name: 'share of the baseline rate', unit: '%', better: 'higher' };
 const CREATED: Metric = { name: 'created, with all leaders', unit: 'ms', better: 'lower' };
+const RESTART: Metric = { name: 'restart, until in sync', unit: 'ms', better: 'lower' };
 
 export const IDLE_PARTITIONS: readonly Workload[] = [
   beside('W7', 1_000),
   // Apache Kafka would take longer to make them than everything else here together.
   { ...beside('W7-10000', 10_000), isAlone: true },
+  restart('W7-restart', 10_000),
 ];
 
 function beside(key: string, count: number): Workload {
@@ -84,4 +89,43 @@ async function runPair(
   } finally {
     await idle.close();
   }
+}
+
+/** Uses its own cluster, because a restarted node is cold and would slow the next workload. */
+function restart(key: string, count: number): Workload {
+  const durability = 'synced';
+  const prepare = async (shared: System, size: Size): Promise<Prepared> => {
+    const system = shared.withSettings({});
+    const partitions = Math.min(count, size.partitionsMax);
+    try {
+      const topic = await openTopic(system, ID, { partitions, durability, configs: {} });
+      return { run: () => runRestart(topic), close: () => system.stop() };
+    } catch (error) {
+      await system.stop();
+      throw error;
+    }
+  };
+  return {
+    name: `idle-restart-${count}`,
+    id: ID,
+    key,
+    title: `kill -9 and start of a node with ${count} idle partitions`,
+    durability,
+    metrics: [RESTART, RESIDENT],
+    isAlone: true,
+    prepare,
+  };
+}
+
+async function runRestart({ cluster, name }: Topic): Promise<RunOutcome> {
+  await awaitSettled(cluster.bootstrap, name);
+  const startMs = performance.now();
+  cluster.kill(RESTARTED_NODE);
+  await cluster.restart(RESTARTED_NODE);
+  await awaitInSync(cluster.bootstrap, name);
+  const values = {
+    [RESTART.name]: performance.now() - startMs,
+    [RESIDENT.name]: largestResidentBytes(cluster.pids()) / MB,
+  };
+  return { values, faults: [] };
 }
