@@ -33,7 +33,9 @@ const OPS_MAX = 64;
 
 export class ReplicaFolder {
   readonly #o: ReplicaFolderOptions;
-  readonly #checkpointer: Checkpointer;
+  /** Created on first use, because an idle replica writes no checkpoint. */
+  #writer: Checkpointer | null = null;
+  #isClosed = false;
   readonly #epochFile: EpochFile;
   #promisedOffset: Offset;
   #isChanged: boolean;
@@ -52,7 +54,6 @@ export class ReplicaFolder {
     const { isBare } = options.segments;
     const left = isClean && !isBare ? options.state : null;
     this.#epochFile = new EpochFile(home.disk, home.directory, left);
-    this.#checkpointer = this.#makeCheckpointer();
     if (!isBare) this.writeEpochs();
   }
 
@@ -171,7 +172,14 @@ export class ReplicaFolder {
   }
 
   close(): void {
-    this.#checkpointer.close();
+    this.#isClosed = true;
+    this.#writer?.close();
+  }
+
+  get #checkpointer(): Checkpointer {
+    this.#writer ??= this.#makeCheckpointer();
+    if (this.#isClosed) this.#writer.close();
+    return this.#writer;
   }
 
   #makeCheckpointer(): Checkpointer {

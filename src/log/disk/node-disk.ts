@@ -9,6 +9,7 @@ import {
   constants,
   existsSync,
   ftruncateSync,
+  lstatSync,
   mkdirSync,
   openSync,
   read,
@@ -213,6 +214,8 @@ export class NodeDisk extends WriteThrough implements ThreadedDisk {
   }
 
   unlink(path: string): void {
+    // Most calls find no file, and the error of a failed open costs more than this check.
+    if (lstatSync(path, { throwIfNoEntry: false }) === undefined) return;
     freeInBackground(path, () => rmSync(path, { force: true }));
   }
 

@@ -54,6 +54,7 @@
  * A recovering replica first persists that flag, then saves the discarded bytes next to the segment
  * (`….log.<position>.cut`), then truncates.
  */
+import { listWith } from '../../base/list-with.js';
 import type { PartitionKey } from '../../base/partition-key.js';
 import { type Position, comparePositions, formatPosition } from '../../base/position.js';
 import { writeAtomically } from '../../base/small-file.js';
@@ -103,6 +104,8 @@ export type RecoveredReplica = {
   readonly isClean: boolean;
 };
 
+const CLEAN_STOP: RecoveryFinding = { kind: 'clean-stop', detail: '' };
+
 export function recoverReplica(options: RecoveryOptions): RecoveredReplica {
   const findings: RecoveryFinding[] = [];
   options.home.disk.clearWriteFailure(options.home.directory);
@@ -114,10 +117,10 @@ export function recoverReplica(options: RecoveryOptions): RecoveredReplica {
   const isTrusted = options.isCleanStop && suspectFrom === undefined;
   const clean = isTrusted ? adoptClean(options, found) : null;
   if (clean !== null) {
-    findings.push({ kind: 'clean-stop', detail: '' });
     const synced = { offset: endOffsetOf(clean), marks: found.state.endMarks };
     const { state } = found;
-    return { state, segments: clean, findings, synced, checkpointPromise, isClean: true };
+    const all = listWith(findings, CLEAN_STOP);
+    return { state, segments: clean, findings: all, synced, checkpointPromise, isClean: true };
   }
   const indexIntervalBytes = options.config.indexIntervalBytes;
   const controlEntriesKnownTo = controlEntriesKnownIn(options, found);

@@ -1,23 +1,23 @@
 /**
- * A fixed-size ring of the active segment's latest batch boundaries, so that tail reads need no
- * index lookup or file read. Allocated on the first append.
+ * A bounded ring of the active segment's latest batch boundaries, so that tail reads need no
+ * index lookup or file read. It grows with the first appends, since most logs are idle.
  */
 import type { FilePosition, Offset } from '../../base/units.js';
 import type { Boundary } from '../log-types.js';
 
 const ENTRIES = 64;
-const NOTHING = new Float64Array(0);
+const NOTHING: number[] = [];
 
 export class RecentBatches {
-  #offsets: Float64Array | null = null;
+  #offsets = NOTHING;
   #positions = NOTHING;
   /** Batches seen since the ring was cleared; the newest is number `#count - 1`. */
   #count = 0;
 
   push(baseOffset: Offset, filePosition: FilePosition): void {
-    if (this.#offsets === null) {
-      this.#offsets = new Float64Array(ENTRIES);
-      this.#positions = new Float64Array(ENTRIES);
+    if (this.#offsets === NOTHING) {
+      this.#offsets = [];
+      this.#positions = [];
     }
     this.#offsets[this.#count % ENTRIES] = baseOffset;
     this.#positions[this.#count % ENTRIES] = filePosition;
@@ -30,7 +30,7 @@ export class RecentBatches {
 
   /** The start of the batch that contains `offset` (below the log end), if still in the ring. */
   find(offset: Offset): Boundary | null {
-    return this.#offsets === null ? null : this.#lastNotAbove(this.#offsets, offset);
+    return this.#lastNotAbove(this.#offsets, offset);
   }
 
   /** The last known boundary at or before `filePosition`. */
@@ -38,7 +38,7 @@ export class RecentBatches {
     return this.#lastNotAbove(this.#positions, filePosition);
   }
 
-  #lastNotAbove(column: Float64Array, limit: number): Boundary | null {
+  #lastNotAbove(column: readonly number[], limit: number): Boundary | null {
     let low = Math.max(0, this.#count - ENTRIES);
     if (this.#count === 0 || (column[low % ENTRIES] as number) > limit) return null;
     let high = this.#count;
@@ -49,7 +49,7 @@ export class RecentBatches {
     }
     const at = low % ENTRIES;
     return {
-      offset: this.#offsets?.[at] as number,
+      offset: this.#offsets[at] as number,
       filePosition: this.#positions[at] as number,
     };
   }

@@ -95,13 +95,16 @@ export type ProducerStateOptions = TransactionIndexOptions & {
   readonly undoBatchesMax?: number;
 };
 
+/** Shared by all partitions without a producer, and never added to. */
+const NO_PRODUCERS = new Map<number, ProducerEntry>();
+
 export class ProducerState {
   /** Replaced when it is rebuilt from the log. */
   transactions: TransactionIndex;
   readonly #producersMax: number;
   readonly #undoMax: number;
   /** Ordered by newest batch: the least recently active producer is first. */
-  #producers = new Map<number, ProducerEntry>();
+  #producers = NO_PRODUCERS;
   /** In log order. Entries before `#undoStart` are obsolete. */
   #undo: Undo[] = [];
   #undoStart = 0;
@@ -223,7 +226,7 @@ export class ProducerState {
     }
     this.#remember({ baseOffset, producerId, before });
     this.#producers.delete(producerId);
-    this.#producers.set(producerId, { producerEpoch, batches, lastMarker, idleSinceMs });
+    this.#set(producerId, { producerEpoch, batches, lastMarker, idleSinceMs });
     if (this.#isOverLimit) this.#evictLeastRecent(baseOffset);
   }
 
@@ -255,7 +258,7 @@ export class ProducerState {
       if (baseOffset < toOffset) break;
       this.#undo.pop();
       if (before === undefined) this.#producers.delete(producerId);
-      else this.#producers.set(producerId, before);
+      else this.#set(producerId, before);
     }
     this.#end = toOffset;
     if (this.#undo.length < undone) this.#sortByNewestBatch();
@@ -265,7 +268,7 @@ export class ProducerState {
   /** Forgets everything: the log was replaced, or is about to be read again. */
   reset(): void {
     this.transactions.restore(NO_TRANSACTIONS);
-    this.#producers.clear();
+    this.#producers = NO_PRODUCERS;
     this.#undo = [];
     this.#undoStart = 0;
     this.#floor = 0;
@@ -295,7 +298,7 @@ export class ProducerState {
   ): void {
     this.reset();
     this.transactions.restore(transactions);
-    for (const [producerId, entry] of producers) this.#producers.set(producerId, entry);
+    for (const [producerId, entry] of producers) this.#set(producerId, entry);
     this.#end = endOffset;
     this.#floor = this.#producers.size === 0 ? 0 : endOffset;
     this.#sortByNewestBatch();
@@ -329,6 +332,11 @@ export class ProducerState {
       this.#remember({ baseOffset, producerId, before });
       if (!this.#isOverLimit) return;
     }
+  }
+
+  #set(producerId: number, entry: ProducerEntry): void {
+    if (this.#producers === NO_PRODUCERS) this.#producers = new Map();
+    this.#producers.set(producerId, entry);
   }
 
   /** Restores the order of `#producers` after a rollback. */

@@ -41,13 +41,17 @@ export const NO_TRANSACTIONS: TransactionSnapshot = {
 
 export type TransactionIndexOptions = AbortedIndexOptions & { readonly endedMax?: number };
 
+/** Shared by all partitions without a transaction, and never added to. */
+const NONE_UNSTABLE = new Set<UnstableTransaction>();
+const NONE_OPEN = new Map<number, UnstableTransaction>();
+
 export class TransactionIndex {
   readonly aborted: AbortedIndex;
   readonly #endedMax: number;
   /** Ordered by first offset. Invariant: the union of `#open` and `#ended`. */
-  readonly #unstable = new Set<UnstableTransaction>();
+  #unstable = NONE_UNSTABLE;
   /** By producer id. */
-  readonly #open = new Map<number, UnstableTransaction>();
+  #open = NONE_OPEN;
   /** Ordered by marker offset. */
   #ended: UnstableTransaction[] = [];
   /** Markers below this have left `#ended`, and cannot be rolled back. */
@@ -173,14 +177,18 @@ export class TransactionIndex {
   }
 
   #add(transaction: UnstableTransaction): void {
+    if (this.#unstable === NONE_UNSTABLE) {
+      this.#unstable = new Set();
+      this.#open = new Map();
+    }
     this.#unstable.add(transaction);
     if (transaction.markerOffset < 0) this.#open.set(transaction.producerId, transaction);
     else this.#ended.push(transaction);
   }
 
   #replace(transactions: UnstableTransaction[]): void {
-    this.#unstable.clear();
-    this.#open.clear();
+    this.#unstable = NONE_UNSTABLE;
+    this.#open = NONE_OPEN;
     this.#ended = [];
     for (const it of transactions.sort((a, b) => a.firstOffset - b.firstOffset)) this.#add(it);
     this.#ended.sort((a, b) => a.markerOffset - b.markerOffset);

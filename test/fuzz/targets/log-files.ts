@@ -119,7 +119,7 @@ function stateOf(frames: readonly WalFrame[]): unknown {
 }
 
 function plainState({ groups }: ReturnType<typeof recoverWal>): unknown {
-  return [...groups].map(([key, { hardState: state, sequence, ops }]) => [
+  return [...groups.values()].map(({ key, hardState: state, sequence, ops }) => [
     key,
     state,
     sequence,

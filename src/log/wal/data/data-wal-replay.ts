@@ -11,7 +11,7 @@
  *  refers to a missing directory                   | skipped: the replica's recovery reports it
  *  refers to a segment below the log start         | skipped: retention has deleted it
  */
-import { type PartitionKey, formatPartitionKey } from '../../../base/partition-key.js';
+import type { PartitionKey } from '../../../base/partition-key.js';
 import { PartitionMap } from '../../../base/partition-map.js';
 import type { Offset } from '../../../base/units.js';
 import { dataWalFileNames, readFileStart } from './data-wal-files.js';
@@ -39,8 +39,7 @@ export type ReplayResult = {
   readonly isDamaged: boolean;
 };
 
-/** By {@link formatPartitionKey}. */
-type PartitionStates = ReadonlyMap<string, WalGroup>;
+type PartitionStates = PartitionMap<WalGroup>;
 
 /** Limit on open segments. */
 const OPEN_MAX = 64;
@@ -135,7 +134,7 @@ class Replay {
 
   #firstKept(folder: string, group: PartitionKey, frames: readonly BatchFrame[]): Offset {
     if (this.#states === null) return 0;
-    const ops = this.#states.get(formatPartitionKey(group))?.ops ?? [];
+    const ops = this.#states.get(group)?.ops ?? [];
     return firstKept(this.#o.disk, folder, ops, frames);
   }
 

@@ -149,9 +149,14 @@ export function frameAt(
 
 /**
  * Decodes a frame that {@link frameAt} accepted. Returns null for an unknown kind or a body of the
- * wrong length, since a 32-bit checksum can match by chance.
+ * wrong length, since a 32-bit checksum can match by chance. Frames that are decoded with the same
+ * `ids` share their id strings, which stay in memory for every replica.
  */
-export function decodeFrame(bytes: Uint8Array, start: number): WalFrame | null {
+export function decodeFrame(
+  bytes: Uint8Array,
+  start: number,
+  ids = new Map<string, string[]>(),
+): WalFrame | null {
   const kind = bytes[start + 20];
   if (kind === KIND_FILE_START) return { kind: 'file-start' };
   if (kind === KIND_SNAPSHOT_END) return { kind: 'snapshot-end' };
@@ -161,10 +166,15 @@ export function decodeFrame(bytes: Uint8Array, start: number): WalFrame | null {
   const end = start + readUint32(bytes, start + 4);
   if (textStart + textLength > end) return null;
   const text = Buffer.from(bytes.buffer, bytes.byteOffset + textStart, textLength).toString();
-  const [topicId = '', ...directoryIds] = text.split('\0');
+  if (!ids.has(text)) ids.set(text, text.split('\0'));
+  const [topicId = '', ...directoryIds] = ids.get(text) as string[];
   const cursor = new Cursor(bytes, textStart + textLength, end, directoryIds);
   const frame = readBody(kind, topicId, cursor);
   return cursor.isComplete ? frame : null;
+}
+
+export function isSnapshotEnd(bytes: Uint8Array, start: number): boolean {
+  return bytes[start + 20] === KIND_SNAPSHOT_END;
 }
 
 function readBody(kind: number | undefined, topicId: string, cursor: Cursor): WalFrame | null {

@@ -14,14 +14,22 @@
  *  has an invalid snapshot, recorded as synced        | CORRUPT
  */
 import { LograftError } from '../../../base/errors.js';
-import { type PartitionKey, formatPartitionKey } from '../../../base/partition-key.js';
+import type { PartitionKey } from '../../../base/partition-key.js';
+import { PartitionMap } from '../../../base/partition-map.js';
 import { listWith } from '../../../base/list-with.js';
 import { readUint32 } from '../../../base/int64.js';
 import type { Disk } from '../../disk/disk.js';
 import { isZeroBlockOf, nextFramePosition } from '../frame-positions.js';
 import type { HardState, ReplicaOp } from '../../log-types.js';
 import { MirroredFrames } from './wal-mirror.js';
-import { type WalFrame, alignFrame, decodeFrame, encodeFrame, frameAt } from './wal-frame.js';
+import {
+  type WalFrame,
+  alignFrame,
+  decodeFrame,
+  encodeFrame,
+  frameAt,
+  isSnapshotEnd,
+} from './wal-frame.js';
 
 export type SequencedOp = { readonly sequence: number; readonly op: ReplicaOp };
 
@@ -36,7 +44,7 @@ export type WalGroup = {
 };
 
 export type WalState = {
-  readonly groups: Map<string, WalGroup>;
+  readonly groups: PartitionMap<WalGroup>;
   /** Highest generation seen anywhere; the next file takes a higher one. */
   readonly generation: number;
   /** Slot that holds the state and must not be overwritten yet, or -1. */
@@ -82,7 +90,7 @@ export function recoverWal(disk: Disk, paths: readonly string[]): WalState {
     generation = Math.max(generation, reading.generation, checkRest(reading, best));
   }
   return {
-    groups: best === null ? new Map() : replay(best),
+    groups: best === null ? new PartitionMap() : replay(best),
     generation,
     slot: best === null ? -1 : best.slot,
     unproven: best === null || best.isProven ? null : best.bytes.subarray(0, best.end),
@@ -115,7 +123,7 @@ function readFile(disk: Disk, path: string, slot: number): FileReading {
     const frame = frames.at(end, generation);
     if (frame === null) break;
     isProven ||= frame.syncedTo > 0;
-    isComplete ||= decodeFrame(bytes, end)?.kind === 'snapshot-end';
+    isComplete ||= isSnapshotEnd(bytes, end);
     end += alignFrame(frame.length);
   }
   return { slot, path, bytes, generation, end, isComplete, isProven, repaired: frames.repaired };
@@ -144,10 +152,11 @@ function checkRest(reading: FileReading, best: FileReading | null): number {
   return highest;
 }
 
-function replay(reading: FileReading): Map<string, WalGroup> {
-  const groups = new Map<string, WalGroup>();
+function replay(reading: FileReading): PartitionMap<WalGroup> {
+  const groups = new PartitionMap<WalGroup>();
+  const ids = new Map<string, string[]>();
   for (let at = 0; at < reading.end; ) {
-    const frame = decodeFrame(reading.bytes, at);
+    const frame = decodeFrame(reading.bytes, at, ids);
     if (frame === null) {
       throw new LograftError(
         'CORRUPT',
@@ -155,7 +164,7 @@ function replay(reading: FileReading): Map<string, WalGroup> {
         'a newer lograft wrote it: start this node with that version or newer',
       );
     }
-    if (frame.kind === 'removed') groups.delete(formatPartitionKey(frame.group));
+    if (frame.kind === 'removed') groups.delete(frame.group);
     else if ('group' in frame) {
       const group = groupIn(groups, frame.group);
       if (frame.kind === 'hard-state') group.hardState = frame.hardState;
@@ -170,12 +179,11 @@ function replay(reading: FileReading): Map<string, WalGroup> {
 }
 
 /** Returns the partition's entry, creating it if needed. */
-export function groupIn(groups: Map<string, WalGroup>, key: PartitionKey): WalGroup {
-  const text = formatPartitionKey(key);
-  let group = groups.get(text);
+export function groupIn(groups: PartitionMap<WalGroup>, key: PartitionKey): WalGroup {
+  let group = groups.get(key);
   if (group === undefined) {
     group = { key, hardState: null, sequence: 0, ops: [] };
-    groups.set(text, group);
+    groups.set(key, group);
   }
   return group;
 }

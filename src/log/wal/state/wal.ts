@@ -11,7 +11,7 @@
  * size is bounded because replicas drop their operations at each checkpoint.
  */
 import { LograftError } from '../../../base/errors.js';
-import { type PartitionKey, formatPartitionKey } from '../../../base/partition-key.js';
+import type { PartitionKey } from '../../../base/partition-key.js';
 import { PartitionMap } from '../../../base/partition-map.js';
 import { type Disk, type DiskFile, makeDurableDirectory } from '../../disk/disk.js';
 import type { HardState, ReplicaOp } from '../../log-types.js';
@@ -52,7 +52,7 @@ export class Wal {
   readonly directory: string;
   readonly #disk: Disk;
   readonly #files: WalFiles;
-  readonly #groups: Map<string, WalGroup>;
+  readonly #groups: PartitionMap<WalGroup>;
   /** The recovered file contents, if they may be only in the page cache. */
   #unproven: Uint8Array | null;
   #generation: number;
@@ -137,7 +137,7 @@ export class Wal {
   }
 
   hardState(group: PartitionKey): HardState | null {
-    return this.#groups.get(formatPartitionKey(group))?.hardState ?? null;
+    return this.#groups.get(group)?.hardState ?? null;
   }
 
   /** Durable with the next {@link flush}. */
@@ -149,7 +149,7 @@ export class Wal {
 
   /** Operations of a replica that its checkpoint may not hold, oldest first. */
   ops(group: PartitionKey): readonly SequencedOp[] {
-    return this.#groups.get(formatPartitionKey(group))?.ops ?? NO_OPS;
+    return this.#groups.get(group)?.ops ?? NO_OPS;
   }
 
   /** The partition's highest `promisedOffset` that may be on disk, or 0. */
@@ -168,7 +168,7 @@ export class Wal {
 
   /** The partition's latest sequence number, or 0. */
   sequence(group: PartitionKey): number {
-    return this.#groups.get(formatPartitionKey(group))?.sequence ?? 0;
+    return this.#groups.get(group)?.sequence ?? 0;
   }
 
   /**
@@ -188,7 +188,7 @@ export class Wal {
 
   /** Drops the operations that a durable checkpoint contains. */
   dropOps(group: PartitionKey, upTo: number): void {
-    const entry = this.#groups.get(formatPartitionKey(group));
+    const entry = this.#groups.get(group);
     if (entry === undefined) return;
     entry.ops = entry.ops.filter(({ sequence }) => sequence > upTo);
   }
@@ -203,10 +203,10 @@ export class Wal {
 
   /** Copies a partition's state from another WAL if it is newer. */
   adopt(key: PartitionKey, from: Wal): void {
-    const other = from.#groups.get(formatPartitionKey(key));
-    const own = this.#groups.get(formatPartitionKey(key));
+    const other = from.#groups.get(key);
+    const own = this.#groups.get(key);
     if (other === undefined || (own !== undefined && !isOlder(own, other))) return;
-    this.#groups.set(formatPartitionKey(key), { ...other, ops: [...other.ops] });
+    this.#groups.set(key, { ...other, ops: [...other.ops] });
     this.#awaited.add(key, false);
     for (const frame of framesOf(other)) this.#push(frame);
   }
@@ -215,7 +215,7 @@ export class Wal {
   remove(group: PartitionKey): void {
     this.#notes.delete(group);
     this.#awaited.forget(group);
-    if (this.#groups.delete(formatPartitionKey(group))) this.#push({ kind: 'removed', group });
+    if (this.#groups.delete(group)) this.#push({ kind: 'removed', group });
   }
 
   /** Makes all records so far durable. Calls share syncs. May call back synchronously. */
@@ -360,7 +360,7 @@ export class Wal {
 
   #takeNotes(): void {
     for (const { group, op } of this.#notes.values()) {
-      const entry = this.#groups.get(formatPartitionKey(group));
+      const entry = this.#groups.get(group);
       if (entry === undefined) continue;
       appendOp(entry, entry.sequence + 1, op);
       this.#enqueue({ kind: 'operation', group: entry.key, sequence: entry.sequence, op });
