@@ -1,9 +1,11 @@
+const COPIED_LENGTH_MAX = 8;
+
 /**
- * Appends in place, except to an empty list: V8 would reserve 17 slots, and thousands of lists
- * never hold more than one entry.
+ * Returns the list with one more entry. A short list is copied, because appending in place makes V8
+ * reserve 17 slots, and thousands of lists never hold more than a few entries.
  */
 export function listWith<T>(list: T[], entry: T): T[] {
-  if (list.length === 0) return [entry];
+  if (list.length < COPIED_LENGTH_MAX) return list.concat([entry]);
   list.push(entry);
   return list;
 }
