@@ -25,8 +25,9 @@ class SyncThread final : public Resource {
   SyncThread(EnvState* owner, int32_t* results, bool is_apart)
       : Resource(owner, Kind::kSyncThread),
         results_(results),
+        // Background syncs stay serial, to leave the device to those that clients wait for.
         queue_(is_apart ? &platform::SyncDataApart : &platform::SyncData, &platform::WriteAll,
-               &SyncThread::Notify, this) {}
+               &SyncThread::Notify, this, is_apart ? nullptr : &platform::WillSync) {}
 
   // Returns an errno value; after a failure only Abandon may follow.
   int Start(Napi::Value results, Napi::Function on_group) {

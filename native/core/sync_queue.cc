@@ -177,6 +177,9 @@ int32_t SyncQueue::Write(const Request& request) {
 void SyncQueue::SyncFiles(const std::vector<int>& files, std::vector<int32_t>* outcomes,
                           size_t group_size) {
   outcomes->reserve(files.size());
+  if (will_sync_ != nullptr && files.size() > 1) {
+    for (const int fd : files) will_sync_(fd);
+  }
   uint64_t errors = 0;
   for (const int fd : files) {
     const int32_t outcome = IsDiscarding() ? ECANCELED : Sync(fd);

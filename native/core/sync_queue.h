@@ -39,12 +39,15 @@ class SyncQueue {
  public:
   using SyncFunction = int (*)(int fd);
   using WriteFunction = int (*)(int fd, const uint8_t* bytes, size_t length, uint64_t position);
+  using HintFunction = void (*)(int fd);
   using NotifyFunction = void (*)(void* context);
 
   // `sync` and `write` return 0 or an errno value. `notify` runs on the sync thread after each
-  // group and once when the thread ends.
-  SyncQueue(SyncFunction sync, WriteFunction write, NotifyFunction notify, void* context)
-      : sync_(sync), write_(write), notify_(notify), context_(context) {}
+  // group and once when the thread ends. In a group of several files, `will_sync` is called for
+  // each before the first sync, so that their writes overlap and can share a journal commit.
+  SyncQueue(SyncFunction sync, WriteFunction write, NotifyFunction notify, void* context,
+            HintFunction will_sync = nullptr)
+      : sync_(sync), will_sync_(will_sync), write_(write), notify_(notify), context_(context) {}
   SyncQueue(const SyncQueue&) = delete;
   SyncQueue& operator=(const SyncQueue&) = delete;
   ~SyncQueue() { Join(); }
@@ -107,6 +110,7 @@ class SyncQueue {
   };
 
   const SyncFunction sync_;
+  const HintFunction will_sync_;
   const WriteFunction write_;
   WriteWatch watch_;  // sync thread only
   const NotifyFunction notify_;

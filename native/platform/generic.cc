@@ -55,6 +55,8 @@ int SyncData(int fd) {
 
 int SyncDataApart(int fd) { return SyncData(fd); }
 
+void WillSync(int /*fd*/) {}
+
 int Allocate(int fd, uint64_t from, uint64_t length, bool keep_size) {
   struct stat info;
   if (fstat(fd, &info) != 0) return errno;

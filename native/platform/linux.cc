@@ -43,6 +43,9 @@ int SyncDataApart(int fd) {
   return error;
 }
 
+// The WAIT flags would consume a writeback error, which fdatasync has to see.
+void WillSync(int fd) { sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WRITE); }
+
 int Allocate(int fd, uint64_t from, uint64_t length, bool keep_size) {
   int done;
   do {

@@ -50,6 +50,10 @@ int SyncDataApart(int fd);
 // Blocks. The same for a folder's entries.
 int SyncDirectory(const std::string& path);
 
+// A hint: SyncData is about to be called. Starts writeback without waiting for it, and leaves any
+// error for SyncData to report.
+void WillSync(int fd);
+
 // Reserves blocks; without `keep_size` the file reaches to the range's end afterwards. A file
 // system that cannot reserve is no error.
 int Allocate(int fd, uint64_t from, uint64_t length, bool keep_size);

@@ -119,6 +119,23 @@ void TestWrites() {
   queue.AwaitIdle();
 }
 
+std::string hints;
+
+void FakeHint(int fd) { hints += std::to_string(fd) + "@" + std::to_string(calls) + " "; }
+
+// Every file of a group is announced once, before the first sync. A lone file is not.
+void TestHints() {
+  calls = 0;
+  SyncQueue queue(&FakeSync, &FakeWrite, &Ignore, nullptr, &FakeHint);
+  for (const int fd : {3, 2, 3}) queue.Push(fd);
+  CHECK_EQUAL(queue.Start(), 0);
+  queue.AwaitIdle();
+  queue.Push(4);
+  queue.AwaitIdle();
+  CHECK((hints == "2@0 3@0 "));
+  CHECK_EQUAL(calls.load(), 3);
+}
+
 void TestFinishWorksOff() {
   SyncQueue queue(&FakeSync, &FakeWrite, &Ignore, nullptr);
   CHECK_EQUAL(queue.Start(), 0);
@@ -142,6 +159,7 @@ void TestSyncQueue() {
   TestGroups();
   TestErrorForTheIgnorant();
   TestWrites();
+  TestHints();
   TestFinishWorksOff();
   TestDestroyedAtWork();
 }
