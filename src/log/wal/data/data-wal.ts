@@ -167,7 +167,7 @@ export class DataWal {
   ): boolean {
     if (this.#failure !== null) return false;
     this.#bypass.note(group, length);
-    if (this.#bypass.isActive) return false;
+    if (this.#bypass.includes(group)) return false;
     const file = this.#fileWith(frameBytes(group, length));
     if (file === null) return false;
     this.#appendFrame(file, { kind: KIND_BATCH, group, ...place, bodyBytes: length }, bytes, start);

@@ -191,27 +191,29 @@ test('what was truncated does not come back', () => {
   assert.ok(bytes.subarray(bytes.length - kept.length).equals(kept));
 });
 
-test('heavy writes to one partition bypass the WAL', () => {
-  const disk = new MemoryDisk();
-  const large = { fileBytes: 8 << 20, filesMax: 4 };
-  const bench = new Bench(disk).open({ batches: large });
-  bench.startEpoch(1);
-  const place = { segmentBase: 0, filePosition: 0 };
-  const isTaken = (partition: number): boolean => {
-    const bytes = makeBatch({ baseOffset: 0, leaderEpoch: 1, valueBytes: 1 << 20 });
-    const group = groups[partition] as typeof GROUP;
-    return bench.batches?.append(group, place, bytes, 0, bytes.length) === true;
-  };
-  const groups = [0, 1, 2].map((partition) => ({ ...GROUP, partition: partition + 1 }));
-  assert.ok(isTaken(0) && isTaken(0) && isTaken(1));
-  bench.batches?.tick();
-  assert.not(isTaken(0), 'two partitions, three megabytes');
-  assert.not(isTaken(1));
-  assert.not(isTaken(2));
-  bench.batches?.tick();
-  assert.ok(isTaken(0), 'a third one came');
-  bench.batches?.tick();
-  assert.ok(isTaken(0), 'little came');
+test('synced batches survive a power failure as a partition leaves and rejoins the WAL', () => {
+  const large = { fileBytes: 4 << 20, filesMax: 4 };
+  // Heavy after the second step, and light again after a few small batches.
+  const sizes = [900_000, 900_000, 40_000, 50, 50, 50, 40_000, 50];
+  for (let steps = 1; steps <= sizes.length; steps++) {
+    const disk = new MemoryDisk();
+    const bench = new Bench(disk).open({ batches: large });
+    bench.startEpoch(1);
+    const all: Buffer[] = [];
+    for (const valueBytes of sizes.slice(0, steps)) {
+      all.push(bench.append({ valueBytes }));
+      assert.ok(isSynced(bench, disk));
+      bench.batches?.tick();
+    }
+    bench.append();
+    disk.crash('none', new Prng(steps));
+    const again = new Bench(disk).open({ batches: large, isPageCacheLost: true });
+    assert.is(again.log.logEnd.offset, steps);
+    assert.not(again.log.isRecovering);
+    assert.ok(disk.contents(`${DIRECTORY}/00000000000000000000.log`).equals(Buffer.concat(all)));
+    if (steps === 3) assert.is(again.drained?.batches, 2, 'the third batch skipped the WAL');
+    if (steps === 8) assert.ok((again.drained?.batches ?? 0) > 2, 'later ones did not');
+  }
 });
 
 test('a failed sync fails the log, and is not tried again', () => {
