@@ -7,7 +7,8 @@
  *
  * Hello and welcome identify the two ends, and a refusal gives the reason for rejecting a link. A
  * turn frame carries the messages of one loop iteration: Raft messages as `[topicId, partition,
- * message, alias]` and later `[alias, message]`, and control messages as `[message]`.
+ * message, alias]` and later `[alias, message]`, and control messages as `[message]`. The most
+ * frequent Raft messages are binary values instead (fixed-messages.ts).
  *
  * A heartbeat carries the quiescence digest (quiescence-tracker.ts). It is nearly all the traffic
  * of an idle link, so it has a fixed layout that needs no msgpack decoding:

@@ -5,8 +5,10 @@
 import type { PartitionKey, VoterId } from '../../base/partition-key.js';
 import type { NodeId } from '../../base/units.js';
 import type { RaftMessage } from '../../raft/messages.js';
+import { fixedAlias, readFixed } from './fixed-messages.js';
 import type { ReceivedAliases } from './partition-aliases.js';
 import { FRAME_PREFIX_BYTES, type PeerHello, payloadStartOf } from './peer-frame.js';
+import { VERSION_WITH_FIXED_LAYOUTS } from './peer-version.js';
 import { payloadBytes, readMessage } from './raft-wire.js';
 import { WireReader } from './wire-reader.js';
 
@@ -38,6 +40,7 @@ type Link = Pick<TurnEnds, 'version' | 'aliases'> & {
 };
 
 type PartitionMessage = { readonly group: PartitionKey; readonly message: RaftMessage };
+type ControlMessage = { readonly group: null; readonly message: unknown };
 
 /** Delivers the frame's messages while `isCurrent`. Returns a description of a fault, or null. */
 export function readTurn(
@@ -55,14 +58,12 @@ export function readTurn(
   const outer = from.begin();
   while (!from.isAtEnd) {
     if (!isCurrent()) return null;
-    const item = from.begin();
-    const isControl = from.left === 1;
-    const parsed = isControl ? null : readPartitionMessage(from, link);
-    const control = isControl ? from.value() : null;
-    from.end(item);
-    if (from.isFaulty) break;
-    if (parsed === null) {
-      handler.onControl?.(peer.nodeId, control);
+    const fixedAt = version >= VERSION_WITH_FIXED_LAYOUTS ? from.skipShortBlob() : -1;
+    const parsed =
+      fixedAt === -1 ? readItem(from, link) : readFixedItem(from, bytes, fixedAt, link);
+    if (parsed === null || from.isFaulty) return 'malformed message';
+    if (parsed.group === null) {
+      handler.onControl?.(peer.nodeId, parsed.message);
       continue;
     }
     const byteLength = payloadBytes(parsed.message);
@@ -73,6 +74,27 @@ export function readTurn(
   from.end(outer);
   if (!from.isComplete) return 'malformed message';
   return at === end || !isCurrent() ? null : 'payload longer than declared';
+}
+
+function readItem(reader: WireReader, link: Link): PartitionMessage | ControlMessage | null {
+  const outer = reader.begin();
+  const item =
+    reader.left === 1
+      ? { group: null, message: reader.value() }
+      : readPartitionMessage(reader, link);
+  reader.end(outer);
+  return item;
+}
+
+function readFixedItem(
+  { position: end }: WireReader,
+  bytes: Uint8Array,
+  at: number,
+  { from, to, aliases }: Link,
+): PartitionMessage | null {
+  const message = readFixed(bytes, at, end, from, to);
+  const group = message && aliases.find(fixedAlias(bytes, at));
+  return message && group && { group, message };
 }
 
 /** Reads `[alias, message]`, or `[topicId, partition, message]` with an optional new alias. */

@@ -8,6 +8,7 @@
  *     5   stall and RPC connections beside a link, named by `channel` in the greeting;
  *         compaction entries, cleaned offsets and snapshot offers (only at feature level 3);
  *         authentication before the greeting (configured, never negotiated)
+ *     6   fixed layouts for appends and their acknowledgements
  *
  * In a hello, `version` is the lowest version and `versionMax` the highest. Builds that only
  * support version 3 neither read nor write `versionMax`.
@@ -20,11 +21,13 @@ export type VersionRange = { readonly lowest: number; readonly highest: number }
 export const VERSION_WITH_VOTERS = 4;
 /** From this version on, a greeting may name a channel. */
 export const VERSION_WITH_CHANNELS = 5;
+/** From this version on, a turn frame may hold the messages of fixed-messages.ts. */
+export const VERSION_WITH_FIXED_LAYOUTS = 6;
 
 /**
  * The versions of this build. Raise `lowest` only when upgrades from it are no longer supported.
  */
-export const PEER_VERSIONS: VersionRange = { lowest: 3, highest: VERSION_WITH_CHANNELS };
+export const PEER_VERSIONS: VersionRange = { lowest: 3, highest: VERSION_WITH_FIXED_LAYOUTS };
 
 /** The highest version in both ranges, or null. */
 export function commonVersion(a: VersionRange, b: VersionRange): number | null {

@@ -4,8 +4,10 @@
  */
 import type { PartitionKey } from '../../base/partition-key.js';
 import type { RaftMessage } from '../../raft/messages.js';
+import { fixedBytes, writeFixed } from './fixed-messages.js';
 import { SentAliases } from './partition-aliases.js';
 import { FRAME_HEAD_BYTES, FRAME_TURN, writeFrameHead } from './peer-frame.js';
+import { VERSION_WITH_FIXED_LAYOUTS } from './peer-version.js';
 import { writeMessage } from './raft-wire.js';
 import { WireWriter } from './wire-writer.js';
 
@@ -24,8 +26,14 @@ export class TurnWriter {
   }
 
   raft(group: PartitionKey, message: RaftMessage, version: number): void {
-    const out = this.#beginItem();
+    const out = this.#open();
     const known = this.#aliases.find(group);
+    const length = version >= VERSION_WITH_FIXED_LAYOUTS ? fixedBytes(message) : 0;
+    if (known !== null && length > 0) {
+      const at = out.reserveBlob(length);
+      return writeFixed(out.buffer, at, known, message);
+    }
+    out.begin();
     if (known !== null) {
       out.integer(known);
       writeMessage(out, message, version);
@@ -40,7 +48,8 @@ export class TurnWriter {
   }
 
   control(message: unknown): void {
-    const out = this.#beginItem();
+    const out = this.#open();
+    out.begin();
     out.value(message);
     out.end();
   }
@@ -62,14 +71,13 @@ export class TurnWriter {
     this.#aliases.clear();
   }
 
-  #beginItem(): WireWriter {
+  #open(): WireWriter {
     const out = this.#out;
     if (this.#isEmpty) {
       out.clear();
       out.begin();
       this.#isEmpty = false;
     }
-    out.begin();
     return out;
   }
 }

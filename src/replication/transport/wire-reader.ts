@@ -26,6 +26,11 @@ export class WireReader {
     this.#end = end;
   }
 
+  /** The end of the last value that was read. */
+  get position(): number {
+    return this.#at;
+  }
+
   get isFaulty(): boolean {
     return this.#isFaulty;
   }
@@ -88,6 +93,14 @@ export class WireReader {
     const length = this.#sizeOf(this.#token(), 0xc4);
     const at = this.#take(length);
     return this.#isFaulty ? NOTHING : this.#bytes.subarray(at, at + length);
+  }
+
+  /** If the next value is binary and under 256 bytes, skips it and returns its start; else -1. */
+  skipShortBlob(): number {
+    if (this.#bytes[this.#at] !== 0xc4) return -1;
+    this.#token();
+    const at = this.#take(this.#length(1));
+    return this.#isFaulty ? -1 : at;
   }
 
   /** Any plain value. It shares no memory with the input. */

@@ -33,6 +33,11 @@ export class WireWriter {
     return this.#bytes.subarray(0, this.#length);
   }
 
+  /** The whole buffer, until the next call. */
+  get buffer(): Uint8Array {
+    return this.#bytes;
+  }
+
   get length(): number {
     return this.#length;
   }
@@ -93,6 +98,15 @@ export class WireWriter {
     this.#count++;
     const at = this.#head(0xc6, value.length);
     this.#bytes.set(value, at);
+  }
+
+  /** Adds a binary value of under 256 bytes, and returns where to write it in {@link buffer}. */
+  reserveBlob(length: number): number {
+    this.#count++;
+    const at = this.#take(2 + length);
+    this.#bytes[at] = 0xc4;
+    this.#bytes[at + 1] = length;
+    return at + 2;
   }
 
   /** Any plain value. */
