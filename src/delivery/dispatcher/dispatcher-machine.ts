@@ -2,6 +2,7 @@
  * The delta state machine of one state partition. Its subscriptions change their state in memory,
  * and the changes of one loop iteration are written as one record. Responses wait for its commit.
  */
+import type { Deadline } from '../../base/deadlines.js';
 import type { LeaderEpoch, Offset, WallMs } from '../../base/units.js';
 import type { CoordinatorRecord } from '../../coordinator/coordinator-log.js';
 import type { DeltaStateMachine, StateMachineContext } from '../../coordinator/state-machine.js';
@@ -9,7 +10,7 @@ import type { DispatcherError, SubscriptionPartition } from '../dispatcher-calls
 import type { Mover } from '../moves/mover-port.js';
 import type { Subscription } from '../subscription.js';
 import { type CommittedNotes, TraceNotes } from '../trace/trace-notes.js';
-import { RECORD_BYTES_TARGET } from './limits.js';
+import { RECORD_BYTES_TARGET, WRITE_DELAY_MS_MAX } from './limits.js';
 import { formatTarget, LoadedStates } from './loaded-states.js';
 import type { DispatcherPorts } from './ports.js';
 import type { Reporter, ReportUpdate } from './reporter.js';
@@ -52,7 +53,10 @@ export class DispatcherMachine implements DeltaStateMachine<Buffer> {
    * a deleted subscription, or drop messages by a limit that has been lifted.
    */
   #metadataOffset: Offset = -1;
+  /** Those that need a step, or whose write is delayed. */
   readonly #awake = new Set<Served>();
+  /** Set while a write is delayed. */
+  readonly #delayedWrite: Deadline;
   readonly #deleted: SubscriptionPartition[] = [];
   readonly #afterCommit: (() => void)[] = [];
   #isScheduled = false;
@@ -61,6 +65,7 @@ export class DispatcherMachine implements DeltaStateMachine<Buffer> {
   constructor(options: MachineOptions) {
     this.#options = options;
     this.#mover = options.ports.createMover();
+    this.#delayedWrite = options.context.deadlines.create(() => this.#write(this.#awake));
   }
 
   get liveRecords(): number {
@@ -87,6 +92,7 @@ export class DispatcherMachine implements DeltaStateMachine<Buffer> {
 
   close(): void {
     this.#isClosed = true;
+    this.#options.context.deadlines.cancel(this.#delayedWrite);
     const served = [...this.#served.values()];
     this.#served.clear();
     this.#awake.clear();
@@ -198,12 +204,28 @@ export class DispatcherMachine implements DeltaStateMachine<Buffer> {
       this.#awake.clear();
       for (const { dispatcher } of stepped) dispatcher.step();
       // A response that was sent during a step may have led to calls for other subscriptions.
-      this.#write(new Set([...stepped, ...this.#awake]));
+      const changed = new Set([...stepped, ...this.#awake]);
+      if (!this.#maybeDelayWrite(changed)) this.#write(changed);
     });
+  }
+
+  /**
+   * Consumers settle and lease together, but the lease needs a take first. Waiting for that makes
+   * one commit of two.
+   */
+  #maybeDelayWrite(changed: ReadonlySet<Served>): boolean {
+    if (this.#afterCommit.length === 0 || this.#deleted.length > 0) return false;
+    for (const { dispatcher } of changed) if (!dispatcher.isAboutToLease) return false;
+    for (const served of changed) this.#awake.add(served);
+    const { deadlines, now } = this.#options.context;
+    const timer = this.#delayedWrite;
+    if (timer.at === Infinity) deadlines.set(timer, now() + WRITE_DELAY_MS_MAX);
+    return true;
   }
 
   #write(changed: Iterable<Served>): void {
     const { context, ports, reporter } = this.#options;
+    context.deadlines.cancel(this.#delayedWrite);
     const deleted = this.#deleted.splice(0);
     const entries = deleted.map((target) => encodeEntry({ target, delta: null }));
     const updates = deleted.map((target): ReportUpdate => [target, null]);

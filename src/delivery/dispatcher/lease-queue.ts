@@ -55,6 +55,8 @@ export class LeaseQueue {
   #drainedTicket = 0;
   #isTaking = false;
   #hasUntaken = true;
+  /** In the last step. */
+  #hasGranted = false;
 
   constructor(state: SubscriptionState, host: SubscriptionHost, tasks: SourceTasks) {
     this.#state = state;
@@ -63,6 +65,11 @@ export class LeaseQueue {
     this.#backoff = host.deadlines.create(host.wake);
     this.#returning = new ReturningConsumers(host);
     state.ttlGrace.readyConsumers = () => this.#readyConsumers();
+  }
+
+  /** The last step leased nothing, and a take that does not wait is on its way. */
+  get isAboutToLease(): boolean {
+    return this.#isTaking && !this.#hasGranted;
   }
 
   /** Returns a function that ends the wait. */
@@ -98,6 +105,7 @@ export class LeaseQueue {
 
   step(): void {
     const { policy, table } = this.#state;
+    this.#hasGranted = false;
     const heldCount = policy.isPaused ? 0 : this.#serve();
     this.#rankedTicket = 0;
     const isStopped = policy.isPaused || this.#state.takeCountMax === 0;
@@ -208,6 +216,7 @@ export class LeaseQueue {
 
   #respond({ waiter, runs, untilMs: deadlineMs }: WaiterGrant): void {
     const { table } = this.#state;
+    this.#hasGranted = true;
     this.#returning.add(waiter.request, countOf(runs));
     waiter.reply.commit({ runs, deadlineMs, hasMore: table.readyCount > 0 || this.#hasUntaken });
   }

@@ -20,6 +20,8 @@ export const HOLDERS_MAX = 16;
 export const CALLS_PENDING_MAX = 65_536;
 /** A state record ends with the subscription that takes it past this size. */
 export const RECORD_BYTES_TARGET = MiB;
+/** How long a write may wait to share its commit with a lease. */
+export const WRITE_DELAY_MS_MAX = 25;
 
 /** No lease times out this soon after loading, because its owner could not ack or extend it. */
 export const LEASE_GRACE_MS = 5_000;

@@ -71,6 +71,10 @@ export class SubscriptionDispatcher {
     };
   }
 
+  get isAboutToLease(): boolean {
+    return this.#leaseQueue.isAboutToLease;
+  }
+
   call<M extends Method>(
     method: M,
     request: RequestOf<M>,

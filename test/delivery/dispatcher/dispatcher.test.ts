@@ -1,7 +1,7 @@
 /** The dispatcher's behaviour, one rule at a time. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { LEASE_GRACE_MS } from '#src/delivery/dispatcher/limits.js';
+import { LEASE_GRACE_MS, WRITE_DELAY_MS_MAX } from '#src/delivery/dispatcher/limits.js';
 import { decodeRecord, STATE_KEY } from '#src/delivery/dispatcher/state-records.js';
 import type { Leased } from '#src/delivery/dispatcher-calls.js';
 import { BODY_BYTES } from './fake-source.js';
@@ -22,6 +22,29 @@ test('the calls of one iteration are one record, and wait for its commit', () =>
   assert.equal([h.partition.uncommitted, calls.map(leasedBy)], [1, [[], []]]);
   h.partition.commit();
   assert.equal(calls.map(leasedBy), [[[0]], [[1, 2, 3]]]);
+});
+
+test('an ack shares the commit of the lease that comes with it, unless the source is slow', () => {
+  const h = new Harness();
+  const ackAndLease = (baseOffset: number) => {
+    const run = { baseOffset, count: 1, attempt: 1, generation: 0 };
+    const items = [{ run, disposition: ACK }];
+    const ack = h.start('settle', { consumerId: 'a', items, isRetry: false });
+    const lease = h.start('lease', leaseRequest({ countMax: 1 }));
+    h.drain();
+    return [ack.responses, leasedBy(lease)];
+  };
+  h.publishPlain(3);
+  h.lease({ countMax: 1 });
+  const batchCount = h.partition.batches.length;
+  assert.equal(ackAndLease(0), [[['ok']], [[1]]]);
+  assert.is(h.partition.batches.length, batchCount + 1);
+
+  h.source.isWaiting = () => true;
+  const [acks] = ackAndLease(1);
+  assert.equal(acks, []);
+  h.advance(WRITE_DELAY_MS_MAX);
+  assert.equal(acks, [['ok']]);
 });
 
 test('only the holder settles a lease, and only once', () => {
