@@ -3,7 +3,7 @@
  * thread, which announces them to all nodes. Leadership changes are reported immediately, in-sync
  * changes at the next periodic check. Shard thread.
  */
-import { formatPartitionKey } from '../../base/partition-key.js';
+import { PartitionMap } from '../../base/partition-map.js';
 import type { LeaderUpdate } from '../../control/announcer.js';
 import type { VoterReport } from '../../control/messages.js';
 import type { Partition } from '../../partition/partition.js';
@@ -13,7 +13,7 @@ type Reported = { readonly leaderEpoch: number; readonly inSync: string; readonl
 
 export class LeadershipReporter {
   readonly #send: (updates: readonly LeaderUpdate[]) => void;
-  readonly #reported = new Map<string, Reported>();
+  readonly #reported = new PartitionMap<Reported>();
   #changed: LeaderUpdate[] = [];
 
   constructor(send: (updates: readonly LeaderUpdate[]) => void) {
@@ -23,8 +23,7 @@ export class LeadershipReporter {
   /** Queues the partition's state for {@link flush} if it has changed. */
   update(partition: Partition): void {
     const { group, replica, failure } = partition;
-    const key = formatPartitionKey(group);
-    const reported = this.#reported.get(key);
+    const reported = this.#reported.get(group);
     if (failure === null && replica.isServing) {
       const inSync = replica.inSync();
       const { leaderEpoch, leaderId } = replica;
@@ -32,11 +31,11 @@ export class LeadershipReporter {
       const now = { leaderEpoch, inSync: inSync.join(), marks: voters?.marks ?? 0 };
       const isKnown = reported?.leaderEpoch === leaderEpoch && reported.inSync === now.inSync;
       if (isKnown && reported.marks === now.marks) return;
-      this.#reported.set(key, now);
+      this.#reported.set(group, now);
       const update = { ...group, leaderId, leaderEpoch, inSync };
       this.#changed.push(voters === null ? update : { ...update, voters });
     } else if (reported !== undefined && (failure !== null || replica.role !== 'leader')) {
-      this.#reported.delete(key);
+      this.#reported.delete(group);
       const { leaderEpoch } = reported;
       this.#changed.push({ ...group, leaderId: LEADER_NONE, leaderEpoch, inSync: [] });
     }

@@ -103,6 +103,8 @@ export class ShardThread {
   readonly #turn: TurnLoop;
   readonly #stopTicks: CancelTimer;
   #ticks = 0;
+  /** The replicas that existed at startup have been opened. */
+  #hasStarted = false;
 
   constructor(init: ShardInit, machine: Machine, tls?: ThreadTls) {
     this.#init = init;
@@ -242,7 +244,9 @@ export class ShardThread {
     this.#forwarding.tick();
     this.#bounds.reports.tick(nowMs);
     this.#reconciler.tick(nowMs);
-    this.#machine.tuneHeap?.(this.#reconciler.openCount * this.#others.length);
+    // Nearly everything that startup retains stays live, so collecting more often would not pay.
+    if (this.#hasStarted)
+      this.#machine.tuneHeap?.(this.#reconciler.openCount * this.#others.length);
     this.#indexes.tick();
     this.#shard.visit((partition) => {
       this.#reporter.update(partition);
@@ -554,6 +558,7 @@ export class ShardThread {
   }
 
   #reportReconciled(): void {
+    this.#hasStarted ||= this.#view.isCurrent;
     const { appliedOffset } = this.#view.image;
     const unopened = this.#reconciler.failures().length;
     this.#notifyMain('reconciled', { shard: this.#init.index, offset: appliedOffset, unopened });
