@@ -155,7 +155,7 @@ export class PartitionLog {
     const home = this.#context;
     this.prefix = new CompactedPrefix(
       { log: this, home, wal, state: this.#state, tail: this.#segments, health: this.#health },
-      recoverPrefix(home, wal, this.#state, recovered.findings),
+      recoverPrefix(home, wal, this.#state, recovered),
     );
     this.#view = new LogView(this, this.#context, this.#segments.all, this.#state, this.#recent);
     this.#reader = new LogReader(this.#view, options.decompress);

@@ -15,15 +15,15 @@ export type RecoveredPrefix = {
   readonly lastGeneration: number;
 };
 
-/** Opens the generation that the state names, and deletes all others. */
+/** Opens the generation that the state names, and deletes all others among `names`. */
 export function recoverPrefix(
   home: SegmentContext,
   wal: Wal,
   { prefix, logStartOffset }: ReplicaState,
-  findings: RecoveryFinding[],
+  { names, findings }: { readonly names: readonly string[]; readonly findings: RecoveryFinding[] },
 ): RecoveredPrefix {
   const { disk, directory } = home;
-  const generations = generationsIn(disk.list(directory));
+  const generations = generationsIn(names);
   // This process may have swapped or trimmed the prefix, and closed the log before that was synced.
   if (generations.length > 0) wal.flushNow();
   for (const generation of generations.filter((it) => it !== prefix?.generation)) {

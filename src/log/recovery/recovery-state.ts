@@ -48,6 +48,8 @@ export type StoredReplica = {
   readonly isBare: boolean;
   /** Base offsets of the log files. */
   readonly baseOffsets: readonly Offset[];
+  /** The directory's entries before recovery. */
+  readonly names: readonly string[];
 };
 
 type FindOptions = {
@@ -89,6 +91,7 @@ export function findReplica(options: FindOptions, findings: RecoveryFinding[]): 
     isFolderLost: isStateLost && !hasLog,
     isBare: !isStateLost && !hasFiles && isAtOrigin,
     baseOffsets,
+    names,
   };
 }
 

@@ -102,6 +102,8 @@ export type RecoveredReplica = {
   /** The `promisedOffset` of the checkpoint on disk. */
   readonly checkpointPromise: Offset;
   readonly isClean: boolean;
+  /** The directory's entries before recovery. */
+  readonly names: readonly string[];
 };
 
 const CLEAN_STOP: RecoveryFinding = { kind: 'clean-stop', detail: '' };
@@ -118,9 +120,17 @@ export function recoverReplica(options: RecoveryOptions): RecoveredReplica {
   const clean = isTrusted ? adoptClean(options, found) : null;
   if (clean !== null) {
     const synced = { offset: endOffsetOf(clean), marks: found.state.endMarks };
-    const { state } = found;
+    const { state, names } = found;
     const all = listWith(findings, CLEAN_STOP);
-    return { state, segments: clean, findings: all, synced, checkpointPromise, isClean: true };
+    return {
+      state,
+      segments: clean,
+      findings: all,
+      synced,
+      checkpointPromise,
+      isClean: true,
+      names,
+    };
   }
   const indexIntervalBytes = options.config.indexIntervalBytes;
   const controlEntriesKnownTo = controlEntriesKnownIn(options, found);
@@ -227,6 +237,7 @@ class Repair {
       synced: this.#syncedPosition(endOffsetOf(segments)),
       checkpointPromise: this.#found.checkpoint?.state.promisedOffset ?? 0,
       isClean: false,
+      names: this.#found.names,
     };
   }
 
