@@ -40,6 +40,8 @@ export type RdkafkaJob = {
   readonly partitions: number;
   readonly recordBytes: number;
   readonly lingerMs: number;
+  /** With a codec the values are compressible, and a consumer in the same process reads them. */
+  readonly codec: 'lz4' | 'zstd' | null;
   readonly window: Window;
 };
 

@@ -5,6 +5,7 @@ import { createInterface } from 'node:readline';
 import type { JobEvents, JobResult } from '#src/loadgen/jobs.js';
 import type { RdkafkaJob } from './jobs.js';
 
+const UNLIMITED_RATE = '0';
 const NO_LATENCIES = { p50Us: 0, p99Us: 0, p999Us: 0, maxUs: 0 };
 
 type Printed = {
@@ -15,10 +16,11 @@ type Printed = {
 };
 
 export async function runRdkafka(job: RdkafkaJob, events: JobEvents): Promise<JobResult> {
-  const { program, bootstrap, topic, partitions, recordBytes, lingerMs, window } = job;
+  const { program, bootstrap, topic, partitions, recordBytes, lingerMs, codec, window } = job;
   const brokers = bootstrap.map(({ host, port }) => `${host}:${port}`).join();
   const numbers = [partitions, recordBytes, lingerMs, window.warmupMs, window.measureMs];
-  const child = spawn(program, [brokers, topic, ...numbers.map(String)], {
+  const compression = codec === null ? [] : [UNLIMITED_RATE, codec];
+  const child = spawn(program, [brokers, topic, ...numbers.map(String), ...compression], {
     stdio: ['ignore', 'pipe', 2],
   });
   process.once('exit', () => child.kill('SIGKILL'));

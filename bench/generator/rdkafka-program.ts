@@ -14,7 +14,7 @@ const SOURCE = fileURLToPath(
 );
 const HEADER = 'librdkafka/rdkafka.h';
 const BUILT = join(CACHE, 'rdkafka/node_modules/@confluentinc/kafka-javascript/build/deps');
-const FLAGS = ['-std=c++17', '-O2', '-Wall', '-Wextra', '-Werror'];
+const FLAGS = ['-std=c++17', '-O2', '-pthread', '-Wall', '-Wextra', '-Werror'];
 
 let program: string | null = null;
 

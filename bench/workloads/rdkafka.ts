@@ -1,5 +1,6 @@
 /**
  * Throughput with a standard client, librdkafka. Its queue is always full, so latency is omitted.
+ * Throughput and CPU per GB count values before compression.
  */
 import { boundedConfigs } from '#src/loadgen/bounded-configs.js';
 import type { RdkafkaJob } from '../generator/jobs.js';
@@ -28,33 +29,48 @@ import {
 } from './workload.js';
 
 const PARTITIONS = 6;
-const RECORD_BYTES = 100;
 const LINGER_MS = 5;
+const DURABILITY = 'cached';
+const METRICS = [
+  THROUGHPUT,
+  RECORD_RATE,
+  CPU_PER_GB,
+  GENERATOR_CPU,
+  DEVICE_WRITES,
+  RESIDENT,
+  ELECTIONS,
+];
 
-export const RDKAFKA: Workload = {
-  name: 'librdkafka',
-  id: 'W1c',
-  key: 'W1c',
-  title: `100 B records through librdkafka, linger ${LINGER_MS} ms`,
-  durability: 'cached',
-  metrics: [THROUGHPUT, RECORD_RATE, CPU_PER_GB, GENERATOR_CPU, DEVICE_WRITES, RESIDENT, ELECTIONS],
-  missing: missingRdkafka,
-  prepare,
-};
+type Load = Pick<RdkafkaJob, 'recordBytes' | 'codec'>;
 
-async function prepare(system: System, size: Size): Promise<Prepared> {
-  const { durability } = RDKAFKA;
-  const configs = boundedConfigs(PARTITIONS);
-  const topic = await openTopic(system, RDKAFKA.id, {
-    partitions: PARTITIONS,
-    durability,
-    configs,
-  });
-  return preparedLoad((window) => runOnce(topic, window), size, topic.close);
+export const RDKAFKA_WORKLOADS: readonly Workload[] = [
+  rdkafka('librdkafka', 'W1c', `100 B records through librdkafka, linger ${LINGER_MS} ms`, {
+    recordBytes: 100,
+    codec: null,
+  }),
+  ...(['lz4', 'zstd'] as const).map((codec) => {
+    const title = `1 KiB records through librdkafka with ${codec}, and a consumer`;
+    return rdkafka(`librdkafka-${codec}`, `W2c-${codec}`, title, { recordBytes: 1024, codec });
+  }),
+];
+
+function rdkafka(name: string, key: string, title: string, load: Load): Workload {
+  const id = key.split('-')[0] as string;
+  const prepare = async (system: System, size: Size): Promise<Prepared> => {
+    const topic = await openTopic(system, id, {
+      partitions: PARTITIONS,
+      durability: DURABILITY,
+      configs: boundedConfigs(PARTITIONS),
+    });
+    return preparedLoad((window) => runOnce(topic, load, window), size, topic.close);
+  };
+  const missing = missingRdkafka;
+  return { name, id, key, title, durability: DURABILITY, metrics: METRICS, missing, prepare };
 }
 
 async function runOnce(
   { cluster, name }: Topic,
+  load: Load,
   window: RdkafkaJob['window'],
 ): Promise<RunOutcome> {
   const { bootstrap } = cluster;
@@ -66,7 +82,7 @@ async function runOnce(
     bootstrap,
     topic: name,
     partitions: PARTITIONS,
-    recordBytes: RECORD_BYTES,
+    ...load,
     lingerMs: LINGER_MS,
     window,
   };

@@ -13,7 +13,7 @@ import { PRODUCE_WORKLOADS } from './produce.js';
 import { DEEP_QUEUE } from './queues/deep-queue.js';
 import { DISPATCHER_KILL } from './queues/dispatcher-kill.js';
 import { LATENESS } from './queues/lateness.js';
-import { RDKAFKA } from './rdkafka.js';
+import { RDKAFKA_WORKLOADS } from './rdkafka.js';
 import { SECURITY_WORKLOADS } from './security.js';
 import { SHARE_GROUP } from './share-group.js';
 import { START } from './start.js';
@@ -32,7 +32,7 @@ export const WORKLOADS: readonly Workload[] = [
   START,
   ...PRODUCE_WORKLOADS,
   ...TRANSACTION_WORKLOADS,
-  RDKAFKA,
+  ...RDKAFKA_WORKLOADS,
   CATCH_UP,
   SHARE_GROUP,
   DEEP_QUEUE,

@@ -42,6 +42,8 @@ const WORKLOADS = [
     'TXN-50',
     'TXN-1',
     'W1c',
+    'W2c-lz4',
+    'W2c-zstd',
     'W6',
     'SHARE',
     'QUEUE-10m',
@@ -89,7 +91,7 @@ test('every workload on three nodes', async () => {
   const missing = missingRdkafka();
   if (missing !== null) {
     assert.is.not(process.env['CI'], 'true', missing);
-    console.log(`# skip: W1c: ${missing}`);
+    console.log(`# skip: W1c, W2c: ${missing}`);
   }
   const hasNats = isNatsBuilt();
   if (!hasNats) console.log('# skip: W2n, W5n: there is no nats-server (see .ci/fetch-nats)');
@@ -111,7 +113,7 @@ test('every workload on three nodes', async () => {
   });
   assert.equal(
     report.workloads.map(({ key }) => key),
-    WORKLOADS.filter((key) => (key === 'W1c' ? missing === null : hasNats || !/n$/.test(key))),
+    WORKLOADS.filter((key) => (/^W\dc/.test(key) ? missing === null : hasNats || !/n$/.test(key))),
   );
   for (const { key, rows, runs } of report.workloads) {
     assert.equal(
