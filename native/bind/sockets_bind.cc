@@ -16,8 +16,9 @@ class Sockets final : public Resource, public SocketHost {
   Sockets(EnvState* owner, const SocketLayerOptions& options)
       : Resource(owner, Kind::kSocketLayer), layer(owner->loop(), this, options) {}
 
-  void Start(Napi::Value slab, Napi::Value events, Napi::Function on_turn) {
+  void Start(Napi::Value slab, Napi::Value arena, Napi::Value events, Napi::Function on_turn) {
     slab_ = Napi::Reference<Napi::Value>::New(slab, 1);
+    arena_ = Napi::Reference<Napi::Value>::New(arena, 1);
     events_ = Napi::Reference<Napi::Value>::New(events, 1);
     on_turn_ = Napi::Persistent(on_turn);
     layer.Start();
@@ -42,6 +43,7 @@ class Sockets final : public Resource, public SocketHost {
  private:
   // Keep the memory alive that the layer writes to.
   Napi::Reference<Napi::Value> slab_;
+  Napi::Reference<Napi::Value> arena_;
   Napi::Reference<Napi::Value> events_;
   Napi::FunctionReference on_turn_;
 };
@@ -70,12 +72,15 @@ Napi::Value Open(const Napi::CallbackInfo& info) {
   const int64_t frame_bytes_max = args.Integer(2, 1);
   options.outbound_bytes_max = static_cast<size_t>(args.Integer(3, 1));
   const Napi::Function on_turn = args.Function(4);
+  const Bytes arena = args.View(5);
+  options.arena = arena.data;
+  options.arena_bytes = arena.length;
   if (!args.ok()) return info.Env().Undefined();
   options.frame_bytes_max =
       static_cast<uint32_t>(frame_bytes_max > INT32_MAX ? INT32_MAX : frame_bytes_max);
   EnvState* state = EnvState::Of(info.Env());
   auto sockets = std::make_unique<Sockets>(state, options);
-  sockets->Start(info[0], info[1], on_turn);
+  sockets->Start(info[0], info[5], info[1], on_turn);
   return Number(info, state->Add(std::move(sockets)));
 }
 

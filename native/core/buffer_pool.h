@@ -10,6 +10,8 @@
 #include <utility>
 #include <vector>
 
+#include "frame_arena.h"
+
 namespace lograft {
 
 class BufferPool;
@@ -48,6 +50,7 @@ class BufferPool {
   static constexpr size_t kUnusedBytesMax = size_t{16} << 20;
 
   BufferPool() = default;
+  explicit BufferPool(FrameArena arena) : arena_(std::move(arena)) {}
   BufferPool(const BufferPool&) = delete;
   BufferPool& operator=(const BufferPool&) = delete;
   ~BufferPool() {
@@ -68,7 +71,14 @@ class BufferPool {
     return PoolBuffer(this, data, SizeOf(bin));
   }
 
+  // Exactly `size` bytes of the arena, or an empty buffer.
+  PoolBuffer TakeFromArena(size_t size) {
+    uint8_t* data = arena_.Allocate(size);
+    return data == nullptr ? PoolBuffer() : PoolBuffer(this, data, size);
+  }
+
   void Give(uint8_t* data, size_t capacity) {
+    if (arena_.Free(data)) return;
     for (size_t bin = 0; bin < kBins; bin++) {
       if (SizeOf(bin) != capacity || unused_bytes_ + capacity > kUnusedBytesMax) continue;
       unused_[bin].push_back(data);
@@ -91,6 +101,7 @@ class BufferPool {
     return static_cast<uint8_t*>(data);
   }
 
+  FrameArena arena_;
   std::array<std::vector<uint8_t*>, kBins> unused_;
   size_t unused_bytes_ = 0;
 };

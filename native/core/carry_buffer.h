@@ -1,12 +1,13 @@
 // The bytes of a frame whose rest has not come, kept in pieces: each new piece is as large as all
 // before it, so memory is at most about twice what arrived, and nothing is copied while it grows.
-// One thread.
+// A frame that gets a range of the arena has that as its only piece. One thread.
 #pragma once
 
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
+#include <utility>
 #include <vector>
 
 #include "buffer_pool.h"
@@ -18,6 +19,17 @@ class CarryBuffer {
   explicit CarryBuffer(BufferPool* pool) : pool_(pool) {}
 
   size_t size() const { return size_; }
+
+  // Where the bytes begin if they lie in the arena, else null.
+  const uint8_t* in_arena() const { return is_in_arena_ ? pieces_.front().data() : nullptr; }
+
+  // Tries to place a frame of `length` bytes in the arena. No effect once it has a piece.
+  void MaybeUseArena(size_t length) {
+    if (!pieces_.empty()) return;
+    PoolBuffer range = pool_->TakeFromArena(length);
+    is_in_arena_ = range.data() != nullptr;
+    if (is_in_arena_) pieces_.push_back(std::move(range));
+  }
 
   // Free bytes behind the last one, `*room` of them and at least one.
   uint8_t* Room(size_t* room) {
@@ -61,6 +73,7 @@ class CarryBuffer {
     pieces_.clear();
     last_used_ = 0;
     size_ = 0;
+    is_in_arena_ = false;
   }
 
   // Takes the other's bytes and leaves it empty.
@@ -68,6 +81,7 @@ class CarryBuffer {
     pieces_.swap(other->pieces_);
     last_used_ = other->last_used_;
     size_ = other->size_;
+    is_in_arena_ = other->is_in_arena_;
     other->Clear();
   }
 
@@ -76,6 +90,7 @@ class CarryBuffer {
   std::vector<PoolBuffer> pieces_;  // all full but the last
   size_t last_used_ = 0;
   size_t size_ = 0;
+  bool is_in_arena_ = false;
 };
 
 }  // namespace lograft

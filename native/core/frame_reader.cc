@@ -7,6 +7,12 @@
 #include "endian.h"
 
 namespace lograft {
+namespace {
+
+// Read past the end of a large frame. The next is probably large too, and this part is copied.
+constexpr size_t kLookaheadBytes = 4096;
+
+}  // namespace
 
 int32_t FrameReader::promised() const { return ReadI32(header_); }
 
@@ -33,10 +39,12 @@ size_t FrameReader::PlanRead(uint8_t* slab, size_t fill, size_t size, size_t bud
   if (wanted == 0) return 0;
   plan_ = Plan::kIntoCarry;
   uint8_t* into = carry_.Room(&carry_room_);
-  carry_room_ = std::min({wanted, carry_room_, budget});
+  // In the arena one read takes the whole rest, which is then used while it is in the CPU cache.
+  const bool is_in_arena = carry_.in_arena() != nullptr;
+  if (!is_in_arena) carry_room_ = std::min({wanted, carry_room_, budget});
   parts[0] = {into, carry_room_};
   if (carry_room_ < wanted || room == 0) return 1;
-  parts[1] = {slab + fill, std::min(room, budget)};
+  parts[1] = {slab + fill, std::min(room, is_in_arena ? kLookaheadBytes : budget)};
   return 2;
 }
 
@@ -79,6 +87,7 @@ FrameResult FrameReader::Next(const uint8_t* slab, Span* span, Frame* frame) {
     return FrameResult::kFrame;
   }
   const size_t part = std::min(available, BodyBytes() - carry_.size());
+  carry_.MaybeUseArena(BodyBytes());
   carry_.Append(slab + span->begin, part);
   span->begin += part;
   return HasOwnBuffer() ? FrameResult::kOwnBuffer : FrameResult::kNeedMore;

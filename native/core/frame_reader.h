@@ -9,7 +9,8 @@
 // The carried part grows with the bytes that arrived, never to the length that was promised. When
 // the frame fits the slab, the next read goes to the place where its rest would lie, and only if it
 // completes the frame is the carried part put in front. A frame larger than half the slab is
-// completed in the carry buffer and handed out from there.
+// completed in the carry buffer and handed out from there. That buffer is a range of the arena
+// (frame_arena.h) while one is free: the host then uses the frame without a copy.
 //
 // A *raw* reader cuts nothing: each span is one frame, as it was read, and nothing is carried.
 #pragma once

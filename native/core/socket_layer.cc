@@ -11,7 +11,10 @@
 namespace lograft {
 
 SocketLayer::SocketLayer(uv_loop_t* loop, SocketHost* host, const SocketLayerOptions& options)
-    : loop_(loop), host_(host), options_(options) {}
+    : loop_(loop),
+      host_(host),
+      options_(options),
+      pool_(FrameArena(options.arena, options.arena + options.arena_bytes, options.slab_bytes / 2)) {}
 
 SocketLayer::~SocketLayer() = default;
 
@@ -55,7 +58,7 @@ void SocketLayer::DeliverInputs() {
     if (count > 0) {
       event_count_ = count;
       counters_.turns++;
-      host_->OnTurn(count, own_frame_.size());
+      host_->OnTurn(count, own_frame_bytes());
       event_count_ = 0;
       own_frame_.Clear();
       if (is_destroyed_) return;
@@ -105,7 +108,9 @@ bool SocketLayer::FillFrames(Input* input, size_t* count) {
       if (own_frame_.size() > 0) return false;
       c->reader.TakeOwnBuffer(&own_frame_);
       counters_.frames_big++;
-      EmitFrame(c, EventKind::kBigFrame, 0, own_frame_.size(), count);
+      const uint8_t* bytes = own_frame_.in_arena();
+      const size_t start = bytes == nullptr ? 0 : static_cast<size_t>(bytes - options_.arena);
+      EmitFrame(c, EventKind::kBigFrame, start, own_frame_.size(), count);
       completed = true;
     } else {
       NoteFrameProgress(c, completed);

@@ -79,8 +79,8 @@ constexpr size_t kSocketCounterCount = 19;  // these, the outbound ones and kHas
 class SocketHost {
  public:
   virtual ~SocketHost() = default;
-  // `count` events lie in the shared array; `own_bytes` > 0: one of them is a frame in a buffer of
-  // its own, to be copied out with CopyOwnFrame.
+  // `count` events lie in the shared array; At most one is a big frame. It lies in the arena,
+  // unless `own_bytes` > 0: then it is to be copied out with CopyOwnFrame.
   virtual void OnTurn(size_t count, size_t own_bytes) = 0;
   // After Destroy: every handle is closed; the layer may be deleted.
   virtual void OnAllClosed() = 0;
@@ -89,6 +89,8 @@ class SocketHost {
 struct SocketLayerOptions {
   uint8_t* slab;
   size_t slab_bytes;
+  uint8_t* arena;  // for frames larger than half the slab
+  size_t arena_bytes;
   int32_t* events;  // kEventsMax * kEventStride
   uint32_t frame_bytes_max;
   size_t outbound_bytes_max;
@@ -140,7 +142,8 @@ class SocketLayer {
   void Close(ConnectionId id);
 
   void SetRef(bool is_ref);
-  size_t own_frame_bytes() const { return own_frame_.size(); }
+  // 0 unless the running call has a frame that the host must copy out.
+  size_t own_frame_bytes() const { return own_frame_.in_arena() ? 0 : own_frame_.size(); }
   void CopyOwnFrame(uint8_t* into) const { own_frame_.CopyTo(into); }
   void FillCounters(double* into) const;
 

@@ -135,6 +135,7 @@ export type NativeAddon = {
     frameBytesMax: number,
     outboundBytesMax: number,
     onTurn: (count: number, bigFrameBytes: number) => void,
+    arena: Uint8Array,
   ): NativeHandle;
   socketsListen(
     handle: NativeHandle,

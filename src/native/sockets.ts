@@ -20,6 +20,8 @@ import { reportUncaught } from './uncaught.js';
 const { EVENTS_MAX, EVENT_STRIDE, SOCKET_COUNTER_COUNT } = NATIVE_CONSTANTS;
 const SLAB_BYTES_DEFAULT = 256 * 1024;
 const SLAB_BYTES_MIN = 4 * 1024;
+/** The arena's size as a multiple of the slab's. Only pages that were used are resident. */
+const ARENA_SLABS = 64;
 const BACKLOG_DEFAULT = 511;
 /** Longer texts get a buffer of their own. */
 const SCRATCH_BYTES = 4 * 1024;
@@ -88,12 +90,15 @@ export type SocketLayerOptions = {
 export class SocketLayer {
   readonly #handler: SocketHandler;
   readonly #slab: Buffer;
+  /** Frames larger than half the slab are read straight into it, while it has space. */
+  readonly #arena: Buffer;
   readonly #events = new Int32Array(EVENTS_MAX * EVENT_STRIDE);
   readonly #handle: NativeHandle;
   /** Connections closed or detached in this turn. Their remaining frames are dropped. */
   readonly #goneInTurn = new Set<ConnectionId>();
   readonly #scratch = Buffer.allocUnsafeSlow(SCRATCH_BYTES);
   #bigFrame: Buffer = Buffer.alloc(0);
+  #isBigFrameInArena = false;
   /** Event being handled, or OUTSIDE_TURN. */
   #eventIndex = OUTSIDE_TURN;
   #isDestroyed = false;
@@ -103,13 +108,16 @@ export class SocketLayer {
     if (!(slabBytes >= SLAB_BYTES_MIN)) throw new RangeError(`slabBytes ${slabBytes} is too small`);
     this.#handler = options.handler;
     this.#slab = Buffer.allocUnsafeSlow(slabBytes);
+    this.#arena = Buffer.allocUnsafeSlow(slabBytes * ARENA_SLABS);
     markAsUntransferable(this.#slab.buffer);
+    markAsUntransferable(this.#arena.buffer);
     this.#handle = native.socketsOpen(
       this.#slab,
       this.#events,
       options.frameBytesMax,
       options.outboundBytesMax,
       (count, bigFrameBytes) => this.#onTurn(count, bigFrameBytes),
+      this.#arena,
     );
   }
 
@@ -297,6 +305,7 @@ export class SocketLayer {
   }
 
   #onTurn(count: number, bigFrameBytes: number): void {
+    this.#isBigFrameInArena = bigFrameBytes === 0;
     if (bigFrameBytes > 0) this.#takeBigFrame(bigFrameBytes);
     for (let index = 0; index < count; index++) {
       this.#eventIndex = index;
@@ -330,6 +339,7 @@ export class SocketLayer {
         return this.#handler.onFrame(id, this.#slab, first, second);
       case EVENT_BIG_FRAME:
         if (this.#isGone(id)) return;
+        if (this.#isBigFrameInArena) return this.#handler.onFrame(id, this.#arena, first, second);
         return this.#handler.onFrame(id, this.#bigFrame, first, second);
       case EVENT_OPENED:
         if (this.#isGone(id)) return;
@@ -349,7 +359,7 @@ export class SocketLayer {
     }
   }
 
-  /** At most one frame of a turn is this big. A kept buffer saves collections of 1 MB garbage. */
+  /** A frame that did not fit the arena; at most one per turn. Reuse saves garbage collections. */
   #takeBigFrame(length: number): void {
     if (this.#bigFrame.length < length) {
       const isKept = length <= BIG_FRAME_KEEP_MAX;

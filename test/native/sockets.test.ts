@@ -72,6 +72,41 @@ test('frames of every size around the slab', () =>
     peer.end();
   }));
 
+test('large frames arrive intact when partial ones fill the arena, which is then reused', () =>
+  withLayers(async (open) => {
+    const slabBytes = 4 << 10;
+    const inArena: boolean[] = [];
+    const server = open(
+      { onFrame: (_id, bytes) => inArena.push(bytes.length === 64 * slabBytes) },
+      { slabBytes },
+    );
+    const port = server.listen();
+    // The arena holds four of these.
+    const bodies = Array.from({ length: 6 }, (_, i) => patterned(60_000 + i, i));
+    const peers = await Promise.all(bodies.map(() => Peer.open(port)));
+    let sentBytes = 0;
+    const send = (i: number, start: number, end?: number): Promise<unknown> => {
+      const part = frame(bodies[i] as Buffer).subarray(start, end);
+      peers[i]?.send(part);
+      sentBytes += part.length;
+      return soon('the bytes', () => server.layer.counters().bytesIn === sentBytes);
+    };
+    for (let i = 0; i < 6; i++) await send(i, 0, 4 + i * 1_000);
+    await send(1, 1_004);
+    await send(5, 5_004);
+    // Fits the gap between frames 0 and 2.
+    await send(1, 0);
+    peers[0]?.end();
+    await soon('the close', () => server.closed.length === 1);
+    await send(5, 0);
+    for (const i of [2, 3, 4]) await send(i, 4 + i * 1_000);
+    assert.equal(inArena, [true, false, true, true, true, true, false]);
+    [1, 5, 1, 5, 2, 3, 4].forEach((sender, i) => {
+      assert.ok(server.frames[i]?.body.equals(bodies[sender] as Buffer), `frame ${i}`);
+    });
+    for (const peer of peers) peer.end();
+  }));
+
 const LYING = [
   { length: -1, reason: 'negative frame length' },
   { length: -2147483648, reason: 'negative frame length' },
