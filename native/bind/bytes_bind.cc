@@ -1,6 +1,7 @@
-// CRC32C and record batches. Every function: JavaScript thread, does not block.
+// CRC32C, LZ4 blocks and record batches. Every function: JavaScript thread, does not block.
 #include "../core/batch.h"
 #include "../core/crc32c.h"
+#include "../core/lz4_block.h"
 #include "args.h"
 #include "env_state.h"
 #include "functions.h"
@@ -37,6 +38,17 @@ Napi::Value CrcImplementationsCall(const Napi::CallbackInfo& info) {
     names.Set(names.Length(), Napi::String::New(info.Env(), std::string(implementation.name)));
   }
   return names;
+}
+
+Napi::Value DecodeLz4BlockCall(const Napi::CallbackInfo& info) {
+  Args args(info);
+  const Bytes block = args.View(0);
+  const Bytes output = args.View(1);
+  const uint32_t window_bytes = args.Uint32(2);
+  if (!args.ok()) return info.Env().Undefined();
+  const int64_t length =
+      Lz4BlockDecoder::Decode(block.data, block.length, output.data, window_bytes, output.length);
+  return Napi::Number::New(info.Env(), static_cast<double>(length));
 }
 
 Napi::Value SetBatchFieldsCall(const Napi::CallbackInfo& info) {
@@ -98,6 +110,7 @@ void RegisterBytes(Napi::Env env, Napi::Object exports) {
   Export<Crc32cCall>(env, exports, "crc32c");
   Export<Crc32cWithCall>(env, exports, "crc32cWith");
   Export<CrcImplementationsCall>(env, exports, "crcImplementations");
+  Export<DecodeLz4BlockCall>(env, exports, "decodeLz4Block");
   Export<SetBatchFieldsCall>(env, exports, "setBatchFields");
   Export<ValidateBatchCall>(env, exports, "validateBatch");
   Export<ValidateRunCall>(env, exports, "validateRun");

@@ -14,6 +14,9 @@ export type NativeHandle = number;
 export type NativeAddon = {
   readonly constants: Readonly<Record<string, number>>;
 
+  /** Decodes after the first `windowBytes` of `output`. Returns the length, or -1 if invalid. */
+  decodeLz4Block(block: Uint8Array, output: Uint8Array, windowBytes: number): number;
+
   crc32c(bytes: Uint8Array, start: number, length: number, seed: number): number;
   crcImplementations(): string[];
   crc32cWith(

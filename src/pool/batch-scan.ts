@@ -2,22 +2,21 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { LograftError } from '../base/errors.js';
 import { BATCH_HEADER_BYTES, codecOf, readBatchHeader } from '../records/batch.js';
-import {
-  type RecordFault,
-  type RecordScan,
-  RecordScanner,
-  scanRecords,
-} from '../records/record-scanner.js';
-import { decompress, decompressChunks, isOversized } from './codecs.js';
+import { type RecordFault, type RecordScan, RecordScanner } from '../records/record-scanner.js';
+import { decompressChunks, decompressTransient, isOversized } from './codecs.js';
 
 /** Blocks from native decoders are freed only between turns of the event loop. */
 const TURN_BYTES_MAX = 4 * 1024 * 1024;
 
 /** Null when the records take more than `plainBytesMax`. */
 export function scanSmallBatch(batch: Uint8Array, plainBytesMax: number): RecordScan | null {
+  const scanner = new RecordScanner(readBatchHeader(batch, 0));
+  const payload = batch.subarray(BATCH_HEADER_BYTES);
   try {
-    const plain = decompress(codecOf(batch), batch.subarray(BATCH_HEADER_BYTES), plainBytesMax);
-    return scanRecords(readBatchHeader(batch, 0), plain);
+    for (const block of decompressTransient(codecOf(batch), payload, plainBytesMax)) {
+      if (!scanner.push(block)) break;
+    }
+    return scanner.finish();
   } catch (error) {
     return isOversized(error) ? null : faultOf(error);
   }

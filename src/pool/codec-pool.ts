@@ -13,7 +13,11 @@ import { LazyPool } from './lazy-pool.js';
 const WAITING_MAX = 4_096;
 const THREADS_MAX = 2;
 const INLINE_BATCH_BYTES_MAX = 64 * 1024;
-const INLINE_PLAIN_BYTES_MAX = 256 * 1024;
+/** LZ4 decodes several times faster than the others, and allocates nothing. */
+const INLINE_LZ4_BYTES_MAX = 512 * 1024;
+const LZ4 = 3;
+/** Bounds the decompressed records, as a multiple of the limits above. */
+const INLINE_EXPANSION_MAX = 4;
 /** One request may hold thousands of small batches, so inline work gets a share of each period. */
 const INLINE_MS_MAX = 25;
 const PERIOD_MS = 50;
@@ -31,15 +35,17 @@ export class CodecPool implements BatchCodecs {
   #inlineMs = 0;
 
   scanInline(batch: Uint8Array): RecordScan | null {
-    const scanner = this.#scanners.get(codecOf(batch));
-    if (scanner === undefined || batch.length > INLINE_BATCH_BYTES_MAX) return null;
+    const codec = codecOf(batch);
+    const scanner = this.#scanners.get(codec);
+    const bytesMax = codec === LZ4 ? INLINE_LZ4_BYTES_MAX : INLINE_BATCH_BYTES_MAX;
+    if (scanner === undefined || batch.length > bytesMax) return null;
     const startMs = systemClock.monotonicMs();
     if (startMs >= this.#periodEndMs) {
       this.#periodEndMs = startMs + PERIOD_MS;
       this.#inlineMs = 0;
     }
     if (this.#inlineMs >= INLINE_MS_MAX) return null;
-    const scan = scanner(batch, INLINE_PLAIN_BYTES_MAX);
+    const scan = scanner(batch, bytesMax * INLINE_EXPANSION_MAX);
     this.#inlineMs += systemClock.monotonicMs() - startMs;
     return scan;
   }

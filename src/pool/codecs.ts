@@ -9,7 +9,7 @@ import { createGunzip, gunzipSync } from 'node:zlib';
 import { asBuffer } from '../base/as-buffer.js';
 import { LograftError } from '../base/errors.js';
 import { PLAIN_BYTES_MAX } from '../records/batch-codecs.js';
-import { decodeLz4 } from './lz4.js';
+import { decodeLz4, decodeLz4Transient } from './lz4.js';
 import { SizeLimitError } from './size-limit.js';
 import { decodeSnappy } from './snappy.js';
 import { decodeZstd, loadZstd } from './zstd.js';
@@ -20,6 +20,8 @@ type Codec = {
   readonly name: string;
   /** Yields blocks. The caller counts them; `bytesMax` only stops a large allocation early. */
   decode(payload: Uint8Array, bytesMax: number): Iterable<Uint8Array>;
+  /** Like `decode`, but reuses the memory of its blocks. */
+  decodeTransient?(payload: Uint8Array): Iterable<Uint8Array>;
   /** For a codec whose synchronous decoder cannot stream. */
   stream?(payload: Uint8Array): AsyncIterable<Uint8Array>;
   load?(): Promise<unknown>;
@@ -33,7 +35,7 @@ const CODECS: readonly Codec[] = [
     stream: (payload) => createGunzip({ chunkSize: CHUNK_BYTES_MAX }).end(payload),
   },
   { name: 'snappy', decode: decodeSnappy },
-  { name: 'lz4', decode: decodeLz4 },
+  { name: 'lz4', decode: decodeLz4, decodeTransient: decodeLz4Transient },
   { name: 'zstd', decode: decodeZstd, load: loadZstd },
 ];
 
@@ -49,15 +51,33 @@ export function decompress(codec: number, payload: Uint8Array, bytesMax = PLAIN_
 }
 
 /** The records in the codec's own blocks, decoded on demand. A gzip payload is one block. */
-export function* decompressBlocks(
+export function decompressBlocks(
   codec: number,
   payload: Uint8Array,
   bytesMax = PLAIN_BYTES_MAX,
 ): Generator<Uint8Array, void> {
-  const { name, decode } = codecAt(codec);
+  return boundedBlocks(codec, payload, bytesMax, false);
+}
+
+/** Like {@link decompressBlocks}, but a block is valid only until the next one is decoded. */
+export function decompressTransient(
+  codec: number,
+  payload: Uint8Array,
+  bytesMax: number,
+): Generator<Uint8Array, void> {
+  return boundedBlocks(codec, payload, bytesMax, true);
+}
+
+function* boundedBlocks(
+  codec: number,
+  payload: Uint8Array,
+  bytesMax: number,
+  isTransient: boolean,
+): Generator<Uint8Array, void> {
+  const { name, decode, decodeTransient = decode } = codecAt(codec);
   let plainBytes = 0;
   try {
-    for (const block of decode(payload, bytesMax)) {
+    for (const block of (isTransient ? decodeTransient : decode)(payload, bytesMax)) {
       plainBytes += block.length;
       if (plainBytes > bytesMax) throw new SizeLimitError(bytesMax);
       yield block;

@@ -1,12 +1,12 @@
 /**
- * Decodes an LZ4 frame block by block (4 MiB at most each). The library decodes a frame only whole
- * and without a limit, so the framing is read here. All numbers are little-endian.
+ * Decodes an LZ4 frame block by block (4 MiB at most each). The framing is read here, and the addon
+ * decodes the blocks. All numbers are little-endian.
  *
  *   magic 4 | flags 1 | block size 1 | content size 0/8 | header checksum 1 |
  *   (length 4 | block | checksum 0/4) … | zero 4 | content checksum 0/4
  */
-import { uncompressSync } from 'lz4-napi';
 import { asBuffer } from '../base/as-buffer.js';
+import { native } from '../native/addon.js';
 import { XxHash32 } from './xxhash32.js';
 
 const MAGIC = 0x184d2204;
@@ -20,7 +20,9 @@ const CONTENT_CHECKSUM_BIT = 0x04;
 /** In a block's length: the block is not compressed. */
 const STORED_BIT = 0x80000000;
 const WINDOW_BYTES = 64 * 1024;
-const RATIO_MAX = 255;
+
+/** Reused, because a buffer per block makes V8 run a full collection every 64 MB. */
+let scratch = Buffer.alloc(0);
 
 type FrameHeader = {
   readonly flags: number;
@@ -30,6 +32,11 @@ type FrameHeader = {
 };
 
 export function* decodeLz4(payload: Uint8Array): Generator<Uint8Array> {
+  for (const block of decodeLz4Transient(payload)) yield Buffer.from(block);
+}
+
+/** Each block is valid only until this thread decodes another one, of any frame. */
+export function* decodeLz4Transient(payload: Uint8Array): Generator<Uint8Array> {
   const bytes = asBuffer(payload);
   const { flags, blockBytesMax, contentBytes, end } = readHeader(bytes);
   const contentHash = (flags & CONTENT_CHECKSUM_BIT) === 0 ? null : new XxHash32();
@@ -73,12 +80,15 @@ function readHeader(bytes: Buffer): FrameHeader {
   return { flags, blockBytesMax: 256 * 4 ** (sizeCode >> 4), contentBytes, end: checksumAt + 1 };
 }
 
-/** The library expects the capacity of its output in front of the block. */
+/** Returns a view of `scratch`. */
 function decodeBlock(block: Buffer, blockBytesMax: number, window: Buffer | null): Buffer {
-  const input = Buffer.allocUnsafe(4 + block.length);
-  input.writeUInt32LE(Math.min(blockBytesMax, block.length * RATIO_MAX));
-  input.set(block, 4);
-  return uncompressSync(input, window);
+  const start = window?.length ?? 0;
+  const capacity = start + blockBytesMax;
+  if (scratch.length < capacity) scratch = Buffer.allocUnsafeSlow(WINDOW_BYTES + blockBytesMax);
+  window?.copy(scratch);
+  const length = native.decodeLz4Block(block, scratch.subarray(0, capacity), start);
+  if (length < 0) throw new Error(`a block is invalid, or longer than ${blockBytesMax} bytes`);
+  return scratch.subarray(start, start + length);
 }
 
 /** Returns the position after the checksum. */

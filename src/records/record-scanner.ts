@@ -62,7 +62,7 @@ export class RecordScanner {
     this.#header = header;
   }
 
-  /** Returns false once the records are known to be invalid. */
+  /** Returns false once the records are known to be invalid. Keeps no view of `chunk`. */
   push(chunk: Uint8Array): boolean {
     const bytes = this.#partial.length === 0 ? chunk : Buffer.concat([this.#partial, chunk]);
     this.#partial = NOTHING;
@@ -71,7 +71,7 @@ export class RecordScanner {
     while (this.#fault === null && this.#position < this.#pushedBytes) {
       const start = this.#position - origin;
       if (this.#readField(bytes, start)) continue;
-      this.#partial = bytes.subarray(start);
+      this.#partial = Buffer.from(bytes.subarray(start));
       break;
     }
     return this.#fault === null;

@@ -44,6 +44,7 @@ export const NATIVE_TARGETS: Readonly<Record<string, number>> = {
   'record-teller': 3,
   varint: 4,
   'frame-reader': 2,
+  'lz4-block': 2,
   'carry-buffer': 1,
   outbound: 1,
   crc32c: 1,

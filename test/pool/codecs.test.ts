@@ -4,8 +4,11 @@ import { compressFrameSync } from 'lz4-napi';
 import { compressSync as snappyBlock } from 'snappy';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { decompress, decompressChunks, isOversized } from '#src/pool/codecs.js';
+import { crc32c } from '#src/native/crc32c.js';
+import { scanSmallBatch } from '#src/pool/batch-scan.js';
+import { decompress, decompressBlocks, decompressChunks, isOversized } from '#src/pool/codecs.js';
 import { compress } from '#src/pool/compressors.js';
+import { BATCH_HEADER_BYTES, encodeBatch, replaceBatchPayload } from '#src/records/batch.js';
 
 const [GZIP, SNAPPY, LZ4, ZSTD] = [1, 2, 3, 4];
 const XERIAL = [0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0, 0, 0, 0, 1, 0, 0, 0, 1];
@@ -108,6 +111,54 @@ test('lz4: every changed byte of a frame with checksums is detected', () => {
       /lz4/,
     );
   }
+});
+
+/** A frame of 64 KiB blocks at most, which may refer to earlier ones if `isLinked`. */
+function lz4Frame(blocks: readonly Buffer[], isLinked: boolean): Buffer {
+  const header = Buffer.from(isLinked ? '04224d184040c0' : '04224d18604082', 'hex');
+  const prefixed = [...blocks, Buffer.alloc(0)].flatMap((block) => {
+    const length = Buffer.alloc(4);
+    length.writeUInt32LE(block.length);
+    return [length, block];
+  });
+  return Buffer.concat([header, ...prefixed]);
+}
+
+/** A block of fewer than 15 literals. */
+function lz4Literals(bytes: Uint8Array): Buffer {
+  return Buffer.of(bytes.length << 4, ...bytes);
+}
+
+test('lz4: linked blocks refer only to their own frame, also when frames interleave', () => {
+  // Copies 6 bytes from 3 back, then the literal "!".
+  const match = Buffer.from('0203001021', 'hex');
+  const blocksOf = (text: string) => [lz4Literals(Buffer.from(text)), match];
+  const readers = ['abc', 'xyz'].map((text) =>
+    decompressBlocks(LZ4, lz4Frame(blocksOf(text), true)),
+  );
+  const blocks = [...readers, ...readers].map((reader) => reader.next().value);
+  assert.equal(blocks.map(String), ['abc', 'xyz', 'abcabc!', 'xyzxyz!']);
+  refuses(LZ4, lz4Frame(blocksOf('abc'), false), /block is invalid/);
+  refuses(LZ4, lz4Frame(blocksOf('ab'), true), /block is invalid/);
+});
+
+test('lz4: records are validated across blocks that reuse one buffer', () => {
+  const records = [1_000, 9_000_000, 5].map((timestamp) => ({
+    timestamp,
+    key: null,
+    value: Buffer.alloc(200, 'v'),
+  }));
+  const batch = encodeBatch({ records }, crc32c);
+  const plain = batch.subarray(BATCH_HEADER_BYTES);
+  // One byte per block splits every varint.
+  const blocks = Array.from(plain, (byte) => lz4Literals(Buffer.of(byte)));
+  const compressed = replaceBatchPayload(batch, LZ4, lz4Frame(blocks, false), crc32c);
+  assert.equal(scanSmallBatch(compressed, plain.length), {
+    minTimestamp: 5,
+    maxTimestamp: 9_000_000,
+    keylessCount: 3,
+  });
+  assert.is(scanSmallBatch(compressed, plain.length - 1), null);
 });
 
 test('zstd: a frame without a content size is streamed up to the limit', async () => {

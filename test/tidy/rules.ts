@@ -15,7 +15,7 @@ export const IMPORT_RULES: Readonly<Record<string, readonly string[]>> = {
   records: ['base'],
   config: ['base'],
   native: ['records', 'base', 'observability'],
-  pool: ['records', 'base', 'observability'],
+  pool: ['native', 'records', 'base', 'observability'],
   security: ['config', 'native', 'base', 'observability'],
   log: ENGINE,
   replication: ['raft', 'security', ...ENGINE],

@@ -29,6 +29,7 @@ constexpr Target kTargets[] = {
     {"carry-buffer", FuzzCarryBuffer},
     {"crc32c", FuzzCrc32c},
     {"frame-reader", FuzzFrameReader},
+    {"lz4-block", FuzzLz4Block},
     {"outbound", FuzzOutbound},
     {"planted", FuzzPlanted},
     {"record-cutter", FuzzRecordCutter},

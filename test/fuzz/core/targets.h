@@ -10,6 +10,7 @@ void FuzzBatch(Input in);
 void FuzzCarryBuffer(Input in);
 void FuzzCrc32c(Input in);
 void FuzzFrameReader(Input in);
+void FuzzLz4Block(Input in);
 void FuzzOutbound(Input in);
 void FuzzRecordCutter(Input in);
 void FuzzRecordTeller(Input in);
