@@ -14,7 +14,8 @@ SocketLayer::SocketLayer(uv_loop_t* loop, SocketHost* host, const SocketLayerOpt
     : loop_(loop),
       host_(host),
       options_(options),
-      pool_(FrameArena(options.arena, options.arena + options.arena_bytes, options.slab_bytes / 2)) {}
+      pool_(FrameArena(options.arena, options.arena + options.arena_bytes,
+                       options.slab_bytes / 2)) {}
 
 SocketLayer::~SocketLayer() = default;
 
