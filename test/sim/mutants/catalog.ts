@@ -9,7 +9,7 @@ export const MUTANTS: readonly Mutant[] = [
   // Raft
   {
     name: 'vote-without-log-check',
-    killedBy: { seed: 1 },
+    killedBy: { seed: 5 },
     isQuick: true,
     patches: [{ in: 'src/raft', find: 'this.#core.log.isAtMost(epoch, end)', replace: 'true' }],
   },
@@ -142,7 +142,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'deferred-appends-not-sent',
-    killedBy: { seed: 3 },
+    killedBy: { seed: 11 },
     patches: [{ in: 'src/replication', find: 'leader.sendDelayedAppends();', replace: ';' }],
   },
   {
@@ -153,7 +153,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'wiped-voter-keeps-identity',
-    killedBy: { seed: 5 },
+    killedBy: { seed: 57 },
     patches: [
       { in: 'test/sim', find: 'node.wipe(directoryId)', replace: 'node.wipe(node.id.directoryId)' },
     ],
@@ -295,7 +295,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'duplicate-before-commit',
-    killedBy: { seed: 1 },
+    killedBy: { seed: 2 },
     patches: [
       {
         in: 'src/partition',
@@ -343,7 +343,7 @@ export const MUTANTS: readonly Mutant[] = [
   // Consumer groups
   {
     name: 'offset-commit-acked-before-commit',
-    killedBy: { seed: 30 },
+    killedBy: { seed: 32 },
     isQuick: true,
     patches: [{ in: 'src/coordinator', find: 'acks: -1', replace: 'acks: 1' }],
   },
@@ -526,7 +526,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'broker-configs-skip-open-logs',
-    killedBy: { seed: 88, profile: 'control' },
+    killedBy: { seed: 92, profile: 'control' },
     patches: [
       { in: 'src/control', find: "return record.type === 'broker';", replace: 'return false;' },
     ],
@@ -585,7 +585,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'transactional-write-not-verified',
-    killedBy: { seed: 2, profile: 'transactions' },
+    killedBy: { seed: 3, profile: 'transactions' },
     patches: [
       {
         in: 'src/partition',
@@ -596,7 +596,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'late-end-txn-accepted',
-    killedBy: { seed: 2, profile: 'transactions' },
+    killedBy: { seed: 5, profile: 'transactions' },
     patches: [
       {
         in: 'src/transactions',
