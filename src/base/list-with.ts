@@ -1,3 +1,5 @@
+/** Appends to lists that exist per replica, and so should not reserve spare capacity. Pure. */
+
 const COPIED_LENGTH_MAX = 8;
 
 /**
