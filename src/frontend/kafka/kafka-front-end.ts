@@ -193,10 +193,7 @@ export class KafkaFrontEnd implements ShardFrontEnd {
       service,
       reauthMsMax: settings['connections.max.reauth.ms'],
       isOpen: () => this.#isOpen(connection),
-      write: (bytes) => {
-        connection.outboundBytesMax += bytes.length;
-        sockets.write(id, bytes);
-      },
+      write: (bytes) => this.#write(connection, bytes),
       close: () => this.#close(connection),
       onReady: () => this.#advance(connection),
       onLogin: (principal) => {
@@ -378,8 +375,7 @@ export class KafkaFrontEnd implements ShardFrontEnd {
       if (outcome.error === null && service.quota.throttleMs('produce') === 0) {
         const ready = repeated.acknowledge(batch, outcome);
         if (connection.queue.isNext(slot)) {
-          connection.outboundBytesMax += ready.length;
-          this.#host.sockets.write(connection.id, ready);
+          this.#write(connection, ready);
           connection.queue.fill(slot, null);
         } else {
           this.#fill(connection, slot, { chunks: [Buffer.from(ready)], totalLength: ready.length });
@@ -466,6 +462,11 @@ export class KafkaFrontEnd implements ShardFrontEnd {
     connection.permit.release();
     this.#pendingLogins.delete(connection);
     for (const callback of [...connection.onDisconnect]) callback();
+  }
+
+  #write(connection: Connection, bytes: Uint8Array): void {
+    connection.outboundBytesMax += bytes.length;
+    this.#host.sockets.write(connection.id, bytes);
   }
 
   #send(connection: Connection, { chunks, totalLength }: Encoded): void {

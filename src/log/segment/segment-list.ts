@@ -188,12 +188,11 @@ export class SegmentList {
   }
 
   get isBehind(): boolean {
-    return this.#context.disk.isBehind && this.#behind().length > 0;
+    return this.#behind().length > 0;
   }
 
   /** Segments with writes not yet in the page cache. `settle` only releases the file. */
   waiting(): SyncItem[] {
-    if (!this.#context.disk.isBehind) return [];
     return openAll(this.#behind().map((one) => () => ({ file: one.file, settle: one.hold() })));
   }
 
@@ -227,6 +226,7 @@ export class SegmentList {
   /** This log's segments with buffered writes. Other files on the disk are irrelevant. */
   #behind(): Segment[] {
     const { disk } = this.#context;
+    if (!disk.isBehind) return [];
     return this.#dirty().filter(({ file, sizeBytes }) => disk.writtenTo(file) < sizeBytes);
   }
 
