@@ -15,6 +15,7 @@ import { missingDisks, prepareDisks, prepareShim, shimOf } from '../chaos/faults
 import { TestCluster } from '../support/cluster.js';
 import { ClusterLaunch } from '../support/cluster-launch.js';
 import { testWith } from '../support/requires.js';
+import { hasSlowCases } from '../support/slow-cases.js';
 import { Recorder } from './recorder.js';
 
 const TOPIC = 'points';
@@ -101,7 +102,9 @@ async function start() {
   return { cluster, recorder: new Recorder(cluster, [TOPIC]) };
 }
 
-for (const [name, { point, again, isDiskSlow = false }] of Object.entries(CASES)) {
+const cases = Object.entries(CASES).slice(0, hasSlowCases ? undefined : 4);
+
+for (const [name, { point, again, isDiskSlow = false }] of cases) {
   const title = again === undefined ? name : `${name}, then with ${again[0]}`;
   shimTest(`killed with ${title}`, async () => {
     if (cluster === null) return;

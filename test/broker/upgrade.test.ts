@@ -2,7 +2,7 @@
  * Upgrades from the previous release. In a rolling upgrade no send fails, nothing is lost, old and
  * new nodes serve each other's clients, and a downgrade works until the feature level rises. After
  * a full stop, clean or not, this build opens everything that the previous release stored.
- * time limit: 240 s
+ * The first run compiles the previous release's addon. time limit: 600 s
  */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';

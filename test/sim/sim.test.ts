@@ -1,11 +1,12 @@
 /**
  * A fixed set of seeds through the simulator. A failure names the seed: repeat it with
  * `npm run sim -- --seed N --runs 1 --trace`, mend it, and let it stay in the set.
- * time limit: 240 s
+ * time limit: 480 s
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { slowTest } from '../support/slow-cases.js';
 import { BRANCHES, FAULTS } from './branches.js';
 import { runCampaign } from './campaign.js';
 import { tuneV8 } from './v8-tuning.js';
@@ -30,7 +31,12 @@ const FOUND = new URL('../../../test/sim/found/', import.meta.url);
 
 tuneV8();
 
-test('no seed of the fixed set breaks an invariant, and all branches are reached', async () => {
+test('the seeds that reach rare branches break no invariant', async () => {
+  const { failure } = await runCampaign({ seeds: RARE });
+  if (failure !== null) throw new Error(`seed ${failure.seed}: ${failure.violation?.stack}`);
+});
+
+slowTest('no seed of the fixed set breaks an invariant, and all branches are reached', async () => {
   const seeds = Array.from({ length: SEEDS }, (_, i) => 5000 + i);
   const totals = await runCampaign({ seeds: [...REGRESSION_SEEDS, ...RARE, ...seeds] });
   const { failure, branches, faults } = totals;

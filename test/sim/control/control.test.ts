@@ -2,10 +2,11 @@
  * A fixed set of seeds through the control plane's profile of the simulator. A failure names the
  * seed: repeat it with `npm run sim -- --profile control --seed N --runs 1 --trace`, mend it, and
  * let it stay in the set.
- * time limit: 240 s
+ * time limit: 480 s
  */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { slowTest } from '../../support/slow-cases.js';
 import { runCampaign } from '../campaign.js';
 import { tuneV8 } from '../v8-tuning.js';
 import { planOf, run } from '../scenario.js';
@@ -19,7 +20,12 @@ const SEEDS = [
 
 tuneV8();
 
-test('no seed of the fixed set breaks an invariant, and all branches are reached', async () => {
+test('the first seeds break no invariant', async () => {
+  const { failure } = await runCampaign({ seeds: SEEDS.slice(0, 5), profile: 'control' });
+  if (failure !== null) throw new Error(`seed ${failure.seed}: ${failure.violation?.stack}`);
+});
+
+slowTest('no seed of the fixed set breaks an invariant, and all branches are reached', async () => {
   const totals = await runCampaign({ seeds: SEEDS, profile: 'control' });
   const { failure, branches, faults } = totals;
   if (failure !== null) throw new Error(`seed ${failure.seed}: ${failure.violation?.stack}`);

@@ -6,7 +6,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { amqpFixture, closeOf } from '../frontend/amqp/fixture.js';
 import { tempDir } from '../support/temp-dir.js';
-import { browserTest, ConsoleTab, closeBrowser, MARKUP, slowBrowserTest } from './browser.js';
+import { browserTest, ConsoleTab, closeBrowser, MARKUP } from './browser.js';
 
 const passwordFile = join(tempDir(), 'password');
 writeFileSync(passwordFile, 'secret', { mode: 0o600 });
@@ -92,7 +92,7 @@ browserTest('connections are paged, searched and closed', async () => {
   await tab.close();
 });
 
-slowBrowserTest('a user without permissions is told what is missing', async () => {
+browserTest('a user without permissions is told what is missing', async () => {
   const tab = await openAs('nobody', '/users');
   tab.expectErrors(/status of 403/);
   await tab.sees('DESCRIBE permission on the cluster');

@@ -2,7 +2,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { TestCluster } from '../support/cluster.js';
-import { slowTest } from '../support/slow-cases.js';
 
 const TOPIC = 'kept';
 const VALUES = Array.from({ length: 30 }, (_, i) => `value-${i}`);
@@ -48,7 +47,7 @@ test('a removed node can be added again', async () => {
   assert.equal((await cluster.consumed(TOPIC)).sort(), [...VALUES].sort());
 });
 
-slowTest('a cluster starts again without one of its initial voters', async () => {
+test('a cluster starts again without one of its initial voters', async () => {
   await cluster.down();
   const large = await TestCluster.start({ nodes: 4 });
   await large.createTopic(TOPIC, 1);

@@ -8,7 +8,6 @@ import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { runCommand } from '../support/command.js';
-import { slowTest } from '../support/slow-cases.js';
 import { tempDir } from '../support/temp-dir.js';
 
 const CHECKOUT = fileURLToPath(new URL('../../../', import.meta.url));
@@ -25,7 +24,7 @@ async function runTests(project: string): Promise<string> {
   return stdout;
 }
 
-slowTest('the tests of the kafkajs project pass', async () => {
+test('the tests of the kafkajs project pass', async () => {
   assert.match(await runTests('kafkajs-tests'), /pass 3\b/);
 });
 

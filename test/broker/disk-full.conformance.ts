@@ -11,7 +11,6 @@ import * as assert from 'uvu/assert';
 import { TestCluster } from '../support/cluster.js';
 import { waitInSync } from '../support/in-sync.js';
 import { testWith } from '../support/requires.js';
-import { slowTest } from '../support/slow-cases.js';
 import { tempDir } from '../support/temp-dir.js';
 import { waitFor } from '../support/wait-for.js';
 import { changeSetting, createTopics, killNode } from './admin.js';
@@ -92,9 +91,7 @@ function fill(directory: string, leave: number): void {
 
 const missingMounts = Mounts.missing();
 /** Where mounting is allowed, the test with real disks crosses the low-water mark too. */
-const lowWaterTest = missingMounts === null ? slowTest : test;
-
-lowWaterTest('below the low-water mark only produce is refused', async () => {
+test('below the low-water mark only produce is refused', async () => {
   const cluster = await TestCluster.start({ settings: SETTINGS });
   await cluster.createTopic(TOPIC, 1);
   const recorder = new Recorder(cluster, [TOPIC]);

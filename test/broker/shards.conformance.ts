@@ -8,7 +8,6 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { HttpClient } from '../frontend/http/http-client.js';
 import { TestCluster } from '../support/cluster.js';
-import { hasSlowCases } from '../support/slow-cases.js';
 import { waitFor } from '../support/wait-for.js';
 import { changeSetting, killNode } from './admin.js';
 import { askNode } from './node-inspection.js';
@@ -18,7 +17,7 @@ const TOPIC = 'shards';
 const PARTITIONS = 9;
 
 const cluster = await TestCluster.start({
-  settings: ['replica.lag.time.max.ms=2000', `num.shards=${hasSlowCases ? 1 : 3}`],
+  settings: ['replica.lag.time.max.ms=2000', 'num.shards=1'],
 });
 await cluster.createTopic(TOPIC, PARTITIONS);
 const recorder = new Recorder(cluster, [TOPIC]);
@@ -45,7 +44,7 @@ function walsOf(node: number): string[] {
   );
 }
 
-for (const shards of hasSlowCases ? [3, 2] : [2]) {
+for (const shards of [3, 2]) {
   test(`all nodes killed and started with ${shards} shards`, async () => {
     await writeEverywhere(3);
     const before = await epochs();
@@ -62,7 +61,7 @@ for (const shards of hasSlowCases ? [3, 2] : [2]) {
 }
 
 test('one node with another number of shards than its peers, while records flow', async () => {
-  for (const shards of hasSlowCases ? [1, 4] : [4]) {
+  for (const shards of [1, 4]) {
     let isWriting = true;
     const writing = (async () => {
       while (isWriting) await writeEverywhere(1);

@@ -6,7 +6,6 @@ import * as assert from 'uvu/assert';
 import { killNode } from '../../broker/admin.js';
 import { lograft, TestCluster } from '../../support/cluster.js';
 import { waitInSync } from '../../support/in-sync.js';
-import { slowTest } from '../../support/slow-cases.js';
 import { tempDir } from '../../support/temp-dir.js';
 
 const TOPIC = 'kept';
@@ -98,19 +97,19 @@ test('the lost nodes rejoin as voters with new disks', async () => {
   await cluster.mustRun(['produce', TOPIC], { input: 'with two of three\n' });
 });
 
-slowTest('the rejoined nodes restart without the survivor', async () => {
+test('the rejoined nodes restart without the survivor', async () => {
   for (const id of LOST) await killNode(cluster, id);
   await Promise.all(LOST.map((id) => cluster.startNode(id)));
   await cluster.mustRun(['produce', TOPIC], { input: 'without a founder\n' });
   assert.is((await cluster.consumed(TOPIC)).length, VALUES.length + 3);
 });
 
-slowTest('a node that joined after the recovery refuses an old disk too', async () => {
+test('a node that joined after the recovery refuses an old disk too', async () => {
   await killNode(cluster, 3);
   await assertRefusedOnOtherHost(3, backup);
 });
 
-slowTest('an old disk that was refused once does not start while no peer runs', async () => {
+test('an old disk that was refused once does not start while no peer runs', async () => {
   await killNode(cluster, 2);
   await assertRefusedOnOtherHost(3, backup);
 });

@@ -5,7 +5,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { TestCluster } from '../support/cluster.js';
-import { slowTest } from '../support/slow-cases.js';
 import { SteadyLoad } from '../support/steady-load.js';
 
 const TOPIC = 'orders';
@@ -14,7 +13,7 @@ const PARTITIONS = 6;
 const cluster = await TestCluster.start();
 await cluster.createTopic(TOPIC, PARTITIONS);
 
-slowTest('all nodes are restarted, the controller last, and no send fails', async () => {
+test('all nodes are restarted, the controller last, and no send fails', async () => {
   const load = new SteadyLoad(cluster.bootstrap, TOPIC);
   await load.start(PARTITIONS);
   const { controllerId, nodes } = await cluster.status();

@@ -10,7 +10,6 @@ import { prepareShim, shimOf } from '../chaos/faults/node-disks.js';
 import { TestCluster } from '../support/cluster.js';
 import { ClusterLaunch } from '../support/cluster-launch.js';
 import { testWith } from '../support/requires.js';
-import { slowTest } from '../support/slow-cases.js';
 import { sleep, waitFor } from '../support/wait-for.js';
 import { Recorder } from './recorder.js';
 
@@ -80,7 +79,7 @@ testWith(DiskShim.missing())('a busy disk keeps its leaderships, a hung one does
   await recorder.judge();
 });
 
-slowTest('a paused leader stays until raft.election.timeout.ms has passed', async () => {
+test('a paused leader stays until raft.election.timeout.ms has passed', async () => {
   const settings = [NO_REBALANCE, 'raft.election.timeout.ms=20000'];
   const cluster = await TestCluster.start({ settings });
   await cluster.createTopic('synced', 3);

@@ -21,7 +21,6 @@ import { TestCluster } from '../../support/cluster.js';
 import { ClusterLaunch } from '../../support/cluster-launch.js';
 import { openFiles, residentBytes } from '../../support/process-stats.js';
 import { testWith } from '../../support/requires.js';
-import { hasSlowCases } from '../../support/slow-cases.js';
 import { sleep, waitFor } from '../../support/wait-for.js';
 import { RawSocket, framed, request } from './raw-socket.js';
 
@@ -33,7 +32,7 @@ const OTHER_FILES = 2_000;
 /** Connections that begin at the same time: the kernel's queue of them is short. */
 const OPENED_AT_ONCE = 200;
 /** Two topics reveal a descriptor leak; a memory leak needs more. */
-const ROUNDS = hasSlowCases ? 10 : 2;
+const ROUNDS = 10;
 const PARTITIONS = 100;
 const ALL = Array.from({ length: PARTITIONS }, (_, partition) => partition);
 const FOR_EVER_MS = 600_000;
@@ -175,7 +174,7 @@ test('partitions that come and go leave nothing behind', async () => {
   const before = residentBytes(pid);
   for (let i = 0; i < ROUNDS / 2; i++) await passBy(`second-${i}`);
   const grown = residentBytes(pid) - before;
-  if (hasSlowCases) assert.ok(grown < 32 * MIB, `${Math.round(grown / MIB)} MiB more`);
+  assert.ok(grown < 32 * MIB, `${Math.round(grown / MIB)} MiB more`);
   await waitFor('their descriptors', () => openFiles(pid) <= filesBefore);
 });
 

@@ -7,7 +7,6 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { TestCluster } from '../support/cluster.js';
-import { slowTest } from '../support/slow-cases.js';
 import { killNode } from './admin.js';
 import { askNode } from './node-inspection.js';
 import { Recorder } from './recorder.js';
@@ -48,7 +47,7 @@ test('a wiped disk makes a stranger; the other two serve on without it', async (
 
 test('nothing acknowledged was lost', () => recorder.judge());
 
-slowTest('all three wiped: a new cluster', async () => {
+test('all three wiped: a new cluster', async () => {
   const readId = () =>
     /cluster\.id=(.*)/.exec(
       readFileSync(join(cluster.dataDir, 'node-1/meta.properties'), 'utf8'),

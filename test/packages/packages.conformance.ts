@@ -14,13 +14,12 @@ import { findNode } from '../support/clients.js';
 import { TestCluster } from '../support/cluster.js';
 import { compileC, missingCompiler } from '../support/compile-c.js';
 import { testWith } from '../support/requires.js';
-import { hasSlowCases } from '../support/slow-cases.js';
 import { tempDir } from '../support/temp-dir.js';
 import { CHECKOUT, InstalledCopy, PLATFORM } from './installed-copy.js';
 
 const isSupported = /^linux-(x64|arm64)-gnu$/.test(PLATFORM);
 const unsupported = isSupported ? null : `there is no package for ${PLATFORM}`;
-const NODES = hasSlowCases ? [22, 24] : [24];
+const NODES = [22, 24];
 
 /** From the first Kafka port to the first one for HTTP. */
 const HTTP_PORT_SHIFT = 201;
