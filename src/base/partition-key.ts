@@ -38,6 +38,19 @@ export const DELIVERY_TOPIC = '__delivery~state';
 /** The leaders of its partitions coordinate the half messages of producer groups. */
 export const HALF_MESSAGES_TOPIC = '__half~messages';
 
+/** Scheduled messages wait in these, by the length of their delay. */
+export const HOLDING_TOPICS: readonly string[] = [
+  '__scheduled~minutes',
+  '__scheduled~hours',
+  '__scheduled~days',
+  '__scheduled~months',
+  '__scheduled~years',
+];
+
+export function isHoldingTopic(name: string): boolean {
+  return HOLDING_TOPICS.includes(name);
+}
+
 /** Holds the message history of a traced topic. Unlike other internal topics, it has retention. */
 export function historyTopicName(traced: TopicId): string {
   return `__trace~${traced}`;
@@ -52,6 +65,7 @@ const INTERNAL_TOPICS = new Set([
   TRANSACTIONS_TOPIC,
   DELIVERY_TOPIC,
   HALF_MESSAGES_TOPIC,
+  ...HOLDING_TOPICS,
 ]);
 
 /** Only these names are internal. Other names that start with `__` are user topics, as in Kafka. */

@@ -24,6 +24,8 @@ export type DeliveryPolicy = {
   readonly deadLetterTopic: string | null;
   /** Takes the place of the dead-letter topic. */
   readonly deadLetterExchange?: DeadLetterExchange;
+  /** Set for a holding topic: it has no consumers, and its messages are moved when due. */
+  readonly movesDueMessages?: true;
   /** Higher priorities count as this one, so 0 turns priorities off. */
   readonly priorityMax: number;
   /** Runs from the due time. A message's own TTL applies if it is shorter. */

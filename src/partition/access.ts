@@ -52,6 +52,8 @@ export type ProduceOptions = {
   readonly timeoutMs: number;
   /** The broker's own write: allowed in internal topics, and exempt from other topics' limits. */
   readonly isInternal?: boolean;
+  /** Scheduled messages: allowed in holding topics. Unlike `isInternal`, it can be forwarded. */
+  readonly isHeld?: boolean;
   /** For a forwarded write: sequences it even at a local leader, so it survives a failover. */
   readonly isIdempotent?: boolean;
   /** Required for a client's transactional batch. */

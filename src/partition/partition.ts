@@ -7,7 +7,7 @@
 import { assert } from '../base/assert.js';
 import type { Clock } from '../base/clock.js';
 import { LograftError } from '../base/errors.js';
-import type { PartitionKey } from '../base/partition-key.js';
+import { isHoldingTopic, type PartitionKey } from '../base/partition-key.js';
 import type { ControlEntry } from '../base/control-entry.js';
 import { PARTITION_POLLS_MAX, PARTITION_PRODUCES_MAX } from '../base/limits.js';
 import type { LeaderEpoch, MonotonicMs, NodeId, Offset, WallMs } from '../base/units.js';
@@ -287,7 +287,8 @@ export class Partition implements LocalPartition {
     if (this.#isDiskFull()) {
       return produceFailure('STORAGE_FULL', 'the disk of the leader is almost full');
     }
-    if (this.isInternal && options.isInternal !== true) {
+    const isHeld = options.isHeld === true && isHoldingTopic(this.topic);
+    if (this.isInternal && options.isInternal !== true && !isHeld) {
       return produceFailure('INVALID_RECORD', `${this.topic} is written by the broker only`);
     }
     if (this.#acks.size >= PARTITION_PRODUCES_MAX) {

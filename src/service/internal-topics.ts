@@ -2,6 +2,7 @@
  * Brokers create internal topics on first use. Unlike in Kafka, clients may not: groups hash to the
  * partitions of `__consumer_offsets`, so a badly chosen layout would be permanent.
  */
+import { BATCH_BYTES_MAX } from '../base/limits.js';
 import {
   DELIVERY_TOPIC,
   isInternalTopic,
@@ -33,7 +34,14 @@ const DELIVERY_PARTITIONS_MAX = 48;
 /** A change to a subscription is one batch, however many messages it touches. */
 const DELIVERY_BATCH_BYTES_MAX = 64 << 20;
 
-type Layout = { partitions: number; replicationFactor: number; batchBytesMax: number };
+const HOLDING_PARTITIONS = 3;
+
+type Layout = {
+  partitions: number;
+  replicationFactor: number;
+  batchBytesMax: number;
+  isQueue?: boolean;
+};
 
 export function ensureOffsetsTopic(context: Backend): Promise<void> {
   return ensureTopic(context, OFFSETS_TOPIC, {
@@ -53,7 +61,7 @@ export async function ensureTransactionsTopic(context: Backend): Promise<void> {
   });
 }
 
-/** One partition per shard of the cluster. A subscription must exist, which gates the topic. */
+/** One partition per shard of the cluster. Only for a feature level that has subscriptions. */
 export function ensureDeliveryTopic(context: Backend): Promise<void> {
   const shards = [...context.image().brokers.values()].reduce((sum, node) => sum + node.shards, 0);
   return ensureTopic(context, DELIVERY_TOPIC, {
@@ -63,11 +71,25 @@ export function ensureDeliveryTopic(context: Backend): Promise<void> {
   });
 }
 
+/** As a queue, it is trimmed behind the subscription that the controller gives it. */
+export function ensureHoldingTopic(context: Backend, name: string): Promise<void> {
+  return ensureTopic(context, name, {
+    partitions: HOLDING_PARTITIONS,
+    replicationFactor: context.settings.offsetsReplicationFactor,
+    batchBytesMax: BATCH_BYTES_MAX,
+    isQueue: true,
+  });
+}
+
 export async function ensureTopic(context: Backend, name: string, layout: Layout): Promise<void> {
   if (context.image().topics.has(name)) return;
-  const { partitions, replicationFactor, batchBytesMax } = layout;
+  const { partitions, replicationFactor, batchBytesMax, isQueue } = layout;
   // Coordinators need these settings, regardless of the broker's topic defaults.
-  const configs = { 'max.message.bytes': String(batchBytesMax), 'segment.bytes': SEGMENT_BYTES };
+  const configs = {
+    'max.message.bytes': String(batchBytesMax),
+    'segment.bytes': SEGMENT_BYTES,
+    ...(isQueue && { 'queue.enable': 'true' }),
+  };
   const topic = { name, partitions, replicationFactor, assignments: null, configs };
   try {
     await context.control(

@@ -73,6 +73,7 @@ import type { OutgoingMessage, SendOutcome } from './queues/queue-types.js';
 import { Queues } from './queues/queues.js';
 import { sendMessage } from './queues/send.js';
 import { SessionQuota } from './quota/session-quota.js';
+import { ScheduledMessages } from './scheduled/scheduled-messages.js';
 import { Topology } from './topology/topology.js';
 
 /** Lacks the partition's `isInternal` option: clients never write to internal topics. */
@@ -129,6 +130,11 @@ export class Service<B extends Backend = Backend> {
 
   get halfMessages(): HalfMessages {
     return new HalfMessages(this.backend, this);
+  }
+
+  /** Delayed messages for offset-based consumers. */
+  get scheduled(): ScheduledMessages {
+    return new ScheduledMessages(this.backend, this);
   }
 
   /** Administers queues and subscriptions, and sends to them. */

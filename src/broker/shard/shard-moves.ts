@@ -17,7 +17,7 @@ import {
 } from '../../delivery/moves/move-target.js';
 import type { Mover, Requester } from '../../delivery/moves/mover-port.js';
 import type { PlannedBatch } from '../../delivery/moves/plan.js';
-import { withExchanges } from '../../delivery/moves/routing.js';
+import { routingByCause } from '../../delivery/moves/routing.js';
 import { isTopicDeleted } from '../../groups/offsets/topic-identity.js';
 import { recordChecksum } from '../../native/checksum.js';
 import type { Logger } from '../../observability/logger.js';
@@ -27,6 +27,7 @@ import type { LeaderRpc } from '../../partition/routing/leader-rpc.js';
 import { exchangeRouting } from '../../service/amqp/exchange-routing.js';
 import { MetadataLease } from '../../service/amqp/metadata-lease.js';
 import type { ShardBackend } from '../../service/backend.js';
+import { dueRouting } from '../../service/scheduled/due-routing.js';
 import { topicRules } from '../../service/topic-rules.js';
 
 /** Each step holds about a mebibyte of messages. */
@@ -52,10 +53,11 @@ export class ShardMoves {
       },
     });
     const lease = new MetadataLease(backend);
+    const image = () => backend.image();
     this.#environment = {
       clock: backend.clock,
       crc: recordChecksum,
-      routing: withExchanges(exchangeRouting(() => backend.image())),
+      routing: routingByCause(exchangeRouting(image), dueRouting(image)),
       awaitBindings: async () => lease.isHeld() || lease.catchUp(),
       warn: rateLimitedWarning(logger, backend.clock, 'messages cannot be moved'),
       limit: concurrencyLimit(STEPS_MAX),

@@ -138,6 +138,7 @@ function alter(
   context: TopicDecisionContext,
 ): Refusal | null {
   const { name, changes, topicChanges } = op;
+  if (topic.isInternal) return invalidRequest(`Topic '${topic.name}' is internal.`);
   const { topicId } = topic;
   const stored = draft.image.subscriptionsByTopic.get(topicId)?.get(name);
   if (stored === undefined) return unknownSubscription(op);

@@ -2,7 +2,7 @@
  * Controller operations on topics. Validates names, placement and limits in Kafka's order and with
  * its error names, adds records to the draft, and returns one result per topic. Pure.
  */
-import { isHistoryTopic, type VoterId } from '../../base/partition-key.js';
+import { isHistoryTopic, isHoldingTopic, type VoterId } from '../../base/partition-key.js';
 import type { NodeId, TopicId } from '../../base/units.js';
 import { refuseCompaction } from './compaction-rules.js';
 import { deleteTopic, updateHistory } from './decide-history.js';
@@ -26,7 +26,7 @@ import type {
   TopicRef,
 } from '../operations.js';
 import { isRefusal, type Placement, placePartitions } from './placement.js';
-import { refuseQueueConfigs } from './queue-rules.js';
+import { refuseQueueConfigs, refuseQueues } from './queue-rules.js';
 import {
   changeConfigs,
   isQueue,
@@ -118,8 +118,9 @@ export function alterTopic(
   // Kafka's AlterConfigs deletes every config that it does not name. That must not expose a queue's
   // messages to retention, so only queue.enable=false makes it an ordinary topic.
   const configs = { ...(isQueue(topic.configs) && { 'queue.enable': 'true' }), ...changed.configs };
+  const hasFixedConfigs = isHistoryTopic(topic.name) || isHoldingTopic(topic.name);
   return (
-    (isQueue(configs) || isHistoryTopic(topic.name) ? refuseInternal(topic) : null) ??
+    (isQueue(configs) || hasFixedConfigs ? refuseInternal(topic) : null) ??
     refuseQueueConfigs(draft.image, configs) ??
     refuseCompaction(draft.image, configs, defaults) ??
     addWithHistory(draft, { kind: 'topic-configs', topicId: topic.topicId, configs }, context)
@@ -148,7 +149,21 @@ export function createTopic(
   const topicId = context.newTopicId();
   const { voters, partitions } = indexed(placement);
   const record = { kind: 'create-topic', name, topicId, configs, voters, partitions } as const;
-  return addWithHistory(draft, record, context) ?? { topicId, placement };
+  const add = () => addWithHistory(draft, record, context) ?? subscribeIfHolding(draft, record);
+  return draft.atomically(add) ?? { topicId, placement };
+}
+
+/** A holding topic has the subscription that moves its messages from the start. */
+function subscribeIfHolding(
+  draft: Draft,
+  { topicId, name }: Pick<TopicImage, 'topicId' | 'name'>,
+): Refusal | null {
+  if (!isHoldingTopic(name)) return null;
+  const settings = { startOffsets: [], configs: { ordering: 'key' }, isShareGroup: false };
+  return (
+    refuseQueues(draft.image) ??
+    draft.add({ kind: 'create-subscription', topicId, name, ...settings })
+  );
 }
 
 function addWithHistory(

@@ -3,6 +3,7 @@
  * subscription, else from the group configs of its name, else from the defaults. A result keeps its
  * identity until one of those changes.
  */
+import { isHoldingTopic } from '../../base/partition-key.js';
 import type { TopicId } from '../../base/units.js';
 import {
   parseRetryDelays,
@@ -39,7 +40,7 @@ export function findSubscription(
   name: string,
 ): Subscription | undefined {
   const stored = image.subscriptionsByTopic.get(topicId)?.get(name);
-  return stored && withPolicy(image, stored);
+  return stored && !isHolding(image, stored) ? withPolicy(image, stored) : undefined;
 }
 
 /** An unknown id below the image's applied offset has been deleted. */
@@ -62,6 +63,7 @@ export function subscriptionsNamed(image: ClusterImage, name: string): Subscript
   if (index === undefined) {
     index = new Map();
     for (const stored of image.subscriptions.values()) {
+      if (isHolding(image, stored)) continue;
       if (!index.has(stored.name)) index.set(stored.name, []);
       index.get(stored.name)?.push(stored);
     }
@@ -79,7 +81,8 @@ export function shareGroupTopics(image: ClusterImage, groupId: string): string[]
 
 /** The effective value of every setting. */
 export function subscriptionConfigs(image: ClusterImage, stored: StoredSubscription): Configs {
-  const explicit = { ...image.groupConfigs.get(stored.name), ...stored.configs };
+  const inherited = isHolding(image, stored) ? {} : image.groupConfigs.get(stored.name);
+  const explicit = { ...inherited, ...stored.configs };
   const implied = explicit['dead.letter.topic']?.trim() ? DEAD_LETTER_DEFAULTS : {};
   return Object.fromEntries(
     SUBSCRIPTION_CONFIGS.map(({ name, fixedDefault }) => {
@@ -89,6 +92,11 @@ export function subscriptionConfigs(image: ClusterImage, stored: StoredSubscript
       return [name, (explicit[name] ?? explicit[synonym?.name ?? name] ?? fallback ?? '').trim()];
     }),
   );
+}
+
+/** A holding topic's subscription is the broker's own, so no client or group reaches it by name. */
+function isHolding(image: ClusterImage, { topicId, name }: StoredSubscription): boolean {
+  return isHoldingTopic(name) && image.topicsById.get(topicId)?.name === name;
 }
 
 function withPolicy(image: ClusterImage, stored: StoredSubscription): Subscription {
@@ -106,7 +114,11 @@ function withPolicy(image: ClusterImage, stored: StoredSubscription): Subscripti
     topicId,
     name,
     startOffsets,
-    policy: { ...policy, ...exchangePolicy(image, stored) },
+    policy: {
+      ...policy,
+      ...exchangePolicy(image, stored),
+      ...(isHolding(image, stored) && { movesDueMessages: true as const }),
+    },
   };
   cache.set(stored.configs, { group, isPaused, subscription });
   return subscription;

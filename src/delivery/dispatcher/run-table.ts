@@ -32,6 +32,8 @@ export function leasableCount(run: TrackedRun): number {
 const byDeadline = (a: TrackedRun, b: TrackedRun): number =>
   (a.status.untilMs ?? 0) - (b.status.untilMs ?? 0) || inQueueOrder(a, b);
 
+const byKey = (a: TrackedRun, b: TrackedRun): number => a.keyHash - b.keyHash || inQueueOrder(a, b);
+
 export class RunTable {
   readonly all: Index = new SortedSet((a, b) => a.baseOffset - b.baseOffset);
   /** What can be leased, in delivery order. */
@@ -40,7 +42,7 @@ export class RunTable {
   readonly leaseDeadlines: Index = new SortedSet(byDeadline);
   readonly deadLetters: Index = new SortedSet(byDeadline);
   readonly cancelled: Index = new SortedSet((a, b) => a.dueAtMs - b.dueAtMs || inQueueOrder(a, b));
-  readonly #keyed: Index = new SortedSet((a, b) => a.keyHash - b.keyHash || inQueueOrder(a, b));
+  readonly #keyed: Index = new SortedSet(byKey);
   readonly leasesByConsumer = new Map<string, Set<TrackedRun>>();
 
   /** Messages by state. */
@@ -89,6 +91,12 @@ export class RunTable {
       at = endOf(run);
     }
     return parts;
+  }
+
+  /** The run that queues behind this one with the same key. */
+  nextOfKey(run: TrackedRun): TrackedRun | undefined {
+    const next = this.#keyed.search((other) => byKey(other, run) > 0);
+    return next?.keyHash === run.keyHash ? next : undefined;
   }
 
   add(run: TrackedRun): void {

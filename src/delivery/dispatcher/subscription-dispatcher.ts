@@ -11,6 +11,7 @@ import { capacityOf } from './backlog.js';
 import { BacklogMonitor } from './backlog-monitor.js';
 import { followClockStep } from './clock-steps.js';
 import { DeadLetters } from './dead-letters.js';
+import { DueMessages } from './due-messages.js';
 import { LeaseQueue } from './lease-queue.js';
 import { expireLeases, releaseOrphans, settle, sync } from './leases.js';
 import { CALLS_PENDING_MAX, LEASE_GRACE_MS, WALL_CHECK_MS } from './limits.js';
@@ -41,6 +42,8 @@ export class SubscriptionDispatcher {
   readonly #monitor: BacklogMonitor;
   readonly #deadLetters: DeadLetters;
   readonly #redrives: Redrives;
+  /** In a holding topic, this takes from the source instead of the lease queue. */
+  readonly #dueMessages: DueMessages | null;
   readonly #moves: MoveRunner;
   readonly #timer: Deadline;
   readonly #pending = new Set<PendingCall>();
@@ -55,7 +58,9 @@ export class SubscriptionDispatcher {
     this.#monitor = new BacklogMonitor(state, host, this.#tasks);
     this.#deadLetters = new DeadLetters(state, host);
     this.#redrives = new Redrives(state, host, this.#tasks);
-    this.#moves = new MoveRunner(state, host, [this.#deadLetters, this.#redrives]);
+    const due = state.policy.movesDueMessages ? new DueMessages(state, host, this.#tasks) : null;
+    this.#dueMessages = due;
+    this.#moves = new MoveRunner(state, host, due ? [due] : [this.#deadLetters, this.#redrives]);
     this.#timer = host.deadlines.create(host.wake);
     this.#graceEndsAt = state.table.counts.leased > 0 ? host.now() + LEASE_GRACE_MS : 0;
   }
@@ -123,7 +128,7 @@ export class SubscriptionDispatcher {
   step(): void {
     const nowMs = this.#advance();
     this.#moves.step();
-    this.#leaseQueue.step();
+    (this.#dueMessages ?? this.#leaseQueue).step();
     this.#monitor.step(nowMs);
     this.#tasks.step();
     this.#setTimer(nowMs);
@@ -133,6 +138,7 @@ export class SubscriptionDispatcher {
   close(error: 'UNAVAILABLE' | 'UNKNOWN_SUBSCRIPTION'): void {
     this.#tasks.close();
     this.#leaseQueue.close();
+    this.#dueMessages?.close();
     this.#monitor.close();
     this.#moves.close();
     this.#host.deadlines.cancel(this.#timer);

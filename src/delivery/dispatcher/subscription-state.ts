@@ -19,7 +19,7 @@ import { TtlGrace } from './ttl-grace.js';
 /** Its messages are outside the table, because no call may change them any more. */
 export type Move = {
   readonly plan: MovePlan;
-  /** By offset. Dead letters, or the available messages of a redrive. */
+  /** By offset. Dead letters, or the available messages of a redrive or a holding topic. */
   readonly runs: readonly TrackedRun[];
   /** A seek or a divergence has reset the state from here on, so these are not tracked again. */
   readonly resetFrom: Offset | null;

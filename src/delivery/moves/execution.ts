@@ -54,8 +54,9 @@ export class Execution {
         this.#gone.add(offset);
         continue;
       }
-      const headers = routing.rewrite({ topic, partition, record, cause });
-      records.set(offset, { key: record.key, value: record.value, headers, timestamp });
+      const message = { topic, partition, record, cause };
+      const headers = routing.rewrite(message);
+      records.set(offset, { key: routing.keyOf(message), value: record.value, headers, timestamp });
     }
     return records;
   }

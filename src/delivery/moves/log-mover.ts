@@ -104,12 +104,15 @@ export class LogMover implements Mover {
     const source = { topic, topicId, partition };
     const builder = new PlanBuilder(environment, partition + this.#planCount++);
     const gone = await this.#addMessages(builder, source, items);
+    // A small scheduled message must not overtake a large one that does not fit.
+    const isOrdered = items[0]?.cause.kind === 'due';
     await Promise.all(
       builder.batches.map(async (batch) => {
         const sizes = builder.sizesOf(batch);
         const response = await environment.send(batch, { kind: 'check', sizes });
         if (response.kind !== 'failed') return;
-        const excess = batch.offsets.filter((_, index) => !response.fitting?.includes(index));
+        const fitting = response.fitting?.filter((index, i) => !isOrdered || index === i);
+        const excess = batch.offsets.filter((_, index) => !fitting?.includes(index));
         builder.refuse(excess, refusalFor(batch.topic, response.reason));
       }),
     );

@@ -35,7 +35,10 @@ export type ExchangeCause = Failure & {
   readonly atMs: WallMs;
 };
 
-export type MoveCause = TopicCause | ExchangeCause;
+/** A scheduled message is due. Its record names the target. */
+export type DueCause = { readonly kind: 'due' };
+
+export type MoveCause = TopicCause | ExchangeCause | DueCause;
 
 export type TopicCause =
   | (Failure & { readonly kind: 'dead-letter'; readonly topic: string })

@@ -63,7 +63,7 @@ export class PlanBuilder {
 
   /** Adds, drops or refuses the message. Returns false if it has to wait for the next plan. */
   add(message: MovedMessage): boolean {
-    const { key, value, offset } = message.record;
+    const { value, offset } = message.record;
     const { routing } = this.#environment;
     const destinations = routing.route(message);
     if (typeof destinations === 'string') {
@@ -76,6 +76,7 @@ export class PlanBuilder {
     }
     const added = destinations.flatMap((destination) => headersOf('', destination.headers ?? {}));
     const headers = [...routing.rewrite(message), ...added];
+    const key = routing.keyOf(message);
     const bytes = recordBytes(measureRecord({ key, value, headers }, MOVE_MESSAGES_MAX, -1));
     const targets = this.#targetsOf(destinations, message, bytes);
     if (typeof targets === 'string') {
@@ -114,7 +115,8 @@ export class PlanBuilder {
   }
 
   #resolve(destination: Destination, message: MovedMessage, bytes: number): Target | string {
-    const { cause, record } = message;
+    const { cause } = message;
+    const key = this.#environment.routing.keyOf(message);
     const { topic, pinnedId } = destination;
     // This comes first, so that a forged origin does not reveal which topics exist.
     if (cause.kind === 'redrive' && !this.#environment.mayWrite(cause.requester, topic)) {
@@ -124,14 +126,15 @@ export class PlanBuilder {
       pinnedId === undefined ? this.#environment.topic(topic) : { ...IN_MEMORY, topicId: pinnedId };
     if (found === undefined) return 'it does not exist';
     const { topicId, createdAt, partitionCount, batchBytesMax } = found;
-    if (found.isKeyRequired && record.key === null) return 'it is compacted and needs a key';
-    if (bytes > this.#messageBytesMax(message.topic, batchBytesMax)) {
+    if (found.isKeyRequired && key === null) return 'it is compacted and needs a key';
+    // A scheduled message fitted when it was accepted, and would block all that follow it.
+    if (cause.kind !== 'due' && bytes > this.#messageBytesMax(message.topic, batchBytesMax)) {
       return `the message has ${bytes} bytes, and max.message.bytes is ${batchBytesMax}`;
     }
     let { partition } = destination;
     if (partition === null || partition >= partitionCount) {
       partition = this.#rotation % partitionCount;
-      if (record.key !== null) partition = partitionOfKey(record.key, partitionCount);
+      if (key !== null) partition = partitionOfKey(key, partitionCount);
     }
     const name = formatPartitionKey({ topicId, partition });
     const target = this.#targets.get(name) ?? {

@@ -12,7 +12,7 @@ import {
   readOrigin,
   readPath,
 } from './move-headers.js';
-import type { ExchangeCause, Failure, MoveCause, TopicCause } from './mover-port.js';
+import type { DueCause, ExchangeCause, Failure, MoveCause, TopicCause } from './mover-port.js';
 
 /** A cycle is allowed this many moves, because a queue with a TTL is a common way to retry. */
 const CYCLE_MOVES_MAX = 16;
@@ -42,18 +42,27 @@ export type Routing<Cause = MoveCause> = {
   route(message: MovedMessage<Cause>): readonly Destination[] | string;
   /** Runs again whenever the plan is executed, so it must depend on the message alone. */
   rewrite(message: MovedMessage<Cause>): readonly RecordHeader[];
+  /** The key in the target. Like the headers, it must depend on the message alone. */
+  keyOf(message: MovedMessage<Cause>): Uint8Array | null;
 };
 
-export const TOPIC_ROUTING: Routing<TopicCause> = { route, rewrite };
+export const TOPIC_ROUTING: Routing<TopicCause> = { route, rewrite, keyOf: sameKey };
 
-/** Chooses between topics and exchanges by the cause of the move. */
-export function withExchanges(exchanges: Routing<ExchangeCause>): Routing {
-  const choose = ({ cause }: MovedMessage): Routing =>
-    cause.kind === 'exchange' ? exchanges : TOPIC_ROUTING;
+/** Chooses a routing by the cause of the move. */
+export function routingByCause(exchanges: Routing<ExchangeCause>, due: Routing<DueCause>): Routing {
+  const choose = ({ cause }: MovedMessage): Routing => {
+    if (cause.kind === 'due') return due;
+    return cause.kind === 'exchange' ? exchanges : TOPIC_ROUTING;
+  };
   return {
     route: (message) => choose(message).route(message),
     rewrite: (message) => choose(message).rewrite(message),
+    keyOf: (message) => choose(message).keyOf(message),
   };
+}
+
+export function sameKey({ record }: MovedMessage): Uint8Array | null {
+  return record.key;
 }
 
 export function deadLetterHeaders(message: MovedMessage<Failure>): RecordHeader[] {

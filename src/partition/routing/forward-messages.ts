@@ -66,13 +66,14 @@ const question = oneOf({
   timestamp: shape({ timestampMs: isInteger, fromOffset, isReadCommitted }),
 });
 const partitionRequests = {
-  // Only a broker's own coordinator writes to internal topics, and never through another node.
+  // Only a broker's own coordinator writes to its state topic, and never through another node.
   produce: shape({
     bytes: isBytes,
     options: shape({
       acks: isAcks,
       timeoutMs: isCount,
       isInternal: isOptionalFlag,
+      isHeld: optional(isFlag),
       transaction: (value) => value === undefined,
     }),
   }),

@@ -57,6 +57,7 @@ type Write = {
   readonly deadlineMs: MonotonicMs;
   readonly done: Done;
   readonly isIdempotent: boolean;
+  readonly isHeld: boolean;
   isMergeable: boolean;
 };
 
@@ -65,6 +66,7 @@ type Batch = {
   readonly bytes: Uint8Array;
   readonly acks: Acks;
   readonly deadlineMs: MonotonicMs;
+  readonly isHeld: boolean;
   readonly isSequenced: boolean;
   state: 'sent' | 'failed' | 'finished';
   /** An attempt may have appended it. */
@@ -95,11 +97,12 @@ export class WriteQueue {
   }
 
   add(bytes: Uint8Array, options: ProduceOptions, done: Done): void {
-    const { acks, timeoutMs, isIdempotent = false } = options;
+    const { acks, timeoutMs, isIdempotent = false, isHeld = false } = options;
     const { recordCount: records, attributes } = readBatchHeader(bytes, 0);
     const deadlineMs = this.#nowMs + timeoutMs;
     const isMergeable = attributes === 0;
-    this.#waiting.push({ bytes, records, acks, deadlineMs, done, isIdempotent, isMergeable });
+    const write = { bytes, records, acks, deadlineMs, done, isIdempotent, isHeld, isMergeable };
+    this.#waiting.push(write);
     this.#sendAll();
   }
 
@@ -209,15 +212,17 @@ export class WriteQueue {
       bytes,
       acks: first.acks,
       deadlineMs,
+      isHeld: first.isHeld,
       isSequenced,
       state: 'sent',
       isIndefinite: false,
     };
   }
 
-  #send({ bytes, acks, deadlineMs }: Write | Batch, done: Done): void {
+  #send({ bytes, acks, deadlineMs, isHeld }: Write | Batch, done: Done): void {
     const timeoutMs = Math.max(1, Math.ceil(deadlineMs - this.#nowMs));
-    this.#transport.send(this.key, bytes, { acks, timeoutMs }, done);
+    const options = isHeld ? { acks, timeoutMs, isHeld } : { acks, timeoutMs };
+    this.#transport.send(this.key, bytes, options, done);
   }
 
   #attempt(batch: Batch): void {
@@ -289,6 +294,7 @@ function mergeableCount(writes: readonly Write[]): number {
   for (const write of writes) {
     bytes += write.bytes.length;
     if (!write.isMergeable || write.acks !== first.acks || bytes > MERGED_BYTES_MAX) break;
+    if (write.isHeld !== first.isHeld) break;
     if (Math.abs(write.deadlineMs - first.deadlineMs) > MERGED_DEADLINE_SPREAD_MS) break;
     count++;
   }

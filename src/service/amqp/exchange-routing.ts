@@ -17,6 +17,7 @@ import {
   deadLetterHeaders,
   type MovedMessage,
   type Routing,
+  sameKey,
 } from '../../delivery/moves/routing.js';
 import type { RecordHeader } from '../../records/record-writer.js';
 import { deadLetterOf, isCycle } from './deaths.js';
@@ -30,7 +31,7 @@ const CC_IGNORED: RecordHeader = { key: 'lograft-amqp-cc-ignored', value: Buffer
 type Moved = MovedMessage<ExchangeCause>;
 
 export function exchangeRouting(image: () => ClusterImage): Routing<ExchangeCause> {
-  return { route: (moved) => destinationsOf(image(), moved), rewrite };
+  return { route: (moved) => destinationsOf(image(), moved), rewrite, keyOf: sameKey };
 }
 
 /** What `reject-publish-dlx` writes in place of a message that a full queue has refused. */

@@ -12,6 +12,12 @@ import { headersOf } from '../../delivery/moves/move-headers.js';
 import type { RecordHeader } from '../../records/record-writer.js';
 import type { Access } from '../access/access.js';
 import type { Backend } from '../backend.js';
+import {
+  type OrderedWrite,
+  OrderedWriter,
+  QUEUE_DELETED,
+  type WriteResult,
+} from '../ordered-writer.js';
 import { fixedPartition } from '../queues/send.js';
 import type { SessionQuota } from '../quota/session-quota.js';
 import { repliesOf } from '../replies.js';
@@ -20,12 +26,6 @@ import { type Copy, heldCopy } from './delays.js';
 import { overflowLetter } from './exchange-routing.js';
 import { type AmqpMessage, routableOf, routingKeysOf } from './message.js';
 import { MetadataLease } from './metadata-lease.js';
-import {
-  type OrderedWrite,
-  OrderedWriter,
-  QUEUE_DELETED,
-  type WriteResult,
-} from './ordered-writer.js';
 import { recordHeadersOf, requestedAttributes } from './record-mapping.js';
 import { isReplyQueue, replyAddressOf } from './reply-names.js';
 

@@ -188,6 +188,7 @@ export class Queues {
     const { access } = this.#service;
     access.requireLoaded();
     return sortedEntries(this.#backend.image().topics).flatMap(([name, topic]) => {
+      if (topic.isInternal) return [];
       const subscriptions = this.visibleSubscriptions(topic);
       const isQueue = isQueueTopic(topic);
       const isListed =

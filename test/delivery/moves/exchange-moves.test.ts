@@ -8,7 +8,6 @@ import {
 } from '#src/control/image/topology/topology-image.js';
 import type { QueueSettings } from '#src/control/image/topology/topology-types.js';
 import type { MoveCause, MovePlan, PlannedMove } from '#src/delivery/moves/mover-port.js';
-import { withExchanges } from '#src/delivery/moves/routing.js';
 import { exchangeRouting } from '#src/service/amqp/exchange-routing.js';
 import { FakeCluster } from './fake-cluster.js';
 
@@ -25,7 +24,7 @@ const cause: MoveCause = {
 
 class Harness extends FakeCluster {
   #image = EMPTY_IMAGE;
-  readonly #routing = withExchanges(exchangeRouting(() => this.#image));
+  readonly #routing = exchangeRouting(() => this.#image);
 
   constructor(settings: QueueSettings = {}) {
     super('jobs', 'a', 'b', 'c');

@@ -137,6 +137,7 @@ const GUARDED: readonly (readonly [string, Permission, (bench: Bench) => unknown
     'WRITE TRANSACTIONAL_ID',
     (b) => b.shard.halfMessages.describe({ group: 'x', id: 'i' }),
   ],
+  ['scheduled', 'WRITE TOPIC', (b) => b.shard.scheduled.publish({ topic: 'x' } as never)],
   ['abortTransaction', 'ALTER CLUSTER', (b) => b.shard.abortTransaction(KEY, ANY, ignore)],
   ['nextProducerId', 'WRITE TOPIC', (b) => b.shard.nextProducerId()],
   ['transferLeadership', 'ALTER CLUSTER', (b) => b.shard.transferLeadership(KEY, 1, ignore)],

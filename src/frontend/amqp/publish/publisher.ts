@@ -5,7 +5,7 @@
  */
 import { AmqpError, REPLY_CODES } from '../../../protocol/amqp/amqp-error.js';
 import type { AmqpMessage } from '../../../service/amqp/message.js';
-import type { WriteResult } from '../../../service/amqp/ordered-writer.js';
+import type { WriteResult } from '../../../service/ordered-writer.js';
 import type { RoutedMessage, RoutedPublisher } from '../../../service/amqp/routed-publisher.js';
 import type { Channel } from '../handler.js';
 import { Confirms } from './confirms.js';

@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert';
 import type { TimerClock } from '#src/base/clock.js';
 import { absentPartition, type PartitionError, produceFailure } from '#src/partition/access.js';
 import { iterateRecords } from '#src/records/records.js';
-import { OrderedWriter, type WriterBackend } from '#src/service/amqp/ordered-writer.js';
+import { OrderedWriter, type WriterBackend } from '#src/service/ordered-writer.js';
 
 function harness() {
   const due: (() => void)[] = [];

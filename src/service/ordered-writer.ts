@@ -4,12 +4,12 @@
  * A partition has one batch in flight, and what arrives meanwhile forms the next one. So nothing
  * overtakes a batch that is retried, or that is halved to find the records that a limit refuses.
  */
-import { formatPartitionKey, type PartitionKey } from '../../base/partition-key.js';
-import type { MonotonicMs, TopicId } from '../../base/units.js';
-import { recordChecksum } from '../../native/checksum.js';
-import type { PartitionError, ProduceOutcome } from '../../partition/access.js';
-import { encodeBatch, type RecordInput } from '../../records/batch.js';
-import type { Backend } from '../backend.js';
+import { formatPartitionKey, type PartitionKey } from '../base/partition-key.js';
+import type { MonotonicMs, TopicId } from '../base/units.js';
+import { recordChecksum } from '../native/checksum.js';
+import type { PartitionError, ProduceOutcome } from '../partition/access.js';
+import { encodeBatch, type RecordInput } from '../records/batch.js';
+import type { Backend } from './backend.js';
 
 const BATCH_BYTES_MAX = 512 * 1024;
 /** A fan-out shares one record until it is encoded for each queue. This bounds the copies. */
@@ -53,6 +53,7 @@ type Backlog = {
 export class OrderedWriter {
   readonly #backend: WriterBackend;
   readonly #exists: (topicId: TopicId) => boolean;
+  readonly #isHeld: boolean;
   readonly #backlogs = new Map<string, Backlog>();
   /** The backlogs that have no batch in flight and are not backing off. */
   readonly #ready = new Set<Backlog>();
@@ -64,9 +65,15 @@ export class OrderedWriter {
   #isScheduled = false;
   #isWatching = false;
 
-  constructor(backend: WriterBackend, exists: (topicId: TopicId) => boolean) {
+  /** With `isHeld`, it writes scheduled messages to holding topics. */
+  constructor(
+    backend: WriterBackend,
+    exists: (topicId: TopicId) => boolean,
+    { isHeld = false } = {},
+  ) {
     this.#backend = backend;
     this.#exists = exists;
+    this.#isHeld = isHeld;
   }
 
   /** Never completes the write before it returns. */
@@ -107,7 +114,7 @@ export class OrderedWriter {
     );
     const { length } = batch;
     const timeoutMs = Math.max(RETRY_MS, Math.ceil(deadlineMs - clock.monotonicMs()));
-    const options = { acks: -1, timeoutMs, isIdempotent: true } as const;
+    const options = { acks: -1, timeoutMs, isIdempotent: true, isHeld: this.#isHeld } as const;
     this.#inFlightBytes += length;
     this.#backend.leader(backlog.key).produce(batch, 0, length, options, (outcome) => {
       const { error } = outcome;
