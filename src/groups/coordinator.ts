@@ -14,6 +14,8 @@ import type {
 import { CoordinatorRuntime } from '../coordinator/runtime.js';
 import type { CoordinatorClock } from '../coordinator/timers.js';
 import { joinRefusal } from './classic/group-rules.js';
+import { type ClientRequest, type RespondClient, UNAVAILABLE } from './client/client-calls.js';
+import { serveClient } from './client/client-requests.js';
 import { FEATURE_LEVEL_CONSUMER_GROUPS } from './consumer/consumer-environment.js';
 import {
   type ConsumerHeartbeatRequest,
@@ -26,6 +28,7 @@ import {
 import { consumerHeartbeat, heartbeatRefusal, senderFailure } from './consumer/heartbeat.js';
 import type { Group } from './group.js';
 import { deadGroup, listGroups } from './group-description.js';
+import type { StoreDone } from './group-environment.js';
 import type { CommittedOffset } from './group-records.js';
 import { type GroupDependencies, GroupStateMachine } from './group-state-machine.js';
 import type * as api from './group-types.js';
@@ -95,6 +98,7 @@ export class GroupCoordinator {
       return;
     }
     const { groups } = this.#mustLead();
+    this.#mustLead().maybeReleaseClientGroup(groupId);
     const old = groups.get(groupId);
     if (old?.type === 'consumer' && old.isUnused) this.#mustLead().maybeDowngrade(old);
     let group = groups.get(groupId);
@@ -154,6 +158,11 @@ export class GroupCoordinator {
     const old = this.#group(groupId);
     if (old?.type === 'share')
       return done(heartbeatFailure('GROUP_ID_NOT_FOUND', 'The group is a share group.'));
+    if (old?.type === 'client' && old.memberCount > 0)
+      return done(heartbeatFailure('GROUP_ID_NOT_FOUND', 'RocketMQ consumers use the group.'));
+    // Clients retry until the remaining locks have expired.
+    if (old?.type === 'client' && !old.isUnused)
+      return done(heartbeatFailure('COORDINATOR_LOAD_IN_PROGRESS'));
     if (old?.type !== 'consumer' && image.featureLevel < FEATURE_LEVEL_CONSUMER_GROUPS) {
       const message = `Consumer groups require feature level ${FEATURE_LEVEL_CONSUMER_GROUPS}.`;
       return done(heartbeatFailure('UNSUPPORTED_VERSION', message));
@@ -192,6 +201,16 @@ export class GroupCoordinator {
 
   prepareShareDeletion({ groupId }: api.GroupNamed, done: Done<api.DeleteGroupResponse>): void {
     this.#share.requireEmpty(groupId, false, (error) => done({ error }));
+  }
+
+  // --- client groups -----------------------------------------------------------------------
+
+  serveClient(request: ClientRequest, done: RespondClient): void {
+    const machine = this.active;
+    const catalog = this.#options.catalog();
+    if (machine === null || catalog === null) return done(UNAVAILABLE);
+    const deleteGroup = (then: StoreDone) => this.deleteGroup(request, ({ error }) => then(error));
+    serveClient({ machine, catalog, deleteGroup }, request, done);
   }
 
   // --- offsets -----------------------------------------------------------------------------

@@ -49,7 +49,8 @@ export function listGroups(
   const [hasState, hasType] = [matcherOf(statesFilter), matcherOf(typesFilter)];
   const listed: ListGroupsResponse['groups'][number][] = [];
   for (const { groupId, protocolType, state, type } of groups) {
-    if (!hasState(state) || !hasType(type)) continue;
+    // Kafka has no type for client groups.
+    if (!hasState(state) || !hasType(type === 'client' ? 'classic' : type)) continue;
     listed.push({
       groupId,
       protocolType,

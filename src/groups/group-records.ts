@@ -51,7 +51,10 @@ export const CONSUMER_KEYS = { group: 3, member: 5, targets: 6, target: 7, curre
 /** Key types of share groups. See share/share-records.ts. */
 export const SHARE_KEYS = { member: 10, group: 11 } as const;
 
-/** A key of a consumer group or a share group. */
+/** Key types of client groups. See client/client-records.ts. */
+export const CLIENT_KEYS = { group: 1000, member: 1001, lock: 1002 } as const;
+
+/** A key of a consumer, share or client group. */
 export type ConsumerKey = {
   readonly kind: 'consumer';
   readonly type: number;
@@ -223,10 +226,13 @@ export function decodeKey(bytes: Buffer): RecordKey {
       };
     case GROUP_KEY:
       return { kind: 'group', groupId: input.text() };
+    case CLIENT_KEYS.group:
     case SHARE_KEYS.group:
     case CONSUMER_KEYS.group:
     case CONSUMER_KEYS.targets:
       return { kind: 'consumer', type: version, groupId: input.text(), memberId: null };
+    case CLIENT_KEYS.member:
+    case CLIENT_KEYS.lock:
     case SHARE_KEYS.member:
     case CONSUMER_KEYS.member:
     case CONSUMER_KEYS.target:

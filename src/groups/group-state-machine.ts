@@ -13,6 +13,9 @@ import type {
   StateMachineContext,
 } from '../coordinator/state-machine.js';
 import { ClassicGroup } from './classic/classic-group.js';
+import { ClientGroup } from './client/client-group.js';
+import { type ClientEnvironment, isClientRecord } from './client/client-records.js';
+import { RECORDS_MAX } from './client/limits.js';
 import type {
   ConsumerDependencies,
   ConsumerEnvironment,
@@ -21,6 +24,7 @@ import type {
 import { ConsumerGroup } from './consumer/consumer-group.js';
 import { Membership } from './consumer/membership.js';
 import { downgrade, emptyClassicRecord, upgrade } from './consumer/migration.js';
+import type { GroupChange } from './consumer/record-store.js';
 import type { Group } from './group.js';
 import type { GroupEnvironment } from './group-environment.js';
 import { decodeGroupValue, encodeGroupValue, SHARE_KEYS } from './group-records.js';
@@ -159,9 +163,11 @@ export class GroupStateMachine implements KeyedStateMachine<Change> {
 
   /** Finds or creates a consumer group, or upgrades a classic one. A string says why it cannot. */
   openConsumerGroup(groupId: string, image: ConsumerTopics): ConsumerGroup | string {
+    this.maybeReleaseClientGroup(groupId);
     const old = this.groups.get(groupId);
     if (old?.type === 'consumer') return old;
     assert(old?.type !== 'share', 'a share group cannot be converted');
+    assert(old?.type !== 'client', 'a client group in use cannot be converted');
     const membership = new Membership(groupId, this.#consumerEnv());
     if (old !== undefined) {
       // An interrupted conversion may have left records behind.
@@ -194,6 +200,30 @@ export class GroupStateMachine implements KeyedStateMachine<Change> {
     groupWriter.write(groupId, [classic, ...consumers.tombstones(groupId)], null);
   }
 
+  /** Finds or creates a client group, or converts an unused group and keeps its offsets. */
+  openClientGroup(groupId: string): ClientGroup {
+    const old = this.groups.get(groupId);
+    if (old?.type === 'client') return old;
+    assert(old?.isUnused !== false, 'a group in use cannot be converted');
+    const group = this.#createClientGroup(groupId);
+    old?.kill('COORDINATOR_NOT_AVAILABLE');
+    const stale: GroupChange[] = this.ledger.consumers.tombstones(groupId);
+    if (this.ledger.groupValue(groupId) !== null)
+      stale.push({ kind: 'group', groupId, value: null });
+    this.ledger.groupWriter.write(groupId, stale, null);
+    group.markEmpty();
+    return group;
+  }
+
+  /** Converts a client group without members and locks to an empty classic group. */
+  maybeReleaseClientGroup(groupId: string): void {
+    const old = this.groups.get(groupId);
+    if (old?.type !== 'client' || !old.isUnused) return;
+    this.createGroup(groupId);
+    old.kill();
+    this.ledger.groupWriter.write(groupId, this.ledger.consumers.tombstones(groupId), null);
+  }
+
   /** Drops a group that has no members and no records. It needs no tombstone. */
   dropIfUnused(groupId: string): void {
     const { groups, ledger } = this;
@@ -203,6 +233,21 @@ export class GroupStateMachine implements KeyedStateMachine<Change> {
       return;
     if (ledger.groupValue(groupId) !== null || ledger.offsets.hasGroup(groupId)) return;
     if (ledger.pending.liveKeysOf(groupId).length === 0) groups.delete(groupId);
+  }
+
+  #createClientGroup(groupId: string): ClientGroup {
+    const { consumers, groupWriter } = this.ledger;
+    const env: ClientEnvironment = {
+      ...this.env,
+      write: (records) => {
+        const changes = records.map((it) => ({ kind: 'consumer', groupId, ...it }) as const);
+        groupWriter.write(groupId, changes, null);
+      },
+      recordsLeft: () => RECORDS_MAX - consumers.liveCount,
+    };
+    const group = new ClientGroup(groupId, env, this.#options.newId());
+    this.groups.set(groupId, group);
+    return group;
   }
 
   #consumerEnv(): ConsumerEnvironment {
@@ -221,6 +266,11 @@ export class GroupStateMachine implements KeyedStateMachine<Change> {
   #restore(groupId: string): void {
     const value = this.ledger.groupValue(groupId);
     const records = this.ledger.consumers.of(groupId);
+    // Only an unacknowledged conversion leaves records of two kinds, so either choice is safe.
+    if ([...records.values()].some(isClientRecord)) {
+      this.#createClientGroup(groupId).restore(records.values());
+      return;
+    }
     const [first] = records.values();
     if (first?.type === SHARE_KEYS.group || first?.type === SHARE_KEYS.member) {
       this.createShareGroup(groupId);

@@ -60,6 +60,7 @@ import {
 import { transactionDenial, withVisibleTopics } from './access/transaction-rules.js';
 import { SecurityAdmin } from './admin/security-admin.js';
 import { RoutedPublisher } from './amqp/routed-publisher.js';
+import { ClientGroups } from './client-groups/client-groups.js';
 import { ClusterService } from './cluster/cluster-service.js';
 import type { Trace } from '../base/trace-types.js';
 import { TraceLookup, type TraceQuery } from './trace/trace-lookup.js';
@@ -248,6 +249,11 @@ export class Service<B extends Backend = Backend> {
 
 /** The service on a shard thread. Callbacks may run before the call returns. */
 export class ShardService extends Service<ShardBackend> {
+  /** Consumer groups whose clients divide the partitions themselves. */
+  get clientGroups(): ClientGroups {
+    return new ClientGroups(this.backend, this);
+  }
+
   /**
    * Adds a record to this loop iteration's batch, which goes to the leader on any node. The record
    * must not change until the iteration ends or, unless {@link isOnThisShard}, until `done`.

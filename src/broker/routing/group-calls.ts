@@ -5,10 +5,13 @@
 import type { PartitionKey } from '../../base/partition-key.js';
 import { randomUuid } from '../../base/uuid.js';
 import type { ClusterImage } from '../../control/image/image.js';
+import { UNAVAILABLE } from '../../groups/client/client-calls.js';
 import { coordinatorOf } from '../../groups/coordinator-of.js';
 import { GroupHost } from '../../groups/group-host.js';
 import type { ListGroupsRequest, ListGroupsResponse } from '../../groups/group-types.js';
 import type { CallGroup, GroupCalls } from '../../service/backend.js';
+import { CLIENT_GROUP_METHOD } from '../../service/client-groups/coordinator-client.js';
+import type { LeaderRpc } from '../../partition/routing/leader-rpc.js';
 import type { Logger } from '../../observability/logger.js';
 import type { ThreadLink } from '../../partition/routing/thread-link.js';
 import { recordChecksum } from '../../native/checksum.js';
@@ -99,6 +102,18 @@ export class GroupRouter {
     const { host, links } = this.#options;
     const others = links.filter((link) => link !== null);
     listShardGroups(others, [host.list(request)], request, done);
+  }
+
+  /** Client groups are called from any node, because their clients know no coordinator. */
+  serveClientGroups(rpc: LeaderRpc): void {
+    rpc.register(CLIENT_GROUP_METHOD, {
+      serve: (key, request, respond) => {
+        const coordinator = this.#options.host.find(key);
+        if (coordinator === undefined) respond(UNAVAILABLE);
+        else coordinator.serveClient(request, respond);
+        return undefined;
+      },
+    });
   }
 
   #callLocal(

@@ -45,6 +45,7 @@ export function shardBackend(options: ShardBackendOptions): ShardBackend {
   main.onCall('was-topic-deleted', (name, respond) =>
     respond(view.wasTopicDeleted(name as string)),
   );
+  groups.serveClientGroups(options.forwarding.rpc);
   const users = new NodeUsers({ image: () => view.image, isCurrent: () => view.isCurrent });
   main.onNotice('startup-users', (startup) => users.start(startup as StartupUsers));
   return {

@@ -6,7 +6,11 @@ import { listGroupsApi } from '../../protocol/kafka/messages/list-groups.js';
 import { describeOutage } from '../cluster/outage.js';
 import type { LocateOptions } from '../cluster/locate.js';
 import { type KafkaClient, retrying } from '../../client/client.js';
-import { type Assignment, decodeAssignment } from '../../protocol/kafka/consumer-protocol.js';
+import {
+  type Assignment,
+  decodeAssignment,
+  ROCKETMQ_PROTOCOL_TYPE,
+} from '../../protocol/kafka/consumer-protocol.js';
 import { throwIfError } from '../../client/errors.js';
 import { type DescribedGroup, groupNotEmpty, inspectGroup } from '../../client/group-admin.js';
 import { listOffsets } from '../../client/offsets.js';
@@ -125,9 +129,10 @@ async function mustFind(client: KafkaClient, group: string) {
   return found;
 }
 
-/** Only the consumer protocol has a known assignment format. */
+/** Other protocol types have assignment formats of their own. */
 function assignmentOf(group: DescribedGroup, bytes: Buffer): Assignment {
-  return group.protocolType === 'consumer' ? decodeAssignment(bytes) : new Map();
+  const isKnown = ['consumer', ROCKETMQ_PROTOCOL_TYPE].includes(group.protocolType);
+  return isKnown ? decodeAssignment(bytes) : new Map();
 }
 
 /** One row for every partition with a committed offset or with an owner. */

@@ -15,6 +15,7 @@ export function GroupState({ state }: { readonly state: string }): JSX.Element {
 export function protocolOf({ type, protocolType }: ListedGroup): string {
   if (type !== 'classic') return type === 'share' ? 'share' : 'consumer (KIP-848)';
   if (protocolType === '') return 'offsets only';
+  if (protocolType === 'rocketmq') return 'RocketMQ';
   return protocolType === 'consumer' ? 'classic' : `classic (${protocolType})`;
 }
 

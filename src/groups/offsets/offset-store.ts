@@ -15,6 +15,8 @@ type Slot = {
   newest: CommittedOffset | null;
   /** The values of the appends that have not completed, in order. Null if there are none. */
   inFlight: (CommittedOffset | null)[] | null;
+  /** The last append to complete has failed, and may still replace `committed` in the log. */
+  hasFailed: boolean;
 };
 
 type Topics = Map<string, Map<number, Slot>>;
@@ -61,6 +63,12 @@ export class OffsetStore {
     return this.#slot(key)?.newest ?? null;
   }
 
+  /** The committed value, unless another may follow it in the log. */
+  certain(key: OffsetKey): CommittedOffset | null {
+    const slot = this.#slot(key);
+    return slot?.inFlight === null && !slot.hasFailed ? slot.committed : null;
+  }
+
   /** Topics and partitions with a committed offset, in the order of their first commit. */
   *committedOf(groupId: string): Generator<[string, Array<[number, CommittedOffset]>]> {
     for (const [topic, partitions] of this.#groups.get(groupId) ?? []) {
@@ -101,6 +109,7 @@ export class OffsetStore {
     const slot = this.#slot(key);
     assert(slot !== undefined && slot.inFlight !== null, 'an offset commit completed twice');
     if (isCommitted) slot.committed = value;
+    slot.hasFailed = !isCommitted;
     const { inFlight } = slot;
     inFlight.splice(isCommitted ? inFlight.indexOf(value) : inFlight.lastIndexOf(value), 1);
     this.#inFlight -= 1;
@@ -130,7 +139,7 @@ export class OffsetStore {
     if (partitions === undefined) topics.set(topic, (partitions = new Map()));
     let slot = partitions.get(partition);
     if (slot === undefined) {
-      slot = { committed: null, newest: null, inFlight: null };
+      slot = { committed: null, newest: null, inFlight: null, hasFailed: false };
       partitions.set(partition, slot);
     }
     return slot;

@@ -13,6 +13,9 @@ const VERSION = 0;
 const TOPIC_BYTES_MIN = 2;
 const PARTITION_BYTES = 4;
 
+/** Groups of RocketMQ consumers are described with this type, and in these formats. */
+export const ROCKETMQ_PROTOCOL_TYPE = 'rocketmq';
+
 /** Topic → partitions. */
 export type Assignment = ReadonlyMap<string, readonly number[]>;
 

@@ -6,6 +6,7 @@ import { printable } from '../../base/printable.js';
 import type { Offset } from '../../base/units.js';
 import { coordinatorOf } from '../../groups/coordinator-of.js';
 import type { FetchOutcome, OffsetResult } from '../../partition/access.js';
+import { ROCKETMQ_PROTOCOL_TYPE } from '../../protocol/kafka/consumer-protocol.js';
 import { BATCH_HEADER_BYTES, readBatchHeader } from '../../records/batch.js';
 import { BatchFilter } from '../../records/batch-filter.js';
 import { listGroups, maybeDescribeGroup } from '../groups/describe-groups.js';
@@ -79,7 +80,9 @@ async function measureTopic(
   });
   // A group may have left this topic for others, but while it rebalances nothing is assigned.
   const readers = new Set(positions.flatMap(({ memberId }) => memberId ?? []));
-  const memberCount = state === 'Stable' ? readers.size : members.length;
+  // RocketMQ's clients assign queues themselves, which shows only once they lock or commit them.
+  const isUnknown = protocolType === ROCKETMQ_PROTOCOL_TYPE && readers.size === 0;
+  const memberCount = state === 'Stable' && !isUnknown ? readers.size : members.length;
   const sample = {
     atMs,
     partitions,

@@ -25,6 +25,7 @@ const TOPIC = {
   configs: { 'queue.enable': 'true' },
   partitions: [{}],
 } as unknown as TopicImage;
+const MEMBER = { groupId: 'x', clientId: 'c', topics: [], details: '' };
 const BLOCKS = { blocks: Buffer.alloc(9), records: 1 };
 const REACHED = new Error('reached the backend');
 const ignore = (): void => {};
@@ -138,6 +139,22 @@ const GUARDED: readonly (readonly [string, Permission, (bench: Bench) => unknown
     (b) => b.shard.halfMessages.describe({ group: 'x', id: 'i' }),
   ],
   ['scheduled', 'WRITE TOPIC', (b) => b.shard.scheduled.publish({ topic: 'x' } as never)],
+  ['clientGroups', 'READ GROUP', (b) => b.shard.clientGroups.join(MEMBER, ANY)],
+  ['clientGroups', 'READ GROUP', (b) => b.shard.clientGroups.members('x')],
+  ['clientGroups', 'READ GROUP', (b) => b.shard.clientGroups.committed('x', null)],
+  ['clientGroups', 'DELETE GROUP', (b) => b.shard.clientGroups.delete('x')],
+  ...(['lock', 'unlock'] as const).map(
+    (name) =>
+      [
+        'clientGroups',
+        'READ GROUP',
+        (b: Bench) => b.shard.clientGroups[name]('x', 'c', []),
+      ] as const,
+  ),
+  ...(['commit', 'reset'] as const).map(
+    (name) =>
+      ['clientGroups', 'READ GROUP', (b: Bench) => b.shard.clientGroups[name]('x', [])] as const,
+  ),
   ['abortTransaction', 'ALTER CLUSTER', (b) => b.shard.abortTransaction(KEY, ANY, ignore)],
   ['nextProducerId', 'WRITE TOPIC', (b) => b.shard.nextProducerId()],
   ['transferLeadership', 'ALTER CLUSTER', (b) => b.shard.transferLeadership(KEY, 1, ignore)],

@@ -1,0 +1,121 @@
+/** What the sessions of one thread share in order to use client groups. It checks no ACLs. */
+import type { MonotonicMs } from '../../base/units.js';
+import { randomUuid } from '../../base/uuid.js';
+import {
+  type ClientMember,
+  type GroupQueue,
+  isSameMember,
+  memberBytes,
+} from '../../groups/client/client-calls.js';
+import { MEMBERS_MAX } from '../../groups/client/limits.js';
+import type { Backend } from '../backend.js';
+import { CoordinatorClient, groupRefusal, ignoreFailure } from './coordinator-client.js';
+import { CALL_MS, REGISTRATION_BYTES_MAX, THREAD_BYTES_MAX, THREAD_GROUPS_MAX } from './limits.js';
+import { OffsetWriter } from './offset-writer.js';
+import { type LocalMember, Registration, type Source } from './registration.js';
+
+const threads = new WeakMap<Backend, ThreadGroups>();
+
+/** Created on first use. */
+export function threadGroupsOf(backend: Backend): ThreadGroups {
+  let thread = threads.get(backend);
+  if (thread === undefined) {
+    thread = new ThreadGroups(backend);
+    threads.set(backend, thread);
+  }
+  return thread;
+}
+
+export class ThreadGroups {
+  readonly coordinators: CoordinatorClient;
+  readonly offsets: OffsetWriter;
+  readonly #source: Source;
+  readonly #registrations = new Map<string, Registration>();
+  /** By group. Each resolves when all its lock and unlock calls so far are over. */
+  readonly #lockCalls = new Map<string, Promise<unknown>>();
+
+  constructor(backend: Backend) {
+    const { clock } = backend;
+    const coordinators = new CoordinatorClient(backend);
+    this.coordinators = coordinators;
+    this.offsets = new OffsetWriter(clock, coordinators);
+    this.#source = { sourceId: randomUuid(), clock, coordinators, serial: 0, bytes: 0 };
+  }
+
+  deadline(): MonotonicMs {
+    return this.#source.clock.monotonicMs() + CALL_MS;
+  }
+
+  clientOf(groupId: string, connectionId: string): string | null {
+    return this.#registrations.get(groupId)?.clientOf(connectionId) ?? null;
+  }
+
+  /** @throws LograftError INVALID_REQUEST at a limit, as does `update` */
+  join(groupId: string, local: LocalMember, first: ClientMember) {
+    const known = this.#registrations.get(groupId);
+    if (known === undefined && this.#registrations.size >= THREAD_GROUPS_MAX) {
+      throw groupRefusal(groupId, `exceeds the limit of ${THREAD_GROUPS_MAX} groups per shard`);
+    }
+    if ((known?.size ?? 0) >= MEMBERS_MAX) {
+      throw groupRefusal(groupId, `has reached the limit of ${MEMBERS_MAX} members`);
+    }
+    const registration =
+      known ?? new Registration(this.#source, groupId, () => this.#registrations.delete(groupId));
+    this.#checkGrowth(groupId, registration, memberBytes(first));
+    this.#registrations.set(groupId, registration);
+    let member = first;
+    let left: Promise<void> | null = null;
+    return {
+      ready: registration.set(local, member),
+      update: (next: ClientMember): void => {
+        if (left !== null || isSameMember(member, next)) return;
+        this.#checkGrowth(groupId, registration, memberBytes(next) - memberBytes(member));
+        member = next;
+        void registration.set(local, member);
+      },
+      leave: (): Promise<void> => {
+        local.listener = null;
+        // The other members take over the queues at once, and read these offsets.
+        left ??= this.offsets
+          .flush(groupId, this.deadline())
+          .catch(ignoreFailure)
+          .then(() => registration.set(local, null));
+        return left;
+      },
+    };
+  }
+
+  lock(groupId: string, clientId: string, queues: readonly GroupQueue[]): Promise<GroupQueue[]> {
+    const to = { deadlineMs: this.deadline() };
+    const call = { kind: 'lock', clientId, queues } as const;
+    return this.#inOrder(groupId, async () => {
+      const result = await this.coordinators.call(groupId, () => call, to);
+      return result.kind === 'locked' ? [...result.queues] : [];
+    });
+  }
+
+  unlock(groupId: string, clientId: string, queues: readonly GroupQueue[]): Promise<void> {
+    const to = { deadlineMs: this.deadline() };
+    return this.#inOrder(groupId, async () => {
+      await this.offsets.flush(groupId, to.deadlineMs);
+      await this.coordinators.call(groupId, () => ({ kind: 'unlock', clientId, queues }), to);
+    });
+  }
+
+  /** An unlock that waits or is retried must not release a lock that was requested after it. */
+  #inOrder<T>(groupId: string, run: () => Promise<T>): Promise<T> {
+    const result = (this.#lockCalls.get(groupId) ?? Promise.resolve()).then(run);
+    const over = result.catch(ignoreFailure).then(() => {
+      if (this.#lockCalls.get(groupId) === over) this.#lockCalls.delete(groupId);
+    });
+    this.#lockCalls.set(groupId, over);
+    return result;
+  }
+
+  #checkGrowth(groupId: string, registration: Registration, bytes: number): void {
+    const isFull =
+      registration.bytes + bytes > REGISTRATION_BYTES_MAX ||
+      this.#source.bytes + bytes > THREAD_BYTES_MAX;
+    if (isFull) throw groupRefusal(groupId, 'cannot take more subscriptions on this shard');
+  }
+}
