@@ -102,6 +102,7 @@ const op = oneOf({
     ),
   }),
   allocateProducerIds: shape({ nodeId: isCount }),
+  numberPartitions: shape({ topicId: isText }),
   movePartitions: shape({
     topics: listOf(
       shape({

@@ -202,6 +202,9 @@ export type AllocateProducerIdsOp = {
   readonly nodeId: NodeId;
 };
 
+/** Sent by brokers only. See `image/partition-numbers.ts`. */
+export type NumberPartitionsOp = { readonly kind: 'numberPartitions'; readonly topicId: TopicId };
+
 export type MovePartitionsOp = {
   readonly kind: 'movePartitions';
   readonly topics: readonly {
@@ -239,6 +242,7 @@ export type DecidedOp =
   | AlterDynamicConfigsOp
   | RegisterBrokerOp
   | AllocateProducerIdsOp
+  | NumberPartitionsOp
   | MovePartitionsOp
   | ReplaceNodeOp
   | UnregisterBrokerOp
@@ -299,6 +303,7 @@ export type ControlResults = {
   /** `isStranger` (a wire key): not admitted, because the node id belongs to another directory. */
   registerBroker: Outcome & { readonly isStranger: boolean };
   allocateProducerIds: Outcome & { readonly firstProducerId: number; readonly count: number };
+  numberPartitions: Outcome;
   /** Success means that the target is committed. Replicas move asynchronously. */
   movePartitions: readonly MovedPartition[];
   /** `partitions` is the number of replicas assigned to the new disk. */

@@ -269,6 +269,7 @@ export const controlResults: readonly ControlResults[] = [
     createAcls: [],
     deleteAcls: [{ error: null, message: null, deleted: [] }],
     alterQuotas: [],
+    numberPartitions: { error: null, message: null },
     registerBroker: { error: 'INVALID_TOPIC_EXCEPTION', message: 's13', isStranger: true },
     allocateProducerIds: {
       error: 'INVALID_TOPIC_EXCEPTION',

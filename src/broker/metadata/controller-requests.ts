@@ -32,6 +32,8 @@ export async function requestFromController(
   const result = await control.request(operation, timeoutMs);
   const isDryRun = 'isValidateOnly' in operation && operation.isValidateOnly;
   if (isDryRun || operation.kind === 'describeQuorum') return result;
+  // A send waits for the numbers, and must not wait for a dead broker.
+  if (operation.kind === 'numberPartitions') return result;
   // The client may use the topic on any broker next, and kafkajs does not retry an unknown topic.
   const leftMs = Math.max(0, deadlineMs - clock.monotonicMs());
   const topicIds = topicsToLead(control, operation);

@@ -18,6 +18,7 @@ import {
   type MoveContext,
 } from './decide-moves.js';
 import { decideDynamicConfigs } from './decide-configs.js';
+import { decidePartitionNumbers } from './decide-partition-numbers.js';
 import { decideSubscription } from './decide-subscriptions.js';
 import { Draft } from './draft.js';
 import { type ClusterImage, storedOutcome } from '../image/image.js';
@@ -45,6 +46,14 @@ export type Decision = {
   readonly value: unknown;
 };
 
+/** These need no stored result. A second block of producer ids only wastes the first. */
+const REPEATABLE: readonly DecidedOp['kind'][] = [
+  'registerBroker',
+  'allocateProducerIds',
+  'countConsumers',
+  'numberPartitions',
+];
+
 const packr = new Packr({ useRecords: false });
 
 export function decide(
@@ -59,7 +68,7 @@ export function decide(
   const value = decideInto(draft, op, context);
   const isDry = 'isValidateOnly' in op && op.isValidateOnly;
   if (isDry || draft.values.length === 0) return { values: [], image, value };
-  if (needsStoredResult(op)) draft.addOutcome(requestId, packr.pack(value));
+  if (!REPEATABLE.includes(op.kind)) draft.addOutcome(requestId, packr.pack(value));
   return { values: draft.values, image: draft.image, value };
 }
 
@@ -90,6 +99,8 @@ function decideInto(
       return decideRegisterBroker(draft, op);
     case 'allocateProducerIds':
       return decideProducerIds(draft, op);
+    case 'numberPartitions':
+      return decidePartitionNumbers(draft, op);
     case 'movePartitions':
       return decideMovePartitions(draft, op, context);
     case 'replaceNode':
@@ -99,11 +110,6 @@ function decideInto(
     default:
       return decideSecurity(draft, op, context);
   }
-}
-
-/** Registering and counting are idempotent. A second block of producer ids wastes the first. */
-function needsStoredResult({ kind }: DecidedOp): boolean {
-  return kind !== 'registerBroker' && kind !== 'allocateProducerIds' && kind !== 'countConsumers';
 }
 
 /**

@@ -19,6 +19,12 @@ import {
   type TopicImage,
 } from './image.js';
 import { withLoad } from './load.js';
+import {
+  NO_PARTITION_NUMBERS,
+  type PackedPartitionNumbers,
+  packPartitionNumbers,
+  unpackPartitionNumbers,
+} from './partition-numbers.js';
 import { byKey, PersistentMap, sortedEntries } from './persistent-map.js';
 import { advertisedListener, FEATURE_LEVEL_VOTERS } from './records.js';
 import {
@@ -85,6 +91,7 @@ type PackedImage = {
   readonly security?: readonly SecurityRecord[];
   readonly subscriptions?: readonly StoredSubscription[];
   readonly topology?: PackedTopology;
+  readonly partitionNumbers?: PackedPartitionNumbers;
   readonly currentBytes: number;
   readonly current: readonly (readonly [string, Uint8Array])[];
   readonly previous: readonly (readonly [string, Uint8Array])[];
@@ -98,6 +105,7 @@ export function encodeImage(image: ClusterImage): Buffer {
   const voters = new VoterTable();
   const security = securityRecords(image);
   const subscriptions = [...image.subscriptions.values()].sort((a, b) => a.id - b.id);
+  const partitionNumbers = packPartitionNumbers(image.partitionNumbers);
   const packed: PackedImage = {
     version: image.featureLevel < FEATURE_LEVEL_VOTERS ? 0 : IMAGE_VERSION_MAX,
     clusterId: image.clusterId,
@@ -117,6 +125,7 @@ export function encodeImage(image: ClusterImage): Buffer {
     ...(security.length === 0 ? {} : { security }),
     ...(subscriptions.length === 0 ? {} : { subscriptions }),
     ...(image.topology === INITIAL_TOPOLOGY ? {} : { topology: packTopology(image.topology) }),
+    ...(partitionNumbers === null ? {} : { partitionNumbers }),
     currentBytes: image.outcomes.currentBytes,
     current: sortedEntries(image.outcomes.current),
     previous: sortedEntries(image.outcomes.previous),
@@ -157,6 +166,7 @@ export function decodeImage(bytes: Uint8Array): ClusterImage {
     foldedNames: PersistentMap.from(topics.flatMap(foldedEntry)),
     quorum: packed.quorum ?? null,
     nextProducerId: packed.nextProducerId,
+    partitionNumbers: unpackPartitionNumbers(packed.partitionNumbers ?? NO_PARTITION_NUMBERS),
     outcomes: {
       current: PersistentMap.from(packed.current),
       currentBytes: packed.currentBytes,

@@ -21,6 +21,12 @@ import {
   withVoters,
   withTargetAssignment,
 } from './moves.js';
+import {
+  NO_PARTITION_NUMBERS,
+  type PartitionNumbers,
+  withNumbers,
+  withoutNumbers,
+} from './partition-numbers.js';
 import { PersistentMap } from './persistent-map.js';
 import {
   type AddPartitionsRecord,
@@ -134,6 +140,7 @@ type CoreImage = {
   readonly quorum: Quorum | null;
   /** Invariant M4: never decreases. Lower ids are already allocated. */
   readonly nextProducerId: number;
+  readonly partitionNumbers: PartitionNumbers;
   readonly outcomes: RecentOutcomes;
   readonly topology: TopologyImage;
 };
@@ -155,6 +162,7 @@ export const EMPTY_IMAGE: ClusterImage = Object.freeze({
   foldedNames: PersistentMap.empty<string>(),
   quorum: null,
   nextProducerId: 0,
+  partitionNumbers: NO_PARTITION_NUMBERS,
   topology: INITIAL_TOPOLOGY,
   outcomes: {
     current: PersistentMap.empty<Uint8Array>(),
@@ -237,6 +245,8 @@ function change(image: ClusterImage, record: MetadataRecord): ClusterImage {
     case 'producer-id-block':
       assert(record.firstProducerId === image.nextProducerId, 'producer id blocks are consecutive');
       return { ...image, nextProducerId: record.firstProducerId + record.count };
+    case 'partition-numbers':
+      return { ...image, partitionNumbers: withNumbers(image.partitionNumbers, record) };
     case 'create-subscription':
     case 'subscription-configs':
     case 'subscription-consumers':
@@ -436,6 +446,7 @@ function deleteTopic(image: ClusterImage, topicId: TopicId): ClusterImage {
     ...image,
     ...withoutTopic(image, topicId),
     topology: withoutQueue(image.topology, topicId),
+    partitionNumbers: withoutNumbers(image.partitionNumbers, topicId),
     topics: image.topics.without(topic.name),
     topicsById: image.topicsById.without(topicId),
     deletedTopics: boundDeleted(image.deletedTopics.with(topicId, deleted)),

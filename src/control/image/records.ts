@@ -13,6 +13,7 @@ import type { VoterId } from '../../base/partition-key.js';
 import { isPlainMsgpack } from '../../base/plain-msgpack.js';
 import type { DirectoryId, NodeId, Offset, TopicId } from '../../base/units.js';
 import type { Listener } from '../../config/listeners.js';
+import type { PartitionNumbersRecord } from './partition-numbers.js';
 import type { SecurityRecord } from './security-image.js';
 import type { SubscriptionRecord } from './subscription-image.js';
 import type { TopologyRecord } from './topology/topology-image.js';
@@ -172,6 +173,7 @@ export type MetadataRecord =
   | TopicConfigsRecord
   | DynamicConfigsRecord
   | ProducerIdBlockRecord
+  | PartitionNumbersRecord
   | SecurityRecord
   | SubscriptionRecord
   | TopologyRecord
@@ -204,6 +206,9 @@ export const FEATURE_LEVEL_LISTENERS = 3;
 /** Queues, subscriptions, half messages and the AMQP topology. */
 export const FEATURE_LEVEL_QUEUES = 3;
 
+/** From this feature level on, partitions may have numbers. */
+export const FEATURE_LEVEL_PARTITION_NUMBERS = 3;
+
 /** What each feature level allows that the one before it does not. */
 export const FEATURES: Readonly<Record<number, string>> = {
   1: 'everything of the first release',
@@ -211,7 +216,8 @@ export const FEATURES: Readonly<Record<number, string>> = {
   [FEATURE_LEVEL_LARGE_BATCHES]:
     'record batches may exceed 28 MiB; follower fetching; dynamic broker and group configs; ' +
     'KIP-848 consumer groups; transactions; log compaction; named listeners; ' +
-    'users, ACLs and quotas; queues and subscriptions; AMQP exchanges and bindings',
+    'users, ACLs and quotas; queues and subscriptions; AMQP exchanges and bindings; ' +
+    'partition numbers',
 };
 
 /** Highest feature level this program understands, and the one a new cluster starts with. */
@@ -237,6 +243,7 @@ const VERSIONS: Readonly<Record<MetadataRecord['kind'], number>> = {
   'topic-configs': 0,
   'dynamic-configs': 0,
   'producer-id-block': 0,
+  'partition-numbers': 0,
   'scram-user': 0,
   'initial-user': 0,
   'cluster-secret': 0,

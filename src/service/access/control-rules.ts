@@ -82,6 +82,7 @@ const RULES: { readonly [K in Kind]: Rule<K> } = {
   alterQuotas: onCluster('ALTER_CONFIGS'),
   registerBroker: internal,
   allocateProducerIds: internal,
+  numberPartitions: internal,
   storeInitialUsers: internal,
 };
 

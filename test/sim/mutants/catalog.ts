@@ -464,7 +464,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'outcome-not-remembered',
     killedBy: { seed: 3, profile: 'control' },
-    patches: [{ in: 'src/control', find: 'needsStoredResult(op)', replace: 'false' }],
+    patches: [{ in: 'src/control', find: '!REPEATABLE.includes(op.kind)', replace: 'false' }],
   },
   {
     name: 'refusal-not-remembered',
