@@ -696,7 +696,7 @@ class Broker implements RunningBroker {
 
   #publishStartupUsers(): void {
     if (this.#config.node.listeners.every(({ sasl }) => sasl.length === 0)) return;
-    const startup = startupUsers(this.#metadata, this.#disk, this.#initialUsers.missing);
+    const startup = startupUsers(this.#metadata, this.#disk, this.#initialUsers);
     this.#users.start(startup);
     this.#notifyShards('startup-users', startup);
   }

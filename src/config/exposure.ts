@@ -3,7 +3,7 @@ import { LograftError } from '../base/errors.js';
 import { isLoopback } from './addresses.js';
 import type { NodeConfig } from './node.js';
 import { hostPath, type ParsedClusterFile } from './config-source.js';
-import { type Listener, requiresAuthentication } from './listeners.js';
+import { hasSignedRequests, type Listener, requiresAuthentication } from './listeners.js';
 import type { PeersConfig } from './security-config.js';
 
 /** Throws CONFIG_INVALID with one line for each open port of the first node that has any. */
@@ -49,8 +49,10 @@ export function cleartextWarnings(
   parsed: ParsedClusterFile,
   nodes: readonly NodeConfig[],
 ): string[] {
-  return (parsed.value.listeners ?? []).flatMap(({ name, tls, sasl = [] }, index) => {
-    const exposed = sasl.filter((mechanism) => !mechanism.startsWith('SCRAM'));
+  return (parsed.value.listeners ?? []).flatMap((entry, index) => {
+    const { name, tls, sasl = [] } = entry;
+    const isSigned = hasSignedRequests(entry.protocol ?? name);
+    const exposed = sasl.filter((mechanism) => isSigned || !mechanism.startsWith('SCRAM'));
     const isLocal = nodes.every((node) =>
       isLoopback((node.listeners[index] as Listener).address.host),
     );
@@ -58,7 +60,7 @@ export function cleartextWarnings(
     const secrets = exposed.map((mechanism) => (mechanism === 'PLAIN' ? 'passwords' : 'tokens'));
     return (
       `${parsed.where(['listeners', index, 'sasl'])}: clients of listener ${name} send ` +
-      `${secrets.join(' and ')} unencrypted; add "tls: true"`
+      `${isSigned ? 'replayable signatures' : secrets.join(' and ')} unencrypted; add "tls: true"`
     );
   });
 }

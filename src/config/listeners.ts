@@ -74,6 +74,11 @@ export function primaryListener<L extends Pick<Listener, 'name' | 'protocol'>>(
   return candidates.find(({ name }) => name === protocol) ?? candidates[0];
 }
 
+/** Such clients have no SASL. Any mechanism in `sasl` makes their listener require signatures. */
+export function hasSignedRequests(protocol: string): boolean {
+  return protocol === 'rocketmq';
+}
+
 export function requiresAuthentication({ sasl, clientAuth }: Listener): boolean {
   return sasl.length > 0 || clientAuth === 'required';
 }

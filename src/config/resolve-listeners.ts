@@ -7,7 +7,12 @@ import { isWildcard, machineOf, normalHost } from './addresses.js';
 import type { NodeConfig } from './node.js';
 import { invalidAt, nodePath, type ParsedClusterFile } from './config-source.js';
 import { LISTENER_PORT_SHIFTS } from './defaults.js';
-import { LISTENER_PROTOCOLS, type Listener, primaryListener } from './listeners.js';
+import {
+  hasSignedRequests,
+  LISTENER_PROTOCOLS,
+  type Listener,
+  primaryListener,
+} from './listeners.js';
 import { defaultPortOf, type PortLayout, withImplicitListeners } from './implicit-listeners.js';
 import { QUEUE_PROTOCOLS } from './protocols.js';
 import { withNodeId } from './security-config.js';
@@ -94,7 +99,8 @@ function specOf(parsed: ParsedClusterFile, entry: ListenerEntry, index: number):
   if (clientAuth !== 'none' && !tls) {
     throw invalid('clientAuth', 'has clientAuth without TLS', 'add "tls: true"');
   }
-  if (protocol !== 'kafka' && sasl.some((mechanism) => mechanism.startsWith('SCRAM'))) {
+  const allowsScram = protocol === 'kafka' || hasSignedRequests(protocol);
+  if (!allowsScram && sasl.some((mechanism) => mechanism.startsWith('SCRAM'))) {
     const label = QUEUE_PROTOCOLS.find((each) => each.name === protocol)?.label ?? 'HTTP';
     throw invalid('sasl', `cannot use SCRAM over ${label}`, 'use PLAIN, which has the same users');
   }

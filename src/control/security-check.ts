@@ -36,11 +36,14 @@ const credential = shape({
   storedKey: isBytes,
   serverKey: isBytes,
 });
-const userChange = shape({
+const scramChange = shape({
   name: isText,
   mechanism: orNull(among(SCRAM_MECHANISMS)),
   credential: orNull(credential),
 });
+const secretKeyChange = shape({ name: isText, secretKey: orNull(isText) });
+const userChange: Check = (value) =>
+  isRecord(value) && 'secretKey' in value ? secretKeyChange(value) : scramChange(value);
 const initialUser = shape({ name: isText, credentials: keyedBy(SCRAM_MECHANISMS, credential) });
 
 const bindingFields = {

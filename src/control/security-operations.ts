@@ -3,13 +3,18 @@ import type { AclBinding, AclFilter } from '../security/acl/acl-binding.js';
 import type { QuotaEntity } from '../security/quota/quota-entity.js';
 import type { ScramCredential, ScramMechanism, UserCredentials } from '../security/sasl/scram.js';
 
-export type UserChange = {
+export type ScramChange = {
   readonly name: string;
   /** Null if the client named an unknown one. */
   readonly mechanism: ScramMechanism | null;
   /** Null deletes the credential. */
   readonly credential: ScramCredential | null;
 };
+
+/** Null removes the key. */
+type SecretKeyChange = { readonly name: string; readonly secretKey: string | null };
+
+export type UserChange = ScramChange | SecretKeyChange;
 
 export type InitialUser = { readonly name: string; readonly credentials: UserCredentials };
 

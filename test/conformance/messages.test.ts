@@ -37,6 +37,9 @@ type JsonMessage = {
 /** One line per field, in wire order with the tagged ones at the end: the form that is compared. */
 type Line = string;
 
+/** Like API keys, tags from here on are specific to lograft. */
+const PRIVATE_TAG_MIN = 10_000;
+
 const found = findClientsJar();
 const definitions = 'path' in found ? loadDefinitions(found.path) : new Map<string, JsonMessage>();
 const testJar = testWith('missing' in found ? found.missing : null);
@@ -109,7 +112,9 @@ function flexibleIn(range: VersionRange, flexible: string): string {
 }
 
 function ourLines(fields: Fields, range: VersionRange, prefix = ''): Line[] {
-  const present = Object.entries(fields).filter(([, field]) => intersect(field.versions, range));
+  const present = Object.entries(fields).filter(
+    ([, { versions, tag }]) => intersect(versions, range) && (tag ?? 0) < PRIVATE_TAG_MIN,
+  );
   const lines = present.map(([name, field]) => {
     const inner = field.fields ?? field.element?.fields ?? null;
     const head = describe(prefix + name, typeOf(field), range, {

@@ -47,6 +47,7 @@ import * as cli from './cli-samples.js';
 import * as compaction from './compaction-samples.js';
 import { consumerGroupLog, restrictedMemberLog, shareGroupLog } from './consumer-group-samples.js';
 import { indexChunk } from './index-samples.js';
+import * as numbers from './partition-number-samples.js';
 import { transactionSamples } from './partition-transaction-samples.js';
 import * as stored from './disk-samples.js';
 import { dispatcherCalls } from './dispatcher-call-samples.js';
@@ -186,6 +187,17 @@ pin('users, ACLs and quotas', () => [
   hex(encodeImage(security.records.reduce(applyRecord, EMPTY_IMAGE))),
   ...security.operations.map((op) => JSON.stringify(op)),
 ]);
+
+for (const [name, record, operation] of [
+  ['secret keys', security.secretKeyRecord, security.secretKeyOperation],
+  ['partition numbers', numbers.record, numbers.operation],
+] as const) {
+  pin(name, () => [
+    hex(encodeRecord(record)),
+    hex(encodeImage(applyRecord(EMPTY_IMAGE, record))),
+    JSON.stringify(operation),
+  ]);
+}
 
 pin('trim holds', () => JSON.stringify(subscriptions.holdCall));
 pin('dispatcher reports', () => JSON.stringify(subscriptions.reportCall));

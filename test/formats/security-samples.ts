@@ -35,6 +35,18 @@ export const records: readonly SecurityRecord[] = [
   { kind: 'client-quota', entity, values: { max_connections: 2 } },
 ];
 
+export const secretKeyRecord: SecurityRecord = {
+  kind: 'scram-user',
+  name: 's1',
+  credentials: { secretKey: 's2' },
+  createdOffset: 3,
+};
+
+export const secretKeyOperation: SecurityOp = {
+  kind: 'alterUsers',
+  changes: [{ name: 's1', secretKey: 's2' }],
+};
+
 export const operations: readonly SecurityOp[] = [
   { kind: 'alterUsers', changes: [{ name: 's1', mechanism: 'SCRAM-SHA-256', credential }] },
   { kind: 'storeInitialUsers', users: [{ name: 's1', credentials: {} }] },

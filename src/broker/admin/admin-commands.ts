@@ -5,6 +5,7 @@
  *     {"op":"log-level","level":…}            without a level, returns the current one
  *     {"op":"replace-node","node":…,"directory":…}
  *     {"op":"give-up","nodes":[…]}            forced recovery without these nodes
+ *     {"op":"set-secret-key","user":…,"key":…}   null deletes it; returns the controller's outcome
  */
 import type { TimerClock } from '../../base/clock.js';
 import { LograftError } from '../../base/errors.js';
@@ -51,8 +52,10 @@ export async function runAdminCommand(node: AdminTarget, text: string): Promise<
       return replaceNode(node, parseReplacement(command));
     case 'give-up':
       return forceRemoveNodes(node, parseNodes(command['nodes']));
+    case 'set-secret-key':
+      return setSecretKey(node, command);
     default:
-      throw new LograftError('INVALID_REQUEST', `unknown admin command ${text}`);
+      throw new LograftError('INVALID_REQUEST', `unknown admin command ${String(command['op'])}`);
   }
 }
 
@@ -72,6 +75,20 @@ function forceRemoveNodes(node: AdminTarget, nodeIds: readonly NodeId[]): string
   node.forceRemoveNodes(lost);
   node.notifyShards('give-up', lost);
   return '{}';
+}
+
+/** Kafka's API for users carries only SCRAM credentials. */
+async function setSecretKey(
+  { control, clock }: AdminTarget,
+  { user: name, key: secretKey }: Command,
+): Promise<string> {
+  if (typeof name !== 'string' || (secretKey !== null && typeof secretKey !== 'string')) {
+    throw new LograftError('INVALID_REQUEST', 'set-secret-key needs a user, and a key or null');
+  }
+  const operation = { kind: 'alterUsers', changes: [{ name, secretKey }] } as const;
+  const call = { operation, timeoutMs: ADMIN_WAIT_MS };
+  const { value } = await requestFromController(control, clock, call);
+  return JSON.stringify((value as ControlResults['alterUsers'])[0]);
 }
 
 type Replacement = { readonly nodeId: NodeId; readonly directoryId: DirectoryId };

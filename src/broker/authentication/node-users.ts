@@ -30,6 +30,7 @@ export class NodeUsers {
 
   start(startup: StartupUsers): void {
     this.#startup = startup;
+    this.#table = new UserTable(startup);
   }
 
   table(): UserTable {
@@ -43,7 +44,9 @@ export class NodeUsers {
     if (awaitsUsers || (!isCurrent && appliedOffset <= startup.endOffset)) {
       if (set !== startup) this.#table = new UserTable(startup);
     } else if (set.users !== users || set.source !== source) {
-      this.#table = new UserTable({ users, secret: clusterSecret ?? startup.secret, source });
+      const secret = clusterSecret ?? startup.secret;
+      const { initialPasswords } = startup;
+      this.#table = new UserTable({ users, secret, source, initialPasswords });
     }
     return this.#table;
   }

@@ -3,8 +3,8 @@ import { randomBytes } from 'node:crypto';
 import { applyBatch, type ClusterImage, EMPTY_IMAGE } from '../../control/image/image.js';
 import { decodeRecord } from '../../control/image/records.js';
 import { APPLY_READ_BYTES_MAX } from '../../control/limits.js';
-import type { InitialUser } from '../../control/security-operations.js';
 import type { Disk } from '../../log/disk/disk.js';
+import type { InitialUsers } from '../metadata/initial-users.js';
 import type { MetadataGroup } from '../metadata/metadata-group.js';
 import { metadataLog } from '../metadata/metadata-log.js';
 import type { StartupUsers } from './node-users.js';
@@ -13,13 +13,15 @@ import type { StartupUsers } from './node-users.js';
 export function startupUsers(
   metadata: MetadataGroup | null,
   disk: Disk,
-  initialUsers: readonly InitialUser[],
+  { missing, passwords: initialPasswords }: InitialUsers,
 ): StartupUsers {
   const image = metadata === null ? EMPTY_IMAGE : imageAtLogEnd(metadata, disk);
   const { clusterSecret: secret, appliedOffset: endOffset } = image;
-  if (secret !== null) return { users: new Map(image.users), secret, source: 'stale', endOffset };
-  const users = new Map(initialUsers.map(({ name, credentials }) => [name, credentials]));
-  return { users, secret: randomBytes(32), source: 'initial', endOffset };
+  if (secret !== null) {
+    return { users: new Map(image.users), secret, source: 'stale', endOffset, initialPasswords };
+  }
+  const users = new Map(missing.map(({ name, credentials }) => [name, credentials]));
+  return { users, secret: randomBytes(32), source: 'initial', endOffset, initialPasswords };
 }
 
 /** Includes records that may never commit. */

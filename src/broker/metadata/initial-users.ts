@@ -19,6 +19,8 @@ type UserConfig = SecurityConfig['initialUsers'][number];
 const USERS_PER_REQUEST = 100;
 
 export class InitialUsers {
+  /** They double as secret keys on this node, and never leave its memory. */
+  readonly passwords = new Map<string, string>();
   #missing: readonly InitialUser[] = [];
   /** From reading the files, which precedes the logger. */
   readonly #warnings: string[] = [];
@@ -29,7 +31,8 @@ export class InitialUsers {
   static async load(configs: readonly UserConfig[]): Promise<InitialUsers> {
     const users = new InitialUsers();
     const warn = (message: string): void => void users.#warnings.push(message);
-    users.#missing = await Promise.all(configs.map((config) => readUser(config, warn)));
+    const read = configs.map((config) => readUser(config, warn, users.passwords));
+    users.#missing = await Promise.all(read);
     return users;
   }
 
@@ -73,10 +76,12 @@ export class InitialUsers {
 async function readUser(
   { name, passwordFile, credentials }: UserConfig,
   warn: (message: string) => void,
+  passwords: Map<string, string>,
 ): Promise<InitialUser> {
   const what = `initial user ${name}`;
   const text = readSecretFile((passwordFile ?? credentials) as string, what, warn);
   if (passwordFile !== null) {
+    passwords.set(name, text);
     const entries = SCRAM_MECHANISMS.map(async (mechanism) => [
       mechanism,
       await createCredential(mechanism, text),

@@ -11,9 +11,15 @@ export function defineSecurity(program: Command, shared: Shared): void {
 
 function defineUsers(user: Command, { kafka, action }: Shared): void {
   const load = () => import('./user.js');
-  withPassword(kafka(user.command('create <name>')))
-    .description('create a user for SCRAM, PLAIN and HTTP Basic')
+  withSecretKey(withPassword(kafka(user.command('create <name>'))))
+    .description('create a user for SCRAM, PLAIN, HTTP Basic and, with a secret key, RocketMQ')
     .option('--mechanism <name>', 'only SCRAM-SHA-256 or SCRAM-SHA-512 (default: both)')
+    .addOption(
+      new Option(
+        '--no-password',
+        'only a secret key, which is then prompted for by default',
+      ).conflicts(['passwordFile', 'iterations', 'mechanism']),
+    )
     .action(
       action(async (output, options, [name]) =>
         (await load()).createCommand(output, name as string, options),
@@ -27,6 +33,20 @@ function defineUsers(user: Command, { kafka, action }: Shared): void {
     .action(
       action(async (output, options, [name]) =>
         (await load()).alterCommand(output, name as string, options),
+      ),
+    );
+  withSecretKey(kafka(user.command('set-key <name>')))
+    .description("set a user's secret key for RocketMQ clients, by default from a prompt")
+    .action(
+      action(async (output, options, [name]) =>
+        (await load()).setKeyCommand(output, name as string, options),
+      ),
+    );
+  kafka(user.command('delete-key <name>'))
+    .description("delete a user's secret key")
+    .action(
+      action(async (output, options, [name]) =>
+        (await load()).deleteKeyCommand(output, name as string, options),
       ),
     );
   kafka(user.command('delete <name>'))
@@ -46,6 +66,13 @@ function withPassword(command: Command): Command {
       'hash iterations, 4096 to 16384',
       wholeNumber('--iterations', 1),
     );
+}
+
+function withSecretKey(command: Command): Command {
+  const generate = new Option('--generate-secret-key', 'generate a secret key, and print it once');
+  return command
+    .option('--secret-key-file <file>', 'an existing secret key; - is standard input')
+    .addOption(generate.conflicts('secretKeyFile'));
 }
 
 function defineAcls(acl: Command, { kafka, action }: Shared): void {

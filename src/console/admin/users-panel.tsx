@@ -22,11 +22,12 @@ export function UsersPanel({ security }: { readonly security: SecuritySummary })
   const columns: Column<ListedUser>[] = [
     {
       title: 'User',
-      cell: ({ name, isSuperUser }) => (
+      cell: ({ name, hasSecretKey, isSuperUser }) => (
         <span class="row">
           <Name value={name} />
           {isSelf(name) && <Badge tone="info">you</Badge>}
           {isSuperUser && <Badge tone="warn">super user</Badge>}
+          {hasSecretKey && <Badge tone="info">secret key</Badge>}
         </span>
       ),
     },

@@ -5,7 +5,7 @@
 import type { Offset } from '../../base/units.js';
 import { type AclBinding, aclKey } from '../../security/acl/acl-binding.js';
 import { entityKey, type Quota } from '../../security/quota/quota-entity.js';
-import type { StoredUser, UserCredentials } from '../../security/sasl/scram.js';
+import type { StoredCredentials, StoredUser } from '../../security/sasl/scram.js';
 import { PersistentMap, sortedEntries } from './persistent-map.js';
 
 export type SecurityRecord =
@@ -13,7 +13,7 @@ export type SecurityRecord =
   | {
       readonly kind: 'scram-user';
       readonly name: string;
-      readonly credentials: UserCredentials;
+      readonly credentials: StoredCredentials;
       readonly createdOffset: Offset;
     }
   | { readonly kind: 'initial-user'; readonly name: string }

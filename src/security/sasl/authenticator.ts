@@ -12,6 +12,8 @@ import { failure, type Login, type LoginResult, type SaslStep, unavailable } fro
 import { parseOAuthBearer, parsePlain } from './messages.js';
 import { ScramServer } from './scram-server.js';
 import { createCredential, SCRAM_MECHANISMS } from './scram.js';
+import type { SignedRequest } from './secret-key.js';
+import { SignatureVerifier } from './signature-verifier.js';
 import type { UserTable } from './user-table.js';
 
 const CACHED_LOGINS_MAX = 4096;
@@ -47,6 +49,8 @@ type Options = {
 export class Authenticator {
   /** Counts an outcome that the front end decided by itself, and logs it unless it is a success. */
   readonly record: Options['record'];
+  /** A front end that calls {@link verifySignature} delays its rejections by this much. */
+  readonly failureDelayMs: number;
   readonly #options: Options;
   readonly #hashQueue = new HashQueue();
   /** Both maps are keyed by a hash with this secret, so that they hold no passwords. */
@@ -54,10 +58,13 @@ export class Authenticator {
   readonly #cache = new Map<string, Login>();
   readonly #pending = new Map<string, Promise<LoginResult>>();
   readonly #verifiedMs = new WeakMap<Login, number>();
+  readonly #signatures = new SignatureVerifier();
+  readonly #signedConnections = new WeakSet<object>();
 
   constructor(options: Options) {
     this.#options = options;
     this.record = options.record;
+    this.failureDelayMs = options.failureDelayMs;
   }
 
   /** To re-authenticate, pass the session's principal, which must not change. */
@@ -78,6 +85,20 @@ export class Authenticator {
     void this.#check(client, credentials).then((result) => this.#finish(client, result, done));
   }
 
+  /** For every request. Records each rejection, but only the first success of a connection. */
+  verifySignature(
+    client: LoginClient & { readonly connection: object },
+    request: SignedRequest,
+  ): LoginResult {
+    const result = this.#signatures.verify(this.#options.users().set, request);
+    if (result.kind === 'success') {
+      if (this.#signedConnections.has(client.connection)) return result;
+      this.#signedConnections.add(client.connection);
+    }
+    this.record(client, result);
+    return result;
+  }
+
   /** The result of a recent {@link verify}, if it still holds. */
   cached(credentials: Credentials): Login | null {
     return this.#cachedAt(this.#cacheKey(credentials));
@@ -91,6 +112,7 @@ export class Authenticator {
       const ageMs = clock.monotonicMs() - (this.#verifiedMs.get(login) ?? -Infinity);
       return ageMs < TOKEN_CACHE_MS && clock.wallMs() < login.expiresAtMs;
     }
+    if (credential.mechanism === 'HMAC-SHA1') return false;
     const { set } = users();
     const storedKey = set.users.get(user)?.[credential.mechanism]?.storedKey;
     return storedKey === credential.storedKey && set.source === credential.source;
@@ -133,11 +155,11 @@ export class Authenticator {
   }
 
   #finish(client: LoginClient, result: LoginResult, done: (result: LoginResult) => void): void {
-    const { clock, failureDelayMs } = this.#options;
+    const { clock } = this.#options;
     clock.soon(() => {
       this.record(client, result);
       if (result.kind === 'success') done(result);
-      else clock.after(failureDelayMs, () => done(result));
+      else clock.after(this.failureDelayMs, () => done(result));
     });
   }
 

@@ -12,13 +12,22 @@ export type Login = {
   /** Infinity for a password. */
   readonly expiresAtMs: WallMs;
   /** The credential that the client proved; null for a token. */
-  readonly credential: {
-    readonly mechanism: ScramMechanism;
-    readonly storedKey: Uint8Array;
-    readonly source: UserSource;
-    /** Identifies the user, whose name may be reused. */
-    readonly createdOffset: Offset | undefined;
-  } | null;
+  readonly credential: PasswordProof | SignatureProof | null;
+};
+
+type PasswordProof = {
+  readonly mechanism: ScramMechanism;
+  readonly storedKey: Uint8Array;
+  readonly source: UserSource;
+  /** Identifies the user, whose name may be reused. */
+  readonly createdOffset: Offset | undefined;
+};
+
+/** Holds for one request. */
+type SignatureProof = {
+  readonly mechanism: 'HMAC-SHA1';
+  readonly source: 'current';
+  readonly createdOffset: Offset | undefined;
 };
 
 /**

@@ -2,7 +2,14 @@
  * SCRAM's key derivation and proofs (RFC 5802), for both clients and brokers. As in Kafka,
  * passwords are UTF-8 without SASLprep normalization.
  */
-import { createHash, createHmac, pbkdf2, randomBytes, timingSafeEqual } from 'node:crypto';
+import {
+  createHash,
+  createHmac,
+  pbkdf2,
+  pbkdf2Sync,
+  randomBytes,
+  timingSafeEqual,
+} from 'node:crypto';
 import { promisify } from 'node:util';
 import type { Offset } from '../../base/units.js';
 
@@ -27,13 +34,33 @@ export type ScramCredential = {
   readonly serverKey: Uint8Array;
 };
 
-/** Never empty. */
 export type UserCredentials = Readonly<Partial<Record<ScramMechanism, ScramCredential>>>;
 
-export type StoredUser = UserCredentials & {
+/** Never empty. See `secret-key.ts` for the key. */
+export type StoredCredentials = UserCredentials & { readonly secretKey?: string };
+
+export type StoredUser = StoredCredentials & {
   /** In the metadata log. It tells a recreated user from a changed password. */
   readonly createdOffset: Offset;
 };
+
+export type CredentialInfo = { readonly mechanism: ScramMechanism; readonly iterations: number };
+
+/**
+ * A new password replaces every credential of a user, so that the old one works with no mechanism.
+ * A first password gets all mechanisms.
+ */
+export function infosForNewPassword(
+  old: readonly CredentialInfo[],
+  iterations?: number,
+): CredentialInfo[] {
+  const all = SCRAM_MECHANISMS.map((mechanism) => ({
+    mechanism,
+    iterations: SCRAM_ITERATIONS_MIN,
+  }));
+  const infos = old.length > 0 ? old : all;
+  return infos.map((info) => ({ ...info, iterations: iterations ?? info.iterations }));
+}
 
 export function scramMechanismOf(code: number): ScramMechanism | undefined {
   return SCRAM_MECHANISMS.find((mechanism) => SCRAM[mechanism].code === code);
@@ -74,6 +101,17 @@ export async function createCredential(
 ): Promise<ScramCredential> {
   const saltedPassword = await saltPassword(mechanism, password, salt, iterations);
   return credentialOf(mechanism, saltedPassword, salt, iterations);
+}
+
+/** Blocks the thread while it hashes. */
+export function isPasswordOf(
+  mechanism: ScramMechanism,
+  { salt, iterations, storedKey }: ScramCredential,
+  password: string | Uint8Array,
+): boolean {
+  const { hash, keyBytes } = SCRAM[mechanism];
+  const salted = pbkdf2Sync(password, salt, iterations, keyBytes, hash);
+  return isSameSecret(credentialOf(mechanism, salted, salt, iterations).storedKey, storedKey);
 }
 
 export function clientProof(

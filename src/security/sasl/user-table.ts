@@ -22,6 +22,8 @@ export type UserSet = {
   readonly users: ReadonlyMap<string, Partial<StoredUser>>;
   readonly secret: Uint8Array;
   readonly source: UserSource;
+  /** From the `passwordFile` entries of this node's `initialUsers`. They may be outdated. */
+  readonly initialPasswords?: ReadonlyMap<string, string> | undefined;
 };
 
 export class UserTable {

@@ -55,6 +55,7 @@ export type SecuritySummary = {
 export type ListedUser = {
   readonly name: string;
   readonly credentials: readonly { readonly mechanism: string; readonly iterations: number }[];
+  readonly hasSecretKey: boolean;
   readonly isSuperUser: boolean;
 };
 

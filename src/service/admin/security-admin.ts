@@ -13,11 +13,12 @@ import { AclIndex, operationBit } from '../../security/acl/acl-index.js';
 import { operationsOf } from '../../security/acl/acl-roles.js';
 import { canonicalHost } from '../../security/acl/canonical-host.js';
 import {
+  type CredentialInfo,
   createCredential,
+  infosForNewPassword,
   SCRAM_ITERATIONS_MIN,
   SCRAM_MECHANISMS,
-  type ScramMechanism,
-  type UserCredentials,
+  type StoredCredentials,
 } from '../../security/sasl/scram.js';
 import type { Backend } from '../backend.js';
 import type { QueueSession } from '../queues/session-ports.js';
@@ -25,7 +26,6 @@ import { ANONYMOUS } from '../session.js';
 import type { ListedUser, SecuritySummary } from './admin-types.js';
 
 type SecurityReason = ControlError | 'SECURITY_DISABLED' | 'WOULD_LOCK_OUT';
-type CredentialInfo = { readonly mechanism: ScramMechanism; readonly iterations: number };
 
 type Caller = Pick<QueueSession, 'session' | 'access' | 'control'>;
 
@@ -33,6 +33,12 @@ export type NewPassword = {
   readonly name: string;
   readonly password: string;
   readonly iterations?: number;
+};
+
+/** Has a password, a secret key, or both. */
+type NewUser = Omit<NewPassword, 'password'> & {
+  readonly password?: string;
+  readonly secretKey?: string | undefined;
 };
 
 const OPERATIONS = {
@@ -76,11 +82,13 @@ export class SecurityAdmin {
   /** Sorted by name. */
   users(): ListedUser[] {
     const { users } = this.#image('DESCRIBE');
-    return sortedEntries(users).map(([name, stored]) => this.#describe(name, infosOf(stored)));
+    return sortedEntries(users).map(([name, stored]) =>
+      this.#describe(name, infosOf(stored), stored.secretKey),
+    );
   }
 
-  async createUser(user: NewPassword, mechanisms = SCRAM_MECHANISMS): Promise<ListedUser> {
-    const { name, password, iterations = SCRAM_ITERATIONS_MIN } = user;
+  async createUser(user: NewUser, mechanisms = SCRAM_MECHANISMS): Promise<ListedUser> {
+    const { name, password, secretKey, iterations = SCRAM_ITERATIONS_MIN } = user;
     if (this.#image('ALTER').users.has(name)) {
       throw new SecurityError('DUPLICATE_RESOURCE', `user ${printable(name)} already exists`);
     }
@@ -88,25 +96,39 @@ export class SecurityAdmin {
       throw new SecurityError('INVALID_REQUEST', 'expected a name without "User:"');
     }
     const infos = mechanisms.map((mechanism) => ({ mechanism, iterations }));
-    return this.#setPassword(name, password, infos);
+    const changes = password === undefined ? [] : await passwordChanges(name, password, infos);
+    await this.#alterUser(secretKey === undefined ? changes : [...changes, { name, secretKey }]);
+    return this.#describe(name, password === undefined ? [] : infos, secretKey);
   }
 
-  /** Replaces every credential of the user, so that the old password works with no mechanism. */
+  /** The secret key stays. */
   async changePassword({ name, password, iterations }: NewPassword): Promise<ListedUser> {
-    const infos = this.#mustFind(name).map((old) => ({
-      mechanism: old.mechanism,
-      iterations: iterations ?? old.iterations,
-    }));
-    return this.#setPassword(name, password, infos);
+    const stored = this.#mustFind(name);
+    const infos = infosForNewPassword(infosOf(stored), iterations);
+    await this.#alterUser(await passwordChanges(name, password, infos));
+    return this.#describe(name, infos, stored.secretKey);
+  }
+
+  async setSecretKey(name: string, secretKey: string): Promise<ListedUser> {
+    const stored = this.#mustFind(name);
+    await this.#alterUser([{ name, secretKey }]);
+    return this.#describe(name, infosOf(stored), secretKey);
+  }
+
+  /** Also deletes a user who has no password. */
+  async deleteSecretKey(name: string): Promise<void> {
+    this.#mustFind(name);
+    await this.#alterUser([{ name, secretKey: null }]);
   }
 
   /** The user's ACLs and quotas remain. */
   async deleteUser(name: string, isForced: boolean): Promise<void> {
-    const infos = this.#mustFind(name);
+    const infos = infosOf(this.#mustFind(name));
     const { principal, listener } = this.#service.session;
     if (!isForced && principal === `User:${name}` && listener.sasl.length > 0) {
       throw new SecurityError('WOULD_LOCK_OUT', `deleting ${printable(name)} would lock you out`);
     }
+    if (infos.length === 0) return this.deleteSecretKey(name);
     await this.#alterUser(infos.map(({ mechanism }) => ({ name, mechanism, credential: null })));
   }
 
@@ -146,19 +168,10 @@ export class SecurityAdmin {
     throw new SecurityError('SECURITY_DISABLED', message);
   }
 
-  #mustFind(name: string): CredentialInfo[] {
+  #mustFind(name: string): StoredCredentials {
     const stored = this.#image('ALTER').users.get(name);
-    if (stored !== undefined) return infosOf(stored);
+    if (stored !== undefined) return stored;
     throw new SecurityError('RESOURCE_NOT_FOUND', `there is no user ${printable(name)}`);
-  }
-
-  async #setPassword(name: string, password: string, infos: readonly CredentialInfo[]) {
-    const hashed = infos.map(async ({ mechanism, iterations }) => {
-      const credential = await createCredential(mechanism, password, iterations);
-      return { name, mechanism, credential };
-    });
-    await this.#alterUser(await Promise.all(hashed));
-    return this.#describe(name, infos);
   }
 
   async #alterUser(changes: readonly UserChange[]): Promise<void> {
@@ -166,9 +179,10 @@ export class SecurityAdmin {
     throwIfRefused((await altered).value);
   }
 
-  #describe(name: string, credentials: readonly CredentialInfo[]): ListedUser {
+  #describe(name: string, credentials: readonly CredentialInfo[], key?: string): ListedUser {
     const { enabled, superUsers } = this.#backend.authorizer.config;
-    return { name, credentials, isSuperUser: enabled && superUsers.includes(`User:${name}`) };
+    const isSuperUser = enabled && superUsers.includes(`User:${name}`);
+    return { name, credentials, hasSecretKey: key !== undefined, isSuperUser };
   }
 
   /** Without both permissions, the caller could not see or undo the change. */
@@ -189,7 +203,15 @@ export class SecurityAdmin {
   }
 }
 
-function infosOf(credentials: UserCredentials): CredentialInfo[] {
+function passwordChanges(name: string, password: string, infos: readonly CredentialInfo[]) {
+  const hashed = infos.map(async ({ mechanism, iterations }) => {
+    const credential = await createCredential(mechanism, password, iterations);
+    return { name, mechanism, credential };
+  });
+  return Promise.all(hashed);
+}
+
+function infosOf(credentials: StoredCredentials): CredentialInfo[] {
   return SCRAM_MECHANISMS.flatMap((mechanism) => {
     const iterations = credentials[mechanism]?.iterations;
     return iterations === undefined ? [] : [{ mechanism, iterations }];

@@ -212,7 +212,7 @@ test('a password is changed, and a user deleted', async () => {
   assert.match(await login('lovelace'), 'cannot log in');
   await run('user delete ada');
   assert.match(await run('user delete admin', 2), 'lock you out');
-  assert.match(await run('user list'), /^USER +MECHANISMS\nadmin +\S+\n$/);
+  assert.match(await run('user list'), /^USER +MECHANISMS +SECRET KEY\nadmin +\S+ +no\n$/);
 });
 
 test('quotas are set, deleted and listed', async () => {

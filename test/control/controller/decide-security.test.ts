@@ -10,7 +10,7 @@ import { decodeRecord, encodeRecord } from '#src/control/image/records.js';
 import { ACLS_MAX } from '#src/control/limits.js';
 import { isControlMessage } from '#src/control/message-check.js';
 import type { Outcome } from '#src/control/operations.js';
-import type { SecurityOp, UserChange } from '#src/control/security-operations.js';
+import type { ScramChange, SecurityOp } from '#src/control/security-operations.js';
 import {
   type AclBinding,
   type AclFilter,
@@ -43,7 +43,7 @@ function run(op: SecurityOp, requestId = `request-${requests++}`): Outcome['erro
   return (decision.value as Outcome[]).map(({ error }) => error);
 }
 
-const alterUsers = (...changes: Partial<UserChange>[]) =>
+const alterUsers = (...changes: Partial<ScramChange>[]) =>
   run({
     kind: 'alterUsers',
     changes: changes.map((one) => ({
@@ -64,7 +64,7 @@ test('the changes of one user fail together, and other users are unaffected', ()
   assert.equal(alterUsers({}, { name: 'b' }, {}), ['DUPLICATE_RESOURCE', null]);
   assert.equal(alterUsers({}, { mechanism: null }), ['UNSUPPORTED_SASL_MECHANISM']);
   assert.equal(alterUsers({ credential: null }), ['RESOURCE_NOT_FOUND']);
-  const unacceptable: Partial<UserChange>[] = [
+  const unacceptable: Partial<ScramChange>[] = [
     { name: '' },
     { name: 'é'.repeat(257) },
     { mechanism: 'SCRAM-SHA-512' },
@@ -73,6 +73,28 @@ test('the changes of one user fail together, and other users are unaffected', ()
   ];
   for (const change of unacceptable) assert.equal(alterUsers(change), ['UNACCEPTABLE_CREDENTIAL']);
   assert.equal([...image.users.keys()], ['b']);
+});
+
+const setKeys = (...keys: (string | null)[]) =>
+  run({ kind: 'alterUsers', changes: keys.map((secretKey) => ({ name: 'a', secretKey })) });
+
+test('a secret key survives a new password, and is deleted with its user', () => {
+  alterUsers({});
+  setKeys('één');
+  alterUsers({ credential: credentialOf(2) });
+  const stored = { [MECHANISM]: credentialOf(2), secretKey: 'één', createdOffset: 0 };
+  assert.equal(image.users.get('a'), stored);
+  alterUsers({ credential: null });
+  assert.is(image.users.size, 0);
+});
+
+test('a user may have only a secret key, which must be valid', () => {
+  assert.equal(setKeys(null), ['RESOURCE_NOT_FOUND']);
+  assert.equal(setKeys('x', null), ['DUPLICATE_RESOURCE']);
+  for (const key of ['', 'é'.repeat(257)]) assert.equal(setKeys(key), ['UNACCEPTABLE_CREDENTIAL']);
+  assert.is(image.appliedOffset, 0);
+  assert.equal([setKeys('k'.repeat(512)), image.users.size], [[null], 1]);
+  assert.equal([setKeys(null), image.users.size], [[null], 0]);
 });
 
 test('an initial user never replaces a user, and does not return after its deletion', () => {
@@ -172,10 +194,12 @@ test('only enforced quotas with valid values are stored', () => {
 });
 
 test('tools recognize the records that hold secrets', () => {
-  const secret = samples.records.filter((record) => isSecretRecord(encodeRecord(record)));
+  const secret = [...samples.records, samples.secretKeyRecord].filter((record) =>
+    isSecretRecord(encodeRecord(record)),
+  );
   assert.equal(
     secret.map(({ kind }) => kind),
-    ['cluster-secret', 'scram-user'],
+    ['cluster-secret', 'scram-user', 'scram-user'],
   );
 });
 

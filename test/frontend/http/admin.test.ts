@@ -83,6 +83,8 @@ test('a user without permissions is denied, and sees no exchange', async () => {
     ['DELETE /connections/a'],
     ['POST /users', { name: 'a', password: 'b' }],
     ['POST /users/password', { name: 'nobody', password: 'b' }],
+    ['POST /users/secret-key', { name: 'nobody', generateSecretKey: true }],
+    ['DELETE /users/secret-key?name=ops'],
     ['DELETE /users?name=ops'],
     ['POST /acls', { rules: [{ principal: 'User:nobody', ...CLUSTER, operations: ['ALL'] }] }],
     ['DELETE /acls'],
@@ -196,12 +198,35 @@ test('a user is created, gets a new password and is deleted', async () => {
   assert.equal([await status('één'), await status('two')], [401, 200]);
   const credentials = [{ mechanism: 'SCRAM-SHA-512', iterations: 4096 }];
   assert.equal((await ok('GET /users?search=b>')).items, [
-    { name, credentials, isSuperUser: false },
+    { name, credentials, hasSecretKey: false, isSuperUser: false },
   ]);
   await ok(`DELETE /users${query({ name })}`);
   assert.is(await status('two'), 401);
   await refused('404 ', 'POST /users/password', { name, password: 'x' });
   await refused('409 WOULD_LOCK_OUT', 'DELETE /users?name=admin');
+});
+
+test('a secret key is shown only when it is generated', async () => {
+  const name = 'keyed';
+  const listed = async () => (await ok('GET /users?search=keyed')).items;
+  const keyOnly = { name, credentials: [], hasSecretKey: true, isSuperUser: false };
+  assert.equal(await ok('POST /users', { name, secretKey: 'hunter2' }), keyOnly);
+  await refused('401 ', 'GET /topics', undefined, 'keyed:hunter2');
+  const generated = await ok('POST /users/secret-key', { name, generateSecretKey: true });
+  assert.match(generated.secretKey, /^[0-9a-f]{40}$/);
+  assert.equal(await listed(), [keyOnly]);
+  assert.ok((await ok('POST /users/password', { name, password: 'pw' })).hasSecretKey);
+  await ok('DELETE /users/secret-key?name=keyed');
+  await ok('GET /topics', undefined, 'keyed:pw');
+  await refused('404 ', 'DELETE /users/secret-key?name=keyed');
+  await refused('400 ', 'POST /users/secret-key', { name });
+  await ok('DELETE /users?name=keyed');
+  for (const password of [undefined, 'pw']) {
+    assert.ok((await ok('POST /users', { name, password, generateSecretKey: true })).secretKey);
+    await ok('DELETE /users?name=keyed');
+    assert.equal(await listed(), []);
+  }
+  await refused('404 ', 'POST /users/secret-key', { name, secretKey: 'k' });
 });
 
 test('an invalid user is refused without quoting the password', async () => {
@@ -210,6 +235,11 @@ test('an invalid user is refused without quoting the password', async () => {
     { name: 'a', password: 'hunter2'.repeat(200) },
     { name: 'a', password: 'hunter2\0' },
     { name: 'a', password: '' },
+    { name: 'a' },
+    { name: 'a', secretKey: 'hunter2\0' },
+    { name: 'a', password: 'b', secretKey: 'hunter2'.repeat(74) },
+    { name: 'a', secretKey: 'hunter2', generateSecretKey: true },
+    { name: 'a', secretKey: 'hunter2', iterations: 4096 },
     { name: 'User:a', password: 'hunter2' },
     { name: '\ud800', password: 'hunter2' },
     { name: 'a'.repeat(513), password: 'hunter2' },

@@ -102,22 +102,26 @@ export class ServiceCluster {
     });
   }
 
-  /** Keeps the service of a new Kafka connection. */
   async #connect(nodeId: number): Promise<void> {
-    const { prototype } = KafkaFrontEnd;
-    const { accept } = prototype;
-    const [host, port] = (this.cluster.brokers[nodeId - 1] as string).split(':');
-    const socket = connect(Number(port), host as string);
-    const service = await new Promise<ShardService>((resolve) => {
-      prototype.accept = function (id, accepted) {
-        accept.call(this, id, accepted);
-        resolve(accepted);
-      };
-    });
-    prototype.accept = accept;
-    socket.destroy();
-    this.#services.set(nodeId, service);
+    this.#services.set(nodeId, await serviceAt(this.cluster.brokers[nodeId - 1] as string));
   }
+}
+
+/** The service of a new Kafka connection to an in-process node. */
+export async function serviceAt(address: string): Promise<ShardService> {
+  const { prototype } = KafkaFrontEnd;
+  const { accept } = prototype;
+  const [host, port] = address.split(':');
+  const socket = connect(Number(port), host as string);
+  const service = await new Promise<ShardService>((resolve) => {
+    prototype.accept = function (id, accepted) {
+      accept.call(this, id, accepted);
+      resolve(accepted);
+    };
+  });
+  prototype.accept = accept;
+  socket.destroy();
+  return service;
 }
 
 /** A push consumer that records its callbacks. */

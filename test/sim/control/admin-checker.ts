@@ -11,6 +11,7 @@ import {
   type ControlResult,
   type ControlResults,
   isSubscriptionOp,
+  type NumberPartitionsOp,
   type Outcome,
   type SubscriptionOp,
   type TopologyOp,
@@ -21,6 +22,7 @@ import type { SecurityOp } from '#src/control/security-operations.js';
 import { Violation } from '../world.js';
 import type { Asked } from './admin-clients.js';
 import type { ControlHistory } from './control-history.js';
+import { isNumberingResultTrue } from './partition-numbers.js';
 import { isSecurityResultTrue } from './security-changes.js';
 import { isSubscriptionResultTrue } from './subscription-changes.js';
 import { isTopologyResultTrue } from './topology-changes.js';
@@ -52,6 +54,7 @@ export function judgeAnswer(
   if (
     op.kind === 'alterDynamicConfigs' ||
     op.kind === 'changeTopology' ||
+    op.kind === 'numberPartitions' ||
     isSecurityOp(op) ||
     isSubscriptionOp(op)
   )
@@ -80,7 +83,7 @@ function judgeBlock(
 /** The result must be true of some image between the request and its response. */
 function judgeConfigChange(
   history: ControlHistory,
-  op: AlterDynamicConfigsOp | SecurityOp | SubscriptionOp | TopologyOp,
+  op: AlterDynamicConfigsOp | NumberPartitionsOp | SecurityOp | SubscriptionOp | TopologyOp,
   from: number,
   to: number,
   error: Outcome['error'],
@@ -89,6 +92,7 @@ function judgeConfigChange(
     if (isSecurityOp(op)) return isSecurityResultTrue(image, op, error);
     if (isSubscriptionOp(op)) return isSubscriptionResultTrue(image, op, error);
     if (op.kind === 'changeTopology') return isTopologyResultTrue(image, op.change, error);
+    if (op.kind === 'numberPartitions') return isNumberingResultTrue(image, op, error);
     return op.resources.every(({ type, name, changes }) => {
       if (error === 'UNSUPPORTED_VERSION')
         return image.featureLevel < FEATURE_LEVEL_DYNAMIC_CONFIGS;

@@ -123,6 +123,10 @@ export class AdminClients {
         return subscriptionOpOf(operation, name, this.#o.history.image);
       case 'delete':
         return { kind: 'deleteTopics', topics: [{ name }] };
+      case 'number': {
+        const topicId = this.#o.history.image.topics.get(name)?.topicId ?? 'absent';
+        return { kind: 'numberPartitions', topicId };
+      }
       case 'grow': {
         const have = this.#o.history.image.topics.get(name)?.partitions.length ?? 1;
         const topics = [{ name, count: have + operation.by, assignments: null }];

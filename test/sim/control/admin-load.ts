@@ -17,6 +17,7 @@ export type AdminOperation =
       readonly replication: number;
     }
   | { readonly kind: 'delete'; readonly node: number; readonly name: number }
+  | { readonly kind: 'number'; readonly node: number; readonly name: number }
   | { readonly kind: 'grow'; readonly node: number; readonly name: number; readonly by: number }
   | {
       readonly kind: 'configure';
@@ -119,6 +120,22 @@ export function makeConfigChanges(
       value: random.chance(0.2) ? null : random.int(45_000, 60_000),
     };
     return { atMs: random.float() * faultsUntilMs, operation };
+  });
+}
+
+/** Share of the plans that request partition numbers and change secret keys. */
+const NUMBERED = 0.1;
+
+/** Takes its own generator, so that the rest of a plan does not depend on it. */
+export function makeRocketMqChanges(random: Prng, shape: AdminShape): TimedAdminOperation[] {
+  if (!random.chance(NUMBERED)) return [];
+  return Array.from({ length: random.int(40, 120) }, () => {
+    const node = random.int(1, shape.nodes + 1);
+    const value = random.chance(0.4) ? null : random.int(1, 256);
+    const operation: AdminOperation = random.chance(0.8)
+      ? { kind: 'number', node, name: random.int(0, shape.names) }
+      : { kind: 'security', node, what: 'secret-key', name: 'alice', value };
+    return { atMs: random.float() * shape.faultsUntilMs, operation };
   });
 }
 

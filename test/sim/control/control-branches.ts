@@ -76,6 +76,7 @@ export const CONTROL_BRANCHES: readonly string[] = [
   'changeTopology done',
   'changeTopology INVALID_REQUEST',
   'allocateProducerIds done',
+  'numberPartitions done',
   'settled true',
   'settled false',
   // Replicas

@@ -15,6 +15,7 @@ import type { PartitionLog } from '#src/log/partition-log.js';
 import { Violation, type World } from '../world.js';
 import { causeOf } from './security-changes.js';
 import { checkConsumerRecord } from './consumer-changes.js';
+import { NumberChecker } from './partition-numbers.js';
 import { subscriptionCauseOf } from './subscription-changes.js';
 import { checkTopology, isQueueRecord } from './topology-changes.js';
 
@@ -50,6 +51,7 @@ export class ControlHistory {
   readonly #served = new Map<string, number>();
   readonly #founders = new Set<number>();
   readonly #names = new Set<string>();
+  readonly #numbers = new NumberChecker();
   #ackedOffset = 0;
 
   constructor(options: ControlHistoryOptions) {
@@ -165,6 +167,7 @@ export class ControlHistory {
     const before = this.image;
     const after = applyRecord(before, record);
     if ('topicId' in record) this.#noteReleased(before, after, record.topicId);
+    this.#numbers.check(after, record);
     this.#images.push(after);
     this.#records.push(record);
     this.#bytes.push(bytes);

@@ -12,6 +12,7 @@ import {
   makeAdminOperations,
   makeConfigChanges,
   makeMoves,
+  makeRocketMqChanges,
 } from './admin-load.js';
 import { makeSecurityChanges } from './security-changes.js';
 import { makeSubscriptionChanges } from './subscription-changes.js';
@@ -104,6 +105,7 @@ export function makeControlPlan(seed: number): ControlPlan {
       ...makeSecurityChanges(new Prng(seed ^ 0x6133), nodes, faultsUntilMs),
       ...makeTopologyChanges(new Prng(seed ^ 0x31ac), nodes, faultsUntilMs),
       ...makeSubscriptionChanges(new Prng(seed ^ 0x149c), { names, nodes, faultsUntilMs }),
+      ...makeRocketMqChanges(new Prng(seed ^ 0x3427), { names, nodes, faultsUntilMs }),
     ].sort((a, b) => a.atMs - b.atMs),
   };
 }

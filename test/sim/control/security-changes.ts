@@ -11,7 +11,7 @@ import { bindingOf, credentialOf, MECHANISM } from '../../control/security-fixtu
 export type SecurityChange = {
   readonly kind: 'security';
   readonly node: number;
-  readonly what: 'user' | 'initial-user' | 'acl' | 'quota';
+  readonly what: 'user' | 'initial-user' | 'secret-key' | 'acl' | 'quota';
   readonly name: string;
   /** Null deletes. */
   readonly value: number | null;
@@ -40,6 +40,8 @@ export function securityOpOf({ what, name, value }: SecurityChange): SecurityOp 
       const credential = value === null ? null : credentialOf(value);
       return { kind: 'alterUsers', changes: [{ name, mechanism: MECHANISM, credential }] };
     }
+    case 'secret-key':
+      return { kind: 'alterUsers', changes: [{ name, secretKey: value?.toString() ?? null }] };
     case 'initial-user':
       return {
         kind: 'storeInitialUsers',
@@ -65,9 +67,11 @@ export function isSecurityResultTrue(
   const { users, initialUsers, acls, quotas } = image;
   switch (op.kind) {
     case 'alterUsers':
-      return op.changes.every(
-        ({ name, credential }) => users.get(name)?.[MECHANISM]?.salt[0] === credential?.salt[0],
-      );
+      return op.changes.every((change) => {
+        const user = users.get(change.name);
+        if ('secretKey' in change) return (user?.secretKey ?? null) === change.secretKey;
+        return user?.[MECHANISM]?.salt[0] === change.credential?.salt[0];
+      });
     case 'storeInitialUsers':
       return op.users.every(({ name }) => initialUsers.has(name));
     case 'createAcls':

@@ -1,4 +1,7 @@
-/** Validates changes of SCRAM credentials (KIP-554). A user's changes apply together. Pure. */
+/**
+ * Validates changes of SCRAM credentials (KIP-554) and secret keys. A user's changes apply
+ * together. Pure.
+ */
 import { groupBy } from '../../../base/group-by.js';
 import { IMPORTED_MECHANISM, isImported } from '../../../security/sasl/imported-hash.js';
 import {
@@ -8,14 +11,17 @@ import {
   type ScramCredential,
   type ScramMechanism,
   SCRAM_MECHANISMS,
+  type StoredCredentials,
 } from '../../../security/sasl/scram.js';
 import { USERS_MAX } from '../../limits.js';
 import { type NamedOutcome, type Refusal, SUCCESS } from '../../operations.js';
-import type { InitialUser, UserChange } from '../../security-operations.js';
+import type { InitialUser, ScramChange, UserChange } from '../../security-operations.js';
 import type { Draft } from '../draft.js';
 import { refuseGrowth, refuseName } from './refusals.js';
 
 const SALT_BYTES_MAX = 128;
+
+type Credentials = { -readonly [K in keyof StoredCredentials]: StoredCredentials[K] };
 
 export type UserContext = { readonly newSecret: () => Uint8Array };
 
@@ -70,6 +76,19 @@ function alter(
   if (invalid !== null) return invalid;
   const { users, clusterSecret, appliedOffset } = draft.image;
   const { createdOffset = appliedOffset, ...credentials } = { ...users.get(name) };
+  const scramChanges = changes.filter((change): change is ScramChange => !('secretKey' in change));
+  const keys = changes.flatMap((change) => ('secretKey' in change ? [change.secretKey] : []));
+  return (
+    alterScram(credentials, scramChanges) ??
+    alterSecretKey(credentials, keys) ??
+    refuseGrowth(users, name, USERS_MAX, 'users') ??
+    (clusterSecret === null ? draft.add({ kind: 'cluster-secret', secret: newSecret() }) : null) ??
+    draft.add({ kind: 'scram-user', name, credentials, createdOffset })
+  );
+}
+
+function alterScram(credentials: Credentials, changes: readonly ScramChange[]): Refusal | null {
+  if (changes.length === 0) return null;
   const seen = new Set<string>();
   for (const { mechanism, credential } of changes) {
     if (mechanism === null) {
@@ -94,11 +113,26 @@ function alter(
   if (!seen.has(IMPORTED_MECHANISM) && isImported(credentials[IMPORTED_MECHANISM])) {
     delete credentials[IMPORTED_MECHANISM];
   }
-  return (
-    refuseGrowth(users, name, USERS_MAX, 'users') ??
-    (clusterSecret === null ? draft.add({ kind: 'cluster-secret', secret: newSecret() }) : null) ??
-    draft.add({ kind: 'scram-user', name, credentials, createdOffset })
-  );
+  // This is how Kafka's tools delete a user, and they cannot remove the key.
+  if (!SCRAM_MECHANISMS.some((mechanism) => mechanism in credentials)) delete credentials.secretKey;
+  return null;
+}
+
+function alterSecretKey(credentials: Credentials, keys: (string | null)[]): Refusal | null {
+  const [key] = keys;
+  if (key === undefined) return null;
+  if (keys.length > 1) {
+    return { error: 'DUPLICATE_RESOURCE', message: 'The request changes the secret key twice.' };
+  }
+  if (key !== null) {
+    credentials.secretKey = key;
+    return refuseName('secret key', key, 'UNACCEPTABLE_CREDENTIAL');
+  }
+  if (credentials.secretKey === undefined) {
+    return { error: 'RESOURCE_NOT_FOUND', message: 'The user has no secret key.' };
+  }
+  delete credentials.secretKey;
+  return null;
 }
 
 function credentialProblem(

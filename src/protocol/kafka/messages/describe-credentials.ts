@@ -2,6 +2,7 @@
 import type { Decoded, Encodable } from '../schema.js';
 import {
   array,
+  bool,
   defineApi,
   int8,
   int16,
@@ -33,6 +34,8 @@ export const describeCredentialsApi = defineApi({
         mechanism: int8('0+'),
         iterations: int32('0+'),
       }),
+      // Specific to lograft. Other clients skip unknown tags.
+      hasSecretKey: bool('0+', { tag: 10_000 }),
     }),
   },
 });

@@ -6,6 +6,7 @@ import {
   SCRAM_ITERATIONS_MIN,
   SCRAM_MECHANISMS,
 } from '../../../../security/sasl/scram.js';
+import { newSecretKey } from '../../../../security/sasl/secret-key.js';
 import { needs } from '../../access/route-rule.js';
 import { JSON_TYPE } from '../../body/body.js';
 import { badRequest } from '../../handlers/problem.js';
@@ -27,18 +28,32 @@ const PASSWORD_FIELDS = {
   ),
 };
 const NewPassword = closed(PASSWORD_FIELDS);
+const SECRET_KEY_FIELDS = {
+  name: PASSWORD_FIELDS.name,
+  secretKey: Type.Optional(Type.String(LOGIN_TEXT)),
+  generateSecretKey: Type.Optional(Type.Boolean()),
+};
+const NewSecretKey = closed(SECRET_KEY_FIELDS);
 const NewUser = closed({
   ...PASSWORD_FIELDS,
+  ...SECRET_KEY_FIELDS,
+  password: Type.Optional(PASSWORD_FIELDS.password),
   mechanisms: Type.Optional(
     Type.Array(Type.Enum([...SCRAM_MECHANISMS]), { minItems: 1, uniqueItems: true }),
   ),
 });
 const ListQuery = closed(PAGING);
-const DeleteQuery = closed({ name: Type.String({ description: 'names a user' }), force: FORCE });
+const NameQuery = closed({ name: Type.String({ description: 'names a user' }) });
+const DeleteQuery = closed({ ...NameQuery.properties, force: FORCE });
 const User = Type.Object({
   name: Type.String(),
   credentials: Type.Array(Type.Object({ mechanism: Type.String(), iterations: Type.Integer() })),
+  hasSecretKey: Type.Boolean(),
   isSuperUser: Type.Boolean(),
+});
+const UserWithKey = Type.Object({
+  ...User.properties,
+  secretKey: Type.Optional(Type.String({ description: 'only if this request generated it' })),
 });
 const Summary = Type.Object({
   principal: Type.String(),
@@ -63,16 +78,28 @@ const list = {
   response: responses(200, 'One page, sorted by name.', pageSchema(User)),
 };
 const create = {
-  summary: 'Create a user.',
+  summary: 'Create a user with a password, a secret key for RocketMQ clients, or both.',
   access: needs('ALTER', 'CLUSTER'),
   requestBody: { [JSON_TYPE]: NewUser },
-  response: responses(201, 'The new user.', User),
+  response: responses(201, 'The new user.', UserWithKey),
 };
 const changePassword = {
   summary: "Change a user's password for all of its mechanisms.",
   access: needs('ALTER', 'CLUSTER'),
   requestBody: { [JSON_TYPE]: NewPassword },
   response: responses(200, 'The user.', User),
+};
+const setSecretKey = {
+  summary: "Set or generate a user's secret key for RocketMQ clients.",
+  access: needs('ALTER', 'CLUSTER'),
+  requestBody: { [JSON_TYPE]: NewSecretKey },
+  response: responses(200, 'The user.', UserWithKey),
+};
+const removeSecretKey = {
+  summary: "Delete a user's secret key, and the user too if it has no password.",
+  access: needs('ALTER', 'CLUSTER'),
+  querystring: NameQuery,
+  response: responses(204, 'The key is deleted.', null),
 };
 const remove = {
   summary: 'Delete a user. Its ACLs and quotas remain.',
@@ -90,11 +117,34 @@ export function userRoutes(app: FastifyInstance): void {
 
   app.post('/users', { schema: create }, async (request, reply) => {
     const { mechanisms, ...user } = secretBody(request, NewUser);
-    return reply.code(201).send(await request.service.security.createUser(user, mechanisms));
+    const { secretKey, shown } = secretKeyOf(user);
+    if (user.password === undefined) {
+      if (secretKey === undefined) throw badRequest('expected a password, a secret key, or both');
+      if (mechanisms || user.iterations)
+        throw badRequest('mechanisms and iterations need a password');
+    }
+    const created = await request.service.security.createUser({ ...user, secretKey }, mechanisms);
+    return reply.code(201).send({ ...created, ...shown });
   });
 
   app.post('/users/password', { schema: changePassword }, (request) =>
     request.service.security.changePassword(secretBody(request, NewPassword)),
+  );
+
+  app.post('/users/secret-key', { schema: setSecretKey }, async (request) => {
+    const body = secretBody(request, NewSecretKey);
+    const { secretKey, shown } = secretKeyOf(body);
+    if (secretKey === undefined) throw badRequest('expected secretKey or generateSecretKey');
+    return { ...(await request.service.security.setSecretKey(body.name, secretKey)), ...shown };
+  });
+
+  app.delete<{ Querystring: Static<typeof NameQuery> }>(
+    '/users/secret-key',
+    { schema: removeSecretKey },
+    async ({ service, query }, reply) => {
+      await service.security.deleteSecretKey(query.name);
+      return reply.code(204).send();
+    },
   );
 
   app.delete<{ Querystring: Static<typeof DeleteQuery> }>(
@@ -107,7 +157,16 @@ export function userRoutes(app: FastifyInstance): void {
   );
 }
 
-/** An error must not quote the invalid value, which may be the password. */
+/** `shown` is for the response, which holds a key only if it was generated. */
+function secretKeyOf({ secretKey, generateSecretKey }: Static<typeof NewSecretKey>) {
+  if (!generateSecretKey) return { secretKey, shown: {} };
+  if (secretKey !== undefined)
+    throw badRequest('secretKey and generateSecretKey exclude each other');
+  const shown = { secretKey: newSecretKey() };
+  return { ...shown, shown };
+}
+
+/** An error must not quote the invalid value, which may be a password or a key. */
 function secretBody<S extends TSchema>(request: FastifyRequest, schema: S): Static<S> {
   return checkedBody(request, schema, (message) =>
     badRequest(

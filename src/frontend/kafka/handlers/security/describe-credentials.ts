@@ -2,7 +2,7 @@
 import { groupBy } from '../../../../base/group-by.js';
 import type { ErrorName } from '../../../../protocol/kafka/errors.js';
 import type { describeCredentialsApi } from '../../../../protocol/kafka/messages/describe-credentials.js';
-import { SCRAM, SCRAM_MECHANISMS, type UserCredentials } from '../../../../security/sasl/scram.js';
+import { SCRAM, SCRAM_MECHANISMS, type StoredUser } from '../../../../security/sasl/scram.js';
 import { CloseConnection, type Handler } from '../../handler.js';
 import { kafkaCode } from '../error-code.js';
 
@@ -32,14 +32,15 @@ export const describeCredentials: Handler<typeof describeCredentialsApi> = (
   respond({ errorCode: kafkaCode('NONE'), errorMessage: null, results });
 };
 
-function describe(user: string, credentials: UserCredentials | undefined) {
+function describe(user: string, credentials: StoredUser | undefined) {
   if (credentials === undefined)
     return refusal(user, 'RESOURCE_NOT_FOUND', `There is no user ${user}.`);
   const credentialInfos = SCRAM_MECHANISMS.flatMap((name) => {
     const iterations = credentials[name]?.iterations;
     return iterations === undefined ? [] : [{ mechanism: SCRAM[name].code, iterations }];
   });
-  return { user, errorCode: kafkaCode('NONE'), errorMessage: null, credentialInfos };
+  const hasSecretKey = credentials.secretKey !== undefined;
+  return { user, errorCode: kafkaCode('NONE'), errorMessage: null, credentialInfos, hasSecretKey };
 }
 
 function refusal(user: string, error: ErrorName, errorMessage: string) {
