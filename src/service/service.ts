@@ -67,6 +67,7 @@ import { TraceLookup, type TraceQuery } from './trace/trace-lookup.js';
 import { Backlogs } from './backlogs/backlogs.js';
 import type { BacklogSampler } from './backlogs/sampler.js';
 import { DeliveryService } from './delivery/delivery-service.js';
+import { ensurePartitionNumbers } from './ensure-partition-numbers.js';
 import { HalfMessages } from './half/half-messages.js';
 import { ensureOffsetsTopic, ensureTransactionsTopic } from './internal-topics.js';
 import type { Authenticator } from '../security/sasl/authenticator.js';
@@ -238,6 +239,15 @@ export class Service<B extends Backend = Backend> {
 
   ensureTransactionsTopic(): Promise<void> {
     return ensureTransactionsTopic(this.backend);
+  }
+
+  /**
+   * Resolves once this thread's image has a number for each partition of the topic. This is the
+   * broker's own request, and needs no permission.
+   * @throws LograftError TIMED_OUT, NOT_FOUND, or INVALID_REQUEST below feature level 3
+   */
+  ensurePartitionNumbers(topicId: TopicId): Promise<void> {
+    return ensurePartitionNumbers(this.backend, topicId);
   }
 
   /** This node's status document as JSON. */

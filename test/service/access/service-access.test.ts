@@ -167,7 +167,8 @@ const GUARDED: readonly (readonly [string, Permission, (bench: Bench) => unknown
 /** These filter their result, or only give a front end the state that it needs for routing. */
 const UNGUARDED = `constructor withPrincipal listGroups listTransactions image isCurrent leaders
   controllerId sent isOnThisShard wasTopicDeleted isLost afterMetadataChange unready isDiskLow
-  isLowOnDisk backlogs authenticator ensureOffsetsTopic ensureTransactionsTopic`.split(/\s+/);
+  isLowOnDisk backlogs authenticator ensureOffsetsTopic ensureTransactionsTopic
+  ensurePartitionNumbers`.split(/\s+/);
 
 /** Their rules are tested under test/frontend and test/delivery/trace. */
 const ELSEWHERE = 'cluster connections replies routedPublisher security topology trace'.split(' ');
