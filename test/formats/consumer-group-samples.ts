@@ -1,5 +1,7 @@
 /** A log with every record type of a consumer group, with a member of each protocol. */
+import type { ClientCall } from '#src/groups/client/client-calls.js';
 import type { FakePartition } from '../coordinator/fake-partition.js';
+import { ClientBench, member, queue, write } from '../groups/client/client-bench.js';
 import { ConsumerBench, classicOwning } from '../groups/consumer/consumer-bench.js';
 
 export function consumerGroupLog(): FakePartition {
@@ -30,4 +32,24 @@ export function shareGroupLog(): FakePartition {
     () => {},
   );
   return bench.partition;
+}
+
+/** Each call of a client group with its response, and the records that they leave. */
+export function clientGroupSamples() {
+  const bench = new ClientBench();
+  const cursor = { instanceId: 'i', memberChanges: 1, resets: 2 };
+  const calls: ClientCall[] = [
+    { kind: 'sync', sourceId: 's', serial: 1, members: [member('a')], cursor: null },
+    { kind: 'members' },
+    { kind: 'lock', clientId: 'a', queues: [queue(1), queue(2)] },
+    { kind: 'unlock', clientId: 'a', queues: [queue(2)] },
+    { kind: 'commit', offsets: [write(1, 3, 'a')] },
+    { kind: 'reset', offsets: [write(1, 4)] },
+    { kind: 'sync', sourceId: 's', serial: 1, members: null, cursor },
+    { kind: 'committed', topic: 't' },
+    { kind: 'list' },
+    { kind: 'delete' },
+  ];
+  const exchanges = calls.map((call) => JSON.stringify([call, bench.call(call).value]));
+  return { exchanges, log: bench.partition };
 }

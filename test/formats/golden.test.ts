@@ -45,7 +45,12 @@ import { bytesOf } from '../replication/transport/wire-values.js';
 import { tempDir } from '../support/temp-dir.js';
 import * as cli from './cli-samples.js';
 import * as compaction from './compaction-samples.js';
-import { consumerGroupLog, restrictedMemberLog, shareGroupLog } from './consumer-group-samples.js';
+import {
+  clientGroupSamples,
+  consumerGroupLog,
+  restrictedMemberLog,
+  shareGroupLog,
+} from './consumer-group-samples.js';
 import { indexChunk } from './index-samples.js';
 import * as numbers from './partition-number-samples.js';
 import { transactionSamples } from './partition-transaction-samples.js';
@@ -131,6 +136,12 @@ for (const [type, log] of Object.entries({ consumer: consumerGroupLog, share: sh
     ),
   );
 }
+
+pin('client groups', () => {
+  const { exchanges, log } = clientGroupSamples();
+  const records = [...log.content()].flat().map((text) => hex(Buffer.from(text, 'latin1')));
+  return [...exchanges, ...records];
+});
 
 pin('the principal of a consumer group member', () =>
   Array.from(restrictedMemberLog().content(), ([, value]) => Buffer.from(value, 'latin1'))

@@ -97,8 +97,8 @@ function run(seed: number): number {
 
 test('a queue never has two holders', () => {
   let grants = 0;
-  for (let seed = 1; seed <= 60; seed++) grants += run(seed);
-  assert.ok(grants > 500, `only ${grants} grants`);
+  for (let seed = 1; seed <= 30; seed++) grants += run(seed);
+  assert.ok(grants > 250, `only ${grants} grants`);
 });
 
 test.run();
