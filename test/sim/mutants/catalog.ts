@@ -537,6 +537,17 @@ export const MUTANTS: readonly Mutant[] = [
     patches: [{ in: 'src/control', find: 'packed.security ?? []', replace: '[]' }],
   },
   {
+    name: 'partition-numbers-reused',
+    killedBy: { seed: 101, profile: 'control' },
+    patches: [
+      {
+        in: 'src/control',
+        find: '{ next, ranges: kept,',
+        replace: '{ next: NUMBER_MIN, ranges: kept,',
+      },
+    ],
+  },
+  {
     name: 'revocation-is-lost',
     killedBy: { seed: 6, profile: 'control' },
     patches: [{ in: 'src/control', find: 'left.without(key)', replace: 'left' }],
