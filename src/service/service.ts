@@ -70,6 +70,7 @@ import { DeliveryService } from './delivery/delivery-service.js';
 import { ensurePartitionNumbers } from './ensure-partition-numbers.js';
 import { HalfMessages } from './half/half-messages.js';
 import { ensureOffsetsTopic, ensureTransactionsTopic } from './internal-topics.js';
+import { PartitionLogs } from './logs/partition-logs.js';
 import type { Authenticator } from '../security/sasl/authenticator.js';
 import type { OutgoingMessage, SendOutcome } from './queues/queue-types.js';
 import { Queues } from './queues/queues.js';
@@ -124,6 +125,11 @@ export class Service<B extends Backend = Backend> {
   /** Users and ACLs. */
   get security(): SecurityAdmin {
     return new SecurityAdmin(this.backend, this);
+  }
+
+  /** Reads partitions by offset, time or key, wherever their leaders are. */
+  get logs(): PartitionLogs {
+    return new PartitionLogs(this.backend, this.access);
   }
 
   get replies(): Replies {

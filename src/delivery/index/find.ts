@@ -1,4 +1,5 @@
 /** Finds messages by key or id: through the index where there is one, and else in the log. */
+import { asBuffer } from '../../base/as-buffer.js';
 import type { Offset, WallMs } from '../../base/units.js';
 import type { LogRecord } from '../../records/records.js';
 import { ID_HEADER, lastHeader } from '../attributes.js';
@@ -7,7 +8,8 @@ import { hashId, hashKey, ID_HASH, KEY_HASH } from './chunks/row.js';
 import type { ReplicaRecords } from './replica/replica-records.js';
 
 export type FindRequest = {
-  readonly by: 'key' | 'id';
+  /** `key-word`: the key is a list of words, separated by spaces. It has no index. */
+  readonly by: 'key' | 'key-word' | 'id';
   readonly value: Uint8Array;
   readonly fromOffset: Offset;
   /** Default: the high watermark. */
@@ -39,8 +41,8 @@ export function find(
   const matches: Match[] = [];
   const visit = (record: LogRecord | null): boolean => {
     if (record !== null && record.offset >= endOffset) return false;
-    const field = record && (by === 'key' ? record.key : lastHeader(record.headers, ID_HEADER));
-    if (record !== null && field !== null && Buffer.compare(field, value) === 0) {
+    const field = record && (by === 'id' ? lastHeader(record.headers, ID_HEADER) : record.key);
+    if (record !== null && field !== null && isMatch(by, field, value)) {
       matches.push({ offset: record.offset, timestamp: record.timestamp });
     }
     return matches.length < countMax && records.budget.left > 0;
@@ -48,12 +50,18 @@ export function find(
   let offset = request.fromOffset;
   while (offset < endOffset && matches.length < countMax && records.budget.left > 0) {
     const chunk = chunks[chunkIndexOf(chunks, offset)];
-    const isIndexed = chunk !== undefined && chunk.span.baseOffset <= offset;
+    const isIndexed = by !== 'key-word' && chunk !== undefined && chunk.span.baseOffset <= offset;
     offset = isIndexed
       ? searchChunk(records, chunk, { ...request, fromOffset: offset }, visit)
       : searchLog(records, offset, visit);
   }
   return { matches, nextOffset: offset < endOffset ? offset : null };
+}
+
+function isMatch(by: FindRequest['by'], field: Uint8Array, value: Uint8Array): boolean {
+  if (by !== 'key-word') return Buffer.compare(field, value) === 0;
+  const [key, word] = [asBuffer(field), asBuffer(value)];
+  return key.includes(word) && key.toString().split(' ').includes(word.toString());
 }
 
 /** Returns false to end the search. */

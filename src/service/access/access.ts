@@ -16,6 +16,7 @@ import {
 import { canonicalHost } from '../../security/acl/canonical-host.js';
 import type { Session } from '../session.js';
 import type { Authorizer, ProtectedResource } from './authorizer.js';
+import { groupGrantOn } from './rocketmq-names.js';
 
 /** Per session and resource type. A full cache starts over. */
 const CACHED_NAMES_MAX = 256;
@@ -141,10 +142,16 @@ export class Access {
     return index;
   }
 
+  #granted(type: ProtectedResource, name: string): OperationSet {
+    if (type !== 'TOPIC' || this.#session.listener.protocol !== 'rocketmq') return 0;
+    const grant = groupGrantOn(name);
+    return grant !== null && this.allows('READ', 'GROUP', grant.group) ? grant.operations : 0;
+  }
+
   #cached(index: AclIndex, subject: Subject, type: ProtectedResource, name: string): OperationSet {
     const known = this.#cache[type]?.get(name);
     if (known !== undefined) return known;
-    const operations = index.operations(subject, type, name);
+    const operations = index.operations(subject, type, name) | this.#granted(type, name);
     const names = this.#cache[type] ?? new Map<string, OperationSet>();
     if (names.size === CACHED_NAMES_MAX) names.clear();
     if (name.length <= CACHED_LENGTH_MAX) this.#cache[type] = names.set(name, operations);

@@ -13,7 +13,7 @@ import {
   type MemoryRecords,
 } from '../../delivery/memory/read-rpc.js';
 import { recordChecksum } from '../../native/checksum.js';
-import type { FetchOutcome } from '../../partition/access.js';
+import type { FetchOutcome, FetchRequest } from '../../partition/access.js';
 import { validBatchBytes } from '../../partition/range-bytes.js';
 import { type LogRecord, readFields } from '../../records/records.js';
 import { VarintReader } from '../../records/varint.js';
@@ -30,7 +30,7 @@ const PAGE_RECORDS_MAX = 16_384;
 /** An empty header is two bytes in a batch, but an object here. */
 const HEADERS_MAX = 2 ** 19;
 /** Lets a follower serve the fetch. */
-const LOCAL_RACK = { isLocal: true, nodeIds: [] };
+export const LOCAL_RACK = { isLocal: true, nodeIds: [] };
 
 type OffsetRun = { readonly baseOffset: Offset; readonly count: number };
 type BodyBackend = Pick<
@@ -128,8 +128,7 @@ export class BodyReader {
   /** Null if no replica serves the offset now. */
   async #load(log: string, key: PartitionKey, offset: Offset, count: number) {
     const backend = this.#backend;
-    const maxBytes = Math.min(FETCH_BYTES_MIN + count * RECORD_BYTES_GUESS, FETCH_BYTES_MAX);
-    const request = { offset, maxBytes, isFirst: true, currentLeaderEpoch: -1 };
+    const request = fetchRequestFor(offset, count);
     let outcome = await new Promise<FetchOutcome>((resolve) => {
       backend.fetchLocal(key, { ...request, rack: LOCAL_RACK }, resolve);
     });
@@ -152,6 +151,11 @@ export class BodyReader {
     this.#cache.add(log, page, bytes.buffer.byteLength);
     return page;
   }
+}
+
+export function fetchRequestFor(offset: Offset, count: number): FetchRequest {
+  const maxBytes = Math.min(FETCH_BYTES_MIN + count * RECORD_BYTES_GUESS, FETCH_BYTES_MAX);
+  return { offset, maxBytes, isFirst: true, currentLeaderEpoch: -1 };
 }
 
 /** Unlike Kafka clients, these consumers never see the checksum. */

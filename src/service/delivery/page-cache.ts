@@ -13,32 +13,33 @@ const AGE_MS_MAX = 1_000;
 /** Has every record that exists from `baseOffset` to `nextOffset`. */
 export type CachedPage = RecordPage & { readonly baseOffset: Offset };
 
-type Entry = { readonly log: string; readonly page: CachedPage; readonly bytes: number };
+type Entry<Page> = { readonly log: string; readonly page: Page; readonly bytes: number };
 
-export class PageCache {
+export class PageCache<Page extends CachedPage = CachedPage> {
   readonly #clock: TimerClock;
   /** Newest first. */
-  #entries: Entry[] = [];
+  #entries: Entry<Page>[] = [];
   #bytes = 0;
 
   constructor(clock: TimerClock) {
     this.#clock = clock;
   }
 
-  find(log: string, offset: Offset): CachedPage | undefined {
-    const hasOffset = ({ page }: Entry) => page.baseOffset <= offset && offset < page.nextOffset;
+  find(log: string, offset: Offset): Page | undefined {
+    const hasOffset = ({ page }: Entry<Page>) =>
+      page.baseOffset <= offset && offset < page.nextOffset;
     return this.#entries.find((entry) => hasOffset(entry) && entry.log === log)?.page;
   }
 
   /** `fetchedBytes`: the size of the buffer that the page was read from, and may refer to. */
-  add(log: string, page: CachedPage, fetchedBytes: number): void {
+  add(log: string, page: Page, fetchedBytes: number): void {
     if (this.#entries.length === 0) this.#clock.wake(AGE_MS_MAX, () => this.#clear());
     let bytes = fetchedBytes;
     for (const { sizeBytes } of page.records) bytes += sizeBytes + RECORD_OVERHEAD_BYTES;
     this.#bytes += bytes;
     const entries = this.#entries;
     while (entries.length >= PAGES_MAX || (entries.length > 0 && this.#bytes > BYTES_MAX)) {
-      this.#bytes -= (entries.pop() as Entry).bytes;
+      this.#bytes -= (entries.pop() as Entry<Page>).bytes;
     }
     entries.unshift({ log, page, bytes });
   }

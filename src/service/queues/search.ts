@@ -36,12 +36,15 @@ export async function searchNewest(
   key: PartitionKey,
   wanted: Wanted,
   deadlineMs: MonotonicMs,
+  range?: { readonly startOffset: Offset; readonly endOffset: Offset },
 ): Promise<{ matches: Match[]; isComplete: boolean }> {
   const isOverdue = (): boolean => backend.clock.monotonicMs() >= deadlineMs;
   if (isOverdue()) return { matches: [], isComplete: false };
   const { countMax } = wanted;
-  const { offset: logStartOffset } = await queryOffset(backend, key, { kind: 'earliest' });
-  let { offset: endOffset } = await queryOffset(backend, key, { kind: 'latest' });
+  const bound = async (kind: 'earliest' | 'latest') =>
+    (await queryOffset(backend, key, { kind })).offset;
+  const logStartOffset = range?.startOffset ?? (await bound('earliest'));
+  let endOffset = range?.endOffset ?? (await bound('latest'));
   let matches: Match[] = [];
   for (let size = FIRST_WINDOW_OFFSETS; endOffset > logStartOffset; size *= WINDOW_GROWTH) {
     const startOffset = Math.max(logStartOffset, endOffset - size);

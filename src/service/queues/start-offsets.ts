@@ -48,7 +48,7 @@ async function checkOffset(backend: Backend, topic: TopicImage, { partition, off
 }
 
 /** The first record at or after the time, or else the end of the log. */
-async function offsetAt(backend: Backend, key: PartitionKey, atMs: number): Promise<Offset> {
+export async function offsetAt(backend: Backend, key: PartitionKey, atMs: number): Promise<Offset> {
   const timestampMs = Math.max(0, atMs);
   // Read first, so that a record that arrives during the search is not skipped.
   const end = (await queryOffset(backend, key, { kind: 'latest' })).offset;

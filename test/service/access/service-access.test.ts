@@ -109,6 +109,8 @@ const GUARDED: readonly (readonly [string, Permission, (bench: Bench) => unknown
   ...(['subscribe', 'purge', 'seek', 'peek', 'cancel', 'redrive'] as const).map(
     (name) => ['queues', 'READ TOPIC', (b: Bench) => b.main.queues[name](REF, ANY)] as const,
   ),
+  ['logs', 'READ TOPIC', (b) => b.shard.logs.read(KEY, 0, 1)],
+  ['logs', 'DESCRIBE TOPIC', (b) => b.shard.logs.endOffset(KEY)],
   ['leader', 'READ TOPIC', (b) => b.main.leader(KEY).fetch(ANY, ignore)],
   ['partition', 'READ TOPIC', (b) => b.shard.partition(KEY).extent(ANY, ignore)],
   ['partition', 'READ TOPIC', (b) => b.shard.partition(KEY).onAdvance(0, ignore)],
