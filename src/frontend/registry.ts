@@ -43,4 +43,8 @@ export const FRONT_ENDS: readonly FrontEnd[] = [
     loadShard: async () => (await import('./http/handoff.js')).Handoff,
     loadMain: async () => (await import('./amqp/http/listener.js')).ManagementListener,
   },
+  {
+    protocol: 'rocketmq',
+    loadShard: async () => (await import('./rocketmq/rocketmq-front-end.js')).RocketMqFrontEnd,
+  },
 ];

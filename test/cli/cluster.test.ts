@@ -71,6 +71,7 @@ test('status has the shape of the contract', async () => {
     'nsqLookup',
     'amqp',
     'amqpHttp',
+    'rocketmq',
     'listeners',
   ]);
   assert.is(node?.kafka, `127.0.0.1:${cluster.basePort}`);

@@ -12,6 +12,7 @@ import { PEER_TARGETS } from './targets/peers.js';
 import { PROTOCOL_TARGETS } from './targets/protocol.js';
 import { RAFT_TARGETS } from './targets/raft.js';
 import { RECORD_TARGETS } from './targets/records.js';
+import { ROCKETMQ_TARGETS } from './targets/rocketmq.js';
 import { SASL_TARGETS } from './targets/sasl.js';
 import { SMALL_FILE_TARGETS } from './targets/small-files.js';
 
@@ -19,6 +20,7 @@ export const TARGETS: readonly FuzzTarget[] = [
   ...PROTOCOL_TARGETS,
   ...PEER_TARGETS,
   ...HTTP_TARGETS,
+  ...ROCKETMQ_TARGETS,
   ...SASL_TARGETS,
   ...RAFT_TARGETS,
   ...RECORD_TARGETS,

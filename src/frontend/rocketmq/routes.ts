@@ -1,0 +1,51 @@
+/**
+ * The cluster as RocketMQ's clients see it: one broker, whose master is the node that they asked.
+ * The other nodes are its slaves. Consumers send heartbeats to slaves too, so they stay in their
+ * groups when their own node fails.
+ */
+import { formatAddress } from '../../config/addresses.js';
+import { liveBrokers } from '../../control/image/image.js';
+import type { ShardService } from '../../service/service.js';
+
+export const CLUSTER_NAME = 'DefaultCluster';
+export const BROKER_NAME = 'lograft';
+/** Producers borrow its route for a topic that does not exist yet. */
+export const DEFAULT_TOPIC = 'TBW102';
+export const DEFAULT_TOPIC_QUEUES = 8;
+export const READ_WRITE = 6;
+
+export type MessageQueue = { topic: string; brokerName: string; queueId: number };
+
+export function messageQueue(topic: string, queueId: number): MessageQueue {
+  return { brokerName: BROKER_NAME, queueId, topic };
+}
+
+export function brokerData(service: ShardService): object {
+  const { name, advertised } = service.session.listener;
+  const brokerAddrs: Record<number, string> = {
+    0: formatAddress(advertised.host, advertised.port),
+  };
+  const image = service.image();
+  const shift = image.brokers.has(0) ? 1 : 0;
+  for (const { nodeId, listeners } of liveBrokers(image)) {
+    const listener = listeners?.find((each) => each.name === name);
+    if (listener === undefined || nodeId === service.nodeId || service.isLost(nodeId)) continue;
+    brokerAddrs[nodeId + shift] = formatAddress(listener.advertised.host, listener.advertised.port);
+  }
+  return { cluster: CLUSTER_NAME, brokerName: BROKER_NAME, brokerAddrs };
+}
+
+export function routeData(service: ShardService, queues: number): object {
+  const counts = { readQueueNums: queues, writeQueueNums: queues };
+  return {
+    brokerDatas: [brokerData(service)],
+    queueDatas: [{ brokerName: BROKER_NAME, ...counts, perm: READ_WRITE, topicSysFlag: 0 }],
+    filterServerTable: {},
+  };
+}
+
+/** Its keys are objects, which is not JSON, but is what RocketMQ's parser expects. */
+export function offsetTable(entries: readonly (readonly [MessageQueue, unknown])[]): string {
+  const pairs = entries.map((entry) => entry.map((part) => JSON.stringify(part)).join(':'));
+  return `{"offsetTable":{${pairs.join(',')}}}`;
+}
