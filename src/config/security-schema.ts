@@ -92,7 +92,9 @@ const AUTHORIZATION_KEYS = {
 
 const USER_KEYS = {
   name: text(255, 'User name, without `User:`. Required.'),
-  passwordFile: Type.Optional(file('A file with the password, which also signs RocketMQ requests.')),
+  passwordFile: Type.Optional(
+    file('A file with the password, which also signs RocketMQ requests.'),
+  ),
   credentials: Type.Optional(file('Instead: a file with one SCRAM verifier (RFC 5803) per line.')),
 };
 

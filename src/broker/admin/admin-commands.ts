@@ -5,7 +5,7 @@
  *     {"op":"log-level","level":…}            without a level, returns the current one
  *     {"op":"replace-node","node":…,"directory":…}
  *     {"op":"give-up","nodes":[…]}            forced recovery without these nodes
- *     {"op":"set-secret-key","user":…,"key":…}   null deletes it; returns the controller's outcome
+ *     {"op":"set-secret-key","user":…,"key":…}   null deletes it; returns an Outcome
  */
 import type { TimerClock } from '../../base/clock.js';
 import { LograftError } from '../../base/errors.js';
