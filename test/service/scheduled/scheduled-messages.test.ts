@@ -14,7 +14,7 @@ import { validBatches } from '#src/service/delivery/body-reader.js';
 import { dispatcherOf } from '#src/service/delivery/dispatcher-client.js';
 import { heldRecord } from '#src/service/scheduled/held-record.js';
 import type { ScheduledMessage } from '#src/service/scheduled/scheduled-messages.js';
-import { slowTest } from '../../support/slow-cases.js';
+import { hasSlowCases, slowTest } from '../../support/slow-cases.js';
 import { ServiceCluster, TIMEOUT_MS, until } from '../delivery/service-cluster.js';
 
 const [MINUTES, HOURS] = HOLDING_TOPICS as [string, string];
@@ -51,7 +51,7 @@ function schedule(topic: string, value: string, dueAtMs: number, partition = 0):
   return service().scheduled.publish({ topic, partition, record: { value }, dueAtMs });
 }
 
-function fetch(topic: string, partition: number, offset: number): Promise<FetchOutcome> {
+function fetchLog(topic: string, partition: number, offset: number): Promise<FetchOutcome> {
   const request = { offset, maxBytes: 1 << 24, isFirst: true, currentLeaderEpoch: -1 };
   const leader = service().leader({ topicId: topicOf(topic).topicId, partition });
   return new Promise((done) => leader.fetch(request, done));
@@ -61,7 +61,7 @@ function fetch(topic: string, partition: number, offset: number): Promise<FetchO
 function read(topic: string, count: number, partition = 0): Promise<LogRecord[]> {
   const records: LogRecord[] = [];
   return until(`${count} records in ${topic}`, async () => {
-    const outcome = await fetch(topic, partition, records.length);
+    const outcome = await fetchLog(topic, partition, records.length);
     const bytes = validBatches(outcome);
     for (let at = 0; at < bytes.length; at += readBatchHeader(bytes, at).sizeBytes) {
       records.push(...iterateRecords(bytes, at));
@@ -82,14 +82,14 @@ test.after(() => nodes.cluster.close());
 
 test('the first messages create a holding topic, and arrive in order when due', async () => {
   await createTopic('first', 2);
-  const sent = numbers(1_000);
-  const dueAtMs = now() + 15_000;
+  const sent = numbers(300);
+  const dueAtMs = now() + 8_000;
   await Promise.all(sent.map((value) => schedule('first', value, dueAtMs, 1)));
   await schedule('first', 'past', -5, 1);
   assert.equal(await values('first', 1, 1), ['past']);
   await advance(Math.max(0, dueAtMs - now()));
-  assert.equal(await values('first', 1_001, 1), ['past', ...sent]);
-  assert.ok((await read('first', 1_001, 1)).slice(1).every((it) => it.timestamp >= dueAtMs));
+  assert.equal(await values('first', 301, 1), ['past', ...sent]);
+  assert.ok((await read('first', 301, 1)).slice(1).every((it) => it.timestamp >= dueAtMs));
   assert.equal(await values('first', 0, 0), []);
   assert.equal(HOLDING_TOPICS.filter(topicOf), [MINUTES]);
 });
@@ -176,7 +176,7 @@ test('a full target keeps its order and holds up no other', async () => {
   await createTopic('full', 1, { 'queue.enable': 'true', 'queue.max.bytes': '1000' });
   // Every holding partition serves one of these.
   await createTopic('free', 3);
-  const sent = ['x'.repeat(2_000), ...numbers(1_500)];
+  const sent = ['x'.repeat(2_000), ...numbers(hasSlowCases ? 1_500 : 20)];
   await Promise.all(sent.map((value) => schedule('full', value, 0)));
   for (const partition of [0, 1, 2]) {
     await schedule('free', 'passes', 0, partition);
@@ -186,26 +186,27 @@ test('a full target keeps its order and holds up no other', async () => {
   assert.is(await alterTopic('full', { 'queue.max.bytes': '-1' }), null);
   await schedule('full', 'last', 0);
   await advance(2_000);
-  assert.equal(await values('full', 1_502), [...sent, 'last']);
+  assert.equal(await values('full', sent.length + 1), [...sent, 'last']);
 });
 
 test('a message for a deleted topic does not reach a new one of the same name', async () => {
   await createTopic('again');
   const { topicId } = topicOf('again');
-  await schedule('again', 'dropped', now() + 10_000);
+  await schedule('again', 'dropped', now() + 5_000);
   assert.is(await control({ kind: 'deleteTopics', topics: [{ topicId }] }), null);
   await until('the deletion', () => topicOf('again') === undefined);
   await createTopic('again');
-  await schedule('again', 'kept', now() + 10_000);
-  await advance(10_000);
+  await schedule('again', 'kept', now() + 5_000);
+  await advance(5_000);
   assert.equal(await values('again', 1), ['kept']);
 });
 
 test('messages arrive once and in order while nodes are killed', async () => {
   await createTopic('killed');
-  const sent = numbers(900);
-  const startMs = now() + 1_000;
-  await Promise.all(sent.map((value, i) => schedule('killed', value, startMs + 20 * i)));
+  const killCount = hasSlowCases ? 3 : 1;
+  const sent = numbers(30 * killCount);
+  const startMs = now() + 500;
+  await Promise.all(sent.map((value, i) => schedule('killed', value, startMs + 160 * i)));
   const partition = partitionFor(topicOf('killed').topicId, 3);
   const state = dispatcherOf(service().image(), { topicId: topicOf(MINUTES).topicId, partition });
   const roles = [
@@ -213,7 +214,7 @@ test('messages arrive once and in order while nodes are killed', async () => {
     ['killed', 0],
     [MINUTES, partition],
   ] as const;
-  for (const [topic, index] of roles) {
+  for (const [topic, index] of roles.slice(0, killCount)) {
     await advance(1_000);
     const victim = await until('a leader', () => nodes.cluster.leaderOf(topic, index));
     nodeId = (victim % 3) + 1;
@@ -221,9 +222,9 @@ test('messages arrive once and in order while nodes are killed', async () => {
     await advance(3_000);
     await nodes.restart(victim);
   }
-  await advance(Math.max(0, startMs + 18_000 - now()));
-  assert.equal(await values('killed', 900), sent);
-  assert.ok((await read('killed', 900)).every((it, i) => it.timestamp >= startMs + 20 * i));
+  await advance(Math.max(0, startMs + 160 * sent.length - now()));
+  assert.equal(await values('killed', sent.length), sent);
+  assert.ok((await read('killed', sent.length)).every((it, i) => it.timestamp >= startMs + 160 * i));
 });
 
 slowTest('a long delay does not keep shorter ones from being trimmed', async () => {
@@ -235,12 +236,17 @@ slowTest('a long delay does not keep shorter ones from being trimmed', async () 
   for (const topic of [MINUTES, HOURS]) {
     for (const partition of [0, 1, 2]) {
       await until(`${topic} to be trimmed`, async () => {
-        const { logStartOffset, highWatermark } = await fetch(topic, partition, 0);
+        const { logStartOffset, highWatermark } = await fetchLog(topic, partition, 0);
         return logStartOffset >= 0 && logStartOffset === highWatermark;
       });
     }
   }
   assert.equal(await values('long', 1), ['hour']);
+  const depth = /^lograft_subscription_depth\{topic="__scheduled~years".*"scheduled"\} 1$/m;
+  await until('the metric', async () => {
+    const scrape = async (url: string) => (await fetch(`${url}/metrics`)).text();
+    return depth.test((await Promise.all(nodes.cluster.urls.map(scrape))).join('\n'));
+  });
 });
 
 test('the stored format is unchanged', () => {

@@ -1,5 +1,5 @@
 /** The plan of a whole-broker simulation: settings, load, faults and operations, as data. */
-import { DELIVERY_TOPIC, HALF_MESSAGES_TOPIC } from '#src/base/partition-key.js';
+import { DELIVERY_TOPIC, HALF_MESSAGES_TOPIC, HOLDING_TOPICS } from '#src/base/partition-key.js';
 import { Prng } from '#src/base/prng.js';
 import type { RuntimeTuning } from '#src/coordinator/limits.js';
 import { TOPIC } from '../node-config.js';
@@ -10,7 +10,7 @@ import {
   mergeFaults,
   type TimedFault,
 } from '../plan-faults.js';
-import { type DeliveryPlan, makeDeliveryPlan } from './delivery/delivery-plan.js';
+import { type DeliveryPlan, makeDeliveryPlan, SCHEDULED_TARGET } from './delivery/delivery-plan.js';
 
 export const BROKER_PROFILES = ['transactions', 'compaction', 'delivery'] as const;
 export type BrokerProfile = (typeof BROKER_PROFILES)[number];
@@ -22,7 +22,7 @@ export const REPLICAS = 3;
 const STEPS = {
   transactions: ['transaction-state', 'marker'],
   compaction: ['cleaning', 'prefix-sync'],
-  delivery: ['delivery-state', 'half-state', 'dead-letter'],
+  delivery: ['delivery-state', 'half-state', 'move'],
 } as const;
 export type Step = (typeof STEPS)[BrokerProfile][number];
 
@@ -103,14 +103,16 @@ export function makeBrokerPlan(seed: number, profile: BrokerProfile): BrokerPlan
       atMs: random.int(0, faultsUntilMs),
       operation: makeOperation(random, profile),
     })).sort((a, b) => a.atMs - b.atMs),
-    ...(profile === 'delivery' && { delivery: makeDeliveryPlan(random.fork(), seed % 5 === 0) }),
+    ...(profile === 'delivery' && { delivery: makeDeliveryPlan(random.fork(), seed) }),
   };
 }
 
 /** The topics whose replicas are moved and corrupted. */
 export function topicsOf({ delivery }: BrokerPlan): string[] {
   if (delivery === undefined) return [TOPIC];
-  return [delivery.queue.name, delivery.deadLetters.name, DELIVERY_TOPIC, HALF_MESSAGES_TOPIC];
+  const { queue, deadLetters, hasScheduled } = delivery;
+  const scheduled = hasScheduled ? [SCHEDULED_TARGET.name, HOLDING_TOPICS[0] as string] : [];
+  return [queue.name, deadLetters.name, DELIVERY_TOPIC, HALF_MESSAGES_TOPIC, ...scheduled];
 }
 
 function makeTimedFaults(random: Prng, nodes: number, faultsUntilMs: number): TimedFault[] {

@@ -66,6 +66,10 @@ slowTest('traces match what consumers saw under faults', async () => {
   await cover('delivery', 5, ['traced']);
 });
 
+slowTest('scheduled messages arrive once, in order and not early under faults', async () => {
+  await cover('delivery', 3, ['scheduled-moved']);
+});
+
 test('two runs of a plan are the same', async () => {
   const plan = { ...planOf(603, 'compaction'), faultsUntilMs: 500, operations: [] };
   const first = await run(plan);

@@ -15,6 +15,7 @@ import { BrokerNode } from './broker-node.js';
 import { type AimedFault, REPLICAS, type Step, topicsOf } from './broker-plan.js';
 import type { CommitTracker } from './commit-tracker.js';
 import type { CommittedLog } from './committed-log.js';
+import { SCHEDULED_TARGET } from './delivery/delivery-plan.js';
 import type { ClientContext } from './kafka-client.js';
 
 type PlacedReplica = { node: BrokerNode; model: CommittedLog; partition: Partition };
@@ -66,8 +67,8 @@ export class SimCluster {
         if (topic === TRANSACTIONS_TOPIC) this.#onStep(node, 'transaction-state');
         if (topic === DELIVERY_TOPIC) this.#onStep(node, 'delivery-state');
         if (topic === HALF_MESSAGES_TOPIC) this.#onStep(node, 'half-state');
-        if (topic === this.#context.plan.delivery?.deadLetters.name)
-          this.#onStep(node, 'dead-letter');
+        const moveTargets = [this.#context.plan.delivery?.deadLetters.name, SCHEDULED_TARGET.name];
+        if (moveTargets.includes(topic)) this.#onStep(node, 'move');
         if (readBatchHeader(batch, 0).attributes & CONTROL_BIT) this.#onStep(node, 'marker');
       }
       appendBatch(bytes, start, length, header);
@@ -110,7 +111,10 @@ export class SimCluster {
   }
 
   #commitsOf(partition: Partition): CommitTracker | undefined {
-    const queueLog = this.#context.queues?.logOf(partition.topic, partition.group.partition);
+    const { queues } = this.#context;
+    const { topic, group } = partition;
+    if (topic === SCHEDULED_TARGET.name) return queues?.scheduled.commits[group.partition];
+    const queueLog = queues?.logOf(topic, group.partition);
     return (queueLog ?? this.#modelOf(partition))?.commits;
   }
 

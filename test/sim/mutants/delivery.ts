@@ -73,4 +73,11 @@ export const DELIVERY_MUTANTS: readonly Mutant[] = [
     'entry.baseOffset + entry.count)',
     'entry.baseOffset + entry.count + 1)',
   ),
+  // D11
+  mutant(
+    'due-messages-are-reordered',
+    3,
+    'items.push({ offset, cause: DUE })',
+    'items.unshift({ offset, cause: DUE })',
+  ),
 ];

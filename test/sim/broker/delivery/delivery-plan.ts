@@ -19,6 +19,7 @@ export type DeliveryPlan = {
   /** Redriven during the faults, and consumed after them. */
   readonly deadLetters: QueuePlan;
   readonly isTraced: boolean;
+  readonly hasScheduled: boolean;
   readonly producerGroup: string;
   /** The chance that a message has a delay, and likewise a priority and a TTL. */
   readonly attributeShare: number;
@@ -26,10 +27,13 @@ export type DeliveryPlan = {
   readonly failureShare: number;
 };
 
+/** Receives the scheduled messages, and has no consumers. */
+export const SCHEDULED_TARGET: QueuePlan = { name: 'target', partitions: 2, subscriptions: [] };
+
 const TOPIC_CHARACTERS = [...'abXZ019._-'];
 const NAME_CHARACTERS = [...'aZ0 /%:#,"é队🙂'];
 
-export function makeDeliveryPlan(random: Prng, isTraced: boolean): DeliveryPlan {
+export function makeDeliveryPlan(random: Prng, seed: number): DeliveryPlan {
   const name = (prefix: string, characters: readonly string[]) =>
     prefix +
     Array.from({ length: random.pick([1, 8, 60]) }, () => random.pick(characters)).join('');
@@ -50,7 +54,8 @@ export function makeDeliveryPlan(random: Prng, isTraced: boolean): DeliveryPlan 
       partitions: random.int(1, 3),
       subscriptions: [{ topic: dead, name: dead, configs: {}, consumers: ['pull'] }],
     },
-    isTraced,
+    isTraced: seed % 5 === 0,
+    hasScheduled: seed % 5 === 3,
     producerGroup: name('g', NAME_CHARACTERS),
     attributeShare: random.pick([0, 0.1, 0.4]),
     failureShare: random.pick([0.1, 0.3, 0.6]),

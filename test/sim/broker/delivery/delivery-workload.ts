@@ -7,10 +7,11 @@ import { Violation } from '../../world.js';
 import type { BrokerNode } from '../broker-node.js';
 import type { ClientContext } from '../kafka-client.js';
 import { eventually, sleep, within } from '../tasks.js';
-import type { QueuePlan, SubscriptionPlan } from './delivery-plan.js';
+import { type QueuePlan, SCHEDULED_TARGET, type SubscriptionPlan } from './delivery-plan.js';
 import { QueueConsumer } from './queue-consumer.js';
 import type { QueueModel } from './queue-model.js';
 import { QueueProducer } from './queue-producer.js';
+import { scheduleMessages } from './schedule-messages.js';
 import { ServiceClient } from './service-client.js';
 
 const TRACES_MAX = 60;
@@ -30,7 +31,7 @@ export class DeliveryWorkload {
   }
 
   async start(): Promise<void> {
-    const { queue, deadLetters } = this.#model.plan;
+    const { queue, deadLetters, hasScheduled } = this.#model.plan;
     await this.#create(deadLetters);
     await this.#create(queue);
     this.#consume(queue);
@@ -41,6 +42,11 @@ export class DeliveryWorkload {
       () => this.#producer.answerChecks(),
       () => this.#redrive(),
     ];
+    if (hasScheduled) {
+      await this.#create(SCHEDULED_TARGET);
+      const schedule = () => scheduleMessages(this.#context, this.#client, this.#model.scheduled);
+      steps.push(schedule, schedule);
+    }
     this.#writers = steps.map(async (step) => {
       while (this.#context.phase !== 'stopped') await step();
     });
@@ -51,6 +57,7 @@ export class DeliveryWorkload {
     const { plan, sent, logs } = this.#model;
     this.#consume(plan.deadLetters);
     await within(world, 'D8', 'a producer or a redrive', Promise.all(this.#writers));
+    await eventually(world, 'D11', () => this.#model.scheduled.whyIncomplete());
     await within(world, 'D7', 'a decision', this.#producer.decideAll());
     await eventually(world, 'D8', () => {
       const missing = sent.find(({ expected, storedAt }) => expected === 'present' && !storedAt);

@@ -13,6 +13,7 @@ import { Violation, type World } from '../../world.js';
 import { CommitTracker } from '../commit-tracker.js';
 import type { DeliveryPlan, QueuePlan, SubscriptionPlan } from './delivery-plan.js';
 import { type Lease, type Message, MessageHistory } from './message-history.js';
+import { ScheduledModel } from './scheduled-model.js';
 
 export const SERIAL_HEADER = 'serial';
 
@@ -40,6 +41,7 @@ export class QueueModel {
   /** By serial number. */
   readonly sent: Sent[] = [];
   readonly logs: readonly QueueLog[];
+  readonly scheduled: ScheduledModel;
   readonly #world: World;
   /** The dead letter of each failed message. */
   readonly #deadLetters = new Map<MessageHistory, MessageHistory>();
@@ -47,6 +49,7 @@ export class QueueModel {
   constructor(world: World, plan: DeliveryPlan) {
     this.#world = world;
     this.plan = plan;
+    this.scheduled = new ScheduledModel(world);
     this.logs = [plan.queue, plan.deadLetters].flatMap((queue) =>
       Array.from({ length: queue.partitions }, (_, partition) => {
         const histories: MessageHistory[][] = [];
