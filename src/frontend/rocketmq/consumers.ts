@@ -70,7 +70,7 @@ export class Consumers {
     this.#notify = notify;
   }
 
-  /** Resolves when the group knows the member. Throws AccessDenied, LograftError or RemotingError. */
+  /** Resolves when the group knows the member. Throws LograftError or RemotingError. */
   heartbeat(service: ShardService, clientId: string, details: ConsumerDetails): Promise<void> {
     if (this.#isClosed) return Promise.resolve();
     const groupId = details.groupName;

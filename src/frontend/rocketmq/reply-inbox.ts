@@ -1,6 +1,6 @@
 /**
  * Receives the replies to one connection's requests. A responder copies the request's
- * REPLY_TO_CLIENT, so the broker appends this inbox's address to it, and any node can route a reply.
+ * REPLY_TO_CLIENT, so the broker appends this inbox's address to it. Any node can route to that.
  */
 import { asBuffer } from '../../base/as-buffer.js';
 import { isPinned, pinnedId } from '../../base/pinned-id.js';

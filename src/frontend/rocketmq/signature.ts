@@ -1,4 +1,4 @@
-/** A client signs each request: the values of its fields in the order of their names, then its body. */
+/** A client signs each request: the values of its fields, sorted by name, and then its body. */
 import { failure, type LoginResult } from '../../security/sasl/login.js';
 import type { Service } from '../../service/service.js';
 import type { Command } from './codec/command.js';

@@ -5,7 +5,8 @@
  *     batch entry    size:4 unused:8 flag:4 bodyLength:4 body propertiesLength:2 properties
  *     stored         size:4 magic:4 bodyCrc:4 queueId:4 flag:4 queueOffset:8 brokerOffset:8
  *                    sysFlag:4 bornTime:8 bornHost storeTime:8 storeHost reconsumeTimes:4
- *                    unused:8 bodyLength:4 body topicLength:1or2 topic propertiesLength:2 properties
+ *                    unused:8 bodyLength:4 body topicLength:1or2 topic
+ *                    propertiesLength:2 properties
  */
 import { crc32 } from 'node:zlib';
 import { writeInt64 } from '../../../base/int64.js';

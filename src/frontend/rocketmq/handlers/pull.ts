@@ -62,7 +62,7 @@ export async function pull(call: Call): Promise<Content> {
   }
 }
 
-/** A push consumer sends its subscription only in heartbeats, which may have gone to other nodes. */
+/** A push consumer's subscription is only in its heartbeats, which other nodes may have got. */
 async function subscriptionOf(call: Call, group: string, topic: string, sysFlag: number) {
   const { service, client, fields } = call;
   if (sysFlag & (SUBSCRIPTION_FLAG | CLASS_FILTER_FLAG)) {
