@@ -24,6 +24,7 @@ import {
 } from './codec/command.js';
 import { encodeHost } from './codec/message-id.js';
 import { Consumers } from './consumers.js';
+import { routeWhenRefused } from './handlers/name-server.js';
 import { failureOf, handle } from './handlers/registry.js';
 import { ReplyInbox } from './reply-inbox.js';
 import { verifyRequest } from './signature.js';
@@ -201,12 +202,15 @@ export class RemotingConnection implements Client, Producer {
     throw new RemotingError('SYSTEM_BUSY', 'the max_connections quota is exceeded');
   }
 
-  #failure({ code, flag }: Command, error: unknown): Content {
+  #failure(command: Command, error: unknown): Content {
+    const { code, flag } = command;
     const client = this.service.session.peer.host;
     const known = failureOf(code, error);
     if (known === null) this.#shard.warnOfBug({ client, code, err: error });
     // The client never learns of this one.
     else if ((flag & ONE_WAY_FLAG) !== 0) this.#shard.warn({ client, code, reason: known.remark });
+    if (known?.code === RESPONSE.NO_PERMISSION)
+      return routeWhenRefused(this.service, command) ?? known;
     return known ?? { code: RESPONSE.SYSTEM_ERROR, remark: "internal error: see the node's log" };
   }
 

@@ -21,10 +21,9 @@ export function messageQueue(topic: string, queueId: number): MessageQueue {
 }
 
 export function brokerData(service: ShardService): object {
-  const { name, advertised } = service.session.listener;
-  const brokerAddrs: Record<number, string> = {
-    0: formatAddress(advertised.host, advertised.port),
-  };
+  const { name } = service.session.listener;
+  const broker = masterOnly(service);
+  const { brokerAddrs } = broker;
   const image = service.image();
   const shift = image.brokers.has(0) ? 1 : 0;
   for (const { nodeId, listeners } of liveBrokers(image)) {
@@ -32,13 +31,20 @@ export function brokerData(service: ShardService): object {
     if (listener === undefined || nodeId === service.nodeId || service.isLost(nodeId)) continue;
     brokerAddrs[nodeId + shift] = formatAddress(listener.advertised.host, listener.advertised.port);
   }
+  return broker;
+}
+
+/** This node, without its slaves. */
+export function masterOnly(service: ShardService) {
+  const { host, port } = service.session.listener.advertised;
+  const brokerAddrs: Record<number, string> = { 0: formatAddress(host, port) };
   return { cluster: CLUSTER_NAME, brokerName: BROKER_NAME, brokerAddrs };
 }
 
-export function routeData(service: ShardService, queues: number): object {
+export function routeData(broker: object, queues: number): object {
   const counts = { readQueueNums: queues, writeQueueNums: queues };
   return {
-    brokerDatas: [brokerData(service)],
+    brokerDatas: [broker],
     queueDatas: [{ brokerName: BROKER_NAME, ...counts, perm: READ_WRITE, topicSysFlag: 0 }],
     filterServerTable: {},
   };

@@ -88,6 +88,9 @@ test('every request needs a valid signature, and those about data a permission',
     ...['GROUPS_OF_TOPIC', 'SYSTEM_TOPICS', 'REPLY', 'REPLY_V2'],
   ]);
   assert.is((await wrong.call(REQUEST.CLUSTER_INFO)).code, RESPONSE.NO_PERMISSION);
+  const fallback = await wrong.call(REQUEST.ROUTE, { topic: 'TBW102' });
+  const [{ brokerAddrs }] = JSON.parse(fallback.body.toString()).brokerDatas;
+  assert.equal(Object.keys(brokerAddrs), ['0']);
   // A group's permission does not lead to other topics.
   const denials = [
     await reader.call(REQUEST.SEND_BACK, { group: 'billing', offset }),

@@ -3,8 +3,8 @@ import { RETRY_PREFIX, rocketNameOf } from '../../../service/access/rocketmq-nam
 import type { ShardService } from '../../../service/service.js';
 import type { TopicImage } from '../../../control/image/image.js';
 import type { Call } from '../call.js';
-import { RemotingError } from '../codec/codes.js';
-import type { Content } from '../codec/command.js';
+import { REQUEST, RemotingError } from '../codec/codes.js';
+import type { Command, Content } from '../codec/command.js';
 import { text } from '../codec/fields.js';
 import {
   BROKER_NAME,
@@ -12,6 +12,7 @@ import {
   CLUSTER_NAME,
   DEFAULT_TOPIC,
   DEFAULT_TOPIC_QUEUES,
+  masterOnly,
   routeData,
 } from '../routes.js';
 import { findTopic, noTopic } from '../topics.js';
@@ -20,7 +21,16 @@ import { findTopic, noTopic } from '../topics.js';
 const ROUTED_NAMES = [CLUSTER_NAME, `${CLUSTER_NAME}_REPLY_TOPIC`];
 
 export function route(call: Call): Content {
-  return { body: JSON.stringify(routeData(call.service, queueCount(call))) };
+  return { body: JSON.stringify(routeData(brokerData(call.service), queueCount(call))) };
+}
+
+/**
+ * A producer hides why a route was refused, and reports "No route info". So even a refused client
+ * gets the default topic's route, to this node only, and its send then fails with the cause.
+ */
+export function routeWhenRefused(service: ShardService, { code, fields }: Command): Content | null {
+  if (code !== REQUEST.ROUTE || fields.get('topic') !== DEFAULT_TOPIC) return null;
+  return { body: JSON.stringify(routeData(masterOnly(service), DEFAULT_TOPIC_QUEUES)) };
 }
 
 export function clusterInfo({ service }: Call): Content {
