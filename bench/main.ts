@@ -12,6 +12,7 @@ import { type Options, readOptions } from './options.js';
 import { isNatsBuilt, natsPeer } from './peers/nats.js';
 import { nsqdPeer } from './peers/nsqd.js';
 import { rabbitmqPeer } from './peers/rabbitmq.js';
+import { rocketmqPeer } from './peers/rocketmq.js';
 import { kafkaPeer } from './peers/kafka.js';
 import { baselinePeer, lograftPeer } from './peers/lograft.js';
 import { requireIdle } from './machine/idle.js';
@@ -93,6 +94,7 @@ async function availablePeers({ isAlone, isSmoke, workloads, against }: Options)
     ...(besides.has('nats') && (isSmoke ? isNatsBuilt() : !isAlone) ? [natsPeer] : []),
     ...(besides.has('nsqd') && !isAlone ? [nsqdPeer] : []),
     ...(besides.has('rabbitmq') && !isAlone ? [rabbitmqPeer] : []),
+    ...(besides.has('rocketmq') && !isAlone ? [rocketmqPeer] : []),
   ];
   const found: Peer[] = [lograftPeer];
   for (const peer of wanted) {

@@ -54,7 +54,7 @@ export async function runWorkload(
 
 async function warmSystem(
   system: System,
-  { warm }: Prepared,
+  { warm, warmUpMsMin = 0 }: Prepared,
   { warmUpPlan: plan }: Size,
 ): Promise<WarmUp | null> {
   if (warm === undefined || plan === null) return null;
@@ -70,5 +70,6 @@ async function warmSystem(
       ({ values }) => values[RECORD_RATE.name] ?? 0,
       () => 0,
     );
-  return warmUp(runSlice, system.peer.name === 'kafka' ? jvmLimits : plan.other);
+  const { minMs, maxMs } = system.peer.name === 'kafka' ? jvmLimits : plan.other;
+  return warmUp(runSlice, { minMs: Math.min(Math.max(minMs, warmUpMsMin), maxMs), maxMs });
 }

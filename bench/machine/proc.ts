@@ -56,9 +56,13 @@ function threadSwitches(folder: string): [string, number][] {
   return [[folder, sum(counts.map(([, count]) => Number(count)))]];
 }
 
-/** Resident memory of the largest of these processes. */
-export function largestResidentBytes(pids: readonly number[]): number {
-  const resident = pids.map((pid) => numberIn(`/proc/${pid}/status`, /^VmRSS:\s+(\d+) kB$/m));
+/** Resident memory of the largest of these processes. RssAnon leaves out mapped files. */
+export function largestResidentBytes(
+  pids: readonly number[],
+  field: 'VmRSS' | 'RssAnon' = 'VmRSS',
+): number {
+  const pattern = new RegExp(`^${field}:\\s+(\\d+) kB$`, 'm');
+  const resident = pids.map((pid) => numberIn(`/proc/${pid}/status`, pattern));
   return Math.max(...resident) * KIB;
 }
 

@@ -9,8 +9,8 @@ export const CACHE =
   join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'lograft');
 
 /** Runs `.ci/fetch-NAME`, which builds the peer into the cache once. */
-export async function fetchPeer(name: string): Promise<void> {
+export async function fetchPeer(name: string, ...args: readonly string[]): Promise<void> {
   const script = fileURLToPath(new URL(`../../../.ci/fetch-${name}`, import.meta.url));
-  const { status } = spawnSync(script, [join(CACHE, name)], { stdio: ['ignore', 2, 2] });
+  const { status } = spawnSync(script, [join(CACHE, name), ...args], { stdio: ['ignore', 2, 2] });
   if (status !== 0) throw new Error('It could not be built (see above).');
 }

@@ -1,6 +1,4 @@
-/**
- * Starts three lograft nodes through a checkout's CLI, ignoring LOGRAFT_* environment variables.
- */
+/** Starts lograft nodes through a checkout's CLI, ignoring LOGRAFT_* environment variables. */
 import { execFile } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -78,7 +76,9 @@ async function launch(
   directory: string,
   extra: Settings = {},
   protection?: Protection,
+  nodeCount = NODE_IDS.length,
 ): Promise<Cluster> {
+  const nodeIds = NODE_IDS.slice(0, nodeCount);
   const basePort = await freeBasePort(PORT_OFFSETS);
   const lograft = async (...args: readonly string[]): Promise<void> => {
     await run(process.execPath, [join(checkout, MAIN), ...args, '--data', directory], {
@@ -88,14 +88,14 @@ async function launch(
   const all = [...SETTINGS, ...Object.entries(extra).map((pair) => pair.join('='))];
   const settings = all.flatMap((setting) => ['--set', setting]);
   const { file, security } = await configure(join(checkout, 'cluster.yml'), directory, protection);
-  const base = ['--config', file, '--base-port', String(basePort)];
+  const base = ['--config', file, '--base-port', String(basePort), '--nodes', String(nodeCount)];
   return track(directory, {
     directory,
-    bootstrap: NODE_IDS.map((id) => ({ host: '127.0.0.1', port: basePort + id - 1, security })),
+    bootstrap: nodeIds.map((id) => ({ host: '127.0.0.1', port: basePort + id - 1, security })),
     commandMs: performance.now(),
     ready: lograft('up', '--detach', ...base, ...settings),
     pids: () => [...readPids(directory).values()],
-    elections: () => countElections(basePort),
+    elections: () => countElections(basePort, nodeIds),
     kill: (nodeId) => killQuietly(readPids(directory).get(nodeId) as number),
     pause: (nodeId) => pauseProcess(readPids(directory).get(nodeId) as number),
     restart: (nodeId) => lograft('start', String(nodeId)),
@@ -144,8 +144,8 @@ export function httpUrlsOf({ bootstrap }: Cluster): string[] {
 }
 
 /** Includes leadership transfers, which also pause acknowledgements. */
-async function countElections(basePort: number): Promise<number> {
-  const counts = NODE_IDS.map(async (id) => {
+async function countElections(basePort: number, nodeIds: readonly number[]): Promise<number> {
+  const counts = nodeIds.map(async (id) => {
     const url = `http://127.0.0.1:${basePort + HTTP_PORT_OFFSET + id}/metrics`;
     const samples = [...(await (await fetch(url)).text()).matchAll(ELECTIONS)];
     if (samples.length === 0) throw new Error(`${url} has no election counter`);

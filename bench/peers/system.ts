@@ -19,7 +19,7 @@ export type Protection = 'tls-scram' | 'acls';
 /** An address and what it takes to connect to it. */
 export type Broker = Address & { readonly security?: ClientSecurity | undefined };
 
-/** Three running nodes, numbered 1 to 3. */
+/** Running nodes, usually three, numbered from 1. */
 export type Cluster = {
   /** Data directory of all nodes. */
   readonly directory: string;
@@ -51,8 +51,13 @@ export type Peer = {
   topicConfigs(durability: Durability): Readonly<Record<string, string>>;
   /** What an acknowledgement with acks=all means at that durability. */
   describe(durability: Durability): string;
-  /** Starts an empty cluster without waiting for it to be ready. */
-  launch(directory: string, settings?: Settings, protection?: Protection): Promise<Cluster>;
+  /** Starts an empty cluster without waiting for it. Only lograft supports `nodeCount`. */
+  launch(
+    directory: string,
+    settings?: Settings,
+    protection?: Protection,
+    nodeCount?: number,
+  ): Promise<Cluster>;
 };
 
 /** A peer and its one long-lived cluster, started when first asked for. */
@@ -78,6 +83,12 @@ export class System {
   /** The same peer with a cluster of its own, which the caller stops. */
   withSettings(settings: Settings, protection?: Protection): System {
     const launch = (directory: string) => this.peer.launch(directory, settings, protection);
+    return new System({ ...this.peer, launch }, this.#root);
+  }
+
+  /** Like {@link withSettings}, for a cluster of this size. */
+  withNodes(count: number): System {
+    const launch = (directory: string) => this.peer.launch(directory, {}, undefined, count);
     return new System({ ...this.peer, launch }, this.#root);
   }
 

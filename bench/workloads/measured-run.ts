@@ -31,6 +31,11 @@ export const CPU_PER_MILLION: Metric = {
   unit: 's',
   better: 'lower',
 };
+export const CPU_PER_MESSAGE: Metric = {
+  name: 'broker CPU per message',
+  unit: 'µs',
+  better: 'lower',
+};
 /** Voluntary and involuntary, across all broker threads. */
 export const SWITCHES_PER_REQUEST: Metric = {
   name: 'context switches per request',

@@ -128,6 +128,8 @@ export type Prepared = {
   run(): Promise<RunOutcome>;
   /** Applies the load for warm-up. Absent if the workload measures no rate. */
   readonly warm?: (ms: number) => Promise<RunOutcome>;
+  /** Raises the shortest warm-up, up to the longest that the size allows. */
+  readonly warmUpMsMin?: number;
   /** Set if the load runs on a cluster of its own, whose JVM is still cold. */
   readonly system?: System;
   /** Removes what was prepared. */

@@ -14,6 +14,7 @@ import { DEEP_QUEUE } from './queues/deep-queue.js';
 import { DISPATCHER_KILL } from './queues/dispatcher-kill.js';
 import { LATENESS } from './queues/lateness.js';
 import { RDKAFKA_WORKLOADS } from './rdkafka.js';
+import { ROCKETMQ_WORKLOADS } from './rocketmq.js';
 import { SECURITY_WORKLOADS } from './security.js';
 import { SHARE_GROUP } from './share-group.js';
 import { START } from './start.js';
@@ -42,6 +43,7 @@ export const WORKLOADS: readonly Workload[] = [
   ...AMQP_MESSAGE_WORKLOADS,
   AMQP_EXCLUSIVE,
   AMQP_IDLE,
+  ...ROCKETMQ_WORKLOADS,
   COLD_READER,
   ...COMPACTIONS,
   ...SECURITY_WORKLOADS,

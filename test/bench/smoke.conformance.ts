@@ -2,7 +2,7 @@
  * The whole bench at its smoke size: every workload runs against three real nodes, every run is
  * valid, every number is there. What the numbers are is not judged here.
  *
- * time limit: 240 s
+ * time limit: 360 s
  */
 import { mkdtempSync, readdirSync, rmdirSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -27,6 +27,9 @@ const { isNatsBuilt } = (await import(
 const { missingPerfTest } = (await import(
   new URL('../../bench/generator/perf-test.js', import.meta.url).href
 )) as { missingPerfTest(): string | null };
+const { missingRocketmqTools } = (await import(
+  new URL('../../bench/peers/rocketmq-java.js', import.meta.url).href
+)) as { missingRocketmqTools(): string | null };
 const NATS = 'NATS JetStream 2.11.4';
 const WORKLOADS = [
   ...['W9', 'W1-64k', 'W1-1m', 'W2-64k', 'W2-1m', 'W2-60s', 'W3-16x1', 'W3-100x5'],
@@ -53,6 +56,7 @@ const WORKLOADS = [
     ...(missingPerfTest() === null ? ['AMQP-1', 'AMQP-100', 'AMQP-lat'] : []),
     'AMQP-excl',
     'AMQP-idle',
+    ...(missingRocketmqTools() === null ? ['RMQ-1', 'RMQ-3'] : []),
     'W6-cold',
     'W14-1m',
     'W14-10m',
@@ -81,7 +85,7 @@ type Report = {
 };
 
 function bench(...args: readonly string[]) {
-  return runCommand(process.execPath, [BENCH, ...args], { timeoutMs: 230_000 });
+  return runCommand(process.execPath, [BENCH, ...args], { timeoutMs: 350_000 });
 }
 
 test('every workload on three nodes', async () => {

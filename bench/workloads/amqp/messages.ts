@@ -5,7 +5,7 @@ import { missingPerfTest, PerfTest } from '../../generator/perf-test.js';
 import { cpuSecondsOf, largestResidentBytes } from '../../machine/proc.js';
 import { fetchPeer } from '../../peers/cache.js';
 import type { Cluster, System } from '../../peers/system.js';
-import { GENERATOR_CPU, RESIDENT } from '../measured-run.js';
+import { CPU_PER_MESSAGE, GENERATOR_CPU, RESIDENT } from '../measured-run.js';
 import { newTopicName } from '../topic.js';
 import type { Metric, Prepared, RunOutcome, Size, Workload } from '../workload.js';
 import { amqpUrls, BESIDE_RABBITMQ, declareQuorumQueues } from './amqp-calls.js';
@@ -15,8 +15,7 @@ const WARM_UP_SECONDS = 15;
 /** The lower of the two rates, so neither building nor draining a backlog counts. */
 const MESSAGES: Metric = { name: 'confirmed and consumed', unit: 'k/s', better: 'higher' };
 const CONFIRMED: Metric = { name: 'confirmed', unit: 'k/s', better: 'higher' };
-const BROKER_CPU: Metric = { name: 'broker CPU per message', unit: 'µs', better: 'lower' };
-const RATE_METRICS = [MESSAGES, CONFIRMED, BROKER_CPU, GENERATOR_CPU, RESIDENT];
+const RATE_METRICS = [MESSAGES, CONFIRMED, CPU_PER_MESSAGE, GENERATOR_CPU, RESIDENT];
 /** Each metric with its column in PerfTest's output. */
 const LATENCIES = [
   ['confirm p50', 'median confirm latency'],
@@ -93,7 +92,8 @@ async function measure(perfTest: PerfTest, cluster: Cluster, size: Size): Promis
   const values = {
     [MESSAGES.name]: rate / 1e3,
     [CONFIRMED.name]: mean('confirmed') / 1e3,
-    [BROKER_CPU.name]: ((cpuSecondsOf(cluster.pids()) - brokersBefore) * 1e6) / (rate * seconds),
+    [CPU_PER_MESSAGE.name]:
+      ((cpuSecondsOf(cluster.pids()) - brokersBefore) * 1e6) / (rate * seconds),
     [GENERATOR_CPU.name]: ((cpuSecondsOf([perfTest.pid]) - generatorBefore) * 100) / seconds,
     [RESIDENT.name]: largestResidentBytes(cluster.pids()) / 1e6,
     ...Object.fromEntries(LATENCIES.map(([name, column]) => [name, mean(column)])),
