@@ -1,0 +1,113 @@
+/**
+ * RocketMQ's clients and mqadmin give the same results on three lograft nodes as on RocketMQ 5.5.0,
+ * apart from the documented differences. time limit: 1200 s
+ */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { TestCluster } from '../../support/cluster.js';
+import { mustRun } from '../../support/command.js';
+import { exitOnSignal } from '../../support/exit-on-signal.js';
+import { freeBasePort } from '../../support/ports.js';
+import { missingCommand, testWith } from '../../support/requires.js';
+import { tempDir } from '../../support/temp-dir.js';
+import { REPOSITORY } from '../../tidy/source-tree.js';
+import {
+  JAVA_CLIENTS,
+  java,
+  javaTest,
+  LIGHT_JVM,
+  missingTools,
+  nameServersOf,
+  type Observations,
+  runScenarios,
+  selected,
+  type Target,
+} from './clients.js';
+import { EXPECTED, ON_ROCKETMQ } from './expected.js';
+
+type Launcher = {
+  launchRocketmq(layout: object): Promise<{ ready: Promise<void>; stop(): Promise<void> }>;
+};
+
+const ROCKETMQ_SETTINGS = {
+  enablePropertyFilter: true,
+  transactionCheckInterval: 6_000,
+  // Small files, because the defaults reserve over 2 GB.
+  mappedFileSizeCommitLog: 64 << 20,
+  maxHashSlotNum: 10_000,
+  maxIndexNum: 40_000,
+};
+const scenarios = selected('SCENARIOS', Object.keys(EXPECTED));
+
+async function startLograft(): Promise<string[]> {
+  const cluster = await TestCluster.start();
+  test.after(() => cluster.down());
+  return nameServersOf(cluster);
+}
+
+async function startRocketmq(): Promise<string[]> {
+  const file = new URL('../../../bench/peers/rocketmq.js', import.meta.url);
+  const { launchRocketmq } = (await import(file.href)) as Launcher;
+  const port = await freeBasePort();
+  const directory = tempDir('rocketmq');
+  exitOnSignal();
+  const peer = await launchRocketmq({
+    directory,
+    port,
+    settings: ROCKETMQ_SETTINGS,
+    jvm: LIGHT_JVM,
+  });
+  test.after(peer.stop);
+  await peer.ready;
+  return [`127.0.0.1:${port}`];
+}
+
+const targets: Target[] = [];
+for (const broker of missingTools === null ? selected('BROKERS', ['lograft', 'rocketmq']) : []) {
+  const nameServers = await (broker === 'lograft' ? startLograft() : startRocketmq());
+  targets.push({ broker, nameServers, scenarios });
+}
+
+const onEachBroker = <T>(result: (broker: string) => T): Record<string, T> =>
+  Object.fromEntries(targets.map(({ broker }) => [broker, result(broker)]));
+
+for (const version of JAVA_CLIENTS) {
+  let run: Promise<Observations> | undefined;
+  for (const scenario of scenarios) {
+    javaTest(`client ${version}: ${scenario}`, async () => {
+      run ??= runScenarios(version, targets);
+      const observed = await run;
+      const difference = (broker: string) => (broker === 'rocketmq' ? ON_ROCKETMQ[scenario] : null);
+      assert.equal(
+        onEachBroker((broker) => observed(broker, scenario)),
+        onEachBroker((broker) => difference(broker) ?? EXPECTED[scenario]),
+      );
+    });
+  }
+}
+
+for (const client of selected('CLIENTS', ['go'])) {
+  const goTest = testWith(missingTools ?? missingCommand('go', 'it builds the client'), 'tool');
+  goTest('Go client: single, batched and delayed sends reach a filtered consumer', async () => {
+    const program = join(await java.fetchRocketmq(client), 'round-trip');
+    const options = { env: { HOME: tempDir('rocketmq-go') }, timeoutMs: 120_000 };
+    for (const { broker, nameServers } of targets) {
+      const { stdout } = await mustRun(program, [nameServers[0] as string, 'go'], options);
+      const received = ['batched', 'delayed', 'single'].map((body) => `${body} paid key eu`);
+      const expected = [...Array(3).fill('sent: true'), ...received.map((m) => `received: ${m}`)];
+      assert.equal({ [broker]: stdout.trim().split('\n') }, { [broker]: expected });
+    }
+  });
+}
+
+test('the compatibility page names every scenario that differs', () => {
+  const page = readFileSync(join(REPOSITORY, 'docs/compatibility.md'), 'utf8');
+  for (const [scenario, lines] of Object.entries(ON_ROCKETMQ)) {
+    assert.not.equal(lines, EXPECTED[scenario], scenario);
+    assert.ok(page.includes(`\`${scenario}\``), scenario);
+  }
+});
+
+test.run();
