@@ -1,6 +1,11 @@
 /** Maps a seed and a profile to a plan, and a plan to its simulation. */
 import { Prng } from '#src/base/prng.js';
-import { BROKER_PROFILES, type BrokerPlan, makeBrokerPlan } from './broker/broker-plan.js';
+import {
+  BROKER_PROFILES,
+  type BrokerPlan,
+  type BrokerProfile,
+  makeBrokerPlan,
+} from './broker/broker-plan.js';
 import { simulateBrokers } from './broker/broker-simulation.js';
 import { type ControlPlan, makeControlPlan } from './control/control-plan.js';
 import { simulateControl } from './control/control-simulation.js';
@@ -19,12 +24,14 @@ const CONTROL_PART = 0.05;
 
 export function planOf(seed: number, wanted?: AnyProfile): AnyPlan {
   if (wanted === 'control') return makeControlPlan(seed);
-  if (wanted === 'transactions' || wanted === 'compaction' || wanted === 'delivery') {
-    return makeBrokerPlan(seed, wanted);
-  }
+  if (isBrokerProfile(wanted)) return makeBrokerPlan(seed, wanted);
   if (wanted === 'groups') return makePlan(seed, 'harsh', { hasMixedGroup: true });
   const isControl = wanted === undefined && new Prng(seed ^ 0x1060).chance(CONTROL_PART);
   return isControl ? makeControlPlan(seed) : makePlan(seed, wanted);
+}
+
+function isBrokerProfile(profile: AnyProfile | undefined): profile is BrokerProfile {
+  return BROKER_PROFILES.some((name) => name === profile);
 }
 
 export async function run(plan: AnyPlan, options: SimOptions = {}): Promise<SimResult> {

@@ -1,5 +1,10 @@
 /** The plan of a whole-broker simulation: settings, load, faults and operations, as data. */
-import { DELIVERY_TOPIC, HALF_MESSAGES_TOPIC, HOLDING_TOPICS } from '#src/base/partition-key.js';
+import {
+  DELIVERY_TOPIC,
+  HALF_MESSAGES_TOPIC,
+  HOLDING_TOPICS,
+  OFFSETS_TOPIC,
+} from '#src/base/partition-key.js';
 import { Prng } from '#src/base/prng.js';
 import type { RuntimeTuning } from '#src/coordinator/limits.js';
 import { TOPIC } from '../node-config.js';
@@ -12,7 +17,7 @@ import {
 } from '../plan-faults.js';
 import { type DeliveryPlan, makeDeliveryPlan, SCHEDULED_TARGET } from './delivery/delivery-plan.js';
 
-export const BROKER_PROFILES = ['transactions', 'compaction', 'delivery'] as const;
+export const BROKER_PROFILES = ['transactions', 'compaction', 'delivery', 'locks'] as const;
 export type BrokerProfile = (typeof BROKER_PROFILES)[number];
 
 export const PARTITIONS = 2;
@@ -23,6 +28,7 @@ const STEPS = {
   transactions: ['transaction-state', 'marker'],
   compaction: ['cleaning', 'prefix-sync'],
   delivery: ['delivery-state', 'half-state', 'move'],
+  locks: ['group-state'],
 } as const;
 export type Step = (typeof STEPS)[BrokerProfile][number];
 
@@ -108,7 +114,8 @@ export function makeBrokerPlan(seed: number, profile: BrokerProfile): BrokerPlan
 }
 
 /** The topics whose replicas are moved and corrupted. */
-export function topicsOf({ delivery }: BrokerPlan): string[] {
+export function topicsOf({ profile, delivery }: BrokerPlan): string[] {
+  if (profile === 'locks') return [OFFSETS_TOPIC];
   if (delivery === undefined) return [TOPIC];
   const { queue, deadLetters, hasScheduled } = delivery;
   const scheduled = hasScheduled ? [SCHEDULED_TARGET.name, HOLDING_TOPICS[0] as string] : [];
@@ -160,7 +167,7 @@ function makeTopicConfigs(random: Prng, profile: BrokerProfile): Settings {
     'segment.bytes': random.pick([1_024, 4_096, 65_536]),
     'index.interval.bytes': random.pick([1, 256, 4_096]),
   };
-  if (profile === 'transactions') return segments;
+  if (profile === 'transactions' || profile === 'locks') return segments;
   if (profile === 'delivery') return { ...segments, 'queue.retention.ms': random.pick([0, 2_000]) };
   const delayMs = random.pick([700, 700, 3_000]);
   return {
@@ -192,7 +199,7 @@ function makeOperation(random: Prng, profile: BrokerProfile): BrokerOperation {
   const draw = random.float();
   const partition = random.int(0, PARTITIONS);
   if (draw >= 0.2 && draw < 0.45) return { kind: 'reassign', partition };
-  if (profile !== 'delivery') {
+  if (profile === 'transactions' || profile === 'compaction') {
     if (draw < 0.2) return { kind: 'zombie', producer: random.int(0, 3) };
     if (draw < 0.55) return { kind: 'delete-records', partition, share: random.float() };
   }

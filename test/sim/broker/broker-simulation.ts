@@ -16,6 +16,7 @@ import { QueueModel } from './delivery/queue-model.js';
 import type { ClientContext } from './kafka-client.js';
 import { runPlainProducer } from './keyed-producer.js';
 import { Ledger } from './ledger.js';
+import { LockWorkload } from './lock-workload.js';
 import { Operator } from './operator.js';
 import { installHooks } from './process-hooks.js';
 import { auditReplica, isObsolete } from './replica-audit.js';
@@ -38,7 +39,8 @@ class BrokerSimulation {
   readonly #cluster: SimCluster;
   readonly #operator: Operator;
   readonly #injector: Injector;
-  readonly #delivery: DeliveryWorkload | null;
+  /** Replaces the Kafka clients and their topic. */
+  readonly #workload: DeliveryWorkload | LockWorkload | null;
   readonly #producers: TransactionalProducer[] = [];
   /** Client tasks that have not ended, with their names. */
   readonly #tasks = new Map<Promise<void>, string>();
@@ -48,13 +50,16 @@ class BrokerSimulation {
     const network = new StreamNetwork(world, random.fork(), plan.delayMsMax);
     const ledger = new Ledger();
     const queues = plan.delivery ? new QueueModel(world, plan.delivery) : null;
-    const length = queues === null ? PARTITIONS : 0;
+    const hasLocks = plan.profile === 'locks';
+    const length = queues === null && !hasLocks ? PARTITIONS : 0;
     const { wires } = network;
     const logs = Array.from({ length }, (_, i) => new CommittedLog(i, world, ledger));
     this.#context = { world, plan, random, wires, ledger, logs, queues, phase: 'faults' };
     this.#cluster = new SimCluster(this.#context, (fault) => this.#injector.inject(fault));
     const { nodes } = this.#cluster;
-    this.#delivery = queues && new DeliveryWorkload(this.#context, nodes, queues);
+    this.#workload = hasLocks
+      ? new LockWorkload(this.#context, nodes)
+      : queues && new DeliveryWorkload(this.#context, nodes, queues);
     this.#operator = new Operator(this.#context, nodes);
     this.#injector = new Injector({
       ...{ world, random: random.fork(), network, nodes },
@@ -73,7 +78,7 @@ class BrokerSimulation {
       await this.#start();
       await this.#injectFaults();
       await this.#demandProgress();
-      await (this.#delivery?.finish() ?? this.#readBack());
+      await (this.#workload?.finish() ?? this.#readBack());
       if (queues) await checkAudits(this.#context, this.#cluster.nodes, queues);
     }).then(
       () => null,
@@ -88,10 +93,10 @@ class BrokerSimulation {
     const { nodes } = this.#cluster;
     for (const node of nodes) node.start();
     await eventually(context.world, 'L1', () => this.#cluster.whyUnready());
-    await (this.#delivery?.start() ?? this.#operator.createTopic());
+    await (this.#workload?.start() ?? this.#operator.createTopic());
     void this.#operator.admitWipedNodes();
     void this.#supervise();
-    if (this.#delivery !== null) return;
+    if (this.#workload !== null) return;
     this.#spawn('the plain producer', runPlainProducer(context));
     for (const index of context.plan.load.transactionVersions.keys()) this.#startProducer(index);
     const mayBeCorrupt = (nodeId: number) => nodes[nodeId - 1]?.isDamaged === true;

@@ -70,6 +70,10 @@ slowTest('scheduled messages arrive once, in order and not early under faults', 
   await cover('delivery', 3, ['scheduled-moved']);
 });
 
+slowTest('a queue lock has one holder under faults', async () => {
+  await cover('locks', 1, ['lock-renewed', 'lock-refused', 'aimed-at-group-state']);
+});
+
 test('two runs of a plan are the same', async () => {
   const plan = { ...planOf(603, 'compaction'), faultsUntilMs: 500, operations: [] };
   const first = await run(plan);

@@ -40,8 +40,8 @@ export class Operator {
   }
 
   async reassign(partitionIndex: number): Promise<void> {
-    const { plan, world, random } = this.#context;
-    const name = plan.delivery ? random.pick(topicsOf(plan)) : TOPIC;
+    const { plan, world, random, logs } = this.#context;
+    const name = logs.length === 0 ? random.pick(topicsOf(plan)) : TOPIC;
     const first = this.#client.anyNode();
     const replicas = Array.from({ length: REPLICAS }, (_, i) => ((first + i) % plan.nodes) + 1);
     const body = { topics: [{ name, partitions: [{ partitionIndex, replicas }] }] };

@@ -670,6 +670,19 @@ export const MUTANTS: readonly Mutant[] = [
     ],
   },
 
+  // Queue locks
+  {
+    name: 'lock-is-granted-before-its-commit',
+    killedBy: { seed: 4, profile: 'locks' },
+    patches: [
+      {
+        in: 'src/groups',
+        find: "confirm({ kind: 'locked', queues })",
+        replace: "done({ kind: 'locked', queues })",
+      },
+    ],
+  },
+
   ...DELIVERY_MUTANTS,
   {
     name: 'audit-forgets-trimmed-messages',
