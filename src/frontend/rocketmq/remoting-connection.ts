@@ -62,8 +62,8 @@ export class RemotingConnection implements Client, Producer {
   readonly #permit = new ConnectionPermit();
   readonly #abort = new AbortController();
   readonly #limitReads = concurrencyLimit(CONCURRENT_READS_MAX);
-  /** Null once `storeHost` is known. */
-  #starting: Promise<void> | null;
+  /** Requests wait for it: until `storeHost` is known, and after a wrong signature. */
+  #hold: Promise<void> | null = null;
   #pending = 0;
   #pendingBytes = 0;
   #isPaused = false;
@@ -87,10 +87,11 @@ export class RemotingConnection implements Client, Producer {
     this.replies = new ReplyInbox(service, (content) => {
       if (!this.isCongested) this.notify(content);
     });
-    this.#starting = storeHost.then((host) => {
-      this.storeHost = host;
-      this.#starting = null;
-    });
+    this.#holdUntil(
+      storeHost.then((host) => {
+        this.storeHost = host;
+      }),
+    );
     setMaxListeners(0, this.signal);
     const bytesMax = principal === null ? UNAUTHENTICATED_FRAME_BYTES_MAX : FRAME_BYTES_MAX;
     shard.sockets.setFrameBytesMax(id, bytesMax);
@@ -167,11 +168,12 @@ export class RemotingConnection implements Client, Producer {
     this.#updateReading();
     let response: Content;
     try {
+      while (this.#hold !== null) await this.#hold;
       const service = this.#admit(command);
-      if (this.#starting !== null) await this.#starting;
       response = await handle(Object.assign(command, { service, client: this }));
     } catch (error) {
       response = this.#failure(command, error);
+      await this.#hold;
     }
     if ((flag & ONE_WAY_FLAG) === 0) {
       this.#write({ isBinary, opaque, flag: RESPONSE_FLAG }, response);
@@ -188,6 +190,12 @@ export class RemotingConnection implements Client, Producer {
     if (listener.sasl.length > 0) {
       const login = verifyRequest(this.service, command);
       if (login.kind !== 'success') {
+        const { authenticator, clock } = this.service;
+        if (login.kind === 'failure' && command.fields.has('Signature')) {
+          this.#holdUntil(
+            new Promise((resolve) => clock.after(authenticator.failureDelayMs, resolve)),
+          );
+        }
         const code = login.kind === 'failure' ? 'NO_PERMISSION' : 'SERVICE_NOT_AVAILABLE';
         throw new RemotingError(code, login.reason);
       }
@@ -200,6 +208,12 @@ export class RemotingConnection implements Client, Producer {
     if (this.#permit.renew(this.service.quota)) return this.service;
     this.#abort.abort();
     throw new RemotingError('SYSTEM_BUSY', 'the max_connections quota is exceeded');
+  }
+
+  #holdUntil(event: Promise<void>): void {
+    this.#hold = event.then(() => {
+      this.#hold = null;
+    });
   }
 
   #failure(command: Command, error: unknown): Content {
