@@ -30,6 +30,9 @@ type Member = {
  */
 export class Cursor {
   usedAtMs: MonotonicMs = 0;
+  /** The previous response, if it reached the end of the queue with space left. */
+  atEnd: { readonly offset: Offset; readonly count: number; readonly atMs: MonotonicMs } | null =
+    null;
   /** Ends the long poll. */
   wake: () => void = () => {};
   #reset: { readonly offset: Offset; isAnnounced: boolean } | null = null;

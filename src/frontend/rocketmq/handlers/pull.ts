@@ -24,10 +24,13 @@ const BYTES_MAX = 256 * 1024;
 const SUSPEND_MS_MAX = 30_000;
 /** Records that one pull may pass without a match. */
 const SCANNED_MAX = 16_384;
+/** A pull costs far more than a message in it, so a busy queue's tail is read at this interval. */
+const BUSY_INTERVAL_MS = 10;
 
 type Pull = {
   readonly call: Call;
   readonly queue: Queue;
+  readonly cursor: Cursor;
   readonly filter: Filter;
   readonly countMax: number;
   readonly bytesMax: number;
@@ -43,8 +46,8 @@ export async function pull(call: Call): Promise<Content> {
   const filter = filterOf(await subscriptionOf(call, group, queue.name, sysFlag));
   const countMax = Math.min(Math.max(1, integer(call, 'maxMsgNums')), COUNT_MAX);
   const bytesMax = Math.min(integer(call, 'maxMsgBytes', 0) || BYTES_MAX, BYTES_MAX);
-  const request = { call, queue, filter, countMax, bytesMax };
   const cursor = client.consumers.cursor(group, queue);
+  const request = { call, queue, cursor, filter, countMax, bytesMax };
   const committed = sysFlag & COMMIT_FLAG ? integer(call, 'commitOffset') : -1;
   if (Number.isSafeInteger(committed) && committed >= 0 && cursor.mayCommit) {
     const { topic, partition } = queue;
@@ -52,13 +55,14 @@ export async function pull(call: Call): Promise<Content> {
   }
   const suspendMs = sysFlag & SUSPEND_FLAG ? integer(call, 'suspendTimeoutMillis', 0) : 0;
   const deadlineMs = systemClock.monotonicMs() + Math.min(suspendMs, SUSPEND_MS_MAX);
+  if (suspendMs > 0 && cursor.mayCommit) await awaitMore(request, offset, deadlineMs);
   for (;;) {
     const resetOffset = cursor.takeReset();
     if (resetOffset !== null) return moved(request, resetOffset);
     const response = await client.whenWritable(() => read(request, offset));
     const isOver = systemClock.monotonicMs() >= deadlineMs || client.signal.aborted;
     if (response.code !== RESPONSE.PULL_NOT_FOUND || isOver) return response;
-    if (cursor.mayCommit) await suspend(request, cursor, offset, deadlineMs);
+    if (cursor.mayCommit) await suspend(request, offset, deadlineMs);
   }
 }
 
@@ -81,6 +85,17 @@ async function subscriptionOf(call: Call, group: string, topic: string, sysFlag:
   if (found !== undefined) return found;
   const code = reported.length > 0 ? 'SUBSCRIPTION_NOT_LATEST' : 'SUBSCRIPTION_NOT_EXIST';
   throw new RemotingError(code, "no heartbeat has reported the consumer's subscription yet");
+}
+
+/** Avoids a read that would probably find little or nothing. */
+async function awaitMore(request: Pull, offset: Offset, deadlineMs: MonotonicMs): Promise<void> {
+  const { atEnd } = request.cursor;
+  request.cursor.atEnd = null;
+  if (atEnd?.offset !== offset) return;
+  // A request and its reply are never delayed, because they come one at a time.
+  if (atEnd.count === 1) return suspend(request, offset, deadlineMs);
+  const leftMs = atEnd.atMs + BUSY_INTERVAL_MS - systemClock.monotonicMs();
+  if (leftMs >= 1) await new Promise<void>((resume) => systemClock.after(leftMs, resume));
 }
 
 async function read(request: Pull, fromOffset: Offset): Promise<Content> {
@@ -112,7 +127,11 @@ async function read(request: Pull, fromOffset: Offset): Promise<Content> {
       bytes += stored.sizeBytes;
     }
     if (messages.length > 0) {
-      service.sent(queue.topicId, bytes, messages.length);
+      const count = messages.length;
+      service.sent(queue.topicId, bytes, count);
+      if (offset >= page.endOffset && count < countMax) {
+        request.cursor.atEnd = { offset, count, atMs: systemClock.monotonicMs() };
+      }
       return { ...respond(RESPONSE.SUCCESS, offset, page), body: Buffer.concat(messages) };
     }
     scanned += Math.max(1, page.records.length);
@@ -121,7 +140,7 @@ async function read(request: Pull, fromOffset: Offset): Promise<Content> {
   }
 }
 
-async function suspend(request: Pull, cursor: Cursor, offset: Offset, deadlineMs: MonotonicMs) {
+async function suspend(request: Pull, offset: Offset, deadlineMs: MonotonicMs) {
   const { service, client } = request.call;
   const pauseMs = service.quota.pauseMs('fetch');
   const cancels: (() => void)[] = [];
@@ -133,7 +152,7 @@ async function suspend(request: Pull, cursor: Cursor, offset: Offset, deadlineMs
     cancels.push(systemClock.after(waitMs, wake), () => {
       client.signal.removeEventListener('abort', onAbort);
     });
-    cursor.wake = wake;
+    request.cursor.wake = wake;
   });
   for (const cancel of cancels) cancel();
   // A local partition can wake it at once, which must not starve the event loop.
