@@ -16,6 +16,9 @@ export const PRIORITY_HEADER = 'lograft-priority';
 export const TTL_HEADER = 'lograft-ttl-ms';
 export const TAG_HEADER = 'lograft-tag';
 export const ID_HEADER = 'lograft-id';
+/** The messages of a group go to one consumer, until one of them ends the group. */
+export const GROUP_HEADER = 'lograft-group';
+export const GROUP_END_HEADER = 'lograft-group-end';
 /** Marks a copy that the broker wrote, such as a dead letter. Deduplication ignores it. */
 export const MOVED_HEADER = 'lograft-moved';
 
@@ -34,6 +37,9 @@ export type Attributes = {
   readonly ttlMs?: number | undefined;
   readonly tag?: string | undefined;
   readonly id?: string | undefined;
+  readonly group?: string | undefined;
+  /** 1 ends the group. */
+  readonly groupEnd?: number | undefined;
 };
 
 /** The bounds apply to a number's value, or to the bytes of a text. */
@@ -46,6 +52,8 @@ const RULES: ReadonlyMap<string, Rule> = new Map([
   [TTL_HEADER, { field: 'ttlMs', isText: false, min: 0, max: DURATION_MS_MAX }],
   [TAG_HEADER, { field: 'tag', isText: true, min: 1, max: TEXT_BYTES_MAX }],
   [ID_HEADER, { field: 'id', isText: true, min: 1, max: TEXT_BYTES_MAX }],
+  [GROUP_HEADER, { field: 'group', isText: true, min: 1, max: TEXT_BYTES_MAX }],
+  [GROUP_END_HEADER, { field: 'groupEnd', isText: false, min: 0, max: 1 }],
 ]);
 
 /** The valid attributes of a stored record. */
@@ -98,6 +106,11 @@ export function checkPublishHeaders(headers: readonly RecordHeader[]): void {
 /** Of repeated headers the last counts, as in Kafka's `lastHeader`. */
 export function lastHeader(headers: readonly RecordHeader[], name: string): Uint8Array | null {
   return headers.findLast(({ key }) => key === name)?.value ?? null;
+}
+
+export function headerText(headers: readonly RecordHeader[], name: string): string | null {
+  const value = lastHeader(headers, name);
+  return value === null ? null : asBuffer(value).toString();
 }
 
 function parseValue(rule: Rule, value: Uint8Array | null): number | string | undefined {

@@ -1,8 +1,7 @@
 /** Compiles a subscription's tag expression and SQL condition into one test of headers. Pure. */
-import { asBuffer } from '../../base/as-buffer.js';
 import { LograftError } from '../../base/errors.js';
 import type { RecordHeader } from '../../records/record-writer.js';
-import { lastHeader, TAG_HEADER } from '../attributes.js';
+import { headerText, TAG_HEADER } from '../attributes.js';
 import { compileSql } from './sql-parser.js';
 
 export type Filter = (headers: readonly RecordHeader[]) => boolean;
@@ -43,9 +42,4 @@ function parseTags(expression: string): Set<string> | null {
     index += part.length + '||'.length;
   }
   return tags.has('*') ? null : tags;
-}
-
-function headerText(headers: readonly RecordHeader[], name: string): string | null {
-  const value = lastHeader(headers, name);
-  return value === null ? null : asBuffer(value).toString();
 }

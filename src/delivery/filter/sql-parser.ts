@@ -9,16 +9,17 @@
  *                  | [NOT] IN ( sum, ... )
  *                  | [NOT] LIKE string [ESCAPE string] ]
  */
-import { filterError, type Token, tokenize } from './sql-tokens.js';
+import { type Dialect, filterError, numberOf, type Token, tokenize } from './sql-tokens.js';
 import {
   and,
   arithmetic,
   compileLike,
   equal,
-  less,
   not,
   type Operator,
   or,
+  ordering,
+  textOf,
   toBoolean,
   type Value,
 } from './sql-values.js';
@@ -39,37 +40,60 @@ type Operators = Readonly<Record<string, Operator>>;
 
 const NESTING_MAX = 64;
 
-const COMPARISONS: Operators = {
+const less = ordering((order) => order < 0);
+const greater = ordering((order) => order > 0);
+const atMost = ordering((order) => order <= 0);
+const atLeast = ordering((order) => order >= 0);
+
+const ORDERINGS: Operators = { '<': less, '>': greater, '<=': atMost, '>=': atLeast };
+
+const EQUALITIES: Operators = {
   '=': equal,
   '<>': (a, b) => not(equal(a, b)),
   '!=': (a, b) => not(equal(a, b)),
-  '<': less,
-  '>': (a, b) => less(b, a),
-  '<=': (a, b) => not(less(b, a)),
-  '>=': (a, b) => not(less(a, b)),
 };
 
-const SUMS: Operators = { '+': arithmetic((a, b) => a + b), '-': arithmetic((a, b) => a - b) };
+const SUMS: Operators = {
+  '+': arithmetic(
+    (a, b) => a + b,
+    (a, b) => a + b,
+  ),
+  '-': arithmetic(
+    (a, b) => a - b,
+    (a, b) => a - b,
+  ),
+};
 
 const PRODUCTS: Operators = {
-  '*': arithmetic((a, b) => a * b),
+  '*': arithmetic(
+    (a, b) => a * b,
+    (a, b) => a * b,
+  ),
   '/': arithmetic((a, b) => a / b),
-  '%': arithmetic((a, b) => a % b),
+  '%': arithmetic(
+    (a, b) => a % b,
+    (a, b) => (b === 0n ? null : a % b),
+  ),
 };
 
 /** Throws INVALID_REQUEST with the position of the mistake. An unknown result does not match. */
-export function compileSql(source: string): (properties: Properties) => boolean {
-  const { evaluate } = new Parser(tokenize(source)).parse();
+export function compileSql(
+  source: string,
+  dialect: Dialect = 'filter',
+): (properties: Properties) => boolean {
+  const { evaluate } = new Parser(tokenize(source, dialect), dialect).parse();
   return (properties) => toBoolean(evaluate(properties)) === true;
 }
 
 class Parser {
   readonly #tokens: readonly Token[];
+  readonly #dialect: Dialect;
   #position = 0;
   #depth = 0;
 
-  constructor(tokens: readonly Token[]) {
+  constructor(tokens: readonly Token[], dialect: Dialect) {
     this.#tokens = tokens;
+    this.#dialect = dialect;
   }
 
   get #next(): Token {
@@ -94,9 +118,10 @@ class Parser {
 
   #predicate(): Expression {
     const left = this.#sum();
-    const compare = this.#acceptOperator(COMPARISONS);
+    const order = this.#acceptOperator(ORDERINGS);
+    const compare = order ?? this.#acceptOperator(EQUALITIES);
     if (compare !== undefined) {
-      const right = this.#comparableWith(left);
+      const right = order === undefined ? this.#comparableWith(left) : this.#orderedWith(left);
       return predicate(left, (value, properties) => compare(value, right.evaluate(properties)));
     }
     const isNullTest = this.#accept('IS');
@@ -105,20 +130,22 @@ class Parser {
     if (isNullTest) {
       this.#expect('NULL');
       test = predicate(left, (value) => value === null);
-    } else if (this.#accept('BETWEEN')) test = this.#between(left);
+    } else if (this.#accept('BETWEEN')) return this.#between(left, isNegated);
     else if (this.#accept('IN')) test = this.#in(left);
     else if (this.#accept('LIKE')) test = this.#like(left);
     else return isNegated ? this.#fail('BETWEEN, IN or LIKE') : left;
     return isNegated ? negated(test) : test;
   }
 
-  #between(left: Expression): Expression {
-    const low = this.#comparableWith(left);
+  #between(left: Expression, isNegated: boolean): Expression {
+    const low = this.#orderedWith(left);
     this.#expect('AND');
-    const high = this.#comparableWith(left);
-    return predicate(left, (value, properties) =>
-      not(or(less(value, low.evaluate(properties)), less(high.evaluate(properties), value))),
-    );
+    const high = this.#orderedWith(left);
+    return predicate(left, (value, properties) => {
+      const [min, max] = [low.evaluate(properties), high.evaluate(properties)];
+      if (isNegated) return or(less(value, min), greater(value, max));
+      return and(atLeast(value, min), atMost(value, max));
+    });
   }
 
   #in(left: Expression): Expression {
@@ -140,7 +167,17 @@ class Parser {
     }
     const matches = compileLike(pattern.text, escapeToken?.text ?? null);
     if (matches === null) throw filterError(pattern.index, 'the pattern ends in an escape');
-    return predicate(left, (value) => (typeof value === 'string' ? matches(value) : null));
+    return predicate(left, (value) => {
+      const text = textOf(value);
+      return value === null ? null : text !== null && matches(text);
+    });
+  }
+
+  /** JMS orders only numbers. */
+  #orderedWith(left: Expression): Expression {
+    const right = this.#comparableWith(left);
+    if (this.#dialect === 'jms') for (const side of [left, right]) requireType(side, 'number');
+    return right;
   }
 
   #comparableWith(left: Expression): Expression {
@@ -158,7 +195,9 @@ class Parser {
   }
 
   #operand(): Expression {
-    const { kind, text, index } = this.#next;
+    const token = this.#next;
+    const { kind, text, index } = token;
+    const isJms = this.#dialect === 'jms';
     const constant = (type: Type, value: Value) => ({ type, index, evaluate: () => value });
     const sign = this.#acceptOperator(SUMS);
     if (sign !== undefined) {
@@ -172,11 +211,12 @@ class Parser {
     }
     if (this.#accept('TRUE')) return constant('condition', true);
     if (this.#accept('FALSE')) return constant('condition', false);
-    if (this.#accept('NULL')) return constant('any', null);
+    if (!isJms && this.#accept('NULL')) return constant('any', null);
     if (kind === 'symbol' || kind === 'end') this.#fail('a name or a value');
     this.#position += 1;
     if (kind === 'name') return { type: 'any', index, evaluate: (properties) => properties(text) };
-    return constant(kind, kind === 'number' ? Number(text) : text);
+    if (kind === 'number') return constant(kind, numberOf(token, this.#dialect));
+    return constant(kind, isJms ? { text } : text);
   }
 
   /** Evaluates in a loop, so that a long chain does not deepen the stack. */

@@ -3,13 +3,25 @@
  * it meets a number or a boolean, and is unknown if it does not convert. Pure.
  */
 
-export type Value = string | number | boolean | null;
+/** A string that is known to be one, so it is never converted. */
+type TypedString = { readonly text: string };
+
+/** A bigint holds an integer that a number would round. */
+export type Value = string | TypedString | number | bigint | boolean | null;
 
 const NUMBER = /^[+-]?(\d+(\.\d*)?|\.\d+)(e[+-]?\d+)?$/i;
+const LONG = /^-?\d{16,19}$/;
 
-export function toNumber(value: Value): number | null {
-  if (typeof value === 'number') return value;
-  return typeof value === 'string' && NUMBER.test(value) ? Number(value) : null;
+export function toNumber(value: Value): number | bigint | null {
+  if (typeof value === 'number' || typeof value === 'bigint') return value;
+  if (typeof value !== 'string' || !NUMBER.test(value)) return null;
+  const number = Number(value);
+  return Number.isSafeInteger(number) || !LONG.test(value) ? number : BigInt(value);
+}
+
+export function textOf(value: Value): string | null {
+  if (typeof value === 'string') return value;
+  return typeof value === 'object' && value !== null ? value.text : null;
 }
 
 export function toBoolean(value: Value): boolean | null {
@@ -33,27 +45,63 @@ export function or(left: Value, right: Value): boolean | null {
 }
 
 export function equal(left: Value, right: Value): boolean | null {
-  if (typeof left === 'string' && typeof right === 'string') return left === right;
-  const convert = typeof left === 'boolean' || typeof right === 'boolean' ? toBoolean : toNumber;
-  const [a, b] = [convert(left), convert(right)];
-  return a === null || b === null ? null : a === b;
-}
-
-/** Two texts compare as numbers if both are numbers. */
-export function less(left: Value, right: Value): boolean | null {
-  const [a, b] = [toNumber(left), toNumber(right)];
-  if (a !== null && b !== null) return a < b;
-  return typeof left === 'string' && typeof right === 'string' ? left < right : null;
+  const [leftText, rightText] = [textOf(left), textOf(right)];
+  if (leftText !== null && rightText !== null) return leftText === rightText;
+  if (typeof left !== 'boolean' && typeof right !== 'boolean') {
+    const order = compare(left, right);
+    return order === null ? null : order === 0;
+  }
+  const [a, b] = [toBoolean(left), toBoolean(right)];
+  if (a !== null && b !== null) return a === b;
+  return areTyped(left, right) ? false : null;
 }
 
 export type Operator = (left: Value, right: Value) => Value;
 
-export function arithmetic(calculate: (a: number, b: number) => number): Operator {
+/** `test` gets a number with the sign of `left - right`, or NaN for unlike types. */
+export function ordering(test: (order: number) => boolean): Operator {
+  return (left, right) => {
+    const order = compare(left, right);
+    return order === null ? null : test(order);
+  };
+}
+
+/** `exact` applies if an operand needs it, and wraps around as a Java long does. */
+export function arithmetic(
+  calculate: (a: number, b: number) => number,
+  exact?: (a: bigint, b: bigint) => bigint | null,
+): Operator {
   return (left, right) => {
     const [a, b] = [toNumber(left), toNumber(right)];
-    const result = a === null || b === null ? Number.NaN : calculate(a, b);
+    if (a === null || b === null) return null;
+    const needsExact = typeof a === 'bigint' || typeof b === 'bigint';
+    if (exact && needsExact && Number.isInteger(Number(a)) && Number.isInteger(Number(b))) {
+      const result = exact(BigInt(a), BigInt(b));
+      return result === null ? null : BigInt.asIntN(64, result);
+    }
+    const result = calculate(Number(a), Number(b));
     return Number.isFinite(result) ? result : null;
   };
+}
+
+/** Two untyped texts compare as numbers if both are numbers. */
+function compare(left: Value, right: Value): number | null {
+  const [a, b] = [toNumber(left), toNumber(right)];
+  if (a !== null && b !== null) return orderOf(a, b);
+  const [leftText, rightText] = [textOf(left), textOf(right)];
+  if (leftText !== null && rightText !== null) return orderOf(leftText, rightText);
+  return areTyped(left, right) ? Number.NaN : null;
+}
+
+function orderOf<T extends string | number | bigint>(a: T, b: T): number {
+  if (a < b) return -1;
+  if (a > b) return 1;
+  return a <= b ? 0 : Number.NaN;
+}
+
+/** In JMS, a comparison of unlike types is false rather than unknown. */
+function areTyped(...values: readonly Value[]): boolean {
+  return values.every((value) => value !== null && typeof value !== 'string');
 }
 
 /** Returns null if the pattern ends in its escape character. */
