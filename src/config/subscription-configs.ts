@@ -75,6 +75,18 @@ export const INHERITED_CONFIGS: readonly TopicConfigInfo[] = [
 /** Length limits can refuse a topic's publishers, so permission on a group must not set them. */
 export const SUBSCRIPTION_CONFIGS: readonly TopicConfigInfo[] = [
   ...INHERITED_CONFIGS,
+  config(
+    'filter.keys',
+    'string',
+    'Delivers only messages whose key matches an MQTT pattern: one, or a JSON array.',
+    { fixedDefault: '' },
+  ),
+  config('filter.selector', 'string', 'Delivers only messages that match this JMS selector.', {
+    fixedDefault: '',
+  }),
+  config('filter.exclude', 'string', 'Skips messages with this header, given as name=value.', {
+    fixedDefault: '',
+  }),
   config('max.length', 'long', 'Waiting messages per partition; -1 is no limit.', LIMIT),
   config('max.length.bytes', 'long', 'Bytes of waiting messages per partition; -1 is no limit.', {
     ...LIMIT,

@@ -70,6 +70,8 @@ export type LeaseRequest = {
   /** With 0, the dispatcher still looks at the log once. */
   readonly waitMs: number;
   readonly turn?: Turn;
+  /** A JMS selector. Other messages stay available. */
+  readonly selector?: string;
 };
 
 export type Leased = {
@@ -77,6 +79,8 @@ export type Leased = {
   readonly runs: readonly LeaseRun[];
   readonly deadlineMs: WallMs | null;
   readonly hasMore: boolean;
+  /** Message groups belong to the consumer, so it has to give them up with a sync. */
+  readonly hasGroups?: true;
 };
 
 export type SettleRequest = {
@@ -92,6 +96,8 @@ export type SyncRequest = {
   readonly held: readonly LeaseRun[];
   /** Delivered, but no longer held. These count as attempts, and are released without a delay. */
   readonly abandoned: readonly LeaseRun[];
+  /** Otherwise each of its message groups is free as soon as its leases have ended. */
+  readonly keepsGroups?: boolean;
 };
 
 export type MessageState =

@@ -45,6 +45,7 @@ const isLeaseRequest = shape({
   leaseMs: orNull(isCount),
   waitMs: isCount,
   turn: optional(shape({ priority: Number.isFinite, readySinceMs: Number.isFinite })),
+  selector: optional(isText),
 });
 
 const isSettleItem = shape({
@@ -107,7 +108,12 @@ export const DISPATCHER_METHODS = {
   lease: method(
     'lease',
     isLeaseRequest,
-    shape({ runs: listOf(isRun), deadlineMs: isTime, hasMore: isFlag }),
+    shape({
+      runs: listOf(isRun),
+      deadlineMs: isTime,
+      hasMore: isFlag,
+      hasGroups: optional(isFlag),
+    }),
   ),
   settle: method(
     'settle',
@@ -116,7 +122,12 @@ export const DISPATCHER_METHODS = {
   ),
   sync: method(
     'sync',
-    shape({ consumerId: isText, held: listOf(isRun), abandoned: listOf(isRun) }),
+    shape({
+      consumerId: isText,
+      held: listOf(isRun),
+      abandoned: listOf(isRun),
+      keepsGroups: optional(isFlag),
+    }),
     shape({ lost: listOf(isRun) }),
   ),
   stats: method('stats', isNull, isStats),

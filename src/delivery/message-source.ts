@@ -4,6 +4,7 @@
  * individually only once the position has passed it.
  */
 import type { LeaderEpoch, Offset, WallMs } from '../base/units.js';
+import type { Classifier } from './filter/classifier.js';
 import type { DeliveryPolicy } from './subscription.js';
 
 /**
@@ -42,9 +43,20 @@ export type MessageRun = {
   readonly expiresAtMs: WallMs;
   /** 0 without a key, or if the policy does not order by key. */
   readonly keyHash: number;
+  /** 0 without a group. Else twice the hash of its name, plus 1 if the messages end it. */
+  readonly group: number;
   /** The first message's due time or timestamp, or 0. Those of the others are close to it. */
   readonly sinceMs: WallMs;
 };
+
+/** 0 without a group. Groups whose hashes collide count as one. */
+export function groupIdOf({ group }: MessageRun): number {
+  return Math.floor(group / 2);
+}
+
+export function isGroupEnd({ group }: MessageRun): boolean {
+  return group % 2 === 1;
+}
 
 export type TakeRequest = {
   readonly position: Position;
@@ -123,12 +135,22 @@ export type LocatedMessage = MessageRun & {
   readonly skipReason: 'filtered' | 'duplicate' | 'aborted' | null;
 };
 
+/** For messages that the position has taken. */
+export type ClassifyRequest = Pick<TakeRequest, 'position' | 'policy'> & {
+  readonly batches: readonly {
+    readonly classifier: Classifier;
+    readonly offsets: readonly Offset[];
+  }[];
+};
+
 export type SourceCalls = {
   take: [TakeRequest, Taken];
   backlog: [BacklogRequest, Backlog];
   browse: [BrowseRequest, readonly MessageRun[]];
   /** Null for an offset that holds no message. */
   locate: [LocateRequest, readonly (LocatedMessage | null)[]];
+  /** For each batch, the labels of as many of its first offsets as one step allows. */
+  classify: [ClassifyRequest, readonly (readonly number[])[]];
 };
 
 /** Responds null if the partition is unavailable. `done` does not run after cancelling. */

@@ -39,6 +39,12 @@ export type DeliveryPolicy = {
   readonly tagFilter: string | null;
   /** An SQL-92 condition on the headers. */
   readonly sqlFilter: string | null;
+  /** MQTT patterns for the key: one, or a JSON array. */
+  readonly keyFilter?: string;
+  /** A JMS selector. */
+  readonly selector?: string;
+  /** `name=value`. Messages with this header are skipped. */
+  readonly excludedHeader?: string;
   /** 0 turns deduplication by message id off. */
   readonly deduplicationWindowMs: number;
   readonly isReadCommitted: boolean;

@@ -15,7 +15,16 @@ const statuses: Status[] = [
   { ...lease, untilMs: null, owner: { consumerId: 's4', process } },
   ...(['rejected', 'exhausted', 'expired'] as const).map((reason) => ({ ...deadLetter, reason })),
 ];
-const run = { count: 1, bytes: 2, priority: 3, dueAtMs: 4, expiresAtMs: 5, keyHash: 6, sinceMs: 8 };
+const run = {
+  count: 1,
+  bytes: 2,
+  priority: 3,
+  dueAtMs: 4,
+  expiresAtMs: 5,
+  keyHash: 6,
+  group: 0,
+  sinceMs: 8,
+};
 const runs = statuses.map((status, i) => ({ ...run, baseOffset: 20 + i, sequence: 7, status }));
 const lanes = [{ priority: 4, offset: 5, dueAtMs: 6, dueOffset: 7 }];
 const delta: StateDelta = {

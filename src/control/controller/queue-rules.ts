@@ -1,7 +1,7 @@
 /** The checks of queues and subscriptions that involve more than one config value. Pure. */
 import { LograftError } from '../../base/errors.js';
 import { topicConfigByName } from '../../config/topic-config-registry.js';
-import { compileFilter } from '../../delivery/filter/filter.js';
+import { compileRecordFilter, filterSettingsOf } from '../../delivery/filter/record-filter.js';
 import type { Subscription } from '../../delivery/subscription.js';
 import type { ClusterImage } from '../image/image.js';
 import { FEATURE_LEVEL_QUEUES } from '../image/records.js';
@@ -47,7 +47,7 @@ export function refuseQueueConfigs(image: ClusterImage, configs: Configs): Refus
 
 export function refuseFilters(configs: Configs): Refusal | null {
   try {
-    compileFilter(configs['filter.tag'] ?? null, configs['filter.sql'] ?? null);
+    compileRecordFilter(filterSettingsOf(configs));
     return null;
   } catch (error) {
     if (!(error instanceof LograftError)) throw error;

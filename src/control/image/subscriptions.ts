@@ -10,6 +10,7 @@ import {
   SHARE_SYNONYMS,
   SUBSCRIPTION_CONFIGS,
 } from '../../config/subscription-configs.js';
+import { filterSettingsOf } from '../../delivery/filter/record-filter.js';
 import type { DeliveryPolicy, Subscription, SubscriptionId } from '../../delivery/subscription.js';
 import type { ClusterImage, TopicImage } from './image.js';
 import type { StoredSubscription } from './subscription-image.js';
@@ -150,8 +151,7 @@ function policyOf(configs: Configs): DeliveryPolicy {
     lengthBytesMax: limit('max.length.bytes'),
     overflow: overflow === 'drop-oldest' || overflow === 'dead-letter' ? overflow : 'reject',
     isKeyOrdered: configs['ordering'] === 'key',
-    tagFilter: configs['filter.tag'] || null,
-    sqlFilter: configs['filter.sql'] || null,
+    ...filterSettingsOf(configs),
     deduplicationWindowMs: Number(configs['deduplication.window.ms']),
     isReadCommitted: configs['isolation.level'] === 'read_committed',
     isPaused: configs['paused']?.toLowerCase() === 'true',

@@ -1,4 +1,5 @@
 /** Measures the messages that wait in the log, after applying retention, TTLs and length limits. */
+import { hasFilter } from '../filter/record-filter.js';
 import type { Backlog, TakeRequest } from '../message-source.js';
 import type { DeliveryPolicy } from '../subscription.js';
 import { FILTER_AHEAD_COUNT, MEASURE_TAKES_MAX, TAKE_COUNT_MAX } from './limits.js';
@@ -156,8 +157,8 @@ function* countAhead(state: SubscriptionState, backlog: Backlog): Task<Size> {
   };
 }
 
-function isFiltered({ tagFilter, sqlFilter, deduplicationWindowMs }: DeliveryPolicy): boolean {
-  return tagFilter !== null || sqlFilter !== null || deduplicationWindowMs > 0;
+function isFiltered(policy: DeliveryPolicy): boolean {
+  return hasFilter(policy) || policy.deduplicationWindowMs > 0;
 }
 
 export function freeSpace({ policy, table }: SubscriptionState, untaken: Size): Size {

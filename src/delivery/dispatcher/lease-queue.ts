@@ -4,32 +4,32 @@
  * Each request draws a ticket, and a take covers the tickets that were drawn before it was sent.
  * A request is served without a take only if the log cannot improve the response. So it sees every
  * message that was confirmed before it, and a new high priority overtakes the tracked messages.
+ * With selectors or message groups, `selective-leasing.ts` serves the requests instead.
  */
 import type { Deadline } from '../../base/deadlines.js';
 import { groupBy } from '../../base/group-by.js';
 import type { Leased, LeaseOwner, LeaseRequest } from '../dispatcher-calls.js';
+import { selectionOf } from '../filter/classifier.js';
 import { dropsOldest, measure } from './backlog.js';
 import { type Grant, grant, grantInTurns } from './leases.js';
-import { SOURCE_PATIENCE_MS, SOURCE_POLL_MS, SOURCE_RETRY_MS, TAKE_COUNT_MAX } from './limits.js';
+import {
+  ROUND_ROBIN_COUNT_MAX,
+  SOURCE_PATIENCE_MS,
+  SOURCE_POLL_MS,
+  SOURCE_RETRY_MS,
+  TAKE_COUNT_MAX,
+} from './limits.js';
 import { type ReadyConsumer, ReturningConsumers } from './returning-consumers.js';
 import { leasableCount } from './run-table.js';
+import { SelectiveLeasing, type SelectiveWaiter } from './selective-leasing.js';
 import { ask, isDrained, type SourceTasks, type Task } from './source-tasks.js';
 import type { Reply, SubscriptionHost } from './subscription-host.js';
 import type { SubscriptionState } from './subscription-state.js';
 import { countOf } from './tracked-run.js';
 
-/** Up to this many ready messages are dealt singly. Blocks cost less to track, read and settle. */
-const ROUND_ROBIN_COUNT_MAX = 32;
 const NOTHING_LEASED: Leased = { runs: [], deadlineMs: null, hasMore: false };
 
-type Waiter = {
-  readonly ticket: number;
-  readonly request: LeaseRequest;
-  /** The ready messages that would satisfy it. */
-  readonly demand: number;
-  readonly reply: Reply<Leased>;
-  readonly timer: Deadline;
-};
+type Waiter = SelectiveWaiter & { readonly reply: Reply<Leased>; readonly timer: Deadline };
 
 type WaiterGrant = Grant & { readonly waiter: Waiter };
 
@@ -45,7 +45,10 @@ export class LeaseQueue {
   readonly #overdue = new Set<Waiter>();
   readonly #backoff: Deadline;
   readonly #returning: ReturningConsumers;
+  readonly #selective: SelectiveLeasing<Waiter, WaiterGrant>;
   #demand = 0;
+  /** The waiters with a selector. */
+  #selectiveCount = 0;
   /** The waiters with a priority other than 0. */
   #prioritizedCount = 0;
   #lastTicket = 0;
@@ -64,12 +67,25 @@ export class LeaseQueue {
     this.#tasks = tasks;
     this.#backoff = host.deadlines.create(host.wake);
     this.#returning = new ReturningConsumers(host);
+    this.#selective = new SelectiveLeasing<Waiter, WaiterGrant>(state, host, tasks, {
+      waiters: this.#waiters,
+      overdue: this.#overdue,
+      lastTicket: () => this.#lastTicket,
+      isSourceDown: () => this.#isSourceDown,
+      onUnavailable: () => this.#backOff(),
+      levels: () => this.#levels(),
+      isOutranked: (priority) => this.#returning.holdsBack(priority, false),
+      startGrant: (waiter) => this.#startGrant(waiter),
+      respond: (each, hasMore) => this.#respond(each, hasMore),
+      endEmpty: (waiter) => this.#endEmpty(waiter),
+      endUnavailable: (waiter) => this.#end(waiter, 'UNAVAILABLE'),
+    });
     state.ttlGrace.readyConsumers = () => this.#readyConsumers();
   }
 
   /** The last step leased nothing, and a take that does not wait is on its way. */
   get isAboutToLease(): boolean {
-    return this.#isTaking && !this.#hasGranted;
+    return (this.#isTaking || this.#selective.isBusy) && !this.#hasGranted;
   }
 
   /** Returns a function that ends the wait. */
@@ -82,7 +98,9 @@ export class LeaseQueue {
       wake();
     });
     const demand = Math.max(1, Math.min(request.countMax, TAKE_COUNT_MAX));
-    const waiter: Waiter = { ticket: ++this.#lastTicket, request, demand, reply, timer };
+    const selection = request.selector === undefined ? null : selectionOf(request.selector);
+    const waiter: Waiter = { ticket: ++this.#lastTicket, request, demand, selection, reply, timer };
+    if (selection !== null) this.#selectiveCount++;
     this.#waiters.add(waiter);
     this.#demand += demand;
     this.#returning.delete(request.owner.consumerId);
@@ -100,21 +118,24 @@ export class LeaseQueue {
 
   policyChanged(): void {
     this.#drainedTicket = 0;
+    this.#selective.policyChanged();
     this.#tasks.endPoll();
   }
 
   step(): void {
     const { policy, table } = this.#state;
     this.#hasGranted = false;
+    if (!policy.isPaused && this.#selectiveCount + table.groups.readyRunCount > 0) {
+      this.#rankedTicket = 0;
+      return this.#selective.step();
+    }
     const heldCount = policy.isPaused ? 0 : this.#serve();
     this.#rankedTicket = 0;
     const isStopped = policy.isPaused || this.#state.takeCountMax === 0;
     const isSourceDown = this.#isSourceDown;
     for (const waiter of [...this.#overdue]) {
-      if (isStopped || waiter.ticket <= this.#drainedTicket) {
-        this.#returning.add(waiter.request, 0);
-        this.#end(waiter, NOTHING_LEASED);
-      } else if (isSourceDown) this.#end(waiter, 'UNAVAILABLE');
+      if (isStopped || waiter.ticket <= this.#drainedTicket) this.#endEmpty(waiter);
+      else if (isSourceDown) this.#end(waiter, 'UNAVAILABLE');
     }
     if (isStopped || this.#waiters.size === heldCount) return this.#tasks.endPoll();
     if (this.#isTaking || isSourceDown) return;
@@ -131,6 +152,7 @@ export class LeaseQueue {
     for (const waiter of this.#waiters) this.#remove(waiter);
     this.#host.deadlines.cancel(this.#backoff);
     this.#returning.close();
+    this.#selective.close();
   }
 
   get #isSourceDown(): boolean {
@@ -139,8 +161,12 @@ export class LeaseQueue {
 
   readonly #onUnavailable = (): void => {
     this.#isTaking = false;
-    this.#host.deadlines.set(this.#backoff, this.#host.now() + SOURCE_RETRY_MS);
+    this.#backOff();
   };
+
+  #backOff(): void {
+    this.#host.deadlines.set(this.#backoff, this.#host.now() + SOURCE_RETRY_MS);
+  }
 
   /** Returns how many waiters are held back for a consumer that is about to ask again. */
   #serve(): number {
@@ -214,11 +240,14 @@ export class LeaseQueue {
     return { waiter, owner, consumer, atMs, untilMs, runs: [], countLeft, bytesLeft: bytesMax };
   }
 
-  #respond({ waiter, runs, untilMs: deadlineMs }: WaiterGrant): void {
+  #respond({ waiter, runs, owner, untilMs: deadlineMs }: WaiterGrant, hasMore?: boolean): void {
     const { table } = this.#state;
     this.#hasGranted = true;
     this.#returning.add(waiter.request, countOf(runs));
-    waiter.reply.commit({ runs, deadlineMs, hasMore: table.readyCount > 0 || this.#hasUntaken });
+    hasMore ??= table.readyCount > 0 || this.#hasUntaken;
+    const leased: Leased = { runs, deadlineMs, hasMore };
+    const hasGroups = table.groups.hasMember(owner.consumerId);
+    waiter.reply.commit(hasGroups ? { ...leased, hasGroups } : leased);
   }
 
   *#readyConsumers(): Iterable<ReadyConsumer> {
@@ -264,9 +293,15 @@ export class LeaseQueue {
     const isSurplus = hasRuns && taken.runs.every((run) => run.priority <= priority);
     if (isSurplus) state.dropBelow(taken.logStartOffset);
     else state.admit(taken, this.#host.wallMs());
+    this.#selective.noteTake(ticket, taken, isSurplus ? null : countMax);
     this.#hasUntaken = isSurplus || !isDrained(taken, countMax);
     if (!this.#hasUntaken) this.#drainedTicket = ticket;
     else if (taken.isCaughtUp ? table.readyCount >= demand : hasRuns) this.#rankedTicket = ticket;
+  }
+
+  #endEmpty(waiter: Waiter): void {
+    this.#returning.add(waiter.request, 0);
+    this.#end(waiter, NOTHING_LEASED);
   }
 
   #end(waiter: Waiter, response: Leased | 'UNAVAILABLE'): void {
@@ -279,6 +314,7 @@ export class LeaseQueue {
     this.#waiters.delete(waiter);
     this.#overdue.delete(waiter);
     this.#demand -= waiter.demand;
+    if (waiter.selection !== null) this.#selectiveCount--;
     if (waiter.request.turn?.priority) this.#prioritizedCount--;
     this.#host.deadlines.cancel(waiter.timer);
   }

@@ -32,23 +32,39 @@ export type Grant = {
   readonly runs: LeaseRun[];
   countLeft: number;
   bytesLeft: number;
+  /** Shared by its runs, so that a state record has it once. */
+  status?: Leasing;
 };
 
-/** Adds up to `countMax` ready messages to a grant, and returns how many. */
-export function grant(state: SubscriptionState, to: Grant, countMax: number): number {
+/** Adds up to `countMax` of the ready messages, or of `only`, to a grant. Returns how many. */
+export function grant(
+  state: SubscriptionState,
+  to: Grant,
+  countMax: number,
+  only?: TrackedRun,
+): number {
   const { table, totals, generation } = state;
   const { owner, atMs: leasedAtMs, untilMs, runs: leased } = to;
-  let status: Leasing = { state: 'leased', attempts: 1, untilMs, owner, generation, leasedAtMs };
+  let status: Leasing = to.status ?? {
+    state: 'leased',
+    attempts: 1,
+    untilMs,
+    owner,
+    generation,
+    leasedAtMs,
+  };
   const wanted = Math.min(countMax, to.countLeft);
   let countLeft = wanted;
-  for (let run = table.ready.first; run && countLeft > 0; run = table.ready.first) {
+  for (let run = only ?? table.ready.first; run && countLeft > 0; run = table.ready.first) {
     const fitCount = Math.floor((to.bytesLeft * run.count) / Math.max(1, run.bytes));
     if (fitCount < 1 && leased.length > 0) break;
     const count = Math.min(leasableCount(run), countLeft, Math.max(1, fitCount));
     const part = slice(run, run.baseOffset, run.baseOffset + count);
     const attempt = run.status.attempts + 1;
     if (status.attempts !== attempt) status = { ...status, attempts: attempt };
+    to.status = status;
     table.update(state.ttlGrace.restore(part), status);
+    if (part.group !== 0) table.groups.noteLease(part, owner);
     state.trace?.add('delivered', { ...part, status }, { consumer: to.consumer, untilMs });
     totals.delivered += count;
     if (attempt > 1) totals.redelivered += count;
@@ -63,6 +79,7 @@ export function grant(state: SubscriptionState, to: Grant, countMax: number): nu
       leased.pop();
     }
     leased.push({ baseOffset, count: endOf(part) - baseOffset, attempt, generation });
+    if (only !== undefined) break;
   }
   return wanted - countLeft;
 }
@@ -103,10 +120,11 @@ export function settle(
 /** Ends the consumer's other leases, and returns the parts of `held` that have ended. */
 export function sync(
   state: SubscriptionState,
-  { consumerId, held, abandoned }: SyncRequest,
+  { consumerId, held, abandoned, keepsGroups }: SyncRequest,
   nowMs: WallMs,
 ): LeaseRun[] {
   const { table } = state;
+  if (!keepsGroups) table.groups.leave((owner) => owner.consumerId === consumerId);
   const leasedParts = (run: LeaseRun) =>
     table
       .within(run)

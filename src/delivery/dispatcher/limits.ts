@@ -14,6 +14,8 @@ export const DETAIL_CHARS_MAX = 1_024;
 
 /** Messages per request to the source, and per lease response. */
 export const TAKE_COUNT_MAX = 8_192;
+/** Up to this many ready messages are dealt singly. Blocks cost less to track, read and settle. */
+export const ROUND_ROBIN_COUNT_MAX = 32;
 /** The consumers that an audit lists. */
 export const HOLDERS_MAX = 16;
 /** Calls that have not been responded to. */
@@ -41,6 +43,18 @@ export const MEASURE_INTERVAL_EXPIRING_MS = 20;
 export const MEASURE_TAKES_MAX = 16;
 /** The source counts unfiltered messages, so this many are read ahead for exact small counts. */
 export const FILTER_AHEAD_COUNT = 1_024;
+
+/** Message groups that stay with their consumer although they have no tracked message. */
+export const IDLE_GROUPS_MAX = 16_384;
+/** One request to the source: the messages of one classifier, and the text of all classifiers. */
+export const CLASSIFY_BATCH_MAX = 2_048;
+export const CLASSIFY_CHARS_MAX = 262_144;
+/** A label index is rebuilt rather than given a longer list of messages to go back to. */
+export const UNLABELLED_COUNT_MAX = 16_384;
+/** The label indexes without a waiting request: their number, total entries and lifetime. */
+export const IDLE_LABEL_INDEXES_MAX = 1_024;
+export const IDLE_LABELS_MAX = 262_144;
+export const IDLE_LABEL_INDEX_MS = 60_000;
 
 export const MOVE_BACKOFF_MS_MIN = 1_000;
 export const MOVE_BACKOFF_MS_MAX = 30_000;

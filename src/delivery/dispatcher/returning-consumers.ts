@@ -23,8 +23,9 @@ export class ReturningConsumers {
     this.#timer = host.deadlines.create(host.wake);
   }
 
-  add({ owner, turn, countMax }: LeaseRequest, leasedCount: number): void {
-    if (turn === undefined || leasedCount >= countMax) return;
+  add({ owner, turn, countMax, selector }: LeaseRequest, leasedCount: number): void {
+    // A consumer with a selector may not want what the others would wait to leave to it.
+    if (turn === undefined || selector !== undefined || leasedCount >= countMax) return;
     this.#prune();
     const consumer = { ...turn, credit: countMax - leasedCount, leftAt: this.#host.now() };
     this.#consumers.set(owner.consumerId, consumer);

@@ -6,8 +6,10 @@ import { assert } from '../../base/assert.js';
 import { SortedSet } from '../../base/sorted-set.js';
 import type { Offset, WallMs } from '../../base/units.js';
 import { MESSAGE_BYTES, RUN_BYTES } from './limits.js';
+import { MessageGroups } from './message-groups.js';
 import {
   endOf,
+  inDeliveryOrder,
   inQueueOrder,
   isQueued,
   type Range,
@@ -34,10 +36,16 @@ const byDeadline = (a: TrackedRun, b: TrackedRun): number =>
 
 const byKey = (a: TrackedRun, b: TrackedRun): number => a.keyHash - b.keyHash || inQueueOrder(a, b);
 
+/** The available runs, and a listener for messages that were not available before. */
+type Availability = { readonly runs: Index; onAvailable(run: TrackedRun): void };
+
 export class RunTable {
   readonly all: Index = new SortedSet((a, b) => a.baseOffset - b.baseOffset);
-  /** What can be leased, in delivery order. */
-  readonly ready: Index = new SortedSet((a, b) => b.priority - a.priority || inQueueOrder(a, b));
+  /** What can be leased, in delivery order, without the runs of groups. */
+  readonly ready: Index = new SortedSet<TrackedRun>(inDeliveryOrder);
+  readonly groups = new MessageGroups();
+  /** Only while consumers have selectors. */
+  availability: Availability | null = null;
   readonly timers: Index = new SortedSet((a, b) => wakeAtMs(a) - wakeAtMs(b) || inQueueOrder(a, b));
   readonly leaseDeadlines: Index = new SortedSet(byDeadline);
   readonly deadLetters: Index = new SortedSet(byDeadline);
@@ -68,7 +76,11 @@ export class RunTable {
     onChange: (baseOffset: Offset, run: TrackedRun | null) => void,
   ) {
     this.#onChange = onChange;
-    for (const run of runs) this.#index(run, 1);
+    for (const run of runs) {
+      const { group, status } = run;
+      this.#index(run, 1);
+      if (group !== 0 && status.state === 'leased') this.groups.noteLease(run, status.owner);
+    }
   }
 
   get queuedCount(): number {
@@ -99,9 +111,14 @@ export class RunTable {
     return next?.keyHash === run.keyHash ? next : undefined;
   }
 
+  firstOfKey(keyHash: number): TrackedRun | undefined {
+    const first = this.#keyed.search((run) => run.keyHash >= keyHash);
+    return first?.keyHash === keyHash ? first : undefined;
+  }
+
   add(run: TrackedRun): void {
-    this.#index(run, 1);
-    this.#onChange(run.baseOffset, run);
+    this.#put(run);
+    if (run.status.state === 'available') this.availability?.onAvailable(run);
   }
 
   /** Removes a run, or a part of one. */
@@ -114,9 +131,9 @@ export class RunTable {
     );
     assert(endOf(part) <= endOf(run), 'the range spans several runs', part);
     this.#index(run, -1);
-    if (run.baseOffset < part.baseOffset) this.add(slice(run, run.baseOffset, part.baseOffset));
+    if (run.baseOffset < part.baseOffset) this.#put(slice(run, run.baseOffset, part.baseOffset));
     else this.#onChange(run.baseOffset, null);
-    if (endOf(part) < endOf(run)) this.add(slice(run, endOf(part), endOf(run)));
+    if (endOf(part) < endOf(run)) this.#put(slice(run, endOf(part), endOf(run)));
   }
 
   update(part: TrackedRun, status: Status): void {
@@ -131,6 +148,11 @@ export class RunTable {
     if (this.from(part.baseOffset) !== part) return this.update(part, status);
     this.#index(part, -1);
     this.#index(withStatus(part, status), 1);
+  }
+
+  #put(run: TrackedRun): void {
+    this.#index(run, 1);
+    this.#onChange(run.baseOffset, run);
   }
 
   #index(run: TrackedRun, sign: 1 | -1): void {
@@ -148,6 +170,10 @@ export class RunTable {
       return toggle(this.deadLetters, run, sign);
     }
     if (status.state === 'leased') this.#indexLease(run, status.owner.consumerId, sign);
+    if (run.group !== 0) this.groups.index(run, sign);
+    if (this.availability !== null && status.state === 'available') {
+      toggle(this.availability.runs, run, sign);
+    }
     if (isQueued(run)) {
       this.queuedBytes += sign * run.bytes;
       if (wakeAtMs(run) < Infinity) toggle(this.timers, run, sign);
@@ -165,21 +191,17 @@ export class RunTable {
   }
 
   #indexKey(run: TrackedRun, sign: 1 | -1): void {
-    const before = this.#firstOfKey(run.keyHash);
+    const before = this.firstOfKey(run.keyHash);
     toggle(this.#keyed, run, sign);
-    const after = this.#firstOfKey(run.keyHash);
+    const after = this.firstOfKey(run.keyHash);
     if (before === after) return;
     if (before !== undefined) this.#indexReady(before, -1);
     if (after !== undefined) this.#indexReady(after, 1);
   }
 
-  #firstOfKey(keyHash: number): TrackedRun | undefined {
-    const first = this.#keyed.search((run) => run.keyHash >= keyHash);
-    return first?.keyHash === keyHash ? first : undefined;
-  }
-
   #indexReady(run: TrackedRun, sign: 1 | -1): void {
     if (run.status.state !== 'available') return;
+    if (run.group !== 0) return this.groups.indexReady(run, sign);
     toggle(this.ready, run, sign);
     this.readyCount += sign * leasableCount(run);
   }

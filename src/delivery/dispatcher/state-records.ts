@@ -58,6 +58,7 @@ type RunTuple = [
   sequence: number,
   statusIndex: number,
   sinceMs: number,
+  group?: number,
 ];
 type RunsTuple = [statuses: StatusTuple[], runs: RunTuple[]];
 type LaneTuple = [priority: number, offset: number, dueAtMs: number, dueOffset: number];
@@ -174,7 +175,7 @@ function packRuns(runs: readonly TrackedRun[]): RunsTuple {
     const { baseOffset, count, bytes, priority, dueAtMs, expiresAtMs, keyHash, sequence } = run;
     const index = indexes.get(run.status) ?? indexes.size;
     indexes.set(run.status, index);
-    return [
+    const tuple: RunTuple = [
       baseOffset,
       count,
       bytes,
@@ -186,6 +187,8 @@ function packRuns(runs: readonly TrackedRun[]): RunsTuple {
       index,
       run.sinceMs,
     ];
+    if (run.group !== 0) tuple.push(run.group);
+    return tuple;
   });
   return [Array.from(indexes.keys(), packStatus), tuples];
 }
@@ -204,6 +207,7 @@ function unpackRuns([statusTuples, runs]: RunsTuple): TrackedRun[] {
       dueAtMs,
       expiresAtMs,
       keyHash,
+      group: run[10] ?? 0,
       sinceMs: run[9],
       sequence,
       status,

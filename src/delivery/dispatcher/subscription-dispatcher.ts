@@ -122,7 +122,8 @@ export class SubscriptionDispatcher {
     }
     releaseOrphans(state, this.#host.isProcessGone, this.#host.wallMs());
     this.#leaseQueue.endWaits((owner) => this.#isGone(owner));
-    if (state.version !== version) this.#host.wake();
+    const hasFreedGroups = state.table.groups.leave((owner) => this.#isGone(owner));
+    if (state.version !== version || hasFreedGroups) this.#host.wake();
   }
 
   step(): void {

@@ -86,6 +86,7 @@ export function track(
     dueAtMs: run.dueAtMs,
     expiresAtMs: run.expiresAtMs,
     keyHash: run.keyHash,
+    group: run.group,
     sinceMs: run.sinceMs,
     sequence,
     status,
@@ -100,8 +101,15 @@ export function withStatus(run: TrackedRun, status: Status): TrackedRun {
   return track(run, run.sequence, status);
 }
 
-export function inQueueOrder(a: TrackedRun, b: TrackedRun): number {
+/** Where a run, or one message, stands in the order of delivery. */
+export type Place = Pick<TrackedRun, 'priority' | 'sequence' | 'baseOffset'>;
+
+export function inQueueOrder(a: Place, b: Place): number {
   return a.sequence - b.sequence || a.baseOffset - b.baseOffset;
+}
+
+export function inDeliveryOrder(a: Place, b: Place): number {
+  return b.priority - a.priority || inQueueOrder(a, b);
 }
 
 function bytesBelow(run: MessageRun, offset: Offset): number {

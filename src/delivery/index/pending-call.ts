@@ -11,6 +11,7 @@ import { commonEnd } from './divergence.js';
 import type { ReplicaIndex } from './replica/replica-index.js';
 import type { ReplicaRecords } from './replica/replica-records.js';
 import { backlog, countPassed } from './select/backlog.js';
+import { classify } from './select/classify.js';
 import { cutPosition } from './select/cursors.js';
 import type { IndexedLog } from './select/indexed-log.js';
 import { browse, locate } from './select/inspect.js';
@@ -116,6 +117,8 @@ export class PendingCall {
         return this.end(browse(log, { ...request, position }));
       case 'locate':
         return this.end(locate(log, { ...request, position }));
+      case 'classify':
+        return this.end(classify(log, { ...request, position }));
       case 'backlog':
         if (this.#mayWait && log.endOffset <= (request.wait?.offset ?? -1))
           this.#wait(log, Infinity);

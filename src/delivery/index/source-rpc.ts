@@ -53,6 +53,9 @@ const isPolicy = shape({
   isKeyOrdered: isFlag,
   tagFilter: orNull(isText),
   sqlFilter: orNull(isText),
+  keyFilter: optional(isText),
+  selector: optional(isText),
+  excludedHeader: optional(isText),
   deduplicationWindowMs: isCount,
   isReadCommitted: isFlag,
 });
@@ -64,6 +67,7 @@ const RUN = {
   dueAtMs: isCount,
   expiresAtMs: isCount,
   keyHash: isCount,
+  group: isCount,
   sinceMs: isCount,
 };
 const isRuns = listOf(shape(RUN));
@@ -100,6 +104,7 @@ const RESPONSES: Record<Kind, Check> = {
   locate: listOf(
     orNull(shape({ ...RUN, timestamp: isCount, isTaken: isFlag, skipReason: orNull(isText) })),
   ),
+  classify: listOf(listOf(isCount)),
 };
 
 export const SOURCE_METHOD: RpcMethod<SourceCall, SourceResponse | null> = {
@@ -112,6 +117,9 @@ export const SOURCE_METHOD: RpcMethod<SourceCall, SourceResponse | null> = {
     }),
     browse: callWith({ state: isText, countMax: isCount, nowMs: isNumber }),
     locate: callWith({ offsets: listOf(isCount) }),
+    classify: callWith({
+      batches: listOf(shape({ classifier: isText, offsets: listOf(isCount) })),
+    }),
   }),
   isResponse: orNull((value) => Object.values(RESPONSES).some((check) => check(value))),
 };

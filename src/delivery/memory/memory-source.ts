@@ -2,6 +2,7 @@
 import { NOT_CANCELLABLE } from '../dispatcher/subscription-dispatcher.js';
 import type { SubscriptionHost } from '../dispatcher/subscription-host.js';
 import { backlog } from '../index/select/backlog.js';
+import { classify } from '../index/select/classify.js';
 import { browse, locate } from '../index/select/inspect.js';
 import { take } from '../index/select/take.js';
 import { type SourceCall, type SourceResponse, waitMsOf } from '../index/source-rpc.js';
@@ -76,6 +77,8 @@ export class MemorySource {
         return browse(log, { ...request, position });
       case 'locate':
         return locate(log, { ...request, position });
+      case 'classify':
+        return classify(log, { ...request, position });
     }
   }
 }

@@ -49,7 +49,7 @@ export class DeliveryService {
     return error instanceof AccessDenied ? error : null;
   }
 
-  /** @throws AccessDenied, or LograftError TIMED_OUT while the ACLs load */
+  /** @throws AccessDenied, or LograftError TIMED_OUT (ACLs loading), INVALID_REQUEST (selector) */
   consume(subscription: Subscription, options: PushOptions): PushConsumer {
     return new PushConsumer(this.#authorized(subscription), options);
   }
@@ -67,8 +67,8 @@ export class DeliveryService {
   }
 
   /** Throws like {@link consume}. */
-  pull(subscription: Subscription): PullConsumer {
-    return new PullConsumer(this.#authorized(subscription));
+  pull(subscription: Subscription, options: Pick<PushOptions, 'selector'> = {}): PullConsumer {
+    return new PullConsumer(this.#authorized(subscription), options.selector);
   }
 
   /** Reads a topic of one partition without a subscription. Throws like {@link consume}. */

@@ -59,6 +59,9 @@ export class PartitionLeases {
   readonly #extensions = new Map<Offset, Settlement>();
   #inFlight: 'settle' | 'sync' | null = null;
   #needsSync = false;
+  /** The dispatcher has given it a message group at some time. */
+  #hasGroups = false;
+  #keepsGroups = false;
   #isScheduled = false;
   #isClosed = false;
   readonly #afterIdle: (() => void)[] = [];
@@ -83,9 +86,18 @@ export class PartitionLeases {
     return this.#lease !== null;
   }
 
-  /** No request is pending. */
+  get hasGroups(): boolean {
+    return this.#hasGroups;
+  }
+
+  /** No request that could change anything is pending. */
   get isIdle(): boolean {
-    return !this.isLeasing && !this.#needsSync && !this.#inFlight && this.#unsent.length === 0;
+    return (
+      !this.#lease?.request.countMax &&
+      !this.#needsSync &&
+      !this.#inFlight &&
+      this.#unsent.length === 0
+    );
   }
 
   holds(offset: Offset, attempt?: number, generation?: number): boolean {
@@ -137,10 +149,17 @@ export class PartitionLeases {
     this.#schedule();
   }
 
+  /** Lets other consumers have its message groups, each once its leases have ended. */
+  leaveGroups(): void {
+    this.#keepsGroups = false;
+    if (this.#hasGroups) this.#requestSync();
+  }
+
   /** Commits the earlier settlements and releases the rest, however long that takes. */
   close(done?: () => void): void {
     if (done !== undefined) this.#afterIdle.push(done);
     this.#isClosed = true;
+    this.leaveGroups();
     this.#needsSync ||= this.#held.size > 0;
     this.#abandon(this.#held.runs());
     this.#held.clear();
@@ -198,7 +217,12 @@ export class PartitionLeases {
     const unsent = this.#unsent.filter(({ disposition }) => disposition.kind !== 'extend');
     const held = [...this.#held.runs(), ...mergeRuns(unsent.map(({ run }) => run))];
     const abandoned = this.#abandoned;
-    const request = { consumerId: this.#consumerId, held, abandoned };
+    const request = {
+      consumerId: this.#consumerId,
+      held,
+      abandoned,
+      keepsGroups: this.#keepsGroups,
+    };
     this.#abandoned = [];
     this.#needsSync = false;
     this.#inFlight = 'sync';
@@ -261,6 +285,10 @@ export class PartitionLeases {
     const request = { owner, consumer: this.#subscriber.consumer, ...pending.request, waitMs };
     pending.cancel = thread.call('lease', this.target, request, (result) => {
       if (typeof result !== 'string' && !this.#isClosed) {
+        if (result.hasGroups && result.runs.length > 0) {
+          this.#hasGroups = true;
+          this.#keepsGroups = true;
+        }
         this.#reportLost(result.runs.flatMap((run) => this.#hold(run, leaseMs)));
         return this.#respond(result);
       }

@@ -1,5 +1,6 @@
 /** Takes single messages on request, without waiting. Its leases last until it closes. */
-import type { Disposition, Leased } from '../../delivery/dispatcher-calls.js';
+import type { Disposition, Leased, LeaseRequest } from '../../delivery/dispatcher-calls.js';
+import { selectingOf } from './consumer-selector.js';
 import type { Delivery, DeliveryFailure, LeaseId, SettleResult } from './delivery-types.js';
 import { OUTAGE_MS_MAX } from './limits.js';
 import { NOTHING, PartitionLeases } from './partition-leases.js';
@@ -11,11 +12,13 @@ const REQUEST = { countMax: 1, bytesMax: Infinity, leaseMs: null, waitMs: 0 };
 
 export class PullConsumer {
   readonly #subscriber: Subscriber;
+  readonly #request: Omit<LeaseRequest, 'owner'>;
   /** By partition. */
   readonly #leases = new Map<number, PartitionLeases>();
 
-  constructor(subscriber: Subscriber) {
+  constructor(subscriber: Subscriber, selector?: string) {
     this.#subscriber = subscriber;
+    this.#request = { ...REQUEST, ...selectingOf(selector) };
   }
 
   /**
@@ -59,7 +62,7 @@ export class PullConsumer {
       subscriber.requireAccess();
       const cancelTimer = clock.after(endMs - clock.monotonicMs(), () => leases.interrupt());
       const result = await new Promise<Leased | DeliveryFailure>((done) => {
-        leases.lease(REQUEST, done);
+        leases.lease(this.#request, done);
       });
       cancelTimer();
       if (result === 'UNKNOWN_SUBSCRIPTION') throw dispatcherError(result);

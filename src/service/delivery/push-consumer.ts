@@ -11,6 +11,7 @@ import { LEADER_NONE, type MonotonicMs, type WallMs } from '../../base/units.js'
 import type { ClusterImage } from '../../control/image/image.js';
 import type { Disposition, Leased, LeaseRun, Turn } from '../../delivery/dispatcher-calls.js';
 import { gather } from '../gather.js';
+import { PROBE } from './availability.js';
 import type { CloseReason, Delivery, LeaseId, SettleResult } from './delivery-types.js';
 import { mergeRuns, splitRuns } from './lease-runs.js';
 import {
@@ -20,6 +21,7 @@ import {
   POLL_MS_MAX,
   PREFETCH_MAX,
 } from './limits.js';
+import { type Selecting, selectingOf } from './consumer-selector.js';
 import { PartitionLeases } from './partition-leases.js';
 import type { PrefetchMember, SharedPrefetch } from './shared-prefetch.js';
 import type { Subscriber } from './subscriber.js';
@@ -37,6 +39,8 @@ export type PushOptions = {
   readonly shared?: SharedPrefetch | undefined;
   /** With one, the consumer takes part in the dispatcher's round robin. See {@link Turn}. */
   readonly priority?: number;
+  /** A JMS selector. Other messages stay available to other consumers. */
+  readonly selector?: string | undefined;
   /** Asked before each delivery, for a socket that consumers share. True pauses this one. */
   readonly isCongested?: () => boolean;
   onMessages(deliveries: readonly Delivery[]): void;
@@ -56,6 +60,7 @@ type Feed = {
 export class PushConsumer {
   readonly #subscriber: Subscriber;
   readonly #options: PushOptions;
+  readonly #selecting: Selecting;
   /** By partition. */
   readonly #feeds: Feed[] = [];
   /** In the order in which they get credit. */
@@ -84,6 +89,7 @@ export class PushConsumer {
   constructor(subscriber: Subscriber, options: PushOptions) {
     this.#subscriber = subscriber;
     this.#options = options;
+    this.#selecting = selectingOf(options.selector);
     this.#prefetch = Math.min(options.prefetch, PREFETCH_MAX);
     subscriber.thread.ticker.add(this.#tick);
     options.shared?.add(this.#member);
@@ -144,9 +150,19 @@ export class PushConsumer {
     this.#returnUndelivered();
     gather<Feed, void>(
       this.#feeds,
-      ({ leases }, flushed) => leases.flush(flushed),
+      ({ leases }, flushed) =>
+        leases.flush(() => {
+          // Only now, because a response that was on its way may have brought a group.
+          leases.leaveGroups();
+          leases.flush(flushed);
+        }),
       () => this.#subscriber.backend.clock.soon(done),
     );
+  }
+
+  /** For an idle consumer that has to stand by. */
+  leaveGroups(): void {
+    for (const { leases } of this.#feeds) leases.leaveGroups();
   }
 
   /** Commits the earlier settlements and releases the other messages. */
@@ -215,7 +231,8 @@ export class PushConsumer {
     const wait = this.#waitsInRequest ? { waitMs, ...this.#turn() } : { waitMs: 0 };
     shared?.moveToEnd(this.#member);
     this.#reserved += countMax;
-    feed.leases.lease({ countMax, bytesMax: this.#bytesMax(), leaseMs, ...wait }, (result) => {
+    const request = { countMax, bytesMax: this.#bytesMax(), leaseMs, ...wait, ...this.#selecting };
+    feed.leases.lease(request, (result) => {
       this.#reserved -= countMax;
       if (this.#credit() <= 0) this.#readySinceMs = null;
       this.#schedule();
@@ -297,10 +314,21 @@ export class PushConsumer {
     if (this.#isClosed) return;
     this.#schedule();
     if (hasMore || this.#waitsInRequest) return void this.#ready.push(feed);
+    if (feed.leases.hasGroups || this.#selecting.selector !== undefined) return this.#probe(feed);
     feed.stopWaiting = this.#subscriber.thread.availability.wait(feed.leases.target, () => {
       this.#ready.push(feed);
       // At once, so that the lease request precedes the poll for the next consumer.
       this.#leaseReady();
+    });
+  }
+
+  /** The thread's shared poll only sees what every consumer can lease. */
+  #probe(feed: Feed): void {
+    const { countMax, bytesMax, leaseMs } = PROBE;
+    const request = { countMax, bytesMax, leaseMs, waitMs: POLL_MS_MAX, ...this.#selecting };
+    feed.leases.lease(request, () => {
+      this.#ready.push(feed);
+      this.#schedule();
     });
   }
 

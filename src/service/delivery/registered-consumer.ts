@@ -71,6 +71,7 @@ export class RegisteredConsumer {
     this.#appliedPrefetch = prefetch;
     if (standing !== 'outranked' || !this.#push.isIdle) return;
     const { thread, subscription } = this.#subscriber;
+    this.#push.leaveGroups();
     const previous = this.#attachment;
     this.#attachment = thread.consumers.attach(subscription, this.#role);
     void previous.detach();

@@ -1,4 +1,5 @@
 /** A message source that scans a list. Its positions have one lane for each taken message. */
+import { compileClassifier } from '#src/delivery/filter/classifier.js';
 import type {
   Backlog,
   MessageRun,
@@ -16,6 +17,9 @@ export type Message = {
   readonly ttlMs?: number;
   readonly key?: number;
   readonly tag?: string;
+  readonly group?: number;
+  readonly endsGroup?: boolean;
+  readonly properties?: Readonly<Record<string, string | number>>;
 };
 
 type View = Pick<TakeRequest, 'position' | 'policy' | 'nowMs'>;
@@ -31,6 +35,7 @@ export class FakeSource {
   cleanedOffset = 0;
   /** Messages that one take looks at. */
   workMax = Infinity;
+  classifiedCount = 0;
   /** Where each earlier leader epoch ended. */
   readonly #epochEnds: number[] = [];
 
@@ -56,6 +61,11 @@ export class FakeSource {
       const runs = request.state === 'due' ? this.#due(request) : this.#scheduled(request);
       return runs.slice(0, request.countMax);
     }
+    if (method === 'classify') {
+      return request.batches.map(({ classifier, offsets }) =>
+        offsets.slice(0, this.workMax).map((offset) => this.#classify(classifier, offset)),
+      );
+    }
     return request.offsets.map((offset) => {
       const message = this.messages[offset];
       if (message === undefined || offset < this.logStartOffset) return null;
@@ -66,6 +76,15 @@ export class FakeSource {
         skipReason: this.#matches(offset, request.policy) ? null : 'filtered',
       };
     });
+  }
+
+  #classify(classifier: string, offset: number): number {
+    this.classifiedCount += 1;
+    const { timestamp = 0, properties = {} } = this.messages[offset] ?? {};
+    const headers = Object.entries(properties).map(([key, value]) => {
+      return { key, value: Buffer.from(String(value)) };
+    });
+    return compileClassifier(classifier)({ timestamp, headers });
   }
 
   #take(request: TakeRequest): Taken {
@@ -174,6 +193,8 @@ export class FakeSource {
       priority = 0,
       dueAtMs = 0,
       key = 0,
+      group = 0,
+      endsGroup = false,
       ttlMs = policy.ttlMs,
     } = this.#at(offset);
     return {
@@ -184,6 +205,7 @@ export class FakeSource {
       dueAtMs,
       expiresAtMs: ttlMs === null ? 0 : (dueAtMs || timestamp) + ttlMs,
       keyHash: policy.isKeyOrdered ? key : 0,
+      group: group === 0 ? 0 : 2 * group + Number(endsGroup),
       sinceMs: Math.max(dueAtMs, timestamp),
     };
   }
@@ -202,7 +224,7 @@ function isTaken({ floor, lanes }: Position, offset: number): boolean {
 }
 
 function coalesce(singles: MessageRun[]): MessageRun[] {
-  const fields = ['priority', 'dueAtMs', 'expiresAtMs', 'keyHash'] as const;
+  const fields = ['priority', 'dueAtMs', 'expiresAtMs', 'keyHash', 'group'] as const;
   const runs: MessageRun[] = [];
   for (const run of singles) {
     const last = runs.at(-1);

@@ -7,6 +7,8 @@
  *     D3  one valid lease per message             D8  every due message is delivered
  *     D4  no delivery before the due time         D9  the audit balances
  *     D10 a trace has no invented or repeated event
+ *     D12 a consumer gets what its selector matches, and only that
+ *     D13 a group has one consumer at a time, and keeps its order
  */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -17,7 +19,15 @@ import { ACK, Harness, leaseRequest, offsetsOf, REJECT, RELEASE, TARGET } from '
 
 const FIRST_SEED = Number(process.env['LOGRAFT_TEST_SEED'] ?? 1);
 const CONSUMERS = ['a', 'b', 'c'];
+const PROCESS = { nodeId: 1, incarnation: 'i', metadataOffset: 1 };
 const LEASE_MS = 2_000;
+/** With the values of `n` that each matches. */
+const SELECTORS = new Map<string, readonly number[]>([
+  ["n = '0'", [0]],
+  ["n = '1'", [1]],
+  ['n > 1', [2, 3]],
+  ['n % 2 = 0', [0, 2]],
+]);
 
 type Seen = {
   readonly offset: number;
@@ -37,6 +47,10 @@ class Model {
   readonly #seen: Seen[] = [];
   /** Priorities and delays change the order within a key. */
   readonly #isFifo: boolean;
+  readonly #hasSelectors: boolean;
+  readonly #hasGroups: boolean;
+  /** A sync returns leases whose response was lost, so a first attempt can come again later. */
+  readonly #hasReturns: boolean;
   readonly #syncs = new Map<string, number>();
   #openLeaseCalls = 0;
 
@@ -44,6 +58,9 @@ class Model {
     const random = new Prng(seed);
     this.#random = random;
     this.#isFifo = random.chance(0.4);
+    this.#hasSelectors = seed % 2 === 1;
+    this.#hasGroups = seed % 4 >= 2;
+    this.#hasReturns = !this.#hasGroups || !this.#isFifo;
     this.h = new Harness(
       {
         isKeyOrdered: random.chance(0.6),
@@ -69,9 +86,12 @@ class Model {
     const { h } = this;
     const random = this.#random;
     if (random.chance(0.06)) this.#publish();
-    if (random.chance(0.15)) this.#lease(random.pick([0, 0, 700]));
+    if (random.chance(0.15)) {
+      const selectors = [undefined, undefined, ...(this.#hasSelectors ? SELECTORS.keys() : [])];
+      this.#lease(random.pick([0, 0, 700]), random.pick(selectors));
+    }
     if (random.chance(0.01)) this.#cancel();
-    if (random.chance(0.005)) this.#sync();
+    if (random.chance(0.005) && this.#hasReturns) this.#sync();
     if (random.chance(0.02)) this.#audit();
     for (const seen of this.#held()) {
       if (random.chance(0.03))
@@ -93,6 +113,7 @@ class Model {
     h.partition.commit();
     h.partition.isInstant = true;
     h.advance(2_000);
+    for (const selector of this.#hasSelectors ? SELECTORS.keys() : []) this.#exhaust(selector);
     for (let round = 0; h.stats.floor < this.#seen.length; round++) {
       assert.ok(round < 400, 'D8');
       this.#lease(0);
@@ -115,6 +136,26 @@ class Model {
     assert.is(this.#openLeaseCalls, 0);
     h.failOver();
     assert.equal(h.stats, stats);
+  }
+
+  /** Leases all that a selector matches. Only key order, a group or the cap may hold any back. */
+  #exhaust(selector: string): void {
+    const { h } = this;
+    for (let count = -1; count !== h.stats.totals.delivered; ) {
+      count = h.stats.totals.delivered;
+      this.#lease(0, selector, 8);
+      h.drain();
+    }
+    if (h.policy.isKeyOrdered || h.stats.isStateFull) return;
+    for (const { offset } of h.call('list', { state: 'available', countMax: Infinity })) {
+      const isGrouped = Boolean(h.source.messages[offset]?.group);
+      assert.ok(isGrouped || !this.#matches(selector, offset), `D12: ${offset} is not found`);
+    }
+  }
+
+  #matches(selector: string, offset: number): boolean {
+    const n = this.h.source.messages[offset]?.properties?.['n'];
+    return SELECTORS.get(selector)?.includes(n as number) ?? false;
   }
 
   /** An event is missing if its write committed only after it was reported as failed. */
@@ -161,8 +202,10 @@ class Model {
       dueAtMs: this.#isFifo || random.chance(0.7) ? 0 : this.h.nowMs + random.int(1, 3_000),
       ...(random.chance(0.15) && { ttlMs: random.int(1, 2_000) }),
     };
+    const group = this.#hasGroups ? random.int(0, 4) : 0;
     for (let count = random.int(1, 5); count > 0; count--) {
-      this.h.publish(message);
+      const properties = { n: random.int(0, 4) };
+      this.h.publish({ ...message, group, endsGroup: random.chance(0.1), properties });
       const offset = this.#seen.length;
       this.#seen.push({
         offset,
@@ -176,12 +219,14 @@ class Model {
     }
   }
 
-  #lease(waitMs: number): void {
+  #lease(waitMs: number, selector?: string, countMax = this.#random.int(0, 9)): void {
     const consumerId = this.#random.pick(CONSUMERS);
     const syncs = this.#syncs.get(consumerId);
     const request = leaseRequest({
-      owner: { consumerId, process: null },
-      countMax: this.#random.int(0, 9),
+      // Only a consumer with a process keeps its groups.
+      owner: { consumerId, process: consumerId === 'c' ? null : PROCESS },
+      countMax,
+      ...(selector && { selector }),
       bytesMax: this.#random.pick([250, 1e6]),
       leaseMs: LEASE_MS,
       waitMs,
@@ -191,6 +236,9 @@ class Model {
       this.#openLeaseCalls -= 1;
       if (typeof response === 'string' || syncs !== this.#syncs.get(consumerId)) return;
       assert.ok(offsetsOf(response.runs).length <= request.countMax);
+      for (const offset of offsetsOf(response.runs)) {
+        assert.ok(selector === undefined || this.#matches(selector, offset), `D12: ${offset}`);
+      }
       this.#onLeased(consumerId, response);
     });
   }
@@ -216,11 +264,28 @@ class Model {
           const hasOvertaken = this.#isFifo && other.offset > offset && other.attempt > 0;
           assert.not(hasOvertaken || other.leasedUntilMs > grantedAtMs, `D5: ${offset}`);
         }
+        this.#checkGroup(offset, run.attempt === 1 && !this.#hasReturns, consumerId, grantedAtMs);
         assert.ok(run.attempt > seen.attempt, `D6: ${offset}`);
         assert.ok(run.attempt <= (policy.attemptsMax ?? Infinity));
         seen.attempts.push(run.attempt);
         Object.assign(seen, { attempt: run.attempt, consumerId, leasedUntilMs: deadlineMs });
       }
+    }
+  }
+
+  #checkGroup(offset: number, isFirst: boolean, consumerId: string, grantedAtMs: number): void {
+    const { messages } = this.h.source;
+    const { group, properties } = messages[offset] ?? {};
+    for (const other of group ? this.#seen : []) {
+      if (messages[other.offset]?.group !== group) continue;
+      const isHeld = other.leasedUntilMs > grantedAtMs;
+      assert.not(isHeld && other.consumerId !== consumerId, `D13: ${offset} has two consumers`);
+      // Selectors and key order let a message pass one that has to wait.
+      const isAlike =
+        !this.#hasSelectors || messages[other.offset]?.properties?.['n'] === properties?.['n'];
+      if (!this.#isFifo || this.h.policy.isKeyOrdered || !isAlike || other.offset <= offset)
+        continue;
+      assert.ok(other.attempt === 0 || !isFirst, `D13: ${offset} was overtaken`);
     }
   }
 
@@ -252,7 +317,12 @@ class Model {
     const abandoned = this.#seen
       .filter((seen) => seen.consumerId === consumerId && !held.includes(seen))
       .map(leaseOf);
-    this.h.start('sync', { consumerId, held: held.map(leaseOf), abandoned });
+    this.h.start('sync', {
+      consumerId,
+      held: held.map(leaseOf),
+      abandoned,
+      keepsGroups: this.#random.chance(0.5),
+    });
   }
 }
 

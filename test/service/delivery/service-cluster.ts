@@ -8,7 +8,7 @@ import type { Subscription } from '#src/delivery/subscription.js';
 import { KafkaFrontEnd } from '#src/frontend/kafka/kafka-front-end.js';
 import { recordChecksum } from '#src/native/checksum.js';
 import type { ProduceOutcome } from '#src/partition/access.js';
-import { encodeBatch } from '#src/records/batch.js';
+import { encodeBatch, type RecordHeader } from '#src/records/batch.js';
 import {
   type CloseReason,
   type Delivery,
@@ -72,10 +72,15 @@ export class ServiceCluster {
     return until(name, () => [...this.#services.values()].every(find) && find(this.node(1)));
   }
 
-  async send(queue: Subscription, values: readonly string[], partition = 0): Promise<void> {
+  async send(
+    queue: Subscription,
+    values: readonly string[],
+    partition = 0,
+    headersOf: (value: string) => RecordHeader[] = () => [],
+  ): Promise<void> {
     const timestamp = this.cluster.clock.now();
     const batch = encodeBatch(
-      { records: values.map((value) => ({ value, timestamp })) },
+      { records: values.map((value) => ({ value, timestamp, headers: headersOf(value) })) },
       recordChecksum,
     );
     const key = { topicId: queue.topicId, partition };
@@ -131,10 +136,17 @@ export class Recorder {
   readonly expired: LeaseId[] = [];
   reason: CloseReason | null = null;
 
-  constructor(service: ShardService, queue: Subscription, prefetch: number, leaseMs?: number) {
+  constructor(
+    service: ShardService,
+    queue: Subscription,
+    prefetch: number,
+    leaseMs?: number,
+    { selector }: { readonly selector?: string } = {},
+  ) {
     this.consumer = service.delivery.consume(queue, {
       prefetch,
       leaseMs: leaseMs ?? null,
+      selector,
       onMessages: (deliveries) => this.deliveries.push(...deliveries),
       onExpired: (leases) => this.expired.push(...leases),
       onClosed: (reason) => {

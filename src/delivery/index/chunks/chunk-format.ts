@@ -1,7 +1,7 @@
 /**
  * The encoding of a sealed chunk. Integers are big-endian.
  *
- *     file      "LGA1" summaryPosition:4 section… summary
+ *     file      "LGA2" summaryPosition:4 section… summary
  *     section   crc32c:4 bytes
  *
  * The summary is a section of JSON that locates the others: the Bloom filter of the ids, and the
@@ -19,7 +19,7 @@ import type { Table } from './table.js';
 
 export const PAGE_SHIFT = 7;
 export const PAGE_ROWS = 1 << PAGE_SHIFT;
-const MAGIC = 'LGA1';
+const MAGIC = 'LGA2';
 const HEADER_BYTES = 8;
 const CRC_BYTES = 4;
 const VARINT_BYTES_MAX = 8;

@@ -1,7 +1,14 @@
 /** The index's row for one message. Every column is a non-negative integer, and 0 means none. */
 import { sipHash128 } from '../../../base/siphash.js';
 import type { LogRecord } from '../../../records/records.js';
-import { dueTimeOf, ID_HEADER, lastHeader, readAttributes, TIME_MS_MAX } from '../../attributes.js';
+import {
+  dueTimeOf,
+  GROUP_HEADER,
+  ID_HEADER,
+  lastHeader,
+  readAttributes,
+  TIME_MS_MAX,
+} from '../../attributes.js';
 
 export const OFFSET = 0;
 export const ID_HASH = 1;
@@ -14,9 +21,11 @@ export const PRIORITY = 6;
 export const KEY_HASH = 7;
 /** The producer id plus one, for a transactional record. */
 export const PRODUCER = 8;
-export const ROW_WIDTH = 9;
+/** As in a message run. */
+export const GROUP = 9;
+export const ROW_WIDTH = 10;
 /** Only in a sealed schedule: the bytes of this row and all later ones. */
-export const BYTES_TO_END = 9;
+export const BYTES_TO_END = 10;
 
 /** Fixed, because key hashes are stored in replicated state. */
 const SECRET = new Int32Array(4);
@@ -27,6 +36,7 @@ export function fillRow(row: Float64Array, record: LogRecord, producerId: number
   const { key, headers } = record;
   const attributes = readAttributes(headers);
   const id = attributes.id === undefined ? null : lastHeader(headers, ID_HEADER);
+  const group = attributes.group === undefined ? null : lastHeader(headers, GROUP_HEADER);
   const timestamp = record.timestamp > TIME_MS_MAX ? 0 : Math.max(record.timestamp, 0);
   row[OFFSET] = record.offset;
   row[ID_HASH] = id === null ? 0 : hashId(id);
@@ -37,6 +47,7 @@ export function fillRow(row: Float64Array, record: LogRecord, producerId: number
   row[PRIORITY] = attributes.priority ?? 0;
   row[KEY_HASH] = key === null ? 0 : hashKey(key);
   row[PRODUCER] = producerId + 1;
+  row[GROUP] = group === null ? 0 : 2 * hashId(group) + (attributes.groupEnd ?? 0);
 }
 
 /** The size that counts against a length limit. */

@@ -6,6 +6,7 @@ import { type Chunk, chunkIndexOf } from '../chunks/chunk.js';
 import {
   BYTES,
   DUE_AT,
+  GROUP,
   ID_HASH,
   KEY_HASH,
   OFFSET,
@@ -49,6 +50,7 @@ export type Entry = {
   readonly bytes: number;
   readonly priority: number;
   readonly keyHash: number;
+  readonly group: number;
   /** -1 outside a transaction. */
   readonly producerId: number;
 };
@@ -63,6 +65,7 @@ export function entryOf(table: Table, row: number): Entry {
     bytes: table.get(row, BYTES),
     priority: table.get(row, PRIORITY),
     keyHash: table.get(row, KEY_HASH),
+    group: table.get(row, GROUP),
     producerId: table.get(row, PRODUCER) - 1,
   };
 }

@@ -28,6 +28,7 @@ export function runOf(entry: Entry, policy: DeliveryPolicy): OpenRun {
     dueAtMs: entry.dueAtMs,
     expiresAtMs: expiryMs === Infinity ? 0 : expiryMs,
     keyHash: policy.isKeyOrdered ? entry.keyHash : 0,
+    group: policy.movesDueMessages ? 0 : entry.group,
     sinceMs: availableSince(entry),
   };
 }
@@ -47,6 +48,7 @@ export function appendRun(runs: OpenRun[], run: OpenRun, nowMs: WallMs, isSizeEx
     last.dueAtMs === run.dueAtMs &&
     last.expiresAtMs === run.expiresAtMs &&
     last.keyHash === run.keyHash &&
+    last.group === run.group &&
     Math.abs(run.sinceMs - last.sinceMs) <=
       Math.max(1, Math.abs(nowMs - run.sinceMs) * RUN_SPREAD_MAX) &&
     (!isSizeExact || last.bytes * run.count === run.bytes * last.count);

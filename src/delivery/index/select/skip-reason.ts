@@ -1,7 +1,8 @@
 /** Decides whether a subscription skips a message. Pure. */
 import type { LogRecord } from '../../../records/records.js';
 import { ID_HEADER, lastHeader, MOVED_HEADER } from '../../attributes.js';
-import { compileFilter, type Filter } from '../../filter/filter.js';
+import { CompileCache } from '../../filter/compile-cache.js';
+import { compileRecordFilter, hasFilter, type RecordFilter } from '../../filter/record-filter.js';
 import type { LocatedMessage } from '../../message-source.js';
 import type { DeliveryPolicy } from '../../subscription.js';
 import { type Chunk, chunkIndexOf } from '../chunks/chunk.js';
@@ -11,8 +12,7 @@ import { type Entry, entryAt, type IndexedLog, MESSAGE_WORK } from './indexed-lo
 
 export type SkipReason = LocatedMessage['skipReason'] | 'compacted';
 
-const FILTERS_CACHED_MAX = 1_024;
-const filters = new Map<string, Filter | null>();
+const filters = new CompileCache<RecordFilter | null>();
 
 export function skipReasons(log: IndexedLog, policy: DeliveryPolicy): (entry: Entry) => SkipReason {
   const filter = filterOf(policy);
@@ -22,20 +22,17 @@ export function skipReasons(log: IndexedLog, policy: DeliveryPolicy): (entry: En
     if (filter !== null || entry.offset < log.compactedOffset) {
       const record = log.recordAt(entry.offset);
       if (record === null) return 'compacted';
-      if (filter?.(record.headers) === false) return 'filtered';
+      if (filter?.(record) === false) return 'filtered';
     }
     return isDuplicate(log, policy, entry) ? 'duplicate' : null;
   };
 }
 
-function filterOf({ tagFilter, sqlFilter }: DeliveryPolicy): Filter | null {
-  if (tagFilter === null && sqlFilter === null) return null;
-  const key = JSON.stringify([tagFilter, sqlFilter]);
-  if (!filters.has(key)) {
-    if (filters.size === FILTERS_CACHED_MAX) filters.clear();
-    filters.set(key, compileFilter(tagFilter, sqlFilter));
-  }
-  return filters.get(key) ?? null;
+function filterOf(policy: DeliveryPolicy): RecordFilter | null {
+  if (!hasFilter(policy)) return null;
+  const { tagFilter, sqlFilter, keyFilter, selector, excludedHeader } = policy;
+  const text = JSON.stringify([tagFilter, sqlFilter, keyFilter, selector, excludedHeader]);
+  return filters.get(text, () => compileRecordFilter(policy));
 }
 
 function isAborted(log: IndexedLog, policy: DeliveryPolicy, entry: Entry): boolean {

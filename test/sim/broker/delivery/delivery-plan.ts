@@ -20,6 +20,8 @@ export type DeliveryPlan = {
   readonly deadLetters: QueuePlan;
   readonly isTraced: boolean;
   readonly hasScheduled: boolean;
+  /** Also gives messages a group. */
+  readonly hasSelectors: boolean;
   readonly producerGroup: string;
   /** The chance that a message has a delay, and likewise a priority and a TTL. */
   readonly attributeShare: number;
@@ -56,6 +58,7 @@ export function makeDeliveryPlan(random: Prng, seed: number): DeliveryPlan {
     },
     isTraced: seed % 5 === 0,
     hasScheduled: seed % 5 === 3,
+    hasSelectors: seed % 10 === 2,
     producerGroup: name('g', NAME_CHARACTERS),
     attributeShare: random.pick([0, 0.1, 0.4]),
     failureShare: random.pick([0.1, 0.3, 0.6]),

@@ -93,10 +93,11 @@ export class DeliveryWorkload {
   #consume({ subscriptions }: QueuePlan): void {
     for (const subscription of subscriptions) {
       const consumer = new QueueConsumer(this.#context, this.#client, this.#model, subscription);
-      const run = async (kind: 'push' | 'pull') => {
-        for (;;) await consumer[kind]();
+      const run = async (session: () => Promise<void>) => {
+        for (;;) await session();
       };
-      for (const kind of subscription.consumers) void run(kind);
+      for (const kind of subscription.consumers) void run(() => consumer[kind]());
+      if (this.#model.plan.hasSelectors) void run(() => consumer.push(true));
     }
   }
 

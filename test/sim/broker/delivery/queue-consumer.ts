@@ -13,7 +13,7 @@ import type { ClientContext } from '../kafka-client.js';
 import { sleep } from '../tasks.js';
 import type { SubscriptionPlan } from './delivery-plan.js';
 import { type Lease, SKEW_MS } from './message-history.js';
-import type { QueueModel } from './queue-model.js';
+import { EVEN_SELECTOR, type QueueModel } from './queue-model.js';
 import type { ServiceClient } from './service-client.js';
 
 type Settle = (disposition: Disposition) => Promise<SettleResult>;
@@ -71,13 +71,13 @@ export class QueueConsumer {
   }
 
   /** Runs one session. After the faults it stays open, so that no reconnect hides a stall. */
-  async push(): Promise<void> {
+  async push(isSelective = false): Promise<void> {
     await this.#client.call(
-      (service, node) => new Promise<void>((end) => this.#open(service, node, end)),
+      (service, node) => new Promise<void>((end) => this.#open(service, node, isSelective, end)),
     );
   }
 
-  #open(service: ShardService, node: BrokerNode, end: () => void): void {
+  #open(service: ShardService, node: BrokerNode, isSelective: boolean, end: () => void): void {
     const { world, random } = this.#context;
     const { nowMs } = world;
     const leaseMs = random.pick([null, ...LEASES_MS]);
@@ -89,10 +89,15 @@ export class QueueConsumer {
     const consumer = service.delivery.consume(this.#resolve(service), {
       prefetch: random.pick([2, 5, Infinity]),
       leaseMs,
+      selector: isSelective ? EVEN_SELECTOR : undefined,
       onMessages: (deliveries) => {
         for (const delivery of deliveries) {
           world.branch('pushed');
           const lease = this.#leaseOf(delivery, nowMs, leaseMs);
+          if (isSelective) {
+            world.branch('selected');
+            this.#model.onSelected(delivery);
+          }
           void this.#process(delivery, lease, (disposition) => settle(delivery, disposition));
         }
       },

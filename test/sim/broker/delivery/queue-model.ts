@@ -16,6 +16,8 @@ import { type Lease, type Message, MessageHistory } from './message-history.js';
 import { ScheduledModel } from './scheduled-model.js';
 
 export const SERIAL_HEADER = 'serial';
+/** Matches all messages of a group or none, so that no group waits for its own consumer. */
+export const EVEN_SELECTOR = `${SERIAL_HEADER} % 2 = 0`;
 
 export type Sent = {
   readonly serial: number;
@@ -95,6 +97,11 @@ export class QueueModel {
         other.onDeliveryOfKey(message, lease);
     }
     return history;
+  }
+
+  onSelected({ record }: Delivery): void {
+    const { serial } = this.#sentAs(record);
+    if (serial % 2 !== 0) throw new Violation('D12', `message ${serial} is not ${EVEN_SELECTOR}`);
   }
 
   #onCommit(queue: QueuePlan, partition: number, record: LogRecord): MessageHistory[] {

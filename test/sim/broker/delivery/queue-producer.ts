@@ -99,6 +99,7 @@ export class QueueProducer {
       delayMs: sometimes([1, 300, 1_200, 6_000]),
       priority: sometimes([1, 3, 4, 255]),
       ttlMs: sometimes([1, 500, 4_000]),
+      group: this.#model.plan.hasSelectors && serial % 6 < 4 ? `g${serial % 6}` : undefined,
     };
     const bytes = random.int(0, random.chance(0.02) ? 9_000 : plan.load.valueBytesMax);
     const serialHeader = { key: SERIAL_HEADER, value: Buffer.from(String(serial)) };
