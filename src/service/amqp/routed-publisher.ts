@@ -5,7 +5,7 @@
 import { LograftError } from '../../base/errors.js';
 import type { PartitionKey } from '../../base/partition-key.js';
 import type { TopicId } from '../../base/units.js';
-import { findQueue, queueByTopicId } from '../../control/image/topology/lookup.js';
+import { findQueue } from '../../control/image/topology/lookup.js';
 import { queueResource } from '../../control/image/topology/resources.js';
 import { route } from '../../control/image/topology/route.js';
 import { headersOf } from '../../delivery/moves/move-headers.js';
@@ -14,10 +14,11 @@ import type { Access } from '../access/access.js';
 import type { Backend } from '../backend.js';
 import {
   type OrderedWrite,
-  OrderedWriter,
+  type OrderedWriter,
   QUEUE_DELETED,
   type WriteResult,
 } from '../ordered-writer.js';
+import { queueWriterOf, WRITE_TIMEOUT_MS } from '../queue-writer.js';
 import { fixedPartition } from '../queues/send.js';
 import type { SessionQuota } from '../quota/session-quota.js';
 import { repliesOf } from '../replies.js';
@@ -28,9 +29,6 @@ import { type AmqpMessage, routableOf, routingKeysOf } from './message.js';
 import { MetadataLease } from './metadata-lease.js';
 import { recordHeadersOf, requestedAttributes } from './record-mapping.js';
 import { isReplyQueue, replyAddressOf } from './reply-names.js';
-
-/** Far longer than a failover. */
-const WRITE_TIMEOUT_MS = 30_000;
 
 /** `added` has the headers that only this copy gets. */
 type QueueTarget = PartitionKey & { readonly added?: readonly RecordHeader[] };
@@ -211,11 +209,7 @@ export class RoutedPublisher {
 function threadStateOf(backend: Backend): ThreadState {
   let state = threads.get(backend);
   if (state === undefined) {
-    const writer = new OrderedWriter(backend, (topicId) => {
-      const image = backend.image();
-      return image.topicsById.has(topicId) || queueByTopicId(image, topicId) !== undefined;
-    });
-    state = { lease: new MetadataLease(backend), writer, count: 0 };
+    state = { lease: new MetadataLease(backend), writer: queueWriterOf(backend), count: 0 };
     threads.set(backend, state);
   }
   return state;

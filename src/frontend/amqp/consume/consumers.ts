@@ -5,13 +5,13 @@ import type { Queue } from '../../../control/image/topology/topology-types.js';
 import { AmqpError } from '../../../protocol/amqp/amqp-error.js';
 import type { Args } from '../../../protocol/amqp/methods.js';
 import { SharedPrefetch } from '../../../service/delivery/shared-prefetch.js';
+import { waitAtMost } from '../../../service/wait-at-most.js';
 import { consumeReplies, REPLY_QUEUE } from '../direct-reply.js';
 import type { Channel, Connection } from '../handler.js';
 import { queueRef } from '../topology/queue-ref.js';
 import { consumeArguments } from './consume-arguments.js';
 import { QueueConsumer } from './queue-consumer.js';
 import { Unacked } from './unacked.js';
-import { waitAtMost } from './wait-at-most.js';
 
 const CONNECTION_CONSUMERS_MAX = 16_384;
 

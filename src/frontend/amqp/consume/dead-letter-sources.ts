@@ -4,8 +4,8 @@
  */
 import type { TopicId } from '../../../base/units.js';
 import { queueByTopicId, queueSubscription } from '../../../control/image/topology/lookup.js';
+import { waitAtMost } from '../../../service/wait-at-most.js';
 import type { Channel } from '../handler.js';
-import { waitAtMost } from './wait-at-most.js';
 
 const WAIT_MS_MAX = 1_000;
 /** Only the most recent ones are kept. */

@@ -7,12 +7,12 @@ import type { Args } from '../../../protocol/amqp/methods.js';
 import { leaseIdOf } from '../../../service/delivery/delivery-types.js';
 import type { PullConsumer } from '../../../service/delivery/pull-consumer.js';
 import { RETURNED } from '../../../service/delivery/undelivered.js';
+import { waitAtMost } from '../../../service/wait-at-most.js';
 import type { Channel } from '../handler.js';
 import { queueRef } from '../topology/queue-ref.js';
 import { DeadLetterSources } from './dead-letter-sources.js';
 import { outgoingMessage } from './outgoing.js';
 import { type Holder, Unacked } from './unacked.js';
-import { waitAtMost } from './wait-at-most.js';
 
 const UINT32_MAX = 2 ** 32 - 1;
 

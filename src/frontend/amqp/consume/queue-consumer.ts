@@ -15,11 +15,11 @@ import type { LogConsumer, LogStart } from '../../../service/delivery/log-consum
 import type { RegisteredConsumer } from '../../../service/delivery/registered-consumer.js';
 import type { SharedPrefetch } from '../../../service/delivery/shared-prefetch.js';
 import { RETURNED } from '../../../service/delivery/undelivered.js';
+import { waitAtMost } from '../../../service/wait-at-most.js';
 import type { Channel } from '../handler.js';
 import type { ConsumeArguments } from './consume-arguments.js';
 import { outgoingMessage } from './outgoing.js';
 import { ACK, type Holder, Unacked } from './unacked.js';
-import { waitAtMost } from './wait-at-most.js';
 
 const CATCH_UP_MS_MAX = 2_000;
 

@@ -9,9 +9,9 @@ import {
 } from '../../../service/delivery/delivery-types.js';
 import type { PullConsumer } from '../../../service/delivery/pull-consumer.js';
 import { dispatcherError } from '../../../service/delivery/thread-delivery.js';
+import { waitAtMost } from '../../../service/wait-at-most.js';
 import type { Channel } from '../handler.js';
 import { DeadLetterSources } from './dead-letter-sources.js';
-import { waitAtMost } from './wait-at-most.js';
 
 export const ACK: Disposition = { kind: 'ack' };
 export const REQUEUE: Disposition = { kind: 'release', delayMs: null, detail: null };

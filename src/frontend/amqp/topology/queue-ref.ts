@@ -1,8 +1,8 @@
 /** Resolves the queue and exchange names of a method. */
 import type { QueueRef } from '../../../control/image/topology/changes.js';
 import { AmqpError } from '../../../protocol/amqp/amqp-error.js';
+import { ExclusiveQueues } from '../../../service/topology/exclusive-queues.js';
 import type { Channel } from '../handler.js';
-import { ExclusiveQueues } from './exclusive-queues.js';
 
 /** An empty name stands for the channel's last declared queue. */
 export function queueRef(channel: Channel, requested: string): QueueRef {

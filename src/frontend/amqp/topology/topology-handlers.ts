@@ -5,11 +5,11 @@ import type { Binding } from '../../../control/image/topology/topology-types.js'
 import { AmqpError } from '../../../protocol/amqp/amqp-error.js';
 import { argumentsOf } from '../../../protocol/amqp/arguments.js';
 import type { Args } from '../../../protocol/amqp/methods.js';
+import { ExclusiveQueues } from '../../../service/topology/exclusive-queues.js';
 import { NO_COUNTS } from '../../../service/topology/queue-counts.js';
 import { TopologyError } from '../../../service/topology/topology-error.js';
 import { Unacked } from '../consume/unacked.js';
 import type { Channel, Handlers } from '../handler.js';
-import { ExclusiveQueues } from './exclusive-queues.js';
 import { cleanName, queueRef } from './queue-ref.js';
 
 /** Counts are 32 bits on the wire. */

@@ -1,6 +1,6 @@
 /** Bounds the wait for work that continues in the background through an outage. */
-import type { TimerClock } from '../../../base/clock.js';
-import { OUTAGE_MS_MAX } from '../../../service/delivery/limits.js';
+import type { TimerClock } from '../base/clock.js';
+import { OUTAGE_MS_MAX } from './delivery/limits.js';
 
 /** False if the work has not finished in time. */
 export function waitAtMost(

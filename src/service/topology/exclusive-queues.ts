@@ -1,13 +1,20 @@
 /** A connection's ownership of exclusive queues, which are deleted when it closes. Shard thread. */
-import { LograftError } from '../../../base/errors.js';
-import { pinnedId } from '../../../base/pinned-id.js';
-import type { TopicId } from '../../../base/units.js';
-import { randomUuid } from '../../../base/uuid.js';
-import type { BrokerImage } from '../../../control/image/image.js';
-import type { QueueDeclaration } from '../../../control/image/topology/changes.js';
-import type { Connection } from '../handler.js';
+import { LograftError } from '../../base/errors.js';
+import { pinnedId } from '../../base/pinned-id.js';
+import type { TopicId } from '../../base/units.js';
+import { randomUuid } from '../../base/uuid.js';
+import type { BrokerImage } from '../../control/image/image.js';
+import type { QueueDeclaration } from '../../control/image/topology/changes.js';
+import type { ShardBackend } from '../backend.js';
+import type { Topology } from './topology.js';
 
 const RETRY_MS = 1_000;
+
+export type ExclusiveService = Pick<ShardBackend, 'nodeId' | 'clock' | 'image' | 'isOnThisShard'> & {
+  readonly topology: Topology;
+};
+
+type Connection = { readonly service: ExclusiveService };
 
 export class ExclusiveQueues {
   readonly connectionId = randomUuid();
