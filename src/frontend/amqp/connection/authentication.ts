@@ -6,21 +6,13 @@ import { printable } from '../../../base/printable.js';
 import { AmqpError } from '../../../protocol/amqp/amqp-error.js';
 import { decodeTable } from '../../../protocol/amqp/field-table.js';
 import { textOf } from '../../../protocol/amqp/field-values.js';
-import {
-  failure,
-  type Login,
-  type LoginResult,
-  success,
-  unavailable,
-} from '../../../security/sasl/login.js';
+import { failure, type Login, type LoginResult, success } from '../../../security/sasl/login.js';
 import { textOf as strictText } from '../../../security/sasl/messages.js';
 import type { Service } from '../../../service/service.js';
 import { ANONYMOUS, type Session } from '../../../service/session.js';
+import { type Password, verifyPassword } from '../../password-login.js';
 
 const GUEST = 'guest';
-const JWT = /^eyJ[\w-]+\.[\w-]+\.[\w-]*$/;
-
-type Password = { readonly user: string; readonly password: string };
 
 export function mechanismsOf({ principal }: Session): string[] {
   if (principal === null) return ['PLAIN', 'AMQPLAIN'];
@@ -83,11 +75,5 @@ async function verify(service: Service, given: Password | null): Promise<LoginRe
       null,
     );
   }
-  const isToken =
-    sasl.includes('OAUTHBEARER') && (!sasl.includes('PLAIN') || JWT.test(given.password));
-  const result = await new Promise<LoginResult>((resolve) =>
-    authenticator.verify(session, isToken ? { token: given.password } : given, resolve),
-  );
-  const isLoading = result.kind === 'success' && result.credential?.source === 'initial';
-  return isLoading ? unavailable('this node is loading its users') : result;
+  return verifyPassword(service, given);
 }

@@ -19,5 +19,3 @@ export const COMMAND_BYTES_MIN = 1024;
 /** Incomplete messages. Only more input can complete them, so exceeding these is an error. */
 export const PARTIAL_BYTES_MAX = 128 * MiB;
 export const SHARD_PARTIAL_BYTES_MAX = 512 * MiB;
-/** Unsent output above which deliveries pause. */
-export const CONGESTED_BYTES = MiB;

@@ -9,6 +9,7 @@ import type { Login } from '../../../security/sasl/login.js';
 import { ConnectionPermit } from '../../../service/quota/connection-quota.js';
 import type { ShardService } from '../../../service/service.js';
 import { ExclusiveQueues } from '../../../service/topology/exclusive-queues.js';
+import { revocationOf } from '../../password-login.js';
 import type { ConnectionInfo } from '../connection-info.js';
 import type { Connection, Part } from '../handler.js';
 import { AmqpChannel, type ChannelHost } from './amqp-channel.js';
@@ -162,8 +163,8 @@ export class OpenConnection implements ChannelHost {
   check(): void {
     const { service, user, vhost } = this;
     const forced = (reason: string) => new AmqpError('CONNECTION_FORCED', reason);
-    if (service.clock.wallMs() >= this.#login.expiresAtMs) throw forced('credential expired');
-    if (service.authenticator.isRevoked(this.#login)) throw forced(`user '${user}' is deleted`);
+    const revocation = revocationOf(service, this.#login);
+    if (revocation !== null) throw forced(revocation);
     if (!hasVhost(service.image(), vhost)) throw forced(`vhost '${vhost}' is deleted`);
     if (this.#parts.find(ExclusiveQueues)?.hasLostQueues()) {
       throw forced('exclusive queues were deleted while this node was cut off from the cluster');
