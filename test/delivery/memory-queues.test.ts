@@ -45,8 +45,8 @@ function start() {
     while (deferred.length > 0) deferred.shift()?.();
     return responses[0] as ResponseOf<M>;
   };
-  const lease = (countMax: number) => {
-    const { runs } = call('lease', leaseRequest({ countMax }));
+  const lease = (countMax: number, selector?: string) => {
+    const { runs } = call('lease', leaseRequest({ countMax, ...(selector && { selector }) }));
     const { records } = queues.read('a', { runs, bytesMax: Infinity });
     const values = records.map((record) => Buffer.from(record?.value ?? []).toString());
     const settle = (disposition: Disposition) => {
@@ -96,6 +96,15 @@ test('a repeated batch is appended once, and a fenced or damaged one not at all'
   assert.is(queues.serveMove('a', { kind: 'append', batch: old }).kind, 'fenced');
   assert.is(publish('a', batchOf(['damaged']).fill(0, 70)).error, 'INVALID_RECORD');
   assert.equal(lease(9).values, ['once']);
+});
+
+test('a selector finds a message behind others, which stay in order', () => {
+  const { lease, publish } = start();
+  publish('a', batchOf(['urgent', 'also urgent'], 9));
+  publish('a', batchOf(['wanted'], 2));
+  assert.equal(lease(5, 'JMSPriority < 5').values, ['wanted']);
+  assert.equal(lease(5, 'JMSPriority < 5').values, []);
+  assert.equal(lease(5).values, ['urgent', 'also urgent']);
 });
 
 test('random settlements lose no body and leave no memory in use', () => {

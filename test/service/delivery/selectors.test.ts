@@ -2,8 +2,9 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { GROUP_HEADER } from '#src/delivery/attributes.js';
+import { filterConfigs } from '#src/delivery/filter/record-filter.js';
 import { JMS_CORRELATION_ID_HEADER } from '#src/delivery/jms-headers.js';
-import { Recorder, ServiceCluster, valuesOf } from './service-cluster.js';
+import { Recorder, ServiceCluster, TIMEOUT_MS, valuesOf } from './service-cluster.js';
 
 let nodes: ServiceCluster;
 
@@ -29,8 +30,27 @@ test('an invalid selector is refused at once', async () => {
   assert.throws(() => nodes.node(1).delivery.pull(queue, { selector }), /character 5/);
 });
 
+test('a subscription skips messages by key, selector and header', async () => {
+  const { queues, delivery } = nodes.node(1);
+  const { name: topic } = await nodes.createQueue('filtered');
+  const subscribe = (configs: Record<string, string>) =>
+    queues.subscribe({ topic, name: 'durable', configs, mayExist: false });
+  const refusal = await subscribe({ 'filter.keys': 'a/#/b' }).catch(({ message }) => message);
+  assert.match(refusal, '# must be the end');
+  const excluded = { header: JMS_CORRELATION_ID_HEADER, value: '3' };
+  const selector = "JMSCorrelationID <> '4'";
+  await subscribe(filterConfigs({ keyPatterns: ['+/eu', 'b/#'], selector, excluded }));
+  const messages = ['a/eu', 'a/us', '$a/eu', 'b', 'b', 'b/c'].map((key, i) => {
+    return { key: Buffer.from(key), value: Buffer.from(key), headers: correlated(`${i}`) };
+  });
+  await queues.send(topic, messages, TIMEOUT_MS);
+  const { subscription } = queues.resolve({ topic, name: 'durable' }, 'READ');
+  const received = await delivery.receive(subscription, { countMax: 10, waitMs: 30_000 });
+  assert.equal(valuesOf(received), ['a/eu', 'b/c']);
+});
+
 for (const partitions of [1, 2]) {
-  test(`a group of ${partitions} partitions stays with its consumer until that closes`, async () => {
+  test(`with ${partitions} partitions, a group stays until its consumer closes`, async () => {
     const queue = await nodes.createQueue(`groups-${partitions}`, partitions);
     await nodes.send(queue, ['a1', 'a2'], 0, grouped);
     const first = new Recorder(nodes.node(1), queue, 2);
