@@ -24,9 +24,31 @@ export function originPolicies(config: BrokerConfig): (listener: Listener) => Or
   return ({ name }) => policies.get(name) as OriginPolicy;
 }
 
+/**
+ * Why a WebSocket handshake is refused, or null. Browsers let any page read from a WebSocket, so
+ * unless the listener asks for a password, pages are checked on every address.
+ */
+export function webSocketRefusal(
+  config: BrokerConfig,
+  listener: Listener,
+  host: string,
+  origin: string | undefined,
+): string | null {
+  if (listener.sasl.length > 0) return null;
+  const hint = 'use the IP address, or set advertisedHost in cluster.yml';
+  if (!originPolicyOf(config, listener).isAllowedHost(host)) return `unknown host ${host}: ${hint}`;
+  const policy = strictPolicyOf(config, listener);
+  if (origin === undefined || policy.isAllowedOrigin(origin)) return null;
+  if (policy.isAllowedHost(host) && nameIn(origin) === nameIn(`http://${host}`)) return null;
+  return `pages from the origin ${origin} need a listener with SASL`;
+}
+
 /** A listener that is not on loopback allows every host and origin. */
-function originPolicyOf({ cluster }: BrokerConfig, listener: Listener): OriginPolicy {
-  if (!isLoopback(listener.address.host)) return ALLOW_ALL;
+function originPolicyOf(config: BrokerConfig, listener: Listener): OriginPolicy {
+  return isLoopback(listener.address.host) ? strictPolicyOf(config, listener) : ALLOW_ALL;
+}
+
+function strictPolicyOf({ cluster }: BrokerConfig, listener: Listener): OriginPolicy {
   const names = new Set(
     cluster.nodes
       .flatMap(({ listeners }) => listeners.filter(({ name }) => name === listener.name))
