@@ -34,6 +34,14 @@ export const slowBrowserTest: typeof browserTest = hasSlowCases ? browserTest : 
 
 let browser: Promise<Browser> | null = null;
 
+/** A blank page in a context of its own. */
+export async function openPage(options: BrowserContextOptions = {}): Promise<Page> {
+  browser ??= chromium.launch({ executablePath: EXECUTABLE as string, args: FLAGS });
+  const context = await (await browser).newContext({ viewport: DESKTOP, ...options });
+  context.setDefaultTimeout(WAIT_MS);
+  return context.newPage();
+}
+
 /** Call in `test.after`. */
 export async function closeBrowser(): Promise<void> {
   await (await browser)?.close();
@@ -70,10 +78,7 @@ export class ConsoleTab {
     route = '/',
     options: BrowserContextOptions = {},
   ): Promise<ConsoleTab> {
-    browser ??= chromium.launch({ executablePath: EXECUTABLE as string, args: FLAGS });
-    const context = await (await browser).newContext({ viewport: DESKTOP, ...options });
-    context.setDefaultTimeout(WAIT_MS);
-    const tab = new ConsoleTab(await context.newPage(), baseUrl);
+    const tab = new ConsoleTab(await openPage(options), baseUrl);
     await tab.go(route);
     return tab;
   }

@@ -18,6 +18,9 @@ export const NSQ_TOOLS = join(CACHE, 'nsq');
 /** What .ci/fetch-amqp-client installs. */
 export const AMQP_CLIENTS = join(CACHE, 'amqp-clients');
 
+/** What python-package.ts installs. */
+export const PYTHON_PACKAGES = join(CACHE, 'python');
+
 /** The tools that check examples/deploy. */
 export const LINTERS = join(CACHE, 'linters/bin');
 
