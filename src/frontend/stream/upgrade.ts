@@ -30,12 +30,12 @@ export function parseUpgrade(head: string, session: Session, server: Server): Up
   if (method === undefined || headers === null) {
     return { status: 400, reason: 'invalid HTTP/1.1 request' };
   }
-  if (method !== 'GET' || headers.upgrade?.toLowerCase() !== 'websocket') {
+  if (method !== 'GET' || headers['upgrade']?.toLowerCase() !== 'websocket') {
     const reason = `this port serves ${server.protocolName} over TCP and WebSocket, not HTTP`;
     return { status: 426, reason };
   }
-  const origin = headers.origin ?? headers['sec-websocket-origin'];
-  const refusal = webSocketRefusal(server.config, session.listener, headers.host ?? '', origin);
+  const { host = '', origin = headers['sec-websocket-origin'] } = headers;
+  const refusal = webSocketRefusal(server.config, session.listener, host, origin);
   if (refusal !== null) return { status: 403, reason: printable(refusal) };
   const offered = headers['sec-websocket-protocol']?.split(',').map((name) => name.trim());
   const subprotocol = server.subprotocols.find((name) => offered?.includes(name)) ?? null;
