@@ -70,6 +70,8 @@ export class MessageGroups {
     const group = this.#unlist(groupIdOf(run));
     if (status.state === 'leased') {
       group.leasedCount += sign;
+      // A prepared ack has an owner without a process, which must not displace the consumer.
+      if (group.member?.owner.process === null && status.owner.process !== null) this.#free(group);
       group.member ??= this.#join(group, status.owner);
     } else {
       group.retryingCount += sign;
@@ -115,6 +117,13 @@ export class MessageGroups {
     return member;
   }
 
+  #free(group: Group): void {
+    const { member } = group;
+    group.member = null;
+    member?.groups.delete(group);
+    if (member?.groups.size === 0) this.#members.delete(member.owner.consumerId);
+  }
+
   /** Takes a group out of the derived indexes. {@link #list} must follow its change. */
   #unlist(id: number): Group {
     let group = this.#groups.get(id);
@@ -129,12 +138,8 @@ export class MessageGroups {
   }
 
   #list(group: Group): void {
-    const { id, member, leasedCount, retryingCount } = group;
-    if (member !== null && leasedCount === 0 && !group.hasAffinity) {
-      group.member = null;
-      member.groups.delete(group);
-      if (member.groups.size === 0) this.#members.delete(member.owner.consumerId);
-    }
+    const { id, leasedCount, retryingCount } = group;
+    if (leasedCount === 0 && !group.hasAffinity) this.#free(group);
     const first = this.#ready.search((run) => groupIdOf(run) >= id);
     const hasReady = first !== undefined && groupIdOf(first) === id;
     group.head = hasReady && retryingCount === 0 ? first : undefined;

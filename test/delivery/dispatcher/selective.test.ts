@@ -1,7 +1,9 @@
 /** Consumers with selectors, and message groups. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Leased, LeaseRequest } from '#src/delivery/dispatcher-calls.js';
+import { RunTable } from '#src/delivery/dispatcher/run-table.js';
+import type { TrackedRun } from '#src/delivery/dispatcher/tracked-run.js';
+import type { Leased, LeaseOwner, LeaseRequest } from '#src/delivery/dispatcher-calls.js';
 import { ACK, Harness, leaseRequest, offsetsOf, RELEASE } from './harness.js';
 
 const RED = { properties: { color: 'red' } };
@@ -126,6 +128,17 @@ test('a group moves only after its leases have ended, also across a failover', (
   assert.is(next(), null);
   h.alter({}, { offset: 11, goneNodeId: 1 });
   assert.equal(next(), [1, 2]);
+});
+
+test('a loaded group belongs to its consumer, not to a prepared ack', () => {
+  const fields = { count: 1, bytes: 1, priority: 0, dueAtMs: 0, expiresAtMs: 0, keyHash: 0 };
+  const leased = (baseOffset: number, owner: LeaseOwner): TrackedRun => {
+    const status = { state: 'leased', attempts: 1, untilMs: null, owner, generation: 0 } as const;
+    return { ...fields, baseOffset, group: 2, sinceMs: 0, sequence: 0, status };
+  };
+  const runs = [leased(0, { consumerId: 'token', process: null }), leased(1, A.owner)];
+  const { groups } = new RunTable(runs, () => {});
+  assert.equal([groups.consumerOf(1), groups.hasMember('token')], ['a', false]);
 });
 
 test('an idle group is free once its node has stopped, or a message has ended it', () => {
