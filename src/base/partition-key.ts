@@ -38,6 +38,12 @@ export const DELIVERY_TOPIC = '__delivery~state';
 /** The leaders of its partitions coordinate the half messages of producer groups. */
 export const HALF_MESSAGES_TOPIC = '__half~messages';
 
+/** The leader of its one partition keeps the retained messages of publish-subscribe topics. */
+export const RETAINED_TOPIC = '__retained~messages';
+
+/** The leaders of its partitions coordinate MQTT sessions. */
+export const MQTT_SESSIONS_TOPIC = '__mqtt~sessions';
+
 /** Scheduled messages wait in these, by the length of their delay. */
 export const HOLDING_TOPICS: readonly string[] = [
   '__scheduled~minutes',
@@ -65,6 +71,8 @@ const INTERNAL_TOPICS = new Set([
   TRANSACTIONS_TOPIC,
   DELIVERY_TOPIC,
   HALF_MESSAGES_TOPIC,
+  RETAINED_TOPIC,
+  MQTT_SESSIONS_TOPIC,
   ...HOLDING_TOPICS,
 ]);
 

@@ -7,6 +7,7 @@ import {
   DELIVERY_TOPIC,
   isInternalTopic,
   OFFSETS_TOPIC,
+  type PartitionKey,
   TRANSACTIONS_TOPIC,
 } from '../base/partition-key.js';
 import type { ClusterImage } from '../control/image/image.js';
@@ -79,6 +80,19 @@ export function ensureHoldingTopic(context: Backend, name: string): Promise<void
     batchBytesMax: BATCH_BYTES_MAX,
     isQueue: true,
   });
+}
+
+/** Null while the topic does not exist. Only for a feature level that has the topic. */
+export async function ensureCoordinatorTopic(
+  context: Backend,
+  name: string,
+  layout: Pick<Layout, 'partitions' | 'batchBytesMax'>,
+  partition: number,
+): Promise<PartitionKey | null> {
+  const replicationFactor = context.settings.offsetsReplicationFactor;
+  await ensureTopic(context, name, { ...layout, replicationFactor });
+  const topic = context.image().topics.get(name);
+  return topic === undefined ? null : { topicId: topic.topicId, partition };
 }
 
 export async function ensureTopic(context: Backend, name: string, layout: Layout): Promise<void> {

@@ -72,6 +72,7 @@ import { HalfMessages } from './half/half-messages.js';
 import { ensureOffsetsTopic, ensureTransactionsTopic } from './internal-topics.js';
 import { PartitionLogs } from './logs/partition-logs.js';
 import type { Authenticator } from '../security/sasl/authenticator.js';
+import { PubSub } from './pubsub/pubsub.js';
 import type { OutgoingMessage, SendOutcome } from './queues/queue-types.js';
 import { Queues } from './queues/queues.js';
 import { sendMessage } from './queues/send.js';
@@ -265,6 +266,14 @@ export class Service<B extends Backend = Backend> {
 
 /** The service on a shard thread. Callbacks may run before the call returns. */
 export class ShardService extends Service<ShardBackend> {
+  #pubsub: PubSub | null = null;
+
+  /** Publish-subscribe topics. It is one object, which keeps the session's publishes in order. */
+  get pubsub(): PubSub {
+    this.#pubsub ??= new PubSub(this.backend, this);
+    return this.#pubsub;
+  }
+
   /** Consumer groups whose clients divide the partitions themselves. */
   get clientGroups(): ClientGroups {
     return new ClientGroups(this.backend, this);

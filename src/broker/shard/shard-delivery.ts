@@ -28,6 +28,7 @@ import type { Machine } from '../runtime/machine.js';
 import { ShardHalfMessages } from './shard-half-messages.js';
 import { startMemoryQueues } from './shard-memory-queues.js';
 import { ShardMoves } from './shard-moves.js';
+import { ShardPubsub } from './shard-pubsub.js';
 import { ShardTraces } from './shard-traces.js';
 import type { ShardView } from './shard-view.js';
 
@@ -49,6 +50,7 @@ export class ShardDelivery {
   readonly halfMessages: ShardHalfMessages;
   readonly memoryQueues: MemoryQueues;
   readonly #options: ShardDeliveryOptions;
+  readonly #pubsub: ShardPubsub;
   readonly #traces: ShardTraces;
   #image = EMPTY_IMAGE;
   #recheckAtMs: MonotonicMs = Infinity;
@@ -62,6 +64,7 @@ export class ShardDelivery {
     this.#traces = new ShardTraces(backend, find);
     this.moves = new ShardMoves({ backend, rpc: backend.rpc, logger, find });
     this.halfMessages = new ShardHalfMessages({ ...options, moves: this.moves });
+    this.#pubsub = new ShardPubsub(options);
     this.memoryQueues = startMemoryQueues(backend, logger, this.#createMover());
     this.host = new CoordinatorHost(
       { name: 'dispatcher', topic: DELIVERY_TOPIC, create },
@@ -92,18 +95,21 @@ export class ShardDelivery {
     this.host.tick(nowMs);
     this.memoryQueues.tick();
     this.halfMessages.tick(nowMs);
+    this.#pubsub.tick(nowMs);
     this.#traces.tick();
   }
 
   leadershipChanged(partition: Partition): void {
     this.host.leadershipChanged(partition);
     this.halfMessages.leadershipChanged(partition);
+    this.#pubsub.leadershipChanged(partition);
   }
 
   close(): void {
     this.host.close();
     this.memoryQueues.close();
     this.halfMessages.close();
+    this.#pubsub.close();
     this.#traces.close();
   }
 

@@ -175,8 +175,16 @@ const UNGUARDED = `constructor withPrincipal listGroups listTransactions image i
 /** Their rules are tested under test/frontend and test/delivery/trace. */
 const ELSEWHERE = 'cluster connections replies routedPublisher security topology trace'.split(' ');
 
+/** Their rules are tested with a cluster, in the other folders of test/service. */
+const WITH_CLUSTER = ['pubsub'];
+
 test('every method of the service is classified', () => {
-  const known = new Set([...UNGUARDED, ...ELSEWHERE, ...GUARDED.map(([name]) => name)]);
+  const known = new Set([
+    ...UNGUARDED,
+    ...ELSEWHERE,
+    ...WITH_CLUSTER,
+    ...GUARDED.map(([name]) => name),
+  ]);
   const methods = [Service, ShardService, MainService].flatMap(({ prototype }) =>
     Object.getOwnPropertyNames(prototype),
   );

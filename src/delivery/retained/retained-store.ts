@@ -1,0 +1,64 @@
+/** The committed retained messages. Names are sorted, so a lookup skips to its prefix. Pure. */
+import type { WallMs } from '../../base/units.js';
+import { expiryOf } from '../expiry-of.js';
+import { literalPrefix, matchesPattern } from '../filter/topic-patterns.js';
+import { decodeBody } from '../half/half-records.js';
+import type { FoundPage, RetainedChange } from './retained-calls.js';
+
+type Entry = { readonly body: Uint8Array; readonly expiresAtMs: WallMs };
+
+/** What the lookups of a request may still use. */
+export type Budget = { bytes: number; names: number };
+
+export class RetainedStore {
+  readonly entries = new Map<string, Entry>();
+  bytes = 0;
+  /** Null until the first lookup, so that loading sorts only once. */
+  #names: string[] | null = null;
+
+  /** Keeps the body. */
+  apply({ name, body }: RetainedChange): void {
+    const old = this.entries.get(name);
+    this.bytes += sizeOf(name, body) - sizeOf(name, old?.body ?? null);
+    if (body === null) this.entries.delete(name);
+    else this.entries.set(name, { body, expiresAtMs: expiryOf(decodeBody(body)) });
+    const names = this.#names;
+    if (names === null || (old === undefined) === (body === null)) return;
+    if (body === null) names.splice(lowerBound(names, name), 1);
+    else names.splice(lowerBound(names, name), 0, name);
+  }
+
+  find(pattern: string, from: string, nowMs: WallMs, pageBytes: number, budget: Budget): FoundPage {
+    this.#names ??= [...this.entries.keys()].sort();
+    const names = this.#names;
+    const prefix = literalPrefix(pattern);
+    const bodies: Uint8Array[] = [];
+    const bytesLeftMin = Math.max(0, budget.bytes - pageBytes);
+    for (let at = lowerBound(names, from > prefix ? from : prefix); at < names.length; at++) {
+      const name = names[at] as string;
+      if (prefix === pattern ? name !== pattern : !name.startsWith(prefix)) break;
+      if (budget.bytes <= bytesLeftMin || budget.names-- <= 0) {
+        return { kind: 'page', bodies, next: name };
+      }
+      const entry = matchesPattern(pattern, name) ? this.entries.get(name) : undefined;
+      if (entry === undefined || entry.expiresAtMs <= nowMs) continue;
+      bodies.push(entry.body);
+      budget.bytes -= entry.body.length;
+    }
+    return { kind: 'page', bodies, next: null };
+  }
+}
+
+export function sizeOf(name: string, body: Uint8Array | null): number {
+  return body === null ? 0 : name.length + body.length;
+}
+
+function lowerBound(names: readonly string[], name: string): number {
+  let low = 0;
+  for (let high = names.length; low < high; ) {
+    const middle = (low + high) >>> 1;
+    if ((names[middle] as string) < name) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
