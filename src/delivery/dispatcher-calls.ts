@@ -100,6 +100,8 @@ export type SyncRequest = {
   readonly keepsGroups?: boolean;
 };
 
+export type ConsumerLeases = { readonly consumerId: string; readonly runs: readonly LeaseRun[] };
+
 export type MessageState =
   | 'scheduled'
   | 'available'
@@ -184,6 +186,12 @@ export type DispatcherCalls = {
   /** One outcome per item. An item applies to all of its run or to none. */
   settle: [SettleRequest, readonly SettleOutcome[]];
   sync: [SyncRequest, { readonly lost: readonly LeaseRun[] }];
+  /** Acknowledges all of the leases, or else none. `isRetry` is as for `settle`. */
+  ackAll: [{ readonly leases: readonly ConsumerLeases[]; readonly isRetry: boolean }, boolean];
+  /** Transfers all of the leases to an atomic commit, or else none. */
+  prepareAcks: [{ readonly token: string; readonly leases: readonly ConsumerLeases[] }, boolean];
+  /** Acknowledges the leases that the commit holds. */
+  commitAcks: [{ readonly token: string }, null];
   stats: [null, DeliveryStats];
   audit: [null, PartitionAudit];
   list: [{ readonly state: MessageState; readonly countMax: number }, readonly MessageStatus[]];

@@ -30,8 +30,9 @@ const isLimit: Check = (value) => isCount(value) || value === Infinity;
 const isNull = among(null);
 const isTime = orNull(Number.isFinite);
 const isError = among('UNAVAILABLE', 'INDEFINITE', 'UNKNOWN_SUBSCRIPTION');
-const isTarget = shape({ topicId: isText, partition: isCount, subscriptionId: isCount });
+export const isTarget = shape({ topicId: isText, partition: isCount, subscriptionId: isCount });
 const isRun = shape({ baseOffset: isCount, count: isCount, attempt: isCount, generation: isCount });
+export const isConsumerLeases = shape({ consumerId: isText, runs: listOf(isRun) });
 const isProcess = shape({ nodeId: isCount, incarnation: isText, metadataOffset: isCount });
 const isStatus = shape({ offset: isCount, state: isText, attempts: isCount, untilMs: isTime });
 
@@ -130,6 +131,13 @@ export const DISPATCHER_METHODS = {
     }),
     shape({ lost: listOf(isRun) }),
   ),
+  ackAll: method('ack-all', shape({ leases: listOf(isConsumerLeases), isRetry: isFlag }), isFlag),
+  prepareAcks: method(
+    'prepare-acks',
+    shape({ token: isText, leases: listOf(isConsumerLeases) }),
+    isFlag,
+  ),
+  commitAcks: method('commit-acks', shape({ token: isText }), isNull),
   stats: method('stats', isNull, isStats),
   audit: method('audit', isNull, (value) => isStats(value) && hasAuditFields(value)),
   list: method('list', shape({ state: isText, countMax: isLimit }), listOf(isStatus)),

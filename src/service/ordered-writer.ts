@@ -35,6 +35,8 @@ export const QUEUE_DELETED: WriteResult = { error: null, message: 'the queue was
 export type OrderedWrite = {
   /** Must not change until `done`. */
   readonly record: RecordInput;
+  /** Further records, which go into the same batch. `bytes` includes them. */
+  readonly rest?: readonly RecordInput[];
   readonly bytes: number;
   readonly deadlineMs: MonotonicMs;
   /** Runs once per partition. */
@@ -106,8 +108,7 @@ export class OrderedWriter {
 
   #send(backlog: Backlog): void {
     const { clock } = this.#backend;
-    const records = nextRecords(backlog);
-    const count = records.length;
+    const { records, count } = nextBatch(backlog);
     const { deadlineMs } = backlog.writes[count - 1] as OrderedWrite;
     const batch = encodeBatch({ records }, recordChecksum, (size) =>
       size > this.#scratch.length ? Buffer.allocUnsafe(size) : this.#scratch.subarray(0, size),
@@ -160,13 +161,17 @@ export class OrderedWriter {
   }
 }
 
-function nextRecords({ writes, countMax }: Backlog): RecordInput[] {
+/** `count` is the number of writes. */
+function nextBatch({ writes, countMax }: Backlog): { records: RecordInput[]; count: number } {
   const records: RecordInput[] = [];
   let total = 0;
-  for (const { record, bytes } of writes) {
+  let count = 0;
+  for (const { record, rest, bytes } of writes) {
     total += bytes;
-    if (records.length >= countMax || (total > BATCH_BYTES_MAX && records.length > 0)) break;
+    if (count >= countMax || (total > BATCH_BYTES_MAX && count > 0)) break;
+    count++;
     records.push(record);
+    if (rest !== undefined) for (const next of rest) records.push(next);
   }
-  return records;
+  return { records, count };
 }

@@ -60,6 +60,7 @@ import {
 import { transactionDenial, withVisibleTopics } from './access/transaction-rules.js';
 import { SecurityAdmin } from './admin/security-admin.js';
 import { RoutedPublisher } from './amqp/routed-publisher.js';
+import { AtomicCommits } from './atomic/atomic-commits.js';
 import { ClientGroups } from './client-groups/client-groups.js';
 import { ClusterService } from './cluster/cluster-service.js';
 import type { Trace } from '../base/trace-types.js';
@@ -139,6 +140,11 @@ export class Service<B extends Backend = Backend> {
 
   get halfMessages(): HalfMessages {
     return new HalfMessages(this.backend, this);
+  }
+
+  /** Commits sends and acks together. */
+  get atomic(): AtomicCommits {
+    return new AtomicCommits(this.backend, this);
   }
 
   /** Delayed messages for offset-based consumers. */

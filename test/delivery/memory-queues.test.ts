@@ -34,6 +34,7 @@ function start() {
     clock: { monotonicMs: () => 0, wallMs: () => 1_000, after: never, wake: never, soon },
     crc: recordChecksum,
     mover: { plan: never, execute: never },
+    isCommitAborted: never,
     budget: new MemoryBudget(() => {}, LIMITS),
     subscriptionOf: (name) =>
       names.has(name) ? { id: 1, topicId: name, name, startOffsets: [], policy } : undefined,

@@ -50,6 +50,9 @@ const calls: DispatcherCalls = {
     ['ok', 'ok', 'ok', 'ok', 'stale', 'foreign'],
   ],
   sync: [{ consumerId: 'c', held: [run], abandoned: [run] }, { lost: [run] }],
+  ackAll: [{ leases: [{ consumerId: 'c', runs: [run] }], isRetry: true }, true],
+  prepareAcks: [{ token: 't', leases: [{ consumerId: 'c', runs: [run] }] }, false],
+  commitAcks: [{ token: 't' }, null],
   stats: [null, stats],
   audit: [
     null,

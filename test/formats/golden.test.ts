@@ -43,6 +43,7 @@ import { MemoryDisk } from '#src/testing/memory-disk.js';
 import { encodeTransaction, encodeTransactionKey } from '#src/transactions/transaction-records.js';
 import { bytesOf } from '../replication/transport/wire-values.js';
 import { tempDir } from '../support/temp-dir.js';
+import { atomicSamples } from './atomic-samples.js';
 import * as cli from './cli-samples.js';
 import * as compaction from './compaction-samples.js';
 import {
@@ -294,5 +295,6 @@ for (const [name, samples] of Object.entries({ ...peerObjects, ...cli })) pin(na
 
 pin('moves', moveSamples);
 pin('half messages', halfMessageSamples);
+pin('atomic commits', atomicSamples);
 
 test.run();

@@ -42,7 +42,7 @@ export function moveSamples() {
   const calls: (TargetRequest | TargetResponse)[] = [
     { kind: 'check', sizes: [1] },
     { kind: 'append', batch: body },
-    { kind: 'failed', reason: 'r', fitting: [1] },
+    { kind: 'failed', reason: 'r', fitting: [1], isFull: true },
   ];
   return { plan: plan.toString(), [MOVE_METHOD.name]: calls };
 }

@@ -161,6 +161,12 @@ export const BANS: readonly Ban[] = [
     instead: 'text nodes, so that names and values never become markup',
   },
   {
+    pattern: /\bnew AuthorizedSend\b/g,
+    within: /^src\//,
+    except: /^src\/service\//,
+    instead: 'a send that names its topic, or one from the service layer, so that ACLs apply',
+  },
+  {
     pattern: /\btest\.only\b|\.only\(/g,
     within: /^test\//,
     instead: 'npm test -- WORD: an only that is committed hides every other test',

@@ -21,6 +21,7 @@ import { withPollBudget } from '../../delivery/poll-budget.js';
 import { recordChecksum } from '../../native/checksum.js';
 import type { Logger } from '../../observability/logger.js';
 import type { Partition } from '../../partition/partition.js';
+import { isCommitAborted } from '../../service/atomic/coordinator-client.js';
 import type { ShardBackend } from '../../service/backend.js';
 import { dispatcherOf } from '../../service/delivery/dispatcher-client.js';
 import { deliveryOf } from '../../service/delivery/thread-delivery.js';
@@ -155,6 +156,7 @@ export class ShardDelivery {
       targets: () => targetsOf(view.image, state),
       subscription: (target) => subscriptionOf(view.image, target),
       isProcessGone: (owner) => isProcessGone(view.image, owner),
+      isCommitAborted: (token, done) => isCommitAborted(backend, token, done),
       source: (key) => messageSource(backend.rpc, key),
       createMover: () => this.#createMover(),
       report: this.#options.report,

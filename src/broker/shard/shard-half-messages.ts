@@ -2,11 +2,17 @@
 import { HALF_MESSAGES_TOPIC } from '../../base/partition-key.js';
 import type { CoordinatorLog } from '../../coordinator/coordinator-log.js';
 import { CoordinatorHost } from '../../coordinator/host.js';
+import { ATOMIC_METHOD } from '../../delivery/atomic/atomic-calls.js';
+import { DEFAULT_COMMIT_LIMITS } from '../../delivery/atomic/limits.js';
+import { NOT_CANCELLABLE } from '../../delivery/dispatcher/subscription-dispatcher.js';
+import type { CallDispatcher } from '../../delivery/dispatcher-calls.js';
 import { HALF_METHOD, type HalfStats, UNAVAILABLE } from '../../delivery/half/half-calls.js';
 import { HalfCoordinator } from '../../delivery/half/half-coordinator.js';
 import type { HalfEnvironment } from '../../delivery/half/half-environment.js';
 import { DEFAULT_HALF_LIMITS } from '../../delivery/half/limits.js';
 import { recordChecksum } from '../../native/checksum.js';
+import type { Backend } from '../../service/backend.js';
+import { deliveryOf } from '../../service/delivery/thread-delivery.js';
 import type { Machine } from '../runtime/machine.js';
 import type { ShardMoves, ShardMovesOptions } from './shard-moves.js';
 
@@ -22,7 +28,15 @@ export class ShardHalfMessages extends CoordinatorHost<HalfCoordinator> {
     const { clock, readRange } = machine;
     const { createMover, mayWrite } = moves;
     const counts = { prepared: 0, committed: 0, 'rolled-back': 0, expired: 0, checks: 0 };
-    const environment = { clock, counts, createMover, mayWrite, limits: DEFAULT_HALF_LIMITS };
+    const environment = {
+      clock,
+      counts,
+      createMover,
+      mayWrite,
+      callDispatcher: dispatcherCaller(backend),
+      limits: DEFAULT_HALF_LIMITS,
+      commitLimits: DEFAULT_COMMIT_LIMITS,
+    };
     const create = (log: CoordinatorLog) => new HalfCoordinator(log, environment);
     super(
       { name: 'half-message coordinator', topic: HALF_MESSAGES_TOPIC, create },
@@ -30,6 +44,13 @@ export class ShardHalfMessages extends CoordinatorHost<HalfCoordinator> {
     );
     this.#counts = counts;
     const { authorizer, rpc } = backend;
+    rpc.register(ATOMIC_METHOD, {
+      serve: (key, request, respond): undefined => {
+        const active = this.find(key)?.active ?? null;
+        if (active === null) respond({ kind: 'unavailable' });
+        else active.committer.serve(request, respond);
+      },
+    });
     rpc.register(HALF_METHOD, {
       serve: (key, request, respond) => {
         const active = this.find(key)?.active ?? null;
@@ -51,4 +72,15 @@ export class ShardHalfMessages extends CoordinatorHost<HalfCoordinator> {
     }
     return stats;
   }
+}
+
+/** An image from before a queue in memory was created must not pass for its deletion. */
+function dispatcherCaller(backend: Backend): CallDispatcher {
+  return (method, target, request, done) => {
+    if (target.subscriptionId < backend.image().appliedOffset) {
+      return deliveryOf(backend).call(method, target, request, done);
+    }
+    done('UNAVAILABLE');
+    return NOT_CANCELLABLE;
+  };
 }

@@ -10,6 +10,7 @@ import type { Mover } from '../../delivery/moves/mover-port.js';
 import { recordChecksum } from '../../native/checksum.js';
 import type { Logger } from '../../observability/logger.js';
 import { rateLimitedWarning } from '../../observability/rate-limited-warning.js';
+import { isCommitAborted } from '../../service/atomic/coordinator-client.js';
 import type { Backend } from '../../service/backend.js';
 
 export function startMemoryQueues(backend: Backend, logger: Logger, mover: Mover): MemoryQueues {
@@ -19,6 +20,7 @@ export function startMemoryQueues(backend: Backend, logger: Logger, mover: Mover
     mover,
     crc: recordChecksum,
     budget: new MemoryBudget(rateLimitedWarning(logger, clock, 'exclusive queue is full')),
+    isCommitAborted: (token, done) => isCommitAborted(backend, token, done),
     subscriptionOf: (topicId) => subscriptionsOf(backend.image(), topicId)[0],
   });
   for (const name of Object.keys(DISPATCHER_METHODS) as (keyof DispatcherCalls)[]) {

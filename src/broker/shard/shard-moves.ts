@@ -1,8 +1,7 @@
 /** Wires a shard's Movers to the metadata and to partition leaders on any node. Shard thread. */
 import { concurrencyLimit } from '../../base/concurrency-limit.js';
-import type { PartitionKey } from '../../base/partition-key.js';
+import { isHoldingTopic, type PartitionKey } from '../../base/partition-key.js';
 import { isPinned } from '../../base/pinned-id.js';
-import { queueByTopicId } from '../../control/image/topology/lookup.js';
 import { LogMover } from '../../delivery/moves/log-mover.js';
 import type {
   MoveEnvironment,
@@ -62,7 +61,7 @@ export class ShardMoves {
       warn: rateLimitedWarning(logger, backend.clock, 'messages cannot be moved'),
       limit: concurrencyLimit(STEPS_MAX),
       topicName: (topicId) => backend.image().topicsById.get(topicId)?.name,
-      topic: (name) => this.#topic(name),
+      topic: (name, mayHold = false) => this.#topic(name, mayHold),
       isDeleted: (target) => this.#isDeleted(target),
       mayWrite: this.mayWrite,
       allocateProducerId: () => backend.nextProducerId().catch(() => null),
@@ -85,13 +84,16 @@ export class ShardMoves {
   /** The owner of an exclusive queue may never return, so its response cannot be awaited. */
   #isDeleted(target: PlannedBatch): boolean {
     const image = this.#backend.image();
-    if (isPinned(target.topicId)) return queueByTopicId(image, target.topicId) === undefined;
-    return isTopicDeleted(image, target.topic, target);
+    if (!isPinned(target.topicId)) return isTopicDeleted(image, target.topic, target);
+    return (
+      !image.subscriptionsByTopic.has(target.topicId) && target.createdAt < image.appliedOffset
+    );
   }
 
-  #topic(name: string): MoveTopic | undefined {
+  #topic(name: string, mayHold: boolean): MoveTopic | undefined {
     const topic = this.#backend.image().topics.get(name);
-    if (topic === undefined || topic.isInternal) return undefined;
+    if (topic === undefined) return undefined;
+    if (topic.isInternal && !(mayHold && isHoldingTopic(name))) return undefined;
     const { topicId, createdAt, partitions } = topic;
     const rules = topicRules(this.#backend, topic);
     return { ...rules, topicId, createdAt, partitionCount: partitions.length };

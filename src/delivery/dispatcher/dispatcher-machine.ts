@@ -171,6 +171,7 @@ export class DispatcherMachine implements DeltaStateMachine<Buffer> {
       now: context.now,
       wallMs,
       isProcessGone: (process) => ports.isProcessGone(process),
+      isCommitAborted: (token, done) => ports.isCommitAborted(token, done),
       wake,
       afterCommit: (then) => this.#afterCommit.push(then),
       writeNow: () => this.#write(this.#awake),

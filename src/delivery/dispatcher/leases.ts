@@ -176,21 +176,24 @@ export function releaseOrphans(
   }
 }
 
-function isLease(status: Status, { attempt, generation }: LeaseRun): status is Leasing {
+export function isLease(status: Status, { attempt, generation }: LeaseRun): status is Leasing {
   return (
     status.state === 'leased' && status.attempts === attempt && status.generation === generation
   );
 }
 
 /** Whether the messages of a former lease that are missing from the table are settled. */
-function canBeSettled({ generation, position, move }: SubscriptionState, run: LeaseRun): boolean {
+export function canBeSettled(
+  { generation, position, move }: SubscriptionState,
+  run: LeaseRun,
+): boolean {
   if (run.generation !== generation || endOf(run) > position.seenOffset) return false;
   return !move?.runs.some(
     (moved) => moved.baseOffset < endOf(run) && run.baseOffset < endOf(moved),
   );
 }
 
-function dispose(
+export function dispose(
   state: SubscriptionState,
   part: TrackedRun,
   disposition: Disposition,
@@ -218,7 +221,7 @@ function dispose(
 }
 
 /** Even a disconnect counts as an attempt: a poison message may be what stopped the consumer. */
-function release(
+export function release(
   state: SubscriptionState,
   part: TrackedRun,
   cause: 'released' | 'timed-out' | 'disconnected',

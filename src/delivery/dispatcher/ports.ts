@@ -41,6 +41,8 @@ export type DispatcherPorts = {
   subscription(target: SubscriptionPartition): Subscription | 'deleted' | 'unknown';
   /** Whether it is fenced or replaced. False while the image is behind its `metadataOffset`. */
   isProcessGone(process: OwnerProcess): boolean;
+  /** Asks the coordinator of an atomic commit. False if it does not respond. */
+  isCommitAborted(token: string, done: (isAborted: boolean) => void): void;
   source(key: PartitionKey): MessageSource;
   /** Called for each load of the state. */
   createMover(): Mover;

@@ -18,6 +18,7 @@ import { CALLS_PENDING_MAX, LEASE_GRACE_MS, WALL_CHECK_MS } from './limits.js';
 import { MoveRunner } from './move-runner.js';
 import { cancel, inspect, list, purge, seek, stats } from './operations.js';
 import type { SubscriptionReport } from './ports.js';
+import { PreparedAcks } from './prepared-acks.js';
 import { Redrives } from './redrives.js';
 import { wakeAtMs } from './run-table.js';
 import { SourceTasks, type Task } from './source-tasks.js';
@@ -42,6 +43,7 @@ export class SubscriptionDispatcher {
   readonly #monitor: BacklogMonitor;
   readonly #deadLetters: DeadLetters;
   readonly #redrives: Redrives;
+  readonly #preparedAcks: PreparedAcks;
   /** In a holding topic, this takes from the source instead of the lease queue. */
   readonly #dueMessages: DueMessages | null;
   readonly #moves: MoveRunner;
@@ -58,6 +60,7 @@ export class SubscriptionDispatcher {
     this.#monitor = new BacklogMonitor(state, host, this.#tasks);
     this.#deadLetters = new DeadLetters(state, host);
     this.#redrives = new Redrives(state, host, this.#tasks);
+    this.#preparedAcks = new PreparedAcks(state, host);
     const due = state.policy.movesDueMessages ? new DueMessages(state, host, this.#tasks) : null;
     this.#dueMessages = due;
     this.#moves = new MoveRunner(state, host, due ? [due] : [this.#deadLetters, this.#redrives]);
@@ -142,6 +145,7 @@ export class SubscriptionDispatcher {
     this.#dueMessages?.close();
     this.#monitor.close();
     this.#moves.close();
+    this.#preparedAcks.close();
     this.#host.deadlines.cancel(this.#timer);
     for (const call of this.#pending) {
       this.#pending.delete(call);
@@ -160,6 +164,13 @@ export class SubscriptionDispatcher {
       case 'sync':
         this.#leaseQueue.endWaits(({ consumerId }) => consumerId === request.consumerId);
         return reply.commit({ lost: sync(state, request, this.#advance()) });
+      case 'ackAll':
+        return reply.commit(this.#preparedAcks.ackAll(request, this.#advance()));
+      case 'prepareAcks':
+        this.#advance();
+        return reply.commit(this.#preparedAcks.prepare(request));
+      case 'commitAcks':
+        return reply.commit(this.#preparedAcks.commit(request, this.#advance()));
       case 'stats':
         return this.#run(stats(state, host, this.#deadLetters.refusal), reply);
       case 'audit':

@@ -15,6 +15,7 @@ export type SubscriptionHost = {
   now(): number;
   wallMs(): WallMs;
   isProcessGone(process: OwnerProcess): boolean;
+  isCommitAborted(token: string, done: (isAborted: boolean) => void): void;
   /** Asks the host to call `step` and then `takeDelta`, at the end of this loop iteration. */
   wake(): void;
   /** Calls back once the current state is committed. Otherwise the host closes the subscription. */

@@ -8,9 +8,10 @@ import type { Offset } from '../../base/units.js';
 import type { CoordinatorLog } from '../../coordinator/coordinator-log.js';
 import type { StateMachineContext } from '../../coordinator/state-machine.js';
 import { iterateRecords } from '../../records/records.js';
-import type { HalfChange, OpenMessage } from './half-records.js';
+import type { HalfChange } from './half-records.js';
 import type { HalfStore } from './half-store.js';
 import { STEP_BYTES_MAX } from './limits.js';
+import type { StoredBody } from './stored-body.js';
 
 const RELOCATIONS_PER_TICK = 512;
 
@@ -19,7 +20,9 @@ export class HalfBodies {
   readonly #context: StateMachineContext<HalfChange>;
   readonly #store: HalfStore;
   /** The previous place of each body whose copy is not committed, and so not readable, yet. */
-  readonly #relocating = new Map<OpenMessage, Offset>();
+  readonly #relocating = new Map<StoredBody, Offset>();
+  /** The bodies of the batch that was read last, until the next tick. Atomic sends share one. */
+  readonly #recent = new Map<Offset, Uint8Array>();
   #trimOffset: Offset | null = null;
 
   constructor(log: CoordinatorLog, context: StateMachineContext<HalfChange>, store: HalfStore) {
@@ -29,15 +32,20 @@ export class HalfBodies {
   }
 
   /** Null if the body cannot be read now. */
-  read(message: OpenMessage): Uint8Array | null {
+  read(message: StoredBody): Uint8Array | null {
+    const offset = this.#relocating.get(message) ?? message.bodyOffset;
     try {
-      const batch = this.#log.read(this.#relocating.get(message) ?? message.bodyOffset, 1);
-      const [record] = batch === null ? [] : iterateRecords(batch, 0);
-      return record?.value ? copyBytes(record.value) : null;
+      if (!this.#recent.has(offset)) this.#load(offset);
+      return this.#recent.get(offset) ?? null;
     } catch (error) {
       if (!(error instanceof LograftError)) throw error;
       return null;
     }
+  }
+
+  /** An atomic send is in the state before its body is committed. */
+  isReadable({ serial }: StoredBody): boolean {
+    return serial < this.#log.highWatermark;
   }
 
   /** `offset` is that of a committed snapshot. */
@@ -46,9 +54,12 @@ export class HalfBodies {
   }
 
   tick(): void {
+    this.#recent.clear();
     const trimOffset = this.#trimOffset;
     if (trimOffset === null || this.#relocating.size > 0) return;
-    const below = [...this.#store.open.values()].filter((open) => open.bodyOffset < trimOffset);
+    const { open, commits } = this.#store;
+    const all = [...open.values(), ...commits.sends.values()];
+    const below = all.filter(({ bodyOffset }) => bodyOffset < trimOffset);
     for (const message of takeStep(below, RELOCATIONS_PER_TICK)) this.#relocate(message);
     if (below.length > 0) return;
     this.#trimOffset = null;
@@ -58,8 +69,16 @@ export class HalfBodies {
     });
   }
 
+  #load(offset: Offset): void {
+    this.#recent.clear();
+    const batch = this.#log.read(offset, 1);
+    for (const record of batch === null ? [] : iterateRecords(batch, 0)) {
+      if (record.value !== null) this.#recent.set(record.offset, copyBytes(record.value));
+    }
+  }
+
   /** Each body is a batch of its own, so that reading it reads nothing else. */
-  #relocate(message: OpenMessage): void {
+  #relocate(message: StoredBody): void {
     const body = this.read(message);
     if (body === null) return;
     this.#relocating.set(message, message.bodyOffset);
@@ -74,12 +93,12 @@ export class HalfBodies {
 }
 
 /** The first messages, as many as one step may read. */
-export function takeStep(
-  messages: Iterable<OpenMessage>,
+export function takeStep<Message extends StoredBody>(
+  messages: Iterable<Message>,
   countMax: number,
-  isWanted: (message: OpenMessage) => boolean = () => true,
-): OpenMessage[] {
-  const taken: OpenMessage[] = [];
+  isWanted: (message: Message) => boolean = () => true,
+): Message[] {
+  const taken: Message[] = [];
   let bytes = 0;
   for (const message of messages) {
     if (taken.length >= countMax || bytes >= STEP_BYTES_MAX) break;

@@ -1,16 +1,15 @@
 /**
  * The records of the half-message topic. The key is a change as JSON, so these field names are a
- * disk format. The value is the message's body for `prepare` and `relocate`, and otherwise null.
+ * disk format. The value is a message's body for `prepare`, `relocate` and `send`, or else null.
  */
 import { asBuffer } from '../../base/as-buffer.js';
 import { LograftError } from '../../base/errors.js';
 import type { Offset, WallMs } from '../../base/units.js';
 import type { CoordinatorRecord } from '../../coordinator/coordinator-log.js';
 import { iterateRecords, type LogRecord } from '../../records/records.js';
+import type { CommitChange } from '../atomic/commit-table.js';
 import type { CheckPolicy, HalfState } from './half-calls.js';
-
-/** The offset of the `prepare` record. It identifies a message wherever its body is. */
-export type Serial = Offset;
+import type { Serial, StoredBody } from './stored-body.js';
 
 export type HalfMessage = {
   readonly group: string;
@@ -23,15 +22,13 @@ export type HalfMessage = {
 };
 
 /** Undecided, or committed and not yet published. */
-export type OpenMessage = HalfMessage & {
-  readonly serial: Serial;
-  readonly partition: number | null;
-  readonly policy: CheckPolicy;
-  readonly preparedAtMs: WallMs;
-  readonly bodyBytes: number;
-  bodyOffset: Offset;
-  checkAtMs: WallMs;
-};
+export type OpenMessage = HalfMessage &
+  StoredBody & {
+    readonly partition: number | null;
+    readonly policy: CheckPolicy;
+    readonly preparedAtMs: WallMs;
+    checkAtMs: WallMs;
+  };
 
 export type HalfChange = { readonly body?: Uint8Array } & (
   | { readonly kind: 'prepare'; readonly message: OpenMessage }
@@ -41,6 +38,7 @@ export type HalfChange = { readonly body?: Uint8Array } & (
   | ({ readonly kind: 'plan' } & StoredPlan)
   /** Ends the topic's plan. */
   | { readonly kind: 'publish'; readonly topic: string; readonly serials: readonly Serial[] }
+  | CommitChange
 );
 
 export type StoredPlan = {

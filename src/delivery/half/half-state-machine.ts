@@ -1,6 +1,6 @@
 /**
  * Serves the half messages of the producer groups of one partition. The first decision in the log
- * is final, and a response reports only committed state.
+ * is final, and a response reports only committed state. Its log also holds atomic commits.
  *
  *     prepared ──commit──▶ committed ──move──▶ published
  *        ├──roll back──▶ rolled-back
@@ -9,6 +9,7 @@
 import type { CoordinatorLog } from '../../coordinator/coordinator-log.js';
 import type { DeltaStateMachine, StateMachineContext } from '../../coordinator/state-machine.js';
 import { readBatchHeader } from '../../records/batch.js';
+import { Committer } from '../atomic/committer.js';
 import { CheckBack } from './check-back.js';
 import { HalfBodies } from './half-bodies.js';
 import {
@@ -37,6 +38,7 @@ export class HalfStateMachine implements DeltaStateMachine<HalfChange> {
   readonly kind = 'delta';
   readonly encode = encodeHalfChange;
   readonly bodies: HalfBodies;
+  readonly committer: Committer;
   readonly #log: CoordinatorLog;
   readonly #store: HalfStore;
   readonly #parts: HalfParts;
@@ -53,12 +55,13 @@ export class HalfStateMachine implements DeltaStateMachine<HalfChange> {
     this.bodies = new HalfBodies(log, context, this.#store);
     this.#parts = { ...environment, context, store: this.#store, bodies: this.bodies };
     this.#checkBack = new CheckBack(this.#parts);
-    this.#publisher = new HalfPublisher(this.#parts);
+    this.#publisher = new HalfPublisher(this.#parts, (token) => this.committer.maybeFinish(token));
+    this.committer = new Committer(log, this.#parts, (lane) => this.#publisher.start(lane));
   }
 
   /** Includes the bodies, because each snapshot copies them. */
   get liveBytes(): number {
-    return this.#store.size * ENTRY_BYTES + this.#store.openBytes;
+    return this.#store.size * ENTRY_BYTES + this.#store.openBytes + this.#store.commits.sendBytes;
   }
 
   get liveRecords(): number {
@@ -93,6 +96,7 @@ export class HalfStateMachine implements DeltaStateMachine<HalfChange> {
   activate(): void {
     for (const message of this.#store.open.values()) this.#checkBack.update(message);
     for (const topic of this.#store.unpublished.keys()) this.#publisher.start(topic);
+    this.committer.activate();
   }
 
   tick(): void {
@@ -103,6 +107,7 @@ export class HalfStateMachine implements DeltaStateMachine<HalfChange> {
   close(): void {
     this.#checkBack.close();
     this.#publisher.close();
+    this.committer.close();
   }
 
   /** Returns a function that ends a long poll. */

@@ -1,22 +1,32 @@
 /** The replicated state of one half-message coordinator. It holds no bodies. Pure. */
 import { LograftError } from '../../base/errors.js';
+import { type CommitSnapshot, CommitTable, type PendingSend } from '../atomic/commit-table.js';
 import type { HalfState } from './half-calls.js';
 import {
   type HalfChange,
   type HalfMessage,
   type OpenMessage,
   parseStored,
-  type Serial,
   type StoredPlan,
 } from './half-records.js';
 import type { HalfLimits } from './limits.js';
+import type { Serial } from './stored-body.js';
 
-type Snapshot = { open: OpenMessage[]; closed: HalfMessage[]; plans: StoredPlan[] };
+/** A message whose body is kept until it is published. */
+export type Outgoing = OpenMessage | PendingSend;
+
+type Snapshot = {
+  open: OpenMessage[];
+  closed: HalfMessage[];
+  plans: StoredPlan[];
+  commits: CommitSnapshot;
+};
 
 export class HalfStore {
   readonly open = new Map<Serial, OpenMessage>();
-  /** The open messages that are committed, by topic. No set is empty. */
-  readonly unpublished = new Map<string, Set<OpenMessage>>();
+  readonly commits = new CommitTable();
+  /** The committed messages by topic, and the atomic sends by lane. No set is empty. */
+  readonly unpublished = new Map<string, Set<Outgoing>>();
   /** By topic. */
   readonly plans = new Map<string, StoredPlan>();
   openBytes = 0;
@@ -32,7 +42,8 @@ export class HalfStore {
   }
 
   get size(): number {
-    return this.open.size + this.#closed.size;
+    const { operationCount, outcomes } = this.commits;
+    return this.open.size + this.#closed.size + operationCount + outcomes.size;
   }
 
   findOpen(group: string, id: string): OpenMessage | undefined {
@@ -47,6 +58,10 @@ export class HalfStore {
     const message = this.open.get(serial);
     if (message !== undefined) return message;
     throw new LograftError('CORRUPT', `the half message at offset ${serial} is not open`);
+  }
+
+  mustGetOutgoing(serial: Serial): Outgoing {
+    return this.commits.sends.get(serial) ?? this.mustGet(serial);
   }
 
   hasSpace(name: string, bytes: number): boolean {
@@ -66,7 +81,7 @@ export class HalfStore {
         this.#add(change.message);
         break;
       case 'relocate':
-        this.mustGet(change.serial).bodyOffset = change.bodyOffset;
+        this.mustGetOutgoing(change.serial).bodyOffset = change.bodyOffset;
         break;
       case 'check':
         for (const serial of change.serials) {
@@ -83,7 +98,13 @@ export class HalfStore {
         break;
       case 'publish':
         this.plans.delete(change.topic);
-        for (const serial of change.serials) this.#close(this.mustGet(serial));
+        for (const serial of change.serials) this.#published(this.mustGetOutgoing(serial));
+        break;
+      case 'send':
+      case 'commit':
+      case 'acked':
+      case 'forget':
+        for (const send of this.commits.apply(change)) this.#enqueue(send);
         break;
       default:
         throw new LograftError('CORRUPT', 'a half-message record is of an unknown kind');
@@ -95,12 +116,13 @@ export class HalfStore {
       open: [...this.open.values()],
       closed: [...this.#closed.values()],
       plans: [...this.plans.values()],
+      commits: this.commits.snapshot(),
     };
     return Buffer.from(JSON.stringify(snapshot));
   }
 
   restore(bytes: Buffer): void {
-    const { open, closed, plans } = parseStored<Snapshot>(bytes);
+    const { open, closed, plans, commits } = parseStored<Snapshot>(bytes);
     for (const map of [this.open, this.unpublished, this.plans, this.#groups, this.#closed]) {
       map.clear();
     }
@@ -108,6 +130,8 @@ export class HalfStore {
     for (const message of open) this.#add(message);
     for (const message of closed) this.#remember(message);
     for (const plan of plans) this.plans.set(plan.topic, plan);
+    this.commits.restore(commits);
+    for (const send of commits.sends) this.#enqueue(send);
   }
 
   #add(message: OpenMessage): void {
@@ -123,16 +147,25 @@ export class HalfStore {
   #decide(message: OpenMessage, state: HalfState): void {
     message.state = state;
     if (state !== 'committed') return this.#close(message);
+    this.#enqueue(message);
+  }
+
+  #enqueue(message: Outgoing): void {
     const waiting = this.unpublished.get(message.topic) ?? new Set();
     this.unpublished.set(message.topic, waiting.add(message));
+  }
+
+  #published(message: Outgoing): void {
+    const waiting = this.unpublished.get(message.topic);
+    if (waiting?.delete(message) && waiting.size === 0) this.unpublished.delete(message.topic);
+    if ('token' in message) this.commits.removeSend(message);
+    else this.#close(message);
   }
 
   #close(message: OpenMessage): void {
     const group = this.#groups.get(message.group);
     if (group?.byId.delete(message.id)) group.bytes -= message.bodyBytes;
     if (group?.byId.size === 0) this.#groups.delete(message.group);
-    const waiting = this.unpublished.get(message.topic);
-    if (waiting?.delete(message) && waiting.size === 0) this.unpublished.delete(message.topic);
     this.open.delete(message.serial);
     this.openBytes -= message.bodyBytes;
     this.#remember(message);

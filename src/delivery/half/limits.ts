@@ -1,4 +1,5 @@
 /** Bounds and defaults of half messages. */
+import { COMMIT_BYTES_MAX } from '../atomic/limits.js';
 import type { CheckPolicy } from './half-calls.js';
 
 const MiB = 1024 * 1024;
@@ -6,8 +7,8 @@ const HOUR_MS = 3_600_000;
 
 export const HALF_NAME_BYTES_MAX = 255;
 export const HALF_BODY_BYTES_MAX = 8 * MiB;
-/** Leaves space for the change that accompanies the largest body. */
-export const HALF_BATCH_BYTES_MAX = 2 * HALF_BODY_BYTES_MAX;
+/** Leaves space for the change that accompanies the largest body, which is an atomic send's. */
+export const HALF_BATCH_BYTES_MAX = 2 * COMMIT_BYTES_MAX;
 export const HALF_DURATION_MS_MAX = 7 * 24 * HOUR_MS;
 export const CHECKS_MAX = 1_000;
 export const POLL_MESSAGES_MAX = 256;

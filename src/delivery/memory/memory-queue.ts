@@ -24,7 +24,10 @@ import { MemorySource } from './memory-source.js';
 /** The producers are brokers: one for each node, and those of the moves in progress. */
 const PRODUCERS_MAX = 256;
 
-export type MemoryQueueHost = Pick<SubscriptionHost, 'mover' | 'deadlines' | 'now' | 'wallMs'> & {
+export type MemoryQueueHost = Pick<
+  SubscriptionHost,
+  'mover' | 'deadlines' | 'now' | 'wallMs' | 'isCommitAborted'
+> & {
   readonly budget: MemoryBudget;
   /** Asks for a {@link MemoryQueue.step} at the end of this loop iteration. */
   schedule(queue: MemoryQueue): void;

@@ -18,7 +18,7 @@ import type { Subscription } from '../subscription.js';
 import { appendedAt, MemoryQueue, type MemoryQueueHost } from './memory-queue.js';
 import type { MemoryRead, MemoryRecords } from './read-rpc.js';
 
-export type MemoryQueuesOptions = Pick<MemoryQueueHost, 'mover' | 'budget'> & {
+export type MemoryQueuesOptions = Pick<MemoryQueueHost, 'mover' | 'budget' | 'isCommitAborted'> & {
   readonly clock: TimerClock;
   readonly crc: Checksum;
   subscriptionOf(topicId: TopicId): Subscription | undefined;
@@ -36,13 +36,14 @@ export class MemoryQueues {
   #isClosed = false;
 
   constructor(options: MemoryQueuesOptions) {
-    const { clock, mover, budget } = options;
+    const { clock, mover, budget, isCommitAborted } = options;
     this.#options = options;
     this.#timers = new Timers(clock, 0);
     this.#timers.start();
     this.#host = {
       mover,
       budget,
+      isCommitAborted,
       deadlines: this.#timers.deadlines,
       now: () => this.#timers.now,
       wallMs: () => clock.wallMs(),

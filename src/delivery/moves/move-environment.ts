@@ -38,8 +38,8 @@ export type MoveEnvironment = {
   /** Limits how many steps hold message bodies at once. */
   limit<T>(step: () => Promise<T>): Promise<T>;
   topicName(topicId: TopicId): string | undefined;
-  /** Undefined for an internal topic too. */
-  topic(name: string): MoveTopic | undefined;
+  /** Undefined for an internal topic too, except for a holding topic with `mayHold`. */
+  topic(name: string, mayHold?: boolean): MoveTopic | undefined;
   isDeleted(target: PlannedBatch): boolean;
   mayWrite(requester: Requester, topic: string): boolean;
   /** Waits until this node knows every confirmed binding. False without a controller. */

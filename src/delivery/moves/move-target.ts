@@ -3,12 +3,14 @@ import {
   isAnything,
   isBytes,
   isCount,
+  isFlag,
   isText,
   listOf,
   oneOf,
   optional,
   shape,
 } from '../../base/checks.js';
+import { isHoldingTopic } from '../../base/partition-key.js';
 import type { Partition } from '../../partition/partition.js';
 import type { RpcMethod } from '../../partition/routing/leader-rpc.js';
 import { BATCH_HEADER_BYTES, readBatchHeader } from '../../records/batch.js';
@@ -25,8 +27,13 @@ export type TargetResponse =
   | { readonly kind: 'ok' }
   /** The partition has seen a later epoch of the producer id. */
   | { readonly kind: 'fenced' }
-  /** After a check, `fitting` has the indexes of the acceptable records. */
-  | { readonly kind: 'failed'; readonly reason: string; readonly fitting?: readonly number[] };
+  | {
+      readonly kind: 'failed';
+      readonly reason: string;
+      /** After a check: the indexes of the acceptable records, and whether a limit is the cause. */
+      readonly fitting?: readonly number[];
+      readonly isFull?: boolean;
+    };
 
 export const MOVE_METHOD: RpcMethod<TargetRequest, TargetResponse> = {
   name: 'move',
@@ -34,7 +41,7 @@ export const MOVE_METHOD: RpcMethod<TargetRequest, TargetResponse> = {
   isResponse: oneOf({
     ok: isAnything,
     fenced: isAnything,
-    failed: shape({ reason: isText, fitting: optional(listOf(isCount)) }),
+    failed: shape({ reason: isText, fitting: optional(listOf(isCount)), isFull: optional(isFlag) }),
   }),
 };
 
@@ -51,7 +58,8 @@ export function serveMove(
   request: TargetRequest,
   respond: (response: TargetResponse) => void,
 ): void {
-  if (partition?.replica.isServing !== true || partition.isInternal) return respond(NO_LEADER);
+  if (partition?.replica.isServing !== true) return respond(NO_LEADER);
+  if (partition.isInternal && !isHoldingTopic(partition.topic)) return respond(NO_LEADER);
   if (request.kind === 'check') return respond(check(partition, request.sizes));
   const { batch } = request;
   const { producerId, producerEpoch } = readBatchHeader(batch, 0);
@@ -69,10 +77,13 @@ export function serveMove(
 
 function check(partition: Partition, sizes: readonly number[]): TargetResponse {
   const unavailable = partition.refusalOf(APPEND_OPTIONS);
-  return checkSizes(sizes, (count, bytes) => {
+  let isFull = false;
+  const response = checkSizes(sizes, (count, bytes) => {
     const refusal = unavailable ?? partition.checkLimits(count, bytes);
+    isFull ||= refusal?.error === 'QUEUE_FULL';
     return refusal && (refusal.message ?? refusal.error);
   });
+  return response.kind === 'failed' ? { ...response, isFull } : response;
 }
 
 /** `refuse` says why a batch of that size does not fit, or returns null. */
@@ -92,5 +103,5 @@ export function checkSizes(
       reason ??= refusal;
     }
   }
-  return reason === null ? OK : { kind: 'failed', reason, fitting };
+  return reason === null ? OK : { kind: 'failed', reason, fitting, isFull: true };
 }

@@ -35,7 +35,7 @@ export type ExchangeCause = Failure & {
   readonly atMs: WallMs;
 };
 
-/** A scheduled message is due. Its record names the target. */
+/** A scheduled message is due, or an atomic send is committed. Its record names the target. */
 export type DueCause = { readonly kind: 'due' };
 
 export type MoveCause = TopicCause | ExchangeCause | DueCause;

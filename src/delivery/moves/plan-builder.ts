@@ -17,12 +17,7 @@ const HEADER_ALLOWANCE_BYTES = 16 * 1024;
 const SHOWN_NAME_LENGTH_MAX = 256;
 /** Each target gets a batch of its own, so a wide fanout shortens the plan. */
 const COPY_BYTES_MAX = 8 * 1024 * 1024;
-const IN_MEMORY = {
-  createdAt: 0,
-  partitionCount: 1,
-  batchBytesMax: BATCH_BYTES_MAX,
-  isKeyRequired: false,
-};
+const IN_MEMORY = { partitionCount: 1, batchBytesMax: BATCH_BYTES_MAX, isKeyRequired: false };
 
 type Target = { readonly batch: PlannedBatch; bytesLeft: number };
 
@@ -123,7 +118,9 @@ export class PlanBuilder {
       return 'this needs WRITE permission on it';
     }
     const found =
-      pinnedId === undefined ? this.#environment.topic(topic) : { ...IN_MEMORY, topicId: pinnedId };
+      pinnedId === undefined
+        ? this.#environment.topic(topic, cause.kind === 'due')
+        : { ...IN_MEMORY, topicId: pinnedId, createdAt: 0 };
     if (found === undefined) return 'it does not exist';
     const { topicId, createdAt, partitionCount, batchBytesMax } = found;
     if (found.isKeyRequired && key === null) return 'it is compacted and needs a key';

@@ -25,7 +25,18 @@ import type { SharedTicker } from './shared-ticker.js';
 type Method = keyof DispatcherCalls;
 
 /** These are repeated after an indefinite result. */
-const IDEMPOTENT = new Set<Method>(['open', 'settle', 'sync', 'stats', 'audit', 'list', 'inspect']);
+const IDEMPOTENT = new Set<Method>([
+  'open',
+  'settle',
+  'sync',
+  'ackAll',
+  'prepareAcks',
+  'commitAcks',
+  'stats',
+  'audit',
+  'list',
+  'inspect',
+]);
 const BACKOFF_MS_MIN = 5;
 const CALL_TIMEOUT_MS = 2 * COMMIT_TIMEOUT_MS;
 /** A redrive responds after its last move. */
@@ -140,6 +151,6 @@ export class DispatcherClient {
 function retryOf(method: Method, call: TargetedCall, failure: DispatcherError): TargetedCall {
   // Part of the wait has passed, and only the caller knows how much is left.
   if (method === 'lease') return withoutWait(call);
-  if (method !== 'settle' || failure !== 'INDEFINITE') return call;
+  if ((method !== 'settle' && method !== 'ackAll') || failure !== 'INDEFINITE') return call;
   return { ...call, request: { ...(call.request as SettleRequest), isRetry: true } };
 }

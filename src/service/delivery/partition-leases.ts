@@ -9,6 +9,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { assert } from '../../base/assert.js';
+import type { LograftError } from '../../base/errors.js';
 import type { Offset } from '../../base/units.js';
 import { randomUuid } from '../../base/uuid.js';
 import type {
@@ -51,6 +52,8 @@ export class PartitionLeases {
   readonly #onLost: ((leases: readonly LeaseRun[]) => void) | undefined;
   readonly #consumerId = randomUuid();
   readonly #held = new HeldLeases();
+  /** No longer held, but no sync may end them until their atomic commit has a result. */
+  readonly #committing = new Set<readonly LeaseRun[]>();
   /** Delivered leases that ended here, and may not have at the dispatcher. For the next sync. */
   #abandoned: LeaseRun[] = [];
   #lease: PendingLease | null = null;
@@ -92,12 +95,22 @@ export class PartitionLeases {
 
   /** No request that could change anything is pending. */
   get isIdle(): boolean {
+    if (this.#committing.size > 0) return false;
     return (
       !this.#lease?.request.countMax &&
       !this.#needsSync &&
       !this.#inFlight &&
       this.#unsent.length === 0
     );
+  }
+
+  get consumerId(): string {
+    return this.#consumerId;
+  }
+
+  /** Why the session may not settle messages now, or null. */
+  accessError(): LograftError | null {
+    return this.#subscriber.accessError();
   }
 
   holds(offset: Offset, attempt?: number, generation?: number): boolean {
@@ -140,6 +153,18 @@ export class PartitionLeases {
       );
     }
     return true;
+  }
+
+  /** Passes held leases to an atomic commit, which calls the result when it ends. */
+  startCommit(runs: readonly LeaseRun[]): (isAcked: boolean) => void {
+    for (const run of runs) this.#held.delete(run);
+    this.#committing.add(runs);
+    return (isAcked) => {
+      this.#committing.delete(runs);
+      if (isAcked) return;
+      this.#abandon(runs);
+      this.#requestSync();
+    };
   }
 
   /** Ends the lease request, and calls back once the earlier settlements and returns commit. */
@@ -216,6 +241,7 @@ export class PartitionLeases {
   #sync(): void {
     const unsent = this.#unsent.filter(({ disposition }) => disposition.kind !== 'extend');
     const held = [...this.#held.runs(), ...mergeRuns(unsent.map(({ run }) => run))];
+    for (const runs of this.#committing) for (const run of runs) held.push(run);
     const abandoned = this.#abandoned;
     const request = {
       consumerId: this.#consumerId,

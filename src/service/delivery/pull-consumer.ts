@@ -47,6 +47,11 @@ export class PullConsumer {
     return leases.settle(lease.offset, 1, disposition, done);
   }
 
+  /** For `service.atomic`. */
+  leasesOf(partition: number): PartitionLeases | undefined {
+    return this.#leases.get(partition);
+  }
+
   /** Commits the earlier settlements and releases the other messages. */
   async close(): Promise<void> {
     const all = [...this.#leases.values()];

@@ -143,6 +143,12 @@ export class PushConsumer {
     return leases.settle(lease.offset, 1, disposition, done);
   }
 
+  /** For `service.atomic`, which frees credit by taking leases from the result. */
+  leasesOf(partition: number): PartitionLeases | undefined {
+    this.#schedule();
+    return this.#feeds[partition]?.leases;
+  }
+
   /** Ends deliveries. Calls back once it holds only the messages that it has delivered. */
   stop(done: () => void): void {
     this.setPrefetch(0);

@@ -10,6 +10,7 @@ import type { Subscriber } from './subscriber.js';
 
 export class RegisteredConsumer {
   readonly settle: PushConsumer['settle'];
+  readonly leasesOf: PushConsumer['leasesOf'];
   readonly #subscriber: Subscriber;
   readonly #role: ConsumerRole | undefined;
   readonly #push: PushConsumer;
@@ -24,6 +25,7 @@ export class RegisteredConsumer {
     this.#role = role;
     this.#push = new PushConsumer(subscriber, { ...options, prefetch: 0 });
     this.settle = this.#push.settle.bind(this.#push);
+    this.leasesOf = this.#push.leasesOf.bind(this.#push);
     this.#attachment = thread.consumers.attach(subscription, role);
     if (role?.rank !== undefined) thread.ticker.add(this.#update);
   }

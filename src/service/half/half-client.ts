@@ -14,7 +14,7 @@ import { HALF_BATCH_BYTES_MAX } from '../../delivery/half/limits.js';
 import type { Backend } from '../backend.js';
 import { ensureTopic } from '../internal-topics.js';
 
-const PARTITIONS = 3;
+export const HALF_PARTITIONS = 3;
 const RETRY_MS = 50;
 const RETRY_MS_MAX = 10_000;
 
@@ -42,10 +42,10 @@ export async function callHalfCoordinator(
   }
 }
 
-async function ensureHalfTopic(backend: Backend): Promise<void> {
+export async function ensureHalfTopic(backend: Backend): Promise<void> {
   if (backend.image().featureLevel >= FEATURE_LEVEL_QUEUES) {
     await ensureTopic(backend, HALF_MESSAGES_TOPIC, {
-      partitions: PARTITIONS,
+      partitions: HALF_PARTITIONS,
       replicationFactor: backend.settings.transactionsReplicationFactor,
       batchBytesMax: HALF_BATCH_BYTES_MAX,
     });

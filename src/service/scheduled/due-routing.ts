@@ -1,4 +1,5 @@
-/** Routes a scheduled message from its holding topic to its target, and restores it. */
+/** Routes a scheduled message or an atomic send to the target that it names, and restores it. */
+import { isPinned } from '../../base/pinned-id.js';
 import type { ClusterImage } from '../../control/image/image.js';
 import type { DueCause } from '../../delivery/moves/mover-port.js';
 import type { Destination, Routing } from '../../delivery/moves/routing.js';
@@ -13,9 +14,12 @@ export function dueRouting(image: () => ClusterImage): Routing<DueCause> {
 }
 
 function destinationsOf(
-  { topicsById, appliedOffset }: ClusterImage,
+  { topicsById, subscriptionsByTopic, appliedOffset }: ClusterImage,
   { topicId, partition, createdAt }: HeldTarget,
 ): Destination[] | string {
+  if (isPinned(topicId) && subscriptionsByTopic.has(topicId)) {
+    return [{ topic: topicId, partition, pinnedId: topicId }];
+  }
   const topic = topicsById.get(topicId);
   if (topic?.partitions[partition] !== undefined) return [{ topic: topic.name, partition }];
   const isDeleted = topic === undefined && createdAt < appliedOffset;

@@ -1,7 +1,7 @@
 /** Writes a thread's scheduled messages to the holding topics in order, and creates those. */
 import { LograftError } from '../../base/errors.js';
 import { DELIVERY_TOPIC, type PartitionKey } from '../../base/partition-key.js';
-import type { TopicImage } from '../../control/image/image.js';
+import type { ClusterImage, TopicImage } from '../../control/image/image.js';
 import { partitionFor } from '../../coordinator/partition-for.js';
 import type { PartitionError } from '../../partition/access.js';
 import type { RecordInput } from '../../records/record-writer.js';
@@ -54,10 +54,7 @@ export class HoldingWriter {
     if (waiting !== undefined) return void waiting.push(write);
     const topic = this.#usableTopic(name);
     if (topic === undefined) return void this.#create(name, [write]);
-    // The messages of a target share a partition, which keeps their order.
-    const { length } = topic.partitions;
-    const partition =
-      (partitionFor(write.target.topicId, length) + write.target.partition) % length;
+    const partition = holdingPartitionOf(topic, write.target);
     this.#writer.add({ topicId: topic.topicId, partition }, write);
   }
 
@@ -76,9 +73,18 @@ export class HoldingWriter {
     for (const write of waiting) this.#add(name, write);
   }
 
-  /** Without the state topic, no dispatcher would move the messages. */
   #usableTopic(name: string): TopicImage | undefined {
-    const { topics } = this.#backend.image();
-    return topics.has(DELIVERY_TOPIC) ? topics.get(name) : undefined;
+    return usableHoldingTopic(this.#backend.image(), name);
   }
+}
+
+/** Without the state topic, no dispatcher would move the messages. */
+export function usableHoldingTopic({ topics }: ClusterImage, name: string): TopicImage | undefined {
+  return topics.has(DELIVERY_TOPIC) ? topics.get(name) : undefined;
+}
+
+/** The messages of a target share a partition, which keeps their order. */
+export function holdingPartitionOf(holding: TopicImage, target: PartitionKey): number {
+  const { length } = holding.partitions;
+  return (partitionFor(target.topicId, length) + target.partition) % length;
 }

@@ -25,7 +25,7 @@ import { HoldingWriter } from './holding-writer.js';
  */
 const DELAY_BOUNDS_MS = [2 ** 20, 2 ** 25, 2 ** 30, 2 ** 35, Infinity];
 /** Well below the count at which the Mover could no longer read the record. */
-const HEADERS_MAX = 65_536;
+export const HEADERS_MAX = 65_536;
 
 export type ScheduledMessage = {
   readonly topic: string;
@@ -88,13 +88,13 @@ function checkRecord(backend: Backend, topic: TopicImage, record: RecordInput): 
   return refuse(`the message has ${batchBytes} bytes, and max.message.bytes is ${batchBytesMax}`);
 }
 
-function checkDelay(dueAtMs: WallMs, nowMs: WallMs): number {
+export function checkDelay(dueAtMs: WallMs, nowMs: WallMs): number {
   const delayMs = Math.max(0, Math.ceil(dueAtMs) - nowMs);
   if (delayMs <= DURATION_MS_MAX) return delayMs;
   return refuse(`the delivery time must be at most 10 years ahead, not ${dueAtMs}`);
 }
 
-function holdingTopicFor(delayMs: number): string {
+export function holdingTopicFor(delayMs: number): string {
   return HOLDING_TOPICS[DELAY_BOUNDS_MS.findIndex((boundMs) => delayMs < boundMs)] as string;
 }
 

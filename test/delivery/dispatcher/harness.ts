@@ -63,6 +63,7 @@ export class Harness {
   };
   report: SubscriptionReport | undefined;
   isSourceDown = false;
+  askCoordinator: DispatcherPorts['isCommitAborted'] = (_, done) => done(false);
   sourceCalls = 0;
   readonly traced: TraceNote[] = [];
   readonly moved: MoveItem[] = [];
@@ -209,6 +210,7 @@ export class Harness {
           policy: this.policy,
         },
       isProcessGone: ({ nodeId }) => nodeId === this.image.goneNodeId,
+      isCommitAborted: (token, done) => this.askCoordinator(token, done),
       source: () => (method, request, done) => {
         this.sourceCalls += 1;
         const call = [method, request] as SourceCall;

@@ -1,5 +1,7 @@
 /** A half-message coordinator with the real runtime and Mover, on a log that the test commits. */
 import { DEFAULT_RUNTIME_TUNING } from '#src/coordinator/limits.js';
+import { type CommitLimits, DEFAULT_COMMIT_LIMITS } from '#src/delivery/atomic/limits.js';
+import type { CallDispatcher } from '#src/delivery/dispatcher-calls.js';
 import type { CheckPolicy, HalfCall, HalfResponse } from '#src/delivery/half/half-calls.js';
 import { HalfCoordinator } from '#src/delivery/half/half-coordinator.js';
 import type { HalfEnvironment } from '#src/delivery/half/half-environment.js';
@@ -9,6 +11,7 @@ import {
   DEFAULT_HALF_LIMITS,
   type HalfLimits,
 } from '#src/delivery/half/limits.js';
+import type { MoveEnvironment } from '#src/delivery/moves/move-environment.js';
 import { recordChecksum } from '#src/native/checksum.js';
 import { encodeBatch } from '#src/records/batch.js';
 import { FakePartition } from '../../coordinator/fake-partition.js';
@@ -30,14 +33,21 @@ export class HalfHarness extends FakeCluster {
   readonly partition = new FakePartition();
   readonly environment: HalfEnvironment;
   coordinator: HalfCoordinator;
+  callDispatcher: CallDispatcher = () => () => {};
 
-  constructor(limits: Partial<HalfLimits> = {}) {
+  constructor(
+    limits: Partial<HalfLimits & CommitLimits> = {},
+    moves: Partial<MoveEnvironment> = {},
+  ) {
     super('orders');
     this.environment = {
       clock: this.clock,
       limits: { ...DEFAULT_HALF_LIMITS, ...limits },
+      commitLimits: { ...DEFAULT_COMMIT_LIMITS, ...limits },
+      callDispatcher: (method, target, request, done) =>
+        this.callDispatcher(method, target, request, done),
       counts: { prepared: 0, committed: 0, 'rolled-back': 0, expired: 0, checks: 0 },
-      createMover: (read) => this.mover({ read }),
+      createMover: (read) => this.mover({ read, ...moves }),
       mayWrite: ({ principal }) => principal === 'ann',
     };
     this.coordinator = this.#elect();

@@ -140,6 +140,17 @@ const GUARDED: readonly (readonly [string, Permission, (bench: Bench) => unknown
     'WRITE TRANSACTIONAL_ID',
     (b) => b.shard.halfMessages.describe({ group: 'x', id: 'i' }),
   ],
+  [
+    'atomic',
+    'WRITE TOPIC',
+    (b) =>
+      b.shard.atomic.commit({
+        sends: [{ topic: 'x', partition: 0, record: { value: null } }],
+        acks: [],
+      }),
+  ],
+  ['atomic', 'WRITE TOPIC', (b) => b.shard.atomic.release('i')],
+  ['atomic', 'WRITE TOPIC', (b) => b.shard.atomic.isCommitted('i')],
   ['scheduled', 'WRITE TOPIC', (b) => b.shard.scheduled.publish({ topic: 'x' } as never)],
   ['clientGroups', 'READ GROUP', (b) => b.shard.clientGroups.join(MEMBER, ANY)],
   ['clientGroups', 'READ GROUP', (b) => b.shard.clientGroups.members('x')],
