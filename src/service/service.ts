@@ -68,6 +68,7 @@ import { TraceLookup, type TraceQuery } from './trace/trace-lookup.js';
 import { Backlogs } from './backlogs/backlogs.js';
 import type { BacklogSampler } from './backlogs/sampler.js';
 import { DeliveryService } from './delivery/delivery-service.js';
+import { Destinations } from './destinations/destinations.js';
 import { ensurePartitionNumbers } from './ensure-partition-numbers.js';
 import { HalfMessages } from './half/half-messages.js';
 import { ensureOffsetsTopic, ensureTransactionsTopic } from './internal-topics.js';
@@ -278,6 +279,12 @@ export class ShardService extends Service<ShardBackend> {
   get pubsub(): PubSub {
     this.#pubsub ??= new PubSub(this.backend, this);
     return this.#pubsub;
+  }
+
+  /** ActiveMQ's queues and topics. */
+  get destinations(): Destinations {
+    const node = new ShardService(this.backend, { ...this.session, isInternal: true });
+    return new Destinations({ backend: this.backend, service: this, node });
   }
 
   /** Consumer groups whose clients divide the partitions themselves. */

@@ -2,7 +2,15 @@
 import type { TopicId } from '../../base/units.js';
 import type { RecordHeader } from '../../records/batch.js';
 import type { LogRecord } from '../../records/records.js';
-import { DELAY_HEADER, DELIVER_AT_HEADER, MOVED_HEADER, TTL_HEADER } from '../attributes.js';
+import { DEAD_LETTER_QUEUE } from '../activemq-queues.js';
+import {
+  DELAY_HEADER,
+  DELIVER_AT_HEADER,
+  headerText,
+  MOVED_HEADER,
+  TTL_HEADER,
+} from '../attributes.js';
+import { JMS_DELIVERY_MODE_HEADER } from '../jms-headers.js';
 import {
   DEAD_LETTER_PREFIX,
   headersOf,
@@ -93,6 +101,9 @@ function route({
       return [{ topic, partition: topic === origin?.topic ? origin.partition : null }];
     }
     case 'dead-letter': {
+      // ActiveMQ keeps only persistent dead letters.
+      const mode = headerText(record.headers, JMS_DELIVERY_MODE_HEADER);
+      if (cause.topic === DEAD_LETTER_QUEUE && mode === 'NON_PERSISTENT') return [];
       const path = readPath(record.headers);
       const limit = path.includes(cause.topic) ? CYCLE_MOVES_MAX : MOVES_MAX;
       if (path.length < limit) return [{ topic: cause.topic, partition: null }];

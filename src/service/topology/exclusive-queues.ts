@@ -10,7 +10,10 @@ import type { Topology } from './topology.js';
 
 const RETRY_MS = 1_000;
 
-export type ExclusiveService = Pick<ShardBackend, 'nodeId' | 'clock' | 'image' | 'isOnThisShard'> & {
+export type ExclusiveService = Pick<
+  ShardBackend,
+  'nodeId' | 'clock' | 'image' | 'isOnThisShard'
+> & {
   readonly topology: Topology;
 };
 

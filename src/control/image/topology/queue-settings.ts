@@ -1,6 +1,12 @@
 /** Translates a queue's settings into the configs of its subscription and topic. Pure. */
+import {
+  ACTIVEMQ_ARGUMENT,
+  DEAD_LETTER_CONFIGS,
+  DEAD_LETTER_QUEUE,
+  RESEND_CONFIGS,
+} from '../../../delivery/activemq-queues.js';
 import type { Configs } from '../topic-config.js';
-import type { Queue, QueueSettings } from './topology-types.js';
+import { DEFAULT_VHOST, type Queue, type QueueSettings } from './topology-types.js';
 
 /** A body of 16 MiB, with its properties and the headers that dead-lettering adds. */
 const MESSAGE_BYTES_MAX = 17 * 1024 * 1024;
@@ -13,8 +19,17 @@ const QUORUM_DEFAULTS = { deliveryLimit: 20, priorityMax: 5 };
 const CLASSIC_DEFAULTS = { priorityMax: 0 };
 
 export function subscriptionConfigsOf(queue: Queue): Configs {
-  const defaults = queue.type === 'quorum' ? QUORUM_DEFAULTS : CLASSIC_DEFAULTS;
-  const settings: QueueSettings = { ...(!queue.isAdopted && defaults), ...queue.settings };
+  const { name, vhost, owner, isAdopted } = queue;
+  if (isAdopted) return configsOf(queue, {});
+  if (queue.arguments[ACTIVEMQ_ARGUMENT] !== true || vhost !== DEFAULT_VHOST || owner !== null) {
+    return configsOf(queue, queue.type === 'quorum' ? QUORUM_DEFAULTS : CLASSIC_DEFAULTS);
+  }
+  const deadLetters = name !== DEAD_LETTER_QUEUE && DEAD_LETTER_CONFIGS;
+  return { ...deadLetters, ...RESEND_CONFIGS, ...configsOf(queue, {}) };
+}
+
+function configsOf(queue: Queue, defaults: QueueSettings): Configs {
+  const settings = { ...defaults, ...queue.settings };
   const { lengthMax, lengthBytesMax, overflow = 'drop-head', deliveryLimit = -1 } = settings;
   const isLimited = (lengthMax ?? lengthBytesMax) !== undefined;
   const removal = settings.deadLetterExchange === undefined ? 'drop-oldest' : 'dead-letter';

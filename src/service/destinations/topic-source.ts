@@ -1,0 +1,136 @@
+/**
+ * A non-durable topic consumer: a position in the shared log. It buffers nothing, so a slow one
+ * only falls behind. Settling a message just returns its credit.
+ */
+import { LograftError } from '../../base/errors.js';
+import type { TopicId } from '../../base/units.js';
+import type { Disposition } from '../../delivery/dispatcher-calls.js';
+import type { LogRecord } from '../../records/records.js';
+import type { Backend } from '../backend.js';
+import type { PubSub } from '../pubsub/pubsub.js';
+import type { TopicMessage } from '../pubsub/pubsub-types.js';
+import type { TopicSubscriber } from '../pubsub/topic-subscriber.js';
+import type { Destination } from './destination.js';
+import { DestinationError } from './destination-error.js';
+import type { Held, Item, Sink, Source } from './source.js';
+
+const CATCH_UP_CHECK_MS = 5;
+
+export type TopicInterest = {
+  readonly patterns: readonly string[];
+  isWanted(record: LogRecord): boolean;
+  destinationOf(name: string): Destination;
+  /** Returns the function that cancels the watch. */
+  watchAccess(onRevoked: (error: DestinationError) => void): () => void;
+};
+
+export class TopicSource implements Source {
+  readonly #backend: Backend;
+  readonly #pubsub: PubSub;
+  readonly #topicId: TopicId;
+  readonly #sink: Sink;
+  readonly #interest: TopicInterest;
+  readonly #subscriber: TopicSubscriber;
+  readonly #stopWatching: () => void;
+  #limit = 0;
+  #unsettledCount = 0;
+  #isPaused = false;
+  #isClosed = false;
+
+  static async open(
+    backend: Backend,
+    pubsub: PubSub,
+    sink: Sink,
+    interest: TopicInterest,
+  ): Promise<TopicSource> {
+    const { topicId } = await pubsub.open();
+    const source = new TopicSource(backend, pubsub, topicId, sink, interest);
+    await source.#subscriber.subscribe(interest.patterns).catch((error: unknown) => {
+      void source.close();
+      throw error;
+    });
+    return source;
+  }
+
+  private constructor(
+    backend: Backend,
+    pubsub: PubSub,
+    topicId: TopicId,
+    sink: Sink,
+    interest: TopicInterest,
+  ) {
+    this.#backend = backend;
+    this.#pubsub = pubsub;
+    this.#topicId = topicId;
+    this.#sink = sink;
+    this.#interest = interest;
+    this.#subscriber = pubsub.subscriber({
+      onMessage: (message) => this.#deliver(message),
+      onClosed: ({ message }) => sink.onClosed(new DestinationError('unavailable', message)),
+    });
+    this.#stopWatching = interest.watchAccess((error) => sink.onClosed(error));
+  }
+
+  setLimit(limit: number): void {
+    this.#limit = limit;
+    this.#update();
+  }
+
+  pause(): void {
+    this.#isPaused = true;
+    this.#update();
+  }
+
+  resume(): void {
+    this.#isPaused = false;
+    this.#update();
+  }
+
+  async catchUp(): Promise<void> {
+    const backend = this.#backend;
+    const end = await this.#pubsub.end().catch((error: unknown) => {
+      if (error instanceof LograftError) return null;
+      throw error;
+    });
+    while (end !== null && this.#hasCredit && this.#subscriber.position < end.offset) {
+      await new Promise<void>((resolve) => backend.clock.after(CATCH_UP_CHECK_MS, resolve));
+    }
+  }
+
+  settle(_held: Held | null, _disposition: Disposition, done: () => void): void {
+    this.#unsettledCount--;
+    this.#update();
+    done();
+  }
+
+  cancel(): Promise<void> {
+    return this.close();
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    this.#stopWatching();
+    this.#subscriber.close();
+  }
+
+  get #hasCredit(): boolean {
+    return !this.#isClosed && !this.#isPaused && this.#unsettledCount < this.#limit;
+  }
+
+  #update(): void {
+    if (this.#hasCredit) this.#subscriber.resume();
+    else if (!this.#isClosed) this.#subscriber.pause();
+  }
+
+  #deliver(record: TopicMessage): void {
+    if (!this.#interest.isWanted(record)) return;
+    const destination = this.#interest.destinationOf(record.name);
+    const topicId = this.#topicId;
+    this.#unsettledCount++;
+    this.#sink.onItems([
+      { topicId, partition: 0, record, destination, isTopic: true, redeliveryCount: 0, held: null },
+    ]);
+    if (this.#sink.isCongested()) this.#isPaused = true;
+    this.#update();
+  }
+}
