@@ -61,7 +61,7 @@ export function recordHeadersOf(message: AmqpMessage): RecordHeader[] {
     if (value !== undefined) headers.push({ key, value: Buffer.from(String(value)) });
   };
   for (const [key, value] of properties.headers ?? []) {
-    const isReserved = key.startsWith('lograft-') || key === 'amqp-user-id';
+    const isReserved = key.startsWith('lograft-') || key === 'amqp-user-id' || key === KEY_HEADER;
     if (!isReserved) headers.push({ key, value: bytesOf(value) });
   }
   for (const { key, property } of TEXT_PROPERTY_LIST) add(key, properties[property]);
@@ -75,6 +75,11 @@ export function recordHeadersOf(message: AmqpMessage): RecordHeader[] {
   add(TTL_HEADER, ttlOf(properties));
   headers.push({ key: ENVELOPE_HEADER, value: encodeEnvelope(message) });
   return headers;
+}
+
+export function recordKeyOf({ headers }: Properties): Buffer | null {
+  const field = headers?.get(KEY_HEADER);
+  return field === undefined ? null : bytesOf(field);
 }
 
 /** The attributes that a publisher has set as headers. Throws INVALID_REQUEST. */

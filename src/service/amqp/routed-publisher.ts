@@ -27,7 +27,7 @@ import { type Copy, heldCopy } from './delays.js';
 import { overflowLetter } from './exchange-routing.js';
 import { type AmqpMessage, routableOf, routingKeysOf } from './message.js';
 import { MetadataLease } from './metadata-lease.js';
-import { recordHeadersOf, requestedAttributes } from './record-mapping.js';
+import { recordHeadersOf, recordKeyOf, requestedAttributes } from './record-mapping.js';
 import { isReplyQueue, replyAddressOf } from './reply-names.js';
 
 /** `added` has the headers that only this copy gets. */
@@ -37,6 +37,7 @@ type Target = QueueTarget | string;
 
 export type RoutedMessage = {
   readonly message: AmqpMessage;
+  readonly key: Buffer | null;
   readonly headers: readonly RecordHeader[];
   /** Empty if the message is unroutable. */
   readonly targets: readonly Target[];
@@ -90,7 +91,8 @@ export class RoutedPublisher {
     // Other exchanges' queues were authorized when they were bound.
     if (message.exchange === '' && !access.isUnrestricted) this.#authorizeQueues(message);
     const headers = requestedAttributes(message.properties).concat(recordHeadersOf(message));
-    let bytes = message.body.length;
+    const recordKey = recordKeyOf(message.properties);
+    let bytes = message.body.length + (recordKey?.length ?? 0);
     for (const { key, value } of headers) bytes += key.length + (value?.length ?? 0);
     const targets: Target[] = queues.map(({ topicId }) => this.#partitionOf(topicId, headers));
     if (message.exchange === '' && routable.routingKeys.some(isReplyQueue)) {
@@ -104,12 +106,12 @@ export class RoutedPublisher {
       targets.push(this.#targetOf(held));
     }
     quota.charge('produce', bytes * Math.max(1, targets.length));
-    return { message, headers, targets, bytes };
+    return { message, key: recordKey, headers, targets, bytes };
   }
 
   /** Completes when every target has committed or failed. The body must not change until then. */
   write(routed: RoutedMessage, done: (failure: WriteResult | null) => void): void {
-    const { message, headers, targets, bytes } = routed;
+    const { message, key, headers, targets, bytes } = routed;
     const { clock } = this.#backend;
     let left = targets.length;
     let failure: WriteResult | null = null;
@@ -121,7 +123,7 @@ export class RoutedPublisher {
       else done(failure);
     };
     const write: OrderedWrite = {
-      record: { value: message.body, headers, timestamp: clock.wallMs() },
+      record: { key, value: message.body, headers, timestamp: clock.wallMs() },
       bytes,
       deadlineMs: clock.monotonicMs() + WRITE_TIMEOUT_MS,
       done: (result, { topicId }) => {
