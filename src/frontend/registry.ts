@@ -47,4 +47,8 @@ export const FRONT_ENDS: readonly FrontEnd[] = [
     protocol: 'rocketmq',
     loadShard: async () => (await import('./rocketmq/rocketmq-front-end.js')).RocketMqFrontEnd,
   },
+  {
+    protocol: 'stomp',
+    loadShard: async () => (await import('./stomp/stomp-front-end.js')).StompFrontEnd,
+  },
 ];

@@ -72,6 +72,7 @@ test('status has the shape of the contract', async () => {
     'amqp',
     'amqpHttp',
     'rocketmq',
+    'stomp',
     'listeners',
   ]);
   assert.is(node?.kafka, `127.0.0.1:${cluster.basePort}`);

@@ -15,12 +15,14 @@ import { RECORD_TARGETS } from './targets/records.js';
 import { ROCKETMQ_TARGETS } from './targets/rocketmq.js';
 import { SASL_TARGETS } from './targets/sasl.js';
 import { SMALL_FILE_TARGETS } from './targets/small-files.js';
+import { STOMP_TARGETS } from './targets/stomp.js';
 
 export const TARGETS: readonly FuzzTarget[] = [
   ...PROTOCOL_TARGETS,
   ...PEER_TARGETS,
   ...HTTP_TARGETS,
   ...ROCKETMQ_TARGETS,
+  ...STOMP_TARGETS,
   ...SASL_TARGETS,
   ...RAFT_TARGETS,
   ...RECORD_TARGETS,
