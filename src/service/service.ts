@@ -74,6 +74,7 @@ import { HalfMessages } from './half/half-messages.js';
 import { ensureOffsetsTopic, ensureTransactionsTopic } from './internal-topics.js';
 import { PartitionLogs } from './logs/partition-logs.js';
 import type { Authenticator } from '../security/sasl/authenticator.js';
+import { MqttSessions } from './mqtt/mqtt-sessions.js';
 import { PubSub } from './pubsub/pubsub.js';
 import type { OutgoingMessage, SendOutcome } from './queues/queue-types.js';
 import { Queues } from './queues/queues.js';
@@ -279,6 +280,10 @@ export class ShardService extends Service<ShardBackend> {
   get pubsub(): PubSub {
     this.#pubsub ??= new PubSub(this.backend, this);
     return this.#pubsub;
+  }
+
+  get mqttSessions(): MqttSessions {
+    return new MqttSessions(this.backend, this);
   }
 
   /** ActiveMQ's queues and topics. */

@@ -58,6 +58,7 @@ import { transactionSamples } from './partition-transaction-samples.js';
 import * as stored from './disk-samples.js';
 import { dispatcherCalls } from './dispatcher-call-samples.js';
 import { halfMessageSamples, moveSamples } from './move-samples.js';
+import { mqttSessionSamples, retainedSamples } from './mqtt-samples.js';
 import { stateEntries } from './dispatcher-samples.js';
 import * as peer from './peer-samples.js';
 import * as security from './security-samples.js';
@@ -296,5 +297,7 @@ for (const [name, samples] of Object.entries({ ...peerObjects, ...cli })) pin(na
 pin('moves', moveSamples);
 pin('half messages', halfMessageSamples);
 pin('atomic commits', atomicSamples);
+pin('MQTT sessions', mqttSessionSamples);
+pin('retained messages', retainedSamples);
 
 test.run();

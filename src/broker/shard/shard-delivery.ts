@@ -29,6 +29,7 @@ import type { Machine } from '../runtime/machine.js';
 import { ShardHalfMessages } from './shard-half-messages.js';
 import { startMemoryQueues } from './shard-memory-queues.js';
 import { ShardMoves } from './shard-moves.js';
+import { ShardMqttSessions } from './shard-mqtt-sessions.js';
 import { ShardPubsub } from './shard-pubsub.js';
 import { ShardTraces } from './shard-traces.js';
 import type { ShardView } from './shard-view.js';
@@ -52,6 +53,7 @@ export class ShardDelivery {
   readonly memoryQueues: MemoryQueues;
   readonly #options: ShardDeliveryOptions;
   readonly #pubsub: ShardPubsub;
+  readonly #mqttSessions: ShardMqttSessions;
   readonly #traces: ShardTraces;
   #image = EMPTY_IMAGE;
   #recheckAtMs: MonotonicMs = Infinity;
@@ -66,6 +68,10 @@ export class ShardDelivery {
     this.moves = new ShardMoves({ backend, rpc: backend.rpc, logger, find });
     this.halfMessages = new ShardHalfMessages({ ...options, moves: this.moves });
     this.#pubsub = new ShardPubsub(options);
+    this.#mqttSessions = new ShardMqttSessions({
+      ...options,
+      isProcessGone: (owner) => isProcessGone(options.view.image, owner),
+    });
     this.memoryQueues = startMemoryQueues(backend, logger, this.#createMover());
     this.host = new CoordinatorHost(
       { name: 'dispatcher', topic: DELIVERY_TOPIC, create },
@@ -97,6 +103,7 @@ export class ShardDelivery {
     this.memoryQueues.tick();
     this.halfMessages.tick(nowMs);
     this.#pubsub.tick(nowMs);
+    this.#mqttSessions.tick(nowMs);
     this.#traces.tick();
   }
 
@@ -104,6 +111,7 @@ export class ShardDelivery {
     this.host.leadershipChanged(partition);
     this.halfMessages.leadershipChanged(partition);
     this.#pubsub.leadershipChanged(partition);
+    this.#mqttSessions.leadershipChanged(partition);
   }
 
   close(): void {
@@ -111,6 +119,7 @@ export class ShardDelivery {
     this.memoryQueues.close();
     this.halfMessages.close();
     this.#pubsub.close();
+    this.#mqttSessions.close();
     this.#traces.close();
   }
 

@@ -14,6 +14,7 @@ import type { Backend } from '../backend.js';
 import type { SessionQuota } from '../quota/session-quota.js';
 import type { Session } from '../session.js';
 import type { DeliveryFailure } from './delivery-types.js';
+import { ownProcess } from './own-process.js';
 import { deliveryOf, dispatcherError, type ThreadDelivery } from './thread-delivery.js';
 
 const NAME_CHARS_MAX = 128;
@@ -70,11 +71,7 @@ export class Subscriber {
 
   /** This process as an owner of leases. Null while it is fenced. */
   process(): OwnerProcess | null {
-    const { nodeId } = this.backend;
-    const { brokers, appliedOffset } = this.backend.image();
-    const broker = brokers.get(nodeId);
-    if (!this.backend.isCurrent() || broker === undefined || broker.isFenced) return null;
-    return { nodeId, incarnation: broker.incarnation, metadataOffset: appliedOffset };
+    return ownProcess(this.backend);
   }
 
   /** @throws AccessDenied, or LograftError TIMED_OUT while the ACLs load, or NOT_FOUND */

@@ -187,7 +187,7 @@ const UNGUARDED = `constructor withPrincipal listGroups listTransactions image i
 const ELSEWHERE = 'cluster connections replies routedPublisher security topology trace'.split(' ');
 
 /** Their rules are tested with a cluster, in the other folders of test/service. */
-const WITH_CLUSTER = ['destinations', 'pubsub'];
+const WITH_CLUSTER = ['destinations', 'mqttSessions', 'pubsub'];
 
 test('every method of the service is classified', () => {
   const known = new Set([
