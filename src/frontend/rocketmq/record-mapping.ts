@@ -1,4 +1,4 @@
-/** Converts between RocketMQ's messages and records. See docs/rocketmq.md for the table. */
+/** Converts between RocketMQ's messages and records. See docs/cross-protocol.md. */
 import { asBuffer } from '../../base/as-buffer.js';
 import { printable } from '../../base/printable.js';
 import type { WallMs } from '../../base/units.js';
