@@ -9,6 +9,7 @@ export const QUEUE_PROTOCOLS = [
   { name: 'amqpHttp', label: 'AMQP management', usualPort: 15672, stride: 1, shift: 260 },
   { name: 'rocketmq', label: 'RocketMQ', usualPort: 9876, stride: 1, shift: 270 },
   { name: 'stomp', label: 'STOMP', usualPort: 61613, stride: 1, shift: 290 },
+  { name: 'mqtt', label: 'MQTT', usualPort: 1883, stride: 1, shift: 210 },
 ] as const;
 
 export type QueueProtocol = (typeof QUEUE_PROTOCOLS)[number];

@@ -51,4 +51,8 @@ export const FRONT_ENDS: readonly FrontEnd[] = [
     protocol: 'stomp',
     loadShard: async () => (await import('./stomp/stomp-front-end.js')).StompFrontEnd,
   },
+  {
+    protocol: 'mqtt',
+    loadShard: async () => (await import('./mqtt/mqtt-front-end.js')).MqttFrontEnd,
+  },
 ];

@@ -73,6 +73,7 @@ test('status has the shape of the contract', async () => {
     'amqpHttp',
     'rocketmq',
     'stomp',
+    'mqtt',
     'listeners',
   ]);
   assert.is(node?.kafka, `127.0.0.1:${cluster.basePort}`);

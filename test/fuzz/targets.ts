@@ -8,6 +8,7 @@ import { HTTP_TARGETS } from './targets/http.js';
 import { LOG_TARGETS } from './targets/log-files.js';
 import { FOLDER_TARGETS } from './targets/log-folders.js';
 import { MODEL_TARGETS } from './targets/models.js';
+import { MQTT_TARGETS } from './targets/mqtt.js';
 import { PEER_TARGETS } from './targets/peers.js';
 import { PROTOCOL_TARGETS } from './targets/protocol.js';
 import { RAFT_TARGETS } from './targets/raft.js';
@@ -21,6 +22,7 @@ export const TARGETS: readonly FuzzTarget[] = [
   ...PROTOCOL_TARGETS,
   ...PEER_TARGETS,
   ...HTTP_TARGETS,
+  ...MQTT_TARGETS,
   ...ROCKETMQ_TARGETS,
   ...STOMP_TARGETS,
   ...SASL_TARGETS,
