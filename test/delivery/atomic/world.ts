@@ -35,7 +35,7 @@ export class World {
     this.half.create('bills');
     this.half.callDispatcher = (method, { subscriptionId }, request, done) => {
       const harness = this.dispatchers[subscriptionId] as Harness;
-      this.#remote(
+      this.#remote<Parameters<typeof done>[0]>(
         (respond) => harness.dispatcher.call(method, TARGET, request, respond),
         done,
         'INDEFINITE',

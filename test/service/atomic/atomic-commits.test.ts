@@ -9,7 +9,12 @@ import { PreparedAcks } from '#src/delivery/dispatcher/prepared-acks.js';
 import { HalfStore } from '#src/delivery/half/half-store.js';
 import type { Subscription } from '#src/delivery/subscription.js';
 import { idKeyOf } from '#src/service/atomic/atomic-commits.js';
-import type { AtomicAck, AtomicSend, AtomicWork } from '#src/service/atomic/atomic-types.js';
+import type {
+  AtomicAck,
+  AtomicSend,
+  AtomicWork,
+  TopicSend,
+} from '#src/service/atomic/atomic-types.js';
 import { AuthorizedSend } from '#src/service/atomic/authorized-send.js';
 import { coordinatorFor } from '#src/service/atomic/coordinator-client.js';
 import { leaseIdOf } from '#src/service/delivery/delivery-types.js';
@@ -25,7 +30,7 @@ let right: Subscription;
 const service = () => nodes.node(nodeId);
 const numbers = (count: number) => Array.from({ length: count }, (_, i) => String(i));
 
-function to(queue: Subscription, ...values: string[]): AtomicSend[] {
+function to(queue: Subscription, ...values: string[]): TopicSend[] {
   return values.map((value) => ({ topic: queue.name, partition: 0, record: { value } }));
 }
 
@@ -44,7 +49,7 @@ async function commit(work: Partial<AtomicWork>, via = service()): Promise<strin
 async function drain(queue: Subscription): Promise<string[]> {
   const values: string[] = [];
   for (;;) {
-    const options = { countMax: 1_000, waitMs: 0, leaseMs: 3_600_000 };
+    const options = { countMax: 1_000, waitMs: 0, leaseMs: 3_60_000 };
     const received = await service().delivery.receive(queue, options);
     if (received.length === 0) return values;
     values.push(...valuesOf(received));
@@ -114,7 +119,7 @@ test('a refusal names its cause and changes nothing', async () => {
   await commit({ sends: to(input, 'kept') });
   const recorder = new Recorder(service(), input, 1);
   await recorder.seen(1);
-  const [send] = to(left, 'x') as [AtomicSend & { topic: string }];
+  const [send] = to(left, 'x') as [TopicSend];
   const refusal = (...sends: AtomicSend[]) =>
     commit({ sends: [...to(right, 'x'), ...sends], acks: acksOf(recorder) });
   const small = numbers(3).map(() => ({ ...send, topic: 'small' }));
@@ -182,7 +187,7 @@ test('a commit reaches queues in memory and holding topics', async () => {
   const memory = await until('the queue', () => subscriptionsOf(service().image(), topicId)[0]);
   const toMemory = (value: string) =>
     new AuthorizedSend({ topicId, partition: 0 }, { record: { value } }, () => {});
-  const dueAtMs = nodes.cluster.clock.now() + 600_000;
+  const dueAtMs = nodes.cluster.clock.now() + 60_000;
   const delayed = { topic: 'left', partition: 0, record: { value: 'later' }, dueAtMs };
   assert.is(await commit({ sends: [toMemory('1'), toMemory('2')] }), 'committed');
   const recorder = new Recorder(service(), memory, 10);
@@ -192,7 +197,7 @@ test('a commit reaches queues in memory and holding topics', async () => {
   assert.equal([await recorder.seen(3), await drain(left)], [['1@1', '2@1', '3@1'], ['now']]);
   await recorder.close();
   assert.equal(await drain(memory), ['3']);
-  await nodes.cluster.clock.advance(600_000);
+  await nodes.cluster.clock.advance(60_000);
   assert.equal(await advanceUntil('the due time', async () => (await drain(left))[0]), 'later');
 });
 

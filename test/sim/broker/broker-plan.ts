@@ -15,9 +15,16 @@ import {
   mergeFaults,
   type TimedFault,
 } from '../plan-faults.js';
+import { INPUT, OUTPUT } from './delivery/atomic-model.js';
 import { type DeliveryPlan, makeDeliveryPlan, SCHEDULED_TARGET } from './delivery/delivery-plan.js';
 
-export const BROKER_PROFILES = ['transactions', 'compaction', 'delivery', 'locks'] as const;
+export const BROKER_PROFILES = [
+  'transactions',
+  'compaction',
+  'delivery',
+  'locks',
+  'atomic',
+] as const;
 export type BrokerProfile = (typeof BROKER_PROFILES)[number];
 
 export const PARTITIONS = 2;
@@ -29,6 +36,7 @@ const STEPS = {
   compaction: ['cleaning', 'prefix-sync'],
   delivery: ['delivery-state', 'half-state', 'move'],
   locks: ['group-state'],
+  atomic: ['delivery-state', 'half-state', 'move'],
 } as const;
 export type Step = (typeof STEPS)[BrokerProfile][number];
 
@@ -116,6 +124,7 @@ export function makeBrokerPlan(seed: number, profile: BrokerProfile): BrokerPlan
 /** The topics whose replicas are moved and corrupted. */
 export function topicsOf({ profile, delivery }: BrokerPlan): string[] {
   if (profile === 'locks') return [OFFSETS_TOPIC];
+  if (profile === 'atomic') return [INPUT.name, OUTPUT.name, DELIVERY_TOPIC, HALF_MESSAGES_TOPIC];
   if (delivery === undefined) return [TOPIC];
   const { queue, deadLetters, hasScheduled } = delivery;
   const scheduled = hasScheduled ? [SCHEDULED_TARGET.name, HOLDING_TOPICS[0] as string] : [];
@@ -167,8 +176,8 @@ function makeTopicConfigs(random: Prng, profile: BrokerProfile): Settings {
     'segment.bytes': random.pick([1_024, 4_096, 65_536]),
     'index.interval.bytes': random.pick([1, 256, 4_096]),
   };
-  if (profile === 'transactions' || profile === 'locks') return segments;
   if (profile === 'delivery') return { ...segments, 'queue.retention.ms': random.pick([0, 2_000]) };
+  if (profile !== 'compaction') return segments;
   const delayMs = random.pick([700, 700, 3_000]);
   return {
     ...segments,

@@ -10,6 +10,8 @@ import { World } from '../world.js';
 import { type BrokerOperation, type BrokerPlan, PARTITIONS } from './broker-plan.js';
 import { CommittedLog } from './committed-log.js';
 import { Consumer } from './consumer.js';
+import { AtomicModel } from './delivery/atomic-model.js';
+import { AtomicWorkload } from './delivery/atomic-workload.js';
 import { checkAudits } from './delivery/check-audits.js';
 import { DeliveryWorkload } from './delivery/delivery-workload.js';
 import { QueueModel } from './delivery/queue-model.js';
@@ -40,7 +42,7 @@ class BrokerSimulation {
   readonly #operator: Operator;
   readonly #injector: Injector;
   /** Replaces the Kafka clients and their topic. */
-  readonly #workload: DeliveryWorkload | LockWorkload | null;
+  readonly #workload: DeliveryWorkload | LockWorkload | AtomicWorkload | null;
   readonly #producers: TransactionalProducer[] = [];
   /** Client tasks that have not ended, with their names. */
   readonly #tasks = new Map<Promise<void>, string>();
@@ -50,16 +52,16 @@ class BrokerSimulation {
     const network = new StreamNetwork(world, random.fork(), plan.delayMsMax);
     const ledger = new Ledger();
     const queues = plan.delivery ? new QueueModel(world, plan.delivery) : null;
-    const hasLocks = plan.profile === 'locks';
-    const length = queues === null && !hasLocks ? PARTITIONS : 0;
+    const atomic = plan.profile === 'atomic' ? new AtomicModel(world) : null;
+    const length = ['transactions', 'compaction'].includes(plan.profile) ? PARTITIONS : 0;
     const { wires } = network;
     const logs = Array.from({ length }, (_, i) => new CommittedLog(i, world, ledger));
-    this.#context = { world, plan, random, wires, ledger, logs, queues, phase: 'faults' };
+    this.#context = { world, plan, random, wires, ledger, logs, queues, atomic, phase: 'faults' };
     this.#cluster = new SimCluster(this.#context, (fault) => this.#injector.inject(fault));
     const { nodes } = this.#cluster;
-    this.#workload = hasLocks
-      ? new LockWorkload(this.#context, nodes)
-      : queues && new DeliveryWorkload(this.#context, nodes, queues);
+    if (plan.profile === 'locks') this.#workload = new LockWorkload(this.#context, nodes);
+    else if (atomic !== null) this.#workload = new AtomicWorkload(this.#context, nodes, atomic);
+    else this.#workload = queues && new DeliveryWorkload(this.#context, nodes, queues);
     this.#operator = new Operator(this.#context, nodes);
     this.#injector = new Injector({
       ...{ world, random: random.fork(), network, nodes },

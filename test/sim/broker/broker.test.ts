@@ -74,6 +74,10 @@ slowTest('a queue lock has one holder under faults', async () => {
   await cover('locks', 1, ['lock-renewed', 'lock-refused', 'aimed-at-group-state']);
 });
 
+slowTest('atomic commits are all or nothing, and exactly once, under faults', async () => {
+  await cover('atomic', 1, ['atomic-committed', 'atomic-aborted', 'atomic-duplicate']);
+});
+
 test('two runs of a plan are the same', async () => {
   const plan = { ...planOf(603, 'compaction'), faultsUntilMs: 500, operations: [] };
   const first = await run(plan);

@@ -13,6 +13,7 @@ import { TOPIC } from '../node-config.js';
 import { Violation, type World } from '../world.js';
 import type { BrokerPlan } from './broker-plan.js';
 import type { CommittedLog } from './committed-log.js';
+import type { AtomicModel } from './delivery/atomic-model.js';
 import type { QueueModel } from './delivery/queue-model.js';
 import type { Ledger } from './ledger.js';
 import { kafkaPortOf } from './stream-network.js';
@@ -27,6 +28,7 @@ export type ClientContext = {
   readonly ledger: Ledger;
   readonly logs: readonly CommittedLog[];
   readonly queues: QueueModel | null;
+  readonly atomic: AtomicModel | null;
   phase: 'faults' | 'healed' | 'stopped';
 };
 

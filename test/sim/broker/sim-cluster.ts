@@ -16,6 +16,7 @@ import { BrokerNode } from './broker-node.js';
 import { type AimedFault, REPLICAS, type Step, topicsOf } from './broker-plan.js';
 import type { CommitTracker } from './commit-tracker.js';
 import type { CommittedLog } from './committed-log.js';
+import { OUTPUT } from './delivery/atomic-model.js';
 import { SCHEDULED_TARGET } from './delivery/delivery-plan.js';
 import type { ClientContext } from './kafka-client.js';
 
@@ -70,7 +71,7 @@ export class SimCluster {
         if (topic === DELIVERY_TOPIC) this.#onStep(node, 'delivery-state');
         if (topic === HALF_MESSAGES_TOPIC) this.#onStep(node, 'half-state');
         const moveTargets = [this.#context.plan.delivery?.deadLetters.name, SCHEDULED_TARGET.name];
-        if (moveTargets.includes(topic)) this.#onStep(node, 'move');
+        if (moveTargets.includes(topic) || topic === OUTPUT.name) this.#onStep(node, 'move');
         if (readBatchHeader(batch, 0).attributes & CONTROL_BIT) this.#onStep(node, 'marker');
       }
       appendBatch(bytes, start, length, header);
@@ -113,9 +114,10 @@ export class SimCluster {
   }
 
   #commitsOf(partition: Partition): CommitTracker | undefined {
-    const { queues } = this.#context;
+    const { queues, atomic } = this.#context;
     const { topic, group } = partition;
     if (topic === SCHEDULED_TARGET.name) return queues?.scheduled.commits[group.partition];
+    if (topic === OUTPUT.name) return atomic?.commits[group.partition];
     const queueLog = queues?.logOf(topic, group.partition);
     return (queueLog ?? this.#modelOf(partition))?.commits;
   }

@@ -683,6 +683,19 @@ export const MUTANTS: readonly Mutant[] = [
     ],
   },
 
+  // Atomic commits
+  {
+    name: 'committed-acks-are-lost-in-a-failover',
+    killedBy: { seed: 1, profile: 'atomic' },
+    patches: [
+      {
+        in: 'src/delivery',
+        find: 'this.committer.activate();',
+        replace: 'this.#store.commits.acks.clear();',
+      },
+    ],
+  },
+
   ...DELIVERY_MUTANTS,
   {
     name: 'audit-forgets-trimmed-messages',

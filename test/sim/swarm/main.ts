@@ -37,7 +37,17 @@ const FOUND = fileURLToPath(new URL('../../../../test/sim/found/', import.meta.u
 /** Of one process, which starts with fresh memory. */
 const PIECE_SECONDS = 300;
 /** Successive processes take these profiles. With null, each seed draws a common one. */
-const ROTATION = ['days', null, 'transactions', null, 'compaction', null, 'delivery', 'locks'];
+const ROTATION = [
+  'days',
+  null,
+  'transactions',
+  null,
+  'compaction',
+  null,
+  'delivery',
+  'locks',
+  'atomic',
+];
 /** More than a core gets through in a piece. */
 const SEEDS_A_PIECE = 100_000;
 /** Of a seed that is chosen by the time of day; seeds are 32 bits. */

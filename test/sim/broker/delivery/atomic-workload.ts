@@ -92,7 +92,8 @@ export class AtomicWorkload {
       leaseMs: random.pick([null, 500]),
       onMessages: (deliveries) => {
         const isFirst = buffered.push(...deliveries) === deliveries.length;
-        const workMs = random.int(0, random.chance(0.2) ? 700 : 100);
+        // Around its deadline, a lease may have ended without its consumer knowing.
+        const workMs = random.chance(0.3) ? random.int(450, 600) : random.int(0, 100);
         if (isFirst) later(workMs, () => void this.#commit(service, consumer, buffered.splice(0)));
       },
       onExpired: () => {},
