@@ -7,12 +7,13 @@
  * Only a partition that has messages reserves credit, so a prefetch of 1 serves many partitions. A
  * topic's only partition waits in its lease request instead, which saves a round trip.
  */
-import { LEADER_NONE, type MonotonicMs, type WallMs } from '../../base/units.js';
+import type { WallMs } from '../../base/units.js';
 import type { ClusterImage } from '../../control/image/image.js';
 import type { Disposition, Leased, LeaseRun, Turn } from '../../delivery/dispatcher-calls.js';
 import { gather } from '../gather.js';
 import { PROBE } from './availability.js';
 import type { CloseReason, Delivery, LeaseId, SettleResult } from './delivery-types.js';
+import { Isolation } from './isolation.js';
 import { mergeRuns, splitRuns } from './lease-runs.js';
 import {
   LEASE_BYTES_MAX,
@@ -26,9 +27,6 @@ import { PartitionLeases } from './partition-leases.js';
 import type { PrefetchMember, SharedPrefetch } from './shared-prefetch.js';
 import type { Subscriber } from './subscriber.js';
 import { DELETED, RETURNED, unreadable } from './undelivered.js';
-
-/** A node that is cut off cannot learn that it was fenced, so it assumes that after this time. */
-const ISOLATED_MS_MAX = 10_000;
 
 export type PushOptions = {
   /** The most unsettled messages. May be 0 or Infinity. */
@@ -60,6 +58,7 @@ type Feed = {
 export class PushConsumer {
   readonly #subscriber: Subscriber;
   readonly #options: PushOptions;
+  readonly #isolation: Isolation;
   readonly #selecting: Selecting;
   /** By partition. */
   readonly #feeds: Feed[] = [];
@@ -80,7 +79,6 @@ export class PushConsumer {
   #onCaughtUp: (() => void) | null = null;
   #checkedImage: ClusterImage | null = null;
   #wasUnfenced = false;
-  #isolatedSinceMs: MonotonicMs | null = null;
   #isThrottled = false;
   #isPaused = false;
   #isScheduled = false;
@@ -89,6 +87,7 @@ export class PushConsumer {
   constructor(subscriber: Subscriber, options: PushOptions) {
     this.#subscriber = subscriber;
     this.#options = options;
+    this.#isolation = new Isolation(subscriber.backend);
     this.#selecting = selectingOf(options.selector);
     this.#prefetch = Math.min(options.prefetch, PREFETCH_MAX);
     subscriber.thread.ticker.add(this.#tick);
@@ -339,18 +338,11 @@ export class PushConsumer {
   }
 
   readonly #tick = (): void => {
-    const { backend } = this.#subscriber;
     this.#checkImage();
     if (this.#isThrottled) this.#schedule();
     // They could time out during the pause, which counts as an attempt.
     if (this.#isPaused && this.#options.leaseMs !== null) this.#returnUndelivered();
-    if (this.#wasUnfenced && backend.controllerId() !== LEADER_NONE) {
-      this.#isolatedSinceMs = null;
-      return;
-    }
-    const nowMs = backend.clock.monotonicMs();
-    this.#isolatedSinceMs ??= nowMs;
-    if (nowMs - this.#isolatedSinceMs >= ISOLATED_MS_MAX) this.#fail('fenced');
+    if (this.#isolation.hasLasted(this.#wasUnfenced)) this.#fail('fenced');
   };
 
   #checkImage(): void {

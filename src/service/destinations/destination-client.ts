@@ -157,7 +157,7 @@ export class DestinationClient {
     return this.#run(async () => {
       const clientId = requireClientId(this.#clientId);
       if (await unsubscribe(this.#session, durableName(clientId, name))) return;
-      const message = `the client has no durable subscription ${JSON.stringify(name.slice(0, 255))}`;
+      const message = `there is no durable subscription ${JSON.stringify(name.slice(0, 255))}`;
       throw new DestinationError('invalid-destination', message);
     });
   }

@@ -2,8 +2,8 @@
  * A consumer of any kind of destination: its prefetch, pulls and settlements. An item is in one
  * state, and only `prefetched` ones count against the prefetch:
  *
- *     prefetched ──markDelivered──▶ delivered ◀──rollback── in a transaction
- *          └─────────────┴──settle──▶ gone ◀─────commit───────────┘
+ *     prefetched ──markDelivered──▶ delivered ──transact──▶ transacted ──commit──▶ gone
+ *                                       ▲───────rollback────────┘
  */
 import type { CancelTimer } from '../../base/clock.js';
 import type { Disposition } from '../../delivery/dispatcher-calls.js';

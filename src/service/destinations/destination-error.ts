@@ -31,6 +31,10 @@ export class DestinationError extends Error {
   }
 }
 
+export function cutOff(): DestinationError {
+  return new DestinationError('unavailable', 'this node has lost contact with the cluster');
+}
+
 /** Translates the errors of the other services. Anything else is a bug, and is thrown again. */
 export function asDestinationError(error: unknown): DestinationError {
   if (error instanceof DestinationError) return error;

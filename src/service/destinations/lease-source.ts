@@ -11,9 +11,13 @@ import type { RegisteredConsumer } from '../delivery/registered-consumer.js';
 import { SharedPrefetch } from '../delivery/shared-prefetch.js';
 import { DELETED } from '../delivery/undelivered.js';
 import { type Destination, describe, invalid } from './destination.js';
-import { DestinationError } from './destination-error.js';
+import { cutOff, DestinationError } from './destination-error.js';
 import { watchMetadata } from './metadata-watch.js';
+import { EXPIRED_CAUSE, isExpired } from './record-mapping.js';
 import type { Held, Item, Sink, Source } from './source.js';
+
+/** For AMQP's sake, a dispatcher leases a message that has just expired to a waiting consumer. */
+const EXPIRED: Disposition = { kind: 'reject', detail: EXPIRED_CAUSE };
 
 /** A subscription that the session may read. */
 export type Feed = {
@@ -44,6 +48,7 @@ export class LeaseSource implements Source {
   readonly #members = new Map<SubscriptionId, Member>();
   readonly #stopWatching: () => void;
   #discover: (() => Feed[]) | null = null;
+  #isPaused = false;
 
   constructor(backend: Backend, sink: Sink, priority: number) {
     this.#backend = backend;
@@ -72,10 +77,12 @@ export class LeaseSource implements Source {
   }
 
   pause(): void {
+    this.#isPaused = true;
     for (const { consumer } of this.#members.values()) consumer.pause();
   }
 
   resume(): void {
+    this.#isPaused = false;
     for (const { consumer } of this.#members.values()) consumer.resume();
   }
 
@@ -118,18 +125,26 @@ export class LeaseSource implements Source {
     const consumer = delivery.attach(subscription, options, role);
     const member: Member = { feed, consumer, isOptional, isStandingBy: null };
     this.#members.set(subscription.id, member);
+    if (this.#isPaused) consumer.pause();
     return member;
   }
 
   #onMetadata(): void {
-    for (const feed of this.#discover?.() ?? []) this.#add(feed, true);
+    for (const feed of this.#discover?.() ?? []) {
+      const member = this.#add(feed, true);
+      void member?.consumer.registered.then((result) => {
+        if (result === 'in-use') this.#remove(member);
+      });
+    }
     const image = this.#backend.image();
     for (const member of this.#members.values()) {
       const { feed, consumer } = member;
       // In ActiveMQ an exclusive consumer also displaces the ordinary ones.
       const isStandingBy =
         feed.role === undefined &&
-        attachedConsumers(image, feed.subscription.id).some(({ rank }) => rank !== undefined);
+        attachedConsumers(image, feed.subscription.id).some(
+          ({ rank, isExclusive }) => rank !== undefined || isExclusive,
+        );
       if (isStandingBy !== member.isStandingBy) consumer.setPrefetch(isStandingBy ? 0 : Infinity);
       member.isStandingBy = isStandingBy;
     }
@@ -138,6 +153,7 @@ export class LeaseSource implements Source {
   #deliver({ feed, consumer }: Member, deliveries: readonly Delivery[]): void {
     const { isTopic, subscription } = feed;
     const { topicId } = subscription;
+    const nowMs = this.#backend.clock.wallMs();
     const items: Item[] = [];
     for (const delivery of deliveries) {
       const { partition, record, attempt } = delivery;
@@ -145,25 +161,26 @@ export class LeaseSource implements Source {
       const held = { consumer, lease: leaseIdOf(delivery) };
       const redeliveryCount = attempt - 1;
       if (destination === null) consumer.settle(held.lease, DELETED);
+      else if (isExpired(record, nowMs)) consumer.settle(held.lease, EXPIRED);
       else items.push({ topicId, partition, record, destination, isTopic, redeliveryCount, held });
     }
     if (items.length > 0) this.#sink.onItems(items);
   }
 
-  #end({ feed, consumer, isOptional }: Member, reason: CloseReason): void {
-    if (!isOptional || reason === 'fenced') {
-      return this.#sink.onClosed(closeError(feed.destination, reason));
-    }
+  #end(member: Member, reason: CloseReason): void {
+    if (member.isOptional && reason !== 'fenced') this.#remove(member);
+    else this.#sink.onClosed(closeError(member.feed.destination, reason));
+  }
+
+  #remove({ feed, consumer }: Member): void {
     this.#members.delete(feed.subscription.id);
     void consumer.close();
   }
 }
 
-export function closeError(destination: Destination, reason: CloseReason): DestinationError {
+function closeError(destination: Destination, reason: CloseReason): DestinationError {
   if (reason === 'deleted') return invalid(destination, 'it has been deleted');
-  if (reason === 'fenced') {
-    return new DestinationError('unavailable', 'this node has lost contact with the cluster');
-  }
+  if (reason === 'fenced') return cutOff();
   const message = `the permission to read ${describe(destination)} has been revoked`;
   return new DestinationError('security', message);
 }

@@ -1,4 +1,4 @@
-/** Finds and creates queues. They are those of AMQP's default virtual host, under the same names. */
+/** Finds and creates queues, which are those of AMQP's default virtual host. */
 import { LograftError } from '../../base/errors.js';
 import type { ClusterImage } from '../../control/image/image.js';
 import { isQueueTopic } from '../../control/image/subscriptions.js';

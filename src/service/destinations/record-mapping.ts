@@ -60,6 +60,7 @@ export const SENDER_HEADER = 'jms-sender';
 const SEQUENCE_HEADER = 'JMSXGroupSeq';
 const KEY_PROPERTY = 'x-record-key';
 const NON_PERSISTENT = 'NON_PERSISTENT';
+export const EXPIRED_CAUSE = 'Message Expired';
 const ATTRIBUTE_BYTES_MAX = 256;
 
 const FIELD_HEADERS = new Set([
@@ -189,7 +190,7 @@ export function messageOf(record: LogRecord, from: Provenance): ReceivedMessage 
   const deadLetter = fields.has(MOVED_HEADER) ? readDeadLetter(headers) : null;
   if (deadLetter !== null) {
     const { reason, detail } = deadLetter;
-    const cause = detail ?? (reason === 'expired' ? 'Message Expired' : reason);
+    const cause = detail ?? (reason === 'expired' ? EXPIRED_CAUSE : reason);
     properties.set('dlqDeliveryFailureCause', { type: 'string', value: cause });
     if (expiration > 0) {
       properties.set('originalExpiration', { type: 'long', value: BigInt(expiration) });

@@ -7,12 +7,14 @@ import type { TopicId } from '../../base/units.js';
 import type { Disposition } from '../../delivery/dispatcher-calls.js';
 import type { LogRecord } from '../../records/records.js';
 import type { Backend } from '../backend.js';
+import { Isolation } from '../delivery/isolation.js';
+import { deliveryOf } from '../delivery/thread-delivery.js';
 import type { PubSub } from '../pubsub/pubsub.js';
 import type { TopicMessage } from '../pubsub/pubsub-types.js';
 import type { TopicSubscriber } from '../pubsub/topic-subscriber.js';
 import type { Destination } from './destination.js';
-import { DestinationError } from './destination-error.js';
-import type { Held, Item, Sink, Source } from './source.js';
+import { cutOff, DestinationError } from './destination-error.js';
+import type { Held, Sink, Source } from './source.js';
 
 const CATCH_UP_CHECK_MS = 5;
 
@@ -31,6 +33,7 @@ export class TopicSource implements Source {
   readonly #sink: Sink;
   readonly #interest: TopicInterest;
   readonly #subscriber: TopicSubscriber;
+  readonly #isolation: Isolation;
   readonly #stopWatching: () => void;
   #limit = 0;
   #unsettledCount = 0;
@@ -69,6 +72,8 @@ export class TopicSource implements Source {
       onClosed: ({ message }) => sink.onClosed(new DestinationError('unavailable', message)),
     });
     this.#stopWatching = interest.watchAccess((error) => sink.onClosed(error));
+    this.#isolation = new Isolation(backend);
+    deliveryOf(backend).ticker.add(this.#checkNode);
   }
 
   setLimit(limit: number): void {
@@ -110,8 +115,15 @@ export class TopicSource implements Source {
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#stopWatching();
+    deliveryOf(this.#backend).ticker.delete(this.#checkNode);
     this.#subscriber.close();
   }
+
+  /** Otherwise the client would wait in silence on a node that gets no records. */
+  readonly #checkNode = (): void => {
+    const isLive = this.#backend.image().brokers.get(this.#backend.nodeId)?.isFenced === false;
+    if (this.#isolation.hasLasted(isLive)) this.#sink.onClosed(cutOff());
+  };
 
   get #hasCredit(): boolean {
     return !this.#isClosed && !this.#isPaused && this.#unsettledCount < this.#limit;

@@ -9,9 +9,11 @@ import type {
 import { parseDestination } from '#src/service/destinations/destination.js';
 import type { DestinationClient } from '#src/service/destinations/destination-client.js';
 import { DestinationError } from '#src/service/destinations/destination-error.js';
+import { BODY_BYTES_MAX } from '#src/service/destinations/limits.js';
 import type { Message, ReceivedMessage } from '#src/service/destinations/message.js';
 import type { ShardService } from '#src/service/service.js';
 import { acl } from '../../support/acl.js';
+import { slowTest } from '../../support/slow-cases.js';
 import { ServiceCluster, TIMEOUT_MS, until } from '../delivery/service-cluster.js';
 import { int, textMessage } from './messages.js';
 
@@ -96,7 +98,7 @@ test.after.each(async () => {
 });
 test.after(() => nodes.cluster.close());
 
-test('a queue keeps order and priority, skips a resend, and counts only seen messages', async () => {
+test('a queue keeps order and priority, skips resends, and counts seen messages', async () => {
   const [producer, client] = [connect(1), connect(2)];
   const first = textMessage('a');
   await send(producer, 'jobs:1', first, 'b', textMessage('urgent', { priority: 9 }), 'c');
@@ -131,7 +133,6 @@ test('poisoned and expired messages go to ActiveMQ.DLQ if they are persistent', 
   for (const each of inbox.received) inbox.consumer.settle(each, { kind: 'poison', cause: 'bad' });
   const letters = await Inbox.open(connect(2), 'ActiveMQ.DLQ');
   await letters.texts(1);
-  await inbox.consumer.close();
   await send(client, 'risky', expired);
   assert.equal(await letters.texts(2), ['poison', 'expired']);
   for (const [i, cause] of ['bad', 'Message Expired'].entries()) {
@@ -189,6 +190,39 @@ test('durable subscriptions and virtual topics keep messages for absent consumer
   await changed.consumer.close();
   await successor.unsubscribe('d');
   assert.is(await reasonOf(successor.unsubscribe('d')), 'invalid-destination');
+});
+
+test('a shared subscription keeps each group with one member, until the last leaves', async () => {
+  const client = connect(1);
+  const options = { shareName: 'workers' };
+  const members = [
+    await Inbox.open(connect(2), 'topic://s.*', options),
+    await Inbox.open(connect(3), 'topic://s.*', options),
+  ];
+  for (const groupId of 'abcabc')
+    await send(client, 'topic://s.t', textMessage(groupId, { groupId }));
+  await until('all messages', () => members.flatMap(({ messages }) => messages).length === 6);
+  const groups = members.flatMap(({ messages }) => [...new Set(messages.map((m) => m.groupId))]);
+  assert.equal(groups.sort(), ['a', 'b', 'c']);
+  for (const { consumer } of members) {
+    await consumer.close();
+    await client.leaveShare(to('topic://s.*'), 'workers');
+  }
+  const next = await Inbox.open(client, 'topic://s.*', options);
+  await send(client, 'topic://s.t', 'new');
+  assert.equal(await next.texts(1), ['new']);
+});
+
+slowTest('a body of 16 MiB passes, and a larger one is refused', async () => {
+  const client = connect(1);
+  const inboxes = [await Inbox.open(client, 'large'), await Inbox.open(client, 'topic://large')];
+  const body = Buffer.alloc(BODY_BYTES_MAX + 1);
+  assert.is(await reasonOf(send(client, 'large', textMessage('', { body }))), 'invalid-message');
+  const sent = send(client, 'large,topic://large', textMessage('', { body: body.subarray(1) }));
+  assert.ok(client.isBackedUp);
+  await Promise.all([sent, new Promise<void>((ready) => client.whenReady(ready))]);
+  await until('both copies', () => inboxes.every(({ messages }) => messages.length === 1));
+  for (const { messages } of inboxes) assert.is(messages[0]?.body?.length, BODY_BYTES_MAX);
 });
 
 test('a temporary destination is announced everywhere, and ends with its connection', async () => {
@@ -266,7 +300,7 @@ test('every destination needs its permission, and a consumer is told when it is 
   await until('the closes', () => inboxes.every(({ closedBy }) => closedBy === 'security'));
 });
 
-test('a client whose node has died gets its client id and subscription back', async () => {
+slowTest('a client whose node has died gets its id and subscription back', async () => {
   const lost = connect(3);
   await lost.claimClientId('mobile');
   await Inbox.open(lost, 'topic://news', { durableName: 'd' });
