@@ -8,6 +8,7 @@ export const QUEUE_PROTOCOLS = [
   { name: 'amqp', label: 'AMQP', usualPort: 5672, stride: 1, shift: 250 },
   { name: 'amqpHttp', label: 'AMQP management', usualPort: 15672, stride: 1, shift: 260 },
   { name: 'rocketmq', label: 'RocketMQ', usualPort: 9876, stride: 1, shift: 270 },
+  { name: 'openwire', label: 'OpenWire', usualPort: 61616, stride: 1, shift: 280 },
   { name: 'stomp', label: 'STOMP', usualPort: 61613, stride: 1, shift: 290 },
   { name: 'mqtt', label: 'MQTT', usualPort: 1883, stride: 1, shift: 210 },
 ] as const;

@@ -48,6 +48,10 @@ export const FRONT_ENDS: readonly FrontEnd[] = [
     loadShard: async () => (await import('./rocketmq/rocketmq-front-end.js')).RocketMqFrontEnd,
   },
   {
+    protocol: 'openwire',
+    loadShard: async () => (await import('./openwire/openwire-front-end.js')).OpenWireFrontEnd,
+  },
+  {
     protocol: 'stomp',
     loadShard: async () => (await import('./stomp/stomp-front-end.js')).StompFrontEnd,
   },

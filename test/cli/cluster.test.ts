@@ -72,6 +72,7 @@ test('status has the shape of the contract', async () => {
     'amqp',
     'amqpHttp',
     'rocketmq',
+    'openwire',
     'stomp',
     'mqtt',
     'listeners',

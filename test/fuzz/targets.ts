@@ -13,6 +13,7 @@ import { PEER_TARGETS } from './targets/peers.js';
 import { PROTOCOL_TARGETS } from './targets/protocol.js';
 import { RAFT_TARGETS } from './targets/raft.js';
 import { RECORD_TARGETS } from './targets/records.js';
+import { OPENWIRE_TARGETS } from './targets/openwire.js';
 import { ROCKETMQ_TARGETS } from './targets/rocketmq.js';
 import { SASL_TARGETS } from './targets/sasl.js';
 import { SMALL_FILE_TARGETS } from './targets/small-files.js';
@@ -24,6 +25,7 @@ export const TARGETS: readonly FuzzTarget[] = [
   ...HTTP_TARGETS,
   ...MQTT_TARGETS,
   ...ROCKETMQ_TARGETS,
+  ...OPENWIRE_TARGETS,
   ...STOMP_TARGETS,
   ...SASL_TARGETS,
   ...RAFT_TARGETS,

@@ -1,0 +1,5 @@
+/** The codec's only error. */
+
+export class MalformedError extends Error {
+  override readonly name = 'MalformedError';
+}
