@@ -9,6 +9,7 @@ import { runHttpBench } from './workloads/http/http-bench.js';
 import { formatHttpReport } from './workloads/http/http-report.js';
 import { describeMachine, settingsOf, touchMemory } from './machine/machine.js';
 import { type Options, readOptions } from './options.js';
+import { activemqPeer } from './peers/activemq.js';
 import { isNatsBuilt, natsPeer } from './peers/nats.js';
 import { nsqdPeer } from './peers/nsqd.js';
 import { rabbitmqPeer } from './peers/rabbitmq.js';
@@ -95,6 +96,7 @@ async function availablePeers({ isAlone, isSmoke, workloads, against }: Options)
     ...(besides.has('nsqd') && !isAlone ? [nsqdPeer] : []),
     ...(besides.has('rabbitmq') && !isAlone ? [rabbitmqPeer] : []),
     ...(besides.has('rocketmq') && !isAlone ? [rocketmqPeer] : []),
+    ...(besides.has('activemq') && !isAlone ? [activemqPeer] : []),
   ];
   const found: Peer[] = [lograftPeer];
   for (const peer of wanted) {

@@ -2,8 +2,9 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { freeBasePort } from './free-ports.js';
-import { confinedTo, fetchRocketmq, JavaProcess } from './rocketmq-java.js';
-import { type Cluster, type Peer, pauseProcess, type Settings, track } from './system.js';
+import { launchJavaBroker } from './java.js';
+import { confinedTo, fetchRocketmq } from './rocketmq-java.js';
+import type { Cluster, Peer, Settings } from './system.js';
 
 const HOST = '127.0.0.1';
 /** Offsets from the name server's port. The broker also listens two ports below its own. */
@@ -54,24 +55,7 @@ export async function launchRocketmq({ directory, port, settings, jvm }: Layout)
       ...settings,
     }),
   ];
-  let node: JavaProcess;
-  const start = async (): Promise<void> => {
-    node = new JavaProcess(args);
-    await node.line('ready');
-  };
-  return track(directory, {
-    directory,
-    bootstrap: [{ host: HOST, port }],
-    commandMs: performance.now(),
-    ready: start(),
-    pids: () => [node.pid],
-    elections: () => Promise.resolve(null),
-    kill: () => node.kill(),
-    pause: () => pauseProcess(node.pid),
-    restart: start,
-    stop: () => node.stop(),
-    abandon: () => node.kill(),
-  });
+  return launchJavaBroker(directory, { host: HOST, port }, args);
 }
 
 function writeSettings(file: string, settings: object): string {

@@ -6,7 +6,7 @@ import { formatNumber, rowName } from './table.js';
 /** A stored report. Each holds one workload. */
 export type Result = Report | HttpReport;
 
-const ROCKETMQ_METRICS = [
+const JAVA_LOAD_METRICS = [
   'records',
   'broker CPU per message',
   'RSS of the largest node',
@@ -30,8 +30,9 @@ const SHOWN_METRICS: Readonly<Record<string, readonly string[]>> = {
   'amqp-1': ['confirmed and consumed', 'broker CPU per message', 'RSS of the largest node'],
   'amqp-100': ['confirmed and consumed', 'broker CPU per message', 'RSS of the largest node'],
   'amqp-latency': ['confirm p50', 'confirm p99', 'delivery p50', 'delivery p99'],
-  'rocketmq-1': ROCKETMQ_METRICS,
-  'rocketmq-3': ROCKETMQ_METRICS,
+  'rocketmq-1': JAVA_LOAD_METRICS,
+  'rocketmq-3': JAVA_LOAD_METRICS,
+  jms: JAVA_LOAD_METRICS,
   'queue-deep': ['messages', 'largest RSS', 'failover'].flatMap((name) => [
     `${name} when empty`,
     `${name} when deep`,

@@ -4,7 +4,14 @@ import type { Metric, Values, Workload } from '../workloads/workload.js';
 
 export type SystemName = 'lograft' | PeerName;
 /** `baseline` is another checkout of lograft. */
-export type PeerName = 'kafka' | 'nats' | 'nsqd' | 'rabbitmq' | 'rocketmq' | 'baseline';
+export type PeerName =
+  | 'kafka'
+  | 'nats'
+  | 'nsqd'
+  | 'rabbitmq'
+  | 'rocketmq'
+  | 'activemq'
+  | 'baseline';
 
 export type Run = {
   readonly system: SystemName;

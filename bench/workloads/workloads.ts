@@ -7,6 +7,7 @@ import { COMPACTIONS } from './compaction.js';
 import { CONSOLE_WORKLOADS } from './console.js';
 import { FAILOVERS } from './failover.js';
 import { IDLE_PARTITIONS } from './idle-partitions.js';
+import { JMS } from './jms.js';
 import { NATS_WORKLOADS } from './nats.js';
 import { NSQ } from './nsq.js';
 import { PRODUCE_WORKLOADS } from './produce.js';
@@ -44,6 +45,7 @@ export const WORKLOADS: readonly Workload[] = [
   AMQP_EXCLUSIVE,
   AMQP_IDLE,
   ...ROCKETMQ_WORKLOADS,
+  JMS,
   COLD_READER,
   ...COMPACTIONS,
   ...SECURITY_WORKLOADS,

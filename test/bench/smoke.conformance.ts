@@ -27,9 +27,9 @@ const { isNatsBuilt } = (await import(
 const { missingPerfTest } = (await import(
   new URL('../../bench/generator/perf-test.js', import.meta.url).href
 )) as { missingPerfTest(): string | null };
-const { missingRocketmqTools } = (await import(
-  new URL('../../bench/peers/rocketmq-java.js', import.meta.url).href
-)) as { missingRocketmqTools(): string | null };
+const { missingJavaTools } = (await import(
+  new URL('../../bench/peers/java.js', import.meta.url).href
+)) as { missingJavaTools(): string | null };
 const NATS = 'NATS JetStream 2.11.4';
 const WORKLOADS = [
   ...['W9', 'W1-64k', 'W1-1m', 'W2-64k', 'W2-1m', 'W2-60s', 'W3-16x1', 'W3-100x5'],
@@ -56,7 +56,7 @@ const WORKLOADS = [
     ...(missingPerfTest() === null ? ['AMQP-1', 'AMQP-100', 'AMQP-lat'] : []),
     'AMQP-excl',
     'AMQP-idle',
-    ...(missingRocketmqTools() === null ? ['RMQ-1', 'RMQ-3'] : []),
+    ...(missingJavaTools() === null ? ['RMQ-1', 'RMQ-3', 'JMS'] : []),
     'W6-cold',
     'W14-1m',
     'W14-10m',

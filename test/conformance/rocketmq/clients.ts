@@ -8,22 +8,17 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TestCluster } from '../../support/cluster.js';
-import { mustRun } from '../../support/command.js';
-import { testWith } from '../../support/requires.js';
 import { tempDir } from '../../support/temp-dir.js';
 import { REPOSITORY } from '../../tidy/source-tree.js';
-
-export type JavaProcess = { call(command: string): Promise<string>; stop(): Promise<void> };
+import { LIGHT_JVM, type Observations, observe, selectedBy } from '../jvm.js';
 
 // The bench is a TypeScript project of its own, which the tests do not compile against.
 export const java = (await import(
   new URL('../../../bench/peers/rocketmq-java.js', import.meta.url).href
 )) as {
-  missingRocketmqTools(): string | null;
   fetchRocketmq(part: string): Promise<string>;
   compileClient(version: string, sources: readonly string[], directory: string): Promise<string>;
   confinedTo(directory: string, nameServer: string): string[];
-  JavaProcess: new (args: readonly string[]) => JavaProcess;
 };
 
 export type Target = {
@@ -32,14 +27,8 @@ export type Target = {
   readonly scenarios: readonly string[];
 };
 
-/** The lines that a scenario noted on a broker. */
-export type Observations = (broker: string, scenario: string) => string[];
-
 export const HERE = join(REPOSITORY, 'test/conformance/rocketmq');
 export const JAVA_CLIENTS = selected('CLIENTS', ['4.9.8', '5.5.0']);
-export const LIGHT_JVM = ['-Xmx512M', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1'];
-export const missingTools = java.missingRocketmqTools();
-export const javaTest = testWith(missingTools, 'tool');
 
 const CLIENT_PROPERTIES = {
   'rocketmq.client.logLevel': 'WARN',
@@ -49,8 +38,7 @@ const CLIENT_PROPERTIES = {
 };
 
 export function selected(kind: string, all: readonly string[]): string[] {
-  const wanted = process.env[`ROCKETMQ_${kind}`]?.split(',') ?? all;
-  return all.filter((name) => wanted.includes(name));
+  return selectedBy(`ROCKETMQ_${kind}`, all);
 }
 
 export function nameServersOf(cluster: TestCluster, listener = 'rocketmq'): string[] {
@@ -93,13 +81,7 @@ export async function runScenarios(
   const args = targets
     .filter(({ scenarios }) => scenarios.length > 0)
     .map(({ broker, nameServers, scenarios }) => `${broker} ${nameServers.join(';')} ${scenarios}`);
-  const { stdout, stderr } = await mustRun('java', [...jvm, 'Main', ...args], {
-    timeoutMs: 400_000,
-  });
-  process.stderr.write(stderr);
-  const rows = stdout.split('\n').map((line) => line.split('\t'));
-  return (broker, scenario) =>
-    rows.filter((row) => row[0] === broker && row[1] === scenario).map((row) => row[2] as string);
+  return observe([...jvm, 'Main', ...args]);
 }
 
 function runOf(version: string): string {

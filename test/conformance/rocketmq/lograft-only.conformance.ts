@@ -9,16 +9,8 @@ import { writeCertificates } from '../../support/certificates.js';
 import { TestCluster } from '../../support/cluster.js';
 import { tempDir } from '../../support/temp-dir.js';
 import { waitFor } from '../../support/wait-for.js';
-import {
-  JAVA_CLIENTS,
-  javaTest,
-  missingTools,
-  nameServersOf,
-  type Observations,
-  runScenarios,
-  selected,
-  topicOf,
-} from './clients.js';
+import { javaTest, missingTools, type Observations } from '../jvm.js';
+import { JAVA_CLIENTS, nameServersOf, runScenarios, selected, topicOf } from './clients.js';
 import type { Transcripts } from './expected.js';
 
 const SECRET = 'the-secret-key-of-app';

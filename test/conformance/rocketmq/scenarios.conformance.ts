@@ -13,14 +13,11 @@ import { freeBasePort } from '../../support/ports.js';
 import { missingCommand, testWith } from '../../support/requires.js';
 import { tempDir } from '../../support/temp-dir.js';
 import { REPOSITORY } from '../../tidy/source-tree.js';
+import { javaTest, LIGHT_JVM, missingTools, type Observations } from '../jvm.js';
 import {
   JAVA_CLIENTS,
   java,
-  javaTest,
-  LIGHT_JVM,
-  missingTools,
   nameServersOf,
-  type Observations,
   runScenarios,
   selected,
   type Target,
