@@ -53,6 +53,8 @@ public class Joram implements Admin {
     if (bindings.containsKey(name)) return bindings.get(name);
     var factory = new ActiveMQConnectionFactory(urls[lookups++ % urls.length]);
     factory.setTrustAllPackages(true);
+    // The client accepts lists as properties by default, which JMS forbids.
+    factory.setNestedMapAndListEnabled(false);
     return factory;
   }
 
