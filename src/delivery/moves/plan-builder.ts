@@ -120,7 +120,7 @@ export class PlanBuilder {
     const found =
       pinnedId === undefined
         ? this.#environment.topic(topic, cause.kind === 'due')
-        : { ...IN_MEMORY, topicId: pinnedId, createdAt: 0 };
+        : { ...IN_MEMORY, topicId: pinnedId, createdAt: destination.createdAt ?? 0 };
     if (found === undefined) return 'it does not exist';
     const { topicId, createdAt, partitionCount, batchBytesMax } = found;
     if (found.isKeyRequired && key === null) return 'it is compacted and needs a key';

@@ -1,5 +1,5 @@
 /** Where a moved message goes, and which headers it has there. Pure. */
-import type { TopicId } from '../../base/units.js';
+import type { Offset, TopicId } from '../../base/units.js';
 import type { RecordHeader } from '../../records/batch.js';
 import type { LogRecord } from '../../records/records.js';
 import { DEAD_LETTER_QUEUE } from '../activemq-queues.js';
@@ -41,6 +41,8 @@ export type Destination = {
   readonly partition: number | null;
   /** Set for an exclusive queue, which has no topic. */
   readonly pinnedId?: TopicId;
+  /** With `pinnedId`: an image from before this offset does not know the queue yet. */
+  readonly createdAt?: Offset;
   /** Added to this copy only. */
   readonly headers?: Readonly<Record<string, string>>;
 };

@@ -18,7 +18,7 @@ function destinationsOf(
   { topicId, partition, createdAt }: HeldTarget,
 ): Destination[] | string {
   if (isPinned(topicId) && subscriptionsByTopic.has(topicId)) {
-    return [{ topic: topicId, partition, pinnedId: topicId }];
+    return [{ topic: topicId, partition, pinnedId: topicId, createdAt }];
   }
   const topic = topicsById.get(topicId);
   if (topic?.partitions[partition] !== undefined) return [{ topic: topic.name, partition }];

@@ -144,7 +144,7 @@ test('a refusal names its cause and changes nothing', async () => {
   assert.equal([await drain(left), await drain(right)], [[], []]);
 });
 
-test('a lease that only its dispatcher knows to be stale aborts everything', async () => {
+slowTest('a lease that only its dispatcher knows to be stale aborts everything', async () => {
   const other = await nodes.createQueue('other');
   await commit({ sends: [...to(input, 'i'), ...to(other, 'o')] });
   const [valid, stale] = [new Recorder(service(), input, 1), new Recorder(service(), other, 1)];
@@ -172,7 +172,7 @@ test('an id commits once on any node until it is released', async () => {
   assert.equal(await drain(left), ['once', 'again']);
 });
 
-test('a commit reaches queues in memory and holding topics', async () => {
+slowTest('a commit reaches queues in memory and holding topics', async () => {
   const { incarnation = '' } = service().image().brokers.get(nodeId) ?? {};
   const topicId = pinnedId(nodeId, (key) => service().isOnThisShard(key));
   const owner = { nodeId, incarnation, connectionId: 'c', topicId };
@@ -236,7 +236,7 @@ const STEPS = {
 
 for (const [step, aim] of Object.entries(STEPS)) {
   for (const isClientKilled of [false, true]) {
-    const run = step === (isClientKilled ? 'prepare' : 'plan') ? test : slowTest;
+    const run = step === 'plan' && !isClientKilled ? test : slowTest;
     const victims = isClientKilled ? 'the coordinator and the client' : 'the coordinator';
     run(`a message is processed once if ${victims} died at the ${step}`, async () => {
       const { cluster } = nodes;
