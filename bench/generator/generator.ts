@@ -8,6 +8,7 @@ import type { JobEvents, JobResult, ProduceLane, Recovery } from '#src/loadgen/j
 import { producerLanes } from '#src/loadgen/lanes.js';
 import type { FollowingJob, FromGenerator, Job, ToGenerator } from './jobs.js';
 import { describeTopic } from '../peers/kafka-calls.js';
+import { runMqtt } from './mqtt-job.js';
 import { runNats } from './nats-job.js';
 import { runNsq } from './nsq-job.js';
 import { runRdkafka } from './rdkafka-job.js';
@@ -36,6 +37,8 @@ function runJob(job: Job, events: JobEvents): Promise<JobResult> {
       return runNats(job, events);
     case 'nsq':
       return runNsq(job, events);
+    case 'mqtt':
+      return runMqtt(job, events);
     case 'failover':
       return runFailover(job, events, killed);
   }

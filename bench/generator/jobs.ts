@@ -96,7 +96,21 @@ export type NsqJob = {
   readonly window: Window;
 };
 
+/** Each pair has a topic name of its own below `topic`. */
+export type MqttJob = {
+  readonly kind: 'mqtt';
+  readonly addresses: readonly Address[];
+  readonly topic: string;
+  readonly pairs: number;
+  /** Per publisher: messages without a PUBACK, and messages that its subscriber lacks. */
+  readonly inFlight: number;
+  readonly undeliveredMax: number;
+  readonly recordBytes: number;
+  readonly window: Window;
+};
+
 export type Job =
+  | MqttJob
   | NsqJob
   | ShareJob
   | TransactionsJob

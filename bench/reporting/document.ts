@@ -33,6 +33,7 @@ const SHOWN_METRICS: Readonly<Record<string, readonly string[]>> = {
   'rocketmq-1': JAVA_LOAD_METRICS,
   'rocketmq-3': JAVA_LOAD_METRICS,
   jms: JAVA_LOAD_METRICS,
+  mqtt: ['records', 'broker CPU per message', 'p99'],
   'queue-deep': ['messages', 'largest RSS', 'failover'].flatMap((name) => [
     `${name} when empty`,
     `${name} when deep`,

@@ -8,6 +8,7 @@ import { CONSOLE_WORKLOADS } from './console.js';
 import { FAILOVERS } from './failover.js';
 import { IDLE_PARTITIONS } from './idle-partitions.js';
 import { JMS } from './jms.js';
+import { MQTT_WORKLOADS } from './mqtt.js';
 import { NATS_WORKLOADS } from './nats.js';
 import { NSQ } from './nsq.js';
 import { PRODUCE_WORKLOADS } from './produce.js';
@@ -46,6 +47,7 @@ export const WORKLOADS: readonly Workload[] = [
   AMQP_IDLE,
   ...ROCKETMQ_WORKLOADS,
   JMS,
+  ...MQTT_WORKLOADS,
   COLD_READER,
   ...COMPACTIONS,
   ...SECURITY_WORKLOADS,
