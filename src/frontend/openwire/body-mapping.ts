@@ -22,13 +22,18 @@ import { fromJson, toJson } from './json-body.js';
 /** UTF-8 turns a lone surrogate into U+FFFD. The extras list what each U+FFFD stands for. */
 const REPLACED = /[\p{Cs}\ufffd]/gu;
 const SIZE_BYTES = 4;
+const PLAIN_BYTES_MAX = SIZE_BYTES + BODY_BYTES_MAX;
 
 /** Throws MalformedError. */
 export function inflate(kind: BodyKind, content: Buffer): Buffer {
   if (content.length === 0) return content;
   try {
-    const deflated = kind === 'bytes' ? content.subarray(SIZE_BYTES) : content;
-    return inflateSync(deflated, { maxOutputLength: SIZE_BYTES + BODY_BYTES_MAX });
+    if (kind !== 'bytes') return inflateSync(content, { maxOutputLength: PLAIN_BYTES_MAX });
+    // The client compresses its whole buffer, which may be twice as large as the body.
+    const buffer = inflateSync(content.subarray(SIZE_BYTES), {
+      maxOutputLength: 2 * PLAIN_BYTES_MAX,
+    });
+    return buffer.subarray(0, content.readUInt32BE());
   } catch {
     throw new MalformedError(`it is not valid zlib, or expands to over ${BODY_BYTES_MAX} bytes`);
   }

@@ -186,10 +186,15 @@ export class OpenWireConnection implements Link {
 
   /** The head of a command and ExceptionResponse are the same in all versions. */
   #refuseVersion(frame: Buffer): void {
-    if (!frame[5]) return;
+    const isResponseRequired = frame[5] === 1;
+    if (!isResponseRequired) return;
     const wanted = `use version ${VERSION_MIN} to ${VERSION} (activemq-client 5.9 or later)`;
-    const error = unsupported(`OpenWire version ${this.#version}: ${wanted}`);
-    this.#refuse({ commandId: frame.readInt32BE(1), isResponseRequired: true }, error);
+    const { message } = unsupported(`OpenWire version ${this.#version}: ${wanted}`);
+    // The old decoders of Jakarta clients know no `javax.jms` class.
+    const exception = { className: 'java.io.IOException', message };
+    this.send({ kind: 'ExceptionResponse', correlationId: frame.readInt32BE(1), exception });
+    this.#warn(message);
+    this.#leave();
   }
 
   #handle(command: Structure & Request): Promise<void> | 'deferred' | void {
@@ -231,7 +236,9 @@ export class OpenWireConnection implements Link {
     } catch (error) {
       if (!(error instanceof DestinationError)) throw error;
       // Nothing waits for the response to a replayed command.
-      return info.isFailoverReconnect ? this.close(error) : this.#refuse(info, error);
+      if (info.isFailoverReconnect) this.close(error);
+      else this.#respond(info, error);
+      return this.#leave();
     }
     this.input.frameBytesMax = FRAME_BYTES_MAX;
     const update = info.isFaultTolerant ? clusterUpdate(this.#service) : null;
@@ -271,11 +278,6 @@ export class OpenWireConnection implements Link {
       this.#warn(error.message);
       this.send({ kind: 'ConnectionError', exception });
     }
-  }
-
-  #refuse(request: Request, error: DestinationError): void {
-    this.#respond(request, error);
-    this.#leave();
   }
 
   #failsOver(error: Failure): boolean {

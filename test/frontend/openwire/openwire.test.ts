@@ -72,7 +72,7 @@ test('a pull gets one message or an empty dispatch, and a window is refilled', a
   const { consumerId, dispatch, next } = await client.consume(pulled, { prefetch: 0 });
   client.write({ kind: 'MessagePull', consumerId, timeout: -1 });
   assert.is((await dispatch()).message, null);
-  const zipped = Buffer.concat([Buffer.from([0, 0, 0, 5]), deflateSync('plain')]);
+  const zipped = Buffer.concat([Buffer.from([0, 0, 0, 5]), deflateSync('plain\0\0')]);
   const message = client.message(pulled, zipped, { isCompressed: true });
   await client.call({ kind: 'ProducerInfo', producerId: message.producerId, windowSize: 1 });
   client.write(message);

@@ -14,7 +14,9 @@ public class Main {
       String[] words = argument.split(" ");
       for (String name : words[2].split(",")) {
         var scenario = new Scenario(words[0], words[1].split(","), name);
-        threads.add(new Thread(() -> scenario.run(all.get(name))));
+        // A TLS handshake has a deadline, which a cold and busy JVM can miss.
+        if (name.equals("secured")) scenario.run(all.get(name));
+        else threads.add(new Thread(() -> scenario.run(all.get(name))));
       }
     }
     threads.forEach(Thread::start);
