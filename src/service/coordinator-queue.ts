@@ -1,7 +1,7 @@
 /**
  * Sends a thread's calls to one coordinator in order. One request is in flight, and the calls that
- * arrive meanwhile share the next, and so its commit. A request is repeated until it has a response,
- * even after its callers have timed out, so that its outcome is always known in the end.
+ * arrive meanwhile share the next, and so its commit. A request is repeated until it has a
+ * response, even after its callers have timed out, so that its outcome is known in the end.
  */
 import type { PartitionKey } from '../base/partition-key.js';
 import type { MonotonicMs } from '../base/units.js';

@@ -2,8 +2,8 @@
  * The requests that the coordinator of an MQTT session serves. Field names go on the wire, and most
  * also into the log.
  *
- * An *owner* is a thread that has connections. Each connection gets a new `sessionEpoch`, and a call
- * with any other is fenced. An owner may repeat its last request, and no earlier one.
+ * An *owner* is a thread that has connections. Each connection gets a new `sessionEpoch`, and a
+ * call with any other is fenced. An owner may repeat its last request, and no earlier one.
  */
 import {
   type Check,

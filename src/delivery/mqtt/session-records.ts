@@ -1,6 +1,6 @@
 /**
- * The records of the MQTT session topic. A record's value is a change as JSON, and a snapshot is one
- * JSON document, so these field names are a disk format.
+ * The records of the MQTT session topic. A record's value is a change as JSON, and a snapshot is
+ * one JSON document, so these field names are a disk format.
  */
 import { asBuffer } from '../../base/as-buffer.js';
 import { LograftError } from '../../base/errors.js';

@@ -1,5 +1,5 @@
 /**
- * An MQTT session for as long as one connection holds it. The front end reports the client's packets
+ * An MQTT session while one connection holds it. The front end reports the client's packets
  * and gets those to send. Once the session has ended, promises reject with LograftError CLOSED.
  */
 import { LograftError } from '../../base/errors.js';

@@ -108,7 +108,7 @@ export class SessionOwner {
     this.#unsaved.add(session);
   }
 
-  /** Lets the connection's owner store its progress, which avoids repeats. Fencing needs none of it. */
+  /** Lets the old owner store its progress, which avoids repeats. Fencing does not need this. */
   requestTakeover(ownerId: TopicId, request: SessionRef, done: () => void): void {
     if (this.#takeoverCount >= TAKEOVERS_MAX) return done();
     this.#takeoverCount++;

@@ -241,7 +241,7 @@ export class SessionSender implements TopicListener {
       for (const message of messages) {
         while (this.#isBlocked) await this.#awaitCredit();
         const subscription = stored.get(pattern);
-        if (subscription === undefined || this.#state === 'closed') return;
+        if (subscription === undefined || !this.#canSend) return;
         const { identifier, isNoLocal } = subscription;
         if (isNoLocal && isFrom(message.headers, clientId)) continue;
         const qos = Math.min(subscription.qos, qosOf(message.headers)) as Qos;

@@ -40,7 +40,7 @@ export type OutgoingPublish = {
   readonly identifiers: readonly number[];
 };
 
-/** `lost`: the coordinator ended the connection, after a takeover or because its node was fenced. */
+/** `lost`: the coordinator ended it, after a takeover or because its node was fenced. */
 export type EndReason = 'taken-over' | 'lost' | 'unavailable' | 'full';
 
 /** No method is called before `start`, or after the session has ended. None may throw. */

@@ -58,7 +58,7 @@ export class PubSub {
     return this.#thread.log.find() !== null;
   }
 
-  /** Creates the log if it is missing. That is the broker's own request, and needs no permission. */
+  /** Creates a missing log. That is the broker's own request, and needs no permission. */
   open(): Promise<TopicImage> {
     return this.#thread.log.open();
   }
@@ -103,7 +103,7 @@ export class PubSub {
     return this.#publisher.retain(publication);
   }
 
-  /** The retained messages that match and that the session may read, in the order of their names. */
+  /** The matching retained messages that the session may read, in the order of their names. */
   async retained(pattern: string, from = ''): Promise<RetainedPage> {
     requirePattern(this.#service.access, pattern);
     const page = (await this.#thread.callRetained({ kind: 'find', pattern, from })) as FoundPage;
@@ -130,8 +130,8 @@ export class PubSub {
   }
 
   /**
-   * For subscriptions on the log that filter by these patterns. READ on the patterns takes the place
-   * of READ on the log, and the caller vouches for `grants`. An ACL may deny a name within a
+   * For subscriptions on the log that filter by these patterns. READ on the patterns stands in
+   * for READ on the log, and the caller vouches for `grants`. An ACL may deny a name within a
    * pattern, so the caller must also test each message with {@link mayRead}.
    */
   onLog(

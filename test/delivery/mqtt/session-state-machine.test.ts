@@ -160,7 +160,7 @@ test('the offsets of a deleted log are dropped', () => {
   assert.equal(moved.inFlight, [{ ...inFlight[1], isReleased: true }]);
 });
 
-test('under random calls, only the last connection writes and a reload gives the same state', () => {
+test('under random calls, only the last connection writes and a reload changes nothing', () => {
   const random = new Prng(11);
   const harness = new Harness();
   const { host } = harness;

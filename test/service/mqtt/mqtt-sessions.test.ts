@@ -8,6 +8,7 @@ import { SESSION_PARTITIONS } from '#src/delivery/mqtt/limits.js';
 import { sessionHeaders } from '#src/service/mqtt/session-headers.js';
 import type { ConnectOptions, OutgoingPublish, Qos } from '#src/service/mqtt/session-types.js';
 import type { ShardService } from '#src/service/service.js';
+import { slowTest } from '../../support/slow-cases.js';
 import { ServiceCluster, until } from '../delivery/service-cluster.js';
 
 let nodes: ServiceCluster;
@@ -53,7 +54,7 @@ test.before(async () => {
 });
 test.after(() => nodes.cluster.close());
 
-test('retained messages come first, within the window, and a takeover resumes exactly', async () => {
+test('retained messages come first, the window holds, and a takeover resumes exactly', async () => {
   const service = nodes.node(1);
   await publish(service, 'a/1', 'kept', 1, true);
   const first = await connect(service, 'c', { receiveMax: 2 });
@@ -90,7 +91,7 @@ test('retained messages come first, within the window, and a takeover resumes ex
   assert.not((await connect(service, 'c')).session.isPresent);
 });
 
-test('many clients connect and subscribe at once', async () => {
+slowTest('many clients connect and subscribe at once', async () => {
   const open = async (index: number) => {
     const client = await connect(nodes.node(2), `many-${index}`, { expiryMs: index % 2 });
     await client.session.subscribe([{ pattern: 'all', qos: 2 }]);

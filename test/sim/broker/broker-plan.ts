@@ -3,10 +3,12 @@ import {
   DELIVERY_TOPIC,
   HALF_MESSAGES_TOPIC,
   HOLDING_TOPICS,
+  MQTT_SESSIONS_TOPIC,
   OFFSETS_TOPIC,
 } from '#src/base/partition-key.js';
 import { Prng } from '#src/base/prng.js';
 import type { RuntimeTuning } from '#src/coordinator/limits.js';
+import { PUBSUB_TOPIC } from '#src/delivery/filter/topic-patterns.js';
 import { TOPIC } from '../node-config.js';
 import {
   type Fault,
@@ -24,6 +26,7 @@ export const BROKER_PROFILES = [
   'delivery',
   'locks',
   'atomic',
+  'mqtt',
 ] as const;
 export type BrokerProfile = (typeof BROKER_PROFILES)[number];
 
@@ -36,6 +39,7 @@ const STEPS = {
   compaction: ['cleaning', 'prefix-sync'],
   delivery: ['delivery-state', 'half-state', 'move'],
   locks: ['group-state'],
+  mqtt: ['session-state'],
   atomic: ['delivery-state', 'half-state', 'move'],
 } as const;
 export type Step = (typeof STEPS)[BrokerProfile][number];
@@ -123,6 +127,7 @@ export function makeBrokerPlan(seed: number, profile: BrokerProfile): BrokerPlan
 
 /** The topics whose replicas are moved and corrupted. */
 export function topicsOf({ profile, delivery }: BrokerPlan): string[] {
+  if (profile === 'mqtt') return [MQTT_SESSIONS_TOPIC, PUBSUB_TOPIC];
   if (profile === 'locks') return [OFFSETS_TOPIC];
   if (profile === 'atomic') return [INPUT.name, OUTPUT.name, DELIVERY_TOPIC, HALF_MESSAGES_TOPIC];
   if (delivery === undefined) return [TOPIC];

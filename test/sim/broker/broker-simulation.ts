@@ -19,6 +19,7 @@ import type { ClientContext } from './kafka-client.js';
 import { runPlainProducer } from './keyed-producer.js';
 import { Ledger } from './ledger.js';
 import { LockWorkload } from './lock-workload.js';
+import { MqttWorkload } from './mqtt-workload.js';
 import { Operator } from './operator.js';
 import { installHooks } from './process-hooks.js';
 import { auditReplica, isObsolete } from './replica-audit.js';
@@ -42,7 +43,7 @@ class BrokerSimulation {
   readonly #operator: Operator;
   readonly #injector: Injector;
   /** Replaces the Kafka clients and their topic. */
-  readonly #workload: DeliveryWorkload | LockWorkload | AtomicWorkload | null;
+  readonly #workload: DeliveryWorkload | LockWorkload | AtomicWorkload | MqttWorkload | null;
   readonly #producers: TransactionalProducer[] = [];
   /** Client tasks that have not ended, with their names. */
   readonly #tasks = new Map<Promise<void>, string>();
@@ -60,6 +61,7 @@ class BrokerSimulation {
     this.#cluster = new SimCluster(this.#context, (fault) => this.#injector.inject(fault));
     const { nodes } = this.#cluster;
     if (plan.profile === 'locks') this.#workload = new LockWorkload(this.#context, nodes);
+    else if (plan.profile === 'mqtt') this.#workload = new MqttWorkload(this.#context, nodes);
     else if (atomic !== null) this.#workload = new AtomicWorkload(this.#context, nodes, atomic);
     else this.#workload = queues && new DeliveryWorkload(this.#context, nodes, queues);
     this.#operator = new Operator(this.#context, nodes);

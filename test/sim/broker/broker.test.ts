@@ -78,6 +78,10 @@ slowTest('atomic commits are all or nothing, and exactly once, under faults', as
   await cover('atomic', 1, ['atomic-committed', 'atomic-aborted', 'atomic-duplicate']);
 });
 
+slowTest('an MQTT session gets each QoS 2 message once under faults and takeovers', async () => {
+  await cover('mqtt', 1, ['publish-resent', 'session-taken-over', 'aimed-at-session-state']);
+});
+
 test('two runs of a plan are the same', async () => {
   const plan = { ...planOf(603, 'compaction'), faultsUntilMs: 500, operations: [] };
   const first = await run(plan);

@@ -2,6 +2,7 @@
 import {
   DELIVERY_TOPIC,
   HALF_MESSAGES_TOPIC,
+  MQTT_SESSIONS_TOPIC,
   OFFSETS_TOPIC,
   TRANSACTIONS_TOPIC,
 } from '#src/base/partition-key.js';
@@ -68,6 +69,7 @@ export class SimCluster {
         this.#commitsOf(partition)?.onLeaderAppend(batch);
         if (topic === TRANSACTIONS_TOPIC) this.#onStep(node, 'transaction-state');
         if (topic === OFFSETS_TOPIC) this.#onStep(node, 'group-state');
+        if (topic === MQTT_SESSIONS_TOPIC) this.#onStep(node, 'session-state');
         if (topic === DELIVERY_TOPIC) this.#onStep(node, 'delivery-state');
         if (topic === HALF_MESSAGES_TOPIC) this.#onStep(node, 'half-state');
         const moveTargets = [this.#context.plan.delivery?.deadLetters.name, SCHEDULED_TARGET.name];

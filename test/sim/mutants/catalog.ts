@@ -696,6 +696,19 @@ export const MUTANTS: readonly Mutant[] = [
     ],
   },
 
+  // MQTT sessions
+  {
+    name: 'pubrel-is-sent-before-its-commit',
+    killedBy: { seed: 2, profile: 'mqtt' },
+    patches: [
+      {
+        in: 'src/service',
+        find: 'session.save(() => session.listener.sendRelease(slot.packetId));',
+        replace: 'session.listener.sendRelease(slot.packetId);',
+      },
+    ],
+  },
+
   ...DELIVERY_MUTANTS,
   {
     name: 'audit-forgets-trimmed-messages',

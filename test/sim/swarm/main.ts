@@ -47,6 +47,7 @@ const ROTATION = [
   'delivery',
   'locks',
   'atomic',
+  'mqtt',
 ];
 /** More than a core gets through in a piece. */
 const SEEDS_A_PIECE = 100_000;
