@@ -53,6 +53,11 @@ export class PubSub {
     return this.#ownPublisher;
   }
 
+  /** Throws if a topic of the log's name is unsuitable. */
+  get isOpen(): boolean {
+    return this.#thread.log.find() !== null;
+  }
+
   /** Creates a missing log. That is the broker's own request, and needs no permission. */
   open(): Promise<TopicImage> {
     return this.#thread.log.open();
