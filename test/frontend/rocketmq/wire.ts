@@ -33,6 +33,7 @@ export function decodeStored(bytes: Buffer) {
       brokerOffset: String(bytes.readBigInt64BE(at + 28)),
       reconsumeTimes: bytes.readInt32BE(at + 72),
       body: bytes.toString('utf8', at + 88, bodyEnd),
+      bytes: bytes.subarray(at + 88, bodyEnd),
       properties: Object.fromEntries(decodeProperties(text)),
     });
   }

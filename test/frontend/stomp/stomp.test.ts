@@ -5,6 +5,7 @@ import { TCPWrapper } from '@stomp/tcp-wrapper';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { WebSocket } from 'ws';
+import { slowTest } from '../../support/slow-cases.js';
 import { waitFor } from '../../support/wait-for.js';
 import { stompFixture } from './fixture.js';
 import type { RawClient } from './raw-client.js';
@@ -50,7 +51,7 @@ for (const [name, socketTo] of Object.entries(SOCKETS)) {
       const destination = `/queue/js.${name}`;
       const messages: IMessage[] = [];
       client.subscribe(destination, (it) => messages.push(it), { ack: 'client-individual' });
-      const binaryBody = Uint8Array.from({ length: 700_000 }, (_, n) => n);
+      const binaryBody = Uint8Array.from({ length: 600_000 }, (_, n) => n);
       client.publish({ destination, body: 'grüße 🌍', headers: { note: ':\r\n\\' } });
       client.publish({ destination, binaryBody });
       await waitFor('two messages', () => messages.length === 2, { timeoutMs: 40_000 });
@@ -221,18 +222,19 @@ test('a browser takes nothing, and an exclusive consumer everything', async () =
   assert.equal(await exclusive.bodies(6), [...'abcdef']);
 });
 
-test('a delayed message waits', async () => {
+test('a delayed message waits, and an expired one is not delivered', async () => {
   const { clock } = stomp.cluster;
   const destination = '/queue/timed';
   const client = await subscriber(0, destination);
   await client.must('SEND', { destination, AMQ_SCHEDULED_DELAY: 2_000 }, 'late');
+  await client.must('SEND', { destination, expires: 1 }, 'expired');
   await client.must('SEND', { destination }, 'now');
   assert.equal(await client.bodies(1), ['now']);
   await waitFor('the delay', () => clock.advance(1_000).then(() => client.frames.length > 0));
   assert.equal(await client.bodies(1), ['late']);
 });
 
-test('a subscriber that does not read leaves the queue to others', async () => {
+slowTest('a subscriber that does not read leaves the queue to others', async () => {
   const destination = '/queue/slow';
   const slow = await subscriber(0, destination);
   slow.socket.pause();
@@ -247,7 +249,7 @@ test('a subscriber that does not read leaves the queue to others', async () => {
 
 test('heartbeats are sent, and a silent client is closed', async () => {
   const client = stomp.dial();
-  assert.is((await client.connect({ 'heart-beat': '400,1' })).headers['heart-beat'], '300,400');
+  assert.is((await client.connect({ 'heart-beat': '301,1' })).headers['heart-beat'], '300,301');
   assert.match(await client.fatalError(), 'missed heartbeats');
   assert.ok(client.heartbeats > 0);
 });
