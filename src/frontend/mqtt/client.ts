@@ -10,6 +10,8 @@ export type Connection = {
   /** Logs an error, and translates it. */
   report(error: unknown): MqttError;
   /** Closes the connection once the earlier packets have their responses. */
+  close(error: MqttError): void;
+  /** Reports the error and closes, unless the connection is already closing. */
   fail(error: unknown): void;
   /** Continues with the input, if it was waiting. */
   resume(): void;

@@ -117,7 +117,6 @@ export class MqttConnection implements Connection, StreamReceiver {
     if (this.#state !== 'closing') this.close(this.report(error));
   }
 
-  /** Like {@link fail}, without a line in the log. */
   close(error: MqttError | null, options = WITH_WILL): void {
     if (this.#state === 'closing') return;
     if (this.#state === 'connecting' && error !== null) this.output.reject(error);
@@ -165,8 +164,6 @@ export class MqttConnection implements Connection, StreamReceiver {
   }
 
   #handleInput(): void {
-    // The end of the input waits, too.
-    this.#isWaiting = this.#isBusy;
     while (this.#input.length > 0) {
       this.#isWaiting = this.#mustWait();
       if (this.#isWaiting) return;
@@ -187,6 +184,8 @@ export class MqttConnection implements Connection, StreamReceiver {
       if (isConnect) this.output.version = readVersion(bytes.subarray(0, length));
       this.#handle(this.#take(length));
     }
+    // The end of the input waits, too.
+    this.#isWaiting = this.#isBusy;
   }
 
   #mustWait(): boolean {

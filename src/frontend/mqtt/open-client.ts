@@ -17,7 +17,7 @@ import type { Client, Connection } from './client.js';
 import type { Content } from './codec/encode-publish.js';
 import type { Ack, Publish, Subscribe, Unsubscribe, Version } from './codec/packets.js';
 import { FAILURE_CODE_MIN, MqttError, protocolError, type Reason } from './codec/reasons.js';
-import { isRefusal } from './errors.js';
+import { errorOf, isRefusal } from './errors.js';
 import { PREFETCH_MAX } from './limits.js';
 import { Publisher, UNKNOWN_ID } from './publisher.js';
 import { contentOf, secondsUntil } from './record-mapping.js';
@@ -47,6 +47,7 @@ export class OpenClient implements Client, SessionListener {
   #shared: SharedSubscriptions | null = null;
   #destinations: DestinationClient | null = null;
   #isDelivering = true;
+  #isClosed = false;
 
   constructor(connection: Connection, service: ShardService, isBridge: boolean) {
     this.connection = connection;
@@ -55,6 +56,8 @@ export class OpenClient implements Client, SessionListener {
   }
 
   get destinations(): DestinationClient {
+    // Nothing would close it.
+    if (this.#isClosed) throw errorOf('CLOSED', 'the connection is closed');
     this.#destinations ??= this.service.destinations.connect({
       onEvicted: (error) => this.connection.fail(error),
     });
@@ -180,6 +183,7 @@ export class OpenClient implements Client, SessionListener {
     const closed = this.session.close(options);
     await this.whenIdle();
     await this.#shared?.close((options.expiryMs ?? this.#expiryMs) === 0);
+    this.#isClosed = true;
     await this.#destinations?.close();
     await closed;
   }

@@ -200,7 +200,7 @@ export class Publisher {
       output.refuse(ack, packetId, connection.report(error));
     } else {
       this.stop();
-      connection.fail(error);
+      connection.close(connection.report(error));
     }
     connection.resume();
   }

@@ -116,13 +116,14 @@ export class SharedSubscriptions {
   }
 
   async #close({ options, consumer, lastSent }: Subscription, isLeaving: boolean): Promise<void> {
-    const { destinations, connection } = this.#client;
     const { destination, shareName } = sharedSourceOf(options.pattern);
     await consumer.close(({ sequence }) => sequence <= lastSent);
     if (!isLeaving || shareName === null) return;
-    await destinations
-      .leaveShare(destination, shareName)
-      .catch((error) => connection.report(error));
+    try {
+      await this.#client.destinations.leaveShare(destination, shareName);
+    } catch (error) {
+      this.#client.connection.report(error);
+    }
   }
 
   /** Returns false if the window is full. */

@@ -11,6 +11,7 @@ import { sleep, waitFor } from '../../support/wait-for.js';
 
 const KILLS = Number(process.env['MQTT_KILLS'] ?? 20);
 const IN_FLIGHT = 8;
+const PAUSE_MS = 50;
 const PROGRESS = 20;
 const PATIENCE = { timeoutMs: 120_000 };
 
@@ -56,7 +57,7 @@ class Flow {
         .publishAsync(`kills/${this.name}`, String(this.sent++), { qos: this.qos })
         .catch((error) => this.refusals.push(String(error)));
       this.acknowledged++;
-      await sleep(10);
+      await sleep(PAUSE_MS);
     }
   }
 }

@@ -55,7 +55,7 @@ export class RawClient {
 
   /** Resolves with the CONNACK, whatever its code. */
   async connect(options: ConnectOptions = {}): Promise<this> {
-    const { protocolVersion } = this.#options as Pick<IConnectPacket, 'protocolVersion'>;
+    const { protocolVersion } = this.#options as { protocolVersion: 3 | 4 | 5 };
     this.send(connectPacket({ protocolVersion, ...options }));
     this.connack = await this.next('connack');
     return this;

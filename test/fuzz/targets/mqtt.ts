@@ -77,7 +77,7 @@ export const MQTT_TARGETS = [
   ),
   target('mqtt-control', () =>
     fc.property(control, version, edits, (given, protocolVersion, damage) => {
-      const packet = { ...given, protocolVersion, reasonCode: 0 } as Packet;
+      const packet = { ...given, protocolVersion, reasonCode: 0 } as unknown as Packet;
       const original = generate(packet, { protocolVersion });
       assert.is(decodePacket(original, protocolVersion).type, given.cmd.toUpperCase());
       survives(Buffer.from(damaged(original, damage)), protocolVersion);
