@@ -7,8 +7,8 @@
  *     D3  one valid lease per message             D8  every due message is delivered
  *     D4  no delivery before the due time         D9  the audit balances
  *     D10 a trace has no invented or repeated event
- *     D12 a consumer gets what its selector matches, and only that
- *     D13 a group has one consumer at a time, and keeps its order
+ *     D13 a consumer gets what its selector matches, and only that
+ *     D14 a group has one consumer at a time, and keeps its order
  */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -149,7 +149,7 @@ class Model {
     if (h.policy.isKeyOrdered || h.stats.isStateFull) return;
     for (const { offset } of h.call('list', { state: 'available', countMax: Infinity })) {
       const isGrouped = Boolean(h.source.messages[offset]?.group);
-      assert.ok(isGrouped || !this.#matches(selector, offset), `D12: ${offset} is not found`);
+      assert.ok(isGrouped || !this.#matches(selector, offset), `D13: ${offset} is not found`);
     }
   }
 
@@ -237,7 +237,7 @@ class Model {
       if (typeof response === 'string' || syncs !== this.#syncs.get(consumerId)) return;
       assert.ok(offsetsOf(response.runs).length <= request.countMax);
       for (const offset of offsetsOf(response.runs)) {
-        assert.ok(selector === undefined || this.#matches(selector, offset), `D12: ${offset}`);
+        assert.ok(selector === undefined || this.#matches(selector, offset), `D13: ${offset}`);
       }
       this.#onLeased(consumerId, response);
     });
@@ -279,13 +279,13 @@ class Model {
     for (const other of group ? this.#seen : []) {
       if (messages[other.offset]?.group !== group) continue;
       const isHeld = other.leasedUntilMs > grantedAtMs;
-      assert.not(isHeld && other.consumerId !== consumerId, `D13: ${offset} has two consumers`);
+      assert.not(isHeld && other.consumerId !== consumerId, `D14: ${offset} has two consumers`);
       // Selectors and key order let a message pass one that has to wait.
       const isAlike =
         !this.#hasSelectors || messages[other.offset]?.properties?.['n'] === properties?.['n'];
       if (!this.#isFifo || this.h.policy.isKeyOrdered || !isAlike || other.offset <= offset)
         continue;
-      assert.ok(other.attempt === 0 || !isFirst, `D13: ${offset} was overtaken`);
+      assert.ok(other.attempt === 0 || !isFirst, `D14: ${offset} was overtaken`);
     }
   }
 

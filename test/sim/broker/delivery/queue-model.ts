@@ -101,7 +101,7 @@ export class QueueModel {
 
   onSelected({ record }: Delivery): void {
     const { serial } = this.#sentAs(record);
-    if (serial % 2 !== 0) throw new Violation('D12', `message ${serial} is not ${EVEN_SELECTOR}`);
+    if (serial % 2 !== 0) throw new Violation('D13', `message ${serial} is not ${EVEN_SELECTOR}`);
   }
 
   #onCommit(queue: QueuePlan, partition: number, record: LogRecord): MessageHistory[] {
