@@ -20,6 +20,7 @@ import {
   TAG_HEADER,
   TTL_HEADER,
 } from '../../delivery/attributes.js';
+import { nameOfKey, PUBSUB_TOPIC } from '../../delivery/filter/topic-patterns.js';
 import {
   JMS_CORRELATION_ID_HEADER,
   JMS_DELIVERY_MODE_HEADER,
@@ -49,6 +50,7 @@ import {
   type ReceivedMessage,
 } from './message.js';
 import { propertyBytes, propertyOf } from './property-codec.js';
+import { topicOf } from './topic-names.js';
 
 /** Its presence marks a record that this mapping wrote. */
 const BODY_HEADER = 'jms-body';
@@ -181,13 +183,11 @@ export function messageOf(record: LogRecord, from: Provenance): ReceivedMessage 
   };
   const tag = text(TAG_HEADER);
   if (tag !== null) properties.set(TAG_HEADER, { type: 'string', value: tag });
-  const stated = text(JMS_DESTINATION_HEADER);
-  const destination = stated === null ? null : parseDestination(stated, 'queue');
-  if (record.key !== null && !from.isTopic && !destination?.kind.endsWith('topic')) {
+  const deadLetter = fields.has(MOVED_HEADER) ? readDeadLetter(headers) : null;
+  if (record.key !== null && !from.isTopic && deadLetter?.origin.topic !== PUBSUB_TOPIC) {
     properties.set(KEY_PROPERTY, propertyOf(record.key, types?.get(KEY_PROPERTY)));
   }
   const { priority, timestamp, expiration } = readJmsNumbers(record);
-  const deadLetter = fields.has(MOVED_HEADER) ? readDeadLetter(headers) : null;
   if (deadLetter !== null) {
     const { reason, detail } = deadLetter;
     const cause = detail ?? (reason === 'expired' ? EXPIRED_CAUSE : reason);
@@ -216,8 +216,7 @@ export function messageOf(record: LogRecord, from: Provenance): ReceivedMessage 
     isPersistent: text(JMS_DELIVERY_MODE_HEADER) !== NON_PERSISTENT,
     extras: extrasOf(fields.get(EXTRAS_HEADER)),
     user: text(USER_HEADER) ?? text('amqp-user-id'),
-    originalDestination:
-      deadLetter && (destination ?? { kind: 'queue', name: deadLetter.origin.topic }),
+    originalDestination: deadLetter && originOf(record, deadLetter.origin.topic),
   };
 }
 
@@ -241,6 +240,12 @@ function ttlOf({ expiresAtMs, timestampMs }: Message, { nowMs, dueAtMs }: Envelo
   if (expiresAtMs <= 0) return null;
   const fromMs = dueAtMs !== null && timestampMs > 0 ? timestampMs : nowMs;
   return Math.max(0, Math.min(Math.ceil(expiresAtMs - fromMs), DURATION_MS_MAX));
+}
+
+function originOf({ key, headers }: LogRecord, topic: string): Destination {
+  const stated = headerText(headers, JMS_DESTINATION_HEADER);
+  if (stated !== null) return parseDestination(stated, 'queue');
+  return topic === PUBSUB_TOPIC ? topicOf(nameOfKey(key)) : { kind: 'queue', name: topic };
 }
 
 /** A content type decides. Without one, UTF-8 without control characters is text. */

@@ -130,6 +130,13 @@ test('the key, headers and AMQP properties cross protocols', () => {
   assert.throws(() => stored(textMessage('', {}, { 'jms-user': int(1) })), /reserved/);
 });
 
+test("the key of a dead letter from the shared log is its topic's name", () => {
+  const moved = { 'lograft-moved': 'dead-letter', 'lograft-dead-letter-reason': 'expired' };
+  const letter = foreign(null, { ...moved, 'lograft-origin-topic': 'pubsub' }, 'a/b');
+  assert.equal(letter.originalDestination, { kind: 'topic', name: 'a.b' });
+  assert.equal([...letter.properties.keys()], ['dlqDeliveryFailureCause']);
+});
+
 test('a schedule gives the due time of each copy, and has bounds', () => {
   const schedule = (properties: Record<string, Property>) =>
     scheduleOf(textMessage('', {}, properties), 1_000);
