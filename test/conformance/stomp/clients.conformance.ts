@@ -45,7 +45,8 @@ const EXCHANGE = `new Promise((resolve, reject) => {
   client.onConnect = () => {
     seen.push(client.webSocket.protocol);
     client.subscribe(destination, (message) => {
-      seen.push(message.headers.note ? message.body + message.headers.note : [...message.binaryBody]);
+      const { note } = message.headers;
+      seen.push(note ? message.body + note : [...message.binaryBody]);
       message.ack();
       if (seen.length === 3) client.deactivate();
     }, { ack: 'client' });
