@@ -25,7 +25,7 @@ import type { HttpContext } from './handlers/context.js';
 import { Problem } from './handlers/problem.js';
 import { serviceProblem } from './handlers/queue/service-problem.js';
 import { isPublic } from './openapi.js';
-import { type OriginPolicy, originPolicies } from './origin-policy.js';
+import { type OriginPolicy, originPolicies } from '../origin-policy.js';
 import { RETRY_AFTER_S } from './problem-json.js';
 import { limitConnections, QuotaExceeded } from './throttle.js';
 import { lazyValidator } from './validation.js';

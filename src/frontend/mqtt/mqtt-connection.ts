@@ -17,7 +17,7 @@ import { ConnectionPermit } from '../../service/quota/connection-quota.js';
 import type { ShardService } from '../../service/service.js';
 import { InputBuffer } from '../input-buffer.js';
 import { logInWithPassword, revocationOf } from '../password-login.js';
-import { ByteStream, type StreamHost, type StreamReceiver } from '../stream/byte-stream.js';
+import { ByteStream, type StreamHost, type StreamReceiver } from '../byte-stream.js';
 import type { Connection } from './client.js';
 import { decodePacket, packetLength, readVersion } from './codec/decode.js';
 import { type Connect, type Disconnect, PACKET } from './codec/packets.js';

@@ -1,7 +1,7 @@
 /** Writes one connection's packets in its client's version, within its Maximum Packet Size. */
 import mqttPacket, { type IConnackPacket, type Packet } from 'mqtt-packet';
 import { printable } from '../../base/printable.js';
-import type { ByteStream } from '../stream/byte-stream.js';
+import type { ByteStream } from '../byte-stream.js';
 import { type Content, type Envelope, encodeAck, encodePublish } from './codec/encode-publish.js';
 import { type AckType, PACKET, type Version } from './codec/packets.js';
 import { FAILURE_CODE_MIN, type MqttError, REASON, type Reason } from './codec/reasons.js';

@@ -3,7 +3,7 @@
  * measuring time, so that a pause of this process is not held against the client.
  */
 import type { MonotonicMs } from '../../base/units.js';
-import type { ByteStream } from '../stream/byte-stream.js';
+import type { ByteStream } from '../byte-stream.js';
 import { ProtocolError, quoted } from './codec/frame.js';
 
 const INTERVAL_MS_MIN = 300;

@@ -18,7 +18,7 @@ import { BODY_BYTES_MAX } from '../../service/destinations/limits.js';
 import { ConnectionPermit } from '../../service/quota/connection-quota.js';
 import type { ShardService } from '../../service/service.js';
 import { logInWithPassword, revocationOf } from '../password-login.js';
-import { ByteStream, type StreamHost, type StreamReceiver } from '../stream/byte-stream.js';
+import { ByteStream, type StreamHost, type StreamReceiver } from '../byte-stream.js';
 import {
   encodeFrame,
   type Frame,

@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert';
 import type { BrokerConfig } from '#src/config/config.js';
 import { defaultListeners, type Listener } from '#src/config/listeners.js';
 import { plainNode } from '#src/config/node.js';
-import { originPolicies } from '#src/frontend/http/origin-policy.js';
+import { originPolicies } from '#src/frontend/origin-policy.js';
 
 function visitorsAt(host: string, advertisedHost = host) {
   // The node's other listeners must have no influence.

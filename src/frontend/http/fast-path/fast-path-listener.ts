@@ -27,7 +27,7 @@ import { FastStream } from './fast-stream.js';
 import type { ParsedHead } from './head-cache.js';
 import type { ShardService } from '../../../service/service.js';
 import type { ShardFrontEnd, ShardHost } from '../../front-end.js';
-import { originPolicies } from '../origin-policy.js';
+import { originPolicies } from '../../origin-policy.js';
 
 /** Poll interval for a connection with unsent responses. */
 const POLL_MS = 5;

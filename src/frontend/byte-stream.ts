@@ -3,14 +3,14 @@
  * request starts a WebSocket handshake, and only then is `ws` loaded. The owner must limit the time
  * until its protocol's first packet, which also limits the handshake. Shard thread.
  */
-import { systemClock, type TimerClock } from '../../base/clock.js';
-import { HTTP_HEADER_BYTES_MAX } from '../../base/limits.js';
-import type { BrokerConfig } from '../../config/config.js';
-import { type ConnectionId, type Sockets, TLS_ON_PLAINTEXT } from '../../native/sockets.js';
-import type { Warn } from '../../observability/rate-limited-warning.js';
-import type { Session } from '../../service/session.js';
-import { SocketOutput } from '../socket-output.js';
-import { parseUpgrade, type Refusal, refusalResponse, type Upgrade } from './upgrade.js';
+import { systemClock, type TimerClock } from '../base/clock.js';
+import { HTTP_HEADER_BYTES_MAX } from '../base/limits.js';
+import type { BrokerConfig } from '../config/config.js';
+import { type ConnectionId, type Sockets, TLS_ON_PLAINTEXT } from '../native/sockets.js';
+import type { Warn } from '../observability/rate-limited-warning.js';
+import type { Session } from '../service/session.js';
+import { SocketOutput } from './socket-output.js';
+import { parseUpgrade, type Refusal, refusalResponse, type Upgrade } from './web-socket-upgrade.js';
 import type { WebSocketFraming } from './web-socket.js';
 
 const EMPTY = Buffer.alloc(0);

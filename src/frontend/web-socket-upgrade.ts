@@ -1,9 +1,9 @@
 /** Decides whether an HTTP request may become a WebSocket. `ws` checks the rest of RFC 6455. */
 import { STATUS_CODES } from 'node:http';
-import { printable } from '../../base/printable.js';
-import type { BrokerConfig } from '../../config/config.js';
-import type { Session } from '../../service/session.js';
-import { webSocketRefusal } from '../http/origin-policy.js';
+import { printable } from '../base/printable.js';
+import type { BrokerConfig } from '../config/config.js';
+import type { Session } from '../service/session.js';
+import { webSocketRefusal } from './origin-policy.js';
 
 export type Upgrade = {
   /** By lower-case name. */

@@ -2,7 +2,7 @@
 import type { IncomingMessage } from 'node:http';
 import { Duplex } from 'node:stream';
 import { type WebSocket, WebSocketServer } from 'ws';
-import type { Upgrade } from './upgrade.js';
+import type { Upgrade } from './web-socket-upgrade.js';
 
 const CLOSE_NORMAL = 1000;
 const CLOSE_TOO_BIG = 1009;

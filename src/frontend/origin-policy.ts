@@ -4,9 +4,9 @@
  * at loopback (DNS rebinding). The Origin and Host headers reveal both.
  */
 import { isIP } from 'node:net';
-import { isLoopback } from '../../config/addresses.js';
-import type { BrokerConfig } from '../../config/config.js';
-import type { Listener } from '../../config/listeners.js';
+import { isLoopback } from '../config/addresses.js';
+import type { BrokerConfig } from '../config/config.js';
+import type { Listener } from '../config/listeners.js';
 
 export type OriginPolicy = {
   /** `Host` is an IP address, or a name that another site cannot own. */
