@@ -80,7 +80,9 @@ public class Kills {
     MessageProducer both = batches.createProducer(null);
     senders.add(repeat("batch committed", true, () -> {
       String text = "" + serial.incrementAndGet();
-      for (String to : List.of("left", "right")) both.send(queue(to), batches.createTextMessage(text));
+      for (String to : List.of("left", "right")) {
+        both.send(queue(to), batches.createTextMessage(text));
+      }
       batches.commit();
       return text;
     }));
@@ -155,7 +157,9 @@ public class Kills {
   private static String progress() throws Exception {
     var before = new TreeMap<String, Integer>();
     counts.forEach((name, count) -> before.put(name, count.get()));
-    for (String name : counts.keySet()) await(name, () -> counts.get(name).get() > before.get(name));
+    for (String name : counts.keySet()) {
+      await(name, () -> counts.get(name).get() > before.get(name));
+    }
     return counts.toString();
   }
 

@@ -1,4 +1,4 @@
-/** Sends and receives through ActiveMQ's Java client. Destinations read `queue://a`, `topic://a`. */
+/** Sends and receives through ActiveMQ's Java client. Destinations read `queue://a`. */
 import { JavaProcess } from '../jvm.js';
 import { jmsArguments } from './clients.js';
 

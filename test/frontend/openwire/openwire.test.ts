@@ -52,7 +52,7 @@ async function begin(client: RawClient, value: number) {
   };
 }
 
-test('a range is acknowledged, and only what the application saw counts as redelivered', async () => {
+test('a range is acknowledged, and only what was seen counts as redelivered', async () => {
   const [producer, client, work] = [await open(0), await open(1), queue('work')];
   await fill(producer, work, 'abcd');
   const first = await client.consume(work, { prefetch: 2 });

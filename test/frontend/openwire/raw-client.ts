@@ -37,6 +37,18 @@ export type Delivery = {
   readonly properties: Record<string, string>;
 };
 
+type Outgoing = Draft<'TextMessage' | 'BytesMessage'> & {
+  readonly producerId: Draft<'ProducerId'>;
+};
+type RawConsumer = {
+  readonly consumerId: Draft<'ConsumerId'>;
+  dispatch(): Promise<Structure<'MessageDispatch'>>;
+  next(): Promise<Delivery>;
+  /** Acknowledges consecutive deliveries. */
+  ack(range: readonly Delivery[], ack?: Fields<'MessageAck'>): Promise<void>;
+  close(lastSeen?: Delivery): Promise<void>;
+};
+
 export const queue = (name: string): Destination => ({ kind: 'Queue', name });
 export const topic = (name: string): Destination => ({ kind: 'Topic', name });
 
@@ -116,7 +128,7 @@ export class RawClient {
   }
 
   /** A string is a text message, and a buffer a bytes message. */
-  message(destination: Destination, body: string | Buffer, options: SendOptions = {}) {
+  message(destination: Destination, body: string | Buffer, options: SendOptions = {}): Outgoing {
     const producerId = { kind: 'ProducerId', connectionId: this.id, sessionId: 1 } as const;
     const properties = Object.entries(options.properties ?? {}).map(
       ([name, value]) => [name, { type: 'string', value }] as const,
@@ -124,22 +136,22 @@ export class RawClient {
     const isText = typeof body === 'string';
     return {
       kind: isText ? 'TextMessage' : 'BytesMessage',
-      producerId,
       destination,
       messageId: { kind: 'MessageId', producerId, producerSequence: ++this.#count },
       isPersistent: true,
       priority: 4,
       content: isText ? toContent('text', Buffer.from(body), new Map()) : body,
       ...options,
+      producerId,
       properties: properties.length === 0 ? null : encodeMap(new Map(properties)),
-    } satisfies Draft;
+    };
   }
 
   send(destination: Destination, body: string | Buffer, options?: SendOptions): Promise<void> {
     return this.call(this.message(destination, body, options));
   }
 
-  async consume(destination: Destination, info: Fields<'ConsumerInfo'> = {}) {
+  async consume(destination: Destination, info: Fields<'ConsumerInfo'> = {}): Promise<RawConsumer> {
     const value = ++this.#count;
     const consumerId = { kind: 'ConsumerId', connectionId: this.id, sessionId: 1, value } as const;
     await this.call({ kind: 'ConsumerInfo', consumerId, destination, prefetch: 100, ...info });
@@ -148,8 +160,7 @@ export class RawClient {
       consumerId,
       dispatch,
       next: async () => deliveryOf((await dispatch()).message as WireMessage),
-      /** Acknowledges a range of consecutive deliveries. */
-      ack: (range: readonly Delivery[], ack: Fields<'MessageAck'> = {}) =>
+      ack: (range, ack = {}) =>
         this.call({
           kind: 'MessageAck',
           consumerId,
@@ -160,7 +171,7 @@ export class RawClient {
           messageCount: range.length,
           ...ack,
         }),
-      close: (lastSeen?: Delivery) =>
+      close: (lastSeen) =>
         this.call({
           kind: 'RemoveInfo',
           objectId: consumerId,

@@ -92,7 +92,7 @@ function readValue(input: DataInput, depth: number): Primitive {
       for (let left = input.int(); left > 0; left--) value.push(readValue(input, depth + 1));
       return { type, value };
     }
-    case undefined:
+    default:
       throw new MalformedError(`unknown primitive type ${code}`);
   }
 }

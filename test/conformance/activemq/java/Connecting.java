@@ -52,7 +52,8 @@ class Connecting {
       Connection connection = factory.createConnection();
       connection.start();
       s.send(s.queue, "a");
-      s.note("received", Scenario.take(connection.createSession(false, 1).createConsumer(s.queue), 1));
+      Session session = connection.createSession(false, Session.AUTO_ACKNOWLEDGE);
+      s.note("received", Scenario.take(session.createConsumer(s.queue), 1));
       connection.close();
     } catch (JMSException error) {
       s.note("refused", error.getMessage());

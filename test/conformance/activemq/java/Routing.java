@@ -18,7 +18,9 @@ class Routing {
       "request-reply", Routing::requestReply);
 
   static void priority(Scenario s) throws Exception {
-    for (int priority : new int[] {1, 9, 4, 8}) s.send(s.queue, "" + priority, priority, 0, m -> {});
+    for (int priority : new int[] {1, 9, 4, 8}) {
+      s.send(s.queue, "" + priority, priority, 0, message -> {});
+    }
     s.note("order", Scenario.take(s.session().createConsumer(s.queue), 4));
   }
 
