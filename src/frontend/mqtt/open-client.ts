@@ -19,11 +19,12 @@ import type { Ack, Publish, Subscribe, Unsubscribe, Version } from './codec/pack
 import { FAILURE_CODE_MIN, MqttError, protocolError, type Reason } from './codec/reasons.js';
 import { errorOf, isRefusal } from './errors.js';
 import { PREFETCH_MAX } from './limits.js';
-import { Publisher, UNKNOWN_ID } from './publisher.js';
+import { Publisher } from './publisher.js';
 import { contentOf, secondsUntil } from './record-mapping.js';
 import { SharedSubscriptions } from './shared-subscriptions.js';
 import { isShared } from './topic-names.js';
 
+const UNKNOWN_ID = new MqttError('PACKET_IDENTIFIER_NOT_FOUND', 'no such message is in flight');
 const ENDINGS: Record<EndReason, readonly [Reason, string]> = {
   'taken-over': ['SESSION_TAKEN_OVER', 'another connection has this client id'],
   lost: ['SERVER_UNAVAILABLE', 'the cluster has ended this connection'],

@@ -18,7 +18,6 @@ import { headersOf, queueRecordOf } from './record-mapping.js';
 import { checkNames, isQueue, queueOf } from './topic-names.js';
 
 const ACK_OF_QOS = [null, 'PUBACK', 'PUBREC'] as const;
-export const UNKNOWN_ID = new MqttError('PACKET_IDENTIFIER_NOT_FOUND', 'no such message in flight');
 
 type Outcome = {
   readonly ack: AckType | null;
@@ -80,12 +79,15 @@ export class Publisher {
     }
   }
 
-  /** PUBREL */
+  /**
+   * PUBREL. An unknown id is a repeat after a reconnect, and succeeds as in Mosquitto. With reason
+   * code 0x92, mqtt.js would report a delivered message as failed.
+   */
   release(packetId: number): void {
     const done = this.#reserve('PUBCOMP', packetId, 0);
     Promise.resolve(this.#commits?.get(packetId))
       .then(() => this.#client.session.release(packetId))
-      .then((isKnown) => done(isKnown ? null : UNKNOWN_ID), done);
+      .then(() => done(null), done);
   }
 
   /** Resolves once every packet so far has its response, or none will get one. */
@@ -194,8 +196,6 @@ export class Publisher {
     if (this.#isStopped) return;
     if (error === null) {
       if (ack !== null) output.ack(ack, packetId);
-    } else if (error === UNKNOWN_ID) {
-      output.refuse('PUBCOMP', packetId, UNKNOWN_ID);
     } else if (ack !== null && ack !== 'PUBCOMP' && output.version === 5 && isRefusal(error)) {
       output.refuse(ack, packetId, connection.report(error));
     } else {

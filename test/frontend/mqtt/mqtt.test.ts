@@ -103,9 +103,10 @@ test('a refused message gets its reason code in order, and the connection stays'
     assert.equal([messageId, reasonCode], expected);
     assert.is(properties?.reasonString !== undefined, reasonCode !== 0);
   }
-  await client.send(publishPacket('$queue/', '', { qos: 2 })).next('pubrec');
-  const { reasonCode } = await client.send({ cmd: 'pubrel', messageId: 1 }).next('pubcomp');
-  assert.is(reasonCode, 0x92);
+  const refused = await client.send(publishPacket('$queue/', '', { qos: 2 })).next('pubrec');
+  assert.is(refused.reasonCode, 0x90);
+  // A repeated PUBREL looks the same, and must not fail.
+  assert.is((await client.send({ cmd: 'pubrel', messageId: 1 }).next('pubcomp')).reasonCode, 0);
 });
 
 test('retained messages follow retain handling and retain-as-published', async () => {
