@@ -343,7 +343,7 @@ test('after a kill, sessions resume elsewhere and repeat no QoS 2 message', asyn
   ]);
 });
 
-test('a node that stops says so', async () => {
+slowTest('a node that stops says so', async () => {
   await mqtt.cluster.start(1);
   const client = await mqtt.raw(2);
   const [code] = await Promise.all([client.closure(), mqtt.cluster.stop(3)]);
