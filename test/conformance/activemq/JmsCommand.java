@@ -63,6 +63,8 @@ public class JmsCommand {
       line.append(" bytes " + Base64.getEncoder().encodeToString(body));
     }
     for (Object name : Collections.list((java.util.Enumeration<?>) message.getPropertyNames())) {
+      // The client adds this one.
+      if (name.equals("JMSXDeliveryCount")) continue;
       line.append(" " + encode(name) + ":" + encode(message.getStringProperty((String) name)));
     }
     String group = message.getGroupID();
