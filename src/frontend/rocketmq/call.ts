@@ -26,6 +26,3 @@ export type Call = Command & {
 };
 
 export type Handler = (call: Call) => Content | Promise<Content>;
-
-/** Sends a one-way request to a client. */
-export type Notify = (content: Content) => void;

@@ -5,8 +5,8 @@ import { topicNameOf } from '../../service/access/rocketmq-names.js';
 import type { GroupOffset, GroupQueue } from '../../groups/client/client-calls.js';
 import type { Membership } from '../../service/client-groups/client-groups.js';
 import type { ShardService } from '../../service/service.js';
-import type { Notify } from './call.js';
 import { NOTICE } from './codec/codes.js';
+import type { Notify } from './codec/command.js';
 import { invalid } from './codec/fields.js';
 import type { ConsumerDetails, Subscription } from './subscription.js';
 

@@ -5,8 +5,8 @@
 import { asBuffer } from '../../base/as-buffer.js';
 import { isPinned, pinnedId } from '../../base/pinned-id.js';
 import type { ShardService } from '../../service/service.js';
-import type { Notify } from './call.js';
 import { NOTICE } from './codec/codes.js';
+import type { Notify } from './codec/command.js';
 
 export const REPLY_TO = 'REPLY_TO_CLIENT';
 

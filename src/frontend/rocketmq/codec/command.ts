@@ -38,6 +38,9 @@ export type Content = {
   readonly body?: Uint8Array | string;
 };
 
+/** Sends a one-way request to a client. */
+export type Notify = (content: Content) => void;
+
 type Envelope = Pick<Command, 'isBinary' | 'opaque' | 'flag'>;
 
 /** `frame` excludes its length, and the body is a view of it. Throws CORRUPT. */
