@@ -32,7 +32,7 @@ const COLUMNS: readonly Column<SubscriptionSummary>[] = [
 
 export function QueuesPage(): JSX.Element {
   const empty = (
-    <Empty title="No queues yet">Create one here, or declare one over HTTP, AMQP or NSQ.</Empty>
+    <Empty title="No queues yet">Create one here, or use one from any queue client.</Empty>
   );
   const actions = (
     <>

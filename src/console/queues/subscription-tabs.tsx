@@ -110,7 +110,7 @@ function Consumers({ of }: RefProps): JSX.Element {
           {nodes.map(({ nodeId, count }) => (
             <p key={nodeId}>
               Node {nodeId} serves{' '}
-              <a href={href('/connections')}>{plural(count, 'AMQP or NSQ consumer')}</a>.
+              <a href={href('/connections')}>{plural(count, 'push consumer')}</a>.
             </p>
           ))}
           {shareMembers.length > 0 && (

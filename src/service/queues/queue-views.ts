@@ -18,14 +18,14 @@ export type SubscriptionSummary = {
   readonly partitions: number;
   readonly isPaused: boolean;
   readonly deadLetterTopic: string | null;
-  /** AMQP and NSQ consumers. */
+  /** Push consumers. */
   readonly consumerCount: number;
   /** Null unless every partition responded. */
   readonly depth: Depth | null;
 };
 
 export type SubscriptionConsumers = {
-  /** AMQP and NSQ consumers by node. */
+  /** Push consumers by node. */
   readonly nodes: readonly { readonly nodeId: number; readonly count: number }[];
   /** The members of the share group of the same name that are assigned the topic. */
   readonly shareMembers: readonly GroupMember[];

@@ -224,7 +224,9 @@ test('messages arrive once and in order while nodes are killed', async () => {
   }
   await advance(Math.max(0, startMs + 160 * sent.length - now()));
   assert.equal(await values('killed', sent.length), sent);
-  assert.ok((await read('killed', sent.length)).every((it, i) => it.timestamp >= startMs + 160 * i));
+  assert.ok(
+    (await read('killed', sent.length)).every((it, i) => it.timestamp >= startMs + 160 * i),
+  );
 });
 
 slowTest('a long delay does not keep shorter ones from being trimmed', async () => {

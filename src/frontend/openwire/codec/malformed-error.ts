@@ -1,4 +1,4 @@
-/** The codec's only error. */
+/** The only error that the OpenWire codec throws for bad input. */
 
 export class MalformedError extends Error {
   override readonly name = 'MalformedError';

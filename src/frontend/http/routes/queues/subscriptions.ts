@@ -22,7 +22,7 @@ const Summary = Type.Object({
   partitions: Type.Integer(),
   isPaused: Type.Boolean(),
   deadLetterTopic: nullable(Type.String()),
-  consumerCount: Type.Integer({ description: 'AMQP and NSQ consumers' }),
+  consumerCount: Type.Integer({ description: 'push consumers' }),
   depth: nullable(Type.Object(DEPTH, { description: 'null unless every partition responded' })),
 });
 
