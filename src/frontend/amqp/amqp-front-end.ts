@@ -1,13 +1,10 @@
 /** The AMQP 0-9-1 connections of one shard. */
-import { systemClock } from '../../base/clock.js';
-import { shardConnectionsMax } from '../../base/limits.js';
-import type { MonotonicMs } from '../../base/units.js';
 import type { ConnectionId } from '../../native/sockets.js';
 import { rateLimitedWarning } from '../../observability/rate-limited-warning.js';
 import { AmqpError } from '../../protocol/amqp/amqp-error.js';
 import type { ShardService } from '../../service/service.js';
+import { ConnectionTable } from '../connection-table.js';
 import type { ShardFrontEnd, ShardHost } from '../front-end.js';
-import { PendingLogins } from '../pending-logins.js';
 import { AmqpConnection, type ConnectionHost } from './connection/amqp-connection.js';
 import { ContentBudget } from './connection/content-assembler.js';
 import { SHARD_PARTIAL_BYTES_MAX } from './connection/limits.js';
@@ -22,23 +19,17 @@ const DISCONNECTED = new AmqpError('CONNECTION_FORCED', 'closed by an administra
 
 export class AmqpFrontEnd implements ShardFrontEnd {
   readonly #host: ConnectionHost;
-  readonly #connections = new Map<ConnectionId, AmqpConnection>();
-  readonly #logins: PendingLogins<ConnectionId>;
-  #checkAtMs: MonotonicMs = 0;
+  readonly #connections: ConnectionTable<AmqpConnection>;
 
-  constructor({ config, sockets, logger, clock, onLogin }: ShardHost) {
-    const { settings } = config.cluster;
-    const connectionsMax = shardConnectionsMax(settings['max.connections'], settings['num.shards']);
-    this.#logins = new PendingLogins(connectionsMax, (id) => sockets.close(id));
+  constructor(shard: ShardHost) {
+    const { sockets, logger, clock } = shard;
+    this.#connections = new ConnectionTable(shard, CHECK_INTERVAL_MS);
     this.#host = {
       sockets,
       contentBudget: new ContentBudget(SHARD_PARTIAL_BYTES_MAX),
       warn: rateLimitedWarning(logger, clock, 'AMQP channel or connection closed with an error'),
       warnOfBug: rateLimitedWarning(logger, clock, 'AMQP command failed unexpectedly'),
-      onLogin: (id) => {
-        this.#logins.delete(id);
-        onLogin(id);
-      },
+      onLogin: this.#connections.onLogin,
     };
   }
 
@@ -46,8 +37,7 @@ export class AmqpFrontEnd implements ShardFrontEnd {
     service.connections.register(this);
     this.#host.sockets.setRaw(id);
     this.#host.sockets.setHalfOpen(id);
-    this.#connections.set(id, new AmqpConnection(id, service, this.#host));
-    if (service.session.principal === null) this.#logins.add(id, service, this.#connections.size);
+    this.#connections.add(id, service, new AmqpConnection(id, service, this.#host));
   }
 
   onData(id: ConnectionId, bytes: Buffer, start: number, length: number): void {
@@ -61,7 +51,6 @@ export class AmqpFrontEnd implements ShardFrontEnd {
   onClosed(id: ConnectionId): void {
     this.#connections.get(id)?.destroy();
     this.#connections.delete(id);
-    this.#logins.delete(id);
   }
 
   disconnect(id: ConnectionId): void {
@@ -69,11 +58,7 @@ export class AmqpFrontEnd implements ShardFrontEnd {
   }
 
   tick(): void {
-    if (this.#connections.size === 0) return;
-    const nowMs = systemClock.monotonicMs();
-    if (nowMs < this.#checkAtMs) return;
-    this.#checkAtMs = nowMs + CHECK_INTERVAL_MS;
-    for (const connection of this.#connections.values()) connection.tick(nowMs);
+    this.#connections.tick();
   }
 
   retire(): void {

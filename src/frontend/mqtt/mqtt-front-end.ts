@@ -1,12 +1,9 @@
 /** The MQTT connections of one shard, over TCP and WebSocket. */
-import { systemClock } from '../../base/clock.js';
-import { shardConnectionsMax } from '../../base/limits.js';
-import type { MonotonicMs } from '../../base/units.js';
 import type { ConnectionId } from '../../native/sockets.js';
 import { rateLimitedWarning } from '../../observability/rate-limited-warning.js';
 import type { ShardService } from '../../service/service.js';
+import { ConnectionTable } from '../connection-table.js';
 import type { ShardFrontEnd, ShardHost } from '../front-end.js';
-import { PendingLogins } from '../pending-logins.js';
 import { MqttError } from './codec/reasons.js';
 import { PACKET_BYTES_MAX } from './limits.js';
 import { type ConnectionHost, MqttConnection } from './mqtt-connection.js';
@@ -17,14 +14,11 @@ const DISCONNECTED = new MqttError('ADMINISTRATIVE_ACTION', 'closed by an admini
 
 export class MqttFrontEnd implements ShardFrontEnd {
   readonly #host: ConnectionHost;
-  readonly #connections = new Map<ConnectionId, MqttConnection>();
-  readonly #logins: PendingLogins<ConnectionId>;
-  #checkAtMs: MonotonicMs = 0;
+  readonly #connections: ConnectionTable<MqttConnection>;
 
-  constructor({ config, sockets, logger, clock, onLogin }: ShardHost) {
-    const { settings } = config.cluster;
-    const connectionsMax = shardConnectionsMax(settings['max.connections'], settings['num.shards']);
-    this.#logins = new PendingLogins(connectionsMax, (id) => sockets.close(id));
+  constructor(shard: ShardHost) {
+    const { config, sockets, logger, clock } = shard;
+    this.#connections = new ConnectionTable(shard, CHECK_INTERVAL_MS);
     this.#host = {
       config,
       sockets,
@@ -35,16 +29,12 @@ export class MqttFrontEnd implements ShardFrontEnd {
       inputBytes: 0,
       warn: rateLimitedWarning(logger, clock, 'MQTT packet or connection refused'),
       warnOfBug: rateLimitedWarning(logger, clock, 'MQTT packet failed unexpectedly'),
-      onLogin: (id) => {
-        this.#logins.delete(id);
-        onLogin(id);
-      },
+      onLogin: this.#connections.onLogin,
     };
   }
 
   accept(id: ConnectionId, service: ShardService): void {
-    this.#connections.set(id, new MqttConnection(id, service, this.#host));
-    if (service.session.principal === null) this.#logins.add(id, service, this.#connections.size);
+    this.#connections.add(id, service, new MqttConnection(id, service, this.#host));
   }
 
   onData(id: ConnectionId, bytes: Buffer, start: number, length: number): void {
@@ -58,7 +48,6 @@ export class MqttFrontEnd implements ShardFrontEnd {
   onClosed(id: ConnectionId): void {
     const connection = this.#connections.get(id);
     this.#connections.delete(id);
-    this.#logins.delete(id);
     connection?.stream.destroy();
     connection?.onEnd();
   }
@@ -68,11 +57,7 @@ export class MqttFrontEnd implements ShardFrontEnd {
   }
 
   tick(): void {
-    if (this.#connections.size === 0) return;
-    const nowMs = systemClock.monotonicMs();
-    if (nowMs < this.#checkAtMs) return;
-    this.#checkAtMs = nowMs + CHECK_INTERVAL_MS;
-    for (const connection of this.#connections.values()) connection.tick(nowMs);
+    this.#connections.tick();
   }
 
   retire(): void {

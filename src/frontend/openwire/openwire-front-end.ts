@@ -1,13 +1,10 @@
 /** The OpenWire connections of one shard. */
-import { systemClock } from '../../base/clock.js';
-import { shardConnectionsMax } from '../../base/limits.js';
-import type { MonotonicMs } from '../../base/units.js';
 import type { ConnectionId } from '../../native/sockets.js';
 import { rateLimitedWarning } from '../../observability/rate-limited-warning.js';
 import { DestinationError } from '../../service/destinations/destination-error.js';
 import type { ShardService } from '../../service/service.js';
+import { ConnectionTable } from '../connection-table.js';
 import type { ShardFrontEnd, ShardHost } from '../front-end.js';
-import { PendingLogins } from '../pending-logins.js';
 import { type ConnectionHost, OpenWireConnection } from './openwire-connection.js';
 
 const CHECK_INTERVAL_MS = 100;
@@ -16,30 +13,23 @@ const DISCONNECTED = new DestinationError('illegal-state', 'closed by an adminis
 
 export class OpenWireFrontEnd implements ShardFrontEnd {
   readonly #host: ConnectionHost;
-  readonly #connections = new Map<ConnectionId, OpenWireConnection>();
-  readonly #logins: PendingLogins<ConnectionId>;
-  #checkAtMs: MonotonicMs = 0;
+  readonly #connections: ConnectionTable<OpenWireConnection>;
 
-  constructor({ config, sockets, logger, clock, onLogin }: ShardHost) {
-    const { settings } = config.cluster;
-    const connectionsMax = shardConnectionsMax(settings['max.connections'], settings['num.shards']);
-    this.#logins = new PendingLogins(connectionsMax, (id) => sockets.close(id));
+  constructor(shard: ShardHost) {
+    const { sockets, logger, clock } = shard;
+    this.#connections = new ConnectionTable(shard, CHECK_INTERVAL_MS);
     this.#host = {
       sockets,
       warn: rateLimitedWarning(logger, clock, 'OpenWire command or connection failed'),
       warnOfBug: rateLimitedWarning(logger, clock, 'OpenWire command failed unexpectedly'),
-      onLogin: (id) => {
-        this.#logins.delete(id);
-        onLogin(id);
-      },
+      onLogin: this.#connections.onLogin,
     };
   }
 
   accept(id: ConnectionId, service: ShardService): void {
     this.#host.sockets.setRaw(id);
     this.#host.sockets.setHalfOpen(id);
-    this.#connections.set(id, new OpenWireConnection(id, service, this.#host));
-    if (service.session.principal === null) this.#logins.add(id, service, this.#connections.size);
+    this.#connections.add(id, service, new OpenWireConnection(id, service, this.#host));
   }
 
   onData(id: ConnectionId, bytes: Buffer, start: number, length: number): void {
@@ -53,7 +43,6 @@ export class OpenWireFrontEnd implements ShardFrontEnd {
   onClosed(id: ConnectionId): void {
     this.#connections.get(id)?.destroy();
     this.#connections.delete(id);
-    this.#logins.delete(id);
   }
 
   disconnect(id: ConnectionId): void {
@@ -61,12 +50,7 @@ export class OpenWireFrontEnd implements ShardFrontEnd {
   }
 
   tick(): void {
-    if (this.#connections.size === 0) return;
-    // Clients follow real time, also when a test advances the node's clock.
-    const nowMs = systemClock.monotonicMs();
-    if (nowMs < this.#checkAtMs) return;
-    this.#checkAtMs = nowMs + CHECK_INTERVAL_MS;
-    for (const connection of this.#connections.values()) connection.tick(nowMs);
+    this.#connections.tick();
   }
 
   retire(): void {

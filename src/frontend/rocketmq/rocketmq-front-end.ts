@@ -1,15 +1,12 @@
 /** The connections of RocketMQ's remoting protocol on one shard: name server and broker in one. */
 import { isIP } from 'node:net';
-import { systemClock } from '../../base/clock.js';
 import { systemLookup } from '../../base/dns.js';
-import { shardConnectionsMax } from '../../base/limits.js';
-import type { MonotonicMs } from '../../base/units.js';
 import type { Address } from '../../config/listeners.js';
 import type { ConnectionId } from '../../native/sockets.js';
 import { rateLimitedWarning } from '../../observability/rate-limited-warning.js';
 import type { ShardService } from '../../service/service.js';
+import { ConnectionTable } from '../connection-table.js';
 import type { ShardFrontEnd, ShardHost } from '../front-end.js';
-import { PendingLogins } from '../pending-logins.js';
 import { CheckBacks } from './check-backs.js';
 import { encodeHost } from './codec/message-id.js';
 import { type ConnectionHost, RemotingConnection } from './remoting-connection.js';
@@ -18,34 +15,27 @@ const CHECK_INTERVAL_MS = 100;
 
 export class RocketMqFrontEnd implements ShardFrontEnd {
   readonly #host: ConnectionHost;
-  readonly #connections = new Map<ConnectionId, RemotingConnection>();
-  readonly #logins: PendingLogins<ConnectionId>;
+  readonly #connections: ConnectionTable<RemotingConnection>;
   /** By listener. */
   readonly #storeHosts = new Map<string, Promise<Buffer>>();
-  #checkAtMs: MonotonicMs = 0;
 
-  constructor({ config, sockets, logger, clock, onLogin }: ShardHost) {
-    const { settings } = config.cluster;
-    const connectionsMax = shardConnectionsMax(settings['max.connections'], settings['num.shards']);
-    this.#logins = new PendingLogins(connectionsMax, (id) => sockets.close(id));
+  constructor(shard: ShardHost) {
+    const { sockets, logger, clock } = shard;
+    this.#connections = new ConnectionTable(shard, CHECK_INTERVAL_MS);
     this.#host = {
       sockets,
       checkBacks: new CheckBacks(),
       warn: rateLimitedWarning(logger, clock, 'RocketMQ request refused'),
       warnOfBug: rateLimitedWarning(logger, clock, 'RocketMQ request failed unexpectedly'),
-      onLogin: (id) => {
-        this.#logins.delete(id);
-        onLogin(id);
-      },
+      onLogin: this.#connections.onLogin,
     };
   }
 
   accept(id: ConnectionId, service: ShardService): void {
-    const { listener, principal } = service.session;
+    const { listener } = service.session;
     const storeHost = this.#storeHosts.get(listener.name) ?? storeHostOf(listener.advertised);
     this.#storeHosts.set(listener.name, storeHost);
-    this.#connections.set(id, new RemotingConnection(id, service, this.#host, storeHost));
-    if (principal === null) this.#logins.add(id, service, this.#connections.size);
+    this.#connections.add(id, service, new RemotingConnection(id, service, this.#host, storeHost));
   }
 
   onData(id: ConnectionId, bytes: Buffer, start: number, length: number): void {
@@ -55,16 +45,10 @@ export class RocketMqFrontEnd implements ShardFrontEnd {
   onClosed(id: ConnectionId): void {
     this.#connections.get(id)?.release();
     this.#connections.delete(id);
-    this.#logins.delete(id);
   }
 
   tick(): void {
-    if (this.#connections.size === 0) return;
-    // Clients follow real time, also when a test advances the node's clock.
-    const nowMs = systemClock.monotonicMs();
-    if (nowMs < this.#checkAtMs) return;
-    this.#checkAtMs = nowMs + CHECK_INTERVAL_MS;
-    for (const connection of this.#connections.values()) connection.tick(nowMs);
+    this.#connections.tick();
   }
 
   stop(): void {
