@@ -4,6 +4,7 @@
  * A counter hands them out, so a number is reused only after the counter wraps. Pure.
  */
 import { assert } from '../../base/assert.js';
+import { bisect } from '../../base/bisect.js';
 import { groupBy } from '../../base/group-by.js';
 import type { PartitionKey } from '../../base/partition-key.js';
 import type { TopicId } from '../../base/units.js';
@@ -128,14 +129,7 @@ export function unpackPartitionNumbers({ next, ranges }: PackedPartitionNumbers)
 
 /** The index of the range that contains `number`, or else of the next one. */
 function firstEndingAfter(ranges: readonly NumberRange[], number: number): number {
-  let low = 0;
-  let high = ranges.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (endOf(ranges[middle] as NumberRange) > number) high = middle;
-    else low = middle + 1;
-  }
-  return low;
+  return bisect(0, ranges.length, (i) => endOf(ranges[i] as NumberRange) > number);
 }
 
 function endOf({ firstNumber, count }: NumberRange): number {

@@ -2,13 +2,13 @@
  * The messages of a queue in memory, with their attribute index. Batches are freed in any order, so
  * one unacknowledged message does not keep the later ones. Pure.
  */
+import { bisect } from '../../base/bisect.js';
 import { copyBytes } from '../../base/copy-bytes.js';
 import type { Offset } from '../../base/units.js';
 import { BATCH_HEADER_BYTES, type BatchHeader, readBatchHeader } from '../../records/batch.js';
 import { type LogRecord, readRecord } from '../../records/records.js';
 import { VarintReader } from '../../records/varint.js';
 import { chunkIndexOf, OpenChunk } from '../index/chunks/chunk.js';
-import { bisect } from '../index/chunks/table.js';
 import type { IndexedLog } from '../index/select/indexed-log.js';
 
 const CHUNK_ROWS_MAX = 1_024;

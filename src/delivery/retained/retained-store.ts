@@ -1,4 +1,5 @@
 /** The committed retained messages. Names are sorted, so a lookup skips to its prefix. Pure. */
+import { bisect } from '../../base/bisect.js';
 import type { WallMs } from '../../base/units.js';
 import { expiryOf } from '../expiry-of.js';
 import { literalPrefix, matchesPattern } from '../filter/topic-patterns.js';
@@ -54,11 +55,5 @@ export function sizeOf(name: string, body: Uint8Array | null): number {
 }
 
 function lowerBound(names: readonly string[], name: string): number {
-  let low = 0;
-  for (let high = names.length; low < high; ) {
-    const middle = (low + high) >>> 1;
-    if ((names[middle] as string) < name) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return bisect(0, names.length, (i) => (names[i] as string) >= name);
 }

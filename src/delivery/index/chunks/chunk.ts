@@ -1,8 +1,9 @@
 /** A chunk indexes a range of offsets. The newest one is open, and lives in memory. Pure. */
+import { bisect } from '../../../base/bisect.js';
 import type { LeaderEpoch, Offset, WallMs } from '../../../base/units.js';
 import type { LogRecord } from '../../../records/records.js';
 import { BYTES, DUE_AT, fillRow, ID_HASH, PRIORITY, ROW_WIDTH, TIMESTAMP } from './row.js';
-import { bisect, RowBuffer, SortedView, type Table } from './table.js';
+import { RowBuffer, SortedView, type Table } from './table.js';
 
 export type ChunkSpan = {
   readonly baseOffset: Offset;

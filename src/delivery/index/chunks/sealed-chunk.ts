@@ -1,4 +1,5 @@
 /** An immutable chunk. Its summary is in memory, and its pages are read and verified on demand. */
+import { bisect } from '../../../base/bisect.js';
 import type { Offset } from '../../../base/units.js';
 import { mayContain } from './bloom-filter.js';
 import {
@@ -13,7 +14,7 @@ import {
 import type { Chunk } from './chunk.js';
 import type { PageCache, PageCaches } from './page-cache.js';
 import { DUE_AT, ID_HASH, OFFSET } from './row.js';
-import { bisect, type Table } from './table.js';
+import type { Table } from './table.js';
 
 /** Any read of a sealed chunk may throw this. */
 export class CorruptChunk extends Error {

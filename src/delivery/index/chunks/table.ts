@@ -1,4 +1,5 @@
 /** Tables of index rows, sorted by one key column and then by offset. Pure. */
+import { bisect } from '../../../base/bisect.js';
 import type { Offset } from '../../../base/units.js';
 import { OFFSET, ROW_WIDTH } from './row.js';
 
@@ -9,17 +10,6 @@ export type Table = {
   /** The number of rows with a smaller key. */
   countBelow(key: number): number;
 };
-
-/** The first index in `[from, to)` that passes a monotonic test, or `to`. */
-export function bisect(from: number, to: number, passes: (index: number) => boolean): number {
-  let low = from;
-  for (let high = to; low < high; ) {
-    const middle = (low + high) >>> 1;
-    if (passes(middle)) high = middle;
-    else low = middle + 1;
-  }
-  return low;
-}
 
 /** The number of rows up to and including (`key`, `offset`). */
 export function countThrough(table: Table, key: number, offset: Offset): number {

@@ -1,7 +1,8 @@
 /** Merges schedules into one sequence by due time and offset, up to a time. Pure. */
+import { bisect } from '../../../base/bisect.js';
 import type { Offset, WallMs } from '../../../base/units.js';
 import { OFFSET } from '../chunks/row.js';
-import { bisect, type Table } from '../chunks/table.js';
+import type { Table } from '../chunks/table.js';
 import { type Entry, entryOf } from './indexed-log.js';
 
 type Head = { readonly table: Table; readonly row: number; readonly dueAtMs: WallMs };
