@@ -26,7 +26,7 @@ export const PRIORITY_MAX = 255;
 /** The end of the year 9999, so a time in microseconds is invalid. */
 export const TIME_MS_MAX = 253_402_300_799_999;
 export const DURATION_MS_MAX = 10 * 365 * 86_400_000;
-const TEXT_BYTES_MAX = 256;
+export const ATTRIBUTE_BYTES_MAX = 256;
 const DIGITS_MAX = 20;
 
 export type Attributes = {
@@ -50,9 +50,9 @@ const RULES: ReadonlyMap<string, Rule> = new Map([
   [DELAY_HEADER, { field: 'delayMs', isText: false, min: 0, max: DURATION_MS_MAX }],
   [PRIORITY_HEADER, { field: 'priority', isText: false, min: 0, max: PRIORITY_MAX }],
   [TTL_HEADER, { field: 'ttlMs', isText: false, min: 0, max: DURATION_MS_MAX }],
-  [TAG_HEADER, { field: 'tag', isText: true, min: 1, max: TEXT_BYTES_MAX }],
-  [ID_HEADER, { field: 'id', isText: true, min: 1, max: TEXT_BYTES_MAX }],
-  [GROUP_HEADER, { field: 'group', isText: true, min: 1, max: TEXT_BYTES_MAX }],
+  [TAG_HEADER, { field: 'tag', isText: true, min: 1, max: ATTRIBUTE_BYTES_MAX }],
+  [ID_HEADER, { field: 'id', isText: true, min: 1, max: ATTRIBUTE_BYTES_MAX }],
+  [GROUP_HEADER, { field: 'group', isText: true, min: 1, max: ATTRIBUTE_BYTES_MAX }],
   [GROUP_END_HEADER, { field: 'groupEnd', isText: false, min: 0, max: 1 }],
 ]);
 
@@ -88,7 +88,7 @@ export function checkPublishHeaders(headers: readonly RecordHeader[]): void {
     if (!key.startsWith('lograft-')) continue;
     const rule = RULES.get(key);
     if (rule === undefined) {
-      const name = JSON.stringify(key.slice(0, TEXT_BYTES_MAX));
+      const name = JSON.stringify(key.slice(0, ATTRIBUTE_BYTES_MAX));
       refuse(`header ${name} is reserved; the attributes are ${[...RULES.keys()].join(', ')}`);
     }
     if (seen.includes(key)) refuse(`${rule.field} (${key}) is given twice`);

@@ -5,7 +5,12 @@
 import { isUtf8 } from 'node:buffer';
 import { asBuffer } from '../../base/as-buffer.js';
 import type { WallMs } from '../../base/units.js';
-import { checkPublishHeaders, DURATION_MS_MAX, TTL_HEADER } from '../../delivery/attributes.js';
+import {
+  checkPublishHeaders,
+  DURATION_MS_MAX,
+  TTL_HEADER,
+  lastHeader,
+} from '../../delivery/attributes.js';
 import { nameError } from '../../delivery/filter/topic-patterns.js';
 import { JMS_CORRELATION_ID_HEADER } from '../../delivery/jms-headers.js';
 import type { RecordHeader } from '../../records/record-writer.js';
@@ -61,7 +66,7 @@ export function headersOf({ properties, payload }: Message): readonly RecordHead
 }
 
 export function queueRecordOf(value: Uint8Array, headers: readonly RecordHeader[]) {
-  const key = headers.findLast((header) => header.key === KEY_PROPERTY)?.value ?? null;
+  const key = lastHeader(headers, KEY_PROPERTY);
   return { key, value, headers: headers.filter((header) => header.key !== KEY_PROPERTY) };
 }
 
@@ -85,7 +90,7 @@ export function secondsUntil(expiresAtMs: WallMs, nowMs: WallMs): number {
 
 function propertiesOf(headers: readonly RecordHeader[]): Buffer {
   const find = (name: string, isValid = isValidString): Buffer | undefined => {
-    const value = headers.findLast(({ key }) => key === name)?.value;
+    const value = lastHeader(headers, name);
     return value && isValid(value) ? asBuffer(value) : undefined;
   };
   const isFromMqtt = headers.some(({ key }) => RESERVED.has(key));

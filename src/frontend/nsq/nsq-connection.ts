@@ -9,6 +9,7 @@ import type { ConnectionId, Sockets } from '../../native/sockets.js';
 import type { Login } from '../../security/sasl/login.js';
 import { ConnectionPermit } from '../../service/quota/connection-quota.js';
 import type { ShardService } from '../../service/service.js';
+import { revocationOf } from '../password-login.js';
 import { logIn } from './auth.js';
 import { ChannelConsumer } from './channel-consumer.js';
 import { OK, textFrame } from './codec.js';
@@ -66,9 +67,8 @@ export class NsqConnection {
   }
 
   tick(nowMs: MonotonicMs): void {
-    const { authenticator, clock } = this.#service;
     const login = this.#login;
-    if (login !== null && (clock.wallMs() >= login.expiresAtMs || authenticator.isRevoked(login))) {
+    if (login !== null && revocationOf(this.#service, login) !== null) {
       this.#login = null;
       this.stream.respond(new NsqError('E_UNAUTHORIZED', 'AUTH has expired or been revoked'));
     }

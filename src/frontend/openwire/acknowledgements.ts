@@ -1,5 +1,6 @@
 /** Applies a MessageAck, which names one delivery or a range of them in the order of dispatch. */
 import type { Consumer, Received, Settlement } from '../../service/destinations/consumer-types.js';
+import { EXPIRED_CAUSE } from '../../service/destinations/record-mapping.js';
 import { MalformedError } from './codec/malformed-error.js';
 import { ACK_TYPES, type Structure } from './codec/structures.js';
 import type { DeliveryNumbers } from './delivery-numbers.js';
@@ -10,7 +11,7 @@ import type { OpenTransaction } from './transactions.js';
 type Ack = Structure<'MessageAck'>;
 
 const ACK: Settlement = { kind: 'ack' };
-const EXPIRED: Settlement = { kind: 'poison', cause: 'Message Expired' };
+const EXPIRED: Settlement = { kind: 'poison', cause: EXPIRED_CAUSE };
 
 /** Whether it takes effect with its transaction. The other types carry a transaction id too. */
 export function isConsumed({ ackType }: Ack): boolean {

@@ -2,7 +2,12 @@
 import { asBuffer } from '../../base/as-buffer.js';
 import { printable } from '../../base/printable.js';
 import type { WallMs } from '../../base/units.js';
-import { checkPublishHeaders, ID_HEADER, TAG_HEADER } from '../../delivery/attributes.js';
+import {
+  checkPublishHeaders,
+  ID_HEADER,
+  TAG_HEADER,
+  ATTRIBUTE_BYTES_MAX,
+} from '../../delivery/attributes.js';
 import type { RecordHeader } from '../../records/record-writer.js';
 import type { LogRecord } from '../../records/records.js';
 import { RemotingError } from './codec/codes.js';
@@ -19,8 +24,6 @@ const ATTRIBUTE_HEADERS: ReadonlyMap<string, string> = new Map([
   ['TAGS', TAG_HEADER],
   ['UNIQ_KEY', ID_HEADER],
 ]);
-/** A longer tag or id stays an ordinary header. */
-const ATTRIBUTE_BYTES_MAX = 256;
 /** These instruct the broker, or the broker sets them. */
 const UNSTORED = new Set(['KEYS', 'WAIT', 'DELAY', 'TRAN_MSG', 'CLUSTER']);
 const NO_HOST = encodeHost('', 0);
@@ -40,6 +43,7 @@ export function recordOf(message: Message, timestamp: WallMs): MappedRecord {
       throw new RemotingError('MESSAGE_ILLEGAL', `the property ${printable(name)} is reserved`);
     }
     const value = Buffer.from(text);
+    // A longer tag or id stays an ordinary header.
     const attribute = value.length > ATTRIBUTE_BYTES_MAX ? name : ATTRIBUTE_HEADERS.get(name);
     headers.push({ key: attribute ?? name, value });
   }

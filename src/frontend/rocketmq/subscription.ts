@@ -60,7 +60,9 @@ export function filterOf({ subString, expressionType, classFilterMode }: Subscri
     refuse(`a filter may have at most ${EXPRESSION_CHARS_MAX} characters`);
   }
   const key = `${type} ${expression}`;
-  const filter = compiled.get(key) ?? (type === 'TAG' ? byTags(expression) : bySql(expression));
+  const known = compiled.get(key);
+  if (known !== undefined) return known;
+  const filter = type === 'TAG' ? byTags(expression) : bySql(expression);
   if (compiled.size >= COMPILED_MAX) compiled.clear();
   compiled.set(key, filter);
   return filter;

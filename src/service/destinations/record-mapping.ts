@@ -19,6 +19,7 @@ import {
   PRIORITY_HEADER,
   TAG_HEADER,
   TTL_HEADER,
+  ATTRIBUTE_BYTES_MAX,
 } from '../../delivery/attributes.js';
 import { nameOfKey, PUBSUB_TOPIC } from '../../delivery/filter/topic-patterns.js';
 import {
@@ -63,7 +64,6 @@ const SEQUENCE_HEADER = 'JMSXGroupSeq';
 const KEY_PROPERTY = 'x-record-key';
 const NON_PERSISTENT = 'NON_PERSISTENT';
 export const EXPIRED_CAUSE = 'Message Expired';
-const ATTRIBUTE_BYTES_MAX = 256;
 
 const FIELD_HEADERS = new Set([
   BODY_HEADER,

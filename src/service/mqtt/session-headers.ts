@@ -1,6 +1,5 @@
 /** The record headers in which an MQTT publish keeps its flags. */
-import { asBuffer } from '../../base/as-buffer.js';
-import { lastHeader } from '../../delivery/attributes.js';
+import { lastHeader, headerText } from '../../delivery/attributes.js';
 import type { Qos } from '../../delivery/mqtt/session-calls.js';
 import type { RecordHeader } from '../../records/record-writer.js';
 
@@ -34,6 +33,5 @@ export function hasRetainFlag(headers: readonly RecordHeader[]): boolean {
 }
 
 export function isFrom(headers: readonly RecordHeader[], clientId: string): boolean {
-  const origin = lastHeader(headers, ORIGIN_HEADER);
-  return origin !== null && asBuffer(origin).toString() === clientId;
+  return headerText(headers, ORIGIN_HEADER) === clientId;
 }
