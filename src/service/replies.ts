@@ -7,6 +7,7 @@ import { isBytes, isFlag, listOf, shape } from '../base/checks.js';
 import { isPinned, pinnedNode } from '../base/pinned-id.js';
 import type { RpcMethod } from '../partition/routing/leader-rpc.js';
 import type { Backend } from './backend.js';
+import { perThread } from './per-thread.js';
 
 const CALL_TIMEOUT_MS = 5_000;
 const CALL_BYTES_TARGET = 1 << 20;
@@ -28,13 +29,7 @@ const REPLY_METHOD: RpcMethod<readonly DirectReply[], boolean> = {
   isResponse: isFlag,
 };
 
-const threads = new WeakMap<Backend, Replies>();
-
-export function repliesOf(backend: Backend): Replies {
-  const replies = threads.get(backend) ?? new Replies(backend);
-  threads.set(backend, replies);
-  return replies;
-}
+export const repliesOf = perThread((backend: Backend) => new Replies(backend));
 
 /** Call once on every shard. */
 export function serveReplies(backend: Backend): void {

@@ -18,6 +18,7 @@ import {
   QUEUE_DELETED,
   type WriteResult,
 } from '../ordered-writer.js';
+import { perThread } from '../per-thread.js';
 import { queueWriterOf, WRITE_TIMEOUT_MS } from '../queue-writer.js';
 import { fixedPartition } from '../queues/send.js';
 import type { SessionQuota } from '../quota/session-quota.js';
@@ -52,7 +53,9 @@ type PublisherSession = {
 
 type ThreadState = { readonly lease: MetadataLease; readonly writer: OrderedWriter; count: number };
 
-const threads = new WeakMap<Backend, ThreadState>();
+const threadStateOf = perThread((backend: Backend): ThreadState => {
+  return { lease: new MetadataLease(backend), writer: queueWriterOf(backend), count: 0 };
+});
 
 export class RoutedPublisher {
   readonly #backend: Backend;
@@ -206,13 +209,4 @@ export class RoutedPublisher {
     const fixed = fixedPartition(topic, { key: null, value: null, headers });
     return { topicId, partition: fixed ?? this.#ordinal % topic.partitions.length };
   }
-}
-
-function threadStateOf(backend: Backend): ThreadState {
-  let state = threads.get(backend);
-  if (state === undefined) {
-    state = { lease: new MetadataLease(backend), writer: queueWriterOf(backend), count: 0 };
-    threads.set(backend, state);
-  }
-  return state;
 }

@@ -3,7 +3,6 @@
  * crash, either every send is appended once and every ack is final, or nothing is sent and the
  * messages are delivered again. Work that is one Raft entry anyway skips the coordinator.
  */
-import { createHash } from 'node:crypto';
 import { LograftError } from '../../base/errors.js';
 import { formatPartitionKey } from '../../base/partition-key.js';
 import { printable } from '../../base/printable.js';
@@ -21,7 +20,9 @@ import type { Access } from '../access/access.js';
 import type { Backend } from '../backend.js';
 import { OUTAGE_MS_MAX } from '../delivery/limits.js';
 import { deliveryOf, dispatcherError } from '../delivery/thread-delivery.js';
+import { digestOf } from '../digest.js';
 import { OrderedWriter, type WriteResult } from '../ordered-writer.js';
+import { perThread } from '../per-thread.js';
 import type { SessionQuota } from '../quota/session-quota.js';
 import { heldRecord } from '../scheduled/held-record.js';
 import type { Session } from '../session.js';
@@ -47,7 +48,15 @@ const WRITE_REFUSALS: Partial<Record<PartitionError, AbortCause>> = {
   INVALID_RECORD: 'invalid',
 };
 
-const threads = new WeakMap<Backend, Thread>();
+const threadOf = perThread(
+  (backend: Backend): Thread => ({
+    coordinators: new CoordinatorClient(backend),
+    writer: new OrderedWriter(backend, (topicId) => {
+      const { topicsById, subscriptionsByTopic } = backend.image();
+      return topicsById.has(topicId) || subscriptionsByTopic.has(topicId);
+    }),
+  }),
+);
 
 export class AtomicCommits {
   readonly #backend: Backend;
@@ -185,20 +194,7 @@ export class AtomicCommits {
 
 /** Coordinators store this, so it must never change. */
 export function idKeyOf(principal: string | null, id: string): string {
-  const hash = createHash('sha256').update(JSON.stringify([principal, id]));
-  return hash.digest('base64url').slice(0, 22);
-}
-
-function threadOf(backend: Backend): Thread {
-  const thread = threads.get(backend) ?? {
-    coordinators: new CoordinatorClient(backend),
-    writer: new OrderedWriter(backend, (topicId) => {
-      const { topicsById, subscriptionsByTopic } = backend.image();
-      return topicsById.has(topicId) || subscriptionsByTopic.has(topicId);
-    }),
-  };
-  threads.set(backend, thread);
-  return thread;
+  return digestOf(principal, id);
 }
 
 function checkFeatureLevel(backend: Backend): void {

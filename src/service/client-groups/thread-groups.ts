@@ -9,22 +9,13 @@ import {
 } from '../../groups/client/client-calls.js';
 import { MEMBERS_MAX } from '../../groups/client/limits.js';
 import type { Backend } from '../backend.js';
+import { perThread } from '../per-thread.js';
 import { CoordinatorClient, groupRefusal, ignoreFailure } from './coordinator-client.js';
 import { CALL_MS, REGISTRATION_BYTES_MAX, THREAD_BYTES_MAX, THREAD_GROUPS_MAX } from './limits.js';
 import { OffsetWriter } from './offset-writer.js';
 import { type LocalMember, Registration, type Source } from './registration.js';
 
-const threads = new WeakMap<Backend, ThreadGroups>();
-
-/** Created on first use. */
-export function threadGroupsOf(backend: Backend): ThreadGroups {
-  let thread = threads.get(backend);
-  if (thread === undefined) {
-    thread = new ThreadGroups(backend);
-    threads.set(backend, thread);
-  }
-  return thread;
-}
+export const threadGroupsOf = perThread((backend: Backend) => new ThreadGroups(backend));
 
 export class ThreadGroups {
   readonly coordinators: CoordinatorClient;

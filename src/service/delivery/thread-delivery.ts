@@ -8,20 +8,14 @@ import type {
   SubscriptionPartition,
 } from '../../delivery/dispatcher-calls.js';
 import type { Backend } from '../backend.js';
+import { perThread } from '../per-thread.js';
 import { Availability } from './availability.js';
 import { BodyReader } from './body-reader.js';
 import { ConsumerRegistry } from './consumer-registry.js';
 import { DispatcherClient } from './dispatcher-client.js';
 import { SharedTicker } from './shared-ticker.js';
 
-const threads = new WeakMap<Backend, ThreadDelivery>();
-
-/** Created on first use. */
-export function deliveryOf(backend: Backend): ThreadDelivery {
-  const thread = threads.get(backend) ?? new ThreadDelivery(backend);
-  threads.set(backend, thread);
-  return thread;
-}
+export const deliveryOf = perThread((backend: Backend) => new ThreadDelivery(backend));
 
 export class ThreadDelivery {
   readonly call: CallDispatcher;

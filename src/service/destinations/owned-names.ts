@@ -3,11 +3,11 @@
  * Each is an exclusive queue, which the controller removes when it fences the node. The queue
  * records its holder's key, so that the same client can take it over after a failover.
  */
-import { createHash } from 'node:crypto';
 import { printable } from '../../base/printable.js';
 import type { NodeId, TopicId } from '../../base/units.js';
 import { findQueue } from '../../control/image/topology/lookup.js';
 import { DEFAULT_VHOST, type Queue } from '../../control/image/topology/topology-types.js';
+import { digestOf } from '../digest.js';
 import { ExclusiveQueues } from '../topology/exclusive-queues.js';
 import { submitChange } from '../topology/submit-change.js';
 import { TopologyError } from '../topology/topology-error.js';
@@ -34,10 +34,6 @@ export function awaitRelease(
 ): Promise<void> {
   const waitMs = () => (backend.isLost(holder()?.nodeId ?? -1) ? FENCING_MS_MAX : CLOSING_MS_MAX);
   return awaitMetadata(backend, () => !holder(), waitMs);
-}
-
-export function digestOf(...texts: readonly (string | null)[]): string {
-  return createHash('sha256').update(JSON.stringify(texts)).digest('base64url').slice(0, 22);
 }
 
 export class OwnedNames {

@@ -6,6 +6,7 @@ import type { ClusterImage } from '../../control/image/image.js';
 import { findQueue } from '../../control/image/topology/lookup.js';
 import { DEFAULT_VHOST, type Queue } from '../../control/image/topology/topology-types.js';
 import type { Backend } from '../backend.js';
+import { perThread } from '../per-thread.js';
 import type { Destination } from './destination.js';
 import { watchMetadata } from './metadata-watch.js';
 
@@ -13,7 +14,7 @@ const PREFIXES = { 'temp-queue': 'ActiveMQ.Temp.Queue.', 'temp-topic': 'ActiveMQ
 
 export type TemporaryListener = (change: 'added' | 'removed', destination: Destination) => void;
 
-const feeds = new WeakMap<Backend, TemporaryFeed>();
+export const temporaryFeedOf = perThread((backend: Backend) => new TemporaryFeed(backend));
 
 /** The name of the queue behind any destination but a topic. */
 export function queueNameOf({ kind, name }: Destination): string {
@@ -23,12 +24,6 @@ export function queueNameOf({ kind, name }: Destination): string {
 export function queueOf(image: ClusterImage, destination: Destination): Queue | undefined {
   const queue = findQueue(image, DEFAULT_VHOST, queueNameOf(destination));
   return destination.kind === 'queue' || queue?.owner ? queue : undefined;
-}
-
-export function temporaryFeedOf(backend: Backend): TemporaryFeed {
-  const feed = feeds.get(backend) ?? new TemporaryFeed(backend);
-  feeds.set(backend, feed);
-  return feed;
 }
 
 export class TemporaryFeed {

@@ -12,6 +12,7 @@ import type { Backend } from '../backend.js';
 import { fetchRequestFor, LOCAL_RACK, validBatches } from '../delivery/body-reader.js';
 import { type CachedPage, PageCache } from '../delivery/page-cache.js';
 import { retryOnLeaderChange } from '../leader-retry.js';
+import { perThread } from '../per-thread.js';
 import { recordPages, UnreadableBatch } from '../record-pages.js';
 
 const PAGE_RECORDS_MAX = 4_096;
@@ -27,13 +28,7 @@ export type LogPage = CachedPage & {
   readonly endOffset: Offset;
 };
 
-const threads = new WeakMap<Backend, PageReader>();
-
-export function pageReaderOf(backend: Backend): PageReader {
-  const reader = threads.get(backend) ?? new PageReader(backend);
-  threads.set(backend, reader);
-  return reader;
-}
+export const pageReaderOf = perThread((backend: Backend) => new PageReader(backend));
 
 class PageReader {
   readonly #backend: Backend;

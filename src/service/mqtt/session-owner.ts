@@ -22,6 +22,7 @@ import type { ShardBackend } from '../backend.js';
 import { CoordinatorQueue, type QueuedCall } from '../coordinator-queue.js';
 import { ownProcess } from '../delivery/own-process.js';
 import { ensureCoordinatorTopic } from '../internal-topics.js';
+import { perThread } from '../per-thread.js';
 import type { EndReason } from './session-types.js';
 
 const TICK_MS = 250;
@@ -47,13 +48,7 @@ type Coordinator = {
   isVerifying: boolean;
 };
 
-const threads = new WeakMap<ShardBackend, SessionOwner>();
-
-export function sessionOwnerOf(backend: ShardBackend): SessionOwner {
-  const owner = threads.get(backend) ?? new SessionOwner(backend);
-  threads.set(backend, owner);
-  return owner;
-}
+export const sessionOwnerOf = perThread((backend: ShardBackend) => new SessionOwner(backend));
 
 export class SessionOwner {
   readonly ownerId: TopicId;

@@ -12,6 +12,7 @@ import { BATCH_HEADER_BYTES } from '../../records/batch.js';
 import { measureRecord, type RecordInput, recordBytes } from '../../records/record-writer.js';
 import type { Access } from '../access/access.js';
 import type { Backend } from '../backend.js';
+import { perThread } from '../per-thread.js';
 import { checkPartition, userTopic } from '../queues/topic-lookup.js';
 import type { SessionQuota } from '../quota/session-quota.js';
 import { topicRules } from '../topic-rules.js';
@@ -38,7 +39,7 @@ export type ScheduledMessage = {
 
 type Client = { readonly access: Access; readonly quota: SessionQuota };
 
-const writers = new WeakMap<Backend, HoldingWriter>();
+const writerOf = perThread((backend: Backend) => new HoldingWriter(backend));
 
 export class ScheduledMessages {
   readonly #backend: Backend;
@@ -96,12 +97,6 @@ export function checkDelay(dueAtMs: WallMs, nowMs: WallMs): number {
 
 export function holdingTopicFor(delayMs: number): string {
   return HOLDING_TOPICS[DELAY_BOUNDS_MS.findIndex((boundMs) => delayMs < boundMs)] as string;
-}
-
-function writerOf(backend: Backend): HoldingWriter {
-  const writer = writers.get(backend) ?? new HoldingWriter(backend);
-  writers.set(backend, writer);
-  return writer;
 }
 
 function refuse(message: string): never {
