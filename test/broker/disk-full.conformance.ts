@@ -90,7 +90,7 @@ function fill(directory: string, leave: number): void {
 }
 
 const missingMounts = Mounts.missing();
-/** Where mounting is allowed, the test with real disks crosses the low-water mark too. */
+
 test('below the low-water mark only produce is refused', async () => {
   const cluster = await TestCluster.start({ settings: SETTINGS });
   await cluster.createTopic(TOPIC, 1);

@@ -6,7 +6,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { slowTest } from '../support/slow-cases.js';
+import { hasSlowCases, slowTest } from '../support/slow-cases.js';
 import { BRANCHES, FAULTS } from './branches.js';
 import { runCampaign } from './campaign.js';
 import { tuneV8 } from './v8-tuning.js';
@@ -31,10 +31,13 @@ const FOUND = new URL('../../../test/sim/found/', import.meta.url);
 
 tuneV8();
 
-test('the seeds that reach rare branches break no invariant', async () => {
-  const { failure } = await runCampaign({ seeds: RARE });
-  if (failure !== null) throw new Error(`seed ${failure.seed}: ${failure.violation?.stack}`);
-});
+// The slow case includes these seeds.
+if (!hasSlowCases) {
+  test('the regression seeds and those that reach rare branches break no invariant', async () => {
+    const { failure } = await runCampaign({ seeds: [...REGRESSION_SEEDS, ...RARE] });
+    if (failure !== null) throw new Error(`seed ${failure.seed}: ${failure.violation?.stack}`);
+  });
+}
 
 slowTest('no seed of the fixed set breaks an invariant, and all branches are reached', async () => {
   const seeds = Array.from({ length: SEEDS }, (_, i) => 5000 + i);

@@ -31,7 +31,7 @@ const CONNECTIONS = 10_000;
 const OTHER_FILES = 2_000;
 /** Connections that begin at the same time: the kernel's queue of them is short. */
 const OPENED_AT_ONCE = 200;
-/** Two topics reveal a descriptor leak; a memory leak needs more. */
+/** Enough to reveal a memory leak. */
 const ROUNDS = 10;
 const PARTITIONS = 100;
 const ALL = Array.from({ length: PARTITIONS }, (_, partition) => partition);

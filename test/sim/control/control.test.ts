@@ -6,7 +6,7 @@
  */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { slowTest } from '../../support/slow-cases.js';
+import { hasSlowCases, slowTest } from '../../support/slow-cases.js';
 import { runCampaign } from '../campaign.js';
 import { tuneV8 } from '../v8-tuning.js';
 import { planOf, run } from '../scenario.js';
@@ -21,10 +21,13 @@ const SEEDS = [
 
 tuneV8();
 
-test('the first seeds break no invariant', async () => {
-  const { failure } = await runCampaign({ seeds: SEEDS.slice(0, 5), profile: 'control' });
-  if (failure !== null) throw new Error(`seed ${failure.seed}: ${failure.violation?.stack}`);
-});
+// The slow case includes these seeds.
+if (!hasSlowCases) {
+  test('the first seeds break no invariant', async () => {
+    const { failure } = await runCampaign({ seeds: SEEDS.slice(0, 5), profile: 'control' });
+    if (failure !== null) throw new Error(`seed ${failure.seed}: ${failure.violation?.stack}`);
+  });
+}
 
 slowTest('no seed of the fixed set breaks an invariant, and all branches are reached', async () => {
   const totals = await runCampaign({ seeds: SEEDS, profile: 'control' });
