@@ -19,6 +19,7 @@ import type { WriteBehind } from '../log/disk/write-behind.js';
 import type { SocketHandler, Sockets } from '../native/sockets.js';
 import type { ThreadLogger } from '../observability/logger.js';
 import { LoopMeter } from '../observability/loop-meter.js';
+import { errorReporter, type ReportError } from '../observability/contained-errors.js';
 import { Repairs } from '../observability/repairs.js';
 import { ShardCounters } from '../observability/shard-counters.js';
 import { isForwardMessage } from '../partition/routing/forward-messages.js';
@@ -156,6 +157,7 @@ class Broker implements RunningBroker {
   readonly #metered: MeteredDisk;
   readonly #disk: WriteBehind;
   readonly #counters: ShardCounters;
+  readonly #reportError: ReportError;
   readonly #loop: LoopMeter;
   readonly #repairs: Repairs;
   readonly #reportIdentityRepair = (detail: string): void =>
@@ -209,6 +211,7 @@ class Broker implements RunningBroker {
     const { 'num.shards': shards } = cluster.settings;
     this.#logger = machine.logger({ node: nodeId }, cluster.settings['log.level']);
     this.#counters = new ShardCounters(cluster.settings['metrics.topics.max']);
+    this.#reportError = errorReporter(clock, this.#logger, this.#counters);
     this.#peerSecurity = loadPeerSecurity(config, clock, this.#logger, this.#counters);
     this.#loop = new LoopMeter(this.#counters);
     this.#metered = machine.disk(this.#counters, this.#logger);
@@ -540,6 +543,7 @@ class Broker implements RunningBroker {
       connections: () => this.#frontEnds.connections,
       incarnation: this.#incarnation,
       shards: this.#shards,
+      reportError: this.#reportError,
       counters: this.#counters,
       loop: this.#loop,
       quotaUsage: this.#quotaUsage,

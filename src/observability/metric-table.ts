@@ -222,6 +222,12 @@ const REPLICATION = {
     unit: 'count',
     help: 'Replicas on this node with corrupt batches that are not yet repaired.',
   },
+  lograft_contained_errors_total: {
+    type: 'counter',
+    labels: ['domain'],
+    unit: 'count',
+    help: 'Unexpected exceptions, by what they ended. Each is a bug, and is logged with its stack.',
+  },
   lograft_repairs_total: {
     type: 'counter',
     labels: ['what'],

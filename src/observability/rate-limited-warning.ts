@@ -7,7 +7,11 @@ export type Warn = (fields: object) => void;
 const WINDOW_MS = 10_000;
 const LINES_PER_WINDOW = 10;
 
-export function rateLimitedWarning(logger: Logger, clock: Clock, message: string): Warn {
+export function rateLimitedWarning(
+  logger: Pick<Logger, 'warn'>,
+  clock: Clock,
+  message: string,
+): Warn {
   let windowStartMs = -Infinity;
   let lines = 0;
   let suppressed = 0;

@@ -53,6 +53,15 @@ export const REPAIR_KINDS = [
   'identity',
   'prefix',
 ] as const;
+/** Described in `contained-errors.ts`. */
+export const FAILURE_DOMAINS = [
+  'connection',
+  'consumer',
+  'request',
+  'state-machine',
+  'subscription',
+  'task',
+] as const;
 export const COMPACTION_EVENTS = ['cleaned', 'failed', 'installed'] as const;
 export const TRACE_RESULTS = ['written', 'lost'] as const;
 export const PEER_AUTH_FAILURES = ['method', 'secret', 'tls', 'identity', 'incomplete'] as const;
@@ -72,6 +81,7 @@ const FIELDS = {
   peerAuthFailures: counters(PEER_AUTH_FAILURES),
   logins: counters(LOGIN_RESULTS),
   repairs: counters(REPAIR_KINDS),
+  containedErrors: counters(FAILURE_DOMAINS),
   compactions: counters(COMPACTION_EVENTS),
   traceEvents: counters(TRACE_RESULTS),
   syncs: histograms(1),
@@ -92,6 +102,7 @@ export type CounterField =
   | 'peerAuthFailures'
   | 'logins'
   | 'repairs'
+  | 'containedErrors'
   | 'traceEvents'
   | 'compactions';
 export type HistogramField = Exclude<Field, CounterField>;

@@ -50,6 +50,7 @@ import type {
 import type { LeaderRpc } from '../partition/routing/leader-rpc.js';
 import type { RecordAtQuery, BatchSearch } from './record-at.js';
 import type { TurnBatches } from '../partition/turn-batches.js';
+import type { ReportError } from '../observability/contained-errors.js';
 import type { ShardCounters } from '../observability/shard-counters.js';
 import type {
   CallTransaction,
@@ -137,6 +138,7 @@ export type Backend = {
   readonly settings: ServiceSettings;
   readonly configs: ConfigReader;
   readonly counters: ShardCounters;
+  readonly reportError: ReportError;
   readonly quotaUsage: UsageTable;
   readonly authenticator: Authenticator;
   readonly authorizer: Authorizer;

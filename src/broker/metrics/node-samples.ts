@@ -12,6 +12,7 @@ import type { MetricPage } from '../../observability/metric-page.js';
 import {
   COMPACTION_EVENTS,
   ELECTION_REASONS,
+  FAILURE_DOMAINS,
   GC_KINDS,
   type HistogramCells,
   type HistogramField,
@@ -61,6 +62,10 @@ export function requestSamples(page: MetricPage, { counters, main }: ScrapeInput
   LOGIN_RESULTS.forEach((result, i) => {
     const logins = onAllThreads((one) => one.count('logins', i));
     page.set('lograft_authentications_total', { result }, logins);
+  });
+  FAILURE_DOMAINS.forEach((domain, i) => {
+    const errors = onAllThreads((one) => one.count('containedErrors', i));
+    page.set('lograft_contained_errors_total', { domain }, errors);
   });
   REPAIR_KINDS.forEach((what, i) => {
     page.set(

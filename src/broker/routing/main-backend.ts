@@ -9,6 +9,7 @@ import { EMPTY_IMAGE } from '../../control/image/image.js';
 import { LeaderTable } from '../../control/image/leader-table.js';
 import { deliveryOf } from '../../service/delivery/thread-delivery.js';
 import { recordAt, type RecordAtQuery } from '../../service/record-at.js';
+import type { ReportError } from '../../observability/contained-errors.js';
 import type { LoopMeter } from '../../observability/loop-meter.js';
 import type { ShardCounters } from '../../observability/shard-counters.js';
 import type { ForwardMessage } from '../../partition/routing/forward-messages.js';
@@ -40,6 +41,7 @@ export type MainBackendOptions = {
   readonly shards: ShardPool;
   /** The main thread's own counters. */
   readonly counters: ShardCounters;
+  readonly reportError: ReportError;
   readonly quotaUsage: SharedArrayBuffer;
   readonly loop: LoopMeter;
   readonly waiters: MetadataWaiters;
@@ -146,6 +148,7 @@ function createBackend(
     isDiskLow: options.isDiskLow,
     metrics: () => metrics.page(),
     counters,
+    reportError: options.reportError,
     authenticator: threadAuthenticator(options, options.users),
     callGroup: (method, groupId, request, timeoutMs) =>
       groups.call(method, groupId, request, timeoutMs),

@@ -3,6 +3,7 @@ import type { TimerClock } from '../../base/clock.js';
 import { FEATURE_LEVEL_MAX } from '../../control/image/records.js';
 import type { ConfigReader, ServiceSettings, LogDir, ShardBackend } from '../../service/backend.js';
 import type { BatchSearch } from '../../service/record-at.js';
+import type { ReportError } from '../../observability/contained-errors.js';
 import type { ShardCounters } from '../../observability/shard-counters.js';
 import type { PartitionRouter } from '../../partition/routing/router.js';
 import type { ThreadLink } from '../../partition/routing/thread-link.js';
@@ -36,6 +37,7 @@ export type ShardBackendOptions = {
   readonly configs: ConfigReader;
   readonly authorizer: ShardBackend['authorizer'];
   readonly counters: ShardCounters;
+  readonly reportError: ReportError;
   readonly quotaUsage: SharedArrayBuffer;
 };
 
@@ -75,6 +77,7 @@ export function shardBackend(options: ShardBackendOptions): ShardBackend {
     authorizer: options.authorizer,
     isOnThisShard: (key) => router.ownerOf(key) === options.index,
     counters,
+    reportError: options.reportError,
     authenticator: threadAuthenticator(options, users),
     control: (operation, timeoutMs) => {
       const call: ControlCall = { operation, timeoutMs };

@@ -15,6 +15,7 @@ import { walDirectory } from '../../log/wal/state/wal-shards.js';
 import { fileCounters } from '../../native/files.js';
 import { BatchSealer } from '../../native/json-record-parser.js';
 import type { SocketHandler, Sockets } from '../../native/sockets.js';
+import { errorReporter, type ReportError } from '../../observability/contained-errors.js';
 import type { ThreadLogger } from '../../observability/logger.js';
 import { LoopMeter } from '../../observability/loop-meter.js';
 import { ShardCounters } from '../../observability/shard-counters.js';
@@ -76,6 +77,7 @@ export class ShardThread {
   readonly #metered: MeteredDisk;
   readonly #disk: WriteBehind;
   readonly #counters: ShardCounters;
+  readonly #reportError: ReportError;
   readonly #loop: LoopMeter;
   readonly #others: readonly (ThreadLink | null)[];
   readonly #wal: Wal;
@@ -118,6 +120,7 @@ export class ShardThread {
     const self: VoterId = { nodeId, directoryId: init.directoryId };
     this.#logger = machine.logger({ node: nodeId, shard: index }, settings['log.level']);
     this.#counters = new ShardCounters(settings['metrics.topics.max'], init.counters);
+    this.#reportError = errorReporter(clock, this.#logger, this.#counters);
     this.#loop = new LoopMeter(this.#counters);
     this.#metered = machine.disk(this.#counters, this.#logger);
     this.#disk = this.#metered.disk;
@@ -508,6 +511,7 @@ export class ShardThread {
       authorizer: this.#authorizer,
       transactions: this.#transactions,
       counters: this.#counters,
+      reportError: this.#reportError,
       configs: this.#configs,
     });
   }
