@@ -162,7 +162,7 @@ testWith(missing, 'tool')('three nodes are replaced one by one under load', asyn
   if (hasNewLevel) {
     const refused = await replace(cluster, 3, previous);
     assert.is(refused.status, 1);
-    assert.match(refused.stderr, /the cluster is at feature level 3/);
+    assert.match(refused.stderr, /the cluster is at feature level 4/);
     const back = await lograft(['start', '3', '--data', cluster.dataDir]);
     assert.is(back.status, 0, back.stderr);
   } else {

@@ -209,6 +209,9 @@ export const FEATURE_LEVEL_QUEUES = 3;
 /** From this feature level on, partitions may have numbers. */
 export const FEATURE_LEVEL_PARTITION_NUMBERS = 3;
 
+/** From this feature level on, an MQTT will is ordered before the client's next connection. */
+export const FEATURE_LEVEL_WILL_ORDERING = 4;
+
 /** What each feature level allows that the one before it does not. */
 export const FEATURES: Readonly<Record<number, string>> = {
   1: 'everything of the first release',
@@ -218,10 +221,11 @@ export const FEATURES: Readonly<Record<number, string>> = {
     'KIP-848 consumer groups; transactions; log compaction; named listeners; ' +
     'users, ACLs and quotas; queues and subscriptions; AMQP exchanges and bindings; ' +
     'partition numbers',
+  [FEATURE_LEVEL_WILL_ORDERING]: "MQTT wills are ordered before the client's next connection",
 };
 
 /** Highest feature level this program understands, and the one a new cluster starts with. */
-export const FEATURE_LEVEL_MAX = FEATURE_LEVEL_LARGE_BATCHES;
+export const FEATURE_LEVEL_MAX = FEATURE_LEVEL_WILL_ORDERING;
 
 /** Highest version of each kind that this program reads; it writes exactly this one. */
 const VERSIONS: Readonly<Record<MetadataRecord['kind'], number>> = {

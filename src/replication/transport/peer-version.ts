@@ -9,6 +9,7 @@
  *         compaction entries, cleaned offsets and snapshot offers (only at feature level 3);
  *         authentication before the greeting (configured, never negotiated)
  *     6   fixed layouts for appends and their acknowledgements
+ *     7   relayed calls; low-disk reports
  *
  * In a hello, `version` is the lowest version and `versionMax` the highest. Builds that only
  * support version 3 neither read nor write `versionMax`.
@@ -23,11 +24,13 @@ export const VERSION_WITH_VOTERS = 4;
 export const VERSION_WITH_CHANNELS = 5;
 /** From this version on, a turn frame may hold the messages of fixed-messages.ts. */
 export const VERSION_WITH_FIXED_LAYOUTS = 6;
+/** From this version on, a node relays calls to a leader that the caller cannot reach. */
+export const VERSION_WITH_RELAYS = 7;
 
 /**
  * The versions of this build. Raise `lowest` only when upgrades from it are no longer supported.
  */
-export const PEER_VERSIONS: VersionRange = { lowest: 3, highest: VERSION_WITH_FIXED_LAYOUTS };
+export const PEER_VERSIONS: VersionRange = { lowest: 3, highest: VERSION_WITH_RELAYS };
 
 /** The highest version in both ranges, or null. */
 export function commonVersion(a: VersionRange, b: VersionRange): number | null {

@@ -70,7 +70,7 @@ test('an image above the first level is of a version that the first release refu
   assert.is(decodeImage(encodeImage(raised)).featureLevel, 2);
   assert.throws(
     () => decodeImage(encodeImage({ ...image, featureLevel: 99 })),
-    /feature level 99, known are levels up to 3/,
+    /feature level 99, known are levels up to 4/,
   );
 });
 
