@@ -7,6 +7,7 @@
  * behind. The last line is `N passed, N failed` (and `, N skipped` when there are any).
  *
  *     npm test [-- WORD …]              only files whose path contains one of the words
+ *     npm run integration [-- WORD …]   the same for *.integration.js
  *     npm run conformance [-- WORD …]   the same for *.conformance.js, and files with slow cases
  *
  * Files that start a whole cluster (they import support/cluster.js) mostly wait, the others mostly
@@ -22,11 +23,15 @@ import { type FileResult, TestFile } from './support/test-file.js';
 
 const TEST_ROOT = fileURLToPath(new URL('.', import.meta.url));
 const SLOWEST_SHOWN = 8;
+const SLOWER_TIERS = ['integration', 'conformance'] as const;
+
+/** Also the suffix of the tier's files. */
+type Tier = 'test' | (typeof SLOWER_TIERS)[number];
 
 async function main(args: readonly string[]): Promise<number> {
-  const isConformance = args[0] === '--conformance';
-  const words = isConformance ? args.slice(1) : args;
-  const paths = listTests(isConformance).filter(
+  const tier = SLOWER_TIERS.find((name) => args[0] === `--${name}`) ?? 'test';
+  const words = tier === 'test' ? args : args.slice(1);
+  const paths = listTests(tier).filter(
     (path) => words.length === 0 || words.some((word) => path.includes(word)),
   );
   if (paths.length === 0) {
@@ -37,7 +42,7 @@ async function main(args: readonly string[]): Promise<number> {
     console.log('the program is older than its modules: npm run build\n0 passed, 1 failed');
     return 1;
   }
-  process.env['TEST_SLOW_CASES'] = String(isConformance);
+  process.env['TEST_SLOW_CASES'] = String(tier === 'conformance');
   // Source maps add a third to the time that a file takes to load, so the full run omits them.
   const nodeFlags = args.length === 0 ? [] : ['--enable-source-maps'];
   const scratch = mkdtempSync(join(tmpdir(), 'lograft-test-'));
@@ -79,10 +84,10 @@ function leftOver(scratch: string): string | null {
   }
 }
 
-function listTests(isConformance: boolean): string[] {
+function listTests(tier: Tier): string[] {
   const paths = readdirSync(TEST_ROOT, { recursive: true, encoding: 'utf8' }).sort();
   const tests = paths.filter((path) => path.endsWith('.test.js'));
-  if (!isConformance) return tests;
+  if (tier !== 'conformance') return paths.filter((path) => path.endsWith(`.${tier}.js`));
   return [
     ...paths.filter((path) => path.endsWith('.conformance.js')),
     ...tests.filter((path) => importsSupport(path, 'slow-cases') || path.startsWith('console/')),

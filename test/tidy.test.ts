@@ -199,7 +199,7 @@ test('every file is used', () => {
 test('every suite is run', () => {
   none(
     sources
-      .filter((file) => /\.(test|conformance)\.ts$/.test(file.path))
+      .filter((file) => /\.(test|integration|conformance)\.ts$/.test(file.path))
       .flatMap((file) => {
         const suites = [...file.code.matchAll(/\bconst (\w+) = suite\b/g)].map((found) => found[1]);
         const usesDefault = /\bimport \{[^}]*\btest\b[^}]*\} from/.test(file.code);

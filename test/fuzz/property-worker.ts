@@ -5,6 +5,7 @@
  */
 import { parentPort, workerData } from 'node:worker_threads';
 import fc from 'fast-check';
+import { reportFromThisThread } from '../support/contained-error-gate.js';
 import type { FuzzBudget, FuzzFailure } from './fuzz-target.js';
 import { PLANTED, TARGETS } from './targets.js';
 
@@ -16,6 +17,8 @@ export type WorkerTask = {
 };
 
 const STORY_CHARACTERS_MAX = 6_000;
+
+reportFromThisThread();
 
 const { name, budget, progress } = workerData as WorkerTask;
 const found = [...TARGETS, PLANTED].find((candidate) => candidate.name === name);

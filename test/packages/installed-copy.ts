@@ -16,6 +16,7 @@ import {
   mustRun,
   runCommand,
 } from '../support/command.js';
+import { gateEnvironment } from '../support/contained-error-gate.js';
 import { tempDir } from '../support/temp-dir.js';
 
 export const CHECKOUT = fileURLToPath(new URL('../../../', import.meta.url));
@@ -45,6 +46,7 @@ export class InstalledCopy {
       HOME: join(root, 'home'),
       TMPDIR: join(root, 'tmp'),
       TEST_FILE_MARK: process.env['TEST_FILE_MARK'],
+      ...gateEnvironment(),
     };
   }
 

@@ -1,13 +1,16 @@
 /**
  * The commands that run for minutes, in one form: `--help` lists what there is, and what cannot be
- * is said in a line that names it, with exit code 2, before anything is begun.
+ * is said in a line that names it, with exit code 2, before anything is begun. Each exits with 1
+ * if lograft contained an exception meanwhile.
  */
 import type { Command } from 'commander';
 import { exitWithError, newCommand } from '#src/cli/command-line.js';
 import { usage } from '#src/cli/options.js';
+import { failOnContainedErrors } from './contained-error-gate.js';
 
 /** `npm run <script>`; options are added to it, then {@link optionsOf} reads them. */
 export function longCommand(script: string, description: string): Command {
+  failOnContainedErrors();
   return newCommand(`npm run ${script} --`, description).allowExcessArguments(false);
 }
 

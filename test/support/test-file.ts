@@ -1,6 +1,6 @@
 /**
  * One test file as one process: starts it with a scratch folder and a mark in its environment,
- * limits its time, reads uvu's summary, and finds what it left running.
+ * limits its time, reads uvu's summary, and finds what it left running and what lograft contained.
  *
  * Every process that descends from the file inherits the mark, even one that became a daemon. So on
  * Linux leftovers are found in /proc by it and nothing else: only what the file started is ended.
@@ -9,6 +9,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdirSync, readFileSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { ended, killGroup, signalQuietly } from './command.js';
+import { containedErrors, createGate } from './contained-error-gate.js';
 import { sleep } from './wait-for.js';
 
 export type FileResult = {
@@ -46,6 +47,7 @@ export class TestFile {
   readonly limitSeconds: number;
   readonly #file: string;
   readonly #scratch: string;
+  readonly #report: string;
   readonly #mark: string;
   #child: ChildProcess | null = null;
   #output = '';
@@ -56,6 +58,7 @@ export class TestFile {
     this.#file = join(root, path);
     this.limitSeconds = readLimit(this.#file);
     this.#scratch = join(scratch, String(count));
+    this.#report = `${this.#scratch}.contained`;
     this.#mark = `${process.pid}.${count}`;
   }
 
@@ -78,6 +81,10 @@ export class TestFile {
     else if (status !== 0) faults.push(`exit code ${status}`);
     for (const { pid, command } of leftovers) {
       faults.push(`left process ${pid} behind: ${command.slice(0, 160)}`);
+    }
+    for (const error of containedErrors(this.#report)) {
+      faults.push(error.split('\n', 1).join('').slice(0, 240));
+      this.#output += `\n${error}\n`;
     }
     return judge(this.path, this.#output, faults, performance.now() - startMs);
   }
@@ -110,6 +117,7 @@ export class TestFile {
     );
     return {
       ...Object.fromEntries(kept),
+      ...createGate(this.#report),
       NO_COLOR: '1',
       TMPDIR: this.#scratch,
       TEST_FILE_MARK: this.#mark,

@@ -185,7 +185,7 @@ export const PRODUCT_ENTRIES =
 
 /** Files that something other than an import starts. */
 export const ENTRY_POINTS =
-  /^src\/cli\/main\.ts$|\.(test|conformance)\.ts$|^test\/run\.ts$|\/main\.ts$/;
+  /^src\/cli\/main\.ts$|\.(test|integration|conformance)\.ts$|^test\/run\.ts$|\/main\.ts$/;
 
 /** What may lie at the top of the repository, besides dot files and what git ignores. */
 export const TOP_LEVEL = new Set([

@@ -5,6 +5,7 @@
 import { spawnSync } from 'node:child_process';
 import { type AnyPlan, planOf, run } from '../scenario.js';
 import { buildMutant, type KillingSeed, type Mutant } from './mutant.js';
+import { REPORT_VARIABLE } from '../../support/contained-error-gate.js';
 
 export type Kill = {
   /** Null if a test file killed the mutant. */
@@ -83,6 +84,7 @@ async function killByTest(mutant: Mutant, seconds: number): Promise<Kill | null>
 }
 
 function runNode(args: readonly string[], seconds: number) {
-  const env = { ...process.env, FORCE_COLOR: '0' };
+  // An exception that a mutant causes must not fail the run that looks for it.
+  const env = { ...process.env, FORCE_COLOR: '0', [REPORT_VARIABLE]: undefined };
   return spawnSync(process.execPath, args, { encoding: 'utf8', env, timeout: seconds * 1000 });
 }
