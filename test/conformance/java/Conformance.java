@@ -1,4 +1,4 @@
-// Apache Kafka's own Java client with a few commands, driven by java.conformance.ts. Compiled
+// Apache Kafka's own Java client with a few commands, driven by java.integration.ts. Compiled
 // when the test runs, against the client jar that .ci/run fetches. Output: one line per fact.
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
