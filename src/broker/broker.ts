@@ -468,6 +468,8 @@ class Broker implements RunningBroker {
       sockets: this.#sockets,
       random: this.#random.fork(),
       resolver: new HostResolver(this.#logger),
+      registeredEndpoint: (nodeId) => this.#control?.image.brokers.get(nodeId)?.peer,
+      logger: this.#logger,
       beacon: this.#parts.machine.stallBeacon?.(),
       tuning: peerTuning(this.#config.cluster.settings),
       wantTurn: () => this.#turn.schedule(),

@@ -10,7 +10,7 @@ import type { Sockets } from '../native/sockets.js';
 import type { SocketCounters } from '../native/socket-counters.js';
 import { toCounters } from '../native/socket-counters.js';
 import type { ClientPort } from './client-port.js';
-import type { PeerWires, WireEnd, WireOwner } from './peer-wires.js';
+import { isWireId, type PeerWires, type WireEnd, type WireOwner } from './peer-wires.js';
 import type { StartTlsOptions } from '../native/start-tls.js';
 import type { ThreadTls } from '../security/tls/thread-tls.js';
 
@@ -97,7 +97,7 @@ export class NodeSockets implements Sockets, WireOwner {
 
   write(connId: ConnectionId, bytes: Uint8Array, start = 0, stop: number = bytes.length): void {
     const end = this.#ends.get(connId);
-    if (end === undefined) this.#clients?.write(connId, bytes, start, stop);
+    if (end === undefined) this.#clientsOf(connId)?.write(connId, bytes, start, stop);
     else this.#o.wires.write(end, bytes.subarray(start, stop));
   }
 
@@ -112,15 +112,19 @@ export class NodeSockets implements Sockets, WireOwner {
   }
 
   outboundBytes(connId: ConnectionId): number {
-    return this.#ends.get(connId)?.waitingBytes ?? this.#clients?.outboundBytes(connId) ?? 0;
+    return (
+      this.#ends.get(connId)?.waitingBytes ?? this.#clientsOf(connId)?.outboundBytes(connId) ?? 0
+    );
   }
 
   heldBytes(connId: ConnectionId): number {
-    return this.#ends.get(connId)?.rest.length ?? this.#clients?.heldBytes(connId) ?? 0;
+    return this.#ends.get(connId)?.rest.length ?? this.#clientsOf(connId)?.heldBytes(connId) ?? 0;
   }
 
   setRaw(connId: ConnectionId): void {
-    this.#layer().setRaw(connId);
+    const end = this.#ends.get(connId);
+    if (end === undefined) this.#layer().setRaw(connId);
+    else end.isRaw = true;
   }
 
   setHalfOpen(connId: ConnectionId): void {
@@ -129,7 +133,7 @@ export class NodeSockets implements Sockets, WireOwner {
 
   /** In-memory connections have no frame limit. */
   setFrameBytesMax(connId: ConnectionId, bytes: number): void {
-    if (!this.#ends.has(connId)) this.#clients?.setFrameBytesMax(connId, bytes);
+    this.#clientsOf(connId)?.setFrameBytesMax(connId, bytes);
   }
 
   setFrameDeadlineMs(connId: ConnectionId, ms: number): void {
@@ -141,21 +145,25 @@ export class NodeSockets implements Sockets, WireOwner {
   }
 
   pauseReading(connId: ConnectionId): void {
-    this.#clients?.pauseReading(connId);
+    const end = this.#ends.get(connId);
+    if (end === undefined) this.#clientsOf(connId)?.pauseReading(connId);
+    else if (end.isRaw) this.#o.wires.setPaused(end, true);
   }
 
   resumeReading(connId: ConnectionId): void {
-    this.#clients?.resumeReading(connId);
+    const end = this.#ends.get(connId);
+    if (end === undefined) this.#clientsOf(connId)?.resumeReading(connId);
+    else if (end.isPaused) this.#o.wires.setPaused(end, false);
   }
 
   remoteAddress(connId: ConnectionId): string {
-    return this.#clients?.remoteAddress(connId) ?? '';
+    return this.#clientsOf(connId)?.remoteAddress(connId) ?? '';
   }
 
   close(connId: ConnectionId): void {
     const end = this.#ends.get(connId);
     if (end === undefined) {
-      this.#clients?.close(connId);
+      this.#clientsOf(connId)?.close(connId);
       return;
     }
     this.#o.wires.close(end);
@@ -196,11 +204,12 @@ export class NodeSockets implements Sockets, WireOwner {
     const isMine = (): boolean => this.#ends.has(end.id) && !end.isClosed;
     while (isMine()) {
       const { rest } = end;
-      const frameEnd = rest.length < LENGTH_BYTES ? 0 : LENGTH_BYTES + rest.readInt32BE(0);
+      const start = end.isRaw ? 0 : LENGTH_BYTES;
+      const frameEnd = end.isRaw ? rest.length : framedLength(rest);
       if (frameEnd === 0 || rest.length < frameEnd) break;
       // Consume the frame first: the handler may detach the connection with its unread bytes.
       end.rest = rest.subarray(frameEnd);
-      handler.onFrame(end.id, rest, LENGTH_BYTES, frameEnd - LENGTH_BYTES);
+      handler.onFrame(end.id, rest, start, frameEnd - start);
     }
     if (isMine() && end.hasEnded) this.#onClosed(end, 'peer closed');
     else handler.onTurnEnd();
@@ -213,9 +222,19 @@ export class NodeSockets implements Sockets, WireOwner {
     this.#o.handler.onTurnEnd();
   }
 
+  /** Null for an in-memory connection, also after it has closed: the addon rejects its id. */
+  #clientsOf(connId: ConnectionId): Sockets | null {
+    return isWireId(connId) ? null : this.#clients;
+  }
+
   #layer(): Sockets {
     assert(!this.#isDestroyed, 'sockets are not used after destroy');
     this.#clients ??= this.#o.tls?.sockets(this.#o) ?? new SocketLayer(this.#o);
     return this.#clients;
   }
+}
+
+/** The length of the first frame with its prefix, or 0 if the prefix is incomplete. */
+function framedLength(bytes: Buffer): number {
+  return bytes.length < LENGTH_BYTES ? 0 : LENGTH_BYTES + bytes.readInt32BE(0);
 }

@@ -33,11 +33,19 @@ export type WireEnd = {
   /** Closed by the peer, and all its data has been delivered. */
   hasEnded: boolean;
   isDeliveryScheduled: boolean;
+  /** Read without framing. */
+  isRaw: boolean;
+  /** Not read, so the other end's writes keep waiting. */
+  isPaused: boolean;
 };
 
 /** Avoids the ids of real connections, which start at 0. */
 const FIRST_ID = 2 ** 40;
 const NOTHING = Buffer.alloc(0);
+
+export function isWireId(connId: ConnectionId): boolean {
+  return connId >= FIRST_ID;
+}
 
 export class PeerWires {
   readonly #soon: (run: () => void) => void;
@@ -85,11 +93,17 @@ export class PeerWires {
     this.#deliverLater(end);
   }
 
+  setPaused(end: WireEnd, isPaused: boolean): void {
+    end.isPaused = isPaused;
+    if (!isPaused && end.other !== null) this.#deliverLater(end.other);
+  }
+
   /** Earlier writes are still delivered. */
   close(end: WireEnd): void {
     if (end.isClosed) return;
     end.isClosed = true;
     end.rest = NOTHING;
+    if (end.isPaused) this.setPaused(end, false);
     this.#deliverLater(end);
   }
 
@@ -124,6 +138,8 @@ export class PeerWires {
       isClosed: false,
       hasEnded: false,
       isDeliveryScheduled: false,
+      isRaw: false,
+      isPaused: false,
     };
     this.#ends.add(end);
     return end;
@@ -144,7 +160,7 @@ export class PeerWires {
       if (end.isClosed) this.#ends.delete(end);
       return;
     }
-    if (this.isCut(end.nodeId, other.nodeId)) return;
+    if (this.isCut(end.nodeId, other.nodeId) || other.isPaused) return;
     if (end.isClosed) this.#ends.delete(end);
     if (waiting.length === 0 && !end.isClosed) return;
     end.waiting = [];

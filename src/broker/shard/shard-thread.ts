@@ -342,6 +342,8 @@ export class ShardThread {
       sockets: this.#sockets,
       random: new Prng(randomSeed()),
       resolver: new HostResolver(this.#logger),
+      registeredEndpoint: (peer) => this.#view.image.brokers.get(peer)?.peer,
+      logger: this.#logger,
       beacon: this.#machine.stallBeacon?.(),
       rpc: {
         clock: this.#clock,

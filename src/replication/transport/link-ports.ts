@@ -5,6 +5,7 @@ import type { Prng } from '../../base/prng.js';
 import type { NodeId } from '../../base/units.js';
 import type { Sockets } from '../../native/sockets.js';
 import type { StallBeacon } from '../../native/stall-beacon.js';
+import type { Logger } from '../../observability/logger.js';
 import type { RaftMessage } from '../../raft/messages.js';
 import type { PeerSecurity } from './auth/peer-security.js';
 import type { HostResolver } from './host-resolver.js';
@@ -12,14 +13,14 @@ import { DEFAULT_FAILURE_DETECTOR_TUNING, type FailureDetectorTuning } from './f
 import type { LinkHeartbeat, PeerHello, RefusalReason } from './peer-frame.js';
 import type { RpcSessionOptions } from './rpc-session.js';
 
-/** The peer listener and shard count of another node. */
-export type PeerAddress = {
-  readonly nodeId: NodeId;
+export type PeerEndpoint = {
   /** An IP address or a host name. */
   readonly host: string;
   readonly port: number;
-  readonly shards: number;
 };
+
+/** The peer listener and shard count of another node. */
+export type PeerAddress = PeerEndpoint & { readonly nodeId: NodeId; readonly shards: number };
 
 export type PeerTuning = {
   /** Queued bytes above which a link refuses batches. At most half the socket layer's limit. */
@@ -70,6 +71,9 @@ export type PeerLinksOptions = {
   readonly beacon?: StallBeacon | undefined;
   readonly rpc?: Pick<RpcSessionOptions, 'clock' | 'serve'>;
   readonly resolver: HostResolver;
+  /** For tunnels to and through a node that joined later, and so is not among the peers. */
+  readonly registeredEndpoint?: (nodeId: NodeId) => PeerEndpoint | undefined;
+  readonly logger: Logger;
   readonly random: Prng;
   readonly tuning: PeerTuning;
   readonly handler: PeerLinksHandler;

@@ -16,8 +16,8 @@
  *     0        1              5           9         10
  *     | kind   | groups int32 | sum int32 | is lost |
  *
- * The frames of an RPC channel are described in credit-stream.ts, and those of authentication in
- * auth/auth-frames.ts. Decoders never throw. Pure.
+ * The frames of an RPC channel are described in credit-stream.ts, those of authentication in
+ * auth/auth-frames.ts, and those of relays in relay/relay-frames.ts. Decoders never throw. Pure.
  */
 import { Packr } from 'msgpackr/pack';
 import { readUint32, writeUint32 } from '../../base/int64.js';
@@ -38,6 +38,9 @@ export const FRAME_CREDIT = 10;
 export const FRAME_PREFACE = 11;
 export const FRAME_AUTH_STEP = 12;
 export const FRAME_REJECTION = 13;
+export const FRAME_REACH_QUERY = 14;
+export const FRAME_REACH_REPLY = 15;
+export const FRAME_TUNNEL_REQUEST = 16;
 
 /** The frames of a stall channel are a length and a kind, with no body. */
 export const STALL_NOTICE = Uint8Array.of(0, 0, 0, 1, FRAME_STALL);
@@ -78,6 +81,8 @@ export type Greeting = PeerHello & {
   readonly toShard: number;
   /** Absent on the link itself. */
   readonly channel?: 'stall' | 'rpc';
+  /** The node that relays the link. Absent on a direct link and on channels. */
+  readonly via?: NodeId;
 };
 
 export type RefusalReason =
@@ -209,9 +214,10 @@ export function acceptHello(
   if (frame === null || frame.kind !== FRAME_HELLO) return 'not-a-peer';
   const hello = toHello(frame.value);
   if (typeof hello === 'string') return hello;
-  const { toNode, toShard, channel } = frame.value as Record<string, unknown>;
+  const { toNode, toShard, channel, via } = frame.value as Record<string, unknown>;
   if (!isCount(toNode) || !isShard(toShard)) return 'not-a-peer';
-  if (channel === undefined) return { ...hello, toNode, toShard };
+  if (via !== undefined && !isCount(via)) return 'not-a-peer';
+  if (channel === undefined) return { ...hello, toNode, toShard, ...(isCount(via) && { via }) };
   return channel === 'stall' || channel === 'rpc'
     ? { ...hello, toNode, toShard, channel }
     : 'other-version';

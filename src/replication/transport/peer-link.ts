@@ -22,11 +22,15 @@ import {
   type PeerHello,
   type RefusalReason,
 } from './peer-frame.js';
-import { PEER_VERSIONS, VERSION_WITH_CHANNELS } from './peer-version.js';
+import { PEER_VERSIONS, VERSION_WITH_CHANNELS, VERSION_WITH_RELAYS } from './peer-version.js';
 import { payloadBytes } from './raft-wire.js';
+import { RouteSelector } from './relay/route-selector.js';
 import { TurnWriter } from './turn-writer.js';
 
 export type LinkState = 'idle' | 'connecting' | 'greeting' | 'up';
+
+/** A numeric address and a peer port. */
+export type DialAddress = { readonly address: string; readonly port: number };
 
 /** Headroom for small messages once the limit for batches is reached. */
 const SMALL_BYTES_MAX = 1024 * 1024;
@@ -39,11 +43,17 @@ export class PeerLink {
   readonly shard: number;
   state: LinkState = 'idle';
   connId = -1;
-  /** Where the connection was dialed; null on the accepting side. */
-  dialed: { readonly address: string; readonly port: number } | null = null;
+  /** The peer's own address, even if the link is relayed. Null on the accepting side. */
+  dialed: DialAddress | null = null;
+  /** The node that relays the current connection. Null if it is direct. */
+  via: NodeId | null = null;
+  /** Whether the link was relayed when it was last up. */
+  wasRelayed = false;
+  /** Used by the dialing side only. */
+  readonly route = new RouteSelector();
   /** Null until the handshake completes. */
   peer: PeerHello | null = null;
-  /** Authenticates the stall channel. Null unless the connection is authenticated. */
+  /** Authenticates stall channels and tunnels. Null unless the connection is authenticated. */
   stallKey: Uint8Array | null = null;
   /** The negotiated protocol version. Valid while the link is up. */
   version = PEER_VERSIONS.lowest;
@@ -75,6 +85,19 @@ export class PeerLink {
 
   get hasChannels(): boolean {
     return this.state === 'up' && this.version >= VERSION_WITH_CHANNELS;
+  }
+
+  get hasRelays(): boolean {
+    return this.state === 'up' && this.version >= VERSION_WITH_RELAYS;
+  }
+
+  get isLive(): boolean {
+    return this.state === 'up' && !this.detector.isSuspected;
+  }
+
+  /** Whether a tunnel may follow this link. It must be direct, so a route has one relay at most. */
+  get canRelay(): boolean {
+    return this.hasRelays && this.isLive && this.via === null;
   }
 
   get key(): string {
@@ -141,6 +164,7 @@ export class PeerLink {
   reset(): void {
     this.state = 'idle';
     this.connId = -1;
+    this.via = null;
     this.peer = null;
     this.stallKey = null;
     this.hasRefused = false;

@@ -2,7 +2,7 @@
  * The peer links of one thread. There is at most one link to each shard of another node, and the
  * node with the higher id dials and redials it. Once a new connection is accepted, nothing more is
  * delivered from the old one. A closed socket is reported immediately, which is how a killed leader
- * is detected.
+ * is detected. A link whose direct route is cut runs through a third node (relay/relays.ts).
  */
 import { assert } from '../../base/assert.js';
 import { type PartitionKey, METADATA_GROUP } from '../../base/partition-key.js';
@@ -33,10 +33,11 @@ import {
   toHello,
   toRefusal,
 } from './peer-frame.js';
-import { type LinkState, linkKey, PeerLink } from './peer-link.js';
+import { type DialAddress, type LinkState, linkKey, PeerLink } from './peer-link.js';
 import { readTurn, type TurnFrame } from './peer-turn.js';
 import { commonVersion } from './peer-version.js';
 import type { PeerTransport } from '../replica-ports.js';
+import { Relays } from './relay/relays.js';
 import { RpcChannels } from './rpc-channels.js';
 import type { RpcSession } from './rpc-session.js';
 import { StallChannels } from './stall-channels.js';
@@ -54,6 +55,9 @@ export type LinkStatus = {
   readonly version: number;
 };
 
+/** A peer that is reached through the node `via`. */
+export type RelayedLink = { readonly peer: NodeId; readonly via: NodeId };
+
 export class PeerLinks implements PeerTransport {
   readonly #options: PeerLinksOptions;
   #self: PeerHello;
@@ -63,6 +67,7 @@ export class PeerLinks implements PeerTransport {
   readonly #routes = new Map<NodeId, (PeerLink | undefined)[]>();
   readonly #byConnection = new Map<ConnectionId, PeerLink>();
   readonly #authenticator: Authenticator;
+  readonly #relays: Relays;
   readonly #stalls: StallChannels | undefined;
   readonly #rpc: RpcChannels | undefined;
   #lostDirectories: ReadonlySet<DirectoryId> = new Set();
@@ -72,9 +77,23 @@ export class PeerLinks implements PeerTransport {
     this.#options = options;
     this.#self = options.self;
     const { sockets, beacon, handler, rpc, security } = options;
+    this.#relays = new Relays({
+      ...options,
+      links: this.#links,
+      endpointOf: (nodeId) => {
+        const configured = this.#peers.get(nodeId);
+        return configured?.host ? configured : options.registeredEndpoint?.(nodeId);
+      },
+      onOpened: (connId) => this.onOpened(connId),
+      reroute: (link, reason, direct) => {
+        this.#drop(link, reason);
+        this.#dial(link, direct);
+      },
+    });
     this.#authenticator = new Authenticator({
       sockets,
       security,
+      connect: (link) => this.#relays.connect(link),
       self: () => this.#self,
       linkFrom: (nodeId, shard) => this.#links.get(linkKey(nodeId, shard)),
       onDialed: (dialId, connId) => this.#onDialed(dialId, connId),
@@ -191,8 +210,7 @@ export class PeerLinks implements PeerTransport {
 
   /** Whether the partition's link to the node is up and not suspected. */
   isLive(nodeId: NodeId, group: PartitionKey): boolean {
-    const link = this.#linkFor(nodeId, group);
-    return link !== undefined && link.state === 'up' && !link.detector.isSuspected;
+    return this.#linkFor(nodeId, group)?.isLive ?? false;
   }
 
   /**
@@ -220,6 +238,18 @@ export class PeerLinks implements PeerTransport {
     });
   }
 
+  /** One entry per relayed link. */
+  relayed(): RelayedLink[] {
+    return [...this.#links.values()].flatMap(({ state, nodeId: peer, via }) =>
+      state === 'up' && via !== null ? [{ peer, via }] : [],
+    );
+  }
+
+  /** The connections that this thread relays for other nodes. */
+  get tunnelCount(): number {
+    return this.#relays.tunnelCount;
+  }
+
   /**
    * Sends what this loop iteration queued. Call it before closing files that queued ranges refer
    * to.
@@ -227,11 +257,13 @@ export class PeerLinks implements PeerTransport {
   flush(): void {
     for (const link of this.#byConnection.values()) link.flush(this.#options.sockets);
     this.#rpc?.flush();
+    this.#relays.flush();
   }
 
   owns(connId: ConnectionId): boolean {
     return (
       this.#byConnection.has(connId) ||
+      this.#relays.owns(connId) ||
       this.#rpc?.owns(connId) ||
       this.#stalls?.owns(connId) === true
     );
@@ -244,8 +276,9 @@ export class PeerLinks implements PeerTransport {
 
   /** Takes a connection that the peer listener has admitted. */
   accept(connId: ConnectionId, opening: Opening): void {
-    if (!('method' in opening)) this.#onGreeting(connId, opening, null);
+    if ('versions' in opening) this.#onGreeting(connId, opening, null);
     else if (this.#isClosed) this.#options.sockets.close(connId);
+    else if ('target' in opening) this.#relays.accept(connId, opening);
     else this.#authenticator.accept(connId, opening);
   }
 
@@ -263,13 +296,15 @@ export class PeerLinks implements PeerTransport {
     sockets.setFrameBytesMax(connId, tuning.frameBytesMax);
     sockets.write(connId, encodeWelcome(this.#self));
     link.connId = connId;
+    link.via = greeting.via ?? null;
     link.stallKey = stallKey;
     this.#byConnection.set(connId, link);
     this.#welcome(link, greeting);
   }
 
   onOpened(connId: ConnectionId): void {
-    if (this.#authenticator.owns(connId)) this.#authenticator.onOpened(connId);
+    if (this.#relays.owns(connId)) this.#relays.onOpened(connId);
+    else if (this.#authenticator.owns(connId)) this.#authenticator.onOpened(connId);
     else this.#onDialed(connId, connId);
   }
 
@@ -285,10 +320,17 @@ export class PeerLinks implements PeerTransport {
     link.state = 'greeting';
     link.handshakeTicks = 0;
     sockets.setFrameBytesMax(connId, tuning.frameBytesMax);
-    sockets.write(connId, encodeGreeting(this.#greetingFor(link)));
+    const { via } = link;
+    sockets.write(
+      connId,
+      encodeGreeting({ ...this.#greetingFor(link), ...(via !== null && { via }) }),
+    );
   }
 
   onFrame(connId: ConnectionId, bytes: Uint8Array, start: number, length: number): void {
+    if (this.#relays.owns(connId)) {
+      return this.#relays.onFrame(connId, bytes.subarray(start, start + length));
+    }
     if (this.#authenticator.owns(connId)) {
       return this.#authenticator.onFrame(connId, bytes.subarray(start, start + length));
     }
@@ -310,13 +352,16 @@ export class PeerLinks implements PeerTransport {
       return;
     }
     const isTurn = bytes[start] === FRAME_TURN;
+    if (!isTurn && this.#relays.onLinkFrame(link, bytes.subarray(start, start + length))) return;
     const fault = isTurn ? this.#onTurn(link, { bytes, start, length }) : 'unexpected frame';
     if (fault !== null) this.#drop(link, fault);
   }
 
   onClosed(connId: ConnectionId, reason: string): void {
+    this.#relays.onClosed(connId);
     if (this.#authenticator.owns(connId)) return this.#authenticator.onClosed(connId, reason);
     const link = this.#byConnection.get(connId);
+    if (link !== undefined && link.state !== 'up') link.route.onDialFailed(link.via, false);
     if (link !== undefined) return this.#onDisconnected(link, reason);
     this.#rpc?.onClosed(connId);
     this.#stalls?.onClosed(connId);
@@ -330,13 +375,16 @@ export class PeerLinks implements PeerTransport {
   /** Dials, sends heartbeats and closes silent links. */
   tick(): void {
     this.#authenticator.tick();
+    this.#relays.tick();
     this.#stalls?.tick(this.#links.values());
     this.#rpc?.tick(this.#links.values());
     for (const link of [...this.#links.values()]) {
       if (link.state === 'idle') this.#maybeDial(link);
       else if (link.state === 'up') this.#tickUp(link);
-      else if (++link.handshakeTicks > this.#options.tuning.handshakeTicksMax)
+      else if (++link.handshakeTicks > this.#options.tuning.handshakeTicksMax) {
+        link.route.onDialFailed(link.via, true);
         this.#drop(link, 'silent');
+      }
     }
   }
 
@@ -362,6 +410,7 @@ export class PeerLinks implements PeerTransport {
     this.flush();
     this.#isClosed = true;
     for (const link of [...this.#byConnection.values()]) this.#drop(link, 'closed here');
+    this.#relays.close();
     this.#links.clear();
     this.#routes.clear();
     this.#options.beacon?.close();
@@ -391,10 +440,13 @@ export class PeerLinks implements PeerTransport {
   }
 
   #maybeDial(link: PeerLink): void {
+    if (this.#self.nodeId > link.nodeId && --link.waitTicks <= 0) this.#dial(link);
+  }
+
+  #dial(link: PeerLink, direct?: DialAddress): void {
     const { tuning, random, resolver } = this.#options;
     const peer = this.#peers.get(link.nodeId);
-    const isOurs = this.#self.nodeId > link.nodeId && peer !== undefined;
-    if (!isOurs || this.#isClosed || --link.waitTicks > 0) return;
+    if (peer === undefined || this.#isClosed) return;
     if (link.shard >= peer.shards) {
       this.#remove(link);
       return;
@@ -402,11 +454,12 @@ export class PeerLinks implements PeerTransport {
     link.attempts++;
     const pause = Math.min(tuning.redialTicksMax, 2 ** Math.min(link.attempts, 10));
     link.waitTicks = random.int(1, pause + 1);
-    const address = resolver.addressOf(peer.host, link.attempts);
-    if (address === null) return;
+    const address = direct?.address ?? resolver.addressOf(peer.host, link.attempts);
+    link.via = this.#relays.chooseRoute(link);
+    if (address === null && link.via === null) return link.route.onDialFailed(null, false);
     link.state = 'connecting';
     link.handshakeTicks = 0;
-    link.dialed = { address, port: peer.port };
+    link.dialed = { address: address ?? peer.host, port: peer.port };
     link.connId = this.#authenticator.connect(link);
     this.#byConnection.set(link.connId, link);
   }
@@ -462,7 +515,16 @@ export class PeerLinks implements PeerTransport {
     this.#stalls?.maybeDial(link);
     this.#rpc?.maybeDial(link);
     this.#noteShards(nodeId, shards);
+    this.#logRoute(link);
     this.#options.handler.onLinkUp(nodeId, link.peer);
+  }
+
+  #logRoute(link: PeerLink): void {
+    const { logger } = this.#options;
+    const { nodeId: peer, via, wasRelayed } = link;
+    if (via !== null) logger.warn({ peer, via }, 'no direct route to the peer: relaying the link');
+    else if (wasRelayed) logger.info({ peer }, 'the link is direct again');
+    link.wasRelayed = via !== null;
   }
 
   /**
@@ -509,8 +571,7 @@ export class PeerLinks implements PeerTransport {
    */
   #isDuplicateProcess({ nodeId, shard, incarnation }: Greeting): boolean {
     const link = this.#links.get(linkKey(nodeId, shard));
-    if (link === undefined || link.state !== 'up' || link.detector.isSuspected) return false;
-    return link.peer?.incarnation !== incarnation;
+    return link?.isLive === true && link.peer?.incarnation !== incarnation;
   }
 
   #linkFor(nodeId: NodeId, group: PartitionKey): PeerLink | undefined {
@@ -556,7 +617,10 @@ export class PeerLinks implements PeerTransport {
     this.#stalls?.close(link);
     link.reset();
     this.#rpc?.close(link);
-    if (wasUp) link.waitTicks = 1;
-    if (wasUp) this.#options.handler.onLinkDown(link.nodeId, reason, silentTicks);
+    if (!wasUp) return;
+    link.waitTicks = 1;
+    // The replies arrive before the redial, so that its failure already counts against the route.
+    if (link.dialed !== null && !this.#isClosed) this.#relays.query(link);
+    this.#options.handler.onLinkDown(link.nodeId, reason, silentTicks);
   }
 }

@@ -1,7 +1,7 @@
 /**
- * The peer listener. It reads each connection's first frame, a greeting or an authentication
- * preface, and passes the connection to the thread that it names. The connection is closed if that
- * frame is late or oversized, or its method is not accepted. Main thread.
+ * The peer listener. It reads each connection's first frame, a greeting, an authentication preface
+ * or a tunnel request, and passes the connection to the thread that it names. The connection is
+ * closed if that frame is late or oversized, or its method is not accepted. Main thread.
  */
 import type { NodeId } from '../../base/units.js';
 import type { ConnectionId } from '../../native/sockets.js';
@@ -10,6 +10,7 @@ import type { PeerMethod, PeerSecurity } from './auth/peer-security.js';
 import { GreetingCheck, type GreetingCheckOptions } from './greeting-check.js';
 import { acceptHello, encodeRefusal, HELLO_BYTES_MAX, MAIN_SHARD } from './peer-frame.js';
 import { PendingConnections } from './pending-connections.js';
+import { decodeTunnelRequest } from './relay/relay-frames.js';
 
 export type PeerListenerOptions = GreetingCheckOptions & {
   readonly security: PeerSecurity;
@@ -43,8 +44,14 @@ export class PeerListener {
 
   onFrame(connId: ConnectionId, bytes: Uint8Array, start: number, length: number): void {
     if (!this.#waiting.delete(connId)) return;
-    const { sockets, security, route } = this.#options;
-    const preface = decodePreface(bytes.subarray(start, start + length));
+    const { sockets, security, self, route } = this.#options;
+    const frame = bytes.subarray(start, start + length);
+    const tunnel = decodeTunnelRequest(frame);
+    if (tunnel !== null) {
+      if (tunnel.toShard >= self().shards) return sockets.close(connId);
+      return route(connId, tunnel, tunnel.toShard);
+    }
+    const preface = decodePreface(frame);
     if (preface !== null) return this.#onPreface(connId, preface);
     const greeting = acceptHello(bytes, start, length);
     if (security.accepted.includes('none')) {

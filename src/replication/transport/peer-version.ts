@@ -9,7 +9,7 @@
  *         compaction entries, cleaned offsets and snapshot offers (only at feature level 3);
  *         authentication before the greeting (configured, never negotiated)
  *     6   fixed layouts for appends and their acknowledgements
- *     7   relayed calls; low-disk reports
+ *     7   tunnels through a third node; low-disk reports
  *
  * In a hello, `version` is the lowest version and `versionMax` the highest. Builds that only
  * support version 3 neither read nor write `versionMax`.
@@ -24,7 +24,7 @@ export const VERSION_WITH_VOTERS = 4;
 export const VERSION_WITH_CHANNELS = 5;
 /** From this version on, a turn frame may hold the messages of fixed-messages.ts. */
 export const VERSION_WITH_FIXED_LAYOUTS = 6;
-/** From this version on, a node relays calls to a leader that the caller cannot reach. */
+/** From this version on, a node finds and opens tunnels (relay/relay-frames.ts). */
 export const VERSION_WITH_RELAYS = 7;
 
 /**

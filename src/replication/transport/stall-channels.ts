@@ -11,6 +11,7 @@ import type { StallBeacon } from '../../native/stall-beacon.js';
 import type { PeerDialer } from './auth/authenticator.js';
 import { FRAME_STALL, HELLO_BYTES_MAX, KEEPALIVE } from './peer-frame.js';
 import type { PeerLink } from './peer-link.js';
+import { tryDetach } from './try-detach.js';
 
 /** Keeps an idle channel in the tables of NAT gateways and firewalls. */
 const KEEPALIVE_TICKS = 200;
@@ -113,16 +114,8 @@ export class StallChannels {
   /** Gives the beacon a duplicate of the socket. Returns the connection's new id, or null. */
   #share(link: PeerLink, oldId: ConnectionId): ConnectionId | null {
     const { sockets, beacon } = this.#options;
-    let detached: ReturnType<Sockets['detach']>;
-    try {
-      detached = sockets.detach(oldId);
-    } catch (error) {
-      // EBUSY: the other side did not wait for the end of the handshake.
-      const { code } = error as NodeJS.ErrnoException;
-      if (code !== 'ENOTCONN' && code !== 'EBUSY') throw error;
-      sockets.close(oldId);
-      return null;
-    }
+    const detached = tryDetach(sockets, oldId);
+    if (detached === null) return null;
     const beaconKey = beacon.add(detached.fd);
     const connId = sockets.adopt(detached.fd, detached.leftover);
     if (beaconKey === null) {

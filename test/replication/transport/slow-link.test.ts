@@ -47,6 +47,7 @@ function openLinks(log: string[]): { sockets: SocketLayer; links: PeerLinks } {
     security: UNSECURED,
     random: new Prng(2),
     resolver: new HostResolver(silentLogger),
+    logger: silentLogger,
     tuning: DEFAULT_PEER_TUNING,
     wantTurn: () => undefined,
     handler: {

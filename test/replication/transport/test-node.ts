@@ -84,6 +84,7 @@ export class TestNode {
       beacon: secured && new StallBeacon(STALL_NOTICE),
       random: new Prng(nodeId),
       resolver: new HostResolver(silentLogger),
+      logger: silentLogger,
       tuning: DEFAULT_PEER_TUNING,
       wantTurn: () => {
         this.wantedTurns += 1;

@@ -10,6 +10,7 @@
  */
 import { asBuffer } from '../../../base/as-buffer.js';
 import { FRAME_PREFACE, FRAME_REJECTION, type Greeting, MAIN_SHARD } from '../peer-frame.js';
+import type { TunnelRequest } from '../relay/relay-frames.js';
 
 export const NONCE_BYTES = 32;
 const NONCE_START = 19;
@@ -33,7 +34,7 @@ export type Preface = Route & {
 };
 
 /** The first frame of a peer connection. */
-export type Opening = Greeting | Preface;
+export type Opening = Greeting | Preface | TunnelRequest;
 
 export function isSameRoute(a: Route, b: Route): boolean {
   const keys = ['nodeId', 'shard', 'toNode', 'toShard', 'channel'] as const;

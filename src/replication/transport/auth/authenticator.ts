@@ -30,6 +30,8 @@ const ACCEPT_TICKS_MAX = 100;
 
 export type AuthenticatorOptions = GreetingCheckOptions & {
   readonly security: PeerSecurity;
+  /** Opens a connection on the link's route. */
+  readonly connect: (link: PeerLink) => ConnectionId;
   readonly linkFrom: (nodeId: NodeId, shard: number) => PeerLink | undefined;
   /** `dialId` came from `connect`. The connection continues as `connId`, which TLS changes. */
   readonly onDialed: (dialId: ConnectionId, connId: ConnectionId) => void;
@@ -72,9 +74,8 @@ export class Authenticator {
 
   /** Dials a link or one of its channels. */
   connect(link: PeerLink, channel?: Route['channel']): ConnectionId {
-    const { sockets, security, self } = this.#options;
-    assert(link.dialed !== null, 'only the dialing side connects');
-    const connId = sockets.connect(link.dialed.address, link.dialed.port);
+    const { security, self } = this.#options;
+    const connId = this.#options.connect(link);
     if (security.method === 'none') return connId;
     const { nodeId, shard } = self();
     const route = { nodeId, shard, toNode: link.nodeId, toShard: link.shard, channel };
