@@ -1,19 +1,19 @@
 /**
- * The test runner: every dist/test/**\/*.test.js in a process of its own.
+ * The test runner: every file of one tier in a process of its own.
  *
  * Its promise is that green means tested. uvu ends with exit code 0 when a file forgets `.run()`,
  * when a hook throws and when nothing matches; so a file passes only if it exits 0 in time, says
- * that all of at least one test passed, names the reason of each skip, and leaves no process
- * behind. The last line is `N passed, N failed` (and `, N skipped` when there are any).
+ * that all of at least one test passed, names the reason of each skip, leaves no process behind,
+ * and lograft contained no exception meanwhile. The last line is `N passed, N failed`.
  *
- *     npm test [-- WORD …]              only files whose path contains one of the words
+ *     npm test [-- WORD …]              *.test.js, or only those whose path contains a word
  *     npm run integration [-- WORD …]   the same for *.integration.js
- *     npm run conformance [-- WORD …]   the same for *.conformance.js, and files with slow cases
+ *     npm run conformance [-- WORD …]   the same for *.conformance.js
  *
- * Files that start a whole cluster (they import support/cluster.js) mostly wait, the others mostly
- * compute. So two lanes take those first, never more than two clusters run at once, and a third
- * lane with the others keeps two processors busy. Files that ask for the longest time limits come
- * first: a long one that began last would run alone.
+ * Files that start real nodes or a browser mostly wait, the others mostly compute. So two lanes
+ * take those first, never more than two of them run at once, and a third lane with the others keeps
+ * two processors busy. Files that ask for the longest time limits come first: a long one that began
+ * last would run alone. Conformance files run one at a time, because their JVMs starve each other.
  */
 import { mkdtempSync, readFileSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
@@ -24,9 +24,12 @@ import { type FileResult, TestFile } from './support/test-file.js';
 const TEST_ROOT = fileURLToPath(new URL('.', import.meta.url));
 const SLOWEST_SHOWN = 8;
 const SLOWER_TIERS = ['integration', 'conformance'] as const;
+const HEAVY_IMPORT = /from ['"][./]+(support\/cluster|browser|installed-copy|jvm)\.js/;
 
 /** Also the suffix of the tier's files. */
 type Tier = 'test' | (typeof SLOWER_TIERS)[number];
+/** Runs one file at a time, from the first of its queues that is not empty. Lanes share queues. */
+type Lane = readonly TestFile[][];
 
 async function main(args: readonly string[]): Promise<number> {
   const tier = SLOWER_TIERS.find((name) => args[0] === `--${name}`) ?? 'test';
@@ -42,9 +45,8 @@ async function main(args: readonly string[]): Promise<number> {
     console.log('the program is older than its modules: npm run build\n0 passed, 1 failed');
     return 1;
   }
-  process.env['TEST_SLOW_CASES'] = String(tier === 'conformance');
   // Source maps add a third to the time that a file takes to load, so the full run omits them.
-  const nodeFlags = args.length === 0 ? [] : ['--enable-source-maps'];
+  const nodeFlags = words.length === 0 ? [] : ['--enable-source-maps'];
   const scratch = mkdtempSync(join(tmpdir(), 'lograft-test-'));
   const files = paths
     .map((path) => new TestFile(TEST_ROOT, path, scratch))
@@ -56,10 +58,8 @@ async function main(args: readonly string[]): Promise<number> {
       process.exit(130);
     });
   }
-  const heavy = files.filter((file) => importsSupport(file.path, 'cluster'));
-  const light = files.filter((file) => !heavy.includes(file));
   const startMs = performance.now();
-  const results = await runAll(heavy, light, nodeFlags);
+  const results = await runAll(tier === 'conformance' ? [[files]] : lanesOf(files), nodeFlags);
   return summarise(results, leftOver(scratch), performance.now() - startMs);
 }
 
@@ -85,28 +85,22 @@ function leftOver(scratch: string): string | null {
 }
 
 function listTests(tier: Tier): string[] {
-  const paths = readdirSync(TEST_ROOT, { recursive: true, encoding: 'utf8' }).sort();
-  const tests = paths.filter((path) => path.endsWith('.test.js'));
-  if (tier !== 'conformance') return paths.filter((path) => path.endsWith(`.${tier}.js`));
-  return [
-    ...paths.filter((path) => path.endsWith('.conformance.js')),
-    ...tests.filter((path) => importsSupport(path, 'slow-cases') || path.startsWith('console/')),
-  ];
+  const paths = readdirSync(TEST_ROOT, { recursive: true, encoding: 'utf8' });
+  return paths.filter((path) => path.endsWith(`.${tier}.js`)).sort();
 }
 
-function importsSupport(path: string, module: string): boolean {
-  const source = readFileSync(join(TEST_ROOT, path), 'utf8');
-  return new RegExp(`from ['"][./]+support/${module}\\.js`).test(source);
+function lanesOf(files: readonly TestFile[]): Lane[] {
+  const isHeavy = ({ path }: TestFile): boolean =>
+    HEAVY_IMPORT.test(readFileSync(join(TEST_ROOT, path), 'utf8'));
+  const heavy = files.filter(isHeavy);
+  const light = files.filter((file) => !heavy.includes(file));
+  const more = Array.from({ length: Math.max(1, availableParallelism() - 2) }, () => [light]);
+  return [[heavy, light], [heavy, light], ...more];
 }
 
-async function runAll(
-  heavy: readonly TestFile[],
-  light: readonly TestFile[],
-  nodeFlags: readonly string[],
-): Promise<FileResult[]> {
-  const [clusters, others] = [[...heavy], [...light]];
+async function runAll(lanes: readonly Lane[], nodeFlags: readonly string[]): Promise<FileResult[]> {
   const results: FileResult[] = [];
-  const lane = async (queues: readonly TestFile[][]): Promise<void> => {
+  const runLane = async (queues: Lane): Promise<void> => {
     for (;;) {
       const file = queues.find((queue) => queue.length > 0)?.shift();
       if (file === undefined) return;
@@ -115,8 +109,7 @@ async function runAll(
       results.push(result);
     }
   };
-  const more = Array.from({ length: Math.max(1, availableParallelism() - 2) }, () => [others]);
-  await Promise.all([[clusters, others], [clusters, others], ...more].map(lane));
+  await Promise.all(lanes.map(runLane));
   return results;
 }
 
@@ -147,8 +140,8 @@ function summarise(
   const broken = results.filter((result) => result.faults.length > 0);
   for (const result of broken) console.log(`FAILED ${result.path}: ${result.faults.join('; ')}`);
   if (leftBehind !== null) console.log(`FAILED ${leftBehind}`);
-  const tail = skips.length === 0 ? '' : `, ${skips.length} skipped`;
-  console.log(`${passed} passed, ${failed} failed${tail}`);
+  if (skips.length > 0) console.log(`${skips.length} skipped`);
+  console.log(`${passed} passed, ${failed} failed`);
   return failed === 0 ? 0 : 1;
 }
 

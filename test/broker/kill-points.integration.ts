@@ -15,7 +15,6 @@ import { missingDisks, prepareDisks, prepareShim, shimOf } from '../chaos/faults
 import { TestCluster } from '../support/cluster.js';
 import { ClusterLaunch } from '../support/cluster-launch.js';
 import { testWith } from '../support/requires.js';
-import { hasSlowCases } from '../support/slow-cases.js';
 import { Recorder } from './recorder.js';
 
 const TOPIC = 'points';
@@ -102,9 +101,7 @@ async function start() {
   return { cluster, recorder: new Recorder(cluster, [TOPIC]) };
 }
 
-const cases = Object.entries(CASES).slice(0, hasSlowCases ? undefined : 4);
-
-for (const [name, { point, again, isDiskSlow = false }] of cases) {
+for (const [name, { point, again, isDiskSlow = false }] of Object.entries(CASES)) {
   const title = again === undefined ? name : `${name}, then with ${again[0]}`;
   shimTest(`killed with ${title}`, async () => {
     if (cluster === null) return;

@@ -20,7 +20,7 @@ const java = (await import(new URL('../../bench/peers/java.js', import.meta.url)
 export const JavaProcess = java.JavaProcess;
 export const LIGHT_JVM = ['-Xmx512M', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1'];
 export const missingTools = java.missingJavaTools();
-export const javaTest = testWith(missingTools, 'tool');
+export const javaTest = testWith(missingTools);
 
 /** Those of `all` that an environment variable lists, or all if it is not set. */
 export function selectedBy(variable: string, all: readonly string[]): string[] {

@@ -11,7 +11,6 @@ import { storedCodecs } from '../support/batch-codecs.js';
 import { Child } from '../support/child.js';
 import { TestCluster } from '../support/cluster.js';
 import { coordinatorOf } from '../support/group.js';
-import { slowTest } from '../support/slow-cases.js';
 import { waitFor } from '../support/wait-for.js';
 import {
   GROUPS_AT_ONCE,
@@ -201,7 +200,7 @@ test('committed offsets are what admin reads, and can be reset', async () => {
   assert.is(described.groups[0]?.state, 'Empty');
 });
 
-slowTest('an empty group is deleted, and stays so after its coordinator is killed', async () => {
+test('an empty group is deleted, and stays so after its coordinator is killed', async () => {
   const groupId = 'reader-of-js-commits-10';
   const errorOf = async (): Promise<number> => {
     try {

@@ -9,7 +9,6 @@ import { Child } from '../support/child.js';
 import { TestCluster } from '../support/cluster.js';
 import { mustRun } from '../support/command.js';
 import { missingCommand, testWith } from '../support/requires.js';
-import { hasSlowCases } from '../support/slow-cases.js';
 import { waitFor } from '../support/wait-for.js';
 import { resumeAfterCoordinatorDeath, twoMembersAndADeath } from './group-scenarios.js';
 
@@ -128,15 +127,13 @@ const kit = {
   },
 };
 
-if (hasSlowCases) {
-  kcatTest('two members share a group, and one takes over when the other is killed', () =>
-    twoMembersAndADeath(kit),
-  );
+kcatTest('two members share a group, and one takes over when the other is killed', () =>
+  twoMembersAndADeath(kit),
+);
 
-  kcatTest('a group goes on from its commits after its coordinator was killed', () =>
-    resumeAfterCoordinatorDeath(kit),
-  );
-}
+kcatTest('a group goes on from its commits after its coordinator was killed', () =>
+  resumeAfterCoordinatorDeath(kit),
+);
 
 test.after(async () => {
   await cluster?.kill();

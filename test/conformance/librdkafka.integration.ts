@@ -10,7 +10,6 @@ import { Child } from '../support/child.js';
 import { missingRdkafka } from '../support/clients.js';
 import { TestCluster } from '../support/cluster.js';
 import { testWith } from '../support/requires.js';
-import { hasSlowCases } from '../support/slow-cases.js';
 import { waitFor } from '../support/wait-for.js';
 import {
   consumerProtocolTimeouts,
@@ -230,11 +229,9 @@ rdTest('a KIP-848 group rebalances, and works with the CLI and the HTTP API', as
   await resumed.kill('SIGTERM');
 });
 
-if (hasSlowCases) {
-  rdTest('two members share a group, and one takes over when the other is killed', () =>
-    twoMembersAndADeath(kit),
-  );
-}
+rdTest('two members share a group, and one takes over when the other is killed', () =>
+  twoMembersAndADeath(kit),
+);
 
 rdTest('a group goes on from its commits after its coordinator was killed', () =>
   resumeAfterCoordinatorDeath(kit),

@@ -16,7 +16,6 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { Child } from '../support/child.js';
 import { TestCluster } from '../support/cluster.js';
-import { slowTest } from '../support/slow-cases.js';
 import { GROUPS_AT_ONCE, twoMembersAndADeath } from './group-scenarios.js';
 
 const MEMBER = fileURLToPath(new URL('./platformatic-member.js', import.meta.url));
@@ -88,9 +87,8 @@ const kit = {
   },
 };
 
-slowTest('two members share a group, and one takes over when the other is killed', () =>
-  twoMembersAndADeath(kit),
-);
+test('two members share a group, and one takes over when the other is killed', () =>
+  twoMembersAndADeath(kit));
 
 test.after(async () => {
   await producer.close();

@@ -8,7 +8,6 @@ import { createRequire } from 'node:module';
 import { type Browser, type BrowserContextOptions, chromium, type Page } from 'playwright-core';
 import * as assert from 'uvu/assert';
 import { testWith } from '../support/requires.js';
-import { hasSlowCases } from '../support/slow-cases.js';
 
 export const DESKTOP = { width: 1280, height: 800 };
 export const PHONE = { width: 390, height: 800 };
@@ -29,8 +28,6 @@ type Violation = { id: string; impact: string; nodes: { html: string; failureSum
 export const browserTest = testWith(
   EXECUTABLE === undefined ? 'chromium is not installed (apt-get install chromium)' : null,
 );
-
-export const slowBrowserTest: typeof browserTest = hasSlowCases ? browserTest : () => {};
 
 let browser: Promise<Browser> | null = null;
 

@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert';
 import { HttpClient } from '../frontend/http/http-client.js';
 import { TestCluster } from '../support/cluster.js';
 import { waitFor } from '../support/wait-for.js';
-import { browserTest, ConsoleTab, closeBrowser, MARKUP, slowBrowserTest } from './browser.js';
+import { browserTest, ConsoleTab, closeBrowser, MARKUP } from './browser.js';
 
 let cluster: TestCluster;
 let url: string;
@@ -23,7 +23,7 @@ function rowsOf({ page }: ConsoleTab, table: string) {
   return page.getByRole('table', { name: table }).locator('tbody tr');
 }
 
-slowBrowserTest('partitions are filtered by the link, and a filter stays text', async () => {
+browserTest('partitions are filtered by the link, and a filter stays text', async () => {
   const tab = await ConsoleTab.open(url, '/?partitions=all&q=ORD');
   await tab.sees('3 of 3');
   await rowsOf(tab, 'Partitions').nth(5).getByText('orders-5').waitFor();

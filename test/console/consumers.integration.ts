@@ -5,7 +5,7 @@ import { startCluster, type TestCluster } from '#src/testing/start-cluster.js';
 import { checkedCaller } from '../frontend/http/checked-caller.js';
 import { shareKit } from '../frontend/kafka/handlers/share/share-kit.js';
 import { waitFor } from '../support/wait-for.js';
-import { browserTest, ConsoleTab, closeBrowser, MARKUP, slowBrowserTest } from './browser.js';
+import { browserTest, ConsoleTab, closeBrowser, MARKUP } from './browser.js';
 
 let cluster: TestCluster;
 let http: Awaited<ReturnType<typeof checkedCaller>>;
@@ -72,7 +72,7 @@ browserTest('an offset reset applies what was previewed, and a group is deleted'
   await tab.close();
 });
 
-slowBrowserTest('a group with members shows them, and refuses a reset', async () => {
+browserTest('a group with members shows them, and refuses a reset', async () => {
   const kit = await shareKit(cluster);
   await kit.heartbeat(MARKUP, 0);
   await http.ok(`POST /queues/${kit.name}/subscriptions`, { name: kit.name });
@@ -91,7 +91,7 @@ slowBrowserTest('a group with members shows them, and refuses a reset', async ()
   await tab.close();
 });
 
-slowBrowserTest('a queue is created, configured, browsed, emptied and deleted', async () => {
+browserTest('a queue is created, configured, browsed, emptied and deleted', async () => {
   const tab = await open('/queues');
   await tab.press('Create queue');
   await field(tab, 'Name').fill('jobs');

@@ -6,7 +6,7 @@ import * as assert from 'uvu/assert';
 import { startCluster, type TestCluster } from '#src/testing/start-cluster.js';
 import { tempDir } from '../support/temp-dir.js';
 import { waitFor } from '../support/wait-for.js';
-import { browserTest, ConsoleTab, closeBrowser, slowBrowserTest } from './browser.js';
+import { browserTest, ConsoleTab, closeBrowser } from './browser.js';
 
 const PASSWORD = 'pä:ss <b>';
 let cluster: TestCluster;
@@ -47,7 +47,7 @@ browserTest('a login keeps the deep link, and lasts until the logout', async () 
   await tab.close();
 });
 
-slowBrowserTest('the theme follows the system until one is chosen, and keys navigate', async () => {
+browserTest('the theme follows the system until one is chosen, and keys navigate', async () => {
   const tab = await ConsoleTab.open(cluster.urls[0] as string, '/nowhere', { colorScheme: 'dark' });
   const { page } = tab;
   const scheme = () => page.evaluate('getComputedStyle(document.documentElement).colorScheme');
@@ -69,19 +69,16 @@ slowBrowserTest('the theme follows the system until one is chosen, and keys navi
   await tab.close();
 });
 
-slowBrowserTest(
-  'a login moves to another node when the one that served the page is dead',
-  async () => {
-    const url = (cluster.urls[0] as string).replace('127.0.0.1', 'localhost');
-    const tab = await ConsoleTab.open(url, '/nowhere');
-    await tab.sees('Log in to lograft');
-    tab.expectErrors(/net::ERR_/);
-    cluster.kill(1);
-    await tab.logIn('ada', PASSWORD);
-    await tab.sees(/now uses node [23]/);
-    await tab.check();
-    await tab.close();
-  },
-);
+browserTest('a login moves to another node when the one that served the page is dead', async () => {
+  const url = (cluster.urls[0] as string).replace('127.0.0.1', 'localhost');
+  const tab = await ConsoleTab.open(url, '/nowhere');
+  await tab.sees('Log in to lograft');
+  tab.expectErrors(/net::ERR_/);
+  cluster.kill(1);
+  await tab.logIn('ada', PASSWORD);
+  await tab.sees(/now uses node [23]/);
+  await tab.check();
+  await tab.close();
+});
 
 test.run();

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { startCluster, type TestCluster } from '#src/testing/start-cluster.js';
-import { browserTest, ConsoleTab, closeBrowser, MARKUP, slowBrowserTest } from './browser.js';
+import { browserTest, ConsoleTab, closeBrowser, MARKUP } from './browser.js';
 
 const T0 = Date.now();
 
@@ -98,7 +98,7 @@ browserTest('messages are paged, searched and linked', async () => {
   await tab.close();
 });
 
-slowBrowserTest('a sent message appears in the tail, as text and with every digit', async () => {
+browserTest('a sent message appears in the tail, as text and with every digit', async () => {
   const tab = await ConsoleTab.open(url, '/topics/orders/messages?from=live&partition=0');
   await tab.sees('Waiting for new messages');
   await tab.press('Pause');

@@ -9,7 +9,6 @@ import { liveBrokers } from '#src/control/image/image.js';
 import { hasLeaders } from '#src/control/image/leader-table.js';
 import type { ControlResult, NewTopic } from '#src/control/operations.js';
 import { FEATURE_LEVEL_MAX } from '#src/control/image/records.js';
-import { hasSlowCases } from '../support/slow-cases.js';
 import { ControlCluster, type NodeOptions } from './control-cluster.js';
 import { directoryOf, imageHash } from './fixtures.js';
 
@@ -259,7 +258,7 @@ test('deleted and created again while a node is down; tombstones go when all kno
 });
 
 test('many topic operations while a node is down: it gets a snapshot and agrees', async () => {
-  const rounds = hasSlowCases ? 10 : 2;
+  const rounds = 10;
   const cluster = await started({ snapshotBytesMax: 20_000 * rounds });
   const { plane } = cluster.node(1);
   await cluster.until(create(plane, [topic('before', 1)]));

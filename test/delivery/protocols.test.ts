@@ -26,7 +26,7 @@ const client = createClient({ urls: cluster.urls });
 const reader: NsqReader = new nsqjs.Reader('jobs', 'nsq', {
   nsqdTCPAddresses: cluster.brokersOf('nsq').slice(2),
 });
-const testWithKcat = testWith(missingCommand('kcat', 'apt-get install kcat'), 'tool');
+const testWithKcat = testWith(missingCommand('kcat', 'apt-get install kcat'));
 
 test.after(async () => {
   reader.close();

@@ -2,7 +2,6 @@
 import fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { slowTest } from '../support/slow-cases.js';
 import { guarded } from './guard.js';
 import { damaged } from './mutate.js';
 import { NATIVE_TARGETS } from './run-native.js';
@@ -22,13 +21,13 @@ test('every TypeScript target, a few inputs each', () => {
   }
 });
 
-slowTest('a target on its thread counts its inputs', async () => {
+test('a target on its thread counts its inputs', async () => {
   const report = await runProperty('retention', { ...budget, runs: 450 });
   assert.is(report.failure, null);
   assert.is(report.inputs, 450);
 });
 
-slowTest('a planted fault is found, and its path repeats it', async () => {
+test('a planted fault is found, and its path repeats it', async () => {
   const { failure } = await runProperty('planted', { ...budget, runs: 1e6 });
   const found = /^--target planted --seed (\d+) --path (\S+)$/.exec(failure?.repeat ?? '');
   assert.ok(found);

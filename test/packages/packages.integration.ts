@@ -127,7 +127,7 @@ testWith(unsupported, 'tool')('npm ci finds no binding.gyp to rebuild the addon 
   assert.not.ok(existsSync(join(copy.folder, 'node_modules/lograft/binding.gyp')));
 });
 
-testWith(unsupported ?? missingCompiler(), 'tool')(
+testWith(unsupported ?? missingCompiler(), unsupported === null ? 'client' : 'tool')(
   'under musl the addon for glibc is left alone',
   async () => {
     const env = { LD_PRELOAD: compileC('packages/ld-musl-stand-in.c', 'library') };

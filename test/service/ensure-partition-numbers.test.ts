@@ -9,7 +9,6 @@ import type { DecidedOp } from '#src/control/operations.js';
 import type { Backend } from '#src/service/backend.js';
 import { ensurePartitionNumbers } from '#src/service/ensure-partition-numbers.js';
 import { createRecord, decisionContext, imageWithBrokers } from '../control/fixtures.js';
-import { slowTest } from '../support/slow-cases.js';
 import { ServiceCluster } from './delivery/service-cluster.js';
 
 class Thread {
@@ -91,7 +90,7 @@ test('an old feature level is refused without a request, once the image is curre
   assert.is(thread.requests, 0);
 });
 
-slowTest('the nodes of a cluster agree on the numbers, also after a restart', async () => {
+test('the nodes of a cluster agree on the numbers, also after a restart', async () => {
   const nodes = await ServiceCluster.start();
   try {
     const { topicId } = await nodes.createQueue('t', 2);

@@ -1,11 +1,8 @@
-/**
- * Slow cases that share a file with the cases of `npm test`, which leaves them out.
- * `npm run conformance` runs every test file that imports this module, with all of its cases.
- */
+/** Every case of a file runs in that file's tier. Do not use this in new tests. */
 import { test } from 'uvu';
 
-export const hasSlowCases = process.env['TEST_SLOW_CASES'] === 'true';
+export const hasSlowCases = true;
 
 export function slowTest(name: string, handler: () => Promise<void> | void): void {
-  if (hasSlowCases) test(name, handler);
+  test(name, handler);
 }

@@ -9,7 +9,6 @@ import * as assert from 'uvu/assert';
 import { startCluster } from '#src/testing/start-cluster.js';
 import { serviceAt } from '../../service/delivery/service-cluster.js';
 import { lograft } from '../../support/cluster.js';
-import { slowTest } from '../../support/slow-cases.js';
 import { tempDir } from '../../support/temp-dir.js';
 
 const passwordFile = `${tempDir()}/password`;
@@ -54,7 +53,7 @@ test('the initial password signs until it is changed', async () => {
   assert.equal([signs('admin', 'first'), signs('admin', 'second')], [false, false]);
 });
 
-slowTest('a user has both a password and a key, and keeps the password', async () => {
+test('a user has both a password and a key, and keeps the password', async () => {
   const both = 'create ada --password-file - --generate-secret-key --format json';
   const { secretKey, credentials } = JSON.parse(await user(both, 'pw'));
   assert.equal([signs('ada', secretKey), signs('ada', 'pw')], [true, false]);
@@ -65,7 +64,7 @@ slowTest('a user has both a password and a key, and keeps the password', async (
   assert.equal(listed, { user: 'ada', credentials, hasSecretKey: false });
 });
 
-slowTest('mistakes create nothing, and no message quotes a key', async () => {
+test('mistakes create nothing, and no message quotes a key', async () => {
   const long = 'hunter2'.repeat(74);
   for (const [line, status, cause] of [
     [`create bob --password-file ${passwordFile} --secret-key-file -`, 1, '1 to 512 bytes'],

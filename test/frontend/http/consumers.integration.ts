@@ -4,7 +4,6 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { partitionFor } from '#src/coordinator/partition-for.js';
 import { TestCluster } from '../../support/cluster.js';
-import { slowTest } from '../../support/slow-cases.js';
 import { waitFor } from '../../support/wait-for.js';
 import { type Answer, HttpClient } from './http-client.js';
 
@@ -391,7 +390,7 @@ async function coordinatorNodes(): Promise<number[]> {
   return partitions.sort((a, b) => a.partitionId - b.partitionId).map(({ leader }) => leader);
 }
 
-slowTest('a member continues after its coordinator is killed', async () => {
+test('a member continues after its coordinator is killed', async () => {
   const leaders = await coordinatorNodes();
   const groups = Array.from({ length: 50 }, (_, i) => `lost-${i}`);
   // Another node coordinates than the one the instance lives on, and the latter stays.

@@ -8,7 +8,6 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { stateOf } from '#src/broker/node/processes.js';
 import { TestCluster } from '../../support/cluster.js';
-import { slowTest } from '../../support/slow-cases.js';
 import { waitFor } from '../../support/wait-for.js';
 import { HttpClient, type ServerEvent } from './http-client.js';
 
@@ -94,7 +93,7 @@ function residentBytes(node: number): number {
   return Number(/VmRSS:\s+(\d+) kB/.exec(status)?.[1]) * 1024;
 }
 
-slowTest('stalled readers use little memory and later receive everything', async () => {
+test('stalled readers use little memory and later receive everything', async () => {
   const MIB = 1 << 20;
   const records = 30;
   const readers = 30;

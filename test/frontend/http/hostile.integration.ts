@@ -9,7 +9,6 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { Prng } from '#src/base/prng.js';
 import { TestCluster } from '../../support/cluster.js';
-import { slowTest } from '../../support/slow-cases.js';
 
 const SEED = 20261121;
 const CLIENTS = 400;
@@ -118,7 +117,7 @@ test('heads that are too large', async () => {
   );
 });
 
-slowTest('requests that never end', async () => {
+test('requests that never end', async () => {
   const { isEnded, text } = await talk(Buffer.from(`POST /topics/t/records${HEAD}Cont`), 40_000);
   assert.ok(isEnded, 'who does not end his head is cut off');
   assert.match(text, /^(HTTP\/1\.1 408 Request Timeout[^]*)?$/);

@@ -8,7 +8,6 @@ import { type TestPki, writeCertificates } from '../../support/certificates.js';
 import { IdentityProvider, TOKEN_RULES } from '../../support/identity-provider.js';
 import type { KafkaConnection } from '../../support/kafka-connection.js';
 import { setAcl, setQuota, setUser, withConnection } from '../../support/security-admin.js';
-import { slowTest } from '../../support/slow-cases.js';
 import { tempDir } from '../../support/temp-dir.js';
 import { mqttFixture } from './fixture.js';
 import { type ConnectOptions, PERSISTENT, publishPacket } from './raw-client.js';
@@ -85,7 +84,7 @@ test('ACLs cover subtrees of topic names, queues, wills and sessions', async () 
   await (await as('bob', { protocolVersion: 4 })).send(publishPacket('secret', '')).next('end');
 });
 
-slowTest('a client certificate names the principal, also over wss', async () => {
+test('a client certificate names the principal, also over wss', async () => {
   const open = async (scheme: string, name: string) => {
     const tls = { ...(await pki.issue(name)), ca: pki.ca.cert, protocolVersion: 5 } as const;
     return (await mqtt.library(`${scheme}://${mqtt.address(0, 'mutual')}`, tls)).client;
@@ -103,7 +102,7 @@ test('a user is held to max_connections, and disconnected when deleted', async (
   assert.is(await first.closure(), 0x87);
 });
 
-slowTest('a publisher above its quota waits', async () => {
+test('a publisher above its quota waits', async () => {
   const limit = (rate: number | null) =>
     administer((admin) => setQuota(admin, { user: 'bob' }, 'producer_byte_rate', rate));
   const [sender, observer] = [await as('bob'), await as('alice')];

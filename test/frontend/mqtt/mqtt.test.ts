@@ -3,7 +3,6 @@ import { generate, type IPublishPacket } from 'mqtt-packet';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { Prng } from '#src/base/prng.js';
-import { slowTest } from '../../support/slow-cases.js';
 import { waitFor } from '../../support/wait-for.js';
 import { mqttFixture } from './fixture.js';
 import { connectPacket, PERSISTENT, publishPacket } from './raw-client.js';
@@ -276,14 +275,14 @@ test('a conversation with any one byte damaged ends cleanly', async () => {
   assert.equal(await bystander.texts(1), ['alive']);
 });
 
-slowTest('a silent client is closed after one and a half keep-alive periods', async () => {
+test('a silent client is closed after one and a half keep-alive periods', async () => {
   const startMs = performance.now();
   const client = await mqtt.raw(0, { keepalive: 1 });
   assert.is(await client.closure(), 0x8d);
   assert.ok(performance.now() - startMs >= 1_500);
 });
 
-slowTest('a subscriber that does not read delays no other, and later gets everything', async () => {
+test('a subscriber that does not read delays no other, and later gets everything', async () => {
   const [sender, slow, fast] = await Promise.all([mqtt.raw(0), mqtt.raw(1), mqtt.raw(1)]);
   await Promise.all([slow.subscribe('flood'), fast.subscribe('flood')]);
   slow.socket.pause();
@@ -343,7 +342,7 @@ test('after a kill, sessions resume elsewhere and repeat no QoS 2 message', asyn
   ]);
 });
 
-slowTest('a node that stops says so', async () => {
+test('a node that stops says so', async () => {
   await mqtt.cluster.start(1);
   const client = await mqtt.raw(2);
   const [code] = await Promise.all([client.closure(), mqtt.cluster.stop(3)]);

@@ -5,7 +5,6 @@ import { TCPWrapper } from '@stomp/tcp-wrapper';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { WebSocket } from 'ws';
-import { slowTest } from '../../support/slow-cases.js';
 import { waitFor } from '../../support/wait-for.js';
 import { stompFixture } from './fixture.js';
 import type { RawClient } from './raw-client.js';
@@ -234,7 +233,7 @@ test('a delayed message waits, and an expired one is not delivered', async () =>
   assert.equal(await client.bodies(1), ['late']);
 });
 
-slowTest('a subscriber that does not read leaves the queue to others', async () => {
+test('a subscriber that does not read leaves the queue to others', async () => {
   const destination = '/queue/slow';
   const slow = await subscriber(0, destination);
   slow.socket.pause();

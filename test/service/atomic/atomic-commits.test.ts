@@ -18,7 +18,6 @@ import type {
 import { AuthorizedSend } from '#src/service/atomic/authorized-send.js';
 import { coordinatorFor } from '#src/service/atomic/coordinator-client.js';
 import { leaseIdOf } from '#src/service/delivery/delivery-types.js';
-import { slowTest } from '../../support/slow-cases.js';
 import { Recorder, ServiceCluster, until, valuesOf } from '../delivery/service-cluster.js';
 
 let nodes: ServiceCluster;
@@ -144,7 +143,7 @@ test('a refusal names its cause and changes nothing', async () => {
   assert.equal([await drain(left), await drain(right)], [[], []]);
 });
 
-slowTest('a lease that only its dispatcher knows to be stale aborts everything', async () => {
+test('a lease that only its dispatcher knows to be stale aborts everything', async () => {
   const other = await nodes.createQueue('other');
   await commit({ sends: [...to(input, 'i'), ...to(other, 'o')] });
   const [valid, stale] = [new Recorder(service(), input, 1), new Recorder(service(), other, 1)];
@@ -172,7 +171,7 @@ test('an id commits once on any node until it is released', async () => {
   assert.equal(await drain(left), ['once', 'again']);
 });
 
-slowTest('a commit reaches queues in memory and holding topics', async () => {
+test('a commit reaches queues in memory and holding topics', async () => {
   const { incarnation = '' } = service().image().brokers.get(nodeId) ?? {};
   const topicId = pinnedId(nodeId, (key) => service().isOnThisShard(key));
   const owner = { nodeId, incarnation, connectionId: 'c', topicId };
@@ -201,7 +200,7 @@ slowTest('a commit reaches queues in memory and holding topics', async () => {
   assert.equal(await advanceUntil('the due time', async () => (await drain(left))[0]), 'later');
 });
 
-slowTest('a commit may have 10,000 sends and 16 MiB', async () => {
+test('a commit may have 10,000 sends and 16 MiB', async () => {
   const values = numbers(10_000).map((n) => n.padEnd(1_700));
   assert.is(await commit({ sends: to(left, ...values) }), 'committed');
   assert.equal((await drain(left)).map(Number), values.map(Number));
@@ -236,9 +235,8 @@ const STEPS = {
 
 for (const [step, aim] of Object.entries(STEPS)) {
   for (const isClientKilled of [false, true]) {
-    const run = step === 'plan' && !isClientKilled ? test : slowTest;
     const victims = isClientKilled ? 'the coordinator and the client' : 'the coordinator';
-    run(`a message is processed once if ${victims} died at the ${step}`, async () => {
+    test(`a message is processed once if ${victims} died at the ${step}`, async () => {
       const { cluster } = nodes;
       const id = `${step} ${victims}`;
       const coordinator = coordinatorFor(idKeyOf(service().session.principal, id));

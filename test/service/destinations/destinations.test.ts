@@ -13,7 +13,6 @@ import { BODY_BYTES_MAX } from '#src/service/destinations/limits.js';
 import type { Message, ReceivedMessage } from '#src/service/destinations/message.js';
 import type { ShardService } from '#src/service/service.js';
 import { acl } from '../../support/acl.js';
-import { slowTest } from '../../support/slow-cases.js';
 import { ServiceCluster, TIMEOUT_MS, until } from '../delivery/service-cluster.js';
 import { int, textMessage } from './messages.js';
 
@@ -213,7 +212,7 @@ test('a shared subscription keeps each group with one member, until the last lea
   assert.equal(await next.texts(1), ['new']);
 });
 
-slowTest('a body of 16 MiB passes, and a larger one is refused', async () => {
+test('a body of 16 MiB passes, and a larger one is refused', async () => {
   const client = connect(1);
   const inboxes = [await Inbox.open(client, 'large'), await Inbox.open(client, 'topic://large')];
   const body = Buffer.alloc(BODY_BYTES_MAX + 1);
@@ -300,7 +299,7 @@ test('every destination needs its permission, and a consumer is told when it is 
   await until('the closes', () => inboxes.every(({ closedBy }) => closedBy === 'security'));
 });
 
-slowTest('a client whose node has died gets its id and subscription back', async () => {
+test('a client whose node has died gets its id and subscription back', async () => {
   const lost = connect(3);
   await lost.claimClientId('mobile');
   await Inbox.open(lost, 'topic://news', { durableName: 'd' });

@@ -8,7 +8,6 @@ import { SESSION_PARTITIONS } from '#src/delivery/mqtt/limits.js';
 import { sessionHeaders } from '#src/service/mqtt/session-headers.js';
 import type { ConnectOptions, OutgoingPublish, Qos } from '#src/service/mqtt/session-types.js';
 import type { ShardService } from '#src/service/service.js';
-import { slowTest } from '../../support/slow-cases.js';
 import { ServiceCluster, until } from '../delivery/service-cluster.js';
 
 let nodes: ServiceCluster;
@@ -91,7 +90,7 @@ test('retained messages come first, the window holds, and a takeover resumes exa
   assert.not((await connect(service, 'c')).session.isPresent);
 });
 
-slowTest('many clients connect and subscribe at once', async () => {
+test('many clients connect and subscribe at once', async () => {
   const open = async (index: number) => {
     const client = await connect(nodes.node(2), `many-${index}`, { expiryMs: index % 2 });
     await client.session.subscribe([{ pattern: 'all', qos: 2 }]);

@@ -14,7 +14,6 @@ import { validBatches } from '#src/service/delivery/body-reader.js';
 import { dispatcherOf } from '#src/service/delivery/dispatcher-client.js';
 import { heldRecord } from '#src/service/scheduled/held-record.js';
 import type { ScheduledMessage } from '#src/service/scheduled/scheduled-messages.js';
-import { hasSlowCases, slowTest } from '../../support/slow-cases.js';
 import { ServiceCluster, TIMEOUT_MS, until } from '../delivery/service-cluster.js';
 
 const [MINUTES, HOURS] = HOLDING_TOPICS as [string, string];
@@ -176,7 +175,7 @@ test('a full target keeps its order and holds up no other', async () => {
   await createTopic('full', 1, { 'queue.enable': 'true', 'queue.max.bytes': '1000' });
   // Every holding partition serves one of these.
   await createTopic('free', 3);
-  const sent = ['x'.repeat(2_000), ...numbers(hasSlowCases ? 1_500 : 20)];
+  const sent = ['x'.repeat(2_000), ...numbers(1_500)];
   await Promise.all(sent.map((value) => schedule('full', value, 0)));
   for (const partition of [0, 1, 2]) {
     await schedule('free', 'passes', 0, partition);
@@ -203,7 +202,7 @@ test('a message for a deleted topic does not reach a new one of the same name', 
 
 test('messages arrive once and in order while nodes are killed', async () => {
   await createTopic('killed');
-  const killCount = hasSlowCases ? 3 : 1;
+  const killCount = 3;
   const sent = numbers(30 * killCount);
   const startMs = now() + 500;
   await Promise.all(sent.map((value, i) => schedule('killed', value, startMs + 160 * i)));
@@ -229,7 +228,7 @@ test('messages arrive once and in order while nodes are killed', async () => {
   );
 });
 
-slowTest('a long delay does not keep shorter ones from being trimmed', async () => {
+test('a long delay does not keep shorter ones from being trimmed', async () => {
   await createTopic('long');
   await schedule('long', 'hour', now() + HOUR_MS);
   await schedule('long', 'decade', now() + 10 * YEAR_MS);

@@ -4,7 +4,6 @@
  */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { slowTest } from '../../support/slow-cases.js';
 import { runCampaign, type Totals } from '../campaign.js';
 import { planOf, run } from '../scenario.js';
 import { tuneV8 } from '../v8-tuning.js';
@@ -62,23 +61,23 @@ test('delivery keeps its invariants under faults', async () => {
   await cover('delivery', 1, ['pushed', 'pulled', 'redriven', 'half-committed', 'queue-trimmed']);
 });
 
-slowTest('traces match what consumers saw under faults', async () => {
+test('traces match what consumers saw under faults', async () => {
   await cover('delivery', 5, ['traced']);
 });
 
-slowTest('scheduled messages arrive once, in order and not early under faults', async () => {
+test('scheduled messages arrive once, in order and not early under faults', async () => {
   await cover('delivery', 3, ['scheduled-moved']);
 });
 
-slowTest('a queue lock has one holder under faults', async () => {
+test('a queue lock has one holder under faults', async () => {
   await cover('locks', 1, ['lock-renewed', 'lock-refused', 'aimed-at-group-state']);
 });
 
-slowTest('atomic commits are all or nothing, and exactly once, under faults', async () => {
+test('atomic commits are all or nothing, and exactly once, under faults', async () => {
   await cover('atomic', 1, ['atomic-committed', 'atomic-aborted', 'atomic-duplicate']);
 });
 
-slowTest('an MQTT session gets each QoS 2 message once under faults and takeovers', async () => {
+test('an MQTT session gets each QoS 2 message once under faults and takeovers', async () => {
   await cover('mqtt', 1, ['publish-resent', 'session-taken-over', 'aimed-at-session-state']);
 });
 

@@ -6,7 +6,6 @@
  */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { hasSlowCases, slowTest } from '../../support/slow-cases.js';
 import { runCampaign } from '../campaign.js';
 import { tuneV8 } from '../v8-tuning.js';
 import { planOf, run } from '../scenario.js';
@@ -21,15 +20,7 @@ const SEEDS = [
 
 tuneV8();
 
-// The slow case includes these seeds.
-if (!hasSlowCases) {
-  test('the first seeds break no invariant', async () => {
-    const { failure } = await runCampaign({ seeds: SEEDS.slice(0, 5), profile: 'control' });
-    if (failure !== null) throw new Error(`seed ${failure.seed}: ${failure.violation?.stack}`);
-  });
-}
-
-slowTest('no seed of the fixed set breaks an invariant, and all branches are reached', async () => {
+test('no seed of the fixed set breaks an invariant, and all branches are reached', async () => {
   const totals = await runCampaign({ seeds: SEEDS, profile: 'control' });
   const { failure, branches, faults } = totals;
   if (failure !== null) throw new Error(`seed ${failure.seed}: ${failure.violation?.stack}`);
