@@ -4,6 +4,7 @@
  */
 import { chmodSync, existsSync, mkdirSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { HOOK_FILE, REPORT_VARIABLE } from '../support/contained-error-gate.js';
 import { tempDir } from '../support/temp-dir.js';
 
 export type Mount = {
@@ -45,7 +46,8 @@ export function withArguments(sandbox: Sandbox, ...args: string[]): Sandbox {
 /** The mounts exist only in the command's own namespace. It keeps the spawned process's pid. */
 export function sandboxed({ user, env, mounts, command }: Sandbox): string[] {
   const root = newVolume();
-  const script = [{ source: root, target: '/' }, ...SYSTEM_MOUNTS, ...mounts].map(
+  const gate = gateInSandbox();
+  const script = [{ source: root, target: '/' }, ...SYSTEM_MOUNTS, ...gate.mounts, ...mounts].map(
     ({ source, target, isWritable }: Mount) => {
       const path = join(root, target);
       const isDirectory = statSync(source).isDirectory();
@@ -58,8 +60,21 @@ export function sandboxed({ user, env, mounts, command }: Sandbox): string[] {
   return [
     ...['unshare', '--mount', 'sh', '-ec', `${script.join('\n')}\nexec chroot "$0" "$@"`, root],
     ...['setpriv', `--reuid=${uid}`, `--regid=${gid}`, '--clear-groups', '--no-new-privs'],
-    ...['--bounding-set=-all', '--inh-caps=-all', 'env', '-i', ...env, ...command],
+    ...['--bounding-set=-all', '--inh-caps=-all', 'env', '-i', ...gate.env, ...env, ...command],
   ];
+}
+
+/** Lets the command report contained exceptions to this test run. */
+function gateInSandbox(): Pick<Sandbox, 'env' | 'mounts'> {
+  const report = process.env[REPORT_VARIABLE];
+  if (report === undefined) return { env: [], mounts: [] };
+  return {
+    env: ['NODE_OPTIONS=--require=/gate/hook.cjs', `${REPORT_VARIABLE}=/gate/report`],
+    mounts: [
+      { source: HOOK_FILE, target: '/gate/hook.cjs' },
+      { source: report, target: '/gate/report', isWritable: true },
+    ],
+  };
 }
 
 function quote(path: string): string {

@@ -3,6 +3,7 @@
  * one JSON document, stderr the story; exit code 0 only when every goal of the drill was met.
  */
 import { wholeNumber } from '#src/cli/options.js';
+import { containedErrors } from '../support/contained-error-gate.js';
 import { longCommand, optionsOf } from '../support/long-command.js';
 import { missingCommand } from '../support/requires.js';
 import type { DrillResult, Log } from './drill.js';
@@ -53,6 +54,7 @@ const { failures, seen } = await run((line) => {
   process.stderr.write(`${seconds} s  ${line}\n`);
 });
 for (const failure of failures) process.stderr.write(`FAILED ${failure}\n`);
-const result = { ...seen, failures, ok: failures.length === 0 };
+const all = [...failures, ...containedErrors()];
+const result = { ...seen, failures: all, ok: all.length === 0 };
 process.stdout.write(`${JSON.stringify(result)}\n`);
 process.exitCode = result.ok ? 0 : 1;

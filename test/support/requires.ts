@@ -9,8 +9,8 @@ import { test } from 'uvu';
 type Handler = () => Promise<void> | void;
 
 /**
- * `test`, or a stand-in that skips with `missing` as the reason. A `client` may not be missing
- * under CI; a `tool` (root rights, a kernel feature) may.
+ * `test`, or a stand-in that skips with `missing` as the reason. A `client` is any program that can
+ * be installed, and may not be missing under CI. A `tool` (root rights, a kernel feature) may.
  */
 export function testWith(
   missing: string | null,

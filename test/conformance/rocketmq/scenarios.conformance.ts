@@ -2,27 +2,22 @@
  * RocketMQ's clients and mqadmin give the same results on three lograft nodes as on RocketMQ 5.5.0,
  * apart from the documented differences. time limit: 1200 s
  */
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { TestCluster } from '../../support/cluster.js';
 import { mustRun } from '../../support/command.js';
 import { exitOnSignal } from '../../support/exit-on-signal.js';
 import { freeBasePort } from '../../support/ports.js';
 import { missingCommand, testWith } from '../../support/requires.js';
 import { tempDir } from '../../support/temp-dir.js';
-import { REPOSITORY } from '../../tidy/source-tree.js';
-import { javaTest, LIGHT_JVM, missingTools, type Observations } from '../jvm.js';
+import { LIGHT_JVM, missingTools } from '../jvm.js';
 import {
   JAVA_CLIENTS,
   java,
-  nameServersOf,
-  runScenarios,
   selected,
   type Target,
 } from './clients.js';
-import { EXPECTED, ON_ROCKETMQ } from './expected.js';
+import { scenarios, startLograft, testScenarios } from './scenarios.js';
 
 type Launcher = {
   launchRocketmq(layout: object): Promise<{ ready: Promise<void>; stop(): Promise<void> }>;
@@ -36,13 +31,6 @@ const ROCKETMQ_SETTINGS = {
   maxHashSlotNum: 10_000,
   maxIndexNum: 40_000,
 };
-const scenarios = selected('SCENARIOS', Object.keys(EXPECTED));
-
-async function startLograft(): Promise<string[]> {
-  const cluster = await TestCluster.start();
-  test.after(() => cluster.down());
-  return nameServersOf(cluster);
-}
 
 async function startRocketmq(): Promise<string[]> {
   const file = new URL('../../../bench/peers/rocketmq.js', import.meta.url);
@@ -67,23 +55,7 @@ for (const broker of missingTools === null ? selected('BROKERS', ['lograft', 'ro
   targets.push({ broker, nameServers, scenarios });
 }
 
-const onEachBroker = <T>(result: (broker: string) => T): Record<string, T> =>
-  Object.fromEntries(targets.map(({ broker }) => [broker, result(broker)]));
-
-for (const version of JAVA_CLIENTS) {
-  let run: Promise<Observations> | undefined;
-  for (const scenario of scenarios) {
-    javaTest(`client ${version}: ${scenario}`, async () => {
-      run ??= runScenarios(version, targets);
-      const observed = await run;
-      const difference = (broker: string) => (broker === 'rocketmq' ? ON_ROCKETMQ[scenario] : null);
-      assert.equal(
-        onEachBroker((broker) => observed(broker, scenario)),
-        onEachBroker((broker) => difference(broker) ?? EXPECTED[scenario]),
-      );
-    });
-  }
-}
+for (const version of JAVA_CLIENTS) testScenarios(version, targets);
 
 for (const client of selected('CLIENTS', ['go'])) {
   const goTest = testWith(missingTools ?? missingCommand('go', 'it builds the client'), 'tool');
@@ -98,13 +70,5 @@ for (const client of selected('CLIENTS', ['go'])) {
     }
   });
 }
-
-test('the compatibility page names every scenario that differs', () => {
-  const page = readFileSync(join(REPOSITORY, 'docs/compatibility.md'), 'utf8');
-  for (const [scenario, lines] of Object.entries(ON_ROCKETMQ)) {
-    assert.not.equal(lines, EXPECTED[scenario], scenario);
-    assert.ok(page.includes(`\`${scenario}\``), scenario);
-  }
-});
 
 test.run();

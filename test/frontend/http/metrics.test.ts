@@ -1,5 +1,4 @@
 /** /metrics on three nodes: exact values, bounded cardinality, and node failures. */
-import { spawnSync } from 'node:child_process';
 import { request } from 'node:http';
 import { Kafka, logLevel, Partitioners } from 'kafkajs';
 import { test } from 'uvu';
@@ -7,6 +6,9 @@ import * as assert from 'uvu/assert';
 import { METRICS } from '#src/observability/metric-table.js';
 import { killNode } from '../../broker/admin.js';
 import { TestCluster } from '../../support/cluster.js';
+import { missingTool, toolPath } from '../../deploy/files.js';
+import { mustRun } from '../../support/command.js';
+import { testWith } from '../../support/requires.js';
 import { Exposition } from '../../support/exposition.js';
 import { waitFor } from '../../support/wait-for.js';
 
@@ -84,9 +86,10 @@ test('a scrape contains exactly the declared metrics', async () => {
     const own = Object.keys(labels).filter((label) => label !== 'le');
     assert.equal(own.sort(), [...METRICS[family]['labels']].sort(), name);
   }
-  const promtool = spawnSync('promtool', ['check', 'metrics'], { input: text, encoding: 'utf8' });
-  if (promtool.error === undefined) assert.is(promtool.status, 0, promtool.stderr);
-  else process.stdout.write('# skip: promtool is not installed\n');
+});
+
+testWith(missingTool('promtool'))('promtool accepts a scrape', async () => {
+  await mustRun(toolPath('promtool'), ['check', 'metrics'], { input: await page(1) });
 });
 
 test('traffic is counted exactly on every front end', async () => {
