@@ -1,5 +1,5 @@
 /**
- * Many seeds one after the other, added up: what `npm run sim` and the fixed seeds of `npm test`
+ * Many seeds one after the other, added up: what `npm run sim` and the tests of fixed seeds
  * have in common. One seed in a hundred runs twice and must have the same hash.
  */
 import { type AnyProfile, planOf, run } from './scenario.js';

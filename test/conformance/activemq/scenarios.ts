@@ -60,25 +60,27 @@ async function runScenarios(version: string, targets: readonly string[]): Promis
 
 /** Starts the brokers, and adds a test for each client version and scenario. */
 export async function testScenarios(brokers: readonly string[], versions: readonly string[]) {
-const targets: string[] = [];
-for (const broker of missingTools === null ? brokers : []) {
-  const own = scenarios.filter((scenario) => runsOn(broker, scenario));
-  if (own.length > 0) targets.push(`${broker} ${await start(broker)} ${own}`);
-}
-
-for (const version of versions) {
-  let run: Promise<Observations> | undefined;
-  for (const scenario of scenarios) {
-    javaTest(`client ${version}: ${scenario}`, async () => {
-      run ??= runScenarios(version, targets);
-      const observed = await run;
-      const onEach = (result: (broker: string) => unknown) =>
-        brokers.filter((broker) => runsOn(broker, scenario)).map((each) => [each, result(each)]);
-      assert.equal(
-        onEach((broker) => observed(broker, scenario)),
-        onEach((broker) => (broker === 'activemq' && ON_ACTIVEMQ[scenario]) || EXPECTED[scenario]),
-      );
-    });
+  const targets: string[] = [];
+  for (const broker of missingTools === null ? brokers : []) {
+    const own = scenarios.filter((scenario) => runsOn(broker, scenario));
+    if (own.length > 0) targets.push(`${broker} ${await start(broker)} ${own}`);
   }
-}
+
+  for (const version of versions) {
+    let run: Promise<Observations> | undefined;
+    for (const scenario of scenarios) {
+      javaTest(`client ${version}: ${scenario}`, async () => {
+        run ??= runScenarios(version, targets);
+        const observed = await run;
+        const onEach = (result: (broker: string) => unknown) =>
+          brokers.filter((broker) => runsOn(broker, scenario)).map((each) => [each, result(each)]);
+        assert.equal(
+          onEach((broker) => observed(broker, scenario)),
+          onEach(
+            (broker) => (broker === 'activemq' && ON_ACTIVEMQ[scenario]) || EXPECTED[scenario],
+          ),
+        );
+      });
+    }
+  }
 }

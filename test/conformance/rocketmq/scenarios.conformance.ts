@@ -11,12 +11,7 @@ import { freeBasePort } from '../../support/ports.js';
 import { missingCommand, testWith } from '../../support/requires.js';
 import { tempDir } from '../../support/temp-dir.js';
 import { LIGHT_JVM, missingTools } from '../jvm.js';
-import {
-  JAVA_CLIENTS,
-  java,
-  selected,
-  type Target,
-} from './clients.js';
+import { JAVA_CLIENTS, java, selected, type Target } from './clients.js';
 import { scenarios, startLograft, testScenarios } from './scenarios.js';
 
 type Launcher = {

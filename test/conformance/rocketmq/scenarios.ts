@@ -16,8 +16,8 @@ export async function startLograft(): Promise<string[]> {
 
 /** Adds a test for each scenario. */
 export function testScenarios(version: string, targets: readonly Target[]): void {
-const onEachBroker = <T>(result: (broker: string) => T): Record<string, T> =>
-  Object.fromEntries(targets.map(({ broker }) => [broker, result(broker)]));
+  const onEachBroker = <T>(result: (broker: string) => T): Record<string, T> =>
+    Object.fromEntries(targets.map(({ broker }) => [broker, result(broker)]));
   let run: Promise<Observations> | undefined;
   for (const scenario of scenarios) {
     javaTest(`client ${version}: ${scenario}`, async () => {

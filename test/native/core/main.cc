@@ -1,4 +1,4 @@
-// Runs the C++ core's tests; core.conformance.ts compiles and starts it.
+// Runs the C++ core's tests; core.integration.ts compiles and starts it.
 #include "check.h"
 
 int main() {

@@ -15,7 +15,7 @@ export type Mutant = {
   readonly name: string;
   /** A test file kills the bugs that random plans rarely reach. */
   readonly killedBy: KillingSeed | { readonly test: string };
-  /** Part of `npm run conformance`. Only for bugs that many seeds expose. */
+  /** Part of `npm run integration`. Only for bugs that many seeds expose. */
   readonly isQuick?: boolean;
   readonly patches: readonly Patch[];
 };
