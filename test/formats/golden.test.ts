@@ -58,7 +58,7 @@ import { transactionSamples } from './partition-transaction-samples.js';
 import * as stored from './disk-samples.js';
 import { dispatcherCalls } from './dispatcher-call-samples.js';
 import { halfMessageSamples, moveSamples } from './move-samples.js';
-import { mqttSessionSamples, retainedSamples } from './mqtt-samples.js';
+import { mqttSessionSamples, retainedSamples, willOrderSamples } from './mqtt-samples.js';
 import { stateEntries } from './dispatcher-samples.js';
 import * as peer from './peer-samples.js';
 import * as security from './security-samples.js';
@@ -299,5 +299,6 @@ pin('half messages', halfMessageSamples);
 pin('atomic commits', atomicSamples);
 pin('MQTT sessions', mqttSessionSamples);
 pin('retained messages', retainedSamples);
+pin('the order of MQTT wills', willOrderSamples);
 
 test.run();

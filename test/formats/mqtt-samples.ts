@@ -3,6 +3,7 @@ import {
   type Connect,
   type Progress,
   SESSION_METHOD,
+  type SessionCall,
   type SessionRequest,
   type SessionResult,
   type SessionUpdate,
@@ -82,6 +83,35 @@ export function mqttSessionSamples() {
     headers: SESSION_HEADERS.join(),
     [SESSION_METHOD.name]: [request, ...results].map((each) => JSON.stringify(each)),
     [TAKEOVER_METHOD.name]: ref,
+  };
+}
+
+/** Feature level 4. */
+export function willOrderSamples() {
+  const ref = { clientId: 'c', sessionEpoch: 2 };
+  const store = new SessionStore();
+  const plan: SessionChange = { kind: 'will-plan', sessionEpochs: [1], plan: 'AA==' };
+  store.apply({ ...connect, ownerId: 'o', atMs: 100 });
+  store.apply({ kind: 'disconnect', clientId: 'c', hasWill: true, expiryMs: 0, atMs: 200 });
+  store.apply(plan);
+  const changes: SessionChange[] = [plan, { kind: 'will-plan-done' }];
+  const content = { position: 0, subscriptions: [], inFlight: [], received: [] };
+  const sessionCalls: (SessionCall | SessionResult)[] = [
+    { kind: 'verify', isListing: false, awaited: [ref] },
+    { kind: 'verified', count: 1, epochs: null, blocked: [2] },
+    { kind: 'connected', sessionEpoch: 2, isPresent: false, hasEarlierWill: true, ...content },
+  ];
+  const retainedCalls: (RetainedCall | RetainedResult)[] = [
+    { kind: 'fence', writer: 1 },
+    { kind: 'set-fenced', writer: 1, token: 't', changes: [{ name: 'a', body: null }] },
+    { kind: 'token', token: 't' },
+    { kind: 'fenced' },
+  ];
+  return {
+    records: changes.map((change) => String(encodeSessionChange(change).value)),
+    snapshot: JSON.stringify(store.snapshot(true)),
+    [SESSION_METHOD.name]: sessionCalls.map((each) => JSON.stringify(each)),
+    [RETAINED_METHOD.name]: retainedCalls.map((each) => JSON.stringify(each)),
   };
 }
 

@@ -70,6 +70,7 @@ export class ShardDelivery {
     this.#pubsub = new ShardPubsub(options);
     this.#mqttSessions = new ShardMqttSessions({
       ...options,
+      moves: this.moves,
       isProcessGone: (owner) => isProcessGone(options.view.image, owner),
     });
     this.memoryQueues = startMemoryQueues(backend, logger, this.#createMover());

@@ -23,8 +23,6 @@ export const DEFAULT_SESSION_LIMITS = {
   bytesMax: 48 * MiB,
   /** Sessions that one tick disconnects or deletes. */
   stepSessions: 2_000,
-  /** Wills that are being published. */
-  willsMax: 1_000,
 };
 
 export type SessionLimits = Readonly<typeof DEFAULT_SESSION_LIMITS>;

@@ -93,7 +93,12 @@ export type SessionCall =
   | Connect
   | (SessionRef & SessionUpdate)
   /** Counts the owner's connections, so that it notices those that it has lost. */
-  | { readonly kind: 'verify'; readonly isListing: boolean };
+  | {
+      readonly kind: 'verify';
+      readonly isListing: boolean;
+      /** Connections that wait for earlier wills. Version 0.2.0 ignores this. */
+      readonly awaited?: readonly SessionRef[];
+    };
 
 export type SessionRequest = {
   /** An id that is pinned to the owner's shard. */
@@ -115,12 +120,20 @@ export type Connected = SessionContent & {
   readonly kind: 'connected';
   readonly sessionEpoch: number;
   readonly isPresent: boolean;
+  /** The will of an earlier connection is not published yet. Version 0.2.0 ignores this. */
+  readonly hasEarlierWill?: boolean;
 };
 
 export type SessionResult =
   | Connected
   | { readonly kind: 'held'; readonly ownerId: TopicId; readonly sessionEpoch: number }
-  | { readonly kind: 'verified'; readonly count: number; readonly epochs: number[] | null }
+  | {
+      readonly kind: 'verified';
+      readonly count: number;
+      readonly epochs: number[] | null;
+      /** The epochs of the awaited connections that still have an earlier will. */
+      readonly blocked?: number[];
+    }
   /** `foreign`: the session belongs to another principal. */
   | { readonly kind: 'ok' | 'fenced' | 'foreign' | 'full' };
 
@@ -163,13 +176,23 @@ const isCall = oneOf({
   subscribe: shape({ ...ref, subscriptions }),
   unsubscribe: shape({ ...ref, patterns: listOf(isText) }),
   disconnect: shape({ ...ref, hasWill: isFlag, expiryMs: isCount }),
-  verify: shape({ isListing: isFlag }),
+  verify: shape({ isListing: isFlag, awaited: optional(listOf(shape(ref))) }),
 });
 
 const isResult = oneOf({
-  connected: shape({ ...progress, subscriptions, sessionEpoch: isCount, isPresent: isFlag }),
+  connected: shape({
+    ...progress,
+    subscriptions,
+    sessionEpoch: isCount,
+    isPresent: isFlag,
+    hasEarlierWill: optional(isFlag),
+  }),
   held: shape({ ownerId: isText, sessionEpoch: isCount }),
-  verified: shape({ count: isCount, epochs: orNull(listOf(isCount)) }),
+  verified: shape({
+    count: isCount,
+    epochs: orNull(listOf(isCount)),
+    blocked: optional(listOf(isCount)),
+  }),
   ...Object.fromEntries(['ok', 'fenced', 'foreign', 'full'].map((kind) => [kind, shape({})])),
 });
 

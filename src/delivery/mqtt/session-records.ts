@@ -45,13 +45,21 @@ export type PendingWill = Will & {
   /** Unique among all wills. */
   readonly id: string;
   dueAtMs: WallMs;
+  /** A snapshot below feature level 4 omits it. */
+  readonly clientId?: string | undefined;
 };
+
+/** The wills that are being published, and the Mover's plan for them in base64. */
+export type WillPlan = { readonly sessionEpochs: readonly number[]; readonly plan: string };
 
 export type SessionChange =
   | (Connect & { readonly ownerId: TopicId; readonly atMs: WallMs })
   | (SessionUpdate & { readonly clientId: string; readonly atMs: WallMs })
   | { readonly kind: 'expire'; readonly clientId: string }
   | { readonly kind: 'will-sent'; readonly sessionEpoch: number }
+  /** These two need feature level 4. */
+  | ({ readonly kind: 'will-plan' } & WillPlan)
+  | { readonly kind: 'will-plan-done' }
   | ({ readonly kind: 'owner' } & Owner)
   | { readonly kind: 'owner-gone'; readonly ownerId: TopicId };
 
@@ -60,6 +68,7 @@ export type SessionSnapshot = {
   readonly owners: readonly Owner[];
   readonly sessions: readonly (SessionHead & SessionContent)[];
   readonly wills: readonly PendingWill[];
+  readonly willPlan?: WillPlan;
 };
 
 export function encodeSessionChange(change: SessionChange): CoordinatorRecord {

@@ -9,6 +9,10 @@ export function willBytes(will: Will | null | undefined): number {
   return will ? 160 + will.body.length : 0;
 }
 
+export function pendingWillBytes(will: Will & { readonly clientId?: string | undefined }): number {
+  return willBytes(will) + (will.clientId?.length ?? 0);
+}
+
 export function subscriptionBytes({ pattern }: Pick<StoredSubscription, 'pattern'>): number {
   return 110 + pattern.length;
 }
@@ -42,7 +46,9 @@ export function addedBytes(call: SessionCall): number {
 }
 
 export function callBytes(call: SessionCall): number {
-  if (call.kind === 'verify') return 0;
+  if (call.kind === 'verify') {
+    return sumBytes(call.awaited ?? [], ({ clientId }) => clientId.length);
+  }
   const patterns = call.kind === 'unsubscribe' ? call.patterns : [];
   const packetIds = call.kind === 'progress' ? call.settled.length + call.released.length : 0;
   const removalBytes = 6 * packetIds + sumBytes(patterns, (pattern) => pattern.length);

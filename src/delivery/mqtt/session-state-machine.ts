@@ -18,8 +18,8 @@ import {
 } from './session-records.js';
 import { addedBytes, willBytes } from './session-sizes.js';
 import { contentOf, type Session, SessionStore } from './session-store.js';
+import { type WillPorts, WillPublisher } from './will-publisher.js';
 
-const WILL_RETRY_MS = 1_000;
 /** The approximate size of a change, which relates the state to the length of the log. */
 const RECORD_BYTES = 200;
 const OK: SessionResult = { kind: 'ok' };
@@ -28,10 +28,7 @@ export type SessionEnvironment = {
   readonly clock: Clock;
   readonly limits: SessionLimits;
   isProcessGone(process: OwnerProcess): boolean;
-  /** Safe to repeat. `isFinal`: it was published, or can never be. */
-  publishWill(will: PendingWill, done: (isFinal: boolean) => void): void;
-  /** The will is not going to be published again. */
-  forgetWill(will: PendingWill): void;
+  readonly wills: WillPorts;
 };
 
 export class SessionStateMachine implements DeltaStateMachine<SessionChange> {
@@ -44,12 +41,12 @@ export class SessionStateMachine implements DeltaStateMachine<SessionChange> {
   #unwritten: SessionChange[] = [];
   /** On the wall clock, which continues across leaders. */
   readonly #deadlines = new Deadlines();
-  /** By epoch: the expiry of sessions without a connection, and the due time of wills. */
+  /** By epoch: the expiry of sessions without a connection, and the due time of delayed wills. */
   readonly #expiries = new Map<number, Deadline>();
   readonly #willTimers = new Map<number, Deadline>();
   readonly #expired = new Set<Session>();
-  readonly #dueWills = new Set<PendingWill>();
-  #publishingCount = 0;
+  /** Set by {@link activate}. */
+  #willPublisher!: WillPublisher;
 
   constructor(context: StateMachineContext<SessionChange>, environment: SessionEnvironment) {
     this.#context = context;
@@ -74,7 +71,7 @@ export class SessionStateMachine implements DeltaStateMachine<SessionChange> {
   }
 
   snapshot(): Buffer {
-    return Buffer.from(JSON.stringify(this.#store.snapshot()));
+    return Buffer.from(JSON.stringify(this.#store.snapshot(this.#environment.wills.hasPlans())));
   }
 
   restore(snapshot: Buffer): void {
@@ -82,8 +79,23 @@ export class SessionStateMachine implements DeltaStateMachine<SessionChange> {
   }
 
   activate(): void {
-    for (const session of this.#store.sessions.values()) this.#scheduleExpiry(session);
-    for (const sessionEpoch of this.#store.wills.keys()) this.#scheduleWill(sessionEpoch);
+    const { clock, limits, wills } = this.#environment;
+    const context = this.#context;
+    const store = this.#store;
+    const parts = { context, store, clock, ports: wills, bytesMax: limits.bytesMax };
+    this.#willPublisher = new WillPublisher({
+      ...parts,
+      write: (changes, done) => {
+        for (const change of changes) this.#change(change);
+        context.write(this.#unwritten.splice(0), (error) => done(error === null));
+      },
+    });
+    for (const session of store.sessions.values()) this.#scheduleExpiry(session);
+    for (const will of store.wills.values()) this.#scheduleWill(will);
+  }
+
+  close(): void {
+    this.#willPublisher?.close();
   }
 
   tick(): void {
@@ -96,7 +108,7 @@ export class SessionStateMachine implements DeltaStateMachine<SessionChange> {
       this.#expire(session);
     }
     this.#context.write(this.#unwritten.splice(0), null);
-    this.#publishWills();
+    this.#willPublisher.start();
   }
 
   serve(request: SessionRequest, respond: (results: SessionResult[] | null) => void): void {
@@ -113,7 +125,7 @@ export class SessionStateMachine implements DeltaStateMachine<SessionChange> {
       respond(error === null ? results : null);
     });
     this.#deadlines.expire(atMs);
-    this.#publishWills();
+    this.#willPublisher.start();
   }
 
   #decide(ownerId: TopicId, call: SessionCall, atMs: WallMs): SessionResult {
@@ -122,7 +134,10 @@ export class SessionStateMachine implements DeltaStateMachine<SessionChange> {
     if (call.kind === 'verify') {
       const held = store.heldBy(ownerId);
       const epochs = call.isListing ? Array.from(held, ({ head }) => head.sessionEpoch) : null;
-      return { kind: 'verified', count: held.size, epochs };
+      const blocked = call.awaited?.flatMap((ref) => {
+        return store.hasEarlierWill(ref) ? [ref.sessionEpoch] : [];
+      });
+      return { kind: 'verified', count: held.size, epochs, ...(blocked && { blocked }) };
     }
     const { sessionEpoch, ...update } = call;
     const session = store.sessions.get(call.clientId);
@@ -137,7 +152,7 @@ export class SessionStateMachine implements DeltaStateMachine<SessionChange> {
   }
 
   #connect(ownerId: TopicId, call: Connect, atMs: WallMs): SessionResult {
-    const { sessions } = this.#store;
+    const { sessions, wills } = this.#store;
     const found = sessions.get(call.clientId);
     if (found?.head.connection === null && found.head.expiresAtMs <= atMs) this.#expire(found);
     const old = sessions.get(call.clientId);
@@ -145,7 +160,8 @@ export class SessionStateMachine implements DeltaStateMachine<SessionChange> {
     if (old !== undefined && old.head.principal !== call.principal) return { kind: 'foreign' };
     if (old !== undefined && connection !== null) {
       if (connection.ownerId === ownerId && connection.connectionId >= call.connectionId) {
-        return connection.connectionId === call.connectionId ? connected(old) : { kind: 'fenced' };
+        const isRepeat = connection.connectionId === call.connectionId;
+        return isRepeat ? this.#connected(old) : { kind: 'fenced' };
       }
       const { sessionEpoch } = old.head;
       if (!call.isForced) return { kind: 'held', ownerId: connection.ownerId, sessionEpoch };
@@ -153,12 +169,19 @@ export class SessionStateMachine implements DeltaStateMachine<SessionChange> {
     const isGrowing = old === undefined || willBytes(call.will) > willBytes(connection?.will);
     const isFull = this.#store.bytes >= this.#environment.limits.bytesMax * (old ? 2 : 1);
     if (isGrowing && isFull) return { kind: 'full' };
-    const oldEpoch = old?.head.sessionEpoch;
     if (old !== undefined && connection !== null) this.#abort(old, atMs);
     if (old !== undefined) this.#cancelExpiry(old);
+    const oldWill = old && wills.get(old.head.sessionEpoch);
     this.#change({ ...call, ownerId, atMs });
-    if (oldEpoch !== undefined) this.#scheduleWill(oldEpoch);
-    return connected(sessions.get(call.clientId) as Session);
+    if (oldWill !== undefined) this.#scheduleWill(oldWill);
+    return this.#connected(sessions.get(call.clientId) as Session);
+  }
+
+  #connected(session: Session): SessionResult {
+    const { sessionEpoch, connection } = session.head;
+    const isPresent = connection?.isPresent ?? false;
+    const will = this.#store.hasEarlierWill(session.head) && { hasEarlierWill: true };
+    return { kind: 'connected', sessionEpoch, isPresent, ...will, ...contentOf(session) };
   }
 
   #abort(session: Session, atMs: WallMs): void {
@@ -170,7 +193,8 @@ export class SessionStateMachine implements DeltaStateMachine<SessionChange> {
     const { hasWill, expiryMs } = how;
     this.#change({ kind: 'disconnect', clientId, hasWill, expiryMs, atMs });
     if (expiryMs > 0) this.#scheduleExpiry(session);
-    this.#scheduleWill(sessionEpoch);
+    const will = this.#store.wills.get(sessionEpoch);
+    if (will !== undefined) this.#scheduleWill(will);
   }
 
   #dropGoneOwners(nowMs: WallMs): void {
@@ -200,46 +224,27 @@ export class SessionStateMachine implements DeltaStateMachine<SessionChange> {
 
   #expire(session: Session): void {
     this.#cancelExpiry(session);
+    const will = this.#store.wills.get(session.head.sessionEpoch);
     this.#change({ kind: 'expire', clientId: session.head.clientId });
+    if (will !== undefined) this.#scheduleWill(will);
   }
 
-  /** Brings the timer up to date with the will, unless that is already being published. */
-  #scheduleWill(sessionEpoch: number): void {
-    const will = this.#store.wills.get(sessionEpoch);
-    if (will === undefined) return this.#cancel(this.#willTimers, sessionEpoch);
-    const known = this.#willTimers.get(sessionEpoch);
-    if (known?.at === Infinity) return;
-    const timer = known ?? this.#deadlines.create(() => this.#dueWills.add(will));
-    this.#willTimers.set(sessionEpoch, timer);
-    this.#deadlines.set(timer, will.dueAtMs);
-  }
-
-  #publishWills(): void {
-    for (const will of this.#dueWills) {
-      if (this.#publishingCount >= this.#environment.limits.willsMax) return;
-      this.#dueWills.delete(will);
-      this.#publishingCount++;
-      // The disconnect may not be committed yet, and a deposed leader must not publish.
-      this.#context.confirm((isConfirmed) => {
-        if (!isConfirmed) return this.#finishWill(will, false);
-        this.#environment.publishWill(will, (isFinal) => this.#finishWill(will, isFinal));
-      });
-    }
-  }
-
-  #finishWill(will: PendingWill, isFinal: boolean): void {
-    const { sessionEpoch } = will;
-    const timer = this.#willTimers.get(sessionEpoch);
-    this.#publishingCount--;
-    if (!isFinal) {
-      if (timer) this.#deadlines.set(timer, this.#environment.clock.wallMs() + WILL_RETRY_MS);
-      return;
-    }
-    this.#willTimers.delete(sessionEpoch);
-    this.#change({ kind: 'will-sent', sessionEpoch });
-    this.#context.write(this.#unwritten.splice(0), (error) => {
-      if (error === null) this.#environment.forgetWill(will);
+  /** Call when a will was added or cancelled, or its session has ended or has a new connection. */
+  #scheduleWill(will: PendingWill): void {
+    const { clientId = '', sessionEpoch, dueAtMs } = will;
+    const { wills, sessions } = this.#store;
+    const { due } = this.#willPublisher;
+    this.#cancel(this.#willTimers, sessionEpoch);
+    if (!wills.has(sessionEpoch)) return void due.delete(will);
+    // A newer connection waits for the will, so it is due whatever this node's clock says.
+    const isLatest = sessions.get(clientId)?.head.sessionEpoch === sessionEpoch;
+    if (!isLatest || dueAtMs <= this.#environment.clock.wallMs()) return void due.add(will);
+    const timer = this.#deadlines.create(() => {
+      this.#willTimers.delete(sessionEpoch);
+      if (wills.has(sessionEpoch)) due.add(will);
     });
+    this.#willTimers.set(sessionEpoch, timer);
+    this.#deadlines.set(timer, dueAtMs);
   }
 
   #cancel(timers: Map<number, Deadline>, sessionEpoch: number): void {
@@ -252,10 +257,4 @@ export class SessionStateMachine implements DeltaStateMachine<SessionChange> {
     this.#store.apply(change);
     this.#unwritten.push(change);
   }
-}
-
-function connected(session: Session): SessionResult {
-  const { sessionEpoch, connection } = session.head;
-  const isPresent = connection?.isPresent ?? false;
-  return { kind: 'connected', sessionEpoch, isPresent, ...contentOf(session) };
 }

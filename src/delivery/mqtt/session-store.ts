@@ -6,6 +6,7 @@ import type {
   InFlight,
   Progress,
   SessionContent,
+  SessionRef,
   StoredSubscription,
 } from './session-calls.js';
 import type {
@@ -14,11 +15,13 @@ import type {
   SessionChange,
   SessionHead,
   SessionSnapshot,
+  WillPlan,
 } from './session-records.js';
 import {
   headBytes,
   inboundBytes,
   inFlightBytes,
+  pendingWillBytes,
   subscriptionBytes,
   sumBytes,
   willBytes,
@@ -41,26 +44,46 @@ export class SessionStore {
   readonly owners = new Map<TopicId, Owner>();
   /** By the epoch of their connection. */
   readonly wills = new Map<number, PendingWill>();
+  willPlan: WillPlan | null = null;
   bytes = 0;
+  /** The epochs of `wills` in ascending order, by client id. Undefined stands for any client. */
+  readonly #willEpochs = new Map<string | undefined, Set<number>>();
   /** The sessions that have a connection, by its owner. */
   readonly #held = new Map<TopicId, Set<Session>>();
   #lastEpoch = 0;
 
-  static restore({ lastEpoch, owners, sessions, wills }: SessionSnapshot): SessionStore {
+  static restore(snapshot: SessionSnapshot): SessionStore {
+    const { lastEpoch, owners, sessions, wills, willPlan = null } = snapshot;
     const store = new SessionStore();
     store.#lastEpoch = lastEpoch;
+    store.willPlan = willPlan;
     for (const owner of owners) store.owners.set(owner.ownerId, owner);
-    for (const will of wills) store.#put(store.wills, will.sessionEpoch, will, willBytes);
+    const clientIds = new Map(sessions.map((each) => [each.sessionEpoch, each.clientId]));
+    for (const will of wills) {
+      store.#addWill({ ...will, clientId: will.clientId ?? clientIds.get(will.sessionEpoch) });
+    }
     for (const { position, subscriptions, inFlight, received, ...head } of sessions) {
       store.#hold(store.#create(head, { position, subscriptions, inFlight, received }));
     }
     return store;
   }
 
-  snapshot(): SessionSnapshot {
+  /** `hasPlans`: in the format of feature level 4. */
+  snapshot(hasPlans = false): SessionSnapshot {
     const sessions = Array.from(this.sessions.values(), (s) => ({ ...s.head, ...contentOf(s) }));
     const owners = [...this.owners.values()];
-    return { lastEpoch: this.#lastEpoch, owners, sessions, wills: [...this.wills.values()] };
+    const wills = Array.from(this.wills.values(), (will) => {
+      return hasPlans ? will : { ...will, clientId: undefined };
+    });
+    const { willPlan } = this;
+    return { lastEpoch: this.#lastEpoch, owners, sessions, wills, ...(willPlan && { willPlan }) };
+  }
+
+  /** Whether a will of one of the client's earlier connections is not published yet. */
+  hasEarlierWill({ clientId, sessionEpoch }: SessionRef): boolean {
+    const [own = Infinity] = this.#willEpochs.get(clientId) ?? [];
+    // Wills of unknown clients are all due: a delayed one has a session, which names its client.
+    return own < sessionEpoch || this.#willEpochs.has(undefined);
   }
 
   heldBy(ownerId: TopicId): ReadonlySet<Session> {
@@ -77,7 +100,13 @@ export class SessionStore {
         this.#held.delete(change.ownerId);
         return void this.owners.delete(change.ownerId);
       case 'will-sent':
-        return this.#remove(this.wills, change.sessionEpoch, willBytes);
+        return this.#removeWill(change.sessionEpoch);
+      case 'will-plan':
+        this.willPlan = { sessionEpochs: change.sessionEpochs, plan: change.plan };
+        return;
+      case 'will-plan-done':
+        this.willPlan = null;
+        return;
       case 'connect':
         return this.#connect(change);
       default:
@@ -125,8 +154,25 @@ export class SessionStore {
   #settleWill(sessionEpoch: number, isResumed: boolean, atMs: WallMs): void {
     const will = this.wills.get(sessionEpoch);
     if (will === undefined || will.dueAtMs <= atMs) return;
-    if (isResumed) this.#remove(this.wills, sessionEpoch, willBytes);
+    // The wall clock may have stepped back since the will was planned.
+    const isPlanned = this.willPlan?.sessionEpochs.includes(sessionEpoch) === true;
+    if (isResumed && !isPlanned) this.#removeWill(sessionEpoch);
     else will.dueAtMs = atMs;
+  }
+
+  #addWill(will: PendingWill): void {
+    const { clientId, sessionEpoch } = will;
+    this.#put(this.wills, sessionEpoch, will, pendingWillBytes);
+    this.#willEpochs.set(clientId, (this.#willEpochs.get(clientId) ?? new Set()).add(sessionEpoch));
+  }
+
+  #removeWill(sessionEpoch: number): void {
+    const will = this.wills.get(sessionEpoch);
+    if (will === undefined) return;
+    this.#remove(this.wills, sessionEpoch, pendingWillBytes);
+    const epochs = this.#willEpochs.get(will.clientId);
+    epochs?.delete(sessionEpoch);
+    if (epochs?.size === 0) this.#willEpochs.delete(will.clientId);
   }
 
   /** The shared log was deleted and created again. */
@@ -151,15 +197,10 @@ export class SessionStore {
     this.bytes -= willBytes(will);
     Object.assign(head, { connection: null, expiryMs, expiresAtMs: atMs + expiryMs });
     if (hasWill && will !== null) {
-      const { sessionEpoch, principal } = head;
+      const { sessionEpoch, principal, clientId } = head;
       const dueAtMs = atMs + Math.min(will.delayMs, expiryMs);
       const id = `${ownerId}:${connectionId}`;
-      this.#put(
-        this.wills,
-        sessionEpoch,
-        { ...will, sessionEpoch, principal, id, dueAtMs },
-        willBytes,
-      );
+      this.#addWill({ ...will, sessionEpoch, principal, id, dueAtMs, clientId });
     }
     if (expiryMs === 0) this.#delete(session);
   }

@@ -5,6 +5,7 @@
 import { asBuffer } from '../../base/as-buffer.js';
 import type { Clock } from '../../base/clock.js';
 import { LograftError } from '../../base/errors.js';
+import { randomUuid } from '../../base/uuid.js';
 import type { CoordinatorRecord } from '../../coordinator/coordinator-log.js';
 import type {
   BatchDone,
@@ -12,7 +13,12 @@ import type {
   StateMachineContext,
 } from '../../coordinator/state-machine.js';
 import type { RetainedLimits } from './limits.js';
-import type { RetainedCall, RetainedChange, RetainedResult } from './retained-calls.js';
+import {
+  changesIn,
+  type RetainedCall,
+  type RetainedChange,
+  type RetainedResult,
+} from './retained-calls.js';
 import { RetainedStore, sizeOf } from './retained-store.js';
 
 const SWEPT_NAMES_PER_TICK = 256;
@@ -25,6 +31,8 @@ export class RetainedStateMachine implements KeyedStateMachine<RetainedChange> {
   readonly #store = new RetainedStore();
   /** The last change of each name that is appended and not yet committed. */
   readonly #pending = new Map<string, RetainedChange>();
+  /** The valid fencing token of each writer. A new instance starts with none, which is safe. */
+  readonly #tokens = new Map<number, string>();
   #sweep = this.#store.entries.entries();
 
   constructor(context: StateMachineContext<RetainedChange>, clock: Clock, limits: RetainedLimits) {
@@ -85,16 +93,20 @@ export class RetainedStateMachine implements KeyedStateMachine<RetainedChange> {
 
   /** The lookups see all the changes of their request. */
   serve(calls: readonly RetainedCall[], respond: (results: RetainedResult[] | null) => void): void {
-    const accepted = this.#accept(calls);
+    const decided = new Map<RetainedCall, RetainedResult>();
+    const accepted = this.#accept(calls.flatMap((call) => this.#changesOf(call, decided)));
     const finish = (isLeader: boolean): void => {
       if (!isLeader) return respond(null);
       const { pageBytes, responseBytes, scannedNamesMax } = this.#limits;
       const budget = { bytes: responseBytes, names: scannedNamesMax };
       const nowMs = this.#clock.wallMs();
-      const resultOf = (call: RetainedCall): RetainedResult =>
-        call.kind === 'set'
-          ? { kind: accepted.has(call) ? 'stored' : 'full' }
-          : this.#store.find(call.pattern, call.from, nowMs, pageBytes, budget);
+      const resultOf = (call: RetainedCall): RetainedResult => {
+        if (call.kind === 'find') {
+          return this.#store.find(call.pattern, call.from, nowMs, pageBytes, budget);
+        }
+        const isStored = changesIn(call).every((change) => accepted.has(change));
+        return decided.get(call) ?? { kind: isStored ? 'stored' : 'full' };
+      };
       respond(calls.map(resultOf));
     };
     if (accepted.size === 0) return this.#context.confirm(finish);
@@ -105,22 +117,35 @@ export class RetainedStateMachine implements KeyedStateMachine<RetainedChange> {
     this.#context.write(changes, (error) => finish(error === null));
   }
 
+  /** Applies the fencing rules. A call that they decide gets its result, and has no changes. */
+  #changesOf(call: RetainedCall, decided: Map<RetainedCall, RetainedResult>) {
+    if (call.kind === 'fence') {
+      const token = randomUuid();
+      this.#tokens.set(call.writer, token);
+      decided.set(call, { kind: 'token', token });
+    } else if (call.kind === 'set-fenced') {
+      if (this.#tokens.get(call.writer) === call.token) this.#tokens.delete(call.writer);
+      else decided.set(call, { kind: 'fenced' });
+    }
+    return decided.has(call) ? [] : changesIn(call);
+  }
+
   /** Requests in flight, one per thread, may together exceed the limits by their size. */
-  #accept(calls: readonly RetainedCall[]): Set<RetainedChange> {
+  #accept(changes: readonly RetainedChange[]): Set<RetainedChange> {
     const accepted = new Set<RetainedChange>();
     const { entries } = this.#store;
     let count = entries.size;
     let bytes = this.#store.bytes;
-    for (const call of calls) {
-      if (call.kind !== 'set') continue;
-      const old = entries.get(call.name)?.body ?? null;
-      const added = old === null && call.body !== null ? 1 : 0;
-      const growth = Math.max(0, sizeOf(call.name, call.body) - sizeOf(call.name, old));
+    for (const change of changes) {
+      const { name, body } = change;
+      const old = entries.get(name)?.body ?? null;
+      const added = old === null && body !== null ? 1 : 0;
+      const growth = Math.max(0, sizeOf(name, body) - sizeOf(name, old));
       if (added > 0 && count >= this.#limits.countMax) continue;
       if (growth > 0 && bytes + growth > this.#limits.bytesMax) continue;
       count += added;
       bytes += growth;
-      accepted.add(call);
+      accepted.add(change);
     }
     return accepted;
   }

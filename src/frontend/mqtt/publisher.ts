@@ -3,11 +3,14 @@
  * packets. A refusal that no acknowledgement can carry closes the connection, and so does an
  * unknown outcome: the client then repeats its messages in their order.
  *
+ * No message is stored before the wills of the client's earlier connections.
+ *
  * QoS 2 is an atomic commit whose id the session stores for the packet id. A repeat on any node
  * finds that id committed, until PUBREL releases it.
  */
 import type { RecordHeader } from '../../records/record-writer.js';
 import type { AtomicSend } from '../../service/atomic/atomic-types.js';
+import type { Publication } from '../../service/pubsub/pubsub-types.js';
 import { ResponseQueue } from '../response-queue.js';
 import type { Client } from './client.js';
 import type { AckType, Publish } from './codec/packets.js';
@@ -60,20 +63,19 @@ export class Publisher {
     checkNames(name, packet.properties);
     const done = this.#reserve(ACK_OF_QOS[qos], packetId, packetBytes);
     try {
-      const client = this.#client;
+      const { session } = this.#client;
       const own = headersOf(packet);
-      const added = client.session.headers(qos, isRetain);
+      const added = session.headers(qos, isRetain);
       const headers = own.length === 0 ? added : [...own, ...added];
-      if (qos === 2) {
-        this.#publishOnce(name, packet, headers, done);
-      } else if (isQueue(name)) {
-        client.destinations.sendRecord(queueOf(name), queueRecordOf(payload, headers), done);
-      } else {
-        client.service.pubsub.publish(
-          { name, value: payload, headers, isRetained: isRetain },
-          done,
-        );
-      }
+      if (qos === 2) return this.#publishOnce(name, packet, headers, done);
+      const publication = { name, value: payload, headers, isRetained: isRetain };
+      const earlierWills = session.earlierWills();
+      if (earlierWills === null) return this.#send(publication, done);
+      const send = (): void => {
+        this.#requireRunning();
+        this.#send(publication, done);
+      };
+      earlierWills.then(send).catch(done);
     } catch (error) {
       done(error);
     }
@@ -130,6 +132,13 @@ export class Publisher {
     };
   }
 
+  #send(publication: Publication & { readonly value: Buffer }, done: Done): void {
+    const { name, value, headers } = publication;
+    const client = this.#client;
+    if (!isQueue(name)) client.service.pubsub.publish(publication, done);
+    else client.destinations.sendRecord(queueOf(name), queueRecordOf(value, headers), done);
+  }
+
   /** The ids are requested at once, so that they share a write. The commits follow each other. */
   #publishOnce(name: string, packet: Publish, headers: readonly RecordHeader[], done: Done): void {
     const { packetId } = packet;
@@ -138,7 +147,7 @@ export class Publisher {
     const commits = this.#commits;
     const previous = this.#lastCommit;
     const commit = async (): Promise<void> => {
-      const [id] = await Promise.all([session.receive(packetId), previous]);
+      const [id] = await Promise.all([session.receive(packetId), previous, session.earlierWills()]);
       try {
         await this.#commit(id, name, packet, headers);
       } catch (error) {

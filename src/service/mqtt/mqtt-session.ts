@@ -51,6 +51,7 @@ export class MqttSession implements SenderSession {
   readonly logEnd: LogEnd;
   readonly window: PacketWindow;
   readonly stored = new Map<string, StoredSubscription>();
+  readonly #owner: SessionOwner;
   readonly #service: SessionService;
   readonly #link: SessionLink;
   readonly #sender: SessionSender;
@@ -59,6 +60,8 @@ export class MqttSession implements SenderSession {
   #lastSerial = 0;
   /** The last change of the subscriptions, which the next one waits for. */
   #changing: Promise<unknown> | null = null;
+  #hasEarlierWill: boolean;
+  #earlierWills: Promise<void> | null = null;
   #hasNoLocal = false;
   #isStarted = false;
   #endReason: EndReason | null = null;
@@ -71,7 +74,9 @@ export class MqttSession implements SenderSession {
     this.listener = opened.listener;
     this.logEnd = logEnd;
     this.window = new PacketWindow(state, Math.max(1, Math.min(receiveMax, WINDOW_MAX)));
+    this.#owner = owner;
     this.#service = service;
+    this.#hasEarlierWill = state.hasEarlierWill === true;
     this.#idPrefix = `mqtt:${owner.ownerId}:${opened.connectionId}:`;
     this.#sender = new SessionSender(this, state.position);
     const ref = { clientId, sessionEpoch: state.sessionEpoch };
@@ -161,6 +166,22 @@ export class MqttSession implements SenderSession {
   /** A packet id for a QoS 1 message from another source, until its PUBACK. Null without credit. */
   reserve(): number | null {
     return this.#sender.reserve();
+  }
+
+  /**
+   * What a publish has to wait for, so that it follows the wills of the client's earlier
+   * connections. Null if there are none. Rejects with LograftError TIMED_OUT.
+   */
+  earlierWills(): Promise<void> | null {
+    if (!this.#hasEarlierWill) return null;
+    if (this.#earlierWills === null) {
+      this.#earlierWills = this.#owner.waitForEarlierWills(this.#link.ref);
+      // The callers handle a rejection.
+      void Promise.allSettled([this.#earlierWills]).then(([{ status }]) => {
+        this.#hasEarlierWill = status === 'rejected';
+      });
+    }
+    return this.#earlierWills;
   }
 
   /** What every publish of this client adds to its headers. */

@@ -23,6 +23,7 @@ import { CoordinatorQueue, type QueuedCall } from '../coordinator-queue.js';
 import { ownProcess } from '../delivery/own-process.js';
 import { ensureCoordinatorTopic } from '../internal-topics.js';
 import { perThread } from '../per-thread.js';
+import { EarlierWills } from './earlier-wills.js';
 import type { EndReason } from './session-types.js';
 
 const TICK_MS = 250;
@@ -45,6 +46,7 @@ type Coordinator = {
   readonly queue: CoordinatorQueue<SessionCall, SessionResult, SessionRequest>;
   /** By epoch, from the result of the connect to that of the disconnect. */
   readonly held: Map<number, HeldSession>;
+  readonly earlierWills: EarlierWills;
   isVerifying: boolean;
 };
 
@@ -66,7 +68,9 @@ export class SessionOwner {
     this.clock = backend.clock;
     this.ownerId = pinnedId(backend.nodeId, (key) => backend.isOnThisShard(key));
     this.#coordinators = Array.from({ length: SESSION_PARTITIONS }, (_, partition) => {
-      return { queue: this.#makeQueue(partition), held: new Map(), isVerifying: false };
+      const queue = this.#makeQueue(partition);
+      const earlierWills = new EarlierWills(this.clock, queue);
+      return { queue, earlierWills, held: new Map(), isVerifying: false };
     });
   }
 
@@ -97,6 +101,10 @@ export class SessionOwner {
       };
       queue.add({ build: () => ({ ...update, ...ref }), done });
     });
+  }
+
+  waitForEarlierWills(ref: SessionRef): Promise<void> {
+    return this.#coordinatorOf(ref.clientId).earlierWills.wait(ref);
   }
 
   saveLazily(session: HeldSession): void {

@@ -5,10 +5,12 @@ import { RETAINED_TOPIC } from '../../base/partition-key.js';
 import { FEATURE_LEVEL_QUEUES } from '../../control/image/records.js';
 import { RETAINED_BATCH_BYTES_MAX } from '../../delivery/retained/limits.js';
 import {
+  changesIn,
   RETAINED_METHOD,
   type RetainedCall,
   type RetainedResult,
 } from '../../delivery/retained/retained-calls.js';
+import { sizeOf } from '../../delivery/retained/retained-store.js';
 import type { Logger } from '../../observability/logger.js';
 import { rateLimitedWarning, type Warn } from '../../observability/rate-limited-warning.js';
 import type { Backend } from '../backend.js';
@@ -54,9 +56,9 @@ export class ThreadPubsub {
           ? null
           : ensureCoordinatorTopic(backend, RETAINED_TOPIC, layout, 0),
       bytesOf: (call) =>
-        call.kind === 'set'
-          ? call.name.length + (call.body?.length ?? 0)
-          : call.pattern.length + call.from.length,
+        call.kind === 'find'
+          ? call.pattern.length + call.from.length
+          : changesIn(call).reduce((sum, { name, body }) => sum + sizeOf(name, body), 0),
       requestOf: (calls) => calls,
     });
   }

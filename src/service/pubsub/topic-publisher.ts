@@ -5,10 +5,12 @@
  * and then looks up the copies, so it gets the last value one way or the other.
  */
 import { LograftError } from '../../base/errors.js';
+import type { WallMs } from '../../base/units.js';
 import type { TopicImage } from '../../control/image/image.js';
 import { checkPublishHeaders } from '../../delivery/attributes.js';
 import { nameError } from '../../delivery/filter/topic-patterns.js';
 import { RETAINED_BYTES_MAX } from '../../delivery/retained/limits.js';
+import type { RetainedChange } from '../../delivery/retained/retained-calls.js';
 import { recordChecksum } from '../../native/checksum.js';
 import type { PartitionError } from '../../partition/access.js';
 import { encodeBatch, type RecordInput } from '../../records/batch.js';
@@ -56,7 +58,7 @@ export class TopicPublisher {
       return thread.backend.clock.soon(() => done(refusal));
     }
     const bytes = bytesOf(publication);
-    const record = this.#recordOf(publication);
+    const record = recordOf(publication, thread.backend.clock.wallMs());
     this.#service.quota.charge('produce', bytes);
     thread.pendingBytes += bytes + PENDING_OVERHEAD_BYTES;
     const finish: PublishDone = (error) => {
@@ -78,19 +80,13 @@ export class TopicPublisher {
 
   /** The caller has checked the publication. */
   async retain(publication: Publication): Promise<void> {
-    const { name, value } = publication;
     if (bytesOf(publication) > RETAINED_BYTES_MAX) {
       const text = `a retained message may have at most ${RETAINED_BYTES_MAX} bytes`;
       throw new LograftError('INVALID_REQUEST', text);
     }
-    const records = [this.#recordOf(publication)];
-    const body = value?.length ? encodeBatch({ records }, recordChecksum) : null;
-    const { kind } = await this.#thread.callRetained({ kind: 'set', name, body });
+    const change = retainedChangeOf(publication, this.#thread.backend.clock.wallMs());
+    const { kind } = await this.#thread.callRetained({ kind: 'set', ...change });
     if (kind === 'full') throw new LograftError('STORAGE_FULL', 'too many messages are retained');
-  }
-
-  #recordOf({ name, value, headers }: Publication): RecordInput {
-    return { key: name, value, headers, timestamp: this.#thread.backend.clock.wallMs() };
   }
 
   #append({ topicId }: TopicImage, record: RecordInput, bytes: number, done: PublishDone): void {
@@ -111,6 +107,17 @@ export function checkPublication(access: Access, { name, headers }: Publication)
   if (error !== null) throw new LograftError('INVALID_REQUEST', error);
   if (!access.isUnrestricted) access.require('WRITE', 'TOPIC', resourceOf(name));
   checkPublishHeaders(headers);
+}
+
+/** An empty message deletes the retained one. */
+export function retainedChangeOf(publication: Publication, nowMs: WallMs): RetainedChange {
+  const { name, value } = publication;
+  const records = [recordOf(publication, nowMs)];
+  return { name, body: value?.length ? encodeBatch({ records }, recordChecksum) : null };
+}
+
+function recordOf({ name, value, headers }: Publication, timestamp: WallMs): RecordInput {
+  return { key: name, value, headers, timestamp };
 }
 
 /** Close to the encoded size. */

@@ -13,7 +13,16 @@ import type {
 } from '#src/delivery/mqtt/session-calls.js';
 import type { SessionChange } from '#src/delivery/mqtt/session-records.js';
 import { SessionStateMachine } from '#src/delivery/mqtt/session-state-machine.js';
+import type { WillPorts } from '#src/delivery/mqtt/will-publisher.js';
 import { HostedMachine } from '../../coordinator/hosted-machine.js';
+import { FakeCluster } from '../moves/fake-cluster.js';
+
+/** Below feature level 4. `will-publisher.test.ts` covers plans. */
+const NO_PLANS = {
+  hasPlans: () => false,
+  createMover: () => new FakeCluster().mover(),
+  forget: () => {},
+} as unknown as WillPorts;
 
 const will = (body: string, delayMs = 0) => ({ body, delayMs, isRetained: false, host: '' });
 const disconnect = (hasWill: boolean, expiryMs = 60_000) =>
@@ -43,8 +52,10 @@ class Harness {
           clock,
           limits: { ...DEFAULT_SESSION_LIMITS, bytesMax, stepSessions: 2 },
           isProcessGone: ({ nodeId }) => this.goneNodes.has(nodeId),
-          publishWill: ({ body }, done) => done(this.wills.push(body) > 0),
-          forgetWill: () => {},
+          wills: {
+            ...NO_PLANS,
+            publishDirectly: ({ body }, done) => done(this.wills.push(body) > 0),
+          },
         }),
     );
   }

@@ -143,6 +143,26 @@ test('a will follows a broken connection or a takeover, but not DISCONNECT', asy
   assert.equal(await watcher.texts(1), ['will/twin']);
 });
 
+test("a will precedes the next connection's messages, in the log and as the retained one", async () => {
+  const watcher = await mqtt.raw(2);
+  await watcher.subscribe('state/#');
+  for (const qos of [0, 1, 2] as const) {
+    for (const [node, session] of [{}, PERSISTENT].entries()) {
+      const topic = `state/${qos}/${node}`;
+      const will = { topic, payload: Buffer.from('offline'), qos, retain: true };
+      const options = { clientId: topic, will, ...session };
+      await mqtt.raw(0, options);
+      // In one write, so that the message is there when the connection is accepted.
+      const online = publishPacket(topic, 'online', { qos, retain: true });
+      mqtt.socket(node).send(connectPacket(options), online, { cmd: 'disconnect', reasonCode: 0 });
+      assert.equal(await watcher.texts(2), ['offline', 'online'], topic);
+    }
+  }
+  const late = await mqtt.raw(1);
+  await late.subscribe('state/#');
+  assert.equal(await late.texts(6), new Array(6).fill('online'));
+});
+
 test('time expires messages and sessions, and releases a delayed will', async () => {
   const watcher = await mqtt.raw(2);
   await watcher.subscribe('late/will');
@@ -213,6 +233,21 @@ test('the members of a shared subscription divide its messages', async () => {
   for (const topic of ['work/1/x', 'work.1/a', 'work.1/b']) await sender.publish(topic, topic);
   const messages = await Promise.all(members.map((member) => member.next('publish')));
   assert.equal(messages.map(({ topic }) => topic).sort(), ['work.1/a', 'work.1/b']);
+});
+
+test('a shared subscription ends with UNSUBSCRIBE, also with a message in flight', async () => {
+  const [sender, member] = await Promise.all([mqtt.raw(0), mqtt.raw(0)]);
+  const filter = '$share/g/left';
+  await member.subscribe(filter);
+  await sender.publish('left', 'in flight');
+  await member.next('publish');
+  member.send({ cmd: 'unsubscribe', messageId: 2, unsubscriptions: [filter] });
+  await member.next('unsuback');
+  await member.disconnect();
+  await sender.publish('left', 'no member');
+  await sender.subscribe(filter);
+  sender.send(publishPacket('left', 'new', { qos: 0 }));
+  assert.equal(await sender.texts(1), ['new']);
 });
 
 test('malformed input closes only its connection, with the reason code', async () => {

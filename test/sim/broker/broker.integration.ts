@@ -78,7 +78,8 @@ test('atomic commits are all or nothing, and exactly once, under faults', async 
 });
 
 test('an MQTT session gets each QoS 2 message once under faults and takeovers', async () => {
-  await cover('mqtt', 1, ['publish-resent', 'session-taken-over', 'aimed-at-session-state']);
+  const sessions = ['publish-resent', 'session-taken-over', 'aimed-at-session-state'];
+  await cover('mqtt', 1, [...sessions, 'message-resent', 'will-published']);
 });
 
 test('two runs of a plan are the same', async () => {

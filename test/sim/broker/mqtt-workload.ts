@@ -1,26 +1,31 @@
 /**
- * The clients of the mqtt profile. Each subscribes with QoS 2, and moves its session from node to
- * node, often without closing the old connection. Q2: each confirmed message comes once, in order.
+ * The clients of the mqtt profile: the devices of `mqtt-devices.ts`, and subscribers with QoS 2.
+ * These move their sessions from node to node, often without closing the old connection.
+ * Q2: each confirmed message comes once, in order.
  */
 import { LograftError } from '#src/base/errors.js';
 import type { MqttSession } from '#src/service/mqtt/mqtt-session.js';
 import type { OutgoingPublish, SessionListener } from '#src/service/mqtt/session-types.js';
+import type { TopicMessage } from '#src/service/pubsub/pubsub-types.js';
 import type { ShardService } from '#src/service/service.js';
 import { Violation } from '../world.js';
 import type { BrokerNode } from './broker-node.js';
 import { ServiceClient } from './delivery/service-client.js';
 import type { ClientContext } from './kafka-client.js';
+import { Device, decodeStatus, STATUS_PATTERN } from './mqtt-devices.js';
 import { eventually, sleep, within } from './tasks.js';
 
 const NAME = 'a/b';
 const CLIENTS = 3;
+const DEVICES = 4;
 
 export class MqttWorkload {
   readonly #context: ClientContext;
   readonly #client: ServiceClient;
   readonly #subscribers: Subscriber[];
   readonly #confirmed: number[] = [];
-  #publishing = Promise.resolve();
+  readonly #devices: Device[];
+  #publishing: Promise<unknown> = Promise.resolve();
 
   constructor(context: ClientContext, nodes: readonly BrokerNode[]) {
     this.#context = context;
@@ -29,12 +34,13 @@ export class MqttWorkload {
       { length: CLIENTS },
       (_, index) => new Subscriber(context, this.#client, `client-${index}`),
     );
+    this.#devices = Array.from({ length: DEVICES }, (_, i) => new Device(context, this.#client, i));
   }
 
   async start(): Promise<void> {
     for (const subscriber of this.#subscribers) await subscriber.subscribe();
     for (const subscriber of this.#subscribers) void subscriber.run();
-    this.#publishing = this.#publish();
+    this.#publishing = Promise.all([this.#publish(), ...this.#devices.map((each) => each.run())]);
   }
 
   async finish(): Promise<void> {
@@ -47,6 +53,32 @@ export class MqttWorkload {
       }
       return undefined;
     });
+    await within(world, 'L1', 'the check of the devices', this.#checkDevices());
+  }
+
+  async #checkDevices(): Promise<void> {
+    const logged = await this.#client.retry((service) => this.#readLog(service));
+    const retained = await this.#client.retry(({ pubsub }) => pubsub.retained(STATUS_PATTERN));
+    for (const device of this.#devices) {
+      const own = (messages: readonly TopicMessage[]) =>
+        messages.filter(({ name }) => name === device.name).map(({ value }) => decodeStatus(value));
+      const statuses = own(logged);
+      if (statuses.some(({ id }) => id === undefined)) this.#context.world.branch('will-published');
+      device.check(statuses, own(retained.messages)[0]);
+    }
+  }
+
+  async #readLog({ pubsub }: ShardService): Promise<TopicMessage[]> {
+    const messages: TopicMessage[] = [];
+    const end = await pubsub.end();
+    const subscriber = pubsub.subscriber({
+      onMessage: (message) => messages.push(message),
+      onClosed: (error) => void Promise.reject(error),
+    });
+    subscriber.subscribeFrom([{ pattern: STATUS_PATTERN, startOffset: 0 }], end);
+    subscriber.resume();
+    while (subscriber.position < end.offset) await sleep(this.#context.world, 50);
+    return messages;
   }
 
   async #publish(): Promise<void> {

@@ -708,6 +708,18 @@ export const MUTANTS: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: 'new-connection-overtakes-the-old-will',
+    killedBy: { seed: 1, profile: 'mqtt' },
+    patches: [{ in: 'src/service', find: 'state.hasEarlierWill === true', replace: 'false' }],
+  },
+  {
+    name: 'retained-will-is-not-fenced',
+    killedBy: { test: 'test/delivery/mqtt/will-publisher.test.ts' },
+    patches: [
+      { in: 'src/delivery', find: 'this.#tokens.get(call.writer) === call.token', replace: 'true' },
+    ],
+  },
 
   ...DELIVERY_MUTANTS,
   {
