@@ -36,6 +36,7 @@ export class SharedSubscriptions {
   readonly #subscriptions = new Map<string, Subscription>();
   /** By packet id. */
   readonly #inFlight = new Map<number, { subscription: Subscription; received: Received }>();
+  readonly #closing = new Set<Promise<void>>();
   #isStopped = false;
 
   constructor(client: Client, prefetch: number) {
@@ -111,11 +112,22 @@ export class SharedSubscriptions {
 
   /** Never rejects. */
   async close(isSessionEnding: boolean): Promise<void> {
-    const subscriptions = [...this.#subscriptions.values()];
-    await Promise.all(subscriptions.map((each) => this.#close(each, isSessionEnding)));
+    // An unsubscribed one stays open while it has messages in flight.
+    const inFlight = Array.from(this.#inFlight.values(), ({ subscription }) => subscription);
+    for (const subscription of new Set([...this.#subscriptions.values(), ...inFlight])) {
+      const isSubscribed = this.#subscriptions.has(subscription.options.pattern);
+      void this.#close(subscription, isSessionEnding || !isSubscribed);
+    }
+    await Promise.all(this.#closing);
   }
 
-  async #close({ options, consumer, lastSent }: Subscription, isLeaving: boolean): Promise<void> {
+  #close(subscription: Subscription, isLeaving: boolean): Promise<void> {
+    const closed = this.#end(subscription, isLeaving).finally(() => this.#closing.delete(closed));
+    this.#closing.add(closed);
+    return closed;
+  }
+
+  async #end({ options, consumer, lastSent }: Subscription, isLeaving: boolean): Promise<void> {
     const { destination, shareName } = sharedSourceOf(options.pattern);
     await consumer.close(({ sequence }) => sequence <= lastSent);
     if (!isLeaving || shareName === null) return;
