@@ -60,7 +60,10 @@ class Harness extends FakeCluster {
     const will = { body, delayMs, isRetained: true, host: '' };
     const identity = { clientId, principal: 'ann', connectionId: this.#sequence + 1 };
     const rest = { isCleanStart: false, isForced: true, expiryMs: 600_000, logId: 'log' };
-    return { ...(this.send({ kind: 'connect', ...identity, ...rest, will }) as Connected), clientId };
+    return {
+      ...(this.send({ kind: 'connect', ...identity, ...rest, will }) as Connected),
+      clientId,
+    };
   }
 
   isBlocked({ clientId, sessionEpoch }: { clientId: string; sessionEpoch: number }): boolean {

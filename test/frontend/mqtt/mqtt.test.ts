@@ -143,7 +143,7 @@ test('a will follows a broken connection or a takeover, but not DISCONNECT', asy
   assert.equal(await watcher.texts(1), ['will/twin']);
 });
 
-test("a will precedes the next connection's messages, in the log and as the retained one", async () => {
+test("a will precedes the next connection's messages, also as the retained one", async () => {
   const watcher = await mqtt.raw(2);
   await watcher.subscribe('state/#');
   for (const qos of [0, 1, 2] as const) {
