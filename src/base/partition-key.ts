@@ -81,6 +81,11 @@ export function isInternalTopic(name: string): boolean {
   return INTERNAL_TOPICS.has(name) || isHistoryTopic(name);
 }
 
+/** Whether a topic holds messages or their traces, as opposed to only a coordinator's state. */
+export function holdsClientData(name: string): boolean {
+  return ![OFFSETS_TOPIC, TRANSACTIONS_TOPIC, DELIVERY_TOPIC, MQTT_SESSIONS_TOPIC].includes(name);
+}
+
 /** Of the internal topics, only group offsets take part in transactions. */
 export function acceptsTransactions(name: string): boolean {
   return name === OFFSETS_TOPIC || !isInternalTopic(name);

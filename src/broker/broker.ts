@@ -345,9 +345,9 @@ class Broker implements RunningBroker {
     const { nodeId, nodeDir, cluster } = this.#config;
     return new DiskSpaceMonitor({
       self: nodeId,
-      clock: this.#clock,
       freeBytesMin: cluster.settings['log.free.bytes.min'],
       freeBytes: () => this.#disk.freeBytes(nodeDir),
+      versionOf: (peer) => this.#links.controlVersion(peer),
       send: (to, message) => this.#links.sendControl(to, message),
       onChange: (low) => this.#notifyShards('low-disks', low),
     });

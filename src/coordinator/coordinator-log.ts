@@ -23,6 +23,8 @@ export type CoordinatorLog = {
   readonly logStartOffset: Offset;
   readonly highWatermark: Offset;
   readonly logEndOffset: Offset;
+  /** Appends still succeed, so a state machine must itself refuse new message bodies. */
+  readonly isLowOnDisk?: boolean;
   /** Appends the records as one batch with acks=all, or rejects them, before it returns. */
   append(
     records: readonly CoordinatorRecord[],

@@ -38,6 +38,9 @@ export function coordinatorLogOf(partition: Partition, access: LogAccess): Coord
     get logEndOffset() {
       return partition.replica.logEnd.offset;
     },
+    get isLowOnDisk() {
+      return partition.replica.lacksSpace();
+    },
     append: (records, done, producer) => {
       const timestamp = clock.wallMs();
       const header = producer && { ...producer, attributes: TRANSACTIONAL_BIT, baseSequence: 0 };

@@ -245,6 +245,10 @@ export class PartitionLog {
     return this.#segments.isBehind;
   }
 
+  get activeBaseOffset(): Offset {
+    return this.#segments.active.baseOffset;
+  }
+
   get sizeBytes(): number {
     return this.prefix.sizeBytes + this.#segments.sizeBytes;
   }

@@ -7,7 +7,7 @@
 import { assert } from '../base/assert.js';
 import type { Clock } from '../base/clock.js';
 import { LograftError } from '../base/errors.js';
-import { isHoldingTopic, type PartitionKey } from '../base/partition-key.js';
+import { isHistoryTopic, isHoldingTopic, type PartitionKey } from '../base/partition-key.js';
 import type { ControlEntry } from '../base/control-entry.js';
 import { PARTITION_POLLS_MAX, PARTITION_PRODUCES_MAX } from '../base/limits.js';
 import type { LeaderEpoch, MonotonicMs, NodeId, Offset, WallMs } from '../base/units.js';
@@ -57,6 +57,7 @@ import {
   type ProducerState,
   type ProducerVerdict,
 } from './producers/producer-state.js';
+import type { ShardSpace } from './shard/shard-space.js';
 import { appendErrorOf } from './storage-code.js';
 import { LogTransactions } from './transactions/log-transactions.js';
 import { TransactionalWrites } from './transactions/transactional-writes.js';
@@ -82,8 +83,8 @@ export type PartitionOptions = {
   readonly meter: PartitionMeter;
   readonly rules: AppendRules;
   readonly minInSync: number;
-  /** While true, produce requests are refused. */
-  readonly isDiskFull: () => boolean;
+  /** Without it, the disk counts as having space. */
+  readonly space?: Pick<ShardSpace, 'isLow' | 'moveReserveBytes'> | undefined;
   readonly limits?: PublishLimits | undefined;
   readonly codecContext: CodecQueueContext;
   readonly verification: VerificationContext;
@@ -102,6 +103,8 @@ type Appended = {
   readonly logAppendTimeMs: WallMs;
 };
 
+const LOW_DISK = produceFailure('STORAGE_FULL', 'free disk space is below log.free.bytes.min');
+
 export class Partition implements LocalPartition {
   readonly group: PartitionKey;
   readonly topic: string;
@@ -113,7 +116,7 @@ export class Partition implements LocalPartition {
   markerWriter: ((marker: TransactionMarker, done: Done) => void) | null = null;
   readonly #clock: Clock;
   readonly #meter: PartitionMeter;
-  readonly #isDiskFull: () => boolean;
+  readonly #space: PartitionOptions['space'];
   readonly #limits: PublishLimits | undefined;
   readonly #acks: AckWaiters;
   readonly #codecQueue: CodecQueue;
@@ -142,8 +145,8 @@ export class Partition implements LocalPartition {
     this.#meter = options.meter;
     this.#rules = options.rules;
     this.#minInSync = options.minInSync;
-    this.replica.needsAllVoters = options.minInSync > 2;
-    this.#isDiskFull = options.isDiskFull;
+    this.replica.setMinInSync(options.minInSync);
+    this.#space = options.space;
     this.#limits = options.limits;
     const { log, replica } = options;
     this.#acks = new AckWaiters(replica);
@@ -168,7 +171,7 @@ export class Partition implements LocalPartition {
   setRules(rules: AppendRules, minInSync: number): void {
     this.#rules = rules;
     this.#minInSync = minInSync;
-    this.replica.needsAllVoters = minInSync > 2;
+    this.replica.setMinInSync(minInSync);
   }
 
   // --- produce -----------------------------------------------------------------------------
@@ -284,8 +287,9 @@ export class Partition implements LocalPartition {
     const { replica } = this;
     if (this.#failure !== null) return produceFailure('STORAGE_FAILED', this.#failure);
     if (replica.role !== 'leader') return produceFailure('NOT_LEADER', null);
-    if (this.#isDiskFull()) {
-      return produceFailure('STORAGE_FULL', 'the disk of the leader is almost full');
+    // The broker's own writes free space or finish what was accepted, so they use the headroom.
+    if (replica.lacksSpace() && (options.isInternal !== true || isHistoryTopic(this.topic))) {
+      return LOW_DISK;
     }
     const isHeld = options.isHeld === true && isHoldingTopic(this.topic);
     if (this.isInternal && options.isInternal !== true && !isHeld) {
@@ -306,6 +310,15 @@ export class Partition implements LocalPartition {
       }
     }
     return null;
+  }
+
+  /**
+   * Why no new move may be planned to this partition, or null. A waiting message keeps its source
+   * from being trimmed, so moves may use most of the headroom.
+   */
+  refusalOfMove(options: ProduceOptions): ProduceOutcome | null {
+    const isExhausted = this.replica.lacksSpace(this.#space?.moveReserveBytes ?? 0);
+    return this.refusalOf(options) ?? (isExhausted ? LOW_DISK : null);
   }
 
   /** Why a queue's limits refuse this many records and bytes, or null. */
@@ -504,6 +517,8 @@ export class Partition implements LocalPartition {
 
   #logStartMoved(offset: Offset): void {
     this.#transactions.logStartMoved(offset);
+    // Only whole segments are deleted, so this lets the next move free what this one has hidden.
+    if (this.#space?.isLow === true && this.log.activeBaseOffset < offset) this.log.rollSegment();
     this.#stablePolls.advance(this.lastStableOffset);
   }
 

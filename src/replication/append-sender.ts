@@ -5,7 +5,7 @@
  */
 import { assert } from '../base/assert.js';
 import type { PartitionKey, VoterId } from '../base/partition-key.js';
-import type { Position } from '../base/position.js';
+import { isSamePosition, type Position } from '../base/position.js';
 import type { NodeId } from '../base/units.js';
 import type { LogRange, LogSlice } from '../log/log-types.js';
 import type { PartitionLog } from '../log/partition-log.js';
@@ -15,6 +15,7 @@ import type { Need, Order } from '../raft/ready.js';
 import { CorruptLogError } from '../log/disk/storage-error.js';
 import { isDiskFull } from './storage-errors.js';
 import type { ReplicationThrottle } from './replication-throttle.js';
+import type { SpaceRules } from './space-rules.js';
 import type { PeerTransport, ReplicaEvents, StateSnapshots } from './replica-ports.js';
 
 export type SenderOptions = {
@@ -33,6 +34,7 @@ const NOTHING = new Uint8Array(0);
 export class AppendSender {
   readonly #raft: RaftGroup;
   readonly #options: SenderOptions;
+  readonly #space: SpaceRules;
   /**
    * Allocated lazily, like {@link #sizes}, because most partitions never have a lagging follower.
    */
@@ -51,7 +53,13 @@ export class AppendSender {
   /**
    * `holdSpares` returns true to delay an append to spare followers until `areSparesDue` is set.
    */
-  constructor(raft: RaftGroup, options: SenderOptions, holdSpares: () => boolean) {
+  constructor(
+    raft: RaftGroup,
+    options: SenderOptions,
+    space: SpaceRules,
+    holdSpares: () => boolean,
+  ) {
+    this.#space = space;
     this.#raft = raft;
     this.#holdSpares = holdSpares;
     this.#options = options;
@@ -61,11 +69,23 @@ export class AppendSender {
   sendAll(): void {
     this.isThrottled = false;
     while (true) {
-      const orders = this.#raft.takeOrders(this.#maySend);
+      let orders = this.#raft.takeOrders(this.#maySend);
+      if (this.#space.isAnyNodeLow) orders = orders.flatMap((order) => this.#withinSpace(order));
       if (orders.length === 0) break;
       for (const order of orders) this.#execute(order);
     }
     this.areSparesDue = false;
+  }
+
+  /** Shortens or drops an append to a follower that is low on disk space. */
+  #withinSpace(order: Order): Order[] {
+    if (order.kind !== 'append') return [order];
+    const { to, from } = order;
+    const limit = this.#reading(() => this.#space.limitFor(to.nodeId, from, order.limit)) ?? from;
+    // A probe needs no entries.
+    const isProbe = (): boolean =>
+      this.#raft.followers().some(({ id, state }) => id === to && state === 'probe');
+    return !isSamePosition(limit, from) || isProbe() ? [{ ...order, limit }] : [];
   }
 
   #maySendToSpares(): boolean {
@@ -97,8 +117,8 @@ export class AppendSender {
   }
 
   #sendAppend(order: Order & { kind: 'append' }): void {
-    const { transport, group } = this.#options;
-    const read = this.#read(order);
+    const { transport, group, log } = this.#options;
+    const read = this.#reading(() => log.slicesBetween(order.from, order.limit, order.bytesMax));
     if (read === null) {
       this.#raft.sendRefused(order.to);
       return;
@@ -118,10 +138,10 @@ export class AppendSender {
    * Returns null if the disk is too full to prepare the read, or if the log is corrupt. Corruption
    * is reported to the owner.
    */
-  #read(order: Order & { kind: 'append' }): LogSlice[] | null {
-    const { log, events } = this.#options;
+  #reading<T>(read: () => T): T | null {
+    const { events } = this.#options;
     try {
-      return log.slicesBetween(order.from, order.limit, order.bytesMax);
+      return read();
     } catch (error) {
       if (isDiskFull(error)) return null;
       if (!(error instanceof CorruptLogError) || events.onCorruption === undefined) throw error;

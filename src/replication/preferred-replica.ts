@@ -10,9 +10,9 @@ const PREFERRED_WAIT_MS = 5_000;
 
 /** Whether this replica of a new partition should not campaign yet. */
 export function defersToPreferredReplica(options: ReplicaOptions, ageMs: number): boolean {
-  const { voters, self, group, liveness, hasFreeSpace } = options;
+  const { voters, self, group, liveness, lowDisks } = options;
   const [first] = voters;
   if (first === undefined || first.nodeId === self.nodeId || ageMs > PREFERRED_WAIT_MS)
     return false;
-  return liveness?.isLive(first.nodeId, group) === true && hasFreeSpace?.(first.nodeId) !== false;
+  return liveness?.isLive(first.nodeId, group) === true && lowDisks?.has(first.nodeId) !== true;
 }

@@ -106,8 +106,10 @@ export type ReplicaOptions = {
   readonly tuning: ReplicationTuning;
   readonly durability: () => 'synced' | 'cached';
   readonly events: ReplicaEvents;
-  /** Whether another node is believed to have free disk space. True by default. */
-  readonly hasFreeSpace?: ((nodeId: NodeId) => boolean) | undefined;
+  /** The free bytes of each node that is low on disk space. The owner keeps it current. */
+  readonly lowDisks?: ReadonlyMap<NodeId, number> | undefined;
+  /** Whether batches are withheld from followers that are low on disk space. False by default. */
+  readonly holdsClientData?: boolean | undefined;
   /** While true, this replica does not campaign. */
   readonly isDiskHung?: (() => boolean) | undefined;
   readonly snapshots?: StateSnapshots | undefined;

@@ -32,6 +32,7 @@ import { AppendSender } from './append-sender.js';
 import { raftConfigOf, quiescenceContextOf, reportClosedLinks } from './raft-start.js';
 import type { ReplicaEvent, ReplicaOptions } from './replica-ports.js';
 import { CommitNotifier, Confirmations, RoleNotifier } from './replica-notifications.js';
+import { SpaceRules } from './space-rules.js';
 import { isDiskFull, storageFailure } from './storage-errors.js';
 import { TransferTargets } from './transfer-targets.js';
 import { SyncPipeline } from './sync-pipeline.js';
@@ -61,8 +62,7 @@ export class Replica {
   readonly #writer: LogWriter;
   readonly #sender: AppendSender;
   readonly #syncs: SyncPipeline;
-  /** Producers wait for more than a majority, so appends to no voter may be delayed. */
-  needsAllVoters = false;
+  readonly #space: SpaceRules;
   readonly #openedMs: MonotonicMs;
   /** The log end when this round of delayed appends began; -1 if none are delayed. */
   #roundEndOffset: Offset = -1;
@@ -89,7 +89,8 @@ export class Replica {
     this.#raft.setCleanedOffset(this.#log.prefix.cleanedTo);
     this.#applied = new CommitNotifier(this.#log, options.events, this.#raft.commit);
     this.#writer = new LogWriter(options, this.#applied);
-    this.#sender = new AppendSender(this.#raft, options, () => this.#holdSpares());
+    this.#space = new SpaceRules(this.#raft, options);
+    this.#sender = new AppendSender(this.#raft, options, this.#space, () => this.#holdSpares());
     this.#syncs = new SyncPipeline({
       log: this.#log,
       durability: options.durability,
@@ -164,6 +165,15 @@ export class Replica {
   /** Whether {@link append} would accept a batch now. */
   get mayAppend(): boolean {
     return this.#failure === null && !this.#isClosed && this.#raft.mayPropose;
+  }
+
+  setMinInSync(count: number): void {
+    this.#space.minInSync = count;
+  }
+
+  /** See {@link SpaceRules.lacksSpace}. */
+  lacksSpace(freeBytes = Infinity): boolean {
+    return this.#space.lacksSpace(freeBytes);
   }
 
   /**
@@ -429,7 +439,7 @@ export class Replica {
    */
   transferLeadership(to?: NodeId, mayLead: (nodeId: NodeId) => boolean = () => true): boolean {
     if (this.role !== 'leader') return false;
-    if (to !== undefined && this.#options.hasFreeSpace?.(to) === false) return false;
+    if (to !== undefined && this.#options.lowDisks?.has(to) === true) return false;
     const successor = to ?? this.#transferTargets.best(this.#raft.followers(), mayLead);
     if (successor === null || !this.#raft.transferTo(successor)) return false;
     this.#markDirty();
@@ -477,7 +487,8 @@ export class Replica {
 
   #holdSpares(): boolean {
     const { spares } = this.#options;
-    if (this.needsAllVoters || spares === undefined) return false;
+    // Producers may wait for more than a majority, and a low voter may be sent nothing.
+    if (this.#space.minInSync > 2 || this.#space.isAnyNodeLow || spares === undefined) return false;
     if (this.#roundEndOffset !== -1) return true;
     this.#roundEndOffset = this.#raft.end.offset;
     return spares.hold(this);
@@ -544,7 +555,7 @@ export class Replica {
     if (nowMs < this.#fullUntilMs) return;
     this.#fullUntilMs = nowMs + FULL_MS;
     this.#emit({ kind: 'storage-full' });
-    this.transferLeadership(undefined, this.#options.hasFreeSpace);
+    this.transferLeadership(undefined, (nodeId) => this.#options.lowDisks?.has(nodeId) !== true);
   }
 
   #settleConfirmations(): void {

@@ -55,6 +55,10 @@ class Played {
 
   drain(): void {}
 
+  setMinInSync(): void {}
+
+  lacksSpace = (): boolean => false;
+
   append(bytes: Buffer, start: number): number {
     if (this.failure !== null) throw this.failure;
     const baseOffset = this.logEnd.offset;
@@ -99,7 +103,6 @@ function bench(changes: Partial<PartitionOptions> = {}): Bench {
       ...{ timestampBeforeMsMax: 1e15, timestampAfterMsMax: 1e15, codec: null },
     },
     minInSync: 1,
-    isDiskFull: () => false,
     codecContext: { codecs: new CodecPool(), clock, queuedBytes: 0 },
     verification: new VerificationContext(clock),
     hasLargeBatches: () => true,
@@ -260,7 +263,7 @@ test('P2: a duplicate is confirmed when the original is committed', () => {
 
 test('refusals come before anything is appended', () => {
   const cases: [Partial<PartitionOptions>, (played: Played) => void, string][] = [
-    [{ isDiskFull: () => true }, () => {}, 'STORAGE_FULL'],
+    [{}, (played) => (played.lacksSpace = () => true), 'STORAGE_FULL'],
     [{ isInternal: true }, () => {}, 'INVALID_RECORD'],
     [{ minInSync: 4 }, () => {}, 'NOT_ENOUGH_REPLICAS'],
     [{}, (played) => (played.role = 'follower'), 'NOT_LEADER'],

@@ -86,7 +86,7 @@ test('a silently failed follower delays a commit until the next round', () => {
 
 test('no voter is spare when producers wait for all', () => {
   const { cluster, leader, others } = settled(3);
-  leader.replica.needsAllVoters = true;
+  leader.replica.setMinInSync(3);
   append(leader, 'a');
   cluster.run();
   assert.equal(ends(others), [1, 1]);

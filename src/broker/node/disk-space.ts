@@ -1,39 +1,43 @@
 /**
  * Tracks which nodes are low on disk space. Each node checks its own disk and notifies its peers,
- * so that leadership moves only to nodes that can accept writes. Runs on the main thread.
+ * so that leaders neither fill its headroom nor hand it their leaderships. Runs on the main thread.
  */
-import type { Clock } from '../../base/clock.js';
-import type { MonotonicMs, NodeId } from '../../base/units.js';
+import { isCount } from '../../base/checks.js';
+import type { NodeId } from '../../base/units.js';
+import { VERSION_WITH_FREE_BYTES } from '../../replication/transport/peer-version.js';
 
 /** Sent to every peer on a change, and on every new link. */
-export type DiskSpaceMessage = { readonly kind: 'disk-room'; readonly isLow: boolean };
+export type DiskSpaceMessage = {
+  readonly kind: 'disk-room';
+  readonly isLow: boolean;
+  /** Only while low, and rounded down. */
+  readonly freeBytes?: number;
+};
 
 export function isDiskSpaceMessage(value: unknown): value is DiskSpaceMessage {
-  const { kind, isLow } = (value ?? {}) as Readonly<Record<string, unknown>>;
-  return kind === 'disk-room' && typeof isLow === 'boolean';
+  const { kind, isLow, freeBytes = 0 } = (value ?? {}) as Readonly<Record<string, unknown>>;
+  return kind === 'disk-room' && typeof isLow === 'boolean' && isCount(freeBytes);
 }
 
 export type DiskSpaceMonitorOptions = {
   readonly self: NodeId;
-  readonly clock: Clock;
   /** log.free.bytes.min */
   readonly freeBytesMin: number;
   readonly freeBytes: () => number;
+  /** The peer version of the link to a node. */
+  readonly versionOf: (nodeId: NodeId) => number;
   /** Returns false if the message could not be queued. */
   readonly send: (to: NodeId, message: DiskSpaceMessage) => boolean;
-  /** Receives all nodes that are low on space, including this one. */
-  readonly onChange: (low: readonly NodeId[]) => void;
+  /** Receives the free bytes of all nodes that are low on space, including this one. */
+  readonly onChange: (low: ReadonlyMap<NodeId, number>) => void;
 };
-
-const CHECK_INTERVAL_MS = 250;
 
 export class DiskSpaceMonitor {
   readonly #options: DiskSpaceMonitorOptions;
-  readonly #low = new Set<NodeId>();
+  readonly #low = new Map<NodeId, number>();
   readonly #linked = new Set<NodeId>();
   /** Peers that have not been sent the current state. */
   readonly #unnotified = new Set<NodeId>();
-  #nextCheckMs: MonotonicMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: DiskSpaceMonitorOptions) {
     this.#options = options;
@@ -44,16 +48,16 @@ export class DiskSpaceMonitor {
   }
 
   tick(): void {
-    const { clock, self, freeBytes, freeBytesMin, send } = this.#options;
-    const nowMs = clock.monotonicMs();
-    if (nowMs < this.#nextCheckMs) return;
-    this.#nextCheckMs = nowMs + CHECK_INTERVAL_MS;
-    const isLow = freeBytes() < freeBytesMin;
-    if (this.#set(self, isLow)) {
+    const { self, freeBytesMin, versionOf, send } = this.#options;
+    const measured = this.#options.freeBytes();
+    const isLow = measured < freeBytesMin;
+    const freeBytes = roundDown(measured);
+    if (this.#set(self, isLow ? freeBytes : undefined)) {
       for (const nodeId of this.#linked) this.#unnotified.add(nodeId);
     }
     for (const nodeId of this.#unnotified) {
-      if (send(nodeId, { kind: 'disk-room', isLow })) this.#unnotified.delete(nodeId);
+      const detail = isLow && versionOf(nodeId) >= VERSION_WITH_FREE_BYTES && { freeBytes };
+      if (send(nodeId, { kind: 'disk-room', isLow, ...detail })) this.#unnotified.delete(nodeId);
     }
   }
 
@@ -65,19 +69,25 @@ export class DiskSpaceMonitor {
   onLinkDown(peer: NodeId): void {
     this.#linked.delete(peer);
     this.#unnotified.delete(peer);
-    this.#set(peer, false);
+    this.#set(peer, undefined);
   }
 
-  onMessage(from: NodeId, { isLow }: DiskSpaceMessage): void {
-    this.#set(from, isLow);
+  /** An older node is assumed to have all of its headroom. */
+  onMessage(from: NodeId, { isLow, freeBytes }: DiskSpaceMessage): void {
+    this.#set(from, isLow ? (freeBytes ?? this.#options.freeBytesMin) : undefined);
   }
 
-  /** Returns whether the state changed. */
-  #set(nodeId: NodeId, isLow: boolean): boolean {
-    if (isLow === this.#low.has(nodeId)) return false;
-    if (isLow) this.#low.add(nodeId);
-    else this.#low.delete(nodeId);
-    this.#options.onChange([...this.#low]);
+  /** `freeBytes` is undefined unless the node is low. Returns whether the state changed. */
+  #set(nodeId: NodeId, freeBytes: number | undefined): boolean {
+    if (freeBytes === this.#low.get(nodeId)) return false;
+    if (freeBytes === undefined) this.#low.delete(nodeId);
+    else this.#low.set(nodeId, freeBytes);
+    this.#options.onChange(new Map(this.#low));
     return true;
   }
+}
+
+/** Keeps four significant bits, so that small changes send no message. */
+function roundDown(bytes: number): number {
+  return bytes - (bytes % 2 ** Math.max(0, Math.floor(Math.log2(bytes)) - 3));
 }

@@ -48,8 +48,8 @@ export type ShardNotices = {
   controller: NodeId;
   'startup-users': StartupUsers;
   'cluster-id': string;
-  /** Nodes that are low on disk space, including this one. */
-  'low-disks': readonly NodeId[];
+  /** The free bytes of the nodes that are low on disk space, including this one. */
+  'low-disks': ReadonlyMap<NodeId, number>;
   peers: readonly PeerAddress[];
   client: { readonly fd: number; readonly listener: Listener };
   /** The protocol whose listener has accepted its first connection. */

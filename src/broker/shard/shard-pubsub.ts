@@ -30,7 +30,7 @@ export class ShardPubsub extends CoordinatorHost<Coordinator> {
         clock,
         tuning: DEFAULT_RUNTIME_TUNING,
         createMachine: (context) =>
-          new RetainedStateMachine(context, clock, DEFAULT_RETAINED_LIMITS),
+          new RetainedStateMachine(context, clock, DEFAULT_RETAINED_LIMITS, log),
       }),
     });
     super(

@@ -527,9 +527,9 @@ export class ShardThread {
     this.#on('controller', (nodeId) => {
       this.#view.controllerId = nodeId;
     });
-    this.#on('low-disks', (nodeIds) => {
-      this.#view.lowDisks = nodeIds;
-      this.#shard.setLowDisks(nodeIds);
+    this.#on('low-disks', (lowDisks) => {
+      this.#view.lowDisks = [...lowDisks.keys()];
+      this.#shard.setLowDisks(lowDisks);
     });
     this.#on('cluster-id', (clusterId) => this.#links.setClusterId(clusterId));
     this.#on('peers', (peers) => this.#links.setPeers(peers));

@@ -138,7 +138,8 @@ export class HalfStateMachine implements DeltaStateMachine<HalfChange> {
       const isSame = known.topic === topic && known.bodyCrc === bodyCrc;
       return this.#confirm(isSame ? this.#statusOf(known) : { kind: 'conflict' }, respond);
     }
-    if (!this.#store.hasSpace(group, body.length)) return respond({ kind: 'full' });
+    const hasSpace = !this.#log.isLowOnDisk && this.#store.hasSpace(group, body.length);
+    if (!hasSpace) return respond({ kind: 'full' });
     const { clock, context, counts } = this.#parts;
     const serial = this.#log.logEndOffset;
     const preparedAtMs = clock.wallMs();

@@ -76,7 +76,7 @@ export function serveMove(
 }
 
 function check(partition: Partition, sizes: readonly number[]): TargetResponse {
-  const unavailable = partition.refusalOf(APPEND_OPTIONS);
+  const unavailable = partition.refusalOfMove(APPEND_OPTIONS);
   let isFull = false;
   const response = checkSizes(sizes, (count, bytes) => {
     const refusal = unavailable ?? partition.checkLimits(count, bytes);

@@ -6,7 +6,7 @@ import { asBuffer } from '../../base/as-buffer.js';
 import type { Clock } from '../../base/clock.js';
 import { LograftError } from '../../base/errors.js';
 import { randomUuid } from '../../base/uuid.js';
-import type { CoordinatorRecord } from '../../coordinator/coordinator-log.js';
+import type { CoordinatorLog, CoordinatorRecord } from '../../coordinator/coordinator-log.js';
 import type {
   BatchDone,
   KeyedStateMachine,
@@ -28,6 +28,7 @@ export class RetainedStateMachine implements KeyedStateMachine<RetainedChange> {
   readonly #context: StateMachineContext<RetainedChange>;
   readonly #clock: Clock;
   readonly #limits: RetainedLimits;
+  readonly #log: Pick<CoordinatorLog, 'isLowOnDisk'>;
   readonly #store = new RetainedStore();
   /** The last change of each name that is appended and not yet committed. */
   readonly #pending = new Map<string, RetainedChange>();
@@ -35,7 +36,13 @@ export class RetainedStateMachine implements KeyedStateMachine<RetainedChange> {
   readonly #tokens = new Map<number, string>();
   #sweep = this.#store.entries.entries();
 
-  constructor(context: StateMachineContext<RetainedChange>, clock: Clock, limits: RetainedLimits) {
+  constructor(
+    context: StateMachineContext<RetainedChange>,
+    clock: Clock,
+    limits: RetainedLimits,
+    log: Pick<CoordinatorLog, 'isLowOnDisk'> = {},
+  ) {
+    this.#log = log;
     this.#context = context;
     this.#clock = clock;
     this.#limits = limits;
@@ -139,6 +146,8 @@ export class RetainedStateMachine implements KeyedStateMachine<RetainedChange> {
     for (const change of changes) {
       const { name, body } = change;
       const old = entries.get(name)?.body ?? null;
+      // Even a replacement grows the log.
+      if (body !== null && this.#log.isLowOnDisk) continue;
       const added = old === null && body !== null ? 1 : 0;
       const growth = Math.max(0, sizeOf(name, body) - sizeOf(name, old));
       if (added > 0 && count >= this.#limits.countMax) continue;

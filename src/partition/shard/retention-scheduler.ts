@@ -1,9 +1,10 @@
 /**
  * Schedules retention for the partitions that a shard leads: all of them every
  * `log.retention.check.interval.ms`, and an active one as soon as it is a segment over its size
- * limit, because a fast producer could fill the disk in between. Runs on the shard thread.
+ * limit, because a fast producer could fill the disk in between. While a node is low on disk space,
+ * all of them are checked every few seconds. Runs on the shard thread.
  */
-import type { MonotonicMs } from '../../base/units.js';
+import type { MonotonicMs, NodeId } from '../../base/units.js';
 import type { PartitionLog } from '../../log/partition-log.js';
 import { ExpiryCheck, type ExpiryCheckOptions } from './expiry-check.js';
 import type { Partition } from '../partition.js';
@@ -14,25 +15,29 @@ export type RetentionSchedulerOptions = ExpiryCheckOptions & {
 };
 
 const SIZE_CHECK_MS = 500;
+const LOW_DISK_CHECK_MS = 2_000;
 
 export class RetentionScheduler {
   readonly #options: RetentionSchedulerOptions;
   readonly #expiry: ExpiryCheck;
-  #nextRoundMs: MonotonicMs;
+  readonly #lowDisks: ReadonlyMap<NodeId, number>;
+  #lastRoundMs: MonotonicMs;
   #nextSizeCheckMs: MonotonicMs;
 
-  constructor(options: RetentionSchedulerOptions) {
+  constructor(options: RetentionSchedulerOptions, lowDisks: ReadonlyMap<NodeId, number>) {
+    this.#lowDisks = lowDisks;
     this.#options = options;
     this.#expiry = new ExpiryCheck(options);
     const nowMs = options.clock.monotonicMs();
-    this.#nextRoundMs = nowMs + options.retentionCheckMs;
+    this.#lastRoundMs = nowMs;
     this.#nextSizeCheckMs = nowMs + SIZE_CHECK_MS;
   }
 
   /** `awake` are the partitions that may have grown. */
   tick(nowMs: MonotonicMs, all: Iterable<Partition>, awake: Iterable<Partition>): void {
-    if (nowMs >= this.#nextRoundMs) {
-      this.#nextRoundMs = nowMs + this.#options.retentionCheckMs;
+    const intervalMsMax = this.#lowDisks.size > 0 ? LOW_DISK_CHECK_MS : Infinity;
+    if (nowMs >= this.#lastRoundMs + Math.min(this.#options.retentionCheckMs, intervalMsMax)) {
+      this.#lastRoundMs = nowMs;
       for (const partition of all) this.#check(partition);
     } else if (nowMs >= this.#nextSizeCheckMs) {
       this.#nextSizeCheckMs = nowMs + SIZE_CHECK_MS;

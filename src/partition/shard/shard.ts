@@ -4,7 +4,7 @@
  * here takes a lock.
  */
 import { assert } from '../../base/assert.js';
-import type { PartitionKey } from '../../base/partition-key.js';
+import { holdsClientData, type PartitionKey } from '../../base/partition-key.js';
 import { PartitionMap } from '../../base/partition-map.js';
 import type { MonotonicMs, NodeId, Offset } from '../../base/units.js';
 import { FileCache } from '../../log/disk/file-cache.js';
@@ -33,6 +33,7 @@ import { levelOf, ReplicaEventDispatcher, type ShardListener } from './replica-e
 import { RetentionScheduler } from './retention-scheduler.js';
 import { Scrubber } from './scrubber.js';
 import type { PartitionSpec, ShardOptions } from './shard-options.js';
+import { ShardSpace } from './shard-space.js';
 
 /** Nodes that may take over a stopping node's leaderships. `steady` ones are preferred. */
 export type TransferTargets = {
@@ -68,18 +69,15 @@ export class Shard {
   readonly #codecContext: CodecQueueContext;
   readonly #verification: VerificationContext;
   readonly #retention: RetentionScheduler;
-  #isDiskFull = false;
+  readonly #space: ShardSpace;
   #isDiskHung = false;
-  #lowDisks: ReadonlySet<NodeId> = new Set();
   #nextDiskCheckMs: MonotonicMs = 0;
   #nextCheckpointMs: MonotonicMs;
   #nextExpiryMs: MonotonicMs;
   // Shared by all partitions, to save a closure each.
   readonly #hasManyActiveGroups = () =>
     this.#awake.size >= (this.#options.tuning.manyActiveGroupsMin ?? MANY_ACTIVE_GROUPS_MIN);
-  readonly #hasFreeSpace = (nodeId: NodeId) => !this.#lowDisks.has(nodeId);
   readonly #hasHungDisk = () => this.#isDiskHung;
-  readonly #hasFullDisk = () => this.#isDiskFull;
   readonly #listener: ShardListener = {
     roleChanged: (partition) => this.#roleChanged(partition),
     failed: (partition, error) => this.#failed(partition, error),
@@ -101,7 +99,8 @@ export class Shard {
     this.#scrubber = new Scrubber({ ...options, repairs: this.repairs });
     this.#codecContext = { codecs: options.codecs, clock: options.clock, queuedBytes: 0 };
     this.#verification = new VerificationContext(options.clock, options.verifyTransaction);
-    this.#retention = new RetentionScheduler(options);
+    this.#space = new ShardSpace(options);
+    this.#retention = new RetentionScheduler(options, this.#space.lowDisks);
     this.compaction =
       options.compaction &&
       new CompactionScheduler({
@@ -173,7 +172,8 @@ export class Shard {
       clock,
       random: this.#options.random.fork(),
       tuning: this.#options.tuning,
-      hasFreeSpace: this.#hasFreeSpace,
+      lowDisks: this.#space.lowDisks,
+      holdsClientData: holdsClientData(topic),
       isDiskHung: this.#hasHungDisk,
       durability: () => log.config.durability,
       events: events,
@@ -190,7 +190,7 @@ export class Shard {
       meter: new PartitionMeter(this.#counters, group.topicId, clock),
       rules: appendRulesOf(spec.configs),
       minInSync: minInSyncOf(spec.configs),
-      isDiskFull: this.#hasFullDisk,
+      space: this.#space,
       limits: this.#options.limits,
       codecContext: this.#codecContext,
       verification: this.#verification,
@@ -283,9 +283,9 @@ export class Shard {
     this.#confirmations.begin(this.#partitions.values());
   }
 
-  /** Nodes that are low on disk space receive no leaderships, and transfer their own. */
-  setLowDisks(nodeIds: Iterable<NodeId>): void {
-    this.#lowDisks = new Set(nodeIds);
+  /** Takes the free bytes of the nodes that are low on space, which then receive no leaderships. */
+  setLowDisks(lowDisks: ReadonlyMap<NodeId, number>): void {
+    this.#space.setPeers(lowDisks);
     // Check the local disk on the next tick.
     this.#nextDiskCheckMs = Number.NEGATIVE_INFINITY;
   }
@@ -314,7 +314,7 @@ export class Shard {
     this.#confirmations.tick();
     this.#verification.tick();
     this.#scrubber.tick();
-    if (nowMs >= this.#nextDiskCheckMs) this.#checkDisk(nowMs);
+    this.#checkDisk(nowMs);
     this.#retention.tick(nowMs, this.#partitions.values(), this.#awake);
     this.compaction?.tick(nowMs, this.#partitions.values(), this.#awake);
     this.#checkpoint(nowMs);
@@ -414,24 +414,21 @@ export class Shard {
     this.#options.onLeadership(partition);
   }
 
+  /** An active shard measures on every tick: producers can fill the headroom in a second. */
   #checkDisk(nowMs: MonotonicMs): void {
-    const { disk, directory, freeBytesMin, logger } = this.#options;
+    const isDue = nowMs >= this.#nextDiskCheckMs;
+    if (!isDue && this.isIdle) return;
+    const hasChanged = this.#space.measure();
+    if (!isDue && !hasChanged) return;
     this.#nextDiskCheckMs = nowMs + DISK_CHECK_MS;
-    const freeBytes = disk.freeBytes(directory);
-    const isFull = freeBytes < freeBytesMin;
-    if (isFull || this.#isDiskHung) this.#transferLeaderships();
-    if (isFull === this.#isDiskFull) return;
-    this.#isDiskFull = isFull;
-    if (isFull) logger.error({ freeBytes, freeBytesMin }, 'disk almost full: produce is refused');
-    else {
-      logger.info({ freeBytes, freeBytesMin }, 'disk has free space again: produce is accepted');
-      for (const { replica } of this.#partitions.values()) replica.onSpaceAvailable();
-    }
+    if (this.#space.isLow || this.#isDiskHung) this.#transferLeaderships();
+    if (!hasChanged || this.#space.isLow) return;
+    for (const { replica } of this.#partitions.values()) replica.onSpaceAvailable();
   }
 
   /** Transfers all leaderships to nodes that have free space. */
   #transferLeaderships(): void {
-    const mayLead = (nodeId: NodeId): boolean => !this.#lowDisks.has(nodeId);
+    const mayLead = (nodeId: NodeId): boolean => !this.#space.lowDisks.has(nodeId);
     for (const { replica, failure } of this.#partitions.values()) {
       if (failure === null) replica.transferLeadership(undefined, mayLead);
     }

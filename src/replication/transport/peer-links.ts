@@ -183,6 +183,11 @@ export class PeerLinks implements PeerTransport {
     return isQueued;
   }
 
+  /** The version of the link that {@link sendControl} uses. Valid while that link is up. */
+  controlVersion(nodeId: NodeId): number {
+    return this.#links.get(linkKey(nodeId, MAIN_SHARD))?.version ?? 0;
+  }
+
   rpcSession(nodeId: NodeId, key: PartitionKey): RpcSession | 'legacy' | 'unavailable' {
     const link = this.#linkFor(nodeId, key);
     if (link?.state !== 'up') return 'unavailable';

@@ -26,6 +26,8 @@ export const VERSION_WITH_CHANNELS = 5;
 export const VERSION_WITH_FIXED_LAYOUTS = 6;
 /** From this version on, a node finds and opens tunnels (relay/relay-frames.ts). */
 export const VERSION_WITH_RELAYS = 7;
+/** From this version on, a node that is low on disk space reports how much it has left. */
+export const VERSION_WITH_FREE_BYTES = 7;
 
 /**
  * The versions of this build. Raise `lowest` only when upgrades from it are no longer supported.

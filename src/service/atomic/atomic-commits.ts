@@ -36,6 +36,7 @@ type Client = { readonly session: Session; readonly access: Access; readonly quo
 type Thread = { readonly coordinators: CoordinatorClient; readonly writer: OrderedWriter };
 
 const COMMITTED: CommitResult = { outcome: 'committed', isDuplicate: false };
+const NO_SPACE = 'too many transactions are pending, or disk space is low';
 const NO_COORDINATOR = 'the transaction coordinator is unavailable';
 const UNKNOWN: CommitResult = {
   outcome: 'unknown',
@@ -171,7 +172,7 @@ export class AtomicCommits {
     if (response.kind === 'stale') return aborted('stale-lease', STALE_MESSAGE, false);
     // Without a coordinator, nothing is known about an earlier call with the same id.
     if (isInDoubt || (id !== null && response.kind === 'refused')) return UNKNOWN;
-    const text = response.kind === 'full' ? 'too many transactions are pending' : NO_COORDINATOR;
+    const text = response.kind === 'full' ? NO_SPACE : NO_COORDINATOR;
     return aborted('unavailable', text, false);
   }
 

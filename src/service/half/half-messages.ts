@@ -85,7 +85,10 @@ export class HalfMessages {
       case 'conflict':
         throw new HalfMessageError('conflict', `${owner} has a different ${name}`);
       case 'full':
-        throw new HalfMessageError('full', 'too many half messages are undecided or unpublished');
+        throw new HalfMessageError(
+          'full',
+          'too many half messages are undecided or unpublished, or disk space is low',
+        );
       default:
         throw new HalfMessageError('unknown', `${owner} has no ${name}`);
     }

@@ -86,7 +86,8 @@ export class TopicPublisher {
     }
     const change = retainedChangeOf(publication, this.#thread.backend.clock.wallMs());
     const { kind } = await this.#thread.callRetained({ kind: 'set', ...change });
-    if (kind === 'full') throw new LograftError('STORAGE_FULL', 'too many messages are retained');
+    if (kind !== 'full') return;
+    throw new LograftError('STORAGE_FULL', 'too many messages are retained, or disk space is low');
   }
 
   #append({ topicId }: TopicImage, record: RecordInput, bytes: number, done: PublishDone): void {

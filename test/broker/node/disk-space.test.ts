@@ -7,21 +7,20 @@ import { DiskSpaceMonitor, type DiskSpaceMessage } from '#src/broker/node/disk-s
 const MIN_BYTES = 100;
 
 class Rig {
-  nowMs = 0;
   freeBytes = 1_000;
   hasLink = true;
-  readonly said: [NodeId, boolean][] = [];
+  readonly said: [NodeId, boolean | number][] = [];
   readonly told: (readonly NodeId[])[] = [];
   readonly room = new DiskSpaceMonitor({
     self: 1,
-    clock: { monotonicMs: () => this.nowMs, wallMs: () => 0 },
+    versionOf: (nodeId) => (nodeId === 2 ? 7 : 6),
     freeBytesMin: MIN_BYTES,
     freeBytes: () => this.freeBytes,
-    send: (to: NodeId, { isLow }: DiskSpaceMessage) => {
-      if (this.hasLink) this.said.push([to, isLow]);
+    send: (to: NodeId, { isLow, freeBytes }: DiskSpaceMessage) => {
+      if (this.hasLink) this.said.push([to, freeBytes ?? isLow]);
       return this.hasLink;
     },
-    onChange: (low) => this.told.push(low),
+    onChange: (low) => this.told.push([...low.keys()]),
   });
 
   /** Both have heard that there is room. */
@@ -33,7 +32,6 @@ class Rig {
   }
 
   look(): void {
-    this.nowMs += 1_000;
     this.room.tick();
   }
 }
@@ -48,7 +46,7 @@ test('peers hear when the room is gone and when it is back, once each', () => {
   rig.freeBytes = MIN_BYTES;
   rig.look();
   assert.equal(rig.said, [
-    [2, true],
+    [2, 96],
     [3, true],
     [2, false],
     [3, false],
@@ -67,9 +65,9 @@ test('who could not be told is told later, and so is a new link', () => {
   rig.room.onLinkUp(2);
   rig.look();
   assert.equal(rig.said, [
-    [2, true],
+    [2, 0],
     [3, true],
-    [2, true],
+    [2, 0],
   ]);
 });
 

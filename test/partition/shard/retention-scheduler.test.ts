@@ -25,11 +25,14 @@ function partitionOf(retentionBytes: number, sizeBytes: number) {
 
 test('a log that is a segment too large does not wait for the next round', () => {
   const clock = new HandClock();
-  const rounds = new RetentionScheduler({
-    clock,
-    logger: silentLogger,
-    retentionCheckMs: CHECK_MS,
-  });
+  const rounds = new RetentionScheduler(
+    {
+      clock,
+      logger: silentLogger,
+      retentionCheckMs: CHECK_MS,
+    },
+    new Map(),
+  );
   const grown = partitionOf(1_000, 1_100);
   const others = [partitionOf(1_000, 1_099), partitionOf(-1, 1e9)];
   const all = [grown, ...others].map(({ partition }) => partition);

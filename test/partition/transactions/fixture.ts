@@ -60,6 +60,8 @@ export class Fixture {
     cleanedOffset: 0,
     voters: [1],
     inSync: () => [1],
+    setMinInSync: () => {},
+    lacksSpace: () => false,
     confirmLeadership: (done: (isConfirmed: boolean) => void) => done(true),
     append: (bytes: Uint8Array, start: number, length: number) => {
       stampLeader(bytes, start, this.endOffset, 1);
@@ -162,7 +164,6 @@ export class Fixture {
       meter: new PartitionMeter(new ShardCounters(0), TOPIC_ID, clock),
       rules: { batchBytesMax: 10_000, isLogAppendTime: false, codec: null, ...timestamps },
       minInSync: 1,
-      isDiskFull: () => false,
       codecContext: { codecs: new CodecPool(), clock, queuedBytes: 0 },
       hasLargeBatches: () => true,
       events: { onCorruption: () => {} },

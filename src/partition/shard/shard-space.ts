@@ -1,0 +1,47 @@
+/**
+ * What a shard knows about free disk space: its own node's, which it measures, and that of the
+ * other nodes, which they announce. Shard thread.
+ */
+import type { NodeId } from '../../base/units.js';
+import type { ShardOptions } from './shard-options.js';
+
+const MOVE_RESERVE_BYTES_MAX = 1024 ** 3;
+
+type Options = Pick<ShardOptions, 'self' | 'disk' | 'directory' | 'freeBytesMin' | 'logger'>;
+
+export class ShardSpace {
+  /** The free bytes of each node that has less than log.free.bytes.min. */
+  readonly lowDisks = new Map<NodeId, number>();
+  /** Moves leave this much of the headroom to acks, snapshots and control entries. */
+  readonly moveReserveBytes: number;
+  readonly #options: Options;
+
+  constructor(options: Options) {
+    this.#options = options;
+    this.moveReserveBytes = Math.min(options.freeBytesMin / 4, MOVE_RESERVE_BYTES_MAX);
+  }
+
+  get isLow(): boolean {
+    return this.lowDisks.has(this.#options.self.nodeId);
+  }
+
+  setPeers(lowDisks: ReadonlyMap<NodeId, number>): void {
+    const self = this.#options.self.nodeId;
+    for (const nodeId of this.lowDisks.keys()) if (nodeId !== self) this.lowDisks.delete(nodeId);
+    for (const [nodeId, bytes] of lowDisks) if (nodeId !== self) this.lowDisks.set(nodeId, bytes);
+  }
+
+  /** Measures the local disk. Returns whether {@link isLow} has changed. */
+  measure(): boolean {
+    const { self, disk, directory, freeBytesMin, logger } = this.#options;
+    const wasLow = this.isLow;
+    const freeBytes = disk.freeBytes(directory);
+    if (freeBytes < freeBytesMin) this.lowDisks.set(self.nodeId, freeBytes);
+    else this.lowDisks.delete(self.nodeId);
+    if (this.isLow === wasLow) return false;
+    const fields = { freeBytes, freeBytesMin };
+    if (wasLow) logger.info(fields, 'disk has free space again: produce is accepted');
+    else logger.error(fields, 'disk almost full: produce is refused');
+    return true;
+  }
+}
