@@ -13,12 +13,16 @@ type Suffixes = readonly (readonly [pattern: RegExp, factor: number])[];
 
 const SIZES: Suffixes = [
   [/^(b|bytes?)$/i, 1],
-  ...[...'kmgtp'].flatMap(
-    (prefix, i): Suffixes => [
-      [new RegExp(`^${prefix}b?$`, 'i'), 1000 ** (i + 1)],
-      [new RegExp(`^${prefix}ib?$`, 'i'), 1024 ** (i + 1)],
-    ],
-  ),
+  [/^kb?$/i, 1000],
+  [/^kib?$/i, 1024],
+  [/^mb?$/i, 1000 ** 2],
+  [/^mib?$/i, 1024 ** 2],
+  [/^gb?$/i, 1000 ** 3],
+  [/^gib?$/i, 1024 ** 3],
+  [/^tb?$/i, 1000 ** 4],
+  [/^tib?$/i, 1024 ** 4],
+  [/^pb?$/i, 1000 ** 5],
+  [/^pib?$/i, 1024 ** 5],
 ];
 
 const DURATIONS: Suffixes = [

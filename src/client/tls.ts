@@ -12,7 +12,11 @@ export const CLIENT_CERTIFICATE_HINT =
 /** Node's error codes, with cause and remedy. The first match applies. */
 const FAILURES: readonly (readonly [RegExp, string, string])[] = [
   [/ALERT_CERTIFICATE_REQUIRED/, 'a client certificate is required', CLIENT_CERTIFICATE_HINT],
-  [/ALERT_.*(CERTIFICATE|_CA$)/, 'the client certificate was rejected', CLIENT_CERTIFICATE_HINT],
+  [
+    /ALERT_(BAD_|UNSUPPORTED_|NO_)?CERTIFICATE|ALERT_UNKNOWN_CA$/,
+    'the client certificate was rejected',
+    CLIENT_CERTIFICATE_HINT,
+  ],
   [
     /ALTNAME_INVALID/,
     'its certificate is for another host name',

@@ -96,7 +96,7 @@ function environmentOverrides(
  */
 function isServiceLink(name: string, value: string): boolean {
   return (
-    /_SERVICE_(HOST|PORT(_.+)?)$|_PORT_\d+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?$/.test(name) ||
+    /_SERVICE_(HOST$|PORT$|PORT_.)|_PORT_\d+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?$/.test(name) ||
     (name.endsWith('_PORT') && /^(tcp|udp|sctp):\/\//.test(value))
   );
 }
@@ -117,8 +117,8 @@ function pathOf(key: string): readonly string[] | undefined {
   const bare = key.startsWith('settings.') ? key.slice('settings.'.length) : key;
   if (allowedKeys(['settings']).includes(bare)) return ['settings', bare];
   if (PLAIN_KEYS.includes(key)) return [key];
-  if (!/^nodes\.\d+\.(?!id$|listeners$)(listeners\.[A-Za-z][\w-]*\.)?\w+$/.test(key))
-    return undefined;
+  if (!/^nodes\.\d+\.(listeners\.[A-Za-z][\w-]*\.)?\w+$/.test(key)) return undefined;
+  if (/^nodes\.\d+\.(id|listeners)$/.test(key)) return undefined;
   const path = key.split('.');
   return shapeAt(['nodes', 0, ...path.slice(2)]) === undefined ? undefined : path;
 }

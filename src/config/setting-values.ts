@@ -28,7 +28,7 @@ export function canonicalValue(shape: ValueShape, value: unknown): unknown {
     if (/^(true|yes|on|1)$/i.test(text)) return true;
     return /^(false|no|off|0)$/i.test(text) ? false : value;
   }
-  if (shape.type === 'number') return /^\d*\.?\d+$/.test(text) ? Number(text) : value;
+  if (shape.type === 'number') return /^(\d+|\d*\.\d+)$/.test(text) ? Number(text) : value;
   if (shape.type !== 'integer') return value;
   const number = parseQuantity(text, shape.unit ?? 'none');
   const isUnlimited = number === LONG_MAX && shape.maximum === Number.MAX_SAFE_INTEGER;

@@ -161,6 +161,13 @@ export const BANS: readonly Ban[] = [
     instead: 'text nodes, so that names and values never become markup',
   },
   {
+    pattern: /\bRegExp\s*\(/g,
+    within: /^src\//,
+    // RabbitMQ's patterns need lookahead. Both files run them under base/time-limit.ts.
+    except: /^src\/(control\/image\/topology\/policies|service\/definitions\/permission-acls)\.ts$/,
+    instead: 'a literal, which regular-expressions.integration.ts proves linear, or re2js',
+  },
+  {
     pattern: /\bnew AuthorizedSend\b/g,
     within: /^src\//,
     except: /^src\/service\//,

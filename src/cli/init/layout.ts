@@ -21,7 +21,7 @@ export const FILES = {
 } as const;
 
 /** The last label is not a number, so that a mistyped IPv4 address is not taken for a name. */
-const HOST_NAME = /^(?=.{1,253}$)(\w[\w-]{0,62}\.)*(?!\d+$)\w[\w-]{0,62}$/;
+const HOST_LABEL = /^\w[\w-]*$/;
 
 export type PlannedNode = Omit<NodeConfig, 'listeners'>;
 
@@ -36,7 +36,7 @@ export function parseHosts(text: string): string[] {
 
 export function parseHost(option: string, text: string): string {
   const bare = text.toLowerCase().replace(/^\[(.*)\]$|\.$/, '$1');
-  if (bare.includes('%') || (isIP(bare) === 0 && !HOST_NAME.test(bare))) {
+  if (bare.includes('%') || (isIP(bare) === 0 && !isHostName(bare))) {
     throw usage(`${option} ${text}: expected a host name or IP address, without scheme or port`);
   }
   const host = isIPv6(bare) ? new SocketAddress({ address: bare, family: 'ipv6' }).address : bare;
@@ -63,4 +63,10 @@ export function planNodes(hosts: readonly string[], basePort: number): PlannedNo
     // A name may not resolve yet, and an address may be translated.
     return { ...node, host: isLoopback(host) ? host : wildcard };
   });
+}
+
+function isHostName(name: string): boolean {
+  const labels = name.split('.');
+  if (name.length > 253 || /^\d+$/.test(labels.at(-1) as string)) return false;
+  return labels.every((label) => label.length <= 63 && HOST_LABEL.test(label));
 }

@@ -74,7 +74,7 @@ export function readClientConfig(file: string, warn: (message: string) => void):
     if (!/^([a-z\d]+(\.[a-z\d]+)+|acks|retries|debug)$/.test(key)) {
       throw invalid(`${place}: expected a property, such as security.protocol=SASL_SSL`);
     }
-    if (key !== 'sasl.password' && /^(["']).*\1$/.test(value)) {
+    if (key !== 'sasl.password' && /^(".*"|'.*')$/.test(value)) {
       throw invalid(`${place}: remove the quotes around the value of ${key}`);
     }
     const result = READERS[key]?.({ ...property, path: resolveUserPath(dirname(file), value) });

@@ -27,7 +27,7 @@ export type StreamRequest = StreamQuery & {
 /** A null range is the whole extent. */
 export type StreamSelection = { readonly extent: Extent; readonly range: ByteRange | null };
 
-const ETAG = /^"[\w-]+\.\d+\.\d+\.(\d{1,15})\.\d+(\.[^"]+)?"$/;
+const ETAG = /^"[\w-]+\.\d+\.\d+\.(\d+)\.\d+(\.[^"]+)?"$/;
 /** What `curl -C -` and `wget -c` send. */
 const RESUMING_RANGE = /^bytes=0*[1-9]\d*-$/;
 

@@ -81,7 +81,7 @@ const VERSION = 1;
 const COPY_BYTES = 4096;
 const LINE_FEED = 10;
 /** Magic, version, checksum and length of the JSON, which is never empty. */
-const HEADER_LINE = new RegExp(`^${MAGIC} (\\d+) ([0-9a-f]{8}) ([1-9]\\d{0,9})$`);
+const HEADER_LINE = /^lograft-replica-state (\d+) ([0-9a-f]{8}) ([1-9]\d{0,9})$/;
 
 /** The state of a new, empty log. */
 export function newState(): ReplicaState {

@@ -91,9 +91,11 @@ function readBlocks(path: string, wanted: RegExp, what: string, bytes = readByte
     .split('-----BEGIN ')
     .slice(1)
     .map((part, index) => {
-      const [, label, body = ''] = /^([A-Z\d ]{1,40})-----(.*?)-----END \1-----/s.exec(part) ?? [];
-      if (label === undefined) throw invalid(path, `PEM block ${index + 1} is incomplete`);
-      return { label, body };
+      const [head = '', label] = /^([A-Z\d ]{1,40})-----/.exec(part) ?? [];
+      const end = part.indexOf(`-----END ${label}-----`, head.length);
+      if (label === undefined || end < 0)
+        throw invalid(path, `PEM block ${index + 1} is incomplete`);
+      return { label, body: part.slice(head.length, end) };
     });
   const found = blocks.filter(({ label }) => wanted.test(label));
   if (found.length > 0) return found;

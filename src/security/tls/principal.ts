@@ -99,7 +99,10 @@ function format({ oid, value }: Attribute): string {
   const escaped = text
     .replace(/[,=+<>#;"\\]/g, '\\$&')
     .replaceAll('\0', '\\00')
-    .replace(/^[ \r]+|(?<![ \r])[ \r]+$/g, (blanks) => blanks.replace(/./gs, '\\$&'));
+    .replace(/[ \r]+/g, (blanks: string, at: number, whole: string) => {
+      const isInside = at > 0 && at + blanks.length < whole.length;
+      return isInside ? blanks : blanks.replace(/./gs, '\\$&');
+    });
   return `${keyword}=${escaped}`;
 }
 

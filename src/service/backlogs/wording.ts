@@ -15,7 +15,7 @@ export function roughDuration(ms: number): string {
 }
 
 export function grouped(count: number): string {
-  return String(Math.round(count)).replace(/\B(?=(\d{3})+$)/g, ',');
+  return (Math.round(count) + 0).toLocaleString('en-US');
 }
 
 export function counted(count: number, noun: string): string {

@@ -84,7 +84,7 @@ const FIELD_HEADERS = new Set([
 /** A client that forwards a message repeats these, but only the broker may state them. */
 const IGNORED_PROPERTIES = new Set([SEQUENCE_HEADER, 'JMSXGroupID', 'JMSXUserID', 'amqp-user-id']);
 
-const TEXT_TYPE = /^\s*(text\/|[^;]*[/+](json|xml)\s*(;|$))/i;
+const TEXT_TYPE = /^(\s*text\/|[^;]*[/+](json|xml)\s*(;|$))/i;
 const BINARY_CHARACTER = /[^\P{Cc}\t\r\n]/u;
 
 export type MessageRecord = {

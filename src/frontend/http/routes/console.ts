@@ -83,5 +83,6 @@ export function consoleRoutes(app: FastifyInstance): void {
 }
 
 function acceptsGzip(header = ''): boolean {
-  return /\bgzip\b(?!\s*;\s*q=0(\.0*)?\s*(,|$))/i.test(header);
+  const isRefused = (coding: string) => /;\s*q=0(\.0*)?\s*$/i.test(coding);
+  return header.split(',').some((coding) => /\bgzip\b/i.test(coding) && !isRefused(coding));
 }

@@ -39,7 +39,7 @@ export function messageId(storeHost: Buffer, brokerOffset: BrokerOffset): string
 
 /** Anything but an IP address becomes 0.0.0.0. */
 export function encodeHost(host: string, port: number): Buffer {
-  const plain = host.replace(/^::ffff:(?=\d+\.)|%.*$/, '');
+  const plain = host.replace(/^::ffff:(\d+\.)|%.*/s, '$1');
   const address = isIPv4(plain) ? plain.split('.').map(Number) : ipv6Bytes(plain);
   return Buffer.from([...address, 0, 0, port >> 8, port & 0xff]);
 }

@@ -9,7 +9,7 @@ type Input = string | number | undefined;
 type Bounds = { readonly min: number; readonly max: number };
 
 /** The node's own time zone must not decide. */
-const ZONED_TIME = /^\d{4}-.*\d:\d\d.*(Z|UTC|[+-]\d\d(:?\d\d)?)$/i;
+const ZONED_TIME = /^\d{4}-[^:]*\d:\d\d.*(Z|UTC|[+-]\d\d(:?\d\d)?)$/i;
 /** A current time in seconds. As milliseconds it would be in 1970, and so due at once. */
 const SECONDS = /^\d{10}$/;
 
