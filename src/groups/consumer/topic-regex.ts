@@ -8,16 +8,26 @@
 import { RE2JS, RE2JSException } from 're2js';
 import { REGEX_INSTRUCTIONS_MAX, REGEX_LENGTH_MAX } from '../limits.js';
 import type { ConsumerTopics } from './consumer-environment.js';
+import { expandedSize, foldedClassCount } from './regex-size.js';
+
+/** Well above the limit, because the compiler merges alternatives. */
+const EXPANDED_SIZE_MAX = 16 * REGEX_INSTRUCTIONS_MAX;
+const FOLDED_CLASSES_MAX = 8;
+const TOO_COMPLEX = 'is too complex: use smaller repetition counts';
 
 type Topics = ConsumerTopics['topics'];
 
 /** Returns the pattern, or the reason for rejecting it as the predicate of a sentence. */
 export function compileTopicRegex(source: string): RE2JS | string {
   if (source.length > REGEX_LENGTH_MAX) return `is longer than ${REGEX_LENGTH_MAX} characters`;
+  if (expandedSize(source) > EXPANDED_SIZE_MAX) return TOO_COMPLEX;
+  if (foldedClassCount(source) > FOLDED_CLASSES_MAX) {
+    return 'is too complex: use fewer Unicode classes when ignoring case';
+  }
   try {
     const pattern = RE2JS.compile(source);
     if (pattern.programSize() <= REGEX_INSTRUCTIONS_MAX) return pattern;
-    return 'is too complex: use smaller repetition counts';
+    return TOO_COMPLEX;
   } catch (error) {
     if (!(error instanceof RE2JSException)) throw error;
     return `is not in RE2 syntax (no lookaround or backreferences): ${error.message}`;
